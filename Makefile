@@ -91,6 +91,12 @@ endif
 values: build ## a wrong value of each kind that a user can set costs one control plane node; unit plays three of the nine
 	BASTIDE=$(BIN)/bastide BASTIDE_WHOLE=1 go test ./internal/talos/region -run '^TestAWrongValueCostsOneNode$$' -count=1 -timeout 60m -v
 
+.PHONY: tofu
+tofu: build ## OpenTofu with the official provider against the simulated region; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
+	@tools/build.sh $(KUBERNETES) kubectl scw $(TOOLS)
+	@tools/charts.sh $(TOOLS)/charts
+	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 60m -v -run '^TestTofu$$' ./stories
+
 judge: build nodes ## ask real and simulated nodes the same questions and say how they differ; it needs root and what docs/simulator.md lists
 	BASTIDE=$(BIN)/bastide go test ./internal/sim/judge -run '^TestRealNodes$$' -real -count=1 -timeout 30m -v $(ARGS)
 

@@ -37,6 +37,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"happened":  happened,
 	"remedy":    remedy,
 	"rights":    rights,
+	"provider":  provider,
 }
 
 // get is a program of the scripts: an HTTPS client that knows nothing but its
