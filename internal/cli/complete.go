@@ -1,18 +1,28 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/iam"
 )
 
 // completes registers a flag's values for shell completion. In a list, it completes the part after
 // the last comma.
 func completes(cmd *cobra.Command, flag string, values ...string) {
-	offer := func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	completesFrom(cmd, flag, func([]string) []string { return values })
+}
+
+// completesFrom does the same for values that depend on the arguments.
+func completesFrom(cmd *cobra.Command, flag string, values func(args []string) []string) {
+	offer := func(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 		before := typed[:strings.LastIndex(typed, ",")+1]
 		var out []string
-		for _, v := range values {
+		for _, v := range values(args) {
 			if strings.HasPrefix(before+v, typed) && !strings.Contains(","+before, ","+v+",") {
 				out = append(out, before+v)
 			}
@@ -22,6 +32,64 @@ func completes(cmd *cobra.Command, flag string, values ...string) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, offer); err != nil {
 		panic(err) // no such flag: a bug that every test finds
 	}
+}
+
+// completeArgument completes an argument by its word in the command's usage, such as NODE in "reboot ENV NODE".
+func completeArgument(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	words := strings.Fields(cmd.Use)
+	if len(args) >= len(words)-1 && !strings.Contains(cmd.Use, "...") {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	var values []string
+	switch word := strings.Trim(words[min(len(args)+1, len(words)-1)], "[]."); {
+	case word == "ENV", word == "DIR":
+		return nil, cobra.ShellCompDirectiveFilterDirs
+	case word == "NODE":
+		values = nodeNames(args)
+	case word == "NAME" && cmd.Name() == "iam":
+		values = inFile(args, keyNames)
+	case word == "NAME":
+		values = inFile(args, stepNames(blueprint.KindAddOn))
+	case !strings.HasSuffix(word, "ID"):
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	return slices.DeleteFunc(values, func(v string) bool { return slices.Contains(args[1:], v) }), cobra.ShellCompDirectiveNoFileComp
+}
+
+// inFile lists names from the environment in the first argument. Completion has to be fast, so it reads only the file.
+func inFile(args []string, names func(*estate.Estate) []string) []string {
+	if len(args) == 0 {
+		return nil
+	}
+	e, err := estate.Load(args[0])
+	if err != nil {
+		return nil
+	}
+	return names(e)
+}
+
+func nodeNames(args []string) []string { return inFile(args, stepNames(blueprint.KindMachine)) }
+
+func stepNames(kind blueprint.Kind) func(*estate.Estate) []string {
+	return func(e *estate.Estate) (names []string) {
+		g, err := blueprint.Build(e, nil, nil)
+		if err != nil {
+			return nil
+		}
+		for _, step := range g.Steps {
+			if step.Kind == kind {
+				names = append(names, step.Name)
+			}
+		}
+		return names
+	}
+}
+
+func keyNames(e *estate.Estate) (names []string) {
+	for _, application := range iam.Needed(e) {
+		names = append(names, strings.TrimPrefix(application.Name, e.Name+"-"))
+	}
+	return names
 }
 
 // suggestions names the commands that are similar to a mistyped one.

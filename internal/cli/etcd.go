@@ -99,6 +99,7 @@ checks the newest one.`,
 // fromFlag lets a command read snapshots from the replica.
 func fromFlag(cmd *cobra.Command, from *string) {
 	cmd.Flags().StringVar(from, "from", session.FromStore, "read the snapshots in store (the estate's bucket) or replica")
+	completes(cmd, "from", session.FromStore, session.FromReplica)
 }
 
 func describe(s store.Snapshot) string {

@@ -165,7 +165,10 @@ Exit codes:
 	return root
 }
 
-// strict makes all commands refuse wrong arguments in the same way.
+// Commands are all commands with their help, for man pages and shell completions.
+func Commands() *cobra.Command { return new(app).root() }
+
+// strict makes all commands complete their arguments, and refuse wrong ones, in the same way.
 func strict(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		strict(sub)
@@ -173,6 +176,7 @@ func strict(c *cobra.Command) {
 	if c.Args == nil {
 		c.Args = cobra.NoArgs
 	}
+	c.ValidArgsFunction = completeArgument
 	check := c.Args
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {

@@ -44,6 +44,7 @@ the existing one. The copy stays encrypted, so you do not need the age key here.
 		}),
 	})
 	cmd.Flags().StringVar(&from, "from", session.FromBoth, "take the copy only from store (the estate's bucket) or replica")
+	completes(cmd, "from", session.FromStore, session.FromReplica)
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace another secrets bundle, which is renamed")
 	return cmd
 }

@@ -55,6 +55,7 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 	cmd.Flags().DurationVar(&ttl, "ttl", 0, "create a throw-away estate, which destroy --expired deletes after this time")
 	cmd.Flags().BoolVar(&empty, "new-cluster", false, "begin an empty cluster although there are snapshots of an earlier one")
 	cmd.Flags().StringSliceVar(&reinstall, "reinstall", nil, "node on Elastic Metal whose disk is written again, with the loss of all its data")
+	completesFrom(cmd, "reinstall", nodeNames)
 	return cmd
 }
 
