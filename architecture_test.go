@@ -48,6 +48,7 @@ var house = map[string]room{
 	"talos/config": {[]string{"cilium", "firewall", "component", "blueprint", "plan", "estate", "outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
 	"run":     {[]string{"blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
+	"supply":  {[]string{"image/fetch", "image/format", "outcome", "sim/program"}, "it gets programs for the simulated region, and knows no estate"},
 	"factory": {[]string{"estate", "outcome"}, "it asks one service about what the file names; bytes of images are not its business"},
 	"images": {[]string{"image", "factory", "store", "scaleway", "talos", "blueprint", "plan", "estate", "outcome"},
 		"which images there are and what keeps them concerns the bucket, the cloud and the nodes; it opens none of them itself"},
@@ -60,7 +61,7 @@ var house = map[string]room{
 	"operation":  {[]string{"plan", "run", "session"}, "the one flow of a change; what changes, and what a person reads of it, each command gives to it"},
 	"rehearsal": {[]string{"addons/source", "blueprint", "iam", "outcome", "estate", "vault", "door", "sim"},
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts"},
-	"cli": {[]string{"addons", "autoscaler", "outcome", "estate", "blueprint", "iam", "plan", "price", "picture", "vault", "scaleway", "store", "talos", "run", "session", "operation", "rehearsal", "ui", "image", "images", "sim", "sim/fault", "sim/metal", "sim/node", "sim/podnetwork", "sim/program"},
+	"cli": {[]string{"supply", "addons", "autoscaler", "outcome", "estate", "blueprint", "iam", "plan", "price", "picture", "vault", "scaleway", "store", "talos", "run", "session", "operation", "rehearsal", "ui", "image", "images", "sim", "sim/fault", "sim/metal", "sim/node", "sim/podnetwork", "sim/program"},
 		"commands parse and print; what they do is in the session"},
 	"sim": {[]string{"estate", "sim/"}, "the simulator shares no logic with the product, or one mistake would hide in both"},
 }

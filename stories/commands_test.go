@@ -29,6 +29,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"commands":  pageCommands,
 	"shut":      shut,
 	"region":    region,
+	"mirror":    mirror,
 	"mask":      mask,
 	"stage":     stage,
 	"ends":      ends,

@@ -102,6 +102,11 @@ func load(e *estate.Estate, c estate.Chart) (*helm.Chart, error) {
 
 // Download gets the charts and manifests of the estate that are elsewhere and not yet in its cache.
 func Download(ctx context.Context, o source.Options, e *estate.Estate) error {
+	return source.Download(ctx, o, e, Remote(e))
+}
+
+// Remote lists the charts and manifests of the estate that have to be downloaded.
+func Remote(e *estate.Estate) []source.Chart {
 	var remote []source.Chart
 	for _, c := range charts(e) {
 		if c.Path == "" {
@@ -115,7 +120,7 @@ func Download(ctx context.Context, o source.Options, e *estate.Estate) error {
 			}
 		}
 	}
-	return source.Download(ctx, o, e, remote)
+	return remote
 }
 
 // valuesOf merges the values of a chart as Helm does, and reads numbers as it does.

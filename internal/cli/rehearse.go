@@ -23,7 +23,7 @@ import (
 type rehearseFlags struct {
 	dir, faults, fault, nodes string
 	speed                     float64
-	keep, drill               bool
+	keep, drill, offline      bool
 }
 
 func (a *app) rehearseCommand() *cobra.Command {
@@ -34,7 +34,8 @@ func (a *app) rehearseCommand() *cobra.Command {
 		Long: `Rehearse the whole life of an estate in a simulated region, offline: up, a second up
 that must change nothing, a plan that must be empty, status, and a destroy that must
 leave nothing. It uses a copy of your environment with its own secrets and keys, and
-never reads yours.
+never reads yours. The first rehearsal downloads the programs of Kubernetes and the
+charts of the add-ons into ~/.cache/bastide.
 
 With --fault it rehearses a disaster instead, and shows what bastide does about it:
 ` + disasters() + `.
@@ -71,15 +72,20 @@ secrets bundle. The data is in the working folder while the drill runs.`,
 	completes(cmd, "fault", rehearsal.DisasterNames()...)
 	flags.StringVar(&f.faults, "faults", "", "file with a fault script (see docs/simulator.md)")
 	flags.StringVar(&f.nodes, "nodes", "simulated", nodesUsage)
+	completes(cmd, "nodes", "simulated", "real")
 	flags.Float64Var(&f.speed, "speed", 20, "how much faster than the real region")
 	flags.BoolVar(&f.drill, "restore-drill", false, "restore your newest snapshot of etcd there, and print the recovery time and the age of the data")
 	flags.BoolVar(&f.keep, "keep", false, "keep the cluster and its region running, and print how to use them")
+	flags.BoolVar(&f.offline, "offline", false, offlineUsage)
 	cmd.MarkFlagsMutuallyExclusive("fault", "faults", "restore-drill")
 	return cmd
 }
 
 // rehearse plays the life of an estate, or a restore drill.
 func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d *drill) error {
+	if err := canSimulate(e.HasMetal()); err != nil {
+		return err
+	}
 	if f.nodes == "real" && (e.Public() || e.HasMetal()) {
 		return outcome.Refuse("real nodes have no public addresses", "in the region these are loopback addresses of this machine, and nodes of "+e.Name+" need one",
 			"remove --nodes real")
@@ -109,13 +115,16 @@ func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d
 	if err != nil {
 		return err
 	}
+	if err := a.equip(ctx, stage, e, f); err != nil {
+		return err
+	}
 	if d != nil {
 		if err := errors.Join(stage.Reads(d.secrets, e.Talos.Version, time.Now()), stage.HasImage(e)); err != nil {
 			return err
 		}
 	}
 	a.ui.Notice(fmt.Sprintf("rehearsing %s in %s, %g times real speed", e.Name, dir, f.speed))
-	further := []string{"--nodes", f.nodes}
+	further := []string{"--nodes", f.nodes, fmt.Sprint("--offline=", f.offline)}
 	if d != nil && !f.keep {
 		further = append(further, "--forget")
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,7 +75,7 @@ const nodesUsage = "simulated or real: real nodes run Talos itself (see docs/sim
 type simFlags struct {
 	listen, dir, faults, seed, project, region, zone, log, nodes string
 	speed                                                        float64
-	forget                                                       bool
+	forget, offline                                              bool
 }
 
 func (a *app) simServeCommand() *cobra.Command {
@@ -84,7 +85,8 @@ func (a *app) simServeCommand() *cobra.Command {
 		Short: "Run a simulated region in the foreground",
 		Long: `Run a simulated region in the foreground. It answers on one loopback port and keeps
 its disks in a folder. "bastide sim env" prints the variables that point clients to
-it. Its pages under /sim/ show every call and the whole state.`,
+it. Its pages under /sim/ show every call and the whole state. When a node needs
+a version of Kubernetes that this machine lacks, the region downloads it.`,
 		Example: `  bastide sim serve --speed 20 &
   eval "$(bastide sim env)"
   scw instance server list`,
@@ -100,7 +102,9 @@ it. Its pages under /sim/ show every call and the whole state.`,
 	flags.StringVar(&f.region, "region", "fr-par", "default region of sim env")
 	flags.StringVar(&f.zone, "zone", "fr-par-1", "default zone of sim env")
 	flags.StringVar(&f.nodes, "nodes", "simulated", nodesUsage)
+	completes(cmd, "nodes", "simulated", "real")
 	flags.StringVar(&f.log, "log", "", "file for the simulator's own log; empty keeps none")
+	flags.BoolVar(&f.offline, "offline", false, offlineUsage)
 	flags.BoolVar(&f.forget, "forget", false, "end when standard input closes, and delete the folder")
 	_ = flags.MarkHidden("forget") // for restore drills, whose region holds the user's data
 	return cmd
@@ -111,6 +115,7 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 	if err != nil {
 		return err
 	}
+	o.Kubernetes = a.kubernetes(f.offline).Folder
 	if f.forget {
 		var end context.CancelFunc
 		ctx, end = context.WithCancel(ctx)
@@ -131,7 +136,7 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 }
 
 func (f simFlags) options(getenv func(string) string) (sim.Options, error) {
-	if err := checkSpeed(f.speed); err != nil {
+	if err := cmp.Or(canSimulate(false), checkSpeed(f.speed)); err != nil {
 		return sim.Options{}, err
 	}
 	host, _, err := net.SplitHostPort(f.listen)
@@ -204,14 +209,8 @@ func (f simFlags) programs(o *sim.Options, getenv func(string) string) error {
 	if len(o.Seed.Snapshots) > 0 {
 		talos = o.Seed.Snapshots[0].Image.Version
 	}
-	if o.Real, err = realNodes(f.nodes, talos, "", getenv); err != nil || o.Real != nil {
-		return err
-	}
-	if o.Kubernetes, err = node.FindKubernetes(func(name string) (string, error) { return program.Find(getenv, name) }); err != nil {
-		return outcome.Refuse("a program of Kubernetes was not found", err.Error()+", and the simulated control plane nodes run the real ones",
-			"build them with make tools, or name their folder in BASTIDE_TOOLS")
-	}
-	return nil
+	o.Real, err = realNodes(f.nodes, talos, "", getenv)
+	return err
 }
 
 // realNodes finds the programs of real nodes and refuses versions that they cannot run. An empty

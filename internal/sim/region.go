@@ -51,8 +51,7 @@ type Options struct {
 	Faults    fault.Script
 	// EtcdProgram is the command that runs this program as an etcd member.
 	EtcdProgram []string
-	// Kubernetes are the programs that node.FindKubernetes finds.
-	Kubernetes map[string]string
+	Kubernetes  node.Kubernetes
 	// Charts is a folder with packed Helm charts. The region also offers those in Dir/charts.
 	Charts string
 	// Real are the programs of real Talos nodes, by name. With them the Instances run

@@ -24,6 +24,7 @@ type Options struct {
 	UserAgent string
 	Transport http.RoundTripper // nil means http.DefaultTransport
 	Notice    func(string)      // gets what is downloaded; optional
+	Offline   bool              // download nothing
 }
 
 // client makes the calls of one download.

@@ -152,10 +152,13 @@ func (c Chart) agrees(digest string) error {
 
 func (c Chart) file(dir string) string {
 	if c.Name == "" { // others can end in the same name
-		return filepath.Join(dir, CacheDir, digestOf([]byte(c.Repository))[len("sha256:"):][:12]+"-"+path.Base(c.Repository))
+		return filepath.Join(dir, CacheDir, short(c.Repository)+"-"+path.Base(c.Repository))
 	}
 	return filepath.Join(dir, CacheDir, c.Name+"-"+c.Version+".tgz")
 }
+
+// short is a name for a file that stands for any text.
+func short(text string) string { return digestOf([]byte(text))[len("sha256:"):][:12] }
 
 func digestOf(archive []byte) string {
 	sum := sha256.Sum256(archive)
@@ -165,9 +168,29 @@ func digestOf(archive []byte) string {
 // Download gets the charts and manifests that are not in the cache, and pins them. It makes no call if all
 // are there. If one fails, it still gets the others.
 func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) error {
+	return download(ctx, o, e.Dir, charts)
+}
+
+// In says whether the cache of an environment's folder has the chart.
+func (c Chart) In(dir string) bool {
+	_, err := c.read(dir)
+	return err == nil
+}
+
+// Shared reads a chart from a cache that belongs to no environment, and downloads it if it is not there. Each
+// has a folder of its own, because two repositories can have charts of the same name.
+func Shared(ctx context.Context, o Options, cache string, c Chart) ([]byte, error) {
+	dir := filepath.Join(cache, short(strings.Join([]string{c.Repository, c.Name, c.Version, c.Digest}, " ")))
+	if err := download(ctx, o, dir, []Chart{c}); err != nil {
+		return nil, err
+	}
+	return c.read(dir)
+}
+
+func download(ctx context.Context, o Options, dir string, charts []Chart) error {
 	var missing []Chart
 	for _, c := range charts {
-		if _, err := c.read(e.Dir); errors.Is(err, ErrMissing) {
+		if _, err := c.read(dir); errors.Is(err, ErrMissing) {
 			missing = append(missing, c)
 		} else if err != nil {
 			return err
@@ -176,11 +199,14 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 	if len(missing) == 0 {
 		return nil
 	}
+	if o.Offline {
+		return outcome.Refuse(missing[0].String()+" is not downloaded yet", "--offline forbids the download", "run the command once without --offline")
+	}
 	client, err := newClient(o)
 	if err != nil {
 		return err
 	}
-	lock, err := readLock(e.Dir)
+	lock, err := readLock(dir)
 	if err != nil {
 		return err
 	}
@@ -188,7 +214,7 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 	lock = lock.only(charts)
 	var failed error
 	for _, c := range missing {
-		found, err := client.add(ctx, e.Dir, c, lock.find(c))
+		found, err := client.add(ctx, dir, c, lock.find(c))
 		if err != nil && ctx.Err() != nil {
 			return err
 		}
@@ -197,7 +223,7 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 			continue
 		}
 		lock = lock.with(found)
-		if err := lock.write(e.Dir); err != nil {
+		if err := lock.write(dir); err != nil {
 			return err
 		}
 	}

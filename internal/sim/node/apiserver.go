@@ -68,13 +68,26 @@ func (a *apiserver) once(ctx context.Context, version string, restarts int) erro
 	for k, v := range n.config().K8sAPIServerConfig().Env() {
 		env = append(env, k+"="+v)
 	}
-	n.logOf(k8sres.APIServerID).renew()
-	c, err := n.launch(append([]string{n.farm.opt.Kubernetes[k8sres.APIServerID], egress}, flags...), env, n.logOf(k8sres.APIServerID))
+	c, err := n.launchPod(ctx, k8sres.APIServerID, append([]string{egress}, flags...), env)
 	if err != nil {
 		return err
 	}
 	defer n.serve(n.apiPort())()
 	return n.tend(ctx, c, run{k8sres.APIServerID, version, restarts}, n.apiPort(), "/readyz")
+}
+
+// launchPod starts the program of a static pod, in the version of its image.
+func (n *node) launchPod(ctx context.Context, name string, flags, env []string) (*child, error) {
+	if n.farm.opt.Kubernetes == nil {
+		return nil, errors.New("this region runs no programs of Kubernetes")
+	}
+	dir, err := n.farm.opt.Kubernetes(ctx, imageTag(n.podImage(name)))
+	n.logOf(name).renew()
+	if err != nil {
+		n.logOf(name).add(err.Error())
+		return nil, err
+	}
+	return n.launch(append([]string{filepath.Join(dir, name)}, flags...), env, n.logOf(name))
 }
 
 // flags renders the API server's flags as Talos does.

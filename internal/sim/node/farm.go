@@ -29,11 +29,10 @@ type Options struct {
 	// EtcdProgram starts this program again so that it calls RunEtcd with the arguments
 	// that follow.
 	EtcdProgram []string
-	// Kubernetes has the paths of the programs that FindKubernetes finds, by name.
-	Kubernetes map[string]string
-	Log        *slog.Logger
-	Host       *host.Host // gets the processes that end; may be nil
-	Faults     Faults
+	Kubernetes  Kubernetes
+	Log         *slog.Logger
+	Host        *host.Host // gets the processes that end; may be nil
+	Faults      Faults
 	// Programs play the programs of images, by repository.
 	Programs map[string]container.Program
 	Cloud    string        // address of Scaleway's API, for those programs
@@ -44,18 +43,9 @@ type Options struct {
 	Halted func(serverID string)
 }
 
-// FindKubernetes finds the programs of Kubernetes that control plane nodes run.
-func FindKubernetes(find func(name string) (path string, err error)) (map[string]string, error) {
-	found := map[string]string{}
-	for _, name := range staticPods {
-		path, err := find(name)
-		if err != nil {
-			return nil, err
-		}
-		found[name] = path
-	}
-	return found, nil
-}
+// Kubernetes returns the folder with the control plane's programs of a version, such as v1.36.3. It may have to
+// download them, as a real node pulls an image.
+type Kubernetes func(ctx context.Context, version string) (dir string, err error)
 
 // Faults makes calls of the Talos API fail.
 type Faults interface {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -59,8 +60,7 @@ func (n *node) runManager(name string, port int) func(context.Context, string, i
 			own = append(own, n.hurry()...)
 			last = append(last, "--use-service-account-credentials=false") // forty accounts with a token each take seconds
 		}
-		n.logOf(name).renew()
-		c, err := n.launch(append(append(append([]string{n.farm.opt.Kubernetes[name]}, own...), n.podFlags(name)...), last...), nil, n.logOf(name))
+		c, err := n.launchPod(ctx, name, slices.Concat(own, n.podFlags(name), last), nil)
 		if err != nil {
 			return err
 		}

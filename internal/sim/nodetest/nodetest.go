@@ -3,8 +3,10 @@ package nodetest
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"bastide/internal/sim/node"
@@ -29,10 +31,13 @@ func Main(m *testing.M) {
 func Program() string { return cmp.Or(os.Getenv("BASTIDE"), os.Args[0]) }
 
 // Kubernetes are the programs of Kubernetes that simulated control plane nodes run.
-func Kubernetes(t program.Test) map[string]string {
+func Kubernetes(t program.Test) node.Kubernetes {
 	t.Helper()
-	found, _ := node.FindKubernetes(func(name string) (string, error) { return program.Need(t, name), nil })
-	return found
+	var dir string
+	for _, name := range program.Kubernetes {
+		dir = filepath.Dir(program.Need(t, name))
+	}
+	return func(context.Context, string) (string, error) { return dir, nil }
 }
 
 // Etcd is the command that starts a simulated node's etcd.

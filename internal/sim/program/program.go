@@ -8,27 +8,39 @@ import (
 	"path/filepath"
 )
 
+// Kubernetes are the programs that simulated control plane nodes run.
+var Kubernetes = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"}
+
+// Cache is the folder for what is built or downloaded once: BASTIDE_CACHE, or else ~/.cache/bastide.
+func Cache(getenv func(string) string) (string, error) {
+	if dir := getenv("BASTIDE_CACHE"); dir != "" {
+		return filepath.Abs(dir)
+	}
+	home, err := os.UserHomeDir()
+	return filepath.Join(home, ".cache", "bastide"), err
+}
+
 // Dir is the folder of make's programs: BASTIDE_TOOLS, or else the cache's bin folder.
 func Dir(getenv func(string) string) string {
 	if dir := getenv("BASTIDE_TOOLS"); dir != "" {
 		return dir
 	}
-	if dir := getenv("BASTIDE_CACHE"); dir != "" {
-		return filepath.Join(dir, "bin")
-	}
-	if home, err := os.UserHomeDir(); err == nil {
-		return filepath.Join(home, ".cache", "bastide", "bin")
+	if cache, err := Cache(getenv); err == nil {
+		return filepath.Join(cache, "bin")
 	}
 	return ""
 }
 
-// Find looks for a program in that folder, then in PATH.
+// In says whether a folder has a program.
+func In(dir, name string) bool {
+	info, err := os.Stat(filepath.Join(dir, name))
+	return err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+}
+
+// Find looks for a program in the folder of make's programs, then in PATH.
 func Find(getenv func(string) string, name string) (string, error) {
-	if dir := Dir(getenv); dir != "" {
-		file := filepath.Join(dir, name)
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
-			return file, nil
-		}
+	if dir := Dir(getenv); dir != "" && In(dir, name) {
+		return filepath.Join(dir, name), nil
 	}
 	if file, err := exec.LookPath(name); err == nil {
 		return file, nil

@@ -72,7 +72,7 @@ func newWorld(t *testing.T, change func(*estate.Estate)) *world {
 }
 
 // newWorldWith is a world with these programs of Kubernetes; without them there is no API.
-func newWorldWith(t *testing.T, kubernetes map[string]string, change func(*estate.Estate)) *world {
+func newWorldWith(t *testing.T, kubernetes node.Kubernetes, change func(*estate.Estate)) *world {
 	t.Helper()
 	prefix := func(s string) estate.Prefix { return estate.Prefix{Prefix: netip.MustParsePrefix(s)} }
 	w := &world{t: t, limits: limits, fabric: fabric.New(), gateway: netip.MustParseAddr("203.0.113.7"), estate: &estate.Estate{
