@@ -4,6 +4,7 @@ BIN   := $(CURDIR)/bin
 CACHE := $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide)
 TOOLS := $(CACHE)/bin
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+LDFLAGS := -s -w -X bastide/internal/cli.Version=$(VERSION)
 export BASTIDE_TOOLS := $(TOOLS)
 
 # The same flags for all that is built, except with the race detector, so that it is compiled once.
@@ -19,7 +20,11 @@ KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
 
 build: ## the binary, as it is released
 	@mkdir -p $(BIN)
-	go build -ldflags "-s -w -X bastide/internal/cli.Version=$(VERSION)" -o $(BIN)/bastide ./cmd/bastide
+	go build -ldflags "$(LDFLAGS)" -o $(BIN)/bastide ./cmd/bastide
+
+.PHONY: release
+release: ## binaries, packages, SBOMs and checksums in dist/; see docs/install.md
+	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
 
 # Rehearse the example estate from nothing: no account, no network.
 rehearse: ## create and destroy examples/private in a simulated region; ARGS=--keep leaves it running

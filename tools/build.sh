@@ -12,7 +12,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 etcd coredns staticcheck)
+programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 etcd coredns staticcheck cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
 # Pure Go, as these projects release them: no C compiler needed, runs on any Linux.
 export CGO_ENABLED=0 GOWORK=off
@@ -63,6 +63,10 @@ recipe() {
 		;;
 	staticcheck)
 		module=staticcheck package=honnef.co/go/tools/cmd/staticcheck
+		cost='about half a minute'
+		;;
+	cyclonedx-gomod)
+		module=sbom package=github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
 		cost='about half a minute'
 		;;
 	*) return 1 ;;
