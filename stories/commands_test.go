@@ -28,6 +28,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"readme":    readme,
 	"commands":  pageCommands,
 	"shut":      shut,
+	"terminal":  terminal,
 	"region":    region,
 	"mirror":    mirror,
 	"mask":      mask,

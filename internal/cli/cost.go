@@ -46,6 +46,10 @@ func (a *app) fileOnly(s *session.Session, offline bool, so string) (bool, error
 	if offline {
 		return true, nil
 	}
+	if len(s.Estate.Placeholders()) > 0 {
+		a.ui.Notice("the file has placeholders, so " + so)
+		return true, nil
+	}
 	none, err := s.Offline()
 	if none && err == nil {
 		a.ui.Notice("there is no API key, so " + so)

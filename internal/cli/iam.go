@@ -43,6 +43,9 @@ bastide itself does not change IAM. This command only reads the file.`,
 			if err != nil {
 				return err
 			}
+			if err := e.Complete(); err != nil {
+				return err
+			}
 			needed := iam.Needed(e)
 			if len(args) == 2 {
 				needed = slices.DeleteFunc(needed, func(v iam.Application) bool { return v.Name != e.Name+"-"+args[1] })

@@ -152,6 +152,7 @@ Exit codes:
 		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")
 	})
 	root.AddCommand(
+		a.initCommand(),
 		a.validateCommand(), a.schemaCommand(), a.planCommand(), a.upCommand(), a.upgradeCommand(), a.restoreCommand(), a.statusCommand(), a.watchCommand(), a.doctorCommand(),
 		a.destroyCommand(), a.unlockCommand(), a.autoscaleCommand(),
 		a.costCommand(), a.graphCommand(), a.iamCommand(),

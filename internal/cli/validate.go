@@ -35,8 +35,11 @@ func (a *app) validateCommand() *cobra.Command {
 			for _, w := range warnings {
 				a.ui.Warn(w)
 			}
+			for _, p := range e.Placeholders() {
+				a.ui.Warn(p.Error())
+			}
 			a.ui.Result("validated", fmt.Sprintf("%s is valid: %d nodes", e.Name, len(e.Nodes())),
-				validated{e.Name, len(e.Nodes()), append(estate.Problems{}, e.Warnings()...)})
+				validated{e.Name, len(e.Nodes()), append(estate.Problems{}, append(e.Warnings(), e.Placeholders()...)...)})
 			return nil
 		},
 	})

@@ -40,7 +40,7 @@ func (e *Estate) RelativeFiles() []string {
 		}
 	}
 	for _, entry := range e.Admin.SSHKeys {
-		if !isInlineSSHKey(entry) && !filepath.IsAbs(entry) && !strings.HasPrefix(entry, "~/") {
+		if !IsInlineSSHKey(entry) && !filepath.IsAbs(entry) && !strings.HasPrefix(entry, "~/") {
 			out = append(out, entry)
 		}
 	}
@@ -146,7 +146,7 @@ func (s *source) sshKeyLine(e *Estate, f namedFile) (string, bool) {
 	if s.silenced(f.path) {
 		return "", false
 	}
-	if isInlineSSHKey(f.file) {
+	if IsInlineSSHKey(f.file) {
 		line, what, _ := publicKey([]byte(f.file))
 		return line, what == ""
 	}

@@ -81,14 +81,14 @@ func (s *source) validateAdminRanges(ranges []Prefix, open bool) {
 
 var inlineSSHKey = regexp.MustCompile(`^(ssh|ecdsa|sk)-\S+\s|\s(ssh|ecdsa|sk)-\S+\s`)
 
-// isInlineSSHKey distinguishes a key from the path of a key file.
-func isInlineSSHKey(entry string) bool { return inlineSSHKey.MatchString(entry) }
+// IsInlineSSHKey distinguishes a key from the path of a key file.
+func IsInlineSSHKey(entry string) bool { return inlineSSHKey.MatchString(entry) }
 
 func (s *source) validateSSHKey(path, entry string) {
 	switch {
 	case entry == "":
 		s.refuse(path, "is empty", "an empty element names no key", "write a public key, or the path of its file")
-	case isInlineSSHKey(entry):
+	case IsInlineSSHKey(entry):
 		if _, what, why := publicKey([]byte(entry)); what != "" {
 			s.refuse(path, what, why, "copy the one line of the .pub file")
 		}

@@ -44,6 +44,9 @@ func zoneHint(region string) string {
 	return "choose another region: no zone of " + region + " has all that an estate needs"
 }
 
+// Zones are all zones that an estate can use.
+func Zones() []string { return usableZones(regions...) }
+
 // usableZones are the zones of the given regions that an estate can use.
 func usableZones(in ...string) []string {
 	var out []string

@@ -229,10 +229,13 @@ func (b *Bill) settle() {
 }
 
 // Monthly is the monthly price of a resource in the table; 0 if it has none.
-func Monthly(spec blueprint.Spec) (month Amount) {
+func Monthly(spec blueprint.Spec) Amount { return Table().Monthly(spec) }
+
+// Monthly is the same in this book.
+func (b Book) Monthly(spec blueprint.Spec) (month Amount) {
 	parts, _ := Parts(spec)
 	for _, p := range parts {
-		cost, _, _ := Table().cost(p)
+		cost, _, _ := b.cost(p)
 		month += cost.Month
 	}
 	return month

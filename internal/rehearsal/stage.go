@@ -57,8 +57,13 @@ func DefaultDir(name string) string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("bastide-rehearsal-%d", os.Getuid()), name)
 }
 
+// complete replaces the placeholders of a new file, which up refuses.
+var complete = strings.NewReplacer(estate.PlaceholderProject, "11111111-1111-4111-8111-111111111111", estate.PlaceholderAdmin, "203.0.113.255/32")
+
 // Build creates the stage. It replaces an earlier one, unless its region still runs.
 func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
+	e = new(*e)
+	e.Scaleway.Project = complete.Replace(e.Scaleway.Project)
 	var zones []scw.Zone
 	for _, z := range e.NodeZones() {
 		zones = append(zones, scw.Zone(z))
@@ -190,6 +195,7 @@ func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	text = []byte(complete.Replace(string(text)))
 	var identities strings.Builder
 	for _, theirs := range e.Secrets.Recipients {
 		identity, recipient, err := standIn(theirs)

@@ -145,7 +145,7 @@ func (c *Cloud) checkStock(ctx context.Context, wanted map[string][]string) (war
 	if len(wanted) == 0 {
 		return nil, nil
 	}
-	stock, err := c.stock(ctx)
+	stock, err := c.Stock(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -164,8 +164,8 @@ func (c *Cloud) checkStock(ctx context.Context, wanted map[string][]string) (war
 	return warnings, nil
 }
 
-// stock reads the availability of every type in the zone.
-func (c *Cloud) stock(ctx context.Context) (map[string]instance.ServerTypesAvailability, error) {
+// Stock reads the availability of every type in the zone.
+func (c *Cloud) Stock(ctx context.Context) (map[string]instance.ServerTypesAvailability, error) {
 	type named struct {
 		name  string
 		stock instance.ServerTypesAvailability

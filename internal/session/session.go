@@ -160,6 +160,9 @@ func (s *Session) Bundle() (*vault.Bundle, error) {
 
 func (s *Session) Cloud(ctx context.Context) (*scaleway.Cloud, error) {
 	if s.cloud == nil {
+		if err := s.Estate.Complete(); err != nil {
+			return nil, err
+		}
 		o := s.reach()
 		o.Decorators = append(o.Decorators, api.Guard(s.beforeChange))
 		c, warnings, err := scaleway.New(ctx, o)

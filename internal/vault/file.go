@@ -24,6 +24,9 @@ const FileName = "secrets.age"
 // IdentityVariable is the environment variable with the path of the age identity file.
 const IdentityVariable = "BASTIDE_AGE_IDENTITY"
 
+// IdentityName is the age identity next to the bundle, which bastide init writes.
+const IdentityName = "age.key"
+
 // File is the encrypted bundle of one environment.
 type File struct {
 	Path       string   // usually ENV/secrets.age
@@ -97,8 +100,22 @@ func (f File) Sealed() ([]byte, error) {
 	return sealed, nil
 }
 
-// Load decrypts the bundle.
+// Load decrypts the bundle. It uses the identity next to it if the user names none, or one that does not fit.
 func (f File) Load(keys Keys, now time.Time) (*Bundle, error) {
+	beside := filepath.Join(filepath.Dir(f.Path), IdentityName)
+	if _, err := os.Stat(beside); err != nil {
+		return f.load(keys, now)
+	}
+	if keys.IdentityFile != "" {
+		if b, err := f.load(keys, now); !errors.Is(err, errNoMatch) {
+			return b, err
+		}
+	}
+	keys.IdentityFile = beside
+	return f.load(keys, now)
+}
+
+func (f File) load(keys Keys, now time.Time) (*Bundle, error) {
 	sealed, err := f.Sealed()
 	if err != nil {
 		return nil, err
@@ -167,6 +184,16 @@ func (f File) write(b *Bundle) error {
 			"make sure that its directory is writable and has room").Because(err)
 	}
 	return nil
+}
+
+// Create writes a new file as safely as a bundle: it appears whole or not at all, and replaces none.
+func Create(path string, content []byte, mode fs.FileMode) error {
+	return File{Path: path}.place(content, func(from, to string) error {
+		if err := os.Chmod(from, mode); err != nil {
+			return err
+		}
+		return os.Link(from, to)
+	})
 }
 
 // place writes the file under another name and then links it. Unlike a rename, a link

@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+	"mvdan.cc/sh/v3/syntax"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/ui"
+	"bastide/internal/wizard"
+)
+
+// initialized is the JSON output of init.
+type initialized struct {
+	Estate       string          `json:"estate"`
+	Files        []wizard.File   `json:"files"`
+	Placeholders estate.Problems `json:"placeholders"`
+	Next         []string        `json:"next"`
+}
+
+func (a *app) initCommand() *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "init DIR",
+		Args:  cobra.ExactArgs(1),
+		Short: "Write a new environment: its file, its keys and its secrets",
+		Long: `Ask eight questions at most, and write a new environment: a commented estate.yaml, its
+schema for your editor, an age key, the secrets bundle and a .gitignore. A flag answers
+its question. init replaces no file, and changes nothing at Scaleway.
+
+With an API key, init offers your projects and SSH keys, with today's stock and prices.
+It also works without one: placeholders for the project and for your address are enough
+for rehearsals.`,
+		Example: `  bastide init envs/staging
+  bastide init demo --yes
+  bastide init poc --yes --from public --zone nl-ams-1 --admin 198.51.100.7`,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.initialize(cmd, args[0], yes) },
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask; take the default where no flag answers")
+	for _, s := range wizard.Settings {
+		cmd.Flags().String(s.Flag, "", s.Usage)
+		if s.Values != nil {
+			completes(cmd, s.Flag, s.Values...)
+		}
+	}
+	return cmd
+}
+
+func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
+	c := wizard.Config{Dir: dir, Home: a.getenv("HOME"), Given: map[string]string{}, Notice: a.ui.Notice,
+		API: api.Options{UserAgent: "bastide/" + Version}}
+	for _, s := range wizard.Settings {
+		if f := cmd.Flag(s.Flag); f.Changed {
+			c.Given[s.Flag] = f.Value.String()
+		}
+	}
+	if !yes {
+		if !a.questions().Interactive() {
+			return outcome.Refuse("nothing was done", "there is no terminal to answer on",
+				"run the command again with --yes; bastide init --help lists the defaults and their flags")
+		}
+		c.Ask = a.questions().Choose
+		a.ui.Notice("type the number of a choice or your own value; Enter takes the one in brackets")
+	}
+	r, err := wizard.Run(cmd.Context(), c)
+	if err == nil {
+		a.showEnvironment(dir, r)
+	}
+	return err
+}
+
+func (a *app) showEnvironment(dir string, r *wizard.Result) {
+	e := r.Estate
+	for _, w := range e.Warnings() {
+		a.ui.Warn(w.Error())
+	}
+	doc := initialized{Estate: e.Name, Files: r.Files, Placeholders: append(estate.Problems{}, e.Placeholders()...)}
+	var text strings.Builder
+	out := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(out, "\n%s is a %s estate of %s in %s\n%s\n\n", e.Name, e.Network.Mode, ui.Plural(len(e.Nodes()), "node", "nodes"),
+		e.Scaleway.Zones[0], r.Bill.Sentence())
+	for _, f := range r.Files {
+		done := "wrote"
+		if f.Kept {
+			done = "kept"
+		}
+		fmt.Fprintf(out, "  %s\t%s\t%s\n", done, f.Path, f.What)
+	}
+	if len(doc.Placeholders) > 0 {
+		fmt.Fprintln(out, "\nyou can rehearse now; for a real account, replace each PLACEHOLDER in the file:")
+	}
+	for _, p := range doc.Placeholders {
+		fmt.Fprintf(out, "  %s\t%s\n", p.Path, p.Hint)
+	}
+	if quoted, err := syntax.Quote(dir, syntax.LangPOSIX); err == nil {
+		dir = quoted
+	}
+	doc.Next = []string{"bastide rehearse " + dir, "bastide iam " + dir, "bastide up " + dir}
+	fmt.Fprintf(out, `
+next:
+  %s	# try it in a simulated region, for free
+  %s	# print the commands that create its API keys
+  %s	# see the plan, and create it at Scaleway`, doc.Next[0], doc.Next[1], doc.Next[2])
+	_ = out.Flush() // into memory
+	a.ui.Result("initialized", text.String(), doc)
+}

@@ -1,0 +1,145 @@
+package wizard
+
+import (
+	"bytes"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/estate"
+)
+
+// kubernetes is the version of a new estate, as in the examples.
+const kubernetes = "1.36.3"
+
+// Answers that are no values of the file.
+const (
+	later  = "later" // leave a placeholder
+	newKey = "new"   // create an SSH key
+)
+
+// answers are all that differs between new files, as the user typed it.
+type answers struct {
+	Name, Mode, Project, Zone       string
+	ControlPlanes, ControlPlaneType string
+	Workers, WorkerType             string
+	Admin, SSHKey                   string
+	Recipient, Talos, Kubernetes    string
+}
+
+// defaults make a valid file, so that each answer can be checked alone.
+func defaults(dir, recipient string) answers {
+	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
+		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO", Admin: later, SSHKey: newKey,
+		Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest, Kubernetes: kubernetes}
+}
+
+var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
+
+// nameOf turns the name of a folder into that of an estate.
+func nameOf(dir string) string {
+	if abs, err := filepath.Abs(dir); err == nil {
+		dir = abs
+	}
+	name := strings.Trim(notInNames.ReplaceAllString(strings.ToLower(filepath.Base(dir)), "-"), "-")
+	if name == "" || name[0] < 'a' {
+		name = "estate-" + name
+	}
+	return strings.TrimRight(name[:min(len(name), estate.MaxNameLength)], "-")
+}
+
+func (a answers) Region() string { return strings.TrimRight(a.Zone, "-0123456789") }
+
+// Ranges are the admin's addresses. A single address becomes a range of one.
+func (a answers) Ranges() []string {
+	if a.Admin == later {
+		return []string{estate.PlaceholderAdmin}
+	}
+	ranges := strings.Fields(strings.ReplaceAll(a.Admin, ",", " "))
+	for i, r := range ranges {
+		if addr, err := netip.ParseAddr(r); err == nil {
+			ranges[i] = netip.PrefixFrom(addr, addr.BitLen()).String()
+		}
+	}
+	return ranges
+}
+
+// KeyEntry is the entry of admin.sshKeys. A path that the user typed starts at the working directory,
+// and one in the file does not.
+func (a answers) KeyEntry() (string, error) {
+	switch {
+	case a.SSHKey == newKey:
+		return sshKeyFile + ".pub", nil
+	case strings.HasPrefix(a.SSHKey, "~/"), estate.IsInlineSSHKey(a.SSHKey):
+		return a.SSHKey, nil
+	}
+	return filepath.Abs(a.SSHKey)
+}
+
+//go:embed estate.yaml.tmpl
+var fileTemplate string
+
+// file returns the text of the estate file and what it says. The error is that of bastide validate.
+func (a answers) file() ([]byte, *estate.Estate, error) {
+	if a.Project == later {
+		a.Project = estate.PlaceholderProject
+	}
+	t, err := template.New("").Funcs(template.FuncMap{"yaml": scalar, "number": number,
+		"placeholder": func(s string) bool { return s == estate.PlaceholderProject || s == estate.PlaceholderAdmin },
+	}).Parse(fileTemplate)
+	if err != nil {
+		return nil, nil, err
+	}
+	var text bytes.Buffer
+	if err := t.Execute(&text, a); err != nil {
+		return nil, nil, err
+	}
+	e, err := estate.Parse("", text.Bytes())
+	return text.Bytes(), e, err
+}
+
+// scalar writes any text as one value of YAML.
+func scalar(s string) string {
+	if plain, err := yaml.Marshal(s); err == nil && string(plain) == s+"\n" {
+		return s
+	}
+	return strconv.Quote(s)
+}
+
+func number(s string) string {
+	if n, err := strconv.Atoi(s); err == nil {
+		return strconv.Itoa(n)
+	}
+	return scalar(s)
+}
+
+// check says what is wrong with the answers, or with the file of the SSH key.
+func (a answers) check(home string) error {
+	if !slices.Contains(estate.Zones(), a.Zone) {
+		return errors.New("an estate cannot use that zone; write one of " + strings.Join(estate.Zones(), ", "))
+	}
+	if _, _, err := a.file(); err != nil || a.SSHKey == newKey || estate.IsInlineSSHKey(a.SSHKey) {
+		return err
+	}
+	path := a.SSHKey
+	if rest, ok := strings.CutPrefix(path, "~/"); ok {
+		path = filepath.Join(home, rest)
+	}
+	key, err := estate.ReadFile(path, maxFile)
+	if err != nil {
+		return fmt.Errorf("%w; name the file of a public SSH key, or write %s", err, newKey)
+	}
+	if a.SSHKey = strings.TrimSpace(string(key)); !estate.IsInlineSSHKey(a.SSHKey) {
+		return errors.New(path + " is not a public SSH key; name the file that ends in .pub")
+	}
+	return a.check(home)
+}

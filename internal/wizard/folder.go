@@ -1,0 +1,193 @@
+package wizard
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/vault"
+)
+
+const (
+	sshKeyFile = "ssh.key"
+	schemaFile = "estate.schema.json"
+	maxFile    = 1 << 20
+)
+
+// ignored is what git must not see. A killed run can leave a key in a temporary file, .secrets-*.
+const ignored = `# bastide: private keys, credentials and caches. secrets.age is encrypted: commit it.
+/age.key
+/ssh.key
+/.secrets-*
+/kubeconfig
+/talosconfig
+/.charts/
+`
+
+// File is one file of a new environment.
+type File struct {
+	Path string `json:"path"`
+	What string `json:"what"`
+	Kept bool   `json:"kept"` // it existed before
+}
+
+// folder is where the environment goes, with its age key: the one that is there, or a new one.
+type folder struct {
+	dir       string
+	identity  vault.Secret // empty if the folder has one
+	recipient string
+}
+
+func (f *folder) path(name string) string { return filepath.Join(f.dir, name) }
+
+func (f *folder) has(name string) bool {
+	_, err := os.Lstat(f.path(name))
+	return err == nil
+}
+
+// openFolder refuses a folder in which init cannot begin or continue. It writes nothing.
+func openFolder(dir string) (*folder, error) {
+	f := &folder{dir: dir}
+	if _, err := os.ReadDir(dir); dir == "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, outcome.Refuse(fmt.Sprintf("%q cannot be the folder of an environment", dir), "", "name another folder").Because(err)
+	}
+	if f.has(estate.FileName) {
+		return nil, outcome.Refuse(f.path(estate.FileName)+" exists already", "init replaces no file", "edit it, or name another folder")
+	}
+	for name, key := range map[string]string{vault.FileName: vault.IdentityName, sshKeyFile + ".pub": sshKeyFile} {
+		if f.has(name) && !f.has(key) {
+			return nil, outcome.Refuse(f.path(name)+" exists without "+key, "a new key would not fit it", "put its key there, or name another folder")
+		}
+	}
+	if f.has(vault.IdentityName) {
+		return f, f.readIdentity()
+	}
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return nil, err
+	}
+	f.identity, f.recipient = vault.NewSecret(key.String()), key.Recipient().String()
+	return f, nil
+}
+
+// readIdentity takes the age key of an earlier run, or one that the user put there.
+func (f *folder) readIdentity() error {
+	path := f.path(vault.IdentityName)
+	text, _ := estate.ReadFile(path, maxFile)
+	if keys, err := age.ParseIdentities(bytes.NewReader(text)); err == nil { // its error may quote a key
+		switch key := keys[0].(type) {
+		case *age.X25519Identity:
+			f.recipient = key.Recipient().String()
+		case *age.HybridIdentity:
+			f.recipient = key.Recipient().String()
+		}
+	}
+	if f.recipient == "" {
+		return outcome.Refuse(path+" cannot be used", "it is not a readable age key without a passphrase", "move it away, or name another folder")
+	}
+	if !f.has(vault.FileName) {
+		return nil
+	}
+	bundle := vault.File{Path: f.path(vault.FileName)}
+	if _, err := bundle.Load(vault.Keys{}, time.Now()); err != nil {
+		return outcome.Refuse("could not decrypt "+bundle.Path+" with "+path, "it has another key, or it is damaged",
+			"put its key there, or name another folder")
+	}
+	return nil
+}
+
+// write creates the files that are missing. Each appears whole or not at all. Git ignores the keys before
+// they exist, and estate.yaml comes last, so that another run continues an interrupted one.
+func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []File, err error) {
+	create := func(name, what string, write func(path string) error) {
+		file := File{f.path(name), what, f.has(name) && name != estate.FileName}
+		if err == nil && !file.Kept {
+			err = write(file.Path)
+		}
+		files = append(files, file)
+	}
+	if err = os.MkdirAll(f.dir, 0o755); err == nil {
+		err = ignore(f.path(".gitignore"))
+	}
+	files = append(files, File{Path: f.path(".gitignore"), What: "keeps private keys out of git"})
+	create(vault.IdentityName, "decrypts secrets.age; keep a copy in a safe place", func(path string) error {
+		return vault.Create(path, fmt.Appendf(nil, "# public key: %s\n%s\n", f.recipient, f.identity.Reveal()), 0o600)
+	})
+	if withSSHKey {
+		create(sshKeyFile, "your private SSH key", writeSSHKey)
+		create(sshKeyFile+".pub", "its public half", writePublicKey)
+	}
+	create(vault.FileName, "the cluster's secrets, encrypted; commit it", func(path string) error {
+		_, err := vault.File{Path: path, Recipients: e.Secrets.Recipients}.New(e.Talos.Version, time.Now())
+		return err
+	})
+	create(schemaFile, "for your editor", writeSchema)
+	create(estate.FileName, "the estate; read it and change it", func(path string) error { return vault.Create(path, text, 0o644) })
+	if err != nil {
+		return nil, outcome.Fail("could not write the environment "+f.dir, "", "correct that and run the command again: it continues").Because(err)
+	}
+	return files, nil
+}
+
+// ignore adds to the end of a .gitignore, where rules win over earlier ones.
+func ignore(path string) error {
+	have, err := estate.ReadFile(path, maxFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return vault.Create(path, []byte(ignored), 0o644)
+	}
+	if err != nil || bytes.HasSuffix(have, []byte(ignored)) {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString("\n" + ignored)
+	return errors.Join(err, file.Close())
+}
+
+func writeSchema(path string) error {
+	schema, err := estate.Schema()
+	if err != nil {
+		return err
+	}
+	return vault.Create(path, append(schema, '\n'), 0o644)
+}
+
+func writeSSHKey(path string) error {
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return err
+	}
+	block, err := ssh.MarshalPrivateKey(key, "")
+	if err != nil {
+		return err
+	}
+	return vault.Create(path, pem.EncodeToMemory(block), 0o600)
+}
+
+// writePublicKey derives a .pub file from the private key next to it.
+func writePublicKey(path string) error {
+	private := strings.TrimSuffix(path, ".pub")
+	text, err := estate.ReadFile(private, maxFile)
+	if err != nil {
+		return err
+	}
+	key, err := ssh.ParsePrivateKey(text)
+	if err != nil {
+		return fmt.Errorf("%s: %w", private, err)
+	}
+	return vault.Create(path, ssh.MarshalAuthorizedKey(key.PublicKey()), 0o644)
+}
