@@ -98,7 +98,7 @@ values: build ## a wrong value of each kind that a user can set costs one contro
 
 .PHONY: tofu
 tofu: build ## OpenTofu with the official provider against the simulated region; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
-	@tools/build.sh $(KUBERNETES) kubectl scw $(TOOLS)
+	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
 	@tools/charts.sh $(TOOLS)/charts
 	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 60m -v -run '^TestTofu$$' ./stories
 

@@ -40,6 +40,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"remedy":    remedy,
 	"rights":    rights,
 	"provider":  provider,
+	"leave":     leave,
 }
 
 // get is a program of the scripts: an HTTPS client that knows nothing but its

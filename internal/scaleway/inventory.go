@@ -82,6 +82,7 @@ type Inventory struct {
 	estate         string
 	keys           []*iam.SSHKey
 	keysUnreadable bool
+	listings       *found
 	snapshots      []*block.Snapshot // those that the file's snapshot name means
 	parents        map[string]string // volume -> snapshot that it was made from
 	taken          []netip.Addr      // every address in the estate's private network that is in use
