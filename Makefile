@@ -56,7 +56,7 @@ size: build ## the released binary keeps within its budget
 # without it; with it runs the rest, and a sample of these.
 # Pure functions, without goroutines, need no race detector at all.
 LIVES := bastide/internal/talos/region bastide/internal/scaleway
-PURE := bastide/bench $(addprefix bastide/internal/,estate talos/config blueprint component price picture quorum iam firewall cilium image/qcow2)
+PURE := bastide/bench bastide/site $(addprefix bastide/internal/,estate talos/config blueprint component price picture quorum iam firewall cilium image/qcow2)
 LONGEST := bastide/internal/talos bastide/internal/sim/node bastide/internal/store bastide/internal/sim/api
 unit: export BASTIDE := $(BIN)/bastide
 unit: build ## tests near the code, with the race detector; the simulated nodes' etcd is the built binary's
@@ -104,6 +104,16 @@ tofu: build ## OpenTofu with the official provider against the simulated region;
 
 judge: build nodes ## ask real and simulated nodes the same questions and say how they differ; it needs root and what docs/simulator.md lists
 	BASTIDE=$(BIN)/bastide go test ./internal/sim/judge -run '^TestRealNodes$$' -real -count=1 -timeout 30m -v $(ARGS)
+
+.PHONY: docs getting-started
+docs: ## the documentation as a site in bin/docs; a dead link fails it
+	@rm -rf $(BIN)/docs
+	go run ./site $(BIN)/docs
+
+getting-started: build ## rehearse what init writes, and run every command of docs/getting-started.md
+	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
+	@tools/charts.sh $(TOOLS)/charts
+	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 30m -v -run 'TestScenes/^getting-started$$' ./stories -whole
 
 fuzz: ## each fuzz target in turn for FUZZTIME (60s); their seeds also run with unit
 	@grep -rho --include=*_test.go '^func Fuzz[A-Za-z]*' -H internal | sed 's/:func / /' | while read -r file target; do \

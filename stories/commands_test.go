@@ -25,7 +25,6 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"code":      code,
 	"enter":     enter,
 	"recipient": recipient,
-	"readme":    readme,
 	"commands":  pageCommands,
 	"shut":      shut,
 	"terminal":  terminal,

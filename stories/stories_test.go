@@ -37,8 +37,6 @@ func TestMain(m *testing.M) {
 		os.Exit(clients())
 	case "cluster-autoscaler":
 		os.Exit(autoscaler())
-	case "age-keygen":
-		os.Exit(keygen(os.Args[2]))
 	}
 	flag.Parse()
 	if *seed == 0 {
@@ -90,7 +88,7 @@ func condition(name string) (bool, error) {
 // standIns puts the programs that TestMain plays into a folder.
 func standIns(dir string) error {
 	self, err := os.Executable()
-	for _, name := range []string{"get", "clients", "age-keygen", "cluster-autoscaler"} {
+	for _, name := range []string{"get", "clients", "cluster-autoscaler"} {
 		err = errors.Join(err, os.Symlink(self, filepath.Join(dir, name)))
 	}
 	return err
