@@ -25,9 +25,10 @@ func (a *app) planCommand() *cobra.Command {
 		Long: `Show what up would do, why, and what each step disrupts. plan changes nothing. If up
 would refuse, plan shows only what is refused; JSON has every step. If up could not
 start, plan has the same exit code as up: 3 if you need to correct something first, 4
-if something could not be read.`,
+if something could not be read. --output markdown prints a comment for a pull request.`,
 		Example: `  bastide plan envs/staging
-  bastide plan envs/staging --exit-code --output json`,
+  bastide plan envs/staging --exit-code --output json
+  bastide plan envs/staging --output markdown --report plan.html`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			debug.SetGCPercent(gcPercent)
 			return a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s *session.Session) error {
@@ -57,5 +58,5 @@ if something could not be read.`,
 		},
 	})
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
-	return cmd
+	return a.reports(cmd)
 }

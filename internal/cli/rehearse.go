@@ -16,6 +16,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
+	"bastide/internal/report"
 	"bastide/internal/sim"
 	"bastide/internal/ui"
 )
@@ -78,7 +79,7 @@ secrets bundle. The data is in the working folder while the drill runs.`,
 	flags.BoolVar(&f.keep, "keep", false, "keep the cluster and its region running, and print how to use them")
 	flags.BoolVar(&f.offline, "offline", false, offlineUsage)
 	cmd.MarkFlagsMutuallyExclusive("fault", "faults", "restore-drill")
-	return cmd
+	return a.reports(cmd)
 }
 
 // rehearse plays the life of an estate, or a restore drill.
@@ -124,6 +125,7 @@ func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d
 		}
 	}
 	a.ui.Notice(fmt.Sprintf("rehearsing %s in %s, %g times real speed", e.Name, dir, f.speed))
+	a.reportStage(e, f.speed, trouble.Story)
 	further := []string{"--nodes", f.nodes, fmt.Sprint("--offline=", f.offline)}
 	if d != nil && !f.keep {
 		further = append(further, "--forget")
@@ -152,6 +154,7 @@ func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d
 	if d != nil {
 		d.report(r, &v, f.speed)
 	}
+	r.reportFaults(ctx, f, v.Sentence)
 	a.ui.Verdict(v)
 	if f.keep && p.Access.Alive() {
 		err = a.showAccess(stage, p.Access)
@@ -176,6 +179,7 @@ type rehearser struct {
 	keep     bool
 	bars     []ui.Bar
 	checks   []ui.Check
+	played   []report.Fault
 	failed   bool
 	disaster string // that is rehearsed; empty for the whole life
 }
@@ -222,7 +226,7 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 	if r.failed {
 		return ""
 	}
-	from := r.play.Elapsed()
+	from, recorded := r.play.Elapsed(), r.record(name, args)
 	steps := map[string]time.Duration{}
 	var progress ui.Progress
 	code, words, err := r.play.Run(ctx, func(e rehearsal.Event) {
@@ -253,6 +257,7 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 		progress.End()
 	}
 	passed := err == nil && code == want
+	recorded(passed, words)
 	r.bars = append(r.bars, ui.Bar{Label: name, From: from, To: r.play.Elapsed(), Failed: !passed})
 	r.check(name, func() (bool, string) {
 		switch {

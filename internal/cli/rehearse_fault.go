@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui"
@@ -27,6 +28,7 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 		if r.failed {
 			return
 		}
+		at := time.Now()
 		args, environ, err := r.play.Prepare(ctx, r.file, act)
 		if err != nil {
 			r.check(act.Title, func() (bool, string) { return false, err.Error() })
@@ -35,19 +37,18 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 		r.play.Further = environ
 		if act.Kill > 0 {
 			r.runKilled(ctx, act, args)
-			continue
-		}
-		words := r.run(ctx, act.Title, act.Want, args...)
-		if act.Says != "" && !strings.Contains(words, act.Says) {
+		} else if words := r.run(ctx, act.Title, act.Want, args...); !strings.Contains(words, act.Says) {
 			r.check("it says why", func() (bool, string) { return false, fmt.Sprintf("its messages lack %q: %s", act.Says, words) })
 		}
+		r.reportAct(ctx, act, at)
 	}
 }
 
 func (r *rehearser) runKilled(ctx context.Context, act rehearsal.Act, args []string) {
-	from := r.play.Elapsed()
+	from, recorded := r.play.Elapsed(), r.record(act.Title, args)
 	kills, code, err := r.play.RunKilled(ctx, act.Kill, args...)
 	passed := err == nil && code == act.Want
+	recorded(passed, "")
 	r.bars = append(r.bars, ui.Bar{Label: act.Title, From: from, To: r.play.Elapsed(), Failed: !passed})
 	r.check(act.Title, func() (bool, string) {
 		if err != nil {

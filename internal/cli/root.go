@@ -28,6 +28,7 @@ type Streams struct{ In, Out, Err *os.File }
 // app is shared by all commands.
 type app struct {
 	Streams
+	reporting
 	out     *sink // standard output, except for the command behind the door
 	getenv  func(string) string
 	ui      ui.Printer
@@ -62,6 +63,11 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 	root.SetIn(s.In)
 	err := a.checkOutput(explainInterrupt(a.explainTimeout(root.ExecuteContext(ctx))))
 	a.cancel()
+	return a.endReport(a.explain(err, args))
+}
+
+// explain prints the error of a command, and returns its exit code.
+func (a *app) explain(err error, args []string) outcome.Code {
 	if err == nil {
 		return outcome.Done
 	}
@@ -82,6 +88,11 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	o := ui.Detect(a.Out, a.Err, a.getenv, a.noColor)
 	o.Out = a.out
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
+	o.Markdown = a.output == "markdown" && a.command == "bastide plan"
+	if a.page != nil {
+		a.ui, a.toPage = ui.Record(o, a.page)
+		return
+	}
 	a.ui = ui.New(o)
 }
 
@@ -131,20 +142,25 @@ Exit codes:
 			return cmd.Help()
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			if a.output != "text" && a.output != "json" {
-				return outcome.Refuse(fmt.Sprintf("--output %s is not known", a.output), "there are two formats", "use text or json")
+			a.command = cmd.CommandPath()
+			if a.output != "text" && a.output != "json" && (a.output != "markdown" || cmd.Name() != "plan") {
+				return outcome.Refuse(fmt.Sprintf("--output %s is not known", a.output), "there are two formats, and markdown for plan", "use text or json")
 			}
 			if err := cmd.ValidateFlagGroups(); err != nil {
 				return outcome.Refuse(err.Error(), "these options exclude each other", "see "+cmd.CommandPath()+" --help")
 			}
+			if err := a.beginReport(cmd, args); err != nil {
+				return err
+			}
 			a.choosePrinter(cmd.Annotations[streams] != "", environmentOf(cmd, args))
-			a.command = cmd.CommandPath()
 			return a.limit(cmd)
 		},
 	}
 	flags := root.PersistentFlags()
 	flags.StringVarP(&a.output, "output", "o", "text", "output format: text or json (JSON on stdout, progress on stderr)")
 	completes(root, "output", "text", "json")
+	flags.BoolVar(&a.showQuorum, "show-quorum", false, "print each answer of etcd, for the report of a rehearsal")
+	flags.Lookup("show-quorum").Hidden = true
 	root.Flags().BoolVar(&version, "version", false, "print the version of this build")
 	flags.BoolVar(&a.noColor, "no-color", false, "turn off colours; NO_COLOR does the same")
 	flags.DurationVar(&a.timeout, "timeout", 0, "stop after this time, such as 30m (default: each step has its own limit)")

@@ -68,7 +68,7 @@ what), 3 if a node belongs to another cluster, 4 if the nodes cannot be reached.
 		return a.overview(cmd, args)
 	}
 	cmd.Flags().StringVar(&metrics, "metrics", "", "also write the status to this file, for Prometheus")
-	return cmd
+	return a.reports(cmd)
 }
 
 // status reads an estate. If the cluster cannot be reached, it returns what it read and an error.
@@ -77,6 +77,7 @@ func (a *app) status(ctx context.Context, s *session.Session) (ui.Status, error)
 	if err != nil {
 		return ui.Status{}, err
 	}
+	a.reportSurvey(ctx, s, st.Survey)
 	return statusOf(s.Estate.Name, st), cmp.Or(st.WrongCluster, st.Survey.NoAccess)
 }
 

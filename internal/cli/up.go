@@ -25,6 +25,7 @@ func (a *app) upCommand() *cobra.Command {
 	var yes, verbose, empty bool
 	var drain, try, ttl time.Duration
 	var reinstall []string
+	var approved string
 	cmd := env(&cobra.Command{
 		Use:   "up ENV",
 		Short: "Create the estate, or change it to match the file",
@@ -43,12 +44,16 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 			if cmd.Flags().Changed("try") && (try < leastTry || try > mostTry) {
 				return outcome.Refuse(fmt.Sprintf("--try cannot be %s", try), "", fmt.Sprintf("use a time between %s and %s, such as 2m", leastTry, mostTry))
 			}
+			if cmd.Flags().Changed("approved") && approved == "" {
+				return outcome.Refuse("nothing was done", "--approved is empty", "give it the ID from `bastide plan ENV --output markdown`")
+			}
 			c := session.Config{Writes: true, Drain: drain, Try: try, Reinstall: reinstall, TTL: ttl, Patience: 3 * time.Minute} // an earlier run may have left nodes booting
-			r := &upOperation{app: a, title: "up", yes: yes, empty: empty}
+			r := &upOperation{app: a, title: "up", yes: yes || approved != "", empty: empty, approved: approved}
 			return a.with(c, func(ctx context.Context, s *session.Session) error { return r.run(ctx, s, verbose) })(cmd, args)
 		},
 	})
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVar(&approved, "approved", "", "do not ask, and apply only the plan with this ID, from plan --output markdown or json")
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "also list the checks that passed")
 	cmd.Flags().DurationVar(&drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node that is removed or reboots")
 	cmd.Flags().DurationVar(&try, "try", 0, "nodes undo a change of their configuration that does not work within this time, such as 2m")
@@ -100,11 +105,30 @@ type upOperation struct {
 	restore *restore        // only for that command
 	replace *authorities    // only for secrets rotate-ca
 	empty   bool            // a new cluster may begin without the data of an earlier one
+
+	approved string // the ID of the only plan that may begin; empty for any
+}
+
+// checkApproval refuses another plan than the approved one. The last plan that it checks is the first one
+// under the lock: later ones are the rest of that.
+func (r *upOperation) checkApproval(v *session.Survey, p plan.Plan) error {
+	if r.approved != "" && !p.Empty() && p.ID() != r.approved {
+		r.show(r.session, v, p)
+		return outcome.Refuse("this is not the approved plan "+r.approved, "the estate or the file has changed since",
+			"run `bastide plan ENV --output markdown` again, and approve its ID")
+	}
+	if r.resume != "" { // the run has the lock
+		r.approved = ""
+	}
+	return nil
 }
 
 func (r *upOperation) propose(ctx context.Context) (operation.Proposal, error) {
 	s := r.session
 	v, p, err := r.look(ctx, s)
+	if err == nil {
+		err = r.checkApproval(v, p)
+	}
 	if err != nil {
 		return operation.Proposal{}, err
 	}
@@ -241,6 +265,7 @@ func (a *app) look(ctx context.Context, s *session.Session) (*session.Survey, pl
 // good enough.
 func (a *app) show(s *session.Session, v *session.Survey, p plan.Plan) {
 	bill := price.Make(v.Graph, &v.Live, s.Prices(time.Second))
+	a.reportMap(s.Estate, p)
 	a.ui.Plan(p, &bill)
 }
 

@@ -57,7 +57,7 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 	cmd.Flags().StringVar(&to, "to", "", "first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
 	cmd.Flags().StringSliceVar(&skip, "skip-check", nil, "upgrade without a check: "+strings.Join(talos.UpgradeChecks(), ", "))
 	completes(cmd, "skip-check", talos.UpgradeChecks()...)
-	return cmd
+	return a.reports(cmd)
 }
 
 // setVersion writes a version into the file, if there is one.

@@ -179,6 +179,12 @@ func (s State) mark() string {
 		return plan.Refuse.Mark()
 	case Stray:
 		return "*"
+	case Done, Healthy:
+		return "✓"
+	case Failed, Unhealthy:
+		return "✗"
+	case "":
+		return ""
 	}
 	return plan.Op(s).Mark()
 }

@@ -63,6 +63,14 @@ func (a Amount) String() string {
 
 func (a Amount) MarshalJSON() ([]byte, error) { return []byte(a.String()), nil }
 
+func (a *Amount) UnmarshalJSON(text []byte) (err error) {
+	digits, negative := strings.CutPrefix(string(text), "-")
+	if *a, err = ParseAmount(digits); negative {
+		*a = -*a
+	}
+	return err
+}
+
 // share returns n/whole of the amount, rounded half up. It turns a price per GB into the price of
 // some bytes.
 func (a Amount) share(n, whole uint64) Amount {

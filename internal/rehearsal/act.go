@@ -152,7 +152,7 @@ const mostKills = 100
 // itself. It returns how often it killed it.
 func (p *Play) RunKilled(ctx context.Context, after int, args ...string) (kills int, code outcome.Code, err error) {
 	for kills < mostKills && ctx.Err() == nil {
-		cmd := p.Command(ctx, append(args, "--output", "json")...)
+		cmd := p.Command(ctx, p.asJSON(args)...)
 		out, err := cmd.StdoutPipe()
 		if err != nil {
 			return kills, 0, err
@@ -161,7 +161,7 @@ func (p *Play) RunKilled(ctx context.Context, after int, args ...string) (kills 
 			return kills, 0, err
 		}
 		finished := 0
-		read(out, func(e Event) {
+		p.read(out, func(e Event) {
 			if e.Phase != "finished" {
 				return
 			}

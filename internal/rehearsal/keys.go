@@ -23,7 +23,7 @@ func (p *Play) giveKeys(ctx context.Context) error {
 		return err
 	}
 	for _, a := range p.Stage.programs {
-		if err := giveKey(ctx, client, a); err != nil {
+		if err := p.giveKey(ctx, client, a); err != nil {
 			return fmt.Errorf("creating the API key of %s in the simulated region: %w", a.Name, err)
 		}
 	}
@@ -43,18 +43,27 @@ func (p *Play) client() (*scw.Client, error) {
 		scw.WithDefaultOrganizationID(p.Access.Project), scw.WithDefaultProjectID(p.Access.Project), scw.WithDefaultRegion(scw.Region(p.Access.Region)))
 }
 
-func giveKey(ctx context.Context, client *scw.Client, a iam.Application) error {
+// NewKey creates an API key in the region that has only the rights of an application.
+func (p *Play) NewKey(ctx context.Context, a iam.Application) (*iamapi.APIKey, error) {
+	client, err := p.client()
+	if err != nil {
+		return nil, err
+	}
 	rights, with := iamapi.NewAPI(client), scw.WithContext(ctx)
 	app, err := rights.CreateApplication(&iamapi.CreateApplicationRequest{Name: a.Name}, with)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	sets := a.Sets()
 	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID,
 		Rules: []*iamapi.RuleSpecs{{PermissionSetNames: &sets, ProjectIDs: &[]string{a.Project}}}}, with); err != nil {
-		return err
+		return nil, err
 	}
-	key, err := rights.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &a.Project}, with)
+	return rights.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &a.Project}, with)
+}
+
+func (p *Play) giveKey(ctx context.Context, client *scw.Client, a iam.Application) error {
+	key, err := p.NewKey(ctx, a)
 	if err != nil {
 		return err
 	}

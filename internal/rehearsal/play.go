@@ -24,9 +24,10 @@ import (
 type Play struct {
 	Stage   *Stage
 	Access  sim.Access
-	Program string     // this program
-	Further []string   // variables of its commands
-	Files   []*os.File // the commands get them as /dev/fd/3 and so on
+	Program string                // this program
+	Further []string              // variables of its commands
+	Files   []*os.File            // the commands get them as /dev/fd/3 and so on
+	Record  func(document []byte) // optional; gets the commands' output, with their readings of etcd
 	began   time.Time
 	region  *exec.Cmd
 	exited  chan error
@@ -126,7 +127,7 @@ func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (out
 		trouble = p.watch(ctx)
 		cancel()
 	}()
-	cmd := p.Command(ctx, append(args, "--output", "json")...)
+	cmd := p.Command(ctx, p.asJSON(args)...)
 	var words bytes.Buffer
 	cmd.Stderr = &words
 	out, err := cmd.StdoutPipe()
@@ -136,7 +137,7 @@ func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (out
 	if err := cmd.Start(); err != nil {
 		return 0, "", err
 	}
-	read(out, report)
+	p.read(out, report)
 	err = cmd.Wait()
 	cancel()
 	<-watched
@@ -194,10 +195,21 @@ func (p *Play) trouble(ctx context.Context) string {
 	return host.Trouble
 }
 
-func read(r io.Reader, report func(Event)) {
+// asJSON adds the options for the output that read expects.
+func (p *Play) asJSON(args []string) []string {
+	if p.Record != nil {
+		return append(args, "--output", "json", "--show-quorum")
+	}
+	return append(args, "--output", "json")
+}
+
+func (p *Play) read(r io.Reader, report func(Event)) {
 	s := bufio.NewScanner(r)
 	s.Buffer(nil, 64<<20)
 	for s.Scan() {
+		if p.Record != nil {
+			p.Record(s.Bytes())
+		}
 		var e Event
 		if json.Unmarshal(s.Bytes(), &e) == nil && e.Type == "event" {
 			report(e)

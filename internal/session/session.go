@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/images"
 	"bastide/internal/outcome"
+	"bastide/internal/quorum"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
@@ -64,6 +65,8 @@ type Config struct {
 	Step func(step, text string)
 	// Reading gets the progress of a step that reads, with numbers; optional.
 	Reading func(step, text string, r images.Reading)
+	// Quorum gets each answer of etcd; optional. With it, bastide also asks etcd while steps run.
+	Quorum func(quorum.Reading)
 	// Learnt gets the secrets of the bundle, to mask them in all output; optional.
 	Learnt func(secrets ...string)
 	// Ask prompts for a secret; nil if there is no terminal.

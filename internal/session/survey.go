@@ -200,7 +200,7 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 // clusterOptions are those of the cluster layer with some secrets.
 func (s *Session) clusterOptions(ctx context.Context, v *Survey, bundle *vault.Bundle) talos.Options {
 	o := talos.Options{Estate: s.Estate, Bundle: bundle, Graph: v.Graph, Dial: s.dialer(ctx, v), Note: s.config.Note, Step: s.config.Step,
-		Path: s.config.Path, Recovery: s.recovery, Limits: talos.Limits{Patience: s.config.Patience, Drain: s.config.Drain, Try: s.config.Try}}
+		Path: s.config.Path, Recovery: s.recovery, Quorum: s.config.Quorum, Limits: talos.Limits{Patience: s.config.Patience, Drain: s.config.Drain, Try: s.config.Try}}
 	if !s.Estate.Public() { // which has a load balancer
 		o.Rotation = s.cloud.Rotate
 	}

@@ -123,6 +123,10 @@ func (s *Session) Begin(ctx context.Context, v *Survey, p plan.Plan, report func
 func (s *Session) walk(ctx context.Context, v *Survey, p plan.Plan, report func(run.Event)) error {
 	w := run.New(p, v.Live)
 	v.known = w.Known()
+	// Before the bootstrap there may be no door, and the steps that start etcd ask it themselves.
+	if _, runs := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, s.Estate.Name)]; runs && s.config.Quorum != nil {
+		defer v.Cluster.WatchEtcd(ctx)()
+	}
 	return w.Run(ctx, func(k blueprint.Kind) run.Executor {
 		layer := v.layers[k.Facts().Layer]
 		if k == blueprint.KindServer && v.Cluster != nil {

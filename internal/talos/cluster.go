@@ -17,6 +17,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/quorum"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
@@ -75,6 +76,8 @@ type Options struct {
 	Recovery *Recovery // optional: the snapshot with which etcd starts
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
 	Rotation Rotation
+	// Quorum receives each answer of etcd, from several goroutines; optional.
+	Quorum func(quorum.Reading)
 }
 
 // Cluster is the estate's nodes and what runs on them.
@@ -91,6 +94,7 @@ type Cluster struct {
 	note     func(node, text string)
 	noteStep func(step, text string)
 	rotation Rotation
+	quorum   func(quorum.Reading)
 	recovery *Recovery
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
 
@@ -125,7 +129,7 @@ func New(o Options) (*Cluster, error) {
 	c := &Cluster{
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
-		note: o.Note, noteStep: o.Step, path: o.Path, rotation: o.Rotation, recovery: o.Recovery,
+		note: o.Note, noteStep: o.Step, path: o.Path, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
 	}
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
@@ -164,6 +165,9 @@ func (c *Cluster) EtcdHealth(ctx context.Context, off ...string) EtcdHealth {
 	h.Members, h.Split = membership(h.Nodes, c.at().Nodes)
 	if h.Divided = divided(h.Nodes); h.Divided != "" {
 		h.Split = h.Divided
+	}
+	if c.quorum != nil && ctx.Err() == nil { // an interrupted question has no answer
+		c.quorum(h.reading(time.Now()))
 	}
 	c.findShutOut(ctx, &h)
 	return h

@@ -28,6 +28,8 @@ type PlanDocument struct {
 	Pending []string         `json:"pending,omitempty"` // what the user still has to do; up does not
 	Notes   []string         `json:"notes,omitempty"`   // easily overlooked facts about the plan
 	Price   *PriceDocument   `json:"price,omitempty"`   // only if it was asked for
+	Losing  []string         `json:"losing,omitempty"`  // nodes whose data is deleted
+	ID      string           `json:"id,omitempty"`      // for up --approved; empty if up cannot carry the plan out
 }
 
 type ActionDocument struct {
@@ -130,9 +132,11 @@ func (j *jsonPrinter) document(v any) {
 	j.result(fillEnvironment(string(line), escaped(j.environment)) + "\n")
 }
 
-func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
+func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocument(p, bill)) }
+
+func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
-		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending}
+		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID()}
 	for _, a := range p.Actions {
 		if a.Disruption == "" {
 			a.Disruption = plan.None // a refused step disrupts nothing
@@ -147,7 +151,7 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
 	if bill != nil {
 		d.Price = priceDocument(*bill)
 	}
-	j.document(d)
+	return d
 }
 
 func (j *jsonPrinter) Status(s Status) {

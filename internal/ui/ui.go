@@ -94,6 +94,7 @@ type Reading struct {
 type Options struct {
 	Out, Err io.Writer
 	JSON     bool
+	Markdown bool // only plans and errors have this form
 	// Stream is set for commands that run steps: in JSON, their progress goes to standard output,
 	// one event a line.
 	Stream bool
@@ -146,6 +147,9 @@ func New(o Options) Printer {
 	}
 	s := &screen{out: o.Redactor.Writer(o.Out), err: o.Redactor.Writer(o.Err), painted: o.Colour && !o.JSON, environment: o.Environment}
 	t := &text{screen: s, o: o, paint: paint{on: o.Colour}, raw: o.Out}
+	if o.Markdown {
+		return &markdown{t}
+	}
 	if !o.JSON {
 		return t
 	}

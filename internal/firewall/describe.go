@@ -1,0 +1,64 @@
+package firewall
+
+import (
+	"fmt"
+	"slices"
+
+	"bastide/internal/estate"
+)
+
+// Names of those who come in.
+const (
+	Admins    = "admins"
+	Everybody = "everybody"
+)
+
+var parties = map[party]string{nodes: "nodes", controlPlane: "control plane", admins: Admins, balancer: "load balancers", world: Everybody}
+
+// Opening is a line of the table, for people.
+type Opening struct {
+	Name  string   `json:"name"`
+	Ports string   `json:"ports"` // such as "tcp 2379-2380"
+	From  []string `json:"from"`
+	Pools []string `json:"pools"`
+}
+
+// Openings describes the table for all pools.
+func Openings(e *estate.Estate) []Opening {
+	pools := []string{estate.ControlPlanePool}
+	for _, p := range e.Pools {
+		pools = append(pools, p.Name)
+	}
+	var out []Opening
+	for _, pool := range pools {
+		rows := table(e, pool)
+		for _, r := range OnDemand(e) {
+			rows = append(rows, row{r.Name, r.Protocol, r.First, r.Last, []party{admins}, false})
+		}
+		for _, r := range rows {
+			o := r.describe(e)
+			i := slices.IndexFunc(out, func(have Opening) bool { return have.Name == o.Name && slices.Equal(have.From, o.From) })
+			if i < 0 {
+				i, out = len(out), append(out, o)
+			}
+			out[i].Pools = append(out[i].Pools, pool)
+		}
+	}
+	return slices.DeleteFunc(out, func(o Opening) bool { return len(o.From) == 0 })
+}
+
+func (r row) describe(e *estate.Estate) Opening {
+	o := Opening{Name: r.name, Ports: r.protocol}
+	if r.first > 0 {
+		o.Ports += fmt.Sprintf(" %d", r.first)
+	}
+	if r.last > r.first {
+		o.Ports += fmt.Sprintf("-%d", r.last)
+	}
+	for _, who := range r.from {
+		if _, exists := ranges(e, nil)[who]; exists {
+			o.From = append(o.From, parties[who])
+		}
+	}
+	return o
+}

@@ -1,0 +1,28 @@
+package plan
+
+import (
+	"testing"
+
+	"bastide/internal/blueprint"
+)
+
+func TestAnotherPlanHasAnotherID(t *testing.T) {
+	seen := map[string]string{"": "a plan that up refuses"}
+	for name, change := range map[string]func(*Plan, *Action){
+		"nothing":    func(*Plan, *Action) {},
+		"project":    func(p *Plan, _ *Action) { p.Place.Project = "other" },
+		"step":       func(_ *Plan, a *Action) { a.Step.ID = "add-on/other" },
+		"operation":  func(_ *Plan, a *Action) { a.Op = Delete },
+		"disruption": func(_ *Plan, a *Action) { a.Disruption = Restart },
+		"old value":  func(_ *Plan, a *Action) { a.Changes[0].Have = "3" },
+		"new value":  func(_ *Plan, a *Action) { a.Changes[0].Want = "3" },
+		"objects":    func(_ *Plan, a *Action) { a.Detail = []string{"Deployment web: is deleted"} },
+	} {
+		p := Plan{Actions: []Action{{Step: blueprint.Step{Kind: blueprint.KindAddOn}, Op: Update, Changes: []Change{{Have: "1", Want: "2"}}}}}
+		change(&p, &p.Actions[0])
+		if other, taken := seen[p.ID()]; taken {
+			t.Errorf("%s and %s have the same ID", name, other)
+		}
+		seen[p.ID()] = name
+	}
+}

@@ -1,0 +1,127 @@
+package ui
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"bastide/internal/plan"
+	"bastide/internal/price"
+)
+
+// markdown prints a plan as a comment for a pull request. Text from the file, from Scaleway or from
+// the cluster stands only in code blocks, where it cannot link, mention or command.
+type markdown struct{ *text }
+
+// GitHub takes 65,536 characters. The steps and up to three other blocks get so many bytes; the
+// rest is for headings, and for a line that a workflow adds.
+const (
+	roomForSteps = 52_000
+	roomForBlock = 3_500
+	longestLine  = 800 // in characters
+)
+
+var notInNames = regexp.MustCompile(`[^a-z0-9-]`)
+
+func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
+	d := planDocument(p, bill)
+	var b strings.Builder
+	summary := d.Summary.String()
+	if p.Empty() {
+		summary = "nothing to do"
+	}
+	fmt.Fprintf(&b, "<!-- bastide plan %s -->\n### Plan for `%s`: %s\n\n", d.ID, cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
+	if bill != nil {
+		b.WriteString("**Price:**" + strings.TrimPrefix(bill.Sentence(), "price:") + "\n\n")
+	}
+	if len(d.Losing) > 0 {
+		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", Plural(len(d.Losing), "node", "nodes"),
+			fenced(m.lines("-", d.Losing...), roomForBlock))
+	}
+	if !p.Empty() {
+		b.WriteString("| steps | operation | disruption |\n|--:|---|---|\n")
+		for _, t := range d.Tallies() {
+			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
+		}
+		b.WriteString("\n<details><summary>Steps and reasons, the gravest first</summary>\n\n" + m.steps(d.Rows()) + "</details>\n\n")
+	}
+	b.WriteString(fenced(m.lines("#", d.Remarks()...), roomForBlock))
+	if d.ID != "" && !p.Empty() {
+		fmt.Fprintf(&b, "ID of this plan, for `up --approved`: `%s`\n\n", d.ID)
+	}
+	m.write(b.String())
+}
+
+// Error also goes into the comment, so that nobody takes a failed plan for a good one.
+func (m *markdown) Error(err error, resume string) {
+	m.text.Error(err, resume)
+	failures, code := explain(err)
+	var lines []string
+	for _, f := range failures {
+		lines = append(append(lines, m.lines("-", f.What)...), m.lines(" ", f.Why, f.Do)...)
+	}
+	m.write(fmt.Sprintf("### The plan failed with exit code %d\n\n%s", code, fenced(lines, roomForBlock)))
+}
+
+// write prints text as it is. lines has masked it before it was measured.
+func (m *markdown) write(s string) { _ = m.Reveal("", "", s) } // the stream remembers errors
+
+// signs colour the lines of a diff.
+var signs = map[plan.Op]string{plan.Create: "+", plan.Update: "!", plan.Wait: "#", plan.Delete: "-", plan.Refuse: "-", plan.Unknown: "-"}
+
+// steps has as much detail as fits. Details go before steps do, from the least grave step upwards.
+func (m *markdown) steps(rows []Row) string {
+	heads, full := make([][]string, len(rows)), make([][]string, len(rows))
+	room := roomForSteps
+	for i, r := range rows {
+		heads[i] = m.lines(signs[r.Op], fmt.Sprintf("%s %s/%s", r.Op, r.Kind, r.Name))
+		full[i] = append(m.lines(signs[r.Op], fmt.Sprintf("%s %s/%s (%s): %s", r.Op, r.Kind, r.Name, r.Disruption, r.Reason)), m.lines(" ", r.Details...)...)
+		room -= size(heads[i])
+	}
+	room = max(room, roomForSteps/16) // the gravest steps keep their reasons in any case
+	var lines []string
+	bare := 0
+	for i := range rows {
+		if more := size(full[i]) - size(heads[i]); more <= room {
+			lines, room = append(lines, full[i]...), room-more
+		} else {
+			lines, bare = append(lines, heads[i]...), bare+1
+		}
+	}
+	text := fenced(lines, roomForSteps)
+	if bare > 0 {
+		text += fmt.Sprintf("A comment has no room for the details of %s. `plan --report FILE` shows all.\n\n", Plural(bare, "step", "steps"))
+	}
+	return text
+}
+
+// lines prepares texts for a code block. No line can end the block or be a quick action of GitLab,
+// because each starts with a sign or with four spaces.
+func (m *markdown) lines(sign string, texts ...string) (out []string) {
+	if sign == " " {
+		sign = "   "
+	}
+	for _, text := range texts {
+		for line := range strings.Lines(Visible(m.o.Redactor.String(fillEnvironment(text, m.environment)))) {
+			out = append(out, sign+" "+cut(strings.TrimSuffix(line, "\n"), longestLine)+"\n")
+		}
+	}
+	return out
+}
+
+func size(lines []string) int { return len(strings.Join(lines, "")) }
+
+// fenced is a code block with the lines that fit into some bytes.
+func fenced(lines []string, room int) string {
+	if len(lines) == 0 {
+		return ""
+	}
+	rest := ""
+	for i, line := range lines {
+		if room -= len(line); room < 0 {
+			lines, rest = lines[:i], "# no room for "+Plural(len(lines)-i, "more line", "more lines")+"\n"
+			break
+		}
+	}
+	return "```diff\n" + strings.Join(lines, "") + rest + "```\n\n"
+}

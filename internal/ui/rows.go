@@ -1,0 +1,71 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/plan"
+)
+
+// Row is a step of a plan in the words of the text output.
+type Row struct {
+	Op                             plan.Op
+	Kind, Name, Disruption, Reason string
+	Details                        []string
+}
+
+// Rows lists the steps that are not up to date. What a reviewer must not miss comes first.
+func (d PlanDocument) Rows() (rows []Row) {
+	var actions []plan.Action
+	for _, a := range d.Actions {
+		if a.Op != plan.Keep {
+			actions = append(actions, plan.Action{Step: blueprint.Step{Kind: blueprint.Kind(a.Kind), Name: a.Name}, Op: a.Op,
+				Reason: a.Reason, Disruption: a.Disruption, Changes: a.Changes, Detail: a.Detail})
+		}
+	}
+	ops := []plan.Op{plan.Refuse, plan.Unknown, plan.Delete, plan.Update, plan.Create, plan.Wait}
+	harm := []plan.Disruption{plan.Drain, plan.Reboot, plan.Restart, plan.Brief, plan.None}
+	slices.SortStableFunc(actions, func(a, b plan.Action) int {
+		return cmp.Or(slices.Index(ops, a.Op)-slices.Index(ops, b.Op), slices.Index(harm, a.Disruption)-slices.Index(harm, b.Disruption))
+	})
+	for _, a := range mergeSame(actions) {
+		rows = append(rows, Row{a.Op, string(a.Step.Kind), a.Step.Name, disruption(a), reason(a), details(a)})
+	}
+	return rows
+}
+
+// Tally counts the steps with one operation and one disruption.
+type Tally struct {
+	Op         plan.Op
+	Disruption string
+	Steps      int
+}
+
+// Tallies counts the rows, in their order.
+func (d PlanDocument) Tallies() (out []Tally) {
+	for _, r := range d.Rows() {
+		if last := len(out) - 1; last < 0 || out[last].Op != r.Op || out[last].Disruption != r.Disruption {
+			out = append(out, Tally{Op: r.Op, Disruption: r.Disruption})
+		}
+		out[len(out)-1].Steps++
+	}
+	return out
+}
+
+// Remarks is what a plan says besides its steps.
+func (d PlanDocument) Remarks() (out []string) {
+	for _, line := range d.Pending {
+		out = append(out, "for you to complete: "+line)
+	}
+	if d.Summary.Keep < len(d.Actions) {
+		out = append(out, d.Notes...)
+	}
+	if d.Price != nil {
+		out = append(out, d.Price.Notes...)
+	}
+	for _, s := range d.Strays {
+		out = append(out, "left alone: "+s.Kind+" "+s.Name+" ("+s.ID+"): "+s.Why)
+	}
+	return out
+}
