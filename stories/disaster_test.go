@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -20,10 +21,14 @@ func TestDisasters(t *testing.T) {
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
-			cmd := exec.Command(bastide, "rehearse", filepath.Join("testdata", "estates", estate), "--fault", name, "--dir", filepath.Join(t.TempDir(), "stage"))
+			report := filepath.Join(t.TempDir(), "report.html")
+			cmd := exec.Command(bastide, "rehearse", filepath.Join("testdata", "estates", estate), "--fault", name, "--report", report, "--dir", filepath.Join(t.TempDir(), "stage"))
 			out, err := cmd.CombinedOutput()
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)
+			}
+			if page, err := os.ReadFile(report); !strings.Contains(string(page), "The disaster: ") || !strings.Contains(string(page), "What followed") {
+				t.Errorf("the report shows no fault: %v", err)
 			}
 		})
 	}

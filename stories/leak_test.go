@@ -32,7 +32,7 @@ func TestNoSecretLeaks(t *testing.T) {
 		"up":               play(t, p, 0, "up", env, "--yes"),
 		"up, JSON":         play(t, p, 0, "up", env, "--yes", "--output", "json"),
 		"plan, JSON":       play(t, p, 0, "plan", env, "--output", "json"),
-		"status":           play(t, p, 0, "status", env),
+		"status":           play(t, p, 0, "status", env, "--report", filepath.Join(p.Stage.Env, "status.html")),
 		"status, JSON":     play(t, p, 0, "status", env, "--output", "json"),
 		"render":           play(t, p, 0, "render", "machines", env),
 		"fingerprint":      play(t, p, 0, "secrets", "fingerprint", env),

@@ -1,0 +1,81 @@
+# Copy this file to .github/workflows/bastide.yml, and bastide.sh to ci/bastide.sh.
+# Read docs/pull-requests.md first: apply waits for approval only if its environment has required reviewers.
+name: bastide
+on:
+  pull_request:
+  push:
+    branches: [main]
+permissions:
+  contents: read
+env:
+  ESTATE: envs/staging
+  BASTIDE_RELEASE_URL: ${{ vars.BASTIDE_RELEASE_URL }}
+
+jobs:
+  rehearse: # it needs no secret, so it also runs for forks
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: sh ci/bastide.sh validate "$ESTATE"
+      - run: sh ci/bastide.sh rehearse "$ESTATE" --report rehearsal.html
+      - uses: actions/upload-artifact@v5
+        if: always()
+        with: {name: rehearsal, path: rehearsal.html, overwrite: true}
+
+  plan:
+    if: github.event_name == 'push' || github.event.pull_request.head.repo.full_name == github.repository
+    runs-on: [self-hosted, linux] # its address is in admin.cidrs
+    timeout-minutes: 20
+    environment: staging-plan # with the key that only reads
+    permissions:
+      contents: read
+      pull-requests: write
+    outputs:
+      id: ${{ steps.plan.outputs.id }}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - id: plan
+        env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          AGE_KEY: ${{ secrets.AGE_KEY }}
+          SSH_KEY: ${{ secrets.SSH_KEY }}
+        run: |
+          sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
+          sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/id=\1/p' plan.md >> "$GITHUB_OUTPUT"
+      - name: Show the plan, or why it failed
+        if: always()
+        env:
+          TOKEN: ${{ github.token }}
+          REQUEST: ${{ github.event.pull_request.number }}
+        run: |
+          cat plan.md >> "$GITHUB_STEP_SUMMARY"
+          if [ "$REQUEST" ] && [ -s plan.md ]; then
+            jq --raw-input --slurp '{body: .}' plan.md |
+              curl --fail --silent --show-error --output /dev/null --header "Authorization: Bearer $TOKEN" \
+                --header 'Content-Type: application/json' --data-binary @- \
+                "$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/issues/$REQUEST/comments"
+          fi
+      - uses: actions/upload-artifact@v5
+        if: always()
+        with: {name: plan, path: plan.html, overwrite: true}
+
+  apply:
+    if: github.event_name == 'push'
+    needs: [rehearse, plan]
+    runs-on: [self-hosted, linux]
+    environment: staging # with required reviewers, only for main, and with the key that writes
+    concurrency: {group: bastide-staging, cancel-in-progress: false}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          AGE_KEY: ${{ secrets.AGE_KEY }}
+          SSH_KEY: ${{ secrets.SSH_KEY }}
+          PLAN_ID: ${{ needs.plan.outputs.id }}
+        run: exec sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"

@@ -1,0 +1,52 @@
+# Copy this file to .gitlab-ci.yml, and bastide.sh to ci/bastide.sh.
+# Read docs/pull-requests.md first: it says which variables to set, and how to protect them.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+variables:
+  ESTATE: envs/staging
+default:
+  image: buildpack-deps:stable-curl
+
+rehearse: # it needs no secret, so it also runs for forks
+  stage: test
+  timeout: 20m
+  script:
+    - sh ci/bastide.sh validate "$ESTATE"
+    - sh ci/bastide.sh rehearse "$ESTATE" --report rehearsal.html
+  artifacts: {when: always, expose_as: rehearsal, paths: [rehearsal.html]}
+
+plan:
+  stage: test
+  timeout: 20m
+  tags: [bastide] # a runner whose address is in admin.cidrs
+  environment: {name: staging-plan, action: prepare} # with the key that only reads
+  rules:
+    - if: $CI_MERGE_REQUEST_IID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID != $CI_MERGE_REQUEST_PROJECT_ID
+      when: never
+    - when: on_success
+  script:
+    - sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
+  after_script: # show the plan, or why it failed
+    - cat plan.md
+    - |
+      if [ "$CI_MERGE_REQUEST_IID" ] && [ "$COMMENT_TOKEN" ] && [ -s plan.md ]; then
+        curl --fail --silent --show-error --output /dev/null --header "Authorization: Bearer $COMMENT_TOKEN" \
+          --data-urlencode body@plan.md "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
+      fi
+  artifacts: {when: always, access: developer, expose_as: plan, paths: [plan.html, plan.md]}
+
+apply:
+  stage: deploy
+  timeout: 6h
+  tags: [bastide]
+  needs: [rehearse, plan]
+  environment: {name: staging} # with the key that writes, in protected variables
+  resource_group: bastide-staging
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+      when: manual
+  script:
+    - PLAN_ID=$(sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/\1/p' plan.md)
+    - sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"

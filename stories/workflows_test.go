@@ -1,0 +1,126 @@
+package stories
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+func TestWorkflowOfGitHubIsValid(t *testing.T) {
+	t.Parallel()
+	installed(t, "actionlint")
+	if out, err := exec.Command("actionlint", "../examples/ci/github.yml").CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// GitHub's workflow creates an estate, and GitLab's changes it.
+func TestWorkflows(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	r.ends(true, "the rehearsal passed")(r.github("rehearse"))
+	t.Run("page", func(t *testing.T) { passedPage(t, filepath.Join(r.checkout, "rehearsal.html")) })
+	if *whole {
+		r.ends(true, "the rehearsal passed")(r.gitlab("rehearse"))
+	}
+	r.ends(false, "FAILED")(r.shell("sh ci/bastide.sh version", variables{"BASTIDE_RELEASE_URL": r.forge + "/damaged"}))
+	r.ends(false, "--approved is empty")(r.github("apply"))
+
+	r.plans(r.github, true, "+ create server/scene-cp-1")
+	r.ends(true, "scene is up")(r.github("apply"))
+
+	r.edit("198.51.100.7/32", "198.51.100.7/32, 198.51.100.8/32")
+	r.plans(r.gitlab, true, "! update gateway/scene-gateway (brief)")
+	r.ends(false, "lacks the permission")(r.shell("sh ci/bastide.sh up envs/staging --yes", r.secrets["staging-plan"], variables{"BASTIDE_RELEASE_URL": r.forge + "/release"}))
+
+	// Another plan than the approved one changes nothing. A new plan can be approved.
+	r.edit("100.8/32", "100.9/32")
+	before := r.writes()
+	r.ends(false, "this is not the approved plan")(r.gitlab("apply"))
+	r.ends(false, "this is not the approved plan")(r.github("apply"))
+	r.plans(r.gitlab, true, "198.51.100.9/32")
+	if after := r.writes(); after != before {
+		t.Errorf("%d calls changed something", after-before)
+	}
+
+	// A colleague changes the estate after apply has compared the plan, and before it has the lock.
+	r.beforeTheLock(func() {
+		if log, ok := r.shell("cp -r envs/staging envs/other; sed -i s,100.9/32,100.10/32, envs/other/estate.yaml; "+bastide+" up envs/other --yes", r.admin()); !ok {
+			t.Error(log)
+		}
+	})
+	r.ends(false, "this is not the approved plan")(r.gitlab("apply"))
+	r.plans(r.gitlab, true, "198.51.100.10/32")
+	r.ends(true, "scene is up")(r.gitlab("apply"))
+	r.plans(r.github, true, "nothing to do")
+
+	r.edit("count: 1", "count: many")
+	r.ends(false, "envs/staging is not valid")(r.gitlab("rehearse"))
+	r.plans(r.github, false, "The plan failed with exit code 3")
+	r.plans(r.gitlab, false, "The plan failed with exit code 3")
+}
+
+// ends checks the result of a job.
+func (r *runner) ends(well bool, says string) func(string, bool) {
+	return func(log string, passed bool) {
+		r.t.Helper()
+		if passed != well || !strings.Contains(log, says) {
+			r.t.Fatalf("passed: %t, want %t and %q:\n%s", passed, well, says, log)
+		}
+	}
+}
+
+// plans runs the job plan and checks its comment.
+func (r *runner) plans(run func(string) (string, bool), well bool, says string) {
+	r.t.Helper()
+	r.ends(well, "the report is in plan.html")(run("plan"))
+	if len(r.comments) != 1 {
+		r.t.Fatalf("%d comments were posted", len(r.comments))
+	}
+	if comment := <-r.comments; comment != r.read(r.checkout, "plan.md") || !strings.Contains(comment, says) {
+		r.t.Fatalf("the comment is not a plan with %q:\n%s", says, comment)
+	}
+}
+
+func (r *runner) edit(old, with string) {
+	file := filepath.Join(r.checkout, "envs/staging/estate.yaml")
+	succeeds(r.t, os.WriteFile(file, []byte(strings.Replace(r.read(file), old, with, 1)), 0o600))
+}
+
+func (r *runner) writes() int {
+	n, err := r.play.Writes(r.t.Context())
+	succeeds(r.t, err)
+	return n
+}
+
+// beforeTheLock calls f when the job apply next writes the lock.
+func (r *runner) beforeTheLock(f func()) {
+	store, err := url.Parse(r.play.Access.S3)
+	succeeds(r.t, err)
+	once, proxy := sync.OnceFunc(f), httputil.NewSingleHostReverseProxy(store)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if req.Method == http.MethodPut && strings.HasSuffix(req.URL.Path, "/lock.json") {
+			once()
+		}
+		proxy.ServeHTTP(w, req)
+	}))
+	r.t.Cleanup(server.Close)
+	r.secrets["staging"]["SCW_S3_ENDPOINT"] = server.URL
+}
+
+// admin has the keys of a person.
+func (r *runner) admin() variables {
+	all := variables{}
+	for _, pair := range r.play.Stage.Environ(r.play.Access) {
+		name, value, _ := strings.Cut(pair, "=")
+		all[name] = value
+	}
+	return all
+}
