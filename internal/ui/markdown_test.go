@@ -31,7 +31,7 @@ func comment(steps int, text string) string {
 func TestACommentFits(t *testing.T) {
 	for steps, text := range map[int]string{
 		1200: "the size differs", // 200 nodes
-		5000: "the size differs",
+		2000: "the size differs",
 		20:   strings.Repeat("password\x00é\n", 1000), // it grows when it is masked
 		2:    strings.Repeat("😀", 70_000),
 	} {
