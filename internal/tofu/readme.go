@@ -2,7 +2,6 @@ package tofu
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 )
 
@@ -23,13 +22,13 @@ run them where you ran the export. Their output is secret, so keep it out of git
     # the configuration that a node runs; tofu output nodes shows the addresses
     bastide door %[1]s -- talosctl -n ADDRESS get machineconfig v1alpha1 -o jsonpath='{.spec}'
     # the cluster's secrets, for talosctl gen config --with-secrets
-    age -d -i "$BASTIDE_AGE_IDENTITY" %[2]s
+    age -d -i "${BASTIDE_AGE_IDENTITY:-%[1]s/age.key}" %[1]s/secrets.age
     # the objects of the add-ons
     bastide render addons %[1]s --show-secrets
     # an admin's credentials
     bastide talosconfig %[1]s
     bastide kubeconfig %[1]s
-`, env, filepath.Join(env, "secrets.age"))
+`, env)
 	return out.String()
 }
 
