@@ -25,7 +25,7 @@ func (a *app) secretsCommand() *cobra.Command {
 		Short: "Create, import, restore, identify and replace the cluster's encrypted secrets",
 	}
 	cmd.AddCommand(a.secretsNewCommand(), a.secretsImportCommand(), a.secretsFingerprintCommand(), a.secretsRestoreCommand(),
-		a.secretsRotateCommand())
+		a.secretsRekeyCommand(), a.secretsRotateCommand())
 	return cmd
 }
 
@@ -66,6 +66,24 @@ func (a *app) secretsImportCommand() *cobra.Command {
 			return a.showFingerprint(s, b, "imported", err)
 		},
 	}
+}
+
+func (a *app) secretsRekeyCommand() *cobra.Command {
+	return env(&cobra.Command{
+		Use:   "rekey ENV",
+		Short: "Encrypt the secrets bundle again, after you changed secrets.recipients",
+		Long: `Encrypt the secrets bundle again, so that every key in secrets.recipients can open it.
+The secrets stay the same. A key that you removed still opens older copies, such as
+those in git. A key that you added does not open older snapshots of etcd.`,
+		Example: "  bastide secrets rekey envs/staging",
+		RunE: a.with(session.Config{}, func(_ context.Context, s *session.Session) error {
+			b, err := s.Bundle()
+			if err == nil {
+				err = s.Vault().Rekey(b)
+			}
+			return a.showFingerprint(s, b, "encrypted", err)
+		}),
+	})
 }
 
 func (a *app) secretsFingerprintCommand() *cobra.Command {

@@ -66,7 +66,7 @@ func (s *Session) Copies(ctx context.Context) (*Copies, error) {
 			return nil, outcome.Refuse(fmt.Sprintf("%s is older than its newest copy", s.Vault().Path),
 				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", shelf.Title, number,
 					lists[i][len(lists[i])-1].Digest[:12]),
-				fmt.Sprintf("get the newer one with bastide secrets restore %s --replace; or, if yours is right, encrypt it again with age",
+				fmt.Sprintf("get the newer one with bastide secrets restore %s --replace; or, if yours is right, run bastide secrets rekey %[1]s",
 					s.config.Path))
 		}
 		c.shelf = append(c.shelf, shelved{shelf, standing, number})

@@ -144,7 +144,7 @@ const restore = "restore the file from a copy, such as an earlier version in git
 func adviceOn(sealed []byte, err error) string {
 	switch {
 	case errors.Is(err, errNoMatch):
-		return "point " + IdentityVariable + " to the age key of one of its recipients; a recipient that you added to secrets.recipients later cannot read it"
+		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients later, ask one of them to run `bastide secrets rekey ENV`"
 	case !encrypted(sealed):
 		return restore + "; if it is an unencrypted bundle, move it away and run `bastide secrets import ENV FILE`"
 	}
@@ -182,6 +182,30 @@ func (f File) write(b *Bundle) error {
 		}
 		return outcome.Fail("could not write the secrets bundle "+f.Path, "",
 			"make sure that its directory is writable and has room").Because(err)
+	}
+	return nil
+}
+
+// Rekey encrypts the file again, to the recipients of today. It refuses to lock out the user who loaded the bundle.
+func (f File) Rekey(loaded *Bundle) error {
+	old, err := f.Sealed() // another command may have changed it since
+	if err != nil {
+		return err
+	}
+	plain, err := unseal(old, loaded.identities)
+	if err != nil {
+		return err
+	}
+	sealed, err := f.Seal(plain)
+	if err == nil {
+		_, err = unseal(sealed, loaded.identities)
+	}
+	if err != nil {
+		return outcome.Refuse(f.Path+" was not changed", "you could not decrypt it afterwards: "+err.Error(),
+			"make sure that secrets.recipients has your own age key")
+	}
+	if err := f.place(sealed, os.Rename); err != nil {
+		return outcome.Fail("could not write the secrets bundle "+f.Path, "", "make sure that its directory is writable and has room").Because(err)
 	}
 	return nil
 }
