@@ -1,7 +1,6 @@
 package estate
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,7 +50,7 @@ func (e *Estate) worker(p Pool, i int) Node {
 		p.Disk = Disk{}
 	}
 	return e.placed(p.Zones, Node{
-		Name: fmt.Sprintf("%s-%s-%d", e.Name, p.Name, i), Role: RoleWorker, Pool: p.Name, Index: i,
+		Name: e.NodeName(p.Name, i), Role: RoleWorker, Pool: p.Name, Index: i,
 		Type: p.Type, Disk: p.Disk, Ephemeral: p.Ephemeral, Metal: p.Metal,
 		Labels: p.Labels, Taints: p.Taints, MaxUnavailable: p.MaxUnavailable, Canary: p.Canary, Extra: i > p.Count,
 	})
@@ -59,7 +58,7 @@ func (e *Estate) worker(p Pool, i int) Node {
 
 func (e *Estate) controlPlaneNode(i int) Node {
 	return e.placed(e.ControlPlane.Zones, Node{
-		Name: fmt.Sprintf("%s-cp-%d", e.Name, i), Role: RoleControlPlane, Pool: ControlPlanePool, Index: i,
+		Name: e.NodeName(ControlPlanePool, i), Role: RoleControlPlane, Pool: ControlPlanePool, Index: i,
 		Type: e.ControlPlane.Type, Disk: e.ControlPlane.Disk, Ephemeral: e.ControlPlane.Ephemeral,
 		Labels: e.ControlPlane.Labels,
 	})
@@ -69,7 +68,7 @@ func (e *Estate) controlPlaneNode(i int) Node {
 func (e *Estate) LeavingVoters() []Node {
 	var out []Node
 	for name := range e.Leaving {
-		if pool, i, _ := ParseName(e.Name, name); pool == ControlPlanePool {
+		if pool, i, _ := e.ParseName(name); pool == ControlPlanePool {
 			out = append(out, e.controlPlaneNode(i))
 		}
 	}
@@ -82,8 +81,8 @@ func (e *Estate) HasMetal() bool {
 	return slices.ContainsFunc(e.Pools, func(p Pool) bool { return p.Metal != nil })
 }
 
-// ParseName returns the pool and the index in a node's name. ok is false for every other name.
-func ParseName(estate, node string) (pool string, index int, ok bool) {
+// parseName returns the pool and the index in a name that bastide gives. ok is false for every other name.
+func parseName(estate, node string) (pool string, index int, ok bool) {
 	rest, ours := strings.CutPrefix(node, estate+"-")
 	dash := strings.LastIndexByte(rest, '-')
 	if !ours || dash < 1 {

@@ -323,6 +323,8 @@ type ControlPlane struct {
 	Disk      Disk              `yaml:"disk"`
 	Ephemeral *Disk             `yaml:"ephemeral"` // a second volume for EPHEMERAL, where wanted
 	Labels    map[string]string `yaml:"labels"`    // node labels
+
+	Names []string `yaml:"names"` // names of the first nodes, for a cluster that bastide did not create
 }
 
 // Pool is a group of worker nodes that are alike.
@@ -336,6 +338,7 @@ type Pool struct {
 	Metal     *Metal            `yaml:"metal"`     // only for types of Elastic Metal
 	Labels    map[string]string `yaml:"labels"`    // node labels; workers cannot set those of kubernetes.io on themselves
 	Taints    []Taint           `yaml:"taints"`    // node taints
+	Names     []string          `yaml:"names"`     // names of its first nodes, for a cluster that bastide did not create
 
 	MaxCount       int  `yaml:"maxCount"`                          // bastide autoscale may add nodes until the pool has this many
 	MaxUnavailable int  `yaml:"maxUnavailable" estate:"default=1"` // how many of its nodes may reboot at the same time, for changes and upgrades

@@ -67,6 +67,7 @@ func (s *source) validatePools(e *Estate) {
 		s.validateLabels(path+".labels", p.Labels, true)
 		s.validateTaints(path+".taints", p.Taints)
 	}
+	s.validateNodeNames(e)
 }
 
 func (s *source) validateInstances(path string, p *Pool) {

@@ -27,7 +27,7 @@ import (
 func (p *Play) Prepare(ctx context.Context, e *estate.Estate, a Act) (args, environ []string, err error) {
 	pairs := []string{"$ENV", p.Stage.Env, "$DIR", p.Stage.Dir, "$NAME", e.Name}
 	for i := range e.ControlPlane.Count {
-		pairs = append(pairs, fmt.Sprintf("$%d", i+1), fmt.Sprintf("%s-cp-%d", e.Name, i+1))
+		pairs = append(pairs, fmt.Sprintf("$%d", i+1), e.NodeName(estate.ControlPlanePool, i+1))
 	}
 	fill := strings.NewReplacer(pairs...)
 	if a.Faults != "" {

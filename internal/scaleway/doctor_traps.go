@@ -133,7 +133,7 @@ func acceptingGroups(p *Premises, _ *blueprint.Graph) []Finding {
 func sharedMachines(p *Premises, _ *blueprint.Graph) []Finding {
 	on := map[instance.ServerLocation][]string{}
 	for _, s := range p.servers {
-		if pool, _, ours := estate.ParseName(p.cloud.estate.Name, s.Name); ours && pool == estate.ControlPlanePool && p.cloud.marked(s.Tags) && s.Location != nil {
+		if pool, _, ours := p.cloud.estate.ParseName(s.Name); ours && pool == estate.ControlPlanePool && p.cloud.marked(s.Tags) && s.Location != nil {
 			at := *s.Location
 			at.NodeID = "" // the place of the server on its machine
 			on[at] = append(on[at], s.Name)

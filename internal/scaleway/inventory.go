@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/estate"
 
 	metalnet "github.com/scaleway/scaleway-sdk-go/api/baremetal/v3"
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -80,6 +81,7 @@ type Inventory struct {
 	Expires time.Time
 
 	estate         string
+	file           *estate.Estate
 	keys           []*iam.SSHKey
 	keysUnreadable bool
 	listings       *found

@@ -24,7 +24,7 @@ func (inv *Inventory) removed(g *blueprint.Graph, live *plan.Live) {
 	var mixed []string
 	for _, it := range inv.Items {
 		name := nodeOf(it.Step)
-		pool, index, ours := estate.ParseName(inv.estate, name)
+		pool, index, ours := inv.file.ParseName(name)
 		if _, asked := g.ServerOf(name); !ours || asked || api.Leaving(it.Status) {
 			continue
 		}
@@ -55,7 +55,7 @@ func (inv *Inventory) removed(g *blueprint.Graph, live *plan.Live) {
 // keep them.
 func (inv *Inventory) Whole(node string) blueprint.RemovedNode {
 	n := blueprint.RemovedNode{Node: node}
-	n.Pool, n.Index, _ = estate.ParseName(inv.estate, node)
+	n.Pool, n.Index, _ = inv.file.ParseName(node)
 	for _, it := range inv.Items {
 		if nodeOf(it.Step) != node || it.Kind == blueprint.KindAddress || it.Kind == blueprint.KindPublicIP || api.Leaving(it.Status) || inv.ofAnother(it, node) {
 			continue
@@ -91,7 +91,7 @@ func (inv *Inventory) Leaving(e *estate.Estate) map[string]netip.Addr {
 	out, at := map[string]netip.Addr{}, inv.Booked()
 	for _, it := range inv.Items {
 		name := nodeOf(it.Step)
-		pool, _, ours := estate.ParseName(inv.estate, name)
+		pool, _, ours := e.ParseName(name)
 		stays := slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Name == name })
 		if !ours || stays || !e.Public() && pool != estate.ControlPlanePool || it.Second || api.Leaving(it.Status) || !slices.Contains(blueprint.Servers, it.Kind) {
 			continue
@@ -99,6 +99,22 @@ func (inv *Inventory) Leaving(e *estate.Estate) map[string]netip.Addr {
 		address := cmp.Or(at[it.Step], at[blueprint.ID(blueprint.KindPublicIP, name)], at[blueprint.ID(blueprint.KindAddress, name)])
 		if address.IsValid() {
 			out[name] = address
+		}
+	}
+	return out
+}
+
+// Unnamed are nodes whose names the file has lost. Nothing says which pool they are of.
+func (inv *Inventory) Unnamed() []string {
+	var out []string
+	booked := inv.Booked()
+	for _, it := range inv.Items {
+		name := nodeOf(it.Step)
+		if it.Kind != blueprint.KindServer || !booked[blueprint.ID(blueprint.KindAddress, name)].IsValid() {
+			continue
+		}
+		if _, _, known := inv.file.ParseName(name); !known {
+			out = append(out, name)
 		}
 	}
 	return out

@@ -160,7 +160,7 @@ func (c *Cloud) misses(f *found) bool {
 	}
 	for _, ip := range f.addresses {
 		if node := nodeOf(stepOf(ip.Tags)); c.marked(ip.Tags) {
-			_, _, wanted[node] = estate.ParseName(c.estate.Name, node)
+			_, _, wanted[node] = c.estate.ParseName(node)
 		}
 	}
 	if c.estate.Public() {

@@ -40,6 +40,15 @@ func (s *Session) graph(inv *scaleway.Inventory) (*blueprint.Graph, error) {
 	return g, nil
 }
 
+// checkNames refuses a file that has lost names of nodes: up would create others in their place.
+func (s *Session) checkNames(inv *scaleway.Inventory) error {
+	if lost := inv.Unnamed(); len(lost) > 0 {
+		return outcome.Refuse("the file does not name "+strings.Join(lost, ", "), "they are nodes of the estate, and a node cannot change its name",
+			"write them into names of controlPlane or of their pool again; to remove a node, put its name last and lower count")
+	}
+	return nil
+}
+
 // checkProcessors refuses types with another processor than the nodes that exist, if all new nodes get the
 // disk of one snapshot.
 func (s *Session) checkProcessors() error {

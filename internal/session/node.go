@@ -180,7 +180,7 @@ func (s *Session) oneMember(v *Survey) error {
 }
 
 func (s *Session) controlPlane(node string) bool {
-	pool, _, _ := estate.ParseName(s.Estate.Name, node)
+	pool, _, _ := s.Estate.ParseName(node)
 	return pool == estate.ControlPlanePool
 }
 

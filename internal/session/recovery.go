@@ -87,7 +87,9 @@ func (s *Session) startWith(f *os.File, facts snapshot.Facts, id string, taken t
 	}
 	s.backup = f
 	// The Secrets of another estate could not be decrypted, and its nodes are others.
-	own := func(member string) bool { return strings.HasPrefix(member, s.Estate.Name+"-cp-") }
+	own := func(member string) bool {
+		return strings.HasPrefix(member, s.Estate.Name+"-cp-") || slices.Contains(s.Estate.ControlPlane.Names, member)
+	}
 	if len(facts.Members) > 0 && !slices.ContainsFunc(facts.Members, own) {
 		return outcome.Refuse("the snapshot "+id+" is not of "+s.Estate.Name, "its cluster had the nodes "+strings.Join(facts.Members, ", "),
 			"choose another snapshot, or the environment that it is of")

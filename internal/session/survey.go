@@ -72,7 +72,7 @@ func (s *Session) survey(ctx context.Context) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.reinstall(v), s.replace(v)); err != nil {
+	if err := errors.Join(s.checkNames(v.Inventory), s.reinstall(v), s.replace(v)); err != nil {
 		return nil, err
 	}
 	err = s.surveyCluster(ctx, v)

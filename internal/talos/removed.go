@@ -23,7 +23,7 @@ func (c *Cluster) observeRemoved(ctx context.Context, live *plan.Live, cloud pla
 	}
 	defer api.Close()
 	for _, k := range known {
-		pool, index, ours := estate.ParseName(c.estate.Name, k.Name)
+		pool, index, ours := c.estate.ParseName(k.Name)
 		id := blueprint.ID(blueprint.KindRemovedNode, k.Name)
 		o, there := cloud.Steps[id]
 		if _, asked := c.node(k.Name); !ours || asked && !there { // with both, it is replaced
@@ -48,7 +48,7 @@ func (c *Cluster) observeRemoved(ctx context.Context, live *plan.Live, cloud pla
 // indispensable says why bastide must not remove a node, whatever its tags say. A control plane node
 // goes only by its own name: then it first leaves etcd.
 func (c *Cluster) indispensable(k KubernetesNode, health EtcdHealth) string {
-	if pool, _, _ := estate.ParseName(c.estate.Name, k.Name); pool == estate.ControlPlanePool {
+	if pool, _, _ := c.estate.ParseName(k.Name); pool == estate.ControlPlanePool {
 		return ""
 	}
 	if _, control := k.item.Labels[constants.LabelNodeRoleControlPlane]; control {
