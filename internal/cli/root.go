@@ -171,7 +171,7 @@ Exit codes:
 		a.initCommand(),
 		a.validateCommand(), a.schemaCommand(), a.planCommand(), a.upCommand(), a.upgradeCommand(), a.restoreCommand(), a.statusCommand(), a.watchCommand(), a.doctorCommand(),
 		a.destroyCommand(), a.unlockCommand(), a.autoscaleCommand(),
-		a.costCommand(), a.graphCommand(), a.iamCommand(), a.exportCommand(),
+		a.costCommand(), a.graphCommand(), a.iamCommand(), a.exportCommand(), a.importCommand(),
 		a.etcdCommand(), a.nodeCommand(), a.imageCommand(), a.renderCommand(), a.gitopsCommand(), a.secretsCommand(), a.doorCommand(),
 		a.credentialCommand("kubeconfig", "kubectl", (*session.Session).Kubeconfig),
 		a.credentialCommand("talosconfig", "talosctl", (*session.Session).Talosconfig),

@@ -101,3 +101,11 @@ func parseName(estate, node string) (pool string, index int, ok bool) {
 	}
 	return pool, index, true
 }
+
+// Section is where the file describes a node, for messages.
+func (n Node) Section() string {
+	if n.Role == RoleControlPlane {
+		return "controlPlane"
+	}
+	return "the pool " + n.Pool
+}

@@ -164,6 +164,9 @@ func (c *Cloud) lookAtBucket(ctx context.Context, b *bucket) error {
 	if have != nil {
 		b.marks = have.ToMap()
 	}
+	if m, ok := c.assumed[b.name]; ok {
+		b.marks = m.marks
+	}
 	switch err = nil; {
 	case len(b.marks) == 0:
 		b.empty, err = c.objects.Empty(ctx, b.name)

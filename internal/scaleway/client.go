@@ -58,6 +58,7 @@ type Cloud struct {
 	domains   *domain.API
 	objects   *objects.Storage // nil where nothing says where it is
 	learnt    func(secrets ...string)
+	assumed   map[string]Match // by ID; see Assuming
 }
 
 // shared is what the views of all zones have in common.
@@ -98,7 +99,12 @@ func New(_ context.Context, o api.Options) (*Cloud, []string, error) {
 }
 
 // markTags filter a listing on the server, as stepTag does.
-func (c *Cloud) markTags() []string { return []string{blueprint.TagEstate + c.estate.Name} }
+func (c *Cloud) markTags() []string {
+	if c.assumed != nil {
+		return nil // Scaleway does not know those tags yet
+	}
+	return []string{blueprint.TagEstate + c.estate.Name}
+}
 
 // marked says whether tags carry the estate's mark.
 func (c *Cloud) marked(tags []string) bool {

@@ -79,12 +79,15 @@ type Inventory struct {
 	Others []string // estates of the same project
 	// Expires is the deadline of a throw-away estate; zero for all others.
 	Expires time.Time
+	// Importing says that an import has begun and not ended.
+	Importing bool
 
 	estate         string
 	file           *estate.Estate
 	keys           []*iam.SSHKey
 	keysUnreadable bool
 	listings       *found
+	sharedVPC      string            // the VPC of an imported network, if it is not the estate's
 	snapshots      []*block.Snapshot // those that the file's snapshot name means
 	parents        map[string]string // volume -> snapshot that it was made from
 	taken          []netip.Addr      // every address in the estate's private network that is in use

@@ -161,6 +161,10 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 		return
 	}
 	switch want := s.Spec.(type) {
+	case blueprint.VPC:
+		if inv.sharedVPC != "" {
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, CloudID: inv.sharedVPC, Status: "shared", Settled: true, Spec: want}
+		}
 	case blueprint.SSHKey:
 		if id, status := inv.key(want); status != "" {
 			live.Steps[s.ID] = plan.Observed{Step: s.ID, CloudID: id, Status: status, Settled: true, Spec: want}

@@ -170,7 +170,7 @@ func (s *Session) Destroy(ctx context.Context, d *Teardown, report func(run.Even
 }
 
 func (s *Session) deleteAll(ctx context.Context, d *Teardown, report func(run.Event)) error {
-	err := s.remove(ctx, d.Plan, report, func(ctx context.Context, a plan.Action) error {
+	err := s.each(ctx, d.Plan, report, func(ctx context.Context, a plan.Action) error {
 		if a.Step.Kind == blueprint.KindCleanup {
 			return s.cleanUp(ctx, d, a.Step.ID)
 		}

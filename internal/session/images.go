@@ -177,7 +177,7 @@ func (s *Session) Prune(ctx context.Context, u images.Unpinned, report func(run.
 		return err
 	}
 	p := u.Plan(s.Estate.Name)
-	return s.remove(ctx, p, report, func(ctx context.Context, a plan.Action) error {
+	return s.each(ctx, p, report, func(ctx context.Context, a plan.Action) error {
 		if spec, ok := a.Step.Spec.(blueprint.ImageObject); ok {
 			return kept.RemoveImage(ctx, spec.Key)
 		}

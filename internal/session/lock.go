@@ -163,8 +163,8 @@ func (s *Session) locked(e run.Executor) run.Executor {
 	})
 }
 
-// remove carries out a plan that only deletes.
-func (s *Session) remove(ctx context.Context, p plan.Plan, report func(run.Event), do func(context.Context, plan.Action) error) error {
+// each carries out a plan with the same function for all its steps.
+func (s *Session) each(ctx context.Context, p plan.Plan, report func(run.Event), do func(context.Context, plan.Action) error) error {
 	e := s.locked(run.Func(func(ctx context.Context, a plan.Action, _ plan.Known) (plan.Observed, error) {
 		return plan.Observed{Step: a.Step.ID}, do(ctx, a)
 	}))

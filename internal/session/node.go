@@ -59,7 +59,7 @@ func (s *Session) PlanErrand(ctx context.Context, v *Survey, e Errand, node stri
 
 // Run carries such a plan out.
 func (s *Session) Run(ctx context.Context, v *Survey, e Errand, p plan.Plan, report func(run.Event)) error {
-	return s.remove(ctx, p, report, func(ctx context.Context, a plan.Action) error {
+	return s.each(ctx, p, report, func(ctx context.Context, a plan.Action) error {
 		s.wrote.Store(true)
 		return e.Do(v.Cluster, ctx, a.Step.Node, func(text string) { s.say(a.Step.ID, text) })
 	})

@@ -92,6 +92,8 @@ type Session struct {
 	replacing  []string   // nodes that this run replaces, also after their removal
 	announcing sync.Mutex // an older list of servers must not overwrite a newer one
 
+	assumed *scaleway.Cloud // only for import: reads the estate as it will be
+
 	recovery *talos.Recovery // only for restore
 	backup   *os.File        // its content
 

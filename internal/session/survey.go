@@ -72,7 +72,7 @@ func (s *Session) survey(ctx context.Context) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.checkNames(v.Inventory), s.reinstall(v), s.replace(v)); err != nil {
+	if err := errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory), s.reinstall(v), s.replace(v)); err != nil {
 		return nil, err
 	}
 	err = s.surveyCluster(ctx, v)
@@ -140,6 +140,9 @@ func (s *Session) read(ctx context.Context) (*scaleway.Inventory, *blueprint.Gra
 	cloud, err := s.Cloud(ctx)
 	if err != nil {
 		return nil, nil, err
+	}
+	if s.assumed != nil {
+		cloud = s.assumed
 	}
 	read := cloud.Inventory
 	if s.config.Created {

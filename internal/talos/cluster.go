@@ -97,6 +97,7 @@ type Cluster struct {
 	quorum   func(quorum.Reading)
 	recovery *Recovery
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
+	observed Seen          // by the last Observe
 
 	roll        roll
 	running     running

@@ -33,6 +33,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 		return plan.Live{Warnings: warnings}, err
 	}
 	seen := <-looked
+	c.observed = seen
 	live, err := c.interpret(ctx, g, cloud, seen)
 	live.Warnings = warnings
 	if err != nil {

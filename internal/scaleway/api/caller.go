@@ -50,6 +50,9 @@ type Caller struct {
 	Pace    Pace
 	access  Access
 	letIn   *atomic.Bool // a call succeeded, so the key is no new one
+
+	// Listed gets each entry of each listing and may change it; optional.
+	Listed func(entry any)
 }
 
 // In is the same caller for another zone.

@@ -60,6 +60,9 @@ func ListBy[T, R any](
 			if v == nil || id(v) == "" {
 				return page[*T]{}, errors.New("the listing has an entry without an ID")
 			}
+			if c.Listed != nil {
+				c.Listed(v)
+			}
 		}
 		return page[*T]{all, total(inBody, h)}, nil
 	}}.all(ctx, c)
