@@ -187,4 +187,5 @@ func TestImport(t *testing.T) {
 
 	s.edit("names: [master]", "")
 	looks(outcome.Refused, "the file does not name master", "up", s.Env, "--yes")
+	looks(outcome.Refused, "jump", "destroy", s.Env, "--confirm", "small", "--delete-data", "postgres") // it is in the network, and not the estate's
 }

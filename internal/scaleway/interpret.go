@@ -79,14 +79,13 @@ func (r *reader) vpcs() {
 
 func (r *reader) networks() {
 	for _, v := range r.f.networks {
-		spec := r.refs.networkSpec(v)
 		if r.marked(v.Tags) && slices.Contains(v.Tags, tagSharedVPC) {
-			spec.VPC, r.inv.sharedVPC = blueprint.ID(blueprint.KindVPC, r.estate.Name), v.VpcID
+			r.inv.sharedVPC = v.VpcID
 		}
 		if r.marked(v.Tags) && slices.Contains(v.Tags, tagImporting) {
 			r.inv.Importing = true
 		}
-		r.claim(v.Tags, v.CreatedAt, Item{Name: v.Name, CloudID: v.ID, Settled: true, Spec: spec})
+		r.claim(v.Tags, v.CreatedAt, Item{Name: v.Name, CloudID: v.ID, Settled: true, Spec: r.refs.networkSpec(v)})
 		if other := tagged(v.Tags, blueprint.TagEstate); other != "" && !r.marked(v.Tags) {
 			r.inv.Others = append(r.inv.Others, other)
 		}

@@ -87,6 +87,11 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	o := plan.Observed{Step: it.Step, CloudID: it.CloudID, Zone: it.Zone, Status: it.Status, Settled: it.Settled, Broken: it.Broken,
 		Spec: it.Spec}
 	switch spec := it.Spec.(type) {
+	case blueprint.PrivateNetwork:
+		if inv.sharedVPC != "" {
+			spec.VPC = step.Spec.(blueprint.PrivateNetwork).VPC
+			o.Spec = spec
+		}
 	case blueprint.Volume:
 		want := step.Spec.(blueprint.Volume)
 		spec.Snapshot = inv.origin(it.CloudID, want.Snapshot)

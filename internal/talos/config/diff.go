@@ -136,6 +136,7 @@ func differences(old, wanted config.Provider) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	maskLeaving(a, wanted)
 	b, err := masked(wanted)
 	if err != nil {
 		return "", err

@@ -77,3 +77,21 @@ func TestImportable(t *testing.T) {
 		check(r, strings.ReplaceAll(node, r.bundle.Machine().Secrets.SecretboxEncryptionSecret, base64.StdEncoding.EncodeToString(make([]byte, 32))), "another secretbox key")
 	}
 }
+
+func TestARemovedManifestIsNotShown(t *testing.T) {
+	const object = `"{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {key: hush}}"`
+	for version, patch := range map[string]string{
+		"v1.13.5": "cluster: {inlineManifests: [{name: theirs, contents: " + object + "}]}\n",
+		"v1.14.1": "apiVersion: v1alpha1\nkind: KubeInlineManifestConfig\nname: theirs\nmanifest: " + object + "\n",
+	} {
+		e := talostest.Estate(t)
+		e.Talos.Version = version
+		want, err1 := render(t, e, "staging-cp-1")
+		e.Talos.Patches.ControlPlane = append(e.Talos.Patches.ControlPlane, talostest.Write(t, e, "own.yaml", patch))
+		have, err2 := render(t, e, "staging-cp-1")
+		change, err := Compare(have.Bytes(), want.Bytes())
+		if text := strings.Join(change.Lines, "\n"); !strings.Contains(text, "theirs") || strings.Contains(text, "hush") {
+			t.Error(version, text, err1, err2, err)
+		}
+	}
+}

@@ -87,3 +87,24 @@ func maskIdentity(c *v1alpha1.Config) {
 		ca.Crt = []byte(vault.Mask)
 	}
 }
+
+// maskLeaving hides the content of inline manifests that the wanted configuration lacks. Another tool may have
+// written them, with API keys inside.
+func maskLeaving(shown *container.Container, wanted config.Provider) {
+	stays := map[string]bool{}
+	for _, m := range wanted.K8sInlineManifestConfigs() {
+		stays[m.Name()] = true
+	}
+	if c := shown.RawV1Alpha1(); c != nil && c.ClusterConfig != nil {
+		for i, m := range c.ClusterConfig.ClusterInlineManifests {
+			if !stays[m.InlineManifestName] {
+				c.ClusterConfig.ClusterInlineManifests[i].InlineManifestContents = vault.Mask
+			}
+		}
+	}
+	for _, d := range shown.Documents() {
+		if m, ok := d.(*k8s.KubeInlineManifestConfigV1Alpha1); ok && !stays[m.Name()] {
+			m.ManifestSpec = vault.Mask
+		}
+	}
+}
