@@ -114,7 +114,7 @@ docs: ## the documentation as a site in bin/docs; a dead link fails it
 getting-started: build ## rehearse what init writes, and run every command of docs/getting-started.md
 	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
 	@tools/charts.sh $(TOOLS)/charts
-	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 30m -v -run 'TestScenes/^getting-started$$' ./stories -whole
+	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 30m -v -run 'TestScenes/^(getting-started|download-upgrade)$$' ./stories -whole
 
 fuzz: ## each fuzz target in turn for FUZZTIME (60s); their seeds also run with unit
 	@grep -rho --include=*_test.go '^func Fuzz[A-Za-z]*' -H internal | sed 's/:func / /' | while read -r file target; do \

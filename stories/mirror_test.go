@@ -29,7 +29,9 @@ func mirror(ts *testscript.TestScript, neg bool, args []string) {
 	paths.Handle("/", &charts.Server{Folders: []string{filepath.Join(tools, "charts")}, Watch: unwatched{fault.NewEngine(clock.New(1))}})
 	paths.HandleFunc("/release/{version}/bin/linux/"+runtime.GOARCH+"/{file}", func(w http.ResponseWriter, r *http.Request) {
 		name, checksum := strings.CutSuffix(r.PathValue("file"), ".sha256")
-		if !checksum {
+		if r.PathValue("version") == "v1.36.9" { // a release that does not exist
+			http.NotFound(w, r)
+		} else if !checksum {
 			http.ServeFile(w, r, filepath.Join(tools, name))
 		} else if text, err := os.ReadFile(filepath.Join(tools, name)); err == nil {
 			fmt.Fprintf(w, "%x", sha256.Sum256(text))

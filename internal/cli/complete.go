@@ -14,15 +14,15 @@ import (
 // completes registers a flag's values for shell completion. In a list, it completes the part after
 // the last comma.
 func completes(cmd *cobra.Command, flag string, values ...string) {
-	completesFrom(cmd, flag, func([]string) []string { return values })
+	completesFrom(cmd, flag, func(*cobra.Command, []string) []string { return values })
 }
 
-// completesFrom does the same for values that depend on the arguments.
-func completesFrom(cmd *cobra.Command, flag string, values func(args []string) []string) {
-	offer := func(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+// completesFrom does the same for values that depend on the command line.
+func completesFrom(cmd *cobra.Command, flag string, values func(cmd *cobra.Command, args []string) []string) {
+	offer := func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 		before := typed[:strings.LastIndex(typed, ",")+1]
 		var out []string
-		for _, v := range values(args) {
+		for _, v := range values(cmd, args) {
 			if strings.HasPrefix(before+v, typed) && !strings.Contains(","+before, ","+v+",") {
 				out = append(out, before+v)
 			}
@@ -45,7 +45,7 @@ func completeArgument(cmd *cobra.Command, args []string, _ string) ([]string, co
 	case word == "ENV", word == "DIR":
 		return nil, cobra.ShellCompDirectiveFilterDirs
 	case word == "NODE":
-		values = nodeNames(args)
+		values = nodeNames(cmd, args)
 	case word == "NAME" && cmd.Name() == "iam":
 		values = inFile(args, keyNames)
 	case word == "NAME":
@@ -68,7 +68,9 @@ func inFile(args []string, names func(*estate.Estate) []string) []string {
 	return names(e)
 }
 
-func nodeNames(args []string) []string { return inFile(args, stepNames(blueprint.KindMachine)) }
+func nodeNames(_ *cobra.Command, args []string) []string {
+	return inFile(args, stepNames(blueprint.KindMachine))
+}
 
 func stepNames(kind blueprint.Kind) func(*estate.Estate) []string {
 	return func(e *estate.Estate) (names []string) {

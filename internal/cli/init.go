@@ -104,7 +104,7 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	fmt.Fprintf(out, `
 next:
   %s	# try it in a simulated region, for free
-  %s	# print the commands that create its API keys
+  %s	# print the scw commands for its API keys; run those
   %s	# see the plan, and create it at Scaleway`, doc.Next[0], doc.Next[1], doc.Next[2])
 	_ = out.Flush() // into memory
 	a.ui.Result("initialized", text.String(), doc)

@@ -264,10 +264,21 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 		case err != nil:
 			return false, err.Error()
 		case !passed:
-			return false, fmt.Sprintf("bastide %s ended with exit code %d, want %d: %s", strings.Join(args, " "), code, want, words)
+			return false, fmt.Sprintf("exit code %d, want %d: %s", code, want, r.cause(words))
 		}
 		return true, fmt.Sprintf("exit code %d", code)
 	})
+	return words
+}
+
+// cause is the error in a command's messages. The command to resume stays only if the region does.
+func (r *rehearser) cause(words string) string {
+	if _, failure, found := strings.Cut(words, "bastide: error: "); found {
+		words = failure
+	}
+	if !r.keep {
+		words, _, _ = strings.Cut(words, "\n  resume: ")
+	}
 	return words
 }
 

@@ -143,8 +143,8 @@ Exit codes:
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			a.command = cmd.CommandPath()
-			if a.output != "text" && a.output != "json" && (a.output != "markdown" || cmd.Name() != "plan") {
-				return outcome.Refuse(fmt.Sprintf("--output %s is not known", a.output), "there are two formats, and markdown for plan", "use text or json")
+			if !slices.Contains(outputs(cmd), a.output) {
+				return outcome.Refuse(fmt.Sprintf("--output %s is not known", a.output), cmd.CommandPath()+" has no such format", "use "+strings.Join(outputs(cmd), " or "))
 			}
 			if err := cmd.ValidateFlagGroups(); err != nil {
 				return outcome.Refuse(err.Error(), "these options exclude each other", "see "+cmd.CommandPath()+" --help")
@@ -157,8 +157,8 @@ Exit codes:
 		},
 	}
 	flags := root.PersistentFlags()
-	flags.StringVarP(&a.output, "output", "o", "text", "output format: text or json (JSON on stdout, progress on stderr)")
-	completes(root, "output", "text", "json")
+	flags.StringVarP(&a.output, "output", "o", "text", "output format: text or json (JSON on stdout, progress on stderr); for plan also markdown")
+	completesFrom(root, "output", func(cmd *cobra.Command, _ []string) []string { return outputs(cmd) })
 	flags.BoolVar(&a.showQuorum, "show-quorum", false, "print each answer of etcd, for the report of a rehearsal")
 	flags.Lookup("show-quorum").Hidden = true
 	root.Flags().BoolVar(&version, "version", false, "print the version of this build")
@@ -180,6 +180,14 @@ Exit codes:
 	strict(root)
 	strictHelp(root)
 	return root
+}
+
+// outputs are the values of --output.
+func outputs(cmd *cobra.Command) []string {
+	if cmd.Name() == "plan" {
+		return []string{"text", "json", "markdown"}
+	}
+	return []string{"text", "json"}
 }
 
 // Commands are all commands with their help, for man pages and shell completions.

@@ -114,7 +114,7 @@ type upOperation struct {
 func (r *upOperation) checkApproval(v *session.Survey, p plan.Plan) error {
 	if r.approved != "" && !p.Empty() && p.ID() != r.approved {
 		r.show(r.session, v, p)
-		return outcome.Refuse("this is not the approved plan "+r.approved, "the estate or the file has changed since",
+		return outcome.Refuse("this is not the approved plan "+r.approved, "the ID is wrong, or the estate or the file has changed since",
 			"run `bastide plan ENV --output markdown` again, and approve its ID")
 	}
 	if r.resume != "" { // the run has the lock

@@ -56,6 +56,7 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 	cmd.Flags().DurationVar(&drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node")
 	cmd.Flags().StringVar(&to, "to", "", "first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
 	cmd.Flags().StringSliceVar(&skip, "skip-check", nil, "upgrade without a check: "+strings.Join(talos.UpgradeChecks(), ", "))
+	completes(cmd, "to") // no names of files
 	completes(cmd, "skip-check", talos.UpgradeChecks()...)
 	return a.reports(cmd)
 }

@@ -47,7 +47,7 @@ type Box struct {
 func MapOf(e *estate.Estate, steps []blueprint.Step) Map {
 	m := Map{Estate: e.Name, Region: e.Scaleway.Region, Talos: e.Talos.Version, Kubernetes: e.Kubernetes.Version, Openings: firewall.Openings(e)}
 	for _, r := range e.Admin.CIDRs {
-		m.Admins = append(m.Admins, r.String())
+		m.Admins = append(m.Admins, strings.Replace(r.String(), estate.PlaceholderAdmin, "a placeholder", 1))
 	}
 	of := map[string][]blueprint.Step{}
 	for _, s := range steps {

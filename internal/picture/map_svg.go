@@ -19,7 +19,7 @@ const (
 	Unhealthy State = "unhealthy"
 )
 
-// gravity orders states. A box shows the gravest one of its steps.
+// gravity orders states. A box shows the most serious one of its steps.
 var gravity = []State{State(plan.Keep), Done, Healthy, State(plan.Wait), State(plan.Update), State(plan.Create), State(plan.Delete),
 	State(plan.Unknown), Unhealthy, State(plan.Refuse), Failed}
 
@@ -69,7 +69,7 @@ func (d *drawing) private() int {
 	end := d.nodes(nodes) + 16
 	d.back.WriteString(rectangle("network", 20, top, mapWidth-40, end-top))
 	state := d.state(d.Wiring)
-	d.text(mapWidth-34, top+20, "place end "+string(state), state.mark()+" Private network "+d.Network)
+	d.text(mapWidth-34, top+20, "place end "+string(state), strings.TrimPrefix(state.mark()+" Private network "+d.Network, "= "))
 	d.box(second, 1, large, Box{Name: "Internet", Detail: "registries, Scaleway's API"})
 	d.box(first, networkBoxes, large, d.Gateway)
 	d.vertical(first+115, 1+tall, networkBoxes, "SSH "+strings.Join(d.Gateway.Ports, ", "))
@@ -162,7 +162,7 @@ func (d *drawing) box(x, y, width int, b Box) {
 	d.front.WriteString("</g>")
 }
 
-// state is the gravest one of some steps. It is empty if none is known.
+// state is the most serious one of some steps. It is empty if none is known.
 func (d *drawing) state(steps []string) (state State) {
 	for _, step := range steps {
 		if slices.Index(gravity, d.states[step]) > slices.Index(gravity, state) {

@@ -68,7 +68,7 @@ func hitsIn(log []api.Request) (out []Hit) {
 		if len(out) == mostHits {
 			return append(out, Hit{At: call.Time, What: fmt.Sprintf("more calls met faults; only the first %d are listed", mostHits)})
 		}
-		h := Hit{call.Time, fmt.Sprintf("%s %s: %s", call.Method, call.Path, call.Fault), "no later call of this path came through"}
+		h := Hit{call.Time, fmt.Sprintf("%s %s: %s", call.Method, call.Path, call.Fault), "no later call to this path succeeded"}
 		for _, next := range log[i+1:] {
 			if next.Fault == "" && next.Method == call.Method && next.Path == call.Path {
 				answer := next.Code

@@ -40,6 +40,8 @@ function zoomable(chart) {
   }, {passive: false});
   addEventListener("beforeprint", () => scale(0));
   scale(0);
+  const failed = chart.querySelector("details[open] [data-row] .failed");
+  if (failed) chart.scrollTop = failed.getBoundingClientRect().top - chart.getBoundingClientRect().top - chart.clientHeight / 2;
 }
 
 function filterable(input) {

@@ -55,6 +55,9 @@ func (k *Kubernetes) find(ctx context.Context, version string) (string, error) {
 	if !versions.MatchString(version) {
 		return "", fmt.Errorf("%q is not a version of Kubernetes", version)
 	}
+	if dir := k.Getenv("BASTIDE_TOOLS"); dir != "" {
+		k.Notice(dir + " (BASTIDE_TOOLS) lacks one of " + strings.Join(program.Kubernetes, ", ") + "; looking elsewhere")
+	}
 	for _, dir := range filepath.SplitList(k.Getenv("PATH")) {
 		if filepath.IsAbs(dir) && runs(ctx, dir, version) == nil {
 			return dir, nil
@@ -93,7 +96,7 @@ func (k *Kubernetes) fill(ctx context.Context, dir, version string) error {
 	if why != nil && ctx.Err() == nil {
 		if err := k.build(ctx, dir, version); err != nil && ctx.Err() == nil {
 			return outcome.Refuse("the programs of Kubernetes "+version+" are missing, and simulated nodes need them",
-				fmt.Sprintf("%v; a build from source failed: %v", why, err),
+				fmt.Sprintf("%v; cannot build them from source either: %v", why, err),
 				do+"; or put "+strings.Join(program.Kubernetes, ", ")+" into a folder and name it in BASTIDE_TOOLS")
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // markdown prints a plan as a comment for a pull request. Text from the file, from Scaleway or from
-// the cluster stands only in code blocks, where it cannot link, mention or command.
+// the cluster appears only in code blocks, where it cannot link, mention or command.
 type markdown struct{ *text }
 
 // GitHub takes 65,536 characters. The steps and up to three other blocks get so many bytes; the
@@ -43,7 +43,7 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 		for _, t := range d.Tallies() {
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
-		b.WriteString("\n<details><summary>Steps and reasons, the gravest first</summary>\n\n" + m.steps(d.Rows()) + "</details>\n\n")
+		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" + m.steps(d.Rows()) + "</details>\n\n")
 	}
 	b.WriteString(fenced(m.lines("#", d.Remarks()...), roomForBlock))
 	if d.ID != "" && !p.Empty() {
@@ -69,7 +69,7 @@ func (m *markdown) write(s string) { _ = m.Reveal("", "", s) } // the stream rem
 // signs colour the lines of a diff.
 var signs = map[plan.Op]string{plan.Create: "+", plan.Update: "!", plan.Wait: "#", plan.Delete: "-", plan.Refuse: "-", plan.Unknown: "-"}
 
-// steps has as much detail as fits. Details go before steps do, from the least grave step upwards.
+// steps has as much detail as fits. Details go before steps do, from the least serious step upwards.
 func (m *markdown) steps(rows []Row) string {
 	heads, full := make([][]string, len(rows)), make([][]string, len(rows))
 	room := roomForSteps
@@ -78,7 +78,7 @@ func (m *markdown) steps(rows []Row) string {
 		full[i] = append(m.lines(signs[r.Op], fmt.Sprintf("%s %s/%s (%s): %s", r.Op, r.Kind, r.Name, r.Disruption, r.Reason)), m.lines(" ", r.Details...)...)
 		room -= size(heads[i])
 	}
-	room = max(room, roomForSteps/16) // the gravest steps keep their reasons in any case
+	room = max(room, roomForSteps/16) // the most serious steps keep their reasons in any case
 	var lines []string
 	bare := 0
 	for i := range rows {

@@ -59,14 +59,14 @@ var Settings = []Setting{
 		offer: func(w *wizard, ctx context.Context) []ui.Choice { return w.types(ctx, workerTypes) },
 		title: "Which Instance type for the workers?", why: "Workers run your applications; you can change their type later."},
 	{Flag: "workers", Usage: "number of workers (default 2)", field: func(a *answers) *string { return &a.Workers },
-		title: "How many workers?", why: "With two or more, your applications have a place while one reboots."},
+		title: "How many workers?", why: "With two or more, your applications keep running while one reboots. The control plane nodes come on top."},
 	{Flag: "admin", Usage: "public IPv4 addresses or ranges that may come in, with commas (default: a placeholder)",
 		field: func(a *answers) *string { return &a.Admin },
 		offer: func(*wizard, context.Context) []ui.Choice { return []ui.Choice{placeholder} },
 		title: "What is your public IP address?", why: "Only this address or range may come in; bastide does not look it up."},
 	{Flag: "ssh-key", Usage: "public SSH key, its file, or new (default: yours in ~/.ssh, or a new one)",
 		field: func(a *answers) *string { return &a.SSHKey }, offer: (*wizard).sshKeys,
-		title: "Which public SSH key?", why: "It opens the gateway, and the rescue systems of Elastic Metal."},
+		title: "Which public SSH key?", why: "bastide logs in with it at the gateway, and to install servers of Elastic Metal."},
 }
 
 // Result is a new environment.

@@ -237,6 +237,9 @@ func (d *client) add(ctx context.Context, dir string, c Chart, pinned *entry) (e
 		if c.Name == "" {
 			from = ""
 		}
+		if d.mirror != "" {
+			from += ", through the mirror " + d.mirror
+		}
 		d.Notice("downloading " + c.String() + from)
 	}
 	url, archive, err := d.chart(ctx, c, pinned)

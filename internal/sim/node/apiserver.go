@@ -82,11 +82,10 @@ func (n *node) launchPod(ctx context.Context, name string, flags, env []string) 
 		return nil, errors.New("this region runs no programs of Kubernetes")
 	}
 	dir, err := n.farm.opt.Kubernetes(ctx, imageTag(n.podImage(name)))
-	n.logOf(name).renew()
 	if err != nil {
-		n.logOf(name).add(err.Error())
 		return nil, err
 	}
+	n.logOf(name).renew()
 	return n.launch(append([]string{filepath.Join(dir, name)}, flags...), env, n.logOf(name))
 }
 

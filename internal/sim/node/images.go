@@ -19,8 +19,7 @@ const mostPatches = 30
 // exists says whether the registries have an image. They have every possible release of
 // Kubernetes, and all other images.
 func exists(ref string) bool {
-	name, _, _ := strings.Cut(ref[strings.LastIndexByte(ref, '/')+1:], ":")
-	if !slices.Contains(append([]string{"kubelet", "kube-proxy"}, staticPods...), name) {
+	if !slices.Contains(append([]string{"kubelet", "kube-proxy"}, staticPods...), programOf(ref)) {
 		return true
 	}
 	parts := strings.Split(strings.TrimPrefix(imageTag(ref), "v"), ".")
@@ -29,6 +28,12 @@ func exists(ref string) bool {
 	}
 	patch, err := strconv.Atoi(parts[2])
 	return err == nil && patch < mostPatches
+}
+
+// programOf is the last part of an image's name, such as kube-apiserver.
+func programOf(ref string) string {
+	name, _, _ := strings.Cut(ref[strings.LastIndexByte(ref, '/')+1:], ":")
+	return name
 }
 
 // fetch pulls an image once, if the node does not have it.
@@ -43,6 +48,11 @@ func (n *node) fetch(ctx context.Context, ref string) error {
 		return fmt.Errorf("failed to pull image %q: dial tcp: network is unreachable", ref)
 	case !exists(ref):
 		return fmt.Errorf("failed to pull image %q: failed to resolve image: %s: %w", ref, ref, errNoImage)
+	}
+	if get := n.farm.opt.Kubernetes; get != nil && slices.Contains(staticPods, programOf(ref)) {
+		if _, err := get(ctx, imageTag(ref)); err != nil {
+			return fmt.Errorf("failed to pull image %q: %w: %w", ref, errNoImage, err)
+		}
 	}
 	if err := n.delay(ctx, imagePullTime); err != nil {
 		return err
