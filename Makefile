@@ -9,7 +9,8 @@ LDFLAGS := -s -w -funcalign=16 -X bastide/internal/cli.Version=$(VERSION)
 export BASTIDE_TOOLS := $(TOOLS)
 
 # The same flags for all that is built, except with the race detector, so that it is compiled once.
-export GOFLAGS := $(strip $(GOFLAGS) -trimpath)
+# make check runs all of vet, so go test need not run a part of it again on every dependency.
+export GOFLAGS := $(strip $(GOFLAGS) -trimpath -vet=off)
 export CGO_ENABLED := 0
 
 FUZZTIME ?= 60s
@@ -57,7 +58,7 @@ size: build ## the released binary keeps within its budget
 # without it; with it runs the rest, and a sample of these.
 # Pure functions, without goroutines, need no race detector at all.
 LIVES := bastide/internal/talos/region bastide/internal/scaleway
-PURE := bastide/bench bastide/site $(addprefix bastide/internal/,estate talos/config blueprint component price picture quorum iam firewall cilium image/qcow2)
+PURE := bastide/bench bastide/site $(addprefix bastide/internal/,estate talos/config blueprint component price picture quorum iam firewall cilium tofu image/qcow2)
 LONGEST := bastide/internal/talos bastide/internal/sim/node bastide/internal/store bastide/internal/sim/api
 unit: export BASTIDE := $(BIN)/bastide
 unit: build ## tests near the code, with the race detector; the simulated nodes' etcd is the built binary's
