@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 
-	"golang.org/x/sys/unix"
 	"mvdan.cc/sh/v3/interp"
 
 	"bastide/internal/sim/hardware"
@@ -71,7 +70,7 @@ func (r *rescue) blkdiscard(ctx context.Context, hc interp.HandlerContext, args 
 		return fail("%v", err)
 	}
 	defer f.Close()
-	if err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, length); err != nil {
+	if err := punch(f, from, length); err != nil {
 		return fail("%s: BLKDISCARD ioctl failed: %v", disk, err)
 	}
 	return nil

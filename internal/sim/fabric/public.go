@@ -147,7 +147,7 @@ func gone(c *net.TCPConn) bool {
 	}
 	closed := false
 	err = raw.Control(func(fd uintptr) {
-		poll := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}
+		poll := []unix.PollFd{{Fd: int32(fd), Events: hungUp}}
 		n, _ := unix.Poll(poll, 0)
 		closed = n > 0
 	})

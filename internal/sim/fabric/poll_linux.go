@@ -1,0 +1,5 @@
+package fabric
+
+import "golang.org/x/sys/unix"
+
+const hungUp = unix.POLLRDHUP

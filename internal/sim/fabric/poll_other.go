@@ -1,0 +1,7 @@
+//go:build !linux
+
+package fabric
+
+import "golang.org/x/sys/unix"
+
+const hungUp = unix.POLLHUP
