@@ -41,7 +41,8 @@ func (a *app) restoreCommand() *cobra.Command {
 if they are gone, and if etcd has lost its quorum. restore first reads and checks the whole
 snapshot, creates what is missing, and saves the data that etcd still has. Then it resets
 the control plane nodes, so you type the estate's name, or give it with --confirm.
-You can stop or kill it at any moment: run it again and it continues.`,
+You can stop or kill it at any moment: run it again and it continues. Once it has said
+that every control plane node has the data, another restore begins from the start.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide restore envs/staging\n" +
 			"  bastide restore envs/staging --at 2026-12-24T12:00\n" +
@@ -264,6 +265,7 @@ func (o *restore) prove(ctx context.Context, r *upOperation) error {
 	if err := r.session.ProveRestore(ctx, r.survey); err != nil {
 		return err
 	}
+	r.resume = "bastide up " + r.session.Path() // another restore would begin again, and delete what was written since
 	if _, err := r.session.TakeSnapshot(ctx); err != nil {
 		r.ui.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
