@@ -62,8 +62,12 @@ func (r *importOperation) run(ctx context.Context, s *session.Session) error {
 
 const afterImport = `imported %s into %s
 if OpenTofu created them, do not run tofu apply or tofu destroy again; make it forget them, in each root:
+  tofu state pull > before-import.tfstate
   tofu state rm $(tofu state list)
-then delete its configuration, and run: bastide up %s`
+if a root also has resources that were left alone, name only the imported ones instead
+then delete the blocks of the imported resources, and run:
+  bastide etcd snapshot %s
+  bastide up %[3]s`
 
 func (r *importOperation) propose(ctx context.Context, s *session.Session) (operation.Proposal, error) {
 	if err := s.AskPrices(ctx); err != nil {

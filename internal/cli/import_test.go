@@ -90,7 +90,7 @@ func (s *stage) byHand() map[string]string {
 		"password":"Old-passw0rd!","volume_type":"sbs_5k","volume_size":20000000000,
 		"init_endpoints":[{"private_network":{"private_network_id":%q,"ipam_config":{}}}]}`, id["network"])
 	s.create("/registry/v1/regions/fr-par/namespaces", `{"project_id":"$P","name":"small-app"}`)
-	s.create("/secret-manager/v1beta1/regions/fr-par/secrets", `{"project_id":"$P","name":"key","path":"/app"}`)
+	s.create("/secret-manager/v1beta1/regions/fr-par/secrets", `{"project_id":"$P","name":"key","path":"/app","protected":true}`)
 	s.await(gateways+"/"+id["gateway"], "running")
 	s.create("/vpc-gw/v2/zones/fr-par-1/gateway-networks", `{"gateway_id":%q,"private_network_id":%q,"enable_masquerade":true,"push_default_route":true}`,
 		id["gateway"], id["network"])
@@ -99,6 +99,7 @@ func (s *stage) byHand() map[string]string {
 	s.create(lb+"/attach-private-network", `{"private_network_id":%q}`, id["network"])
 	backend := s.create(lb+"/backends", `{"name":"b","forward_protocol":"tcp","forward_port":6443,"health_check":{"port":6443,"check_max_retries":2,"tcp_config":{}}}`)
 	s.create(lb+"/frontends", `{"name":"f","inbound_port":6443,"backend_id":%q}`, backend)
+	id["web"] = s.create(lb+"/frontends", `{"name":"web","inbound_port":80,"backend_id":%q}`, backend)
 	var images struct{ Snapshots []struct{ ID string } }
 	if err := json.Unmarshal([]byte(s.api("GET", "/block/v1/zones/fr-par-1/snapshots", "")), &images); err != nil {
 		s.Fatal(err)
@@ -143,6 +144,8 @@ func TestImport(t *testing.T) {
 	refused("the bastion of the gateway nat is off")
 	s.api("PATCH", gateways+"/"+id["gateway"], `{"enable_bastion":true}`)
 	s.await(gateways+"/"+id["gateway"], "running")
+	refused("move the frontend web to another load balancer")
+	s.api("DELETE", "/lb/v1/zones/fr-par-1/frontends/"+id["web"], "")
 	refused("the private network has jump, master, minion")
 	s.edit("controlPlane:\n", "controlPlane:\n  names: [master]\n")
 	s.edit("- name: worker\n", "- name: worker\n    names: [minion]\n")
@@ -157,6 +160,8 @@ func TestImport(t *testing.T) {
 	refused("--match cannot name server/typo", "--match", "server/typo="+id["jump"])
 	refused("services.postgres.volume.size to 20GB")
 	s.edit("type: DB-DEV-S", "type: DB-DEV-S\n    engine: PostgreSQL-16\n    volume: {size: 20GB}")
+	refused("set protected to true for secret/app/key")
+	s.edit("name: app/key", "name: app/key, protected: true")
 
 	shown := looks(outcome.Done, "left alone", append(command, "--dry-run")...)
 	_, foreseen, _ := strings.Cut(shown, "what up would do after the import\n")
@@ -175,6 +180,9 @@ func TestImport(t *testing.T) {
 	}
 	if text := s.api("GET", networks+"/"+id["network"], "") + s.api("GET", balancers+"/"+id["balancer"], ""); !strings.Contains(text, `"mine"`) || !strings.Contains(text, `"ours"`) {
 		t.Errorf("a tag or a description is lost: %s", text)
+	}
+	if text := s.api("GET", servers+"/"+id["minion"]+"/private_nics", ""); !strings.Contains(text, "bastide:step=private-nic/minion") {
+		t.Errorf("the interface has no tags: %s", text)
 	}
 	looks(outcome.Done, "nothing to import", command...)
 

@@ -74,7 +74,7 @@ func (a *app) secretsRekeyCommand() *cobra.Command {
 		Short: "Encrypt the secrets bundle again, after you changed secrets.recipients",
 		Long: `Encrypt the secrets bundle again, so that every key in secrets.recipients can open it.
 The secrets stay the same. A key that you removed still opens older copies, such as
-those in git. A key that you added does not open older snapshots of etcd.`,
+those in git.`,
 		Example: "  bastide secrets rekey envs/staging",
 		RunE: a.with(session.Config{}, func(_ context.Context, s *session.Session) error {
 			b, err := s.Bundle()

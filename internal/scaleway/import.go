@@ -9,6 +9,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+
+	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 )
 
 // None is chosen for a step that gets no existing resource.
@@ -31,7 +33,8 @@ func (r Resource) String() string { return fmt.Sprintf("%s (%s)", r.Name, r.ID) 
 type Match struct {
 	Step string `json:"step"`
 	Resource
-	marks map[string]string // the same for a bucket
+	marks map[string]string    // the same for a bucket
+	nic   *instance.PrivateNIC // of a server, with the tags that it will have
 }
 
 // Import is what the estate can take over of the project.

@@ -100,7 +100,7 @@ func (m *matcher) matchGateway(context.Context) error {
 }
 
 func (m *matcher) matchBalancer(ctx context.Context) error {
-	serves := map[*lb.LB]bool{}
+	serves, other := map[*lb.LB]bool{}, map[*lb.LB]*lb.Frontend{}
 	for _, b := range entries[lb.LB](m) {
 		if len(m.addressesOf(b.ID)) == 0 || slices.Contains(b.Tags, tagCloudController) {
 			continue
@@ -110,6 +110,11 @@ func (m *matcher) matchBalancer(ctx context.Context) error {
 			return err
 		}
 		serves[b] = slices.ContainsFunc(frontends, func(f *lb.Frontend) bool { return f.InboundPort == blueprint.APIPort })
+		for _, f := range frontends {
+			if !slices.Contains([]int32{blueprint.APIPort, blueprint.TalosPort, blueprint.TrustPort}, f.InboundPort) {
+				other[b] = f
+			}
+		}
 	}
 	name, port := m.estate.Name+"-api", fmt.Sprintf("serves port %d in the private network", blueprint.APIPort)
 	b, err := choose(m, blueprint.ID(blueprint.KindLoadBalancer, name), "it "+port, func(b *lb.LB) bool { return serves[b] })
@@ -119,6 +124,10 @@ func (m *matcher) matchBalancer(ctx context.Context) error {
 	if !serves[b] {
 		return outcome.Refuse(fmt.Sprintf("found no load balancer in %s that %s", m.Zone, port), "the nodes of a private estate find the Kubernetes API there",
 			"put a private load balancer before the control plane, and make its address the cluster endpoint")
+	}
+	if f := other[b]; f != nil && !m.marked(b.Tags) {
+		return outcome.Refuse(fmt.Sprintf("the load balancer %s also serves port %d", b.Name, f.InboundPort),
+			"the nodes' new firewall could cut that traffic, and destroy would delete it", "move the frontend "+f.Name+" to another load balancer")
 	}
 	return m.matchAddress(name, b.ID)
 }

@@ -36,11 +36,24 @@ func (m *matcher) matchNodes(ctx context.Context) error {
 		if s == nil {
 			return m.noServer(n)
 		}
+		m.matchNIC(n.Name, s)
 		if err := cmp.Or(m.matchAddress(n.Name, m.nicOf(s)), m.matchVolumes(n, s), m.checkServer(ctx, s)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// matchNIC lets a server's interface get tags too. It can outlive the server, and up frees the node's address only
+// from an interface that has them.
+func (m *matcher) matchNIC(node string, s *instance.Server) {
+	i := slices.IndexFunc(m.Matches, func(match Match) bool { return match.ID == s.ID })
+	for _, nic := range s.PrivateNics {
+		if i >= 0 && nic.ID == m.nicOf(s) {
+			tags := blueprint.Tags(m.estate.Name, blueprint.Step{ID: blueprint.ID(blueprint.KindPrivateNIC, node)})
+			m.Matches[i].nic = &instance.PrivateNIC{ID: nic.ID, Tags: withTags(nic.Tags, tags...)}
+		}
+	}
 }
 
 func (m *matcher) noServer(n estate.Node) error {
@@ -95,7 +108,8 @@ func (m *matcher) matchVolumes(n estate.Node, s *instance.Server) error {
 	case len(disks) == 1 && n.Ephemeral != nil:
 		return outcome.Refuse(what, why, "remove ephemeral under "+n.Section())
 	case len(disks) == 2 && n.Ephemeral == nil:
-		return outcome.Refuse(what, why, fmt.Sprintf("write `ephemeral: {size: %s, iops: %d}` under %s", estate.Size(disks[1].Size), iopsOf(disks[1]), n.Section()))
+		return outcome.Refuse(what, why, fmt.Sprintf("if the second one holds EPHEMERAL, write `ephemeral: {size: %s, iops: %d}` under %s; otherwise detach it",
+			estate.Size(disks[1].Size), iopsOf(disks[1]), n.Section()))
 	}
 	step, _ := m.graph.Step(m.steps[s.ID])
 	for i, volume := range step.Spec.(blueprint.Server).Volumes {

@@ -192,6 +192,11 @@ func (c *Cloud) setTags(ctx context.Context, m Match) error {
 	case *block.Volume:
 		return errOf(c.blocks.UpdateVolume(&block.UpdateVolumeRequest{Zone: v.Zone, VolumeID: v.ID, Tags: tags}, with))
 	case *instance.Server:
+		if m.nic != nil { // first, because a later import skips a server that has its tags
+			if _, err := c.instances.UpdatePrivateNIC(&instance.UpdatePrivateNICRequest{Zone: v.Zone, ServerID: v.ID, PrivateNicID: m.nic.ID, Tags: &m.nic.Tags}, with); err != nil {
+				return err
+			}
+		}
 		return errOf(c.instances.UpdateServer(&instance.UpdateServerRequest{Zone: v.Zone, ServerID: v.ID, Tags: tags}, with))
 	case *lb.LB: // its PUT resets what it does not name
 		return errOf(c.balancers.UpdateLB(&lb.ZonedAPIUpdateLBRequest{Zone: v.Zone, LBID: v.ID, Tags: m.tags,

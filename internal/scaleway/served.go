@@ -47,6 +47,9 @@ func (c *Cloud) served(ctx context.Context) (out []Served, err error) {
 		}
 		stats, err := c.listBackendStats(ctx, b.ID)
 		for _, s := range stats {
+			if port := ports[s.BackendID]; port != blueprint.APIPort && port != blueprint.TrustPort { // a backend of the user's
+				continue
+			}
 			addr, _ := netip.ParseAddr(s.IP)
 			out = append(out, Served{Balancer: b.Name, Server: addr, Port: ports[s.BackendID],
 				Passed: s.ServerState == lb.BackendServerStatsServerStateRunning,

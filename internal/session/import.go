@@ -84,14 +84,16 @@ func (s *Session) mayImport() error {
 	return err
 }
 
-// fileKeys are the keys of the file for attributes that up cannot change, or only with an outage or for good.
+// fileKeys are the keys of the file for attributes that up cannot change, or only with an outage or for good, and
+// for those that protect data.
 var fileKeys = map[blueprint.Kind]map[string]string{
 	blueprint.KindGateway:      {"type": "network.gateway.type"},
 	blueprint.KindLoadBalancer: {"type": "api.loadBalancer"},
 	blueprint.KindServer:       {"type": "type"},
 	blueprint.KindVolume:       {"size": "disk.size", "iops": "disk.iops"},
 	blueprint.KindPostgres: {"engine": "services.postgres.engine", "type": "services.postgres.type", "size": "services.postgres.volume.size",
-		"iops": "services.postgres.volume.iops", "high availability": "services.postgres.highAvailability"},
+		"iops": "services.postgres.volume.iops", "high availability": "services.postgres.highAvailability", "backup": "services.postgres.backup"},
+	blueprint.KindSecret: {"protected": "protected"},
 }
 
 // checkValues refuses a file with other values than the resources have. A default must not resize a database.
@@ -104,6 +106,9 @@ func (s *Session) checkValues(p plan.Plan) error {
 				key = strings.Replace(key, "disk.", "ephemeral.", 1)
 			}
 			line := key + " to " + c.Have
+			if a.Step.Kind == blueprint.KindSecret {
+				line += " for " + a.Step.ID
+			}
 			for _, n := range s.Estate.Nodes() {
 				if n.Name == a.Step.Node {
 					line += " under " + n.Section()
