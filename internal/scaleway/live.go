@@ -53,6 +53,8 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 			live.Strays = append(live.Strays, it.stray("an older one has the same tags"))
 		case it.useless():
 			live.Strays = append(live.Strays, it.stray(it.failed))
+		case it.Step == "" && it.Kind == blueprint.KindPrivateNIC && it.on == "":
+			live.Strays = append(live.Strays, it.stray("its server is gone; up deletes it when the node needs its address"))
 		case it.Step == "":
 			live.Strays = append(live.Strays, it.stray("it has the estate's tag, but no tag that says what it is"))
 		case !wanted || step.Kind != it.Kind:

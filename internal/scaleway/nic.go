@@ -37,7 +37,9 @@ func (c *Cloud) applyNIC(ctx context.Context, j job, want blueprint.PrivateNIC) 
 			}
 			r, err := create()
 			if err != nil && !api.Passing(err) && c.freeOfOrphan(ctx, j.step.Name, address) {
-				r, err = create()
+				if address, err = c.keepAddress(ctx, j, want.Address); err == nil {
+					r, err = create()
+				}
 			}
 			if err != nil {
 				return nil, err
@@ -60,6 +62,16 @@ func (c *Cloud) applyNIC(ctx context.Context, j job, want blueprint.PrivateNIC) 
 		return plan.Observed{}, err
 	}
 	return j.done(nic.ID, string(c.Zone), string(nic.State), want), nil
+}
+
+// keepAddress returns the ID of a node's address after its interface was deleted. An imported address that
+// nobody booked goes with its interface, so it is booked now.
+func (c *Cloud) keepAddress(ctx context.Context, j job, step string) (string, error) {
+	old, _ := j.known.Get(step)
+	spec, _ := old.Spec.(blueprint.Address)
+	j.step = blueprint.Step{ID: step, Kind: blueprint.KindAddress, Name: j.step.Name, Spec: spec}
+	now, err := c.applyAddress(ctx, j, spec)
+	return cmp.Or(now.CloudID, old.CloudID), err
 }
 
 // freeOfOrphan removes the interface that an earlier server of the same node left
