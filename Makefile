@@ -85,7 +85,7 @@ torture: build ## kill up and destroy at every change in turn, before and after 
 disasters: build ## rehearse every fault that rehearse --fault knows, of which stories plays one, and what nodes go through one by one while clients ask
 	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
 	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 60m -v -run '^TestDisasters$$' ./stories -whole
-	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 150m -v -run 'TestScenes/^(control-plane-count|rolling|dead-nodes|resume-restore|restore-dead-worker|small-ephemeral|snapshots|autoscale|real-autoscaler)$$' ./stories -whole
+	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 150m -v -run 'TestScenes/^(control-plane-count|rolling|dead-nodes|resume-restore|restore-dead-worker|small-ephemeral|lost-server|snapshots|autoscale|real-autoscaler)$$' ./stories -whole
 
 first: ## first configurations of 120 simulated nodes in a row, ten times as many as unit makes, on an idle and on a busy machine; NODES=real: of 52 real Talos nodes
 ifeq ($(NODES),real)

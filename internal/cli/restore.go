@@ -158,16 +158,8 @@ func (o *restore) first(ctx context.Context, r *upOperation, v *session.Survey, 
 		return again, true, err
 	}
 	o.open = o.resets == 0 && v.Inventory.HasServers() && v.Present(s.Estate.Name) == "" && o.rescues(v.HasQuorum(ctx))
-	if machines := p.Machines(); !machines.Empty() {
-		return operation.Proposal{
-			Title: "create the machines of " + p.Estate, Plan: machines, More: true, Flags: o.flags(), Show: show,
-			Check: func(ctx context.Context) error { return s.Ready(ctx, v, p) },
-			Ask:   r.asks(r.yes, question(p)),
-			Carry: func(ctx context.Context, report func(run.Event)) error {
-				r.yes = true // the rest is what the user agreed to
-				return s.Begin(ctx, v, machines, report)
-			},
-		}, true, nil
+	if !p.Machines().Empty() {
+		return r.machinesFirst(v, p, show), true, nil
 	}
 	resets := p.Resets()
 	if resets.Empty() {

@@ -173,6 +173,9 @@ func (r *upOperation) propose(ctx context.Context) (operation.Proposal, error) {
 		}
 		return r.replaceFirst(v, removal), nil
 	}
+	if p.Revives() && r.mayBegin(ctx, p) != nil { // the old disks may still have the cluster
+		return r.machinesFirst(v, p, show), nil
+	}
 	ask := question(p)
 	if later && p.Empty() {
 		ask = "Change the deadline?"
@@ -208,6 +211,19 @@ func (r *upOperation) propose(ctx context.Context) (operation.Proposal, error) {
 			return s.Up(ctx, v, now, report)
 		},
 	}, nil
+}
+
+// machinesFirst only starts the servers. Then bastide can read their disks, and plans the rest.
+func (r *upOperation) machinesFirst(v *session.Survey, p plan.Plan, show func()) operation.Proposal {
+	return operation.Proposal{
+		Title: "create the machines of " + p.Estate, Plan: p.Machines(), More: true, Flags: r.session.Flags() + r.restore.flags(), Show: show,
+		Check: func(ctx context.Context) error { return r.session.Ready(ctx, v, p) },
+		Ask:   r.asks(r.yes, question(p)),
+		Carry: func(ctx context.Context, report func(run.Event)) error {
+			r.yes = r.yes || r.restore != nil // the rest of a restore is what the user agreed to
+			return r.session.Begin(ctx, v, p.Machines(), report)
+		},
+	}
 }
 
 // begins says whether a plan starts etcd.

@@ -176,6 +176,14 @@ func (p Plan) Machines() Plan {
 	return p.Only(func(a Action) bool { return needed[a.Step.ID] })
 }
 
+// Revives says whether a control plane node that does not run starts from a disk that exists already.
+func (p Plan) Revives() bool {
+	return slices.ContainsFunc(p.Having(Create), func(power Action) bool {
+		return power.Step.Kind == blueprint.KindPower && power.Step.Turns.Role == estate.RoleControlPlane &&
+			slices.ContainsFunc(p.Having(Keep), func(a Action) bool { return a.Step.Kind == blueprint.KindVolume && a.Step.Node == power.Step.Node })
+	})
+}
+
 // withNeeds are the chosen steps and all that they need.
 func (p Plan) withNeeds(chosen func(Action) bool) map[string]bool {
 	needed := map[string]bool{}
