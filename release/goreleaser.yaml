@@ -41,7 +41,7 @@ nfpms:
     license: Apache-2.0
     section: admin
     mtime: "{{ .Env.DATE }}"
-    recommends: [ca-certificates, curl, zstd]
+    recommends: [bash-completion, ca-certificates, curl, zstd]
     suggests: [postgresql]
     contents:
       - {src: bin/manual/man1/*, dst: /usr/share/man/man1}
@@ -54,6 +54,7 @@ sboms:
   - artifacts: binary
     documents: ["bastide_{{ .Os }}_{{ .Arch }}.cdx.json"]
     cmd: cyclonedx-gomod
+    env: ["GOOS={{ .Os }}", "GOARCH={{ .Arch }}"]
     args: [bin, -json, -std, -noserial, -notimestamp, -version, "{{ .Env.VERSION }}", -output, $document, $artifact]
 
 checksum:

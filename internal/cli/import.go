@@ -41,6 +41,7 @@ restarts nothing. If it is interrupted, run it again.`,
 	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask")
 	cmd.Flags().BoolVar(&r.dry, "dry-run", false, "only show; a key that can only read is enough")
 	cmd.Flags().StringToStringVar(&r.chosen, "match", nil, "the resource of a step, as `STEP=ID`, where import cannot tell")
+	completes(cmd, "match") // no names of files
 	return cmd
 }
 

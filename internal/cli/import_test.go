@@ -144,7 +144,7 @@ func TestImport(t *testing.T) {
 	refused("the bastion of the gateway nat is off")
 	s.api("PATCH", gateways+"/"+id["gateway"], `{"enable_bastion":true}`)
 	s.await(gateways+"/"+id["gateway"], "running")
-	refused("move the frontend web to another load balancer")
+	refused("move the frontend web and its backend to another load balancer")
 	s.api("DELETE", "/lb/v1/zones/fr-par-1/frontends/"+id["web"], "")
 	refused("the private network has jump, master, minion")
 	s.edit("controlPlane:\n", "controlPlane:\n  names: [master]\n")

@@ -44,7 +44,7 @@ for rehearsals.`,
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask; take the default where no flag answers")
 	for _, s := range wizard.Settings {
 		cmd.Flags().String(s.Flag, "", s.Usage)
-		if s.Values != nil {
+		if s.Flag != "ssh-key" { // that one completes names of files
 			completes(cmd, s.Flag, s.Values...)
 		}
 	}

@@ -127,7 +127,7 @@ func (m *matcher) matchBalancer(ctx context.Context) error {
 	}
 	if f := other[b]; f != nil && !m.marked(b.Tags) {
 		return outcome.Refuse(fmt.Sprintf("the load balancer %s also serves port %d", b.Name, f.InboundPort),
-			"the nodes' new firewall could cut that traffic, and destroy would delete it", "move the frontend "+f.Name+" to another load balancer")
+			"the nodes' new firewall could cut that traffic, and destroy would delete it", "move the frontend "+f.Name+" and its backend to another load balancer")
 	}
 	return m.matchAddress(name, b.ID)
 }

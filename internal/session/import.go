@@ -92,7 +92,8 @@ var fileKeys = map[blueprint.Kind]map[string]string{
 	blueprint.KindServer:       {"type": "type"},
 	blueprint.KindVolume:       {"size": "disk.size", "iops": "disk.iops"},
 	blueprint.KindPostgres: {"engine": "services.postgres.engine", "type": "services.postgres.type", "size": "services.postgres.volume.size",
-		"iops": "services.postgres.volume.iops", "high availability": "services.postgres.highAvailability", "backup": "services.postgres.backup"},
+		"iops": "services.postgres.volume.iops", "high availability": "services.postgres.highAvailability",
+		"backup": "services.postgres.backup (everyHours, keepDays, disabled)"},
 	blueprint.KindSecret: {"protected": "protected"},
 }
 
