@@ -34,7 +34,7 @@ func completesFrom(cmd *cobra.Command, flag string, values func(cmd *cobra.Comma
 	}
 }
 
-// completeArgument completes an argument by its word in the command's usage, such as NODE in "reboot ENV NODE".
+// completeArgument picks completions from the placeholder in the usage line, such as NODE in "reboot ENV NODE".
 func completeArgument(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	words := strings.Fields(cmd.Use)
 	if len(args) >= len(words)-1 && !strings.Contains(cmd.Use, "...") {

@@ -141,7 +141,7 @@ func (m Map) Size() (n int) {
 	return n
 }
 
-// ports are the TCP ports of a pool that are open to somebody.
+// ports lists the TCP ports of a pool that a source, such as the admins, may reach.
 func (m Map) ports(who, pool string) string {
 	var out []string
 	for _, o := range m.Openings {

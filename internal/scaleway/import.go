@@ -16,7 +16,7 @@ import (
 // None is chosen for a step that gets no existing resource.
 const None = "none"
 
-// Resource is something in the project, whoever owns it.
+// Resource is any resource in the project. It need not belong to the estate.
 type Resource struct {
 	Kind blueprint.Kind `json:"kind"`
 	Name string         `json:"name"`

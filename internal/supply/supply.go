@@ -116,8 +116,8 @@ func complete(dir string) bool {
 	return true
 }
 
-// runs checks that the programs in a folder start, and that the API server has the version. The one of make tools
-// has the version that it is told.
+// runs checks that the programs in a folder start, and that the API server has the version. The API server from
+// make tools reads its version from KUBERNETES_VERSION.
 func runs(ctx context.Context, dir, version string) error {
 	if !complete(dir) {
 		return errors.New("a program is missing")
