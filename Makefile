@@ -31,7 +31,6 @@ release: ## binaries, packages, SBOMs and checksums in dist/; see docs/install.m
 # Rehearse the example estate from nothing: no account, no network.
 rehearse: ## create and destroy examples/private in a simulated region; ARGS=--keep leaves it running
 	@tools/build.sh $(KUBERNETES) $(TOOLS)
-	@tools/charts.sh $(TOOLS)/charts
 	@$(MAKE) --no-print-directory build
 	$(BIN)/bastide rehearse examples/private $(ARGS)
 
@@ -78,7 +77,6 @@ endif
 
 torture: build ## kill up and destroy at every change in turn, before and after it, also at those of add-ons; an hour or two
 	@tools/build.sh $(KUBERNETES) kubectl $(TOOLS)
-	@tools/charts.sh $(TOOLS)/charts
 	BASTIDE=$(BIN)/bastide BASTIDE_WHOLE=1 go test -count=1 -timeout 1h -v -run '^TestAddOnsAreALayer$$' ./internal/talos/region
 	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 6h -v -run '^(TestKilledAtEveryChange|TestKilledInLaterOperations)$$' ./stories -whole
 
@@ -101,7 +99,6 @@ values: build ## a wrong value of each kind that a user can set costs one contro
 .PHONY: tofu
 tofu: build ## OpenTofu with the official provider against the simulated region; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
 	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	@tools/charts.sh $(TOOLS)/charts
 	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 60m -v -run '^TestTofu$$' ./stories
 
 judge: build nodes ## ask real and simulated nodes the same questions and say how they differ; it needs root and what docs/simulator.md lists
@@ -114,7 +111,6 @@ docs: ## the documentation as a site in bin/docs; a dead link fails it
 
 getting-started: build ## rehearse what init writes, and run every command of docs/getting-started.md
 	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	@tools/charts.sh $(TOOLS)/charts
 	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 30m -v -run 'TestScenes/^(getting-started|download-upgrade)$$' ./stories -whole
 
 fuzz: ## each fuzz target in turn for FUZZTIME (60s); their seeds also run with unit
@@ -128,7 +124,6 @@ NODE := machined etcd $(KUBERNETES) kube-proxy kubelet
 
 tools: ## what only tests need: Helm charts, a Kubernetes control plane, kubectl, talosctl, scw; for root also the programs of real Talos nodes
 	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	@tools/charts.sh $(TOOLS)/charts
 	@test $$(id -u) != 0 || tools/build.sh $(NODE) $(TOOLS)
 	-@test $$(id -u) != 0 || tools/debian.sh $(TOOLS)
 
@@ -142,7 +137,6 @@ life: build nodes ## the whole life of three control plane nodes and a worker th
 
 bench: build ## plan, up, upgrade, add-ons, size and start as ratios within one run; it takes about an hour and wants helm and an idle machine
 	@tools/build.sh $(KUBERNETES) kubectl $(TOOLS)
-	@tools/charts.sh $(TOOLS)/charts
 	BASTIDE=$(BIN)/bastide BASTIDE_BENCH=1 go test ./internal/talos/region -run '^TestSpeedOfAddOns$$' -count=1 -v
 	go test -run '^$$' -bench . -benchmem ./internal/plan
 	go test -run '^$$' -bench . -benchtime 3x ./internal/rescue
