@@ -36,6 +36,18 @@ func TestManualNamesEveryField(t *testing.T) {
 	})
 }
 
+// The manual offers the regions that validate accepts, and no other.
+func TestManualNamesTheRegions(t *testing.T) {
+	text, err := os.ReadFile("../../docs/estate-file.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	row := "| `scaleway.region` | required | `" + strings.Join(usableRegions(), "`, `") + "` |\n"
+	if !strings.Contains(string(text), row) {
+		t.Errorf("docs/estate-file.md lacks %s", row)
+	}
+}
+
 // The message in the manual is a real one.
 func TestManualShowsARealMessage(t *testing.T) {
 	text, err := os.ReadFile("../../docs/estate-file.md")

@@ -9,7 +9,7 @@ var constraints = map[string]map[string]any{
 	"Estate.Kind":       {"const": Kind},
 	"Estate.Name":       {"pattern": dnsLabel.String(), "maxLength": MaxNameLength},
 	"Scaleway.Project":  {"pattern": canonicalUUID.String()},
-	"Scaleway.Region":   {"enum": regions},
+	"Scaleway.Region":   {"enum": usableRegions()},
 	"Scaleway.Zones": {"minItems": 1, "maxItems": 1,
 		"items": map[string]any{"type": "string", "enum": usableZones(regions...)}},
 	"Secrets.Recipients":     {"minItems": 1, "uniqueItems": true},

@@ -44,6 +44,11 @@ func zoneHint(region string) string {
 	return "choose another region: no zone of " + region + " has all that an estate needs"
 }
 
+// usableRegions are the regions with a zone that an estate can use.
+func usableRegions() []string {
+	return slices.DeleteFunc(slices.Clone(regions), func(region string) bool { return len(usableZones(region)) == 0 })
+}
+
 // Zones are all zones that an estate can use.
 func Zones() []string { return usableZones(regions...) }
 
@@ -81,7 +86,9 @@ func (s *source) validateScaleway(sc *Scaleway) {
 	} else if strings.Trim(sc.Project, "0-") == "" && sc.Project != "" {
 		s.refuse("scaleway.project", "is all zeros", "no project has that id", "copy it from: scw account project list")
 	}
-	s.oneOf("scaleway.region", sc.Region, regions, "bastide knows these regions of Scaleway: "+strings.Join(regions, ", "))
+	if !slices.Contains(regions, sc.Region) { // validateZone says why a known region cannot have an estate
+		s.oneOf("scaleway.region", sc.Region, usableRegions(), "an estate can be in these regions of Scaleway: "+strings.Join(usableRegions(), ", "))
+	}
 	if len(sc.Zones) > 1 {
 		s.refuse("scaleway.zones", fmt.Sprintf("lists %d zones", len(sc.Zones)),
 			"an estate has one gateway and one load balancer, and they are in one zone",
