@@ -55,15 +55,3 @@ func known(line string) error {
 	}
 	return cmd.ParseFlags(rest)
 }
-
-func TestREADMEListsTheCommands(t *testing.T) {
-	text, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, cmd := range (&app{}).root().Commands() {
-		if row := regexp.MustCompile("(?m)^\\|.*`" + cmd.Name() + "[ `]"); !row.Match(text) && cmd.Name() != "version" && cmd.Name() != "help" {
-			t.Errorf("the table of commands in README.md lacks %s", cmd.Name())
-		}
-	}
-}

@@ -5,6 +5,16 @@ import (
 	"testing"
 )
 
+func TestEveryCommandHasAGroup(t *testing.T) {
+	root := Commands()
+	root.InitDefaultCompletionCmd()
+	for _, c := range root.Commands() {
+		if !root.ContainsGroup(c.GroupID) {
+			t.Errorf("the help has no place for %s: add it to a group in root.go", c.Name())
+		}
+	}
+}
+
 func TestFormatOfAWrongCommandLine(t *testing.T) {
 	for line, want := range map[string]string{
 		"plan env":                            "text",

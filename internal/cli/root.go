@@ -167,19 +167,37 @@ Exit codes:
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")
 	})
-	root.AddCommand(
-		a.initCommand(),
-		a.validateCommand(), a.schemaCommand(), a.planCommand(), a.upCommand(), a.upgradeCommand(), a.restoreCommand(), a.statusCommand(), a.watchCommand(), a.doctorCommand(),
-		a.destroyCommand(), a.unlockCommand(), a.autoscaleCommand(),
-		a.costCommand(), a.graphCommand(), a.iamCommand(), a.exportCommand(), a.importCommand(),
-		a.etcdCommand(), a.nodeCommand(), a.imageCommand(), a.renderCommand(), a.gitopsCommand(), a.secretsCommand(), a.doorCommand(),
+	group(root, "start", "Write and rehearse an environment",
+		a.initCommand(), a.validateCommand(), a.schemaCommand(), a.renderCommand(), a.rehearseCommand(), a.simCommand())
+	group(root, "create", "Create and delete",
+		a.iamCommand(), a.costCommand(), a.planCommand(), a.upCommand(), a.destroyCommand())
+	group(root, "access", "Reach the cluster",
+		a.doorCommand(),
 		a.credentialCommand("kubeconfig", "kubectl", (*session.Session).Kubeconfig),
-		a.credentialCommand("talosconfig", "talosctl", (*session.Session).Talosconfig),
-		a.simCommand(), a.rehearseCommand(), a.versionCommand(),
-	)
+		a.credentialCommand("talosconfig", "talosctl", (*session.Session).Talosconfig))
+	group(root, "inspect", "Inspect",
+		a.statusCommand(), a.watchCommand(), a.doctorCommand(), a.graphCommand())
+	group(root, "maintain", "Maintain",
+		a.upgradeCommand(), a.nodeCommand(), a.autoscaleCommand(), a.imageCommand(), a.unlockCommand())
+	group(root, "recover", "Back up and recover",
+		a.etcdCommand(), a.restoreCommand(), a.secretsCommand())
+	group(root, "move", "Take over and hand over",
+		a.importCommand(), a.exportCommand(), a.gitopsCommand())
+	group(root, "about", "About bastide", a.versionCommand())
+	root.SetHelpCommandGroupID("about")
+	root.SetCompletionCommandGroupID("about")
 	strict(root)
 	strictHelp(root)
 	return root
+}
+
+// group adds the commands of one task. The help and the reference list them under its title.
+func group(root *cobra.Command, id, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: id, Title: title + ":"})
+	for _, c := range commands {
+		c.GroupID = id
+	}
+	root.AddCommand(commands...)
 }
 
 // outputs are the values of --output.
