@@ -81,7 +81,7 @@ func TestSearchInABrowserWithoutAServer(t *testing.T) {
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox")
 	}
-	dom, err := exec.CommandContext(t.Context(), "chromium", append(args, "file://"+dir+"/docs/cost.html?q=LEAKED+crédentials")...).Output()
+	dom, err := exec.CommandContext(t.Context(), "chromium", append(args, "file://"+dir+"/docs/reference.html?q=LEAKED+crédentials")...).Output()
 	if err != nil {
 		t.Fatal(err)
 	}

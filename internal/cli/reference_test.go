@@ -136,6 +136,10 @@ type portRow struct{ ports, name, from, on string }
 func portRows(t *testing.T, e *estate.Estate) []portRow {
 	t.Helper()
 	voter, worker := netip.MustParsePrefix("203.0.113.1/32"), netip.MustParsePrefix("203.0.113.2/32")
+	if !e.Public() {
+		first := e.Network.CIDR.Addr().Next()
+		voter, worker = netip.PrefixFrom(first, 32), netip.PrefixFrom(first.Next(), 32)
+	}
 	at := map[string]netip.Addr{e.Name + "-cp-1": voter.Addr(), e.Name + "-plain-1": worker.Addr()}
 	names := map[netip.Prefix]string{
 		voter: "control plane", worker: "workers", e.Admin.CIDRs[0].Masked(): "`admin.cidrs`",

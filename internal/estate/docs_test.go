@@ -9,13 +9,9 @@ import (
 
 // The manual has every field with its default.
 func TestManualNamesEveryField(t *testing.T) {
-	var text []byte
-	for _, page := range []string{"estate-file.md", "estate-services.md"} {
-		part, err := os.ReadFile("../../docs/" + page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text = append(text, part...)
+	text, err := os.ReadFile("../../docs/estate-file.md")
+	if err != nil {
+		t.Fatal(err)
 	}
 	eachLeaf(reflect.TypeFor[Estate](), "", func(path string, f field) {
 		row := ""

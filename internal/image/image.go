@@ -7,6 +7,15 @@
 // is given away in two pieces: the body, from offset HeadSize upward, as it comes,
 // and then the head. An uploader holds back the first part of a multipart upload
 // until then; nothing that was not checked to the end can become a whole object.
+//
+// The same disk gives the same file, so a second run makes the same parts and can
+// continue an upload. The digest is SHA-256 of the body and then the head: one of
+// the raw disk would have to hash four billion zeros.
+//
+// The first bytes decide the format, not a name. The partition table is checked
+// before the first byte is given away. A qcow2 file is passed on unchanged, and is
+// refused if it has a backing or data file, encryption or internal snapshots. A
+// broken download continues only if it is certainly the same file.
 package image
 
 import (

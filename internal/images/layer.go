@@ -1,5 +1,13 @@
 // Package images is the layer of the nodes' disk images: it builds them, finds out what uses them,
 // and asks the Image Factory about them.
+//
+// An image is two steps, image-object and snapshot. Their names hold version and schematic, so
+// another version gives new steps and changes none. They count as done if every volume that needs
+// them exists, so a running estate needs neither an image nor the Factory.
+//
+// The proof of a file is an object next to it, because an upload's metadata are sent before its
+// digest is known. It counts only for a file of that size and ETag. Parts have a fixed size, so
+// that a second run cuts at the same places. Images are not data: destroy deletes them.
 package images
 
 import (

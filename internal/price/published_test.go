@@ -1,7 +1,6 @@
 package price
 
 import (
-	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -67,7 +66,7 @@ func privateEstate(t *testing.T) Bill {
 
 // The results match what the authors of two estates published: 20.10 a month for a PLAY2-NANO,
 // 27.99 for the metal, about 4 a day for the public estate and about 218 a month for the private
-// one. docs/cost.md explains the rest.
+// one.
 func TestPublishedEstates(t *testing.T) {
 	nano := list("", []entry{{"", Part{Item: "instance/PLAY2-NANO", Count: 1}}}, Table()).Want
 	if got := nano.Month.Euros(2); got != "20.10" {
@@ -92,76 +91,23 @@ func TestPublishedEstates(t *testing.T) {
 	}
 }
 
-func TestTablesInTheDocs(t *testing.T) {
-	data, err := os.ReadFile("../../docs/cost.md")
+// The reference gives the prices that cost shows for the examples.
+func TestPricesInTheReference(t *testing.T) {
+	text, err := os.ReadFile("../../docs/reference.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	doc := string(data)
-	want := func(cells ...string) {
-		if row := "| " + strings.TrimSuffix(strings.Join(cells, " | "), " ") + " |\n"; !strings.Contains(doc, row) {
-			t.Errorf("docs/cost.md lacks the row\n%s", row)
+	for _, example := range []string{"examples/private", "examples/public"} {
+		e, err := estate.Load("../../" + example + "/estate.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		g, err := blueprint.Build(e, nil, e.Admin.PublicKeys)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := "`" + example + "` costs " + Make(g, nil, Table()).Want.Month.Euros(2); !strings.Contains(string(text), want) {
+			t.Errorf("docs/reference.md does not say: %s", want)
 		}
 	}
-	hourly := list("", publicEstate(byTheHour), Table())
-	for _, l := range hourly.Lines {
-		want(l.Name, l.What, l.Want.Hour.Euros(5), l.Want.Day().Euros(2), l.Want.Month.Euros(2), l.Source)
-	}
-	want("**together**", "", hourly.Want.Hour.Euros(5), hourly.Want.Day().Euros(2), hourly.Want.Month.Euros(2), "")
-	monthly := list("", publicEstate(byTheMonth, setUp), Table())
-	want("**together, the metal by the month**", "and "+monthly.Want.Once.Euros(2)+" once", monthly.Want.Hour.Euros(5), monthly.Want.Day().Euros(2), monthly.Want.Month.Euros(2), "")
-	metal := monthly.Lines[5]
-	want(metal.Name, metal.What, metal.Want.Hour.Euros(5), metal.Want.Day().Euros(2), metal.Want.Month.Euros(2), metal.Source)
-
-	private := privateEstate(t)
-	type row struct {
-		n      int
-		cost   Cost
-		source string
-	}
-	rows, order := map[string]*row{}, []string{}
-	read := map[string]Cost{} // by the rows of the author's own table
-	for _, l := range private.Lines {
-		if l.NotPriced != "" {
-			want(string(l.Kind), l.What, "not priced", l.NotPriced)
-			continue
-		}
-		key := fmt.Sprintf("%s | %s", l.Kind, l.What)
-		if rows[key] == nil {
-			rows[key] = &row{source: l.Source}
-			order = append(order, key)
-		}
-		rows[key].n++
-		rows[key].cost = rows[key].cost.plus(l.Want)
-		read[reading(l)] = read[reading(l)].plus(l.Want)
-	}
-	for _, key := range order {
-		want(key, fmt.Sprint(rows[key].n), rows[key].cost.Month.Euros(2), rows[key].source)
-	}
-	want("**together**", "", "", private.Want.Month.Euros(2), "")
-	for name, cost := range read {
-		if row := fmt.Sprintf("| %s | %s | ", name, cost.Month.Euros(2)); !strings.Contains(doc, row) {
-			t.Errorf("docs/cost.md lacks a row that begins with\n%s", row)
-		}
-	}
-}
-
-// reading returns the row of docs/cost.md that a line of the private estate belongs to.
-func reading(l Line) string {
-	switch l.Kind {
-	case blueprint.KindGateway, blueprint.KindGatewayIP:
-		return "gateway and its address"
-	case blueprint.KindLoadBalancer:
-		return "load balancer"
-	case blueprint.KindEdgeIP:
-		return "edge address"
-	case blueprint.KindPostgres:
-		return "PostgreSQL"
-	case blueprint.KindPostgresSecret:
-		return "password"
-	}
-	if strings.Contains(l.Name+l.Node, "-cp-") {
-		return "control plane"
-	}
-	return "system nodes"
 }
