@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
       - run: sh ci/bastide.sh validate "$ESTATE"
-      - run: sh ci/bastide.sh rehearse "$ESTATE" --report rehearsal.html
+      - run: sh ci/bastide.sh rehearse "$ESTATE" --real-charts --report rehearsal.html
       - uses: actions/upload-artifact@v5
         if: always()
         with: {name: rehearsal, path: rehearsal.html, overwrite: true}

@@ -14,7 +14,7 @@ rehearse: # it needs no secret, so it also runs for forks
   timeout: 20m
   script:
     - sh ci/bastide.sh validate "$ESTATE"
-    - sh ci/bastide.sh rehearse "$ESTATE" --report rehearsal.html
+    - sh ci/bastide.sh rehearse "$ESTATE" --real-charts --report rehearsal.html
   artifacts: {when: always, expose_as: rehearsal, paths: [rehearsal.html]}
 
 plan:

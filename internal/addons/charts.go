@@ -123,6 +123,24 @@ func Remote(e *estate.Estate) []source.Chart {
 	return remote
 }
 
+// BuiltIn names the built-in add-on of each chart and manifest in Remote that the file does not list itself.
+func BuiltIn(e *estate.Estate) map[source.Chart]string {
+	out := map[source.Chart]string{}
+	for _, p := range chartedProfiles(e) {
+		out[source.Of(p.Chart)] = p.Name
+	}
+	if e.GitOps != nil {
+		out[source.Of(argoCDChart(e).Chart)] = estate.ArgoCDName
+	}
+	if e.Addons.Gateway.On() {
+		out[source.Manifest(e.Manifests()[0].Files[0])] = estate.GatewayName
+	}
+	for _, c := range e.Addons.Charts {
+		delete(out, source.Of(c))
+	}
+	return out
+}
+
 // valuesOf merges the values of a chart as Helm does, and reads numbers as it does.
 func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 	own, err := json.Marshal(c.Values)

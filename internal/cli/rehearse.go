@@ -25,6 +25,7 @@ type rehearseFlags struct {
 	dir, faults, fault, nodes string
 	speed                     float64
 	keep, drill, offline      bool
+	realCharts                bool
 }
 
 func (a *app) rehearseCommand() *cobra.Command {
@@ -37,6 +38,9 @@ that must change nothing, a plan that must be empty, status, and a destroy that 
 leave nothing. It uses a copy of your environment with its own secrets and keys, and
 never reads yours. The first rehearsal downloads the programs of Kubernetes and the
 charts of the add-ons into ~/.cache/bastide.
+
+If the chart of a built-in add-on cannot be had, a small stand-in takes its place, and
+the verdict says what was not rehearsed. --real-charts makes that an error.
 
 With --fault it rehearses a disaster instead, and shows what bastide does about it:
 ` + disasters() + `.
@@ -78,6 +82,7 @@ secrets bundle. The data is in the working folder while the drill runs.`,
 	flags.BoolVar(&f.drill, "restore-drill", false, "restore your newest snapshot of etcd there, and print the recovery time and the age of the data")
 	flags.BoolVar(&f.keep, "keep", false, "keep the cluster and its region running, and print how to use them")
 	flags.BoolVar(&f.offline, "offline", false, offlineUsage)
+	flags.BoolVar(&f.realCharts, "real-charts", false, "use no stand-ins: a chart that cannot be had is an error")
 	cmd.MarkFlagsMutuallyExclusive("fault", "faults", "restore-drill")
 	return a.reports(cmd)
 }
@@ -116,7 +121,8 @@ func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d
 	if err != nil {
 		return err
 	}
-	if err := a.equip(ctx, stage, e, f); err != nil {
+	standIns, err := a.equip(ctx, stage, e, f)
+	if err != nil {
 		return err
 	}
 	if d != nil {
@@ -153,6 +159,9 @@ func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d
 	v := r.verdict(e.Name)
 	if d != nil {
 		d.report(r, &v, f.speed)
+	}
+	if v.NotRehearsed = standIns; len(standIns) > 0 {
+		v.Sentence += ", with " + standInsFor(standIns)
 	}
 	r.reportFaults(ctx, f, v.Sentence)
 	a.ui.Verdict(v)

@@ -86,7 +86,9 @@ func (a *app) simServeCommand() *cobra.Command {
 		Long: `Run a simulated region in the foreground. It answers on one loopback port and keeps
 its disks in a folder. "bastide sim env" prints the variables that point clients to
 it. Its pages under /sim/ show every call and the whole state. When a node needs
-a version of Kubernetes that this machine lacks, the region downloads it.`,
+a version of Kubernetes that this machine lacks, the region downloads it. For
+the charts of built-in add-ons that it lacks, it sends stand-ins. bastide writes no
+chart of the region into an environment.`,
 		Example: `  bastide sim serve --speed 20 &
   eval "$(bastide sim env)"
   scw instance server list`,

@@ -2,15 +2,12 @@ package cli
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"bastide/internal/addons"
-	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/images"
 	"bastide/internal/outcome"
@@ -39,14 +36,14 @@ func canSimulate(metal bool) error {
 }
 
 // equip gets the programs and charts of a rehearsal before its region starts, so that the user sees the progress.
-func (a *app) equip(ctx context.Context, stage *rehearsal.Stage, e *estate.Estate, f rehearseFlags) error {
+// It returns what stand-ins will replace.
+func (a *app) equip(ctx context.Context, stage *rehearsal.Stage, e *estate.Estate, f rehearseFlags) ([]ui.NotRehearsed, error) {
 	if f.nodes != "real" {
 		if _, err := a.kubernetes(f.offline).Folder(ctx, "v"+strings.TrimPrefix(e.Kubernetes.Version, "v")); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	o := source.Options{LookupEnv: os.LookupEnv, UserAgent: "bastide/" + Version, Notice: a.ui.Notice, Offline: f.offline}
-	return stage.Offer(ctx, o, addons.Remote(e), a.getenv)
+	return a.offerCharts(ctx, stage, e, f)
 }
 
 func (a *app) kubernetes(offline bool) *supply.Kubernetes {

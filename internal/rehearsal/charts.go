@@ -1,41 +1,85 @@
 package rehearsal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"time"
 
 	"bastide/internal/addons/source"
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/program"
 )
 
+// Need is a chart or manifest that an estate downloads.
+type Need struct {
+	source.Chart
+	// AddOn is the built-in add-on that it belongs to, if a stand-in may replace it.
+	AddOn string
+}
+
+// StandIn is a need that the region meets with a stand-in.
+type StandIn struct {
+	Need
+	Why string // the real one cannot be had
+}
+
+// patience is how long a rehearsal waits for a chart that has a stand-in.
+const patience = 20 * time.Second
+
 // Offer puts charts and manifests into the region's repositories, unless the environment or the folder of tools
-// has them. They come from the user's cache, so a rehearsal writes nothing into the environment.
-func (s *Stage) Offer(ctx context.Context, o source.Options, charts []source.Chart, getenv func(string) string) error {
+// has them. They come from the user's cache, so a rehearsal writes nothing into the environment. It
+// returns those for which the region will send stand-ins.
+func (s *Stage) Offer(ctx context.Context, o source.Options, e *estate.Estate, needs []Need, getenv func(string) string) ([]StandIn, error) {
+	errs := make([]error, len(needs))
+	var all sync.WaitGroup // so that publishers that do not answer cost their time only once
+	for i, n := range needs {
+		all.Go(func() { errs[i] = s.offer(ctx, o, e, n, getenv) })
+	}
+	all.Wait()
+	var out []StandIn
+	failed := ctx.Err()
+	for i, n := range needs {
+		var lack *outcome.Error
+		if n.AddOn != "" && errors.Is(errs[i], source.ErrUnavailable) && errors.As(errs[i], &lack) {
+			out = append(out, StandIn{n, lack.Why})
+		} else {
+			failed = cmp.Or(failed, errs[i])
+		}
+	}
+	return out, failed
+}
+
+func (s *Stage) offer(ctx context.Context, o source.Options, e *estate.Estate, n Need, getenv func(string) string) error {
+	file := filepath.Join("charts", offeredAs(n.Chart))
+	if _, err := os.Stat(filepath.Join(program.Dir(getenv), file)); err == nil || n.In(s.Env) {
+		return nil
+	}
+	cache, err := program.Cache(getenv)
+	if err != nil {
+		return outcome.Refuse("cannot keep "+n.String(), err.Error(), "name a writable folder in BASTIDE_CACHE")
+	}
+	if n.AddOn != "" {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, patience)
+		defer cancel()
+	}
+	text, err := source.Shared(ctx, o, filepath.Join(cache, "charts"), e, n.Chart)
+	if err != nil {
+		return err
+	}
 	region, err := os.OpenRoot(s.Region)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = region.Close() }()
-	for _, c := range charts {
-		file := filepath.Join("charts", offeredAs(c))
-		if _, err := os.Stat(filepath.Join(program.Dir(getenv), file)); err == nil || c.In(s.Env) {
-			continue
-		}
-		cache, err := program.Cache(getenv)
-		if err != nil {
-			return outcome.Refuse("cannot keep "+c.String(), err.Error(), "name a writable folder in BASTIDE_CACHE")
-		}
-		text, err := source.Shared(ctx, o, filepath.Join(cache, "charts"), c)
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(region.MkdirAll(filepath.Dir(file), 0o700), region.WriteFile(file, text, 0o600)); err != nil {
-			return noRoom(s.Dir, err)
-		}
+	if err := errors.Join(region.MkdirAll(filepath.Dir(file), 0o700), region.WriteFile(file, text, 0o600)); err != nil {
+		return noRoom(s.Dir, err)
 	}
 	return nil
 }

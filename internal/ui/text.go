@@ -95,6 +95,9 @@ func (t *text) Verdict(v Verdict) {
 	if len(rows) > 0 {
 		b.WriteString(t.tint(columns(rows, "  "), func(i int) bool { return v.Checks[i].Passed }))
 	}
+	for _, n := range v.NotRehearsed {
+		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + " of the add-on " + n.AddOn + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
+	}
 	word := t.paint.green("passed")
 	if !v.Passed {
 		word = t.paint.red("failed")

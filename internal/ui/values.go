@@ -121,6 +121,16 @@ type Verdict struct {
 	Passed   bool    `json:"passed"`
 	Sentence string  `json:"sentence"`
 	Checks   []Check `json:"checks"`
+	// NotRehearsed is what stand-ins replaced.
+	NotRehearsed []NotRehearsed `json:"notRehearsed,omitempty"`
+}
+
+// NotRehearsed is a chart or manifest that a rehearsal could not get.
+type NotRehearsed struct {
+	AddOn string `json:"addOn"`
+	What  string `json:"what"`
+	Why   string `json:"why"`
+	Do    string `json:"do"`
 }
 
 type Check struct {

@@ -30,8 +30,9 @@ type Options struct {
 // client makes the calls of one download.
 type client struct {
 	Options
-	http   http.Client
-	mirror string
+	http      http.Client
+	mirror    string
+	simulated bool // the mirror is a simulated region
 }
 
 const (
@@ -82,12 +83,30 @@ func answered(err error, status int) bool {
 	return errors.As(err, &a) && a.status == status
 }
 
-// get reads an address, and tries again after a failure that may pass.
+// unanswered is a failure that does not say whether a file exists.
+type unanswered struct{ error }
+
+func (u unanswered) Unwrap() error      { return u.error }
+func (unanswered) Is(target error) bool { return target == ErrUnavailable }
+
+// get reads an address.
 func (d *client) get(ctx context.Context, address string, header http.Header, limit int64) ([]byte, error) {
+	text, err := d.insist(ctx, address, header, limit)
+	switch {
+	case err == nil, errors.Is(err, ErrUnavailable), answered(err, http.StatusOK), answered(err, http.StatusNotFound), answered(err, http.StatusGone):
+		return text, err
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		err = errors.New("it did not answer in time")
+	}
+	return nil, unanswered{err}
+}
+
+// insist tries again after a failure that may pass.
+func (d *client) insist(ctx context.Context, address string, header http.Header, limit int64) ([]byte, error) {
 	for n := 1; ; n++ {
 		text, err := d.once(ctx, address, header, limit)
 		var a *answerError
-		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests
+		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests || errors.Is(err, ErrUnavailable)
 		if err == nil || settled || n == attempts || ctx.Err() != nil {
 			return text, errors.Join(err, ctx.Err())
 		}
@@ -124,6 +143,9 @@ func (d *client) once(ctx context.Context, address string, header http.Header, l
 		return nil, err
 	}
 	defer func() { _ = res.Body.Close() }()
+	if err := d.noteRegion(res.Header); err != nil {
+		return nil, err
+	}
 	text, err := io.ReadAll(io.LimitReader(res.Body, limit+1))
 	switch {
 	case err != nil:

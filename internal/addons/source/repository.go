@@ -62,6 +62,9 @@ func (d *client) find(ctx context.Context, c Chart) (address, digest string, err
 	if err != nil {
 		return "", "", err
 	}
+	if d.simulated { // its list cannot have all versions of its stand-ins
+		return base + c.Name + "-" + c.Version + ".tgz", "", nil
+	}
 	var index struct {
 		Entries map[string]yaml.Node `yaml:"entries"`
 	}

@@ -32,6 +32,9 @@ const largest = 20 << 20
 // ErrMissing says that something has to be downloaded first.
 var ErrMissing = errors.New("it is not downloaded yet")
 
+// ErrUnavailable says that a download is forbidden, or that the publisher did not answer the question.
+var ErrUnavailable = errors.New("it cannot be downloaded now")
+
 // Chart names a chart in a repository, or a manifest by its address.
 type Chart struct {
 	Repository string // https://, or oci:// with the chart's own address
@@ -60,12 +63,12 @@ func (c Chart) String() string {
 }
 
 // Read reads a manifest from the cache, as Load does with charts.
-func Read(e *estate.Estate, address string) ([]byte, error) { return Manifest(address).read(e.Dir) }
+func Read(e *estate.Estate, address string) ([]byte, error) { return Manifest(address).use(e.Dir) }
 
 // Load reads a chart from the cache. It makes no call: Download comes first. The error is
 // ErrMissing if the chart is not there.
 func Load(e *estate.Estate, c Chart) (*helm.Chart, error) {
-	archive, err := c.read(e.Dir)
+	archive, err := c.use(e.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -83,6 +86,20 @@ var kept sync.Map
 type place struct {
 	dir string
 	Chart
+}
+
+// use is read, but it also finds what a simulated region lent to this process.
+func (c Chart) use(dir string) ([]byte, error) {
+	if archive, ok := lent.Load(place{dir, c}); ok {
+		return archive.([]byte), nil
+	}
+	return c.read(dir)
+}
+
+// In says whether the cache of an environment's folder has the chart.
+func (c Chart) In(dir string) bool {
+	_, err := c.read(dir)
+	return err == nil
 }
 
 func (c Chart) read(dir string) ([]byte, error) {
@@ -107,6 +124,9 @@ func (c Chart) read(dir string) ([]byte, error) {
 	archive, err := estate.ReadFile(c.file(dir), largest)
 	if err != nil || digestOf(archive) != pinned.Digest { // a damaged archive is downloaded again
 		return nil, missing(CacheDir)
+	}
+	if isStandIn(archive) {
+		return nil, c.refuseStandIn("in "+filepath.Join(dir, CacheDir), "remove its entry from "+filepath.Join(dir, LockFile))
 	}
 	kept.Store(place{dir, c}, archive)
 	return archive, nil
@@ -168,29 +188,10 @@ func digestOf(archive []byte) string {
 // Download gets the charts and manifests that are not in the cache, and pins them. It makes no call if all
 // are there. If one fails, it still gets the others.
 func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) error {
-	return download(ctx, o, e.Dir, charts)
-}
-
-// In says whether the cache of an environment's folder has the chart.
-func (c Chart) In(dir string) bool {
-	_, err := c.read(dir)
-	return err == nil
-}
-
-// Shared reads a chart from a cache that belongs to no environment, and downloads it if it is not there. Each
-// has a folder of its own, because two repositories can have charts of the same name.
-func Shared(ctx context.Context, o Options, cache string, c Chart) ([]byte, error) {
-	dir := filepath.Join(cache, short(strings.Join([]string{c.Repository, c.Name, c.Version, c.Digest}, " ")))
-	if err := download(ctx, o, dir, []Chart{c}); err != nil {
-		return nil, err
-	}
-	return c.read(dir)
-}
-
-func download(ctx context.Context, o Options, dir string, charts []Chart) error {
+	dir := e.Dir
 	var missing []Chart
 	for _, c := range charts {
-		if _, err := c.read(dir); errors.Is(err, ErrMissing) {
+		if _, err := c.use(dir); errors.Is(err, ErrMissing) {
 			missing = append(missing, c)
 		} else if err != nil {
 			return err
@@ -200,7 +201,7 @@ func download(ctx context.Context, o Options, dir string, charts []Chart) error 
 		return nil
 	}
 	if o.Offline {
-		return outcome.Refuse(missing[0].String()+" is not downloaded yet", "--offline forbids the download", "run the command once without --offline")
+		return missing[0].offline()
 	}
 	client, err := newClient(o)
 	if err != nil {
@@ -214,7 +215,14 @@ func download(ctx context.Context, o Options, dir string, charts []Chart) error 
 	lock = lock.only(charts)
 	var failed error
 	for _, c := range missing {
-		found, err := client.add(ctx, dir, c, lock.find(c))
+		found, archive, err := client.fetch(ctx, c, lock.find(c))
+		if err == nil && client.simulated {
+			client.lend(dir, c, archive)
+			continue
+		}
+		if err == nil {
+			err = c.keep(dir, archive)
+		}
 		if err != nil && ctx.Err() != nil {
 			return err
 		}
@@ -230,8 +238,12 @@ func download(ctx context.Context, o Options, dir string, charts []Chart) error 
 	return failed
 }
 
-// add downloads a chart into the cache, and compares it with what is known.
-func (d *client) add(ctx context.Context, dir string, c Chart, pinned *entry) (entry, error) {
+func (c Chart) offline() error {
+	return outcome.Refuse(c.String()+" is not downloaded yet", "--offline forbids the download", "run the command once without --offline").Because(ErrUnavailable)
+}
+
+// fetch downloads a chart, and compares it with what is known. A pin says nothing of a simulated region's archive.
+func (d *client) fetch(ctx context.Context, c Chart, pinned *entry) (entry, []byte, error) {
 	if d.Notice != nil {
 		from := " from " + c.Repository
 		if c.Name == "" {
@@ -244,25 +256,33 @@ func (d *client) add(ctx context.Context, dir string, c Chart, pinned *entry) (e
 	}
 	url, archive, err := d.chart(ctx, c, pinned)
 	if err != nil {
-		return entry{}, d.explain(c, err)
+		return entry{}, nil, d.explain(c, err)
+	}
+	if isStandIn(archive) && !d.simulated {
+		return entry{}, nil, c.refuseStandIn("at "+cmp.Or(d.mirror, url), "put the publisher's file there, or unset "+Variable)
 	}
 	digest := digestOf(archive)
 	if err := c.agrees(digest); err != nil {
-		return entry{}, err
+		return entry{}, nil, err
 	}
-	if pinned != nil && pinned.Digest != digest {
-		return entry{}, outcome.Refuse(c.String()+" has changed in its repository",
+	if pinned != nil && pinned.Digest != digest && !d.simulated {
+		return entry{}, nil, outcome.Refuse(c.String()+" has changed in its repository",
 			fmt.Sprintf("%s has the digest %s, and %s says %s; a published version should never change", url, digest, LockFile, pinned.Digest),
 			fmt.Sprintf("ask its publisher why; to accept the new one, remove the entry of %s from %s", c, LockFile))
 	}
+	if c.Name == "" {
+		return entry{URL: url, Digest: digest}, archive, nil
+	}
+	return entry{c.Repository, c.Name, c.Version, url, digest}, archive, nil
+}
+
+// keep puts an archive into a cache.
+func (c Chart) keep(dir string, archive []byte) error {
 	if err := write(c.file(dir), archive); err != nil {
-		return entry{}, err
+		return err
 	}
 	kept.Store(place{dir, c}, archive)
-	if c.Name == "" {
-		return entry{URL: url, Digest: digest}, nil
-	}
-	return entry{c.Repository, c.Name, c.Version, url, digest}, nil
+	return nil
 }
 
 // write replaces a file in one step.

@@ -1,6 +1,6 @@
 // Package charts plays all Helm repositories, the container registries that have charts, and the
 // hosts of manifests. A call for https://HOST/PATH comes as /HOST/PATH. Each repository offers the
-// same archives; other files are in the folder HOST.
+// same archives; other files are in the folder HOST. A region adds stand-ins for the built-in add-ons.
 package charts
 
 import (
@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"go.yaml.in/yaml/v4"
@@ -31,10 +32,12 @@ type Watch interface {
 type Server struct {
 	Folders []string
 	Watch   Watch
-}
+	// Region is the address of the API of the region that the server belongs to. Each answer names it, so
+	// that bastide keeps none. Without it, the server is a plain mirror and has no stand-ins.
+	Region string
 
-// missing is the answer if there is no archive at all.
-const missing = "the simulated region has no charts: build them with make tools, or put archives such as traefik-41.6.0.tgz into "
+	packed sync.Map // stand-ins by their digests
+}
 
 // archive is a packed chart.
 type archive struct {
@@ -92,6 +95,9 @@ func (s *status) WriteHeader(code int) { s.code = code; s.ResponseWriter.WriteHe
 // ServeHTTP answers a call: fault script, handler, log.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	end, out := s.Watch.Begin(r), &status{w, http.StatusOK}
+	if s.Region != "" {
+		w.Header().Set("Bastide-Region", s.Region)
+	}
 	f := s.Watch.Faults().HTTP(r.Method, r.URL.Path, r.URL.Query(), nil)
 	defer func() { end(out.code, f) }()
 	if f != nil {
@@ -120,7 +126,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = out.Write(text)
 		return
 	}
-	s.repository(out, path)
+	s.repository(out, host, path)
 }
 
 // file reads a file that is not a chart, or returns nil.
@@ -139,7 +145,7 @@ func (s *Server) file(name string) []byte {
 	return nil
 }
 
-func (s *Server) repository(w http.ResponseWriter, path string) {
+func (s *Server) repository(w http.ResponseWriter, host, path string) {
 	file := path[strings.LastIndex(path, "/")+1:]
 	if file == "index.yaml" {
 		s.index(w)
@@ -149,14 +155,14 @@ func (s *Server) repository(w http.ResponseWriter, path string) {
 		_, _ = w.Write(a.text)
 		return
 	}
+	if text := s.standInFile(host, path, file); text != nil {
+		_, _ = w.Write(text)
+		return
+	}
 	s.notFound(w, path)
 }
 
 func (s *Server) notFound(w http.ResponseWriter, what string) {
-	if len(s.archives()) == 0 {
-		http.Error(w, missing+s.Folders[0], http.StatusNotFound)
-		return
-	}
 	http.Error(w, "the simulated region has no "+what+"; to add it, put its archive into "+s.Folders[0], http.StatusNotFound)
 }
 
@@ -167,10 +173,6 @@ func (s *Server) index(w http.ResponseWriter) {
 		entries[a.name] = append(entries[a.name], map[string]any{
 			"apiVersion": "v2", "name": a.name, "version": a.version, "digest": digestOf(a.text), "urls": []string{a.name + "-" + a.version + ".tgz"},
 		})
-	}
-	if len(entries) == 0 {
-		s.notFound(w, "")
-		return
 	}
 	text, err := yaml.Marshal(map[string]any{"apiVersion": "v1", "entries": entries})
 	if err != nil {
@@ -199,11 +201,15 @@ func (s *Server) registry(w http.ResponseWriter, r *http.Request, host, path str
 			a.manifest(w)
 			return
 		}
+		if a := s.standIn(host, name, strings.ReplaceAll(what, "_", "+")); a != nil {
+			a.manifest(w)
+			return
+		}
 		s.notFound(w, name+" "+what)
 		return
 	}
 	digest := path[strings.LastIndex(path, ":")+1:]
-	for _, a := range s.archives() {
+	for _, a := range append(s.archives(), s.standIns()...) {
 		for _, blob := range [][]byte{a.text, a.config()} {
 			if digestOf(blob) == digest {
 				_, _ = w.Write(blob)

@@ -35,7 +35,7 @@ func TestAnswers(t *testing.T) {
 			t.Errorf("%s: %d %q, logged as %d; want %d %q", path, r.Code, r.Body, w.last, status, words)
 		}
 	}
-	ask("/a.example/index.yaml", 404, "build them with make tools")
+	ask("/a.example/index.yaml", 200, "entries: {}")
 	if err := os.WriteFile(filepath.Join(server.Folders[0], "my-app-1.2.3-rc.1+b.tgz"), []byte("archive"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,1 @@
+{{- include "part" (list . "Deployment" "metrics-server") }}
