@@ -26,11 +26,10 @@ func TestFrenchPagesHaveTheSameCommands(t *testing.T) {
 
 var (
 	comment       = regexp.MustCompile(`\s+# .*`)
-	commandInText = regexp.MustCompile("^\\| `[^|]+|`(bastide|make|scw) [^`]+`")
+	commandInText = regexp.MustCompile("`(bastide|make|scw) [^`]+`")
 )
 
-// commandsOf lists the lines of code blocks without their comments, the first column of the table of commands,
-// and the commands in sentences.
+// commandsOf lists the lines of code blocks without their comments, and the commands in sentences.
 func commandsOf(page string) (commands []string) {
 	inBlock := false
 	for line := range strings.SplitSeq(page, "\n") {

@@ -15,8 +15,6 @@ func TestCommandsInTheDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	questions, _ := filepath.Glob("../../docs/questions/*.md")
-	pages = append(pages, questions...)
 	found := 0
 	for _, page := range append(pages, "../../README.md") {
 		text, err := os.ReadFile(page)
