@@ -1,149 +1,164 @@
-# To try bastide: `make rehearse`. Before you commit: `make test`.
+# To try bastide: `make rehearse`. Before you commit: `make test`. See docs/contributing.md.
 
-BIN   := $(CURDIR)/bin
-CACHE := $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide)
-TOOLS := $(CACHE)/bin
+BIN    := $(CURDIR)/bin
+CACHE  := $(abspath $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide))
+TOOLS  := $(CACHE)/bin
+PREFIX ?= /usr/local
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-# Functions start at multiples of 16 bytes, as on arm64. That saves 1 MB of padding on amd64.
-LDFLAGS := -s -w -funcalign=16 -X bastide/internal/cli.Version=$(VERSION)
+LDFLAGS := -s -w -X bastide/internal/cli.Version=$(VERSION)
 export BASTIDE_TOOLS := $(TOOLS)
+export BASTIDE := $(BIN)/bastide
 
-# The same flags for all that is built, except with the race detector, so that it is compiled once.
-# make check runs all of vet, so go test need not run a part of it again on every dependency.
+# The same flags for all that is built, so that it is compiled once. make check runs all of vet, so go test
+# need not run a part of it again.
 export GOFLAGS := $(strip $(GOFLAGS) -trimpath -vet=off)
 export CGO_ENABLED := 0
 
-FUZZTIME ?= 60s
-
-# What the simulated control plane nodes run.
+# What simulated control plane nodes run, and what real nodes run.
 KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
+NODE := machined machined-1.14 etcd coredns kube-proxy kubelet
 
-.PHONY: build rehearse test check size unit stories torture disasters first values judge fuzz bench bench-image tools nodes life clean
+MAKEFLAGS += --no-print-directory
+.NOTPARALLEL:
+.PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
 
 build: ## the binary, as it is released
-	@mkdir -p $(BIN)
-	go build -ldflags "$(LDFLAGS)" -o $(BIN)/bastide ./cmd/bastide
+	@tools/needs.sh build
+	go build -ldflags "$(LDFLAGS)" -o "$(BASTIDE)" ./cmd/bastide
 
-.PHONY: release
+# sudo often hides Go. So root installs the binary that a user built, if there is one.
+install: $(if $(and $(SUDO_USER),$(wildcard bin/bastide)),,build) ## the binary in PREFIX/bin, below DESTDIR
+	@mkdir -p $(INSTALLED) 2>/dev/null && test -w $(INSTALLED) || \
+		{ echo 'You cannot write to $(INSTALLED). Run `sudo make install`, or `make install PREFIX=$$HOME/.local`.' >&2; exit 1; }
+	install -m 755 "$(BASTIDE)" $(INSTALLED)/bastide
+INSTALLED = "$(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))/bin"
+
 release: ## binaries, packages, SBOMs and checksums in dist/; see docs/install.md
 	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
 
-# Rehearse the example estate from nothing: no account, no network.
 rehearse: ## create and destroy examples/private in a simulated region; ARGS=--keep leaves it running
-	@tools/build.sh $(KUBERNETES) $(TOOLS)
-	@$(MAKE) --no-print-directory build
-	$(BIN)/bastide rehearse examples/private $(ARGS)
+	@tools/needs.sh rehearse
+	@$(MAKE) build
+	@tools/build.sh $(KUBERNETES) "$(TOOLS)"
+	"$(BASTIDE)" rehearse examples/private $(ARGS)
 
-test: tools check size unit stories ## everything that CI runs
+docs: ## the documentation as a site in bin/docs; a dead link fails it
+	@rm -rf bin/docs
+	go run ./site bin/docs
 
-# Staticcheck leaves tests out: it is three times as fast, and finds code that only tests use.
-check: ## formatting, go.mod, vet and staticcheck
-	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo "these files are not gofmt'd:"; gofmt -l $$(git ls-files '*.go'); exit 1; }
+clean:
+	rm -rf bin
+
+# The cluster tier.
+
+test: needs check size unit stories ## everything that CI runs
+
+needs: ## the packages that make test needs; root installs them, and others get the command
+	@tools/needs.sh test
+
+# The linter reads only lines that are newer than this commit.
+UNLINTED := 56530c70
+
+check: ## formatting, go.mod, vet, and golangci-lint on new code
+	@tools/needs.sh history $(UNLINTED)
+	@bad=$$(git ls-files -z '*.go' | xargs -0 gofmt -l); test -z "$$bad" || { echo "run gofmt -w on:" $$bad; exit 1; }
 	go mod tidy -diff
-	go vet ./...
-	@tools/build.sh staticcheck $(TOOLS)
-	$(TOOLS)/staticcheck -tests=false ./...
+	go vet -tags soak ./...
+	@tools/build.sh golangci-lint "$(TOOLS)"
+	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED)
 
-# A binary that is fetched by every CI job of every user has a budget, in bytes.
-LARGEST := 95000000
+# The budget catches accidents, such as an import that links all of Kubernetes. It decides no design.
+LARGEST := 115000000
 
 size: build ## the released binary keeps within its budget
-	@n=$$(wc -c < $(BIN)/bastide); echo "bin/bastide has $$n bytes of $(LARGEST)"; test $$n -lt $(LARGEST)
+	@n=$$(wc -c < "$(BASTIDE)"); echo "bin/bastide has $$n bytes of $(LARGEST)"; test $$n -lt $(LARGEST)
 
-# Eight at a time, because many wait for the simulated region and do not compute; three
-# packages at a time for the same reason, those that take longest first.
-# The race detector makes a test three times as long. So the tables of kills and faults of
-# the cloud layer (a thousand lives of an estate) and clusters with real API servers run
-# without it; with it runs the rest, and a sample of these.
-# Pure functions, without goroutines, need no race detector at all.
-LIVES := bastide/internal/talos/region bastide/internal/scaleway
-PURE := bastide/bench bastide/site $(addprefix bastide/internal/,estate talos/config blueprint component price picture quorum iam firewall cilium tofu image/qcow2)
-LONGEST := bastide/internal/talos bastide/internal/sim/node bastide/internal/store bastide/internal/sim/api
-unit: export BASTIDE := $(BIN)/bastide
-unit: build ## tests near the code, with the race detector; the simulated nodes' etcd is the built binary's
-	go test -parallel 8 -timeout 20m -skip '^TestRegionUpAndRoll$$' $(LIVES) $(PURE)
-	CGO_ENABLED=1 go test -race -parallel 8 -timeout 20m -short $(LIVES)
-	CGO_ENABLED=1 go test -race -p 3 -parallel 8 -timeout 30m $(LONGEST) $$(go list ./... | grep -v -e /stories $(patsubst %,-e '^%$$',$(LIVES) $(PURE)))
+cluster-tools: build
+	@tools/build.sh $(KUBERNETES) kubectl scw "$(TOOLS)" >/dev/null
 
-stories: build ## script tests of the real binary against the simulated region; NODES=real plays those that can be on real Talos nodes
+# Many tests wait for a simulated region, so more of them run at a time than there are cores.
+GOTEST := go test -timeout 0
+PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
+
+unit: cluster-tools ## the tests near the code, with the race detector
+	CGO_ENABLED=1 $(GOTEST) -tags cluster -race -parallel 8 $(PACKAGES)
+
+stories: cluster-tools ## scripts of the real binary; NODES=real plays those that can be on real Talos nodes
 ifeq ($(NODES),real)
-	@$(MAKE) --no-print-directory tools nodes
-	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 6h -v -run '^(TestEstate|TestScenes)$$' ./stories
-	@$(MAKE) --no-print-directory life
+	@$(MAKE) real life
 else
-	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 6 -timeout 40m -skip '^TestKilled' ./stories # they wait more than they compute
-	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 3 -timeout 40m -v -run '^TestKilled' ./stories # -v prints the seed and how many kills were survived
+	$(GOTEST) -tags cluster -count=1 -parallel 6 ./stories
 endif
 
-torture: build ## kill up and destroy at every change in turn, before and after it, also at those of add-ons; an hour or two
-	@tools/build.sh $(KUBERNETES) kubectl $(TOOLS)
-	BASTIDE=$(BIN)/bastide BASTIDE_WHOLE=1 go test -count=1 -timeout 1h -v -run '^TestAddOnsAreALayer$$' ./internal/talos/region
-	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 6h -v -run '^(TestKilledAtEveryChange|TestKilledInLaterOperations)$$' ./stories -whole
+# The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
 
-disasters: build ## rehearse every fault that rehearse --fault knows, of which stories plays one, and what nodes go through one by one while clients ask
-	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 60m -v -run '^TestDisasters$$' ./stories -whole
-	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 150m -v -run 'TestScenes/^(control-plane-count|rolling|dead-nodes|resume-restore|restore-dead-worker|small-ephemeral|lost-server|snapshots|autoscale|real-autoscaler)$$' ./stories -whole
+PARTS ?= packages scenes real fuzz
+SOAK := $(GOTEST) -tags soak -count=1 -v
 
-first: ## first configurations of 120 simulated nodes in a row, ten times as many as unit makes, on an idle and on a busy machine; NODES=real: of 52 real Talos nodes
-ifeq ($(NODES),real)
-	@$(MAKE) --no-print-directory build nodes
-	BASTIDE=$(BIN)/bastide go test ./internal/talos/region -run '^TestFirstConfigurationsOfRealNodes$$' -count=1 -timeout 60m -v
-else
-	BASTIDE_WHOLE=1 go test ./internal/talos/region -run '^TestFirstConfigurations$$' -count=1 -timeout 60m -v
-endif
+soak: ## the long tier; PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
+	@tools/needs.sh soak
+	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real fuzz,$(PARTS)),$(PARTS))
 
-values: build ## a wrong value of each kind that a user can set costs one control plane node; unit plays three of the nine
-	BASTIDE=$(BIN)/bastide BASTIDE_WHOLE=1 go test ./internal/talos/region -run '^TestAWrongValueCostsOneNode$$' -count=1 -timeout 60m -v
+tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw and talosctl
+	@tools/build.sh talosctl "$(TOOLS)"
 
-.PHONY: tofu
-tofu: build ## OpenTofu with the official provider against the simulated region; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
-	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	BASTIDE=$(BIN)/bastide go test -count=1 -parallel 1 -timeout 60m -v -run '^TestTofu$$' ./stories
+nodes: ## programs of real Talos nodes: Talos itself, etcd, Kubernetes, containerd
+	@tools/build.sh $(KUBERNETES) $(NODE) "$(TOOLS)"
+	-@tools/debian.sh "$(TOOLS)"
 
-judge: build nodes ## ask real and simulated nodes the same questions and say how they differ; it needs root and what docs/simulator.md lists
-	BASTIDE=$(BIN)/bastide go test ./internal/sim/judge -run '^TestRealNodes$$' -real -count=1 -timeout 30m -v $(ARGS)
+# Only root can run real nodes. For others their tests say so and skip.
+ROOT_NODES := $(if $(filter 0,$(shell id -u)),nodes)
 
-.PHONY: docs getting-started
-docs: ## the documentation as a site in bin/docs; a dead link fails it
-	@rm -rf $(BIN)/docs
-	go run ./site $(BIN)/docs
+packages: tools $(ROOT_NODES) ## the tests near the code, with whole tables and random seeds
+	$(SOAK) -p 1 -parallel 8 -run '$(RUN)' $(PACKAGES)
 
-getting-started: build ## rehearse what init writes, and run every command of docs/getting-started.md
-	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 30m -v -run 'TestScenes/^(getting-started|download-upgrade)$$' ./stories -whole
+scenes: tools $(ROOT_NODES) ## all scripts, disasters and kills of the real binary
+	$(SOAK) -parallel 3 -run '$(RUN)' ./stories
 
-fuzz: ## each fuzz target in turn for FUZZTIME (60s); their seeds also run with unit
+real: tools nodes ## the scenes on real Talos nodes
+	NODES=real $(SOAK) -parallel 1 -run '^TestScenes$$' ./stories
+
+FUZZTIME ?= 60s
+
+fuzz: ## each fuzz target in turn for FUZZTIME; their seeds run in the quick tier
 	@grep -rho --include=*_test.go '^func Fuzz[A-Za-z]*' -H internal | sed 's/:func / /' | while read -r file target; do \
 		echo "$$target in $$(dirname $$file)"; \
 		go test ./$$(dirname $$file) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 50x -parallel 2 || exit 1; \
 	done
 
-# What real nodes with Talos 1.13 run. Only root can run them.
-NODE := machined etcd $(KUBERNETES) kube-proxy kubelet
+# Short cuts to parts of packages and scenes.
 
-tools: ## what only tests need: Helm charts, a Kubernetes control plane, kubectl, talosctl, scw; for root also the programs of real Talos nodes
-	@tools/build.sh $(KUBERNETES) kubectl talosctl scw $(TOOLS)
-	@test $$(id -u) != 0 || tools/build.sh $(NODE) $(TOOLS)
-	-@test $$(id -u) != 0 || tools/debian.sh $(TOOLS)
+torture: tools ## kill commands at every change in turn, before and after it
+	$(SOAK) -parallel 3 -run 'Killed|^TestAddOnsAreALayer$$' ./internal/scaleway ./internal/talos/region ./stories
 
-nodes: ## programs of real Talos nodes of each version: Talos itself, etcd, Kubernetes, containerd
-	@tools/build.sh $(NODE) machined-1.14 coredns $(TOOLS)
-	-@tools/debian.sh $(TOOLS)
+disasters: tools ## every fault that rehearse --fault knows, and every scene
+	$(SOAK) -parallel 2 -run '^(TestDisasters|TestScenes)$$' ./stories
 
-life: build nodes ## the whole life of three control plane nodes and a worker that are real Talos nodes
-	@tools/build.sh kubectl $(TOOLS)
-	BASTIDE=$(BIN)/bastide go test -count=1 -timeout 60m -v -run '^TestLifeOnRealNodes$$' ./stories -whole
+first: build $(if $(filter real,$(NODES)),nodes) ## first configurations of 120 simulated nodes; NODES=real: of 52 real ones
+	$(SOAK) -run '^TestFirstConfigurations$(if $(filter real,$(NODES)),OfRealNodes)$$' ./internal/talos/region
 
-bench: build ## plan, up, upgrade, add-ons, size and start as ratios within one run; it takes about an hour and wants helm and an idle machine
-	@tools/build.sh $(KUBERNETES) kubectl $(TOOLS)
-	BASTIDE=$(BIN)/bastide BASTIDE_BENCH=1 go test ./internal/talos/region -run '^TestSpeedOfAddOns$$' -count=1 -v
+values: cluster-tools ## a wrong value of each kind costs one control plane node
+	$(SOAK) -run '^TestAWrongValueCostsOneNode$$' ./internal/talos/region
+
+tofu: tools ## OpenTofu with the official provider; it needs tofu, and the provider's path in BASTIDE_TOFU_PROVIDER
+	$(SOAK) -parallel 1 -run '^TestTofu$$' ./stories
+
+judge: build nodes ## ask real and simulated nodes the same questions, and say how they differ
+	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
+
+life: tools nodes ## the whole life of an estate of real Talos nodes
+	$(SOAK) -run '^TestLifeOnRealNodes$$' ./stories
+
+getting-started: tools ## rehearse what init writes, and run every command of docs/getting-started.md
+	$(SOAK) -run 'TestScenes/^(getting-started|download-upgrade)$$' ./stories
+
+# Benchmarks.
+
+bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios within one run; it takes an hour and wants helm
+	$(SOAK) -run '^TestSpeedOfAddOns$$' ./internal/talos/region
 	go test -run '^$$' -bench . -benchmem ./internal/plan
-	go test -run '^$$' -bench . -benchtime 3x ./internal/rescue
-	go run ./bench -binary $(BIN)/bastide $(ARGS)
+	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/rescue
+	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
 bench-image: ## a compressed disk to a qcow2 file in a store, against zstd, qemu-img and aws; it needs these, 12 GB and an idle machine
 	go run ./bench/image $(ARGS)
-
-clean:
-	rm -rf $(BIN)

@@ -22,6 +22,7 @@ type room struct {
 // lean on those inside it.
 var house = map[string]room{
 	"outcome":   {nil, "every room explains itself with it, so it leans on none"},
+	"tier":      {nil, "only tests use it, and it knows nothing of the product"},
 	"quorum":    {nil, "arithmetic: values in, values out"},
 	"component": {nil, "what a program of Kubernetes takes is that program's own word"},
 	"cilium":    {[]string{"estate", "outcome"}, "what Cilium needs follows from the file alone"},

@@ -1,3 +1,5 @@
+//go:build soak
+
 package main
 
 import (
@@ -5,11 +7,11 @@ import (
 	"testing"
 )
 
-// TestMeasurePlan keeps the benchmark working: CI does not run it.
+// TestMeasurePlan keeps the benchmark working.
 func TestMeasurePlan(t *testing.T) {
 	binary := os.Getenv("BASTIDE")
 	if binary == "" {
-		t.Skip("BASTIDE names no binary to measure")
+		t.Fatal("BASTIDE names no binary to measure: make soak sets it")
 	}
 	r, err := measurePlan(t.Context(), config{binary: binary, env: "../examples/private", dir: t.TempDir(), runs: 1, raise: 20}, 5)
 	if err != nil {

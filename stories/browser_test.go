@@ -1,3 +1,5 @@
+//go:build soak
+
 package stories
 
 import (
@@ -68,13 +70,6 @@ func installed(t *testing.T, programs ...string) {
 		if _, err := exec.LookPath(name); err != nil {
 			t.Skip(name + " is not installed")
 		}
-	}
-}
-
-func succeeds(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

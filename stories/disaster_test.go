@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package stories
 
 import (
@@ -9,20 +11,21 @@ import (
 
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/nodetest"
+	"bastide/internal/tier"
 )
 
-// TestDisasters rehearses disasters as a user does. Without -whole it plays one, on a single node.
+// TestDisasters rehearses disasters as a user does. The cluster tier plays the one that costs the most data.
 func TestDisasters(t *testing.T) {
 	t.Parallel()
 	nodetest.Kubernetes(t)
-	names, estate := []string{"store-without-locks"}, "one"
-	if *whole {
-		names, estate = rehearsal.DisasterNames(), "three"
+	names := []string{"lose-quorum"}
+	if tier.Soak {
+		names = rehearsal.DisasterNames()
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			report := filepath.Join(t.TempDir(), "report.html")
-			cmd := exec.Command(bastide, "rehearse", filepath.Join("testdata", "estates", estate), "--fault", name, "--report", report, "--dir", filepath.Join(t.TempDir(), "stage"))
+			cmd := exec.Command(bastide, "rehearse", "testdata/estates/three", "--offline", "--fault", name, "--report", report, "--dir", filepath.Join(t.TempDir(), "stage"))
 			out, err := cmd.CombinedOutput()
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)

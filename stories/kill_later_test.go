@@ -1,8 +1,9 @@
+//go:build soak
+
 package stories
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,9 +20,6 @@ type laterOperation struct {
 	old, new string // of the file
 	command  string
 }
-
-// quickOperations is how many of the first operations are short and need only one control plane node.
-const quickOperations = 4
 
 var laterOperations = []laterOperation{
 	{"kubernetes", "version: 1.35.12", "version: 1.36.3", "upgrade ENV --yes"},
@@ -44,27 +42,19 @@ var laterOperations = []laterOperation{
 }
 
 // Operations of a running estate are killed at their first change again and again until they succeed.
-// Afterwards the estate is as the file says, and etcd still has what was written at the start. Without -whole
-// one operation is drawn, for a single control plane node.
+// Afterwards the estate is as the file says, and etcd still has what was written at the start.
 func TestKilledInLaterOperations(t *testing.T) {
 	t.Parallel()
-	t.Logf("seed %d", *seed)
-	r := rand.New(rand.NewPCG(*seed, 2))
-	dir, chosen := "testdata/estates/year", laterOperations
-	if *whole {
-		dir = changed(t, dir, func(text []byte) []byte {
-			return bytes.Replace(text, []byte("controlPlane: {count: 1"), []byte("controlPlane: {count: 3"), 1)
-		})
-	} else {
-		chosen = chosen[r.IntN(quickOperations):][:1]
-	}
+	dir := changed(t, "testdata/estates/year", func(text []byte) []byte {
+		return bytes.Replace(text, []byte("controlPlane: {count: 1"), []byte("controlPlane: {count: 3"), 1)
+	})
 	p, _ := performOn(t, dir)
 	play(t, p, 0, "up", p.Stage.Env, "--yes")
 	play(t, p, 0, "door", p.Stage.Env, "--", "kubectl", "create", "namespace", "precious")
-	for _, op := range chosen {
+	for _, op := range laterOperations {
 		passed := t.Run(op.name, func(t *testing.T) {
 			op.edit(t, p)
-			kills := op.survive(t, p, r)
+			kills := op.survive(t, p)
 			if t.Logf("%d kills survived", kills); kills == 0 {
 				t.Error("nothing was killed")
 			}
@@ -92,7 +82,7 @@ func (op laterOperation) edit(t *testing.T, p *rehearsal.Play) {
 }
 
 // survive kills the command until it succeeds.
-func (op laterOperation) survive(t *testing.T, p *rehearsal.Play, r *rand.Rand) (kills int) {
+func (op laterOperation) survive(t *testing.T, p *rehearsal.Play) (kills int) {
 	args := strings.Fields(op.command)
 	args[slices.Index(args, "ENV")] = p.Stage.Env
 	when := []string{"before", "after"}
@@ -104,9 +94,8 @@ func (op laterOperation) survive(t *testing.T, p *rehearsal.Play, r *rand.Rand) 
 		play(t, p, 0, "etcd", "check", p.Stage.Env)
 		return kills
 	case "replace": // a second one begins from the start, so up finishes what the killed ones left
-		last := r.IntN(10)
-		kills = chainUntil(t, p, func(kills int, at string) bool {
-			return !*whole && kills > last || strings.HasPrefix(at, "POST ") && strings.HasSuffix(at, "/volumes")
+		kills = chainUntil(t, p, func(_ int, at string) bool {
+			return strings.HasPrefix(at, "POST ") && strings.HasSuffix(at, "/volumes")
 		}, args...)
 		args = []string{"up", p.Stage.Env, "--yes"}
 	}

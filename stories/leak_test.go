@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package stories
 
 import (
@@ -13,6 +15,7 @@ import (
 
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/program"
+	"bastide/internal/tier"
 	"bastide/internal/vault"
 )
 
@@ -21,7 +24,7 @@ import (
 // each of them.
 func TestNoSecretLeaks(t *testing.T) {
 	t.Parallel()
-	kubectl, talosctl := program.Need(t, "kubectl"), program.Need(t, "talosctl")
+	kubectl := program.Need(t, "kubectl")
 	p, e := performOn(t, withReplica(t, plain(t)))
 	secrets := append(bundleSecrets(t, p), vault.NewSecret(p.Access.ElsewhereSecret))
 	arguments := watchArguments(t)
@@ -37,7 +40,6 @@ func TestNoSecretLeaks(t *testing.T) {
 		"render":           play(t, p, 0, "render", "machines", env),
 		"fingerprint":      play(t, p, 0, "secrets", "fingerprint", env),
 		"door, kubectl":    play(t, p, 0, "door", env, "--", kubectl, "get", "nodes"),
-		"door, talosctl":   play(t, p, 0, "door", env, "--", talosctl, "version"),
 		"a changed config": changeConfig(t, p),
 		"a new password":   newPassword(t, p, &secrets),
 		"request log":      text(t, p, "/sim/requests"),
@@ -45,6 +47,9 @@ func TestNoSecretLeaks(t *testing.T) {
 		"restore":          play(t, p, 0, "secrets", "restore", env),
 		"state":            text(t, p, "/sim/state"),
 		"faults":           text(t, p, "/sim/faults"),
+	}
+	if tier.Soak {
+		said["door, talosctl"] = play(t, p, 0, "door", env, "--", program.Need(t, "talosctl"), "version")
 	}
 	stored := 0
 	for name, content := range files(t, p.Stage) { // the estate's bucket, as the region keeps it

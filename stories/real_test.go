@@ -1,8 +1,9 @@
+//go:build soak
+
 package stories
 
 import (
 	"maps"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,10 +18,10 @@ import (
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/metal"
 	"bastide/internal/sim/program"
+	"bastide/internal/tier"
 )
 
-// needRealNodes skips a test if this machine cannot run real Talos nodes. In CI a missing
-// program is a failure, because make has built it.
+// needRealNodes skips a test if this machine cannot run real Talos nodes.
 func needRealNodes(t *testing.T) {
 	t.Helper()
 	if err := metal.Able(); err != nil {
@@ -56,7 +57,6 @@ var trials = []struct {
 
 func TestLifeOnRealNodes(t *testing.T) {
 	needRealNodes(t)
-	t.Logf("seed %d", *seed)
 	p, e := performWith(t, "testdata/life", "real")
 	r := &real{p, t}
 	r.bastide(0, "up", p.Stage.Env, "--yes")
@@ -64,11 +64,7 @@ func TestLifeOnRealNodes(t *testing.T) {
 	r.kubectl("create", "deployment", "web", "--image=registry.k8s.io/pause:3.10.1")
 	r.kubectl("rollout", "status", "deployment/web", "--timeout=10m")
 	r.kubectl("exec", "deployment/web", "--", "sleep", "0")
-	order := rand.New(rand.NewPCG(*seed, 0)).Perm(len(trials))
-	if !*whole {
-		order = slices.DeleteFunc(order, func(i int) bool { return i == 0 })[:1]
-	}
-	for _, i := range order {
+	for _, i := range tier.Rand(t).Perm(len(trials)) {
 		t.Log(trials[i].name)
 		trials[i].play(r)
 		r.bastide(0, "plan", p.Stage.Env, "--exit-code")

@@ -1,3 +1,5 @@
+//go:build soak
+
 package stories
 
 import (
@@ -108,25 +110,4 @@ func TestReportOfAFailedRehearsal(t *testing.T) {
 	b.tabTo("#plan input")
 	b.call("Input.insertText", fields{"text": "server/ web-77"})
 	b.wants(`shown("#plan [data-row]").length`, 1)
-}
-
-func TestReportOfAnInterruptedRehearsal(t *testing.T) {
-	t.Parallel()
-	nodetest.Kubernetes(t)
-	dir := t.TempDir()
-	file := filepath.Join(dir, "report.html")
-	says := func(want string) {
-		if page, err := os.ReadFile(file); !strings.Contains(string(page), want) {
-			t.Errorf("the page lacks %q: %v", want, err)
-		}
-	}
-	cmd := exec.Command(bastide, "rehearse", "testdata/estates/one", "--report", file, "--output", "json", "--dir", filepath.Join(dir, "stage"))
-	if code := until(t, cmd, 3, func(p *os.Process) {
-		says("<strong>Not finished<") // which is what a kill would leave
-		succeeds(t, p.Signal(os.Interrupt))
-	}); code != 130 {
-		t.Errorf("exit code %d", code)
-	}
-	says("<strong>Interrupted<")
-	says(`title="vpc/scene"`)
 }

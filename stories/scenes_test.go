@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 	"unicode"
 
@@ -19,21 +18,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/rehearsal"
-	"bastide/internal/sim/nodetest"
-	"bastide/internal/sim/program"
 )
-
-// TestScenes runs the scenes: an up that meets trouble of a node, and what
-// follows. They wait more than they compute, so several are played at a time (-parallel).
-// The trouble is bound to calls of the run, never to a time.
-//
-//	go test ./stories -run TestScenes/slow-learner
-func TestScenes(t *testing.T) {
-	t.Parallel()
-	nodetest.Kubernetes(t)
-	program.Need(t, "talosctl")
-	testscript.Run(t, testscript.Params{Dir: "testdata/scenes", Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true})
-}
 
 // stage opens a region for an estate of testdata/estates, as a rehearsal does. ENV is the
 // environment. Nothing of it exists yet.

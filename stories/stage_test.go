@@ -18,6 +18,15 @@ import (
 	"bastide/internal/sim/nodetest"
 )
 
+// The two estates for the kills. The small one, with one control plane node and one
+// worker, needs a third of the time and is killed at each of its calls. The example is
+// killed only at the steps that the small one lacks: those with several control plane
+// nodes, and those for an image.
+const (
+	small   = "testdata/small"
+	example = "../examples/private"
+)
+
 // plain is a copy of the example estate without its add-ons, which have scenes of their own
 // and would make each life longer.
 func plain(t *testing.T) string {
@@ -194,4 +203,11 @@ func text(t *testing.T, p *rehearsal.Play, path string) string {
 		t.Fatal(err)
 	}
 	return string(raw)
+}
+
+func succeeds(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

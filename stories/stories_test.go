@@ -12,16 +12,17 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
+	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"bastide/internal/sim/nodetest"
+	"bastide/internal/cli"
 	"bastide/internal/sim/program"
+	"bastide/internal/tier"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected output in the scripts")
@@ -31,6 +32,10 @@ var bastide string
 
 func TestMain(m *testing.M) {
 	switch filepath.Base(os.Args[0]) {
+	case "bastide":
+		os.Exit(cli.Process())
+	case "talos-version":
+		os.Exit(talosVersion(os.Args[1], os.Args[2]))
 	case "get":
 		os.Exit(get(os.Args[1]))
 	case "clients":
@@ -38,36 +43,37 @@ func TestMain(m *testing.M) {
 	case "cluster-autoscaler":
 		os.Exit(autoscaler())
 	}
-	flag.Parse()
-	if *seed == 0 {
-		*seed = rand.Uint64() // once, because tests that run at a time share it
-	}
 	os.Exit(run(m))
 }
 
-func run(m *testing.M) int {
-	bastide = os.Getenv("BASTIDE")
-	if bastide == "" {
-		dir, err := os.MkdirTemp("", "bastide-stories-")
-		if err != nil {
-			panic(err)
-		}
-		defer os.RemoveAll(dir)
-		bastide = filepath.Join(dir, "bastide")
-		build := exec.Command("go", "build", "-o", bastide, "../cmd/bastide")
-		build.Stderr = os.Stderr
-		if err := build.Run(); err != nil {
-			panic("the binary under test did not build: " + err.Error())
-		}
-	}
-	return m.Run()
-}
-
-// TestStories runs the scripts. Those under testdata/script need nothing but
-// the binary; those under testdata/estate raise one and need kube-apiserver.
+// TestStories runs the scripts that need nothing but the binary.
 func TestStories(t *testing.T) {
 	t.Parallel()
-	testscript.Run(t, testscript.Params{Dir: "testdata/script", Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true})
+	runScripts(t, quickScripts)
+}
+
+// The folder of a script chooses its tier.
+const (
+	quickScripts  = "testdata/script"
+	clusterScenes = "testdata/scenes/cluster"
+	soakScenes    = "testdata/scenes/soak"
+	tofuScenes    = "testdata/tofu" // of the soak tier too
+)
+
+func runScripts(t *testing.T, folders ...string) {
+	for _, dir := range folders {
+		testscript.Run(t, testscript.Params{Dir: dir, Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true})
+	}
+}
+
+func TestEveryScriptIsInATier(t *testing.T) {
+	folders := []string{quickScripts, clusterScenes, soakScenes, tofuScenes}
+	succeeds(t, filepath.WalkDir("testdata", func(file string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(file) == ".txtar" && !slices.Contains(folders, filepath.Dir(file)) {
+			t.Errorf("no test plays %s: move it into one of %v", file, folders)
+		}
+		return err
+	}))
 }
 
 // nodes is "simulated" or "real". With NODES=real every estate has real Talos nodes.
@@ -79,8 +85,12 @@ func condition(name string) (bool, error) {
 	switch name {
 	case "real":
 		return nodes() == name, nil
-	case "whole":
-		return *whole, nil
+	case "cluster":
+		return tier.Cluster, nil
+	case "soak":
+		return tier.Soak, nil
+	case "charts":
+		return realCharts() != "", nil
 	}
 	return false, fmt.Errorf("unknown condition %q", name)
 }
@@ -88,7 +98,7 @@ func condition(name string) (bool, error) {
 // standIns puts the programs that TestMain plays into a folder.
 func standIns(dir string) error {
 	self, err := os.Executable()
-	for _, name := range []string{"get", "clients", "cluster-autoscaler"} {
+	for _, name := range []string{"get", "talos-version", "clients", "cluster-autoscaler"} {
 		err = errors.Join(err, os.Symlink(self, filepath.Join(dir, name)))
 	}
 	return err
@@ -128,16 +138,4 @@ func setup(env *testscript.Env) error {
 	env.Setenv("NO_COLOR", "1")
 	env.Setenv("LANG", "C.UTF-8")
 	return nil
-}
-
-// TestEstate runs the scripts that raise an estate on the simulated region. They
-// need the programs that make builds; without them they are skipped, except in
-// CI, where that is a failure.
-func TestEstate(t *testing.T) {
-	t.Parallel()
-	nodetest.Kubernetes(t)
-	for _, name := range []string{"kubectl", "talosctl", "scw"} {
-		program.Need(t, name)
-	}
-	testscript.Run(t, testscript.Params{Dir: "testdata/estate", Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true})
 }

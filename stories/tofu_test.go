@@ -3,32 +3,17 @@ package stories
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
-	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/sim"
-	"bastide/internal/sim/nodetest"
 )
 
 // providerVariable names the environment variable with the path of Scaleway's official provider.
 const providerVariable = "BASTIDE_TOFU_PROVIDER"
-
-// TestTofu runs the scripts in which OpenTofu and the official provider work on a simulated region.
-//
-//	BASTIDE_TOFU_PROVIDER=/path/to/terraform-provider-scaleway make tofu
-func TestTofu(t *testing.T) {
-	t.Parallel()
-	if _, err := exec.LookPath("tofu"); err != nil || os.Getenv(providerVariable) == "" {
-		t.Skipf("this test needs tofu in PATH, and the absolute path of terraform-provider-scaleway in %s", providerVariable)
-	}
-	nodetest.Kubernetes(t)
-	testscript.Run(t, testscript.Params{Dir: "testdata/tofu", Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true})
-}
 
 // provider lets tofu install the official provider without a network, and leads it into the region
 // that runs in a folder: stage/region after stage.

@@ -1,9 +1,9 @@
+//go:build soak
+
 package stories
 
 import (
-	"flag"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,147 +13,18 @@ import (
 	"bastide/internal/rehearsal"
 )
 
-var whole = flag.Bool("whole", false, "kill at every call instead of a sample of them, and play what takes longest")
-
-// The two estates for the kills. The small one, with one control plane node and one
-// worker, needs a third of the time and is killed at each of its calls. The example is
-// killed only at the steps that the small one lacks: those with several control plane
-// nodes, and those for an image.
-const (
-	small   = "testdata/small"
-	example = "../examples/private"
-)
-
-// sampled is the number of kills without -whole.
-const sampled = 4
-
-// Every up is killed at its first change of the estate, alternately before and after it,
-// until one succeeds; then destroy in the same way. So each run finds the estate in
-// another state, with only seconds in between, and takes over the last run's lock.
-func TestKilledAtTheFirstChangeAgainAndAgain(t *testing.T) {
-	t.Parallel()
-	p, e := perform(t)
-	empty := census(t, p)
-	ups := chain(t, p, "up", p.Stage.Env, "--yes")
-	play(t, p, 0, "plan", p.Stage.Env, "--exit-code")
-	wholeOnce(t, p, e)
-	oneBootstrap(t, p)
-	report(t, p, "up", ups)
-	if ups == 0 || hits(changes(t, p))["RPC /talos/*/Bootstrap"] == 0 {
-		t.Error("no kill hit the Bootstrap")
-	}
-	seen := len(changes(t, p))
-	downs := chain(t, p, wipe(p, e)...)
-	nothingLeft(t, p, empty)
-	report(t, p, "destroy", downs, seen)
-	if downs == 0 {
-		t.Error("no kill hit destroy")
-	}
-}
-
-// ofTheEstate are the calls of the Scaleway API and of nodes, without those for lock and
-// journal, with which every run starts.
-const ofTheEstate = "~^/([a-z-]+/v[0-9]|talos/)"
-
-// chain repeats a command and kills it at its first change of the estate, until it
-// succeeds. Kills before a change alone would make no progress. Neither would kills after
-// changes that every run repeats, such as setting a password. So if a kill is the same as
-// an earlier one, the next one is a change later.
-func chain(t *testing.T, p *rehearsal.Play, args ...string) (kills int) {
-	t.Helper()
-	return chainUntil(t, p, func(int, string) bool { return false }, args...)
-}
-
-// chainUntil also stops when enough says so. That gets the number of kills, and the call of the last one.
-func chainUntil(t *testing.T, p *rehearsal.Play, enough func(kills int, at string) bool, args ...string) (kills int) {
-	t.Helper()
-	const most = 250 // no estate of a test has so many changes
-	nth, been := 1, map[string]bool{}
-	for ; kills < most; kills++ {
-		k := kill{nth, []string{"before", "after"}[kills%2], ofTheEstate}
-		if s := strike(t, p, k, args...); !s.killed {
-			return kills
-		}
-		at := lastKilled(t, p)
-		if enough(kills+1, at) {
-			return kills + 1
-		}
-		where := k.when + " " + at
-		if been[where] {
-			nth++
-		} else {
-			nth = max(1, nth-1)
-		}
-		been[where] = true
-	}
-	log := changes(t, p)
-	t.Fatalf("bastide %s still has something to change after %d kills; the last were of %v", args[0], most, log[max(0, len(log)-8):])
-	return 0
-}
-
-// lastKilled is the call at which the last kill happened.
-func lastKilled(t *testing.T, p *rehearsal.Play) string {
-	t.Helper()
-	log := changes(t, p)
-	for _, l := range slices.Backward(log) {
-		if strings.HasPrefix(l.Fault, "killed") {
-			return l.Method + " " + l.Path
-		}
-	}
-	t.Fatal("nothing was killed")
-	return ""
-}
-
-// report prints the number of kills and the operations that they hit.
-func report(t *testing.T, p *rehearsal.Play, command string, kills int, from ...int) {
-	t.Helper()
-	log := changes(t, p)
-	for _, n := range from {
-		log = log[n:]
-	}
-	struck, all := hits(log), map[string]bool{}
-	for _, l := range log {
-		all[l.operation()] = true
-	}
-	var missed []string
-	for op := range all {
-		if struck[op] == 0 {
-			missed = append(missed, op)
-		}
-	}
-	slices.Sort(missed)
-	t.Logf("%s: %d kills survived (in a chain, %d of %d operations hit; landed on their own: %s)", command, kills, len(struck), len(all), strings.Join(missed, ", "))
-}
-
-func nothingLeft(t *testing.T, p *rehearsal.Play, empty string) {
-	t.Helper()
-	if left, err := p.Owned(t.Context()); err != nil || len(left) > 0 {
-		t.Errorf("left over: %v (%v)", left, err)
-	}
-	if now := census(t, p); now != empty {
-		t.Errorf("the region is not as it was before; it holds\n%s\nand held\n%s", now, empty)
-	}
-}
-
 // For every kill: up is killed at its nth change and repeated, and the estate is compared
 // with one that was never killed. Then destroy is killed at its mth change and repeated.
-// Without -whole the seed selects a few.
 func TestKilledAtEveryChange(t *testing.T) {
 	t.Parallel()
 	little := untouched(t, small)
 	lives := little.lives(func(string) bool { return true })
-	if *whole {
-		large := untouched(t, plain(t))
-		known := map[string]bool{}
-		for _, op := range slices.Concat(little.up.operations, little.destroy.operations) {
-			known[op] = true
-		}
-		lives = append(lives, large.lives(func(op string) bool { return strings.HasPrefix(op, "RPC ") || !known[op] })...)
+	large := untouched(t, plain(t))
+	known := map[string]bool{}
+	for _, op := range slices.Concat(little.up.operations, little.destroy.operations) {
+		known[op] = true
 	}
-	all := len(lives)
-	if !*whole {
-		lives = draw(t, lives)
-	}
+	lives = append(lives, large.lives(func(op string) bool { return strings.HasPrefix(op, "RPC ") || !known[op] })...)
 	var ups, downs atomic.Int64
 	t.Run("lives", func(t *testing.T) {
 		for _, l := range lives {
@@ -168,7 +39,7 @@ func TestKilledAtEveryChange(t *testing.T) {
 	if ups.Load() == 0 || downs.Load() == 0 {
 		t.Errorf("%d kills hit up and %d destroy", ups.Load(), downs.Load())
 	}
-	t.Logf("up: %d kills survived, destroy: %d kills survived (a life for each, %d of %d)", ups.Load(), downs.Load(), len(lives), all)
+	t.Logf("up: %d kills survived, destroy: %d kills survived (in %d lives)", ups.Load(), downs.Load(), len(lives))
 }
 
 // tortured is an estate and the calls of a run without kills.
@@ -247,18 +118,6 @@ func (x *tortured) lives(chosen func(operation string) bool) []life {
 	var out []life
 	for i := range max(len(ups), len(downs)) {
 		out = append(out, life{x, ups[i%len(ups)], downs[i%len(downs)]})
-	}
-	return out
-}
-
-// draw selects a sample by the seed and prints the seed.
-func draw(t *testing.T, from []life) []life {
-	t.Helper()
-	t.Logf("seed %d", *seed)
-	r := rand.New(rand.NewPCG(*seed, 1))
-	var out []life
-	for _, i := range r.Perm(len(from))[:min(sampled, len(from))] {
-		out = append(out, from[i])
 	}
 	return out
 }

@@ -1,3 +1,5 @@
+//go:build soak
+
 package stories
 
 import (
@@ -27,9 +29,7 @@ func TestWorkflows(t *testing.T) {
 	r := newRunner(t)
 	r.ends(true, "the rehearsal passed")(r.github("rehearse"))
 	t.Run("page", func(t *testing.T) { passedPage(t, filepath.Join(r.checkout, "rehearsal.html")) })
-	if *whole {
-		r.ends(true, "the rehearsal passed")(r.gitlab("rehearse"))
-	}
+	r.ends(true, "the rehearsal passed")(r.gitlab("rehearse"))
 	r.ends(false, "FAILED")(r.shell("sh ci/bastide.sh version", variables{"BASTIDE_RELEASE_URL": r.forge + "/damaged"}))
 	r.ends(false, "--approved is empty")(r.github("apply"))
 

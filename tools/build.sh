@@ -12,7 +12,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 etcd coredns staticcheck cyclonedx-gomod)
+programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 etcd coredns golangci-lint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
 # Pure Go, as these projects release them: no C compiler needed, runs on any Linux.
 export CGO_ENABLED=0 GOWORK=off
@@ -61,9 +61,9 @@ recipe() {
 		module=coredns package=github.com/coredns/coredns
 		cost='about 2 minutes'
 		;;
-	staticcheck)
-		module=staticcheck package=honnef.co/go/tools/cmd/staticcheck
-		cost='about half a minute'
+	golangci-lint)
+		module=golangci-lint package=github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+		cost='about 1 minute'
 		;;
 	cyclonedx-gomod)
 		module=sbom package=github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"bastide/internal/estate"
+	"bastide/internal/tier"
 )
 
 func sample(controlPlanes, workers int) *estate.Estate {
@@ -73,7 +74,7 @@ func TestNeedsOfNodes(t *testing.T) {
 }
 
 func TestAddressesAreUniqueAndNeverMove(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		before := sample(rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "cp"), rapid.IntRange(0, 20).Draw(t, "workers"))
 		booked, err := Assign(before, nil)
 		if err != nil {

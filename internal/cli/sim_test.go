@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/metal"
+	"bastide/internal/tier"
 	"bastide/internal/ui"
 )
 
@@ -46,6 +47,9 @@ func TestRealNodesAreCheckedFirst(t *testing.T) {
 	t.Setenv("PATH", "")
 	refused("this machine cannot run real Talos nodes", "kubelet, containerd", "nft (package nftables)", "`make nodes`")
 
+	if !tier.Soak { // the rest needs root and the programs of real nodes
+		return
+	}
 	t.Setenv("PATH", path)
 	if err := metal.Able(); err != nil {
 		t.Skipf("this machine cannot run real Talos nodes: %v", err)

@@ -88,7 +88,7 @@ func TestRightsStayInTheProject(t *testing.T) {
 func TestScriptIsValidShell(t *testing.T) {
 	sh, err := exec.LookPath("sh")
 	if err != nil {
-		t.Skip("no shell to read the script with")
+		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), sh, "-n")
 	cmd.Stdin = strings.NewReader(Script(load(t, full), Needed(load(t, full))))

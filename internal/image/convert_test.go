@@ -7,9 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -153,57 +150,6 @@ func TestOneDiskInAllItsForms(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestQEMUComparesEqual(t *testing.T) {
-	if _, err := exec.LookPath("qemu-img"); err != nil {
-		t.Skip("qemu-img is not installed (Debian: qemu-utils); this test compares what was written with it")
-	}
-	dir := t.TempDir()
-	raw := talos().Bytes()
-	if err := os.WriteFile(filepath.Join(dir, "disk.raw"), raw, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	out := &memory{}
-	if _, err := Convert(context.Background(), bytes.NewReader(zst(t, raw)), out, Options{}); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "disk.qcow2"), out.file(), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, args := range []string{"check disk.qcow2", "compare disk.raw disk.qcow2"} {
-		cmd := exec.Command("qemu-img", strings.Fields(args)...)
-		cmd.Dir = dir
-		if text, err := cmd.CombinedOutput(); err != nil || bytes.Contains(text, []byte("Warning")) {
-			t.Errorf("qemu-img %s: %v\n%s", args, err, text)
-		}
-	}
-	// The Factory's own: clusters of 8 KiB.
-	cmd := exec.Command("qemu-img", strings.Fields("convert -f raw -O qcow2 -o cluster_size=8k disk.raw factory.qcow2")...)
-	cmd.Dir = dir
-	if text, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
-	factory, err := os.ReadFile(filepath.Join(dir, "factory.qcow2"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, source := range []io.Reader{bytes.NewBuffer(factory), local{bytes.NewReader(factory)}} {
-		sink := &memory{}
-		got, err := Convert(context.Background(), source, sink, Options{})
-		if err != nil || got.Converted || got.VirtualSize != int64(len(raw)) || !bytes.Equal(sink.file(), factory) {
-			t.Errorf("got %+v, %v", got, err)
-		}
-	}
-	for _, cut := range []int{len(factory) - 100_000, len(factory) / 2, 100_000, 100} {
-		for _, source := range []io.Reader{bytes.NewBuffer(factory[:cut]), local{bytes.NewReader(factory[:cut])}} {
-			sink := &memory{}
-			_, err := Convert(context.Background(), source, sink, Options{})
-			if r := format.Refused(err); r == nil || r.Reason != format.Truncated || sink.heads != 0 {
-				t.Errorf("cut to %d bytes: %v", cut, err)
-			}
-		}
 	}
 }
 

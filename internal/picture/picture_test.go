@@ -20,6 +20,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/tier"
 )
 
 var rewrite = flag.Bool("rewrite", false, "rewrite the pictures in testdata; review the diff")
@@ -240,7 +241,7 @@ func TestEveryFormatHasAllStepsAndEdges(t *testing.T) {
 // overlapping boxes. Edges lead to the right.
 func TestAnyGraph(t *testing.T) {
 	kinds := []blueprint.Kind{"vpc", "server", "volume", "machine", "bucket", "lb-backend", "dns-record"}
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		name := rapid.OneOf(rapid.StringMatching(`[a-z0-9./@*-]{1,60}`), rapid.String(), rapid.SampledFrom([]string{
 			`"></text><script>alert(1)</script>`, `a"b`, `a\`, `end`, `]:::x`, "a\nb", "#quot;", "%% c", "<br/>", "😀", "\x00", "]]>", "&amp;", "é"}))
 		made := plan.Plan{Estate: name.Draw(t, "estate")}

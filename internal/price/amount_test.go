@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"bastide/internal/tier"
 )
 
 func TestAmountsAreExact(t *testing.T) {
@@ -43,7 +45,7 @@ func TestEurosRoundHalfAwayFromZero(t *testing.T) {
 }
 
 func TestAmountsAreJSONNumbers(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		a := Amount(rapid.Int64Range(-1e15, 1e15).Draw(t, "nanos"))
 		text, err := json.Marshal(a)
 		if err != nil {
@@ -61,7 +63,7 @@ func TestAmountsAreJSONNumbers(t *testing.T) {
 }
 
 func TestShareIsExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		a := rapid.Int64Range(0, int64(1000*Euro)).Draw(t, "amount")
 		n := rapid.Int64Range(0, 100e12).Draw(t, "bytes")
 		twice := new(big.Int).Mul(big.NewInt(2*a), big.NewInt(n))

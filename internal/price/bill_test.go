@@ -9,6 +9,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/tier"
 )
 
 // full is the graph of a file that uses every key.
@@ -85,7 +86,7 @@ func TestTotalIsTheSumOfTheLines(t *testing.T) {
 
 func TestDeltaIsWhatIsMissing(t *testing.T) {
 	g := full(t)
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		live := there(g)
 		for _, s := range g.Steps {
 			if rapid.Bool().Draw(t, s.ID) {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"bastide/internal/tier"
 )
 
 // idOf turns a name of one letter into an ID.
@@ -134,7 +136,7 @@ func anyMembers(t *rapid.T) Members {
 
 // If CanLose allows it, the cluster can still write without that member.
 func TestLosingOnePermittedMemberKeepsQuorum(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		ms := anyMembers(t)
 		for i, m := range ms {
 			if ok, _ := ms.CanLose(m.ID); !ok {
@@ -150,7 +152,7 @@ func TestLosingOnePermittedMemberKeepsQuorum(t *testing.T) {
 }
 
 func TestRemovingOnePermittedMemberKeepsQuorum(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		ms := anyMembers(t)
 		for i, m := range ms {
 			if ok, _ := ms.CanRemove(m.ID); !ok {
@@ -166,7 +168,7 @@ func TestRemovingOnePermittedMemberKeepsQuorum(t *testing.T) {
 
 // Two majorities always share a voter.
 func TestQuorumIsAMajority(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		ms := anyMembers(t)
 		if n := ms.voters(); 2*ms.Quorum() <= n || (n > 0 && ms.Quorum() > n) {
 			t.Fatalf("quorum %d of %d voters", ms.Quorum(), n)
@@ -175,7 +177,7 @@ func TestQuorumIsAMajority(t *testing.T) {
 }
 
 func TestLearnersDoNotCount(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		ms := anyMembers(t)
 		more := append(append(Members{}, ms...), Member{ID: 99, Name: "new", Healthy: rapid.Bool().Draw(t, "healthy")})
 		if ms.Quorum() != more.Quorum() || ms.Has() != more.Has() || ms.Spare() != more.Spare() {
@@ -186,7 +188,7 @@ func TestLearnersDoNotCount(t *testing.T) {
 
 // Neither the order of the list nor empty or duplicate names change an answer.
 func TestOrderAndNamesDoNotMatter(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		ms := anyMembers(t)
 		other := rapid.Permutation(ms).Draw(t, "order")
 		for i := range other {
@@ -209,7 +211,7 @@ func TestOrderAndNamesDoNotMatter(t *testing.T) {
 
 // Every member is in the picture, and no line ends in spaces.
 func TestPictureShowsAllMembers(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		ms := anyMembers(t)
 		picture := ms.Picture()
 		for _, m := range ms {

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package rescue_test
 
 import (
@@ -13,7 +15,6 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -54,11 +55,6 @@ type lab struct {
 }
 
 func newLab(t testing.TB) *lab {
-	for _, p := range []string{"cmp", "curl", "dd", "head", "zstd"} {
-		if _, err := exec.LookPath(p); err != nil {
-			t.Skipf("this machine lacks %s, which the rescue system takes from it", p)
-		}
-	}
 	l := &lab{TB: t, dir: t.TempDir(), tells: func(string) {}}
 	l.all = baremetal.New(baremetal.Options{Dir: l.dir})
 	t.Cleanup(func() { _ = l.all.Close() })

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/tier"
 )
 
 // recorder is an executor that records the order of its calls.
@@ -107,7 +108,7 @@ func TestRefusedPlanStartsNothing(t *testing.T) {
 // In any graph, a step starts after all steps that it needs. Without a failure, each step runs
 // once.
 func TestOrderOfAnyGraph(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 40).Draw(t, "steps")
 		var p plan.Plan
 		r := &recorder{ended: map[string]bool{}}

@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/sim/fault"
+	"bastide/internal/tier"
 
 	"pgregory.net/rapid"
 )
@@ -98,7 +99,7 @@ func TestAnyFaultsConverge(t *testing.T) {
 	want := whole.census()
 	fewChecks(t)
 	ends := map[string]*[5]atomic.Int32{"up": {}, "destroy": {}}
-	rapid.Check(t, func(rt *rapid.T) {
+	tier.Check(t, func(rt *rapid.T) {
 		w := newWorldAt(t, allServices(), 200)
 		w.seed(exampleDomain)
 		defer w.region.Close()

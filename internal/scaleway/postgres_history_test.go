@@ -9,6 +9,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/tier"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
@@ -125,7 +126,7 @@ func TestAnyHistoryOfAPasswordEndsInOneThatLogsIn(t *testing.T) {
 	notWithRace(t)
 	t.Parallel()
 	fewChecks(t)
-	rapid.Check(t, func(rt *rapid.T) {
+	tier.Check(t, func(rt *rapid.T) {
 		w := newPostgresWorld(t, postgresEstate())
 		defer w.region.Close()
 		if err := w.made(); err != nil {

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package scaleway_test
 
 import (
@@ -31,7 +33,7 @@ type loggingIn struct {
 func newLoggingIn(t *testing.T) loggingIn {
 	t.Helper()
 	if postgres.Find() == "" {
-		t.Skip("PostgreSQL is not installed (package postgresql): whether a password logs in is not checked")
+		t.Fatal("PostgreSQL is not installed (package postgresql)")
 	}
 	packets := fabric.New()
 	servers := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find()})

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package sim_test
 
 import (
@@ -159,7 +161,7 @@ func TestDatabaseInPublic(t *testing.T) {
 
 func newEstate(t *testing.T) *estate {
 	if postgres.Find() == "" {
-		t.Skip("PostgreSQL is not installed (package postgresql): whether users can log in is not checked")
+		t.Fatal("PostgreSQL is not installed (package postgresql)")
 	}
 	dir := t.TempDir()
 	r, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: dir, Speed: 1000, Access: sim.Access{Project: project}})

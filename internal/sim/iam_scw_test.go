@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package sim_test
 
 import (
@@ -21,7 +23,7 @@ func TestWrittenOutRightsArePasted(t *testing.T) {
 	tool := program.Need(t, "scw")
 	sh, err := exec.LookPath("sh")
 	if err != nil {
-		t.Skip("no shell to paste into")
+		t.Fatal(err)
 	}
 	e, err := file.Load("../estate/testdata/valid/full.yaml")
 	if err != nil {

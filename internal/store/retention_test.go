@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"bastide/internal/tier"
 )
 
 // Whatever the clocks and the list say: the last good snapshots stay, nothing is deleted before one is
 // known to be good, a second time changes nothing, and an unchecked one never costs a good one.
 func TestRetentionNeverDeletesTheLastGoodOnes(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		moment := rapid.Custom(func(t *rapid.T) time.Time {
 			return time.Date(2026, 1, 1, 0, 0, rapid.IntRange(-1e9, 1e9).Draw(t, "second"), 0, time.UTC)
 		})

@@ -214,7 +214,7 @@ func TestASecondCommandWaits(t *testing.T) {
 func TestBuildFromSource(t *testing.T) {
 	goCommand, err := exec.LookPath("go")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	m, proxy := newMachine(t), t.TempDir()
 	source := map[string]string{"go.mod": "module k8s.io/kubernetes\ngo 1.26.0\nrequire k8s.io/component-base v0.0.0\n" +

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
+	"bastide/internal/tier"
 )
 
 // leaves puts a member into etcd's list that runs on no node.
@@ -94,7 +95,7 @@ func TestMembersWithoutAName(t *testing.T) {
 func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 	c := newScene(t).cluster
 	nodes := c.controlPlaneNodes()
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		var list []EtcdMember
 		var said []EtcdNode
 		for i, n := range nodes {

@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"io"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"bastide/internal/tier"
 )
 
 // file is an image that was written in one pass, put together as a sink does.
@@ -56,91 +55,8 @@ func sparse(t *rapid.T) []byte {
 	return disk
 }
 
-func qemu(t testing.TB) {
-	if _, err := exec.LookPath("qemu-img"); err != nil {
-		t.Skip("qemu-img is not installed (Debian: qemu-utils); this test asks it whether it accepts what is written here")
-	}
-}
-
-// accepted asks QEMU's own tool.
-func accepted(t interface{ Fatalf(string, ...any) }, dir string, disk, image []byte) {
-	raw, qcow := filepath.Join(dir, "disk.raw"), filepath.Join(dir, "disk.qcow2")
-	padded := append(bytes.Clone(disk), make([]byte, -len(disk)&511)...)
-	if err := os.WriteFile(raw, padded, 0o600); err != nil {
-		t.Fatalf("%v", err)
-	}
-	if err := os.WriteFile(qcow, image, 0o600); err != nil {
-		t.Fatalf("%v", err)
-	}
-	same(t, raw, qcow)
-}
-
-// same asks for a sound image and for the same content and, of which compare only
-// warns, the same size.
-func same(t interface{ Fatalf(string, ...any) }, raw, qcow string) {
-	for _, args := range [][]string{
-		{"check", "-f", "qcow2", qcow},
-		{"compare", "-f", "raw", "-F", "qcow2", raw, qcow},
-	} {
-		out, err := exec.Command("qemu-img", args...).CombinedOutput()
-		if err != nil || bytes.Contains(out, []byte("Warning")) {
-			t.Fatalf("qemu-img %v: %v\n%s", args, err, out)
-		}
-	}
-}
-
-func TestQEMUAcceptsRandomDisks(t *testing.T) {
-	qemu(t)
-	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
-		disk := sparse(t)
-		accepted(t, dir, disk, file(t, disk))
-	})
-}
-
-// A disk over several L2 tables and with more than one refcount block's worth of
-// file is sparse, so it is written as a file with holes.
-func TestQEMUAcceptsALargeDisk(t *testing.T) {
-	qemu(t)
-	dir := t.TempDir()
-	raw, err := os.Create(filepath.Join(dir, "disk.raw"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer raw.Close()
-	const size = 3*perL1 + 5*512
-	for _, at := range []int64{0, perL1 - 1, 2 * perL1, size - 1} { // the second table stays half empty, the third begins with data
-		if _, err := raw.WriteAt([]byte{7}, at); err != nil {
-			t.Fatal(err)
-		}
-	}
-	out, err := os.Create(filepath.Join(dir, "disk.qcow2"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	if _, err := out.Seek(HeadSize, io.SeekStart); err != nil {
-		t.Fatal(err)
-	}
-	w := NewWriter(out)
-	if _, err := io.CopyBuffer(struct{ io.Writer }{w}, io.NewSectionReader(raw, 0, size), make([]byte, 1<<20)); err != nil {
-		t.Fatal(err)
-	}
-	head, got, err := w.Close()
-	if err != nil || got != size {
-		t.Fatal(got, err)
-	}
-	if _, err := out.WriteAt(head, 0); err != nil {
-		t.Fatal(err)
-	}
-	if err := raw.Truncate(size); err != nil {
-		t.Fatal(err)
-	}
-	same(t, raw.Name(), out.Name())
-}
-
 func TestTheSameDiskGivesTheSameBytes(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		disk := sparse(t)
 		cuts := rapid.SliceOfN(rapid.IntRange(0, 200_000), 0, 20).Draw(t, "cuts")
 		if !bytes.Equal(file(t, disk), file(t, disk, cuts...)) {
@@ -150,7 +66,7 @@ func TestTheSameDiskGivesTheSameBytes(t *testing.T) {
 }
 
 func TestSkippedZerosAreZeros(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		disk := sparse(t)
 		body := bytes.NewBuffer(make([]byte, HeadSize))
 		w := NewWriter(body)

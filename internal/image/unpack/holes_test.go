@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"bastide/internal/image/format"
+	"bastide/internal/tier"
 )
 
 // gappy draws content with runs of zeros on both sides of what a window holds, and
@@ -49,7 +50,7 @@ func walked(t interface{ Fatal(...any) }, in []byte) (p []byte, holes int64) {
 
 func TestLongRunsOfZerosArePutBack(t *testing.T) {
 	var holes int64
-	rapid.Check(t, func(r *rapid.T) {
+	tier.Check(t, func(r *rapid.T) {
 		var want, in []byte
 		for range rapid.IntRange(1, 3).Draw(r, "frames") {
 			p := gappy(r)

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package api_test
 
 import (
@@ -20,6 +22,7 @@ import (
 
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/clock"
+	"bastide/internal/tier"
 )
 
 // scoreProject stands for the recorded project.
@@ -47,9 +50,6 @@ func TestRecordedTraffic(t *testing.T) {
 			t.Skipf("recorded traffic is not on this machine (%s): nothing to replay", need)
 		}
 	}
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("the scorer needs python3, which is not installed")
-	}
 	own, err := filepath.Abs("testdata/bastide.ops")
 	if err != nil {
 		t.Fatal(err)
@@ -60,15 +60,11 @@ func TestRecordedTraffic(t *testing.T) {
 	for _, c := range []struct {
 		name, ops string
 		least     float64 // per cent
-		long      bool
 	}{
-		{"operations that bastide calls", own, 97, false},
-		{"all operations in scope", all, 99, true},
-	} {
+		{"operations that bastide calls", own, 97},
+		{"all operations in scope", all, 99},
+	}[:tier.Pick(1, 1, 2)] {
 		t.Run(c.name, func(t *testing.T) {
-			if c.long && testing.Short() {
-				t.Skip("the short run replays only what bastide calls")
-			}
 			for _, p := range products {
 				t.Run(p, func(t *testing.T) {
 					t.Parallel()

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package baremetal_test
 
 import (
@@ -13,7 +15,6 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -101,17 +102,8 @@ func (l *lab) run(status int, command string) string {
 	return string(out)
 }
 
-func needPrograms(t *testing.T) {
-	for _, p := range []string{"curl", "dd", "sha256sum", "zstd"} {
-		if _, err := exec.LookPath(p); err != nil {
-			t.Skipf("this machine lacks %s, which the rescue system takes from it", p)
-		}
-	}
-}
-
 // An image streams to a disk, is read back, and survives a boot. What was in memory does not.
 func TestWriteADisk(t *testing.T) {
-	needPrograms(t)
 	l := newLab(t)
 	var list struct {
 		Disks []struct {
@@ -166,7 +158,6 @@ func TestWriteADisk(t *testing.T) {
 
 // Commands reach the server's disks and memory, and nothing of this machine.
 func TestRescueKeepsToItself(t *testing.T) {
-	needPrograms(t)
 	l := newLab(t)
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte("of the host"), 0o600); err != nil {
@@ -233,7 +224,6 @@ func TestATroubledRescueSystem(t *testing.T) {
 
 // A power cut ends commands, but a lost client does not.
 func TestACommandOutlivesItsClient(t *testing.T) {
-	needPrograms(t)
 	l := newLab(t)
 	asked, answer := make(chan struct{}), make(chan struct{})
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

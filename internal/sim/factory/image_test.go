@@ -1,11 +1,7 @@
 package factory_test
 
 import (
-	"io"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -73,39 +69,5 @@ func TestAFactoryWithoutStorage(t *testing.T) {
 	resp, text := s.do("GET", "/image/"+plain+"/1.13.5/scaleway-amd64.qcow2", "", "Range", "bytes=4-7")
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("ETag") != "" || !strings.HasPrefix(text, "QFI") {
 		t.Errorf("%d, %v", resp.StatusCode, resp.Header)
-	}
-}
-
-// Other programs can read the images.
-func TestServedImagesAreGood(t *testing.T) {
-	s := start(t)
-	for format, check := range map[string][]string{
-		"qcow2": {"qemu-img", "check"}, "raw.zst": {"zstd", "-qt"},
-	} {
-		t.Run(format, func(t *testing.T) {
-			if _, err := exec.LookPath(check[0]); err != nil {
-				t.Skipf("%s is not installed: what it would say of the image is not known", check[0])
-			}
-			resp, err := http.Get(s.url + "/image/" + plain + "/v1.13.5/scaleway-amd64." + format)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = resp.Body.Close() }()
-			name := filepath.Join(t.TempDir(), "image."+format)
-			f, err := os.Create(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			n, err := io.Copy(f, resp.Body)
-			if err != nil || n != resp.ContentLength {
-				t.Fatalf("%d of %d bytes: %v", n, resp.ContentLength, err)
-			}
-			if err := f.Close(); err != nil {
-				t.Fatal(err)
-			}
-			if out, err := exec.CommandContext(t.Context(), check[0], append(check[1:], name)...).CombinedOutput(); err != nil {
-				t.Errorf("%v: %s", err, out)
-			}
-		})
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net/netip"
-	"os"
 	"strings"
 	"testing"
 
@@ -20,6 +19,7 @@ import (
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/node"
 	"bastide/internal/sim/nodetest"
+	"bastide/internal/tier"
 )
 
 // publicMachine has no private network, only an address of this machine.
@@ -42,12 +42,11 @@ func admitting(rules map[[2]int][]netip.Addr) *hardware.SecurityGroup {
 
 // Three control plane nodes and a worker of Elastic Metal have only public addresses. What they
 // need of each other passes a security group that names their addresses, and nothing else does.
-// With BASTIDE_WHOLE they run Kubernetes too, which takes a minute of processor time.
+// In the soak tier they run Kubernetes too, which takes a minute of processor time.
 func TestAClusterOfPublicAddresses(t *testing.T) {
 	t.Parallel()
-	whole := os.Getenv("BASTIDE_WHOLE") != ""
 	r := newRegion(t, func(o *node.Options) {
-		if whole {
+		if tier.Soak {
 			o.Kubernetes = nodetest.Kubernetes(t)
 		}
 	})
@@ -100,7 +99,7 @@ func TestAClusterOfPublicAddresses(t *testing.T) {
 			t.Errorf("port %d of %s from %s: %s, want %s", k.port, k.to, k.from, got, k.want)
 		}
 	}
-	if !whole {
+	if !tier.Soak {
 		return
 	}
 	r.until("kubernetes", func(ctx context.Context) error { _, err := r.tryKube(ctx, c); return err })

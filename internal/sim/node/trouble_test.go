@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"net/netip"
 	"strings"
 	"testing"
@@ -18,12 +17,10 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/meta"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
-	"google.golang.org/grpc/codes"
 
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/host"
 	"bastide/internal/sim/node"
-	"bastide/internal/sim/nodetest"
 )
 
 // event makes something happen to a machine.
@@ -45,104 +42,6 @@ func members(ctx context.Context, c *client.Client) (map[string]uint64, error) {
 		ids[m.Hostname] = m.Id
 	}
 	return ids, nil
-}
-
-func TestTroubleInAClusterOfThree(t *testing.T) {
-	r := newRegion(t, func(o *node.Options) { o.Kubernetes = nodetest.Kubernetes(t) })
-	r.balance("172.16.0.11", "172.16.0.12", "172.16.0.13")
-	r.raise([]hardware.Machine{hardwareOf("cp-1", "172.16.0.11"), hardwareOf("cp-2", "172.16.0.12"), hardwareOf("cp-3", "172.16.0.13")},
-		func(hardware.Machine) []byte { return r.machineConfig(machinetype.TypeControlPlane, nil) })
-	c := r.talos("172.16.0.11")
-	r.bootstrap(c)
-	r.voters(c, 3)
-	before, err := members(short(t), c)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	t.Run("bootstrap again", func(t *testing.T) {
-		for _, addr := range []string{"172.16.0.11", "172.16.0.12"} {
-			refused(t, addr, r.talos(addr).Bootstrap(short(t), &machine.BootstrapRequest{}), codes.AlreadyExists, "etcd data directory is not empty")
-		}
-	})
-
-	t.Run("its data can be listed", func(t *testing.T) {
-		stream, err := c.MachineClient.List(short(t), &machine.ListRequest{Root: "/var/lib/etcd"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var names []string
-		for {
-			info, err := stream.Recv()
-			if errors.Is(err, io.EOF) {
-				break
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			names = append(names, info.RelativeName)
-			if info.Modified == 0 {
-				t.Errorf("%s was never modified", info.RelativeName)
-			}
-		}
-		if strings.Join(names, " ") != ". member" {
-			t.Errorf("etcd's data is %v", names)
-		}
-	})
-
-	t.Run("power loss keeps the member", func(t *testing.T) {
-		r.event("cp-2", "power-loss", nil)
-		if _, err := r.talos("172.16.0.12").Version(short(t)); client.StatusCode(err) != codes.Unavailable {
-			t.Errorf("a machine without power answers: %v", err)
-		}
-		r.until("two of three go on", func(ctx context.Context) error {
-			_, err := r.talos("172.16.0.13").EtcdMemberList(ctx, &machine.EtcdMemberListRequest{QueryLocal: true})
-			return err
-		})
-		r.event("cp-2", "power-on", nil)
-		r.until("the member is back", func(ctx context.Context) error { return etcdUp(ctx, r.talos("172.16.0.12")) })
-		after, err := members(short(t), c)
-		if err != nil || after["cp-2"] != before["cp-2"] {
-			t.Errorf("members %v, then %v: %v", before, after, err)
-		}
-	})
-
-	t.Run("partition", func(t *testing.T) {
-		r.event("cp-3", "partition", nil)
-		r.until("the lone member has no leader", func(ctx context.Context) error {
-			if etcdUp(ctx, r.talos("172.16.0.13")) == nil {
-				return errors.New("still healthy")
-			}
-			return nil
-		})
-		r.event("cp-3", "heal", nil)
-		r.until("healed", func(ctx context.Context) error { return etcdUp(ctx, r.talos("172.16.0.13")) })
-	})
-
-	t.Run("a lost member joins again", func(t *testing.T) {
-		r.event("cp-3", "forget-after-reboot", nil)
-		r.event("cp-3", "reboot", nil)
-		r.until("a new member of the old name", func(ctx context.Context) error {
-			after, err := members(ctx, c)
-			if err == nil && (after["cp-3"] == 0 || after["cp-3"] == before["cp-3"]) {
-				err = fmt.Errorf("members %v", after)
-			}
-			return err
-		})
-		r.voters(c, 3)
-	})
-
-	t.Run("leaving and coming back through a reset", func(t *testing.T) {
-		err := r.talos("172.16.0.13").ResetGeneric(short(t), &machine.ResetRequest{Graceful: true, Reboot: true, SystemPartitionsToWipe: []*machine.ResetPartitionSpec{
-			{Label: "STATE", Wipe: true}, {Label: "EPHEMERAL", Wipe: true},
-		}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.voters(c, 2)
-		r.apply("172.16.0.13", r.machineConfig(machinetype.TypeControlPlane, nil))
-		r.voters(c, 3)
-	})
 }
 
 // etcdUp tells whether a node says that its etcd is healthy.

@@ -55,20 +55,15 @@ func Find(getenv func(string) string, name string) (string, error) {
 // contain that package.
 type Test interface {
 	Helper()
-	Skipf(format string, args ...any)
 	Fatalf(format string, args ...any)
 }
 
-// Need finds a program for a test. Without it the test is skipped. In CI it fails, because
-// make has built the program there.
+// Need finds a program for a test, or fails it: each tier builds its programs before it starts.
 func Need(t Test, name string) string {
 	t.Helper()
 	file, err := Find(os.Getenv, name)
-	switch {
-	case err != nil && os.Getenv("CI") != "":
+	if err != nil {
 		t.Fatalf("%v: make tools builds it", err)
-	case err != nil:
-		t.Skipf("%v: make tools builds it", err)
 	}
 	return file
 }

@@ -295,9 +295,6 @@ func TestWhyAChannelIsRefused(t *testing.T) {
 }
 
 func TestLostHostHasNoRoute(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes as long as the fabric takes to give a host up")
-	}
 	t.Parallel()
 	r := newRegion(t, "127.61.0.5", Options{})
 	got := channelError(t, r.mustLogin(), "172.16.0.99:6443")

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package ssh
 
 import (
@@ -22,7 +24,7 @@ import (
 func TestOpenSSHClient(t *testing.T) {
 	program, err := exec.LookPath("ssh")
 	if err != nil {
-		t.Skip("no OpenSSH client on this machine")
+		t.Fatal(err)
 	}
 	r := newRegion(t, "127.62.0.20", Options{})
 	r.node(6443, answer)

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/sim/program"
 	"bastide/internal/talos/talostest"
+	"bastide/internal/tier"
 )
 
 // publicEstate has a worker on Elastic Metal, which serves the edge.
@@ -62,8 +63,8 @@ func TestMetalNodes(t *testing.T) {
 		if _, err := validate(without, metalMode{}); err == nil || !strings.Contains(err.Error(), "install disk") {
 			t.Errorf("%s: without a disk: %v", version, err)
 		}
-		if e.Talos.Documents() {
-			continue // the talosctl of the tests is of the older form
+		if !tier.Soak || e.Talos.Documents() {
+			continue // only the soak tier has talosctl, which is of the older form
 		}
 		talostest.Write(t, e, "edge.yaml", string(c.bytes))
 		out, err := exec.Command(program.Need(t, "talosctl"), "validate", "--mode", "metal", "--strict", "--config", filepath.Join(e.Dir, "edge.yaml")).CombinedOutput()
@@ -172,8 +173,8 @@ func TestMetalNodesInAPrivateNetwork(t *testing.T) {
 				}
 			}
 		}
-		if e.Talos.Documents() {
-			continue // the talosctl of the tests is of the older form
+		if !tier.Soak || e.Talos.Documents() {
+			continue // only the soak tier has talosctl, which is of the older form
 		}
 		talostest.Write(t, e, "edge.yaml", string(c.bytes))
 		out, err := exec.Command(program.Need(t, "talosctl"), "validate", "--mode", "metal", "--strict", "--config", filepath.Join(e.Dir, "edge.yaml")).CombinedOutput()

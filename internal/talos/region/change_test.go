@@ -1,3 +1,5 @@
+//go:build soak
+
 package region
 
 import (
@@ -24,9 +26,6 @@ import (
 // the same value it touches nothing; with the corrected one it mends the node.
 // What bastide can judge in the file itself costs none.
 func TestAWrongValueCostsOneNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("raises a whole cluster")
-	}
 	w := newWorld(t, nil)
 	w.powerOn()
 	w.up()
@@ -36,7 +35,7 @@ func TestAWrongValueCostsOneNode(t *testing.T) {
 	client.Go(func() { apiAnswers(watch, t, w.dial, endpoint) })
 	defer client.Wait()
 	defer stop()
-	for i, c := range []struct {
+	for _, c := range []struct {
 		name, part, word string
 		set              func(*estate.Kubernetes)
 	}{
@@ -61,10 +60,6 @@ func TestAWrongValueCostsOneNode(t *testing.T) {
 		{"kubelet's flag", "kubelet", "max-pods", func(k *estate.Kubernetes) { k.Kubelet.ExtraArgs = map[string]string{"max-pods": "many"} }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			whole := os.Getenv("BASTIDE_WHOLE") != ""
-			if i%4 != 0 && !whole {
-				t.Skip("`make values` plays it: each takes a minute")
-			}
 			w.t = t
 			good := w.estate.Kubernetes
 			c.set(&w.estate.Kubernetes)
@@ -84,18 +79,16 @@ func TestAWrongValueCostsOneNode(t *testing.T) {
 			if n := w.changed(); n != 1 {
 				t.Errorf("%d control plane nodes have the wrong value, want 1", n)
 			}
-			if i == 0 || i == 8 || whole {
-				w.limits.Patience = patience // the first looks tell enough
-				w.rerun()
-				err = w.tryUp()
-				if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(fmt.Sprint(err), c.part) || !strings.Contains(fmt.Sprint(err), c.word) || w.changed() != 1 {
-					t.Errorf("again with the wrong value: %v (code %d); %d control plane nodes have it", err, outcome.CodeOf(err), w.changed())
-				}
-				if c.part == "kubelet" && w.kept("staging-system-") != 0 {
-					t.Error("the worker has the wrong value too")
-				}
-				w.limits = limits
+			w.limits.Patience = patience // the first looks tell enough
+			w.rerun()
+			err = w.tryUp()
+			if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(fmt.Sprint(err), c.part) || !strings.Contains(fmt.Sprint(err), c.word) || w.changed() != 1 {
+				t.Errorf("again with the wrong value: %v (code %d); %d control plane nodes have it", err, outcome.CodeOf(err), w.changed())
 			}
+			if c.part == "kubelet" && w.kept("staging-system-") != 0 {
+				t.Error("the worker has the wrong value too")
+			}
+			w.limits = limits
 			w.estate.Kubernetes, w.estate.Talos.Patches.ControlPlane = good, nil
 			w.rerun()
 			w.up()
@@ -107,9 +100,6 @@ func TestAWrongValueCostsOneNode(t *testing.T) {
 // A control plane node that was made again gets the file's configuration first. What
 // is wrong in it shows there, and the others keep theirs.
 func TestWrongValueOnARecreatedNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("raises a whole cluster")
-	}
 	w := newWorld(t, nil)
 	w.powerOn()
 	w.up()
@@ -133,9 +123,6 @@ func TestWrongValueOnARecreatedNode(t *testing.T) {
 // tells Talos nothing new of it, and still each `up` names the flag: the first of all,
 // one that changes the node, and the one after.
 func TestAWrongFlagOfTheOnlyAPIServerIsNamed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("raises a node")
-	}
 	t.Parallel()
 	w := newWorld(t, func(e *estate.Estate) { e.ControlPlane.Count, e.Pools = 1, nil })
 	w.powerOn()

@@ -1,3 +1,5 @@
+//go:build soak
+
 package region
 
 import (
@@ -19,9 +21,6 @@ import (
 // Fifty-two real nodes get their first configuration, four at a time, while their
 // addresses arrive: each one gives a node in maintenance another key.
 func TestFirstConfigurationsOfRealNodes(t *testing.T) {
-	if os.Getenv("NODES") != "real" {
-		t.Skip("make first NODES=real runs it")
-	}
 	programs, err := metal.Find(func(name string) (string, error) { return program.Find(os.Getenv, name) })
 	if err != nil {
 		t.Skipf("this machine cannot run real Talos nodes: %v", err)

@@ -1,9 +1,10 @@
+//go:build soak
+
 package region
 
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"sync"
 	"testing"
@@ -14,16 +15,10 @@ import (
 
 // A first configuration meets a node whose key changes while it is looked at, which
 // then shows the cluster's certificate without asking for one, hangs up and refuses.
-// Three estates of three control plane nodes and a worker are configured in a row, on an
-// idle machine and on a busy one; `make first` configures thirty.
+// Thirty estates of three control plane nodes and a worker are configured in a row, on an
+// idle machine and on a busy one.
 func TestFirstConfigurations(t *testing.T) {
-	if testing.Short() {
-		t.Skip("configures many nodes")
-	}
-	rounds := 3 // the busy one slows every other test down
-	if os.Getenv("BASTIDE_WHOLE") != "" {
-		rounds = 30
-	}
+	const rounds = 30
 	for _, load := range []struct {
 		name string
 		busy int

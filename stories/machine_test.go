@@ -1,0 +1,80 @@
+package stories
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"bastide/internal/sim/program"
+	"bastide/internal/tier"
+)
+
+// run runs the tests with the programs of their tier and an empty cache. What else this machine has cannot
+// change a result.
+func run(m *testing.M) int {
+	dir, err := os.MkdirTemp("", "bastide-stories-")
+	if err == nil {
+		defer func() { _ = os.RemoveAll(dir) }()
+		err = errors.Join(findBinary(dir), linkTools(filepath.Join(dir, "tools")), os.Setenv("BASTIDE_CACHE", filepath.Join(dir, "cache")))
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "cannot prepare the stories:", err)
+		return 1
+	}
+	return m.Run()
+}
+
+// findBinary takes the binary that make names. Otherwise a copy of the test program plays it. So go test
+// links one program, and its cache of results sees every change of the product.
+func findBinary(dir string) error {
+	bastide = cmp.Or(os.Getenv("BASTIDE"), filepath.Join(dir, "bastide"))
+	if os.Getenv("BASTIDE") != "" {
+		return nil
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	content, err := os.ReadFile(self)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(bastide, content, 0o700)
+}
+
+// linkTools makes a folder with the tier's programs the folder of tools.
+func linkTools(dir string) error {
+	links := map[string]string{}
+	if tier.Soak {
+		built, err := filepath.Glob(filepath.Join(program.Dir(os.Getenv), "*"))
+		if err != nil {
+			return err
+		}
+		for _, file := range built {
+			links[filepath.Base(file)] = file
+		}
+	}
+	cluster := slices.Concat(program.Kubernetes, []string{"kubectl", "scw"})
+	for _, name := range tier.Pick(nil, cluster, append(cluster, "talosctl")) {
+		file, err := program.Find(os.Getenv, name)
+		if err != nil {
+			return fmt.Errorf("%w: make tools builds it", err)
+		}
+		links[name] = file
+	}
+	links["charts"] = realCharts()
+	err := errors.Join(os.Mkdir(dir, 0o755), os.Setenv("BASTIDE_TOOLS", dir))
+	for name, file := range links {
+		if file != "" {
+			err = errors.Join(err, os.Symlink(file, filepath.Join(dir, name)))
+		}
+	}
+	return err
+}
+
+// realCharts is the folder with the publishers' charts. Only the soak tier has one.
+func realCharts() string { return tier.Pick("", "", os.Getenv("BASTIDE_TEST_CHARTS")) }

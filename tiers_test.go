@@ -1,0 +1,44 @@
+package bastide_test
+
+import (
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// tiers are the build constraints that a test file may have. With any other, no tier might run it.
+var tiers = []string{"", "linux", "cluster || soak", "soak", "linux && (cluster || soak)", "linux && soak"}
+
+var (
+	constraint = regexp.MustCompile(`(?m)^//go:build (.*)$`)
+	// forbidden are ways to choose tests or values that would differ between two runs of one tier.
+	forbidden = map[string]*regexp.Regexp{
+		"use tier.Check, which has a seed": regexp.MustCompile(`rapid\.(Make)?Check\(`),
+		"use tier.Rand, which has a seed":  regexp.MustCompile(`\brand\.(Uint\w*|Int(32|64)?N|Intn|N|Perm|Shuffle|Float\w*)\(`),
+		"use a build tag or tier.Pick":     regexp.MustCompile(`testing\.Short\(|Getenv\("CI"\)`),
+	}
+)
+
+func TestEveryTestIsInATier(t *testing.T) {
+	err := filepath.WalkDir(".", func(file string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(file, "_test.go") {
+			return err
+		}
+		text := read(t, file)
+		if m := constraint.FindStringSubmatch(text); m != nil && !slices.Contains(tiers, m[1]) {
+			t.Errorf("%s has the constraint %q, which is of no tier; use one of %q", file, m[1], tiers)
+		}
+		for advice, pattern := range forbidden {
+			if found := pattern.FindString(text); found != "" {
+				t.Errorf("%s has %s: %s", file, found, advice)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# Checks that this machine has what a target of make needs, before that target starts.
+#
+#   tools/needs.sh build|rehearse|test|soak
+#   tools/needs.sh history COMMIT
+#
+# On Debian and Ubuntu, root installs what is missing. Everywhere else the script names it and fails.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+fail() {
+	echo "$*" >&2
+	exit 1
+}
+
+need_go() {
+	local wanted
+	wanted=$(sed -n 's/^go //p' go.mod)
+	command -v go >/dev/null || fail "Go is not installed, or not in PATH. Install Go $wanted or later: https://go.dev/doc/install"
+	# Go compares its version with go.mod, and gets a newer toolchain if it may.
+	go list -m >/dev/null || fail "This Go cannot build bastide, as it says above. Install Go $wanted or later: https://go.dev/doc/install"
+}
+
+need_linux() {
+	[[ $(uname) == Linux ]] || fail "The simulated region needs Linux. Use a container or a virtual machine: see docs/install.md."
+}
+
+need_commit() {
+	git cat-file -e "$1^{commit}" 2>/dev/null ||
+		fail "This checkout lacks commit $1, and the linter needs it to tell new code from old. Run \`git fetch --unshallow\`, or clone the repository."
+}
+
+has() {
+	case $1 in
+	gcc) echo '#include <stdlib.h>' | gcc -E - >/dev/null 2>&1 ;;
+	initdb) command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
+	*) PATH=$PATH:/usr/sbin:/sbin command -v "$1" >/dev/null ;;
+	esac
+}
+
+# need_programs PROGRAM=PACKAGE,PACKAGE...
+need_programs() {
+	local pair list programs=() packages=()
+	for pair in "$@"; do
+		if ! has "${pair%=*}"; then
+			IFS=, read -ra list <<<"${pair#*=}"
+			programs+=("${pair%=*}") packages+=("${list[@]}")
+		fi
+	done
+	[[ ${#programs[@]} -gt 0 ]] || return 0
+	if [[ $(id -u) != 0 ]] || ! command -v apt-get >/dev/null; then
+		fail "This machine lacks ${programs[*]}, and nothing was started. On Debian or Ubuntu, run:
+  sudo apt-get update && sudo apt-get install --no-install-recommends ${packages[*]}"
+	fi
+	echo "installing ${packages[*]}" >&2
+	apt-get update -qq
+	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}"
+}
+
+base=(flock=util-linux sha256sum=coreutils)
+cluster=(gcc=gcc,libc6-dev git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
+soak=(ip=iproute2 nft=nftables jq=jq age=age chromium=chromium)
+
+case ${1:-} in
+build) need_go ;;
+rehearse) need_linux; need_go; need_programs "${base[@]}" ;;
+test) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" ;;
+soak) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" "${soak[@]}" ;;
+history) need_commit "$2" ;;
+*) fail "usage: tools/needs.sh build|rehearse|test|soak, or history COMMIT" ;;
+esac
