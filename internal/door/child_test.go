@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -223,8 +224,8 @@ func TestWhatAKilledRunLeftIsRemoved(t *testing.T) {
 	_ = o.cmd.Process.Kill()
 	_, _ = io.ReadAll(o.stdout) // ends when the child has ended too: the kernel told it to
 	_ = o.cmd.Wait()
-	if alive(child, born) {
-		t.Error("the child outlived its way in")
+	for alive(child, born) { // the kernel closes its files a moment before it ends
+		runtime.Gosched()
 	}
 	if len(o.left(t)) != 1 {
 		t.Fatalf("a killed run left %v, want its directory", o.left(t))

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -34,6 +35,10 @@ func played(t *testing.T, script, trouble string) *Play {
 // one that has failed gives that reason.
 func TestRehearsalEndsIfTheMachineIsFull(t *testing.T) {
 	const trouble = "etcd of a ended because there is no room left"
+	// A test in the background of a shell ignores interrupts, and so would its children, unless it handles them.
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
 	for name, script := range map[string]string{"it waits": "exec sleep 600", "it fails first": "echo it failed >&2; exit 1"} {
 		_, _, err := played(t, script, trouble).Run(t.Context(), func(Event) {}, "up")
 		if outcome.CodeOf(err) != outcome.Failed || !strings.Contains(err.Error(), trouble) || !strings.Contains(err.Error(), "--dir") {

@@ -30,16 +30,12 @@ import (
 )
 
 const (
-	project  = "11111111-1111-4111-8111-111111111111"
-	token    = "22222222-2222-4222-8222-222222222222"
 	first    = "First-passw0rd"
 	second   = "Sec0nd-passw0rd"
 	networks = "/vpc/v2/regions/fr-par/private-networks"
 	rdb      = "/rdb/v1/regions/fr-par/instances"
 	gateways = "/vpc-gw/v2/zones/fr-par-1"
 )
-
-type body = map[string]any
 
 // estate is a region with a private network, a bastion and a database in it.
 type estate struct {

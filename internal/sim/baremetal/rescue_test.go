@@ -26,8 +26,6 @@ import (
 	"bastide/internal/sim/hardware"
 )
 
-const diskSize = 1_024_209_543_168
-
 // lab is a server with two disks, and a key that may log in to its rescue system.
 type lab struct {
 	*testing.T

@@ -1,3 +1,5 @@
+//go:build cluster || soak
+
 package baremetal_test
 
 import (
@@ -13,6 +15,8 @@ import (
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/talosdisk"
 )
+
+const diskSize = 1_024_209_543_168
 
 // nodes records what is to run Talos.
 type nodes struct {

@@ -5,14 +5,10 @@ package node_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
-	"github.com/siderolabs/talos/pkg/machinery/client"
 	machinetype "github.com/siderolabs/talos/pkg/machinery/config/machine"
-	core "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/node"
@@ -64,28 +60,4 @@ func TestThreeControlPlanesAndWorkers(t *testing.T) {
 		w := r.talos(addr)
 		r.until("API of worker "+addr, func(ctx context.Context) error { _, err := w.Version(ctx); return err })
 	}
-}
-
-// readyNodes waits until so many Kubernetes nodes are Ready.
-func (r *region) readyNodes(c *client.Client, want int) {
-	r.t.Helper()
-	k := r.kube(c)
-	r.until(fmt.Sprintf("%d ready nodes", want), func(ctx context.Context) error {
-		list, err := k.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
-		if err != nil {
-			return err
-		}
-		ready := 0
-		for _, o := range list.Items {
-			for _, cond := range o.Status.Conditions {
-				if cond.Type == core.NodeReady && cond.Status == core.ConditionTrue {
-					ready++
-				}
-			}
-		}
-		if ready != want {
-			return fmt.Errorf("%d of %d nodes ready", ready, len(list.Items))
-		}
-		return nil
-	})
 }

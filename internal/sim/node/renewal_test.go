@@ -4,10 +4,7 @@ package node_test
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
-	"net/netip"
 	"testing"
 	"time"
 
@@ -53,19 +50,4 @@ func TestANewNameComesIntoTheCertificates(t *testing.T) {
 			return nil
 		})
 	}
-}
-
-// leafOf is the certificate that a node shows to one contact.
-func (r *region) leafOf(addr string) *x509.Certificate {
-	r.t.Helper()
-	raw, err := r.fabric.Dial(short(r.t), testNetwork, admin, netip.MustParseAddr(addr), 50000)
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	defer raw.Close()
-	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
-	if err := conn.Handshake(); err != nil {
-		r.t.Fatal(err)
-	}
-	return conn.ConnectionState().PeerCertificates[0]
 }

@@ -3,6 +3,8 @@ package node_test
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -235,4 +237,19 @@ func TestUnknownEventsAreRefused(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "power-loss") {
 		t.Errorf("got %v", err)
 	}
+}
+
+// leafOf is the certificate that a node shows to one contact.
+func (r *region) leafOf(addr string) *x509.Certificate {
+	r.t.Helper()
+	raw, err := r.fabric.Dial(short(r.t), testNetwork, admin, netip.MustParseAddr(addr), 50000)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer raw.Close()
+	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
+	if err := conn.Handshake(); err != nil {
+		r.t.Fatal(err)
+	}
+	return conn.ConnectionState().PeerCertificates[0]
 }

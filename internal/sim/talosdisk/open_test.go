@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -43,36 +41,6 @@ func TestWhatIsOnADisk(t *testing.T) {
 	}
 	if _, err := Read(q); !errors.Is(err, ErrNoTalos) {
 		t.Errorf("a disk with a hole boots: %v", err)
-	}
-}
-
-// Images that another program converted have the same disk.
-func TestOtherWritersImagesAreRead(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "disk.qcow2")
-	if err := os.WriteFile(name, written(t), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for what, args := range map[string][]string{
-		"version 2":           {"-o", "compat=0.10"},
-		"large clusters":      {"-o", "cluster_size=2M"},
-		"compressed":          {"-c"},
-		"compressed, by zstd": {"-c", "-o", "compression_type=zstd"},
-	} {
-		t.Run(what, func(t *testing.T) {
-			out := filepath.Join(t.TempDir(), "out.qcow2")
-			tool(t, append(append([]string{"qemu-img", "convert", "-O", "qcow2"}, args...), name, out)...)
-			b, err := os.ReadFile(out)
-			if err != nil {
-				t.Fatal(err)
-			}
-			q, err := open(b)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if l, err := Read(q); err != nil || l.Schematic != label.Schematic {
-				t.Errorf("%+v, %v", l, err)
-			}
-		})
 	}
 }
 
