@@ -20,13 +20,21 @@ import (
 )
 
 // mirror leaves a script with nothing but the binary. A mirror stands in for the releases of Kubernetes and
-// for all repositories of charts.
+// for all repositories of charts. "mirror charts" changes only the latter. The charts are those in the script's
+// folder published. Without that folder the mirror forbids them, as a company's proxy would.
 func mirror(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 0 {
-		ts.Fatalf("usage: mirror")
+	if neg || len(args) > 1 || len(args) == 1 && args[0] != "charts" {
+		ts.Fatalf("usage: mirror [charts]")
 	}
 	tools, paths := ts.Getenv("BASTIDE_TOOLS"), http.NewServeMux()
-	paths.Handle("/", &charts.Server{Folders: []string{filepath.Join(tools, "charts")}, Watch: unwatched{fault.NewEngine(clock.New(1))}})
+	published := &charts.Server{Folders: []string{ts.MkAbs("published")}, Watch: unwatched{fault.NewEngine(clock.New(1))}}
+	paths.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if _, err := os.Stat(published.Folders[0]); err != nil {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		published.ServeHTTP(w, r)
+	})
 	paths.HandleFunc("/release/{version}/bin/linux/"+runtime.GOARCH+"/{file}", func(w http.ResponseWriter, r *http.Request) {
 		name, checksum := strings.CutSuffix(r.PathValue("file"), ".sha256")
 		if r.PathValue("version") == "v1.36.9" { // a release that does not exist
@@ -39,8 +47,11 @@ func mirror(ts *testscript.TestScript, neg bool, args []string) {
 	})
 	server := httptest.NewServer(paths)
 	ts.Defer(server.Close)
-	ts.Setenv(supply.Variable, server.URL+"/release")
 	ts.Setenv(source.Variable, server.URL)
+	if len(args) == 1 {
+		return
+	}
+	ts.Setenv(supply.Variable, server.URL+"/release")
 	ts.Setenv("BASTIDE_TOOLS", "")
 	ts.Setenv("PATH", filepath.Join(ts.Getenv("WORK"), ".bin"))
 }

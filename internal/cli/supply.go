@@ -38,12 +38,11 @@ func canSimulate(metal bool) error {
 // equip gets the programs and charts of a rehearsal before its region starts, so that the user sees the progress.
 // It returns what stand-ins will replace.
 func (a *app) equip(ctx context.Context, stage *rehearsal.Stage, e *estate.Estate, f rehearseFlags) ([]ui.NotRehearsed, error) {
-	if f.nodes != "real" {
-		if _, err := a.kubernetes(f.offline).Folder(ctx, "v"+strings.TrimPrefix(e.Kubernetes.Version, "v")); err != nil {
-			return nil, err
-		}
+	standIns, err := a.offerCharts(ctx, stage, e, f)
+	if err == nil && f.nodes != "real" {
+		_, err = a.kubernetes(f.offline).Folder(ctx, "v"+strings.TrimPrefix(e.Kubernetes.Version, "v"))
 	}
-	return a.offerCharts(ctx, stage, e, f)
+	return standIns, err
 }
 
 func (a *app) kubernetes(offline bool) *supply.Kubernetes {
