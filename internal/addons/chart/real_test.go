@@ -1,8 +1,8 @@
+//go:build soak
+
 package chart
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -10,20 +10,14 @@ import (
 	helm "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
-	"bastide/internal/sim/program"
+	"bastide/internal/tier"
 )
 
 // released loads a chart that its project has released.
 func released(t *testing.T, name string) *helm.Chart {
 	t.Helper()
-	archives, err := filepath.Glob(filepath.Join(program.Dir(os.Getenv), "charts", name+"-*.tgz"))
-	if err != nil || len(archives) == 0 && os.Getenv("CI") != "" {
-		t.Fatalf("make tools has not packed the chart; %v", err)
-	}
-	if len(archives) == 0 {
-		t.Skip("make tools packs the chart")
-	}
-	loaded, err := loader.Load(archives[0])
+	file, _ := tier.Chart(t, name)
+	loaded, err := loader.Load(file)
 	if err != nil {
 		t.Fatal(err)
 	}

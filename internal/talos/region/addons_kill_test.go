@@ -1,13 +1,12 @@
+//go:build cluster || soak
+
 package region
 
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -23,13 +22,16 @@ import (
 	"bastide/internal/sim/charts"
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fault"
-	"bastide/internal/sim/program"
 	"bastide/internal/talos/config"
+	"bastide/internal/tier"
 	"bastide/internal/vault"
 )
 
-// sampledKills is the number of kills without BASTIDE_WHOLE.
+// sampledKills is the number of kills outside the soak tier.
 const sampledKills = 3
+
+// regionAPI names the region whose stand-in plays Cilium's chart. Nobody calls it.
+const regionAPI = "http://region.invalid"
 
 // deadly ends a run at its nth request that changes something, before or after its effect.
 type deadly struct {
@@ -69,14 +71,7 @@ type profiles struct {
 // killedProfiles kills up at each request that changes an object of a profile, before and after
 // it. The next run completes the rest, and the one after that has nothing to do.
 func killedProfiles(t *testing.T, w *world, transport http.RoundTripper) {
-	if testing.Short() {
-		t.Skip("applies the profiles many times")
-	}
-	folder := filepath.Join(program.Dir(os.Getenv), "charts")
-	if _, err := os.Stat(folder); err != nil {
-		t.Skipf("%v: make tools builds the charts", err)
-	}
-	repositories := httptest.NewServer(&charts.Server{Folders: []string{folder}, Watch: unwatched{fault.NewEngine(clock.New(1))}})
+	repositories := httptest.NewServer(&charts.Server{Folders: []string{t.TempDir()}, Watch: unwatched{fault.NewEngine(clock.New(1))}, Region: regionAPI})
 	defer repositories.Close()
 	p := profiles{w, transport, repositories.URL}
 	all, _ := p.up(t, 0, false)
@@ -85,13 +80,8 @@ func killedProfiles(t *testing.T, w *world, transport http.RoundTripper) {
 	for n := range 2 * int(all) {
 		kills = append(kills, n)
 	}
-	enough := len(kills)
-	if os.Getenv("BASTIDE_WHOLE") == "" {
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
-		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(kills), func(i, j int) { kills[i], kills[j] = kills[j], kills[i] })
-		enough = sampledKills
-	}
+	enough := tier.Pick(sampledKills, sampledKills, len(kills))
+	tier.Rand(t).Shuffle(len(kills), func(i, j int) { kills[i], kills[j] = kills[j], kills[i] })
 	survived := 0
 	for _, n := range kills {
 		if survived == enough {
@@ -153,8 +143,10 @@ func (p profiles) layer(transport http.RoundTripper) (*addons.Layer, plan.Live) 
 	step, _ := p.graph.Step(nodes)
 	return &addons.Layer{
 		Estate: p.estate, Step: func(string, string) {},
-		API:    func() (*kube.Client, error) { return kube.New(endpoint, transport, time.Minute) },
-		Charts: source.Options{LookupEnv: func(name string) (string, bool) { return p.charts, name == source.Variable }},
+		API: func() (*kube.Client, error) { return kube.New(endpoint, transport, time.Minute) },
+		Charts: source.Options{LookupEnv: func(name string) (string, bool) {
+			return map[string]string{source.Variable: p.charts, "SCW_API_URL": regionAPI}[name], true
+		}},
 		Facts: func(context.Context, plan.Known) (profile.Facts, error) {
 			return profile.Facts{Network: network, Keys: map[string]profile.Key{estate.CloudControllerName: key, estate.StorageName: key}}, nil
 		},

@@ -1,3 +1,5 @@
+//go:build soak
+
 package region
 
 import (
@@ -24,20 +26,17 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/sim/program"
 	"bastide/internal/talos/config"
+	"bastide/internal/tier"
 )
 
-// TestSpeedOfAddOns compares bastide with helm and kubectl. It measures only, and only make
-// bench runs it.
+// TestSpeedOfAddOns compares bastide with helm and kubectl. It only measures.
 func TestSpeedOfAddOns(t *testing.T) {
-	if os.Getenv("BASTIDE_BENCH") == "" {
-		t.Skip("make bench runs it")
-	}
+	env, template := renderings(t)
 	helm, err := exec.LookPath("helm")
 	if err != nil {
-		t.Fatalf("%v: install it, for example kubernetes-helm from conda-forge", err)
+		t.Skipf("%v: install it, for example kubernetes-helm from conda-forge", err)
 	}
 	kubectl, bastide := program.Need(t, "kubectl"), os.Getenv("BASTIDE")
-	env, template := renderings(t)
 	compare(t, "render Cilium's chart", "helm template", func(int) {
 		execute(t, bastide, "render", "addons", env, "network")
 	}, func(int) { execute(t, helm, template...) })
@@ -100,10 +99,7 @@ func execute(t *testing.T, name string, args ...string) {
 // renders the same.
 func renderings(t *testing.T) (env string, template []string) {
 	t.Helper()
-	archives, err := filepath.Glob(filepath.Join(program.Dir(os.Getenv), "charts", "cilium-*.tgz"))
-	if err != nil || len(archives) != 1 {
-		t.Fatalf("there is no chart of Cilium: make tools packs it; %v", err)
-	}
+	packed, _ := tier.Chart(t, "cilium")
 	env = t.TempDir()
 	if err := os.CopyFS(env, os.DirFS("../../../examples/private")); err != nil {
 		t.Fatal(err)
@@ -116,7 +112,7 @@ func renderings(t *testing.T) (env string, template []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	archive, err := os.ReadFile(archives[0])
+	archive, err := os.ReadFile(packed)
 	if err != nil {
 		t.Fatal(err)
 	}
