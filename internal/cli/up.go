@@ -173,7 +173,7 @@ func (r *upOperation) propose(ctx context.Context) (operation.Proposal, error) {
 		}
 		return r.replaceFirst(v, removal), nil
 	}
-	if p.Revives() && r.mayBegin(ctx, p) != nil { // the old disks may still have the cluster
+	if v.Undecided && !p.Machines().Empty() || p.Revives() && r.mayBegin(ctx, p) != nil { // the old disks may still have the cluster
 		return r.machinesFirst(v, p, show), nil
 	}
 	ask := question(p)

@@ -75,6 +75,7 @@ func parse(name string, data []byte) (*Estate, *source) {
 	}
 	e := &Estate{}
 	s.decodeInto(root, reflect.ValueOf(e).Elem(), "")
+	s.addons = e.Addons
 	Default(e)
 	s.validate(e)
 	return e, s

@@ -36,6 +36,7 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 		e.Dir, e.File = filepath.Dir(file), file
 		if need != Place {
 			s.checkFiles(e)
+			e.FlannelAddons = e.flannelAddons(s.addons)
 		}
 	}
 	var wrong, ignored Problems

@@ -18,6 +18,7 @@ type source struct {
 	problems Problems
 	bare     []bare         // what was taken as text, though quotes lack
 	repeated map[string]int // how often a part of YAML that is not read was used
+	addons   Addons         // as written, without defaults
 }
 
 // bare is a value that needs quotes to be text.

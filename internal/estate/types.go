@@ -57,6 +57,8 @@ type Estate struct {
 	Types map[string]string `yaml:"-"`
 	// Extras are the names of the nodes that the autoscaler added. A session sets them, too.
 	Extras []string `yaml:"-"`
+	// FlannelAddons is what Addons means for a cluster that runs flannel; nil if the file decides that itself.
+	FlannelAddons *Addons `yaml:"-"`
 }
 
 // Scaleway says where the estate is built. These values always win over the

@@ -94,6 +94,9 @@ func (s *Session) startWith(f *os.File, facts snapshot.Facts, id string, taken t
 		return outcome.Refuse("the snapshot "+id+" is not of "+s.Estate.Name, "its cluster had the nodes "+strings.Join(facts.Members, ", "),
 			"choose another snapshot, or the environment that it is of")
 	}
+	if err := s.readPlugIn(); err != nil {
+		return fmt.Errorf("reading the snapshot %s: %w", id, err)
+	}
 	now := time.Now()
 	if err := snapshot.Mark(f, talos.MarkNamespace, talos.MarkName, map[string]string{talos.MarkSnapshot: id, "taken": taken.UTC().Format(time.RFC3339),
 		"restored": now.UTC().Format(time.RFC3339)}, now); err != nil {

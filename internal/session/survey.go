@@ -29,6 +29,8 @@ type Survey struct {
 	// makes it read the project's keys again.
 	StaleKeys bool
 	Stage     vault.Stage // of replacing the certificate authorities
+	// Undecided says that the add-ons depend on the network plug-in of nodes that cannot be read now.
+	Undecided bool
 
 	notes        []string // for the plan
 	layers       map[blueprint.Layer]run.Executor
@@ -41,6 +43,9 @@ type Survey struct {
 func (s *Survey) Plan() plan.Plan {
 	p := plan.Make(s.Graph, s.Live)
 	p.Notes = append(p.Notes, s.notes...)
+	if s.Undecided {
+		p = withoutAddOns(p)
+	}
 	if s.Inventory != nil && !s.Inventory.Expires.IsZero() {
 		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+s.Inventory.Expires.Local().Format(time.DateTime))
 	}
@@ -76,6 +81,9 @@ func (s *Session) survey(ctx context.Context) (*Survey, error) {
 		return nil, err
 	}
 	err = s.surveyCluster(ctx, v)
+	if s.keepsFlannel(ctx, v) {
+		return s.surveyFlannel(ctx)
+	}
 	if err != nil {
 		return v, err
 	}

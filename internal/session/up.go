@@ -30,7 +30,7 @@ func (s *Session) Ready(ctx context.Context, v *Survey, p plan.Plan) error {
 			return err
 		}
 	}
-	if err := s.hasKeys(ctx, p, true); err != nil {
+	if err := s.hasKeys(ctx, p, true); err != nil && !v.Undecided {
 		return err
 	}
 	if err := s.image.Ask(ctx, s.question(v, p)); err != nil {
@@ -92,6 +92,9 @@ func (s *Session) Up(ctx context.Context, v *Survey, p plan.Plan, report func(ru
 
 // Begin carries out a plan after which another one follows. There may be no cluster yet.
 func (s *Session) Begin(ctx context.Context, v *Survey, p plan.Plan, report func(run.Event)) error {
+	if err := s.decided(v, p); err != nil {
+		return err
+	}
 	if s.question(v, p) == images.WhetherRefused {
 		s.image.Register(ctx) // not earlier: it changes something at the Factory, so it needs a yes and the lock
 	}

@@ -1,0 +1,3 @@
+// Package compat has only tests. They hold bastide to two promises: what a release offers keeps
+// working, and what it stored opens whole.
+package compat
