@@ -27,6 +27,9 @@ const (
 	newKey = "new"   // create an SSH key
 )
 
+// cilium is the version of its chart in a new file.
+const cilium = "1.20.5"
+
 // answers are all that differs between new files, as the user typed it.
 type answers struct {
 	Name, Mode, Project, Zone       string
@@ -34,13 +37,14 @@ type answers struct {
 	Workers, WorkerType             string
 	Admin, SSHKey                   string
 	Recipient, Talos, Kubernetes    string
+	Cilium                          string
 }
 
 // defaults make a valid file, so that each answer can be checked alone.
 func defaults(dir, recipient string) answers {
 	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO", Admin: later, SSHKey: newKey,
-		Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest, Kubernetes: kubernetes}
+		Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest, Kubernetes: kubernetes, Cilium: cilium}
 }
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
