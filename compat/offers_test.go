@@ -1,0 +1,92 @@
+package compat
+
+import (
+	"crypto/sha256"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "add what is new to "+addedFile)
+
+// release is the commit whose offers and formats must keep working.
+const release = "56530c70"
+
+const (
+	releasedFile   = "testdata/released.txt" // what the release offers; nothing writes it
+	releasedDigest = "9df12ebc46d918170b6dbd8b2980a2a9d006c03c5c36f4b41d3c80fa294178fb"
+	addedFile      = "testdata/added.txt" // what came later
+	updateCommand  = "go test ./compat -run TestOffers -update"
+)
+
+// The schema of the release also named the region it-mil. No valid file could have it, so the list does not.
+
+// offers are facts that a user's script or file can rely on, one a line. A compatible change only adds lines.
+type offers map[string]bool
+
+func (o offers) add(format string, args ...any) { o[fmt.Sprintf(format, args...)] = true }
+
+// without lists the lines that other lacks.
+func (o offers) without(other offers) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(o)), func(line string) bool { return other[line] })
+}
+
+func TestOffersOnlyGrow(t *testing.T) {
+	today, code := offers{}, readCode(t)
+	today.commands()
+	today.exitCodes(code)
+	today.documents(t, code)
+	today.metrics(t)
+	today.fileFields(t)
+	today.fileDefaults()
+	today.routes(t)
+
+	if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, releasedFile))); digest != releasedDigest {
+		t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", releasedFile, release)
+	}
+	listed := offers{}
+	for _, file := range []string{releasedFile, addedFile} {
+		lines := linesOf(t, file)
+		if gone := lines.without(today); len(gone) > 0 {
+			t.Errorf("bastide no longer offers these lines of %s:\n  %s\nUsers rely on them. Keep the old form working, and add the new one beside it.",
+				file, strings.Join(gone, "\n  "))
+		}
+		maps.Copy(listed, lines)
+	}
+	switch fresh := today.without(listed); {
+	case len(fresh) == 0:
+	case *update:
+		if err := os.WriteFile(addedFile, append(read(t, addedFile), strings.Join(fresh, "\n")+"\n"...), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Errorf("bastide offers something that no list has:\n  %s\nIf it is to stay, run: %s", strings.Join(fresh, "\n  "), updateCommand)
+	}
+}
+
+func linesOf(t *testing.T, file string) offers {
+	t.Helper()
+	lines := offers{}
+	for line := range strings.Lines(string(read(t, file))) {
+		lines[strings.TrimSuffix(line, "\n")] = true
+	}
+	return lines
+}
+
+func read(t *testing.T, file string) []byte {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	check(t, err)
+	return text
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
