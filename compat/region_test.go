@@ -4,7 +4,6 @@ package compat
 
 import (
 	"bytes"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,10 +16,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/plan"
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/nodetest"
-	"bastide/internal/ui"
 )
 
 // smallEstate lacks network, pools and addons.
@@ -88,26 +85,6 @@ func (r region) ends(want outcome.Code, args ...string) (stdout, stderr string) 
 		r.Fatalf("%s %v: %v, want exit code %d\n%s%s", r.Program, args, err, want, &out, &messages)
 	}
 	return out.String(), messages.String()
-}
-
-// changes are the steps of the plan that do something.
-func (r region) changes() (steps []ui.ActionDocument, strays []ui.StrayDocument) {
-	r.Helper()
-	out, _ := r.ends(outcome.Done, "plan", r.env, "--output", "json")
-	var p struct {
-		Actions []ui.ActionDocument
-		Strays  []ui.StrayDocument
-	}
-	check(r.T, json.Unmarshal([]byte(out), &p))
-	if len(p.Actions) == 0 {
-		r.Fatalf("the plan has no steps: %s", out)
-	}
-	for _, a := range p.Actions {
-		if a.Op != plan.Keep {
-			steps = append(steps, a)
-		}
-	}
-	return steps, p.Strays
 }
 
 // edit changes the environment's file.

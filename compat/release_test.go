@@ -4,16 +4,19 @@ package compat
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
-	"bastide/internal/addons/source"
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/tier"
+	"bastide/internal/ui"
 )
 
 // beforeDefaults is the last commit that gave flannel to a file without addons.
@@ -25,13 +28,9 @@ func TestEstateOfTheReleaseIsNotDisturbed(t *testing.T) {
 	for name, network := range map[string]string{"private": privateNetwork, "public": "network: {mode: public}\n"} {
 		t.Run(name, func(t *testing.T) {
 			r := openRegion(t, smallEstate+network+oneWorker)
-			realCharts := r.offerCilium()
+			r.offerCilium()
 			r.with(released).ends(outcome.Done, "up", r.env, "--yes")
 			r.with(released).ends(outcome.Done, "etcd", "snapshot", r.env)
-			if !realCharts { // the release pins the region's stand-in, which today's binary refuses in an environment
-				check(t, os.Remove(filepath.Join(r.env, source.LockFile)))
-				check(t, os.RemoveAll(filepath.Join(r.env, source.CacheDir)))
-			}
 
 			r.isNotDisturbed()
 			r.ends(outcome.Done, "etcd", "check", r.env)
@@ -48,11 +47,20 @@ func TestEstateOfTheReleaseIsNotDisturbed(t *testing.T) {
 	}
 }
 
-func TestEstateFromBeforeTheDefaultsIsNotDisturbed(t *testing.T) {
+// That commit is no release, so other settings of a node may change. Its network does not.
+func TestEstateFromBeforeTheDefaultsKeepsFlannel(t *testing.T) {
 	old := buildCommit(t, beforeDefaults)
 	r := openRegion(t, smallEstate+privateNetwork+oneWorker)
 	r.with(old).ends(outcome.Done, "up", r.env, "--yes")
-	r.isNotDisturbed()
+	steps, _ := r.changes()
+	network := regexp.MustCompile(`(?mi)^[+-].*(cni|cilium|vxlan|proxy|ports|protocol|subnet|cloudProvider|rotate-server)`)
+	for _, a := range steps {
+		r.Logf("%s, %s:\n%s", a.Step, a.Disruption, strings.Join(a.Detail, "\n"))
+		if a.Kind == string(blueprint.KindAddOn) || network.MatchString(strings.Join(a.Detail, "\n")) {
+			t.Errorf("%s changes the network or the add-ons", a.Step)
+		}
+	}
+	r.ends(outcome.Done, "up", r.env, "--yes")
 	r.hasFlannelAlone()
 }
 
@@ -75,6 +83,26 @@ func (r region) isNotDisturbed() {
 	r.ends(outcome.Done, "status", r.env)
 }
 
+// changes are the steps of the plan that do something.
+func (r region) changes() (steps []ui.ActionDocument, strays []ui.StrayDocument) {
+	r.Helper()
+	out, _ := r.ends(outcome.Done, "plan", r.env, "--output", "json")
+	var p struct {
+		Actions []ui.ActionDocument
+		Strays  []ui.StrayDocument
+	}
+	check(r.T, json.Unmarshal([]byte(out), &p))
+	if len(p.Actions) == 0 {
+		r.Fatalf("the plan has no steps: %s", out)
+	}
+	for _, a := range p.Actions {
+		if a.Op != plan.Keep {
+			steps = append(steps, a)
+		}
+	}
+	return steps, p.Strays
+}
+
 // with runs commands with another binary.
 func (r region) with(program string) region {
 	r.Play = new(*r.Play)
@@ -82,15 +110,24 @@ func (r region) with(program string) region {
 	return r
 }
 
-// offerCilium gives the region the real charts of Cilium, if there are any. Otherwise it serves its stand-in.
-func (r region) offerCilium() bool {
-	dir := os.Getenv("BASTIDE_TEST_CHARTS")
-	if dir == "" {
-		r.Log("BASTIDE_TEST_CHARTS is not set, so Cilium is the region's stand-in")
-		return false
+// offerCilium gives the region a chart of Cilium: the real one if BASTIDE_TEST_CHARTS is set, or a small one.
+func (r region) offerCilium() {
+	charts := filepath.Join(r.Stage.Region, "charts")
+	check(r.T, os.MkdirAll(charts, 0o700))
+	if os.Getenv("BASTIDE_TEST_CHARTS") == "" {
+		succeeds(r.T, "tar", "-c", "-z", "-f", filepath.Join(charts, "cilium-1.20.5.tgz"), "-C", "testdata", "cilium")
+		return
 	}
-	check(r.T, os.CopyFS(filepath.Join(r.Stage.Region, "charts"), os.DirFS(dir)))
-	return true
+	archive, version := tier.Chart(r.T, "cilium")
+	check(r.T, os.WriteFile(filepath.Join(charts, filepath.Base(archive)), read(r.T, archive), 0o600))
+	r.edit(oneWorker, oneWorker+"addons: {cilium: {version: "+version+"}}\n")
+}
+
+func succeeds(t *testing.T, command ...string) {
+	t.Helper()
+	if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", command, err, out)
+	}
 }
 
 // buildCommit builds the binary of a commit of this repository.
@@ -100,13 +137,7 @@ func buildCommit(t *testing.T, commit string) string {
 	}
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "source.tar")
-	for _, command := range [][]string{
-		{"git", "-C", "..", "archive", "--output", archive, commit, "go.mod", "go.sum", "cmd", "internal"},
-		{"tar", "-x", "-f", archive, "-C", dir},
-	} {
-		if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v\n%s", command, err, out)
-		}
-	}
+	succeeds(t, "git", "-C", "..", "archive", "--output", archive, commit, "go.mod", "go.sum", "cmd", "internal")
+	succeeds(t, "tar", "-x", "-f", archive, "-C", dir)
 	return buildIn(t, dir)
 }
