@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/tier"
 )
 
 // recorded is what a whole inventory of a live estate answers, by call.
@@ -135,7 +136,6 @@ func (w *world) read(c *scaleway.Cloud) (err error) {
 // Whatever a single value of an answer turns into, reading the estate ends in a
 // result or in an error with a place, never in a panic or a hang.
 func TestStrangeAnswers(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	w := newWorld(t, privateEstate(1))
 	w.mustUp()
@@ -145,10 +145,7 @@ func TestStrangeAnswers(t *testing.T) {
 		t.Run(call, func(t *testing.T) {
 			t.Parallel()
 			w := w.in(t)
-			for i, mutant := range mutants(body) {
-				if testing.Short() && i%5 != 0 {
-					continue
-				}
+			for _, mutant := range tier.Sample(11, mutants(body)) {
 				err := w.read(w.cloud(r.play(call, mutant)))
 				code := outcome.CodeOf(err)
 				if err != nil && (strings.HasPrefix(err.Error(), "panic") || code != outcome.Unknown && code != outcome.Refused) {

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
+	"bastide/internal/tier"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -122,7 +123,6 @@ func TestVolumesAreKnownByTheirPrefix(t *testing.T) {
 // What the cluster made is found with the cluster dead, its load balancer goes,
 // its volumes are marked before their nodes go, kept, and go when they are named.
 func TestClusterMadeThingsAreTakenDown(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	w := newWorld(t, privateEstate(1))
 	w.mustUp()
@@ -185,11 +185,10 @@ func (w *world) wantLookalikes() {
 
 // Killed at any call, a teardown never forgets whose volume it is.
 func TestKilledTeardownRemembersVolumes(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	for _, after := range []bool{false, true} {
 		kills := 0
-		for n := int64(1); ; n += 2 {
+		for n := range killPoints(19, after) {
 			w := newWorld(t, privateEstate(1))
 			w.mustUp()
 			w.inhabit()
@@ -269,9 +268,8 @@ func TestRenamedClusterBalancerStays(t *testing.T) {
 // Every kind of trouble, once at every change, on the way down of an estate in
 // which a cluster lived: nothing is left, and nothing of others is touched.
 func TestEveryMutatingCallFailsOnceAroundClusterMadeThings(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
-	for name, rule := range once {
+	for name, rule := range tier.Rows(6, 1, once) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, oneNode())

@@ -12,6 +12,8 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"
 	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
 	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/tier"
 )
 
 // drift changes by hand everything that a run can change back.
@@ -44,9 +46,8 @@ func (w *world) drift() {
 // Every change that corrects drift fails once, in every way, and is made all the
 // same. (What a run makes from nothing is another test.)
 func TestEveryCorrectionFailsOnce(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
-	for name, rule := range once {
+	for name, rule := range tier.Rows(6, 2, once) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, privateEstate(1))

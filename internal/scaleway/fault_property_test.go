@@ -72,17 +72,13 @@ func scripts(t *rapid.T) fault.Script {
 
 var setChecks sync.Once
 
-// fewChecks has a property tried a fifth of rapid's usual times, which takes some
-// seconds, and with -short fewer; -rapid.checks asks for more. A failure prints its seed and what was drawn.
+// fewChecks has a property tried only a few times, except in the soak tier, because each is the life
+// of an estate. -rapid.checks asks for more. A failure prints its seed and what was drawn.
 func fewChecks(t *testing.T) {
 	t.Helper()
 	setChecks.Do(func() {
 		if n := flag.Lookup("rapid.checks"); n.Value.String() == n.DefValue {
-			checks := "20"
-			if testing.Short() {
-				checks = "5"
-			}
-			if err := n.Value.Set(checks); err != nil {
+			if err := n.Value.Set(tier.Pick("3", "3", "50")); err != nil {
 				t.Error(err)
 			}
 		}
@@ -171,13 +167,12 @@ func late(path string, by time.Duration, once *atomic.Bool) func(http.RoundTripp
 // lag as well, is found and not repeated. (Products without any uniqueness: a
 // second one would stay.)
 func TestLateCreationIsNotDoubled(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	whole := scene{nil, allServices}.fresh(t)
 	whole.mustUp()
 	want := whole.census()
-	for _, path := range []string{"/vpcs", "/private-networks", "/ips", "/gateways", "/gateway-networks", "/security_groups", "/placement_groups", "/volumes", "/servers",
-		"/private_nics", "/lbs", "/attach-private-network", "/backends", "/frontends", "/ssh-keys", "/namespaces", "/secrets", "/rdb/v1/regions/fr-par/instances", "/users", "/databases", "/versions"} {
+	for _, path := range tier.Sample(8, []string{"/vpcs", "/private-networks", "/ips", "/gateways", "/gateway-networks", "/security_groups", "/placement_groups", "/volumes", "/servers",
+		"/private_nics", "/lbs", "/attach-private-network", "/backends", "/frontends", "/ssh-keys", "/namespaces", "/secrets", "/rdb/v1/regions/fr-par/instances", "/users", "/databases", "/versions"}) {
 		t.Run(strings.Trim(path, "/"), func(t *testing.T) {
 			t.Parallel()
 			w := newWorldAt(t, allServices(), 100)

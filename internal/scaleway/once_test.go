@@ -1,12 +1,14 @@
 package scaleway_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
 
 	"bastide/internal/outcome"
 	"bastide/internal/sim/fault"
+	"bastide/internal/tier"
 
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -46,13 +48,13 @@ func (w *world) afflict(rule fault.HTTPRule) {
 }
 
 func TestEveryMutatingCallFailsOnce(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
-	for of, s := range scenes {
+	for i, of := range slices.Sorted(maps.Keys(scenes)) {
+		s := scenes[of]
 		whole := s.ready(t)
 		whole.mustUp()
 		want := whole.census()
-		for name, rule := range once {
+		for name, rule := range tier.Rows(len(once), 2*i, once) {
 			t.Run(of+", "+name, func(t *testing.T) {
 				t.Parallel()
 				empty := s.fresh(t).census()
@@ -77,7 +79,6 @@ func TestEveryMutatingCallFailsOnce(t *testing.T) {
 
 // Every listing that lies or fails for good stops a run before it writes.
 func TestUnreadableListingsStopEverything(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	const edge = "/lb/v1/zones/" + zone + "/ips"
 	const metal = "/baremetal/" // no scene here has any
@@ -119,7 +120,7 @@ func (w *world) listingsThatFail(t *testing.T, unused, empty []string) {
 			listings = append(listings, r.Path)
 		}
 	}
-	for name, rule := range map[string]fault.HTTPRule{
+	rules := map[string]fault.HTTPRule{
 		"cut short": {ShortPage: 1},
 		"forbidden": {Status: 403, Body: map[string]any{"type": "permissions_denied", "message": "insufficient permissions",
 			"details": []map[string]any{{"action": "read", "resource": "x"}}}},
@@ -137,8 +138,10 @@ func (w *world) listingsThatFail(t *testing.T, unused, empty []string) {
 		"null":           {Status: 200, Body: "null", Headers: map[string]string{"Content-Type": "application/json"}},
 		"a list":         {Status: 200, Body: "[]", Headers: map[string]string{"Content-Type": "application/json"}},
 		"an object":      {Status: 200, Body: map[string]any{}},
-	} {
-		for _, path := range listings {
+	}
+	slices.Sort(listings)
+	for i, path := range listings {
+		for name, rule := range tier.Rows(2*len(rules), i, rules) {
 			if name == "forbidden" && strings.Contains(path, "ssh-keys") {
 				continue // allowed: see TestNoPermissionForKeys
 			}

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/sim/fault"
+	"bastide/internal/tier"
 )
 
 // creations are the call that makes each kind of thing, and what a message about
@@ -76,12 +77,11 @@ var refusals = map[string]struct {
 // A permanent refusal of any change ends a run with exit code 1, after that one
 // call, and names the thing, the reason and what helps.
 func TestPermanentRefusalOfEveryChange(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	for name, refusal := range refusals {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for _, change := range creations {
+			for _, change := range tier.Sample(4, creations) {
 				w := scene{nil, smallServices}.fresh(t)
 				rule := refusal.rule
 				rule.Method, rule.Path = change.method, change.path

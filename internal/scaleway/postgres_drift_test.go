@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/tier"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
@@ -116,9 +117,8 @@ func TestPostgresDrift(t *testing.T) {
 // Every change that sets a database right fails once, in every way, and is made
 // all the same.
 func TestEveryPostgresCorrectionFailsOnce(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
-	for name, rule := range once {
+	for name, rule := range tier.Rows(6, 3, once) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newPostgresWorld(t, postgresEstate())

@@ -123,7 +123,6 @@ func (w *postgresWorld) made() (err error) {
 // Whatever happened before, in whatever order: after up the newest version that is
 // enabled logs in where the database is, and the plan is empty.
 func TestAnyHistoryOfAPasswordEndsInOneThatLogsIn(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	fewChecks(t)
 	tier.Check(t, func(rt *rapid.T) {

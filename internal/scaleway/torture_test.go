@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/sim/fault"
+	"bastide/internal/tier"
 
 	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
 )
@@ -92,19 +93,9 @@ func (w *world) wantBastionShut() {
 	}
 }
 
-// notWithRace leaves out what takes minutes under the race detector, which runs
-// with -short. Without it all of the tests run.
-func notWithRace(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("runs without -short: see unit in the Makefile")
-	}
-}
-
 // Killed at each mutating call in turn, before or after it takes effect, a run
 // that is repeated ends in the same estate: nothing doubled, nothing orphaned.
 func TestKilledAtEveryCallOfUp(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	for name, s := range scenes {
 		t.Run(name, func(t *testing.T) {
@@ -120,7 +111,7 @@ func (s scene) killUps(t *testing.T) {
 	want := whole.census()
 	for _, after := range []bool{false, true} {
 		kills := 0
-		for n := int64(1); ; n++ {
+		for n := range killPoints(23, after) {
 			w := s.ready(t)
 			ctx, cancel := context.WithCancel(t.Context())
 			kill, dead := killAt(n, after, cancel)
@@ -150,7 +141,6 @@ func (s scene) killUps(t *testing.T) {
 }
 
 func TestKilledAtEveryCallOfDestroy(t *testing.T) {
-	notWithRace(t)
 	t.Parallel()
 	for name, s := range scenes {
 		t.Run(name, func(t *testing.T) {
@@ -163,7 +153,7 @@ func TestKilledAtEveryCallOfDestroy(t *testing.T) {
 func (s scene) killDestroys(t *testing.T) {
 	for _, after := range []bool{false, true} {
 		kills := 0
-		for n := int64(1); ; n++ {
+		for n := range killPoints(23, after) {
 			w := s.fresh(t)
 			empty := w.census()
 			w.mustUp()
@@ -199,7 +189,7 @@ func TestUpAfterKilledDestroy(t *testing.T) {
 	whole := newWorld(t, privateEstate(1))
 	whole.mustUp()
 	want := whole.census()
-	for n := int64(1); n < 30; n += 3 {
+	for n := int64(1); n < 30; n += tier.Pick[int64](12, 12, 3) {
 		w := newWorld(t, privateEstate(1))
 		w.mustUp()
 		ctx, cancel := context.WithCancel(t.Context())

@@ -3,15 +3,18 @@ package store
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/tags"
 
 	"bastide/internal/outcome"
+	"bastide/internal/tier"
 )
 
 const otherProject = "22222222-2222-4222-8222-222222222222"
@@ -196,8 +199,9 @@ func TestAKeyWithoutTheRight(t *testing.T) {
 // only what lasts beyond all patience is an error, and no error is a lie about
 // what exists.
 func TestTroubleInObjectStorage(t *testing.T) {
+	t.Parallel()
 	html := `status: 400, body: "BadRequest <html><body>try later</body></html>", headers: {Content-Type: text/html}`
-	for name, trouble := range map[string]string{
+	troubles := map[string]string{
 		"503": "status: 503", "429": "status: 429", "409": "status: 409", "500 without XML": `status: 500, body: ""`, "HTML 400": html,
 		"HTML 200":       `status: 200, body: "<html><body>log in</body></html>", headers: {Content-Type: text/html}`,
 		"HTML 404":       `status: 404, body: "<html>no such page</html>", headers: {Content-Type: text/html}`,
@@ -207,12 +211,13 @@ func TestTroubleInObjectStorage(t *testing.T) {
 		"half an answer": "truncate: 20",
 		"a hang":         "hang: true",
 		"a late answer":  "delay: 120s",
-	} {
+	}
+	// Before the soak tier, the troubles take turns with the calls.
+	for i, name := range slices.Sorted(maps.Keys(troubles)) {
+		trouble, step := troubles[name], tier.Pick(len(troubles), len(troubles), 1)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			calls := 0
-			for more := true; more; calls++ {
-				nth := calls + 1
+			for nth, more := 1+i%step, true; more; nth += step {
 				t.Run(strconv.Itoa(nth), func(t *testing.T) {
 					more = false
 					p := newPlace(t) // a call that is late must not come to the next one's region
@@ -236,7 +241,6 @@ func TestTroubleInObjectStorage(t *testing.T) {
 					more = p.struck()
 				})
 			}
-			t.Logf("%d calls", calls-1)
 		})
 	}
 }
@@ -266,7 +270,7 @@ func (p *place) retire(s *Store) (kept bool, err error) {
 func TestExistsDoesNotGuess(t *testing.T) {
 	t.Parallel() // it waits for patience to end
 	p := newPlace(t)
-	o := p.objects(project)
+	o := p.objectsWithin(time.Minute, 200*time.Millisecond, project)
 	s := New(Options{Objects: o, Bucket: "bastide-staging", Estate: "staging", Notice: p.notice})
 	p.faults(`{http: [{path: "~^/bastide-staging", status: 404, body: "<html></html>", headers: {Content-Type: text/html}}]}`)
 	_, err := s.Exists(t.Context())

@@ -123,6 +123,7 @@ func TestAnUnreadableListingIsNotEmpty(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.full(s.Bucket)
+	s = New(Options{Objects: p.objectsWithin(time.Minute, 200*time.Millisecond, project), Bucket: s.Name, Estate: "staging", Notice: p.notice})
 	for _, trouble := range []string{"status: 403", "status: 503", "truncate: 200", `status: 200, body: "<html></html>", headers: {Content-Type: text/html}`} {
 		before := len(p.keys(s.Bucket))
 		p.faults(`{http: [{method: GET, path: /bastide-staging, query: {versions: "*"}, ` + trouble + `}]}`)

@@ -97,7 +97,9 @@ func TestUnstartedMember(t *testing.T) {
 
 // A command that was given less time than the step says the same as the step's
 // own deadline: which node, in what state, and what it said last.
-func TestCommandTimeout(t *testing.T) {
+func TestCommandTimeout(t *testing.T) { inFakeTime(t, commandTimeout) }
+
+func commandTimeout(t *testing.T) {
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.stuck, n.message = true, "timeout building initial cluster" })
 	s.must(etcdUp)
@@ -110,7 +112,7 @@ func TestCommandTimeout(t *testing.T) {
 	} {
 		s.farm.with("staging-system-1", func(n *fakeNode) { n.state = Refusing })
 		step, _ := s.graph.Step(c.step)
-		ctx, cancel := context.WithTimeout(context.Background(), 8*time.Second) // enough for one look on a busy machine
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		_, err := s.cluster.Apply(ctx, plan.Action{Step: step, Op: plan.Create}, cloud(s.estate))
 		cancel()
 		s.refuses(err, outcome.Failed, c.words...)
