@@ -33,8 +33,8 @@ type version struct {
 	Served, Storage bool
 }
 
-// A restore drill applies stand-ins to a cluster that has the real objects. So each object of a stand-in
-// must be in the real chart, and agree with it in what cannot change.
+// A kept rehearsal gets the real charts after their stand-ins. So each object of a stand-in must be in the
+// real chart, and agree with it in what cannot change.
 func TestStandInsFitTheRealCharts(t *testing.T) {
 	e := withAllCharts(t)
 	a := &e.Addons

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/sim"
 	"bastide/internal/store"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
@@ -56,6 +57,8 @@ func (a *app) drill(ctx context.Context, path string, f rehearseFlags) error {
 		return err
 	}
 	defer func() { _ = d.database.Close() }()
+	// The snapshot of a real cluster has the objects of real charts. Stand-ins would rewrite them.
+	f.realCharts = f.realCharts || a.getenv("SCW_ACCESS_KEY") != sim.AccessKey
 	return a.rehearse(ctx, s.Estate, f, d)
 }
 

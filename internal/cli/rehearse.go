@@ -47,7 +47,8 @@ With --fault it rehearses a disaster instead, and shows what bastide does about 
 
 A restore drill is for your etcd snapshots: it downloads the newest one, loses all servers,
 and measures how long restore takes, at real speed. For this it reads your bucket and your
-secrets bundle. The data is in the working folder while the drill runs.`,
+secrets bundle. The data is in the working folder while the drill runs. The drill of a real
+estate uses no stand-ins.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide rehearse examples/private
   bastide rehearse envs/staging --keep
