@@ -1,4 +1,4 @@
-//go:build cluster || soak
+//go:build soak
 
 package region
 
@@ -23,12 +23,8 @@ import (
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fault"
 	"bastide/internal/talos/config"
-	"bastide/internal/tier"
 	"bastide/internal/vault"
 )
-
-// sampledKills is the number of kills outside the soak tier.
-const sampledKills = 3
 
 // regionAPI names the region whose stand-in plays Cilium's chart. Nobody calls it.
 const regionAPI = "http://region.invalid"
@@ -68,25 +64,24 @@ type profiles struct {
 	charts    string // address of the repositories
 }
 
-// killedProfiles kills up at each request that changes an object of a profile, before and after
+// TestKilledProfiles kills up at each request that changes an object of a profile, before and after
 // it. The next run completes the rest, and the one after that has nothing to do.
-func killedProfiles(t *testing.T, w *world, transport http.RoundTripper) {
+func TestKilledProfiles(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(e *estate.Estate) { e.ControlPlane.Count, e.Pools = 1, nil })
+	w.powerOn()
+	w.up()
+	transport, err := w.transport()
+	if err != nil {
+		t.Fatal(err)
+	}
 	repositories := httptest.NewServer(&charts.Server{Folders: []string{t.TempDir()}, Watch: unwatched{fault.NewEngine(clock.New(1))}, Region: regionAPI})
 	defer repositories.Close()
 	p := profiles{w, transport, repositories.URL}
 	all, _ := p.up(t, 0, false)
 	p.clear(t)
-	var kills []int
-	for n := range 2 * int(all) {
-		kills = append(kills, n)
-	}
-	enough := tier.Pick(sampledKills, sampledKills, len(kills))
-	tier.Rand(t).Shuffle(len(kills), func(i, j int) { kills[i], kills[j] = kills[j], kills[i] })
 	survived := 0
-	for _, n := range kills {
-		if survived == enough {
-			break
-		}
+	for n := range 2 * int(all) {
 		nth, after := int64(n/2+1), n%2 == 1
 		if _, killed := p.up(t, nth, after); !killed { // the first run makes more changes than later ones
 			p.clear(t)

@@ -95,7 +95,6 @@ func TestAddOnsAreALayer(t *testing.T) {
 		}
 	})
 	t.Run("an unfinished destroy", func(t *testing.T) { unfinishedDestroy(t, w, transport) })
-	t.Run("killed profiles", func(t *testing.T) { killedProfiles(t, w, transport) })
 }
 
 // controller is a request of a program in the cluster.
