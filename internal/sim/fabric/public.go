@@ -97,7 +97,7 @@ func (f *Fabric) DialPublic(ctx context.Context, from, to netip.Addr, port int) 
 
 // caller is the source of a connection: the address that it is bound to, or that of the
 // simulated host whose process opened it.
-func (f *Fabric) caller(c net.Conn) netip.Addr {
+func (f *Fabric) caller(c *net.TCPConn) netip.Addr {
 	at, err := netip.ParseAddrPort(c.RemoteAddr().String())
 	if err != nil {
 		return netip.Addr{}
@@ -114,7 +114,7 @@ func (f *Fabric) caller(c net.Conn) netip.Addr {
 	if len(processes) == 0 {
 		return Operator
 	}
-	socket := socketOf(at)
+	socket := socketOf(at, c.LocalAddr().(*net.TCPAddr).AddrPort())
 	for pid, addr := range processes {
 		if socket != "" && holds(pid, socket) {
 			return addr
