@@ -129,7 +129,7 @@ fuzz: ## each fuzz target in turn for FUZZTIME; their seeds run in the quick tie
 # Short cuts to parts of packages and scenes.
 
 torture: tools ## kill commands at every change in turn, before and after it
-	$(SOAK) -parallel 3 -run 'Killed|^TestAddOnsAreALayer$$' ./internal/scaleway ./internal/talos/region ./stories
+	$(SOAK) -parallel 3 -run Killed ./internal/scaleway ./internal/talos/region ./stories
 
 disasters: tools ## every fault that rehearse --fault knows, and every scene
 	$(SOAK) -parallel 2 -run '^(TestDisasters|TestScenes)$$' ./stories

@@ -158,3 +158,37 @@ func (l life) hit(t *testing.T, p *rehearsal.Play, k kill, usual span, command .
 	}
 	return s.killed
 }
+
+// If a build is killed at every change and repeated, there is one image in the end. The
+// last run finds it and writes nothing.
+func TestKilledImageBuildAtEveryChange(t *testing.T) {
+	t.Parallel()
+	p, e := stageImage(t, "qcow2")
+	empty := census(t, p)
+	kills := 0
+	for _, when := range []string{"before", "after"} {
+		for nth := 1; ; nth++ {
+			s := strike(t, p, kill{nth, when, ""}, "image", "build", p.Stage.Env, "--yes")
+			if !s.killed {
+				if nth < 10 {
+					t.Errorf("a build makes %d changes only", nth-1)
+				}
+				play(t, p, 0, wipe(p, e)...)
+				break
+			}
+			kills++
+			play(t, p, 0, "image", "build", p.Stage.Env, "--yes")
+			oneImage(t, p)
+			before := len(changes(t, p))
+			play(t, p, 0, "image", "build", p.Stage.Env, "--yes")
+			if after := changes(t, p); len(after) != before {
+				t.Errorf("killed %s change %d: a build with nothing to do wrote %v", when, nth, after[before:])
+			}
+			play(t, p, 0, wipe(p, e)...)
+			if left := census(t, p); left != empty {
+				t.Fatalf("killed %s change %d, left:\n%s", when, nth, left)
+			}
+		}
+	}
+	t.Logf("image build: %d kills survived", kills)
+}
