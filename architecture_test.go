@@ -46,7 +46,7 @@ var house = map[string]room{
 	"store":  {[]string{"scaleway/api", "scaleway/objects", "blueprint", "outcome"}, "it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"addons": {[]string{"vault", "cilium", "firewall", "blueprint", "plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
 	"kube":   {nil, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
-	"talos":  {[]string{"component", "blueprint", "plan", "estate", "kube", "outcome", "quorum", "vault"}, "the cluster layer knows nothing of Scaleway"},
+	"talos":  {[]string{"component", "blueprint", "plan", "estate", "kube", "outcome", "quorum", "vault", "tier"}, "the cluster layer knows nothing of Scaleway"},
 	"talos/config": {[]string{"cilium", "firewall", "component", "blueprint", "plan", "estate", "outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
 	"run":     {[]string{"blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
@@ -69,7 +69,7 @@ var house = map[string]room{
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts"},
 	"cli": {[]string{"supply", "addons", "autoscaler", "outcome", "estate", "blueprint", "iam", "plan", "price", "picture", "vault", "scaleway", "store", "talos", "tofu", "run", "session", "operation", "quorum", "rehearsal", "report", "wizard", "ui", "image", "images", "sim", "sim/fault", "sim/metal", "sim/node", "sim/podnetwork", "sim/program"},
 		"commands parse and print; what they do is in the session"},
-	"sim": {[]string{"estate", "sim/"}, "the simulator shares no logic with the product, or one mistake would hide in both"},
+	"sim": {[]string{"estate", "sim/", "tier"}, "the simulator shares no logic with the product, or one mistake would hide in both"},
 }
 
 func TestImportsPointDownwards(t *testing.T) {

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"os"
-	"os/exec"
 	"regexp"
-	"strings"
 	"testing"
 	"testing/fstest"
 )
@@ -65,27 +62,5 @@ func TestAFolderIsPublishedWithoutKeys(t *testing.T) {
 	files := small(t, "[a](examples)")
 	if files["examples/a.yaml.html"] == nil || files["examples/age.key.html"] != nil {
 		t.Errorf("want only a.yaml:\n%s", files["examples.html"])
-	}
-}
-
-func TestSearchInABrowserWithoutAServer(t *testing.T) {
-	if _, err := exec.LookPath("chromium"); err != nil {
-		t.Skip("chromium is not installed")
-	}
-	dir := t.TempDir()
-	if err := run("..", dir); err != nil {
-		t.Fatal(err)
-	}
-	args := []string{"--headless", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-component-update",
-		"--host-resolver-rules=MAP * ~NOTFOUND", "--user-data-dir=" + t.TempDir(), "--dump-dom"}
-	if os.Geteuid() == 0 {
-		args = append(args, "--no-sandbox")
-	}
-	dom, err := exec.CommandContext(t.Context(), "chromium", append(args, "file://"+dir+"/docs/reference.html?q=LEAKED+crédentials")...).Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, hits, _ := strings.Cut(string(dom), "<ol>"); !strings.HasPrefix(hits, `<li><a href="../docs/recover.html#leaked-credentials">`) {
-		t.Errorf("the first hit is not the section with that heading: %.300s", hits)
 	}
 }

@@ -25,7 +25,7 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, "cannot prepare the stories:", err)
 		return 1
 	}
-	return m.Run()
+	return tier.Run(m)
 }
 
 // findBinary takes the binary that make names. Otherwise a copy of the test program plays it. So go test

@@ -22,6 +22,7 @@ import (
 
 	"bastide/internal/cli"
 	"bastide/internal/sim/program"
+	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
 )
 
@@ -33,6 +34,7 @@ var bastide string
 func TestMain(m *testing.M) {
 	switch filepath.Base(os.Args[0]) {
 	case "bastide":
+		talostest.QuickKeys()
 		os.Exit(cli.Process())
 	case "talos-version":
 		os.Exit(talosVersion(os.Args[1], os.Args[2]))

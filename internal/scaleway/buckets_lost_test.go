@@ -7,6 +7,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/fault"
+	"bastide/internal/tier"
 )
 
 // A bucket that is there is never taken for absent: whatever one reading of it
@@ -17,7 +18,7 @@ func TestBucketsThatAReadingLoses(t *testing.T) {
 	tagged := func(status int) fault.HTTPRule {
 		return fault.HTTPRule{Method: "GET", Path: "/staging-app", Status: status}
 	}
-	for name, c := range map[string]struct {
+	for name, c := range tier.Rows(3, 0, map[string]struct {
 		rule    fault.HTTPRule
 		earlier bool // the file no longer asks for the bucket
 		met     bool // the same run read it before
@@ -28,7 +29,7 @@ func TestBucketsThatAReadingLoses(t *testing.T) {
 		"what was read before may not be read":         {rule: tagged(403), earlier: true, met: true},
 		"the listing has it, and it is not found":      {rule: tagged(404)},
 		"an earlier file's is listed and is not found": {rule: tagged(404), earlier: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := oneNode()

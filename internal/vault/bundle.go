@@ -39,6 +39,9 @@ type Bundle struct {
 	identities []age.Identity // that decrypted it
 }
 
+// BundleOptions are empty, except in tests: an RSA key takes a second, so most ask for another kind.
+var BundleOptions []secrets.Option
+
 // Generate creates a bundle for a Talos version such as v1.13.5. Its certificate
 // authorities are valid for ten years.
 func Generate(talosVersion string, now time.Time) (*Bundle, error) {
@@ -48,7 +51,7 @@ func Generate(talosVersion string, now time.Time) (*Bundle, error) {
 	}
 	// The nodes' clocks may be behind, and an authority that is not valid yet would break
 	// the first boot.
-	made, err := secrets.NewBundle(secrets.NewFixedClock(now.Add(-time.Hour)), contract)
+	made, err := secrets.NewBundle(secrets.NewFixedClock(now.Add(-time.Hour)), contract, BundleOptions...)
 	if err != nil {
 		return nil, fmt.Errorf("generate machine secrets: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/sim/node"
 	"bastide/internal/sim/program"
+	"bastide/internal/tier"
 )
 
 // Main runs the tests of a package. The test program also serves as the etcd of the
@@ -23,7 +24,7 @@ func Main(m *testing.M) {
 		}
 		return
 	}
-	os.Exit(m.Run())
+	os.Exit(tier.Run(m))
 }
 
 // Program is the released binary, if make has built it. With the race detector the test

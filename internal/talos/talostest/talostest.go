@@ -11,9 +11,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
+
 	"bastide/internal/estate"
+	"bastide/internal/tier"
 	"bastide/internal/vault"
 )
+
+// QuickKeys lets all later bundles sign service accounts with ECDSA, which saves a second for each. The soak
+// tier and the real binary keep Talos's RSA key.
+func QuickKeys() {
+	if !tier.Soak {
+		vault.BundleOptions = []secrets.Option{secrets.WithECDSAServiceAccountKey()}
+	}
+}
 
 // testBundle is made once: generating keys is most of the time of a test.
 var testBundle = sync.OnceValues(func() (*vault.Bundle, error) { return vault.Generate("v1.13.5", time.Now()) })

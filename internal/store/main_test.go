@@ -1,0 +1,12 @@
+package store
+
+import (
+	"os"
+	"testing"
+
+	"bastide/internal/tier"
+)
+
+func TestMain(m *testing.M) {
+	os.Exit(tier.Run(m))
+}

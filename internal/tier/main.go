@@ -1,0 +1,19 @@
+package tier
+
+import (
+	"flag"
+	"runtime/debug"
+	"testing"
+)
+
+// Run is m.Run for a package whose tests wait for simulated servers and make much garbage. It runs more
+// tests at a time than there are cores, unless -parallel says otherwise, and collects garbage less often.
+func Run(m *testing.M) int {
+	if !flag.Parsed() {
+		if err := flag.Set("test.parallel", "8"); err != nil {
+			panic(err)
+		}
+	}
+	debug.SetGCPercent(400)
+	return m.Run()
+}
