@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
@@ -53,6 +54,34 @@ func TestFlannelWithDefaultAddOnsIsRefused(t *testing.T) {
 	}
 	r.edit("# no addons\n", line)
 	r.ends(outcome.Done, "plan", r.env, "--exit-code")
+
+	// In a restore, the add-ons show only once etcd is back.
+	r.ends(outcome.Done, "etcd", "snapshot", r.env)
+	r.lose("old-cp-")
+	r.edit(line, "# no addons\n")
+	if _, said := r.ends(outcome.Refused, "restore", r.env, "--yes"); !strings.Contains(said, "addons.cilium.enabled: false") {
+		t.Errorf("restore does not name the line:\n%s", said)
+	}
+	r.edit("# no addons\n", line)
+	if out, _ := r.ends(outcome.Done, "door", r.env, "--", "kubectl", "get", "deployments", "--all-namespaces"); !strings.Contains(out, "cloud-controller") {
+		t.Errorf("the restore deleted add-ons:\n%s", out)
+	}
+	r.ends(outcome.Done, "up", r.env, "--yes")
+}
+
+// A node that runs and does not answer is unknown. up buys nothing to find out its plug-in.
+func TestSilentNodesStopUp(t *testing.T) {
+	r := flannelCluster(t, "")
+	answer, err := http.Post(r.Access.URL+"/sim/faults", "application/yaml", strings.NewReader("events: [{node: old-cp-1, event: power-loss}]"))
+	check(t, err)
+	check(t, answer.Body.Close())
+	r.edit("# no addons\n", oneWorker)
+	r.ends(outcome.Unknown, "up", r.env, "--yes")
+	servers, err := instance.NewAPI(r.cloud()).ListServers(&instance.ListServersRequest{})
+	check(t, err)
+	if len(servers.Servers) != 1 {
+		t.Errorf("there are %d servers, want the one from before", len(servers.Servers))
+	}
 }
 
 // lose deletes the servers whose names begin with a text, and their disks.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -173,7 +174,14 @@ func (r *upOperation) propose(ctx context.Context) (operation.Proposal, error) {
 		}
 		return r.replaceFirst(v, removal), nil
 	}
-	if v.Undecided && !p.Machines().Empty() || p.Revives() && r.mayBegin(ctx, p) != nil { // the old disks may still have the cluster
+	if v.Undecided && !p.Machines().Empty() { // the nodes will tell which add-ons the file means
+		if err := cmp.Or(run.Blocked(p), s.Permitted(p)); err != nil { // the first part of the plan would hide that
+			show()
+			return operation.Proposal{}, err
+		}
+		return r.machinesFirst(v, p, show), nil
+	}
+	if p.Revives() && r.mayBegin(ctx, p) != nil { // the old disks may still have the cluster
 		return r.machinesFirst(v, p, show), nil
 	}
 	ask := question(p)

@@ -45,26 +45,34 @@ func hidesNodes(p plan.Plan) bool {
 	})
 }
 
+// withDefaults is what the file means for a new cluster.
+type withDefaults struct {
+	addons   estate.Addons
+	profiles []estate.Profile
+}
+
 // surveyFlannel reads the estate again, without the default add-ons.
 func (s *Session) surveyFlannel(ctx context.Context) (*Survey, error) {
-	defaults, profiles := s.Estate.Addons, s.Estate.Profiles()
+	s.dropped = &withDefaults{s.Estate.Addons, s.Estate.Profiles()}
 	s.Estate.Addons, s.Estate.FlannelAddons = *s.Estate.FlannelAddons, nil
 	v, err := s.survey(ctx)
-	if err != nil {
-		return v, err
+	if err == nil && s.dropped != nil && !s.config.Quiet {
+		s.config.Notice("the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
 	}
-	if slices.ContainsFunc(profiles, func(p estate.Profile) bool {
+	return v, err
+}
+
+// takesDefaultsBack finds a cluster with flannel that has default add-ons: its file lost a line. With the
+// defaults, the plan refuses that and deletes none. Every survey asks, because Kubernetes may answer late.
+func (s *Session) takesDefaultsBack(v *Survey) bool {
+	if s.dropped == nil || !slices.ContainsFunc(s.dropped.profiles, func(p estate.Profile) bool {
 		_, installed := v.Live.Steps[blueprint.ID(blueprint.KindAddOn, p.Name)]
 		return installed && !slices.Contains(s.Estate.Profiles(), p)
 	}) {
-		// The cluster has default add-ons, so the file lost a line. The plan refuses that, and deletes none.
-		s.Estate.Addons = defaults
-		return s.survey(ctx)
+		return false
 	}
-	if !s.config.Quiet {
-		s.config.Notice("the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
-	}
-	return v, nil
+	s.Estate.Addons, s.dropped = s.dropped.addons, nil
+	return true
 }
 
 // readPlugIn notes whether the snapshot of a restore is of a cluster with flannel, if the file leaves that open.

@@ -97,7 +97,8 @@ type Session struct {
 	recovery *talos.Recovery // only for restore
 	backup   *os.File        // its content
 
-	restoresFlannel bool // that snapshot is of a cluster with flannel
+	restoresFlannel bool          // that snapshot is of a cluster with flannel
+	dropped         *withDefaults // if the cluster runs flannel
 
 	mu      sync.Mutex
 	porter  *scaleway.Cloud // opened Talos's API for this run; see admit

@@ -84,10 +84,13 @@ func (s *Session) survey(ctx context.Context) (*Survey, error) {
 	if s.keepsFlannel(ctx, v) {
 		return s.surveyFlannel(ctx)
 	}
-	if err != nil {
-		return v, err
+	if err == nil {
+		err = s.observe(ctx, v, blueprint.LayerAddOns, s.addOns(v.Cluster))
 	}
-	return v, s.observe(ctx, v, blueprint.LayerAddOns, s.addOns(v.Cluster))
+	if err == nil && s.takesDefaultsBack(v) {
+		return s.survey(ctx)
+	}
+	return v, err
 }
 
 // addOns is the layer of add-ons. Without a cluster it only reads the file.
