@@ -1,8 +1,8 @@
 # To try bastide: `make rehearse`. Before you commit: `make test`. See docs/contributing.md.
 
 BIN    := $(CURDIR)/bin
-CACHE  := $(abspath $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide))
-TOOLS  := $(CACHE)/bin
+CACHE  := $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide)
+TOOLS  := $(if $(filter /%,$(firstword $(CACHE))),,$(CURDIR)/)$(CACHE)/bin
 PREFIX ?= /usr/local
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X bastide/internal/cli.Version=$(VERSION)
@@ -26,12 +26,16 @@ build: ## the binary, as it is released
 	@tools/needs.sh build
 	go build -ldflags "$(LDFLAGS)" -o "$(BASTIDE)" ./cmd/bastide
 
-# sudo often hides Go. So root installs the binary that a user built, if there is one.
-install: $(if $(and $(SUDO_USER),$(wildcard bin/bastide)),,build) ## the binary in PREFIX/bin, below DESTDIR
+# sudo often hides Go, and root would own what it builds. So it installs the binary that the user built.
+install: $(if $(and $(SUDO_USER),$(filter 0,$(shell id -u))),built,build) ## the binary in PREFIX/bin, below DESTDIR
 	@mkdir -p $(INSTALLED) 2>/dev/null && test -w $(INSTALLED) || \
-		{ echo 'You cannot write to $(INSTALLED). Run `sudo make install`, or `make install PREFIX=$$HOME/.local`.' >&2; exit 1; }
+		{ echo 'You cannot write to $(INSTALLED). Run `make build && sudo make install`, or `make install PREFIX=$$HOME/.local`.' >&2; exit 1; }
 	install -m 755 "$(BASTIDE)" $(INSTALLED)/bastide
 INSTALLED = "$(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))/bin"
+
+built:
+	@test -x bin/bastide && test -z "$$(find cmd internal go.mod -newer bin/bastide)" || \
+		{ echo 'bin/bastide is missing, or older than its source. Run `make build` without sudo first.' >&2; exit 1; }
 
 release: ## binaries, packages, SBOMs and checksums in dist/; see docs/install.md
 	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
@@ -121,7 +125,7 @@ real: tools nodes ## the scenes on real Talos nodes
 FUZZTIME ?= 60s
 
 fuzz: ## each fuzz target in turn for FUZZTIME; their seeds run in the quick tier
-	@grep -rho --include=*_test.go '^func Fuzz[A-Za-z]*' -H internal | sed 's/:func / /' | while read -r file target; do \
+	@grep -rho --include=*_test.go '^func Fuzz[A-Za-z0-9_]*' -H internal | sed 's/:func / /' | while read -r file target; do \
 		echo "$$target in $$(dirname $$file)"; \
 		go test ./$$(dirname $$file) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 50x -parallel 2 || exit 1; \
 	done
