@@ -16,6 +16,7 @@ import (
 // Field report 47: destroy keeps a versioned bucket and says so. With --delete-data buckets it
 // deletes old versions, delete markers and unfinished uploads, then the bucket.
 func TestFieldReport47ApplicationBuckets(t *testing.T) {
+	t.Parallel()
 	p := newPlace(t)
 	r, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1000, Access: sim.Access{
 		AccessKey: sim.AccessKey, SecretKey: secret, Project: project, Region: "fr-par", Zone: "fr-par-1"}})

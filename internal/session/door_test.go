@@ -50,6 +50,7 @@ func (p *place) inRegion(seed api.Seed) *sim.Region {
 // The bastion never read the project's keys. Without the lock, a survey only reports it. Under the
 // lock, it makes the bastion read them.
 func TestBastionWithStaleKeys(t *testing.T) {
+	t.Parallel()
 	p := newPlace(t)
 	r := p.inRegion(api.Seed{Projects: []api.SeedProject{{ID: project}}})
 	p.url = r.Access.URL

@@ -104,6 +104,7 @@ func (p *place) server(estate string) {
 // Field report 08: if servers exist and the secrets bundle does not, every command refuses and none
 // creates another bundle.
 func TestFieldReport08ServersWithoutABundle(t *testing.T) {
+	t.Parallel()
 	p := newPlace(t)
 	if _, err := p.open().Survey(t.Context()); err != nil {
 		t.Fatalf("a new estate: %v", err)
@@ -138,6 +139,7 @@ func TestFieldReport08ServersWithoutABundle(t *testing.T) {
 }
 
 func TestFieldReport08ServersOfAnotherEstate(t *testing.T) {
+	t.Parallel()
 	p := newPlace(t)
 	p.server("staging-2")
 	if _, err := p.open().Survey(t.Context()); err != nil {

@@ -65,6 +65,7 @@ func (g *gallery) removeFile() {
 // A snapshot with another digest, or none, is not the image of the file. build imports a new one,
 // which then counts although it is younger, and prune deletes the wrong one.
 func TestSnapshotWithAnotherDigestIsNotUsed(t *testing.T) {
+	t.Parallel()
 	for name, digest := range map[string]string{"another": otherDigest, "none": ""} {
 		t.Run(name, func(t *testing.T) {
 			g := newGallery(t)
@@ -114,6 +115,7 @@ func strays(l plan.Live) (ids []string) {
 // If the image file is missing, the snapshot's tag proves its content. bastide refuses a snapshot
 // without that tag until prune has deleted it.
 func TestTagsProveASnapshotWithoutItsFile(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	g.mustBuild("")
 	g.removeFile()
@@ -143,6 +145,7 @@ func TestTagsProveASnapshotWithoutItsFile(t *testing.T) {
 }
 
 func TestBuildDescribesTheImage(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	s := g.open()
 	ctx, h, err := s.Lock(t.Context())
@@ -171,6 +174,7 @@ func TestBuildDescribesTheImage(t *testing.T) {
 // An unused image can be replaced by one with other content. Its file and snapshots are deleted,
 // and the next build creates both.
 func TestReplaceImage(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	first, second := g.fetched("qcow2"), g.fetched("raw.zst")
 	g.mustBuild(first)

@@ -17,6 +17,7 @@ import (
 // A second build writes nothing, and plan finds the image. If the snapshot is lost, the next build
 // imports it again from the image file.
 func TestImageIsBuiltOnce(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	g.mustBuild("")
 	same(t, "snapshots", g.snapshots(), gvisorSnapshot+" available")
@@ -52,6 +53,7 @@ func TestImageIsBuiltOnce(t *testing.T) {
 
 // The same disk as a file gives the same image. A file with another disk is refused.
 func TestImageFromAFile(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	file := g.fetched("qcow2")
 	g.mustBuild(file)
@@ -72,6 +74,7 @@ func TestImageFromAFile(t *testing.T) {
 // A file that is no disk image is refused before the lock is taken. A web page at an address is
 // found only later, so it is a failure.
 func TestWrongFilesAreRefusedBeforeTheLock(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	disk := filepath.Join(t.TempDir(), "disk.vmdk")
 	if err := os.WriteFile(disk, append([]byte("KDMV"), make([]byte, 4096)...), 0o600); err != nil {
@@ -108,6 +111,7 @@ func TestWrongFilesAreRefusedBeforeTheLock(t *testing.T) {
 // A misspelt extension or an unknown version is found before anything is written, and the error
 // suggests the right one.
 func TestFactoryIsAskedBeforeAnyWrite(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	g.file("siderolabs/gvisor", "siderolabs/gvizor")
 	want(t, g.build(""), outcome.Refused, "talos.extensions[0]", "did you mean siderolabs/gvisor")
@@ -135,6 +139,7 @@ func TestFactoryIsAskedBeforeAnyWrite(t *testing.T) {
 // Now it fails at once and names the snapshot. The next run deletes that snapshot and imports
 // again, without another upload.
 func TestFieldReport42AFailedImportIsReplaced(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	g.faults(`{events: [{event: snapshot-import-error, node: ` + gvisorSnapshot + `}]}`)
 	err := g.build("")
@@ -161,6 +166,7 @@ func TestFieldReport42AFailedImportIsReplaced(t *testing.T) {
 // Field report 43: the build of one environment deleted the image of another one's nodes. Now a new
 // version does not replace the old one, and prune deletes only the estate's own unused images.
 func TestFieldReport43AnEstatePrunesItsOwnImagesOnly(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	g.mustBuild("")
 	other := *g
@@ -190,6 +196,7 @@ func TestFieldReport43AnEstatePrunesItsOwnImagesOnly(t *testing.T) {
 
 // After an upload was cut, nothing is imported, and the next run completes it.
 func TestIncompleteUploadIsNotImported(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	g.faults(`{http: [{method: PUT, path: "/bastide-staging-*/images/*.qcow2", query: {partNumber: "3"}, status: 403, body: "<Error><Code>AccessDenied</Code></Error>", headers: {Content-Type: application/xml}}]}`)
 	want(t, g.build(""), outcome.Failed, "part 3")
@@ -204,6 +211,7 @@ func TestIncompleteUploadIsNotImported(t *testing.T) {
 // The price includes the image file if its size is known. If it cannot be read, the command goes
 // on.
 func TestPriceIncludesTheImageFile(t *testing.T) {
+	t.Parallel()
 	g := newGallery(t)
 	const key = "images/" + gvisorImage + ".qcow2"
 	size := func() int64 {

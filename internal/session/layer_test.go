@@ -11,6 +11,7 @@ import (
 )
 
 func TestImagesAreALayer(t *testing.T) {
+	t.Parallel()
 	layertest.Conforms(t, func(t *testing.T) layertest.World {
 		g := newGallery(t)
 		release := func() {}

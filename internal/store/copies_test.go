@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
+	"bastide/internal/tier"
 	"bastide/internal/vault"
 )
 
@@ -122,7 +123,7 @@ func TestTroubleOfTheReplica(t *testing.T) {
 	}
 	const at = `path: "~^/staging-copies"`
 	const xml = `headers: {Content-Type: application/xml}, body: `
-	for name, c := range map[string]struct {
+	for name, c := range tier.Rows(3, 0, map[string]struct {
 		fault string
 		code  outcome.Code
 	}{
@@ -138,7 +139,7 @@ func TestTroubleOfTheReplica(t *testing.T) {
 		"nothing":         {`status: 200, headers: {Content-Type: application/xml}, body: ""`, outcome.Unknown},
 		"a strange 404":   {`status: 404, ` + xml + `"<Error><Code>NoSuchKey</Code></Error>"`, outcome.Unknown},
 		"no bucket":       {`status: 404, ` + xml + `"<Error><Code>NoSuchBucket</Code></Error>"`, outcome.Refused},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			p := &place{T: t, region: p.region}
 			p.faults("http:\n  - {method: GET, " + at + ", " + c.fault + "}\n")

@@ -11,6 +11,7 @@ import (
 // Each run changes one node and ends. The next one, on another machine with the same secrets bundle, reaches all
 // nodes. In the end, the old bundle is that of another cluster.
 func TestAuthoritiesAreReplacedNodeByNode(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	for first := true; first || s.bundle.Stage() != vault.Settled; first = false {
 		next, err := s.bundle.Advance("v1.13.5", time.Now())

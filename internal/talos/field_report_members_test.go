@@ -22,6 +22,7 @@ func (s *scene) expel(name string) *scene {
 
 // The data is the problem, and not the network. The numbers say how close the quorum is.
 func TestFieldReport07ARemovedMemberIsNamed(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().expel("staging-cp-3")
 	h := s.cluster.EtcdHealth(context.Background())
 	for _, n := range h.Nodes {
@@ -44,6 +45,7 @@ func TestFieldReport07ARemovedMemberIsNamed(t *testing.T) {
 // An upgrade died while its node left etcd: the node is back with its old system and a dead member. To
 // reset it is the advice only while the others have a quorum, because else its data may be needed.
 func TestFieldReport06NoResetWithoutAQuorum(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().expel("staging-cp-3")
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.etcd = "Waiting" })
 	h := s.cluster.EtcdHealth(context.Background())

@@ -25,6 +25,7 @@ import (
 // for ours: a certificate that another authority signed is told from one of ours
 // by its signature alone.
 func TestFieldReport08CredentialsOfAnotherBundle(t *testing.T) {
+	t.Parallel()
 	stranger, err := talostest.OtherBundle()
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +64,7 @@ func TestFieldReport08CredentialsOfAnotherBundle(t *testing.T) {
 // changes a node, before or after the request arrives, is adopted by the next.
 // There is one Bootstrap ever, and no node is configured twice.
 func TestFieldReport60TheRunAfterAKillAdoptsTheNodes(t *testing.T) {
+	t.Parallel()
 	kills := 0
 	for _, arrives := range []bool{false, true} {
 		for n := 1; ; n++ {
@@ -131,6 +133,7 @@ func (s *scene) applyIn(ctx context.Context, id string) error {
 // gives a node a configuration but the Talos API inside the private network,
 // which is IPv4.
 func TestFieldReport66ConfigurationsTravelOverIPv4Only(t *testing.T) {
+	t.Parallel()
 	e := talostest.Estate(t)
 	for _, cidr := range []string{"fd00::/64", "2001:db8::/56", "::/0"} {
 		e.Network.CIDR = talostest.Prefix(cidr)
@@ -151,6 +154,7 @@ func TestFieldReport66ConfigurationsTravelOverIPv4Only(t *testing.T) {
 // waits for ours. The wait ends, and says what the node was last seen to do, so
 // that the two states can be told apart.
 func TestFieldReport19TheWaitSaysWhatItSaw(t *testing.T) {
+	t.Parallel()
 	for state, want := range map[State]string{Refusing: "connection refused", Unreachable: "no answer in time"} {
 		t.Run(string(state), func(t *testing.T) {
 			s := newScene(t)
@@ -166,6 +170,7 @@ func TestFieldReport19TheWaitSaysWhatItSaw(t *testing.T) {
 
 // Field report 18: no node finds the others by discovery, and none has to.
 func TestFieldReport18VotersAreSeenWithoutDiscovery(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	if n := len(s.cluster.EtcdHealth(t.Context()).Voters()); n != 3 {
 		t.Errorf("%d voters are seen without discovery, want 3", n)

@@ -44,6 +44,7 @@ func (s *scene) upgrade() plan.Plan {
 }
 
 func TestFieldReport27TalosDoesNotGoBack(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	for _, id := range controlPlane {
 		s.farm.with(strings.TrimPrefix(id, "machine/"), func(n *fakeNode) { n.version = "v1.13.10" })
@@ -65,6 +66,7 @@ func TestFieldReport27TalosDoesNotGoBack(t *testing.T) {
 // What an upgrade of Kubernetes does is derived from each program of each node. One that lags behind is
 // named, and comes first.
 func TestFieldReport29NamesWhatLags(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	s.estate.Kubernetes.Version = "1.34.5"
 	s.rerun().up()

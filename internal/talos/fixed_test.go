@@ -12,6 +12,7 @@ import (
 
 // What is fixed when a cluster is made is refused on a live one, with both values.
 func TestSettingsThatARunningClusterKeeps(t *testing.T) {
+	t.Parallel()
 	patched := func(patch string) func(*scene) {
 		return func(s *scene) {
 			s.estate.Talos.Patches.All = []string{talostest.Write(s.t, s.estate, "fixed.yaml", patch)}
@@ -65,6 +66,7 @@ func (s *scene) refused() []plan.Action {
 // Nothing of the cluster's identity is in a plan, whatever of it is printed. A
 // change next to the identity has it in the context of its difference.
 func TestPlanShowsNoSecret(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.change("cluster: {apiServer: {certSANs: [a.example.org]}, allowSchedulingOnControlPlanes: true}\nmachine: {nodeLabels: {a: b}, certSANs: [a.example.org]}\n")
 	live, err := s.observe()

@@ -11,6 +11,7 @@ import (
 // What running nodes would be upgraded from is read from them, a change of nothing
 // else is no restart, and what else changes still costs what it costs.
 func TestAnotherInstallerRestartsNothing(t *testing.T) {
+	t.Parallel()
 	seen := func(s *scene) (Installers, plan.Live) {
 		t.Helper()
 		live, err := s.observe()

@@ -16,6 +16,7 @@ import (
 // What bastide changes of a worker's labels and taints, next to those of others. The
 // annotations are those that a real Talos 1.13.5 left alone afterwards.
 func TestLabelsAndTaintsOfAWorker(t *testing.T) {
+	t.Parallel()
 	const others = `{"key":"node.kubernetes.io/unreachable","effect":"NoExecute","timeAdded":"2026-12-23T16:39:17Z"}`
 	for _, c := range []struct{ name, notes, labels, taints, patch, foreign string }{
 		{name: "a new worker", labels: `"theirs":"yes"`, taints: others,

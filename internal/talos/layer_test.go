@@ -14,6 +14,7 @@ import (
 // The fake nodes have no Kubernetes API, so that no worker joins: the control plane's
 // steps stand for all.
 func TestLayer(t *testing.T) {
+	t.Parallel()
 	steps := slices.Concat(controlPlane, []string{etcdUp, "etcd-members/staging"})
 	layertest.Conforms(t, func(t *testing.T) layertest.World {
 		s := newScene(t)

@@ -11,6 +11,7 @@ import (
 
 // Without a quorum, the plan says at once what brings it back.
 func TestWhatBringsTheQuorumBack(t *testing.T) {
+	t.Parallel()
 	limits := quick
 	limits.Election = time.Millisecond
 	s := newScene(t).up().with(limits)

@@ -135,6 +135,7 @@ func TestFieldReport05NoMemberLeavesAnAilingCluster(t *testing.T) {
 
 // The configuration of the nodes that stay changes once, after the others have left.
 func TestLeavingNodesStayInTheConfiguration(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	s.estate.Pools = nil
 	digest := func() string {

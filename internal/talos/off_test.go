@@ -64,6 +64,7 @@ func TestMachinesThatAreOff(t *testing.T) {
 // Machines that are off hold something or nothing: that shows when they run. No
 // part of the cluster is said not to exist for it, Kubernetes included.
 func TestAControlPlaneThatIsOffIsNotAbsent(t *testing.T) {
+	t.Parallel()
 	cluster := []string{"machine/staging-cp-1", "machine/staging-cp-2", "machine/staging-cp-3", etcdUp, "etcd-members/staging", "kubernetes-nodes/staging"}
 	for name, c := range map[string]struct {
 		power func(known)
@@ -99,6 +100,7 @@ func TestAControlPlaneThatIsOffIsNotAbsent(t *testing.T) {
 // A person took a node on Elastic Metal out of the private network. up joins it again, and does not wait long for a
 // node that knows only its old VLAN.
 func TestAMetalNodeOutsideThePrivateNetwork(t *testing.T) {
+	t.Parallel()
 	const machine = "machine/staging-system-1"
 	s := newScene(t).up().must(machine)
 	s.estate.Pools[0].Metal = &estate.Metal{Disk: estate.MetalDisk{MinSize: 10 * estate.GB}}

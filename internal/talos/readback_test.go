@@ -9,6 +9,7 @@ import (
 
 // A configuration on disk that says the same in other words is not staged.
 func TestStagedConfiguration(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	configs, err := s.cluster.renderer.All(config.AddressesOf(s.graph, s.estate, config.StandIn))
 	if err != nil {

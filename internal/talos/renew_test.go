@@ -10,6 +10,7 @@ import (
 
 // A control plane node loses its data in one request, and only while all others are healthy.
 func TestResetOfAControlPlaneNode(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.unwell = broken })
 	before := len(s.farm.changes())

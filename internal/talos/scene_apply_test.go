@@ -13,6 +13,7 @@ import (
 
 // Field report 21: the node took the configuration, the answer was lost.
 func TestFieldReport21ApplyWhoseAnswerIsLost(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"staging-cp-1", "staging-system-1"} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
@@ -36,6 +37,7 @@ func TestFieldReport21ApplyWhoseAnswerIsLost(t *testing.T) {
 }
 
 func TestApplyThatNeverArrived(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	dropped := 0
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
@@ -55,6 +57,7 @@ func TestApplyThatNeverArrived(t *testing.T) {
 // the version that was checked to the configuration that is sent is the connection:
 // when it breaks in between, the node is checked again.
 func TestEachConnectionIsChecked(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	cut := false
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
@@ -76,6 +79,7 @@ func TestEachConnectionIsChecked(t *testing.T) {
 
 // For a moment anything may answer at a node's address. Only what stays is believed.
 func TestForeignCertificateForAMoment(t *testing.T) {
+	t.Parallel()
 	stranger, err := talostest.OtherBundle()
 	if err != nil {
 		t.Fatal(err)
@@ -99,6 +103,7 @@ func TestForeignCertificateForAMoment(t *testing.T) {
 
 // Field reports 08 and 09: a node of another cluster, a bundle of another.
 func TestFieldReport09AnotherClustersNode(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	stranger, err := talostest.OtherBundle()
 	if err != nil {
@@ -117,6 +122,7 @@ func TestFieldReport09AnotherClustersNode(t *testing.T) {
 }
 
 func TestWrongSnapshot(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	s.farm.with("staging-system-1", func(n *fakeNode) { n.version = "v1.12.1" })
 	s.refuses(s.apply("machine/staging-system-1"), outcome.Failed, "runs v1.12.1 and talos.version is v1.13.5")
@@ -124,6 +130,7 @@ func TestWrongSnapshot(t *testing.T) {
 }
 
 func TestRejectedConfiguration(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
 		n.before = func(_ *fakeNode, method string) error {
@@ -138,6 +145,7 @@ func TestRejectedConfiguration(t *testing.T) {
 
 // A node whose version could not be read is not sent a configuration on trust.
 func TestNodeWithoutAVersion(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	lost := 0
 	s.farm.with("staging-cp-1", func(n *fakeNode) {

@@ -14,6 +14,7 @@ import (
 )
 
 func TestSceneFreshEstate(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must("machine/staging-system-1", "machine/staging-system-2").up()
 	s.transcript(
 		"staging-system-1 ApplyConfiguration NO_REBOOT in maintenance",
@@ -40,6 +41,7 @@ func TestSceneFreshEstate(t *testing.T) {
 
 // Field report 01: members exist although nothing remembers the bootstrap.
 func TestFieldReport01BootstrapIsNotSentToALiveEtcd(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.rerun().must(etcdUp, "etcd-members/staging")
 	if n := s.count("Bootstrap"); n != 1 {
@@ -54,6 +56,7 @@ func TestFieldReport01BootstrapIsNotSentToALiveEtcd(t *testing.T) {
 }
 
 func TestNoBootstrapWhileANodeIsUnreachable(t *testing.T) {
+	t.Parallel()
 	for _, state := range []State{Unreachable, Refusing, Maintenance} {
 		t.Run(string(state), func(t *testing.T) {
 			limits := quick
@@ -70,6 +73,7 @@ func TestNoBootstrapWhileANodeIsUnreachable(t *testing.T) {
 }
 
 func TestBootstrapWhoseAnswerIsLost(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
 		n.after = func(_ *fakeNode, method string) error {
@@ -86,6 +90,7 @@ func TestBootstrapWhoseAnswerIsLost(t *testing.T) {
 }
 
 func TestBootstrapThatNeverArrived(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	dropped := false
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
@@ -107,6 +112,7 @@ func TestBootstrapThatNeverArrived(t *testing.T) {
 }
 
 func TestBootstrapWaitsForTheNode(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	answers := []string{"bootstrap is not available yet", "time is not in sync yet"}
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
@@ -128,6 +134,7 @@ func TestBootstrapWaitsForTheNode(t *testing.T) {
 // A run was killed after its Bootstrap and before the node shows anything: the
 // next run must not send another.
 func TestBootstrapOfAnEarlierRun(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
 		looks := 0
@@ -151,6 +158,7 @@ func TestBootstrapOfAnEarlierRun(t *testing.T) {
 }
 
 func TestTwoClustersAreNotAdopted(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.join("a") })
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.join("b") })
@@ -172,6 +180,7 @@ func TestTwoClustersAreNotAdopted(t *testing.T) {
 // while the next one looks: nodes that were asked a moment apart then list
 // different members of one cluster.
 func TestAClusterThatGrowsIsAdopted(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.join("a") })
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.join("a") })
@@ -206,6 +215,7 @@ func (s *scene) forgets(name string, times int) {
 // Field report 02, for up: accepted is not done. A reboot forgets the Bootstrap;
 // it is sent once more, because every node was asked and none holds anything.
 func TestFieldReport02ABootstrapThatIsForgottenIsSentOnceMore(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.forgets("staging-cp-1", 1)
 	s.must(etcdUp, "etcd-members/staging")
@@ -215,6 +225,7 @@ func TestFieldReport02ABootstrapThatIsForgottenIsSentOnceMore(t *testing.T) {
 }
 
 func TestFieldReport02ANodeThatForgetsEveryBootstrapIsNotAskedForEver(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.forgets("staging-cp-1", 100)
 	s.refuses(s.apply(etcdUp), outcome.Failed, "etcd does not stay on staging-cp-1", "accepted Bootstrap 2 times")
@@ -226,6 +237,7 @@ func TestFieldReport02ANodeThatForgetsEveryBootstrapIsNotAskedForEver(t *testing
 // A node that pulls etcd's image after it accepted Bootstrap shows nothing for
 // long. It is not asked again in the same boot.
 func TestSlowBootstrapIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	limits := quick
 	limits.Etcd = 400 * time.Millisecond // many times Settle
 	s := newScene(t).with(limits).must(controlPlane...)
@@ -248,6 +260,7 @@ func TestSlowBootstrapIsNotRepeated(t *testing.T) {
 // The first node forgets when the second is a voter already: quorum of the two is
 // lost. Nothing may make a second cluster of the first.
 func TestFieldReport02AForgetfulNodeIsNotBootstrappedBesideAMemberWithoutQuorum(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...).must(etcdUp)
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.join("staging-cp-1"); n.sick = "it sees no leader" })
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.leave(); n.stuck = true })

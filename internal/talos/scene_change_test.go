@@ -26,6 +26,7 @@ const (
 )
 
 func TestChangeWithoutReboot(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(immediate).must(controlPlane...)
 	s.transcript(append(s.farm.changes()[:4],
 		"staging-cp-1 ApplyConfiguration NO_REBOOT in configured",
@@ -37,6 +38,7 @@ func TestChangeWithoutReboot(t *testing.T) {
 // A node that restarts just when it is to be changed is waited for, and named
 // only when it stays away.
 func TestChangeOfARestartingNode(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(immediate)
 	patient := quick
 	patient.Patience = time.Minute
@@ -62,6 +64,7 @@ func TestChangeOfARestartingNode(t *testing.T) {
 
 // The file was changed between a run that was cut short and the next one.
 func TestChangeBeforeBootstrap(t *testing.T) {
+	t.Parallel()
 	for _, patch := range []string{immediate, rebootOnly} {
 		s := newScene(t).must(controlPlane...).change(patch).up()
 		if n := s.count("in configured"); n != 3 {
@@ -73,6 +76,7 @@ func TestChangeBeforeBootstrap(t *testing.T) {
 // Field report 26: the next node only when the one before is a healthy voter
 // again, however many steps run at once.
 func TestFieldReport26RebootsOneAtATime(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(rebootOnly)
 	away := 0
 	for _, name := range []string{"staging-cp-1", "staging-cp-2", "staging-cp-3"} {
@@ -105,6 +109,7 @@ func TestFieldReport26RebootsOneAtATime(t *testing.T) {
 }
 
 func TestQuorumGate(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		name    string
 		arrange func(*scene)
@@ -139,6 +144,7 @@ func TestQuorumGate(t *testing.T) {
 }
 
 func TestEtcdSettingsTakeAReboot(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.estate.Kubernetes.Etcd.Quota = 4 << 30
 	s.rerun().must("machine/staging-cp-1")
@@ -148,6 +154,7 @@ func TestEtcdSettingsTakeAReboot(t *testing.T) {
 }
 
 func TestTheNodeMayInsistOnAReboot(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(immediate)
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.rebootOnly = true })
 	s.must("machine/staging-cp-1")
@@ -157,6 +164,7 @@ func TestTheNodeMayInsistOnAReboot(t *testing.T) {
 }
 
 func TestAStagedChangeIsFinished(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.farm.with("staging-cp-2", func(n *fakeNode) {
 		n.stored = []byte(strings.Replace(string(n.active), "debug: false", "debug: true", 1))

@@ -48,6 +48,7 @@ func (s *scene) looksFine() (bool, []plan.Stray) {
 // A node that was made again at another address left its old member behind. Three
 // voters of four are well and three are needed: none may reboot.
 func TestADeadMemberOfTheSameNameCounts(t *testing.T) {
+	t.Parallel()
 	for _, first := range []bool{true, false} {
 		t.Run(fmt.Sprintf("listed first: %v", first), func(t *testing.T) {
 			s := newScene(t).up().leaves(first, &machine.EtcdMember{Id: 0xdead, Hostname: "staging-cp-2", PeerUrls: []string{"https://172.16.0.99:2380"}})
@@ -73,6 +74,7 @@ func TestADeadMemberOfTheSameNameCounts(t *testing.T) {
 
 // What has no name makes no good cluster sick.
 func TestMembersWithoutAName(t *testing.T) {
+	t.Parallel()
 	t.Run("a healthy one", func(t *testing.T) {
 		s := newScene(t).up()
 		s.farm.with("staging-cp-2", func(n *fakeNode) { n.nameless = true })
@@ -93,6 +95,7 @@ func TestMembersWithoutAName(t *testing.T) {
 // However a member list is ordered and whatever names are in it, each node has
 // the same member, and the gate says the same of it.
 func TestOrderOfMembersDoesNotMatter(t *testing.T) {
+	t.Parallel()
 	c := newScene(t).cluster
 	nodes := c.controlPlaneNodes()
 	tier.Check(t, func(t *rapid.T) {
@@ -142,6 +145,7 @@ func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 
 // Two nodes with one disk say that they are the same member.
 func TestTwoNodesOfOneMember(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.id = 0xa0 })
 	if h := s.cluster.EtcdHealth(context.Background()); !strings.Contains(h.Split, "staging-cp-1 and staging-cp-2 both say that they are member a0") {

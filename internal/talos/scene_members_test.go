@@ -15,6 +15,7 @@ import (
 
 // Field report 03: the second node stays in Preparing.
 func TestFieldReport03ANodeThatStaysInPreparingIsNamed(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.stuck, n.message = true, "timeout building initial cluster" })
 	s.must(etcdUp)
@@ -31,6 +32,7 @@ func TestFieldReport03ANodeThatStaysInPreparingIsNamed(t *testing.T) {
 
 // Field report 04: a learner takes its time; that is not an error.
 func TestFieldReport04ALearnerTakesItsTime(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.learnFor = 12 })
 	s.must(etcdUp, "etcd-members/staging")
@@ -48,6 +50,7 @@ func TestFieldReport04ALearnerTakesItsTime(t *testing.T) {
 // A learner whose node restarts is not promoted any more: waiting is in vain, and
 // said to be at once.
 func TestStrandedLearner(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.learnFor = -1 })
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.stuck = true })
@@ -74,6 +77,7 @@ func TestStrandedLearner(t *testing.T) {
 // A node that restarts between the addition of its member and its start is not
 // let in again; that is told with the command that makes room, and soon.
 func TestUnstartedMember(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	for _, name := range []string{"staging-cp-2", "staging-cp-3"} {
 		s.farm.with(name, func(n *fakeNode) { n.stuck = true })

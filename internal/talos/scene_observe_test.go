@@ -14,6 +14,7 @@ import (
 )
 
 func TestObserve(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		name    string
 		arrange func(*scene)
@@ -55,6 +56,7 @@ func TestObserve(t *testing.T) {
 
 // The plan shows what differs, without secrets, and what changing it costs.
 func TestObserveShowsTheDifference(t *testing.T) {
+	t.Parallel()
 	const firewall = "{apiVersion: v1alpha1, kind: NetworkRuleConfig, name: a, portSelector: {ports: [81], protocol: tcp}, ingress: [{subnet: 10.0.0.0/8}]}\n"
 	for patch, cost := range map[string]plan.Disruption{firewall: plan.Brief, immediate: plan.Restart, rebootOnly: plan.Reboot} {
 		s := newScene(t).up().change(patch)
@@ -81,6 +83,7 @@ func TestObserveShowsTheDifference(t *testing.T) {
 
 // A new node changes the firewall of the others, before its address is known.
 func TestObserveForeseesAFirewall(t *testing.T) {
+	t.Parallel()
 	const patch = "{apiVersion: v1alpha1, kind: NetworkRuleConfig, name: a, portSelector: {ports: [81], protocol: tcp}, ingress: [{subnet: 10.0.0.0/8}]}\n"
 	const id = "machine/staging-cp-2"
 	s := newScene(t).up().change(patch)
@@ -97,6 +100,7 @@ func TestObserveForeseesAFirewall(t *testing.T) {
 }
 
 func TestObserveWithMachinesOff(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	live, err := s.cluster.Observe(context.Background(), s.graph, plan.Live{})
 	if err != nil {
@@ -109,6 +113,7 @@ func TestObserveWithMachinesOff(t *testing.T) {
 
 // The time of the command is over while a node is waited for: it is named.
 func TestObserveTimeoutNamesTheNode(t *testing.T) {
+	t.Parallel()
 	limits := quick
 	limits.Patience = time.Minute
 	s := newScene(t).up().with(limits)
@@ -122,6 +127,7 @@ func TestObserveTimeoutNamesTheNode(t *testing.T) {
 // A worker refuses for as long as it has not joined, which may be long; one that
 // has joined restarts, and is back soon.
 func TestObserveWaitsForARestartingWorker(t *testing.T) {
+	t.Parallel()
 	limits := quick
 	limits.Patience = time.Minute
 	s := newScene(t).must("machine/staging-system-1").with(limits)

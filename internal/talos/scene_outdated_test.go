@@ -10,6 +10,7 @@ import (
 // Nodes with another patch version are for a person to upgrade, and change nothing
 // in the plan; another minor version is refused.
 func TestFieldReport32NodesWithAnotherVersion(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	run := func(version string) {
 		for _, id := range controlPlane {

@@ -81,6 +81,7 @@ func (s *scene) restored(snapshot string) {
 }
 
 func TestRestoreOverARunningCluster(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	before := len(s.farm.changes())
 	if err := s.restores("s1").restore(t.Context()); err != nil {
@@ -103,6 +104,7 @@ func TestRestoreOverARunningCluster(t *testing.T) {
 // A run can end after each call that changes a node, with or without an answer. The next one
 // continues: there is one cluster in the end, with the snapshot, and nothing is restored twice.
 func TestARestoreIsKilledAtEveryCall(t *testing.T) {
+	t.Parallel()
 	for kill := 1; ; kill++ {
 		s := newScene(t).up()
 		calls, done := 0, false
@@ -143,6 +145,7 @@ func TestARestoreIsKilledAtEveryCall(t *testing.T) {
 
 // Field report 02: a node that restarts after the restore was accepted has forgotten it.
 func TestFieldReport02ARestoreThatIsForgottenIsSentOnceMore(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.forgets("staging-cp-1", 1)
 	if err := s.restores("s1").restore(t.Context()); err != nil {
@@ -153,6 +156,7 @@ func TestFieldReport02ARestoreThatIsForgottenIsSentOnceMore(t *testing.T) {
 
 // A member that nobody can ask may come back with the old data. So nothing is deleted.
 func TestNoResetWhileANodeIsUnreachable(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.state = Unreachable })
 	err := s.restores("s1").restore(t.Context())
@@ -164,6 +168,7 @@ func TestNoResetWhileANodeIsUnreachable(t *testing.T) {
 
 // Two of three members are gone with their servers, and etcd has no quorum.
 func TestRestoreAfterTheLossOfTheMajority(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	for _, name := range []string{"staging-cp-2", "staging-cp-3"} {
 		s.farm.with(name, func(n *fakeNode) { n.leave() }) // new servers
@@ -188,6 +193,7 @@ func TestRestoreAfterTheLossOfTheMajority(t *testing.T) {
 
 // An earlier restore failed on the node: it has no data, and does not try again by itself.
 func TestRestoreAfterOneThatFailed(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.etcd, n.message = "Failed", "Failed to run pre stage: error verifying snapshot" })
 	if err := s.restores("s1").restore(t.Context()); err != nil {
@@ -198,6 +204,7 @@ func TestRestoreAfterOneThatFailed(t *testing.T) {
 
 // After the resets there is no etcd. A dead worker must not stop the restore there.
 func TestADeadWorkerDoesNotBlockARestore(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).must(controlPlane...)
 	s.farm.with("staging-system-1", func(n *fakeNode) { n.state = Unreachable })
 	live, err := s.restores("a").observe()

@@ -41,6 +41,7 @@ func (s *scene) changedInOrder() string {
 
 // A node that does not come back is the last one that is changed, whichever it is.
 func TestBrokenNodeStopsTheChange(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(immediate)
 	for _, id := range controlPlane {
 		s.farm.with(strings.TrimPrefix(id, "machine/"), func(n *fakeNode) { n.sickened = broken })
@@ -55,6 +56,7 @@ func TestBrokenNodeStopsTheChange(t *testing.T) {
 // The way back: the node that is not well comes first, and the others only when it
 // is back.
 func TestBrokenNodeIsRepairedFirst(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"cp-1", "cp-2", "cp-3"} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t).up().change(immediate)
@@ -72,6 +74,7 @@ func TestBrokenNodeIsRepairedFirst(t *testing.T) {
 // A node that an earlier run left broken, and that this one does not change, keeps
 // the others from being changed.
 func TestNoChangeWhileANodeIsBroken(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(immediate).must("machine/staging-cp-3")
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell = broken })
 	s.cluster.limits.Patience = time.Hour // it knows enough at the first look
@@ -84,6 +87,7 @@ func TestNoChangeWhileANodeIsBroken(t *testing.T) {
 
 // Labels and the installer image restart nothing: no node waits for another.
 func TestQuietChanges(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change("machine: {nodeLabels: {a: b}}\n")
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.unwell, n.sickened = broken, broken })
 	if err := s.carryOut(); err != nil {
@@ -96,6 +100,7 @@ func TestQuietChanges(t *testing.T) {
 
 // Workers that need no reboot change at the same time, once one of them is back.
 func TestWorkersChangeAtTheSameTime(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	s.estate.Pools[0].Count = 3
 	s.farm = newFarm(t, s.estate, talostest.Bundle(t))
@@ -135,6 +140,7 @@ func TestWorkersChangeAtTheSameTime(t *testing.T) {
 
 // A new node may be unhealthy because another one's firewall shuts it out. That must not keep the firewall shut.
 func TestAFirewallOpensForANodeThatIsNotHealthy(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	rule := regexp.MustCompile(`(?m)^ *- subnet: ` + s.cluster.at().Nodes["staging-cp-3"].String() + `/32\n`)
 	s.farm.with("staging-cp-1", func(n *fakeNode) {

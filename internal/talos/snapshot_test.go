@@ -10,6 +10,7 @@ import (
 
 // A node that an interrupted restore has reset joins the others again, while the next run saves their data.
 func TestASnapshotWaitsForANodeThatJoins(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.cluster.limits.Patience = time.Hour
 	var lists atomic.Int32

@@ -11,6 +11,7 @@ import (
 
 // A node that works with a change keeps it, and the next one follows.
 func TestATriedChangeThatWorksStays(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change(immediate)
 	limits := quick
 	limits.Try = time.Hour
@@ -29,6 +30,7 @@ func TestATriedChangeThatWorksStays(t *testing.T) {
 }
 
 func TestAChangeThatNodesUndo(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		try  time.Duration
 		ails ailment
@@ -60,6 +62,7 @@ func TestAChangeThatNodesUndo(t *testing.T) {
 }
 
 func TestARebootCannotBeTried(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().change("machine: {env: {A: b}}\n")
 	limits := quick
 	limits.Try = time.Hour

@@ -9,6 +9,7 @@ import (
 
 // etcd's database is almost full of deleted data. The printed command makes it smaller.
 func TestAFullEtcd(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.size, n.inUse = 1900<<20, 300<<20 })
 	found, err := s.cluster.FullEtcd(t.Context())

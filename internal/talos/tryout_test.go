@@ -18,6 +18,7 @@ import (
 // A server of Elastic Metal has no other door than its own firewall. So it tries a change first, and
 // keeps it only if bastide comes in again.
 func TestAMetalNodeTriesAChangeFirst(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up().must("machine/staging-system-1")
 	impatient := quick
 	impatient.Trial = 200 * time.Millisecond

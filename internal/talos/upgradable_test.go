@@ -9,6 +9,7 @@ import (
 
 // A node that the same upgrade creates has no disk yet. Any other one that does not answer may be full.
 func TestDisksOfNewNodesAreNotAsked(t *testing.T) {
+	t.Parallel()
 	s := newScene(t).up()
 	s.estate.Pools = nil
 	s.rerun()
@@ -41,6 +42,7 @@ func TestBudgetsThatNeverOpen(t *testing.T) {
 
 // The leader of etcd hands over before it goes, so that writes do not wait for an election.
 func TestTheLeaderHandsOver(t *testing.T) {
+	t.Parallel()
 	for leader, want := range map[string][]string{"staging-cp-2": {"staging-cp-2 EtcdForfeitLeadership"}, "staging-cp-1": nil} {
 		s := newScene(t).up()
 		s.lead(leader)
