@@ -59,7 +59,7 @@ func TestFlannelWithDefaultAddOnsIsRefused(t *testing.T) {
 	r.ends(outcome.Done, "etcd", "snapshot", r.env)
 	r.lose("old-cp-")
 	r.edit(line, "# no addons\n")
-	if _, said := r.ends(outcome.Refused, "restore", r.env, "--yes"); !strings.Contains(said, "addons.cilium.enabled: false") {
+	if _, said := r.ends(outcome.Failed, "restore", r.env, "--yes"); !strings.Contains(said, "addons.cilium.enabled: false") {
 		t.Errorf("restore does not name the line:\n%s", said)
 	}
 	r.edit("# no addons\n", line)

@@ -172,10 +172,10 @@ func portRows(t *testing.T, e *estate.Estate) []portRow {
 }
 
 func portsOf(r firewall.Rule) string {
-	switch {
-	case r.First == 0:
+	switch r.First {
+	case 0:
 		return r.Protocol
-	case r.First == r.Last:
+	case r.Last:
 		return fmt.Sprintf("%d/%s", r.First, r.Protocol)
 	}
 	return fmt.Sprintf("%d-%d/%s", r.First, r.Last, r.Protocol)

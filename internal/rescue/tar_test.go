@@ -16,7 +16,7 @@ func TestPartsOfAFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	for _, at := range []int64{0, 1 << 20, 64 << 20} {
 		if _, err := f.WriteAt(make([]byte, 4096), at); err != nil {
 			t.Fatal(err)

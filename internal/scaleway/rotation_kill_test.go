@@ -45,7 +45,7 @@ func TestRotationKilledAtEveryCall(t *testing.T) {
 			w.wantHalvesEqual()
 			// What dies while it deletes the oldest is done; the next rotation deletes it.
 			if got := w.versions("app"); !slices.Equal(got, []string{"scheduled_for_deletion", "disabled", "enabled"}) &&
-				!(done && slices.Equal(got, []string{"disabled", "disabled", "enabled"})) {
+				(!done || !slices.Equal(got, []string{"disabled", "disabled", "enabled"})) {
 				t.Errorf("killed at %d (after: %v): the secret has %v", n, after, got)
 			}
 			if t.Failed() {

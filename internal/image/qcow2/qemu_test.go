@@ -180,7 +180,7 @@ func TestQEMUAcceptsALargeDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer raw.Close()
+	defer func() { _ = raw.Close() }()
 	const size = 3*perL1 + 5*512
 	for _, at := range []int64{0, perL1 - 1, 2 * perL1, size - 1} { // the second table stays half empty, the third begins with data
 		if _, err := raw.WriteAt([]byte{7}, at); err != nil {
@@ -191,7 +191,7 @@ func TestQEMUAcceptsALargeDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer out.Close()
+	defer func() { _ = out.Close() }()
 	if _, err := out.Seek(HeadSize, io.SeekStart); err != nil {
 		t.Fatal(err)
 	}

@@ -246,7 +246,7 @@ func (r *region) leafOf(addr string) *x509.Certificate {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	defer raw.Close()
+	defer func() { _ = raw.Close() }()
 	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
 	if err := conn.Handshake(); err != nil {
 		r.t.Fatal(err)

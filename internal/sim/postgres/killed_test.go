@@ -58,7 +58,7 @@ func TestDiesWithTheSimulator(t *testing.T) {
 	if err != nil || !strings.HasPrefix(filepath.Base(dir), "bastide-pg-") {
 		t.Fatalf("the simulator says %q", line)
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 	args, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err == nil && strings.Contains(string(args), "\nUid:\t0\t") {
 		t.Error("PostgreSQL runs as root")
