@@ -55,7 +55,9 @@ clean:
 
 # The cluster tier.
 
-test: needs check size unit stories ## everything that CI runs
+test: needs check size cluster-tools ## everything that CI runs: check, size, unit, stories and race
+	$(CLUSTER) -p 3 ./stories $(PACKAGES)
+	@$(MAKE) race
 
 needs: ## the packages that make test needs; root installs them, and others get the command
 	@tools/needs.sh test
@@ -81,27 +83,33 @@ cluster-tools: build
 	@tools/build.sh $(KUBERNETES) kubectl scw "$(TOOLS)" >/dev/null
 
 # Many tests wait for a simulated region, so more of them run at a time than there are cores.
-GOTEST := go test -timeout 0
+GOTEST := go test -timeout 0 -count=1
+CLUSTER := $(GOTEST) -tags cluster -parallel 5
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 
-unit: cluster-tools ## the tests near the code, with the race detector
-	CGO_ENABLED=1 $(GOTEST) -tags cluster -race -parallel 8 $(PACKAGES)
+unit: cluster-tools ## the tests near the code
+	$(CLUSTER) $(PACKAGES)
+
+# The race detector makes a test up to ten times as long. So it watches the binary and its region through
+# one life of an estate. The soak tier gives it every package too.
+race: cluster-tools ## one life of an estate, under the race detector
+	CGO_ENABLED=1 BASTIDE= $(CLUSTER) -race -run '^TestLifeOfANewEstate$$' ./stories
 
 stories: cluster-tools ## scripts of the real binary; NODES=real plays those that can be on real Talos nodes
 ifeq ($(NODES),real)
 	@$(MAKE) real life
 else
-	$(GOTEST) -tags cluster -count=1 -parallel 6 ./stories
+	$(CLUSTER) ./stories
 endif
 
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
 
-PARTS ?= packages scenes real fuzz
-SOAK := $(GOTEST) -tags soak -count=1 -v
+PARTS ?= packages scenes real races fuzz
+SOAK := $(GOTEST) -tags soak -v
 
 soak: ## the long tier; PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
 	@tools/needs.sh soak
-	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real fuzz,$(PARTS)),$(PARTS))
+	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real races fuzz,$(PARTS)),$(PARTS))
 
 tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw and talosctl
 	@tools/build.sh talosctl "$(TOOLS)"
@@ -121,6 +129,9 @@ scenes: tools $(ROOT_NODES) ## all scripts, disasters and kills of the real bina
 
 real: tools nodes ## the scenes on real Talos nodes
 	NODES=real $(SOAK) -parallel 1 -run '^TestScenes$$' ./stories
+
+races: cluster-tools ## the first two tiers' tests near the code, under the race detector
+	CGO_ENABLED=1 $(CLUSTER) -race $(PACKAGES)
 
 FUZZTIME ?= 60s
 

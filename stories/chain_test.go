@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"bastide/internal/rehearsal"
+	"bastide/internal/tier"
 )
 
 // Every up is killed at its first change of the estate, alternately before and after it,
@@ -15,7 +16,7 @@ import (
 // another state, with only seconds in between, and takes over the last run's lock.
 func TestKilledAtTheFirstChangeAgainAndAgain(t *testing.T) {
 	t.Parallel()
-	p, e := perform(t)
+	p, e := performOn(t, tier.Pick(small, small, plain(t)))
 	empty := census(t, p)
 	ups := chain(t, p, "up", p.Stage.Env, "--yes")
 	play(t, p, 0, "plan", p.Stage.Env, "--exit-code")

@@ -15,7 +15,7 @@ import (
 // An interrupt stops up cleanly, with its own exit code and the command to continue.
 func TestInterruptedSaysHowToGoOn(t *testing.T) {
 	t.Parallel()
-	p, _ := perform(t)
+	p, _ := performOn(t, small)
 	cmd := p.Command(t.Context(), "up", p.Stage.Env, "--yes", "--output", "json")
 	var words bytes.Buffer
 	cmd.Stderr = &words
