@@ -2,13 +2,11 @@ package scaleway_test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
 	"sort"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -70,21 +68,6 @@ func scripts(t *rapid.T) fault.Script {
 	return s
 }
 
-var setChecks sync.Once
-
-// fewChecks has a property tried only a few times, except in the soak tier, because each is the life
-// of an estate. -rapid.checks asks for more. A failure prints its seed and what was drawn.
-func fewChecks(t *testing.T) {
-	t.Helper()
-	setChecks.Do(func() {
-		if n := flag.Lookup("rapid.checks"); n.Value.String() == n.DefValue {
-			if err := n.Value.Set(tier.Pick("3", "3", "50")); err != nil {
-				t.Error(err)
-			}
-		}
-	})
-}
-
 // Whatever goes wrong, in whatever combination: a run ends well or with 1 or 4,
 // and once nothing goes wrong any more a repeated run ends in the same estate,
 // nothing doubled. The same for taking it down.
@@ -93,7 +76,6 @@ func TestAnyFaultsConverge(t *testing.T) {
 	whole := scene{nil, allServices}.fresh(t)
 	whole.mustUp()
 	want := whole.census()
-	fewChecks(t)
 	ends := map[string]*[5]atomic.Int32{"up": {}, "destroy": {}}
 	tier.Check(t, func(rt *rapid.T) {
 		w := newWorldAt(t, allServices(), 200)

@@ -8,5 +8,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	tier.FewChecks(3) // each is the life of an estate
 	os.Exit(tier.Run(m))
 }

@@ -124,7 +124,6 @@ func (w *postgresWorld) made() (err error) {
 // enabled logs in where the database is, and the plan is empty.
 func TestAnyHistoryOfAPasswordEndsInOneThatLogsIn(t *testing.T) {
 	t.Parallel()
-	fewChecks(t)
 	tier.Check(t, func(rt *rapid.T) {
 		w := newPostgresWorld(t, postgresEstate())
 		defer w.region.Close()

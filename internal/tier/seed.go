@@ -43,6 +43,14 @@ var seedRapid = sync.OnceValue(func() error {
 	return flag.Set("rapid.seed", fmt.Sprint(n))
 })
 
+// FewChecks lets the properties of a slow package try n values each, and rapid's usual number in the soak tier.
+// Call it in TestMain. -rapid.checks asks for another number.
+func FewChecks(n int) {
+	if err := flag.Set("rapid.checks", fmt.Sprint(Pick(n, n, 100))); err != nil {
+		panic(err)
+	}
+}
+
 // Check is rapid.Check with the tier's seed. Without one, rapid would try other values in each run.
 func Check(t *testing.T, property func(*rapid.T)) {
 	t.Helper()

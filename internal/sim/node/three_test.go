@@ -1,4 +1,4 @@
-//go:build cluster || soak
+//go:build soak
 
 package node_test
 
@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/client"
@@ -116,4 +117,40 @@ func TestTroubleInAClusterOfThree(t *testing.T) {
 		r.apply("172.16.0.13", r.machineConfig(machinetype.TypeControlPlane, nil))
 		r.voters(c, 3)
 	})
+}
+
+func TestThreeControlPlanesAndWorkers(t *testing.T) {
+	r := newRegion(t, func(o *node.Options) { o.Kubernetes = nodetest.Kubernetes(t) })
+	r.balance("172.16.0.11", "172.16.0.12", "172.16.0.13")
+	machines := []hardware.Machine{
+		hardwareOf("cp-1", "172.16.0.11"), hardwareOf("cp-2", "172.16.0.12"), hardwareOf("cp-3", "172.16.0.13"),
+		hardwareOf("w-1", "172.16.0.21"), hardwareOf("w-2", "172.16.0.22"),
+	}
+	r.raise(machines, func(m hardware.Machine) []byte {
+		if m.Name[0] == 'w' {
+			return r.machineConfig(machinetype.TypeWorker, nil)
+		}
+		return r.machineConfig(machinetype.TypeControlPlane, nil)
+	})
+	c := r.talos("172.16.0.11")
+	r.bootstrap(c)
+	start := time.Now()
+	r.voters(c, 3)
+	t.Logf("three voters after %s", time.Since(start))
+	for _, addr := range []string{"172.16.0.11", "172.16.0.12", "172.16.0.13"} {
+		r.until("etcd status of "+addr, func(ctx context.Context) error {
+			resp, err := r.talos(addr).EtcdStatus(ctx)
+			if err == nil && resp.Messages[0].MemberStatus.IsLearner {
+				err = errors.New("a learner")
+			}
+			return err
+		})
+	}
+	t.Logf("three members answer after %s", time.Since(start))
+	r.readyNodes(c, 5)
+	t.Logf("five ready nodes after %s", time.Since(start))
+	for _, addr := range []string{"172.16.0.21", "172.16.0.22"} {
+		w := r.talos(addr)
+		r.until("API of worker "+addr, func(ctx context.Context) error { _, err := w.Version(ctx); return err })
+	}
 }
