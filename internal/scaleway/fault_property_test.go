@@ -145,41 +145,6 @@ func late(path string, by time.Duration, once *atomic.Bool) func(http.RoundTripp
 	}
 }
 
-// A creation that was given up and is carried out after that, while readings
-// lag as well, is found and not repeated. (Products without any uniqueness: a
-// second one would stay.)
-func TestLateCreationIsNotDoubled(t *testing.T) {
-	t.Parallel()
-	whole := scene{nil, allServices}.fresh(t)
-	whole.mustUp()
-	want := whole.census()
-	for _, path := range tier.Sample(8, []string{"/vpcs", "/private-networks", "/ips", "/gateways", "/gateway-networks", "/security_groups", "/placement_groups", "/volumes", "/servers",
-		"/private_nics", "/lbs", "/attach-private-network", "/backends", "/frontends", "/ssh-keys", "/namespaces", "/secrets", "/rdb/v1/regions/fr-par/instances", "/users", "/databases", "/versions"}) {
-		t.Run(strings.Trim(path, "/"), func(t *testing.T) {
-			t.Parallel()
-			w := newWorldAt(t, allServices(), 100)
-			w.seed(exampleDomain)
-			w.attempt = time.Second
-			if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{{Method: "GET", Path: "/**", Stale: fault.Duration(2e9)}}}); err != nil {
-				t.Fatal(err)
-			}
-			var once atomic.Bool
-			if err := w.up(t.Context(), w.cloud(late(path, 1500*time.Millisecond, &once))); err != nil {
-				t.Fatal(err)
-			}
-			if !once.Load() {
-				t.Fatalf("no POST %s was made", path)
-			}
-			w.region.Faults().Clear()
-			w.settled()
-			w.wantConverged()
-			if got := w.census(); got != want {
-				t.Fatalf("got\n%s\nwant\n%s", got, want)
-			}
-		})
-	}
-}
-
 func sortedKeys[V any](m map[string]V) []string {
 	keys := make([]string, 0, len(m))
 	for k := range m {

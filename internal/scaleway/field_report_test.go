@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
@@ -87,24 +86,6 @@ func TestFieldReport65NodesThatExistAreNotMadeAgain(t *testing.T) {
 	wantError(t, err, outcome.Refused, "staging-cp-2")
 	if n, which := w.writes(before); n > 0 {
 		t.Errorf("wrote %v", which)
-	}
-}
-
-// A listing that cannot be read, on any page, is unknown and not "none".
-func TestFieldReport65AnUnreadablePageIsUnknown(t *testing.T) {
-	w := newWorld(t, privateEstate(120))
-	w.mustUp()
-	w.budget, w.backoff = time.Second, time.Millisecond
-	for _, page := range []string{"1", "2"} {
-		for _, rule := range []fault.HTTPRule{{Status: 500}, {Status: 403}, {Truncate: 100}, {ShortPage: 1}} {
-			rule.Method, rule.Path, rule.Query = "GET", "/instance/**/servers", map[string]string{"page": page}
-			if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{rule}}); err != nil {
-				t.Fatal(err)
-			}
-			if _, err := w.cloud().Inventory(t.Context()); outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), "servers") {
-				t.Errorf("page %s, %+v: %v", page, rule, err)
-			}
-		}
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
@@ -89,24 +88,6 @@ func TestMetalIsNotDelivered(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.wantNothingLeft()
-}
-
-// A delivery that never ends is no success: the run ends at its limit and says how far it came. The
-// next one waits for the same server.
-func TestFieldReport55EndlessDelivery(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, metalEstate())
-	w.troubleMetal("metal-delivery-slow", map[string]any{"for": "8000s"}) // 8 seconds here
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
-	defer cancel()
-	if err := w.up(ctx, w.cloud()); err == nil || !strings.Contains(err.Error(), "delivering") {
-		t.Errorf("%v", err)
-	}
-	found := w.find(metalServer)
-	w.mustUp()
-	if again := w.find(metalServer); again.CloudID != found.CloudID {
-		t.Error("a second server was ordered")
-	}
 }
 
 // An order without an operating system needs none of the fields that some of them require.

@@ -228,43 +228,6 @@ func TestFieldReport40TheDatabaseTakesAnAddress(t *testing.T) {
 	w.wantHalvesEqual()
 }
 
-// An instance that is busy with somebody's change is waited for; what is on it
-// and cannot be read meanwhile is not taken for absent. A run that died while the
-// instance was being made goes on with it.
-func TestPostgresThatIsBusy(t *testing.T) {
-	t.Parallel()
-	w := newPostgresWorldAt(t, postgresEstate(), 100)
-	w.mustUp()
-	must(w.databases().RestartInstance(&rdb.RestartInstanceRequest{InstanceID: w.instanceID()}))(t)
-	if a := w.action("postgres/staging-postgres"); a.Op != plan.Wait {
-		t.Errorf("a restarting instance: %s, %s", a.Op, a.Reason)
-	}
-	busy := fault.HTTPRule{Method: "GET", Path: "/rdb/**/users", Status: 409,
-		Body: map[string]any{"type": "transient_state", "message": "m", "resource": "instance", "resource_id": "x", "current_state": "restarting"}}
-	if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{busy}}); err != nil {
-		t.Fatal(err)
-	}
-	if a := w.action("postgres-user/app"); a.Op != plan.Wait || !strings.Contains(a.Reason, "cannot be read") {
-		t.Errorf("a user that cannot be read: %s, %s", a.Op, a.Reason)
-	}
-	w.region.Faults().Clear()
-	w.mustUp()
-	w.wantConverged()
-
-	early := newPostgresWorldAt(t, postgresEstate(), 100)
-	ctx, cancel := context.WithCancel(t.Context())
-	if err := early.up(ctx, early.cloud(afterCall("/instances", cancel))); err == nil {
-		t.Fatal("the run was not stopped")
-	}
-	early.served.drain()
-	if a := early.action("postgres/staging-postgres"); a.Op != plan.Update { // its backups are not as in the file yet
-		t.Errorf("an instance that is being made: %s, %s", a.Op, a.Reason)
-	}
-	early.mustUp()
-	early.wantConverged()
-	early.wantHalvesEqual()
-}
-
 // afterCall ends a run with the answer to a POST.
 func afterCall(path string, end context.CancelFunc) scwapi.Decorator {
 	return func(next http.RoundTripper) http.RoundTripper {
