@@ -83,8 +83,9 @@ cluster-tools: build
 	@tools/build.sh $(KUBERNETES) kubectl scw "$(TOOLS)" >/dev/null
 
 # Many tests wait for a simulated region, so more of them run at a time than there are cores.
-GOTEST := go test -timeout 0 -count=1
-CLUSTER := $(GOTEST) -tags cluster -parallel 5
+# The time-out only ends a test that hangs, with its stacks.
+GOTEST := go test -count=1
+CLUSTER := $(GOTEST) -tags cluster -parallel 5 -timeout 60m
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 
 unit: cluster-tools ## the tests near the code
@@ -105,7 +106,7 @@ endif
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
 
 PARTS ?= packages scenes real races fuzz
-SOAK := $(GOTEST) -tags soak -v
+SOAK := $(GOTEST) -tags soak -v -timeout 24h
 
 soak: ## the long tier; PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
 	@tools/needs.sh soak

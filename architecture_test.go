@@ -64,7 +64,7 @@ var house = map[string]room{
 	"wizard": {[]string{"blueprint", "estate", "outcome", "price", "scaleway", "ui", "vault"},
 		"it runs before there is a file, so it has no session; the command gives it the function that asks"},
 	"autoscaler": {[]string{"estate"}, "it speaks the cluster autoscaler's protocol; the command gives it the functions that change nodes"},
-	"operation":  {[]string{"plan", "run", "session"}, "the one flow of a change; what changes, and what a person reads of it, each command gives to it"},
+	"operation":  {[]string{"outcome", "plan", "run", "session"}, "the one flow of a change; what changes, and what a person reads of it, each command gives to it"},
 	"rehearsal": {[]string{"addons/source", "blueprint", "iam", "outcome", "estate", "vault", "door", "sim"},
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts"},
 	"cli": {[]string{"supply", "addons", "autoscaler", "outcome", "estate", "blueprint", "iam", "plan", "price", "picture", "vault", "scaleway", "store", "talos", "tofu", "run", "session", "operation", "quorum", "rehearsal", "report", "wizard", "ui", "image", "images", "sim", "sim/fault", "sim/metal", "sim/node", "sim/podnetwork", "sim/program"},

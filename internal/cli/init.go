@@ -6,7 +6,6 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
-	"mvdan.cc/sh/v3/syntax"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -97,9 +96,7 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	for _, p := range doc.Placeholders {
 		fmt.Fprintf(out, "  %s\t%s\n", p.Path, p.Hint)
 	}
-	if quoted, err := syntax.Quote(dir, syntax.LangPOSIX); err == nil {
-		dir = quoted
-	}
+	dir = shellWord(dir)
 	doc.Next = []string{"bastide rehearse " + dir, "bastide iam " + dir, "bastide up " + dir}
 	fmt.Fprintf(out, `
 next:

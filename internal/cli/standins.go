@@ -30,10 +30,11 @@ func (a *app) offerCharts(ctx context.Context, stage *rehearsal.Stage, e *estate
 	var out []ui.NotRehearsed
 	for _, s := range standIns {
 		out = append(out, ui.NotRehearsed{AddOn: s.AddOn, What: s.String(), Why: s.Why,
-			Do: "run `bastide render addons " + e.Dir + "` where you can reach " + publisher(s.Chart) + ", then rehearse again"})
+			Do: "run `bastide render addons " + shellWord(e.Dir) + "` where you can reach " + publisher(s.Chart) + " or a mirror in " + source.Variable +
+				"; bring addons.lock and .charts here, then rehearse again"})
 	}
 	if len(out) > 0 {
-		a.ui.Notice("going on with " + standInsFor(out) + "; --real-charts forbids that")
+		a.ui.Notice("going on with " + standInsFor(out) + "; a stand-in checks neither the version nor your values, and --real-charts would refuse it")
 	}
 	return out, nil
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"reflect"
 
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/run"
 	"bastide/internal/session"
@@ -33,6 +34,9 @@ type Operation struct {
 	Account func(title string, steps int) (func(run.Event), func()) // reports steps to the user; the second function ends the report
 }
 
+// mostRepeats is how often a run carries out the same plan in a row.
+const mostRepeats = 5
+
 // Run proposes, asks and carries out. If there is nothing to do, it takes no lock and writes
 // nothing.
 func (o Operation) Run(ctx context.Context) (err error) {
@@ -52,16 +56,25 @@ func (o Operation) Run(ctx context.Context) (err error) {
 	}
 	defer func() { h.Release(ctx, err) }()
 	o.Begun(o.Session.Command() + p.Flags)
+	repeats := 0
 	for more := true; more; more = p.More {
 		agreed := p.Plan.Actions
 		if p, err = o.Propose(ctx); err != nil || p.nothing() {
 			return err
 		}
-		if !p.Plan.Empty() && !reflect.DeepEqual(agreed, p.Plan.Actions) { // another run just ended, or bastide can read more now
+		switch {
+		case p.Plan.Empty():
+			repeats = 0
+		case !reflect.DeepEqual(agreed, p.Plan.Actions): // another run just ended, or bastide can read more now
+			repeats = 0
 			if err := p.agree(ctx); err != nil {
 				return err
 			}
+		case repeats == mostRepeats:
+			return outcome.Fail(p.Title+" makes no progress", "its steps report success, and the same plan is left each time",
+				"run `bastide plan` to see what still differs, and report this as a bug")
 		}
+		repeats++
 		o.Begun(o.Session.Command() + p.Flags)
 		if err := o.carry(ctx, h, p); err != nil {
 			return err
