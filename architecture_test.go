@@ -23,6 +23,7 @@ type room struct {
 var house = map[string]room{
 	"outcome":   {nil, "every room explains itself with it, so it leans on none"},
 	"tier":      {nil, "only tests use it, and it knows nothing of the product"},
+	"shell":     {nil, "every package may quote a command with it, so it imports none"},
 	"quorum":    {nil, "arithmetic: values in, values out"},
 	"component": {nil, "what a program of Kubernetes takes is that program's own word"},
 	"cilium":    {[]string{"estate", "outcome"}, "what Cilium needs follows from the file alone"},
@@ -112,7 +113,7 @@ func TestImportsPointDownwards(t *testing.T) {
 }
 
 func allowed(from string, r room, to string) bool {
-	if to == from || strings.HasPrefix(to, from+"/") {
+	if to == from || strings.HasPrefix(to, from+"/") || to == "shell" && from != "sim" {
 		return true
 	}
 	top, _, _ := strings.Cut(to, "/")

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 	"bastide/internal/ui"
 	"bastide/internal/wizard"
 )
@@ -96,7 +97,7 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	for _, p := range doc.Placeholders {
 		fmt.Fprintf(out, "  %s\t%s\n", p.Path, p.Hint)
 	}
-	dir = shellWord(dir)
+	dir = shell.Word(dir)
 	doc.Next = []string{"bastide rehearse " + dir, "bastide iam " + dir, "bastide up " + dir}
 	fmt.Fprintf(out, `
 next:
