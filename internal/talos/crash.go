@@ -70,6 +70,23 @@ var (
 	misused = regexp.MustCompile(`^Error: (unknown|invalid)`)
 )
 
+// lostLease matches the line with which a controller manager or scheduler ends after it could not
+// renew its lease.
+var lostLease = regexp.MustCompile(`(?i)"leaderelection lost`)
+
+// byItsLog corrects the verdict on a crashed program by the reason in its log. A lost lease is no
+// wrong setting, however often the program restarted before: the kubelet starts it again.
+func (a ailment) byItsLog() ailment {
+	switch {
+	case a.crashed && misused.MatchString(a.log):
+		a.likely = true
+	case a.crashed && lostLease.MatchString(a.log):
+		a.final, a.likely = false, false
+		a.why += "; it lost its lease, because the API server or etcd answered too slowly"
+	}
+	return a
+}
+
 // unheard reads the log of an API server that the kubelet does not report on: it tells Talos
 // about its pods only while an API server allows it, and for some minutes more.
 func (s *session) unheard(ctx context.Context, n estate.Node, a ailment) ailment {

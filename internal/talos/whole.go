@@ -65,8 +65,7 @@ func (c *Cluster) ails(ctx context.Context, n estate.Node) ailment {
 	if a.part != "" && (a.broken() || a.crashed) && a.log == "" {
 		a.log = s.lastWords(ctx, n, a.part)
 	}
-	a.likely = a.likely || a.crashed && misused.MatchString(a.log)
-	return a
+	return a.byItsLog()
 }
 
 func (c *Cluster) examine(ctx context.Context, s *session, n estate.Node) ailment {
@@ -178,6 +177,7 @@ func (s *session) lastWords(ctx context.Context, n estate.Node, part string) str
 // usage after that line, and unrelated errors before it.
 var complaints = []*regexp.Regexp{
 	regexp.MustCompile(`^Error: |invalid |unknown flag|flag provided but not defined|"command failed"|"level":"fatal"|panic:`),
+	lostLease,
 	regexp.MustCompile(`err=|"error":`),
 }
 
