@@ -56,8 +56,7 @@ clean:
 # The cluster tier.
 
 test: needs check size cluster-tools ## everything that CI runs: check, size, unit, stories and race
-	$(CLUSTER) -p 3 ./stories $(PACKAGES)
-	@$(MAKE) race
+	@$(MAKE) --keep-going unit stories race
 
 needs: ## the packages that make test needs; root installs them, and others get the command
 	@tools/needs.sh test
@@ -82,10 +81,11 @@ size: build ## the released binary keeps within its budget
 cluster-tools: build
 	@tools/build.sh $(KUBERNETES) kubectl scw "$(TOOLS)" >/dev/null
 
-# Many tests wait for a simulated region, so more of them run at a time than there are cores.
+# Many tests wait for a simulated region, so more of them run at a time than there are cores. But Kubernetes's
+# programs end when they get too little processor time, so the stories, with most clusters, run alone.
 # The time-out only ends a test that hangs, with its stacks.
 GOTEST := go test -count=1
-CLUSTER := $(GOTEST) -tags cluster -parallel 5 -timeout 60m
+CLUSTER := $(GOTEST) -tags cluster -parallel 4 -timeout 60m
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 
 unit: cluster-tools ## the tests near the code
