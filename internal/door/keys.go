@@ -15,10 +15,11 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"bastide/internal/estate"
+	"bastide/internal/keyvar"
 	"bastide/internal/outcome"
 )
 
-// IdentityVariable names a private key file to use instead of all other keys.
+// IdentityVariable holds a private key, or the path of its file, to use instead of all other keys.
 const IdentityVariable = "BASTIDE_SSH_IDENTITY"
 
 // maxOffered limits the offered keys: OpenSSH servers hang up after six tries, and an
@@ -48,15 +49,15 @@ type Keys struct {
 	agent   net.Conn
 }
 
-// FindKeys finds the user's keys: only the file in BASTIDE_SSH_IDENTITY if it is set, or
+// FindKeys finds the user's keys: only the key in BASTIDE_SSH_IDENTITY if it is set, or
 // else those in the SSH agent and the private keys next to the estate's public key files.
 func FindKeys(src KeySource) (*Keys, error) {
 	k := &Keys{allowed: map[string]bool{}}
-	if file := src.Getenv(IdentityVariable); file != "" {
-		signer, err := loadKey(expand(file, src.Home, "."), nil, src.Passphrase)
+	if value := src.Getenv(IdentityVariable); value != "" {
+		signer, err := givenKey(value, src)
 		if err != nil {
 			return nil, outcome.Refuse("the SSH key in "+IdentityVariable+" cannot be used", err.Error(),
-				"point it at a private key file that you can read").Because(err)
+				"set it to a private key, as it is or in base64, or to the path of its file").Because(err)
 		}
 		k.files = []ssh.Signer{signer}
 		return k, nil
@@ -73,6 +74,24 @@ func FindKeys(src KeySource) (*Keys, error) {
 			"set "+IdentityVariable+" to a private key file, or start an agent that holds the key")
 	}
 	return k, nil
+}
+
+// givenKey reads the value of IdentityVariable. Errors name the value only if it is a file.
+func givenKey(value string, src KeySource) (ssh.Signer, error) {
+	file := expand(value, src.Home, ".")
+	err := keyvar.File(file)
+	if err == nil {
+		return loadKey(file, nil, src.Passphrase)
+	}
+	text := keyvar.Key(value)
+	if text == nil {
+		return nil, err
+	}
+	// The library's message may contain a part of the key.
+	if _, err := ssh.ParsePrivateKey(text); err != nil && !errors.As(err, new(*ssh.PassphraseMissingError)) {
+		return nil, errors.New("the key is damaged, or is no private SSH key of a type that bastide reads")
+	}
+	return parseKey("$"+IdentityVariable, text, nil, src.Passphrase)
 }
 
 // addEntry adds an entry of admin.sshKeys: its public key, and the private key next to it
@@ -186,6 +205,11 @@ func loadKey(file string, public ssh.PublicKey, ask func(string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
+	return parseKey(file, text, public, ask)
+}
+
+// parseKey is loadKey for the content of the file.
+func parseKey(file string, text []byte, public ssh.PublicKey, ask func(string) ([]byte, error)) (ssh.Signer, error) {
 	signer, err := ssh.ParsePrivateKey(text)
 	var locked *ssh.PassphraseMissingError
 	if !errors.As(err, &locked) {

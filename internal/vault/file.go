@@ -21,7 +21,7 @@ import (
 // FileName is the bundle's name in the environment's directory.
 const FileName = "secrets.age"
 
-// IdentityVariable is the environment variable with the path of the age identity file.
+// IdentityVariable is the environment variable with the age identity, or the path of its file.
 const IdentityVariable = "BASTIDE_AGE_IDENTITY"
 
 // IdentityName is the age identity next to the bundle, which bastide init writes.
@@ -79,7 +79,7 @@ func (f File) Import(name string, from io.Reader, now time.Time) (*Bundle, error
 
 // Keys says where to find the age identity.
 type Keys struct {
-	IdentityFile string // value of BASTIDE_AGE_IDENTITY
+	IdentityFile string // value of BASTIDE_AGE_IDENTITY: a path, or the key itself
 	// Prompt asks the user for a secret; nil without a terminal.
 	Prompt func(label string) (Secret, error)
 }

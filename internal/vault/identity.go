@@ -8,6 +8,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"bastide/internal/keyvar"
 	"bastide/internal/outcome"
 )
 
@@ -16,35 +17,50 @@ import (
 // allow 4 GiB.
 const maxWorkFactor = 20
 
-// identities reads the age identity file, which can have a passphrase, or asks for an
-// identity if no file is named.
+// identities reads the age identity, which can have a passphrase, or asks for one if none
+// is given.
 func (k Keys) identities() ([]age.Identity, error) {
 	if k.IdentityFile == "" {
 		return k.asked()
 	}
-	text, err := readGiven(k.IdentityFile, maxSealed)
+	name, text, err := k.given()
 	if err != nil {
-		return nil, outcome.Refuse("could not read the age identity "+k.IdentityFile, "",
-			"point "+IdentityVariable+" to a readable identity file").Because(err)
+		return nil, err
 	}
 	if encrypted(text) {
-		if text, err = k.open(text); err != nil {
+		if text, err = k.open(name, text); err != nil {
 			return nil, err
 		}
 	}
 	identities, err := age.ParseIdentities(bytes.NewReader(text))
 	if err != nil {
 		// The library's message may contain the line, which is the key.
-		return nil, outcome.Refuse(k.IdentityFile+" is not an age identity file", "a line in it is not an identity (AGE-SECRET-KEY-1...)",
-			"point "+IdentityVariable+" to a file that age-keygen wrote")
+		return nil, outcome.Refuse(name+" is not an age identity", "a line in it is damaged, or is not a key (AGE-SECRET-KEY-1...)", setIdentity)
 	}
 	return identities, nil
+}
+
+const setIdentity = "set " + IdentityVariable + " to the key that age-keygen wrote, or to the path of its file"
+
+// given returns the identity in the variable or in the file that it names, and a name for messages.
+func (k Keys) given() (name string, text []byte, err error) {
+	if err := keyvar.File(k.IdentityFile); err != nil {
+		if text = keyvar.Key(k.IdentityFile); text == nil {
+			return "", nil, outcome.Refuse("could not read the age identity in "+IdentityVariable, "", setIdentity).Because(err)
+		}
+		return "$" + IdentityVariable, text, nil
+	}
+	if text, err = readGiven(k.IdentityFile, maxSealed); err != nil {
+		return "", nil, outcome.Refuse("could not read the age identity "+k.IdentityFile, "",
+			"point "+IdentityVariable+" to a readable identity file").Because(err)
+	}
+	return k.IdentityFile, text, nil
 }
 
 func (k Keys) asked() ([]age.Identity, error) {
 	if k.Prompt == nil {
 		return nil, outcome.Refuse("the secrets bundle cannot be decrypted", IdentityVariable+" is not set and there is no terminal to ask on",
-			"set "+IdentityVariable+" to the path of your age identity")
+			"set "+IdentityVariable+" to your age key, or to the path of its file")
 	}
 	answer, err := k.Prompt("age identity (AGE-SECRET-KEY-1...)")
 	if err != nil {
@@ -58,13 +74,13 @@ func (k Keys) asked() ([]age.Identity, error) {
 	return identities, nil
 }
 
-func (k Keys) open(sealed []byte) ([]byte, error) {
+func (k Keys) open(name string, sealed []byte) ([]byte, error) {
 	if k.Prompt == nil {
-		return nil, outcome.Refuse("the age identity "+k.IdentityFile+" cannot be used",
+		return nil, outcome.Refuse("the age identity "+name+" cannot be used",
 			"it is protected by a passphrase and there is no terminal to ask on",
 			"run this on a terminal, or point "+IdentityVariable+" to an identity without a passphrase")
 	}
-	passphrase, err := k.Prompt("passphrase of " + k.IdentityFile)
+	passphrase, err := k.Prompt("passphrase of " + name)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +95,7 @@ func (k Keys) open(sealed []byte) ([]byte, error) {
 	if err == nil {
 		err = errors.New("wrong passphrase")
 	}
-	return nil, outcome.Refuse("the age identity "+k.IdentityFile+" cannot be used", "", "check the passphrase").Because(err)
+	return nil, outcome.Refuse("the age identity "+name+" cannot be used", "", "check the passphrase").Because(err)
 }
 
 func encrypted(text []byte) bool {
