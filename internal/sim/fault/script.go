@@ -41,6 +41,7 @@ type Script struct {
 	Kill        []KillRule       `yaml:"kill" json:"kill,omitempty"`
 	Store       Store            `yaml:"store" json:"store,omitzero"`
 	Factory     Factory          `yaml:"factory" json:"factory,omitzero"`
+	Metal       Metal            `yaml:"metal" json:"metal,omitzero"`
 }
 
 // Factory makes the Image Factory one without a storage behind it.
@@ -253,6 +254,9 @@ func (s Script) check() error {
 	}
 	if f := s.Store.IfMatch; f != "" && f != "quoted" && f != "bare" && f != "none" {
 		return fmt.Errorf("store: ifMatch is %q, neither quoted, bare nor none", f)
+	}
+	if err := s.Metal.check(); err != nil {
+		return fmt.Errorf("metal: %w", err)
 	}
 	for i, k := range s.Kill {
 		if k.Nth < 1 || k.PID < 2 {
