@@ -15,6 +15,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 )
 
 // Argo CD applies objects as this field manager, and writes into this annotation which
@@ -162,7 +163,7 @@ func (g *Gift) checkSync(ctx context.Context, api *kube.Client) error {
 			if _, automated, _ := unstructured.NestedMap(a.Object, "spec", "syncPolicy", "automated"); automated && a.GetName() == app {
 				return outcome.Refuse("Argo CD would take "+g.Name+" again", "its Application "+app+" syncs by itself",
 					fmt.Sprintf(`switch that off: kubectl -n %s patch application %s --type merge -p '{"spec":{"syncPolicy":{"automated":null}}}'`,
-						a.GetNamespace(), app))
+						shell.Word(a.GetNamespace()), shell.Word(app)))
 			}
 		}
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/shell"
 )
 
 // Names that Scaleway's cloud controller and storage driver use in Kubernetes.
@@ -109,12 +110,12 @@ func (l *Layer) leftToArgoCD(known inventories) []string {
 	}
 	if argocd.given {
 		return []string{"Argo CD manages itself, so it stays without gitops; to delete it, put gitops back, run `bastide gitops takeback ENV " +
-			estate.ArgoCDName + "`, and remove gitops again"}
+			shell.Word(estate.ArgoCDName) + "`, and remove gitops again"}
 	}
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(known)) {
 		if known[name].given {
-			out = append(out, "without gitops, nothing keeps the add-on "+name+" as it is; take it back first with `bastide gitops takeback ENV "+name+"`")
+			out = append(out, "without gitops, nothing keeps the add-on "+name+" as it is; take it back first with `bastide gitops takeback ENV "+shell.Word(name)+"`")
 		}
 	}
 	return out

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 )
 
 // Observe compares the objects in the cluster with those of the file.
@@ -194,7 +195,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
 			o.Remedy = "correct " + cmp.Or(a.files[r], "the values of "+a.name)
 			if apierrors.IsConflict(s.refused) {
-				o.Remedy += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", address(r), r.Name, managed)
+				o.Remedy += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", shell.Command(address(r)...), shell.Word(r.Name), shell.Word(managed))
 			}
 		case !s.exists:
 			o.Detail = append(o.Detail, name+": does not exist")

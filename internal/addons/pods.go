@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
+	"bastide/internal/shell"
 )
 
 // podsOf says what keeps the pods of a workload from running. It is empty if nothing is known.
@@ -41,7 +42,7 @@ func trouble(pods []core.Pod) string {
 			if w := c.State.Waiting; w != nil && w.Reason != "" && !slices.Contains(starting, w.Reason) {
 				text := fmt.Sprintf("%s in pod %s on %s: %s", c.Name, p.Name, p.Spec.NodeName, w.Reason)
 				if last := c.LastTerminationState.Terminated; last != nil {
-					text += fmt.Sprintf(": %s; its log: `kubectl --namespace %s logs %s --container %s --previous`", ending(last), p.Namespace, p.Name, c.Name)
+					text += fmt.Sprintf(": %s; its log: `kubectl --namespace %s logs %s --container %s --previous`", ending(last), shell.Word(p.Namespace), shell.Word(p.Name), shell.Word(c.Name))
 				}
 				return strings.ToValidUTF8(text, "")
 			}

@@ -234,10 +234,10 @@ func (r ref) String() string {
 }
 
 // address is how kubectl finds the kind and the namespace of an object.
-func address(r ref) string {
+func address(r ref) []string {
 	kind := strings.ToLower(r.Kind)
 	if r.Namespace != "" {
-		return "--namespace " + r.Namespace + " " + kind
+		return []string{"--namespace", r.Namespace, kind}
 	}
-	return kind
+	return []string{kind}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
+
+	"bastide/internal/shell"
 )
 
 // BackTo is the annotation of Cilium's DaemonSet that names the older version that it may go back to.
@@ -24,7 +26,7 @@ func Change(from, to, allowed string) (why, do string) {
 			"set addons.cilium.version to a version of the next minor version first"
 	case b.LessThan(a) && allowed != to:
 		return fmt.Sprintf("the cluster runs the newer version %s", a),
-			fmt.Sprintf("set addons.cilium.version to %s, or allow the older version: `kubectl --namespace kube-system annotate --overwrite daemonset cilium %s=%s`", a, BackTo, to)
+			fmt.Sprintf("set addons.cilium.version to %s, or allow the older version: `kubectl --namespace kube-system annotate --overwrite daemonset cilium %s=%s`", a, BackTo, shell.Word(to))
 	}
 	return "", ""
 }

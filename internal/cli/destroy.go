@@ -18,6 +18,7 @@ import (
 	"bastide/internal/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 
@@ -150,7 +151,7 @@ func dataFlags(data []string, name string) string {
 	if len(data) == 0 {
 		return ""
 	}
-	return " --delete-data " + strings.Join(data, ",") + " --confirm " + name
+	return " --delete-data " + shell.Word(strings.Join(data, ",")) + " --confirm " + shell.Word(name)
 }
 
 // showKept lists what stays, why, and how to delete it.

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/sim/program"
 )
 
@@ -74,7 +75,7 @@ func (a *app) credentialCommand(name, program string,
 		Long: `Write an admin's ` + name + `, which is secret, to a file or to standard output.
 It comes from the secrets bundle, so no node has to answer. In a private estate its
 addresses are private: use it inside the network, or run ` + program + ` with bastide door.`,
-		Example: "  bastide " + name + " envs/staging --out " + name,
+		Example: "  " + shell.Command("bastide", name, "envs/staging", "--out", name),
 		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s *session.Session) error {
 			text, err := get(s, ctx, life)
 			if err != nil {

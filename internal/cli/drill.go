@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/sim"
 	"bastide/internal/store"
 	"bastide/internal/ui"
@@ -51,7 +52,7 @@ func (a *app) drill(ctx context.Context, path string, f rehearseFlags) error {
 	}
 	var ok bool
 	if d.snapshot, ok = store.Choose(all, time.Time{}); !ok {
-		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd", "take one with `bastide etcd snapshot "+path+"`")
+		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd", "take one with `bastide etcd snapshot "+shell.Path(path)+"`")
 	}
 	if d.database, err = s.SnapshotFile(ctx, d.snapshot); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/tofu"
 )
 
@@ -63,9 +64,9 @@ func (a *app) exportTofu(ctx context.Context, s *session.Session, dir string) er
 %s
 To take the resources over, check that the plan only imports, then apply it:
 
-    tofu -chdir=%[3]s init
-    tofu -chdir=%[3]s plan
-    tofu -chdir=%[3]s apply`, c.Resources, s.Estate.Name, dir, c.Rest(s.Estate.Dir)),
+    tofu -chdir=%[5]s init
+    tofu -chdir=%[5]s plan
+    tofu -chdir=%[5]s apply`, c.Resources, s.Estate.Name, dir, c.Rest(s.Estate.Dir), shell.Path(dir)),
 		map[string]any{"folder": dir, "files": files, "resources": c.Resources, "omitted": c.Omitted})
 	return nil
 }

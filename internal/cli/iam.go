@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/iam"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // rights is the JSON output of iam.
@@ -52,7 +53,7 @@ bastide itself does not change IAM. This command only reads the file.`,
 			}
 			if len(needed) == 0 {
 				return outcome.Refuse("the estate needs no key for "+args[1], "the file does not use it",
-					"`bastide iam "+args[0]+"` lists the keys that it needs")
+					"`bastide iam "+shell.Path(args[0])+"` lists the keys that it needs")
 			}
 			if a.output != "json" {
 				_, err := io.WriteString(a.out, iam.Script(e, needed))

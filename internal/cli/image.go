@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/run"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 
@@ -115,7 +116,7 @@ func (b *building) flags() string {
 	if b.from == "" {
 		return ""
 	}
-	return " --from " + b.from
+	return " --from " + shell.Word(b.from)
 }
 
 func (a *app) imageCheckCommand() *cobra.Command {

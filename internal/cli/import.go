@@ -11,6 +11,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/run"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 
@@ -78,7 +79,7 @@ func (r *importOperation) propose(ctx context.Context, s *session.Session) (oper
 	r.last = i
 	flags := ""
 	for _, step := range slices.Sorted(maps.Keys(r.chosen)) {
-		flags += " --match " + step + "=" + r.chosen[step]
+		flags += " --match " + shell.Word(step+"="+r.chosen[step])
 	}
 	return operation.Proposal{
 		Title: "import " + s.Estate.Name, Plan: i.Plan(), Flags: flags,

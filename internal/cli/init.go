@@ -97,8 +97,8 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	for _, p := range doc.Placeholders {
 		fmt.Fprintf(out, "  %s\t%s\n", p.Path, p.Hint)
 	}
-	dir = shell.Word(dir)
-	doc.Next = []string{"bastide rehearse " + dir, "bastide iam " + dir, "bastide up " + dir}
+	env := shell.Path(dir)
+	doc.Next = []string{"bastide rehearse " + env, "bastide iam " + env, "bastide up " + env}
 	fmt.Fprintf(out, `
 next:
   %s	# try it in a simulated region, for free

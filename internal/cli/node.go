@@ -15,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/run"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 )
 
 func (a *app) nodeCommand() *cobra.Command {
@@ -78,7 +79,7 @@ func (a *app) errandCommand(cmd *cobra.Command, e session.Errand, question strin
 				}
 				p, err := s.PlanErrand(ctx, v, e, node)
 				return operation.Proposal{
-					Title: cmd.Name() + " " + node, Plan: p, Flags: " " + node,
+					Title: cmd.Name() + " " + node, Plan: p, Flags: " " + shell.Word(node),
 					Show:  func() { a.ui.Plan(p, nil) },
 					Ask:   a.asks(yes, fmt.Sprintf(question, node)),
 					Carry: func(ctx context.Context, report func(run.Event)) error { return s.Run(ctx, v, e, p, report) },
@@ -146,7 +147,7 @@ func (a *app) nodeCordonCommand(on bool) *cobra.Command {
 		Use:     verb + " ENV NODE",
 		Args:    oneNode,
 		Short:   short,
-		Example: "  bastide node " + verb + " envs/staging staging-web-2",
+		Example: "  bastide node " + shell.Word(verb) + " envs/staging staging-web-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s *session.Session) error {
 				err := s.Cordon(ctx, args[1], on)

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
 	"bastide/internal/report"
+	"bastide/internal/shell"
 	"bastide/internal/sim"
 	"bastide/internal/ui"
 )
@@ -336,14 +337,14 @@ func (r *rehearser) verdict(name string) ui.Verdict {
 // showAccess writes the exports for the region and prints how to use it. The commands name this
 // program as it was called, because it may not be in PATH.
 func (a *app) showAccess(s *rehearsal.Stage, access sim.Access) error {
-	if err := os.WriteFile(s.Script, []byte(sim.Exports(s.Environ(access))), 0o600); err != nil {
+	if err := os.WriteFile(s.Script, []byte(shell.Exports(s.Environ(access))), 0o600); err != nil {
 		return err
 	}
 	a.ui.Result("kept", fmt.Sprintf(`use it:    . %[1]s
            %[2]s door %[3]s -- kubectl get nodes -o wide
 look:      %[4]s/sim/
 delete it: %[2]s destroy %[3]s
-end:       %[2]s sim stop --dir %[5]s`, s.Script, os.Args[0], s.Env, access.URL, s.Region),
+end:       %[2]s sim stop --dir %[5]s`, shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL, shell.Path(s.Region)),
 		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})
 	return nil
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +15,7 @@ import (
 	"bastide/internal/quorum"
 	"bastide/internal/report"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 
@@ -41,7 +41,7 @@ func (a *app) beginReport(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 {
 		return outcome.Refuse("--report needs one environment", "a page shows one estate", "run the command for each, with a file of its own")
 	}
-	page := report.New(cmd.Name(), cmd.CommandPath()+" "+strings.Join(args, " "), Version, time.Now())
+	page := report.New(cmd.Name(), cmd.CommandPath()+" "+shell.Command(args...), Version, time.Now())
 	if err := page.Begin(a.reportFile); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/run"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/store"
 )
 
@@ -231,15 +232,15 @@ func (o *restore) flags() string {
 	flags := ""
 	switch {
 	case o.file != "":
-		flags = " --file " + o.file
+		flags = " --file " + shell.Word(o.file)
 	case !o.open: // a named snapshot would win over newer data
-		flags = " --snapshot " + o.name
+		flags = " --snapshot " + shell.Word(o.name)
 	}
 	if o.from == session.FromReplica {
-		flags += " --from " + o.from
+		flags += " --from " + shell.Word(o.from)
 	}
 	if o.typed != "" {
-		flags += " --confirm " + o.typed
+		flags += " --confirm " + shell.Word(o.typed)
 	}
 	return flags
 }

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/run"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
 )
@@ -26,7 +27,7 @@ const (
 
 // open opens the environment that a command names.
 func (a *app) open(path string, c session.Config) (*session.Session, error) {
-	c.Path, c.Command, c.UserAgent, c.LookupEnv = path, a.command+" "+path, "bastide/"+Version, os.LookupEnv
+	c.Path, c.Command, c.UserAgent, c.LookupEnv = path, a.command+" "+shell.Path(path), "bastide/"+Version, os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
 	c.Note = func(node, text string) {
 		if p := a.progress.Load(); p != nil {

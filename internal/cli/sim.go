@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 	"bastide/internal/sim"
 	"bastide/internal/sim/fault"
 	"bastide/internal/sim/metal"
@@ -133,7 +134,7 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 			"free the port or the folder, or name others with --listen and --dir")
 	}
 	a.ui.Result("region", fmt.Sprintf("simulated region at %s, %g times real speed\nclients: eval \"$(bastide sim env --dir %s)\"",
-		r.Access.URL, o.Speed, f.dir), r.Access.Public())
+		r.Access.URL, o.Speed, shell.Path(f.dir)), r.Access.Public())
 	return errors.Join(r.Wait(ctx), r.Close())
 }
 
@@ -268,7 +269,7 @@ func (a *app) simEnvCommand() *cobra.Command {
 				return outcome.Refuse("no simulated region runs in "+dir, fmt.Sprintf("its process %d has ended", access.PID),
 					"start one with bastide sim serve, or name the folder of another with --dir")
 			}
-			return a.ui.Reveal("exports", access.URL, sim.Exports(access.Shell()))
+			return a.ui.Reveal("exports", access.URL, shell.Exports(access.Shell()))
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "folder of the running region")

@@ -31,7 +31,7 @@ func (a *app) offerCharts(ctx context.Context, stage *rehearsal.Stage, e *estate
 	var out []ui.NotRehearsed
 	for _, s := range standIns {
 		out = append(out, ui.NotRehearsed{AddOn: s.AddOn, What: s.String(), Why: s.Why,
-			Do: "run `bastide render addons " + shell.Word(e.Dir) + "` where you can reach " + publisher(s.Chart) + " or a mirror in " + source.Variable +
+			Do: "run `bastide render addons " + shell.Path(e.Dir) + "` where you can reach " + publisher(s.Chart) + " or a mirror in " + source.Variable +
 				"; bring addons.lock and .charts here, then rehearse again"})
 	}
 	if len(out) > 0 {

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/talos"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
@@ -208,7 +209,7 @@ func nodesOf(st *session.Status, out *ui.Status) {
 				item.Kube, item.Note = "NotReady", strings.TrimSpace(item.Note+" "+k.Why)
 			case k.Pressure != "":
 				item.Kube, item.Note = "Ready,"+k.Pressure,
-					strings.TrimSpace(item.Note+" it takes no new pods; `kubectl describe node "+n.Name+"` shows its events")
+					strings.TrimSpace(item.Note+" it takes no new pods; `kubectl describe node "+shell.Word(n.Name)+"` shows its events")
 			}
 		}
 		item.OK = n.State == talos.Ours && n.Problem == "" && item.Kube == "Ready"

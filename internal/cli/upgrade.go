@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/shell"
 	"bastide/internal/talos"
 )
 
@@ -87,7 +88,7 @@ func (a *app) undo(edit estate.Edit, to string, because error) error {
 	if undone {
 		a.ui.Notice(edit.File + " has its old version again, because the upgrade changed nothing")
 		if a.resume != "" {
-			a.resume += " --to " + to
+			a.resume += " --to " + shell.Word(to)
 		}
 	}
 	return errors.Join(because, err)

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/shell"
 )
 
 type Op string
@@ -309,14 +310,14 @@ func sizeOf(spec blueprint.Spec) estate.Size {
 func replacing(s blueprint.Step, o Observed, c Change) string {
 	switch s.Kind {
 	case blueprint.KindMetalDisk:
-		return ": write the old value again, or run bastide up ENV --reinstall " + s.Node
+		return ": write the old value again, or run bastide up ENV --reinstall " + shell.Word(s.Node)
 	case blueprint.KindLoadBalancer:
 		if c.Attribute == "type" {
-			return fmt.Sprintf(": change it with scw lb lb migrate %s type=%s zone=%s, which may cut connections", o.CloudID, c.Want, o.Zone)
+			return fmt.Sprintf(": change it with scw lb lb migrate %s type=%s zone=%s, which may cut connections", shell.Word(o.CloudID), shell.Word(c.Want), shell.Word(o.Zone))
 		}
 	case blueprint.KindGateway, blueprint.KindGatewayNetwork, blueprint.KindGatewayIP:
 		if s.Kind == blueprint.KindGateway && c.Attribute == "type" {
-			return fmt.Sprintf(": change it with scw vpc-gw gateway upgrade-v2 %s type=%s zone=%s, which interrupts all traffic through it", o.CloudID, c.Want, o.Zone)
+			return fmt.Sprintf(": change it with scw vpc-gw gateway upgrade-v2 %s type=%s zone=%s, which interrupts all traffic through it", shell.Word(o.CloudID), shell.Word(c.Want), shell.Word(o.Zone))
 		}
 		return ": with another one every node loses its way out until it renews its lease or reboots"
 	}

@@ -26,6 +26,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/iam"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 	"bastide/internal/sim"
 	"bastide/internal/vault"
 )
@@ -125,7 +126,7 @@ func (s *Stage) clear() error {
 	}
 	if a, err := sim.ReadAccess(s.Region); err == nil && a.Alive() {
 		return outcome.Refuse("a rehearsal is still running in "+s.Dir, fmt.Sprintf("its region runs as process %d", a.PID),
-			"stop it with bastide sim stop --dir "+s.Region)
+			"stop it with bastide sim stop --dir "+shell.Path(s.Region))
 	}
 	return os.RemoveAll(s.Dir)
 }

@@ -6,6 +6,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/price"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 )
@@ -97,12 +98,12 @@ func (c *Cloud) allowed(removals []Removal) error {
 			class := r.Item.Kind.Data()
 			if r.Item.Kind == blueprint.KindMetalServer {
 				return outcome.Refuse("cannot delete the whole estate "+c.estate.Name, fmt.Sprintf("the server %s is protected", r.Item.Name),
-					fmt.Sprintf("if it may go: scw baremetal server update %s protected=false zone=%s", r.Item.CloudID, r.Item.Zone))
+					fmt.Sprintf("if it may go: scw baremetal server update %s protected=false zone=%s", shell.Word(r.Item.CloudID), shell.Word(r.Item.Zone)))
 			}
 			return outcome.Refuse(fmt.Sprintf("cannot delete the estate %s with its data of the class %s", c.estate.Name, class),
 				fmt.Sprintf("the secret %s is protected", r.Item.Name),
 				fmt.Sprintf("remove the protection (%s, or scw secret secret unprotect %s region=%s), or remove %s from --delete-data", how,
-					r.Item.CloudID, c.Region, class))
+					shell.Word(r.Item.CloudID), shell.Word(c.Region), class))
 		}
 	}
 	return nil

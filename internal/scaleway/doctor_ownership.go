@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 )
 
 // ownership asks whose things are: what carries the estate's mark without a
@@ -208,7 +209,7 @@ func (p *Premises) ofCluster(kind blueprint.Kind) []Finding {
 		}
 		fix := "bastide destroy ENV"
 		if class := kind.Data(); class != "" {
-			fix += fmt.Sprintf(" --delete-data %s", class)
+			fix += fmt.Sprintf(" --delete-data %s", shell.Word(class))
 		}
 		out = append(out, Finding{called(string(kind), it.Name, it.CloudID, it.Zone), "the estate's cluster created it, and the cluster is gone",
 			"if you do not need it: " + fix})

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 )
@@ -61,7 +62,7 @@ func openPorts(p *Premises, _ *blueprint.Graph) []Finding {
 		if name, estates := ours[r.GatewayID]; estates {
 			out = append(out, Finding{fmt.Sprintf("port %d of the gateway %s (%s) in %s", r.PublicPort, name, r.ID, r.Zone),
 				fmt.Sprintf("it opens %s port %d to everybody: a port mapping has no source filter", r.PrivateIP, r.PrivatePort),
-				fmt.Sprintf("if you do not need it: scw vpc-gw pat-rule delete-v2 %s zone=%s", r.ID, r.Zone)})
+				fmt.Sprintf("if you do not need it: scw vpc-gw pat-rule delete-v2 %s zone=%s", shell.Word(r.ID), shell.Word(r.Zone))})
 		}
 	}
 	return out
@@ -97,7 +98,7 @@ func publicNodes(p *Premises, _ *blueprint.Graph) []Finding {
 		ip := s.PublicIPs[0]
 		out = append(out, Finding{called("server", s.Name, s.ID, string(s.Zone)),
 			fmt.Sprintf("it has the public address %s, and the estate is private", ip.Address),
-			fmt.Sprintf("scw instance ip detach %s zone=%s", ip.ID, s.Zone)})
+			fmt.Sprintf("scw instance ip detach %s zone=%s", shell.Word(ip.ID), shell.Word(s.Zone))})
 	}
 	return out
 }
@@ -143,7 +144,7 @@ func sharedMachines(p *Premises, _ *blueprint.Graph) []Finding {
 	for _, names := range on {
 		if slices.Sort(names); len(names) > 1 {
 			out = append(out, Finding{"control plane nodes " + strings.Join(names, " and "), "they run on one machine of Scaleway, so its failure stops them together",
-				"bastide node replace ENV " + names[len(names)-1]})
+				"bastide node replace ENV " + shell.Word(names[len(names)-1])})
 		}
 	}
 	slices.SortFunc(out, func(a, b Finding) int { return strings.Compare(a.What, b.What) })

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -43,7 +44,7 @@ func unusedInstanceIPs(p *Premises, _ *blueprint.Graph) []Finding {
 		return v.Server == nil && !ofSomeEstate(v.Tags),
 			Finding{called("flexible address", addressText(v.Address.String(), v.Prefix.String()), v.ID, string(v.Zone)),
 				"you pay for it, and it belongs to no server",
-				fmt.Sprintf("if you do not need it: scw instance ip delete %s zone=%s", v.ID, v.Zone)}
+				fmt.Sprintf("if you do not need it: scw instance ip delete %s zone=%s", shell.Word(v.ID), shell.Word(v.Zone))}
 	})
 }
 
@@ -67,7 +68,7 @@ func unusedBalancerIPs(p *Premises, _ *blueprint.Graph) []Finding {
 	return each(p.balancerIPs, func(v *lb.IP) (bool, Finding) {
 		return orZero(v.LBID) == "" && !ofSomeEstate(v.Tags),
 			Finding{called("load balancer address", v.IPAddress, v.ID, string(v.Zone)), "you pay for it, and it belongs to no load balancer",
-				fmt.Sprintf("if you do not need it: scw lb ip delete %s zone=%s", v.ID, v.Zone)}
+				fmt.Sprintf("if you do not need it: scw lb ip delete %s zone=%s", shell.Word(v.ID), shell.Word(v.Zone))}
 	})
 }
 

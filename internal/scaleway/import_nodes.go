@@ -11,6 +11,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
@@ -73,7 +74,7 @@ func (m *matcher) noServer(n estate.Node) error {
 func (m *matcher) checkServer(ctx context.Context, s *instance.Server) error {
 	if s.State != running {
 		return outcome.Refuse(fmt.Sprintf("the server %s is %s", s.Name, s.State), "import reads each node before it takes anything",
-			fmt.Sprintf("start it: scw instance server start %s zone=%s --wait", s.ID, s.Zone))
+			fmt.Sprintf("start it: scw instance server start %s zone=%s --wait", shell.Word(s.ID), shell.Word(s.Zone)))
 	}
 	err := m.in(s.Zone).checkUserData(ctx, s.Name, s.ID)
 	if has, ok := err.(*outcome.Error); ok && has.Code == outcome.Failed {

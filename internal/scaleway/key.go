@@ -16,6 +16,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 	"bastide/internal/vault"
 )
 
@@ -134,11 +135,12 @@ func (c *Cloud) KeysLeft(ctx context.Context) []string {
 
 func (c *Cloud) noKey(program, name, id, why string) error {
 	if program != estate.ArgoCDName {
-		return outcome.Refuse("the add-on "+program+" has no API key", why, "run the commands that `bastide iam ENV "+program+"` prints")
+		return outcome.Refuse("the add-on "+program+" has no API key", why, "run the commands that `bastide iam ENV "+shell.Word(program)+"` prints")
 	}
+	quotedID := shell.Word(id)
 	if id == "" {
-		id = fmt.Sprintf("$(scw secret secret create name=%s project-id=%s region=%s -o template='{{ .ID }}')", name, c.estate.Scaleway.Project, c.Region)
+		quotedID = fmt.Sprintf("$(scw secret secret create name=%s project-id=%s region=%s -o template='{{ .ID }}')", shell.Word(name), shell.Word(c.estate.Scaleway.Project), shell.Word(c.Region))
 	}
 	return outcome.Refuse("Argo CD cannot open its repository", why,
-		fmt.Sprintf("write %s to FILE, then run `scw secret version create %s region=%s data=@FILE`", c.form(program), id, c.Region))
+		fmt.Sprintf("write %s to FILE, then run `scw secret version create %s region=%s data=@FILE`", c.form(program), quotedID, shell.Word(c.Region)))
 }

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
@@ -80,7 +81,7 @@ func (c *Cloud) remove(ctx context.Context, it Item) error {
 // removal is how a person removes one thing.
 func (c *Cloud) removal(kind blueprint.Kind, id, zone string) string {
 	command := cmp.Or(handlers[kind].command, "remove it in the Scaleway console")
-	return strings.NewReplacer("ID", id, "PLACE", cmp.Or(zone, string(c.Region))).Replace(command)
+	return strings.NewReplacer("ID", shell.Word(id), "PLACE", shell.Word(cmp.Or(zone, string(c.Region)))).Replace(command)
 }
 
 // applying makes a handler's apply of one that takes the kind's own spec.

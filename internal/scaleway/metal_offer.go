@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/price"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -45,7 +46,7 @@ func (c *Cloud) offer(ctx context.Context, want blueprint.MetalServer) (*baremet
 	})
 	if i < 0 {
 		return nil, outcome.Refuse(what, fmt.Sprintf("%s does not offer the type %s with %s billing", c.Zone, want.Type, want.Billing),
-			fmt.Sprintf("choose another type, billing or zone in the file; see: scw baremetal offer list subscription-period=%s zone=%s", want.Billing, c.Zone))
+			fmt.Sprintf("choose another type, billing or zone in the file; see: scw baremetal offer list subscription-period=%s zone=%s", shell.Word(want.Billing), shell.Word(c.Zone)))
 	}
 	o := all[i]
 	if !o.Enable || o.Stock == baremetal.OfferStockEmpty {

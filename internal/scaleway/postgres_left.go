@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 )
@@ -38,7 +39,7 @@ func (r *reader) leftDatabases(i *postgresFound, step string) {
 			CloudID: i.ID + "/databases/" + d.Name,
 			Settled: true, Created: orZero(i.CreatedAt), Spec: blueprint.PostgresDatabase{Postgres: step}, on: i.ID, left: leftover{why,
 				fmt.Sprintf("add it to services.postgres.databases, or delete it with its data: "+
-					"scw rdb database delete instance-id=%s name=%s region=%s", i.ID, d.Name, i.Region)}})
+					"scw rdb database delete instance-id=%s name=%s region=%s", shell.Word(i.ID), shell.Word(d.Name), shell.Word(i.Region))}})
 	}
 }
 
@@ -66,15 +67,15 @@ func (r *reader) leftUser(i *postgresFound, name string) leftover {
 			continue
 		}
 		may = append(may, fmt.Sprintf("%s (%s)", v.DatabaseName, v.Permission))
-		fix = append(fix, fmt.Sprintf("scw rdb privilege set instance-id=%s database-name=%s user-name=%s permission=none region=%s", i.ID,
-			v.DatabaseName, name, i.Region))
+		fix = append(fix, fmt.Sprintf("scw rdb privilege set instance-id=%s database-name=%s user-name=%s permission=none region=%s", shell.Word(i.ID),
+			shell.Word(v.DatabaseName), shell.Word(name), shell.Word(i.Region)))
 	}
 	slices.Sort(may)
 	why := "it is not in the file; it can still log in"
 	if len(may) > 0 {
 		why += ", and use " + strings.Join(may, " and ")
 	}
-	fix = append(fix, fmt.Sprintf("scw rdb user delete instance-id=%s name=%s region=%s", i.ID, name, i.Region))
+	fix = append(fix, fmt.Sprintf("scw rdb user delete instance-id=%s name=%s region=%s", shell.Word(i.ID), shell.Word(name), shell.Word(i.Region)))
 	return leftover{why, strings.Join(fix, " && ")}
 }
 
@@ -85,7 +86,7 @@ func (r *reader) leftPassword(step, id string) leftover {
 		return leftover{}
 	}
 	return leftover{"it holds the password of " + user + ", who is not in the file",
-		fmt.Sprintf("when that user is gone: scw secret secret delete %s region=%s", id, r.Region)}
+		fmt.Sprintf("when that user is gone: scw secret secret delete %s region=%s", shell.Word(id), shell.Word(r.Region))}
 }
 
 // names says whether the file names a user of the database.

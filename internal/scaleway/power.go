@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -128,7 +129,7 @@ func (c *Cloud) checkUserData(ctx context.Context, name, id string) error {
 	return outcome.Fail(fmt.Sprintf("the server %s was not started", name),
 		fmt.Sprintf("it has %d bytes of cloud-init user data that bastide did not write, and Talos would use them as its configuration",
 			len(content)),
-		fmt.Sprintf("remove them: scw instance user-data delete server-id=%s key=cloud-init zone=%s", id, c.Zone))
+		fmt.Sprintf("remove them: scw instance user-data delete server-id=%s key=cloud-init zone=%s", shell.Word(id), shell.Word(c.Zone)))
 }
 
 // powerSpec is a server's power in the blueprint's terms: what it is, or is on

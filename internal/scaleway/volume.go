@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
@@ -224,7 +225,7 @@ func unreadable(v *block.Volume) string {
 		return ""
 	}
 	return "it is encrypted, and only the server that it was taken from can read it; if that server is gone, delete the volume with " +
-		fmt.Sprintf("`scw block volume delete %s zone=%s`", v.ID, v.Zone)
+		fmt.Sprintf("`scw block volume delete %s zone=%s`", shell.Word(v.ID), shell.Word(v.Zone))
 }
 
 func volumeVerdict(v *block.Volume) api.Verdict {

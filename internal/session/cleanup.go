@@ -78,6 +78,7 @@ func (s *Session) services(ctx context.Context, inv *scaleway.Inventory) ([]addo
 // wholeCluster connects to the cluster by the whole file.
 func (s *Session) wholeCluster(ctx context.Context, inv *scaleway.Inventory) (*talos.Cluster, error) {
 	c := s.config
+	c.Path = s.given
 	c.Need, c.Writes, c.Notice = estate.Layout, false, func(string) {} // the file's warnings do not matter now
 	whole, err := Open(c)
 	if err != nil {

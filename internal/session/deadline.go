@@ -15,7 +15,7 @@ import (
 // Deadline decides until when the estate exists, before up changes it. later reports whether an existing
 // deadline has to change. An estate without a deadline never gets one.
 func (s *Session) Deadline(v *Survey) (later bool, err error) {
-	have, name, path := v.Inventory.Expires, s.Estate.Name, s.config.Path
+	have, name, env := v.Inventory.Expires, s.Estate.Name, s.config.Path
 	begun := v.Inventory.HasServers()
 	for step := range v.Live.Steps {
 		begun = begun || scaleway.IsRoot(name, step)
@@ -23,7 +23,7 @@ func (s *Session) Deadline(v *Survey) (later bool, err error) {
 	switch {
 	case s.config.TTL == 0 && !have.IsZero() && time.Now().After(have):
 		return false, outcome.Refuse(name+" expired on "+have.Local().Format(time.DateTime), "`bastide destroy --expired` can delete it at any time",
-			fmt.Sprintf("keep it with bastide up %s --ttl 4h, or delete it with bastide destroy %[1]s", path))
+			fmt.Sprintf("keep it with bastide up %s --ttl 4h, or delete it with bastide destroy %[1]s", env))
 	case s.config.TTL == 0:
 		return false, nil
 	case begun && have.IsZero():

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/rescue"
 	"bastide/internal/run"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -72,13 +73,13 @@ func (s *Session) metalNodes() (names []string) {
 func (s *Session) Flags() string {
 	out := ""
 	if len(s.config.Reinstall) > 0 {
-		out += " --reinstall " + strings.Join(s.config.Reinstall, ",")
+		out += " --reinstall " + shell.Word(strings.Join(s.config.Reinstall, ","))
 	}
 	if len(s.config.SkipChecks) > 0 {
-		out += " --skip-check " + strings.Join(s.config.SkipChecks, ",")
+		out += " --skip-check " + shell.Word(strings.Join(s.config.SkipChecks, ","))
 	}
 	if len(s.config.Replace) > 0 {
-		out += " " + strings.Join(s.config.Replace, " ")
+		out += " " + shell.Command(s.config.Replace...)
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/scaleway"
+	"bastide/internal/shell"
 )
 
 // Expiry is a credential that expires, and how to renew it.
@@ -34,22 +35,22 @@ func (s *Session) Expiries(ctx context.Context) []Expiry {
 			out = append(out, Expiry{what, at, early, renew})
 		}
 	}
-	path := s.config.Path
+	env := s.config.Path
 	s.keys.Range(func(program, key any) bool {
 		add("API key of "+program.(string), key.(scaleway.Key).Expires, 30*day,
-			"run `bastide iam "+path+" "+program.(string)+" | sh`, then `bastide up "+path+"`")
+			"run `bastide iam "+env+" "+shell.Word(program.(string))+" | sh`, then `bastide up "+env+"`")
 		return true
 	})
 	access, at := s.cloud.OwnKey(ctx)
-	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+path+" bastide`")
+	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide`")
 	if s.bundle != nil {
 		replaced, kept := s.bundle.Expires()
-		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+path+"`")
+		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")
 		add("the certificate authority of etcd", kept, 365*day, "this version of bastide cannot renew it")
 		for _, kind := range []string{"kubeconfig", "talosconfig"} {
 			for _, file := range filepath.SplitList(s.getenv(strings.ToUpper(kind))) {
 				if text, err := os.ReadFile(file); err == nil {
-					add(file, s.bundle.Expiry(text), 30*day, "run `bastide "+kind+" "+path+" --out "+file+"`")
+					add(file, s.bundle.Expiry(text), 30*day, "run `bastide "+kind+" "+env+" --out "+shell.Word(file)+"`")
 				}
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // between is the time between two looks at what Argo CD has applied.
@@ -51,5 +52,5 @@ func (s *Session) AwaitArgoCD(ctx context.Context, name string, limit time.Durat
 	}
 	most := g.Missing[:min(len(g.Missing), 8)]
 	return nil, outcome.Refuse(fmt.Sprintf("Argo CD does not apply %d fields of %s", len(g.Missing), name), strings.Join(most, "; "),
-		"commit what `bastide render addons "+s.config.Path+" "+name+" --without-secrets` prints, and sync it with ServerSideApply=true")
+		"commit what `bastide render addons "+s.config.Path+" "+shell.Word(name)+" --without-secrets` prints, and sync it with ServerSideApply=true")
 }

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/run"
 	"bastide/internal/scaleway"
+	"bastide/internal/shell"
 )
 
 // Import is what the estate would take over, and what up would find afterwards.
@@ -58,7 +59,7 @@ func (s *Session) PlanImport(ctx context.Context, chosen map[string]string) (i I
 	if v != nil && errors.Is(v.shut, door.ErrNotAccepted) { // the usual advice is up, which would create a second estate
 		gateway, zone, _ := v.Inventory.Gateway()
 		return i, outcome.Refuse("cannot reach the nodes", "the bastion accepted none of your SSH keys",
-			fmt.Sprintf("add your key to the project, run `scw vpc-gw gateway refresh-ssh-keys-v2 %s zone=%s`, and %s", gateway, zone, ownKey))
+			fmt.Sprintf("add your key to the project, run `scw vpc-gw gateway refresh-ssh-keys-v2 %s zone=%s`, and %s", shell.Word(gateway), shell.Word(zone), ownKey))
 	}
 	if err != nil {
 		return i, err

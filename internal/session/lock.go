@@ -38,7 +38,7 @@ func (s *Session) Command() string { return s.config.Command }
 // UnlockCommand removes the lock, once the lock's ID is added.
 func (s *Session) UnlockCommand() string { return "bastide unlock " + s.config.Path }
 
-// Path is how the user calls the environment.
+// Path is how the user calls the environment, quoted for a command. It is not the name of a file.
 func (s *Session) Path() string { return s.config.Path }
 
 // RestoreCommand brings the cluster back from its newest snapshot.

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/run"
+	"bastide/internal/shell"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 )
@@ -158,7 +159,7 @@ func (s *Session) Replaceable(ctx context.Context, v *Survey) error {
 	}
 	if len(silent) > 0 && v.HasQuorum(ctx) {
 		return outcome.CannotTell("nothing was deleted", "other nodes do not answer: "+strings.Join(silent, ", "),
-			"if they are broken, replace them too: bastide node replace "+s.config.Path+" "+strings.Join(slices.Concat(s.config.Replace, silent), " "))
+			"if they are broken, replace them too: bastide node replace "+s.config.Path+" "+shell.Command(slices.Concat(s.config.Replace, silent)...))
 	}
 	if err := run.Blocked(p); err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/quorum"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/shell"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/vault"
@@ -25,7 +26,7 @@ import (
 
 // Config names the environment and says how to reach the user.
 type Config struct {
-	Path      string      // ENV: the folder of estate.yaml, or the file itself
+	Path      string      // ENV: the folder of estate.yaml, or the file itself; Open quotes it for commands
 	Need      estate.Need // how much of the file the command needs
 	LookupEnv func(string) (string, bool)
 	UserAgent string
@@ -78,6 +79,7 @@ type Session struct {
 	Estate *estate.Estate
 
 	config Config
+	given  string // ENV without quotes
 	cloud  *scaleway.Cloud
 	bundle *vault.Bundle
 	kept   *store.Store
@@ -121,7 +123,8 @@ func Open(c Config) (*Session, error) {
 			c.Notice(w.Error())
 		}
 	}
-	s := &Session{Estate: e, config: c, replacing: c.Replace}
+	s := &Session{Estate: e, config: c, given: c.Path, replacing: c.Replace}
+	s.config.Path = shell.Path(c.Path)
 	s.image = s.imageLayer()
 	return s, nil
 }

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/run"
 	"bastide/internal/scaleway"
+	"bastide/internal/shell"
 	"bastide/internal/talos"
 	"bastide/internal/vault"
 )
@@ -131,7 +132,7 @@ func (s *Session) moves() []string {
 	for _, n := range s.Estate.Nodes() {
 		if n.NextType != "" {
 			out = append(out, fmt.Sprintf("%s stays a %s, because its disk cannot boot on the processor of a %s; to change it: bastide node replace %s %s",
-				n.Name, n.Type, n.NextType, s.config.Path, n.Name))
+				n.Name, n.Type, n.NextType, s.config.Path, shell.Word(n.Name)))
 		}
 		switch {
 		case n.MovesTo == "":
@@ -140,7 +141,7 @@ func (s *Session) moves() []string {
 				n.Name, n.Zone, n.MovesTo))
 		default:
 			out = append(out, fmt.Sprintf("%s is in %s, and the file puts it into %s; to move it: bastide node replace %s %s",
-				n.Name, n.Zone, n.MovesTo, s.config.Path, n.Name))
+				n.Name, n.Zone, n.MovesTo, s.config.Path, shell.Word(n.Name)))
 		}
 	}
 	return out

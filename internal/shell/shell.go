@@ -10,11 +10,21 @@ import (
 var plain = regexp.MustCompile(`^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+=:,./-]*$`)
 
 // Word returns text as one argument of a command in a POSIX shell.
-func Word(text string) string {
-	if plain.MatchString(text) {
-		return text
+func Word[T ~string](text T) string {
+	if plain.MatchString(string(text)) {
+		return string(text)
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return quote(string(text))
+}
+
+func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+// Path returns the name of a file as one argument that no program takes for a flag.
+func Path(name string) string {
+	if strings.HasPrefix(name, "-") {
+		name = "./" + name
+	}
+	return Word(name)
 }
 
 // Command returns a command line that passes exactly these words.
@@ -24,4 +34,17 @@ func Command(words ...string) string {
 		quoted[i] = Word(word)
 	}
 	return strings.Join(quoted, " ")
+}
+
+// Exports returns commands that export each NAME=VALUE, and unset each NAME without a value.
+func Exports(environ []string) string {
+	var b strings.Builder
+	for _, entry := range environ {
+		if name, value, set := strings.Cut(entry, "="); set {
+			b.WriteString("export " + Word(name) + "=" + quote(value) + "\n")
+		} else {
+			b.WriteString("unset " + Word(name) + "\n")
+		}
+	}
+	return b.String()
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 )
 
@@ -100,20 +99,6 @@ func (a Access) Shell() []string {
 		"SSL_CERT_FILE="+a.Roots, "CURL_CA_BUNDLE="+a.Roots, "REQUESTS_CA_BUNDLE="+a.Roots,
 		"AWS_CA_BUNDLE", // the OpenTofu provider's S3 client does not start with it
 	)
-}
-
-// Exports writes an environment as lines for a shell to read.
-func Exports(environ []string) string {
-	var b strings.Builder
-	for _, kv := range environ {
-		k, v, set := strings.Cut(kv, "=")
-		if !set {
-			fmt.Fprintf(&b, "unset %s\n", k)
-			continue
-		}
-		fmt.Fprintf(&b, "export %s='%s'\n", k, strings.ReplaceAll(v, "'", `'\''`))
-	}
-	return b.String()
 }
 
 // Alive says whether the region's process exists.

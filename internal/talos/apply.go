@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -254,5 +255,5 @@ func (m *machineStep) expired(after time.Duration) error {
 
 // writeAgain is what helps a server of Elastic Metal that boots something else.
 func (m *machineStep) writeAgain() string {
-	return fmt.Sprintf("write it again: bastide up %s --reinstall %s", m.c.path, m.node.Name)
+	return fmt.Sprintf("write it again: bastide up %s --reinstall %s", m.c.path, shell.Word(m.node.Name))
 }

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/quorum"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
@@ -192,7 +194,7 @@ var errStop = errors.New("stop")
 // talosctl is a command for one node. Without -n, talosctl would restart all control plane nodes
 // at once.
 func (c *Cluster) talosctl(node, what string) string {
-	return fmt.Sprintf("`talosctl -n %s %s`", c.at().Nodes[node], what)
+	return fmt.Sprintf("`talosctl -n %s %s`", c.at().Nodes[node], shell.Command(strings.Fields(what)...))
 }
 
 // until calls look again and again, with growing pauses, until look returns errStop or another

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // Removing a node begins with cordoning it. A killed run leaves it cordoned, and the file may
@@ -92,7 +93,7 @@ func (c *Cluster) cordoned(nodes []KubernetesNode, env string) []string {
 	for _, k := range nodes {
 		if _, asked := c.node(k.Name); asked && !k.Schedulable && !k.cordonedHere() {
 			out = append(out, fmt.Sprintf("%s takes no new pods: %s cordoned it. To undo that: bastide node uncordon %s %[1]s",
-				k.Name, k.Cordoner(), env))
+				shell.Word(k.Name), k.Cordoner(), env))
 		}
 	}
 	return out

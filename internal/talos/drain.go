@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // Drain cordons a node and evicts its pods, as PodDisruptionBudgets allow. If that fails, the
@@ -50,7 +51,7 @@ func (c *Cluster) empty(ctx context.Context, api *kube.Client, k KubernetesNode,
 	if err == nil {
 		return nil
 	}
-	state := fmt.Sprintf("%s still takes no new pods; to undo that, run `bastide node uncordon %s %s`", node, c.path, node)
+	state := fmt.Sprintf("%s still takes no new pods; to undo that, run `bastide node uncordon %s %s`", node, c.path, shell.Word(node))
 	if k.Schedulable || k.cordonedHere() {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.limits.Call)
 		defer cancel()
@@ -176,7 +177,7 @@ func (d *draining) expired(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node, after), "the Kubernetes API did not answer",
 			"run `bastide up` again").Because(d.last)
 	}
-	do := "look at it with `kubectl describe pod -n " + d.left[0].Namespace + " " + d.left[0].Name + "`, then run `bastide up` again"
+	do := "look at it with `kubectl describe pod -n " + shell.Word(d.left[0].Namespace) + " " + shell.Word(d.left[0].Name) + "`, then run `bastide up` again"
 	if len(d.refused) > 0 {
 		do = "give the application more replicas or change the budget (`kubectl get poddisruptionbudgets -A`), then run `bastide up` again"
 	}
@@ -208,7 +209,7 @@ func (c *Cluster) Forget(ctx context.Context, node string, gone bool, say func(t
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after),
 			"its kubelet may still be running, on a server without the estate's tags",
-			"look at it with `kubectl describe node "+node+"`, then run `bastide up` again")
+			"look at it with `kubectl describe node "+shell.Word(node)+"`, then run `bastide up` again")
 	})
 	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // plainDisks names the nodes that are older than diskEncryption in the file: it is for new disks only.
@@ -63,7 +64,7 @@ func (c *Cluster) lockedDisk(n estate.Node) string {
 	if !c.estate.Talos.DiskEncryption || n.Metal != nil {
 		return ""
 	}
-	return fmt.Sprintf("if it is broken, or its server is not the one that encrypted its disks, replace it: bastide node replace %s %s", c.path, n.Name)
+	return fmt.Sprintf("if it is broken, or its server is not the one that encrypted its disks, replace it: bastide node replace %s %s", c.path, shell.Word(n.Name))
 }
 
 // sameUUID compares UUIDs. Some firmware writes the bytes of the first three groups in reverse order.

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // attempt is what bastide notes on a Kubernetes node before Talos's installer runs there. The
@@ -53,7 +54,7 @@ func (u *upgrade) annotate(ctx context.Context, value any) error {
 // tryAgain is what to do after a failed boot. bastide does not repeat such an upgrade by itself.
 func (c *Cluster) tryAgain(node string) string {
 	return fmt.Sprintf("correct talos.version or talos.extensions in the file, or allow another attempt with `bastide door %s -- kubectl annotate node %s %s-`",
-		c.path, node, attempted)
+		c.path, shell.Word(node), attempted)
 }
 
 // inSystem is where Talos keeps its own images.

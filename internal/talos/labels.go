@@ -17,6 +17,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -182,7 +183,7 @@ func (c *Cluster) foreignLabels(nodes []KubernetesNode, env string) []string {
 		for _, f := range c.relabelling(k).foreign {
 			out = append(out,
 				fmt.Sprintf("%s has the %s, which bastide did not set; the file says %s. To use the value in the file, run this command, then `bastide up`: bastide door %s -- kubectl %s node %s %s-",
-					k.Name, shown(f.kind, f.key, f.have), shown(f.kind, f.key, f.want), env, f.kind, k.Name, f.key))
+					k.Name, shown(f.kind, f.key, f.have), shown(f.kind, f.key, f.want), env, shell.Word(f.kind), shell.Word(k.Name), shell.Word(f.key)))
 		}
 	}
 	return out

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -41,7 +42,7 @@ func (r release) renew(ctx context.Context) error {
 	for _, o := range objects {
 		if err := r.renewOne(ctx, api, o); err != nil {
 			return outcome.Fail(fmt.Sprintf("%s %s does not have its new version", o.GetKind(), o.GetName()), "",
-				fmt.Sprintf("look at it with `kubectl describe -n kube-system %s %s`, then", strings.ToLower(o.GetKind()), o.GetName())+" run `bastide upgrade` again").Because(err)
+				fmt.Sprintf("look at it with `kubectl describe -n kube-system %s %s`, then", shell.Word(strings.ToLower(o.GetKind())), shell.Word(o.GetName()))+" run `bastide upgrade` again").Because(err)
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 )
 
 // outside says whether a node on Elastic Metal is out of the private network. Scaleway may have given it another
@@ -15,7 +16,7 @@ func (c *Cluster) outside(cloud plan.Live, n estate.Node) bool {
 
 // lostVLAN is what to do about such a node.
 func (c *Cluster) lostVLAN(n estate.Node) string {
-	return "write its disk again, which deletes all data on the node: `bastide up " + c.path + " --reinstall " + n.Name + "`"
+	return "write its disk again, which deletes all data on the node: `bastide up " + c.path + " --reinstall " + shell.Word(n.Name) + "`"
 }
 
 // metalRuns says whether a node on Elastic Metal has booted Talos. off says that the server is stopped.

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -138,7 +139,7 @@ func unread(sights []sight) error {
 func (c *Cluster) stranger(n estate.Node, seen contact) error {
 	do := "check that you named the right environment and have its newest secrets bundle: replacing the certificate authorities changes it; nothing was changed"
 	if n.Metal != nil {
-		do += fmt.Sprintf("; if a stranger configured this server, write its disk again: bastide up %s --reinstall %s", c.path, n.Name)
+		do += fmt.Sprintf("; if a stranger configured this server, write its disk again: bastide up %s --reinstall %s", c.path, shell.Word(n.Name))
 	}
 	return outcome.Refuse(fmt.Sprintf("%s belongs to another cluster", n.Name),
 		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.fingerprint, c.bundle.Fingerprint()), do).Because(ErrStranger)

@@ -9,6 +9,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -128,7 +129,7 @@ func (c *Cluster) vacate(ctx context.Context, n estate.Node, say func(text strin
 	if n.Role == estate.RoleControlPlane && !k.Schedulable && !k.cordonedHere() {
 		api.Close()
 		return nil, outcome.Refuse(k.Name+" is not rebooted: "+k.Cordoner()+" cordoned it", "bastide could not tell when it is healthy again",
-			fmt.Sprintf("run bastide node uncordon %s %s first", c.path, k.Name))
+			fmt.Sprintf("run bastide node uncordon %s %s first", c.path, shell.Word(k.Name)))
 	}
 	if err := c.empty(ctx, api, k, say); err != nil {
 		api.Close()

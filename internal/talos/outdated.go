@@ -15,6 +15,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -68,7 +69,7 @@ func (c *Cluster) growth(seen Seen, env string) []string {
 		}
 		out = append(out,
 			fmt.Sprintf("%s uses %d GB of its disk of %d GB, and takes the rest at its next reboot: bastide node reboot %s %[1]s",
-				s.node.Name, s.runs.ephemeral/1e9, size/1e9, env))
+				shell.Word(s.node.Name), s.runs.ephemeral/1e9, size/1e9, env))
 	}
 	return out
 }
@@ -169,7 +170,7 @@ func count(n int, what string) string {
 }
 
 func upgradeCommand(env, address string, t estate.Talos) string {
-	return fmt.Sprintf("bastide door %s -- talosctl upgrade -n %s --image %s", env, address, config.Installer(t))
+	return fmt.Sprintf("bastide door %s -- talosctl upgrade -n %s --image %s", env, shell.Word(address), shell.Word(config.Installer(t)))
 }
 
 // takesBack says whether the file asks for an earlier minor version of Talos than a node runs.

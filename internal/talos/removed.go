@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/quorum"
+	"bastide/internal/shell"
 )
 
 // observeRemoved adds what Kubernetes knows of nodes that left the file: what their pods lose, and
@@ -79,7 +80,7 @@ func losses(pods []pod) (detail []string, refused, remedy string) {
 	if len(alone) > 0 {
 		namespace, name, _ := strings.Cut(alone[0], "/")
 		refused = "no controller would start " + strings.Join(alone, ", ") + " on another node"
-		remedy = fmt.Sprintf("delete it if you do not need it, with `kubectl delete pod -n %s %s`, or keep the node", namespace, name)
+		remedy = fmt.Sprintf("delete it if you do not need it, with `kubectl delete pod -n %s %s`, or keep the node", shell.Word(namespace), shell.Word(name))
 	}
 	return detail, refused, remedy
 }

@@ -3,6 +3,8 @@ package talos
 import (
 	"context"
 	"fmt"
+
+	"bastide/internal/shell"
 )
 
 // Trouble is something in a cluster that will hurt later, why, and the command that puts it right.
@@ -40,7 +42,7 @@ func (c *Cluster) StuckBudgets(ctx context.Context) ([]Trouble, error) {
 	for _, b := range budgets {
 		out = append(out, Trouble{fmt.Sprintf("the PodDisruptionBudget %s/%s", b.Metadata.Namespace, b.Metadata.Name),
 			fmt.Sprintf("it wants %d of %d pods healthy, so they never leave a node that reboots or is upgraded", b.Status.DesiredHealthy, b.Status.ExpectedPods),
-			fmt.Sprintf("bastide door ENV -- kubectl delete poddisruptionbudget --namespace %s %s\n           or keep it%s", b.Metadata.Namespace, b.Metadata.Name, b.cure())})
+			fmt.Sprintf("bastide door ENV -- kubectl delete poddisruptionbudget --namespace %s %s\n           or keep it%s", shell.Word(b.Metadata.Namespace), shell.Word(b.Metadata.Name), b.cure())})
 	}
 	return out, err
 }
@@ -51,7 +53,7 @@ func (c *Cluster) CordonedNodes(ctx context.Context) ([]Trouble, error) {
 	var out []Trouble
 	for _, n := range nodes {
 		if _, asked := c.node(n.Name); asked && !n.Schedulable {
-			out = append(out, Trouble{"node " + n.Name + " takes no new pods", n.Cordoner() + " cordoned it", "to undo that: bastide node uncordon ENV " + n.Name})
+			out = append(out, Trouble{"node " + n.Name + " takes no new pods", n.Cordoner() + " cordoned it", "to undo that: bastide node uncordon ENV " + shell.Word(n.Name)})
 		}
 	}
 	return out, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -142,7 +143,7 @@ func (v *verifier) all(ctx context.Context, off bool) {
 func (v *verifier) unsigned() string {
 	return "run `bastide up`, which adds the address to machine.certSANs; if it finds nothing to change, the node got no new certificate: " +
 		v.c.talosctl(v.node.Name, "logs controller-runtime") + " says why (a worker needs a control plane node on port 50001), and " +
-		"`bastide node reboot " + v.c.path + " " + v.node.Name + "` makes it ask again"
+		"`bastide node reboot " + v.c.path + " " + shell.Word(v.node.Name) + "` makes it ask again"
 }
 
 func identity(seen contact) string {
@@ -178,7 +179,7 @@ func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
 	if !n.Ready {
 		have = "not Ready " + n.Why
 	}
-	ready := v.add("Kubernetes node", n.Ready, "Ready", have, "look at it with `kubectl describe node "+n.Name+"`")
+	ready := v.add("Kubernetes node", n.Ready, "Ready", have, "look at it with `kubectl describe node "+shell.Word(n.Name)+"`")
 	ready.passing, ready.elsewhere = true, true
 	// A kubelet reports its version some seconds after it started.
 	fix := "look at its kubelet with " + v.c.talosctl(v.node.Name, "service kubelet")
@@ -191,7 +192,7 @@ func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
 		"run `bastide up`: machine.kubelet.nodeIP.validSubnets binds the kubelet")
 	// Kubernetes never changes the ID. Without one, the cloud controller finds the server by its name.
 	if want, have := v.c.at().Instances[n.Name], n.item.Spec.ProviderID; v.c.estate.Addons.CloudController.On() && want != "" && have != "" {
-		v.add("Kubernetes provider ID", have == want, want, have, "run `kubectl delete node "+n.Name+"`, then "+
+		v.add("Kubernetes provider ID", have == want, want, have, "run `kubectl delete node "+shell.Word(n.Name)+"`, then "+
 			v.c.talosctl(n.Name, "service kubelet restart")+": the cloud controller takes the node for another server, and may delete it")
 	}
 	if v.node.Role == estate.RoleWorker {

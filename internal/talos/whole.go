@@ -16,6 +16,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -153,7 +154,7 @@ func (c *Cluster) inKubernetes(ctx context.Context, s *session, n estate.Node) a
 	case !strings.HasPrefix(tag, k.KubeletVersion):
 		return ailment{part: "kubelet", why: "Kubernetes still knows it as " + k.KubeletVersion}
 	case !k.Schedulable && !k.cordonedHere() && n.Role == estate.RoleControlPlane: // a worker may stay cordoned while it is changed
-		return ailment{why: "it is cordoned; `bastide node uncordon " + c.path + " " + n.Name + "` lets it take pods again"}
+		return ailment{why: "it is cordoned; `bastide node uncordon " + c.path + " " + shell.Word(n.Name) + "` lets it take pods again"}
 	}
 	return ailment{}
 }

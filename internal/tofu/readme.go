@@ -3,10 +3,12 @@ package tofu
 import (
 	"fmt"
 	"strings"
+
+	"bastide/internal/shell"
 )
 
 // Rest says what an export lacks, and how to get it. It is both plain text and Markdown.
-func (c Configuration) Rest(env string) string {
+func (c Configuration) Rest(dir string) string {
 	var out strings.Builder
 	out.WriteString("These resources are not exported, and stay as they are:\n\n")
 	for _, o := range c.Omitted {
@@ -22,13 +24,13 @@ run them where you ran the export. Their output is secret, so keep it out of git
     # the configuration that a node runs; tofu output nodes shows the addresses
     bastide door %[1]s -- talosctl -n ADDRESS get machineconfig v1alpha1 -o jsonpath='{.spec}'
     # the cluster's secrets, for talosctl gen config --with-secrets
-    age -d -i "${BASTIDE_AGE_IDENTITY:-%[1]s/age.key}" %[1]s/secrets.age
+    KEY=%[1]s/age.key; age -d -i "${BASTIDE_AGE_IDENTITY:-$KEY}" %[1]s/secrets.age
     # the objects of the add-ons
     bastide render addons %[1]s --show-secrets
     # an admin's credentials
     bastide talosconfig %[1]s
     bastide kubeconfig %[1]s
-`, env)
+`, shell.Path(dir))
 	return out.String()
 }
 

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"regexp"
 	"strings"
+
+	"bastide/internal/shell"
 )
 
 // toFill matches commands with the placeholder ENV, such as `bastide secrets restore ENV`.
@@ -15,6 +17,14 @@ var unnamed = regexp.MustCompile("`bastide (up|upgrade|plan|status|doctor|destro
 // inside matches commands that need the door.
 var inside = regexp.MustCompile("`(talosctl -n|kubectl) ")
 
+// asArgument quotes the environment for fillEnvironment.
+func asArgument(environment string) string {
+	if environment == "" {
+		return ""
+	}
+	return shell.Path(environment)
+}
+
 // fillEnvironment completes the commands in a text, so that they can be pasted. If the command line
 // named no environment, ENV stays.
 func fillEnvironment(s, environment string) string {
@@ -22,9 +32,7 @@ func fillEnvironment(s, environment string) string {
 		return s
 	}
 	s = inside.ReplaceAllString(s, "`bastide door ENV -- $1 ")
-	s = unnamed.ReplaceAllStringFunc(s, func(command string) string {
-		return strings.TrimSuffix(command, "`") + " " + environment + "`"
-	})
+	s = unnamed.ReplaceAllString(s, "`bastide $1 ENV`")
 	return toFill.ReplaceAllStringFunc(s, func(command string) string {
 		return strings.TrimSuffix(command, "ENV") + environment
 	})

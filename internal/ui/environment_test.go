@@ -17,10 +17,10 @@ import (
 
 // Commands in messages can be pasted, because they name the environment.
 func TestMessagesNameTheEnvironment(t *testing.T) {
-	const env = `envs/a "b"`
+	const folder, env = `-envs/a "b" $1's`, `'./-envs/a "b" $1'\''s'`
 	for _, inJSON := range []bool{false, true} {
 		var out, err strings.Builder
-		p := New(Options{Out: &out, Err: &err, JSON: inJSON, Environment: env})
+		p := New(Options{Out: &out, Err: &err, JSON: inJSON, Environment: folder})
 		p.Error(outcome.Refuse("there is no bundle", "ENV is a word", "run `bastide secrets import ENV FILE` or bastide up ENV"), "")
 		p.Notice("see bastide image prune ENV")
 		p.Notice("then run `bastide up` again")

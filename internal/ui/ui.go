@@ -145,7 +145,7 @@ func New(o Options) Printer {
 	if o.Redactor == nil {
 		o.Redactor = Redact(nil)
 	}
-	s := &screen{out: o.Redactor.Writer(o.Out), err: o.Redactor.Writer(o.Err), painted: o.Colour && !o.JSON, environment: o.Environment}
+	s := &screen{out: o.Redactor.Writer(o.Out), err: o.Redactor.Writer(o.Err), painted: o.Colour && !o.JSON, environment: asArgument(o.Environment)}
 	t := &text{screen: s, o: o, paint: paint{on: o.Colour}, raw: o.Out}
 	if o.Markdown {
 		return &markdown{t}

@@ -21,6 +21,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/shell"
 )
 
 // CacheDir is the folder of downloads in an environment.
@@ -112,7 +113,7 @@ func (c Chart) read(dir string) ([]byte, error) {
 	}
 	missing := func(from string) error {
 		return outcome.CannotTell(c.String()+" is not downloaded yet", "it is not in "+from,
-			"run `bastide render addons "+dir+"` where you can reach "+c.Repository).Because(ErrMissing)
+			"run `bastide render addons "+shell.Path(dir)+"` where you can reach "+c.Repository).Because(ErrMissing)
 	}
 	pinned := lock.find(c)
 	if pinned == nil {
