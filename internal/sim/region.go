@@ -120,6 +120,7 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	}
 	gateways := ssh.New(ssh.Options{Fabric: packets, Log: o.Log})
 	balancers := balancer.New(c, packets, o.Log)
+	balancers.OtherChecker = func() bool { return calls.disproves(fault.HealthChecks) }
 	databases := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find(), Log: o.Log})
 	elastic := baremetal.Options{Dir: o.Dir, Log: o.Log}
 	if len(o.Real) == 0 { // real nodes have private networks only
@@ -146,12 +147,12 @@ type farm interface {
 	io.Closer
 }
 
-func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faults node.Faults) (farm, error) {
+func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faults *calls) (farm, error) {
 	if len(o.Real) > 0 {
 		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Cloud: r.Access.URL, Log: o.Log})
 	}
 	return node.New(node.Options{
-		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults,
+		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults, Disproves: faults.disproves,
 		Cloud: r.Access.URL, Objects: func() string { return r.Access.S3 }, Programs: map[string]container.Program{
 			cloudcontroller.Image: cloudcontroller.Run, storage.Image: storage.Run, pod.Approver: pod.Approve, pod.CiliumOperator: pod.OperateCilium,
 			talosbackup.Image: talosbackup.Run,
@@ -181,6 +182,8 @@ type calls struct {
 	region *api.Region
 	speed  float64
 }
+
+func (c *calls) disproves(b fault.Belief) bool { return c.region.Faults().Disproves(b) }
 
 // RPC applies the fault script to a call of the Talos API and logs the call.
 func (c *calls) RPC(machine, method string, changes bool) node.RPCFault {

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"bastide/internal/sim/fault"
 )
 
 type recordChange struct {
@@ -62,6 +64,11 @@ func updateDNSRecords(c *call) (any, error) {
 			return nil, err
 		}
 		touched = append(touched, made...)
+	}
+	if c.region.faults.Disproves(fault.DNSComments) {
+		for _, r := range touched {
+			r.Comment = nil
+		}
 	}
 	if err := consistent(records); err != nil {
 		return nil, err

@@ -3,6 +3,8 @@ package api
 import (
 	"net/netip"
 	"slices"
+
+	"bastide/internal/sim/fault"
 )
 
 // checkBastionPort accepts the ports that the SDK documents: 1024 to 59999, and the
@@ -79,6 +81,9 @@ func (c *call) allow(in any, edit func(*gateway) error) (any, error) {
 	}
 	if err := c.decode(in); err != nil {
 		return nil, err
+	}
+	if !g.Bastion && c.region.faults.Disproves(fault.BastionRanges) {
+		return nil, invalid("gateway_id", "constraint", "the bastion is not enabled")
 	}
 	if err := edit(g); err != nil {
 		return nil, err

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"bastide/internal/sim/fault"
 )
 
 // rdbUser is a user of an instance. It has no password, only a verifier; see
@@ -170,6 +172,9 @@ func updateRDBUser(c *call) (any, error) {
 	}
 	if err := c.decode(&in); err != nil {
 		return nil, err
+	}
+	if u.Name == i.Users[0].Name && !in.Admin.or(true) && c.region.faults.Disproves(fault.DatabaseUser) {
+		return nil, invalid("is_admin", "constraint", "the first user has to stay an admin")
 	}
 	if in.Password.given && !in.Password.null {
 		if err := checkRDBPassword(in.Password.value); err != nil {

@@ -1,6 +1,10 @@
 package api
 
-import "strings"
+import (
+	"strings"
+
+	"bastide/internal/sim/fault"
+)
 
 // Object storage has its own protocol, handler and keys, but the same rights. It asks the
 // region with these methods.
@@ -26,6 +30,12 @@ func (r *Region) ObjectRight(secretKey, project, thing, action string) (ok bool,
 	k, err := (&call{world: r.world}).credential(secretKey)
 	if err != nil || !k.may(need) {
 		return false, ""
+	}
+	if thing == "object" && action == "write" && r.faults.Disproves(fault.BackupUpload) { // the parts of an upload
+		if need.action = "read"; !k.may(need) {
+			return false, ""
+		}
+		need.action = action
 	}
 	name, hit := r.faults.Permission(func(names []string) bool { return denied(names, need) })
 	if hit {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"bastide/internal/sim/fault"
 )
 
 // secret is a named place for values, its versions. Reading the secret and reading its
@@ -152,6 +154,9 @@ func (c *call) place(s *secret, name, path string) error {
 		path = "/"
 	}
 	if c.Secrets.any(func(o *secret) bool {
+		if o.Leaving != nil && c.region.faults.Disproves(fault.SecretNames) {
+			return false
+		}
 		return o.ID != s.ID && o.Region == s.Region && o.Project == s.Project && o.Name == name && o.Path == path
 	}) {
 		return invalid("name", "format", "cannot have same secret name in same path")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 )
 
@@ -89,7 +90,7 @@ func (w *world) importEnds(s *blockSnapshot, object Object, failed bool) {
 			return
 		}
 		s.Status, s.Image = "available", image
-		if failed || ends {
+		if failed || ends || w.region.faults.Disproves(fault.ImageImport) {
 			s.Status, s.Image = "error", nil
 		}
 		s.touch()

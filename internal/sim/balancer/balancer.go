@@ -27,6 +27,8 @@ type Set struct {
 	// list's first range; an empty list still admits nobody. Clients at a private address
 	// seem to have that address, whose network they share. Set it before the first Apply.
 	Client netip.Addr
+	// OtherChecker says whether health checks come from a range that nobody expects; may be nil.
+	OtherChecker func() bool
 
 	mu     sync.Mutex
 	all    map[string]*balancer

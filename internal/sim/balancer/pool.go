@@ -220,7 +220,11 @@ func (p *pool) check(ctx context.Context, a netip.Addr) error {
 	if port == 0 {
 		port = p.conf.Port
 	}
-	c, err := p.reach(ctx, checker, a, port)
+	from := checker
+	if other := p.set.OtherChecker; other != nil && other() {
+		from = netip.MustParseAddr("198.18.0.1")
+	}
+	c, err := p.reach(ctx, from, a, port)
 	if err != nil {
 		return err
 	}

@@ -42,6 +42,7 @@ type Script struct {
 	Store       Store            `yaml:"store" json:"store,omitzero"`
 	Factory     Factory          `yaml:"factory" json:"factory,omitzero"`
 	Metal       Metal            `yaml:"metal" json:"metal,omitzero"`
+	Disprove    []Belief         `yaml:"disprove" json:"disprove,omitempty"`
 }
 
 // Factory makes the Image Factory one without a storage behind it.
@@ -254,6 +255,9 @@ func (s Script) check() error {
 	}
 	if f := s.Store.IfMatch; f != "" && f != "quoted" && f != "bare" && f != "none" {
 		return fmt.Errorf("store: ifMatch is %q, neither quoted, bare nor none", f)
+	}
+	if err := checkBeliefs(s.Disprove); err != nil {
+		return fmt.Errorf("disprove: %w", err)
 	}
 	if err := s.Metal.check(); err != nil {
 		return fmt.Errorf("metal: %w", err)

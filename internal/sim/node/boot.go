@@ -24,12 +24,13 @@ func (n *node) boot() error {
 	}
 	n.services.begin("apid")
 	n.publishHardware()
-	if !n.leased() { // no lease: nothing to wait for but a lease
+	if !n.leased() || n.staysSilent() { // no lease: nothing to wait for but a lease
 		<-n.ctx.Done()
 		return context.Cause(n.ctx)
 	}
 	n.linkUp()
 	n.publishNetwork()
+	n.publishBeliefs()
 	n.put(v1alpha1.NewAcquireConfigSpec())
 	n.setSequence("boot")
 	if err := n.acquire(); err != nil {

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/container"
 	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/host"
 )
@@ -33,6 +34,7 @@ type Options struct {
 	Log         *slog.Logger
 	Host        *host.Host // gets the processes that end; may be nil
 	Faults      Faults
+	Disproves   func(fault.Belief) bool // may be nil
 	// Programs play the programs of images, by repository.
 	Programs map[string]container.Program
 	Cloud    string        // address of Scaleway's API, for those programs
