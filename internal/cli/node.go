@@ -57,7 +57,7 @@ func (a *app) nodeResetCommand() *cobra.Command {
 	return a.errandCommand(&cobra.Command{
 		Use:   "reset ENV NODE",
 		Short: "Delete a node's data, except its configuration, and let it join again",
-		Long: `Move a node's pods away, delete everything on its disks except its configuration, reboot
+		Long: `Move a node's pods away, delete its data except its configuration and user volumes, reboot
 it, and wait until it works and takes pods again. Its server, addresses and Kubernetes node
 stay. A control plane node is reset only if all others are healthy. It joins etcd as a new
 member and gets the data from them.`,

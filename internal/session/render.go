@@ -44,6 +44,9 @@ func (s *Session) RenderMachines(gateway netip.Addr, secrets bool) ([]RenderedMa
 	}
 	var out []RenderedMachine
 	for _, c := range configs {
+		if no := r.Rejected(c); no != nil {
+			return nil, no
+		}
 		text := c.Bytes()
 		if !secrets {
 			if text, err = config.Masked(text); err != nil {

@@ -3,7 +3,6 @@ package talos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -95,5 +94,5 @@ func (s *session) bootTime(ctx context.Context) (time.Time, error) {
 
 // joinAnew deletes a node's data, so that it becomes a new member.
 func (c *Cluster) joinAnew(node string) string {
-	return fmt.Sprintf("let it join again; no vote and no data is lost: `talosctl -n %s reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL`, then run `bastide up` again", c.at().Nodes[node])
+	return "let it join again; no vote and no data is lost: " + c.resetCommand(node) + ", then run `bastide up` again"
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	cosiv1alpha1 "github.com/cosi-project/runtime/api/v1alpha1"
+	"github.com/cosi-project/runtime/pkg/resource"
 	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/cosi-project/runtime/pkg/state/impl/inmem"
 	"github.com/cosi-project/runtime/pkg/state/impl/namespaced"
@@ -53,9 +54,15 @@ func (r *fakeResources) made(ctx context.Context) (*cosiserver.State, error) {
 	}
 	st := runtime.NewMachineStatus()
 	st.TypedSpec().Stage = n.stage
+	all := []resource.Resource{st}
+	if n.disks != nil {
+		all = append(all, n.disks()...)
+	}
 	n.farm.mu.Unlock()
-	if err := core.Create(ctx, st); err != nil {
-		return nil, err
+	for _, r := range all {
+		if err := core.Create(ctx, r); err != nil {
+			return nil, err
+		}
 	}
 	return cosiserver.NewState(core), nil
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cosi-project/runtime/pkg/resource"
 	"github.com/siderolabs/talos/pkg/machinery/api/common"
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/config"
@@ -67,6 +68,8 @@ type fakeNode struct {
 	stage   runtime.MachineStage
 	conns   map[net.Conn]bool
 	accept  chan net.Conn
+
+	disks func() []resource.Resource // optional
 
 	uploaded   string // the snapshot for a restore
 	etcd       string // state of the service

@@ -130,7 +130,7 @@ func (c *Cluster) refuseDivided(h EtcdHealth) error {
 
 func (c *Cluster) keepOne(h EtcdHealth) string {
 	last := clusters(h.Nodes)[1][0].Node
-	return fmt.Sprintf("decide which cluster to keep: `talosctl -n %[1]s etcd status` shows the size of each; then reset each node of the other, which deletes its etcd data and lets it join: `talosctl -n %[1]s reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL`", c.at().Nodes[last])
+	return fmt.Sprintf("decide which cluster to keep: `talosctl -n %[1]s etcd status` shows the size of each; then reset each node of the other, which deletes its etcd data and lets it join: %[2]s", c.at().Nodes[last], c.resetCommand(last))
 }
 
 // strangers are the members without a node. Voters among them raise the quorum and never vote.

@@ -40,7 +40,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	if err != nil {
 		return live, err
 	}
-	live.Pending = c.pending(g, seen, c.path)
+	live.Pending = append(c.pending(g, seen, c.path), c.otherVolumes(seen)...)
 	if c.Installers, err = c.installers(g, seen); err != nil {
 		return live, err
 	}
@@ -76,6 +76,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 	}
 	c.explainChanges(&live, g, seen.sights, seen.health)
 	c.leaveOut(&live, g, cloud, seen)
+	c.observeRejected(&live, g)
 	c.observeImages(ctx, &live, g, seen)
 	c.observeReleases(&live, g)
 	defer c.observeRestore(ctx, &live, seen)

@@ -52,9 +52,6 @@ func (c *Cluster) pending(g *blueprint.Graph, seen Seen, env string) []string {
 	return slices.Concat(c.upgrades(g, seen, env), c.growth(seen, env), c.plainDisks(seen, env), c.frozen(), c.cordoned(seen.known, env), c.foreignLabels(seen.known, env))
 }
 
-// system is more than what Talos takes of a disk for itself.
-const system = 5e9
-
 // growth names the nodes that do not use all of their disk: Talos grows the volume for /var only
 // when it boots.
 func (c *Cluster) growth(seen Seen, env string) []string {
@@ -64,7 +61,7 @@ func (c *Cluster) growth(seen Seen, env string) []string {
 		if s.node.Ephemeral != nil {
 			size = uint64(s.node.Ephemeral.Size)
 		}
-		if s.runs.ephemeral == 0 || s.runs.ephemeral+system >= size || !grows(s.texts.active) {
+		if !s.unused(size) {
 			continue
 		}
 		out = append(out,

@@ -44,7 +44,7 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (loses []string, er
 	return append(loses, lost...), nil
 }
 
-// Reset deletes everything on a node except its configuration, and lets it join again. This one request is
+// Reset deletes a node's data except its configuration and user volumes, and lets it join again. This one request is
 // all, so an interrupted reset leaves nothing half done: a node without etcd's data first removes its old
 // member, and then joins as a new one.
 func (c *Cluster) Reset(ctx context.Context, name string, say func(text string)) error {
@@ -63,8 +63,12 @@ func (c *Cluster) Reset(ctx context.Context, name string, say func(text string))
 	}
 	o := outage{c: c, node: n, mode: config.WithReboot, say: say,
 		change: func() error {
+			labels, err := c.wipeable(ctx, s, n) // now that its pods are gone, and most of their volumes
+			if err != nil {
+				return err
+			}
 			say("deleting its data")
-			if err := s.wipe(ctx); err != nil && (code(err) == codes.Unknown || !ambiguous(err)) { // Talos refuses with an unknown code
+			if err := s.wipe(ctx, labels); err != nil && (code(err) == codes.Unknown || !ambiguous(err)) { // Talos refuses with an unknown code
 				return outcome.Fail(name+" was not reset", "", "run the command again").Because(err)
 			}
 			return nil

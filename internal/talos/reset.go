@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/siderolabs/talos/pkg/machinery/api/machine"
-	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/estate"
@@ -32,6 +30,11 @@ type resets struct {
 const maxResets = 3
 
 func (c *Cluster) applyReset(ctx context.Context, a plan.Action) (plan.Observed, error) {
+	for _, n := range c.holders { // a refusal must come before the first node loses its data
+		if err := c.mayWipe(ctx, n); err != nil {
+			return plan.Observed{}, err
+		}
+	}
 	r := &resets{c: c, nodes: c.holders, boots: map[string][]string{}}
 	if err := c.until(ctx, c.limits.Reboot, r.look, r.expired); err != nil {
 		return plan.Observed{}, err
@@ -94,7 +97,14 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 		return "", outcome.Fail(fmt.Sprintf("%s has data of etcd again after %d resets", n.Name, maxResets),
 			"the snapshot was not restored", "look at "+r.c.talosctl(n.Name, "dmesg")+", then run the command again")
 	}
-	if err := s.wipe(ctx); err != nil {
+	labels, err := r.c.wipeable(ctx, s, n)
+	if outcome.CodeOf(err) == outcome.Refused {
+		return "", err
+	}
+	if err != nil {
+		return err.Error(), nil
+	}
+	if err := s.wipe(ctx, labels); err != nil {
 		if code(err) != codes.Unknown && ambiguous(err) { // Talos refuses with an unknown code
 			return err.Error(), nil
 		}
@@ -104,15 +114,6 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 	defer r.mu.Unlock()
 	r.boots[n.Name] = append(before, boot)
 	return "deleting etcd's data", nil
-}
-
-// wipe deletes all data of the node but its configuration, and reboots it.
-func (s *session) wipe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
-	defer cancel()
-	_, err := s.machine.Reset(ctx, &machine.ResetRequest{Reboot: true,
-		SystemPartitionsToWipe: []*machine.ResetPartitionSpec{{Label: constants.EphemeralPartitionLabel, Wipe: true}}})
-	return s.clean(err)
 }
 
 func (r *resets) expired(after time.Duration) error {

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"go.yaml.in/yaml/v4"
 
@@ -69,6 +71,8 @@ type table struct {
 	StateKeys     []string `json:"stateKeys,omitempty"`
 	EphemeralKeys []string `json:"ephemeralKeys,omitempty"`
 	Meta          []string `json:"meta,omitempty"`
+	// Dedicated are the partitions of ETCD, CRI, KUBELET and LOG, by label.
+	Dedicated map[string]partition `json:"dedicated,omitempty"`
 }
 
 // disk is a volume of a machine during one boot.
@@ -160,7 +164,7 @@ func (ds disks) forget(what string) error {
 	case what == "ephemeral" && eph != nil:
 		return eph.wipe("EPHEMERAL")
 	case what == "etcd" && eph != nil:
-		return os.RemoveAll(filepath.Join(eph.ephemeralDir(), "etcd"))
+		return os.RemoveAll(ds.etcdFolder(eph.ephemeralDir()))
 	}
 	return nil
 }
@@ -199,10 +203,14 @@ func (d *disk) free() int64 {
 	if d.EphemeralSize > 0 {
 		return 0
 	}
-	if d.boot {
-		return d.vol.SizeBytes - imageSize - stateSize
+	size := d.vol.SizeBytes
+	for _, p := range d.Dedicated {
+		size -= p.Size
 	}
-	return d.vol.SizeBytes - 2*mib
+	if d.boot {
+		return size - imageSize - stateSize
+	}
+	return size - 2*mib
 }
 
 func (d *disk) stateFile() string    { return filepath.Join(d.dir, "state", "config.yaml") }
@@ -253,8 +261,12 @@ func (d *disk) wipe(label string) error {
 		d.EphemeralSize, d.EphemeralKeys = 0, nil
 		return errors.Join(os.RemoveAll(d.ephemeralDir()), d.save())
 	case "":
+		labels := slices.Collect(maps.Keys(d.Dedicated))
 		d.table = table{}
-		return errors.Join(os.RemoveAll(filepath.Dir(d.stateFile())), os.RemoveAll(d.ephemeralDir()), d.save())
+		return errors.Join(os.RemoveAll(filepath.Dir(d.stateFile())), os.RemoveAll(d.ephemeralDir()), d.wipeDedicated(labels...))
+	}
+	if dedicable(label) {
+		return d.wipeDedicated(label)
 	}
 	return nil
 }

@@ -37,7 +37,11 @@ type etcdService struct {
 
 func newEtcdService(n *node) *etcdService { return &etcdService{node: n, seen: make(chan struct{}, 1)} }
 
-func (e *etcdService) dataDir() string { return e.node.varPath("etcd") }
+func (e *etcdService) dataDir() string {
+	e.node.mu.Lock()
+	defer e.node.mu.Unlock()
+	return e.node.etcdDir
+}
 
 // empty says whether the node has no etcd data.
 func (e *etcdService) empty() bool {

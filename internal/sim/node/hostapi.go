@@ -118,7 +118,7 @@ func (a *talosAPI) Read(in *machine.ReadRequest, s grpc.ServerStreamingServer[co
 // etcdPath is a folder of etcd's data on this host, or "" if the node has none.
 func (n *node) etcdPath(name string) string {
 	inside, ok := strings.CutPrefix(path.Clean(name)+"/", constants.EtcdDataPath+"/")
-	dir := n.varPath("etcd")
+	dir := n.etcd.dataDir()
 	if !ok || dir == "" {
 		return ""
 	}

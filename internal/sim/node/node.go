@@ -52,6 +52,7 @@ type node struct {
 	rebooting  bool // a REBOOT-mode apply was accepted
 	sequence   string
 	stage      stage
+	etcdDir    string // where etcd's data is on this host, empty until EPHEMERAL is mounted
 	varDir     string // where EPHEMERAL is on this host, empty until it is mounted
 	varSize    int64  // its size in bytes
 	timeSynced bool

@@ -13,6 +13,9 @@ import (
 
 // provision finds or creates the EPHEMERAL volume.
 func (n *node) provision(cfg config.Provider) error {
+	if err := n.provisionDedicated(cfg); err != nil {
+		return err
+	}
 	created := n.disks.ephemeral() == nil
 	keys := keysOf(keySources(cfg, "EPHEMERAL"), n.hw.ServerID)
 	d, err := n.ephemeralDisk(cfg)
@@ -33,7 +36,7 @@ func (n *node) provision(cfg config.Provider) error {
 		return err
 	}
 	n.mu.Lock()
-	n.varDir, n.varSize = d.ephemeralDir(), d.EphemeralSize
+	n.varDir, n.varSize, n.etcdDir = d.ephemeralDir(), d.EphemeralSize, n.disks.etcdFolder(d.ephemeralDir())
 	n.mu.Unlock()
 	n.publishVolume(d, nil)
 	return nil

@@ -15,7 +15,7 @@ import (
 )
 
 // encryptable are the volumes with a node's configuration and its data.
-var encryptable = []string{constants.StatePartitionLabel, constants.EphemeralPartitionLabel}
+var encryptable = append([]string{constants.StatePartitionLabel, constants.EphemeralPartitionLabel}, dedicable...)
 
 // encrypt encrypts EPHEMERAL, and returns the document that encrypts STATE. The key comes from the UUID of
 // the machine. Talos keeps any other key next to the disk, or needs a server for it.
@@ -23,10 +23,14 @@ func encrypt(ephemeral *block.VolumeConfigV1Alpha1) *block.VolumeConfigV1Alpha1 
 	state := block.NewVolumeConfigV1Alpha1()
 	state.MetaName = constants.StatePartitionLabel
 	for _, v := range []*block.VolumeConfigV1Alpha1{state, ephemeral} {
-		v.EncryptionSpec = block.EncryptionSpec{EncryptionProvider: resources.EncryptionProviderLUKS2,
-			EncryptionKeys: []block.EncryptionKey{{KeyNodeID: &block.EncryptionKeyNodeID{}}}}
+		v.EncryptionSpec = byUUID()
 	}
 	return state
+}
+
+func byUUID() block.EncryptionSpec {
+	return block.EncryptionSpec{EncryptionProvider: resources.EncryptionProviderLUKS2,
+		EncryptionKeys: []block.EncryptionKey{{KeyNodeID: &block.EncryptionKeyNodeID{}}}}
 }
 
 func encrypted(p config.Provider, volume string) bool {
@@ -34,9 +38,21 @@ func encrypted(p config.Provider, volume string) bool {
 	return v.Encryption() != nil || p.Machine() != nil && p.Machine().SystemDiskEncryption().Get(volume) != nil
 }
 
-// keepDisks is a configuration for a node that has another one, with the encryption of that. Talos encrypts a
-// volume only when it creates it. A node whose configuration says something else does not boot again.
+// keepDisks is a configuration for a node that has another one, with what only a new disk can change.
 func keepDisks(want, have config.Provider) (kept config.Provider, changed bool, err error) {
+	for _, keep := range []func(want, have config.Provider) (config.Provider, bool, error){keepDedicated, keepSelector, keepEncryption} {
+		var differs bool
+		if want, differs, err = keep(want, have); err != nil {
+			return nil, false, err
+		}
+		changed = changed || differs
+	}
+	return want, changed, nil
+}
+
+// keepEncryption leaves a node its encryption. Talos encrypts a volume only when it creates it. A node
+// whose configuration says something else does not boot again.
+func keepEncryption(want, have config.Provider) (kept config.Provider, changed bool, err error) {
 	if !slices.ContainsFunc(encryptable, func(v string) bool { return encrypted(want, v) != encrypted(have, v) }) {
 		return want, false, nil
 	}

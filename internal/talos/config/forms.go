@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -100,7 +101,7 @@ func (c Rendered) formFor(version string) ([]byte, error) {
 	if !c.older.newer {
 		return c.bytes, nil
 	}
-	if what := c.older.tooNew(); what != "" {
+	if what := cmp.Or(c.older.tooNew(), namedVolume(c.older)); what != "" {
 		return nil, outcome.Refuse(c.Node+" cannot use its configuration yet", "it runs Talos "+version+", which has no "+what,
 			"upgrade the node first, or remove it from the file until then")
 	}

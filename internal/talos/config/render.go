@@ -243,6 +243,9 @@ func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
 	if d, err = r.patch(d, r.estate.Talos.Patches.Nodes[n.Name], rules); err != nil {
 		return Rendered{}, err
 	}
+	if d, err = rules.encryptDedicated(d); err != nil {
+		return Rendered{}, err
+	}
 	switch {
 	case d.invalid != nil && d.since != "":
 		return Rendered{}, outcome.Refuse(d.since+" makes the machine configuration of "+n.Name+" invalid", "",

@@ -271,7 +271,7 @@ func nowhere(text string) bool {
 
 // warn names what is allowed but probably not meant.
 func (r rules) warn(p view) []string {
-	var out []string
+	out := unbounded(p)
 	switch prism := p.K8sKubePrismConfig(); {
 	case prism == nil:
 		out = append(out,

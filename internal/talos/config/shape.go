@@ -208,14 +208,13 @@ func args(from map[string]string) meta.Args {
 	return out
 }
 
-// ephemeral places EPHEMERAL. It finds a second volume by its size, a tenth below the wanted one
-// in case it is reported smaller, and never by its device path, which can change. Scaleway
-// attaches a CD-ROM to Instances without a public address.
+// ephemeral places EPHEMERAL. It finds a second volume by its size, and never by its device path,
+// which can change. Scaleway attaches a CD-ROM to Instances without a public address.
 func ephemeral(n estate.Node) (*block.VolumeConfigV1Alpha1, error) {
 	match, least := "system_disk", uint64(MinEphemeral)
 	if n.Ephemeral != nil {
-		bound := max(1, uint64(n.Ephemeral.Size)/1e9*9/10)
-		match = fmt.Sprintf("disk.size >= %du * GB && !system_disk && !disk.cdrom", bound)
+		var bound uint64
+		match, bound = secondVolume(uint64(n.Ephemeral.Size))
 		least = max(least, bound*8/10*1e9)
 	}
 	expression, err := cel.ParseBooleanExpression(match, celenv.DiskLocator())

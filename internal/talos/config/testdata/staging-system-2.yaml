@@ -108,6 +108,6 @@ kind: VolumeConfig
 name: EPHEMERAL
 provisioning:
     diskSelector:
-        match: disk.size >= 54u * GB && !system_disk && !disk.cdrom
+        match: disk.size >= 54u * GB && disk.size <= 66u * GB && !system_disk && !disk.cdrom
     grow: true
     minSize: 41007MiB

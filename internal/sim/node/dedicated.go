@@ -1,0 +1,120 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
+	"github.com/siderolabs/talos/pkg/machinery/config"
+	kinds "github.com/siderolabs/talos/pkg/machinery/config/config"
+	volumes "github.com/siderolabs/talos/pkg/machinery/config/types/block"
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"github.com/siderolabs/talos/pkg/machinery/resources/block"
+)
+
+// From Talos 1.14 on, ETCD, CRI, KUBELET and LOG are folders of EPHEMERAL or partitions of their own. A
+// partition outlives a reset of EPHEMERAL. Only that of ETCD has content here.
+
+// partition is one of them.
+type partition struct {
+	Size int64    `json:"size"`
+	Keys []string `json:"keys,omitempty"`
+}
+
+// provisionDedicated finds or creates these partitions. They come before EPHEMERAL, which grows.
+func (n *node) provisionDedicated(cfg config.Provider) error {
+	if !n.documents() {
+		return nil
+	}
+	for i, label := range kinds.PromotableSystemVolumeNames {
+		r := block.NewVolumeStatus(block.NamespaceName, label)
+		s := r.TypedSpec()
+		s.Type, s.Phase = block.VolumeTypeDirectory, block.VolumePhaseReady
+		if v, _ := cfg.Volumes().ByName(label); volumes.ProvisioningRequested(v.Provisioning()) {
+			keys := keysOf(keySources(cfg, label), n.hw.ServerID)
+			d, err := n.disks.dedicate(label, v.Provisioning(), keys)
+			if err == nil {
+				err = opens(d.Dedicated[label].Keys, keys)
+			}
+			if err != nil {
+				return fmt.Errorf("volume %s: %w", label, err)
+			}
+			s.Type, s.Location, s.ParentLocation = block.VolumeTypePartition, d.dev+strconv.Itoa(7+i), d.dev
+			s.Filesystem, s.EncryptionProvider = block.FilesystemTypeXFS, provider(keys)
+			s.SetSize(uint64(d.Dedicated[label].Size))
+		}
+		n.put(r)
+	}
+	return nil
+}
+
+// dedicate returns the disk with a partition, and creates that if none has it.
+func (ds disks) dedicate(label string, how kinds.VolumeProvisioningConfig, keys []string) (*disk, error) {
+	if d := ds.holding(label); d != nil {
+		return d, nil
+	}
+	for _, d := range ds {
+		matches := d.boot
+		if selector, chosen := how.DiskSelector().Get(); chosen {
+			var err error
+			if matches, err = selector.EvalBool(celenv.DiskLocator(), map[string]any{"disk": d.locator(), "system_disk": d.boot}); err != nil {
+				return nil, fmt.Errorf("error evaluating disk locator: %w", err)
+			}
+		}
+		size := d.free()
+		if !matches || size < int64(how.MinSize().ValueOr(uint64(smallestEphemeral))) {
+			continue
+		}
+		if most, limited := how.MaxSize().Get(); limited {
+			size = min(size, int64(most))
+		}
+		if d.Dedicated == nil {
+			d.Dedicated = map[string]partition{}
+		}
+		d.Dedicated[label] = partition{size, keys}
+		return d, errors.Join(os.MkdirAll(filepath.Join(d.dir, label), 0o700), d.save())
+	}
+	return nil, errors.New("no disks matched for volume")
+}
+
+// holding is the disk with a dedicated partition; nil if there is none.
+func (ds disks) holding(label string) *disk {
+	if i := slices.IndexFunc(ds, func(d *disk) bool { return d.Dedicated[label].Size > 0 }); i >= 0 {
+		return ds[i]
+	}
+	return nil
+}
+
+// etcdFolder is where etcd's data is on this host, below the folder of EPHEMERAL or on its own partition.
+func (ds disks) etcdFolder(ephemeral string) string {
+	if d := ds.holding(constants.EtcdDataVolumeID); d != nil {
+		return filepath.Join(d.dir, constants.EtcdDataVolumeID, "etcd")
+	}
+	return filepath.Join(ephemeral, "etcd")
+}
+
+func (d *disk) wipeDedicated(labels ...string) error {
+	var failed []error
+	for _, label := range labels {
+		delete(d.Dedicated, label)
+		failed = append(failed, os.RemoveAll(filepath.Join(d.dir, label)))
+	}
+	return errors.Join(append(failed, d.save())...)
+}
+
+// dedicable says whether a label is of such a volume.
+func dedicable(label string) bool { return slices.Contains(kinds.PromotableSystemVolumeNames, label) }
+
+// knowsVolumes refuses their documents before Talos 1.14.
+func knowsVolumes(version string, cfg config.Provider) error {
+	for _, label := range kinds.PromotableSystemVolumeNames {
+		if _, there := cfg.Volumes().ByName(label); there && !documents(version) {
+			return fmt.Errorf(`VolumeConfig/%s: only ["STATE" "EPHEMERAL" "IMAGECACHE"] volumes are supported`, label)
+		}
+	}
+	return nil
+}

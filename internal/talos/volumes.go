@@ -1,0 +1,72 @@
+package talos
+
+import (
+	"fmt"
+	"strings"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/plan"
+	"bastide/internal/shell"
+	"bastide/internal/talos/config"
+)
+
+// otherVolumes names the nodes whose dedicated volumes are not those of the file.
+func (c *Cluster) otherVolumes(seen Seen) []string {
+	var out []string
+	for _, s := range seen.sights {
+		wanted, _ := c.renderer.Last(s.node.Name)
+		other := wanted.OtherVolumes(s.texts.active)
+		if len(other) == 0 || c.renderer.Rejected(wanted) != nil {
+			continue
+		}
+		do := fmt.Sprintf("bastide node replace %s %s", c.path, shell.Word(s.node.Name))
+		if s.node.Metal != nil {
+			do = fmt.Sprintf("bastide up %s --reinstall %s", c.path, shell.Word(s.node.Name))
+		}
+		out = append(out, fmt.Sprintf("%s keeps %s as it is, because only a new disk gets the file's partitions and their encryption; "+
+			"this deletes the node's data: %s", s.node.Name, strings.Join(other, ", "), do))
+	}
+	return out
+}
+
+// observeRejected refuses configurations that their nodes would reject, also before the nodes exist.
+func (c *Cluster) observeRejected(live *plan.Live, g *blueprint.Graph) {
+	for _, n := range c.nodes {
+		wanted, _ := c.renderer.Last(n.Name)
+		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, n.Name))
+		if no := c.renderer.Rejected(wanted); planned && no != nil {
+			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: no.What + ": " + no.Why, Remedy: no.Do}
+		}
+	}
+}
+
+// What Talos takes of a disk for itself is less than this.
+const (
+	ofSystemDisk   = 5e9
+	ofSecondVolume = 5e8
+)
+
+// unused says whether EPHEMERAL would grow at the next boot of a node whose disk has a size.
+func (s sight) unused(size uint64) bool {
+	taken := s.runs.ephemeral + ofSystemDisk
+	if s.node.Ephemeral != nil {
+		taken = s.runs.ephemeral + ofSecondVolume
+	}
+	if s.runs.ephemeral == 0 || taken >= size || !grows(s.texts.active) {
+		return false
+	}
+	volumes, err := config.DataVolumes(s.texts.active)
+	if err != nil {
+		return false
+	}
+	for _, v := range volumes[1:] {
+		if v.OnSystem != volumes[0].OnSystem {
+			continue
+		}
+		if v.MaxSize == 0 {
+			return false // its share is not known
+		}
+		taken += v.MaxSize
+	}
+	return taken < size
+}
