@@ -25,6 +25,7 @@ var house = map[string]room{
 	"tier":      {nil, "only tests use it, and it knows nothing of the product"},
 	"shell":     {nil, "every package may quote a command with it, so it imports none"},
 	"keyvar":    {nil, "it reads a private key from a variable, and knows no use of it"},
+	"mask":      {nil, "every package may hide what users supply with it, so it imports none"},
 	"quorum":    {nil, "arithmetic: values in, values out"},
 	"component": {nil, "what a program of Kubernetes takes is that program's own word"},
 	"cilium":    {[]string{"estate", "outcome"}, "what Cilium needs follows from the file alone"},
@@ -114,7 +115,7 @@ func TestImportsPointDownwards(t *testing.T) {
 }
 
 func allowed(from string, r room, to string) bool {
-	if to == from || strings.HasPrefix(to, from+"/") || to == "shell" && from != "sim" {
+	if to == from || strings.HasPrefix(to, from+"/") || (to == "shell" || to == "mask") && from != "sim" {
 		return true
 	}
 	top, _, _ := strings.Cut(to, "/")

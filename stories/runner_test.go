@@ -49,7 +49,8 @@ func newRunner(t *testing.T) *runner {
 		succeeds(t, err)
 		r.secrets[variables{"scene-ci": "staging-plan", "scene-bastide": "staging"}[a.Name]] = variables{
 			"SCW_ACCESS_KEY": key.AccessKey, "SCW_SECRET_KEY": *key.SecretKey, "COMMENT_TOKEN": "token",
-			"AGE_KEY": r.read(p.Stage.Dir, "age-identity.txt"), "SSH_KEY": base64.StdEncoding.EncodeToString([]byte(r.read(p.Stage.Dir, "ssh_ed25519"))),
+			"BASTIDE_AGE_IDENTITY": r.read(p.Stage.Dir, "age-identity.txt"),
+			"BASTIDE_SSH_IDENTITY": base64.StdEncoding.EncodeToString([]byte(r.read(p.Stage.Dir, "ssh_ed25519"))),
 		}
 	}
 	r.serve()

@@ -1,8 +1,7 @@
 #!/bin/sh
 # Runs bastide in a job: sh ci/bastide.sh plan envs/staging. Copy this file to ci/bastide.sh.
 #
-# It downloads the release at BASTIDE_RELEASE_URL and verifies its checksum. The private keys in
-# AGE_KEY and SSH_KEY are in files only while bastide runs.
+# It downloads the release at BASTIDE_RELEASE_URL and verifies its checksum.
 set -eu
 : "${BASTIDE_RELEASE_URL:?set it to the folder of a release, which has checksums.txt}"
 dir=$(mktemp -d)
@@ -14,16 +13,6 @@ for file in "$binary" checksums.txt; do
 done
 (cd "$dir" && grep "[ *]$binary\$" checksums.txt | sha256sum -c - >&2)
 chmod +x "$dir/$binary"
-
-if [ "${AGE_KEY-}" ]; then
-	export BASTIDE_AGE_IDENTITY="$dir/age"
-	(umask 077 && printf '%s\n' "$AGE_KEY" >"$dir/age")
-fi
-if [ "${SSH_KEY-}" ]; then # in base64, because GitLab masks only values of one line
-	export BASTIDE_SSH_IDENTITY="$dir/ssh"
-	(umask 077 && printf '%s\n' "$SSH_KEY" | base64 -d >"$dir/ssh")
-fi
-unset AGE_KEY SSH_KEY
 
 # If the job is cancelled, bastide gets the signal, and releases the lock.
 "$dir/$binary" "$@" &

@@ -41,8 +41,8 @@ jobs:
         env:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
-          AGE_KEY: ${{ secrets.AGE_KEY }}
-          SSH_KEY: ${{ secrets.SSH_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
         run: |
           sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
           sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/id=\1/p' plan.md >> "$GITHUB_OUTPUT"
@@ -75,7 +75,7 @@ jobs:
       - env:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
-          AGE_KEY: ${{ secrets.AGE_KEY }}
-          SSH_KEY: ${{ secrets.SSH_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
           PLAN_ID: ${{ needs.plan.outputs.id }}
         run: exec sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"

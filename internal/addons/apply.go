@@ -156,7 +156,7 @@ func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
 			if outdated(have, err) {
 				err = r.clear(ctx, have)
 			}
-			return err
+			return discreet(err, o, have)
 		})
 	})
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/mask"
 	"bastide/internal/outcome"
 )
 
@@ -76,7 +77,7 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	}
 	done, err := render(loaded, chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds, Values: values})
 	if err != nil {
-		return a, err
+		return a, withoutValues(err, values)
 	}
 	var own []*kube.Object
 	switch {
@@ -95,7 +96,7 @@ func load(e *estate.Estate, c estate.Chart) (*helm.Chart, error) {
 	}
 	loaded, err := loader.Load(e.Path(c.Path))
 	if err != nil {
-		return nil, outcome.Refuse(c.Path+" is not a Helm chart", err.Error(), "correct addons.charts")
+		return nil, outcome.Refuse(c.Path+" is not a Helm chart", mask.Decoding(err.Error()), "correct addons.charts")
 	}
 	return loaded, nil
 }
@@ -157,7 +158,7 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 		}
 		values, err := loader.LoadValues(bytes.NewReader(text))
 		if err != nil {
-			return nil, outcome.Refuse(file+" does not have values for a chart", err.Error(), "correct the file")
+			return nil, outcome.Refuse(file+" does not have values for a chart", mask.Decoding(err.Error()), "correct the file")
 		}
 		merged = loader.MergeMaps(merged, values)
 	}

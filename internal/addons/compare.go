@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
+	"bastide/internal/mask"
 )
 
 // served are the fields that the API server sets by itself.
@@ -19,12 +20,12 @@ var served = []string{
 // widest is how much of a value a plan shows.
 const widest = 60
 
-// compare says, field by field, how an object would change.
+// compare says, field by field, how an object would change. It shows only harmless values.
 func compare(have, want *kube.Object) []string {
 	var lines []string
 	secret := want.GetKind() == "Secret" // its annotations can repeat its data
-	var walk func(path string, have, want any)
-	walk = func(path string, have, want any) {
+	var walk func(path string, keys []string, have, want any)
+	walk = func(path string, keys []string, have, want any) {
 		if slices.Contains(served, path) {
 			return
 		}
@@ -34,7 +35,7 @@ func compare(have, want *kube.Object) []string {
 			all := maps.Clone(from)
 			maps.Copy(all, to)
 			for _, key := range slices.Sorted(maps.Keys(all)) {
-				walk(strings.TrimPrefix(path+"."+key, "."), from[key], to[key])
+				walk(strings.TrimPrefix(path+"."+key, "."), append(slices.Clip(keys), key), from[key], to[key])
 			}
 			return
 		}
@@ -42,18 +43,23 @@ func compare(have, want *kube.Object) []string {
 		next, areLists := want.([]any)
 		if isList && areLists {
 			for i := range max(len(old), len(next)) {
-				walk(fmt.Sprintf("%s[%d]", path, i), at(old, i), at(next, i))
+				walk(fmt.Sprintf("%s[%d]", path, i), keys, at(old, i), at(next, i))
 			}
 			return
 		}
-		if a, b := text(have), text(want); a != b {
-			if secret {
-				a, b = "(secret)", "(another secret)"
-			}
+		if text(have) == text(want) {
+			return
+		}
+		switch a, b := text(harmless.Value(keys, have, nil)), text(harmless.Value(keys, want, nil)); {
+		case secret:
+			lines = append(lines, path+": (secret) -> (another secret)")
+		case a == b:
+			lines = append(lines, path+": "+brief(b)+mask.Changed)
+		default:
 			lines = append(lines, fmt.Sprintf("%s: %s -> %s", path, brief(a), brief(b)))
 		}
 	}
-	walk("", have.Object, want.Object)
+	walk("", rootOf(want), have.Object, want.Object)
 	return lines
 }
 

@@ -193,7 +193,7 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 	}
 	defer api.Close()
 	for _, o := range public(g.addOn.objects) {
-		if _, err := api.Apply(ctx, marked(o, nil), kube.Applying{Force: true}); err != nil {
+		if _, err := api.Apply(ctx, marked(o, nil), kube.Applying{Force: true}); discreet(err, o) != nil {
 			return outcome.Fail(refOf(o).String()+" was not taken back", why(o, err), "correct the add-on, then run the command again")
 		}
 	}

@@ -137,7 +137,7 @@ func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 		return seen{}, err
 	}
 	want, err := api.Apply(ctx, marked(o, have), kube.Applying{Try: true, Force: overrides(have)})
-	switch {
+	switch err = discreet(err, o, have); {
 	case outdated(have, err):
 		return seen{exists: true, changes: []string{"is replaced and runs again, because Kubernetes cannot change a Job"}}, nil
 	case err != nil && final(err):

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/mask"
 	"bastide/internal/outcome"
 )
 
@@ -149,7 +150,7 @@ func check(file string, objects []*kube.Object) error {
 	for _, o := range objects {
 		r := refOf(o)
 		if err := misfit(o); err != nil {
-			why := err.Error()
+			why := secretsOf(o).From(mask.Decoding(err.Error()))
 			if r.Kind == "Secret" { // it could quote a value
 				why = "a value is not text, one in data is not base64, or it has an unknown field"
 			}

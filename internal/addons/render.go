@@ -49,7 +49,7 @@ func Render(e *estate.Estate, f profile.Facts, name string, form Form, mask stri
 		if a.missing != nil {
 			return nil, a.missing
 		}
-		text, err := a.text(form, mask)
+		text, err := a.text(form, mask, supplied(e, a.name))
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +69,8 @@ func noAddOn(name string, all []addOn) error {
 	return outcome.Refuse("there is no add-on "+name, "the add-ons are "+strings.Join(names, ", "), "name one of these")
 }
 
-func (a addOn) text(form Form, mask string) ([]byte, error) {
+// text is the objects as YAML. If the user supplied values, the masked form has only harmless ones.
+func (a addOn) text(form Form, mask string, supplied bool) ([]byte, error) {
 	var out []byte
 	for _, line := range a.leftOut {
 		out = append(out, "# "+line+"\n"...)
@@ -84,6 +85,8 @@ func (a addOn) text(form Form, mask string) ([]byte, error) {
 		group.Go(func() (err error) {
 			if o.GetKind() == "Secret" && form == Masked {
 				o = masked(o, mask)
+			} else if supplied && form == Masked {
+				o = shown(o, nil)
 			}
 			texts[i], err = yaml.Marshal(o.Object)
 			return err

@@ -29,8 +29,8 @@ func (a *app) renderMachinesCommand() *cobra.Command {
 	cmd := env(&cobra.Command{
 		Use:   "machines ENV",
 		Short: "Render every node's machine configuration",
-		Long: `Show the Talos configuration of every node. Secrets are masked unless you add
---show-secrets. Without a secrets bundle, bastide uses a throwaway one. The same input
+		Long: `Show the Talos configuration of every node. Only harmless fields have their values,
+unless you add --show-secrets. Without a secrets bundle, bastide uses a throwaway one. The same input
 always gives the same output. Scaleway is not asked: the gateway's public address is
 192.0.2.1 unless you set --gateway-address.`,
 		Example: `  bastide render machines envs/staging
@@ -62,7 +62,8 @@ func (a *app) renderAddOnsCommand() *cobra.Command {
 		Use:   "addons ENV [NAME]",
 		Short: "Render the Kubernetes objects of the add-ons",
 		Long: `Show the objects that up applies for each add-on, or for one. Values of Secrets are
-masked unless you add --show-secrets. The same file always gives the same output. No
+masked. So is all but harmless fields, if you supplied manifests or values. --show-secrets
+and --without-secrets mask nothing. The same file always gives the same output. No
 cluster is asked. Charts that are not in the environment's cache are downloaded.`,
 		Example: `  bastide render addons envs/staging
   bastide render addons envs/staging traefik --show-secrets
@@ -86,7 +87,7 @@ cluster is asked. Charts that are not in the environment's cache are downloaded.
 			})(cmd, args)
 		},
 	}
-	cmd.Flags().Bool("show-secrets", false, "show the values of Secrets")
+	cmd.Flags().Bool("show-secrets", false, "show all values, also of Secrets")
 	cmd.Flags().Bool("without-secrets", false, "leave Secrets out, for git")
 	cmd.Flags().Bool("explain", false, "show instead which values bastide sets, and why")
 	cmd.MarkFlagsMutuallyExclusive(slices.Sorted(maps.Keys(forms))...)

@@ -28,6 +28,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"bastide/internal/estate"
+	"bastide/internal/mask"
 	"bastide/internal/vault"
 )
 
@@ -219,6 +220,7 @@ func (c *Cluster) clean(err error) error {
 		}
 	}
 	text, _, _ = strings.Cut(text, "\ndiff:")
+	text = c.renderer.Discreet(mask.Decoding(text))
 	for _, secret := range c.bundle.Secrets() {
 		text = strings.ReplaceAll(text, secret.Reveal(), vault.Mask)
 	}

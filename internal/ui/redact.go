@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	hiding "bastide/internal/mask"
 )
 
 // mask replaces a secret.
@@ -19,7 +21,7 @@ const mask = "[redacted]"
 const shortest = 8
 
 // Redactor masks known secrets in all output. Secrets have a type that does not print; this catches
-// the rest, such as a library's error text.
+// the rest, such as a library's error text. It also masks credentials in addresses.
 type Redactor struct {
 	mu       sync.RWMutex
 	secrets  map[string]bool
@@ -81,7 +83,7 @@ func forms(secret string) []string {
 func (r *Redactor) String(s string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return r.replacer.Replace(s)
+	return hiding.Logins(r.replacer.Replace(s))
 }
 
 // Writer masks what is written to w. Each Write must contain whole lines.

@@ -128,8 +128,9 @@ func (c *Caller) client(p Profile, o Options) (*scw.Client, error) {
 	}
 	client, err := scw.NewClient(options...)
 	if err != nil {
-		// The SDK names the setting that it dislikes and, for a secret key, not its value.
+		// The SDK names the setting that it dislikes, and its value.
 		why := strings.ReplaceAll(strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), p.SecretKey, "(hidden)")
+		why = strings.ReplaceAll(why, "'"+p.AccessKey+"'", "'(hidden)'") // it may be the secret key, in the wrong place
 		return nil, outcome.Refuse("the Scaleway settings cannot be used", why,
 			"correct that setting in the environment, the scw configuration file or the estate file")
 	}

@@ -46,7 +46,7 @@ func TestCredentials(t *testing.T) {
 		"old name":                {env: []string{"SCW_ACCESS_KEY", anyKey, "SCW_TOKEN", anySecret}, key: anyKey, secret: "2", warnings: []string{"SCW_TOKEN is an old name; use SCW_SECRET_KEY"}},
 		"project disagrees":       {file: scwFile, env: []string{"SCW_DEFAULT_PROJECT_ID", "66666666-6666-4666-8666-666666666666"}, key: "SCWAAAAAAAAAAAAAAAAA", secret: "5", warnings: []string{"your Scaleway settings have the default project 66666666"}},
 		"nothing":                 {refused: "there is no API key"},
-		"malformed key":           {env: []string{"SCW_ACCESS_KEY", "foo", "SCW_SECRET_KEY", anySecret}, refused: "the Scaleway settings cannot be used: invalid access key format 'foo'"},
+		"malformed key":           {env: []string{"SCW_ACCESS_KEY", "foo", "SCW_SECRET_KEY", anySecret}, refused: "the Scaleway settings cannot be used: invalid access key format '(hidden)'"},
 		"unknown profile":         {file: scwFile, env: []string{"SCW_PROFILE", "nobody"}, refused: "no such profile"},
 		"profile without a file":  {env: []string{"SCW_PROFILE", "work"}, refused: "no scw configuration file"},
 		"file that is not there":  {env: []string{"SCW_CONFIG_PATH", "/nonexistent/scw.yaml"}, refused: "/nonexistent/scw.yaml does not exist"},

@@ -11,7 +11,6 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
-	"github.com/siderolabs/talos/pkg/machinery/config/configdiff"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/container"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/network"
@@ -129,23 +128,6 @@ func Compare(have, want []byte) (Change, error) {
 		return Change{}, err
 	}
 	return changeOf(was, next, text)
-}
-
-func differences(old, wanted config.Provider) (string, error) {
-	a, err := masked(old)
-	if err != nil {
-		return "", err
-	}
-	maskLeaving(a, wanted)
-	b, err := masked(wanted)
-	if err != nil {
-		return "", err
-	}
-	text, err := configdiff.DiffConfigs(a, b)
-	if err != nil {
-		return "", fmt.Errorf("compare configurations: %w", err)
-	}
-	return text, nil
 }
 
 func changeOf(old, wanted view, text string) (c Change, err error) {

@@ -142,7 +142,7 @@ func TestCompareSaysWhenOnlyASecretDiffers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(change.Lines) != 1 || change.Lines[0] != "only secret values differ" || change.Mode != WithReboot {
+	if !slices.Contains(change.Lines, "+    token: '****** (changed)'") || change.Mode != WithReboot {
 		t.Errorf("got %+v", change)
 	}
 	if strings.Contains(strings.Join(change.Lines, ""), "abcdef") || !strings.Contains(vault.Mask, "*") {

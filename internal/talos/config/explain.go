@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"go.yaml.in/yaml/v4"
 
+	"bastide/internal/mask"
 	"bastide/internal/outcome"
 )
 
@@ -38,7 +40,7 @@ func (r *Renderer) explain(path string, text []byte, err error) error {
 			"write it as a strategic merge patch: the keys to change, in place")
 	}
 	return outcome.Refuse(at(path, innermostLine(err.Error()))+" is not a patch for a machine configuration", "",
-		"correct the file").Because(flat(err))
+		"correct the file").Because(flat(errors.New(mask.Decoding(err.Error()))))
 }
 
 // errorLine finds lines in a decoder's message. The innermost comes last, with a colon if the
@@ -167,7 +169,7 @@ func names(steps []step) []string {
 	var out []string
 	for _, s := range steps {
 		if s.key != "" {
-			out = append(out, s.key)
+			out = append(out, mask.Key(s.key))
 		} else if len(out) > 0 {
 			out[len(out)-1] += fmt.Sprintf("[%d]", s.index)
 		}

@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/mask"
 	"bastide/internal/outcome"
 )
 
@@ -67,7 +68,7 @@ func unreadable(path string, err error) error {
 	if t := new(estate.TextError); errors.As(err, &t) {
 		where = at(path, t.Line)
 	}
-	return outcome.Refuse(where+" cannot be read", "", "correct the file").Because(err)
+	return outcome.Refuse(where+" cannot be read", mask.Decoding(err.Error()), "correct the file").Because(err)
 }
 
 func patchPaths(p estate.Patches) []string {

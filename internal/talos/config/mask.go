@@ -1,7 +1,9 @@
 package config
 
 import (
+	"encoding/base64"
 	"fmt"
+	"slices"
 
 	talosx509 "github.com/siderolabs/crypto/x509"
 	"github.com/siderolabs/talos/pkg/machinery/config"
@@ -11,11 +13,13 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/cluster"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
+	"github.com/siderolabs/talos/pkg/machinery/textdiff"
 
+	"bastide/internal/mask"
 	"bastide/internal/vault"
 )
 
-// Masked is a configuration without secrets and without anything else of one bundle, so that
+// Masked is a configuration with only harmless values, and nothing of one bundle, so that
 // everyone gets the same bytes for the same file.
 func Masked(text []byte) ([]byte, error) {
 	p, err := configloader.NewFromBytes(text)
@@ -26,8 +30,20 @@ func Masked(text []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return encode(shown)
+	if text, err = encode(shown); err != nil {
+		return nil, err
+	}
+	docs := documentsOf(text)
+	for _, f := range hide(harmlessEncoded, docs) {
+		if f.Was == encodedMask {
+			f.Node.Value = f.Was
+		}
+	}
+	return mask.Encode(docs)
 }
+
+// encodedMask is the mask in a field of bytes. It stays, so that Talos can still read the result.
+var encodedMask = base64.StdEncoding.EncodeToString([]byte(vault.Mask))
 
 func masked(p config.Provider) (*container.Container, error) {
 	shown, err := canonical(p.RedactSecrets(vault.Mask))
@@ -88,23 +104,31 @@ func maskIdentity(c *v1alpha1.Config) {
 	}
 }
 
-// maskLeaving hides the content of inline manifests that the wanted configuration lacks. Another tool may have
-// written them, with API keys inside.
-func maskLeaving(shown *container.Container, wanted config.Provider) {
-	stays := map[string]bool{}
-	for _, m := range wanted.K8sInlineManifestConfigs() {
-		stays[m.Name()] = true
-	}
-	if c := shown.RawV1Alpha1(); c != nil && c.ClusterConfig != nil {
-		for i, m := range c.ClusterConfig.ClusterInlineManifests {
-			if !stays[m.InlineManifestName] {
-				c.ClusterConfig.ClusterInlineManifests[i].InlineManifestContents = vault.Mask
+// differences is a unified diff without hidden values. It marks those that change.
+func differences(old, wanted config.Provider) (string, error) {
+	var texts [2]string
+	before := map[string][]string{}
+	for i, p := range []config.Provider{old, wanted} {
+		ordered, err := canonical(p)
+		if err != nil {
+			return "", err
+		}
+		text, err := encode(ordered)
+		if err != nil {
+			return "", err
+		}
+		docs := documentsOf(text)
+		for _, f := range hide(harmlessEncoded, docs) {
+			if was, there := before[f.Place]; i == 0 {
+				before[f.Place] = append(was, f.Was)
+			} else if there && !slices.Contains(was, f.Was) {
+				f.Node.Value += mask.Changed
 			}
 		}
-	}
-	for _, d := range shown.Documents() {
-		if m, ok := d.(*k8s.KubeInlineManifestConfigV1Alpha1); ok && !stays[m.Name()] {
-			m.ManifestSpec = vault.Mask
+		if text, err = mask.Encode(docs); err != nil {
+			return "", err
 		}
+		texts[i] = string(text)
 	}
+	return textdiff.Diff(texts[0], texts[1])
 }

@@ -20,6 +20,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/mask"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/vault"
@@ -161,6 +162,7 @@ type Renderer struct {
 	nodes     []estate.Node
 	bundle    *vault.Bundle
 	files     files
+	secrets   func() mask.Secrets
 	installer string   // the image that every node is upgraded from
 	last      sync.Map // Rendered, by node
 	pools     sync.Map // what each pool shares, by its name and the addresses in it
@@ -171,7 +173,7 @@ func NewRenderer(e *estate.Estate, bundle *vault.Bundle) (*Renderer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, installer: Installer(e.Talos)}, nil
+	return &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f), installer: Installer(e.Talos)}, nil
 }
 
 // StandIn is an address that nobody has (RFC 5737), for rendering before Scaleway has assigned one.
@@ -199,13 +201,6 @@ func (r *Renderer) Complete(g *blueprint.Graph, now Addresses) (warnings []strin
 	return warnings, nil
 }
 
-// Last is the configuration of a node as it was last rendered.
-func (r *Renderer) Last(node string) (c Rendered, rendered bool) {
-	last, rendered := r.last.Load(node)
-	c, _ = last.(Rendered)
-	return c, rendered
-}
-
 // Assumed is All with stand-ins for addresses that are not known yet.
 func (r *Renderer) Assumed(a Addresses) ([]Rendered, error) {
 	return r.All(r.assumed(a))
@@ -224,9 +219,8 @@ func (r *Renderer) All(a Addresses) ([]Rendered, error) {
 	return out, nil
 }
 
-// Node renders the configuration of one node. The same inputs give the same
-// bytes.
-func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
+// node is Node, with errors and warnings that may quote secrets.
+func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	if err := r.complete(n, a); err != nil {
 		return Rendered{}, err
 	}
@@ -264,7 +258,6 @@ func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
 			"make its patches smaller, or deliver large manifests another way")
 	}
 	out.Digest = digestText(out.bytes)
-	r.last.Store(n.Name, out)
 	return out, nil
 }
 

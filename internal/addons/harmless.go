@@ -1,0 +1,133 @@
+package addons
+
+import (
+	"errors"
+	"os"
+	"slices"
+
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/mask"
+	"bastide/internal/outcome"
+)
+
+// harmless are the fields of Kubernetes objects whose values are shown. Annotations are not: they
+// can repeat a Secret, and charts put a digest of their Secrets there.
+var harmless = mask.Allow(map[string]string{
+	"*":                                    "apiVersion kind",
+	"*.metadata":                           "name namespace finalizers",
+	"*.**.labels|matchLabels|nodeSelector": "*",
+	"Secret":                               "type",
+
+	"Pod|Deployment|DaemonSet|StatefulSet|ReplicaSet|Job|CronJob|PersistentVolumeClaim.spec.**": mask.PodFields,
+	"Deployment|DaemonSet|StatefulSet|Pod|Job|CronJob.**.tolerations":                           "value",
+
+	"Service|NetworkPolicy|PodDisruptionBudget|HorizontalPodAutoscaler|ResourceQuota|LimitRange|CSIDriver|IngressClass|Namespace.spec.**": "*",
+	"CiliumNetworkPolicy|CiliumClusterwideNetworkPolicy|CustomResourceDefinition.spec|specs.**":                                           "*",
+
+	"Role|ClusterRole|RoleBinding|ClusterRoleBinding.rules|roleRef|subjects|aggregationRule.**": "*",
+	"ServiceAccount.secrets|imagePullSecrets":                                                   "name",
+	"StorageClass|RuntimeClass|PriorityClass":                                                   "provisioner reclaimPolicy volumeBindingMode handler value",
+	"StorageClass.parameters":                                                                   "iops type encrypted",
+
+	"Ingress|Gateway|GatewayClass|HTTPRoute|GRPCRoute|TLSRoute|APIService.spec.**": `# name namespace kind group version host hosts hostname
+		hostnames path pathType protocol type mode from sectionName secretName ingressClassName gatewayClassName controllerName`,
+	"ValidatingWebhookConfiguration|MutatingWebhookConfiguration.webhooks.**": `# name namespace path failurePolicy matchPolicy sideEffects
+		admissionReviewVersions apiGroups apiVersions operations resources scope key operator values`,
+	"Application.spec.**": "repoURL path targetRevision chart project server namespace",
+
+	// Cilium's flags. Its chart keeps keys in Secrets.
+	ciliumSettings + ".data": "*",
+})
+
+const ciliumSettings = "cilium-config"
+
+// rootOf is the beginning of an object's paths in the rules.
+func rootOf(o *kube.Object) []string {
+	if o.GetKind() == "ConfigMap" && o.GetName() == ciliumSettings {
+		return []string{ciliumSettings}
+	}
+	return []string{o.GetKind()}
+}
+
+// shown is an object with only its harmless values.
+func shown(o *kube.Object, found *mask.Secrets) *kube.Object {
+	fields, _ := harmless.Value(rootOf(o), o.Object, found).(map[string]any) // a map gives a map
+	return &kube.Object{Object: fields}
+}
+
+// supplied says whether values of the user can be in the objects of an add-on.
+func supplied(e *estate.Estate, name string) bool {
+	values := map[string]map[string]any{
+		estate.CiliumName: e.Addons.Cilium.Values, estate.MetricsServerName: e.Addons.MetricsServer.Values,
+		estate.CertManagerName: e.Addons.CertManager.Values,
+	}
+	if e.GitOps != nil {
+		values[estate.ArgoCDName] = e.GitOps.Values
+	}
+	return len(values[name]) > 0 ||
+		slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == name }) ||
+		slices.ContainsFunc(e.Addons.Manifests, func(m estate.Manifests) bool { return m.Name == name })
+}
+
+// secretsOf returns the hidden values of objects, some of which may be nil.
+func secretsOf(objects ...*kube.Object) mask.Secrets {
+	var found mask.Secrets
+	for _, o := range objects {
+		if o != nil {
+			shown(o, &found)
+		}
+	}
+	return found
+}
+
+// discreet removes the hidden values of objects from an answer of the API server, which quotes what
+// it refuses. It changes the error in place.
+func discreet(err error, objects ...*kube.Object) error {
+	if told := (*apierrors.StatusError)(nil); errors.As(err, &told) {
+		found := secretsOf(objects...)
+		told.ErrStatus.Message = found.From(told.ErrStatus.Message)
+		if details := told.ErrStatus.Details; details != nil {
+			for i, cause := range details.Causes {
+				details.Causes[i].Message = found.From(cause.Message)
+			}
+		}
+	}
+	return err
+}
+
+// withoutValues removes a chart's values from the reason of an error. Schemas and templates quote them.
+func withoutValues(err error, values map[string]any) error {
+	if told := (*outcome.Error)(nil); errors.As(err, &told) {
+		var found mask.Secrets
+		mask.Rules{}.Value([]string{"values"}, values, &found)
+		told.Why = found.From(mask.Decoding(told.Why))
+	}
+	return err
+}
+
+// Secrets returns the hidden values in the user's values and in the Secrets of the user's manifests,
+// as far as the files can be read. It renders no chart.
+func Secrets(e *estate.Estate) mask.Secrets {
+	var found mask.Secrets
+	for _, c := range e.Addons.Charts {
+		for _, file := range c.ValuesFiles {
+			if f, err := os.Open(e.Path(file)); err == nil {
+				values, _ := loader.LoadValues(f)
+				_ = f.Close()
+				mask.Rules{}.Value([]string{"values"}, values, &found)
+			}
+		}
+	}
+	for _, m := range e.Addons.Manifests {
+		for _, file := range m.Files {
+			text, _ := os.ReadFile(e.Path(file))
+			objects, _ := kube.Decode(text)
+			found.Join(secretsOf(slices.DeleteFunc(objects, func(o *kube.Object) bool { return o.GetKind() != "Secret" })...))
+		}
+	}
+	return found
+}

@@ -1,0 +1,52 @@
+package config
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"bastide/internal/estate"
+	"bastide/internal/mask"
+	"bastide/internal/outcome"
+)
+
+// secretsOf reads the hidden values of patches when a message first needs them.
+func secretsOf(f files) func() mask.Secrets {
+	return sync.OnceValue(func() mask.Secrets { return SecretsIn(slices.Collect(maps.Values(f.patches))...) })
+}
+
+// Discreet removes the hidden values of the patches from a message. Talos quotes values that it refuses.
+func (r *Renderer) Discreet(message string) string {
+	if r == nil || r.secrets == nil {
+		return message
+	}
+	return r.secrets().From(message)
+}
+
+// Node renders the configuration of one node. The same inputs give the same bytes. Errors and
+// warnings quote no hidden value.
+func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
+	out, err := r.node(n, a)
+	if err == nil {
+		for i, w := range out.Warnings {
+			out.Warnings[i] = r.Discreet(w)
+		}
+		r.last.Store(n.Name, out)
+		return out, nil
+	}
+	var told *outcome.Error
+	if !errors.As(err, &told) {
+		return out, errors.New(r.Discreet(mask.Decoding(err.Error())))
+	}
+	clean := *told // the nodes of a pool share it
+	clean.Why = r.Discreet(mask.Decoding(told.Why))
+	return out, &clean
+}
+
+// Last is the configuration of a node as it was last rendered.
+func (r *Renderer) Last(node string) (c Rendered, rendered bool) {
+	last, rendered := r.last.Load(node)
+	c, _ = last.(Rendered)
+	return c, rendered
+}
