@@ -29,6 +29,7 @@ func TestEstateOfTheReleaseIsNotDisturbed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := openRegion(t, smallEstate+network+oneWorker)
 			r.offerCilium()
+			check(t, r.Break(t.Context(), "account: {mail: allowed}")) // the release asks for mail in public estates
 			r.with(released).ends(outcome.Done, "up", r.env, "--yes")
 			r.with(released).ends(outcome.Done, "etcd", "snapshot", r.env)
 

@@ -99,7 +99,8 @@ func (l *Layer) orphans(ctx context.Context, api *kube.Client, known inventories
 				": pods that use them do not start again; delete these claims first if you do not need their data")
 		}
 	}
-	return append(out, l.leftToArgoCD(known)...), nil
+	renamed, err := l.renamed(ctx, api, known)
+	return slices.Concat(out, renamed, l.leftToArgoCD(known)), err
 }
 
 // leftToArgoCD warns about add-ons that were handed over, if Argo CD leaves the file.

@@ -120,7 +120,7 @@ func (b *builder) gateway() {
 
 func (b *builder) groups() {
 	for _, s := range b.sites() {
-		b.groupOf[s] = b.group("nodes", s.zone, true)
+		b.groupOf[s] = b.group("nodes", s.zone)
 		b.placement(s, 1)
 	}
 }
@@ -143,14 +143,14 @@ func (b *builder) sites() []site {
 }
 
 // group returns a security group that lets nothing in.
-func (b *builder) group(name, zone string, blocksMail bool) string {
+func (b *builder) group(name, zone string) string {
 	name = b.in(zone, b.name(name))
 	if s, ok := b.g.Step(ID(KindSecurityGroup, name)); ok {
 		return s.ID
 	}
 	return b.g.add(Step{Kind: KindSecurityGroup, Name: name, Spec: SecurityGroup{
 		Name: name, Description: b.madeBy(), Zone: zone, Stateful: true, InboundDefault: "drop",
-		OutboundDefault: "accept", BlocksMail: blocksMail,
+		OutboundDefault: "accept", BlocksMail: !b.e.Network.AllowMail,
 	}})
 }
 

@@ -38,8 +38,8 @@ const TagDisk = "bastide:disk="
 const DiskWriting = "writing"
 
 // metalServer adds the server of a node on Elastic Metal. It has the node's public address.
-func (b *builder) metalServer(n estate.Node) string {
-	return b.g.add(Step{Kind: KindMetalServer, Name: n.Name, Node: n.Name,
+func (b *builder) metalServer(n estate.Node, needs ...string) string {
+	return b.g.add(Step{Kind: KindMetalServer, Name: n.Name, Node: n.Name, Needs: needs,
 		Spec: MetalServer{Name: n.Name, Zone: n.Zone, Type: n.Type, Billing: n.Metal.Billing, Address: b.booked[publicStep(n)], Disk: n.Metal.Disk,
 			Private: !b.e.Public()}})
 }

@@ -44,18 +44,24 @@ func (s SecurityRules) Attributes() []Attribute {
 // publicNetwork is what the nodes of a public estate need to reach each other: addresses, which come
 // first, and firewalls that name them.
 func (b *builder) publicNetwork() {
+	var first []string
+	if b.e.Network.AllowMail { // Scaleway may refuse it, so nothing is bought before
+		for _, s := range b.sites() {
+			first = append(first, b.group(s.pool, s.zone))
+		}
+	}
 	for _, n := range b.e.Nodes() {
 		if n.Metal != nil {
-			b.metalServer(n)
+			b.metalServer(n, first...)
 			continue
 		}
-		b.g.add(Step{Kind: KindPublicIP, Name: n.Name, Node: n.Name, Spec: PublicIP{Zone: n.Zone, Address: b.booked[publicStep(n)]}})
+		b.g.add(Step{Kind: KindPublicIP, Name: n.Name, Node: n.Name, Needs: first, Spec: PublicIP{Zone: n.Zone, Address: b.booked[publicStep(n)]}})
 	}
 	reserved := b.publicAddresses(func(n estate.Node) bool { return n.Metal == nil })
 	at := PublicAddresses(b.e, func(step string) netip.Addr { return b.booked[step] })
 	for _, s := range b.sites() {
 		b.placement(s, 1)
-		group := b.group(s.pool, s.zone, false)
+		group := b.group(s.pool, s.zone)
 		b.groupOf[s] = group
 		b.api = append(b.api, b.g.add(Step{Kind: KindSecurityRules, Name: b.in(s.zone, b.name(s.pool)), Needs: append([]string{group}, reserved...),
 			Spec: SecurityRules{Group: group, Pool: s.pool, Rules: RulesOf(b.e, s.pool, at)}}))

@@ -7,6 +7,8 @@ var networkMutations = []mutation{
 	{"network", "(removed)", "network.cidr dns.edge"},
 	{"network.mode", "public", "network.cidr network.edgeAddress network.gateway api.loadBalancer services.postgres dns.edge"},
 	{"network.mode", "Private", ""},
+	{"network.allowMail", "true", ""},
+	{"network.allowMail", "false", "-"},
 	{"network.mode", `""`, ""},
 	{"network.cidr", "172.16.0.0", ""},
 	{"network.cidr", "172.16.0.1/22", ""},

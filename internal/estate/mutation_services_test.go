@@ -65,6 +65,7 @@ var servicesMutations = []mutation{
 	{"services.secrets[0].name", "(removed)", ""},
 	{"services.secrets[0].name", "/app/session-key", ""},
 	{"services.secrets[0].name", "app/", ""},
+	{"services.secrets[0].name", "app/.env", ""},
 	{"services.secrets[0].name", "app//key", ""},
 	{"services.secrets[0].name", "app/../key", ""},
 	{"services.secrets[0].name", "app/session key", ""},

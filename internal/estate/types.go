@@ -204,6 +204,7 @@ type GatewayAPI struct {
 type CloudController struct {
 	Enabled *bool  `yaml:"enabled"` // needs an API key; bastide iam has the commands
 	Key     string `yaml:"key"`     // secret in Secret Manager with that key; by default NAME-cloud-controller
+	Prefix  string `yaml:"prefix"`  // begins the names of its load balancers; do not change it while Services have some
 }
 
 // Storage is Scaleway's storage driver. It makes block volumes for PersistentVolumeClaims.
@@ -276,6 +277,7 @@ type Network struct {
 	// EdgeAddress reserves a public IPv4 address of the load balancers' own
 	// family, for the load balancer that the cluster's ingress will ask for.
 	EdgeAddress string `yaml:"edgeAddress" estate:"default=none"` // none or reserved
+	AllowMail   bool   `yaml:"allowMail"`                         // Instances of a public estate may send mail; the account needs a verified identity
 }
 
 // Gateway is the public gateway: NAT for the nodes and the SSH bastion.

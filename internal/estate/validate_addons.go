@@ -11,6 +11,7 @@ import (
 const maxAddOnName = 40
 
 func (s *source) validateAddons(e *Estate) {
+	s.validateKeys(e)
 	a, first := &e.Addons, map[string]string{}
 	name := func(path, name string) {
 		if name != "" && (!dnsLabel.MatchString(name) || len(name) > maxAddOnName) {

@@ -25,9 +25,7 @@ func (s *source) validateGitOps(g *GitOps) {
 	if clean := path.Clean(g.Path); path.IsAbs(clean) || clean == ".." || strings.HasPrefix(clean, "../") {
 		s.refuse("gitops.path", quoted(g.Path)+" is not in the repository", "Argo CD refuses folders outside it", "write the path from the top of the repository")
 	}
-	if strings.ContainsAny(g.Credentials, "/ ") {
-		s.refuse("gitops.credentials", quoted(g.Credentials)+" is not the name of a secret", "bastide looks for it without a path", "write only its name")
-	}
+	s.validateKeyName("gitops.credentials", g.Credentials)
 	s.between("gitops.passwordVersion", g.PasswordVersion, 1, maxPasswordVersion, "it counts from 1", "raise the present number by one")
 	s.validateChartVersion("gitops.version", g.Version)
 }

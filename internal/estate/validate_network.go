@@ -58,6 +58,10 @@ func (s *source) validateNetwork(e *Estate) {
 	} else if !n.CIDR.IsValid() {
 		s.refuse("network.cidr", "is missing", "it has no default", "add cidr: 172.16.0.0/22, with your own value")
 	}
+	if n.AllowMail && n.Mode == ModePrivate {
+		s.refuse("network.allowMail", "is for public estates", "mail of a private estate leaves through its gateway",
+			"remove the line, and enable SMTP on the gateway in the Scaleway console")
+	}
 	s.oneOf("network.gateway.type", n.Gateway.Type, gatewayTypes, "Scaleway offers no such public gateway")
 
 	ranges := []namedRange{{"network.cidr", n.CIDR}, {"network.pods", n.Pods}, {"network.services", n.Services}}

@@ -19,7 +19,7 @@ var (
 	secretTypes = []string{"opaque", "certificate", "key_value", "basic_credentials", "database_credentials", "ssh_key"}
 	// registryName is a part of an address, rg.REGION.scw.cloud/NAME.
 	registryName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{2,48}[a-z0-9]$`)
-	secretPart   = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,255}$`)
+	secretPart   = regexp.MustCompile(`^\w([\w.-]{0,253}\w)?$`)
 )
 
 func (s *source) validateServices(e *Estate) {
@@ -56,15 +56,17 @@ func (s *source) validateSecrets(path string, secrets []SecretContainer) {
 		"choose another name")
 }
 
+const secretLetters = "letters, digits, underscores and, inside, dots and dashes"
+
 func (s *source) validateSecretName(path, name string) {
 	if name == "" {
 		return
 	}
 	parts := strings.Split(name, "/")
 	for _, part := range parts {
-		if !secretPart.MatchString(part) || part == "." || part == ".." {
+		if !secretPart.MatchString(part) {
 			s.refuse(path, quoted(name)+" cannot be a secret's name",
-				"folders and name are letters, digits, dots, dashes and underscores, with one slash between",
+				"folders and name are "+secretLetters+", with one slash between",
 				"write a value like app/session-key, without a slash at the beginning or end")
 			return
 		}

@@ -169,7 +169,7 @@ func cloudController(e *estate.Estate) Application {
 	a.Grants = []Grant{
 		{Set: "InstancesReadOnly", Why: "to find the servers of nodes"},
 		{Set: "LoadBalancersFullAccess", Why: "to create load balancers for Services"},
-		{Set: "PrivateNetworksReadOnly", Why: "to join them to the private network", Doubt: "attaching may take PrivateNetworksFullAccess"},
+		{Set: "PrivateNetworksFullAccess", Why: "to join them to the private network", Doubt: "PrivateNetworksReadOnly may be enough"},
 		{Set: "IPAMReadOnly", Why: "to find the nodes' private addresses"},
 	}
 	if e.HasMetal() {

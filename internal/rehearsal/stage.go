@@ -251,7 +251,8 @@ func (s *Stage) writeSeed(e *estate.Estate, public string) error {
 	s.prepared = sim.Prepared{
 		Project: e.Scaleway.Project, Zones: e.NodeZones(), Snapshot: e.Talos.Snapshot,
 		TalosVersion: e.Talos.Version, Extensions: e.Talos.Extensions, KernelArgs: e.Talos.KernelArgs, Arch: e.Nodes()[0].Arch(), SSHKey: public,
-		Quotas: map[string]int{"*": 1000}, // quotas are the account's, not the file's
+		Quotas:   map[string]int{"*": 1000}, // quotas are the account's, not the file's
+		Verified: e.Network.AllowMail,
 	}
 	if e.DNS != nil {
 		s.prepared.Domains = []string{strings.ToLower(strings.TrimSuffix(e.DNS.Zone, "."))}

@@ -36,7 +36,7 @@ func TestFieldReport38DefaultSecurityGroupIsDrift(t *testing.T) {
 		w.wantConverged()
 		group := must(api.GetServer(&instance.GetServerRequest{ServerID: w.find("server/staging-cp-2").CloudID}))(t).Server.SecurityGroup.ID
 		g := must(api.GetSecurityGroup(&instance.GetSecurityGroupRequest{SecurityGroupID: group}))(t).SecurityGroup
-		if !g.Stateful || g.InboundDefaultPolicy != instance.SecurityGroupPolicyDrop || g.EnableDefaultSecurity != (mode == "private") {
+		if !g.Stateful || g.InboundDefaultPolicy != instance.SecurityGroupPolicyDrop || !g.EnableDefaultSecurity {
 			t.Errorf("%s: the group is %+v", mode, g)
 		}
 	}

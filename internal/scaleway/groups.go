@@ -49,7 +49,7 @@ func (c *Cloud) applySecurityGroup(ctx context.Context, j job, want blueprint.Se
 		func(ctx context.Context) (*instance.SecurityGroup, error) {
 			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name,
 				Tags: c.tags(j.step), Description: want.Description, Stateful: want.Stateful, InboundDefaultPolicy: in, OutboundDefaultPolicy: out,
-				EnableDefaultSecurity: &want.BlocksMail}, scw.WithContext(ctx))
+				EnableDefaultSecurity: new(true)}, scw.WithContext(ctx))
 			if err != nil {
 				return nil, err
 			}
@@ -62,12 +62,18 @@ func (c *Cloud) applySecurityGroup(ctx context.Context, j job, want blueprint.Se
 		return plan.Observed{}, err
 	}
 	if g.Stateful != want.Stateful || g.InboundDefaultPolicy != in || g.OutboundDefaultPolicy != out || g.Name != want.Name ||
-		g.Description != want.Description || g.EnableDefaultSecurity != want.BlocksMail {
+		g.Description != want.Description || want.BlocksMail && !g.EnableDefaultSecurity {
+		blocks := want.BlocksMail || g.EnableDefaultSecurity
 		if err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
 			return errOf(c.instances.UpdateSecurityGroup(&instance.UpdateSecurityGroupRequest{Zone: c.Zone, SecurityGroupID: g.ID, Name: &want.Name,
-				Description: &want.Description, EnableDefaultSecurity: &want.BlocksMail, Stateful: &want.Stateful,
+				Description: &want.Description, EnableDefaultSecurity: &blocks, Stateful: &want.Stateful,
 				InboundDefaultPolicy: in, OutboundDefaultPolicy: out}, scw.WithContext(ctx)))
 		}); err != nil {
+			return plan.Observed{}, err
+		}
+	}
+	if !want.BlocksMail && g.EnableDefaultSecurity {
+		if err := c.allowMail(ctx, j.name(), g.ID, fresh); err != nil {
 			return plan.Observed{}, err
 		}
 	}

@@ -25,7 +25,8 @@ func (s *Session) facts(ctx context.Context, known plan.Known) (profile.Facts, e
 	}
 	for _, n := range s.Estate.Nodes() {
 		if o, _ := known.Get(blueprint.ID(blueprint.KindServer, n.Name)); n.Metal == nil { // a new one changes the plan, too
-			f.Servers = append(f.Servers, profile.Server{Node: n.Name, ID: cmp.Or(o.CloudID, "known-when-it-exists"), Zone: n.Zone})
+			f.Servers = append(f.Servers, profile.Server{Node: n.Name, ID: cmp.Or(o.CloudID, "known-when-it-exists"), Zone: n.Zone,
+				Ephemeral: n.Ephemeral != nil})
 		}
 	}
 	if s.bundle != nil { // otherwise there is no cluster

@@ -225,7 +225,7 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 		// needs is what it really does, of all that it may; empty for all.
 		needs string
 	}{
-		{name: "staging-cloud-controller", may: "servers, server, addresses, balancers, networks, balancer+, join+", needs: "servers, server, addresses, balancers, balancer+, join+"},
+		{name: "staging-cloud-controller", may: "servers, server, addresses, balancers, networks, network+, balancer+, join+", needs: "servers, server, addresses, balancers, balancer+, join+"},
 		{name: "staging-storage", may: "servers, server, volumes, server+, volume+, snapshot+, attach+, volume-", needs: "server, volumes, volume+, snapshot+, attach+, volume-"},
 		{name: "staging-backup", may: "S3 object+"},
 		{name: "staging-objects", may: "S3 objects, S3 object, S3 object+, S3 object-"},

@@ -32,6 +32,8 @@ type Prepared struct {
 	// Quotas limits the servers of a type in the account; "*" is every other type. By
 	// default it has a new account's quotas.
 	Quotas map[string]int `json:"quotas,omitempty"`
+	// Verified says that the account has a verified identity, so that it may send mail.
+	Verified bool `json:"verified,omitempty"`
 	// Permissions are the rights that the API key lacks, or all that it has.
 	Permissions *Permissions `json:"permissions,omitempty"`
 }
@@ -94,7 +96,7 @@ func (p Prepared) seed() (api.Seed, error) {
 	for _, d := range p.Domains {
 		s.Domains = append(s.Domains, api.SeedDomain{Project: p.Project, Domain: d})
 	}
-	s.RegistryTaken, s.Quotas = p.RegistryTaken, p.Quotas
+	s.RegistryTaken, s.Quotas, s.Verified = p.RegistryTaken, p.Quotas, p.Verified
 	if p.Permissions != nil {
 		s.Permissions = &api.Credential{Deny: p.Permissions.Deny, PermissionSets: p.Permissions.Only}
 	}

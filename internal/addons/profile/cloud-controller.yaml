@@ -76,4 +76,7 @@ spec:
             - {name: SCW_DEFAULT_ZONE, value: {{json .Zone}}}
             - {name: PN_ID, value: {{json .Network}}} # the network whose addresses the nodes have
             - {name: SCW_CCM_TAGS, value: {{json .Tag}}} # load balancers belong to the estate
+{{- if .Prefix}}
+            - {name: SCW_CCM_PREFIX, value: {{json .Prefix}}}
+{{- end}}
             - {name: DISABLE_TAGS_SYNC, value: "1"}

@@ -47,7 +47,10 @@ type Facts struct {
 }
 
 // Server is the Instance of a node.
-type Server struct{ Node, ID, Zone string }
+type Server struct {
+	Node, ID, Zone string
+	Ephemeral      bool // it has a second volume of its own
+}
 
 // Key is an API key of Scaleway. That of Argo CD is a user and a password, or only an SSH key.
 type Key struct{ Access, Secret vault.Secret }
@@ -84,6 +87,7 @@ type values struct {
 	Name, Project, Region, Zone, Network, Tag string
 	AccessKey, SecretKey, KeyDigest           string
 	Replicas                                  int
+	Prefix                                    string // of load balancers
 	Servers                                   []Server
 	GitOps                                    *estate.GitOps
 	Admin, Signature, Redis                   string // passwords of Argo CD
@@ -117,7 +121,7 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	v := values{
 		Name: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, Zone: e.Scaleway.Zones[0], Network: f.Network,
 		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps,
-		Kata: slices.Contains(e.Talos.Extensions, "siderolabs/kata-containers"), Metal: e.HasMetal(),
+		Kata: slices.Contains(e.Talos.Extensions, "siderolabs/kata-containers"), Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,
 	}
 	if f.Derived != nil && name == estate.ArgoCDName {
 		v.Admin = vault.Bcrypt(f.Derived(AdminPassword(e)))

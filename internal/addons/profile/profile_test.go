@@ -84,11 +84,16 @@ func TestAnotherKeyRestartsThePrograms(t *testing.T) {
 // A node without a public address does not reach the metadata service, so the storage driver
 // reads a file instead.
 func TestStorageDriverKnowsItsServer(t *testing.T) {
-	all := objects(t, estate.StorageName, Facts{Servers: []Server{{"staging-cp-1", "1f0c", "fr-par-1"}}})
+	all := objects(t, estate.StorageName, Facts{Servers: []Server{{"staging-cp-1", "1f0c", "fr-par-1", false}, {"staging-web-1", "2e1d", "fr-par-1", true}}})
 	i := slices.IndexFunc(all, func(o *kube.Object) bool { return o.GetKind() == "ConfigMap" })
 	const want = `{"ds":{"meta_data":{"id":"1f0c","location":{"zone_id":"fr-par-1"}}}}`
 	if got := all[i].Object["data"].(map[string]any)["staging-cp-1"]; got != want {
 		t.Errorf("%v, want %s", got, want)
+	}
+	// The driver offers one volume less for each of the type scratch.
+	const second = `{"ds":{"meta_data":{"id":"2e1d","location":{"zone_id":"fr-par-1"},"volumes":{"1":{"volume_type":"scratch"}}}}}`
+	if got := all[i].Object["data"].(map[string]any)["staging-web-1"]; got != second {
+		t.Errorf("%v, want %s", got, second)
 	}
 	mounts := podOf(t, all, "DaemonSet", "scaleway-storage-node").Spec.Containers[0].VolumeMounts
 	if !slices.ContainsFunc(mounts, func(m core.VolumeMount) bool {

@@ -66,10 +66,12 @@ stringData: {SCW_ACCESS_KEY: {{json .AccessKey}}, SCW_SECRET_KEY: {{json .Secret
 # what cloud-init would have written.
 apiVersion: v1
 kind: ConfigMap
+# The driver offers 15 volumes, less those of the type scratch. So that type stands for the ephemeral volume.
 metadata: {name: scaleway-instances, namespace: kube-system}
 data:
 {{- range .Servers}}
-  {{json .Node}}: '{"ds":{"meta_data":{"id":{{json .ID}},"location":{"zone_id":{{json .Zone}}}}}}'
+  {{json .Node}}: '{"ds":{"meta_data":{"id":{{json .ID}},"location":{"zone_id":{{json .Zone}}}
+    {{- if .Ephemeral}},"volumes":{"1":{"volume_type":"scratch"}}{{end}}}}}'
 {{- end}}
 ---
 apiVersion: apps/v1

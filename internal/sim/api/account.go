@@ -81,9 +81,9 @@ func (c *call) viewProject(p *project) doc {
 }
 
 func listProjects(c *call) (any, error) {
-	ids, name, org := c.values("project_ids"), c.query("name"), c.query("organization_id")
+	ids, org := c.values("project_ids"), c.query("organization_id")
 	items := c.Projects.where(func(p *project) bool {
-		return oneOf(p.ID, ids) && (name == "" || p.Name == name) && (org == "" || p.Organization == org)
+		return oneOf(p.ID, ids) && c.named(p.Name, "name") && (org == "" || p.Organization == org)
 	})
 	return paged(c, "projects", items, c.viewProject)
 }

@@ -82,7 +82,7 @@ func createGatewayNetwork(c *call) (any, error) {
 	}
 	p, err := c.privateNetwork(in.PrivateNetwork, regionOf(c.zone()))
 	if err == nil {
-		err = c.sees(p)
+		err = c.mayJoin(p)
 	}
 	if err != nil {
 		return nil, err

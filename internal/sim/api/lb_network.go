@@ -65,7 +65,7 @@ func attachLBNetwork(c *call) (any, error) {
 	if !ok || p.Region != regionOf(c.zone()) {
 		return nil, missingLB("privateNetwork")
 	}
-	if err := c.sees(p); err != nil {
+	if err := c.mayJoin(p); err != nil {
 		return nil, err
 	}
 	legs := c.Attachments.where(func(a *lbAttachment) bool { return a.LB == l.ID })

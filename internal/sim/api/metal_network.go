@@ -98,7 +98,7 @@ func setMetalNetworks(c *call) (any, error) {
 func (c *call) attachMetal(s *metalServer, pn string, booked []string) (*metalNetwork, error) {
 	p, err := c.privateNetwork(pn, regionOf(s.Zone))
 	if err == nil {
-		err = c.sees(p)
+		err = c.mayJoin(p)
 	}
 	if err != nil {
 		return nil, err

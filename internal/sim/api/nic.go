@@ -73,7 +73,7 @@ func createNIC(c *call) (any, error) {
 func (c *call) addNIC(s *server, pn string, booked, tags []string) (*nic, error) {
 	p, err := c.privateNetwork(pn, regionOf(c.zone()))
 	if err == nil {
-		err = c.sees(p)
+		err = c.mayJoin(p)
 	}
 	if err != nil {
 		return nil, err

@@ -87,7 +87,7 @@ func (c *call) privateRDBEndpoint(s *rdbPrivateSpec, r ipamResource) (rdbEndpoin
 	e := rdbEndpoint{ID: newID(), Kind: rdbPrivate, Port: 5432, Network: s.Network, Zone: c.regionName() + "-1"}
 	p, err := c.privateNetwork(s.Network, c.regionName())
 	if err == nil {
-		err = c.sees(p)
+		err = c.mayJoin(p)
 	}
 	if err != nil {
 		return e, err

@@ -228,9 +228,3 @@ func (c *call) needs(r right) error {
 	}
 	return nil
 }
-
-// sees refuses to attach something to a private network that the key cannot read. Nobody
-// knows whether the real API asks for more.
-func (c *call) sees(p *privateNetwork) error {
-	return c.needs(right{product: "vpc", action: "read", kind: "private_network", project: p.Project})
-}

@@ -118,6 +118,9 @@ func replay(ctx context.Context, recording, ops string, today time.Time) (match,
 	region := api.New(api.Options{Clock: clock.New(2000), Projects: scoreProjects(), Organization: scoreProject, Today: today, DependentNICs: true,
 		Quotas: map[string]int{"*": 100}})
 	defer region.Close()
+	if err := region.Seed(api.Seed{Verified: true}); err != nil { // the recorded account may send mail
+		return 0, 0, "", err
+	}
 	server := httptest.NewServer(region)
 	defer server.Close()
 	report, err := os.CreateTemp("", "score-*.json")

@@ -33,7 +33,7 @@ const (
 )
 
 var (
-	secretName  = regexp.MustCompile(`^[\w.-]{1,255}$`)
+	secretName  = regexp.MustCompile(`^\w([\w.-]{0,253}\w)?$`)
 	secretTypes = []string{"opaque", "certificate", "key_value", "basic_credentials", "database_credentials", "ssh_key"}
 )
 
@@ -98,7 +98,7 @@ func listSecrets(c *call) (any, error) {
 	leaving, _ := c.flag("scheduled_for_deletion") // false when not given
 	path, kinds := c.query("path"), c.known("type")
 	items := c.visibleSecrets(func(s *secret) bool {
-		return c.matches(&s.record) && (path == "" || s.Path == path) && oneOf(s.Type, kinds) &&
+		return c.matches(&s.record) && c.named(s.Name, "name") && (path == "" || s.Path == path) && oneOf(s.Type, kinds) &&
 			c.agrees("ephemeral", s.Policy != nil) && (s.Leaving != nil) == leaving
 	})
 	return pagedFrom(c, "secrets", items, viewSecret, "name_asc")
@@ -145,7 +145,7 @@ func createSecret(c *call) (any, error) {
 // its name: nobody knows whether the real one frees it at once.
 func (c *call) place(s *secret, name, path string) error {
 	if !secretName.MatchString(name) {
-		return invalid("name", "format", "name must be 1 to 255 letters, digits, dots, dashes or underscores")
+		return invalid("name", "format", "name must be 1 to 255 letters, digits, dots, dashes or underscores, with no dot or dash at an end")
 	}
 	if path != "" && !strings.HasPrefix(path, "/") {
 		return invalid("path", "format", "path must begin with /")

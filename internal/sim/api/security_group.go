@@ -128,6 +128,9 @@ func createSecurityGroup(c *call) (any, error) {
 	}
 	g := &securityGroup{record: newRecord(owner, "sg-"+newID()[:8], nil), Zone: c.zone(), Inbound: "accept", Outbound: "accept",
 		Protected: true, State: "available"}
+	if err := c.mayUnblockMail(&in, g); err != nil {
+		return nil, err
+	}
 	if err := in.into(g); err != nil {
 		return nil, err
 	}
@@ -160,6 +163,9 @@ func updateSecurityGroup(c *call) (any, error) {
 	}
 	var in groupRequest
 	if err := c.decode(&in); err != nil {
+		return nil, err
+	}
+	if err := c.mayUnblockMail(&in, g); err != nil {
 		return nil, err
 	}
 	if err := in.into(g); err != nil {

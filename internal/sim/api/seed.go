@@ -22,6 +22,8 @@ type Seed struct {
 	// Quotas limits the servers of a type in the account; "*" is every other type. By
 	// default it has a new account's quotas.
 	Quotas map[string]int `json:"quotas,omitempty"`
+	// Verified says that the account has a verified identity, so that it may send mail.
+	Verified bool `json:"verified,omitempty"`
 	// Permissions limits every key without limits of its own.
 	Permissions *Credential `json:"permissions,omitempty"`
 }
@@ -171,6 +173,7 @@ func (w *world) seed(s Seed) error {
 	for _, i := range s.RegistryImages {
 		w.seedRegistryImage(first(i.Project), i)
 	}
+	w.Verified = w.Verified || s.Verified
 	for kind, limit := range s.Quotas {
 		if w.Quotas == nil {
 			w.Quotas = map[string]int{}

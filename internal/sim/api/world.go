@@ -81,6 +81,7 @@ type State struct {
 	Policies     *table[*policy]
 	Revoked      map[string]bool // both halves of keys that were deleted
 	Rights       Credential      // of keys that nobody limited
+	Verified     bool            // the account's identity
 	Quotas       map[string]int  // of servers, by type; "*" for every other type
 
 	RDBInstances  *table[*rdbInstance]

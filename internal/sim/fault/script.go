@@ -43,6 +43,7 @@ type Script struct {
 	Factory     Factory          `yaml:"factory" json:"factory,omitzero"`
 	Metal       Metal            `yaml:"metal" json:"metal,omitzero"`
 	Disprove    []Belief         `yaml:"disprove" json:"disprove,omitempty"`
+	Account     Account          `yaml:"account" json:"account,omitzero"`
 }
 
 // Factory makes the Image Factory one without a storage behind it.
@@ -258,6 +259,9 @@ func (s Script) check() error {
 	}
 	if err := checkBeliefs(s.Disprove); err != nil {
 		return fmt.Errorf("disprove: %w", err)
+	}
+	if err := s.Account.check(); err != nil {
+		return fmt.Errorf("account: %w", err)
 	}
 	if err := s.Metal.check(); err != nil {
 		return fmt.Errorf("metal: %w", err)

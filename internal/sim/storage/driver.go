@@ -62,24 +62,27 @@ func has(p container.Process, program string) bool {
 
 // register tells the kubelet which server this is.
 func register(ctx context.Context, p container.Process) error {
-	server, zone, err := whereabouts(p)
+	server, zone, scratch, err := whereabouts(p)
 	if err != nil {
 		return fmt.Errorf("unable to fetch Scaleway metadata: %w", err)
 	}
 	if !has(p, "csi-node-driver-registrar") {
 		return nil
 	}
-	return p.Register(ctx, container.Driver{Name: driver, Node: zone + "/" + server, Limit: limit, Topology: map[string]string{zoneKey: zone}})
+	return p.Register(ctx, container.Driver{Name: driver, Node: zone + "/" + server, Limit: limit - scratch, Topology: map[string]string{zoneKey: zone}})
 }
 
 // whereabouts reads what cloud-init wrote, or else asks the metadata service.
-func whereabouts(p container.Process) (server, zone string, err error) {
+func whereabouts(p container.Process) (server, zone string, scratch int32, err error) {
 	var data struct {
 		DS struct {
 			Metadata *struct {
 				ID       string
 				Location struct {
 					Zone string `json:"zone_id"`
+				}
+				Volumes map[string]struct {
+					Type string `json:"volume_type"`
 				}
 			} `json:"meta_data"`
 		}
@@ -89,12 +92,17 @@ func whereabouts(p container.Process) (server, zone string, err error) {
 		err = json.Unmarshal(text, &data)
 	}
 	if err == nil && data.DS.Metadata != nil && data.DS.Metadata.Location.Zone != "" {
-		return data.DS.Metadata.ID, data.DS.Metadata.Location.Zone, nil
+		for _, v := range data.DS.Metadata.Volumes {
+			if v.Type == "scratch" {
+				scratch++
+			}
+		}
+		return data.DS.Metadata.ID, data.DS.Metadata.Location.Zone, scratch, nil
 	}
 	p.Log(fmt.Sprintf("failed to get Metadata from source scaleway.cloudInitMetadataSource: %v", err))
 	if server, zone, err = p.Metadata(); err != nil {
 		p.Log("failed to get Metadata from source scaleway.apiMetadataSource: " + err.Error())
 		err = errors.New("no metadata source responded successfully")
 	}
-	return server, zone, err
+	return server, zone, 0, err
 }

@@ -1,0 +1,57 @@
+package addons
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	apps "k8s.io/api/apps/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+)
+
+// renamed warns if the cloud controller gets another prefix while Services have load balancers. It
+// renames none, and deletes only those that have the name that it would give them.
+func (l *Layer) renamed(ctx context.Context, api *kube.Client, known inventories) ([]string, error) {
+	want := l.Estate.Addons.CloudController
+	if _, on := known[estate.CloudControllerName]; !on || !want.On() {
+		return nil, nil
+	}
+	all, err := kube.List[apps.Deployment](ctx, api, "/apis/apps/v1/namespaces/kube-system/deployments", nil)
+	if err != nil {
+		return nil, err
+	}
+	have, runs := prefixOf(all)
+	if !runs || have == want.Prefix {
+		return nil, nil
+	}
+	services, err := ListServices(ctx, api)
+	if err != nil || len(services) == 0 {
+		return nil, err
+	}
+	var names []string
+	for _, s := range services {
+		names = append(names, s.String())
+	}
+	return []string{fmt.Sprintf("with another addons.cloudController.prefix, the load balancers of the Services %s stay and cost money "+
+		"after their Service is deleted; write prefix: %q again, or delete these Services first", strings.Join(names, ", "), have)}, nil
+}
+
+// prefixOf finds the prefix of the cloud controller.
+func prefixOf(all []apps.Deployment) (prefix string, runs bool) {
+	for _, d := range all {
+		if d.Name != "scaleway-"+estate.CloudControllerName {
+			continue
+		}
+		for _, c := range d.Spec.Template.Spec.Containers {
+			for _, v := range c.Env {
+				if v.Name == "SCW_CCM_PREFIX" {
+					return v.Value, true
+				}
+			}
+		}
+		return "", true
+	}
+	return "", false
+}
