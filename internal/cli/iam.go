@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -25,7 +24,8 @@ type application struct {
 }
 
 func (a *app) iamCommand() *cobra.Command {
-	return &cobra.Command{
+	var newKey bool
+	cmd := &cobra.Command{
 		Use:   "iam ENV [NAME]",
 		Args:  cobra.RangeArgs(1, 2),
 		Short: "Print the least rights that the estate needs, as commands to run",
@@ -33,7 +33,8 @@ func (a *app) iamCommand() *cobra.Command {
 estate, each with the least rights: for bastide, for plans in CI, the cloud
 controller, the storage driver, and pulling images. Only what the file uses
 is included. With NAME, such as cloud-controller, it prints the commands for this one.
-Read the commands before you run them.
+Read the commands before you pipe them to sh. They stop at the first error. Each run
+sets the rights again, and creates a key only if none lasts for another month.
 
 bastide itself does not change IAM. This command only reads the file.`,
 		Example: `  bastide iam envs/staging
@@ -56,19 +57,17 @@ bastide itself does not change IAM. This command only reads the file.`,
 					"`bastide iam "+shell.Path(args[0])+"` lists the keys that it needs")
 			}
 			if a.output != "json" {
-				_, err := io.WriteString(a.out, iam.Script(e, needed))
+				_, err := io.WriteString(a.out, iam.Script(e, needed, newKey))
 				return err
 			}
 			out := rights{Estate: e.Name, Project: e.Scaleway.Project}
 			for _, v := range needed {
-				commands := v.Commands()
-				for i := range commands {
-					commands[i] = strings.ReplaceAll(commands[i], " \\\n ", "")
-				}
-				out.Applications = append(out.Applications, application{v, commands})
+				out.Applications = append(out.Applications, application{v, v.Commands(newKey)})
 			}
 			a.ui.Result("iam", "", out)
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&newKey, "new-key", false, "create a key even if the application has one that lasts for another month")
+	return cmd
 }

@@ -1,77 +1,92 @@
 package iam
 
 import (
+	_ "embed"
 	"fmt"
+	"strconv"
 	"strings"
+	"unicode"
 
 	"bastide/internal/estate"
+	"bastide/internal/shell"
 )
 
-// Commands returns the scw commands that create an application, its policy and its key, for a POSIX
-// shell. Run again, they only create a new key. Only the last one prints the key, unless it goes to
-// Secret Manager.
-func (a Application) Commands() []string {
-	policy := []string{`[ "$(scw iam policy list application-ids.0="$APP" -o template='{{ .ID }}')" ] || scw iam policy create name=` + a.Name,
-		`application-id="$APP"`, "description=" + quoted("rights of "+a.Name), "tags.0=bastide", "rules.0.project-ids.0=" + a.Project}
+// functions has every call of scw. Values reach it only as quoted arguments and variables, and none
+// is part of a template.
+//
+//go:embed functions.sh
+var functions string
+
+// Commands returns commands for a POSIX shell that create an application, its policy and its key.
+// Run again, they set its rights, and create a key only if it needs one or newKey is true.
+func (a Application) Commands(newKey bool) []string {
+	return []string{inSubshell(a.Project, a.Region, newKey, a.calls(" "))}
+}
+
+// calls are those of the script's functions. space is what separates rules.
+func (a Application) calls(space string) string {
+	rules := []string{"policy", shell.Word("rules.0.project-ids.0=" + a.Project)}
 	for i, set := range a.Sets() {
-		policy = append(policy, fmt.Sprintf("rules.0.permission-set-names.%d=%s", i, set))
+		rules = append(rules, shell.Word(fmt.Sprintf("rules.0.permission-set-names.%d=%s", i, set)))
 	}
-	key := fmt.Sprintf(`scw iam api-key create application-id="$APP" default-project-id=%s description=%s expires-at=%dd`,
-		a.Project, quoted(a.Name), a.Days)
-	commands := []string{
-		"APP=$(" + find("scw iam application list", a.Name) + ")",
-		fmt.Sprintf(`[ "$APP" ] || APP=$(scw iam application create name=%s description=%s tags.0=bastide -o template='{{ .ID }}')`, a.Name, quoted(a.For)),
-		strings.Join(policy, " \\\n  "),
+	if len(a.Organization) > 0 {
+		rules = append(rules, `rules.1.organization-id="$ORGANIZATION"`)
 	}
-	if a.Secret == "" {
-		return append(commands, key)
+	for i, g := range a.Organization {
+		rules = append(rules, shell.Word(fmt.Sprintf("rules.1.permission-set-names.%d=%s", i, g.Set)))
 	}
-	place := fmt.Sprintf("project-id=%s region=%s", a.Project, a.Region)
-	return append(commands,
-		"SECRET=$("+find("scw secret secret list "+place, a.Secret)+")",
-		fmt.Sprintf(`[ "$SECRET" ] || SECRET=$(scw secret secret create name=%s %s tags.0=bastide description=%s -o template='{{ .ID }}')`,
-			a.Secret, place, quoted("API key of "+a.Name)),
-		key+` -o json \
-  | scw secret version create "$SECRET" region=`+a.Region+" data=@/dev/stdin > /dev/null")
+	key := shell.Command("shown_key", strconv.Itoa(a.Days))
+	if a.Secret != "" {
+		key = shell.Command("stored_key", strconv.Itoa(a.Days), a.Secret)
+	}
+	return shell.Command("application", a.Name, a.For) + "\n" + strings.Join(rules, space) + "\n" + key + "\n"
 }
 
-// find is a command that prints the ID of what has exactly this name. Filters of Scaleway's lists
-// also find longer names.
-func find(list, name string) string {
-	return fmt.Sprintf(`%s name=%[2]s -o template='{{ if eq .Name "%[2]s" }}{{ .ID }}{{ end }}' | tr -d '\n'`, list, name)
+// inSubshell puts calls behind the functions. A shell reads all of a subshell before it runs any, so
+// a script that was cut does nothing, and no command can read the script as its input.
+func inSubshell(project, region string, newKey bool, calls string) string {
+	return fmt.Sprintf("(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: %%s\\n' \"$MADE\"\n) </dev/null\n",
+		shell.Word(project), shell.Word(region), newKey, functions, calls)
 }
 
-// quoted quotes a word for the shell. It replaces characters that would need escaping.
-func quoted(text string) string {
-	return `"` + strings.NewReplacer(`"`, "'", "`", "'", "$", "", `\`, "").Replace(text) + `"`
+// comment is one line that a shell ignores, whatever the text.
+func comment(format string, words ...any) string {
+	return "# " + strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, fmt.Sprintf(format, words...)) + "\n"
 }
 
 // Script returns the commands for some applications of the estate, with the reasons as comments.
-func Script(e *estate.Estate, of []Application) string {
+func Script(e *estate.Estate, of []Application, newKey bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, `# Applications and API keys for %s, limited to the project %s.
-# bastide does not change IAM. Read these commands, then run them as a user who
-# may manage IAM (IAMApplicationManager and IAMPolicyManager, or IAMManager). Each
-# key is shown only once. An application that exists keeps its rights and gets a new key.
-# ? marks what we could not test on a real account.
-`, e.Name, e.Scaleway.Project)
 	for _, a := range of {
-		fmt.Fprintf(&b, "\n# %s: %s\n", a.Name, a.For)
+		b.WriteString("\n" + comment("%s: %s", a.Name, a.For))
 		for _, g := range a.Grants {
-			fmt.Fprintf(&b, "#   %-35s %s\n", g.Set, g.Why)
+			b.WriteString(comment("  %-35s %s", g.Set, g.Why))
 			if g.Doubt != "" {
-				fmt.Fprintf(&b, "#   %-35s ? %s\n", "", g.Doubt)
+				b.WriteString(comment("  %-35s ? %s", "", g.Doubt))
 			}
 		}
-		fmt.Fprintf(&b, "# its key expires after %d days; put it into %s\n", a.Days, a.Keep)
-		b.WriteString(strings.Join(a.Commands(), "\n") + "\n")
+		for _, g := range a.Organization {
+			b.WriteString(comment("  %-35s %s (in the whole organization)", g.Set, g.Why))
+		}
+		b.WriteString(comment("its key expires after %d days; put it into %s", a.Days, a.Keep) + a.calls(" \\\n  "))
 	}
+	script := comment("Applications and API keys for %s in the project %s.", e.Name, e.Scaleway.Project) +
+		`# bastide does not change IAM. Read these commands, then pipe them to sh as a user who may
+# manage IAM (IAMManager), read the project (ProjectReadOnly) and store keys
+# (SecretManagerFullAccess). They stop at the first error, and can be run again.
+# Each run sets the rights as listed at the end. A key is shown only once.
+# ? marks what we could not test on a real account.
+` + inSubshell(e.Scaleway.Project, e.Scaleway.Region, newKey, b.String())
 	if r := e.Store.Replica; r != nil && len(of) > 1 {
-		fmt.Fprintf(&b, `
+		script += `
 # The replica: create a key at its provider and set BASTIDE_REPLICA_ACCESS_KEY and
 # BASTIDE_REPLICA_SECRET_KEY to it where you run bastide up. It has to list, read and
-# write objects in the bucket %s. Only destroy --delete-data store deletes them.
-`, r.Bucket)
+` + comment("write objects in the bucket %s. Only destroy --delete-data store deletes them.", r.Bucket)
 	}
-	return b.String()
+	return script
 }

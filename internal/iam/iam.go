@@ -20,10 +20,12 @@ type Application struct {
 	For     string  `json:"for"`     // its purpose, as a sentence
 	Project string  `json:"project"` // the project that its policy is limited to
 	Grants  []Grant `json:"grants"`
-	Days    int     `json:"keyDays"`          // until the key expires
-	Keep    string  `json:"keep"`             // where to store the key
-	Secret  string  `json:"secret,omitempty"` // secret in Secret Manager from which bastide gives the key to the program
-	Region  string  `json:"region,omitempty"` // of that secret
+	// Organization are rights to read that Scaleway gives only for the whole organization.
+	Organization []Grant `json:"organizationGrants,omitempty"`
+	Days         int     `json:"keyDays"`          // until the key expires
+	Keep         string  `json:"keep"`             // where to store the key
+	Secret       string  `json:"secret,omitempty"` // secret in Secret Manager from which bastide gives the key to the program
+	Region       string  `json:"region,omitempty"` // of that secret
 }
 
 // Grant is a permission set and the reason for it.
@@ -120,6 +122,7 @@ func bastide(e *estate.Estate) Application {
 	a := named(e, "bastide")
 	a.For = "bastide up, destroy and all other commands"
 	a.Keep = "SCW_ACCESS_KEY and SCW_SECRET_KEY where you run bastide up"
+	a.Organization = []Grant{{Set: "OrganizationReadOnly", Why: "to read quotas before a purchase"}, {Set: "ProjectReadOnly", Why: "to find the organization for that"}}
 	for _, p := range products(e) {
 		a.Grants = append(a.Grants, Grant{Set: p.full, Why: p.why})
 	}

@@ -1,7 +1,9 @@
 package iam
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -27,18 +29,18 @@ const (
 )
 
 func TestOnlyNeededApplications(t *testing.T) {
-	all, few := Script(load(t, full), Needed(load(t, full))), Script(load(t, minimal), Needed(load(t, minimal)))
+	all, few := Script(load(t, full), Needed(load(t, full)), false), Script(load(t, minimal), Needed(load(t, minimal)), false)
 	for _, word := range []string{"RelationalDatabases", "ContainerRegistry", "DomainsDNS", "SecretManager", "registry-pull", "-objects", "-cloud-controller", "-storage", "BASTIDE_REPLICA_ACCESS_KEY"} {
 		if !strings.Contains(all, word) {
 			t.Errorf("the full example does not need %s", word)
 		}
-		if strings.Contains(few, word) {
+		if strings.Contains(few[strings.Index(few, "\n(\n"):], word) {
 			t.Errorf("the smallest example needs %s", word)
 		}
 	}
 	e := load(t, full)
 	e.Services.Registry.Public = true
-	if strings.Contains(Script(e, Needed(e)), "registry-pull") {
+	if strings.Contains(Script(e, Needed(e), false), "registry-pull") {
 		t.Error("pulling from a public namespace needs no key")
 	}
 }
@@ -91,8 +93,25 @@ func TestScriptIsValidShell(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), sh, "-n")
-	cmd.Stdin = strings.NewReader(Script(load(t, full), Needed(load(t, full))))
+	cmd.Stdin = strings.NewReader(Script(load(t, full), Needed(load(t, full)), false))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
+	}
+}
+
+// The file's names are checked, and the script does not rely on that.
+func TestNoNameBecomesCode(t *testing.T) {
+	const name = "a'\"$(touch marker)`touch marker`\ntouch marker #"
+	e := load(t, full)
+	e.Name, e.Addons.Storage.Key, e.Scaleway.Project, e.Store.Replica.Bucket = name, name, name, name
+	cmd := exec.CommandContext(t.Context(), "sh")
+	cmd.Dir = t.TempDir()
+	cmd.Stdin = strings.NewReader("scw() { printf '%s\\n' \"$@\" >>calls; cat >/dev/null; }\n" + Script(e, Needed(e), false))
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "done: ") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	calls, err := os.ReadFile(filepath.Join(cmd.Dir, "calls"))
+	if files, _ := os.ReadDir(cmd.Dir); err != nil || len(files) != 1 || !strings.Contains(string(calls), "\nname="+name+"\n") {
+		t.Errorf("%v; the folder has %v, and the calls are\n%s", err, files, calls)
 	}
 }

@@ -127,8 +127,7 @@ func (c *Cloud) KeysLeft(ctx context.Context) []string {
 	for _, s := range all {
 		if program, ours := strings.CutPrefix(s.Name, c.estate.Name+"-"); ours &&
 			slices.Contains([]string{estate.CloudControllerName, estate.StorageName, estate.BackupName}, program) {
-			out = append(out, fmt.Sprintf("the secret %s keeps an API key of the cluster; to end the key, run "+
-				"`scw iam application delete $(scw iam application list name=%[1]s -o template='{{ .ID }}')`", s.Name))
+			out = append(out, fmt.Sprintf("the secret %s keeps an API key of the cluster; to end the key, run `%s`", s.Name, EndKeys(s.Name, c.Project)))
 		}
 	}
 	return out

@@ -42,7 +42,7 @@ func (s *Session) Expiries(ctx context.Context) []Expiry {
 		return true
 	})
 	access, at := s.cloud.OwnKey(ctx)
-	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide`")
+	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide --new-key`")
 	if s.bundle != nil {
 		replaced, kept := s.bundle.Expires()
 		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")

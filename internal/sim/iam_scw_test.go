@@ -3,10 +3,17 @@
 package sim_test
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	iamapi "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
@@ -14,73 +21,188 @@ import (
 
 	file "bastide/internal/estate"
 	"bastide/internal/iam"
+	"bastide/internal/scaleway"
+	"bastide/internal/sim"
 	"bastide/internal/sim/program"
+	"bastide/internal/tier"
 )
 
-// TestWrittenOutRightsArePasted runs what bastide iam prints, with scw, against
-// the region: every name in it exists there, and every application gets its key.
-func TestWrittenOutRightsArePasted(t *testing.T) {
-	tool := program.Need(t, "scw")
-	sh, err := exec.LookPath("sh")
-	if err != nil {
-		t.Fatal(err)
-	}
+// terminal pipes scripts to a plain sh that has scw, and only the two variables of the README.
+type terminal struct {
+	*testing.T
+	estate        *file.Estate
+	access        sim.Access
+	people        *iamapi.API
+	url           string
+	calls, refuse atomic.Int32 // of the last script; the number of the one that is refused
+}
+
+func newTerminal(t *testing.T) *terminal {
+	t.Helper()
 	e, err := file.Load("../estate/testdata/valid/full.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	on := true
-	e.Addons.CloudController.Enabled, e.Addons.Storage.Enabled = &on, &on
-	access := start(t)
-	e.Scaleway.Project = access.Project
-	var out []byte
-	for range 2 { // the second time only makes new keys
-		cmd := exec.CommandContext(t.Context(), sh, "-e")
-		cmd.Stdin = strings.NewReader("scw() { " + tool + ` "$@"; }` + "\n" + iam.Script(e, iam.Needed(e)))
-		cmd.Env = append(access.Environ(), "HOME="+t.TempDir(), "PATH="+os.Getenv("PATH"))
-		if out, err = cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-	}
-	shown := slices.DeleteFunc(iam.Needed(e), func(a iam.Application) bool { return a.Secret != "" })
-	if keys := strings.Count(string(out), "AccessKey"); keys != len(shown) {
-		t.Errorf("%d keys for %d applications:\n%s", keys, len(shown), out)
-	}
-	sdk, err := scw.NewClient(scw.WithAPIURL(access.URL), scw.WithAuth(access.AccessKey, access.SecretKey), scw.WithDefaultProjectID(access.Project), scw.WithDefaultOrganizationID(access.Project))
+	s := &terminal{T: t, estate: e, access: start(t)}
+	e.Addons.CloudController.Enabled, e.Addons.Storage.Enabled, e.Scaleway.Project = new(true), new(true), s.access.Project
+	region, err := url.Parse(s.access.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, a := range iam.Needed(e) {
-		made(t, iamapi.NewAPI(sdk), a)
+	proxy := httputil.NewSingleHostReverseProxy(region)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// After each command scw also asks when the caller's key expires, and needs no answer.
+		if !strings.HasSuffix(r.URL.Path, s.access.AccessKey) && s.calls.Add(1) == s.refuse.Load() {
+			http.Error(w, "refused", http.StatusForbidden)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	sdk, err := scw.NewClient(scw.WithAPIURL(s.access.URL), scw.WithAuth(s.access.AccessKey, s.access.SecretKey), scw.WithDefaultOrganizationID(s.access.Project))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.url, s.people = server.URL, iamapi.NewAPI(sdk)
+	return s
+}
+
+func (s *terminal) needs(suffix string) iam.Application {
+	all := iam.Needed(s.estate)
+	return all[slices.IndexFunc(all, func(a iam.Application) bool { return a.Name == s.estate.Name+"-"+suffix })]
+}
+
+func (s *terminal) pipe(script string, more ...string) (string, error) {
+	s.calls.Store(0)
+	cmd := exec.CommandContext(s.Context(), "sh")
+	cmd.Dir, cmd.Stdin = s.TempDir(), strings.NewReader(script)
+	cmd.Env = append(more, "SCW_ACCESS_KEY="+s.access.AccessKey, "SCW_SECRET_KEY="+s.access.SecretKey, "SCW_API_URL="+s.url,
+		"SCW_DISABLE_CHECK_VERSION=true", "HOME="+cmd.Dir, "PATH="+filepath.Dir(program.Need(s.T, "scw"))+":"+os.Getenv("PATH"))
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// gives runs the script of some applications, and checks its last line.
+func (s *terminal) gives(last string, newKey bool, of ...iam.Application) {
+	s.Helper()
+	out, err := s.pipe(iam.Script(s.estate, of, newKey))
+	if lines := strings.Split(strings.TrimSpace(out), "\n"); err != nil || !strings.HasPrefix(lines[len(lines)-1], "done: ") || !strings.Contains(lines[len(lines)-1], last) {
+		s.Fatalf("%v; want a last line with %q:\n%s", err, last, out)
 	}
 }
 
-// made looks at what pasting twice has made of an application: one policy with one
-// rule, of these sets and in this project alone, and keys that end.
-func made(t *testing.T, people *iamapi.API, a iam.Application) {
-	t.Helper()
-	apps, err := people.ListApplications(&iamapi.ListApplicationsRequest{Name: &a.Name})
-	if err != nil || len(apps.Applications) != 1 {
-		t.Fatalf("%s: %v, %+v", a.Name, err, apps)
+// has checks that an application has one policy with its rights, and so many keys.
+func (s *terminal) has(a iam.Application, keys int) {
+	s.Helper()
+	apps, err := s.people.ListApplications(&iamapi.ListApplicationsRequest{})
+	if err != nil {
+		s.Fatal(err)
 	}
-	id := apps.Applications[0].ID
-	policies, err := people.ListPolicies(&iamapi.ListPoliciesRequest{ApplicationIDs: []string{id}})
+	own := slices.DeleteFunc(apps.Applications, func(v *iamapi.Application) bool { return v.Name != a.Name })
+	if len(own) != 1 || int(own[0].NbAPIKeys) != keys {
+		s.Fatalf("%s: want one with %d keys, got %+v", a.Name, keys, own)
+	}
+	policies, err := s.people.ListPolicies(&iamapi.ListPoliciesRequest{ApplicationIDs: []string{own[0].ID}})
 	if err != nil || len(policies.Policies) != 1 {
-		t.Fatalf("%s: %v, %+v", a.Name, err, policies)
+		s.Fatalf("%s: %v, %+v", a.Name, err, policies)
 	}
-	rules, err := people.ListRules(&iamapi.ListRulesRequest{PolicyID: policies.Policies[0].ID})
-	if err != nil || len(rules.Rules) != 1 {
-		t.Fatalf("%s: %v, %+v", a.Name, err, rules)
+	rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: policies.Policies[0].ID})
+	if err != nil || len(rules.Rules) != 1+min(len(a.Organization), 1) {
+		s.Fatalf("%s: %v, %+v", a.Name, err, rules)
 	}
-	r := rules.Rules[0]
-	if r.ProjectIDs == nil || !slices.Equal(*r.ProjectIDs, []string{a.Project}) || r.OrganizationID != nil {
-		t.Errorf("%s: the rule is about %+v, %v", a.Name, r.ProjectIDs, r.OrganizationID)
+	if r := rules.Rules[0]; r.ProjectIDs == nil || !slices.Equal(*r.ProjectIDs, []string{a.Project}) || !slices.Equal(*r.PermissionSetNames, a.Sets()) {
+		s.Errorf("%s: the rule gives %v in %v", a.Name, r.PermissionSetNames, r.ProjectIDs)
 	}
-	if r.PermissionSetNames == nil || !slices.Equal(slices.Sorted(slices.Values(*r.PermissionSetNames)), a.Sets()) {
-		t.Errorf("%s: the rule has %v, want %v", a.Name, r.PermissionSetNames, a.Sets())
+}
+
+func TestScriptCreatesWhatIsMissingAndSetsRights(t *testing.T) {
+	s := newTerminal(t)
+	all := []iam.Application{s.needs("ci"), s.needs("storage")}
+	if tier.Pick(false, false, true) {
+		all = iam.Needed(s.estate)
 	}
-	keys, err := people.ListAPIKeys(&iamapi.ListAPIKeysRequest{BearerID: &id})
-	if err != nil || len(keys.APIKeys) != 2 || keys.APIKeys[0].ExpiresAt == nil || keys.APIKeys[0].DefaultProjectID != a.Project {
-		t.Errorf("%s: %v, %+v", a.Name, err, keys)
+	before := slices.Clone(all)
+	for i := range before {
+		before[i].Grants = []iam.Grant{{Set: "VPCReadOnly"}}
+	}
+	s.gives("staging-storage (new application, new policy, new key in the secret staging-storage)", false, before...)
+	s.gives("staging-ci (rights set, key kept", false, all...)
+	for _, a := range all {
+		s.has(a, 1)
+	}
+}
+
+func TestScriptRenewsKeysAndLeavesOtherEstatesAlone(t *testing.T) {
+	if !tier.Pick(false, false, true) {
+		t.Skip("it starts scw 60 times, so it is for the soak tier")
+	}
+	s := newTerminal(t)
+	a := s.needs("storage")
+	longer, soon, elsewhere := a, a, a
+	longer.Name, longer.Secret, soon.Days = "pre"+a.Name, "pre"+a.Secret, 20
+	s.gives("new key", false, longer)
+	s.gives("new application", false, soon)
+	s.gives("new key", false, a)
+	s.gives("new key", true, a)
+	s.has(a, 3)
+
+	elsewhere.Project = neighbour
+	org := "SCW_DEFAULT_ORGANIZATION_ID=" + a.Project
+	out, err := s.pipe(elsewhere.Commands(false)[0], org)
+	_, advice, found := strings.Cut(out, "if that one is gone, run: ")
+	if err == nil || !found {
+		t.Fatalf("an estate of the same name in another project: %v\n%s", err, out)
+	}
+	s.has(a, 3)
+
+	if out, err := s.pipe(scaleway.EndKeys(a.Name, neighbour), org); err == nil {
+		t.Errorf("it ended keys of another project: %s", out)
+	}
+	if out, err := s.pipe(scaleway.EndKeys(a.Name, a.Project), org); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s.has(a, 0)
+	s.has(longer, 1)
+
+	advice, _, _ = strings.Cut(advice, "\n")
+	if out, err := s.pipe(advice+"\n"+elsewhere.Commands(false)[0], org); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s.has(elsewhere, 1)
+}
+
+// A first run has 10 calls, and a second 8.
+func TestScriptStopsAtEachRefusedCall(t *testing.T) {
+	type refusal struct {
+		second bool
+		call   int32
+	}
+	var all []refusal
+	for i := range int32(18) {
+		all = append(all, refusal{i >= 10, i%10 + 1})
+	}
+	if !tier.Pick(false, false, true) {
+		all = all[9:10] // the key exists and cannot be stored
+	}
+	for _, r := range all {
+		t.Run(fmt.Sprintf("%+v", r), func(t *testing.T) {
+			s := newTerminal(t)
+			a := s.needs("storage")
+			if r.second {
+				s.gives("new key", false, a)
+			}
+			s.refuse.Store(r.call)
+			out, err := s.pipe(iam.Script(s.estate, []iam.Application{a}, false))
+			want := r.call
+			if r.call == 10 {
+				want++ // the key is deleted
+			}
+			if err == nil || s.calls.Load() != want || strings.Contains(out, "done:") || !strings.Contains(out, "run this again") {
+				t.Fatalf("%v after %d calls:\n%s", err, s.calls.Load(), out)
+			}
+			s.refuse.Store(0)
+			s.gives(a.Name, false, a)
+			s.has(a, 1)
+		})
 	}
 }

@@ -1,0 +1,118 @@
+# application NAME DESCRIPTION finds or creates an application.
+application() {
+  NAME=$1 NEW=
+  ALL=$(scw iam application list name="$NAME" -o template='{{ .ID }} {{ .Name }}')
+  pick "$NAME"
+  APP=$ID
+  [ -z "$APP" ] || return 0
+  APP=$(scw iam application create name="$NAME" description="$2" tags.0=bastide -o template='{{ .ID }}')
+  NEW='new application, '
+}
+
+# policy RULE... gives it exactly these rights. A deleted application leaves its policy behind.
+policy() {
+  ALL=$(scw iam policy list application-ids.0="$APP" -o template='{{ .ID }} {{ .Name }}')
+  pick "$NAME"
+  if [ "$ID" ]; then
+    OTHERS=$(scw iam rule list "$ID" -o template='{{ with .ProjectIDs }}{{ range . }}{{ . }} {{ end }}{{ end }}')
+    for OTHER in $OTHERS; do
+      [ "$OTHER" = "$PROJECT" ] || fail "$NAME has rights in the project $OTHER, which may have an estate of this name;" \
+        "give this estate another name, or, if that one is gone, run: scw iam application delete $APP"
+    done
+    scw iam rule update "$ID" "$@" >/dev/null
+    NEW="${NEW}rights set"
+    return
+  fi
+  ALL=$(scw iam policy list policy-name="$NAME" -o template='{{ if .NoPrincipal }}{{ .ID }} {{ .Name }}{{ end }}')
+  pick "$NAME"
+  if [ "$ID" ]; then
+    scw iam rule update "$ID" "$@" >/dev/null
+    scw iam policy update "$ID" application-id="$APP" >/dev/null
+    NEW="${NEW}rights set"
+  else
+    scw iam policy create name="$NAME" application-id="$APP" description="rights of $NAME" tags.0=bastide "$@" >/dev/null
+    NEW="${NEW}new policy"
+  fi
+}
+
+# shown_key DAYS prints a new key, unless the application has one that lasts.
+shown_key() {
+  lasting
+  if [ "$LASTING" ]; then
+    made "key kept, --new-key creates another"
+    return
+  fi
+  scw iam api-key create application-id="$APP" default-project-id="$PROJECT" description="$NAME" expires-at="$1d"
+  made "new key, shown above"
+}
+
+# stored_key DAYS SECRET puts a new key into Secret Manager, unless the one there lasts.
+# The description of a version is its access key.
+stored_key() {
+  ALL=$(scw secret secret list name="$2" project-id="$PROJECT" region="$REGION" -o template='{{ .ID }} {{ .Name }}')
+  pick "$2"
+  SECRET=$ID
+  if [ "$SECRET" ]; then
+    ALL=$(scw secret version list "$SECRET" status.0=enabled region="$REGION" -o template='{{ .Revision }} {{ .Description }}')
+    STORED=$(printf '%s\n' "$ALL" | sort -n | tail -n 1)
+    lasting
+    for ACCESS in $LASTING; do
+      if [ "$ACCESS" = "${STORED#* }" ]; then
+        made "key kept in the secret $2"
+        return
+      fi
+    done
+  else
+    SECRET=$(scw secret secret create name="$2" project-id="$PROJECT" region="$REGION" tags.0=bastide \
+      description="API key of $NAME" -o template='{{ .ID }}')
+  fi
+  KEY=$(scw iam api-key create application-id="$APP" default-project-id="$PROJECT" description="$NAME" expires-at="$1d" -o json)
+  ACCESS=$(printf '%s\n' "$KEY" | sed -n 's/.*"access_key": *"\([A-Z0-9]*\)".*/\1/p')
+  if ! printf '%s\n' "$KEY" | scw secret version create "$SECRET" region="$REGION" description="$ACCESS" data=@/dev/stdin >/dev/null; then
+    scw iam api-key delete "$ACCESS" >/dev/null
+    fail "the new key of $NAME could not be stored, so it was deleted"
+  fi
+  made "new key in the secret $2"
+}
+
+# lasting sets LASTING to the application's keys that last for 31 more days.
+lasting() {
+  LASTING=
+  [ "$NEW_KEY" = false ] || return 0
+  SOON=$(($(date +%s) + 31 * 86400))
+  ALL=$(scw iam api-key list bearer-id="$APP" -o template='{{ .AccessKey }} {{ with .ExpiresAt }}{{ .Unix }}{{ end }}')
+  while read -r ACCESS ENDS; do
+    if [ "$ACCESS" ] && [ "${ENDS:-$SOON}" -ge "$SOON" ]; then LASTING="$LASTING $ACCESS"; fi
+  done <<END
+$ALL
+END
+}
+
+# pick NAME sets ID from the line of ALL with exactly this name. Filters may also find longer names.
+pick() {
+  ID=
+  while read -r FOUND CALLED; do
+    [ "$CALLED" = "$1" ] || continue
+    [ -z "$ID" ] || fail "both $ID and $FOUND have the name $1; delete one of them"
+    ID=$FOUND
+  done <<END
+$ALL
+END
+}
+
+made() { MADE="$MADE${MADE:+; }$NAME ($NEW, $1)"; }
+fail() { printf 'error: %s\n' "$*" >&2; exit 1; }
+
+NAME= MADE=
+trap '[ $? = 0 ] || printf "stopped%s; correct the error above and run this again%s\n" "${NAME:+ at $NAME}" "${MADE:+; done: $MADE}" >&2' EXIT
+
+# scw calls nothing without an organization. If none is set, any ID will do to ask for the project's.
+ORGANIZATION=${SCW_DEFAULT_ORGANIZATION_ID:-$(scw config get default-organization-id 2>/dev/null || true)}
+case $ORGANIZATION in
+????????-????-????-????-????????????) ;;
+*)
+  ORGANIZATION=$(SCW_DEFAULT_ORGANIZATION_ID=$PROJECT scw account project get project-id="$PROJECT" -o template='{{ .OrganizationID }}') ||
+    fail "the project $PROJECT could not be read; if your key only lacks that right, set SCW_DEFAULT_ORGANIZATION_ID"
+  export SCW_DEFAULT_ORGANIZATION_ID="$ORGANIZATION"
+  ;;
+esac
