@@ -11,7 +11,7 @@ name: poc # nodes are called poc-cp-1, poc-edge-1, ...
 scaleway:
   project: 11111111-1111-4111-8111-111111111111
   region: fr-par
-  zones: [fr-par-1]
+  zones: [fr-par-2]
 
 secrets:
   recipients: # age public keys of those who may decrypt secrets.age; make yours with age-keygen
@@ -50,4 +50,4 @@ pools:
     count: 1
     type: EM-A116X-SSD
     metal:
-      disk: {path: /dev/sda} # this type has two disks that are alike
+      disk: {position: 1} # this type has two equal disks; this is the one at the first port

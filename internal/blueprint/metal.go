@@ -28,14 +28,9 @@ type MetalServer struct {
 type MetalDisk struct {
 	Server string // step
 	Rule   estate.MetalDisk
-	Talos  string // version that is written; not compared
+	Talos  string   // version that is written; not compared
+	Note   DiskNote // of a disk that exists; not compared
 }
-
-// TagDisk says which disk of a server has Talos, such as /dev/sda.
-const TagDisk = "bastide:disk="
-
-// DiskWriting is the value of TagDisk while bastide writes a disk.
-const DiskWriting = "writing"
 
 // metalServer adds the server of a node on Elastic Metal. It has the node's public address.
 func (b *builder) metalServer(n estate.Node, needs ...string) string {
@@ -65,6 +60,9 @@ func (s MetalDisk) Attributes() []Attribute {
 // RuleText describes the disks that a rule allows.
 func RuleText(r estate.MetalDisk) string {
 	text := strings.Join(strings.Fields(r.Path+" "+r.Transport+" "+r.Model), " ")
+	if r.Position > 0 {
+		text = strings.TrimSpace(fmt.Sprintf("%s position %d", text, r.Position))
+	}
 	if r.MinSize > 0 {
 		text = strings.TrimSpace(fmt.Sprintf("%s of %s or more", text, r.MinSize))
 	}

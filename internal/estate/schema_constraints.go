@@ -69,6 +69,7 @@ var constraints = map[string]map[string]any{
 	"Pool.Type":                     {"anyOf": []any{map[string]any{"enum": usableTypes(workerMemory)}, map[string]any{"pattern": metalType.String()}}},
 	"Metal.Billing":                 {"enum": billings},
 	"MetalDisk.Transport":           {"enum": transports},
+	"MetalDisk.Position":            {"minimum": 0, "maximum": mostMetalDisks},
 	"MetalDisk.Path":                {"pattern": diskPath.String()},
 	"Pool.Labels":                   labels(),
 	"Disk.IOPS":                     {"enum": volumeIOPS},

@@ -351,8 +351,9 @@ type Pool struct {
 
 // Metal is how servers of Elastic Metal are ordered and installed.
 type Metal struct {
-	Disk    MetalDisk `yaml:"disk"`
-	Billing string    `yaml:"billing" estate:"default=hourly"` // hourly or monthly
+	Disk        MetalDisk `yaml:"disk"`
+	Billing     string    `yaml:"billing" estate:"default=hourly"` // hourly or monthly
+	Unencrypted bool      `yaml:"unencrypted"`                     // new nodes of this pool ignore talos.diskEncryption; for mainboards whose UUID cannot be a key
 }
 
 // MetalDisk says which disk of the server gets Talos. Exactly one has to match.
@@ -360,7 +361,8 @@ type MetalDisk struct {
 	MinSize   Size   `yaml:"minSize" estate:"default=10GB"` // the disk has at least this size
 	Transport string `yaml:"transport"`                     // such as sata or nvme
 	Model     string `yaml:"model"`                         // as lsblk shows it
-	Path      string `yaml:"path"`                          // such as /dev/sda; tells disks apart that are alike
+	Path      string `yaml:"path"`                          // such as /dev/sda; position is safer, because names can change between boots
+	Position  int    `yaml:"position"`                      // which of the disks that match, from 1, in the order of their ports
 }
 
 // Disk is a block storage volume.

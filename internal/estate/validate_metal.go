@@ -20,6 +20,9 @@ var metalTypes = strings.Fields(`
 // largestMetalDisk is the largest disk of these types.
 const largestMetalDisk = 12 * TB
 
+// mostMetalDisks is more than any of them has.
+const mostMetalDisks = 64
+
 var (
 	metalType  = regexp.MustCompile(`^EM-[A-Z0-9]+(-[A-Z0-9]+)*$`)
 	diskPath   = regexp.MustCompile(`^/dev/(sd[a-z]{1,2}|nvme[0-9]{1,2}n[0-9]{1,2})$`)
@@ -29,6 +32,11 @@ var (
 
 // IsMetal reports whether a type is one of Elastic Metal.
 func IsMetal(name string) bool { return strings.HasPrefix(name, metalPrefix) }
+
+// Encrypts reports whether a node encrypts its disks if it is new.
+func (e *Estate) Encrypts(n Node) bool {
+	return e.Talos.DiskEncryption && (n.Metal == nil || !n.Metal.Unencrypted)
+}
 
 func (s *source) validateMetal(path string, p *Pool) {
 	switch {
@@ -53,6 +61,12 @@ func (s *source) validateMetal(path string, p *Pool) {
 	}
 	if disk.Path != "" && disk.Transport != "" && strings.HasPrefix(disk.Path, "/dev/nvme") != (disk.Transport == "nvme") {
 		s.refuse(path+".metal.disk.transport", disk.Transport+" does not fit the path "+disk.Path, "no disk could match both", "remove it: the path is enough")
+	}
+	switch {
+	case disk.Position < 0 || disk.Position > mostMetalDisks:
+		s.refuse(path+".metal.disk.position", fmt.Sprintf("%d is not a position", disk.Position), "disks are counted from 1, in the order of their ports", "write 1 for the first")
+	case disk.Position > 0 && disk.Path != "":
+		s.refuse(path+".metal.disk.position", "does not go with path", "each of them chooses one disk", "remove path")
 	}
 	switch {
 	case disk.MinSize < smallestRoot:

@@ -2,34 +2,50 @@ package rescue
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"bastide/internal/estate"
 )
 
-// look lists the disks and what their partitions are called.
-const look = "lsblk --json --bytes --output NAME,PATH,SIZE,TYPE,RO,RM,TRAN,MODEL,SERIAL,PARTLABEL"
+// look lists the disks and what is on them. The lsblk of Ubuntu 20.04 has all these columns.
+const look = "lsblk --json --bytes --output NAME,PATH,SIZE,TYPE,RO,RM,TRAN,MODEL,SERIAL,WWN,HCTL,PARTLABEL,FSTYPE,LABEL"
+
+// lookAtPorts lists links from the ports to the disks.
+const lookAtPorts = "ls -l /dev/disk/by-path"
 
 // Disk is a disk as lsblk shows it.
 type Disk struct {
-	Path      string      `json:"path"`
-	Size      number      `json:"size"`
-	Type      string      `json:"type"` // disk, loop, rom
-	ReadOnly  flag        `json:"ro"`
-	Removable flag        `json:"rm"`
-	Transport string      `json:"tran"`
-	Model     string      `json:"model"`
-	Serial    string      `json:"serial"`
-	Parts     []partition `json:"children"`
+	volume
+	ReadOnly  flag   `json:"ro"`
+	Removable flag   `json:"rm"`
+	Transport string `json:"tran"`
+	Model     string `json:"model"`
+	Serial    string `json:"serial"`
+	WWN       string `json:"wwn"`
+	HCTL      string `json:"hctl"`
+	// Port is where it is plugged in; empty if the system does not say.
+	Port string `json:"-"`
+	// ID is its serial number, WWN or port: the first that no other disk of the server has. It may be empty.
+	ID string `json:"-"`
+	// name is its path if Linux named equal disks in the order of their ports.
+	name string
 }
 
-type partition struct {
-	Label string `json:"partlabel"`
+// volume is a disk or something on it, such as a partition or a RAID.
+type volume struct {
+	Path   string   `json:"path"` // in this boot
+	Size   number   `json:"size"`
+	Type   string   `json:"type"` // disk, loop, rom, part, raid1, lvm
+	Name   string   `json:"partlabel"`
+	Format string   `json:"fstype"`
+	Label  string   `json:"label"`
+	Parts  []volume `json:"children"`
 }
 
 // number and flag are texts in older versions of lsblk.
@@ -49,79 +65,168 @@ func (f *flag) UnmarshalJSON(b []byte) error {
 
 var device = regexp.MustCompile(`^/dev/[a-z]+[a-z0-9]*$`)
 
-// parse reads what lsblk says. It leaves out what is no disk or cannot be written.
-func parse(text []byte) ([]Disk, error) {
+// Disks lists the disks that can be written, in the order of their ports.
+func (s *System) Disks(ctx context.Context) ([]Disk, error) {
+	text, err := s.Root(ctx, look, nil) // without udev, only root learns what is on a disk
+	if err != nil {
+		return nil, fmt.Errorf("lsblk failed: %w", err)
+	}
+	links, err := s.Run(ctx, lookAtPorts)
+	if err != nil && !failed(err) { // the folder may be missing
+		return nil, err
+	}
+	return parse(text, links)
+}
+
+// parse reads what lsblk and ls say. It leaves out what is no disk or cannot be written.
+func parse(text, links []byte) ([]Disk, error) {
 	var list struct {
 		All []Disk `json:"blockdevices"`
 	}
 	if err := json.Unmarshal(text, &list); err != nil {
 		return nil, fmt.Errorf("lsblk does not list the disks: %w", err)
 	}
-	return slices.DeleteFunc(list.All, func(d Disk) bool {
+	disks := slices.DeleteFunc(list.All, func(d Disk) bool {
 		return d.Type != "disk" || bool(d.ReadOnly || d.Removable) || !device.MatchString(d.Path) || d.Size <= 0
-	}), nil
+	})
+	ports := map[string]string{}
+	for line := range strings.Lines(string(links)) {
+		if f := strings.Fields(line); len(f) > 3 && f[len(f)-2] == "->" {
+			ports["/dev/"+path.Base(f[len(f)-1])] = f[len(f)-3]
+		}
+	}
+	for i, d := range disks {
+		disks[i].Port = cmp.Or(ports[d.Path], d.HCTL)
+	}
+	for i := range disks {
+		disks[i].ID = identify(disks, disks[i])
+	}
+	slices.SortStableFunc(disks, func(a, b Disk) int {
+		return cmp.Or(natural(cmp.Or(a.Port, "~"), cmp.Or(b.Port, "~")), strings.Compare(a.ID, b.ID))
+	})
+	for i := range disks {
+		disks[i].name = nameByPort(disks, disks[i])
+	}
+	return disks, nil
 }
+
+var (
+	digits   = regexp.MustCompile(`[0-9]+`)
+	notInTag = regexp.MustCompile(`[^A-Za-z0-9._:-]+`)
+)
+
+// natural orders texts such that port 2 comes before port 10. It leaves addresses on the PCI bus as they are:
+// those are hexadecimal, and have one length.
+func natural(a, b string) int {
+	key := func(text string) string {
+		bus := ""
+		if n := len("pci-0000:00:00.0"); strings.HasPrefix(text, "pci-") && len(text) >= n {
+			bus, text = text[:n], text[n:]
+		}
+		return bus + digits.ReplaceAllStringFunc(text, func(n string) string { return fmt.Sprintf("%020s", n) })
+	}
+	return strings.Compare(key(a), key(b))
+}
+
+// ids are what may identify a disk, as a tag can hold them.
+func (d Disk) ids() (out []string) {
+	for _, id := range []string{d.Serial, d.WWN, d.Port} {
+		if id = notInTag.ReplaceAllString(strings.TrimSpace(id), "_"); id != "" {
+			out = append(out, id[max(0, len(id)-64):])
+		}
+	}
+	return out
+}
+
+// withID are the disks that have an ID. The volumes of a RAID controller share its serial number.
+func withID(disks []Disk, id string) []Disk {
+	return only(disks, func(d Disk) bool { return slices.Contains(d.ids(), id) })
+}
+
+func identify(disks []Disk, d Disk) string {
+	for _, id := range d.ids() {
+		if len(withID(disks, id)) == 1 {
+			return id
+		}
+	}
+	return ""
+}
+
+// nameByPort hands out the paths of equal disks in the order of their ports.
+func nameByPort(disks []Disk, d Disk) string {
+	var paths []string
+	for _, other := range disks {
+		if other.Size == d.Size && other.Transport == d.Transport {
+			paths = append(paths, other.Path)
+		}
+	}
+	place := slices.Index(paths, d.Path)
+	slices.SortFunc(paths, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) })
+	return paths[place]
+}
+
+func only(disks []Disk, keep func(Disk) bool) []Disk {
+	return slices.DeleteFunc(slices.Clone(disks), func(d Disk) bool { return !keep(d) })
+}
+
+// called is how a user names a disk.
+func (d Disk) called() string { return cmp.Or(d.ID, d.Path) }
 
 // String describes a disk such that a rule can be written for it.
 func (d Disk) String() string {
-	return strings.Join(strings.Fields(fmt.Sprintf("%s (%s %s %s)", d.Path, size(d.Size), d.Transport, d.Model)), " ")
+	return fmt.Sprintf("disk %s (%s)", d.called(), printable(fmt.Sprintf("%s %s %s, now %s", size(d.Size), d.Transport, d.Model, d.Path)))
 }
 
-func size(n number) string { return fmt.Sprintf("%.0f GB", float64(n)/1e9) }
+var unprintable = regexp.MustCompile(`[\s\pC]+`)
+
+// printable is one line: labels come from the last owner of a disk.
+func printable(text string) string { return strings.TrimSpace(unprintable.ReplaceAllString(text, " ")) }
+
+func size(n number) string {
+	if n < 1e9 {
+		return fmt.Sprintf("%.0f MB", float64(n)/1e6)
+	}
+	return fmt.Sprintf("%.0f GB", float64(n)/1e9)
+}
 
 // hasTalos reports whether a disk has the partitions of a Talos that has been installed there.
 func (d Disk) hasTalos() bool {
-	return slices.ContainsFunc(d.Parts, func(p partition) bool { return p.Label == "META" || p.Label == "STATE" })
+	return slices.ContainsFunc(d.Parts, func(p volume) bool { return p.Name == "META" || p.Name == "STATE" })
 }
 
-func (d Disk) matches(rule estate.MetalDisk) bool {
-	return estate.Size(d.Size) >= rule.MinSize && (rule.Path == "" || rule.Path == d.Path) &&
-		(rule.Transport == "" || strings.EqualFold(rule.Transport, d.Transport)) &&
-		(rule.Model == "" || strings.TrimSpace(rule.Model) == strings.TrimSpace(d.Model))
+// hasData reports whether a disk has a partition, or a signature such as that of a file system.
+func (d Disk) hasData() bool { return d.Format != "" || len(d.Parts) > 0 }
+
+// contains reports whether a volume, or anything on it, passes a test.
+func (v volume) contains(is func(volume) bool) bool {
+	return is(v) || slices.ContainsFunc(v.Parts, func(p volume) bool { return p.contains(is) })
 }
 
-// choose returns the only disk that matches the rule of the file.
-func choose(disks []Disk, rule estate.MetalDisk) (Disk, error) {
-	var fit []Disk
-	for _, d := range disks {
-		if d.matches(rule) {
-			fit = append(fit, d)
-		}
+// content says what is on a disk.
+func (d Disk) content() string {
+	if d.hasTalos() {
+		return "a Talos that bastide did not write, perhaps with the data of another cluster"
 	}
-	switch {
-	case len(disks) == 0:
-		return Disk{}, errors.New("the server shows no disk")
-	case len(fit) == 0:
-		return Disk{}, fmt.Errorf("no disk matches metal.disk of the pool; the server has %s", listed(disks))
-	case len(fit) > 1:
-		return Disk{}, fmt.Errorf("%d disks match metal.disk of the pool: %s; write the path of one there", len(fit), listed(fit))
+	if d.Format != "" {
+		return d.describe()
 	}
-	return fit[0], nil
+	var parts []string
+	for _, p := range d.Parts {
+		parts = append(parts, p.describe())
+	}
+	return "the partitions " + strings.Join(parts, ", ")
 }
 
-func listed(disks []Disk) string {
-	var out []string
-	for _, d := range disks {
-		out = append(out, d.String())
+func (v volume) describe() string {
+	text := printable(fmt.Sprintf("%s %s of %s", cmp.Or(v.Label, v.Name), cmp.Or(v.Format, v.Type), size(v.Size)))
+	if v.Format != "" && len(v.Parts) > 0 {
+		text += " with " + v.Parts[0].describe()
 	}
-	return strings.Join(out, ", ")
+	return text
 }
 
-// toClear are the disks that lose everything: the chosen one, and each other one with a Talos, which
-// might boot instead. If bastide did not write any disk of the server (ours), it refuses to touch a
-// Talos.
-func toClear(disks []Disk, chosen Disk, ours bool) ([]Disk, error) {
-	out := []Disk{chosen}
-	for _, d := range disks {
-		if !d.hasTalos() {
-			continue
-		}
-		if !ours {
-			return nil, fmt.Errorf("%s has a Talos that bastide did not write, perhaps with the data of another cluster", d)
-		}
-		if d.Path != chosen.Path {
-			out = append(out, d)
-		}
-	}
-	return out, nil
+// failed reports whether a command ran and did not succeed.
+func failed(err error) bool {
+	var command *commandError
+	return errors.As(err, &command)
 }

@@ -1,9 +1,12 @@
 package rescue
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 )
 
@@ -17,7 +20,7 @@ const listing = `{"blockdevices": [
 ]}`
 
 func TestChoose(t *testing.T) {
-	disks, err := parse([]byte(listing))
+	disks, err := parse([]byte(listing), nil)
 	if err != nil || len(disks) != 2 || !disks[0].hasTalos() || disks[1].hasTalos() {
 		t.Fatalf("%+v, %v", disks, err)
 	}
@@ -31,6 +34,10 @@ func TestChoose(t *testing.T) {
 		{estate.MetalDisk{Transport: "nvme"}, "/dev/nvme0n1"},
 		{estate.MetalDisk{Transport: "sas"}, "no disk matches"},
 		{estate.MetalDisk{Model: "Micron_5100"}, "/dev/sda"},
+		{estate.MetalDisk{Model: "Micron 5100"}, "/dev/sda"},
+		{estate.MetalDisk{Position: 2}, "/dev/nvme0n1"},
+		{estate.MetalDisk{Position: 1, Transport: "nvme"}, "/dev/nvme0n1"},
+		{estate.MetalDisk{Position: 3}, "no disk has the position 3"},
 		{estate.MetalDisk{Path: "/dev/nvme0n1"}, "/dev/nvme0n1"},
 		{estate.MetalDisk{Path: "/dev/sdb"}, "no disk matches"},
 	} {
@@ -39,11 +46,87 @@ func TestChoose(t *testing.T) {
 			t.Errorf("%+v: %s, %v", c.rule, d.Path, err)
 		}
 	}
-	if _, err := toClear(disks, disks[1], false); err == nil {
-		t.Error("another cluster's Talos may be lost")
+}
+
+// equal lists disks of one size, each given by the columns that differ.
+func equal(t *testing.T, links string, columns ...string) []Disk {
+	t.Helper()
+	var rows []string
+	for i, c := range columns {
+		rows = append(rows, fmt.Sprintf(`{"path":"/dev/sd%c","size":1000000000000,"type":"disk","tran":"sata",%s}`, 'a'+i, c))
 	}
-	if all, err := toClear(disks, disks[1], true); err != nil || len(all) != 2 {
-		t.Errorf("an old Talos could boot instead of the new one: %v, %v", all, err)
+	disks, err := parse([]byte(`{"blockdevices":[`+strings.Join(rows, ",")+`]}`), []byte(links))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return disks
+}
+
+func called(disks []Disk) string {
+	var out []string
+	for _, d := range disks {
+		out = append(out, d.called())
+	}
+	return strings.Join(out, " ")
+}
+
+func TestDisksAreOrderedAndIdentified(t *testing.T) {
+	link := func(port, disk string) string {
+		return "lrwxrwxrwx 1 root root 9 Aug  5 10:00 " + port + " -> ../../" + disk + "\n"
+	}
+	for name, c := range map[string]struct {
+		disks []Disk
+		want  string
+	}{
+		"by link": {equal(t, link("pci-0000:00:1f.2-ata-10", "sda")+link("pci-0000:00:1f.2-ata-2", "sdb")+link("pci-0000:00:1f.2-ata-2-part1", "sdb1"),
+			`"serial":"A","hctl":"0:0:0:0"`, `"serial":"B","hctl":"1:0:0:0"`), "B A"},
+		"by bus":            {equal(t, link("pci-0000:0a:00.0-ata-1", "sda")+link("pci-0000:09:00.0-ata-1", "sdb"), `"serial":"A"`, `"serial":"B"`), "B A"},
+		"by HCTL":           {equal(t, "", `"serial":"A","hctl":"10:0:0:0"`, `"serial":"B","hctl":"9:0:0:0"`), "B A"},
+		"without ports":     {equal(t, "", `"serial":" Z 1,2 "`, `"serial":"B"`), "B Z_1_2"},
+		"one serial number": {equal(t, "", `"serial":"A","wwn":"0x1"`, `"serial":"A","wwn":"0x2"`), "0x1 0x2"},
+		"nothing":           {equal(t, "", `"serial":null`, `"serial":null`), "/dev/sda /dev/sdb"},
+	} {
+		if got := called(c.disks); got != c.want || c.disks[0].name != "/dev/sda" {
+			t.Errorf("%s: %s, and the first is called %s", name, got, c.disks[0].name)
+		}
+	}
+}
+
+func TestDecide(t *testing.T) {
+	const talos, data, empty = `"children":[{"partlabel":"META"}]`, `"fstype":"xfs"`, `"fstype":null`
+	one, sda, again := estate.MetalDisk{Position: 1}, estate.MetalDisk{Path: "/dev/sda"}, Wish{Again: true}
+	const onB = "bastide:disk=/dev/sda bastide:disk-id=B bastide:disk-position=2/2 bastide:disk-asked=1"
+	for name, c := range map[string]struct {
+		a, b, tags             string
+		rule                   estate.MetalDisk
+		wish                   Wish
+		target, clear, foreign string
+	}{
+		"new":                         {empty, data, "", one, Wish{}, "A", "A", ""},
+		"data":                        {data, data, "", one, again, "A", "A", "A"},
+		"consent for the other disk":  {data, data, "", one, Wish{Erase: []string{"B"}}, "A", "A B", "A"},
+		"another Talos":               {empty, talos, "", one, Wish{}, "A", "A B", "B"},
+		"another Talos may go":        {empty, talos, "", one, again, "A", "A B", ""},
+		"the noted disk":              {data, talos, onB, one, again, "B", "B", ""},
+		"it has something else":       {data, data, onB, sda, again, "B", "B", ""},
+		"another Talos beside it":     {talos, talos, onB, one, again, "B", "A B", "A"},
+		"the noted disk was replaced": {data, empty, "bastide:disk=/dev/sda bastide:disk-id=C bastide:disk-position=1/2", one, again, "A", "A", "A"},
+		"the file asks for another":   {talos, data, "bastide:disk=/dev/sda bastide:disk-id=A bastide:disk-position=1/2", estate.MetalDisk{Position: 2}, again, "B", "A B", "B"},
+		"a killed run":                {data, empty, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", ""},
+		"data since a killed run":     {empty, data, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", "B"},
+		"an older tag":                {data, talos, "bastide:disk=/dev/sda", sda, again, "B", "B", ""},
+		"an older tag, no Talos":      {data, empty, "bastide:disk=/dev/sda", sda, again, "A", "A", "A"},
+		"an older tag, two":           {talos, talos, "bastide:disk=/dev/sda", sda, again, "A", "A B", "A B"},
+		"an older tag, a position":    {data, talos, "bastide:disk=/dev/sda", one, again, "A", "A B", "A"},
+		"an older killed run":         {data, talos, "bastide:disk=writing", sda, Wish{}, "A", "A B", "A"},
+	} {
+		got, err := decide(equal(t, "", `"serial":"A",`+c.a, `"serial":"B",`+c.b), c.rule, blueprint.DiskNoteIn(strings.Fields(c.tags)), c.wish)
+		if have := []string{got.target.ID, called(got.clear), called(got.foreign)}; err != nil || !slices.Equal(have, []string{c.target, c.clear, c.foreign}) {
+			t.Errorf("%s: target, clear and foreign are %q, %v", name, have, err)
+		}
+		if kept := blueprint.DiskNoteIn(got.after.Into(strings.Fields(c.tags))); kept != got.after || !kept.Serves(c.rule) {
+			t.Errorf("%s: the tags have %+v for %+v", name, kept, got.after)
+		}
 	}
 }
 
@@ -52,7 +135,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(listing))
 	f.Add([]byte(`{"blockdevices":[{"path":"/dev/sda; reboot","size":1,"type":"disk"}]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		disks, err := parse(text)
+		disks, err := parse(text, text)
 		for _, d := range disks {
 			if err != nil || strings.ContainsAny(d.Path, " ;'\"$`\\\n|&") || d.Size <= 0 {
 				t.Fatalf("%+v, %v", d, err)

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -21,30 +20,20 @@ import (
 	"bastide/internal/factory"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/shell"
 )
-
-// PortVariable is the environment variable for another SSH port than 22.
-const PortVariable = "BASTIDE_RESCUE_PORT"
-
-// forLogin limits one login.
-const forLogin = 30 * time.Second
 
 // Cloud boots servers, and remembers in their tags what is on their disks.
 type Cloud interface {
-	// Disk reads the disk that has Talos. It is Writing if that was begun and not finished.
-	Disk(ctx context.Context, server string) (string, error)
-	NoteDisk(ctx context.Context, server, disk string) error
-	// Rescue boots the rescue system, which lets this user in with these public SSH keys.
-	Rescue(ctx context.Context, server string, keys []string) (user string, err error)
+	Disk(ctx context.Context, server string) (blueprint.DiskNote, error)
+	NoteDisk(ctx context.Context, server string, note blueprint.DiskNote) error
+	// Rescue boots the rescue system, which lets these public SSH keys in. RescueLogin reads its login again.
+	Rescue(ctx context.Context, server string, keys []string) (blueprint.RescueLogin, error)
+	RescueLogin(ctx context.Context, server string) (blueprint.RescueLogin, error)
+	// InstallUbuntu gives a blank server an installation, unless it has one.
+	InstallUbuntu(ctx context.Context, server string, keys []string) error
 	// Boot boots from the disk.
 	Boot(ctx context.Context, server string) error
-}
-
-// Limits are how long a rescue system may take. Zero fields take their defaults.
-type Limits struct {
-	Boot  time.Duration // until it answers; 20 minutes, minutes are usual
-	Keys  time.Duration // until it knows the SSH keys; 2 minutes
-	Pause time.Duration // between two tries; 3 seconds
 }
 
 // Layer writes disks.
@@ -57,22 +46,25 @@ type Layer struct {
 	LookupEnv func(string) (string, bool)
 	Step      func(step, text string)                   // gets the progress of a step
 	Reading   func(step string) func(read, total int64) // gets the bytes that a step has moved
-	Again     func(node string) bool                    // reports whether the user wants a disk to be written again
+	Again     func(node string) bool                    // sets Wish.Again for a node
+	Wish      Wish
 	Limits    Limits
 }
 
 // Apply writes Talos to a server's disk, unless it is there, and boots it.
 func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-	w := &writing{Layer: l, step: a.Step, want: a.Step.Spec.(blueprint.MetalDisk)}
-	disk, err := w.apply(ctx, known)
-	if err != nil {
+	own := *l
+	own.Wish.Again = l.Wish.Again || l.Again != nil && l.Again(a.Step.Node)
+	w := &writing{Layer: &own, step: a.Step, want: a.Step.Spec.(blueprint.MetalDisk)}
+	if err := w.apply(ctx, known); err != nil {
 		var told *outcome.Error
 		if errors.As(err, &told) || errors.Is(err, context.Canceled) {
 			return plan.Observed{}, err
 		}
 		return plan.Observed{}, outcome.Fail("could not write Talos to the disk of "+a.Step.Node, err.Error(), w.advice()).Because(err)
 	}
-	return plan.Observed{Step: a.Step.ID, CloudID: w.server, Status: "Talos is on " + disk, Settled: true, Spec: w.want}, nil
+	w.want.Note = w.note
+	return plan.Observed{Step: a.Step.ID, CloudID: w.server, Status: "Talos is on " + w.note.Disk(), Settled: true, Spec: w.want}, nil
 }
 
 // writing is one disk being written.
@@ -80,51 +72,52 @@ type writing struct {
 	*Layer
 	step   blueprint.Step
 	want   blueprint.MetalDisk
-	server string // its ID
-	do     string // what the user can do about a failure
-	*system
+	server string             // its ID
+	do     string             // what the user can do about a failure
+	note   blueprint.DiskNote // as the tags have it
+	*System
 }
 
 func (w *writing) advice() string {
 	return cmp.Or(w.do, "run the command again: it boots the rescue system again, and starts from the beginning")
 }
 
-func (w *writing) apply(ctx context.Context, known plan.Known) (string, error) {
+func (w *writing) apply(ctx context.Context, known plan.Known) (err error) {
 	server, ok := known.Get(w.want.Server)
 	if !ok || server.CloudID == "" {
-		return "", fmt.Errorf("%s does not exist yet", w.want.Server)
+		return fmt.Errorf("%s does not exist yet", w.want.Server)
 	}
 	w.server = server.CloudID
-	again := w.Again != nil && w.Again(w.step.Node)
-	disk, err := w.Cloud.Disk(ctx, w.server)
-	if err != nil {
-		return "", err
+	if w.note, err = w.Cloud.Disk(ctx, w.server); err != nil {
+		return err
 	}
-	if disk == "" || disk == blueprint.DiskWriting || again {
+	if !w.note.Written() || w.Wish.Again {
 		if err := w.boot(ctx, server.Spec.(blueprint.MetalServer).Address); err != nil {
-			return "", err
+			return err
 		}
-		if disk, err = w.write(ctx, disk != "" || again); err != nil {
-			return "", err
-		}
-		if err := w.Cloud.NoteDisk(ctx, w.server, disk); err != nil {
-			return "", err
+		if err := w.write(ctx); err != nil {
+			return err
 		}
 	}
-	w.say("booting Talos from " + disk)
-	return disk, w.Cloud.Boot(ctx, w.server)
+	w.say("booting Talos from " + w.note.Disk())
+	return w.Cloud.Boot(ctx, w.server)
 }
 
 func (w *writing) say(text string) { w.Step(w.step.ID, text) }
 
-// boot boots the rescue system and waits until it answers.
+// remember changes the server's tags.
+func (w *writing) remember(ctx context.Context, note blueprint.DiskNote) error {
+	if note == w.note {
+		return nil
+	}
+	w.note = note
+	return w.Cloud.NoteDisk(ctx, w.server, note)
+}
+
+// boot gets into the rescue system. If that fails on a blank server, it has Ubuntu installed and tries again.
 func (w *writing) boot(ctx context.Context, address netip.Addr) error {
-	port := uint64(22)
-	if text, _ := w.LookupEnv(PortVariable); text != "" {
-		var err error
-		if port, err = strconv.ParseUint(text, 10, 16); err != nil {
-			return outcome.Refuse("the rescue system cannot be reached", text+" is not a port", "correct "+PortVariable+" or unset it")
-		}
+	if _, err := sshPort(w.LookupEnv); err != nil {
+		return err
 	}
 	signers, err := w.Signers()
 	if err != nil {
@@ -134,53 +127,141 @@ func (w *writing) boot(ctx context.Context, address netip.Addr) error {
 	for _, s := range signers {
 		keys = append(keys, string(ssh.MarshalAuthorizedKey(s.PublicKey())))
 	}
+	if !w.note.Installed {
+		err := w.enter(ctx, address, keys)
+		switch {
+		case err == nil && w.note.Blank: // it needs no installation, and its disks may have data
+			w.note.Blank = false
+			return w.Cloud.NoteDisk(ctx, w.server, w.note)
+		case !errors.Is(err, blueprint.ErrNoRescue):
+			return err
+		case !w.note.Blank:
+			return w.withoutInstallation(err)
+		}
+		w.say(reason(err))
+	}
+	w.say("installing Ubuntu, which the rescue system may need first; that takes about 10 minutes")
+	if err := w.Cloud.InstallUbuntu(ctx, w.server, keys); err != nil {
+		return err
+	}
+	w.note.Installed = true
+	return w.enter(ctx, address, keys)
+}
+
+// reason is an error without its advice.
+func reason(err error) string {
+	if told := (*outcome.Error)(nil); errors.As(err, &told) {
+		return told.What + ": " + told.Why
+	}
+	return err.Error()
+}
+
+// withoutInstallation explains a rescue system that fails on a server that may hold data.
+func (w *writing) withoutInstallation(err error) error {
+	if w.note.Path != "" { // it has worked before
+		return err
+	}
+	return outcome.Fail("could not write Talos to the disk of "+w.step.Node, reason(err),
+		"run the command again; if that does not help, the rescue system may need an installation first, which erases the disks: "+
+			"if they have no data, install Ubuntu in the Scaleway console, then run the command again").Because(err)
+}
+
+// enter boots the rescue system and waits until it answers.
+func (w *writing) enter(ctx context.Context, address netip.Addr, keys []string) error {
 	w.say("booting the rescue system, which takes some minutes")
-	user, err := w.Cloud.Rescue(ctx, w.server, keys)
+	login, err := w.Cloud.Rescue(ctx, w.server, keys)
 	if err != nil {
 		return err
 	}
-	w.system = &system{address: netip.AddrPortFrom(address, uint16(port)), user: user, signers: w.Signers}
-	limits := Limits{Boot: cmp.Or(w.Limits.Boot, 20*time.Minute), Keys: cmp.Or(w.Limits.Keys, 2*time.Minute), Pause: cmp.Or(w.Limits.Pause, 3*time.Second)}
-	if err := w.answers(ctx, limits); err != nil {
-		return fmt.Errorf("the rescue system at %s does not let bastide in: %w", w.address, err)
+	w.System, err = Open(ctx, Target{Address: address, Login: login, Signers: w.Signers, LookupEnv: w.LookupEnv, Limits: w.Limits,
+		Ask: func(ctx context.Context) (blueprint.RescueLogin, error) { return w.Cloud.RescueLogin(ctx, w.server) }})
+	return err
+}
+
+// write chooses a disk, clears it, writes the image, reads it back and compares it.
+func (w *writing) write(ctx context.Context) error {
+	disks, err := w.Disks(ctx)
+	if err != nil {
+		return err
+	}
+	c, err := decide(disks, w.want.Rule, w.note, w.Wish)
+	if err != nil {
+		if w.do = "correct metal.disk of the pool in the file, then run the command again"; w.Wish.Position > 0 {
+			w.do = "run the command again with another --disk-position"
+		}
+		return err
+	}
+	if len(c.foreign) > 0 {
+		return w.askFor(c.foreign)
+	}
+	for _, d := range c.kept {
+		w.say(fmt.Sprintf("leaving %s as it is: it has %s", d, d.content()))
+	}
+	if err = w.need(ctx, "curl"); err == nil && hasRAID(c.clear) {
+		err = w.need(ctx, "mdadm")
+	}
+	if err != nil {
+		return err
+	}
+	if err := w.fetch(ctx); err != nil {
+		return err
+	}
+	if err := w.empty(ctx, c); err != nil {
+		return err
+	}
+	if err := w.copy(ctx, c.target); err != nil {
+		return err
+	}
+	return w.remember(ctx, c.after)
+}
+
+// askFor says what is on disks that bastide may not clear, and how to allow it.
+func (w *writing) askFor(foreign []Disk) error {
+	var found []string
+	ids := slices.Clone(w.Wish.Erase)
+	for _, d := range foreign {
+		found, ids = append(found, fmt.Sprintf("%s has %s", d, d.content())), append(ids, d.called())
+	}
+	var flags []string
+	if w.Wish.Again {
+		flags = append(flags, "--reinstall", w.step.Node)
+	}
+	if w.Wish.Position > 0 {
+		flags = append(flags, "--disk-position", strconv.Itoa(w.Wish.Position))
+	}
+	w.do = "no disk was changed; if you do not need that data, run the command again with " + shell.Command(append(flags, "--erase-disk", strings.Join(ids, ","))...)
+	return errors.New(strings.Join(found, "; "))
+}
+
+// need installs a program in the rescue system, unless it is there.
+func (w *writing) need(ctx context.Context, program string) error {
+	_, err := w.Root(ctx, shell.Command("command", "-v", program), nil)
+	if !failed(err) {
+		return err
+	}
+	w.say("installing " + program + " in the rescue system")
+	if _, err := w.Root(ctx, install(program), nil); err != nil {
+		return fmt.Errorf("the rescue system has no %s, and cannot install it: %w", program, err)
 	}
 	return nil
 }
 
-// write writes the image, reads it back and compares it. ours says that any Talos on the server's
-// disks may go.
-func (w *writing) write(ctx context.Context, ours bool) (string, error) {
-	text, err := w.run(ctx, look, nil)
-	if err != nil {
-		return "", fmt.Errorf("lsblk failed: %w", err)
+// empty clears disks. At each moment the tags name what a later run may clear without asking.
+func (w *writing) empty(ctx context.Context, c choice) error {
+	if err := w.remember(ctx, c.before); err != nil {
+		return err
 	}
-	disks, err := parse(text)
-	if err != nil {
-		return "", err
+	w.say("clearing " + listed(c.clear))
+	script := []string{release(c.clear)}
+	for _, d := range c.clear {
+		script = append(script, clear(d.Path))
 	}
-	disk, err := choose(disks, w.want.Rule)
-	if err != nil {
-		w.do = "correct metal.disk of the pool in the file, then run the command again"
-		return "", err
+	if _, err := w.Root(ctx, strings.Join(script, "; "), nil); err != nil {
+		return fmt.Errorf("could not clear %s: %w", listed(c.clear), err)
 	}
-	old, err := toClear(disks, disk, ours)
-	if err != nil {
-		w.do = "if nobody needs it, run the command again with --reinstall " + w.step.Node
-		return "", err
-	}
-	if err := w.fetch(ctx); err != nil {
-		return "", err
-	}
-	if err := w.Cloud.NoteDisk(ctx, w.server, blueprint.DiskWriting); err != nil {
-		return "", err
-	}
-	for _, d := range old {
-		w.say("clearing " + d.Path)
-		if _, err := w.run(ctx, clear(d.Path), nil); err != nil {
-			return "", fmt.Errorf("could not clear %s: %w", d, err)
-		}
-	}
-	return disk.Path, w.copy(ctx, disk)
+	begun := c.after
+	begun.Path = blueprint.DiskWriting
+	return w.remember(ctx, begun)
 }
 
 // fetch downloads and unpacks the image to the memory of the rescue system. That can be tried again,
@@ -205,10 +286,10 @@ func (w *writing) fetch(ctx context.Context) error {
 	url := f.Image(talos)
 	const tries = 3
 	for n := 1; ; n++ {
-		header, err := w.run(ctx, measure(url), nil)
+		header, err := w.Run(ctx, measure(url))
 		if err == nil {
 			read, total := w.Reading(w.step.ID), lengthIn(header)
-			_, err = w.run(ctx, download(url, u), func(n int64) { read(n, total) })
+			_, err = w.run(ctx, download(url, u), nil, func(n int64) { read(n, total) })
 		}
 		if err == nil {
 			return nil
@@ -223,8 +304,8 @@ func (w *writing) fetch(ctx context.Context) error {
 // unpacker finds a program that the rescue system has.
 func (w *writing) unpacker(ctx context.Context) (unpacker, error) {
 	for _, u := range unpackers {
-		_, err := w.run(ctx, u.test, nil)
-		if missing := (*commandError)(nil); err == nil || !errors.As(err, &missing) {
+		_, err := w.Run(ctx, u.test)
+		if !failed(err) {
 			return u, err
 		}
 	}
@@ -234,7 +315,7 @@ func (w *writing) unpacker(ctx context.Context) (unpacker, error) {
 // copy writes what is not zeros to a disk, which is zeros now, and compares both.
 func (w *writing) copy(ctx context.Context, disk Disk) error {
 	w.say("writing " + disk.String())
-	archive, err := w.run(ctx, listParts, nil)
+	archive, err := w.Run(ctx, listParts)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoMap, err)
 	}
@@ -242,11 +323,11 @@ func (w *writing) copy(ctx context.Context, disk Disk) error {
 	if err != nil {
 		return err
 	}
-	if _, err := w.run(ctx, write(disk.Path, parts), nil); err != nil {
+	if _, err := w.Root(ctx, write(disk.Path, parts), nil); err != nil {
 		return fmt.Errorf("could not write %s: %w", disk, err)
 	}
-	w.say("reading " + disk.Path + " back")
-	if _, err := w.run(ctx, compare(disk.Path, parts), nil); err != nil {
+	w.say("reading disk " + disk.called() + " back")
+	if _, err := w.Root(ctx, compare(disk.Path, parts), nil); err != nil {
 		return fmt.Errorf("%s does not have what was written to it: %w", disk, err)
 	}
 	return nil

@@ -47,7 +47,13 @@ type lab struct {
 	cut    bool     // the Factory hangs up after 60 %
 	lacks  []string // programs that the rescue system does not have
 
-	noted  string // the tag
+	freeSudo, keysIgnored, latePassword bool
+	told                                string // the password that Scaleway tells
+	uninstalled                         string // what happens to a rescue boot before an installation
+	installs                            int
+	moments, killAt                     int
+
+	tags   []string
 	booted bool   // from its disk
 	dead   bool   // the rescue system never answers
 	end    func() // interrupts the run
@@ -55,7 +61,7 @@ type lab struct {
 }
 
 func newLab(t testing.TB) *lab {
-	l := &lab{TB: t, dir: t.TempDir(), tells: func(string) {}}
+	l := &lab{TB: t, dir: t.TempDir(), tells: func(string) {}, told: password}
 	l.all = baremetal.New(baremetal.Options{Dir: l.dir})
 	t.Cleanup(func() { _ = l.all.Close() })
 	_, private, err := ed25519.GenerateKey(rand.Reader)
@@ -84,7 +90,7 @@ func newLab(t testing.TB) *lab {
 			return t, nil
 		},
 		Factory: func() (*factory.Factory, error) { return factory.New(factory.Options{LookupEnv: lookup}) },
-		Step:    func(_, text string) { l.tells(text) }, Reading: func(string) func(int64, int64) { return func(int64, int64) {} },
+		Step:    func(_, text string) { l.tells(text); l.moment() }, Reading: func(string) func(int64, int64) { return func(int64, int64) {} },
 		Limits: rescue.Limits{Pause: time.Millisecond}}
 	return l
 }
@@ -124,19 +130,76 @@ func (l *lab) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(packed)
 }
 
-func (l *lab) Disk(context.Context, string) (string, error) { return l.noted, nil }
-func (l *lab) NoteDisk(_ context.Context, _, disk string) error {
-	l.noted = disk
+const password = "open sesame"
+
+func (l *lab) Disk(context.Context, string) (blueprint.DiskNote, error) {
+	note := blueprint.DiskNoteIn(l.tags)
+	note.Installed = note.Blank && l.installs > 0
+	return note, nil
+}
+
+func (l *lab) NoteDisk(_ context.Context, _ string, note blueprint.DiskNote) error {
+	return l.change(func() { l.tags = note.Into(l.tags) })
+}
+
+// noted is the path in the tags.
+func (l *lab) noted() string { return blueprint.DiskNoteIn(l.tags).Path }
+
+// change is a call that changes something. The run may be killed before or after it.
+func (l *lab) change(do func()) error {
+	if l.moment() {
+		return context.Canceled
+	}
+	if do(); l.moment() {
+		return context.Canceled
+	}
 	return nil
 }
 
-func (l *lab) Rescue(context.Context, string, []string) (string, error) {
-	l.booted = false
-	l.server.Rescue = &hardware.Rescue{User: "rescue", Lacks: l.lacks, AuthorizedKeys: []string{string(ssh.MarshalAuthorizedKey(l.key.PublicKey()))}}
+// moment counts the moments of a run, and kills it at one of them.
+func (l *lab) moment() (killed bool) {
+	if l.moments++; l.moments == l.killAt {
+		l.end()
+	}
+	return l.killAt > 0 && l.moments >= l.killAt
+}
+
+func (l *lab) Rescue(ctx context.Context, _ string, _ []string) (blueprint.RescueLogin, error) {
+	if l.uninstalled == "refused" && l.installs == 0 {
+		return blueprint.RescueLogin{}, blueprint.ErrNoRescue
+	}
+	l.booted, l.server.Swapped = false, !l.server.Swapped
+	l.server.Rescue = &hardware.Rescue{User: "rescue", Lacks: l.lacks, FreeSudo: l.freeSudo}
+	if l.uninstalled != "shut" || l.installs > 0 {
+		if l.server.Rescue.Password = password; !l.keysIgnored {
+			l.server.Rescue.AuthorizedKeys = []string{string(ssh.MarshalAuthorizedKey(l.key.PublicKey()))}
+		}
+	}
 	if !l.dead {
 		l.all.PowerOn(l.server)
 	}
-	return "rescue", nil
+	if l.latePassword {
+		return blueprint.RescueLogin{User: "rescue"}, nil
+	}
+	return l.RescueLogin(ctx, "")
+}
+
+func (l *lab) RescueLogin(context.Context, string) (blueprint.RescueLogin, error) {
+	return blueprint.RescueLogin{User: "rescue", Password: l.told}, nil
+}
+
+func (l *lab) InstallUbuntu(context.Context, string, []string) error {
+	if l.installs > 0 {
+		return nil
+	}
+	return l.change(l.install)
+}
+
+func (l *lab) install() {
+	l.installs++
+	installer := l.server
+	installer.Installs = true
+	l.all.PowerOn(installer)
 }
 
 func (l *lab) Boot(context.Context, string) error {
@@ -150,7 +213,7 @@ func (l *lab) apply(rule estate.MetalDisk) error {
 	known := plan.Live{Steps: map[string]plan.Observed{spec.Server: {CloudID: "a", Spec: blueprint.MetalServer{Address: l.server.PublicIPs[0]}}}}
 	ctx, end := context.WithCancel(l.Context())
 	defer end()
-	l.end = end
+	l.end, l.moments = end, 0
 	_, err := l.layer.Apply(ctx, plan.Action{Step: blueprint.Step{ID: "metal-disk/edge-1", Kind: blueprint.KindMetalDisk, Node: "edge-1", Spec: spec}}, known)
 	return err
 }
@@ -199,8 +262,8 @@ func TestWrite(t *testing.T) {
 	if err := l.apply(first); err != nil {
 		t.Fatal(err)
 	}
-	if !l.booted || l.noted != "/dev/sda" || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) || string(l.read("sda", state, 3)) != "\x00\x00\x00" {
-		t.Errorf("booted %v, noted %q, or the disk has something else", l.booted, l.noted)
+	if !l.booted || l.noted() != "/dev/sda" || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) || string(l.read("sda", state, 3)) != "\x00\x00\x00" {
+		t.Errorf("booted %v, noted %q, or the disk has something else", l.booted, l.noted())
 	}
 	l.dead = true
 	if err := l.apply(first); err != nil || !l.booted {
@@ -208,10 +271,10 @@ func TestWrite(t *testing.T) {
 	}
 }
 
-// Without zstd, the rescue system unpacks another form of the image.
+// Without zstd, the rescue system unpacks another form of the image. Without curl, it gets one.
 func TestWriteWithoutZstd(t *testing.T) {
 	l := newLab(t)
-	l.lacks, l.image = []string{"zstd"}, l.image[7<<20:8<<20+100<<10] // xz takes long to pack more
+	l.lacks, l.image = []string{"zstd", "curl"}, l.image[7<<20:8<<20+100<<10] // xz takes long to pack more
 	if err := l.apply(first); err != nil || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) {
 		t.Error(err)
 	}
@@ -235,8 +298,8 @@ func TestFieldReport58FormsOfZstdOnMetal(t *testing.T) {
 	checksum[len(checksum)-1] ^= 1
 	for _, bad := range [][]byte{checksum, append(bytes.Clone(whole.Bytes()), "<html>"...)} {
 		l.packed = bad
-		if err := l.apply(first); err == nil || !strings.Contains(err.Error(), "could not download") || l.noted != "" {
-			t.Errorf("%v, noted %q", err, l.noted)
+		if err := l.apply(first); err == nil || !strings.Contains(err.Error(), "could not download") || l.noted() != "" {
+			t.Errorf("%v, noted %q", err, l.noted())
 		}
 	}
 	l.packed = whole.Bytes()
@@ -256,13 +319,16 @@ type failure struct {
 // Every failure says why, does not boot the disk, and the next run continues.
 func TestFailures(t *testing.T) {
 	for name, c := range map[string]failure{
-		"two disks match":       {func(*lab) {}, estate.MetalDisk{Transport: "sata"}, "2 disks match metal.disk of the pool: /dev/sda (1000 GB sata Simulated SSD), /dev/sdb", ""},
+		"two disks match":       {func(*lab) {}, estate.MetalDisk{Transport: "sata"}, "(1000 GB sata Simulated_SSD, now /dev/sda), disk SIM", ""},
 		"too small":             {func(*lab) {}, estate.MetalDisk{MinSize: 3 * estate.TB}, "no disk matches", ""},
 		"it never answers":      {func(l *lab) { l.dead, l.layer.Limits.Boot = true, time.Millisecond }, first, "did not answer within 1ms", ""},
 		"no decompressor":       {func(l *lab) { l.lacks = []string{"xz", "zstd"} }, first, "the rescue system has neither zstd nor xz", ""},
 		"the stream is cut":     {func(l *lab) { l.cut = true }, first, "could not download", ""},
 		"the disk lost a byte":  {func(l *lab) { l.on("reading", func() { l.put("sda", 100, []byte("xyz")) }) }, first, "does not have what was written to it", "writing"},
-		"no key is accepted":    {func(l *lab) { l.layer.Limits.Keys = time.Millisecond; l.on("booting", l.otherKey) }, first, "no key was accepted", ""},
+		"no key is accepted":    {func(l *lab) { l.layer.Limits.Keys, l.uninstalled = time.Millisecond, "shut" }, first, "no key was accepted", ""},
+		"a wrong password":      {func(l *lab) { l.told = "guess" }, first, "cannot become root", ""},
+		"no password":           {func(l *lab) { l.told = "" }, first, "Scaleway tells no password", ""},
+		"no curl":               {func(l *lab) { l.lacks = []string{"curl", "apt-get"} }, first, "has no curl, and cannot install it", ""},
 		"killed while writing":  {func(l *lab) { l.on("writing", func() { l.end() }) }, first, "canceled", "writing"},
 		"somebody else's Talos": {func(l *lab) { l.on("booting", l.strange) }, first, "has a Talos that bastide did not write", ""},
 	} {
@@ -281,11 +347,11 @@ func (c failure) happens(t *testing.T, again bool) {
 	l := newLab(t)
 	c.begin(l)
 	err := l.apply(c.rule)
-	if err == nil || !strings.Contains(err.Error(), c.want) || l.booted || l.noted != c.noted {
-		t.Fatalf("%v, booted %v, noted %q", err, l.booted, l.noted)
+	if err == nil || !strings.Contains(err.Error(), c.want) || l.booted || l.noted() != c.noted {
+		t.Fatalf("%v, booted %v, noted %q", err, l.booted, l.noted())
 	}
 	l.dead, l.cut, l.lacks, l.tells, l.layer.Limits = false, false, nil, func(string) {}, rescue.Limits{Pause: time.Millisecond}
-	l.layer.Again = func(string) bool { return again }
+	l.layer.Wish.Again, l.uninstalled, l.told = again, "", password
 	if err := l.apply(first); err != nil || !l.booted || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) {
 		t.Errorf("the next run: %v", err)
 	}
@@ -301,23 +367,10 @@ func (l *lab) on(word string, do func()) {
 	}
 }
 
-func (l *lab) otherKey() {
-	right := l.key
-	_, private, _ := ed25519.GenerateKey(rand.Reader)
-	other, err := ssh.NewSignerFromKey(private)
-	if err != nil {
-		l.Fatal(err)
-	}
-	l.layer.Signers = func() ([]ssh.Signer, error) {
-		if l.layer.Limits.Keys == 0 {
-			return []ssh.Signer{right}, nil
-		}
-		return []ssh.Signer{other}, nil
-	}
-}
-
 // strange puts the partitions of an installed Talos on the second disk.
-func (l *lab) strange() {
+func (l *lab) strange() { l.talosOn("sdb") }
+
+func (l *lab) talosOn(disk string) {
 	l.all.PowerOn(l.server) // creates the disks
 	table := make([]byte, 34*512)
 	copy(table[512:], "EFI PART")
@@ -326,5 +379,5 @@ func (l *lab) strange() {
 	for i, r := range "STATE" {
 		entry[56+2*i] = byte(r)
 	}
-	l.put("sdb", 0, table)
+	l.put(disk, 0, table)
 }

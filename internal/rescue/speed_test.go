@@ -22,7 +22,7 @@ import (
 // compares. Both write to the same new disk, which is a file.
 func BenchmarkDisk(b *testing.B) {
 	l := newLab(b)
-	l.packed = fullSize(b)
+	l.packed, l.freeSudo = fullSize(b), true
 	f, err := l.layer.Factory()
 	if err != nil {
 		b.Fatal(err)
@@ -33,7 +33,7 @@ func BenchmarkDisk(b *testing.B) {
 	var hand, own time.Duration
 	var written int64
 	for b.Loop() {
-		l.noted = ""
+		l.tags = nil
 		if _, err := l.Rescue(b.Context(), "", nil); err != nil {
 			b.Fatal(err)
 		}

@@ -6,61 +6,43 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
+	"io"
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/door"
+	"bastide/internal/shell"
 )
 
-// system is a rescue system after one boot. It has a new host key after each, which nobody vouches
-// for, so the first one counts until the next boot.
-type system struct {
+// System is a rescue system after one boot. It has a new host key after each, which nobody vouches
+// for, so that of the first login counts until the next boot.
+type System struct {
+	ByPassword bool // it refuses the SSH keys, and takes the password
+	SudoAsks   bool // for the password
+
+	target  Target
 	address netip.AddrPort
-	user    string
-	signers func() ([]ssh.Signer, error)
 	host    ssh.PublicKey
 }
 
-// errHostKey is another host key within one boot: another machine answers.
-var errHostKey = errors.New("its SSH host key changed although it did not boot")
-
-func (s *system) knows(_ string, _ net.Addr, key ssh.PublicKey) error {
-	if s.host == nil {
-		s.host = key
-	}
-	if !bytes.Equal(s.host.Marshal(), key.Marshal()) {
-		return fmt.Errorf("%w: it was %s and is %s", errHostKey, ssh.FingerprintSHA256(s.host), ssh.FingerprintSHA256(key))
-	}
-	return nil
+// Run runs a command as the rescue user, and returns what it printed.
+func (s *System) Run(ctx context.Context, command string) ([]byte, error) {
+	return s.run(ctx, command, nil, nil)
 }
 
-// connect logs in. The connection ends with ctx.
-func (s *system) connect(ctx context.Context) (*ssh.Client, func(), error) {
-	dialing, cancel := context.WithTimeout(ctx, forLogin)
-	defer cancel()
-	raw, err := (&net.Dialer{}).DialContext(dialing, "tcp", s.address.String())
-	if err != nil {
-		return nil, nil, err
+// Root runs a script as root until its first error. input may be nil.
+func (s *System) Root(ctx context.Context, script string, input io.Reader) ([]byte, error) {
+	if !s.SudoAsks {
+		return s.run(ctx, shell.Command("sudo", "-n", "sh", "-ec", script), input, nil)
 	}
-	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
-	late := context.AfterFunc(dialing, func() { _ = raw.Close() })
-	conn, channels, requests, err := ssh.NewClientConn(raw, s.address.String(), &ssh.ClientConfig{
-		User: s.user, Auth: []ssh.AuthMethod{ssh.PublicKeysCallback(s.signers)}, HostKeyCallback: s.knows, ClientVersion: "SSH-2.0-bastide"})
-	if !late() && err == nil {
-		err = context.Cause(dialing)
+	// sudo reads one line and leaves the rest. With -k it always does, so the script never gets the password.
+	var typed io.Reader = strings.NewReader(s.target.Login.Password + "\n")
+	if input != nil {
+		typed = io.MultiReader(typed, input)
 	}
-	if err != nil {
-		stop()
-		_ = raw.Close()
-		return nil, nil, door.NotAccepted(err)
-	}
-	client := ssh.NewClient(conn, channels, requests)
-	return client, func() { stop(); _ = client.Close() }, nil
+	return s.run(ctx, shell.Command("sudo", "-k", "-S", "-p", "", "sh", "-ec", script), typed, nil)
 }
 
 // commandError is a command that failed, with its last words.
@@ -74,7 +56,7 @@ func (e *commandError) Error() string {
 }
 
 // run runs a command and returns what it printed. progress gets the number of bytes that dd counts.
-func (s *system) run(ctx context.Context, command string, progress func(int64)) ([]byte, error) {
+func (s *System) run(ctx context.Context, command string, input io.Reader, progress func(int64)) ([]byte, error) {
 	client, hangUp, err := s.connect(ctx)
 	if err != nil {
 		return nil, err
@@ -85,7 +67,7 @@ func (s *system) run(ctx context.Context, command string, progress func(int64)) 
 		return nil, err
 	}
 	var out bytes.Buffer
-	session.Stdout = &out
+	session.Stdin, session.Stdout = input, &out
 	said, err := session.StderrPipe()
 	if err == nil {
 		err = session.Start(command)
@@ -94,6 +76,9 @@ func (s *system) run(ctx context.Context, command string, progress func(int64)) 
 		return nil, err
 	}
 	last := follow(bufio.NewScanner(said), progress)
+	if password := s.target.Login.Password; password != "" {
+		last = strings.ReplaceAll(last, password, "***")
+	}
 	err = session.Wait()
 	var exit *ssh.ExitError
 	switch {
@@ -135,35 +120,4 @@ func eitherLine(data []byte, end bool) (int, []byte, error) {
 		return len(data), data, nil
 	}
 	return 0, nil, nil
-}
-
-// answers waits until the system lets bastide in.
-func (s *system) answers(ctx context.Context, l Limits) error {
-	begun := time.Now()
-	var refused time.Time
-	for {
-		_, hangUp, err := s.connect(ctx)
-		switch {
-		case err == nil:
-			hangUp()
-			return nil
-		case ctx.Err() != nil:
-			return context.Cause(ctx)
-		case errors.Is(err, errHostKey):
-			return err
-		case errors.Is(err, door.ErrNotAccepted):
-			if refused.IsZero() {
-				refused = time.Now()
-			}
-			if time.Since(refused) > l.Keys {
-				return err
-			}
-		case time.Since(begun) > l.Boot:
-			return fmt.Errorf("it did not answer within %s: %w", l.Boot, err)
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(l.Pause):
-		}
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/estate"
 	"bastide/internal/plan"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -110,8 +111,10 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 		o.Spec = spec
 	case blueprint.MetalDisk:
 		want := step.Spec.(blueprint.MetalDisk)
-		if want.Rule.Path == "" || want.Rule.Path == spec.Rule.Path { // sizes and models were checked when it was written
+		if spec.Note.Serves(want.Rule) {
 			spec.Rule = want.Rule
+		} else if want.Rule.Path == "" {
+			spec.Rule = estate.MetalDisk{Position: spec.Note.Asked}
 		}
 		spec.Talos = want.Talos // what runs is read from the node
 		o.Spec = spec

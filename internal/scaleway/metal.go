@@ -84,7 +84,7 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 			return nil, err
 		}
 		return c.metal.CreateServer(&baremetal.CreateServerRequest{Zone: c.Zone, ProjectID: &c.Project, OfferID: o.ID, Name: want.Name,
-			Description: "made by bastide for the estate " + c.estate.Name, Tags: c.tags(j.step)}, scw.WithContext(ctx))
+			Description: "made by bastide for the estate " + c.estate.Name, Tags: append(c.tags(j.step), blueprint.TagBlank)}, scw.WithContext(ctx))
 	})
 	if err != nil {
 		return plan.Observed{}, err

@@ -82,9 +82,12 @@ func fitting(what string, o *baremetal.Offer, rule estate.MetalDisk) error {
 	switch {
 	case n == 0:
 		return outcome.Refuse(what, fmt.Sprintf("no disk of %s matches metal.disk: it has %s", o.Name, strings.Join(all, ", ")), "correct metal.disk of the pool")
-	case n > 1 && rule.Model == "" && rule.Path == "":
+	case n < rule.Position:
+		return outcome.Refuse(what, fmt.Sprintf("metal.disk.position is %d, and of the disks of %s only %d can have Talos: it has %s", rule.Position, o.Name, n, strings.Join(all, ", ")),
+			"correct metal.disk of the pool")
+	case n > 1 && rule.Model == "" && rule.Path == "" && rule.Position == 0:
 		return outcome.Refuse(what, fmt.Sprintf("%d disks of %s match metal.disk: it has %s", n, o.Name, strings.Join(all, ", ")),
-			"write path: /dev/sda in metal.disk of the pool, or /dev/nvme0n1 for NVMe")
+			"write position: 1 in metal.disk of the pool")
 	}
 	return nil
 }

@@ -45,12 +45,12 @@ func (w written) Apply(ctx context.Context, a plan.Action, known plan.Known) (pl
 	if err := w.LetIn(ctx, known); err != nil {
 		return plan.Observed{}, err
 	}
-	if disk, err := w.Disk(ctx, server.CloudID); err != nil || disk == "" || disk == blueprint.DiskWriting {
+	if disk, err := w.Disk(ctx, server.CloudID); err != nil || !disk.Written() {
 		if _, err := w.Rescue(ctx, server.CloudID, []string{sshKey}); err != nil {
 			return plan.Observed{}, err
 		}
 		for _, disk := range []string{blueprint.DiskWriting, "/dev/sda"} {
-			if err := w.NoteDisk(ctx, server.CloudID, disk); err != nil {
+			if err := w.NoteDisk(ctx, server.CloudID, blueprint.DiskNote{Path: disk}); err != nil {
 				return plan.Observed{}, err
 			}
 		}
@@ -122,6 +122,7 @@ func TestOffersAreCheckedFirst(t *testing.T) {
 		"unknown type":     {func(p *estate.Pool) { p.Type = "EM-Z999X-SSD" }, "fr-par-1 does not offer the type EM-Z999X-SSD with hourly billing"},
 		"sold out":         {func(p *estate.Pool) { p.Type = "EM-L420E-NVME" }, "EM-L420E-NVME is out of stock"},
 		"two disks match":  {func(p *estate.Pool) { p.Metal.Disk.Path = "" }, "2 disks of EM-A116X-SSD match"},
+		"no third disk":    {func(p *estate.Pool) { p.Metal.Disk.Path, p.Metal.Disk.Position = "", 3 }, "metal.disk.position is 3"},
 		"no disk matches":  {func(p *estate.Pool) { p.Metal.Disk.Transport = "nvme" }, "no disk of EM-A116X-SSD matches"},
 		"disks too small":  {func(p *estate.Pool) { p.Metal.Disk.MinSize = 2 * estate.TB }, "no disk of EM-A116X-SSD matches"},
 		"beyond the quota": {func(p *estate.Pool) { p.Count = 2 }, "the account can have only 1 EM-A116X-SSD"},
@@ -167,7 +168,7 @@ func TestMetalChangesByHand(t *testing.T) {
 	}
 	for disk, want := range map[string]string{"/dev/sda": "waits in its rescue system", blueprint.DiskWriting: "no disk has a complete Talos"} {
 		must(w.cloud().Rescue(t.Context(), found.CloudID, []string{sshKey}))(w)
-		if err := w.cloud().NoteDisk(t.Context(), found.CloudID, disk); err != nil {
+		if err := w.cloud().NoteDisk(t.Context(), found.CloudID, blueprint.DiskNote{Path: disk}); err != nil {
 			t.Fatal(err)
 		}
 		if idle := w.examine()["idle-metal"]; len(idle) != 1 || !strings.Contains(idle[0], want) {

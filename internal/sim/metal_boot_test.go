@@ -38,9 +38,10 @@ func TestMetalBootsWhatIsOnItsDisk(t *testing.T) {
 			}
 		}
 	}
-	s.call("POST", path+"/reboot", body{"boot_type": "rescue", "ssh_key_ids": []any{known["id"]}})
+	booted := s.call("POST", path+"/reboot", body{"boot_type": "rescue", "ssh_key_ids": []any{known["id"]}})
 	url := s.access.Factory + "/image/376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba/v1.13.5/metal-amd64.raw.zst"
-	script := "set -euo pipefail; curl -fsSL " + url + " | zstd -dc | sudo dd of=/dev/sda bs=4M iflag=fullblock conv=sparse,fsync status=none"
+	script := fmt.Sprintf("echo %s | sudo -S bash -c 'set -euo pipefail; curl -fsSL %s | zstd -dc | "+ // in the first boot, sdb is at the first port
+		"dd of=/dev/sdb bs=4M iflag=fullblock conv=sparse,fsync status=none'", booted["rescue_server"].(body)["password"], url)
 	if out, err := s.rescue(address, key, script); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

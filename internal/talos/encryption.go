@@ -23,11 +23,11 @@ func (c *Cluster) plainDisks(seen Seen, env string) []string {
 	}{{false, "bastide node replace " + env + " NODE"}, {true, "bastide up " + env + " --reinstall NODE"}} {
 		var names []string
 		for _, s := range seen.sights {
-			if s.runs.plain && (s.node.Metal != nil) == kind.metal {
+			if s.runs.plain && c.estate.Encrypts(s.node) && (s.node.Metal != nil) == kind.metal {
 				names = append(names, s.node.Name)
 			}
 		}
-		if len(names) > 0 && c.estate.Talos.DiskEncryption {
+		if len(names) > 0 {
 			out = append(out, fmt.Sprintf("the disks of %s are not encrypted, because they are older than talos.diskEncryption in the file; "+
 				"to encrypt them, do this for one node after the other: %s", strings.Join(names, ", "), kind.again))
 		}
@@ -37,9 +37,9 @@ func (c *Cluster) plainDisks(seen Seen, env string) []string {
 
 // keyStays refuses to encrypt disks with a key that may change. Talos makes it from the machine's UUID.
 // Scaleway promises nothing about that, but a server keeps its ID: so the two have to be the same. Elastic
-// Metal has the UUID of its mainboard.
+// Metal has the UUID of its mainboard, which Talos has to accept.
 func (m *machineStep) keyStays(ctx context.Context, s *session) (wait string, err error) {
-	if !m.c.estate.Talos.DiskEncryption || m.node.Metal != nil {
+	if !m.c.estate.Encrypts(m.node) {
 		return "", nil
 	}
 	info, err := resourceOf[*hardware.SystemInformation](ctx, s, hardware.SystemInformationID)
@@ -50,12 +50,30 @@ func (m *machineStep) keyStays(ctx context.Context, s *session) (wait string, er
 		}
 		return "its UUID is not readable yet: " + err.Error(), nil
 	}
+	if m.node.Metal != nil {
+		return "", m.boardKey(info.TypedSpec().UUID)
+	}
 	if sameUUID(info.TypedSpec().UUID, path.Base(m.c.at().Instances[m.node.Name])) {
 		return "", nil
 	}
 	return "", outcome.Fail("the disks of "+m.node.Name+" were not encrypted",
 		fmt.Sprintf("Talos makes the key from the machine's UUID, %s; this is not the server's ID, so it may change, and then the disks would not open again", info.TypedSpec().UUID),
 		"write `diskEncryption: false` under talos: in the file, then run `bastide up` again")
+}
+
+// boardKey refuses a mainboard's UUID that Talos would refuse after it has taken its configuration.
+func (m *machineStep) boardKey(id string) error {
+	if !WeakUUID(id) {
+		return nil
+	}
+	return outcome.Fail("the disks of "+m.node.Name+" cannot be encrypted",
+		fmt.Sprintf("Talos makes the key from the mainboard's UUID, and refuses %q as too easy to guess", id),
+		"write `unencrypted: true` under metal: of the pool "+m.node.Pool+", then run `bastide up` again; nodes that are encrypted stay so")
+}
+
+// WeakUUID reports whether Talos makes no key from a UUID: it is empty, or one character fills more than half.
+func WeakUUID(id string) bool {
+	return id == "" || strings.ContainsFunc(id, func(r rune) bool { return strings.Count(id, string(r)) > len(id)/2 })
 }
 
 // lockedDisk is what helps a node whose server was deleted without its disks: another server cannot open

@@ -1,11 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"crypto/rand"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/google/uuid"
 
 	"bastide/internal/sim/hardware"
 )
@@ -51,6 +54,9 @@ func (c *call) boots(s *metalServer) error {
 	if err := c.knownKeys(in.Keys); err != nil {
 		return err
 	}
+	if in.Type == "rescue" && !s.installed() && c.region.faults.Metal().Uninstalled == "refused" {
+		return untyped(http.StatusBadRequest, "Server is not installed")
+	}
 	switch in.Type {
 	case "", "unknown_boot_type":
 	case "normal", "rescue":
@@ -84,6 +90,7 @@ func (c *call) turns(s *metalServer, through, to string, d time.Duration) error 
 	stages := []stage{s.step(d, func(_ *world, s *metalServer) { s.Status = to })}
 	if to == "ready" {
 		stages = append(stages, s.step(metalBoots, func(w *world, s *metalServer) {
+			s.Boots++
 			m := w.metal(s)
 			if m.Rescue == nil || w.rescueTrouble(s, m.Rescue) {
 				w.region.effects.metalOn(m)
@@ -99,6 +106,9 @@ func (w *world) metal(s *metalServer) hardware.Metal {
 	r := s.offer().row
 	m := hardware.Metal{Machine: hardware.Machine{ServerID: s.ID, Name: s.Name, Hostname: hostname(s.Name), Zone: s.Zone, Project: s.Project,
 		CommercialType: s.offer().Name, RAMBytes: r.int("ram"), CPUs: int(r.int("sockets") * r.int("threads")), NoMetadata: true, NICs: w.vlans(s.ID)}}
+	reading := w.region.faults.Metal()
+	m.UUID = cmp.Or(reading.UUID, uuid.NewSHA1(uuid.Nil, []byte(s.ID)).String())
+	m.BootDisk, m.Swapped, m.Used = max(reading.BootDisk-1, 0), !reading.StableNames && s.Boots%2 == 1, reading.UsedDisks
 	for _, ip := range s.IPs {
 		m.PublicIPs = append(m.PublicIPs, ip.Address)
 	}
@@ -109,7 +119,13 @@ func (w *world) metal(s *metalServer) hardware.Metal {
 	if s.Boot != "rescue" {
 		return m
 	}
-	m.Rescue = &hardware.Rescue{User: rescueUser, Password: s.Password}
+	m.Rescue = &hardware.Rescue{User: rescueUser, FreeSudo: reading.FreeSudo}
+	if !s.installed() && reading.Uninstalled == "shut" {
+		return m
+	}
+	if m.Rescue.Password = s.Password; reading.KeysIgnored {
+		return m
+	}
 	keys := s.RescueKeys
 	if s.Install != nil {
 		keys = append(slices.Clone(s.Install.Keys), keys...)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// metalInstall is an operating system that Scaleway installs. The region only shows that it
-// does: such a server runs nothing.
+// metalInstall is an operating system that Scaleway installs. The region only writes its
+// partitions: such a server runs nothing.
 type metalInstall struct {
 	OS          string   `json:"os_id"`
 	Hostname    string   `json:"hostname"`
@@ -36,6 +36,7 @@ func installMetalServer(c *call, s *metalServer) error {
 		return err
 	}
 	s.Turn++
+	s.Boot, s.Password, s.RescueKeys = "normal", "", nil
 	change(c.world, c.MetalServers, s)
 	c.installs(s)
 	return nil
@@ -59,10 +60,17 @@ func (c *call) install(s *metalServer, in metalInstall) error {
 
 func (w *world) installs(s *metalServer) {
 	w.stages(
-		s.step(installBegins, func(_ *world, s *metalServer) { s.Install.Status, s.Named = "installing", true }),
+		s.step(installBegins, func(w *world, s *metalServer) {
+			s.Install.Status, s.Named = "installing", true
+			m := w.metal(s)
+			m.Installs = true
+			w.region.effects.metalOn(m)
+		}),
 		s.step(installPings, func(_ *world, s *metalServer) { s.Pings = true }),
 		s.step(installEnds, func(_ *world, s *metalServer) { s.Install.Status = "completed" }))
 }
+
+func (s *metalServer) installed() bool { return s.Install != nil && s.Install.Status == "completed" }
 
 func (s *metalServer) viewInstall() doc {
 	i := s.Install

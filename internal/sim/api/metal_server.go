@@ -22,6 +22,7 @@ type metalServer struct {
 	Pings                    bool
 	MAC                      string
 	Turn                     int      // counts actions, so that an older one does not end a newer one
+	Boots                    int      // counts them
 	Password                 string   // of the rescue system
 	RescueKeys               []string // ids of SSH keys, besides those of the installation
 }

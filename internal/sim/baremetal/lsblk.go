@@ -3,47 +3,76 @@ package baremetal
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/interp"
 
-	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/talosdisk"
 )
 
-// row is a device with all columns that lsblk knows here.
+// row is a device with all columns that lsblk knows here. All are in util-linux 2.34.
 type row = map[string]any
 
-// device is a disk or a partition as lsblk sees it.
+// device is a disk, a partition or an array as lsblk sees it.
 func device(name, kind string, size int64) row {
 	return row{"name": name, "kname": name, "path": "/dev/" + name, "size": size, "type": kind, "ro": false, "rm": false, "rota": false,
-		"tran": nil, "model": nil, "serial": nil, "partlabel": nil, "mountpoint": nil, "mountpoints": []any{nil}}
+		"tran": nil, "model": nil, "serial": nil, "wwn": nil, "hctl": nil, "partlabel": nil, "fstype": nil, "label": nil, "mountpoint": nil}
 }
 
-func (r *rescue) disk(d hardware.MetalDisk) (disk row, parts []row) {
+func (r *rescue) disk(d attached) row {
 	transport := map[string]string{"NVMe": "nvme", "MMC": "mmc"}[d.Kind]
+	disk := device(d.name, "disk", d.SizeBytes)
 	if transport == "" {
-		transport = "sata"
+		transport, disk["hctl"] = "sata", fmt.Sprintf("%d:0:0:0", d.port)
 	}
-	disk = device(d.Device, "disk", d.SizeBytes)
-	disk["tran"], disk["rota"], disk["model"], disk["serial"] = transport, d.Kind == "HDD", "Simulated "+d.Kind, "SIM-"+strings.ToUpper(d.Device)
-	f, err := os.Open(filepath.Join(disks(r.folder), d.Device))
+	own := crc32.ChecksumIEEE([]byte(r.machine.ServerID + d.Device))
+	disk["tran"], disk["rota"], disk["model"] = transport, d.Kind == "HDD", "Simulated_"+d.Kind // udev replaces spaces
+	disk["serial"], disk["wwn"] = fmt.Sprintf("SIM%08X", own), fmt.Sprintf("0x5002538e%08x", own)
+	f, err := os.Open(r.file(d))
 	if err != nil {
-		return disk, nil
+		return disk
 	}
 	defer f.Close()
-	between := "" // nvme0n1p1, but sda1
-	if strings.ContainsAny(d.Device[len(d.Device)-1:], "0123456789") {
-		between = "p"
+	if kind := signed(f, 0); kind != "" {
+		disk["fstype"] = kind
 	}
+	var parts []row
 	for _, p := range talosdisk.Partitions(f) {
-		part := device(fmt.Sprint(d.Device, between, p.Number), "part", p.Size)
+		part := device(d.partition(p.Number), "part", p.Size)
 		part["partlabel"] = p.Name
+		if kind := signed(f, p.Start); kind != "" {
+			part["fstype"] = kind
+		}
+		if part["fstype"] == raidMember && r.mirrors() {
+			array := device(fmt.Sprint("md", 130-p.Number), "raid1", p.Size)
+			array["fstype"] = "ext4"
+			part["children"] = []row{array}
+		}
 		parts = append(parts, part)
 	}
-	return disk, parts
+	disk["children"] = parts
+	return disk
+}
+
+// ls lists the one folder that has links: the disks by their ports.
+func (r *rescue) ls(hc interp.HandlerContext, args []string) error {
+	if !slices.Equal(args, []string{"-l", "/dev/disk/by-path"}) {
+		return failure(hc, "ls: the simulated one knows only -l /dev/disk/by-path")
+	}
+	text := "total 0\n"
+	for _, d := range attach(r.machine) {
+		port := fmt.Sprintf("pci-0000:00:1f.2-ata-%d", d.port+1)
+		if d.Kind == "NVMe" {
+			port = fmt.Sprintf("pci-0000:%02x:00.0-nvme-1", d.port+1)
+		}
+		text += fmt.Sprintf("lrwxrwxrwx 1 root root 9 Jan  1 00:00 %s -> ../../%s\n", port, d.name)
+	}
+	_, err := io.WriteString(hc.Stdout, text)
+	return err
 }
 
 // lsblkOptions are those that the region's lsblk knows.
@@ -55,7 +84,7 @@ type lsblkOptions struct {
 func (o *lsblkOptions) parse(args []string) error {
 	flags := map[string]*bool{"--json": &o.json, "-J": &o.json, "--bytes": &o.bytes, "-b": &o.bytes, "--noheadings": &o.noHeading, "-n": &o.noHeading,
 		"--nodeps": &o.noParts, "-d": &o.noParts}
-	o.columns = []string{"name", "size", "ro", "type", "mountpoints"}
+	o.columns = []string{"name", "size", "ro", "type", "mountpoint"}
 	for i := 0; i < len(args); i++ {
 		if set, ok := flags[args[i]]; ok {
 			*set = true
@@ -86,6 +115,20 @@ func (o *lsblkOptions) pick(from row) row {
 	return out
 }
 
+// show picks the columns of devices and of what is on them, as a tree and as lines.
+func (o *lsblkOptions) show(devices []row) (tree, lines []row) {
+	tree = []row{}
+	for _, d := range devices {
+		top := o.pick(d)
+		tree, lines = append(tree, top), append(lines, top)
+		if parts, _ := d["children"].([]row); len(parts) > 0 && !o.noParts {
+			children, more := o.show(parts)
+			top["children"], lines = children, append(lines, more...)
+		}
+	}
+	return tree, lines
+}
+
 // lsblk lists the disks and their partitions.
 func (r *rescue) lsblk(hc interp.HandlerContext, args []string) error {
 	var o lsblkOptions
@@ -93,21 +136,13 @@ func (r *rescue) lsblk(hc interp.HandlerContext, args []string) error {
 		fmt.Fprintf(hc.Stderr, "lsblk: %v\n", err)
 		return interp.ExitStatus(1)
 	}
-	tree, lines := []row{}, []row{}
-	for _, d := range r.machine.Disks {
-		disk, parts := r.disk(d)
-		top := o.pick(disk)
-		tree, lines = append(tree, top), append(lines, top)
-		if o.noParts || len(parts) == 0 {
-			continue
-		}
-		var children []row
-		for _, p := range parts {
-			children = append(children, o.pick(p))
-		}
-		lines = append(lines, children...)
-		top["children"] = children
+	all := attach(r.machine)
+	slices.SortFunc(all, func(a, b attached) int { return strings.Compare(a.name, b.name) })
+	var found []row
+	for _, d := range all {
+		found = append(found, r.disk(d))
 	}
+	tree, lines := o.show(found)
 	if o.json {
 		return json.NewEncoder(hc.Stdout).Encode(row{"blockdevices": tree})
 	}

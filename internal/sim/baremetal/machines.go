@@ -54,6 +54,12 @@ func (s *Machines) PowerOn(m hardware.Metal) {
 		log.Error("a server of Elastic Metal has no disks", "err", err)
 		return
 	}
+	if m.Installs {
+		if err := install(s.folder(m.ServerID), m.Disks); err != nil {
+			log.Error("the installer failed", "err", err)
+		}
+		return
+	}
 	if m.Rescue == nil {
 		s.bootDisk(m, log)
 		return
@@ -126,15 +132,15 @@ func (s *Machines) plugIn(m hardware.Metal) error {
 		if err != nil {
 			return err
 		}
-		err = create(filepath.Join(disks(s.folder(m.ServerID)), d.Device), d.SizeBytes)
+		err = create(filepath.Join(disks(s.folder(m.ServerID)), d.Device), d.SizeBytes, m.Used)
 	}
-	return err
+	return errors.Join(err, describe(memory, m))
 }
 
 func disks(folder string) string { return filepath.Join(folder, "disks") }
 
-// create creates a sparse file, unless it exists.
-func create(path string, size int64) error {
+// create creates a sparse file, unless it exists. A used one has a file system.
+func create(path string, size int64, used bool) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, os.ErrExist) {
 		return nil
@@ -142,7 +148,10 @@ func create(path string, size int64) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(f.Truncate(size), f.Close()); err != nil {
+	if used {
+		err = sign(f, 0, "ext4")
+	}
+	if err := errors.Join(err, f.Truncate(size), f.Close()); err != nil {
 		return fmt.Errorf("a disk of %d bytes: %w", size, err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -40,14 +41,19 @@ type rescue struct {
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 
-	mu   sync.Mutex
-	open map[net.Conn]struct{}
+	mu    sync.Mutex
+	open  map[net.Conn]struct{}
+	lacks []string // programs
+	raid  []member
 }
 
 // boot starts a rescue system with a new host key.
 func boot(m hardware.Metal, folder string, log *slog.Logger) (*rescue, error) {
-	r := &rescue{machine: m, folder: folder, log: log, open: map[net.Conn]struct{}{}}
-	var err error
+	r := &rescue{machine: m, folder: folder, log: log, open: map[net.Conn]struct{}{}, lacks: slices.Clone(m.Rescue.Lacks)}
+	err := r.assemble()
+	if err != nil {
+		return nil, err
+	}
 	if r.server, err = r.withNewKey(); err != nil {
 		return nil, err
 	}
@@ -69,7 +75,7 @@ func (r *rescue) withNewKey() (*ssh.ServerConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &ssh.ServerConfig{ServerVersion: "SSH-2.0-OpenSSH_9.6p1 Ubuntu-3ubuntu13", PublicKeyCallback: r.knowsKey, PasswordCallback: r.knowsPassword}
+	c := &ssh.ServerConfig{ServerVersion: "SSH-2.0-OpenSSH_8.2p1 Ubuntu-4ubuntu0.11", PublicKeyCallback: r.knowsKey, PasswordCallback: r.knowsPassword}
 	c.AddHostKey(key)
 	return c, nil
 }
@@ -96,7 +102,7 @@ func (r *rescue) knowsKey(who ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permiss
 }
 
 func (r *rescue) knowsPassword(who ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
-	if who.User() == r.machine.Rescue.User && subtle.ConstantTimeCompare(password, []byte(r.machine.Rescue.Password)) == 1 {
+	if who.User() == r.machine.Rescue.User && len(password) > 0 && subtle.ConstantTimeCompare(password, []byte(r.machine.Rescue.Password)) == 1 {
 		return nil, nil
 	}
 	return nil, fmt.Errorf("user %q has another password", who.User())
@@ -112,6 +118,9 @@ func (r *rescue) halt() {
 	}
 	r.mu.Unlock()
 	r.running.Wait()
+	if err := r.stopRAID(); err != nil {
+		r.log.Error("the RAID does not stop", "err", err)
+	}
 }
 
 func (r *rescue) accept() {

@@ -59,7 +59,8 @@ func (l *lab) rescue() {
 	address := [4]byte{127, 52}
 	_, _ = rand.Read(address[2:])
 	l.server.PublicIPs = []netip.Addr{netip.AddrFrom4(address)}
-	l.server.Rescue = &hardware.Rescue{User: "rescue", Password: "open sesame", AuthorizedKeys: []string{string(ssh.MarshalAuthorizedKey(l.key.PublicKey()))}}
+	l.server.Rescue = &hardware.Rescue{User: "rescue", Password: "open sesame", FreeSudo: true,
+		AuthorizedKeys: []string{string(ssh.MarshalAuthorizedKey(l.key.PublicKey()))}}
 	l.all.PowerOn(l.server)
 }
 

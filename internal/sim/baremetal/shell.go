@@ -82,11 +82,12 @@ func (r *rescue) locate(name string) (string, error) {
 	}
 	name = strings.TrimPrefix(name, r.memory()) // the interpreter makes relative names absolute
 	name = path.Clean("/" + name)
-	if disk, ok := strings.CutPrefix(name, "/dev/"); ok {
-		if !r.has(disk) {
+	if strings.HasPrefix(name, "/dev/") {
+		d, found := r.named(name)
+		if !found {
 			return "", &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 		}
-		return filepath.Join(disks(r.folder), disk), nil
+		return r.file(d), nil
 	}
 	return filepath.Join(r.memory(), name), nil
 }
@@ -117,14 +118,9 @@ func (r *rescue) exec(ctx context.Context, args []string) error {
 	}
 	switch args[0] {
 	case "sudo":
-		rest := args[1:]
-		for len(rest) > 0 && strings.HasPrefix(rest[0], "-") {
-			rest = rest[1:]
-		}
-		if len(rest) == 0 {
-			return fail(1, "a command is missing")
-		}
-		return r.exec(context.WithValue(ctx, asRoot{}, true), rest)
+		return r.sudo(ctx, hc, args[1:])
+	case "true":
+		return nil
 	case "sh", "bash":
 		return r.script(ctx, hc, args[1:])
 	case "which":
@@ -137,11 +133,19 @@ func (r *rescue) exec(ctx context.Context, args []string) error {
 		return nil
 	case "lsblk":
 		return r.lsblk(hc, args[1:])
+	case "ls":
+		return r.ls(hc, args[1:])
 	case "blkdiscard":
 		return r.blkdiscard(ctx, hc, args[1:])
 	}
 	if !r.installed(args[0]) {
 		return fail(127, "command not found")
+	}
+	if own := map[string]func(interp.HandlerContext, []string) error{"apt-get": r.aptGet, "mdadm": r.mdadm, "wipefs": r.wipefs}[args[0]]; own != nil {
+		if !isRoot(ctx) {
+			return fail(1, "Permission denied")
+		}
+		return own(hc, args[1:])
 	}
 	program, err := exec.LookPath(args[0])
 	if err != nil {
@@ -228,6 +232,8 @@ func (r *rescue) argument(ctx context.Context, program, a string) (string, error
 		return "", fmt.Errorf("failed to open '%s': No such file or directory", name)
 	}
 	switch {
+	case name == boardUUID && !isRoot(ctx):
+		return "", fmt.Errorf("%s: Permission denied", name)
 	case !r.onDisk(at):
 	case !programs[program]:
 		return "", fmt.Errorf("%s: in the simulated rescue system only dd and redirections write disks", name)

@@ -12,11 +12,12 @@ import (
 	"bastide/internal/sim/talosdisk"
 )
 
-// bootDisk boots the Talos on the first disk that has a complete one.
+// bootDisk boots the Talos on the firmware's disk, if that has a complete one.
 func (s *Machines) bootDisk(m hardware.Metal, log *slog.Logger) {
 	var volumes []hardware.Volume
-	for _, d := range m.Disks {
-		v, err := s.volume(m.ServerID, d)
+	for _, d := range attach(m) {
+		v, err := s.volume(m.ServerID, d.MetalDisk)
+		v.Device = d.name
 		if errors.Is(err, talosdisk.ErrNoTalos) {
 			log.Info("a disk boots nothing", "disk", d.Device, "why", err)
 		} else if err != nil {
@@ -25,18 +26,10 @@ func (s *Machines) bootDisk(m hardware.Metal, log *slog.Logger) {
 		}
 		volumes = append(volumes, v)
 	}
-	// Nodes boot their first volume.
-	slices.SortStableFunc(volumes, func(a, b hardware.Volume) int {
-		if (a.Image != nil) == (b.Image != nil) {
-			return 0
-		} else if a.Image != nil {
-			return -1
-		}
-		return 1
-	})
-	if s.options.Nodes == nil || len(volumes) == 0 || volumes[0].Image == nil {
+	if s.options.Nodes == nil || m.BootDisk >= len(volumes) || volumes[m.BootDisk].Image == nil {
 		return
 	}
+	volumes[0], volumes[m.BootDisk] = volumes[m.BootDisk], volumes[0] // nodes boot their first volume
 	var ids []string
 	for _, v := range volumes {
 		ids = append(ids, v.ID)
@@ -49,7 +42,7 @@ func (s *Machines) bootDisk(m hardware.Metal, log *slog.Logger) {
 // volume is a disk as a node sees it. What a node writes is not in the file, but belongs to
 // this volume. So a disk that a rescue system wrote is another volume.
 func (s *Machines) volume(id string, d hardware.MetalDisk) (hardware.Volume, error) {
-	v := hardware.Volume{SizeBytes: d.SizeBytes, Device: d.Device}
+	v := hardware.Volume{SizeBytes: d.SizeBytes}
 	f, err := os.Open(filepath.Join(disks(s.folder(id)), d.Device))
 	if err != nil {
 		return v, err

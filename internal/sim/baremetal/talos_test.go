@@ -36,6 +36,7 @@ func TestBootNeedsTheWholeImage(t *testing.T) {
 	all := baremetal.New(baremetal.Options{Dir: dir, Nodes: ran})
 	server := hardware.Metal{Machine: hardware.Machine{ServerID: "a", Name: "edge-01"},
 		Disks: []hardware.MetalDisk{{Device: "nvme0n1", Kind: "NVMe", SizeBytes: diskSize}, {Device: "nvme1n1", Kind: "NVMe", SizeBytes: diskSize}}}
+	server.BootDisk = 1
 	all.PowerOn(server)
 	if len(ran.on) != 0 {
 		t.Fatalf("empty disks boot %+v", ran.on)
@@ -50,6 +51,9 @@ func TestBootNeedsTheWholeImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, disk, image)
+	other := server
+	other.BootDisk = 0
+	all.PowerOn(other) // this firmware does not look at the second disk
 	all.PowerOn(server)
 	all.PowerOn(server)
 	if len(ran.on) != 2 || len(ran.deleted) != 0 {

@@ -28,6 +28,7 @@ type Machine struct {
 	Group          *SecurityGroup    // filters the public addresses; nil admits all
 	// NoMetadata is true for Elastic Metal, which has no metadata service.
 	NoMetadata bool
+	UUID       string // of its mainboard; empty for the server's ID
 }
 
 // NIC is a private network interface with its leased address.
@@ -106,13 +107,17 @@ type Machines interface {
 // no volumes: what it boots from its disks follows from the bytes on them.
 type Metal struct {
 	Machine
-	Disks  []MetalDisk
-	Rescue *Rescue // nil boots from the disks
+	Disks    []MetalDisk // in the order of their ports
+	Rescue   *Rescue     // nil boots from the disks
+	BootDisk int         // index of the only disk that the firmware boots
+	Swapped  bool        // in this boot, Linux names equal disks in reverse order
+	Used     bool        // new disks have a file system
+	Installs bool        // it boots Scaleway's installer, which writes a mirrored system and runs nothing
 }
 
 // MetalDisk is a disk that belongs to its server.
 type MetalDisk struct {
-	Device    string // as Linux names it, such as nvme0n1
+	Device    string // as Linux names it in the order of the ports, such as nvme0n1
 	Kind      string // NVMe, SSD, HDD or MMC
 	SizeBytes int64
 }
@@ -124,6 +129,7 @@ type Rescue struct {
 	// Impostor lets every connection but the first one see another host key.
 	Impostor bool
 	Lacks    []string // programs that this system does not have
+	FreeSudo bool     // sudo asks for no password
 }
 
 // Metals runs servers of Elastic Metal.

@@ -95,7 +95,7 @@ type disks []*disk
 func openDisks(f *Farm, hw hardware.Machine, q quirks) (disks, error) {
 	var all disks
 	for _, v := range hw.Volumes {
-		d := &disk{dir: f.volumeDir(v.ID), vol: v, uuid: hw.ServerID}
+		d := &disk{dir: f.volumeDir(v.ID), vol: v, uuid: machineUUID(hw)}
 		if err := d.load(); err != nil {
 			return nil, err
 		}
@@ -243,6 +243,9 @@ func (d *disk) saveConfig(raw []byte) error {
 		return err
 	}
 	if !d.State {
+		if err := d.makesKey(); err != nil {
+			return err
+		}
 		d.State, d.StateKeys = true, keysOf(d.Meta, d.uuid)
 		if err := d.save(); err != nil {
 			return err

@@ -1,12 +1,17 @@
 package node
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 	"github.com/siderolabs/talos/pkg/machinery/resources/hardware"
+
+	board "bastide/internal/sim/hardware"
 )
 
 // Talos encrypts a volume when it creates it, or never. At each boot it compares the volume with the
@@ -87,9 +92,22 @@ func (n *node) noteEncryption(cfg config.Provider) error {
 	return d.save()
 }
 
-// publishMachine publishes the firmware's UUID of the machine: the ID of its server.
+// machineUUID is that of the mainboard, or else the ID of the server.
+func machineUUID(hw board.Machine) string { return cmp.Or(hw.UUID, hw.ServerID) }
+
+// makesKey fails as Talos does if a key is to come from a UUID in which one character fills more than half.
+func (d *disk) makesKey() error {
+	for _, r := range d.uuid {
+		if slices.Contains(d.Meta, ownUUID) && 2*strings.Count(d.uuid, string(r)) > len(d.uuid) {
+			return fmt.Errorf("machine UUID %s entropy check failed", d.uuid)
+		}
+	}
+	return nil
+}
+
+// publishMachine publishes the firmware's UUID of the machine.
 func (n *node) publishMachine() {
 	r := hardware.NewSystemInformation(hardware.SystemInformationID)
-	r.TypedSpec().UUID = n.hw.ServerID
+	r.TypedSpec().UUID = machineUUID(n.hw)
 	n.put(r)
 }

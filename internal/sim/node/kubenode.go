@@ -176,7 +176,7 @@ func (k *kubelet) fillStatus(s *core.NodeStatus, ready bool) {
 	s.Allocatable[core.ResourceMemory] = *resource.NewQuantity(max(0, n.hw.RAMBytes-300*mib), resource.BinarySI)
 	tag := imageTag(n.config().K8sKubeletConfig().Image())
 	s.NodeInfo = core.NodeSystemInfo{
-		MachineID: n.hw.ServerID, SystemUUID: n.hw.ServerID, BootID: n.bootID, KernelVersion: "6.18.32-talos",
+		MachineID: n.hw.ServerID, SystemUUID: machineUUID(n.hw), BootID: n.bootID, KernelVersion: "6.18.32-talos",
 		OSImage: fmt.Sprintf("Talos (%s)", n.version()), ContainerRuntimeVersion: "containerd://2.2.3", KubeletVersion: tag,
 		KubeProxyVersion: "", OperatingSystem: "linux", Architecture: n.arch(),
 	}

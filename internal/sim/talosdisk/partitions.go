@@ -13,6 +13,7 @@ type Partition struct {
 	Number int
 	Name   string
 	Size   int64
+	Start  int64
 }
 
 // Partitions reads a disk's GUID partition table. A disk without one has none.
@@ -32,7 +33,7 @@ func Partitions(disk io.ReaderAt) []Partition {
 			name[i] = binary.LittleEndian.Uint16(e[56+2*i:])
 		}
 		first, last := binary.LittleEndian.Uint64(e[32:]), binary.LittleEndian.Uint64(e[40:])
-		out = append(out, Partition{n + 1, strings.TrimRight(string(utf16.Decode(name)), "\x00"), int64(last-first+1) * sector})
+		out = append(out, Partition{n + 1, strings.TrimRight(string(utf16.Decode(name)), "\x00"), int64(last-first+1) * sector, int64(first) * sector})
 	}
 	return out
 }

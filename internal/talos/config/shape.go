@@ -49,7 +49,7 @@ func (r *Renderer) shape(docs []documents.Document, contract *config.VersionCont
 		return nil, err
 	}
 	docs = append(append(docs, hostname, volume), r.hosts(a)...)
-	if r.estate.Talos.DiskEncryption {
+	if r.estate.Encrypts(n) {
 		docs = append(docs, encrypt(volume))
 	}
 	return append(docs, r.firewall(n, a)...), nil
