@@ -12,7 +12,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 etcd coredns golangci-lint cyclonedx-gomod)
+programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns golangci-lint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
 # Pure Go, as these projects release them: no C compiler needed, runs on any Linux.
 export CGO_ENABLED=0 GOWORK=off
@@ -52,6 +52,11 @@ recipe() {
 		stamps=' -X github.com/siderolabs/talos/pkg/machinery/version.Tag=v1.13.5'
 		[[ $1 == machined ]] || stamps=${stamps/1.13.5/1.14.1}
 		cost='about 4 minutes'
+		;;
+	installer | installer-1.14)
+		module=${1/installer/machined} package=github.com/siderolabs/talos/cmd/installer
+		tags=tcell_minimal,grpcnotrace # as machined, whose packages it shares
+		cost='about 2 minutes (after machined: half a minute)'
 		;;
 	etcd)
 		module=etcd package=go.etcd.io/etcd/server/v3

@@ -47,7 +47,7 @@ func (g *Graph) Upgrade(e *estate.Estate) {
 			continue
 		}
 		all = append(all, g.add(Step{Kind: KindTalos, Name: n.Name, Node: n.Name, Needs: first,
-			Spec: TalosImage{Node: n.Name, Role: n.Role, Version: e.Talos.Version, Schematic: e.Talos.SchematicID()}}))
+			Spec: TalosImage{Node: n.Name, Role: n.Role, Version: e.Talos.Version, Schematic: e.Talos.For(n).SchematicID()}}))
 	}
 	g.releases(all, after)
 	g.takeTurns(e)

@@ -27,7 +27,7 @@ func (a *app) upgradeCommand() *cobra.Command {
 		Long: `Bring the running cluster to the versions in the file: talos.version, talos.extensions and
 kubernetes.version. upgrade first does what up does. Then it upgrades Talos on one node at a
 time: it pulls the image, evicts the pods, installs, reboots, and goes on when the node works
-again. If a node cannot boot the new system, Talos returns to the old one and upgrade stops.
+again. If it does not, upgrade stops and prints the way back to the old system.
 Kubernetes gets one minor version after the other: first the API servers, one at a time, and
 the kubelets last. You can stop or kill upgrade at any moment: run it again and it continues.`,
 		Annotations: map[string]string{streams: "yes"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/estate"
 	"bastide/internal/factory"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -123,18 +124,32 @@ func (i *Layer) askBriefly(ctx context.Context, unanswered string) error {
 	return nil
 }
 
-// Register registers the schematic, so that nodes can download its installer, if bastide builds no
-// image. If that fails, it only prints a notice, because the nodes already have an image.
-func (i *Layer) Register(ctx context.Context) {
+// Register registers the file's schematic and some more, so that nodes can download their installers. If
+// that fails, it only prints a notice: the Factory may know them, and a node that cannot pull is not changed.
+func (i *Layer) Register(ctx context.Context, more ...estate.Talos) {
 	f, err := factory.New(i.Factory)
 	if err == nil {
 		brief, cancel := context.WithTimeout(ctx, foresight)
 		defer cancel()
-		err = f.Register(brief, i.Estate.Talos)
+		err = register(brief, f, append(more, i.Estate.Talos)...)
 	}
 	if err != nil && ctx.Err() == nil {
 		i.Factory.Notice("nodes may be unable to download their installer: " + err.Error())
 	}
+}
+
+// register posts each schematic once.
+func register(ctx context.Context, f *factory.Factory, all ...estate.Talos) error {
+	posted := map[string]bool{}
+	for _, t := range all {
+		if id := t.SchematicID(); !posted[id] {
+			if err := f.Register(ctx, t); err != nil {
+				return err
+			}
+			posted[id] = true
+		}
+	}
+	return nil
 }
 
 // CanBeMade checks the image with the Factory and registers its schematic, before anything is

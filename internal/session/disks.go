@@ -22,7 +22,6 @@ import (
 // at the other nodes, whose firewalls may be older than its address.
 func (s *Session) disks() run.Executor {
 	disks := &rescue.Layer{Estate: s.Estate, LookupEnv: s.config.LookupEnv, Step: s.say, Reading: s.image.Reading,
-		Talos:   func() (estate.Talos, error) { return config.ForMetal(s.Estate) },
 		Factory: func() (*factory.Factory, error) { return factory.New(s.image.Factory) },
 		Signers: func() ([]ssh.Signer, error) {
 			s.mu.Lock()
@@ -39,25 +38,12 @@ func (s *Session) disks() run.Executor {
 		}
 		there := *disks
 		there.Cloud = s.cloud.Of(a.Step.Node)
+		there.Talos = func() (estate.Talos, error) {
+			nodes := s.Estate.Nodes()
+			return config.ImageFor(s.Estate, nodes[slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })])
+		}
 		return there.Apply(ctx, a, known)
 	})
-}
-
-// registerMetal makes the Image Factory know the image to which an upgrade brings Elastic Metal. It has the
-// present admin.cidrs.
-func (s *Session) registerMetal(ctx context.Context) error {
-	if !s.config.Upgrade || !s.Estate.HasMetal() {
-		return nil
-	}
-	talos, err := config.ForMetal(s.Estate)
-	if err != nil {
-		return err
-	}
-	f, err := factory.New(s.image.Factory)
-	if err != nil {
-		return err
-	}
-	return f.Register(ctx, talos)
 }
 
 func (s *Session) metalNodes() (names []string) {

@@ -5,6 +5,7 @@ import (
 
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/factory"
+	"bastide/internal/sim/hardware"
 )
 
 // serveFactory starts the Image Factory on its own port.
@@ -13,10 +14,13 @@ func (r *Region) serveFactory(o Options, region *api.Region) error {
 	if err != nil {
 		return err
 	}
-	r.parts = append(r.parts, made)
+	r.factory, r.parts = made, append(r.parts, made)
 	r.Access.Factory, err = r.serveBeside(o, made)
 	return err
 }
+
+// schematic asks the Image Factory, which is there before the first machine is.
+func (r *Region) schematic(id string) (hardware.TalosImage, bool) { return r.factory.Content(id) }
 
 // factoryCalls connects the Image Factory with the region's fault script and request log.
 type factoryCalls struct{ *api.Region }

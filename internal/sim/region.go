@@ -22,6 +22,7 @@ import (
 	"bastide/internal/sim/cloudcontroller"
 	"bastide/internal/sim/container"
 	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/factory"
 	"bastide/internal/sim/fault"
 	"bastide/internal/sim/hardware"
 	"bastide/internal/sim/host"
@@ -64,12 +65,13 @@ type Options struct {
 type Region struct {
 	Access Access
 
-	server *http.Server
-	store  *s3.Server
-	clock  clock.Clock
-	host   *host.Host
-	parts  []io.Closer
-	served chan error
+	server  *http.Server
+	store   *s3.Server
+	factory *factory.Server
+	clock   clock.Clock
+	host    *host.Host
+	parts   []io.Closer
+	served  chan error
 }
 
 // Start starts a region. It is ready when Start returns.
@@ -152,7 +154,7 @@ func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faul
 		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Cloud: r.Access.URL, Log: o.Log})
 	}
 	return node.New(node.Options{
-		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults, Disproves: faults.disproves,
+		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,
 		Cloud: r.Access.URL, Objects: func() string { return r.Access.S3 }, Programs: map[string]container.Program{
 			cloudcontroller.Image: cloudcontroller.Run, storage.Image: storage.Run, pod.Approver: pod.Approve, pod.CiliumOperator: pod.OperateCilium,
 			talosbackup.Image: talosbackup.Run,

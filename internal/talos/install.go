@@ -83,26 +83,13 @@ func (u *upgrade) install(ctx context.Context, s *session) error {
 		return err
 	}
 	u.say("installing Talos " + u.c.estate.Talos.Version)
-	call, cancel := context.WithTimeout(ctx, u.c.limits.Install)
-	defer cancel()
-	message, exit := "", int32(-1)
-	stream, err := machine.NewLifecycleServiceClient(s.conn).Upgrade(call, &machine.LifecycleServiceUpgradeRequest{Containerd: inSystem,
-		Source: &machine.InstallArtifactsSource{ImageName: u.image}})
-	if err == nil {
-		err = receive(stream, func(r *machine.LifecycleServiceUpgradeResponse) {
-			switch p := r.GetProgress().GetResponse().(type) {
-			case *machine.LifecycleServiceInstallProgress_Message:
-				message = p.Message
-			case *machine.LifecycleServiceInstallProgress_ExitCode:
-				exit = p.ExitCode
-			}
-		})
-	}
-	if err = u.c.clean(err); err == nil && exit != 0 {
-		err = fmt.Errorf("the installer of Talos ended with exit code %d: %s", exit, message)
-	}
-	if err != nil {
-		return outcome.Fail(u.node.Name+" was not upgraded", "", "it still runs its old Talos; correct what the message names, then run `bastide upgrade` again").Because(err)
+	run := u.runInstaller(ctx, s)
+	if err := run.failure(); err != nil {
+		do := "it still runs its old Talos; correct what the message names, then run `bastide upgrade` again"
+		if !run.wroteNothing() || u.annotate(ctx, nil) != nil {
+			do += ": that reboots the node first, because a second installer in one boot could delete the system that works"
+		}
+		return outcome.Fail(u.node.Name+" was not upgraded", "", do).Because(u.c.clean(err))
 	}
 	u.attempt.Done = true
 	return u.note(ctx)

@@ -77,6 +77,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 	c.explainChanges(&live, g, seen.sights, seen.health)
 	c.leaveOut(&live, g, cloud, seen)
 	c.observeRejected(&live, g)
+	c.observeOldEtcd(&live, seen)
 	c.observeImages(ctx, &live, g, seen)
 	c.observeReleases(&live, g)
 	defer c.observeRestore(ctx, &live, seen)

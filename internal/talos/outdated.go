@@ -81,9 +81,18 @@ func grows(config []byte) bool {
 	return volume.Provisioning().Grow().ValueOr(true) && !volume.Provisioning().MaxSize().IsPresent() && !volume.Provisioning().RelativeMaxSize().IsPresent()
 }
 
-func (c *Cluster) outdated(r runs) bool {
-	want := c.estate.Talos.SchematicID()
+func (c *Cluster) outdated(n estate.Node, r runs) bool {
+	want := c.wantedSchematic(n, r.schematic)
 	return r.talos != c.estate.Talos.Version || schematicOf(r.schematic, want) != want
+}
+
+// wantedSchematic is the schematic that a node has to run. The kernel arguments that bastide adds for its hardware are
+// no reason for an upgrade, so the file's own is as good. mark is the one that it runs.
+func (c *Cluster) wantedSchematic(n estate.Node, mark string) string {
+	if own := c.estate.Talos.SchematicID(); schematicOf(mark, own) == own {
+		return own
+	}
+	return c.estate.Talos.For(n).SchematicID()
 }
 
 // observeImages reads the steps of an upgrade. A node that does not run yet boots the file's image.
@@ -95,7 +104,7 @@ func (c *Cluster) observeImages(ctx context.Context, live *plan.Live, g *bluepri
 		}
 		o := plan.Observed{Step: step.ID, Status: "running", Settled: true, Spec: step.Spec}
 		switch {
-		case s.contact.state != Ours || s.err != nil || !c.outdated(s.runs):
+		case s.contact.state != Ours || s.err != nil || !c.outdated(s.node, s.runs):
 		case config.Earlier(c.estate.Talos.Version, s.runs.talos) && !seen.anyRuns(c.estate.Talos.Version):
 			o.Broken = fmt.Sprintf("it runs Talos %s and the file says %s, an earlier release", s.runs.talos, c.estate.Talos.Version)
 			o.Remedy = "write " + s.runs.talos + " back into the file"
@@ -114,18 +123,19 @@ func (s Seen) anyRuns(version string) bool {
 // observeOutdated says what an upgrade of a node costs, or why it is not possible.
 func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight, known []KubernetesNode) {
 	want := o.Spec.(blueprint.TalosImage)
-	o.Spec = blueprint.TalosImage{Node: want.Node, Role: want.Role, Version: s.runs.talos, Schematic: schematicOf(s.runs.schematic, want.Schematic)}
-	if m, _ := estate.MinorOf(s.runs.talos); m.Minor < 13 {
-		o.Broken, o.Remedy = "bastide upgrades nodes from Talos 1.13 on", "run "+upgradeCommand(c.path, c.at().Nodes[s.node.Name].String(), c.estate.Talos)
+	runs := schematicOf(s.runs.schematic, c.wantedSchematic(s.node, s.runs.schematic))
+	o.Spec = blueprint.TalosImage{Node: want.Node, Role: want.Role, Version: s.runs.talos, Schematic: runs}
+	if !config.Upgrades(s.runs.talos) {
+		o.Broken, o.Remedy = "bastide upgrades nodes from Talos 1.13 on", c.byHand(s)
 		return
 	}
 	i := slices.IndexFunc(known, func(k KubernetesNode) bool { return k.Name == s.node.Name })
 	if i < 0 {
 		return // applying waits for it
 	}
-	image, err := config.InstallerFor(c.estate, s.node)
+	image, err := config.InstallerFor(c.estate, s.node, want.Version)
 	if err == nil && known[i].attempt().wentBack(image, s.runs.boot) {
-		o.Broken, o.Remedy = "it could not boot this image and went back to its old system", c.tryAgain(s.node.Name)
+		o.Broken, o.Remedy = "it was upgraded to this image and went back to its old system", c.tryAgain(s.node.Name)
 		return
 	}
 	api, err := c.Kubernetes()
@@ -144,7 +154,7 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen, env string) []string {
 	var names []string
 	for _, s := range seen.sights {
 		_, planned := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
-		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.runs) && !c.takesBack(s.runs) {
+		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs) && !c.takesBack(s.runs) {
 			names = append(names, s.node.Name+" "+s.runs.talos)
 		}
 	}
@@ -164,10 +174,6 @@ func count(n int, what string) string {
 		return "1 " + what
 	}
 	return fmt.Sprintf("%d %ss", n, what)
-}
-
-func upgradeCommand(env, address string, t estate.Talos) string {
-	return fmt.Sprintf("bastide door %s -- talosctl upgrade -n %s --image %s", env, shell.Word(address), shell.Word(config.Installer(t)))
 }
 
 // takesBack says whether the file asks for an earlier minor version of Talos than a node runs.
@@ -194,9 +200,4 @@ func (c *Cluster) otherMinor(s sight) (broken, remedy string) {
 		return "", ""
 	}
 	return broken + "another minor version, which may not understand its configuration", c.upgradeFirst(s)
-}
-
-func (c *Cluster) upgradeFirst(s sight) string {
-	return fmt.Sprintf("write %s back into the file, upgrade the nodes one by one, this one with %s, and only then write %s",
-		s.runs.talos, c.talosctl(s.node.Name, "upgrade --image "+config.Installer(c.estate.Talos)), c.estate.Talos.Version)
 }

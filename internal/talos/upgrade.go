@@ -22,6 +22,7 @@ type upgrade struct {
 	before  KubernetesNode
 	boot    string  // that the node runs
 	attempt attempt // the last one
+	isNew   bool    // it was seen with the new system
 	old     string  // the system that it runs after the reboot, if that is not the new one
 }
 
@@ -35,7 +36,7 @@ func (c *Cluster) applyImage(ctx context.Context, a plan.Action) (plan.Observed,
 		return plan.Observed{}, err
 	}
 	defer api.Close()
-	image, err := config.InstallerFor(c.estate, n)
+	image, err := config.InstallerFor(c.estate, n, c.estate.Talos.Version)
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -57,11 +58,17 @@ func (u *upgrade) run(ctx context.Context) error {
 		return err
 	}
 	install := func() error { return nil }
-	if u.attempt.Boot != u.boot { // else an interrupted run did, and only the boot is missing
-		if err := u.pull(ctx, s); err != nil {
-			return err
+	switch {
+	case u.attempt.Boot != u.boot: // else an interrupted run began it, and the boot is missing
+		if err = u.pull(ctx, s); err == nil {
+			err = u.nameDisk(ctx, s)
 		}
 		install = func() error { return u.install(ctx, s) }
+	case !u.attempt.Done:
+		err = u.awaitInstaller(ctx, s)
+	}
+	if err != nil {
+		return err
 	}
 	if err := (outage{c: u.c, node: u.node, mode: config.WithReboot, say: u.say, prepare: install,
 		change:  func() error { return s.reboot(ctx, u.node.Name, u.say) },
@@ -87,7 +94,7 @@ func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err erro
 		return false, outcome.CannotTell(u.node.Name+" was not upgraded", "", "repair the node, then run `bastide upgrade` again").Because(err)
 	}
 	u.boot, u.attempt = have.boot, u.before.attempt()
-	return u.c.outdated(have), nil
+	return u.c.outdated(u.node, have), nil
 }
 
 // booted says why the node has not finished its boot yet. It notices if the node runs its old system for
@@ -106,16 +113,24 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 		return "not readable: " + err.Error()
 	case have.boot == u.boot:
 		return "has not rebooted yet"
-	case !u.c.outdated(have):
+	case !u.c.outdated(u.node, have):
+		u.isNew = true
 		return ""
 	case g.name != "running":
 		return "it is " + g.String() // its extensions may not be listed yet
 	}
-	u.old = fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))
+	u.isNew, u.old = false, fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))
 	return ""
 }
 
+// lost says what to do about a node that does not work after its reboot. Talos returns to its old system only if its
+// first process fails, or 70 minutes after a boot whose services never come up.
 func (u *upgrade) lost(a ailment) error {
-	return outcome.Fail(u.node.Name+" is not back after its upgrade to Talos "+u.c.estate.Talos.Version, a.String(),
-		"no other node was upgraded; look at this one with "+u.c.talosctl(u.node.Name, "dmesg")+", then run `bastide upgrade` again")
+	do := "no other node was upgraded; look at this one with " + u.c.throughDoor(u.node, "dmesg")
+	if u.isNew {
+		do += ", and boot its old system with " + u.c.throughDoor(u.node, "rollback") + ": Talos does that by itself only after 70 minutes, or never"
+	} else if u.old == "" {
+		do += ", or at its console if it does not answer: Talos does not return from a kernel that hangs"
+	}
+	return outcome.Fail(u.node.Name+" is not back after its upgrade to Talos "+u.c.estate.Talos.Version, a.String(), do+"; then run `bastide upgrade` again")
 }

@@ -32,8 +32,8 @@ func (v *verifier) version(ctx context.Context, s *session) {
 // schematic compares the extensions of the running image, by the mark that the Image Factory
 // leaves.
 func (v *verifier) schematic(ctx context.Context, s *session) {
-	want := v.c.estate.Talos.SchematicID()
 	have, err := s.schematic(ctx)
+	want := v.c.wantedSchematic(v.node, have)
 	if err != nil {
 		v.unread("running schematic", want, err)
 		return

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/sim/hardware"
 )
 
 // schematic is a customisation in the Image Factory's form. Its id is the SHA-256 of the
@@ -110,4 +112,12 @@ func (s schematic) id() (string, error) {
 // given order.
 func SchematicID(extensions, kernelArgs []string) (string, error) {
 	return schematic{Customization: customization{KernelArgs: kernelArgs, Extensions: systemExtensions{extensions}}}.id()
+}
+
+// Content is what the images of a schematic have, if a client has registered it.
+func (s *Server) Content(id string) (hardware.TalosImage, bool) {
+	one, known := s.schematic(id)
+	text, err := one.canonical()
+	return hardware.TalosImage{Schematic: id, Extensions: one.Customization.Extensions.Official, KernelArgs: one.Customization.KernelArgs,
+		Text: string(text)}, known && err == nil
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"syscall"
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
@@ -119,6 +120,9 @@ func (n *node) never(why error) error {
 // start runs the services of a configured node.
 func (n *node) start() error {
 	cfg := n.config()
+	if n.cannotWrite() {
+		return n.stuck("STATE", syscall.EIO)
+	}
 	if err := n.disks.system().saveConfig(mustBytes(n.persisted())); err != nil {
 		return fmt.Errorf("writing STATE: %w", err)
 	}

@@ -41,6 +41,9 @@ type Options struct {
 	Objects  func() string // address of object storage, once it is there
 	// Resolve resolves names for machines, such as a cluster endpoint; nil resolves none.
 	Resolve func(name string) []netip.Addr
+	// Schematic returns the content of a schematic that the Image Factory knows. Without it, every installer
+	// exists, and one of another schematic brings no extensions.
+	Schematic func(id string) (hardware.TalosImage, bool)
 	// Halted is called when an operating system switches its machine off.
 	Halted func(serverID string)
 }

@@ -100,7 +100,7 @@ func (a *talosAPI) Mounts(context.Context, *emptypb.Empty) (*machine.MountsRespo
 func (a *talosAPI) Read(in *machine.ReadRequest, s grpc.ServerStreamingServer[common.Data]) error {
 	text := map[string]string{
 		"/proc/sys/kernel/random/boot_id": a.node.bootID + "\n",
-		"/proc/cmdline":                   "console=ttyS0 console=tty0 talos.platform=" + a.node.disks.system().running.platform() + "\n",
+		"/proc/cmdline":                   strings.Join(a.node.disks.system().running.cmdline(), " ") + "\n",
 		"/etc/hostname":                   a.node.hostname() + "\n",
 		"/proc/uptime":                    fmt.Sprintf("%.2f 0.00\n", time.Since(a.node.bootTime).Seconds()*a.node.farm.opt.Clock.Speed()),
 		"/etc/os-release":                 fmt.Sprintf("NAME=\"Talos\"\nID=talos\nVERSION_ID=%s\nPRETTY_NAME=\"Talos (%s)\"\n", a.node.version(), a.node.version()),

@@ -41,12 +41,12 @@ func (n *node) fetch(ctx context.Context, ref string) error {
 	n.mu.Lock()
 	have := slices.Contains(n.images, ref)
 	n.mu.Unlock()
-	switch {
+	switch _, registered := n.installs(ref); {
 	case have:
 		return nil
 	case !n.defaultRoute():
 		return fmt.Errorf("failed to pull image %q: dial tcp: network is unreachable", ref)
-	case !exists(ref):
+	case !exists(ref) || !registered:
 		return fmt.Errorf("failed to pull image %q: failed to resolve image: %s: %w", ref, ref, errNoImage)
 	}
 	if get := n.farm.opt.Kubernetes; get != nil && slices.Contains(staticPods, programOf(ref)) {

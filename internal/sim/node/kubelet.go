@@ -141,6 +141,9 @@ func (k *kubelet) live(ctx context.Context) {
 	for ctx.Err() == nil {
 		n.services.run("kubelet", n.services.nextPID())
 		complaint := k.complaint()
+		if n.live().BrokenVersion == n.version() {
+			complaint = `"command failed" err="failed to run Kubelet: validate service connection: no answer from the container runtime"`
+		}
 		if complaint == "" {
 			k.work(ctx)
 			break

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -163,81 +161,6 @@ func (a *talosAPI) ImagePull(ctx context.Context, in *machine.ImagePullRequest) 
 		return nil, pullError(err)
 	}
 	return &machine.ImagePullResponse{Messages: []*machine.ImagePull{{}}}, nil
-}
-
-type lifecycleAPI struct {
-	machine.UnimplementedLifecycleServiceServer
-	node *node
-}
-
-// Install refuses: the disk image is an installed system.
-func (a *lifecycleAPI) Install(*machine.LifecycleServiceInstallRequest, grpc.ServerStreamingServer[machine.LifecycleServiceInstallResponse]) error {
-	return status.Error(codes.AlreadyExists, "machine is already installed")
-}
-
-// Upgrade writes the other boot entry; it neither drains nor reboots.
-func (a *lifecycleAPI) Upgrade(in *machine.LifecycleServiceUpgradeRequest, s grpc.ServerStreamingServer[machine.LifecycleServiceUpgradeResponse]) error {
-	n := a.node
-	image := in.GetSource().GetImageName()
-	if image == "" {
-		return status.Error(codes.InvalidArgument, "source image is required")
-	}
-	n.mu.Lock()
-	pulled := slices.Contains(n.images, image)
-	busy := n.upgrading
-	n.upgrading = true
-	n.mu.Unlock()
-	if busy {
-		return status.Error(codes.FailedPrecondition, "another installation/upgrade is already in progress")
-	}
-	defer func() { n.mu.Lock(); n.upgrading = false; n.mu.Unlock() }()
-	if !pulled {
-		return status.Errorf(codes.Internal, "upgrade failed: installer image %q not found in containerd store", image)
-	}
-	say := func(p *machine.LifecycleServiceInstallProgress) error {
-		return s.Send(&machine.LifecycleServiceUpgradeResponse{Progress: p})
-	}
-	if err := say(&machine.LifecycleServiceInstallProgress{Response: &machine.LifecycleServiceInstallProgress_Message{Message: "running Talos installer " + imageTag(image)}}); err != nil {
-		return err
-	}
-	if err := n.spend(s.Context(), imagePullTime); err != nil {
-		return status.FromContextError(err).Err()
-	}
-	code := int32(0)
-	if err := n.writeBootEntry(image); err != nil {
-		code = 1
-		if err := say(&machine.LifecycleServiceInstallProgress{Response: &machine.LifecycleServiceInstallProgress_Message{Message: err.Error()}}); err != nil {
-			return err
-		}
-	}
-	return say(&machine.LifecycleServiceInstallProgress{Response: &machine.LifecycleServiceInstallProgress_ExitCode{ExitCode: code}})
-}
-
-var factoryImage = regexp.MustCompile(`/([0-9a-f]{64}):`)
-
-// writeBootEntry makes an installer image the next boot. The installer first checks that
-// its version can read the node's configuration. The extensions are those of the image's
-// schematic. Only the current schematic is known here, so images with another one have no
-// extensions.
-func (n *node) writeBootEntry(image string) error {
-	d := n.disks.system()
-	next := &installed{Version: imageTag(image), Platform: d.Boot.Platform, Arch: d.Boot.Arch}
-	if !strings.HasPrefix(next.Version, "v1.") {
-		return fmt.Errorf("image %q has no Talos version as its tag", image)
-	}
-	if cfg := n.config(); cfg != nil {
-		if err := knows(next.Version, cfg); err != nil {
-			return fmt.Errorf("error loading machine configuration: %w", err)
-		}
-	}
-	if m := factoryImage.FindStringSubmatch(image); m != nil {
-		next.Schematic = m[1]
-		if m[1] == d.Boot.Schematic {
-			next.Extensions, next.KernelArgs, next.Text = d.Boot.Extensions, d.Boot.KernelArgs, d.Boot.Text
-		}
-	}
-	d.Previous, d.Boot = d.Boot, next
-	return d.save()
 }
 
 // Upgrade is the old call that does everything: it checks etcd, installs and reboots.

@@ -47,9 +47,7 @@ func (n *node) publishHardware() {
 // publishCmdline publishes the kernel's arguments: the platform and the schematic's.
 func (n *node) publishCmdline(boot *installed) {
 	r := runtime.NewKernelCmdline()
-	args := append([]string{"talos.platform=" + boot.platform(), "console=ttyS0", "init_on_alloc=1", "slab_nomerge=", "pti=on",
-		"consoleblank=0", "nvme_core.io_timeout=4294967295", "printk.devkmsg=on", "selinux=1"}, boot.KernelArgs...)
-	r.TypedSpec().Cmdline = strings.Join(args, " ")
+	r.TypedSpec().Cmdline = strings.Join(boot.cmdline(), " ")
 	n.put(r)
 }
 

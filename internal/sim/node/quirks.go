@@ -15,6 +15,10 @@ type quirks struct {
 	CertChanges     bool          // the maintenance certificate is new at each contact, until healed
 	GatewayMetadata bool          // the metadata service answers through the gateway, until it is switched off
 	Forget          string        // what the next boot finds gone: etcd, ephemeral or state
+	StuckInstaller  bool          // the installer does not end, until healed
+	InstallerSays   string        // the installer fails with this, until healed
+	BrokenVersion   string        // the kubelet ends at each start on this version of Talos
+	OtherChassis    bool          // a server of a type EM-A11* writes to its disks whatever the IOMMU does
 	SlowApply       time.Duration // an ApplyConfiguration takes this long (simulated)
 }
 

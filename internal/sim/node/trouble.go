@@ -42,6 +42,20 @@ func troubles() map[string]trouble {
 			q.FallBack = q.OldVersion == ""
 			return nil
 		}),
+		// The kubelet ends at each start while the machine runs the Talos of `version`.
+		"broken-version": quirk(func(q *quirks, e hardware.NodeEvent) error {
+			q.BrokenVersion, _ = e.Params["version"].(string)
+			return nil
+		}),
+		// The installer does not end until the event comes again with `off: true`.
+		"installer-stuck": quirk(func(q *quirks, e hardware.NodeEvent) error { q.StuckInstaller = !off(e); return nil }),
+		// The installer fails with `message`; without one it works again.
+		"installer-fails": quirk(func(q *quirks, e hardware.NodeEvent) error {
+			q.InstallerSays, _ = e.Params["message"].(string)
+			return nil
+		}),
+		// A server of a type EM-A11* is not of the chassis that needs iommu=pt.
+		"other-chassis": quirk(func(q *quirks, _ hardware.NodeEvent) error { q.OtherChassis = true; return nil }),
 		// The next member that joins stays a learner for the time `for`, counted from when a
 		// client sees it.
 		"etcd-stuck-learner": quirk(func(q *quirks, e hardware.NodeEvent) (err error) {

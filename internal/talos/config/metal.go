@@ -6,7 +6,6 @@ import (
 	"net/netip"
 
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
-	"github.com/siderolabs/talos/pkg/machinery/config/validation"
 	"go.yaml.in/yaml/v4"
 	core "k8s.io/api/core/v1"
 
@@ -14,15 +13,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 )
-
-// modeFor is how `talosctl validate` judges a node's configuration. On metal it asks for the disk to
-// install to. The node itself asks only if no disk has Talos.
-func modeFor(n estate.Node) validation.RuntimeMode {
-	if n.Metal != nil {
-		return metalMode{}
-	}
-	return cloudMode{}
-}
 
 // cloudMode is how Talos validates on a platform with ready-made disks.
 type cloudMode struct{}

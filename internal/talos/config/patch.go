@@ -45,7 +45,7 @@ func (r rules) draft(p config.Provider, where string, text []byte) (d draft, err
 	if breach := r.check(d); breach != nil {
 		return d, breach.refusal(at(where, lineOf(text, breach.path)), r.node.Name)
 	}
-	d.warnings, d.invalid = validate(d.Provider, modeFor(r.node))
+	d.warnings, d.invalid = r.judge(d.Provider)
 	return d, nil
 }
 

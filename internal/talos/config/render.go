@@ -240,6 +240,9 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	if d, err = rules.encryptDedicated(d); err != nil {
 		return Rendered{}, err
 	}
+	if d, err = rules.installable(d); err != nil {
+		return Rendered{}, err
+	}
 	switch {
 	case d.invalid != nil && d.since != "":
 		return Rendered{}, outcome.Refuse(d.since+" makes the machine configuration of "+n.Name+" invalid", "",

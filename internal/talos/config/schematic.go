@@ -2,27 +2,27 @@ package config
 
 import "bastide/internal/estate"
 
-// Installer is the installer with the file's extensions and kernel arguments. Any other would
-// drop them at the next upgrade.
-func Installer(t estate.Talos) string {
-	return installerRepository + t.SchematicID() + ":" + t.Version
+// Installer is the installer with the file's extensions and kernel arguments, which every configuration names.
+func Installer(t estate.Talos) string { return installerAt(publicFactory, t) }
+
+func installerAt(registry string, t estate.Talos) string {
+	return registry + "/metal-installer/" + t.SchematicID() + ":" + t.Version
 }
 
-// ForMetal is the file's Talos with the image for Elastic Metal. That has a firewall for the time without
-// a configuration.
-func ForMetal(e *estate.Estate) (t estate.Talos, err error) {
-	t = e.Talos
-	t.FirstConfig, err = First(e)
+const publicFactory = "factory.talos.dev"
+
+// ImageFor is the file's Talos with what a node's hardware needs. For Elastic Metal that includes a firewall for
+// the time without a configuration.
+func ImageFor(e *estate.Estate, n estate.Node) (t estate.Talos, err error) {
+	if t = e.Talos.For(n); n.Metal != nil {
+		t.FirstConfig, err = First(e)
+	}
 	return t, err
 }
 
-// InstallerFor is the image from which a running node is upgraded.
-func InstallerFor(e *estate.Estate, n estate.Node) (string, error) {
-	if n.Metal == nil {
-		return Installer(e.Talos), nil
-	}
-	t, err := ForMetal(e)
-	return Installer(t), err
+// InstallerFor is the image from which a running node is upgraded to a version.
+func InstallerFor(e *estate.Estate, n estate.Node, version string) (string, error) {
+	t, err := ImageFor(e, n)
+	t.Version = version
+	return installerAt(publicFactory, t), err
 }
-
-const installerRepository = "factory.talos.dev/metal-installer/"

@@ -25,6 +25,8 @@ machine:
                 - 172.16.0.0/22
         disableManifestsDirectory: true
     install:
+        diskSelector:
+            size: '>= 1GB'
         image: factory.talos.dev/metal-installer/bc9d9abefb95508722f49374f968a9d82cc186057a71ea9345d168a7672a5a9a:v1.13.5
         wipe: false
         grubUseUKICmdline: true
