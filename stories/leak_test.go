@@ -20,27 +20,29 @@ import (
 )
 
 // No output, log, process argument or stored object of an estate's whole life contains a
-// secret of the bundle, a database password or a key of the replica. The test searches for
-// each of them.
+// secret of the bundle or of a patch, a database password or a key. Nor do --debug, reports and the
+// archive of support. The test searches for each of them.
 func TestNoSecretLeaks(t *testing.T) {
 	t.Parallel()
 	kubectl := program.Need(t, "kubectl")
 	p, e := performOn(t, withReplica(t, plain(t)))
-	secrets := append(bundleSecrets(t, p), vault.NewSecret(p.Access.ElsewhereSecret))
+	secrets := append(bundleSecrets(t, p), vault.NewSecret(p.Access.ElsewhereSecret), vault.NewSecret(patchSecret))
+	keys := keysInVariables(t, p)
+	pages := t.TempDir()
 	arguments := watchArguments(t)
 	env := p.Stage.Env
 	addDatabase(t, p)
 	said := map[string]string{
 		"plan before":      play(t, p, 0, "plan", env),
-		"up":               play(t, p, 0, "up", env, "--yes"),
+		"up":               play(t, p, 0, "up", env, "--yes", "--debug", "--report", filepath.Join(pages, "up.html")),
 		"up, JSON":         play(t, p, 0, "up", env, "--yes", "--output", "json"),
 		"plan, JSON":       play(t, p, 0, "plan", env, "--output", "json"),
 		"status":           play(t, p, 0, "status", env, "--report", filepath.Join(p.Stage.Env, "status.html")),
 		"status, JSON":     play(t, p, 0, "status", env, "--output", "json"),
-		"render":           play(t, p, 0, "render", "machines", env),
 		"fingerprint":      play(t, p, 0, "secrets", "fingerprint", env),
 		"door, kubectl":    play(t, p, 0, "door", env, "--", kubectl, "get", "nodes"),
-		"a changed config": changeConfig(t, p),
+		"a changed config": changeConfig(t, p, pages),
+		"render":           play(t, p, 0, "render", "machines", env),
 		"a new password":   newPassword(t, p, &secrets),
 		"request log":      text(t, p, "/sim/requests"),
 		"doctor":           play(t, p, 0, "doctor", env),
@@ -61,11 +63,30 @@ func TestNoSecretLeaks(t *testing.T) {
 	if stored < 2 {
 		t.Errorf("only %d objects are stored; proof and journals were expected", stored)
 	}
-	said["destroy"] = play(t, p, 0, wipe(p, e)...)
+	for _, service := range []string{"scaleway", "storage", "kubernetes", "talos"} {
+		if !strings.Contains(said["up"], "Z "+service+" ") {
+			t.Errorf("--debug logs no call of %s", service)
+		}
+	}
+	said["support"] = supportOfAnIllNode(t, p, e)
+	said["destroy"] = play(t, p, 0, append(wipe(p, e), "--debug", "--report", filepath.Join(pages, "destroy.html"))...)
+	for _, name := range []string{"up", "plan", "change", "destroy"} {
+		page, err := os.ReadFile(filepath.Join(pages, name+".html"))
+		succeeds(t, err)
+		said["report of "+name] = string(page)
+	}
+	for where, content := range said { // the stage's files have the keys
+		for i, key := range keys {
+			if strings.Contains(content, key) {
+				t.Errorf("key %d is in: %s", i, where)
+			}
+		}
+	}
 	for name, content := range files(t, p.Stage) {
 		said["file "+name] = content
 	}
 	delete(said, "file "+filepath.Join(p.Stage.Region, "region.json")) // how clients reach the region, the keys among it
+	delete(said, "file "+filepath.Join(env, "patches", "common.yaml"))
 	said["process arguments"] = arguments()
 	if len(secrets) < 10 {
 		t.Fatalf("only %d secrets to search for", len(secrets))
@@ -97,7 +118,7 @@ func bundleSecrets(t *testing.T, p *rehearsal.Play) []vault.Secret {
 
 // changeConfig changes every node's configuration, so that a plan with its
 // differences and an up that applies them are among what is searched.
-func changeConfig(t *testing.T, p *rehearsal.Play) string {
+func changeConfig(t *testing.T, p *rehearsal.Play, pages string) string {
 	t.Helper()
 	patch := filepath.Join(p.Stage.Env, "patches", "common.yaml")
 	text, err := os.ReadFile(patch)
@@ -105,14 +126,15 @@ func changeConfig(t *testing.T, p *rehearsal.Play) string {
 		t.Fatal(err)
 	}
 	text = append(bytes.TrimRight(text, "\n"), []byte("\n  vm.swappiness: \"10\"\n")...) // under params
+	text = append(text, secretDocuments...)
 	if err := os.WriteFile(patch, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out := play(t, p, 2, "plan", p.Stage.Env, "--exit-code")
-	if !strings.Contains(out, "vm.swappiness") {
+	out := play(t, p, 2, "plan", p.Stage.Env, "--exit-code", "--output", "markdown", "--report", filepath.Join(pages, "plan.html"))
+	if !strings.Contains(out, "vm.swappiness") || !strings.Contains(out, "TS_AUTHKEY=******") {
 		t.Errorf("the plan does not show what changes in the configuration:\n%s", out)
 	}
-	return out + play(t, p, 0, "up", p.Stage.Env, "--yes")
+	return out + play(t, p, 0, "up", p.Stage.Env, "--yes", "--debug", "--report", filepath.Join(pages, "change.html"))
 }
 
 // files reads what is left on disk, but for the sealed bundle, the throwaway

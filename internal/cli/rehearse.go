@@ -145,6 +145,9 @@ func (a *app) rehearse(ctx context.Context, e *estate.Estate, f rehearseFlags, d
 	if err != nil {
 		return err
 	}
+	if a.debug {
+		p.Debug = a.logCall
+	}
 	r := &rehearser{app: a, file: e, play: p, keep: f.keep}
 	switch {
 	case d != nil:

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,14 +36,31 @@ func (a *app) reports(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// changing are the commands that change an estate or its secrets.
+var changing = []string{
+	"init", "up", "upgrade", "destroy", "import", "restore", "unlock", "autoscale", "image build", "image prune", "etcd snapshot", "etcd check",
+	"node cordon", "node uncordon", "node reboot", "node reset", "node replace", "gitops handover", "gitops takeback",
+	"secrets new", "secrets import", "secrets rekey", "secrets restore", "secrets rotate-ca",
+}
+
+// reportChanges gives --report to the commands that change something.
+func (a *app) reportChanges(cmd *cobra.Command) {
+	if slices.Contains(changing, strings.TrimPrefix(cmd.CommandPath(), "bastide ")) && cmd.Flags().Lookup("report") == nil {
+		a.reports(cmd)
+	}
+	for _, sub := range cmd.Commands() {
+		a.reportChanges(sub)
+	}
+}
+
 func (a *app) beginReport(cmd *cobra.Command, args []string) error {
 	if a.reportFile == "" {
 		return nil
 	}
-	if len(args) > 1 {
+	if len(args) > 1 && strings.HasSuffix(cmd.Use, " ENV...") {
 		return outcome.Refuse("--report needs one environment", "a page shows one estate", "run the command for each, with a file of its own")
 	}
-	page := report.New(cmd.Name(), cmd.CommandPath()+" "+shell.Command(args...), Version, time.Now())
+	page := report.New(cmd.Name(), a.redactor.String(cmd.CommandPath()+" "+shell.Command(args...)), Version, time.Now())
 	if err := page.Begin(a.reportFile); err != nil {
 		return err
 	}

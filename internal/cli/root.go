@@ -29,6 +29,7 @@ type Streams struct{ In, Out, Err *os.File }
 type app struct {
 	Streams
 	reporting
+	debugging
 	out     *sink // standard output, except for the command behind the door
 	getenv  func(string) string
 	ui      ui.Printer
@@ -56,6 +57,7 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 		debug.SetGCPercent(400)
 	}
 	a := &app{Streams: s, out: &sink{to: s.Out}, getenv: os.Getenv, cancel: func() {}}
+	a.redactKeys(args)
 	root := a.root()
 	root.SetArgs(args)
 	root.SetOut(a.out)
@@ -80,13 +82,14 @@ func (a *app) explain(err error, args []string) outcome.Code {
 		return outcome.Code(quiet)
 	}
 	a.ui.Error(err, a.resume)
+	a.offerSupport(outcome.CodeOf(err))
 	return outcome.CodeOf(err)
 }
 
 // choosePrinter creates the printer. With stream, the command's JSON output is its progress.
 func (a *app) choosePrinter(stream bool, environment string) {
 	o := ui.Detect(a.Out, a.Err, a.getenv, a.noColor)
-	o.Out = a.out
+	o.Out, o.Redactor = a.out, a.redactor
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
 	o.Markdown = a.output == "markdown" && a.command == "bastide plan"
 	if a.page != nil {
@@ -152,7 +155,9 @@ Exit codes:
 			if err := a.beginReport(cmd, args); err != nil {
 				return err
 			}
-			a.choosePrinter(cmd.Annotations[streams] != "", environmentOf(cmd, args))
+			a.env = environmentOf(cmd, args)
+			a.choosePrinter(cmd.Annotations[streams] != "", a.env)
+			a.logCalls(cmd)
 			return a.limit(cmd)
 		},
 	}
@@ -162,6 +167,7 @@ Exit codes:
 	flags.BoolVar(&a.showQuorum, "show-quorum", false, "print each answer of etcd, for the report of a rehearsal")
 	flags.Lookup("show-quorum").Hidden = true
 	root.Flags().BoolVar(&version, "version", false, "print the version of this build")
+	flags.BoolVar(&a.debug, "debug", false, "log each call with its status, time and request ID to stderr, without secrets")
 	flags.BoolVar(&a.noColor, "no-color", false, "turn off colours; NO_COLOR does the same")
 	flags.DurationVar(&a.timeout, "timeout", 0, "stop after this time, such as 30m (default: each step has its own limit)")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -176,7 +182,7 @@ Exit codes:
 		a.credentialCommand("kubeconfig", "kubectl", (*session.Session).Kubeconfig),
 		a.credentialCommand("talosconfig", "talosctl", (*session.Session).Talosconfig))
 	group(root, "inspect", "Inspect",
-		a.statusCommand(), a.watchCommand(), a.doctorCommand(), a.graphCommand())
+		a.statusCommand(), a.watchCommand(), a.doctorCommand(), a.graphCommand(), a.supportCommand())
 	group(root, "maintain", "Maintain",
 		a.upgradeCommand(), a.nodeCommand(), a.autoscaleCommand(), a.imageCommand(), a.unlockCommand())
 	group(root, "recover", "Back up and recover",
@@ -186,6 +192,7 @@ Exit codes:
 	group(root, "about", "About bastide", a.versionCommand())
 	root.SetHelpCommandGroupID("about")
 	root.SetCompletionCommandGroupID("about")
+	a.reportChanges(root)
 	strict(root)
 	strictHelp(root)
 	return root

@@ -27,6 +27,11 @@ const (
 
 // open opens the environment that a command names.
 func (a *app) open(path string, c session.Config) (*session.Session, error) {
+	return session.Open(a.configure(path, c))
+}
+
+// configure connects a session with the user.
+func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path, c.Command, c.UserAgent, c.LookupEnv = path, a.command+" "+shell.Path(path), "bastide/"+Version, os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
 	c.Note = func(node, text string) {
@@ -61,7 +66,7 @@ func (a *app) open(path string, c session.Config) (*session.Session, error) {
 		}
 	}
 	a.environment.Store(true)
-	return session.Open(c)
+	return c
 }
 
 func (a *app) questions() ui.Questions { return ui.Questions{In: a.In, Err: a.Err} }

@@ -19,6 +19,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/trace"
 )
 
 // Variable is the environment variable for another Image Factory.
@@ -30,7 +31,7 @@ type Options struct {
 	// LookupEnv reads the environment.
 	LookupEnv func(string) (string, bool)
 	UserAgent string
-	Client    *http.Client // nil means http.DefaultClient
+	Client    *http.Client // nil means a plain one
 	// Patience is how long a temporary failure is repeated; 1 minute by default.
 	Patience time.Duration
 	// Notice gets a message when a call is repeated; may be nil.
@@ -48,7 +49,7 @@ type Factory struct {
 func New(o Options) (*Factory, error) {
 	f := &Factory{base: public, o: o}
 	if o.Client == nil {
-		f.o.Client = http.DefaultClient
+		f.o.Client = &http.Client{Transport: trace.HTTP("factory", nil)}
 	}
 	if o.Patience == 0 {
 		f.o.Patience = time.Minute

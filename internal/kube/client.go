@@ -22,6 +22,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
+
+	"bastide/internal/trace"
 )
 
 // Manager is the name under which Kubernetes remembers which fields bastide set.
@@ -43,7 +45,7 @@ func New(server string, transport http.RoundTripper, limit time.Duration) (*Clie
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"}) // errors are objects of it
 	config := rest.Config{Host: server, QPS: -1, WarningHandler: rest.NoWarnings{}}
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
-	c, err := rest.UnversionedRESTClientForConfigAndClient(&config, &http.Client{Transport: transport})
+	c, err := rest.UnversionedRESTClientForConfigAndClient(&config, &http.Client{Transport: trace.HTTP("kubernetes", transport)})
 	return &Client{rest: c, limit: limit}, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"maps"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
@@ -39,9 +40,12 @@ var (
 	login   = regexp.MustCompile(`://[^\s/:]*:(\S+)@`)
 )
 
+// quotedOfLong is how many characters of a long value the errors about the file quote.
+const quotedOfLong = 60
+
 // add adds a value, and the parts of it that a message may quote alone. shown is what is left of it.
 func (s *Secrets) add(path []string, value, shown string) {
-	if s == nil || value == Hidden {
+	if _, notRange := netip.ParsePrefix(value); s == nil || value == Hidden || notRange == nil {
 		return
 	}
 	sure := path[0] == "Secret" || suspect(path)
@@ -52,6 +56,9 @@ func (s *Secrets) add(path []string, value, shown string) {
 		}
 	}
 	part(value, sure)
+	if r := []rune(value); len(r) > quotedOfLong {
+		part(string(r[:quotedOfLong]), true)
+	}
 	if plain, err := base64.StdEncoding.DecodeString(value); err == nil && sure && utf8.Valid(plain) {
 		value = string(plain)
 		part(value, true)

@@ -28,6 +28,7 @@ type Play struct {
 	Further []string              // variables of its commands
 	Files   []*os.File            // the commands get them as /dev/fd/3 and so on
 	Record  func(document []byte) // optional; gets the commands' output, with their readings of etcd
+	Debug   func(line string)     // optional; gets the calls of each command when it has ended
 	began   time.Time
 	region  *exec.Cmd
 	exited  chan error
@@ -157,7 +158,7 @@ func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (out
 	if err != nil && !errors.As(err, &failed) {
 		return 0, "", err
 	}
-	return outcome.Code(cmd.ProcessState.ExitCode()), strings.TrimSpace(words.String()), nil
+	return outcome.Code(cmd.ProcessState.ExitCode()), strings.TrimSpace(p.withoutCalls(words.String())), nil
 }
 
 // look is how often Run checks this machine.
@@ -197,6 +198,9 @@ func (p *Play) trouble(ctx context.Context) string {
 
 // asJSON adds the options for the output that read expects.
 func (p *Play) asJSON(args []string) []string {
+	if p.Debug != nil {
+		args = append(args, "--debug")
+	}
 	if p.Record != nil {
 		return append(args, "--output", "json", "--show-quorum")
 	}

@@ -92,6 +92,8 @@ func (p page) Headline() headline {
 		h = headline{"info", "Absent", p.Status.Estate + " has no resources at Scaleway"}
 	case p.Status != nil:
 		h = headline{"good", "Healthy", p.Status.Estate + " matches the file, and all checks passed"}
+	case len(c.Steps) > 0: // the plan is what was done
+		h.Sentence = ui.Plural(len(c.Steps), "step", "steps") + " done"
 	case len(c.Plans) > 0 && len(c.Plans[0].Rows()) > 0:
 		h = headline{"info", "Changes", c.Plans[0].Summary.String()}
 	case len(c.Plans) > 0:

@@ -106,10 +106,20 @@ func (s *Session) admit(ctx context.Context) error {
 	return nil
 }
 
+// noPorter stands for the porter of a run that may not open Talos's API.
+var noPorter = new(scaleway.Cloud)
+
+// KeepClosed makes the session open no port. It then reaches Talos's API only if that is open already.
+func (s *Session) KeepClosed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.porter = noPorter
+}
+
 // dismiss closes Talos's API after the run, even if the run was stopped. If another command on this
 // machine still needs it, such as a shell of bastide door, that one closes it.
 func (s *Session) dismiss() {
-	if s.porter == nil {
+	if s.porter == nil || s.porter == noPorter {
 		return
 	}
 	defer func() {

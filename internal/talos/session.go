@@ -29,6 +29,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/mask"
+	"bastide/internal/trace"
 	"bastide/internal/vault"
 )
 
@@ -63,7 +64,9 @@ func (c *Cluster) greet(ctx context.Context, n estate.Node) (contact, *session, 
 	}
 	at := c.at()
 	address := at.Nodes[n.Name]
+	began := time.Now()
 	seen, conn := c.shakeAny(ctx, address, at.VLANs[n.Name].Public)
+	trace.Call(ctx, began, "talos", netip.AddrPortFrom(address, APIPort).String()+" handshake with "+n.Name, string(seen.state)+" "+seen.why)
 	switch seen.state {
 	case Maintenance:
 		s, err := c.connect(address, &tls.Config{}, conn, onlyThis)
@@ -106,6 +109,7 @@ func (c *Cluster) connect(address netip.Addr, config *tls.Config, first *tls.Con
 		grpc.WithTransportCredentials(shaken{credentials.NewTLS(config)}),
 		grpc.WithContextDialer(dialAfter(first, dial)),
 		grpc.WithNoProxy(),
+		grpc.WithStatsHandler(calls{target}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(constants.GRPCMaxMessageSize), grpc.MaxCallSendMsgSize(constants.GRPCMaxMessageSize)),
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: c.limits.Contact,
 			Backoff: backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 3 * time.Second}}),

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"io"
+	"strings"
 	"time"
 
 	"bastide/internal/plan"
@@ -9,7 +10,7 @@ import (
 )
 
 // Record returns a printer that prints as New does, and also writes plans, status, verdicts,
-// progress, messages and errors to w, one JSON document with each Write. The second printer writes
+// progress, results, messages and errors to w, one JSON document with each Write. The second printer writes
 // only to w. Both mask the same secrets.
 func Record(o Options, w io.Writer) (both, only Printer) {
 	if o.Redactor == nil {
@@ -39,6 +40,27 @@ func (r recorded) Error(err error, resume string) {
 func (r recorded) Notice(s string)  { r.Printer.Notice(s); r.message(s) }
 func (r recorded) Warn(s string)    { r.Printer.Warn(s); r.message("warning: " + s) }
 func (r recorded) message(s string) { r.copy.Result("message", "", Message{s}) }
+
+// Result records the text of a result. A reading of etcd gets to the report as a document.
+func (r recorded) Result(kind, text string, document any) {
+	r.Printer.Result(kind, text, document)
+	if text != "" && kind != "quorum" {
+		r.message(text)
+	}
+}
+
+func (r recorded) Table(t Table) { r.Printer.Table(t); r.tables(t) }
+
+func (r recorded) Tables(kind string, document any, tables ...Table) {
+	r.Printer.Tables(kind, document, tables...)
+	r.tables(tables...)
+}
+
+func (r recorded) tables(tables ...Table) {
+	var text strings.Builder
+	New(Options{Out: &text, Err: io.Discard}).Tables("", nil, tables...)
+	r.message(strings.TrimRight(text.String(), "\n"))
+}
 
 func (r recorded) Progress(title string, total int) Progress {
 	return recordedProgress{r.Printer.Progress(title, total), r.copy.Progress(title, total)}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/trace"
 )
 
 // Variable is the environment variable for a mirror: https://HOST/PATH is asked at
@@ -41,7 +42,7 @@ const (
 )
 
 func newClient(o Options) (*client, error) {
-	d := &client{Options: o, http: http.Client{Transport: o.Transport, CheckRedirect: redirect}}
+	d := &client{Options: o, http: http.Client{Transport: trace.HTTP("charts", o.Transport), CheckRedirect: redirect}}
 	if d.mirror, _ = o.LookupEnv(Variable); d.mirror == "" {
 		return d, nil
 	}

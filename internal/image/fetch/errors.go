@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 	"unicode"
+
+	"bastide/internal/trace"
 )
 
 // Status is a server's answer that is not the file.
@@ -118,7 +120,7 @@ var ErrRedirect = errors.New("it redirects to where nothing can be read")
 // with redirects that do not give up encryption and lead to a server.
 func careful(client *http.Client) *http.Client {
 	if client == nil {
-		client = http.DefaultClient
+		client = &http.Client{Transport: trace.HTTP("download", nil)}
 	}
 	c := *client
 	c.Timeout = 0

@@ -18,6 +18,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/trace"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
@@ -113,6 +114,9 @@ func (c *Caller) client(p Profile, o Options) (*scw.Client, error) {
 		return nil, outcome.Refuse("Scaleway cannot be reached", fmt.Sprintf("%s is not the address of an API", p.APIURL),
 			"correct it in "+c.access.Endpoint)
 	}
+	if o.Learnt != nil {
+		o.Learnt(p.SecretKey)
+	}
 	options := []scw.ClientOption{
 		scw.WithAuth(p.AccessKey, p.SecretKey),
 		scw.WithHTTPClient(&http.Client{
@@ -139,17 +143,21 @@ func (c *Caller) client(p Profile, o Options) (*scw.Client, error) {
 
 // Transport tries calls again that speak a protocol.
 func (o Options) Transport(p protocol, insecure bool) http.RoundTripper {
-	return &retrying{protocol: p, next: o.network(insecure), retry: o.Retry.orDefaults(), trouble: trouble{notice: o.Notice}}
+	service := "storage"
+	if _, api := p.(jsonAPI); api {
+		service = "scaleway"
+	}
+	return &retrying{protocol: p, next: o.network(service, insecure), retry: o.Retry.orDefaults(), trouble: trouble{notice: o.Notice}}
 }
 
 // network is the way out, with the decorators around it.
-func (o Options) network(insecure bool) http.RoundTripper {
+func (o Options) network(service string, insecure bool) http.RoundTripper {
 	base := http.DefaultTransport.(*http.Transport).Clone()
 	base.MaxIdleConnsPerHost = 32
 	if insecure {
 		base.TLSClientConfig = &tls.Config{InsecureSkipVerify: true} // the user's explicit wish
 	}
-	var network http.RoundTripper = base
+	network := trace.HTTP(service, base)
 	for i := len(o.Decorators) - 1; i >= 0; i-- {
 		network = o.Decorators[i](network)
 	}

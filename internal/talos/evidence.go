@@ -1,0 +1,154 @@
+package talos
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/siderolabs/talos/pkg/machinery/api/common"
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"google.golang.org/protobuf/encoding/prototext"
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/mask"
+	"bastide/internal/talos/config"
+)
+
+// Evidence is one thing that a node or Kubernetes says about a node, or why it could not be read.
+type Evidence struct {
+	Name string // a relative path, such as staging-cp-1/logs/kubelet.log
+	Text string // what arrived before Err
+	Err  error
+}
+
+const (
+	logLines = 2000 // of each log
+	// Talos sends past events at once, and then keeps the stream open for new ones.
+	forEvents = 2 * time.Second
+)
+
+// Evidence reads the logs and events of nodes. It changes nothing. The texts lack the hidden values of
+// the patches and of the configuration that each node runs.
+func (c *Cluster) Evidence(ctx context.Context, names []string) []Evidence {
+	nodes := slices.DeleteFunc(slices.Clone(c.nodes), func(n estate.Node) bool { return !slices.Contains(names, n.Name) })
+	all := make([][]Evidence, len(nodes))
+	each(len(nodes), atOnce, func(i int) {
+		found, secrets := c.askNode(ctx, nodes[i])
+		events, err := c.kubernetesEvents(ctx, nodes[i])
+		for _, e := range append(found, Evidence{"kubernetes-events.txt", events, err}) {
+			all[i] = append(all[i], Evidence{nodes[i].Name + "/" + e.Name, secrets.From(c.renderer.Discreet(e.Text)), c.clean(e.Err)})
+		}
+	})
+	return slices.Concat(all...)
+}
+
+func (c *Cluster) askNode(ctx context.Context, n estate.Node) (out []Evidence, secrets mask.Secrets) {
+	seen, s, err := c.greet(ctx, n)
+	if s == nil {
+		if err == nil {
+			err = errors.New(strings.TrimSuffix(fmt.Sprintf("the node is %s: %s", seen.state, seen.why), ": "))
+		}
+		return []Evidence{{Name: "logs", Err: err}}, secrets
+	}
+	defer s.close()
+	if have, err := s.configurations(ctx); err == nil { // a node in maintenance has none
+		secrets = config.SecretsIn(have.active, have.persisted)
+	}
+	add := func(name string, request func(context.Context) (parts, error)) {
+		text, err := textOf(ctx, s, request)
+		out = append(out, Evidence{name, text, err})
+	}
+	add("dmesg.log", func(ctx context.Context) (parts, error) { return s.machine.Dmesg(ctx, &machine.DmesgRequest{}) })
+	services, text, err := s.serviceStates(ctx)
+	out = append(out, Evidence{"services.txt", text, err})
+	text, err = s.events(ctx)
+	out = append(out, Evidence{"events.txt", text, err})
+	for _, id := range append(services, "controller-runtime") {
+		add("logs/"+url.PathEscape(id)+".log", func(ctx context.Context) (parts, error) {
+			return s.machine.Logs(ctx, &machine.LogsRequest{Namespace: constants.SystemContainerdNamespace, Id: id, TailLines: logLines})
+		})
+	}
+	if n.Role == estate.RoleControlPlane {
+		for _, part := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
+			add("logs/"+part+".log", func(ctx context.Context) (parts, error) {
+				return s.machine.Logs(ctx, &machine.LogsRequest{Namespace: constants.K8sContainerdNamespace, Driver: common.ContainerDriver_CRI,
+					Id: fmt.Sprintf("kube-system/%s-%s:%s", part, n.Name, part), TailLines: logLines})
+			})
+		}
+	}
+	return out, secrets
+}
+
+// serviceStates returns the IDs of the services, and their states with what led to them.
+func (s *session) serviceStates(ctx context.Context) (ids []string, text string, err error) {
+	list, err := ask(ctx, s, s.machine.ServiceList)
+	var b strings.Builder
+	for _, m := range list.GetMessages() {
+		for _, v := range m.GetServices() {
+			ids = append(ids, v.GetId())
+			fmt.Fprintf(&b, "%s: %s, healthy: %t %s\n", v.GetId(), v.GetState(), v.GetHealth().GetHealthy(), v.GetHealth().GetLastMessage())
+			for _, e := range v.GetEvents().GetEvents() {
+				fmt.Fprintf(&b, "  %s %s: %s\n", e.GetTs().AsTime().Format(time.RFC3339), e.GetState(), e.GetMsg())
+			}
+		}
+	}
+	return ids, b.String(), err
+}
+
+// events are Talos's events since the node's boot.
+func (s *session) events(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silence := time.AfterFunc(s.limits.Call, cancel)
+	defer silence.Stop()
+	stream, err := s.machine.Events(ctx, &machine.EventsRequest{TailEvents: -1})
+	var b strings.Builder
+	for first := true; err == nil; first = false {
+		var e *machine.Event
+		if e, err = stream.Recv(); err != nil {
+			break
+		}
+		if first {
+			silence.Reset(forEvents)
+		}
+		if event, unknown := e.GetData().UnmarshalNew(); unknown == nil {
+			fmt.Fprintf(&b, "%s %s %s\n", e.GetId(), event.ProtoReflect().Descriptor().Name(), prototext.MarshalOptions{}.Format(event))
+		}
+	}
+	if ctx.Err() != nil && b.Len() > 0 {
+		err = nil
+	}
+	return b.String(), err
+}
+
+// kubernetesEvents are the events of a node, and the warnings that its kubelet gives about pods.
+func (c *Cluster) kubernetesEvents(ctx context.Context, n estate.Node) (string, error) {
+	k, err := c.Kubernetes()
+	if err != nil {
+		return "", err
+	}
+	defer k.Close()
+	var lines []string
+	for _, selector := range []string{"involvedObject.kind=Node,involvedObject.name=" + n.Name, "involvedObject.kind=Pod,type=Warning"} {
+		var events []core.Event
+		if events, err = kube.List[core.Event](ctx, k, "/api/v1/events", url.Values{"fieldSelector": {selector}}); err != nil {
+			break
+		}
+		for _, e := range events {
+			if o := e.InvolvedObject; o.Kind == "Node" || cmp.Or(e.Source.Host, e.ReportingInstance) == n.Name {
+				lines = append(lines, fmt.Sprintf("%s %s %s %s/%s (%d times): %s\n", cmp.Or(e.LastTimestamp.Time, e.EventTime.Time).UTC().Format(time.RFC3339),
+					e.Type, e.Reason, cmp.Or(o.Namespace, "node"), o.Name, max(e.Count, 1), e.Message))
+			}
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, ""), err
+}
