@@ -152,7 +152,7 @@ func (c *Cloud) boots(ctx context.Context, s *baremetal.Server, how baremetal.Se
 	})
 }
 
-// mostActions is how often one action is sent. Each reboot that arrives begins the boot again.
+// mostActions is how often Scaleway may take one action. Each reboot that arrives begins the boot again.
 const mostActions = 2
 
 // errNotDone is an action that Scaleway refuses or ignores.
@@ -186,7 +186,7 @@ func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, 
 				return s, nil
 			}
 			switch err := act(ctx, s); {
-			case err == nil || api.Uncertain(err):
+			case err == nil || api.Uncertain(err) && api.StatusOf(err) == 0: // taken, or its answer is lost
 				sent, moved = sent+1, time.Now()
 			case api.Passing(err):
 			case declined(err):
