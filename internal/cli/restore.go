@@ -158,6 +158,9 @@ func (o *restore) first(ctx context.Context, r *upOperation, v *session.Survey, 
 		again, err := r.propose(ctx)
 		return again, true, err
 	}
+	if err := v.Cluster.Restorable(); err != nil {
+		return operation.Proposal{}, false, err
+	}
 	o.open = o.resets == 0 && v.Inventory.HasServers() && v.Present(s.Estate.Name) == "" && o.rescues(v.HasQuorum(ctx))
 	if !p.Machines().Empty() {
 		return r.machinesFirst(v, p, show), true, nil

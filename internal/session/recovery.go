@@ -94,6 +94,10 @@ func (s *Session) startWith(f *os.File, facts snapshot.Facts, id string, taken t
 		return outcome.Refuse("the snapshot "+id+" is not of "+s.Estate.Name, "its cluster had the nodes "+strings.Join(facts.Members, ", "),
 			"choose another snapshot, or the environment that it is of")
 	}
+	etcd, err := s.ownSnapshot(f, id)
+	if err != nil {
+		return err
+	}
 	if err := s.readPlugIn(); err != nil {
 		return fmt.Errorf("reading the snapshot %s: %w", id, err)
 	}
@@ -102,7 +106,7 @@ func (s *Session) startWith(f *os.File, facts snapshot.Facts, id string, taken t
 		"restored": now.UTC().Format(time.RFC3339)}, now); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", id, err)
 	}
-	s.recovery = &talos.Recovery{Snapshot: id, Database: func() io.Reader { return io.NewSectionReader(f, 0, 1<<62) }}
+	s.recovery = &talos.Recovery{Snapshot: id, Etcd: etcd, Database: func() io.Reader { return io.NewSectionReader(f, 0, 1<<62) }}
 	s.config.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", id, float64(facts.Size)/1e6, facts.Revision))
 	return nil
 }

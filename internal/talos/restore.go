@@ -25,6 +25,7 @@ import (
 // Recovery is a snapshot of etcd with which the cluster starts.
 type Recovery struct {
 	Snapshot string           // its ID
+	Etcd     string           // the version of etcd that wrote it, such as 3.6.0; empty if it does not say
 	Database func() io.Reader // the file with the mark, each time from its start
 }
 

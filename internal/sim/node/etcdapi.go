@@ -165,6 +165,9 @@ func (a *talosAPI) EtcdForfeitLeadership(ctx context.Context, _ *machine.EtcdFor
 func (a *talosAPI) EtcdSnapshot(_ *machine.EtcdSnapshotRequest, s grpc.ServerStreamingServer[common.Data]) error {
 	return a.node.withEtcd(s.Context(), "etcd snapshot", true, func(ctx context.Context, c *clientv3.Client) error {
 		r, err := c.Snapshot(ctx)
+		if err == nil {
+			r, err = a.node.asSent(r)
+		}
 		if err != nil {
 			return fmt.Errorf("failed reading etcd snapshot: %w", err)
 		}

@@ -24,6 +24,9 @@ func (n *node) snapshotPath() string { return n.varPath("etcd.snapshot") }
 // own, so that a power loss ends it.
 func (e *etcdService) restore(ctx context.Context, skipHash bool) error {
 	n := e.node
+	if err := n.readsSnapshot(); err != nil {
+		return err
+	}
 	peers := n.etcdURLs(etcdPeerPort)
 	self := n.hostname() + "="
 	text, err := json.Marshal(snapshot.RestoreConfig{

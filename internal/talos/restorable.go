@@ -1,0 +1,46 @@
+package talos
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/talos/config"
+)
+
+// Restorable refuses a snapshot of a newer etcd than a control plane node has, or will have: that would not
+// start, and the nodes would have lost their data by then.
+func (c *Cluster) Restorable() error {
+	for _, s := range c.observed.sights {
+		if s.node.Role != estate.RoleControlPlane {
+			continue
+		}
+		wanted, _ := c.renderer.Last(s.node.Name)
+		talos := cmp.Or(s.runs.talos, c.estate.Talos.Version)
+		if err := c.reads(s.node.Name, talos, config.EtcdImage(wanted.Bytes())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reads compares the snapshot with the etcd of a version of Talos, or with an image of a patch.
+func (c *Cluster) reads(node, talos, image string) error {
+	minor, _ := estate.MinorOf(talos)
+	etcd, with := "v"+minor.Etcd+".0", "Talos "+talos
+	do := "upgrade Talos first, or write the later version into the file if the nodes do not exist yet"
+	if image != "" {
+		name, _, _ := strings.Cut(image, "@")
+		etcd, with = "v"+strings.TrimPrefix(name[strings.LastIndexByte(name, ':')+1:], "v"), "the image of a patch"
+		do = "raise cluster.etcd.image in the patch and run `bastide up` first"
+	}
+	made := "v" + c.recovery.Etcd
+	if !config.EarlierMinor(etcd, made) {
+		return nil
+	}
+	return outcome.Refuse(fmt.Sprintf("the snapshot %s is of etcd %s", c.recovery.Snapshot, config.Minor(made)),
+		fmt.Sprintf("%s has etcd %s with %s, which does not start with newer data", node, config.Minor(etcd), with),
+		"choose a snapshot from before the upgrade, or "+do+"; nothing was changed")
+}
