@@ -57,8 +57,10 @@ const (
 	KindEtcdMembers     Kind = "etcd-members"
 	KindKubernetesNodes Kind = "kubernetes-nodes"
 	KindAddOn           Kind = "add-on"
-	KindTalos           Kind = "talos"      // the image that a node runs; see TalosImage
-	KindKubernetes      Kind = "kubernetes" // a version of all its programs; see KubernetesRelease
+	KindTalos           Kind = "talos"       // the image that a node runs; see TalosImage
+	KindKubernetes      Kind = "kubernetes"  // a version of all its programs; see KubernetesRelease
+	KindForm            Kind = "config-form" // see Form
+	KindManifests       Kind = "manifests"   // see Manifests
 
 	// KindCleanup is the first step of destroy: the cluster deletes what it created at Scaleway.
 	KindCleanup Kind = "cleanup"
@@ -177,6 +179,8 @@ var kinds = []Facts{
 	{Kind: KindAddOn, Layer: LayerAddOns, Group: groupAddOns, Free: true},
 	{Kind: KindTalos, Layer: LayerCluster, Group: groupNode, Free: true, Disruption: Reboot},
 	{Kind: KindKubernetes, Layer: LayerCluster, Group: groupCluster, Free: true, Disruption: Restart},
+	{Kind: KindForm, Layer: LayerCluster, Group: groupCluster, Free: true, Disruption: Restart},
+	{Kind: KindManifests, Layer: LayerCluster, Group: groupCluster, Free: true, Disruption: Restart},
 	{Kind: KindCleanup, Layer: LayerAddOns, Free: true},
 	{Kind: KindRemovedNode, Layer: LayerNodes, Group: groupNode},
 }

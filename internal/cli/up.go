@@ -92,7 +92,13 @@ func (r *upOperation) run(ctx context.Context, s *session.Session, verbose bool)
 	if ctx.Err() != nil { // what was not asked is no failure
 		return ctx.Err()
 	}
-	return r.report(s.Estate.Name, checks, r.survey.Live.Pending, verbose || r.output == "json")
+	pending := r.survey.Live.Pending
+	for _, line := range r.kept {
+		if !slices.Contains(pending, line) {
+			pending = append(pending, line)
+		}
+	}
+	return r.report(s.Estate.Name, checks, pending, verbose || r.output == "json")
 }
 
 type upOperation struct {
@@ -107,7 +113,8 @@ type upOperation struct {
 	replace *authorities    // only for secrets rotate-ca
 	empty   bool            // a new cluster may begin without the data of an earlier one
 
-	approved string // the ID of the only plan that may begin; empty for any
+	kept     []string // objects of manifests that the run could not renew
+	approved string   // the ID of the only plan that may begin; empty for any
 }
 
 // checkApproval refuses another plan than the approved one. The last plan that it checks is the first one
@@ -216,7 +223,9 @@ func (r *upOperation) propose(ctx context.Context) (operation.Proposal, error) {
 			if err := s.KeepCopies(ctx, copies); err != nil || now.Empty() {
 				return err
 			}
-			return s.Up(ctx, v, now, report)
+			err := s.Up(ctx, v, now, report)
+			r.kept = append(r.kept, v.Cluster.Kept()...)
+			return err
 		},
 	}, nil
 }

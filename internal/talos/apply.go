@@ -32,6 +32,10 @@ func (c *Cluster) Apply(ctx context.Context, a plan.Action, known plan.Known) (p
 		return c.applyImage(ctx, a)
 	case blueprint.KindKubernetes:
 		return c.applyRelease(ctx, a)
+	case blueprint.KindForm:
+		return c.applyForm(ctx, a)
+	case blueprint.KindManifests:
+		return c.applyManifests(ctx, a)
 	case blueprint.KindEtcdBootstrap:
 		return c.applyBootstrap(ctx, a)
 	case blueprint.KindEtcdMembers:

@@ -100,6 +100,8 @@ type Cluster struct {
 	recovery *Recovery
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
 	observed Seen          // by the last Observe
+	due      []string      // manifests that the planned step renews, besides Talos's own
+	kept     []string      // see Kept
 
 	roll        roll
 	running     running

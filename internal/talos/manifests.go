@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -20,92 +22,240 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// kubeProxy is Talos's name for the manifest of kube-proxy.
-const kubeProxy = "10-kube-proxy"
+// Talos creates the objects of its manifests once, and never changes them. bastide does that as
+// `talosctl upgrade-k8s` does, but it deletes nothing, and leaves the fields that others have changed.
 
-// ownPrograms are the manifests of the programs that Talos itself runs in Kubernetes. It creates their
-// objects once and never changes them. Manifests of the user's patches are not among them.
-var ownPrograms = []string{kubeProxy, "05-flannel", "11-core-dns", "11-core-dns-svc"}
+// talosOwner has the names under which Talos and its tools write. Before 1.13 they did not apply.
+var talosOwner = kube.Owner{Applies: constants.KubernetesFieldManagerName, Updated: []string{constants.KubernetesFieldManagerName, "talosctl"}}
 
-// renew brings these programs to the versions that the control plane has, and waits until they run.
-func (r release) renew(ctx context.Context) error {
-	n := r.c.controlPlaneNodes()[0]
-	objects, err := r.manifests(ctx, n)
+// manifested is an object of a manifest.
+type manifested struct {
+	*kube.Object
+	manifest string
+	own      bool // of Talos itself, and not of a patch
+}
+
+func (o manifested) String() string { return o.GetKind() + " " + o.GetName() }
+
+// manifests reads Talos's own objects from a control plane node, and those of some manifests of patches.
+// Talos renders them a moment after a change, so an error may pass.
+func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []string) ([]manifested, error) {
+	s, err := c.open(n)
 	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	have, err := s.configurations(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list, err := resourcesOf[*k8s.Manifest](ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	var out []manifested
+	add := func(m *k8s.Manifest, name string, own bool) {
+		for _, item := range m.TypedSpec().Items {
+			out = append(out, manifested{&kube.Object{Object: item.Object}, name, own})
+		}
+	}
+	for m := range list.All() {
+		if id := m.Metadata().ID(); !strings.HasPrefix(id, "99-") && !strings.Contains(id, "://") {
+			add(m, id, true)
+		}
+	}
+	if err := rendered(out, have.active); err != nil || len(ofPatches) == 0 {
+		return out, err
+	}
+	all, err := config.Manifests(have.active)
+	for _, m := range slices.DeleteFunc(all, func(m config.Manifest) bool { return !slices.Contains(ofPatches, m.Name) }) {
+		if m.URL == "" {
+			objects, err := kube.Decode([]byte(m.Text))
+			if err != nil { // which may quote a secret
+				return nil, fmt.Errorf("the inline manifest %s is no YAML with objects of Kubernetes", m.Name)
+			}
+			for _, o := range objects {
+				out = append(out, manifested{o, m.Name, false})
+			}
+		} else if got, found := list.Find(func(r *k8s.Manifest) bool { _, id, _ := strings.Cut(r.Metadata().ID(), "-"); return id == m.Name }); found {
+			add(got, got.Metadata().ID(), false)
+		} else {
+			return nil, errors.New("it has not downloaded a manifest of a patch")
+		}
+	}
+	return out, s.clean(err)
+}
+
+// rendered says whether the manifests are those of the node's present configuration.
+func rendered(objects []manifested, active []byte) error {
+	images, err := config.ImagesOf(active)
+	for _, o := range objects {
+		if want := images[config.Proxy]; o.String() == "DaemonSet kube-proxy" && want != "" && imagesIn(o.Object)[config.Proxy] != want {
+			return errors.New("its manifest of kube-proxy does not have " + want)
+		}
+	}
+	if len(objects) == 0 {
+		return errors.New("it has none yet")
+	}
+	return err
+}
+
+// imagesIn are the images of a workload, by container.
+func imagesIn(o *kube.Object) map[string]string {
+	out := map[string]string{}
+	for _, kind := range []string{"initContainers", "containers"} {
+		field, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "template", "spec", kind)
+		list, _ := field.([]any)
+		for _, item := range list {
+			if container, is := item.(map[string]any); is {
+				out[fmt.Sprint(container["name"])] = fmt.Sprint(container["image"])
+			}
+		}
+	}
+	return out
+}
+
+// source is the control plane node whose manifests count.
+func (c *Cluster) source() estate.Node {
+	nodes := c.controlPlaneNodes()
+	return nodes[max(0, slices.IndexFunc(nodes, func(n estate.Node) bool { return !n.Frozen }))]
+}
+
+// renew brings Talos's own objects and those of some manifests of patches up to date, and waits until
+// Talos's programs run.
+func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
+	n, again := c.source(), "run the command again"
+	var objects []manifested
+	var last error
+	if err := c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+		if objects, last = c.manifests(ctx, n, ofPatches); last != nil {
+			return nil
+		}
+		return errStop
+	}, func(time.Duration) error {
+		return outcome.CannotTell("could not read Talos's manifests from "+n.Name, "", again).Because(last)
+	}); err != nil {
 		return err
 	}
-	api, err := r.c.Kubernetes()
+	api, err := c.Kubernetes()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
+	c.kept = nil
 	for _, o := range objects {
-		if err := r.renewOne(ctx, api, o); err != nil {
-			return outcome.Fail(fmt.Sprintf("%s %s does not have its new version", o.GetKind(), o.GetName()), "",
-				fmt.Sprintf("look at it with `kubectl describe -n kube-system %s %s`, then", shell.Word(strings.ToLower(o.GetKind())), shell.Word(o.GetName()))+" run `bastide upgrade` again").Because(err)
+		if err := c.renewOne(ctx, api, o); err != nil {
+			return outcome.Fail(o.String()+" does not have its new version", "", "look at it with `"+shell.Command(o.kubectl("describe")...)+"`, then "+again).Because(err)
 		}
 	}
 	return nil
 }
 
-// manifests reads the objects from a node. Talos renders them a moment after a change.
-func (r release) manifests(ctx context.Context, n estate.Node) (out []*kube.Object, err error) {
-	s, err := r.c.open(n)
-	if err != nil {
-		return nil, err
+// kubectl are the words of a command for the object.
+func (o manifested) kubectl(verb ...string) []string {
+	words := append([]string{"kubectl"}, verb...)
+	if o.GetNamespace() != "" {
+		words = append(words, "-n", o.GetNamespace())
 	}
-	defer s.close()
-	wanted, _ := r.c.renderer.Last(n.Name)
-	proxy := r.c.images(wanted)[config.Proxy]
-	last := errors.New("its manifest of kube-proxy does not have " + proxy)
-	err = r.c.until(ctx, r.c.limits.Patience, func(ctx context.Context) error {
-		list, err := resourcesOf[*k8s.Manifest](ctx, s)
-		if err != nil {
-			last = err
-			return nil
-		}
-		out = nil
-		for m := range list.All() {
-			for _, item := range m.TypedSpec().Items {
-				o := &kube.Object{Object: item.Object}
-				if m.Metadata().ID() == kubeProxy && o.GetKind() == "DaemonSet" && !strings.Contains(fmt.Sprint(o.Object["spec"]), proxy) {
-					return nil
-				}
-				if slices.Contains(ownPrograms, m.Metadata().ID()) {
-					out = append(out, o)
-				}
-			}
-		}
-		return errStop
-	}, func(time.Duration) error {
-		return outcome.CannotTell("could not read Talos's manifests from "+n.Name, "", "run `bastide upgrade` again").Because(last)
-	})
-	return out, err
+	return append(words, strings.ToLower(o.GetKind())+"/"+o.GetName())
 }
 
-// renewOne applies an object as Talos does, unless a user has deleted it. It leaves alone what others
-// have changed.
-func (r release) renewOne(ctx context.Context, api *kube.Client, o *kube.Object) error {
-	have, err := api.Find(ctx, o)
+// renewal is what would change of an object, and what stays as it is.
+type renewal struct {
+	kube.Yielding
+	kept []string // for the user to complete
+	runs bool     // the object exists, and is Talos's
+}
+
+// renewalOf leaves out an object that a user has deleted. Talos creates those that are new.
+func (c *Cluster) renewalOf(ctx context.Context, api *kube.Client, o manifested) (r renewal, err error) {
+	have, err := api.Find(ctx, o.Object)
 	if err != nil || have == nil {
+		return r, err
+	}
+	stays := func(why string) (renewal, error) {
+		return renewal{kept: []string{fmt.Sprintf("%s does not follow its manifest %s, because %s; look at it with: bastide door %s -- %s",
+			o, o.manifest, why, c.path, shell.Command(o.kubectl("get", "-o", "yaml")...))}}, nil
+	}
+	if !talosOwner.Owns(have) {
+		return stays("another program manages it")
+	}
+	const inventory = "config.k8s.io/owning-inventory"
+	if name, has := have.GetAnnotations()[inventory]; has { // Talos adds it when it applies
+		notes := map[string]string{inventory: name}
+		maps.Copy(notes, o.GetAnnotations())
+		o.SetAnnotations(notes)
+	}
+	if r.Yielding, err = api.Yield(ctx, talosOwner, have, o.Object); kube.Refused(err) {
+		return stays("Kubernetes refuses the change" + fieldsOf(err))
+	}
+	r.runs = true
+	var fields []string
+	for _, k := range r.Kept {
+		if k.Field != ".spec.replicas" && !strings.HasSuffix(k.Field, "].image") { // these are not old; those have their own advice
+			fields = append(fields, k.Manager+" changed "+k.Field)
+		}
+	}
+	if len(fields) > 0 {
+		other, _ := stays(strings.Join(fields, " and "))
+		r.kept = other.kept
+	}
+	for _, k := range r.Kept {
+		for name, image := range imagesIn(o.Object) {
+			if strings.HasSuffix(k.Field, fmt.Sprintf("[name=%q].image", name)) {
+				// With that manager, the image follows the manifest again.
+				r.kept = append(r.kept, fmt.Sprintf("%s keeps the image %s, because %s set it; for that of its manifest, run: bastide door %s -- %s %s",
+					o, imagesIn(have)[name], k.Manager, c.path, shell.Command(o.kubectl("set", "image", "--field-manager=talosctl")...), shell.Word(name+"="+image)))
+			}
+		}
+	}
+	return r, err
+}
+
+// fieldsOf names the fields in a refusal. Its message would quote their values, which may be secret.
+func fieldsOf(err error) string {
+	var fields []string
+	if told := kube.Answer(err); told != nil && told.Details != nil {
+		for _, cause := range told.Details.Causes {
+			fields = append(fields, cause.Field)
+		}
+	}
+	if len(fields) == 0 {
+		return ""
+	}
+	return " of " + strings.Join(slices.Compact(fields), ", ")
+}
+
+func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) error {
+	var r renewal
+	var last error
+	if err := c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+		if r, last = c.renewalOf(ctx, api, o); last == nil && r.runs {
+			last = api.Carry(ctx, r.Yielding)
+		}
+		if last == nil {
+			return errStop
+		}
+		if kube.Answer(last) == nil || apierrors.IsConflict(last) { // no answer, or a controller wrote meanwhile
+			return nil
+		}
+		return last
+	}, func(time.Duration) error { return last }); err != nil {
 		return err
 	}
-	notes := o.GetAnnotations()
-	if notes == nil {
-		notes = map[string]string{}
+	if c.kept = append(c.kept, r.kept...); r.Changes {
+		c.note(o.String(), "changed")
 	}
-	notes["config.k8s.io/owning-inventory"] = constants.KubernetesBootstrapManifestsInventoryName
-	o.SetAnnotations(notes)
-	if _, err = api.Apply(ctx, o, kube.Applying{As: constants.KubernetesFieldManagerName}); apierrors.IsConflict(err) {
-		r.c.note(o.GetName(), "it stays as it is: "+kube.Why(err))
+	if !r.runs || !o.own || len(imagesIn(o.Object)) == 0 {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
+	return c.rolledOut(ctx, api, o)
+}
+
+func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested) error {
 	last := ""
-	return r.c.until(ctx, r.c.limits.Reboot, func(ctx context.Context) error {
-		have, err := api.Find(ctx, o)
+	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
+		have, err := api.Find(ctx, o.Object)
 		if err != nil || have == nil {
 			last = fmt.Sprint("it could not be read: ", err)
 			return nil
@@ -117,7 +267,10 @@ func (r release) renewOne(ctx context.Context, api *kube.Client, o *kube.Object)
 		if last = state.Message; state.Status == status.CurrentStatus {
 			return errStop
 		}
-		r.c.note(o.GetName(), last)
+		c.note(o.GetName(), last)
 		return nil
 	}, func(after time.Duration) error { return fmt.Errorf("after %s: %s", after, last) })
 }
+
+// Kept says which objects the last run could not bring up to date, for the user to complete.
+func (c *Cluster) Kept() []string { return c.kept }

@@ -41,6 +41,8 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 		return live, err
 	}
 	live.Pending = append(c.pending(g, seen, c.path), c.otherVolumes(seen)...)
+	c.observeForm(&live, g, seen)
+	c.observeManifests(ctx, &live, g, seen)
 	if c.Installers, err = c.installers(g, seen); err != nil {
 		return live, err
 	}

@@ -25,9 +25,7 @@ type release struct {
 }
 
 func (c *Cluster) applyRelease(ctx context.Context, a plan.Action) (plan.Observed, error) {
-	note := c.note
-	c.note = func(node, text string) { c.noteStep(a.Step.ID, node+": "+text) } // no other step runs now
-	defer func() { c.note = note }()
+	defer c.notesTo(a.Step.ID)()
 	r := release{c: c, version: "v" + a.Step.Spec.(blueprint.KubernetesRelease).Version}
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, inUpgrade(r.run(ctx))
 }
@@ -53,7 +51,7 @@ func (r release) run(ctx context.Context) error {
 			}
 		}
 	}
-	if err := r.renew(ctx); err != nil {
+	if err := r.c.renew(ctx, nil); err != nil {
 		return err
 	}
 	workers := slices.DeleteFunc(slices.Clone(r.c.nodes), func(n estate.Node) bool { return n.Role == estate.RoleControlPlane || n.Frozen })
@@ -160,7 +158,7 @@ func (r release) bring(ctx context.Context, n estate.Node, program string) error
 	images := c.images(wanted)
 	if lags(images[program], wanted.Images()[program], r.version) {
 		c.running.images.Store(n.Name, r.next(images, wanted.Images(), program))
-		if err := r.change(ctx, n, wanted); err != nil {
+		if err := c.changeNow(ctx, n, wanted, func(*machineStep) bool { return true }); err != nil {
 			return err
 		}
 	}
@@ -190,8 +188,8 @@ func (r release) next(have, wanted config.Images, program string) config.Images 
 	return out
 }
 
-func (r release) change(ctx context.Context, n estate.Node, wanted config.Rendered) error {
-	c := r.c
+// changeNow changes a node for a step of the whole cluster, if what it runs needs that.
+func (c *Cluster) changeNow(ctx context.Context, n estate.Node, wanted config.Rendered, needs func(*machineStep) bool) error {
 	meanwhile, err := c.meanwhile(wanted)
 	if err != nil {
 		return err
@@ -203,7 +201,7 @@ func (r release) change(ctx context.Context, n estate.Node, wanted config.Render
 	defer s.close()
 	m := &machineStep{c: c, node: n, config: meanwhile}
 	mode, boot, err := c.chooseMode(ctx, s, m)
-	if err != nil {
+	if err != nil || !needs(m) {
 		return err
 	}
 	return c.updateInLane(ctx, s, m, mode, boot)

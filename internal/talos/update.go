@@ -35,6 +35,7 @@ func (c *Cluster) update(ctx context.Context, m *machineStep) error {
 	if lane := plan.LaneOf(blueprint.TurnsOf(m.node), costs[mode]); lane != (plan.Lane{}) && lane != m.lane {
 		return &plan.Later{Lane: lane}
 	}
+	c.noteDue(ctx, m)
 	return c.updateInLane(ctx, s, m, mode, boot)
 }
 

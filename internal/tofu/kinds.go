@@ -73,6 +73,8 @@ var reasons = map[blueprint.Kind]string{
 	blueprint.KindAddOn:            inCluster,
 	blueprint.KindTalos:            inCluster,
 	blueprint.KindKubernetes:       inCluster,
+	blueprint.KindForm:             inCluster,
+	blueprint.KindManifests:        inCluster,
 	blueprint.KindCleanup:          inCluster,
 	blueprint.KindRemovedNode:      inCluster,
 }

@@ -62,9 +62,8 @@ func (n *node) bootstrapManifests() []manifest {
 
 // publishManifest publishes a group for Talos's clients, and returns its objects.
 func (n *node) publishManifest(m manifest) ([]*unstructured.Unstructured, error) {
-	r := k8sres.NewManifest(k8sres.ControlPlaneNamespaceName, m.id)
 	if len(m.objects) == 0 {
-		n.drop(r)
+		n.drop(k8sres.NewManifest(k8sres.ControlPlaneNamespaceName, m.id))
 		return nil, nil
 	}
 	var out []*unstructured.Unstructured
@@ -78,10 +77,17 @@ func (n *node) publishManifest(m manifest) ([]*unstructured.Unstructured, error)
 			return nil, err
 		}
 		out = append(out, u)
-		r.TypedSpec().Items = append(r.TypedSpec().Items, k8sres.SingleManifest{Object: u.DeepCopy().Object})
+	}
+	n.publishObjects(m.id, out)
+	return out, nil
+}
+
+func (n *node) publishObjects(id string, objects []*unstructured.Unstructured) {
+	r := k8sres.NewManifest(k8sres.ControlPlaneNamespaceName, id)
+	for _, o := range objects {
+		r.TypedSpec().Items = append(r.TypedSpec().Items, k8sres.SingleManifest{Object: o.DeepCopy().Object})
 	}
 	n.put(r)
-	return out, nil
 }
 
 func (n *node) inClusterKubeconfig() string {
@@ -106,7 +112,7 @@ current-context: local
 }
 
 func (n *node) coreDNS() []object {
-	cfg := n.config()
+	image, _ := n.ownImages()
 	dns := k8sres.DNSServiceAddrs(n.ranges().ServiceCIDRs())[0].String()
 	labels := object{"k8s-app": "kube-dns", "kubernetes.io/name": "CoreDNS"}
 	service := system("kube-dns")
@@ -132,7 +138,7 @@ func (n *node) coreDNS() []object {
 					object{"key": controlPlaneLabel, "operator": "Exists", "effect": "NoSchedule"},
 					object{"key": uninitialized, "operator": "Exists", "effect": "NoSchedule"},
 				},
-				"containers": []any{object{"name": "coredns", "image": cfg.K8sCoreDNSConfig().Image(), "args": []any{"-conf", "/etc/coredns/Corefile"}}},
+				"containers": []any{object{"name": "coredns", "image": image, "args": []any{"-conf", "/etc/coredns/Corefile"}}},
 			}},
 		}},
 		{"apiVersion": "v1", "kind": "Service", "metadata": service, "spec": object{
@@ -143,12 +149,13 @@ func (n *node) coreDNS() []object {
 }
 
 func (n *node) flannel() []object {
+	_, image := n.ownImages()
 	net, _ := json.Marshal(object{"Network": strings.Join(texts(n.ranges().PodCIDRs()), ","), "Backend": object{"Type": "vxlan", "Port": 4789}})
 	return []object{
 		clusterRole("flannel", reads("", "pods", "nodes"), object{"apiGroups": []any{""}, "resources": []any{"nodes/status"}, "verbs": []any{"patch"}}),
 		binding("flannel", "flannel", serviceAccount("flannel")), account("flannel"),
 		{"apiVersion": "v1", "kind": "ConfigMap", "metadata": system("kube-flannel-cfg"), "data": object{"net-conf.json": string(net)}},
-		daemonSet("kube-flannel", "ghcr.io/siderolabs/flannel:v0.28.1", "flannel", []any{
+		daemonSet("kube-flannel", image, "flannel", []any{
 			hostVolume("run", "/run/flannel"), hostVolume("cni", "/etc/cni/net.d"), configVolume("flannel-cfg", "kube-flannel-cfg"),
 		}),
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -89,11 +88,16 @@ func (n *node) manifests(ctx context.Context) ([]*unstructured.Unstructured, err
 		}
 		all = append(all, objects...)
 	}
-	urls := slices.Clone(cfg.Cluster().ExternalCloudProvider().ManifestURLs())
-	for _, m := range cfg.K8sExternalManifestConfigs() { // of the network plug-in too
-		urls = append(urls, m.URL())
+	type external struct{ id, url string }
+	var urls []external
+	for _, u := range cfg.Cluster().ExternalCloudProvider().ManifestURLs() {
+		urls = append(urls, external{"30-" + u, u})
 	}
-	for _, u := range urls {
+	for _, m := range cfg.K8sExternalManifestConfigs() { // of the network plug-in too
+		urls = append(urls, external{"99-" + m.Name(), m.URL()})
+	}
+	for _, m := range urls {
+		u := m.url
 		text, err := n.download(ctx, u)
 		if err != nil {
 			return nil, fmt.Errorf("error downloading manifest %q: %w", u, err)
@@ -102,6 +106,7 @@ func (n *node) manifests(ctx context.Context) ([]*unstructured.Unstructured, err
 		if err != nil {
 			return nil, fmt.Errorf("manifest %q: %w", u, err)
 		}
+		n.publishObjects(m.id, more)
 		all = append(all, more...)
 	}
 	for _, m := range cfg.K8sInlineManifestConfigs() {
@@ -109,6 +114,7 @@ func (n *node) manifests(ctx context.Context) ([]*unstructured.Unstructured, err
 		if err != nil {
 			return nil, fmt.Errorf("inline manifest %q: %w", m.Name(), err)
 		}
+		n.publishObjects("99-"+m.Name(), more)
 		all = append(all, more...)
 	}
 	rank := func(o *unstructured.Unstructured) int {

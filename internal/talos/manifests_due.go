@@ -1,0 +1,187 @@
+package talos
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/talos/config"
+)
+
+// up renews the manifests that its own change of the control plane alters. upgrade also renews Talos's own
+// whenever they differ. Other commands only name a program with an old image.
+
+// dueName is a ConfigMap that exists from the change of a configuration until its manifests are renewed. So a
+// run that ends between the two can continue.
+const (
+	dueName = "bastide-manifests"
+	dueKey  = "due" // their names, one on each line
+)
+
+func readDue(ctx context.Context, api *kube.Client) ([]string, error) {
+	var note core.ConfigMap
+	if err := api.Get(ctx, markURI+dueName, &note); err != nil && !apierrors.IsNotFound(err) {
+		return nil, err
+	}
+	return strings.FieldsFunc(note.Data[dueKey], func(r rune) bool { return r == '\n' }), nil
+}
+
+// noteDue notes the manifests that a node's change alters. The change may be the repair of the API, so
+// it does not depend on this.
+func (c *Cluster) noteDue(ctx context.Context, m *machineStep) {
+	if m.node.Role != estate.RoleControlPlane {
+		return
+	}
+	names, err := config.ChangedManifests(m.runs, m.text)
+	if err != nil || len(names) == 0 {
+		return
+	}
+	if err := c.addDue(ctx, names); err != nil {
+		c.note(m.node.Name, "could not note in the cluster that manifests change: "+err.Error())
+	}
+}
+
+func (c *Cluster) addDue(ctx context.Context, names []string) error {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	before, err := readDue(ctx, api)
+	if err != nil {
+		return err
+	}
+	_, err = api.Apply(ctx, &kube.Object{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap",
+		"metadata": map[string]any{"namespace": MarkNamespace, "name": dueName},
+		"data":     map[string]any{dueKey: strings.Join(union(before, names), "\n")}}}, kube.Applying{Force: true})
+	return err
+}
+
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// observeManifests adds the step that renews manifests, if any are due.
+func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
+	if len(seen.known) == 0 || c.recovery != nil {
+		return
+	}
+	api, err := c.Kubernetes()
+	if err != nil {
+		return
+	}
+	defer api.Close()
+	noted, unread := readDue(ctx, api)
+	c.due = union(noted, c.willBeDue(*live, g, seen))
+	var behind, kept []string
+	if len(c.due) == 0 {
+		var err error
+		behind, kept, err = c.behindManifests(ctx, api, upgrading(g))
+		unread = cmp.Or(unread, err)
+	}
+	switch {
+	case len(c.due) > 0:
+		behind = []string{"manifests: " + strings.Join(c.due, ", ")}
+	case !upgrading(g):
+		for _, line := range behind {
+			live.Pending = append(live.Pending, fmt.Sprintf("%s; to change that, run: bastide upgrade %s", line, c.path))
+		}
+		return
+	case unread != nil: // applying looks again
+		behind = []string{"they could not be compared: " + c.clean(unread).Error()}
+	case len(behind) == 0:
+		live.Pending = append(live.Pending, kept...)
+		return
+	}
+	id := g.Finish(blueprint.Manifests{State: "current"})
+	live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true, Spec: blueprint.Manifests{State: "outdated"}, Detail: behind,
+		Why: "Talos never changes the objects of its manifests; fields that you changed stay"}
+}
+
+// willBeDue names the manifests that other steps of the plan alter.
+func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (names []string) {
+	source := c.source().Name
+	for _, s := range g.Steps {
+		brings := s.Kind == blueprint.KindTalos && s.Node == source || s.Kind == blueprint.KindForm
+		if brings && changes(live, g, s.ID) {
+			names = []string{config.OwnManifests}
+		}
+	}
+	i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == source && s.contact.state == Ours && s.err == nil })
+	if i < 0 || !changes(live, g, blueprint.ID(blueprint.KindMachine, source)) {
+		return names
+	}
+	s := seen.sights[i]
+	wanted, _ := c.renderer.Last(source)
+	wanted, err := c.meanwhile(wanted)
+	var text []byte
+	if err == nil {
+		text, err = wanted.TextFor(s.runs.talos, s.texts.active)
+	}
+	if err != nil {
+		return names // the node's own step says so
+	}
+	altered, _ := config.ChangedManifests(s.texts.active, text)
+	return union(names, altered)
+}
+
+// behindManifests names Talos's own objects that differ from their manifests: in any way, or only in an image.
+func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole bool) (behind, kept []string, err error) {
+	objects, err := c.manifests(ctx, c.source(), nil)
+	if !whole {
+		objects = slices.DeleteFunc(objects, func(o manifested) bool { return len(imagesIn(o.Object)) == 0 })
+	}
+	lines, stay, unread := make([]string, len(objects)), make([][]string, len(objects)), make([]error, len(objects))
+	each(len(objects), atOnce, func(i int) {
+		if !whole {
+			lines[i], unread[i] = otherImage(ctx, api, objects[i])
+			return
+		}
+		r, err := c.renewalOf(ctx, api, objects[i])
+		if stay[i], unread[i] = r.kept, err; r.Changes {
+			lines[i] = objects[i].String()
+		}
+	})
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" }), slices.Concat(stay...), cmp.Or(err, cmp.Or(unread...))
+}
+
+func otherImage(ctx context.Context, api *kube.Client, o manifested) (string, error) {
+	have, err := api.Find(ctx, o.Object)
+	if err != nil || have == nil || !talosOwner.Owns(have) {
+		return "", err
+	}
+	runs, wanted := imagesIn(have), imagesIn(o.Object)
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		if runs[name] != "" && runs[name] != wanted[name] {
+			return fmt.Sprintf("%s runs %s, and Talos's manifest has %s", o, runs[name], wanted[name]), nil
+		}
+	}
+	return "", nil
+}
+
+func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Observed, error) {
+	defer c.notesTo(a.Step.ID)()
+	if err := c.renew(ctx, c.due); err != nil {
+		return plan.Observed{}, err
+	}
+	api, err := c.Kubernetes()
+	if err != nil {
+		return plan.Observed{}, err
+	}
+	defer api.Close()
+	if err := api.Delete(ctx, markURI+dueName); err != nil {
+		return plan.Observed{}, outcome.Fail("the manifests are renewed, and the cluster still says that they are due", "", "run the command again").Because(err)
+	}
+	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, nil
+}
