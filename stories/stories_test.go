@@ -21,6 +21,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/cli"
+	"bastide/internal/sim/pod"
+	"bastide/internal/sim/podnetwork"
 	"bastide/internal/sim/program"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
@@ -32,10 +34,13 @@ var update = flag.Bool("update", false, "rewrite the expected output in the scri
 var bastide string
 
 func TestMain(m *testing.M) {
-	switch filepath.Base(os.Args[0]) {
-	case "bastide":
+	name := filepath.Base(os.Args[0])
+	// Real nodes start the binary under the names of the programs that it plays there.
+	if slices.Contains(slices.Concat([]string{"bastide", "kubelet", "flanneld", "flannel"}, podnetwork.CiliumPrograms, pod.Names()), name) {
 		talostest.QuickKeys()
 		os.Exit(cli.Process())
+	}
+	switch name {
 	case "talos-version":
 		os.Exit(talosVersion(os.Args[1], os.Args[2]))
 	case "get":

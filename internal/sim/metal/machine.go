@@ -98,7 +98,17 @@ func (f *Farm) boots(hw hardware.Machine) error {
 	if !slices.ContainsFunc(hw.NICs, func(n hardware.NIC) bool { return n.Address.IsValid() }) {
 		return errors.New("it is in no private network, and real nodes have no public addresses")
 	}
-	return Runs(f.opt.Programs, hw.Volumes[0].Image.Version)
+	return Runs(f.opt.Programs, f.installed(hw.Volumes[0]).Version)
+}
+
+// installed is the Talos on a disk. Real nodes have no installer: in its place, the file "upgraded" in the
+// disk's folder names another version for the next boot.
+func (f *Farm) installed(v hardware.Volume) hardware.TalosImage {
+	image := *v.Image
+	if version, err := os.ReadFile(filepath.Join(f.disk(v.ID), "upgraded")); err == nil {
+		image.Version = string(bytes.TrimSpace(version))
+	}
+	return image
 }
 
 // boot runs the machine once. It returns whether Talos switched it off.
@@ -135,7 +145,7 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 		f.opt.Fabric.Attach(nic.NetworkID, nic.Address.Addr(), l.dialer(nic.Address.Addr()))
 		defer f.opt.Fabric.HostDown(nic.NetworkID, nic.Address.Addr())
 	}
-	image := hw.Volumes[0].Image
+	image := f.installed(hw.Volumes[0])
 	b := boot{Hostname: hw.Hostname, Root: f.root(image.Version), Layers: image.Layers(), Memory: filepath.Join(f.opt.Dir, "run", hw.ServerID), Disk: f.disk(hw.Volumes[0].ID)}
 	if err := errors.Join(os.RemoveAll(b.Memory), os.MkdirAll(b.Memory, 0o700), os.MkdirAll(b.Disk, 0o700)); err != nil {
 		return false, err
