@@ -25,7 +25,8 @@ func (a *app) planCommand() *cobra.Command {
 		Long: `Show what up would do, why, and what each step disrupts. plan changes nothing. If up
 would refuse, plan shows only what is refused; JSON has every step. If up could not
 start, plan has the same exit code as up: 3 if you need to correct something first, 4
-if something could not be read. --output markdown prints a comment for a pull request.`,
+if something could not be read. What only this machine or API key lacks for up, such as
+an SSH key, is a warning. --output markdown prints a comment for a pull request.`,
 		Example: `  bastide plan envs/staging
   bastide plan envs/staging --exit-code --output json
   bastide plan envs/staging --output markdown --report plan.html`,
@@ -36,8 +37,11 @@ if something could not be read. --output markdown prints a comment for a pull re
 				if err != nil {
 					return err
 				}
+				found := s.Foresee(ctx, v, p)
+				p.Problems, err = found, found.PlanErr()
 				a.show(s, v, p)
-				if err := s.Foresee(ctx, v, p); err != nil {
+				s.Warn(found.Warnings(err == nil))
+				if err != nil {
 					return err
 				}
 				// If access needs a repair by hand, say that before what depends on it.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -42,7 +42,10 @@ type KeySource struct {
 
 // Keys are the SSH keys that may open the door.
 type Keys struct {
+	Skipped []string // why some key files cannot be used
+
 	files   []ssh.Signer
+	usual   []ssh.Signer    // files that ssh tries, and that the estate does not name
 	allowed map[string]bool // marshalled public keys
 	socket  string          // SSH agent; empty for none
 	mu      sync.Mutex
@@ -50,7 +53,8 @@ type Keys struct {
 }
 
 // FindKeys finds the user's keys: only the key in BASTIDE_SSH_IDENTITY if it is set, or
-// else those in the SSH agent and the private keys next to the estate's public key files.
+// else those in the SSH agent, the private keys next to the estate's public key files, and
+// the files that ssh tries. A file that cannot be used does not end the search.
 func FindKeys(src KeySource) (*Keys, error) {
 	k := &Keys{allowed: map[string]bool{}}
 	if value := src.Getenv(IdentityVariable); value != "" {
@@ -68,10 +72,9 @@ func FindKeys(src KeySource) (*Keys, error) {
 			return nil, err
 		}
 	}
-	if len(k.files) == 0 && k.socket == "" {
-		return nil, outcome.Refuse("found no SSH key of admin.sshKeys",
-			"there is no private key next to the files in admin.sshKeys, and no SSH agent is running",
-			"set "+IdentityVariable+" to a private key file, or start an agent that holds the key")
+	k.addUsual(src)
+	if len(k.files)+len(k.usual) == 0 && k.socket == "" {
+		return nil, k.none("no SSH agent is running")
 	}
 	return k, nil
 }
@@ -106,7 +109,7 @@ func (k *Keys) addEntry(entry string, src KeySource) error {
 	if err != nil {
 		return outcome.Refuse("could not read a public key of admin.sshKeys", err.Error(), "correct the path "+entry).Because(err)
 	}
-	public, _, _, _, err := ssh.ParseAuthorizedKey(text)
+	public, _, _, _, err := ssh.ParseAuthorizedKey(bytes.TrimPrefix(text, []byte("\ufeff")))
 	if err != nil {
 		return outcome.Refuse(file+" is not a public SSH key", err.Error(), "name the file that ends in .pub").Because(err)
 	}
@@ -115,20 +118,14 @@ func (k *Keys) addEntry(entry string, src KeySource) error {
 	if !isPublic {
 		return nil
 	}
-	signer, err := loadKey(private, public, src.Passphrase)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return nil // the key of a colleague, or kept in the agent only
+	if signer := k.tryFile(private, public, src); signer != nil {
+		k.files = append(k.files, signer)
 	}
-	if err != nil {
-		return outcome.Refuse("the SSH key "+private+" cannot be used", err.Error(),
-			"repair the file, or remove it if an agent holds the key").Because(err)
-	}
-	k.files = append(k.files, signer)
 	return nil
 }
 
 // Signers returns the keys to offer: first the estate's, from the agent and then from
-// files, then the agent's others.
+// files, then the agent's others, and last the other files that ssh tries.
 func (k *Keys) Signers() ([]ssh.Signer, error) {
 	var first, last []ssh.Signer
 	held, agentErr := k.agentSigners()
@@ -141,7 +138,7 @@ func (k *Keys) Signers() ([]ssh.Signer, error) {
 	}
 	var out []ssh.Signer
 	seen := map[string]bool{}
-	for _, s := range append(append(first, k.files...), last...) {
+	for _, s := range slices.Concat(first, k.files, last, k.usual) {
 		id := string(s.PublicKey().Marshal())
 		if !seen[id] && len(out) < maxOffered {
 			seen[id] = true
@@ -153,8 +150,7 @@ func (k *Keys) Signers() ([]ssh.Signer, error) {
 		if agentErr != nil {
 			why = "the SSH agent does not answer: " + agentErr.Error()
 		}
-		return nil, outcome.Refuse("found no SSH key of admin.sshKeys", why,
-			"add the key to the agent with ssh-add, or set "+IdentityVariable+" to a private key file").Because(agentErr)
+		return nil, k.none(why).Because(agentErr)
 	}
 	return out, nil
 }
@@ -220,6 +216,12 @@ func parseKey(file string, text []byte, public ssh.PublicKey, ask func(string) (
 			return nil, fmt.Errorf("%s is not the private half of %s.pub", file, file)
 		}
 		return signer, nil
+	}
+	if public != nil && locked.PublicKey != nil && !bytes.Equal(locked.PublicKey.Marshal(), public.Marshal()) {
+		return nil, fmt.Errorf("%s is not the private half of %s.pub", file, file)
+	}
+	if onHardware(locked.PublicKey) {
+		return nil, hardwareKey(file)
 	}
 	if ask == nil {
 		return nil, fmt.Errorf("%s has a passphrase and there is no terminal to ask for it", file)

@@ -1,6 +1,7 @@
 package estate
 
 import (
+	"bytes"
 	"crypto/rsa"
 	"fmt"
 	"net/netip"
@@ -81,6 +82,12 @@ func (s *source) validateAdminRanges(ranges []Prefix, open bool) {
 
 var inlineSSHKey = regexp.MustCompile(`^(ssh|ecdsa|sk)-\S+\s|\s(ssh|ecdsa|sk)-\S+\s`)
 
+// partOfSSHKey is the type of a key, alone or glued to the key. A path may begin with ssh- too.
+var partOfSSHKey = regexp.MustCompile(`^(ssh-(ed25519|rsa|dss)|ecdsa-sha2-nistp\d+)(AAAA\S*)?$`)
+
+// comments are lines of a file of public keys that say nothing.
+var comments = regexp.MustCompile(`(?m)^\s*#.*$`)
+
 // IsInlineSSHKey distinguishes a key from the path of a key file.
 func IsInlineSSHKey(entry string) bool { return inlineSSHKey.MatchString(entry) }
 
@@ -92,7 +99,7 @@ func (s *source) validateSSHKey(path, entry string) {
 		if _, what, why := publicKey([]byte(entry)); what != "" {
 			s.refuse(path, what, why, "copy the one line of the .pub file")
 		}
-	case strings.HasPrefix(entry, "ssh-"), strings.HasPrefix(entry, "ecdsa-"):
+	case partOfSSHKey.MatchString(entry):
 		s.refuse(path, "is only a part of a public key", "a key is its type and a long word, on one line", "copy the one line of the .pub file")
 	}
 }
@@ -100,14 +107,17 @@ func (s *source) validateSSHKey(path, entry string) {
 // publicKey reads exactly one SSH public key and returns it as one line without its
 // comment. what and why describe an error, and never contain the key.
 func publicKey(text []byte) (line, what, why string) {
-	key, _, options, rest, err := ssh.ParseAuthorizedKey(text)
+	key, _, options, rest, err := ssh.ParseAuthorizedKey(bytes.TrimPrefix(text, []byte("\ufeff")))
 	switch {
 	case err != nil:
 		return "", "is not an SSH public key", "it cannot be decoded"
 	case len(options) > 0:
 		return "", "has options before the key", "Scaleway stores only the key, so the options would be lost"
-	case strings.TrimSpace(string(rest)) != "":
+	case strings.TrimSpace(comments.ReplaceAllString(string(rest), "")) != "":
 		return "", "holds more than one key", "each element is one key"
+	}
+	if _, is := key.(*ssh.Certificate); is {
+		return "", "is an SSH certificate", "the bastion knows only plain keys, and no authority"
 	}
 	if key.Type() == "ssh-dss" {
 		return "", "is a DSA key", "SSH servers refuse them as broken"

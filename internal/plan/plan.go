@@ -61,6 +61,8 @@ type Plan struct {
 	Strays  []Stray
 	Pending []string // what a person still has to complete; up does not
 	Notes   []string // what a reader could take for granted and must not
+
+	Problems []Problem // preconditions that are not met; Make does not know them
 }
 
 const PrivateTraffic = "traffic inside the private network is filtered by the nodes' own firewall (Talos ingress rules) only; security groups filter public interfaces, and Instances have none"

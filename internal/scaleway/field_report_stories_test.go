@@ -192,14 +192,14 @@ func TestFieldReport45StockIsCheckedFirst(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.cloud().CheckStock(t.Context(), p); err != nil {
+	if err := w.preflight(p).Err(); err != nil {
 		t.Fatal(err)
 	}
 	w.estate.ControlPlane.Type = "PLAY9-HUGE"
 	if _, p, _, err = w.plan(t.Context(), w.cloud()); err != nil {
 		t.Fatal(err)
 	}
-	_, err = w.cloud().CheckStock(t.Context(), p)
+	err = w.preflight(p).Err()
 	wantError(t, err, outcome.Refused, "cannot create staging-cp-1, staging-cp-2, staging-cp-3", "fr-par-1 does not offer the type PLAY9-HUGE")
 	w.estate.ControlPlane.Type = "PLAY2-NANO"
 	answer := map[string]any{"servers": map[string]any{"PLAY2-NANO": map[string]any{"availability": "shortage"}, "PLAY2-MICRO": map[string]any{"availability": "scarce"}}}
@@ -210,6 +210,6 @@ func TestFieldReport45StockIsCheckedFirst(t *testing.T) {
 	if _, p, _, err = w.plan(t.Context(), w.cloud()); err != nil {
 		t.Fatal(err)
 	}
-	_, err = w.cloud().CheckStock(t.Context(), p)
+	err = w.preflight(p).Err()
 	wantError(t, err, outcome.Refused, "PLAY2-NANO is out of stock in fr-par-1")
 }

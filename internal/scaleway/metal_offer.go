@@ -9,7 +9,6 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/plan"
 	"bastide/internal/price"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/shell"
@@ -88,64 +87,6 @@ func fitting(what string, o *baremetal.Offer, rule estate.MetalDisk) error {
 	case n > 1 && rule.Model == "" && rule.Path == "" && rule.Position == 0:
 		return outcome.Refuse(what, fmt.Sprintf("%d disks of %s match metal.disk: it has %s", n, o.Name, strings.Join(all, ", ")),
 			"write position: 1 in metal.disk of the pool")
-	}
-	return nil
-}
-
-// createdMetal are the servers of Elastic Metal that a plan orders.
-func createdMetal(p plan.Plan) []blueprint.MetalServer {
-	var out []blueprint.MetalServer
-	for _, a := range p.Actions {
-		if s, ok := a.Step.Spec.(blueprint.MetalServer); ok && a.Op == plan.Create {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-// CheckOffers is CheckStock for Elastic Metal.
-func (c *Cloud) CheckOffers(ctx context.Context, p plan.Plan) (warnings []string, err error) {
-	for _, want := range createdMetal(p) {
-		o, err := c.in(scw.Zone(want.Zone)).offer(ctx, want)
-		if err != nil {
-			return nil, err
-		}
-		if o.Stock == baremetal.OfferStockLow {
-			warnings = append(warnings, fmt.Sprintf("%s is almost out of stock in %s; %s may not get one", want.Type, want.Zone, want.Name))
-		}
-	}
-	return warnings, nil
-}
-
-// checkMetalQuota is CheckQuota for Elastic Metal. An offer says what its quota is called.
-func (c *Cloud) checkMetalQuota(ctx context.Context, p plan.Plan) error {
-	created := createdMetal(p)
-	if len(created) == 0 {
-		return nil
-	}
-	have, err := across(ctx, c, c.used(), (*Cloud).listMetal)
-	if err != nil {
-		return err
-	}
-	wanted := map[string]int{}
-	for _, s := range have {
-		wanted[s.OfferName]++
-	}
-	limits := c.quotas(ctx)
-	for _, s := range created {
-		offers, err := c.in(scw.Zone(s.Zone)).offers(ctx, s.Billing)
-		if err != nil {
-			return err
-		}
-		wanted[s.Type]++
-		i := slices.IndexFunc(offers, func(o *baremetal.Offer) bool { return o.Name == s.Type })
-		if i < 0 {
-			continue // up refuses it
-		}
-		if limit, known := limits[offers[i].QuotaName]; known && wanted[s.Type] > limit {
-			return outcome.Refuse(fmt.Sprintf("the account can have only %d %s", limit, s.Type),
-				fmt.Sprintf("with %s the project has %d", s.Name, wanted[s.Type]), raise)
-		}
 	}
 	return nil
 }

@@ -137,9 +137,7 @@ func TestOffersAreCheckedFirst(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err = w.cloud().CheckQuota(t.Context(), p); err == nil {
-				_, err = w.cloud().CheckStock(t.Context(), p)
-			}
+			err = w.preflight(p).Err()
 			wantError(t, err, outcome.Refused, c.want)
 			if n, which := w.writes(0); n > 0 {
 				t.Errorf("%d writes: %v", n, which)
@@ -217,7 +215,7 @@ func TestATypeWithoutPrivateNetworks(t *testing.T) {
 	}
 	_, p, _, err := w.plan(t.Context(), w.cloud())
 	if err == nil {
-		_, err = w.cloud().CheckStock(t.Context(), p)
+		err = w.preflight(p).Err()
 	}
 	wantError(t, err, outcome.Refused, "EM-A116X-SSD cannot join a private network")
 	if n, which := w.writes(0); n > 0 {

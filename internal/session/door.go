@@ -99,8 +99,11 @@ func (s *Session) door(ctx context.Context, v *Survey) (*door.Door, error) {
 // findKeys finds the user's SSH keys, once. The caller holds mu.
 func (s *Session) findKeys() (err error) {
 	if s.sshKeys == nil {
-		s.sshKeys, err = door.FindKeys(door.KeySource{Getenv: s.getenv, Home: s.getenv("HOME"), Dir: s.Estate.Dir,
-			Allowed: s.Estate.Admin.SSHKeys, Passphrase: s.passphrase})
+		src := door.KeySource{Getenv: s.getenv, Home: s.getenv("HOME"), Dir: s.Estate.Dir, Allowed: s.Estate.Admin.SSHKeys}
+		if s.config.Ask != nil {
+			src.Passphrase = s.passphrase
+		}
+		s.sshKeys, err = door.FindKeys(src)
 	}
 	return err
 }
@@ -138,10 +141,6 @@ func (s *Session) bastion(v *Survey) (gateway plan.Observed, address netip.Addr,
 }
 
 func (s *Session) passphrase(file string) ([]byte, error) {
-	if s.config.Ask == nil {
-		return nil, outcome.Refuse("the SSH key "+file+" is locked", "there is no terminal to ask for its passphrase",
-			"use an SSH agent, or run on a terminal")
-	}
 	secret, err := s.config.Ask("passphrase of " + file)
 	if err != nil {
 		return nil, err

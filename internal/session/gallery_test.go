@@ -121,7 +121,7 @@ func (g *gallery) foresee() error {
 	if err != nil {
 		return err
 	}
-	return s.Foresee(g.t.Context(), &session.Survey{}, b.Plan)
+	return s.Foresee(g.t.Context(), &session.Survey{}, b.Plan).PlanErr()
 }
 
 func (g *gallery) mustBuild(from string) {

@@ -89,6 +89,8 @@ type Session struct {
 	quote  *quote               // nil before AskPrices
 	wrote  atomic.Bool          // something was changed, or may have been
 	keys   sync.Map             // API keys of programs in the cluster, by the add-on's name
+	warned sync.Map             // texts that Warn has printed
+	clock  api.Clock            // of this machine, by the answers of the API
 	tenant tenant               // only for destroy
 
 	replacing  []string   // nodes that this run replaces, also after their removal
@@ -175,7 +177,7 @@ func (s *Session) Cloud(ctx context.Context) (*scaleway.Cloud, error) {
 			return nil, err
 		}
 		o := s.reach()
-		o.Decorators = append(o.Decorators, api.Guard(s.beforeChange))
+		o.Decorators = append(o.Decorators, api.Guard(s.beforeChange), s.clock.Watch)
 		c, warnings, err := scaleway.New(ctx, o)
 		s.notices(warnings)
 		if err != nil {

@@ -161,7 +161,7 @@ func (s *Session) read(ctx context.Context) (*scaleway.Inventory, *blueprint.Gra
 		read = cloud.WholeInventory
 	}
 	inv, err := read(ctx)
-	if err != nil {
+	if err = s.afterReading(ctx, inv, err); err != nil {
 		return nil, nil, err
 	}
 	g, err := s.graph(inv)
@@ -188,7 +188,6 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
 				fmt.Sprintf("restore it with bastide secrets restore %[1]s, or copy your backup back", s.config.Path))
 		}
-		s.config.Notice("there is no secrets bundle yet; create it with bastide secrets new " + s.config.Path)
 		return nil
 	}
 	bundle, err := s.Bundle()

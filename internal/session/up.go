@@ -16,56 +16,6 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// Ready checks what up needs before it writes anything: the secrets bundle, the image or snapshot
-// for new disks, the installer at the Image Factory, server types in stock, and quotas.
-func (s *Session) Ready(ctx context.Context, v *Survey, p plan.Plan) error {
-	if _, err := s.Bundle(); err != nil {
-		return err
-	}
-	if slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
-		want, ok := a.Step.Spec.(blueprint.Volume)
-		return ok && a.Op == plan.Create && want.Snapshot != ""
-	}) {
-		if err := s.cloud.CheckSnapshot(ctx); err != nil {
-			return err
-		}
-	}
-	if err := s.hasKeys(ctx, p, true); err != nil && !v.Undecided {
-		return err
-	}
-	if err := s.image.Ask(ctx, s.question(v, p)); err != nil {
-		return err
-	}
-	if v.Cluster != nil {
-		if err := v.Cluster.Upgradable(ctx, p, s.config.SkipChecks); err != nil {
-			return err
-		}
-	}
-	warnings, err := s.cloud.CheckStock(ctx, p)
-	s.notices(warnings)
-	if err != nil || len(s.config.Replace) > 0 { // the nodes to replace still count
-		return err
-	}
-	return s.withinQuota(ctx, p)
-}
-
-// Foresee refuses a plan that up would refuse because of quotas, servers of Elastic Metal, the image or
-// the installer.
-func (s *Session) Foresee(ctx context.Context, v *Survey, p plan.Plan) error {
-	if err := s.withinQuota(ctx, p); err != nil {
-		return err
-	}
-	if err := s.hasKeys(ctx, p, false); err != nil {
-		return err
-	}
-	warnings, err := s.cloud.CheckOffers(ctx, p)
-	s.notices(warnings)
-	if err != nil {
-		return err
-	}
-	return s.image.Foresee(ctx, s.question(v, p))
-}
-
 // question is what bastide has to ask the Image Factory before it carries out a plan.
 func (s *Session) question(v *Survey, p plan.Plan) images.Question {
 	var have talos.Installers
@@ -73,13 +23,6 @@ func (s *Session) question(v *Survey, p plan.Plan) images.Question {
 		have = v.Cluster.Installers
 	}
 	return s.image.QuestionOf(p, images.Proven(v.Inventory, v.Graph, v.Live), have)
-}
-
-// withinQuota refuses a plan that exceeds the account's quotas.
-func (s *Session) withinQuota(ctx context.Context, p plan.Plan) error {
-	warnings, err := s.cloud.CheckQuota(ctx, p)
-	s.notices(warnings)
-	return err
 }
 
 // Up carries out a plan, and waits for the add-ons that came before the nodes.

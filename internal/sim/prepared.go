@@ -29,8 +29,8 @@ type Prepared struct {
 	RegistryTaken []api.SeedTaken `json:"registryTaken,omitempty"`
 	// Elsewhere is an S3 store of another provider, for copies off site.
 	Elsewhere *Elsewhere `json:"elsewhere,omitempty"`
-	// Quotas limits the servers of a type in the account; "*" is every other type. By
-	// default it has a new account's quotas.
+	// Clock and Quotas are those of api.Seed.
+	Clock  string         `json:"clock,omitempty"`
 	Quotas map[string]int `json:"quotas,omitempty"`
 	// Verified says that the account has a verified identity, so that it may send mail.
 	Verified bool `json:"verified,omitempty"`
@@ -97,6 +97,7 @@ func (p Prepared) seed() (api.Seed, error) {
 		s.Domains = append(s.Domains, api.SeedDomain{Project: p.Project, Domain: d})
 	}
 	s.RegistryTaken, s.Quotas, s.Verified = p.RegistryTaken, p.Quotas, p.Verified
+	s.Clock = p.Clock
 	if p.Permissions != nil {
 		s.Permissions = &api.Credential{Deny: p.Permissions.Deny, PermissionSets: p.Permissions.Only}
 	}

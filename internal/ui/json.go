@@ -30,6 +30,8 @@ type PlanDocument struct {
 	Price   *PriceDocument   `json:"price,omitempty"`   // only if it was asked for
 	Losing  []string         `json:"losing,omitempty"`  // nodes whose data is deleted
 	ID      string           `json:"id,omitempty"`      // for up --approved; empty if up cannot carry the plan out
+
+	Preconditions []plan.Problem `json:"preconditions,omitempty"` // those that are not met; only from plan
 }
 
 type ActionDocument struct {
@@ -136,7 +138,7 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocum
 
 func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
-		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID()}
+		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(), Preconditions: p.Problems}
 	for _, a := range p.Actions {
 		if a.Disruption == "" {
 			a.Disruption = plan.None // a refused step disrupts nothing

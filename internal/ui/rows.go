@@ -55,6 +55,11 @@ func (d PlanDocument) Tallies() (out []Tally) {
 
 // Remarks is what a plan says besides its steps.
 func (d PlanDocument) Remarks() (out []string) {
+	for _, p := range d.Preconditions {
+		if !p.Blocks && !p.Local { // the others are in the error, or do not concern a reader elsewhere
+			out = append(out, "warning: "+p.What+": "+p.Why+"; "+p.Do)
+		}
+	}
 	for _, line := range d.Pending {
 		out = append(out, "for you to complete: "+line)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/preflight"
 	"bastide/internal/price"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -31,7 +32,8 @@ const patience = 10 * time.Second
 // account is what is known of the user's account.
 type account struct {
 	profile api.Profile
-	online  bool // there is an API key, and Scaleway answers
+	online  bool                         // there is an API key, and Scaleway answers
+	quotas  map[string]preflight.Account // by project and zone
 }
 
 func (w *wizard) connect() {
@@ -121,8 +123,9 @@ func (w *wizard) zones(context.Context) []ui.Choice {
 	return out
 }
 
-// types offers Instance types with their prices. Those that the zone cannot deliver come last.
-func (w *wizard) types(ctx context.Context, names []string) []ui.Choice {
+// types offers the Instance types that the account may have for a pool, with their prices. Those that the zone
+// cannot deliver come last.
+func (w *wizard) types(ctx context.Context, names []string, field func(*answers) *string, workers bool) []ui.Choice {
 	var stock map[string]instance.ServerTypesAvailability
 	w.read(ctx, "the stock", func(ctx context.Context, c *scaleway.Cloud) (err error) {
 		stock, err = c.Stock(ctx)
@@ -130,7 +133,7 @@ func (w *wizard) types(ctx context.Context, names []string) []ui.Choice {
 	})
 	book := w.prices(ctx)
 	var first, last []ui.Choice
-	for _, name := range names {
+	for _, name := range w.affordable(ctx, names, field, workers) {
 		t, _ := estate.LookupInstanceType(name)
 		note := fmt.Sprintf("%d cores\t%s\t%s euros a month", t.Cores, t.Memory, book.Monthly(blueprint.Server{Type: name}).Euros(2))
 		switch {

@@ -50,13 +50,13 @@ var Settings = []Setting{
 		title: "Which zone?", why: "Choose one near your users: an estate cannot move to another region."},
 	{Flag: "control-planes", Usage: "number of control plane nodes (default 3)", Values: []string{"1", "3", "5", "7"},
 		field: func(a *answers) *string { return &a.ControlPlanes }},
-	{Flag: "control-plane-type", Usage: "Instance type of the control plane (default PLAY2-NANO, if in stock)", Values: controlPlaneTypes,
+	{Flag: "control-plane-type", Usage: "Instance type of the control plane (default PLAY2-NANO, if stock and quota allow)", Values: controlPlaneTypes,
 		field: func(a *answers) *string { return &a.ControlPlaneType },
-		offer: func(w *wizard, ctx context.Context) []ui.Choice { return w.types(ctx, controlPlaneTypes) },
+		offer: (*wizard).controlPlaneTypes,
 		title: "Which Instance type for the control plane?", why: "These nodes run etcd and the Kubernetes API; 4 GiB suit a small cluster."},
-	{Flag: "worker-type", Usage: "Instance type of the workers (default PLAY2-MICRO, if in stock)", Values: workerTypes,
+	{Flag: "worker-type", Usage: "Instance type of the workers (default PLAY2-MICRO, if stock and quota allow)", Values: workerTypes,
 		field: func(a *answers) *string { return &a.WorkerType },
-		offer: func(w *wizard, ctx context.Context) []ui.Choice { return w.types(ctx, workerTypes) },
+		offer: (*wizard).workerTypes,
 		title: "Which Instance type for the workers?", why: "Workers run your applications; you can change their type later."},
 	{Flag: "workers", Usage: "number of workers (default 2)", field: func(a *answers) *string { return &a.Workers },
 		title: "How many workers?", why: "With two or more, your applications keep running while one reboots. The control plane nodes come on top."},
@@ -148,6 +148,9 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 	g, err := blueprint.Build(e, nil, nil)
 	if err != nil {
 		return nil, outcome.Refuse("cannot plan such an estate", "", "run the command again with other answers").Because(err)
+	}
+	for _, p := range w.allowance(ctx).Fits(e.Nodes()) {
+		w.Notice("warning: " + p.What + ": " + p.Why + "; " + p.Do)
 	}
 	bill := price.Make(g, nil, w.prices(ctx))
 	if err := ctx.Err(); err != nil {

@@ -72,6 +72,9 @@ func createFlexibleIP(c *call) (any, error) {
 	ip := &flexibleIP{record: newRecord(owner, "", in.Tags), Zone: c.zone()}
 	switch in.Type {
 	case "", "unknown_iptype", "routed_ipv4":
+		if err := c.withinAddresses(owner); err != nil {
+			return nil, err
+		}
 		ip.Address = netip.PrefixFrom(c.publicIPv4(), 32)
 	case "routed_ipv6":
 		ip.Address = c.publicIPv6()

@@ -143,16 +143,11 @@ func (w *world) authorizedKeys(projectID string) []string {
 	return out
 }
 
-func viewQuota(name string, limit int) doc {
-	return doc{"name": name, "pretty_name": name, "unit": "", "description": "", "locality_type": "global",
-		"limit": limit, "limits": []doc{{"global": true, "limit": limit}}}
-}
-
 func listQuotas(c *call) (any, error) {
 	out := []doc{}
 	for _, q := range c.allQuotas() {
 		if oneOf(q.name, c.values("quotum_names")) {
-			out = append(out, viewQuota(q.name, q.limit))
+			out = append(out, q.view())
 		}
 	}
 	return doc{"quota": page(c, out, "page_size", 20), "total_count": len(out)}, nil
@@ -161,7 +156,7 @@ func listQuotas(c *call) (any, error) {
 func getQuota(c *call) (any, error) {
 	for _, q := range c.allQuotas() {
 		if q.name == c.path("name") {
-			return viewQuota(q.name, q.limit), nil
+			return q.view(), nil
 		}
 	}
 	return nil, notFound("quotum", c.path("name"))

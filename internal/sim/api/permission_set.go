@@ -50,8 +50,9 @@ var permissionSets = []permissionSet{
 	{"SSHKeysFullAccess", "projects", "iam", whole, "ssh_key"}, {"SSHKeysReadOnly", "projects", "iam", reading, "ssh_key"},
 	{"IAMManager", "organization", "iam", whole, ""}, {"IAMReadOnly", "organization", "iam", reading, ""},
 	{"ProjectManager", "organization", "account", whole, ""}, {"ProjectReadOnly", "organization", "account", reading, ""},
+	{"OrganizationReadOnly", "organization", "iam", reading, "quota"},
 	// Products that the region does not serve; policies may name them.
-	{"OrganizationReadOnly", "organization", "organization", reading, ""}, {"BillingManager", "organization", "billing", whole, ""},
+	{"BillingManager", "organization", "billing", whole, ""},
 	{"BillingReadOnly", "organization", "billing", reading, ""}, {"SupportTicketReadOnly", "organization", "support", reading, ""},
 	{"ContainersFullAccess", "projects", "containers", whole, ""}, {"ContainersReadOnly", "projects", "containers", reading, ""},
 	{"FunctionsFullAccess", "projects", "functions", whole, ""}, {"FunctionsReadOnly", "projects", "functions", reading, ""},
@@ -94,5 +95,5 @@ func gives(name string, r right) bool {
 // policies of buckets, and that of ObjectStorageFullAccess has not.
 func apart(s permissionSet, r right) bool {
 	policy := r.product == "object" && r.kind == "policy"
-	return r.kind == "ssh_key" || r.kind == "private_network" || policy && s.name != "ObjectStorageReadOnly"
+	return r.kind == "ssh_key" || r.kind == "quota" || r.kind == "private_network" || policy && s.name != "ObjectStorageReadOnly"
 }

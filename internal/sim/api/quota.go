@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,18 +38,51 @@ func parseQuotas(text string) map[string]int {
 	return out
 }
 
-// everyType means all types without their own quota.
-const everyType = "*"
+// Keys of the quotas of a seed, besides types of servers. ZONE/TYPE is a quota of one zone.
+const (
+	everyType    = "*" // all without their own quota
+	addressQuota = "addresses"
+	ruleQuota    = "security-rules"
+)
 
-// quota is how many servers of a type the account may have.
+// others are the quotas that are not of servers. Nobody has recorded their names; the titles are published.
+var others = map[string]quota{
+	addressQuota: {name: "instances_ips", limit: 20},
+	ruleQuota:    {name: "security_rules", limit: 500},
+}
+
+// quota is how many of a kind the account may have.
 func (w *world) quota(kind string) (limit int, limited bool) {
 	for _, name := range []string{kind, everyType} {
 		if limit, limited = w.Quotas[name]; limited {
 			return limit, true
 		}
 	}
+	if q, is := others[kind]; is {
+		return q.limit, true
+	}
 	limit, limited = newAccount[kind]
 	return limit, limited
+}
+
+// byZone are the limits of a type that has its own in some zone. Then each zone counts alone, as users report
+// of their accounts; the documentation counts the organization.
+func (w *world) byZone(kind string) map[string]int {
+	out, own := map[string]int{}, false
+	usual, limited := w.quota(kind)
+	for _, r := range regions {
+		for _, zone := range []string{r + "-1", r + "-2", r + "-3"} {
+			if limit, set := w.Quotas[zone+"/"+kind]; set {
+				out[zone], own = limit, true
+			} else if limited {
+				out[zone] = usual
+			}
+		}
+	}
+	if !own {
+		return nil
+	}
+	return out
 }
 
 func quotaName(kind string) string {
@@ -60,14 +95,18 @@ func quotaName(kind string) string {
 // withinQuota refuses a server beyond the quota of its type.
 func (c *call) withinQuota(owner, kind string) error {
 	limit, limited := c.quota(kind)
+	zones := c.byZone(kind)
+	if zones != nil {
+		limit, limited = zones[c.zone()]
+	}
 	if !limited {
 		return nil
 	}
-	n := len(c.Servers.where(func(s *server) bool {
-		return s.Type == kind && c.organization(s.Project) == c.organization(owner)
-	})) + len(c.MetalServers.where(func(s *metalServer) bool {
-		return s.offer().Name == kind && c.organization(s.Project) == c.organization(owner)
-	}))
+	counts := func(project, zone string) bool {
+		return c.organization(project) == c.organization(owner) && (zones == nil || zone == c.zone())
+	}
+	n := len(c.Servers.where(func(s *server) bool { return s.Type == kind && counts(s.Project, s.Zone) })) +
+		len(c.MetalServers.where(func(s *metalServer) bool { return s.offer().Name == kind && counts(s.Project, s.Zone) }))
 	if n < limit {
 		return nil
 	}
@@ -75,17 +114,58 @@ func (c *call) withinQuota(owner, kind string) error {
 		"details": []doc{{"resource": quotaName(kind), "quota": limit, "current": n}}}}
 }
 
+// withinAddresses refuses one more public IPv4 address beyond the quota.
+func (c *call) withinAddresses(owner string) error {
+	limit, _ := c.quota(addressQuota)
+	if len(c.FlexibleIPs.where(func(ip *flexibleIP) bool {
+		return ip.Address.Addr().Is4() && c.organization(ip.Project) == c.organization(owner)
+	})) < limit {
+		return nil
+	}
+	return quotaExceeded(others[addressQuota].name, limit)
+}
+
+// withinRules refuses a security group with so many rules.
+func (c *call) withinRules(n int) error {
+	if limit, _ := c.quota(ruleQuota); n > limit {
+		return quotaExceeded(others[ruleQuota].name, limit)
+	}
+	return nil
+}
+
 type quota struct {
 	name  string
 	limit int
+	zones map[string]int // instead of limit
 }
 
 // allQuotas are the account's, as IAM lists them.
 func (w *world) allQuotas() []quota {
-	out := []quota{{"api_keys", 50}, {"applications", 100}, {"lb_backends", 300}, {"lb_frontends", 300}, {"projects", 25}, {"ssh_keys", 50}}
-	for _, kind := range slices.Sorted(maps.Keys(newAccount)) {
+	out := []quota{{name: "api_keys", limit: 50}, {name: "applications", limit: 100}, {name: "lb_backends", limit: 300},
+		{name: "lb_frontends", limit: 300}, {name: "projects", limit: 25}, {name: "ssh_keys", limit: 50}}
+	kinds := slices.Concat(slices.Collect(maps.Keys(newAccount)), slices.Collect(maps.Keys(others)))
+	for key := range w.Quotas {
+		if key != everyType {
+			kinds = append(kinds, path.Base(key))
+		}
+	}
+	slices.Sort(kinds)
+	for _, kind := range slices.Compact(kinds) {
 		limit, _ := w.quota(kind)
-		out = append(out, quota{quotaName(kind), limit})
+		out = append(out, quota{cmp.Or(others[kind].name, quotaName(kind)), limit, w.byZone(kind)})
 	}
 	return out
+}
+
+func (q quota) view() doc {
+	d := doc{"name": q.name, "pretty_name": q.name, "unit": "", "description": "", "locality_type": "global",
+		"limit": q.limit, "limits": []doc{{"global": true, "limit": q.limit}}}
+	if q.zones != nil {
+		var limits []doc
+		for _, zone := range slices.Sorted(maps.Keys(q.zones)) {
+			limits = append(limits, doc{"zone": zone, "limit": q.zones[zone]})
+		}
+		d["locality_type"], d["limits"] = "zone", limits
+	}
+	return d
 }

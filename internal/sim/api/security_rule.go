@@ -157,6 +157,9 @@ func createRule(c *call) (any, error) {
 		return nil, err
 	}
 	at := len(g.Rules)
+	if err := c.withinRules(at + 1); err != nil {
+		return nil, err
+	}
 	if p := in.Position.or(0); p > 0 && p <= at {
 		at = p - 1
 	}
@@ -194,6 +197,9 @@ func setRules(c *call) (any, error) {
 			return nil, err
 		}
 		fresh = append(fresh, r)
+	}
+	if err := c.withinRules(len(fresh)); err != nil {
+		return nil, err
 	}
 	g.Rules = fresh
 	c.syncGroup(g)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/sim/hardware"
 )
@@ -19,8 +20,10 @@ type Seed struct {
 	// RegistryTaken are names of other customers.
 	RegistryTaken  []SeedTaken         `json:"registry_taken,omitempty"`
 	RegistryImages []SeedRegistryImage `json:"registry_images,omitempty"`
-	// Quotas limits the servers of a type in the account; "*" is every other type. By
-	// default it has a new account's quotas.
+	// Clock is how far the client's clock seems to be ahead, such as 12m: the API's Date header is behind by so much.
+	Clock string `json:"clock,omitempty"`
+	// Quotas limits the servers of a TYPE or ZONE/TYPE, addresses and security-rules; "*" is all others. By
+	// default the account has a new one's quotas.
 	Quotas map[string]int `json:"quotas,omitempty"`
 	// Verified says that the account has a verified identity, so that it may send mail.
 	Verified bool `json:"verified,omitempty"`
@@ -125,6 +128,9 @@ func (s Seed) check() error {
 			return fmt.Errorf("seed: registry image %d: an existing region, a namespace and a name are needed", i+1)
 		}
 	}
+	if _, err := time.ParseDuration(s.Clock); s.Clock != "" && err != nil {
+		return fmt.Errorf("seed: clock: %q is no time such as 12m or -1h", s.Clock)
+	}
 	if s.Permissions != nil {
 		if err := s.Permissions.Check(); err != nil {
 			return fmt.Errorf("seed: permissions: %w", err)
@@ -185,6 +191,10 @@ func (w *world) seed(s Seed) error {
 		if w.Rights.PermissionSets = w.opts.Rights.PermissionSets; s.Permissions.PermissionSets != nil {
 			w.Rights.PermissionSets = s.Permissions.PermissionSets
 		}
+		w.showRights()
+	}
+	if ahead, err := time.ParseDuration(s.Clock); err == nil {
+		w.ClientAhead = ahead
 	}
 	w.touched = nil
 	return nil

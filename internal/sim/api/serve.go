@@ -128,6 +128,9 @@ func (r *Region) locked(req *http.Request, body []byte, status int, h handler, f
 	if fault.Mutates(req.Method) {
 		r.remember()
 	}
+	if w.ClientAhead != 0 {
+		c.header.Set("Date", time.Now().Add(-w.ClientAhead).UTC().Format(http.TimeFormat))
+	}
 	w.touched = nil
 	value, err := h(c)
 	a := answer{status: status, header: c.header, effects: w.touched, fault: c.fault}

@@ -83,6 +83,7 @@ type State struct {
 	Rights       Credential      // of keys that nobody limited
 	Verified     bool            // the account's identity
 	Quotas       map[string]int  // of servers, by type; "*" for every other type
+	ClientAhead  time.Duration   // see Seed.Clock
 
 	RDBInstances  *table[*rdbInstance]
 	RDBBackups    *table[*rdbBackup]

@@ -1,0 +1,124 @@
+package preflight
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/scaleway"
+)
+
+// Account is what an account may have, and has. The zero value is a new account, as far as Scaleway publishes that.
+type Account struct {
+	Quotas scaleway.Quotas // empty if they could not be read
+	Held   []scaleway.Held
+}
+
+// demand is what is wanted of one quota.
+type demand struct {
+	kind   string         // a type of server, or addresses
+	noun   string         // in the plural
+	names  []string       // of the quota
+	wanted map[string]int // by zone
+	who    string         // wants it, with a verb
+	less   string         // how to want less
+}
+
+// demands are by kind.
+type demands map[string]*demand
+
+func (all demands) add(d demand, zone string) {
+	if all[d.kind] == nil {
+		d.wanted = map[string]int{}
+		all[d.kind] = &d
+	}
+	all[d.kind].wanted[zone]++
+}
+
+func instances(kind, who, less string) demand {
+	return demand{kind: kind, noun: "Instances of the type " + kind, names: []string{scaleway.TypeQuota(kind)}, who: who, less: less}
+}
+
+const (
+	askForMore = "verify your identity or ask Scaleway's support for more in the console (Organization, Quotas)"
+	otherNodes = "change type or count in the file"
+)
+
+// Fits says why the account may not have some more Instances.
+func (a Account) Fits(nodes []estate.Node) List {
+	all := demands{}
+	for _, n := range nodes {
+		all.add(instances(n.Type, "the file has", otherNodes), n.Zone)
+	}
+	return a.compare(all)
+}
+
+func (a Account) compare(all demands) (out List) {
+	for _, kind := range slices.Sorted(maps.Keys(all)) {
+		out = append(out, a.exceeds(all[kind])...)
+	}
+	return out
+}
+
+// exceeds compares a demand with the quota of each place. Only what Scaleway says about this account is certain.
+func (a Account) exceeds(d *demand) (out List) {
+	seen := map[scaleway.Quota]bool{}
+	for _, zone := range slices.Sorted(maps.Keys(d.wanted)) {
+		q, known := a.Quotas.Of(zone, d.names...)
+		if seen[q] || q.Unlimited {
+			continue
+		}
+		seen[q] = true
+		more, have := a.count(d, q)
+		needs := fmt.Sprintf("%s %d %s and the project has %d", d.who, more, d.noun, have)
+		switch {
+		case !known:
+			out = append(out, a.guess(d.kind, more+have, needs, d.less)...)
+		case more+have > q.Limit:
+			out = append(out, refuse(onlyHas(d.kind, q), needs, askForMore+", or "+d.less)...)
+		}
+	}
+	return out
+}
+
+// count is how many are wanted and held where a quota counts.
+func (a Account) count(d *demand, q scaleway.Quota) (more, have int) {
+	for zone, n := range d.wanted {
+		if q.Covers(zone) {
+			more += n
+		}
+	}
+	for _, h := range a.Held {
+		if (h.Type == d.kind || h.Type == "" && d.kind == addresses) && q.Covers(h.Zone) {
+			have++
+		}
+	}
+	return more, have
+}
+
+func onlyHas(kind string, q scaleway.Quota) string {
+	what := fmt.Sprintf("the account can have only %d %s", q.Limit, kind)
+	if q.Where != "" {
+		what += " in " + q.Where
+	}
+	return what
+}
+
+// guess compares a number with the published quota. If the account's list has no quota for a type and none is
+// published, nothing speaks against it.
+func (a Account) guess(kind string, n int, needs, less string) List {
+	what, listed := "the quota of "+kind+" may be too small", len(a.Quotas) > 0
+	yours, do := "yours could not be read", "; bastide reads quotas if the API key has ProjectReadOnly and OrganizationReadOnly"
+	if listed {
+		yours, do = "Scaleway's list does not have yours", ""
+	}
+	do = "look it up; if it is too small, " + askForMore + ", or " + less + do
+	switch q, known := published[kind]; {
+	case known && n > q[0]:
+		return warn(what, fmt.Sprintf("%s; a new account may have %d, one with a verified identity %d, and %s", needs, q[0], q[1], yours), do)
+	case !known && !listed:
+		return warn(what, needs+"; Scaleway publishes no quota for it, some accounts have none, and "+yours, do)
+	}
+	return nil
+}

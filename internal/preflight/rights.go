@@ -1,0 +1,83 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/iam"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+)
+
+// checkRights compares the policies of the user's key with what the plan changes. Scaleway has no dry run, so
+// nothing is known of a key that may not read IAM.
+func checkRights(ctx context.Context, in Input) (out List) {
+	changes := in.changes()
+	if len(changes) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	grants, err := in.Cloud.Grants(ctx, in.Cloud.AccessKey())
+	if err != nil {
+		return nil
+	}
+	for _, p := range slices.Sorted(maps.Keys(changes)) {
+		if !grants.OnlyReads(p) {
+			continue
+		}
+		// The zone may belong to another project, and the two sets of networks may overlap.
+		doubt := p == scaleway.DNS || p == scaleway.VPC && !grants.OnlyReads(scaleway.PrivateNetworks) ||
+			p == scaleway.PrivateNetworks && !grants.OnlyReads(scaleway.VPC)
+		out = append(out, refuse("your API key may not change "+changes[p],
+			fmt.Sprintf("no policy gives it %s in the project %s", p.FullAccess(), in.Estate.Scaleway.Project),
+			giveSet(p)).blocksIf(in.buys() && !doubt)...)
+	}
+	return out.local()
+}
+
+func giveSet(p scaleway.Product) string {
+	return "give it " + p.FullAccess() + ", or use the key from `bastide iam ENV bastide`"
+}
+
+// changes are the products that the plan changes, each with its first step.
+func (in Input) changes() map[scaleway.Product]string {
+	metal := map[string]bool{}
+	for _, n := range in.Estate.Nodes() {
+		metal[n.Name] = n.Metal != nil
+	}
+	out := map[scaleway.Product]string{}
+	for _, a := range in.Plan.Actions {
+		if p := scaleway.ProductOf(a.Step, metal[a.Step.Node]); p != "" && out[p] == "" && (a.Op == plan.Create || a.Op == plan.Update) {
+			out[p] = a.Step.ID
+		}
+	}
+	if len(out) > 0 {
+		out[scaleway.ObjectStorage] = string(blueprint.KindStore) + "/" + in.Estate.BucketName() // it has the lock
+	}
+	return out
+}
+
+// Unreadable lists all products of the file that the user's key may not read. A reading of the estate stops at
+// the first.
+func Unreadable(ctx context.Context, e *estate.Estate, c *scaleway.Cloud) List {
+	var products []scaleway.Product
+	for _, set := range iam.Needed(e)[0].Sets() {
+		products = append(products, scaleway.ProductOfSet(set))
+	}
+	slices.Sort(products)
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	return each(slices.Compact(products), func(p scaleway.Product) List {
+		if !errors.Is(c.Try(ctx, p), scaleway.ErrKeyDenied) {
+			return nil
+		}
+		return refuse("your API key may not read "+string(p), "the file needs it in the project "+e.Scaleway.Project,
+			giveSet(p)+"; for plan, "+string(p)+"ReadOnly is enough")
+	})
+}

@@ -1,0 +1,106 @@
+package scaleway
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"bastide/internal/scaleway/api"
+
+	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// Grants are the permission sets that an API key has in the estate's project.
+type Grants []string
+
+const allProducts = "AllProductsFullAccess"
+
+// OnlyReads says that no set allows any change of a product. A finer set than the full one may be enough.
+func (g Grants) OnlyReads(p Product) bool {
+	return !slices.ContainsFunc(g, func(set string) bool {
+		reads := strings.HasSuffix(set, "ReadOnly") || strings.HasSuffix(set, "Read") || set == "SecretManagerSecretAccess"
+		return set == allProducts || ProductOfSet(set) == p && !reads
+	})
+}
+
+// AccessKey is the public half of the user's API key.
+func (c *Cloud) AccessKey() string { return c.access }
+
+// Grants reads the policies of a key's bearer and of its groups. That takes the permission set IAMReadOnly.
+func (c *Cloud) Grants(ctx context.Context, accessKey string) (Grants, error) {
+	key, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: accessKey}, scw.WithContext(ctx))
+	if err != nil {
+		return nil, err
+	}
+	app, user := orZero(key.ApplicationID), orZero(key.UserID)
+	organization, owner, err := c.bearer(ctx, app, user)
+	if err != nil {
+		return nil, err
+	}
+	if owner {
+		return Grants{allProducts}, nil
+	}
+	policies, err := c.policiesOf(ctx, organization, app, user)
+	if err != nil {
+		return nil, err
+	}
+	rules, err := api.Each(ctx, policies, func(ctx context.Context, policy *iam.Policy) ([]*iam.Rule, error) {
+		return api.List(ctx, c.Caller, "rules of the policy "+policy.Name, func(p api.Page) (*iam.ListRulesResponse, error) {
+			return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
+		}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
+	})
+	var out Grants
+	for _, r := range slices.Concat(rules...) {
+		if projects := orZero(r.ProjectIDs); len(projects) == 0 || slices.Contains(projects, c.Project) {
+			out = append(out, orZero(r.PermissionSetNames)...)
+		}
+	}
+	return out, err
+}
+
+// bearer reads an application or a user. The owner of an organization needs no policy.
+func (c *Cloud) bearer(ctx context.Context, app, user string) (organization string, owner bool, err error) {
+	if app != "" {
+		a, err := c.iam.GetApplication(&iam.GetApplicationRequest{ApplicationID: app}, scw.WithContext(ctx))
+		return orZero(a).OrganizationID, false, err
+	}
+	u, err := c.iam.GetUser(&iam.GetUserRequest{UserID: user}, scw.WithContext(ctx))
+	return orZero(u).OrganizationID, orZero(u).Type == iam.UserTypeOwner, err
+}
+
+// policiesOf filters whole listings, because a filter of Scaleway may miss the groups of all users or applications.
+func (c *Cloud) policiesOf(ctx context.Context, organization, app, user string) ([]*iam.Policy, error) {
+	var groups []*iam.Group
+	var policies []*iam.Policy
+	err := api.All(ctx, func(ctx context.Context) (err error) {
+		groups, err = api.List(ctx, c.Caller, "groups of IAM", func(p api.Page) (*iam.ListGroupsResponse, error) {
+			return c.iam.ListGroups(&iam.ListGroupsRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size}, p.With)
+		}, func(r *iam.ListGroupsResponse) ([]*iam.Group, uint64) { return r.Groups, uint64(r.TotalCount) })
+		return err
+	}, func(ctx context.Context) (err error) {
+		policies, err = api.List(ctx, c.Caller, "policies of IAM", func(p api.Page) (*iam.ListPoliciesResponse, error) {
+			return c.iam.ListPolicies(&iam.ListPoliciesRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size}, p.With)
+		}, func(r *iam.ListPoliciesResponse) ([]*iam.Policy, uint64) { return r.Policies, uint64(r.TotalCount) })
+		return err
+	})
+	bearers := []string{app + user}
+	for _, g := range groups {
+		if app != "" && g.AllApplications || user != "" && g.AllUsers || slices.Contains(slices.Concat(g.ApplicationIDs, g.UserIDs), app+user) {
+			bearers = append(bearers, g.ID)
+		}
+	}
+	return slices.DeleteFunc(policies, func(p *iam.Policy) bool {
+		return !slices.Contains(bearers, orZero(p.ApplicationID)+orZero(p.UserID)+orZero(p.GroupID))
+	}), err
+}
+
+// RegisteredKeys are the project's SSH keys that are enabled, without comments. The API key may not read them.
+func (inv *Inventory) RegisteredKeys() (keys []string, known bool) {
+	for _, k := range inv.keys {
+		if !k.Disabled {
+			keys = append(keys, bareKey(k.PublicKey))
+		}
+	}
+	return keys, !inv.keysUnreadable
+}

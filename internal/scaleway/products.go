@@ -1,0 +1,137 @@
+package scaleway
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/scaleway/api"
+
+	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// Product is a product of Scaleway, by the name with which its permission sets begin.
+type Product string
+
+// Products that other packages name.
+const (
+	Instances       Product = "Instances"
+	BlockStorage    Product = "BlockStorage"
+	ElasticMetal    Product = "ElasticMetal"
+	ObjectStorage   Product = "ObjectStorage"
+	VPC             Product = "VPC"
+	PrivateNetworks Product = "PrivateNetworks"
+	DNS             Product = "DomainsDNS"
+)
+
+type productFacts struct {
+	kinds []blueprint.Kind
+	read  func(*Cloud, context.Context) error // one listing; nil if bastide works without, or object storage answers it
+}
+
+// byTags is a reading that lists only what has the estate's tags.
+func byTags[T any](list func(*Cloud, context.Context, []string) ([]T, error)) func(*Cloud, context.Context) error {
+	return func(c *Cloud, ctx context.Context) error { return errOf(list(c, ctx, c.markTags())) }
+}
+
+var products = map[Product]productFacts{
+	VPC:             {[]blueprint.Kind{blueprint.KindVPC}, byTags((*Cloud).listVPCs)},
+	PrivateNetworks: {[]blueprint.Kind{blueprint.KindPrivateNetwork}, byTags((*Cloud).listNetworks)},
+	"SSHKeys":       {[]blueprint.Kind{blueprint.KindSSHKey}, nil},
+	"VPCGateway":    {[]blueprint.Kind{blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork}, byTags((*Cloud).listGateways)},
+	"IPAM": {[]blueprint.Kind{blueprint.KindAddress},
+		func(c *Cloud, ctx context.Context) error { return errOf(c.listAddresses(ctx, nil, c.markTags())) }},
+	Instances: {[]blueprint.Kind{blueprint.KindPublicIP, blueprint.KindSecurityGroup, blueprint.KindSecurityRules, blueprint.KindPlacementGroup,
+		blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindPower}, byTags((*Cloud).listServers)},
+	BlockStorage:  {[]blueprint.Kind{blueprint.KindSnapshot, blueprint.KindVolume}, byTags((*Cloud).listVolumes)},
+	ObjectStorage: {[]blueprint.Kind{blueprint.KindImageObject, blueprint.KindBucket}, nil},
+	ElasticMetal:  {[]blueprint.Kind{blueprint.KindMetalServer, blueprint.KindMetalDisk}, byTags((*Cloud).listMetal)},
+	"LoadBalancers": {[]blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend,
+		blueprint.KindEdgeIP}, byTags((*Cloud).listBalancers)},
+	"RelationalDatabases": {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase, blueprint.KindPostgresUser},
+		byTags((*Cloud).listPostgres)},
+	"SecretManager": {[]blueprint.Kind{blueprint.KindPostgresSecret, blueprint.KindSecret},
+		func(c *Cloud, ctx context.Context) error {
+			return errOf(c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()}))
+		}},
+	"ContainerRegistry": {[]blueprint.Kind{blueprint.KindRegistry},
+		func(c *Cloud, ctx context.Context) error { return errOf(c.listNamespaces(ctx)) }},
+	DNS: {[]blueprint.Kind{blueprint.KindDNSRecord}, func(c *Cloud, ctx context.Context) error { return errOf(c.listZones(ctx)) }},
+}
+
+// ProductOf is the product that a step changes; empty for a step in the cluster.
+func ProductOf(s blueprint.Step, onMetal bool) Product {
+	if onMetal && (s.Kind == blueprint.KindPrivateNIC || s.Kind == blueprint.KindPower) {
+		return ElasticMetal
+	}
+	for p, f := range products {
+		if slices.Contains(f.kinds, s.Kind) {
+			return p
+		}
+	}
+	return ""
+}
+
+// ProductOfSet is the product of a permission set; empty if bastide does not use it.
+func ProductOfSet(set string) (longest Product) {
+	for p := range products {
+		if strings.HasPrefix(set, string(p)) && len(p) > len(longest) {
+			longest = p
+		}
+	}
+	return longest
+}
+
+// FullAccess is the permission set that allows every change of the product.
+func (p Product) FullAccess() string { return string(p) + "FullAccess" }
+
+// What a reading says about a key.
+var (
+	ErrKeyRejected = errors.New("the key does not exist, or has expired")
+	ErrKeyDenied   = errors.New("the key lacks the permission")
+)
+
+// Try makes one reading of a product. Only an answer that names the reason gives ErrKeyDenied: under load, some
+// products answer 403 to everybody.
+func (c *Cloud) Try(ctx context.Context, p Product) error {
+	read := products[p].read
+	if read == nil {
+		return nil
+	}
+	err := read(c, ctx)
+	switch {
+	case errors.As(err, new(*scw.DeniedAuthenticationError)), api.StatusOf(err) == http.StatusUnauthorized:
+		return ErrKeyRejected
+	case errors.As(err, new(*scw.PermissionsDeniedError)):
+		return ErrKeyDenied
+	}
+	return err
+}
+
+// As is the estate's cloud for another API key, which only reads. A key of the wrong form gives ErrKeyRejected.
+func As(ctx context.Context, o api.Options, key Key) (*Cloud, error) {
+	lookup := o.LookupEnv
+	if lookup == nil {
+		lookup = os.LookupEnv
+	}
+	o.Decorators = append(slices.Clone(o.Decorators), api.ReadOnly())
+	o.LookupEnv = func(name string) (string, bool) {
+		switch name {
+		case "SCW_ACCESS_KEY":
+			return key.Access.Reveal(), true
+		case "SCW_SECRET_KEY":
+			return key.Secret.Reveal(), true
+		}
+		return lookup(name)
+	}
+	c, _, err := New(ctx, o)
+	if err != nil { // all other settings have worked for the user's own key; the message would show this one
+		return nil, ErrKeyRejected
+	}
+	return c, nil
+}
