@@ -73,6 +73,10 @@ func (k *Kubernetes) find(ctx context.Context, version string) (string, error) {
 			return dir, nil
 		}
 	}
+	if dir, played := filepath.Join(cache, "bin"), program.Played(version); k.Offline && played != version && runs(ctx, dir, played) == nil {
+		k.Notice("Kubernetes " + played + " stands in for " + version + "; without --offline, bastide downloads the real programs")
+		return dir, nil
+	}
 	return own, k.fill(ctx, own, version)
 }
 

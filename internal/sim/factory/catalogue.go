@@ -39,8 +39,14 @@ func findVersion(s string) (version string, malformed, known bool) {
 		return "", true, false
 	}
 	version = "v" + m[1]
-	return version, false, slices.Contains(versions(), version)
+	minor, patch := 0, 0
+	_, _ = fmt.Sscanf(version, "v1.%d.%d", &minor, &patch) // another major version leaves zeros
+	return version, false, newest[0].minor <= minor && minor <= newest[len(newest)-1].minor && patch < mostPatches
 }
+
+// mostPatches is more patch releases than any minor version has had. The Factory gets new ones after this program
+// is released, so it serves more than it lists.
+const mostPatches = 30
 
 // extension is an official extension in the Factory's list.
 type extension struct {

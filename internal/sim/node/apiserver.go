@@ -8,12 +8,15 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/siderolabs/crypto/x509"
 	k8sres "github.com/siderolabs/talos/pkg/machinery/resources/k8s"
+
+	"bastide/internal/sim/program"
 )
 
 // apiserver runs the real kube-apiserver of a control plane node, once the node's etcd
@@ -64,7 +67,7 @@ func (a *apiserver) once(ctx context.Context, version string, restarts int) erro
 	}
 	defer end()
 	flags := n.podFlags(k8sres.APIServerID)
-	env := []string{"KUBERNETES_VERSION=" + imageTag(n.podImage(k8sres.APIServerID))}
+	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID)))}
 	for k, v := range n.config().K8sAPIServerConfig().Env() {
 		env = append(env, k+"="+v)
 	}
@@ -85,8 +88,12 @@ func (n *node) launchPod(ctx context.Context, name string, flags, env []string) 
 	if err != nil {
 		return nil, err
 	}
+	older, err := emulation(ctx, dir, name, imageTag(n.podImage(name)))
+	if err != nil {
+		return nil, err
+	}
 	n.logOf(name).renew()
-	return n.launch(append([]string{filepath.Join(dir, name)}, flags...), env, n.logOf(name))
+	return n.launch(slices.Concat([]string{filepath.Join(dir, name)}, older, flags), env, n.logOf(name))
 }
 
 // flags renders the API server's flags as Talos does.

@@ -71,5 +71,9 @@ func authorizers(cfg config.Config) object {
 	if !has["Node"] {
 		list = append([]any{object{"type": "Node", "name": "node"}}, list...)
 	}
-	return object{"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AuthorizationConfiguration", "authorizers": list}
+	version := "apiserver.config.k8s.io/v1"
+	if kubernetesMinor(imageTag(cfg.K8sAPIServerConfig().Image())) < 32 {
+		version += "beta1"
+	}
+	return object{"apiVersion": version, "kind": "AuthorizationConfiguration", "authorizers": list}
 }

@@ -114,7 +114,7 @@ func (n *node) judge(ctx context.Context, raw []byte, maintenance bool) (config.
 	if !maintenance && cfg.RawV1Alpha1() == nil {
 		return nil, nil, status.Error(codes.InvalidArgument, "the applied machine configuration doesn't contain v1alpha1 config, did you mean to patch the machine config instead?")
 	}
-	warnings, err := cfg.Validate(cloudMode{})
+	warnings, err := validate(n.version(), cfg, cloudMode{})
 	if err != nil {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())
 	}

@@ -96,7 +96,7 @@ func (n *node) load(raw []byte) (config.Provider, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := cfg.Validate(cloudMode{}); err != nil {
+	if _, err := validate(n.version(), cfg, cloudMode{}); err != nil {
 		return nil, err
 	}
 	if _, err := cfg.RuntimeValidate(n.ctx, n.resources, cloudMode{}); err != nil {

@@ -22,7 +22,8 @@ func exists(ref string) bool {
 	if !slices.Contains(append([]string{"kubelet", "kube-proxy"}, staticPods...), programOf(ref)) {
 		return true
 	}
-	parts := strings.Split(strings.TrimPrefix(imageTag(ref), "v"), ".")
+	release, _, _ := strings.Cut(imageTag(ref), "-") // or one of its candidates
+	parts := strings.Split(strings.TrimPrefix(release, "v"), ".")
 	if len(parts) != 3 {
 		return false
 	}

@@ -106,7 +106,7 @@ func (n *node) judgeForInstaller(version string) error {
 	if n.disks.system().running.platform() == "metal" {
 		mode = metalMode{}
 	}
-	if _, err := cfg.Validate(mode); err != nil {
+	if _, err := validate(version, cfg, mode); err != nil {
 		return fmt.Errorf("machine configuration is invalid: %w", err)
 	}
 	return nil
