@@ -38,7 +38,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 		unread = cluster.Status
 	}
 	if unread == "" {
-		if err := l.observe(ctx, all, &out); err != nil {
+		if err := l.observe(ctx, all, live, &out); err != nil {
 			unread = err.Error()
 		}
 	}
@@ -57,7 +57,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 }
 
 // observe adds what is in the cluster. An error is about all add-ons; what concerns one is in out.
-func (l *Layer) observe(ctx context.Context, all []addOn, out *plan.Live) error {
+func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *plan.Live) error {
 	api, err := l.patient()
 	if err != nil {
 		return err
@@ -78,6 +78,12 @@ func (l *Layer) observe(ctx context.Context, all []addOn, out *plan.Live) error 
 				o.Owner = "Argo CD"
 			} else if a.name == estate.CiliumName {
 				l.judgeVersion(&o, seen)
+				closing, err := l.closing(ctx, api, a, live)
+				if err != nil {
+					out.Unreachable[o.Step] = err.Error()
+					continue
+				}
+				o.Detail = append(o.Detail, closing...)
 			}
 			out.Steps[o.Step] = o
 		}

@@ -116,7 +116,7 @@ func Check(e *estate.Estate, hostPolicies bool) (warnings []string, err error) {
 		}
 		warnings = append(warnings, what+": "+r.why)
 	}
-	return warnings, nil
+	return append(warnings, portWarnings(c)...), nil
 }
 
 // portOf reads a port; that of a missing value is 0.

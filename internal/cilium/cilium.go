@@ -40,6 +40,7 @@ func Settings(e *estate.Estate) []estate.Setting {
 	if slices.ContainsFunc(e.Pools, func(p estate.Pool) bool { return estate.IsMetal(p.Type) }) {
 		out = append(out, estate.Set(HostFirewall, true, "no security group filters what reaches servers of Elastic Metal"))
 	}
+	out = append(out, portSettings(e)...)
 	if e.Addons.Gateway.On() {
 		out = append(out, estate.Set("gatewayAPI.enabled", true, "addons.gateway is on"))
 	}

@@ -40,6 +40,13 @@ func Unconfigured(e *estate.Estate) Rule {
 	return r
 }
 
+// ToEverybody are the ports of a pool's nodes that the file opens to the internet.
+func ToEverybody(e *estate.Estate, pool string) []Rule {
+	return slices.DeleteFunc(Rules(e, pool, nil), func(r Rule) bool {
+		return r.Protocol == icmp || !slices.ContainsFunc(r.From, func(p netip.Prefix) bool { return p.Bits() == 0 })
+	})
+}
+
 // party is who comes in.
 type party int
 

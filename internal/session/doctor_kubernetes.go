@@ -2,13 +2,10 @@ package session
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/talos"
-	"bastide/internal/talos/config"
 )
 
 // clusterChecks are questions to a running cluster.
@@ -21,22 +18,19 @@ var clusterChecks = []struct {
 	{"full-etcd", (*talos.Cluster).FullEtcd},
 }
 
-// checkKubernetes answers them, and looks for Services on ports that the nodes' firewall drops. Without the secrets
+// checkKubernetes answers them, and checks the ports of Services and pods. Without the secrets
 // bundle or a working cluster it prints a notice and skips what it could not ask.
 func (s *Session) checkKubernetes(ctx context.Context, p *scaleway.Premises, g *blueprint.Graph) []scaleway.Check {
 	if p.Inventory == nil || !p.Inventory.HasServers() {
 		return nil
 	}
-	cluster, err := s.clusterOf(ctx, &Survey{Inventory: p.Inventory, Graph: g, Live: p.Inventory.Live(g)})
+	live := p.Inventory.Live(g)
+	cluster, err := s.clusterOf(ctx, &Survey{Inventory: p.Inventory, Graph: g, Live: live})
 	if err != nil {
 		s.config.Notice("could not check the cluster: " + err.Error())
 		return nil
 	}
-	var out []scaleway.Check
-	shut, err := cluster.ShutServices(ctx, p.Inventory.GatewayIP())
-	if err == nil {
-		out = append(out, s.shutServices(shut))
-	}
+	out, err := s.checkPorts(ctx, cluster, live, p.Inventory.GatewayIP())
 	for _, check := range clusterChecks {
 		found, failed := check.find(cluster, ctx)
 		if failed != nil {
@@ -53,23 +47,6 @@ func (s *Session) checkKubernetes(ctx context.Context, p *scaleway.Premises, g *
 		s.config.Notice("could not check everything in the cluster: " + err.Error())
 	}
 	return out
-}
-
-func (s *Session) shutServices(shut []talos.ShutService) scaleway.Check {
-	c := scaleway.Check{Name: "shut-node-ports"}
-	var names []string
-	for _, v := range shut {
-		names = append(names, fmt.Sprintf("%s (%s at %s)", v.Name, v.Type, strings.Join(v.Ports, ", ")))
-	}
-	if len(names) > 0 {
-		c.Findings = []scaleway.Finding{{
-			What: "Services in Kubernetes: " + strings.Join(names, ", "),
-			Why:  "the nodes' firewall drops all traffic to these ports",
-			Fix: "write this to nodeports.yaml next to estate.yaml, add it to talos.patches.all, and run bastide up ENV:\n" +
-				config.NodePortsPatch(s.Estate),
-		}}
-	}
-	return c
 }
 
 // clusterOf connects to the cluster that a survey found.

@@ -20,6 +20,7 @@ import (
 // facts are what the profiles need of Scaleway. A key that this run cannot read is left out.
 func (s *Session) facts(ctx context.Context, known plan.Known) (profile.Facts, error) {
 	f := profile.Facts{Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(s.Estate, known).Nodes}
+	f.Public = profile.PublicAddresses(s.Estate, known)
 	if o, ok := known.Get(blueprint.ID(blueprint.KindPrivateNetwork, s.Estate.Name)); ok {
 		f.Network = o.CloudID
 	}

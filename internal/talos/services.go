@@ -20,8 +20,8 @@ type ShutService struct {
 }
 
 // ShutServices lists the Services whose node ports no node's firewall opens. gateway is the
-// gateway's public address.
-func (c *Cluster) ShutServices(ctx context.Context, gateway netip.Addr) ([]ShutService, error) {
+// gateway's public address. If the firewall does not decide, all node ports count.
+func (c *Cluster) ShutServices(ctx context.Context, gateway netip.Addr, firewallDecides bool) ([]ShutService, error) {
 	addresses := c.at()
 	addresses.Gateway = gateway
 	configs, err := c.renderer.All(addresses)
@@ -41,7 +41,8 @@ func (c *Cluster) ShutServices(ctx context.Context, gateway netip.Addr) ([]ShutS
 	for _, item := range items {
 		s := ShutService{Name: item.Namespace + "/" + item.Name, Type: string(item.Spec.Type)}
 		for _, p := range item.Spec.Ports {
-			if protocol := strings.ToLower(string(p.Protocol)); p.NodePort != 0 && !config.Opened(configs, protocol, int(p.NodePort)) {
+			protocol := strings.ToLower(string(p.Protocol))
+			if opened := firewallDecides && config.Opened(configs, protocol, int(p.NodePort)); p.NodePort != 0 && !opened {
 				s.Ports = append(s.Ports, fmt.Sprintf("%d/%s", p.NodePort, protocol))
 			}
 		}

@@ -24,7 +24,7 @@ func TestHostPoliciesOfMetalPools(t *testing.T) {
 	e.Edge.Pools = []string{"edge"}
 	all, err := Objects(e, estate.HostFirewallName, Facts{Addresses: map[string]netip.Addr{"poc-cp-1": netip.MustParseAddr("203.0.113.1"),
 		"poc-edge-1": netip.MustParseAddr("203.0.113.9")}})
-	if err != nil || len(all) != 1 || all[0].GetName() != "bastide-edge" {
+	if err != nil || len(all) != 5 || all[0].GetName() != "bastide-edge" {
 		t.Fatalf("got %v", all)
 	}
 	if _, closes, _ := unstructured.NestedSlice(all[0].Object, "spec", "egress"); closes {

@@ -36,6 +36,7 @@ type Facts struct {
 	Network   string                // ID of the private network
 	Servers   []Server              // of the nodes
 	Addresses map[string]netip.Addr // by node
+	Public    map[string]netip.Addr // of the servers of Elastic Metal, by node
 	Keys      map[string]Key        // by the name of the profile that uses it
 	NoKeys    map[string]string     // why there is none, by the same name
 	// SnapshotKey is the public key that encrypts snapshots of etcd; empty without a secrets bundle.
@@ -86,6 +87,7 @@ func KeyOf(o *kube.Object) Key {
 type values struct {
 	Name, Project, Region, Zone, Network, Tag string
 	AccessKey, SecretKey, KeyDigest           string
+	Public                                    publicPorts
 	Replicas                                  int
 	Prefix                                    string // of load balancers
 	Servers                                   []Server
@@ -111,9 +113,6 @@ func schedule(every time.Duration) string {
 
 // Objects gives the objects of a profile, or nothing for one that has a chart.
 func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
-	if name == estate.HostFirewallName {
-		return hostPolicies(e, f.Addresses), nil
-	}
 	t := manifests.Lookup(name + ".yaml")
 	if t == nil {
 		return nil, nil
@@ -127,6 +126,10 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 		v.Admin = vault.Bcrypt(f.Derived(AdminPassword(e)))
 		v.Signature = f.Derived("signature of " + AdminPassword(e)).Reveal() // a new password ends all sessions
 		v.Redis = f.Derived("Argo CD's Redis").Reveal()
+	}
+	var own []*kube.Object
+	if name == estate.HostFirewallName {
+		own, v.Public = hostPolicies(e, f.Addresses), publicPortsOf(e, f.Public)
 	}
 	if e.Backup != nil {
 		v.Bucket, v.SnapshotKey, v.Schedule = e.BucketName(), f.SnapshotKey, schedule(e.Backup.Etcd.Period())
@@ -143,7 +146,8 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	if err := t.Execute(&text, v); err != nil {
 		return nil, err
 	}
-	return kube.Decode(text.Bytes())
+	objects, err := kube.Decode(text.Bytes())
+	return append(own, objects...), err
 }
 
 // ServerList is the ConfigMap in which the storage driver finds the server of each node.

@@ -24,6 +24,7 @@ func (r *Region) pageRoutes() {
 	r.mux.HandleFunc("GET /sim/host", func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, doc{"trouble": r.opts.Host.Trouble()})
 	})
+	r.mux.HandleFunc("GET /sim/ports", r.portsPage)
 	r.mux.HandleFunc("POST /sim/reset", func(w http.ResponseWriter, _ *http.Request) {
 		r.Reset()
 		w.WriteHeader(http.StatusNoContent)

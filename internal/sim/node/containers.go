@@ -47,6 +47,9 @@ func (k *kubelet) startContainers(ctx context.Context, c *kube.Client, p *core.P
 	if k.containers[p.UID] != nil {
 		return nil
 	}
+	if err := k.mapPorts(ctx, p); err != nil {
+		return err
+	}
 	life, end := context.WithCancel(k.node.ctx)
 	var start []func()
 	for i := range p.Spec.Containers {

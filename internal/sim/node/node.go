@@ -41,6 +41,7 @@ type node struct {
 	events    *eventLog
 	console   *console
 	services  *serviceTable
+	mapped    sync.Map // pods whose host ports portmap forwards, by UID
 
 	mu         sync.Mutex
 	active     config.Provider // what runs, nil before the first

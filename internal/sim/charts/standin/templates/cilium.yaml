@@ -34,7 +34,15 @@ subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ $.Release.Nam
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: cilium-config}
-data: {debug: {{ (.Values.debug).enabled | default false | quote }}}
+data:
+  debug: {{ (.Values.debug).enabled | default false | quote }}
+  kube-proxy-replacement: {{ .Values.kubeProxyReplacement | default false | quote }}
+  {{- with (.Values.nodePort).addresses }}
+  nodeport-addresses: {{ join "," . | quote }}
+  {{- end }}
+  {{- with (.Values.cni).chainingMode }}
+  cni-chaining-mode: {{ . }}
+  {{- end }}
 
 {{- if and $runs (ne (toString .Values.agent) "false") }}
 ---
