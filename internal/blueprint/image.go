@@ -72,8 +72,8 @@ func (b *builder) image() {
 	if !t.MakesImage() {
 		return
 	}
-	id := t.SchematicID()
 	for _, arch := range b.e.Arches() {
+		id := b.e.Disk(arch).SchematicID()
 		name := ImageFor(arch, t.Version, id)
 		object := b.g.add(Step{Kind: KindImageObject, Name: name, Spec: ImageObject{
 			Bucket: b.e.BucketName(), Key: ImageKey(name), Talos: t.Version, Schematic: id, Source: t.Image.Source, Arch: arch,

@@ -57,6 +57,11 @@ type Estate struct {
 	Types map[string]string `yaml:"-"`
 	// Extras are the names of the nodes that the autoscaler added. A session sets them, too.
 	Extras []string `yaml:"-"`
+	// PlainDisk says that the estate has a disk image with only the file's kernel arguments, which new nodes go on
+	// using. A session sets it, too.
+	PlainDisk bool `yaml:"-"`
+	// Registry is the host from which nodes pull installers; empty for the public Image Factory. A session sets it, too.
+	Registry string `yaml:"-"`
 	// FlannelAddons is what Addons means for a cluster that runs flannel; nil if the file decides that itself.
 	FlannelAddons *Addons `yaml:"-"`
 }

@@ -106,11 +106,10 @@ func (i *Layer) make(ctx context.Context, step blueprint.Step, want blueprint.Im
 		if err != nil {
 			return nil, err
 		}
-		if err := f.Register(ctx, i.Estate.Talos); err != nil {
+		talos := i.Estate.Disk(want.Arch)
+		if err := register(ctx, f, i.Estate.Talos, talos); err != nil {
 			return nil, err
 		}
-		talos := i.Estate.Talos
-		talos.Arch = want.Arch
 		from = f.Image(talos)
 	}
 	name := fetch.Shown(from)

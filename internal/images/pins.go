@@ -51,7 +51,7 @@ func Pin(e *estate.Estate, inv *scaleway.Inventory, objects []store.StoredImage)
 	out := &List{}
 	for _, arch := range e.Arches() {
 		if e.Talos.MakesImage() {
-			name := blueprint.ImageFor(arch, e.Talos.Version, e.Talos.SchematicID())
+			name := blueprint.ImageFor(arch, e.Talos.Version, e.Disk(arch).SchematicID())
 			out.wanted = append(out.wanted, wanted{blueprint.ID(blueprint.KindSnapshot, name+"-"+e.Name), blueprint.ID(blueprint.KindImageObject, name),
 				blueprint.ImageKey(name)})
 		}

@@ -173,7 +173,7 @@ func (g *gallery) files() (out []string) {
 }
 
 const (
-	gvisorImage    = "talos-v1.13.5-d9ff89777e24"
+	gvisorImage    = "talos-v1.13.5-a6db52916eb3"
 	gvisorSnapshot = gvisorImage + "-staging"
 )
 
@@ -200,8 +200,8 @@ func same(t *testing.T, what string, have []string, want ...string) {
 func (g *gallery) fetched(form string) string {
 	g.t.Helper()
 	s := g.open()
-	id := s.Estate.Talos.SchematicID()
-	res, err := http.Post(g.vars["BASTIDE_FACTORY_URL"]+"/schematics", "application/yaml", bytes.NewReader(s.Estate.Talos.Schematic()))
+	id := s.Estate.Disk("").SchematicID()
+	res, err := http.Post(g.vars["BASTIDE_FACTORY_URL"]+"/schematics", "application/yaml", bytes.NewReader(s.Estate.Disk("").Schematic()))
 	if err != nil {
 		g.t.Fatal(err)
 	}

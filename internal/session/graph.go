@@ -22,6 +22,7 @@ func (s *Session) graph(inv *scaleway.Inventory) (*blueprint.Graph, error) {
 		booked = inv.Booked()
 		s.Estate.Placed, s.Estate.Types = inv.Placed(s.config.Replace), inv.Types(s.config.Replace)
 		s.Estate.Extras = s.extras(inv)
+		s.Estate.PlainDisk, s.Estate.Registry = inv.PlainDisk(s.Estate.Talos), s.installerRegistry()
 		s.Estate.Leaving = inv.Leaving(s.Estate)
 		if err := s.checkProcessors(); err != nil {
 			return nil, err

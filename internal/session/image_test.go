@@ -182,16 +182,16 @@ func TestFieldReport43AnEstatePrunesItsOwnImagesOnly(t *testing.T) {
 	g.prune()
 	other.prune()
 	same(t, "snapshots of staging", g.snapshots(), gvisorSnapshot+" available")
-	same(t, "snapshots of production", other.snapshots(), "talos-v1.13.4-d9ff89777e24-production available")
+	same(t, "snapshots of production", other.snapshots(), "talos-v1.13.4-a6db52916eb3-production available")
 
 	g.file("extensions: [siderolabs/gvisor], ", "")
 	g.mustBuild("")
-	same(t, "snapshots after the second build", g.snapshots(), gvisorSnapshot+" available", "talos-v1.13.5-376567988ad3-staging available")
+	same(t, "snapshots after the second build", g.snapshots(), gvisorSnapshot+" available", "talos-v1.13.5-5c40aeb3a630-staging available")
 	g.prune()
-	same(t, "after a prune", g.snapshots(), "talos-v1.13.5-376567988ad3-staging available")
-	same(t, "files after a prune", g.files(), "images/talos-v1.13.5-376567988ad3.qcow2")
-	same(t, "snapshots of production", other.snapshots(), "talos-v1.13.4-d9ff89777e24-production available")
-	same(t, "files of production", other.files(), "images/talos-v1.13.4-d9ff89777e24.qcow2")
+	same(t, "after a prune", g.snapshots(), "talos-v1.13.5-5c40aeb3a630-staging available")
+	same(t, "files after a prune", g.files(), "images/talos-v1.13.5-5c40aeb3a630.qcow2")
+	same(t, "snapshots of production", other.snapshots(), "talos-v1.13.4-a6db52916eb3-production available")
+	same(t, "files of production", other.files(), "images/talos-v1.13.4-a6db52916eb3.qcow2")
 }
 
 // After an upload was cut, nothing is imported, and the next run completes it.

@@ -132,6 +132,7 @@ func (s *Session) Images(ctx context.Context) (*images.List, error) {
 	if err := cmp.Or(cloudErr, storeErr); err != nil {
 		return nil, err
 	}
+	s.Estate.PlainDisk = inv.PlainDisk(s.Estate.Talos)
 	out := images.Pin(s.Estate, inv, objects)
 	var nodes []talos.Running
 	notAsked := ""

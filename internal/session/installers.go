@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"bastide/internal/estate"
+	"bastide/internal/factory"
 	"bastide/internal/talos/config"
 )
 
@@ -24,4 +25,14 @@ func (s *Session) registerMetal(ctx context.Context) error {
 	}
 	s.image.Register(ctx, all...)
 	return nil
+}
+
+// installerRegistry is the host of another Image Factory, if nodes can pull from it. Commands that ask the Factory
+// report a wrong address.
+func (s *Session) installerRegistry() string {
+	f, err := factory.New(s.image.Factory)
+	if err != nil {
+		return ""
+	}
+	return f.Registry()
 }

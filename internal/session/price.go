@@ -54,7 +54,7 @@ func (s *Session) askImageSize(ctx context.Context, q *quote) {
 	if err != nil || !s.Estate.Talos.MakesImage() {
 		return
 	}
-	q.key = blueprint.ImageKey(blueprint.ImageName(s.Estate.Talos.Version, s.Estate.Talos.SchematicID()))
+	q.key = blueprint.ImageKey(blueprint.ImageName(s.Estate.Talos.Version, s.Estate.Disk("").SchematicID()))
 	q.file = make(chan int64, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, forCatalogue)

@@ -1,6 +1,10 @@
 package config
 
-import "bastide/internal/estate"
+import (
+	"cmp"
+
+	"bastide/internal/estate"
+)
 
 // Installer is the installer with the file's extensions and kernel arguments, which every configuration names.
 func Installer(t estate.Talos) string { return installerAt(publicFactory, t) }
@@ -24,5 +28,5 @@ func ImageFor(e *estate.Estate, n estate.Node) (t estate.Talos, err error) {
 func InstallerFor(e *estate.Estate, n estate.Node, version string) (string, error) {
 	t, err := ImageFor(e, n)
 	t.Version = version
-	return installerAt(publicFactory, t), err
+	return installerAt(cmp.Or(e.Registry, publicFactory), t), err
 }
