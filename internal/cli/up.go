@@ -25,7 +25,8 @@ import (
 func (a *app) upCommand() *cobra.Command {
 	var yes, verbose, empty bool
 	var drain, try, ttl time.Duration
-	var reinstall []string
+	var reinstall, erase []string
+	var position int
 	var approved string
 	cmd := env(&cobra.Command{
 		Use:   "up ENV",
@@ -48,7 +49,10 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 			if cmd.Flags().Changed("approved") && approved == "" {
 				return outcome.Refuse("nothing was done", "--approved is empty", "give it the ID from `bastide plan ENV --output markdown`")
 			}
-			c := session.Config{Writes: true, Drain: drain, Try: try, Reinstall: reinstall, TTL: ttl, Patience: 3 * time.Minute} // an earlier run may have left nodes booting
+			if cmd.Flags().Changed("disk-position") && (position < 1 || len(reinstall) == 0) {
+				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall", "write for example --reinstall NODE --disk-position 2")
+			}
+			c := session.Config{Writes: true, Drain: drain, Try: try, Reinstall: reinstall, DiskPosition: position, EraseDisks: erase, TTL: ttl, Patience: 3 * time.Minute} // an earlier run may have left nodes booting
 			r := &upOperation{app: a, title: "up", yes: yes || approved != "", empty: empty, approved: approved}
 			return a.with(c, func(ctx context.Context, s *session.Session) error { return r.run(ctx, s, verbose) })(cmd, args)
 		},
@@ -61,6 +65,8 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 	cmd.Flags().DurationVar(&ttl, "ttl", 0, "create a throw-away estate, which destroy --expired deletes after this time")
 	cmd.Flags().BoolVar(&empty, "new-cluster", false, "begin an empty cluster although there are snapshots of an earlier one")
 	cmd.Flags().StringSliceVar(&reinstall, "reinstall", nil, "node on Elastic Metal whose disk is written again, with the loss of all its data")
+	cmd.Flags().IntVar(&position, "disk-position", 0, "with --reinstall: write Talos to this disk, counted from 1 in the order of the ports")
+	cmd.Flags().StringSliceVar(&erase, "erase-disk", nil, "serial number of a disk of Elastic Metal whose data may be erased when Talos is written")
 	completesFrom(cmd, "reinstall", nodeNames)
 	return cmd
 }

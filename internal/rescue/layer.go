@@ -46,16 +46,13 @@ type Layer struct {
 	LookupEnv func(string) (string, bool)
 	Step      func(step, text string)                   // gets the progress of a step
 	Reading   func(step string) func(read, total int64) // gets the bytes that a step has moved
-	Again     func(node string) bool                    // sets Wish.Again for a node
 	Wish      Wish
 	Limits    Limits
 }
 
 // Apply writes Talos to a server's disk, unless it is there, and boots it.
 func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-	own := *l
-	own.Wish.Again = l.Wish.Again || l.Again != nil && l.Again(a.Step.Node)
-	w := &writing{Layer: &own, step: a.Step, want: a.Step.Spec.(blueprint.MetalDisk)}
+	w := &writing{Layer: l, step: a.Step, want: a.Step.Spec.(blueprint.MetalDisk)}
 	if err := w.apply(ctx, known); err != nil {
 		var told *outcome.Error
 		if errors.As(err, &told) || errors.Is(err, context.Canceled) {

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -30,8 +31,7 @@ func (s *Session) disks() run.Executor {
 				return nil, err
 			}
 			return s.sshKeys.Signers()
-		},
-		Again: func(node string) bool { return slices.Contains(s.config.Reinstall, node) }}
+		}}
 	return run.Func(func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		if err := s.cloud.LetIn(ctx, known); err != nil {
 			return plan.Observed{}, err
@@ -41,6 +41,10 @@ func (s *Session) disks() run.Executor {
 		there.Talos = func() (estate.Talos, error) {
 			nodes := s.Estate.Nodes()
 			return config.ImageFor(s.Estate, nodes[slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })])
+		}
+		there.Wish.Erase = s.config.EraseDisks
+		if slices.Contains(s.config.Reinstall, a.Step.Node) {
+			there.Wish.Again, there.Wish.Position = true, s.config.DiskPosition
 		}
 		return there.Apply(ctx, a, known)
 	})
@@ -60,6 +64,12 @@ func (s *Session) Flags() string {
 	out := ""
 	if len(s.config.Reinstall) > 0 {
 		out += " --reinstall " + shell.Word(strings.Join(s.config.Reinstall, ","))
+	}
+	if len(s.config.Reinstall) > 0 && s.config.DiskPosition > 0 {
+		out += " --disk-position " + strconv.Itoa(s.config.DiskPosition)
+	}
+	if len(s.config.EraseDisks) > 0 {
+		out += " --erase-disk " + shell.Word(strings.Join(s.config.EraseDisks, ","))
 	}
 	if len(s.config.SkipChecks) > 0 {
 		out += " --skip-check " + shell.Word(strings.Join(s.config.SkipChecks, ","))

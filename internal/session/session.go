@@ -46,6 +46,10 @@ type Config struct {
 	Try time.Duration
 	// Reinstall names nodes on Elastic Metal whose disks are written again.
 	Reinstall []string
+	// DiskPosition is the disk that these nodes get Talos on; 0 for the one that has it.
+	DiskPosition int
+	// EraseDisks are IDs of disks of Elastic Metal whose data may go.
+	EraseDisks []string
 	// TTL is for how long a throw-away estate exists; 0 for all others.
 	TTL time.Duration
 	// Replace names nodes that are removed and created again.

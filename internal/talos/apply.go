@@ -60,6 +60,9 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 	}
 	m := &machineStep{c: c, node: n, config: config, lane: a.Lane}
 	limit := c.limits.Node
+	if n.Metal != nil {
+		m.disk, limit = diskOf(known, n), metalIsSlower*limit
+	}
 	if _, left := c.left.Load(n.Name); left && a.Op == plan.Wait {
 		m.left, limit = true, c.limits.Trial // it runs, so it answers soon or never
 	}
@@ -80,8 +83,9 @@ type machineStep struct {
 	c      *Cluster
 	node   estate.Node
 	config config.Rendered
-	lane   plan.Lane // in which it is
-	left   bool      // it was configured, and outside the private network since then
+	lane   plan.Lane          // in which it is
+	disk   blueprint.DiskNote // on Elastic Metal
+	left   bool               // it was configured, and outside the private network since then
 
 	again   time.Time // before which the configuration is not sent once more
 	last    string    // what was last seen
@@ -244,15 +248,15 @@ func (m *machineStep) expired(after time.Duration) error {
 	}
 	if m.last == string(Refusing)+" (connection refused)" || m.last == "" {
 		do = "check that it boots the Talos image and has its default route, then run `bastide up` again"
-		if m.node.Metal != nil {
-			do = "if its disk has something else than Talos, " + m.writeAgain()
-		}
 	}
 	if replace := m.c.lockedDisk(m.node); replace != "" {
 		do += "; " + replace
 	}
 	if m.c.estate.Public() && strings.HasPrefix(m.last, string(Unreachable)) {
 		do = "make sure that admin.cidrs has your public address, then run `bastide up` again"
+	}
+	if m.node.Metal != nil && (m.last == "" || strings.HasPrefix(m.last, string(Refusing)) || strings.HasPrefix(m.last, string(Unreachable))) {
+		do = m.silentMetal()
 	}
 	return outcome.Fail(fmt.Sprintf("%s was not configured within %s", m.node.Name, after), last, do)
 }

@@ -1,11 +1,34 @@
 package talos
 
 import (
+	"fmt"
+
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 	"bastide/internal/shell"
 )
+
+// metalIsSlower multiplies the time for a boot. Firmware takes 5 minutes on most servers, and 20 on some.
+const metalIsSlower = 2
+
+// diskOf is what the tags say of a node's disk.
+func diskOf(known plan.Known, n estate.Node) blueprint.DiskNote {
+	seen, _ := known.Get(blueprint.ID(blueprint.KindMetalDisk, n.Name))
+	spec, _ := seen.Spec.(blueprint.MetalDisk)
+	return spec.Note
+}
+
+// silentMetal is what to do about a server of Elastic Metal whose Talos does not answer. No API says which disk
+// its firmware boots.
+func (m *machineStep) silentMetal() string {
+	const reach = "make sure that admin.cidrs has your public address, then run `bastide up` again; "
+	if m.disk.Of == 1 {
+		return reach + "if its disk has something else than Talos, " + m.writeAgain()
+	}
+	next := m.disk.Position%max(m.disk.Of, 1) + 1 // the first, if the tags have no position
+	return fmt.Sprintf("%sif Talos has never answered, the firmware may boot another disk, so %s --disk-position %d", reach, m.writeAgain(), next)
+}
 
 // outside says whether a node on Elastic Metal is out of the private network. Scaleway may have given it another
 // VLAN when it joins again, and the node knows only the first one.
