@@ -112,8 +112,8 @@ soak: ## the long tier; PARTS="torture disasters" or RUN=TestScenes/rolling choo
 	@tools/needs.sh soak
 	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real races fuzz,$(PARTS)),$(PARTS))
 
-tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw and talosctl
-	@tools/build.sh talosctl "$(TOOLS)"
+tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, talosctl and the installers of Talos
+	@tools/build.sh talosctl installer installer-1.14 "$(TOOLS)"
 
 nodes: ## programs of real Talos nodes: Talos itself, etcd, Kubernetes, containerd
 	@tools/build.sh $(KUBERNETES) $(NODE) "$(TOOLS)"

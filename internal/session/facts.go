@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/blueprint"
@@ -63,28 +61,6 @@ func (s *Session) facts(ctx context.Context, known plan.Known) (profile.Facts, e
 }
 
 func forProgram(k scaleway.Key) profile.Key { return profile.Key{Access: k.Access, Secret: k.Secret} }
-
-// hasKeys refuses a plan for add-ons whose API keys are missing. read says whether this run has to
-// be able to read them.
-func (s *Session) hasKeys(ctx context.Context, p plan.Plan, read bool) error {
-	keys := s.Estate.KeySecrets()
-	for _, program := range slices.Sorted(maps.Keys(keys)) {
-		id, name := blueprint.ID(blueprint.KindAddOn, program), keys[program]
-		if !slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Step.ID == id && a.Op != plan.Keep }) {
-			continue
-		}
-		var err error
-		if read {
-			_, err = s.cloud.Key(ctx, program, name)
-		} else {
-			err = s.cloud.HasKey(ctx, program, name)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // derived is a password from the secrets bundle, which no output shows from now on.
 func (s *Session) derived(purpose string) vault.Secret {

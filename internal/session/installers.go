@@ -8,10 +8,10 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// registerMetal makes the Image Factory know the images to which an upgrade brings the nodes. They have what
+// registerInstallers makes the Image Factory know the images to which an upgrade brings the nodes. They have what
 // the hardware needs, and on Elastic Metal the present admin.cidrs. Before Talos 1.13, up prepares an upgrade
 // with talosctl.
-func (s *Session) registerMetal(ctx context.Context) error {
+func (s *Session) registerInstallers(ctx context.Context) error {
 	if !s.config.Upgrade && config.Upgrades(s.Estate.Talos.Version) {
 		return nil
 	}

@@ -41,7 +41,7 @@ func (s *Session) Begin(ctx context.Context, v *Survey, p plan.Plan, report func
 	if s.question(v, p) == images.WhetherRefused {
 		s.image.Register(ctx) // not earlier: it changes something at the Factory, so it needs a yes and the lock
 	}
-	if err := s.registerMetal(ctx); err != nil {
+	if err := s.registerInstallers(ctx); err != nil {
 		return err
 	}
 	if err := s.secure(ctx, p); err != nil {
