@@ -21,7 +21,7 @@ func pair(t *testing.T) *real {
 	p, _ := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
 		return bytes.Replace(text, []byte("count: 3"), []byte("count: 1"), 1)
 	}), "real")
-	r := &real{p, t}
+	r := &real{p, t, 2}
 	r.bastide(0, "up", p.Stage.Env, "--yes")
 	r.kubectl("create", "deployment", "web", "--image=registry.k8s.io/pause:3.10.1")
 	r.works()
@@ -117,7 +117,7 @@ func TestNewFormOnRealNodes(t *testing.T) {
 		}
 	}
 	for _, node := range []string{"life-cp-1", "life-worker-1"} {
-		r.bastide(0, "node", "reboot", r.Stage.Env, node, "--yes")
+		r.powerLoss(node) // Talos refuses a reboot in a container
 	}
 	r.says(r.bastide(0, "plan", r.Stage.Env, "--exit-code"), "life-cp-1, life-worker-1 has the form of Talos 1.13")
 	r.kubectl("create", "secret", "generic", "kept", "--from-literal=word=yes")

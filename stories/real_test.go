@@ -32,10 +32,11 @@ func needRealNodes(t *testing.T) {
 	}
 }
 
-// real is an estate of real nodes: three control plane nodes and a worker.
+// real is an estate of real nodes.
 type real struct {
 	*rehearsal.Play
-	t *testing.T
+	t     *testing.T
+	nodes int
 }
 
 // trials happen to it in random order. Afterwards everything works again. CI runs one of
@@ -58,7 +59,7 @@ var trials = []struct {
 func TestLifeOnRealNodes(t *testing.T) {
 	needRealNodes(t)
 	p, e := performWith(t, "testdata/life", "real")
-	r := &real{p, t}
+	r := &real{p, t, 4}
 	r.bastide(0, "up", p.Stage.Env, "--yes")
 	r.bastide(0, "plan", p.Stage.Env, "--exit-code")
 	r.kubectl("create", "deployment", "web", "--image=registry.k8s.io/pause:3.10.1")
@@ -131,8 +132,8 @@ func (r *real) boots() map[string]string {
 			out[node] = id
 		}
 	}
-	if len(out) != 4 {
-		r.t.Fatalf("Kubernetes knows the boots %v, want those of 4 nodes", out)
+	if len(out) != r.nodes {
+		r.t.Fatalf("Kubernetes knows the boots %v, want those of %d nodes", out, r.nodes)
 	}
 	return out
 }
