@@ -71,7 +71,7 @@ func (a *app) destroy(ctx context.Context, s *session.Session, r destroyFlags) e
 		}
 		if !past(at) {
 			a.ui.Verdict(ui.Verdict{Passed: true, Sentence: staysUntil(name, at)})
-			return nil
+			return a.sweepProbe(ctx, s, r)
 		}
 	}
 	var d session.Teardown
@@ -94,6 +94,9 @@ func (a *app) destroy(ctx context.Context, s *session.Session, r destroyFlags) e
 		a.ui.Table(leftTable(name, left))
 	} else if d.After != nil {
 		a.ui.Table(inventoryTable(name, d.After))
+	}
+	if err == nil {
+		err = a.sweepProbe(ctx, s, r)
 	}
 	if err != nil {
 		return err

@@ -176,7 +176,7 @@ Exit codes:
 	group(root, "start", "Write and rehearse an environment",
 		a.initCommand(), a.validateCommand(), a.schemaCommand(), a.renderCommand(), a.rehearseCommand(), a.simCommand())
 	group(root, "create", "Create and delete",
-		a.iamCommand(), a.costCommand(), a.planCommand(), a.upCommand(), a.destroyCommand())
+		a.iamCommand(), a.probeCommand(), a.costCommand(), a.planCommand(), a.upCommand(), a.destroyCommand())
 	group(root, "access", "Reach the cluster",
 		a.doorCommand(),
 		a.credentialCommand("kubeconfig", "kubectl", (*session.Session).Kubeconfig),

@@ -58,6 +58,7 @@ type Cloud struct {
 	domains   *domain.API
 	objects   *objects.Storage // nil where nothing says where it is
 	learnt    func(secrets ...string)
+	also      []string         // see Also
 	assumed   map[string]Match // by ID; see Assuming
 }
 
@@ -117,7 +118,7 @@ func (c *Cloud) ours(tags []string, step blueprint.Step) bool {
 }
 
 func (c *Cloud) tags(s blueprint.Step) []string {
-	return append(blueprint.Tags(c.estate.Name, s), deadline(c.estate, s.ID)...)
+	return slices.Concat(blueprint.Tags(c.estate.Name, s), deadline(c.estate, s.ID), c.also)
 }
 
 // stepTag filters a listing on the server. The answer is checked again here:

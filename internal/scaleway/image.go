@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -136,6 +137,9 @@ func (c *Cloud) applySnapshot(ctx context.Context, j job, want blueprint.Snapsho
 	return j.done(s.ID, string(s.Zone), string(s.Status), have), nil
 }
 
+// ErrImport means that Scaleway could not create a disk from an image file.
+var ErrImport = errors.New("the import failed")
+
 // failedImport says what becomes of an import that ended in error.
 func failedImport(s *block.Snapshot, err error) error {
 	if s == nil || s.Status != block.SnapshotStatusError {
@@ -144,7 +148,7 @@ func failedImport(s *block.Snapshot, err error) error {
 	return outcome.Fail(fmt.Sprintf("the import of the snapshot %s (%s) failed", s.Name, s.ID),
 		"Scaleway does not say why it could not create a disk from the object",
 		"run the command again: it deletes this snapshot and imports the object again; "+
-			"if that fails too, delete the object with an S3 client, so that bastide builds it again").Because(err)
+			"if that fails too, delete the object with an S3 client, so that bastide builds it again").Because(errors.Join(err, ErrImport))
 }
 
 func (c *Cloud) readSnapshot(id string) func(context.Context) (*block.Snapshot, error) {
@@ -187,7 +191,7 @@ func (c *Cloud) importImage(ctx context.Context, j job, want blueprint.Snapshot,
 		return nil, fmt.Errorf("%s does not exist yet", want.Object)
 	}
 	return c.blocks.ImportSnapshotFromObjectStorage(&block.ImportSnapshotFromObjectStorageRequest{Zone: c.Zone, ProjectID: c.Project,
-		Bucket: file.Bucket, Key: file.Key, Name: want.Name, Tags: blueprint.ImageTags(c.estate.Name, j.step, file.Arch, digest)}, scw.WithContext(ctx))
+		Bucket: file.Bucket, Key: file.Key, Name: want.Name, Tags: append(blueprint.ImageTags(c.estate.Name, j.step, file.Arch, digest), c.also...)}, scw.WithContext(ctx))
 }
 
 // removeImage waits for an import that still runs: until it ends it cannot be

@@ -86,7 +86,7 @@ func (r *reader) networks() {
 			r.inv.Importing = true
 		}
 		r.claim(v.Tags, v.CreatedAt, Item{Name: v.Name, CloudID: v.ID, Settled: true, Spec: r.refs.networkSpec(v)})
-		if other := tagged(v.Tags, blueprint.TagEstate); other != "" && !r.marked(v.Tags) {
+		if other := tagged(v.Tags, blueprint.TagEstate); other != "" && !r.marked(v.Tags) && tagged(v.Tags, TagProbe) == "" {
 			r.inv.Others = append(r.inv.Others, other)
 		}
 	}

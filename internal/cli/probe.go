@@ -1,0 +1,152 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/price"
+	"bastide/internal/probe"
+	"bastide/internal/run"
+	"bastide/internal/session"
+	"bastide/internal/shell"
+	"bastide/internal/ui"
+)
+
+func (a *app) probeCommand() *cobra.Command {
+	var paid []string
+	var yes bool
+	cmd := env(&cobra.Command{
+		Use:   "probe ENV",
+		Short: "Test on your account what bastide believes of Scaleway and no rehearsal can show",
+		Long: `Test on your account what bastide believes of Scaleway and no rehearsal can show.
+For each belief, probe prints the answer and what that means for the file. The result
+has no secret and no ID of your account, so you can paste it into a bug report.
+
+The free experiments always run. --paid adds sets that buy small servers for some
+minutes: probe shows their price and asks first. It does not test what needs a
+cluster, such as volumes of pods.
+
+probe changes nothing that the estate has. Its resources have tags of their own and
+a deadline. It deletes them at its end, also after a failure or Ctrl-C. After a kill,
+the next probe or destroy does.
+
+Exit codes: 0 unless the file relies on a belief that is wrong or a resource may be
+left, then 1. An unknown answer does not change the exit code.`,
+		Example: "  bastide probe envs/staging\n  bastide probe envs/staging --paid instance,private",
+		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s *session.Session) error {
+			sets, err := probe.ParseSets(paid)
+			if err != nil {
+				return err
+			}
+			return a.probe(ctx, s, sets, yes)
+		}),
+	})
+	names := []string{probe.All}
+	for _, set := range probe.Paid {
+		names = append(names, string(set))
+	}
+	cmd.Flags().StringSliceVar(&paid, "paid", nil, "sets of experiments that cost money: "+strings.Join(names, ", "))
+	completes(cmd, "paid", names...)
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	return cmd
+}
+
+func (a *app) probe(ctx context.Context, s *session.Session, sets []probe.Set, yes bool) error {
+	report, err := probe.Run(ctx, s, probe.Options{Paid: sets, Learnt: a.ui.Redact,
+		Account: func(title string, steps int) (func(run.Event), func()) {
+			a.resume = s.Command()
+			return a.probeAccount(title, steps)
+		},
+		Note: func(experiment, text string) {
+			if p := a.progress.Load(); p != nil {
+				(*p).Note(experiment, text)
+			}
+		},
+		Consent: func(ctx context.Context, offers []probe.Offer, most time.Duration) error {
+			var hour price.Amount
+			for _, o := range offers {
+				a.ui.Notice(offerText(o))
+				hour += o.Hour
+			}
+			total := fmt.Sprintf("about %s euros for each started hour, for at most %.0f minutes", cents(hour), most.Minutes())
+			a.ui.Notice("together " + total)
+			return a.confirm(ctx, yes, "Buy this for "+total+"?")
+		}})
+	if report == nil {
+		return err
+	}
+	report.Version = Version
+	a.ui.Result("probe", probeText(report), report)
+	if len(report.NotRun) > 0 && err == nil {
+		a.ui.Notice("to run a set that costs money: bastide probe ENV --paid " + shell.Word(report.NotRun[0].Set))
+	}
+	for _, r := range report.Results {
+		if r.Blocks && err == nil {
+			return exit(outcome.Failed)
+		}
+	}
+	return err
+}
+
+func (a *app) probeAccount(title string, steps int) (func(run.Event), func()) {
+	progress, end := a.begin(title, steps)
+	return func(e run.Event) { showEvent(progress, e) }, end
+}
+
+// cents rounds a price up to a cent.
+func cents(a price.Amount) string {
+	cent, _ := price.ParseAmount("0.01")
+	return ((a + cent - 1) / cent * cent).Euros(2)
+}
+
+func offerText(o probe.Offer) string {
+	text := fmt.Sprintf("%s: about %d minutes, %s euros for each started hour (%s)", o.Set, o.Minutes, cents(o.Hour), strings.Join(o.Buys, ", "))
+	if len(o.NotPriced) > 0 {
+		text += ", and an unknown price for " + strings.Join(o.NotPriced, ", ")
+	}
+	return text
+}
+
+// probeText is Markdown that also reads well on a terminal.
+func probeText(r *probe.Report) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Probe in %s, version %s, for a %s estate with Talos %s\n\n", r.Zone, r.Version, r.Network, r.Talos)
+	count := map[probe.Answer]int{}
+	for _, x := range r.Results {
+		count[x.Answer]++
+		fmt.Fprintf(&b, "- %s: %s\n  - belief: %s\n  - seen: %s\n  - for this file: %s\n", x.Name, x.Answer, x.Belief, x.Seen, x.Meaning)
+	}
+	if len(r.NotRun) > 0 {
+		b.WriteString("\nNot run, because they cost money:\n\n")
+	}
+	for _, o := range r.NotRun {
+		fmt.Fprintf(&b, "- %s\n  - %s\n", offerText(o), strings.Join(o.Experiments, ", "))
+	}
+	end := "Scaleway lists no resource of the probe any more."
+	if !r.Clean {
+		end = "Resources of the probe may be left."
+	}
+	fmt.Fprintf(&b, "\n%s, %d wrong, %d unknown. %s\n", ui.Plural(count[probe.Holds], "belief holds", "beliefs hold"), count[probe.Wrong], count[probe.Unknown], end)
+	return b.String()
+}
+
+// sweepProbe deletes what a killed probe of the estate left, as a part of destroy.
+func (a *app) sweepProbe(ctx context.Context, s *session.Session, r destroyFlags) error {
+	swept, err := probe.Sweep(ctx, s, probe.Sweeping{Expired: r.expired, Account: a.probeAccount,
+		Consent: a.asks(r.yes || r.typed != "", "A probe of "+s.Estate.Name+" did not end. Delete what it left?")})
+	switch {
+	case errors.Is(err, probe.ErrRunning):
+		a.ui.Notice("a probe of " + s.Estate.Name + " runs, or was killed within two minutes, so its resources stay; if it was killed, run the command again")
+		return nil
+	case err == nil && swept:
+		a.ui.Notice("deleted what a probe of " + s.Estate.Name + " left")
+	}
+	return outcome.Unproven(err)
+}

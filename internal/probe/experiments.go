@@ -1,0 +1,122 @@
+package probe
+
+import (
+	"context"
+	"fmt"
+
+	"bastide/internal/estate"
+	"bastide/internal/scaleway"
+)
+
+// Experiment settles one belief.
+type Experiment struct {
+	Name   string
+	Set    Set
+	Belief string
+
+	// ask returns an error if it cannot tell.
+	ask func(context.Context, *lab) (answer, error)
+	// relies says whether a file needs the belief; nil if bastide works either way.
+	relies func(*estate.Estate) bool
+	// otherwise is what follows if the belief is wrong.
+	otherwise string
+}
+
+// Experiments are all experiments. docs/limits.md has a row for each.
+var Experiments = []Experiment{
+	{"mail", Free, "the account may lift the block on outgoing mail", mail,
+		func(e *estate.Estate) bool { return e.Network.AllowMail },
+		"up fails at the security groups; remove network.allowMail, or have Scaleway verify your identity"},
+	{"rule-quota", Free, "the security groups of the account may have more than 500 rules together", rulesPerGroup, nil,
+		"a public estate ends at about 40 nodes in one pool, or 22 in three"},
+	{"dns-comments", Free, "a DNS record keeps its comment", dnsComments,
+		func(e *estate.Estate) bool { return e.DNS != nil },
+		"up fails at the first record; remove dns from the file, and set the records yourself"},
+	{"secret-names", Free, "a deleted secret keeps its name for some days", secretNames, nil,
+		"bastide still refuses the name of another estate's deleted secret for seven days, without need"},
+	{"name-filter", Free, "IAM's filter by name also finds longer names", nameFilter, nil,
+		"nothing changes: the commands that bastide prints compare whole names"},
+	{"backup-upload", Free, "the key for backups, which can only write, may upload in parts", backupUpload,
+		func(e *estate.Estate) bool { return e.Backup != nil },
+		"scheduled snapshots fail once they exceed 16 MB; take them with `bastide etcd snapshot ENV`"},
+
+	{"image-import", Instance, "Scaleway imports the qcow2 files that bastide writes", imageImport,
+		func(e *estate.Estate) bool { return e.Talos.MakesImage() },
+		"up fails at the snapshot; import a Talos disk yourself, and name it in talos.snapshot"},
+	{"public-boot", Instance, "Talos for metal boots on an Instance, and answers at its public address", publicBoot, public,
+		"no node ever answers; use network.mode: private"},
+	{"instance-uuid", Instance, "the UUID of an Instance is the server's ID, also after a stop", instanceUUID,
+		func(e *estate.Estate) bool { return e.Talos.DiskEncryption },
+		"up stops before it configures a node; write talos.diskEncryption: false"},
+	{"console", Instance, "the kernel of an Instance starts with the serial console", console, nil,
+		"the console shows nothing of a node that does not answer"},
+
+	{"arm64-boot", ARM, "Talos for metal boots on an Instance with arm64", armBoot,
+		func(e *estate.Estate) bool {
+			return nodeOf(e, func(n estate.Node) bool { return n.Arch() == estate.ARM }).Name != ""
+		},
+		"nodes with arm64 never answer; choose types with x86_64"},
+
+	{"bastion-ranges", Private, "a gateway takes the ranges of its bastion while that is off", bastionRanges, private,
+		"up fails at the gateway and leaves the bastion closed; use network.mode: public"},
+	{"private-boot", Private, "an Instance without a public address boots Talos, gets a default route, and answers through the bastion",
+		privateBoot, private, "no node can start; use network.mode: public"},
+	{"one-lease", Private, "such an Instance gets no second default route from its public interface", oneLease, private,
+		"nodes may not reach the internet; use network.mode: public"},
+	{"controller-rights", Private, "the key of the cloud controller may create a load balancer and attach it to the private network", controllerRights,
+		func(e *estate.Estate) bool { return e.Addons.CloudController.On() },
+		"Services of the type LoadBalancer stay pending; run the commands that `bastide iam ENV` prints"},
+	{"health-checks", Private, "health checks come from the private network or from 100.64.0.0/10", healthChecks, private,
+		"the nodes' firewall shuts out the load balancer of the Kubernetes API; use network.mode: public"},
+
+	{"metal-rescue", Metal, "a new server boots a rescue system in which bastide can write a disk", metalRescue, (*estate.Estate).HasMetal,
+		"up fails after it has ordered the server; use Instances"},
+	{"metal-boot", Metal, "the firmware boots the disk that bastide wrote", metalBoot, (*estate.Estate).HasMetal,
+		"the node never answers; name the other disk in metal.disk"},
+	{"metal-uuid", Metal, "the mainboard has a UUID that Talos accepts as a key", metalUUID,
+		func(e *estate.Estate) bool { return e.HasMetal() && e.Talos.DiskEncryption },
+		"the node cannot encrypt its disk; write talos.diskEncryption: false"},
+	{"metal-iommu", Metal, "the IOMMU does not block the server's disks", metalIOMMU, (*estate.Estate).HasMetal,
+		"the node can lose writes; add iommu=pt to talos.kernelArgs, or choose another type"},
+	{"metal-mac", Metal, "IPAM shows the MAC address of the interface that has the VLAN", metalMAC,
+		func(e *estate.Estate) bool { return e.HasMetal() && !e.Public() },
+		"the node never joins the private network; use network.mode: public"},
+
+	{"database-user", Database, "the first user of a database can become an ordinary one", databaseUser,
+		func(e *estate.Estate) bool {
+			p := e.Services.Postgres
+			return p != nil && len(p.Users) > 0 && !p.Users[0].Admin
+		},
+		"up fails at that user; give the first of services.postgres.users admin: true"},
+}
+
+func public(e *estate.Estate) bool  { return e.Public() }
+func private(e *estate.Estate) bool { return !e.Public() }
+
+// answer is what an experiment saw.
+type answer struct {
+	holds bool
+	seen  string
+}
+
+func holds(format string, args ...any) (answer, error) {
+	return answer{true, fmt.Sprintf(format, args...)}, nil
+}
+
+func wrong(format string, args ...any) (answer, error) {
+	return answer{false, fmt.Sprintf(format, args...)}, nil
+}
+
+// cannot is why an experiment cannot ask.
+type cannot string
+
+func (c cannot) Error() string { return string(c) }
+
+// refusal is the result of a call that failed: the belief is wrong if Scaleway said no. A quota says nothing
+// about a belief.
+func refusal(c *scaleway.Cloud, what string, err error) (answer, error) {
+	if scaleway.Declined(err) && !scaleway.OverQuota(err) {
+		return wrong("%s", reason(c.Failed(what, err)))
+	}
+	return answer{}, c.Failed(what, err)
+}

@@ -1,0 +1,181 @@
+package probe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/talos"
+)
+
+// machine is a server on which Talos has answered.
+type machine struct {
+	talos.Unconfigured
+	talos.Hardware
+	server string // its ID
+}
+
+// booted creates the Instance of a set, once, and waits until Talos answers.
+func (l *lab) booted(ctx context.Context, set Set) (*machine, error) {
+	b, m := l.bench(set), l.machines[set]
+	return m, l.once("boot "+string(set), func() error {
+		if err := b.inStock(ctx, set); err != nil {
+			return err
+		}
+		address := blueprint.KindAddress
+		if set != Private {
+			address = blueprint.KindPublicIP
+		}
+		power, err := b.need(ctx, b.of(blueprint.KindPower, set))
+		if err == nil {
+			err = b.letIn(ctx, set)
+		}
+		if err != nil {
+			return err
+		}
+		at, _ := l.Get(b.of(address, set).ID)
+		m.server, m.Unconfigured = power.CloudID, talos.Unconfigured{Dial: b.Dialer(ctx, b.graph, l), Address: blueprint.AddressIn(at.Spec)}
+		m.Hardware, err = l.read(ctx, m, l.Limits.Boot)
+		return err
+	})
+}
+
+// inStock keeps a set from buying an image for an Instance that it cannot get.
+func (b *bench) inStock(ctx context.Context, set Set) error {
+	step := b.of(blueprint.KindServer, set)
+	server := step.Spec.(blueprint.Server)
+	stock, err := b.Cloud.Of(step.Node).Stock(ctx)
+	if has := stock[server.Type]; err == nil && (has == "" || has == "shortage") {
+		return cannot(server.Zone + " has no " + server.Type)
+	}
+	return err
+}
+
+// letIn opens the way to the Instance of a set.
+func (b *bench) letIn(ctx context.Context, set Set) error {
+	if set == Private {
+		return b.door(ctx)
+	}
+	for _, s := range b.graph.Steps {
+		if rules, ok := s.Spec.(blueprint.SecurityRules); ok && rules.Pool == string(set) {
+			if _, err := b.need(ctx, s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// read asks a machine until it answers.
+func (l *lab) read(ctx context.Context, m *machine, limit time.Duration) (h talos.Hardware, err error) {
+	err = l.until(ctx, limit, func() (err error) {
+		h, err = m.Unconfigured.Hardware(ctx)
+		return err
+	})
+	return h, err
+}
+
+// until repeats a call of Talos until it works or the time is over.
+func (l *lab) until(ctx context.Context, limit time.Duration, call func() error) error {
+	say(ctx, fmt.Sprintf("waiting for Talos, at most %s", limit))
+	for begun := time.Now(); ; {
+		err := call()
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() == nil && time.Since(begun) > limit:
+			return fmt.Errorf("after %s: %w", limit, err)
+		}
+		if err := api.Sleep(ctx, l.Limits.Pause); err != nil {
+			return err
+		}
+	}
+}
+
+// silence is the result for a public address at which Talos did not answer. Firewalls admit only admin.cidrs,
+// so the belief is wrong only if another experiment shows that this machine is in them.
+func (l *lab) silence(ctx context.Context, set Set, err error) (answer, error) {
+	if !errors.Is(err, talos.ErrSilent) {
+		return answer{}, err
+	}
+	admitted := slices.Contains(l.Paid, Private) && l.private.door(ctx) == nil
+	if !admitted && set != Instance && slices.Contains(l.Paid, Instance) {
+		_, other := l.booted(ctx, Instance)
+		admitted = other == nil
+	}
+	if admitted {
+		return wrong("%v, although this machine is in admin.cidrs", err)
+	}
+	return answer{}, cannot(err.Error() + "; admin.cidrs may lack this machine's address, which the set private would show")
+}
+
+func imageImport(ctx context.Context, l *lab) (answer, error) {
+	b := l.x86
+	if err := b.inStock(ctx, Instance); err != nil {
+		return answer{}, err
+	}
+	snapshot := b.step(b.of(blueprint.KindVolume, Instance).Spec.(blueprint.Volume).Image)
+	switch _, err := b.need(ctx, snapshot); {
+	case errors.Is(err, scaleway.ErrImport):
+		return wrong("the snapshot ended in the state error")
+	case err != nil:
+		return answer{}, err
+	}
+	return holds("the snapshot became available")
+}
+
+func publicBoot(ctx context.Context, l *lab) (answer, error) { return l.boots(ctx, Instance) }
+func armBoot(ctx context.Context, l *lab) (answer, error)    { return l.boots(ctx, ARM) }
+
+func (l *lab) boots(ctx context.Context, set Set) (answer, error) {
+	if _, err := l.booted(ctx, set); err != nil {
+		return l.silence(ctx, set, err)
+	}
+	return holds("Talos answered on a %s", l.bench(set).estate.Pools[0].Type)
+}
+
+func instanceUUID(ctx context.Context, l *lab) (answer, error) {
+	m, err := l.booted(ctx, Instance)
+	if err != nil {
+		return answer{}, err
+	}
+	say(ctx, "stopping the Instance, and starting it again")
+	start := l.x86.of(blueprint.KindPower, Instance)
+	stop := start
+	stop.Spec = blueprint.Power{Server: start.Spec.(blueprint.Power).Server, State: "stopped"}
+	for _, step := range []blueprint.Step{stop, start} {
+		if _, err := l.x86.Apply(ctx, step, l); err != nil {
+			return answer{}, err
+		}
+	}
+	again, err := l.read(ctx, m, l.Limits.Boot)
+	switch {
+	case err != nil:
+		return answer{}, err
+	case again.UUID != m.UUID:
+		return wrong("the UUID changed with a stop and a start")
+	case !m.Is(m.server):
+		return wrong("the UUID is not the server's ID, but it stayed the same after a stop and a start")
+	}
+	return holds("the UUID was the server's ID before and after a stop")
+}
+
+// console cannot read the console itself: the API has no call for that.
+func console(ctx context.Context, l *lab) (answer, error) {
+	m, err := l.booted(ctx, Instance)
+	switch {
+	case err != nil:
+		return answer{}, err
+	case m.Cmdline == "":
+		return answer{}, cannot("Talos did not tell its kernel's arguments")
+	case !strings.Contains(m.Cmdline, "console=ttyS0"):
+		return wrong("the kernel's arguments lack console=ttyS0")
+	}
+	return holds("the kernel's arguments have console=ttyS0")
+}

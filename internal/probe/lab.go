@@ -1,0 +1,211 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"encoding/pem"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/door"
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+)
+
+// lab is what the experiments of one run share. They run at the same time. Each asks for the steps that it
+// needs, so a failure stops only those that depend on it.
+type lab struct {
+	Options
+	own    *session.Session // of the file; it only reads
+	file   *estate.Estate
+	cloud  *scaleway.Cloud // of the file; it only reads
+	lock   *session.Lock
+	tags   []string
+	signer ssh.Signer
+
+	private, x86, arm *bench
+	machines          map[Set]*machine // each is filled by one task
+
+	mu    sync.Mutex
+	known map[string]plan.Observed
+	tasks map[string]func() error
+}
+
+// bench is one shape of the probe's estate. Steps with the same ID are one resource on all benches.
+type bench struct {
+	*lab
+	*session.Beside
+	estate *estate.Estate
+	graph  *blueprint.Graph
+}
+
+// newLab makes no call. The probe has an SSH key of its own, which exists only in memory: if it registered
+// the user's, up could come to rely on a key that the probe deletes.
+func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (*lab, error) {
+	l := &lab{Options: o, own: s, file: s.Estate, tags: tags, known: map[string]plan.Observed{}, tasks: map[string]func() error{}}
+	l.machines = map[Set]*machine{Instance: {}, ARM: {}, Private: {}, Metal: {}}
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return nil, err
+	}
+	block, err := ssh.MarshalPrivateKey(key, "")
+	if err != nil {
+		return nil, err
+	}
+	if l.signer, err = ssh.NewSignerFromKey(key); err != nil {
+		return nil, err
+	}
+	if l.cloud, err = s.Cloud(ctx); err != nil {
+		return nil, err
+	}
+	for place, e := range map[**bench]*estate.Estate{
+		&l.private: small(l.file, estate.ModePrivate, Private, Metal, Database),
+		&l.x86:     small(l.file, estate.ModePublic, Instance),
+		&l.arm:     small(l.file, estate.ModePublic, ARM),
+	} {
+		e.Admin.PublicKeys = []string{strings.TrimSpace(string(ssh.MarshalAuthorizedKey(l.signer.PublicKey())))}
+		b := &bench{lab: l, estate: e}
+		if b.Beside, err = s.Beside(ctx, e, tags, map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))}); err != nil {
+			return nil, err
+		}
+		if b.graph, err = b.Graph(); err != nil {
+			return nil, err
+		}
+		*place = b
+	}
+	return l, nil
+}
+
+func (l *lab) bench(set Set) *bench {
+	switch set {
+	case Instance:
+		return l.x86
+	case ARM:
+		return l.arm
+	}
+	return l.private
+}
+
+// Get implements plan.Known.
+func (l *lab) Get(step string) (plan.Observed, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	o, ok := l.known[step]
+	return o, ok
+}
+
+// once does the task of a name for the first caller, and gives all callers its error.
+func (l *lab) once(name string, task func() error) error {
+	l.mu.Lock()
+	if l.tasks[name] == nil {
+		l.tasks[name] = sync.OnceValue(task)
+	}
+	do := l.tasks[name]
+	l.mu.Unlock()
+	return do()
+}
+
+// need creates a step's resource, and what that needs, unless this run has done so.
+func (b *bench) need(ctx context.Context, step blueprint.Step) (plan.Observed, error) {
+	if err := b.before(ctx, step); err != nil {
+		return plan.Observed{}, err
+	}
+	say(ctx, "waiting for "+step.ID)
+	err := b.once(step.ID, func() error {
+		seen, err := b.Apply(ctx, step, b.lab)
+		if err == nil {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.known[step.ID] = seen
+		}
+		return err
+	})
+	seen, _ := b.Get(step.ID)
+	return seen, err
+}
+
+// before creates what a step needs. It always waits for all of it, so nothing is created during the teardown.
+func (b *bench) before(ctx context.Context, step blueprint.Step) error {
+	errs := make([]error, len(step.Needs))
+	var wg sync.WaitGroup
+	for i, id := range step.Needs {
+		wg.Go(func() { _, errs[i] = b.need(ctx, b.step(id)) })
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
+}
+
+func (b *bench) step(id string) blueprint.Step {
+	s, ok := b.graph.Step(id)
+	if !ok {
+		panic("probe: the blueprint has no step " + id)
+	}
+	return s
+}
+
+// of is a step of the node of a set.
+func (b *bench) of(kind blueprint.Kind, set Set) blueprint.Step {
+	return b.step(blueprint.ID(kind, b.estate.NodeName(string(set), 1)))
+}
+
+// named is a step whose name is the estate's and a suffix.
+func (b *bench) named(kind blueprint.Kind, suffix string) blueprint.Step {
+	return b.step(blueprint.ID(kind, b.estate.Name+"-"+suffix))
+}
+
+// extra is a step that the blueprint lacks. spec gets its name.
+func (b *bench) extra(suffix string, spec func(name string) blueprint.Spec) blueprint.Step {
+	name := b.estate.Name + "-" + suffix
+	s := spec(name)
+	return blueprint.Step{ID: blueprint.ID(s.Kind(), name), Kind: s.Kind(), Name: name, Spec: s}
+}
+
+// created are the IDs of this run's resources that an inventory has to show.
+func (l *lab) created() (ids []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for step, o := range l.known {
+		name, _, _ := strings.Cut(step, "/")
+		kind := blueprint.Kind(name)
+		goesEarlier := slices.Contains([]blueprint.Kind{blueprint.KindSecret, blueprint.KindLoadBalancer}, kind)
+		if facts := kind.Facts(); facts.Layer == blueprint.LayerCloud && facts.PartOf == "" && !goesEarlier {
+			ids = append(ids, o.CloudID)
+		}
+	}
+	return ids
+}
+
+// withKey opens the probe's estate with the stored API key of a program in the cluster.
+func (l *lab) withKey(ctx context.Context, program string) (*session.Beside, error) {
+	name := l.file.KeySecrets()[program]
+	if name == "" {
+		return nil, cannot("the file has no add-on " + program + ", so no key for it")
+	}
+	key, err := l.cloud.Key(ctx, program, name)
+	if err != nil {
+		return nil, err
+	}
+	l.Learnt(key.Secret.Reveal())
+	b, err := l.own.Beside(ctx, l.private.estate, l.tags, map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
+	if err != nil {
+		return nil, err
+	}
+	b.Under(l.lock)
+	return b, nil
+}
+
+type sayer struct{}
+
+// say tells what the experiment of a context waits for.
+func say(ctx context.Context, text string) {
+	if f, ok := ctx.Value(sayer{}).(func(string)); ok {
+		f(text)
+	}
+}

@@ -1,0 +1,158 @@
+package probe
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/talos"
+	"bastide/internal/talos/config"
+)
+
+// door creates the gateway and logs in to its bastion, once.
+func (b *bench) door(ctx context.Context) error {
+	return b.once("door", func() error {
+		if _, err := b.need(ctx, b.named(blueprint.KindGatewayNetwork, "gateway")); err != nil {
+			return err
+		}
+		return b.OpenDoor(ctx, b.graph, b.lab)
+	})
+}
+
+// bastionRanges lets the gateway's step do what it always does: create it with the bastion off, set the
+// ranges, and switch it on.
+func bastionRanges(ctx context.Context, l *lab) (answer, error) {
+	b := l.private
+	_, err := b.need(ctx, b.named(blueprint.KindGateway, "gateway"))
+	if err == nil {
+		return holds("the gateway took the ranges, and kept them when the bastion was switched on")
+	}
+	if on, found, unread := b.Cloud.Bastion(ctx); unread != nil || !found || on {
+		return answer{}, err
+	}
+	return refusal(b.Cloud, "could not set the ranges", err)
+}
+
+func privateBoot(ctx context.Context, l *lab) (answer, error) {
+	m, err := l.booted(ctx, Private)
+	switch {
+	case errors.Is(err, talos.ErrSilent):
+		return wrong("the bastion let bastide in, and %v", err)
+	case err != nil:
+		return answer{}, err
+	}
+	routes, err := l.defaultRoutes(ctx, m)
+	switch {
+	case err != nil:
+		return answer{}, err
+	case routes == 0:
+		return wrong("Talos answered, and has no default route")
+	}
+	return holds("Talos answered through the bastion, and has a default route")
+}
+
+func oneLease(ctx context.Context, l *lab) (answer, error) {
+	m, err := l.booted(ctx, Private)
+	if err != nil {
+		return answer{}, err
+	}
+	routes, err := l.defaultRoutes(ctx, m)
+	switch {
+	case err != nil:
+		return answer{}, err
+	case routes > 1:
+		return wrong("Talos has %d default routes", routes)
+	}
+	return holds("Talos has no second default route")
+}
+
+// defaultRoutes counts them when all interfaces have had time for a lease.
+func (l *lab) defaultRoutes(ctx context.Context, m *machine) (int, error) {
+	if err := api.Sleep(ctx, l.Limits.Late); err != nil {
+		return 0, err
+	}
+	h, err := l.read(ctx, m, l.Limits.Boot)
+	return h.DefaultRoutes, err
+}
+
+// controllersBalancer is the load balancer that the key of the cloud controller creates.
+func (b *bench) controllersBalancer() blueprint.Step {
+	return b.extra("service", func(name string) blueprint.Spec {
+		spec := b.named(blueprint.KindLoadBalancer, "api").Spec.(blueprint.LoadBalancer)
+		spec.Name = name
+		return spec
+	})
+}
+
+func controllerRights(ctx context.Context, l *lab) (answer, error) {
+	b := l.private
+	theirs, err := l.withKey(ctx, estate.CloudControllerName)
+	if err != nil {
+		return answer{}, err
+	}
+	network, err := b.need(ctx, b.step(blueprint.ID(blueprint.KindPrivateNetwork, b.estate.Name)))
+	// Scaleway takes any free address for this load balancer, so all others are booked first.
+	if err == nil {
+		err = b.before(ctx, b.database())
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	balancer, err := theirs.Apply(ctx, b.controllersBalancer(), l)
+	if err == nil {
+		err = theirs.Cloud.TryAttach(ctx, balancer.CloudID, network.CloudID)
+	}
+	switch {
+	case api.Forbidden(err):
+		return refusal(theirs.Cloud, "could not attach the load balancer", err)
+	case err != nil:
+		return answer{}, theirs.Cloud.Failed("could not attach the load balancer", err)
+	}
+	return holds("the key created a load balancer and attached it")
+}
+
+// healthChecks closes Talos's API to all but the expected ranges, and has a load balancer check that port.
+func healthChecks(ctx context.Context, l *lab) (answer, error) {
+	b := l.private
+	m, err := l.booted(ctx, Private)
+	if err != nil {
+		return answer{}, err
+	}
+	expected := *b.estate
+	expected.Admin.CIDRs = []estate.Prefix{b.estate.Network.CIDR, {Prefix: netip.MustParsePrefix("100.64.0.0/10")}}
+	firewall, err := config.First(&expected)
+	if err == nil {
+		err = l.until(ctx, l.Limits.Boot, func() error { return m.Apply(ctx, firewall) })
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	backend, frontend := b.named(blueprint.KindLBBackend, "api"), b.named(blueprint.KindLBFrontend, "api")
+	to := backend.Spec.(blueprint.LBBackend)
+	to.Port, to.Servers = talos.APIPort, []netip.Addr{m.Address}
+	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout, blueprint.CheckRetries)
+	backend.Spec = to
+	for _, step := range []blueprint.Step{backend, frontend} {
+		if _, err := b.need(ctx, step); err != nil {
+			return answer{}, err
+		}
+	}
+	say(ctx, "waiting for a health check")
+	balancer, _ := l.Get(to.LoadBalancer)
+	passed, failed, err := b.Cloud.Checked(ctx, balancer.CloudID, l.Limits.Health)
+	switch {
+	case err != nil:
+		return answer{}, err
+	case passed:
+		return holds("the check passed a firewall that admits only these ranges")
+	case !failed:
+		return answer{}, cannot("the load balancer reported no health check")
+	}
+	if _, err := l.read(ctx, m, l.Limits.Boot); err != nil { // the node itself may be the reason
+		return answer{}, err
+	}
+	return wrong("the check failed behind a firewall that admits only these ranges, while Talos answered through the bastion")
+}

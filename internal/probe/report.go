@@ -1,0 +1,105 @@
+package probe
+
+import (
+	"cmp"
+	"errors"
+	"net/netip"
+	"regexp"
+	"strings"
+
+	"bastide/internal/outcome"
+)
+
+// Report has the answers of a probe. It has no secret, and nothing that identifies the account.
+type Report struct {
+	Version string   `json:"version"` // of bastide; the caller sets it
+	Region  string   `json:"region"`
+	Zone    string   `json:"zone"`
+	Talos   string   `json:"talos"`
+	Network string   `json:"network"`
+	Results []Result `json:"results"`
+	NotRun  []Offer  `json:"notRun"`
+	Clean   bool     `json:"clean"` // Scaleway lists no resource of the probe any more
+}
+
+// Answer says whether a belief is right.
+type Answer string
+
+// An experiment that could not ask answers Unknown.
+const (
+	Holds   Answer = "holds"
+	Wrong   Answer = "wrong"
+	Unknown Answer = "unknown"
+)
+
+// Result is the result of one experiment.
+type Result struct {
+	Name    string `json:"name"`
+	Set     Set    `json:"set"`
+	Belief  string `json:"belief"`
+	Answer  Answer `json:"answer"`
+	Seen    string `json:"seen"`    // what happened, or why the experiment could not ask
+	Meaning string `json:"meaning"` // for the file
+	Blocks  bool   `json:"blocks"`  // the belief is wrong, and the file relies on it
+}
+
+func (l *lab) result(x Experiment, a answer, err error) Result {
+	r := Result{Name: x.Name, Set: x.Set, Belief: x.Belief, Answer: Wrong, Seen: a.seen, Meaning: x.otherwise}
+	relies := x.relies != nil && x.relies(l.file)
+	switch {
+	case err != nil:
+		r.Answer, r.Seen, r.Meaning = Unknown, reason(err), "still open; if it is wrong, "+x.otherwise
+	case a.holds:
+		r.Answer, r.Meaning = Holds, "nothing to do"
+	default:
+		r.Blocks = relies
+	}
+	if x.relies != nil && !relies {
+		r.Meaning = "nothing: the file does not rely on it"
+	}
+	r.Seen = l.anonymous(r.Seen)
+	return r
+}
+
+// reason is an error without its advice, which is for up.
+func reason(err error) string {
+	var told *outcome.Error
+	if errors.As(err, &told) {
+		return strings.TrimSuffix(told.What+": "+told.Why, ": ")
+	}
+	return strings.TrimPrefix(err.Error(), "scaleway-sdk-go: ")
+}
+
+// identifiers match what Scaleway's messages may say of an account.
+var identifiers = []struct {
+	form *regexp.Regexp
+	by   string
+}{
+	{regexp.MustCompile(`(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "ID"},
+	{regexp.MustCompile(`SCW[0-9A-Z]{17}`), "KEY"},
+	{regexp.MustCompile(`[\w.+-]+@[\w-]+(\.[\w-]+)+`), "EMAIL"},
+	{regexp.MustCompile(`(?i)\b([0-9a-f]{2}:){5}[0-9a-f]{2}\b`), "MAC"},
+	{regexp.MustCompile(`\b\d{1,3}(\.\d{1,3}){3}\b`), "ADDRESS"},
+}
+
+// perhapsIPv6 also matches times of day.
+var perhapsIPv6 = regexp.MustCompile(`(?i)[0-9a-f]*(:[0-9a-f]*){2,}`)
+
+// anonymous removes names, IDs and addresses from a text, and makes it one line.
+func (l *lab) anonymous(text string) string {
+	names := []string{bucket(l.file), "BUCKET", l.file.BucketName(), "BUCKET", Name(l.file.Name), "PROBE"}
+	if l.file.DNS != nil && l.file.DNS.Zone != "" {
+		names = append(names, l.file.DNS.Zone, "ZONE")
+	}
+	text = strings.NewReplacer(names...).Replace(text)
+	for _, id := range identifiers {
+		text = id.form.ReplaceAllString(text, id.by)
+	}
+	text = perhapsIPv6.ReplaceAllStringFunc(text, func(word string) string {
+		if _, err := netip.ParseAddr(strings.TrimSuffix(word, ":")); err != nil && !strings.HasSuffix(word, "::") {
+			return word
+		}
+		return "ADDRESS"
+	})
+	return cmp.Or(strings.Join(strings.Fields(text), " "), "no reason was given")
+}

@@ -1,0 +1,119 @@
+package scaleway
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/scaleway/api"
+
+	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"
+	"github.com/scaleway/scaleway-sdk-go/api/ipam/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// TagProbe names the estate for which bastide probe created a resource. The resource's TagEstate names the
+// probe, so that no version of bastide takes it for the estate's.
+const TagProbe = "bastide:probe="
+
+// Also adds tags to everything that this Cloud creates. Call it before any other method.
+func (c *Cloud) Also(tags []string) { c.also = tags }
+
+// Declined reports whether Scaleway understood a call and said no.
+func Declined(err error) bool {
+	return api.Forbidden(err) || OverQuota(err) || errors.As(err, new(*scw.InvalidArgumentsError)) ||
+		errors.As(err, new(*scw.PreconditionFailedError)) || nameTaken(err) ||
+		slices.Contains([]int{http.StatusBadRequest, http.StatusPreconditionFailed, http.StatusUnprocessableEntity}, api.StatusOf(err))
+}
+
+// OverQuota reports whether a quota is the reason of a refusal.
+func OverQuota(err error) bool { return errors.As(err, new(*scw.QuotasExceededError)) }
+
+// DropUntagged deletes what a probe creates and tags cannot find. Call it only for the estate of a probe.
+func (c *Cloud) DropUntagged(ctx context.Context) error {
+	if err := c.dropTexts(ctx); err != nil {
+		return c.Failed("could not delete the DNS record of the probe", err)
+	}
+	if err := c.dropLent(ctx); err != nil {
+		return c.Failed("could not delete the load balancers of the probe", err)
+	}
+	return nil
+}
+
+// texts are the records of TryComment. Their name and data say whose they are, because the comment may be lost.
+func (c *Cloud) texts(records []*domain.Record, zone string) []*domain.Record {
+	return slices.DeleteFunc(records, func(r *domain.Record) bool {
+		return r.Type != domain.RecordTypeTXT || fullName(r.Name, zone) != c.estate.Name+"."+zone ||
+			r.Data != c.comment() && r.Data != `"`+c.comment()+`"`
+	})
+}
+
+func (c *Cloud) dropTexts(ctx context.Context) error {
+	zones, err := c.findZones(ctx)
+	if api.Forbidden(err) && c.dnsZone() == "" {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, z := range zones {
+		for _, r := range c.texts(z.records, z.name) {
+			read := func(ctx context.Context) ([]*domain.Record, error) {
+				all, err := c.listRecords(ctx, z.name)
+				if err == nil && !slices.ContainsFunc(all, func(left *domain.Record) bool { return left.ID == r.ID }) {
+					err = &scw.ResourceNotFoundError{Resource: "DNS record", ResourceID: r.ID}
+				}
+				return all, err
+			}
+			err := gone(ctx, c, Item{Kind: blueprint.KindDNSRecord, Name: r.Name}, forZone, read, func() error {
+				return c.changeZone(ctx, z.name, []*domain.RecordChange{{Delete: &domain.RecordChangeDelete{ID: &r.ID}}})
+			})
+			if err != nil && !api.NotFound(err) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// dropLent deletes the load balancers, then the addresses that Scaleway chose for them in the private
+// network: those have no tags and may outlive them.
+func (c *Cloud) dropLent(ctx context.Context) error {
+	balancers, err := c.listBalancers(ctx, c.markTags())
+	if err != nil {
+		return err
+	}
+	if err := api.Together(ctx, len(balancers), func(ctx context.Context, i int) error {
+		if b := balancers[i]; c.marked(b.Tags) {
+			return c.Delete(ctx, Removal{Item: Item{Kind: blueprint.KindLoadBalancer, Name: b.Name, CloudID: b.ID, Zone: string(b.Zone)}})
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	networks, err := c.listNetworks(ctx, c.markTags())
+	if err != nil {
+		return err
+	}
+	for _, n := range networks {
+		if !c.marked(n.Tags) {
+			continue
+		}
+		addresses, err := c.listAddresses(ctx, &n.ID, nil)
+		if err != nil {
+			return err
+		}
+		for _, ip := range addresses {
+			if len(ip.Tags) > 0 || ip.Resource != nil && ip.Resource.ID != "" && ip.Resource.Type != ipam.ResourceTypeLBServer ||
+				(&found{networks: networks}).networkOf(ip) != n.ID {
+				continue
+			}
+			if err := c.Delete(ctx, Removal{Item: Item{Kind: blueprint.KindAddress, Name: addressOf(ip).String(), CloudID: ip.ID}}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
