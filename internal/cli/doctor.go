@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
@@ -27,7 +28,7 @@ them.
 Exit codes: 0 if everything is fine, 1 if doctor found something, 4 if it could not
 read everything.`,
 		Example: "  bastide doctor envs/staging\n  bastide doctor envs/staging -o json",
-		RunE: a.with(session.Config{}, func(ctx context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s *session.Session) error {
 			checks, err := s.Doctor(ctx)
 			if err != nil {
 				return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/estate"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/ui"
@@ -53,7 +54,7 @@ for secrets.recipients, writes it to the estate's bucket, reads it back and open
 
 It works while another command changes the estate.`,
 		Example: "  bastide etcd snapshot envs/staging",
-		RunE: a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{Need: estate.Running, Writes: true, Patience: shortWait}, func(ctx context.Context, s *session.Session) error {
 			snap, err := s.TakeSnapshot(ctx)
 			if err == nil {
 				a.ui.Result("snapshot", "took the snapshot "+describe(snap), resultOf(snap))
@@ -77,7 +78,7 @@ checks the newest one.`,
 			if len(args) == 2 {
 				id = args[1]
 			}
-			return a.with(session.Config{Writes: true}, func(ctx context.Context, s *session.Session) error {
+			return a.with(session.Config{Need: estate.Running, Writes: true}, func(ctx context.Context, s *session.Session) error {
 				if err := s.ReadSnapshotsFrom(from); err != nil {
 					return err
 				}
@@ -112,7 +113,7 @@ func (a *app) etcdListCommand() *cobra.Command {
 		Use:     "list ENV",
 		Short:   "List the snapshots of etcd, the newest last",
 		Example: "  bastide etcd list envs/staging",
-		RunE: a.with(session.Config{}, func(ctx context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s *session.Session) error {
 			if err := s.ReadSnapshotsFrom(from); err != nil {
 				return err
 			}

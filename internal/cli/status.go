@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/session"
@@ -23,7 +24,7 @@ import (
 )
 
 // statusConfig is how status reads an environment.
-var statusConfig = session.Config{Patience: noWait, Created: true}
+var statusConfig = session.Config{Need: estate.Running, Patience: noWait, Created: true}
 
 func (a *app) statusCommand() *cobra.Command {
 	var metrics string

@@ -22,7 +22,7 @@ const ARM = "arm64"
 
 // Arch is empty for nodes with the usual processors, or ARM.
 func (n Node) Arch() string {
-	if t, _ := LookupInstanceType(n.Type); t.Arch == ARM {
+	if TypeOf(n.Type).Arch == ARM {
 		return ARM
 	}
 	return ""
@@ -32,7 +32,7 @@ func (n Node) Arch() string {
 // not boot the node's disk.
 func (e *Estate) onItsProcessor(n Node) Node {
 	has := e.Types[n.Name]
-	if n.Metal == nil && has != "" && (Node{Type: has}).Arch() != n.Arch() {
+	if n.Metal == nil && has != "" && TypeOf(n.Type).Arch != "" && (Node{Type: has}).Arch() != n.Arch() {
 		n.Type, n.NextType = has, n.Type
 	}
 	return n
@@ -51,7 +51,7 @@ func (e *Estate) Arches() []string {
 
 // validateArches refuses a snapshot that not all Instances could boot.
 func (s *source) validateArches(e *Estate) {
-	if e.Talos.Snapshot != "" && len(e.Arches()) > 1 {
+	if e.Talos.Snapshot != "" && len(e.Arches()) > 1 && len(e.UnknownTypes()) == 0 {
 		s.refuse("talos.snapshot", "cannot boot all nodes", "the estate has Instances with x86_64 and with arm64, and a disk is for one of them",
 			"remove talos.snapshot, and bastide builds an image for each")
 	}

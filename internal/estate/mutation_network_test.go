@@ -79,7 +79,7 @@ var networkMutations = []mutation{
 	{"admin.sshKeys[0]", "ssh-ed25519 AAAA me", ""},
 	{"admin.sshKeys[0]", "ssh-dss AAAAB3NzaC1kc3MAAACB me", ""},
 	// API
-	{"api.loadBalancer", "LB-M", ""},
+	{"api.loadBalancer", "LB-M", "-"},
 	{"api.loadBalancer", "lb-s", ""},
 	{"api.names", "k8s.example.org", ""},
 	{"api.names[0]", `"*.example.org"`, ""},

@@ -28,7 +28,7 @@ var nodeMutations = []mutation{
 	{"controlPlane.type", "play2-nano", ""},
 	{"controlPlane.type", "PLAY2 NANO", ""},
 	{"controlPlane.type", "BASIC2-A2C-4G", "talos.snapshot"},
-	{"controlPlane.type", "VC1M", ""},
+	{"controlPlane.type", "VC1M", "-"},
 	{"controlPlane.type", "m5.large", ""},
 	{"controlPlane.disk", "20GB", ""},
 	{"controlPlane.disk.size", "4GB", ""},

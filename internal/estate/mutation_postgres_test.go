@@ -2,7 +2,7 @@ package estate
 
 // postgresMutations are rows of the table for PostgreSQL.
 var postgresMutations = []mutation{
-	{"services.postgres.engine", "PostgreSQL-13", ""},
+	{"services.postgres.engine", "PostgreSQL-13", "-"},
 	{"services.postgres.engine", "PostgreSQL-17", "-"},
 	{"services.postgres.engine", "postgresql-16", ""},
 	{"services.postgres.engine", "MySQL-8", ""},

@@ -22,6 +22,9 @@ const (
 	// the application's buckets (because a list of buckets can be incomplete). The mode of
 	// the network says which products a private estate cannot have.
 	Place
+	// Running is Everything for a command that configures no node, so it takes any version of Talos and
+	// Kubernetes. Layout and Place do too.
+	Running
 )
 
 // LoadFor is Load for a part of the file. It also returns the problems of the other parts.
@@ -41,7 +44,7 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 	}
 	var wrong, ignored Problems
 	for i, p := range s.problems {
-		if e == nil || need.standsOn(p.Path, i < inText) {
+		if e == nil || need.standsOn(p.Path, i < inText) && (need == Everything || !p.unsupported) {
 			wrong = append(wrong, p)
 		} else {
 			ignored = append(ignored, p)

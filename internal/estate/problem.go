@@ -19,7 +19,8 @@ type Problem struct {
 	Why    string `json:"why"`
 	Hint   string `json:"hint"`
 
-	cause error // what the system said, where that is the reason
+	cause       error // what the system said, where that is the reason
+	unsupported bool  // a version outside the built-in tables
 }
 
 // Error is the problem in one line: place, path, what; why; what to do.

@@ -1,6 +1,10 @@
 package estate
 
-import "bastide/internal/component"
+import (
+	"regexp"
+
+	"bastide/internal/component"
+)
 
 // constraints are the schema's keywords for rules on one value, by type or field in Go.
 // They use the validation's own patterns and lists. A test checks that every field exists.
@@ -48,25 +52,25 @@ var constraints = map[string]map[string]any{
 	"Network": {"if": map[string]any{"properties": map[string]any{"mode": map[string]any{"const": ModePublic}}, "required": []string{"mode"}},
 		"then": map[string]any{"properties": map[string]any{"cidr": false, "gateway": false}}, "else": map[string]any{"required": []string{"cidr"}}},
 	"Network.Mode":                  {"enum": networkModes},
-	"Gateway.Type":                  {"enum": gatewayTypes},
+	"Gateway.Type":                  offer(gatewayTypes, gatewayType),
 	"Admin.CIDRs":                   {"minItems": 1, "uniqueItems": true},
 	"Admin.Door":                    {"enum": doors},
 	"Admin.TalosAPI":                {"enum": talosAPIs},
 	"Estate.Frozen":                 {"uniqueItems": true},
 	"Edge.Pools":                    {"uniqueItems": true},
 	"Admin.SSHKeys":                 {"minItems": 1, "uniqueItems": true},
-	"API.LoadBalancer":              {"enum": loadBalancerTypes},
+	"API.LoadBalancer":              offer(loadBalancerTypes, loadBalancerType),
 	"API.Names":                     {"uniqueItems": true},
 	"ControlPlane.Count":            {"enum": []int{1, 3, 5, 7}},
 	"ControlPlane.Zones":            {"uniqueItems": true, "items": map[string]any{"type": "string", "enum": nodeZones()}},
-	"ControlPlane.Type":             {"enum": usableTypes(controlPlaneMemory)},
+	"ControlPlane.Type":             typesOf(RoleControlPlane),
 	"ControlPlane.Labels":           labels(),
 	"Pool.Name":                     {"pattern": dnsLabel.String(), "not": map[string]any{"enum": reservedPools}},
 	"Pool.Count":                    {"minimum": 0, "maximum": maxNodes},
 	"Pool.Zones":                    {"uniqueItems": true, "items": map[string]any{"type": "string", "enum": nodeZones()}},
 	"Pool.MaxCount":                 {"minimum": 0, "maximum": maxNodes},
 	"Pool.MaxUnavailable":           {"minimum": 1, "maximum": maxNodes},
-	"Pool.Type":                     {"anyOf": []any{map[string]any{"enum": usableTypes(workerMemory)}, map[string]any{"pattern": metalType.String()}}},
+	"Pool.Type":                     typesOf(RoleWorker),
 	"Metal.Billing":                 {"enum": billings},
 	"MetalDisk.Transport":           {"enum": transports},
 	"MetalDisk.Position":            {"minimum": 0, "maximum": mostMetalDisks},
@@ -77,7 +81,7 @@ var constraints = map[string]map[string]any{
 	"Taint.Effect":                  {"enum": taintEffects},
 	"AdmissionPlugin.Configuration": {"minLength": 1},
 
-	"Postgres.Engine":              {"enum": postgresEngines},
+	"Postgres.Engine":              offer(postgresEngines, postgresEngine),
 	"Postgres.Type":                {"pattern": databaseType.String()},
 	"Postgres.Settings":            {"propertyNames": map[string]any{"pattern": settingName.String()}},
 	"Postgres.Databases":           {"uniqueItems": true, "items": databaseNames()},
@@ -130,14 +134,22 @@ func databaseNames() map[string]any {
 	return map[string]any{"type": "string", "pattern": databaseName.String(), "not": map[string]any{"enum": reservedDatabaseNames}}
 }
 
-// usableTypes are the Instance types with enough memory for a node.
-func usableTypes(memory Size) []string {
-	var names []string
+// offer lets editors propose the known names, and accept others of their form.
+func offer(known []string, form *regexp.Regexp) map[string]any {
+	return map[string]any{"anyOf": []any{map[string]any{"enum": known}, map[string]any{"pattern": form.String()}}}
+}
+
+// typesOf is offer for the types of nodes. The form of Instance types has those of Elastic Metal, too.
+func typesOf(role Role) map[string]any {
+	var fit, unfit []string
 	for _, t := range instanceTypes() {
-		s := newSource("")
-		if s.validateType("type", t.Name, memory, "a node"); len(s.problems) == 0 {
-			names = append(names, t.Name)
+		if _, why, _ := t.Unfit(role); why == "" {
+			fit = append(fit, t.Name)
+		} else {
+			unfit = append(unfit, t.Name)
 		}
 	}
-	return names
+	out := offer(fit, instanceType)
+	out["not"] = map[string]any{"enum": unfit}
+	return out
 }

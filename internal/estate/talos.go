@@ -3,6 +3,7 @@ package estate
 import (
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // TalosMinor is a supported minor version of Talos.
@@ -49,6 +50,8 @@ func MinorOf(version string) (TalosMinor, bool) {
 // Documents says whether the file's version has documents for former keys of machine: and
 // cluster:. It refuses most of these keys next to their document.
 func (t Talos) Documents() bool {
-	m, _ := MinorOf(t.Version)
-	return m.Documents
+	if m, known := MinorOf(t.Version); known {
+		return m.Documents
+	}
+	return minorOf(strings.TrimPrefix(t.Version, "v")) > newestTalos().Minor
 }

@@ -131,7 +131,7 @@ func publicKey(text []byte) (line, what, why string) {
 }
 
 func (s *source) validateAPI(a *API) {
-	s.oneOf("api.loadBalancer", a.LoadBalancer, loadBalancerTypes, "Scaleway offers no such load balancer")
+	s.validateOffer("api.loadBalancer", a.LoadBalancer, loadBalancerType, loadBalancerTypes, "a type of load balancer")
 	for i, name := range a.Names {
 		path := indexed("api.names", i)
 		switch _, err := netip.ParseAddr(name); {

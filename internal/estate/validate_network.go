@@ -62,7 +62,7 @@ func (s *source) validateNetwork(e *Estate) {
 		s.refuse("network.allowMail", "is for public estates", "mail of a private estate leaves through its gateway",
 			"remove the line, and enable SMTP on the gateway in the Scaleway console")
 	}
-	s.oneOf("network.gateway.type", n.Gateway.Type, gatewayTypes, "Scaleway offers no such public gateway")
+	s.validateOffer("network.gateway.type", n.Gateway.Type, gatewayType, gatewayTypes, "a type of gateway")
 
 	ranges := []namedRange{{"network.cidr", n.CIDR}, {"network.pods", n.Pods}, {"network.services", n.Services}}
 	var sound []namedRange

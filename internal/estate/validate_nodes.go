@@ -3,7 +3,6 @@ package estate
 import (
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // Limits of volumes: Scaleway's (whole GB from 1 GB to 10 TB, two speeds) and Talos's. Its
@@ -43,7 +42,7 @@ func (s *source) validateControlPlane(e *Estate) {
 			fmt.Sprintf("write %d or %d", cp.Count-1, cp.Count+1))
 	}
 	s.validateNodeZones("controlPlane.zones", cp.Zones, e.Scaleway.Region)
-	s.validateType("controlPlane.type", cp.Type, controlPlaneMemory, "a control plane node")
+	s.validateType("controlPlane.type", cp.Type, RoleControlPlane)
 	s.validateDisks("controlPlane", cp.Disk, cp.Ephemeral)
 	s.validateLabels("controlPlane.labels", cp.Labels, false)
 	s.validateQuotaFits(e)
@@ -71,7 +70,7 @@ func (s *source) validatePools(e *Estate) {
 }
 
 func (s *source) validateInstances(path string, p *Pool) {
-	s.validateType(path+".type", p.Type, workerMemory, "a worker")
+	s.validateType(path+".type", p.Type, RoleWorker)
 	s.validateDisks(path, p.Disk, p.Ephemeral)
 	if p.Metal != nil {
 		s.refuse(path+".metal", "does not fit the type "+quoted(p.Type), "it is for servers of Elastic Metal, whose types start with "+metalPrefix,
@@ -95,7 +94,7 @@ func (s *source) validatePoolName(path, estate string, p *Pool) {
 }
 
 // validateType checks an Instance type for nodes with block storage.
-func (s *source) validateType(path, name string, memory Size, role string) {
+func (s *source) validateType(path, name string, role Role) {
 	if name == "" {
 		return
 	}
@@ -103,17 +102,12 @@ func (s *source) validateType(path, name string, memory Size, role string) {
 	switch {
 	case IsMetal(name):
 		s.refuse(path, name+" is a type of Elastic Metal", "this version of bastide uses it for workers only", "choose an Instance type, such as PLAY2-NANO")
-	case !ok:
-		s.refuse(path, quoted(name)+" is not an Instance type that bastide knows",
-			"its memory, processor and disks decide whether a node can run on it",
-			suggest(name, instanceTypeNames(), "see: scw instance server-type list"))
-	case t.EndOfService:
-		s.refuse(path, name+" has reached its end of service", "Scaleway makes no new ones", "choose a current type, such as PLAY2-NANO")
-	case strings.HasSuffix(name, "-WIN"):
-		s.refuse(path, name+" is sold with a Windows licence", "Talos has no use for it", "choose "+strings.TrimSuffix(name, "-WIN"))
-	case t.Memory < memory:
-		s.refuse(path, fmt.Sprintf("%s has %s of memory", name, t.Memory), fmt.Sprintf("Talos needs at least %s for %s", memory, role),
-			"choose a larger type, such as PLAY2-NANO")
+	case ok:
+		if what, why, hint := t.Unfit(role); why != "" {
+			s.refuse(path, what, why, hint)
+		}
+	case !instanceType.MatchString(name):
+		s.refuse(path, quoted(name)+" is not an Instance type", "their names look like PLAY2-NANO", suggest(name, instanceTypeNames(), "see: scw instance server-type list"))
 	}
 }
 

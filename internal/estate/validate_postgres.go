@@ -45,7 +45,7 @@ func (s *source) validatePostgres(p *Postgres) {
 		return
 	}
 	const at = "services.postgres"
-	s.oneOf(at+".engine", p.Engine, postgresEngines, "Scaleway sells these versions: "+strings.Join(postgresEngines, ", "))
+	s.validateOffer(at+".engine", p.Engine, postgresEngine, postgresEngines, "a version of PostgreSQL")
 	switch {
 	case p.Type == "":
 	case databaseType.MatchString(strings.ToUpper(p.Type)) && p.Type != strings.ToUpper(p.Type):

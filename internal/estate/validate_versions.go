@@ -16,10 +16,18 @@ var (
 	extensionName     = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]*[a-z0-9])?/[a-z0-9]([a-z0-9._-]*[a-z0-9])?$`)
 )
 
+// unsupported refuses a version with which bastide cannot configure a node. A cluster can still run it.
+func (s *source) unsupported(path, what, why, hint string) {
+	before := len(s.problems)
+	if s.refuse(path, what, why, hint); len(s.problems) > before {
+		s.problems[before].unsupported = true
+	}
+}
+
 func (s *source) validateTalos(t *Talos) {
 	if talosVersion.MatchString(t.Version) {
 		if _, known := MinorOf(t.Version); !known {
-			s.refuse("talos.version", t.Version+" is not supported by this version of bastide",
+			s.unsupported("talos.version", t.Version+" is not supported by this version of bastide",
 				fmt.Sprintf("it supports Talos 1.%d to 1.%d", TalosMinors[0].Minor, newestTalos().Minor),
 				fmt.Sprintf("choose a v1.%d release, or another version of bastide", newestTalos().Minor))
 		}
@@ -87,7 +95,7 @@ func (s *source) validateVersions(e *Estate) {
 		return
 	}
 	if latest := newestTalos().Latest; minorOf(e.Kubernetes.Version) > minorOf(latest) {
-		s.refuse("kubernetes.version", e.Kubernetes.Version+" is not supported", "this version of bastide knows Kubernetes up to "+latest,
+		s.unsupported("kubernetes.version", e.Kubernetes.Version+" is not supported", "this version of bastide knows Kubernetes up to "+latest,
 			"choose a "+latest+" release, or a newer bastide")
 		return
 	}
@@ -105,7 +113,7 @@ func (s *source) validateVersions(e *Estate) {
 		return
 	}
 	if err := kubernetes.SupportedWith(talos); err != nil {
-		s.refuse("kubernetes.version", fmt.Sprintf("%s does not run on Talos %s", e.Kubernetes.Version, e.Talos.Version), err.Error(),
+		s.unsupported("kubernetes.version", fmt.Sprintf("%s does not run on Talos %s", e.Kubernetes.Version, e.Talos.Version), err.Error(),
 			"change one of the two versions so that they match")
 	}
 }

@@ -20,7 +20,7 @@ func (e *Estate) Warnings() Problems {
 	}
 	if m, known := MinorOf(e.Talos.Version); known && m.Ended != "" {
 		warn("talos.version", fmt.Sprintf("%s has had no community support since %s", e.Talos.Version, m.Ended),
-			fmt.Sprintf("it ended with Talos %s, so new security holes stay open", m.Until), "choose "+newestTalos().Newest)
+			fmt.Sprintf("it ended with Talos %s, so new security holes stay open", m.Until), "choose "+newestTalos().Newest+" or a later patch release")
 	}
 	if r := e.Store.Replica; r != nil {
 		r.warnings(warn)
@@ -40,6 +40,7 @@ func (e *Estate) Warnings() Problems {
 		warn("pools", "there is no worker", "control plane nodes do not run your applications", "add a pool, or allow it in a patch")
 	}
 	e.Admin.openWarning(warn)
+	e.offerWarnings(warn)
 	for i, r := range e.Admin.CIDRs {
 		if r.IsValid() && r.Bits() < wideAdmin && r.Bits() >= widestAdmin {
 			warn(indexed("admin.cidrs", i), fmt.Sprintf("%s admits %d addresses", r, 1<<(32-r.Bits())),
@@ -58,7 +59,7 @@ func (e *Estate) Warnings() Problems {
 				"remove the line, unless you make your own backups")
 		}
 		if databaseType.MatchString(p.Type) && !slices.Contains(databaseTypes, p.Type) {
-			warn("services.postgres.type", p.Type+" is not a node type that bastide has seen", "Scaleway refuses the instance if it does not exist",
+			warn("services.postgres.type", p.Type+" is not a node type that bastide has seen", "up creates nothing with it unless Scaleway offers it",
 				suggest(p.Type, databaseTypes, "compare it with: scw rdb node-type list"))
 		}
 	}

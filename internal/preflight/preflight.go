@@ -45,6 +45,7 @@ type check struct {
 
 // checks are in the order of the list.
 var checks = []check{
+	{"catalogue", checkCatalogue},
 	{"stock", checkStock},
 	{"quota", checkQuotas},
 	{"stored-key", checkStoredKeys},

@@ -18,6 +18,7 @@ func (s *Session) Doctor(ctx context.Context) ([]scaleway.Check, error) {
 	if err != nil {
 		return nil, err
 	}
+	cloud.LearnTypes(ctx, p.Inventory)
 	g, err := s.graph(p.Inventory)
 	if err != nil {
 		return nil, err

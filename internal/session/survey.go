@@ -164,6 +164,7 @@ func (s *Session) read(ctx context.Context) (*scaleway.Inventory, *blueprint.Gra
 	if err = s.afterReading(ctx, inv, err); err != nil {
 		return nil, nil, err
 	}
+	cloud.LearnTypes(ctx, inv)
 	g, err := s.graph(inv)
 	return inv, g, err
 }

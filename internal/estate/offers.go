@@ -1,0 +1,96 @@
+package estate
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// The built-in tables age, and an estate outlives them. So a name that they lack, or that has ended, gets a
+// warning. Scaleway's catalogue decides when something is to be created with it.
+
+// The forms of names in Scaleway's catalogue.
+var (
+	instanceType     = regexp.MustCompile(`^[A-Z][A-Z0-9]*(-[A-Z0-9]+)+$`)
+	gatewayType      = regexp.MustCompile(`^VPC-GW(-[A-Z0-9]+)+$`)
+	loadBalancerType = regexp.MustCompile(`^LB(-[A-Z0-9]+)+$`)
+	postgresEngine   = regexp.MustCompile(`^PostgreSQL-[0-9]{1,3}(\.[0-9])?$`)
+)
+
+// validateOffer refuses only what no catalogue can have.
+func (s *source) validateOffer(path, name string, form *regexp.Regexp, known []string, what string) {
+	if name != "" && !form.MatchString(name) {
+		s.refuse(path, quoted(name)+" is not "+what, "their names look like "+known[0], suggest(name, known, "write "+oneOfText(known)))
+	}
+}
+
+func (e *Estate) offerWarnings(warn func(path, what, why, hint string)) {
+	unseen := func(path, name string, known []string, what, list string) {
+		if name != "" && !slices.Contains(known, name) {
+			warn(path, name+" is not "+what+" that bastide has seen", "up creates nothing with it unless Scaleway offers it",
+				suggest(name, known, "compare it with: scw "+list))
+		}
+	}
+	instances := func(path, name string) {
+		unseen(path, name, instanceTypeNames(), "an Instance type", "instance server-type list")
+		if t, _ := LookupInstanceType(name); t.EndOfService {
+			warn(path, name+" has reached its end of service", "its nodes keep running, but up cannot create or replace one",
+				"choose a current type, such as PLAY2-NANO")
+		}
+	}
+	instances("controlPlane.type", e.ControlPlane.Type)
+	for i, p := range e.Pools {
+		if !IsMetal(p.Type) {
+			instances(indexed("pools", i)+".type", p.Type)
+		}
+	}
+	unseen("network.gateway.type", e.Network.Gateway.Type, gatewayTypes, "a type of gateway", "vpc-gw gateway-type list")
+	unseen("api.loadBalancer", e.API.LoadBalancer, loadBalancerTypes, "a type of load balancer", "lb lb-types list")
+	if p := e.Services.Postgres; p != nil {
+		unseen("services.postgres.engine", p.Engine, postgresEngines, "a current engine", "rdb engine list")
+	}
+}
+
+// UnknownTypes are the file's Instance types that the table lacks.
+func (e *Estate) UnknownTypes() []string {
+	all := []string{e.ControlPlane.Type}
+	for _, p := range e.Pools {
+		all = append(all, p.Type)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(name string) bool {
+		_, known := LookupInstanceType(name)
+		return known || name == "" || IsMetal(name)
+	})
+}
+
+// learnt is what Scaleway has said of Instance types, by name. Like the table, it is true of every estate.
+var learnt sync.Map
+
+// Learn adds a type from Scaleway's catalogue.
+func Learn(t InstanceType) { learnt.Store(t.Name, t) }
+
+// TypeOf is what is known of a type: from the table, or else from Scaleway.
+func TypeOf(name string) InstanceType {
+	t, known := LookupInstanceType(name)
+	if said, has := learnt.Load(name); has && !known {
+		t, _ = said.(InstanceType)
+	}
+	return t
+}
+
+// Unfit says why no node of a role can run on a type, and what to do. why is empty if one can.
+func (t InstanceType) Unfit(role Role) (what, why, hint string) {
+	memory, node := workerMemory, "a worker"
+	if role == RoleControlPlane {
+		memory, node = controlPlaneMemory, "a control plane node"
+	}
+	switch {
+	case strings.HasSuffix(t.Name, "-WIN"):
+		return t.Name + " is sold with a Windows licence", "Talos has no use for it", "choose " + strings.TrimSuffix(t.Name, "-WIN")
+	case t.Memory < memory:
+		return t.Name + " has " + t.Memory.String() + " of memory", "Talos needs at least " + memory.String() + " for " + node, "choose a larger type, such as PLAY2-NANO"
+	}
+	return "", "", ""
+}
