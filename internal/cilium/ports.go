@@ -29,10 +29,26 @@ func portSettings(e *estate.Estate) []estate.Setting {
 	case !e.Public():
 		return []estate.Setting{estate.Set(addressesValue, []any{e.Network.CIDR.Masked().String()}, why)}
 	}
-	return []estate.Setting{
-		estate.Set(addressesValue, []any{nowhere.String()}, why+", so this is an address of no node"),
-		estate.Set("cni.chainingMode", "portmap", "it serves host ports behind the firewalls, such as 80 and 443 of the edge"),
+	out := []estate.Setting{estate.Set(addressesValue, []any{nowhere.String()}, why+", so this is an address of no node")}
+	if withoutNetfilter(e) != "" {
+		return out
 	}
+	return append(out,
+		estate.Set("cni.chainingMode", "portmap", "it serves host ports behind the firewalls, such as 80 and 443 of the edge"),
+		estate.Set("dnsProxy.enableTransparentMode", true, "the chart turns it off with portmap, and the proxy's DNS queries would not be encrypted"))
+}
+
+// withoutNetfilter names the value of the file that rules out portmap, which needs the host's routing. An agent
+// with netkit and portmap does not start.
+func withoutNetfilter(e *estate.Estate) string {
+	own := e.Addons.Cilium.Values
+	switch {
+	case strings.HasPrefix(fmt.Sprint(at(own, "bpf.datapathMode")), "netkit"):
+		return "bpf.datapathMode"
+	case fmt.Sprint(at(own, "bpf.hostLegacyRouting")) == "false":
+		return "bpf.hostLegacyRouting"
+	}
+	return ""
 }
 
 // Addresses are the ranges in which agents serve node ports, and host ports without a hostIP.
@@ -118,8 +134,13 @@ func portWarnings(c chart) []string {
 	if !c.on("rollOutCiliumPods") {
 		out = append(out, "rollOutCiliumPods is off: agents that started before nodePort.addresses was set keep the node ports of Elastic Metal open until you restart them")
 	}
-	if c.estate.Public() && !c.is("cni.chainingMode", "portmap") {
-		out = append(out, "cni.chainingMode is not portmap: no host port answers, not even 80 and 443 of the edge")
+	const silent = "no host port answers, not even 80 and 443 of the edge"
+	switch key := withoutNetfilter(c.estate); {
+	case !c.estate.Public():
+	case key != "":
+		out = append(out, key+" rules out portmap: "+silent+"; remove the value, or give those pods hostNetwork")
+	case !c.is("cni.chainingMode", "portmap"):
+		out = append(out, "cni.chainingMode is not portmap: "+silent)
 	}
 	return out
 }

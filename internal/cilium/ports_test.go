@@ -29,6 +29,19 @@ func TestOnlyElasticMetalLimitsNodePorts(t *testing.T) {
 	}
 }
 
+func TestPortmapBreaksNoOtherValue(t *testing.T) {
+	if !On(withMetal(estate.ModePublic, nil), "dnsProxy.enableTransparentMode") {
+		t.Error("the DNS proxy is not transparent")
+	}
+	for _, bpf := range []m{{"datapathMode": "netkit"}, {"datapathMode": "netkit-l2"}, {"hostLegacyRouting": false}} {
+		e := withMetal(estate.ModePublic, m{"bpf": bpf})
+		warnings, err := Check(e, true)
+		if Value(e, "cni.chainingMode") != nil || Reopens(e) != "" || err != nil || !strings.Contains(strings.Join(warnings, "; "), "rules out portmap") {
+			t.Errorf("%v: chaining is %v, with the warnings %q (%v)", bpf, Value(e, "cni.chainingMode"), warnings, err)
+		}
+	}
+}
+
 func TestValuesThatReopenNodePortsGetAWarning(t *testing.T) {
 	addresses := func(v any) m { return m{"nodePort": m{"addresses": v}} }
 	for _, c := range []struct {
