@@ -127,7 +127,7 @@ func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish W
 	for _, d := range disks {
 		agreed := note.Installed || slices.Contains(wish.Erase, d.called())
 		switch {
-		case d.Path == c.target.Path || d.hasTalos() || agreed && d.hasData():
+		case d.Path == c.target.Path || d.hasTalos() || d.sharesRAID(c.target) || agreed && d.hasData():
 			c.clear = append(c.clear, d)
 			if own := d.Path == old.Path && (wish.Again || d.hasTalos()); d.hasData() && !own && !agreed {
 				c.foreign = append(c.foreign, d)

@@ -202,6 +202,13 @@ func (v volume) contains(is func(volume) bool) bool {
 	return is(v) || slices.ContainsFunc(v.Parts, func(p volume) bool { return p.contains(is) })
 }
 
+// sharesRAID reports whether one RAID runs on both disks. The half that stays would be broken, and might boot.
+func (d Disk) sharesRAID(other Disk) bool {
+	return d.contains(func(raid volume) bool {
+		return strings.HasPrefix(raid.Type, "raid") && other.contains(func(v volume) bool { return v.Path == raid.Path })
+	})
+}
+
 // content says what is on a disk.
 func (d Disk) content() string {
 	if d.hasTalos() {

@@ -94,6 +94,7 @@ func TestDisksAreOrderedAndIdentified(t *testing.T) {
 
 func TestDecide(t *testing.T) {
 	const talos, data, empty = `"children":[{"partlabel":"META"}]`, `"fstype":"xfs"`, `"fstype":null`
+	const md0, md1 = `"children":[{"path":"/dev/md0","type":"raid1"}]`, `"children":[{"path":"/dev/md1","type":"raid1"}]`
 	one, sda, again := estate.MetalDisk{Position: 1}, estate.MetalDisk{Path: "/dev/sda"}, Wish{Again: true}
 	const onB = "bastide:disk=/dev/sda bastide:disk-id=B bastide:disk-position=2/2 bastide:disk-asked=1"
 	for name, c := range map[string]struct {
@@ -105,6 +106,8 @@ func TestDecide(t *testing.T) {
 		"new":                         {empty, data, "", one, Wish{}, "A", "A", ""},
 		"data":                        {data, data, "", one, again, "A", "A", "A"},
 		"consent for the other disk":  {data, data, "", one, Wish{Erase: []string{"B"}}, "A", "A B", "A"},
+		"one RAID":                    {md0, md0, "", one, Wish{Erase: []string{"A"}}, "A", "A B", "B"},
+		"two RAIDs":                   {md0, md1, "", one, Wish{}, "A", "A", "A"},
 		"another Talos":               {empty, talos, "", one, Wish{}, "A", "A B", "B"},
 		"another Talos may go":        {empty, talos, "", one, again, "A", "A B", ""},
 		"the noted disk":              {data, talos, onB, one, again, "B", "B", ""},

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
@@ -195,6 +196,17 @@ func (c *Cloud) removeMetal(ctx context.Context, it Item) error {
 	if err := c.leaveNetworks(ctx, it); err != nil {
 		return err
 	}
+	// Scaleway cancels no server before its delivery, which takes longer than anything else that is in the way.
+	for begun := time.Now(); ; {
+		err := c.cancelMetal(ctx, it)
+		var busy *scw.TransientStateError
+		if !errors.As(err, &busy) || busy.CurrentState != "delivering" || ctx.Err() != nil || time.Since(begun) > forMetal {
+			return err
+		}
+	}
+}
+
+func (c *Cloud) cancelMetal(ctx context.Context, it Item) error {
 	return gone(ctx, c, it, forServer, c.readMetal(it.CloudID), func() error {
 		_, err := c.metal.DeleteServer(&baremetal.DeleteServerRequest{Zone: cmp.Or(scw.Zone(it.Zone), c.Zone), ServerID: it.CloudID}, scw.WithContext(ctx))
 		if api.StatusOf(err) == http.StatusBadRequest && strings.Contains(err.Error(), "not delivered") {
