@@ -19,6 +19,13 @@ policy() {
       [ "$OTHER" = "$PROJECT" ] || fail "$NAME has rights in the project $OTHER, which may have an estate of this name;" \
         "give this estate another name, or, if that one is gone, run: scw iam application delete $APP"
     done
+    # Setting the rules would drop a condition that was added by hand, such as on the caller's address.
+    CONDITIONS=$(scw iam rule list "$ID" -o template='{{ if .Condition }}yes{{ end }}')
+    case $CONDITIONS in *yes*)
+      NEW="${NEW}rights NOT set, because its rules have a condition: compare them with this script"
+      return
+      ;;
+    esac
     scw iam rule update "$ID" "$@" >/dev/null
     NEW="${NEW}rights set"
     return

@@ -81,6 +81,10 @@ func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.
 		if grants, err := in.Cloud.Grants(ctx, key.Access.Reveal()); err == nil && grants.OnlyReads(scaleway.ObjectStorage) {
 			return lacks("write objects")
 		}
+	case denied && !in.First && (product != scaleway.ElasticMetal || cloud == nil || cloud.Try(ctx, scaleway.Instances) != nil):
+		return warn("the API key of the add-on "+program+" may not work",
+			"the key in the secret "+secret+" may not read "+string(product)+" from this machine; that is right if its policy admits only the cluster's address",
+			"otherwise "+do)
 	case denied:
 		return lacks("read " + string(product))
 	case err != nil: // its text would show the access key

@@ -132,6 +132,25 @@ func TestScriptCreatesWhatIsMissingAndSetsRights(t *testing.T) {
 	}
 }
 
+func TestScriptKeepsAConditionOfAPolicy(t *testing.T) {
+	s := newTerminal(t)
+	a := s.needs("ci")
+	s.gives("new policy", false, a)
+	policies, err := s.people.ListPolicies(&iamapi.ListPoliciesRequest{PolicyName: &a.Name})
+	if err != nil || len(policies.Policies) != 1 {
+		t.Fatalf("%v, %+v", err, policies)
+	}
+	id, sets := policies.Policies[0].ID, a.Sets()
+	rule := iamapi.RuleSpecs{PermissionSetNames: &sets, ProjectIDs: &[]string{a.Project}, Condition: "request.ip == '198.51.100.7'"}
+	if _, err := s.people.SetRules(&iamapi.SetRulesRequest{PolicyID: id, Rules: []*iamapi.RuleSpecs{&rule}}); err != nil {
+		t.Fatal(err)
+	}
+	s.gives("rights NOT set", false, a)
+	if rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: id}); err != nil || rules.Rules[0].Condition != rule.Condition {
+		t.Errorf("the condition is gone: %v, %+v", err, rules)
+	}
+}
+
 func TestScriptRenewsKeysAndLeavesOtherEstatesAlone(t *testing.T) {
 	if !tier.Pick(false, false, true) {
 		t.Skip("it starts scw 60 times, so it is for the soak tier")
