@@ -20,6 +20,7 @@ type schema struct {
 	Enum       []json.RawMessage `json:"enum"`
 	Required   []string          `json:"required"`
 	Properties map[string]schema `json:"properties"`
+	AnyOf      []schema          `json:"anyOf"`
 	Items      *schema           `json:"items"`
 	Others     json.RawMessage   `json:"additionalProperties"` // false, or a schema
 }
@@ -44,6 +45,11 @@ func (o offers) fileField(t *testing.T, path string, s schema, defs map[string]s
 	is("default", s.Default)
 	for _, value := range append(s.Enum, s.Const) {
 		is("can be", value)
+	}
+	for _, form := range s.AnyOf {
+		for _, value := range form.Enum {
+			is("can be", value)
+		}
 	}
 	if name, refers := strings.CutPrefix(s.Ref, "#/$defs/"); refers {
 		o.fileField(t, path, defs[name], defs)

@@ -50,7 +50,7 @@ func TestSlowAnswersAreAwaited(t *testing.T) {
 		}
 		l := Layer{Estate: &estate.Estate{}, API: func() (*kube.Client, error) { return kube.New("https://cluster", server, 15*time.Second) }}
 		out := plan.Live{Steps: map[string]plan.Observed{}, Unreachable: map[string]string{}}
-		if err := l.observe(t.Context(), all, &out); err != nil {
+		if err := l.observe(t.Context(), all, plan.Live{}, &out); err != nil {
 			t.Fatal(err)
 		}
 		if len(out.Steps) != 1 || !out.Steps["add-on/slow"].Settled || len(out.Unreachable) != 1 || out.Unreachable["add-on/silent"] == "" {

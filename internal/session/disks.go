@@ -66,7 +66,7 @@ func (s *Session) Flags() string {
 		out += " --reinstall " + shell.Word(strings.Join(s.config.Reinstall, ","))
 	}
 	if len(s.config.Reinstall) > 0 && s.config.DiskPosition > 0 {
-		out += " --disk-position " + strconv.Itoa(s.config.DiskPosition)
+		out += " --disk-position " + shell.Word(strconv.Itoa(s.config.DiskPosition))
 	}
 	if len(s.config.EraseDisks) > 0 {
 		out += " --erase-disk " + shell.Word(strings.Join(s.config.EraseDisks, ","))
