@@ -117,7 +117,8 @@ func TestNewFormOnRealNodes(t *testing.T) {
 		}
 	}
 	for _, node := range []string{"life-cp-1", "life-worker-1"} {
-		r.powerLoss(node) // Talos refuses a reboot in a container
+		r.powerLoss(node)                        // Talos refuses a reboot in a container
+		r.bastide(0, "up", r.Stage.Env, "--yes") // waits until it is Ready in its new boot
 	}
 	r.says(r.bastide(0, "plan", r.Stage.Env, "--exit-code"), "life-cp-1, life-worker-1 has the form of Talos 1.13")
 	r.kubectl("create", "secret", "generic", "kept", "--from-literal=word=yes")

@@ -51,7 +51,7 @@ func (m *machineStep) onTrial(ctx context.Context, s *session, o outage) outage 
 	return o
 }
 
-// undone waits until a node has its old configuration again.
+// undone waits until a node has its old configuration again, and for a while until it works with that.
 func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 	c, last := m.c, "it does not answer"
 	c.note(m.node.Name, "does not work with the change, so it undoes it")
@@ -77,6 +77,17 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 	if err != nil {
 		return err
 	}
-	return outcome.Fail(fmt.Sprintf("%s did not work with its new configuration within %s, and has undone it", m.node.Name, c.limits.Try*3/4), failed.String(),
+	why := failed.String()
+	var now ailment
+	_ = c.until(ctx, c.limits.Try, func(ctx context.Context) error { // its programs restart once more
+		if now = c.examined(ctx, m.node); now.well() {
+			return errStop
+		}
+		return nil
+	}, func(time.Duration) error {
+		why += "; it does not work again yet: " + now.String()
+		return nil
+	})
+	return outcome.Fail(fmt.Sprintf("%s did not work with its new configuration within %s, and has undone it", m.node.Name, c.limits.Try*3/4), why,
 		"no other node was changed; correct the setting in the file, and run the command again")
 }
