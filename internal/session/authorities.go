@@ -25,8 +25,8 @@ func (s *Session) AdvanceAuthorities(ctx context.Context, v *Survey) (vault.Stag
 		return have.Stage(), outcome.Fail("the certificate authorities are not replaced while a node differs from the file",
 			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), c.Fix+", then run the command again")
 	}
-	if have.Stage() == vault.Accept {
-		if err := v.Cluster.TrustBoth(ctx, s.config.Notice); err != nil {
+	if have.Stage() == vault.Issue {
+		if err := v.Cluster.TrustNext(ctx, s.config.Notice); err != nil {
 			return have.Stage(), err
 		}
 	}

@@ -69,16 +69,16 @@ func (c *Cluster) opens(ctx context.Context, n estate.Node) error {
 // authoritiesNote marks pods that started with certain certificate authorities.
 const authoritiesNote = "bastide/authorities"
 
-// TrustBoth restarts the programs in kube-system once the cluster gives its pods both certificate authorities. Many
-// read them only when they start, and would lose the API servers as soon as these have certificates of the new one.
-func (c *Cluster) TrustBoth(ctx context.Context, say func(text string)) error {
-	_, next := c.bundle.Accepted(true)
+// TrustNext restarts the programs in kube-system once the cluster gives its pods the new certificate authority.
+// Many read it only when they start. Talos gives pods only the one that signs, so this cannot happen earlier.
+func (c *Cluster) TrustNext(ctx context.Context, say func(text string)) error {
+	next := c.bundle.Machine().Certs.K8s.Crt
 	api, err := c.Kubernetes()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
-	last := "the cluster does not give both certificate authorities to pods yet"
+	last := "the cluster does not give the new certificate authority to pods yet"
 	failed := func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("a program in kube-system did not restart within %s", after), last, "repair it, then run the command again")
 	}
