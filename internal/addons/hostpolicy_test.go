@@ -61,14 +61,14 @@ func TestOwnHostPoliciesCutNobodyOff(t *testing.T) {
 	}
 	e.Pools = []estate.Pool{{Name: "edge", Count: 1, Type: "EM-A116X-SSD", Metal: &estate.Metal{}}}
 	objects, err := profile.Objects(e, estate.HostFirewallName, profile.Facts{})
-	if err != nil || len(objects) != 1 {
-		t.Fatalf("%d policies, %v", len(objects), err)
+	if err != nil {
+		t.Fatal(err)
 	}
 	policies, err := hostPolicies([]addOn{{name: estate.HostFirewallName, objects: objects}})
-	if err == nil {
-		err = checkHostPolicies(e, policies)
+	if err != nil || len(policies) != 1 {
+		t.Fatalf("%d policies, %v", len(policies), err)
 	}
-	if err != nil {
+	if err := checkHostPolicies(e, policies); err != nil {
 		t.Error(err)
 	}
 }
