@@ -151,8 +151,9 @@ func TestForeignDataNeedsConsent(t *testing.T) {
 		l.holds("data", "data")
 	}
 	l.must(firstPort)
-	l.holds("talos", "data")
+	l.holds("talos", "nothing") // both halves of the RAID
 
+	l.format("sdb")
 	l.layer.Wish = rescue.Wish{Again: true, Position: 2} // the advice for a server that stays silent
 	l.consent(l.apply(firstPort), "--reinstall edge-1 --disk-position 2 --erase-disk")
 	l.holds("talos", "data")
@@ -237,5 +238,5 @@ func TestNoInstallationOverData(t *testing.T) {
 	l.install()
 	l.consent(l.apply(firstPort), "linux_raid_member")
 	l.must(firstPort)
-	l.holds("talos", "data")
+	l.holds("talos", "nothing")
 }

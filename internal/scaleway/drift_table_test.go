@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan"
 
+	"bastide/internal/sim/fault"
 	"github.com/minio/minio-go/v7/pkg/cors"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 	"github.com/minio/minio-go/v7/pkg/tags"
@@ -91,7 +92,10 @@ var handChanges = []handChange{
 	{step: "security-group/staging-nodes", attribute: "outbound default", have: "drop", want: "accept", by: group(func(r *instance.UpdateSecurityGroupRequest) {
 		r.OutboundDefaultPolicy = instance.SecurityGroupPolicyDrop
 	})},
-	{step: "security-group/staging-nodes", attribute: "blocks mail", have: "false", want: "true", by: group(func(r *instance.UpdateSecurityGroupRequest) { r.EnableDefaultSecurity = scw.BoolPtr(false) })},
+	{step: "security-group/staging-nodes", attribute: "blocks mail", have: "false", want: "true", by: func(w *world, c *scw.Client, id string) {
+		w.did(w.region.LoadFaults(fault.Script{Account: fault.Account{Mail: "allowed"}}))
+		group(func(r *instance.UpdateSecurityGroupRequest) { r.EnableDefaultSecurity = scw.BoolPtr(false) })(w, c, id)
+	}},
 	{step: "security-group/staging-nodes", attribute: "rules", have: "inbound accept TCP 50000", by: func(w *world, c *scw.Client, id string) {
 		must(instance.NewAPI(c).CreateSecurityGroupRule(&instance.CreateSecurityGroupRuleRequest{SecurityGroupID: id, Protocol: instance.SecurityGroupRuleProtocolTCP,
 			Direction: instance.SecurityGroupRuleDirectionInbound, Action: instance.SecurityGroupRuleActionAccept, IPRange: everywhere(), DestPortFrom: scw.Uint32Ptr(50000)}))(w)

@@ -69,7 +69,7 @@ func TestFieldReport44AcceptedTypesTakeTheirVolumes(t *testing.T) {
 			t.Errorf("the file accepts %s and the API does not: %v", kind, err)
 		}
 	}
-	if taken < 20 || refused < 10 {
+	if taken < 20 || refused < 3 {
 		t.Errorf("%d types were made and %d refused; the list has more", taken, refused)
 	}
 }

@@ -163,6 +163,9 @@ func TestStoredTagsAreFound(t *testing.T) {
 	defer lock.Release(ctx, nil)
 	v, err := s.SurveyCloud(ctx)
 	must(t, err)
+	s.Estate.PlainDisk = true // the image of that release has no serial console
+	v.Graph, err = blueprint.Build(s.Estate, nil, s.Estate.Admin.PublicKeys)
+	must(t, err)
 	must(t, s.Begin(ctx, v, cloudOnly(v), func(run.Event) {}))
 
 	// The digest is that of the simulated region's image, which may change.

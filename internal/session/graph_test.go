@@ -54,6 +54,8 @@ func TestAnotherProcessorNeedsAnotherNode(t *testing.T) {
 			Scaleway:     estate.Scaleway{Region: "fr-par", Zones: []string{"fr-par-1"}},
 			Network:      estate.Network{CIDR: estate.Prefix{Prefix: netip.MustParsePrefix("172.16.0.0/22")}},
 			ControlPlane: estate.ControlPlane{Count: 1, Type: "BASIC2-A2C-4G"}}}
+		s.config.LookupEnv = func(string) (string, bool) { return "", false }
+		s.image = s.imageLayer()
 		g, err := s.graph(inv)
 		if err != nil {
 			t.Fatal(err)

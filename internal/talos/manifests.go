@@ -23,7 +23,7 @@ import (
 )
 
 // Talos creates the objects of its manifests once, and never changes them. bastide does that as
-// `talosctl upgrade-k8s` does, but it deletes nothing, and leaves the fields that others have changed.
+// talosctl's upgrade-k8s does, but it deletes nothing, and leaves the fields that others have changed.
 
 // talosOwner has the names under which Talos and its tools write. Before 1.13 they did not apply.
 var talosOwner = kube.Owner{Applies: constants.KubernetesFieldManagerName, Updated: []string{constants.KubernetesFieldManagerName, "talosctl"}}

@@ -39,7 +39,7 @@ func TestTheStageIsOfTheFirstBoot(t *testing.T) {
 	r.bootstrap(c)
 	status(runtime.MachineStageRunning, "{nodeReady node \"cp-1\" status is not available yet}")
 	wrong := r.machineConfig(machinetype.TypeControlPlane, func(c *v1alpha1.Config) {
-		c.MachineConfig.MachineKubelet.KubeletImage = "ghcr.io/siderolabs/kubelet:v1.36.99"
+		c.MachineConfig.MachineKubelet.KubeletImage = "ghcr.io/siderolabs/kubelet:v1.36.98"
 	})
 	if _, err := c.ApplyConfiguration(short(t), &machine.ApplyConfigurationRequest{Data: wrong, Mode: machine.ApplyConfigurationRequest_AUTO}); err != nil {
 		t.Fatal(err)
