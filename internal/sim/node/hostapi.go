@@ -185,7 +185,7 @@ func (a *talosAPI) Logs(in *machine.LogsRequest, s grpc.ServerStreamingServer[co
 	a.node.mu.Lock()
 	_, known := a.node.logs[id]
 	a.node.mu.Unlock()
-	if !known && a.node.services.state(id) == "" {
+	if !known && id != "controller-runtime" && a.node.services.state(id) == "" { // Talos always has that one
 		return fmt.Errorf("log %q was not registered", in.Id)
 	}
 	return sendLines(s, a.node.logOf(id), int(in.TailLines), in.Follow)

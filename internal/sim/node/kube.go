@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"time"
@@ -75,6 +76,7 @@ func (n *node) kubeConfig(dial dialFunc) *rest.Config {
 	return &rest.Config{
 		Host: cfg.K8sClusterConfig().ClusterEndpoint().String(), Dial: dial, QPS: 200, Burst: 400, WarningHandler: rest.NoWarnings{},
 		TLSClientConfig: rest.TLSClientConfig{CAData: bundled(cfg.K8sAPIServerCAConfig().AcceptedCAs())}, UserAgent: "talos/" + n.version(),
+		Proxy: http.ProxyURL(nil), // the proxy in this machine's environment is not the node's
 	}
 }
 
