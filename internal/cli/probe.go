@@ -59,6 +59,8 @@ left, then 1. An unknown answer does not change the exit code.`,
 }
 
 func (a *app) probe(ctx context.Context, s *session.Session, sets []probe.Set, yes bool) error {
+	ctx, stop := outliveTerminal(ctx)
+	defer stop()
 	report, err := probe.Run(ctx, s, probe.Options{Paid: sets, Learnt: a.ui.Redact,
 		Account: func(title string, steps int) (func(run.Event), func()) {
 			a.resume = s.Command()
@@ -77,6 +79,7 @@ func (a *app) probe(ctx context.Context, s *session.Session, sets []probe.Set, y
 			}
 			total := fmt.Sprintf("about %s euros for each started hour, for at most %.0f minutes", cents(hour), most.Minutes())
 			a.ui.Notice("together " + total)
+			a.ui.Notice("if this run is killed, also by a second Ctrl-C, `bastide probe ENV` deletes what is left")
 			return a.confirm(ctx, yes, "Buy this for "+total+"?")
 		}})
 	if report == nil {

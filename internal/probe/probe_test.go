@@ -221,9 +221,7 @@ func TestLimitsNameTheExperiments(t *testing.T) {
 	_, section, _ := strings.Cut(string(page), "\n## Not tested on real Scaleway\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var have, want []string
-	for _, line := range regexp.MustCompile(`(?m)^(\| |- ).*`).FindAllString(section, -1) {
-		have = append(have, line)
-	}
+	have = append(have, regexp.MustCompile(`(?m)^(\| |- ).*`).FindAllString(section, -1)...)
 	for _, x := range probe.Experiments {
 		want = append(want, fmt.Sprintf("| `%s` | %s | %s |", x.Name, x.Set, x.Belief))
 	}
