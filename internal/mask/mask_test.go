@@ -39,7 +39,7 @@ name: a # hush
 env: [K=hush, hushhush=]
 flags: {v: 2, token: hush, token-file: /a, tls-key: hush}
 deep: {a: [{port: 1, pin: 4242}]}
-other: {name: hush, on: true, tagged: !hush , slip:hush, {hush}: 1}
+other: {name: hush, on: true, tagged: !hush , slip:hush, {hush}: 1, K=hush: ""}
 `))
 	if err != nil {
 		t.Fatal(err)
