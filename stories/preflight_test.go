@@ -162,6 +162,7 @@ func (n *newcomer) storeKey(name string, spoil func(*iam.Application)) (revoke f
 	if spoil != nil {
 		spoil(&app)
 	}
+	app.Name += "-by-hand" // the script may have created the application already
 	key, err := n.region.NewKey(n.Context(), app)
 	succeeds(n.T, err)
 	text, err := json.Marshal(key)

@@ -49,6 +49,9 @@ bastide itself does not change IAM. This command only reads the file.`,
 				return err
 			}
 			needed := iam.Needed(e)
+			if err := ownSecrets(needed); err != nil {
+				return err
+			}
 			if len(args) == 2 {
 				needed = slices.DeleteFunc(needed, func(v iam.Application) bool { return v.Name != e.Name+"-"+args[1] })
 			}
@@ -70,4 +73,17 @@ bastide itself does not change IAM. This command only reads the file.`,
 	}
 	cmd.Flags().BoolVar(&newKey, "new-key", false, "create a key even if the application has one that lasts for another month")
 	return cmd
+}
+
+// ownSecrets refuses applications that would store their keys in one secret.
+func ownSecrets(all []iam.Application) error {
+	owner := map[string]string{}
+	for _, v := range all {
+		if other, taken := owner[v.Secret]; taken && v.Secret != "" {
+			return outcome.Refuse(other+" and "+v.Name+" share the secret "+v.Secret, "each key has other rights, and one would replace the other",
+				"remove `key` from these add-ons in the file, or give each another name")
+		}
+		owner[v.Secret] = v.Name
+	}
+	return nil
 }
