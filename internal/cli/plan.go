@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
@@ -41,6 +42,9 @@ an SSH key, is a warning. --output markdown prints a comment for a pull request.
 				p.Problems, err = found, found.PlanErr()
 				a.show(s, v, p)
 				s.Warn(found.Warnings(err == nil))
+				if err != nil && len(p.Having(plan.Unknown)) == 0 {
+					return errors.Join(err, run.Blocked(p))
+				}
 				if err != nil {
 					return err
 				}

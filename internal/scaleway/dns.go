@@ -220,5 +220,5 @@ func (r *reader) zoneMissing() {
 
 func noZone(name string) string {
 	return fmt.Sprintf("the API key sees no DNS zone %s, and bastide does not create zones; "+
-		"correct dns.zone, or create the zone in the Scaleway console", name)
+		"correct dns.zone, create the zone in the Scaleway console, or give the key DomainsDNSFullAccess in its project", name)
 }

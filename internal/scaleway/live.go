@@ -194,7 +194,11 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 		}
 	default:
 		if why := inv.squatters[s.ID]; why != "" {
-			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: takenRemedy}
+			remedy := takenRemedy
+			if s.Kind == blueprint.KindDNSRecord { // the reason has the advice, and the estate's name is no part of a record's
+				remedy = "correct dns in the file, or the zone, then run the command again"
+			}
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: remedy}
 		}
 	}
 }
