@@ -24,7 +24,7 @@ var quotedAlready = regexp.MustCompile(`^(` + strings.Join([]string{
 	`shell\.\w+\(.*\)`,
 	`[\w.]*(\bc\.path|\.config\.Path|\.Path\(\))|env`, // session.Open quotes the environment
 	`[\w.]+\.at\(\)\.Nodes\[.*\]`,                     // an IP address
-	`quoted[A-Z]\w*(\(.*\))?`,                        // made with this package nearby
+	`quoted[A-Z]\w*(\(.*\))?`,                         // made with this package nearby
 }, "|") + `)$`)
 
 // prose matches sentences that begin like a command.
