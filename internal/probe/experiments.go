@@ -29,6 +29,8 @@ var Experiments = []Experiment{
 		"up fails at the security groups; remove network.allowMail, or have Scaleway verify your identity"},
 	{"rule-quota", Free, "the security groups of the account may have more than 500 rules together", rulesPerGroup, nil,
 		"a public estate ends at about 40 nodes in one pool, or 22 in three"},
+	{"quota-names", Free, "the API lists the quotas of addresses and rules under the names that bastide looks for", quotaNames, nil,
+		"plan compares addresses and rules only with the published quotas, and only warns"},
 	{"dns-comments", Free, "a DNS record keeps its comment", dnsComments,
 		func(e *estate.Estate) bool { return e.DNS != nil },
 		"up fails at the first record; remove dns from the file, and set the records yourself"},

@@ -62,6 +62,8 @@ disprove: [dns-comments, secret-names, backup-upload]
 account: {wholeNames: true}
 http: [{method: PUT, path: "/instance/**/rules", nth: 2, status: 403, body: {type: quotas_exceeded, details: [{resource: rules, quota: 500, current: 300}]}}]`,
 		[]string{"mail", "rule-quota", "dns-comments", "secret-names", "name-filter", "backup-upload"}, false},
+	{nil, `http: [{method: GET, path: /iam/v1alpha1/quota, status: 200, body: {quota: [{name: other, limit: 1}], total_count: 1}}]`,
+		[]string{"quota-names"}, false},
 	{[]probe.Set{probe.Private}, `{account: {mail: ignored}, disprove: [image-import]}`, []string{"mail", "controller-rights"}, false},
 	{[]probe.Set{probe.Private, probe.Database}, `disprove: [bastion-ranges, database-user, image-import]`, []string{"bastion-ranges", "database-user"}, false},
 	{[]probe.Set{probe.Instance}, `disprove: [image-import]`, []string{"image-import"}, false},
