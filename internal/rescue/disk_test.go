@@ -112,7 +112,7 @@ func TestDecide(t *testing.T) {
 		"another Talos may go":        {empty, talos, "", one, again, "A", "A B", ""},
 		"the noted disk":              {data, talos, onB, one, again, "B", "B", ""},
 		"it has something else":       {data, data, onB, sda, again, "B", "B", ""},
-		"another Talos beside it":     {talos, talos, onB, one, again, "B", "A B", "A"},
+		"Talos on both disks":         {talos, talos, onB, one, again, "B", "A B", "A"},
 		"the noted disk was replaced": {data, empty, "bastide:disk=/dev/sda bastide:disk-id=C bastide:disk-position=1/2", one, again, "A", "A", "A"},
 		"the file asks for another":   {talos, data, "bastide:disk=/dev/sda bastide:disk-id=A bastide:disk-position=1/2", estate.MetalDisk{Position: 2}, again, "B", "A B", "B"},
 		"a killed run":                {data, empty, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", ""},

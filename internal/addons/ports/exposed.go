@@ -106,7 +106,7 @@ func (m Metal) Closing(claims []Claim) []string {
 		case c.node == "":
 			out = append(out, c.String()+": stops answering at the nodes' addresses, and keeps its cluster IP")
 		default: // portmap learns of a pod only when it starts
-			out = append(out, c.String()+": stops answering; the ports that the firewalls open answer again once the pod is created anew, after up: "+
+			out = append(out, c.String()+": stops answering; the ports that the firewalls open answer again when you recreate the pod after up: "+
 				shell.Command("kubectl", "--namespace", c.namespace, "delete", "pod", c.name))
 		}
 	}

@@ -89,7 +89,7 @@ func ciliumConfig(ctx context.Context, c *kube.Client) (map[string]string, error
 }
 
 // mapPorts plays the CNI plug-in portmap, which forwards the host ports of a pod that starts. Flannel always
-// calls it, and Cilium if it is told to.
+// calls it. Cilium does so with cni.chainingMode: portmap.
 func (k *kubelet) mapPorts(ctx context.Context, p *core.Pod) error {
 	if p.Spec.HostNetwork || len(hostPorts(p)) == 0 {
 		return nil
