@@ -173,7 +173,7 @@ getting-started: tools ## rehearse what init writes, and run every command of do
 bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios within one run; it takes an hour and wants helm
 	$(SOAK) -run '^TestSpeedOfAddOns$$' ./internal/talos/region
 	go test -run '^$$' -bench . -benchmem ./internal/plan
-	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/rescue
+	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
 bench-image: ## a compressed disk to a qcow2 file in a store, against zstd, qemu-img and aws; it needs these, 12 GB and an idle machine

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,65 +19,65 @@ type room struct {
 	why string
 }
 
-// house is the direction of imports. "sim/" stands for every room under it. A room may
-// lean on those inside it.
+// house is the direction of imports. "sim/" stands for every room under it. A package
+// without a row has that of the folder around it.
 var house = map[string]room{
-	"outcome":   {nil, "every room explains itself with it, so it leans on none"},
-	"tier":      {nil, "only tests use it, and it knows nothing of the product"},
-	"shell":     {nil, "every package may quote a command with it, so it imports none"},
-	"trace":     {nil, "every client logs its calls with it, so it knows none of them"},
-	"support":   {[]string{"estate", "talos/config"}, "it masks and packs what it is given, and asks no other system"},
-	"keyvar":    {nil, "it reads a private key from a variable, and knows no use of it"},
-	"mask":      {nil, "every package may hide what users supply with it, so it imports none"},
-	"quorum":    {nil, "arithmetic: values in, values out"},
-	"component": {nil, "what a program of Kubernetes takes is that program's own word"},
-	"cilium":    {[]string{"estate", "outcome"}, "what Cilium needs follows from the file alone"},
-	"firewall":  {[]string{"estate", "cilium"}, "who may reach which port follows from the file and a few addresses"},
-	"estate":    {[]string{"outcome", "component"}, "the file is read without knowing what will be built from it"},
-	"blueprint": {[]string{"estate", "firewall"}, "a pure function of the file; it must not be able to ask the cloud"},
-	"plan":      {[]string{"blueprint", "estate"}, "pure comparison; it must not be able to change what it compares"},
-	"price":     {[]string{"blueprint", "plan"}, "arithmetic over a plan; prices are given to it"},
-	"picture":   {[]string{"blueprint", "plan", "estate", "firewall"}, "it draws values and can ask nobody"},
-	"tofu":      {[]string{"blueprint", "plan", "estate"}, "it writes values as text; it must not be able to ask the cloud or to see a secret"},
-	"iam":       {[]string{"estate"}, "which rights an estate needs follows from the file alone; nobody here may ask for any"},
-	"vault":     {[]string{"keyvar", "estate", "outcome"}, "few may touch secrets, and secrets need nobody"},
-	"snapshot":  {nil, "it opens a file and says what is in it"},
-	"image":     {[]string{"trace", "outcome"}, "bytes in, bytes out: what a disk image is does not depend on who offers it or where it goes"},
-	"door":      {[]string{"keyvar", "estate", "outcome"}, "a way in knows addresses and keys, not what is behind them"},
-	"scaleway":  {[]string{"blueprint", "plan", "price", "estate", "outcome", "vault"}, "the cloud layer knows nothing of Talos; it makes the passwords of databases"},
-	"scaleway/api": {[]string{"trace", "estate", "outcome"},
+	"outcome":           {nil, "every room explains itself with it, so it leans on none"},
+	"tier":              {nil, "only tests use it, and it knows nothing of the product"},
+	"outcome/shell":     {nil, "every package may quote a command with it, so it imports none"},
+	"outcome/trace":     {nil, "every client logs its calls with it, so it knows none of them"},
+	"operation/support": {[]string{"estate", "talos/config"}, "it masks and packs what it is given, and asks no other system"},
+	"vault/keyvar":      {nil, "it reads a private key from a variable, and knows no use of it"},
+	"outcome/mask":      {nil, "every package may hide what users supply with it, so it imports none"},
+	"talos/quorum":      {nil, "arithmetic: values in, values out"},
+	"estate/component":  {nil, "what a program of Kubernetes takes is that program's own word"},
+	"estate/cilium":     {[]string{"estate", "outcome"}, "what Cilium needs follows from the file alone"},
+	"estate/firewall":   {[]string{"estate", "estate/cilium"}, "who may reach which port follows from the file and a few addresses"},
+	"estate":            {[]string{"outcome", "estate/component"}, "the file is read without knowing what will be built from it"},
+	"blueprint":         {[]string{"estate", "estate/firewall"}, "a pure function of the file; it must not be able to ask the cloud"},
+	"plan":              {[]string{"blueprint", "estate"}, "pure comparison; it must not be able to change what it compares"},
+	"plan/price":        {[]string{"blueprint", "plan"}, "arithmetic over a plan; prices are given to it"},
+	"ui/picture":        {[]string{"blueprint", "plan", "estate", "estate/firewall"}, "it draws values and can ask nobody"},
+	"scaleway/tofu":     {[]string{"blueprint", "plan", "estate"}, "it writes values as text; it must not be able to ask the cloud or to see a secret"},
+	"iam":               {[]string{"estate"}, "which rights an estate needs follows from the file alone; nobody here may ask for any"},
+	"vault":             {[]string{"vault/keyvar", "estate", "outcome"}, "few may touch secrets, and secrets need nobody"},
+	"talos/snapshot":    {nil, "it opens a file and says what is in it"},
+	"image":             {[]string{"outcome/trace", "outcome"}, "bytes in, bytes out: what a disk image is does not depend on who offers it or where it goes"},
+	"door":              {[]string{"vault/keyvar", "estate", "outcome"}, "a way in knows addresses and keys, not what is behind them"},
+	"scaleway":          {[]string{"blueprint", "plan", "plan/price", "estate", "outcome", "vault"}, "the cloud layer knows nothing of Talos; it makes the passwords of databases"},
+	"scaleway/api": {[]string{"outcome/trace", "estate", "outcome"},
 		"how calls are made, repeated, waited for and explained is the same for all resources, so it knows none"},
 	"scaleway/objects": {[]string{"scaleway/api", "blueprint", "estate", "outcome", "vault"},
 		"it speaks to object storage, here or at another provider, and knows nothing that is kept there"},
 	"store":  {[]string{"scaleway/api", "scaleway/objects", "blueprint", "outcome"}, "it stores bytes in the estate's bucket; it knows no secret and no plan"},
-	"addons": {[]string{"trace", "vault", "cilium", "firewall", "blueprint", "plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
-	"kube":   {[]string{"trace"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
-	"talos":  {[]string{"trace", "component", "blueprint", "plan", "estate", "kube", "outcome", "quorum", "vault", "tier"}, "the cluster layer knows nothing of Scaleway"},
-	"talos/config": {[]string{"cilium", "firewall", "component", "blueprint", "plan", "estate", "outcome", "vault"},
+	"addons": {[]string{"outcome/trace", "vault", "estate/cilium", "estate/firewall", "blueprint", "plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
+	"kube":   {[]string{"outcome/trace"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
+	"talos":  {[]string{"outcome/trace", "estate/component", "blueprint", "plan", "estate", "kube", "outcome", "talos/quorum", "vault", "tier"}, "the cluster layer knows nothing of Scaleway"},
+	"talos/config": {[]string{"estate/cilium", "estate/firewall", "estate/component", "blueprint", "plan", "estate", "outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
-	"run":     {[]string{"blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
-	"supply":  {[]string{"image/fetch", "image/format", "outcome", "sim/program"}, "it gets programs for the simulated region, and knows no estate"},
-	"factory": {[]string{"trace", "estate", "outcome"}, "it asks one service about what the file names; bytes of images are not its business"},
-	"images": {[]string{"image", "factory", "store", "scaleway", "talos", "blueprint", "plan", "estate", "outcome"},
+	"plan/run":      {[]string{"blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
+	"supply":        {[]string{"image/fetch", "image/format", "outcome", "sim/program"}, "it gets programs for the simulated region, and knows no estate"},
+	"image/factory": {[]string{"outcome/trace", "estate", "outcome"}, "it asks one service about what the file names; bytes of images are not its business"},
+	"image/images": {[]string{"image", "image/factory", "store", "scaleway", "talos", "blueprint", "plan", "estate", "outcome"},
 		"which images there are and what keeps them concerns the bucket, the cloud and the nodes; it opens none of them itself"},
-	"rescue": {[]string{"door", "factory", "blueprint", "plan", "estate", "outcome"},
+	"image/rescue": {[]string{"door", "image/factory", "blueprint", "plan", "estate", "outcome"},
 		"it writes disks over SSH; the cloud that boots the server is given to it"},
-	"ui": {[]string{"blueprint", "plan", "price", "outcome"}, "it prints values and fetches none"},
-	"report": {[]string{"blueprint", "outcome", "picture", "price", "quorum", "ui"},
+	"ui": {[]string{"blueprint", "plan", "plan/price", "outcome"}, "it prints values and fetches none"},
+	"ui/report": {[]string{"blueprint", "outcome", "ui/picture", "plan/price", "talos/quorum", "ui"},
 		"it shows what a command printed, and can ask nobody"},
-	"preflight": {[]string{"blueprint", "door", "estate", "iam", "outcome", "plan", "scaleway"},
+	"operation/preflight": {[]string{"blueprint", "door", "estate", "iam", "outcome", "plan", "scaleway"},
 		"it only reads, and asks no node; the session gives it what is on this machine"},
-	"session": {[]string{"preflight", "addons", "outcome", "estate", "blueprint", "plan", "price", "quorum", "vault", "door", "scaleway", "store", "factory", "images", "rescue", "snapshot", "talos", "tofu", "run"},
+	"session": {[]string{"operation/preflight", "addons", "outcome", "estate", "blueprint", "plan", "plan/price", "talos/quorum", "vault", "door", "scaleway", "store", "image/factory", "image/images", "image/rescue", "talos/snapshot", "talos", "scaleway/tofu", "plan/run"},
 		"it brings the product's rooms together and prints nothing"},
-	"probe": {[]string{"blueprint", "door", "estate", "outcome", "plan", "price", "run", "scaleway", "session", "talos"},
+	"operation/probe": {[]string{"blueprint", "door", "estate", "outcome", "plan", "plan/price", "plan/run", "scaleway", "session", "talos"},
 		"it creates a small estate of its own with the layers of a session, and prints nothing"},
-	"wizard": {[]string{"blueprint", "estate", "outcome", "preflight", "price", "scaleway", "ui", "vault"},
+	"cli/wizard": {[]string{"blueprint", "estate", "outcome", "operation/preflight", "plan/price", "scaleway", "ui", "vault"},
 		"it runs before there is a file, so it has no session; the command gives it the function that asks"},
 	"autoscaler": {[]string{"estate"}, "it speaks the cluster autoscaler's protocol; the command gives it the functions that change nodes"},
-	"operation":  {[]string{"outcome", "plan", "run", "session"}, "the one flow of a change; what changes, and what a person reads of it, each command gives to it"},
+	"operation":  {[]string{"outcome", "plan", "plan/run", "session"}, "the one flow of a change; what changes, and what a person reads of it, each command gives to it"},
 	"rehearsal": {[]string{"addons/source", "blueprint", "iam", "outcome", "estate", "vault", "door", "sim"},
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts"},
-	"cli": {[]string{"trace", "support", "keyvar", "probe", "supply", "addons", "autoscaler", "outcome", "estate", "blueprint", "iam", "plan", "price", "picture", "vault", "scaleway", "store", "talos", "tofu", "run", "session", "operation", "quorum", "rehearsal", "report", "wizard", "ui", "image", "images", "sim", "sim/fault", "sim/metal", "sim/node", "sim/podnetwork", "sim/program"},
+	"cli": {[]string{"outcome/trace", "operation/support", "vault/keyvar", "operation/probe", "supply", "addons", "autoscaler", "outcome", "estate", "blueprint", "iam", "plan", "plan/price", "ui/picture", "vault", "scaleway", "store", "talos", "scaleway/tofu", "plan/run", "session", "operation", "talos/quorum", "rehearsal", "ui/report", "cli/wizard", "ui", "image", "image/images", "sim", "sim/fault", "sim/metal", "sim/node", "sim/podnetwork", "sim/program"},
 		"commands parse and print; what they do is in the session"},
 	"sim": {[]string{"estate", "sim/", "tier"}, "the simulator shares no logic with the product, or one mistake would hide in both"},
 }
@@ -88,10 +89,7 @@ func TestImportsPointDownwards(t *testing.T) {
 			return err
 		}
 		dir := strings.TrimPrefix(filepath.ToSlash(filepath.Dir(file)), "internal/")
-		top, _, _ := strings.Cut(dir, "/")
-		if _, own := house[dir]; own {
-			top = dir
-		}
+		top := rowOf(dir)
 		r, ok := house[top]
 		if !ok {
 			t.Errorf("%s: the room %q is not in the plan of the house; add it to architecture_test.go with a reason", file, top)
@@ -120,15 +118,28 @@ func TestImportsPointDownwards(t *testing.T) {
 	}
 }
 
-func allowed(from string, r room, to string) bool {
-	if to == from || strings.HasPrefix(to, from+"/") || (to == "shell" || to == "mask") && from != "sim" {
-		return true
-	}
-	top, _, _ := strings.Cut(to, "/")
-	for _, m := range r.may {
-		if to == m || top == m || (strings.HasSuffix(m, "/") && strings.HasPrefix(to, m)) {
-			return true
+// rowOf is the nearest folder of a package that has a row.
+func rowOf(dir string) string {
+	for ; dir != "."; dir = path.Dir(dir) {
+		if _, listed := house[dir]; listed {
+			return dir
 		}
 	}
-	return false
+	return ""
+}
+
+// parts are rows that come with the package around them.
+var parts = []string{"scaleway/api", "scaleway/objects", "talos/config"}
+
+func allowed(from string, r room, to string) bool {
+	row := rowOf(to)
+	if slices.Contains(parts, row) && !slices.Contains(r.may, row) {
+		row = path.Dir(row)
+	}
+	if to == from || row == from || (to == "outcome/shell" || to == "outcome/mask") && from != "sim" {
+		return true
+	}
+	return slices.ContainsFunc(r.may, func(m string) bool {
+		return to == m || row == m || strings.HasSuffix(m, "/") && strings.HasPrefix(to, m)
+	})
 }

@@ -21,8 +21,8 @@ import (
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/mask"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 )
 
 // renderCharts adds the charts of the estate. A chart sees the kinds that the add-ons above

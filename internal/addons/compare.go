@@ -9,7 +9,7 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
-	"bastide/internal/mask"
+	"bastide/internal/outcome/mask"
 )
 
 // served are the fields that the API server sets by itself.

@@ -14,8 +14,8 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/shell"
 )
 
 // Argo CD applies objects as this field manager, and writes into this annotation which

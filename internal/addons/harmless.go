@@ -10,8 +10,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/mask"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 )
 
 // harmless are the fields of Kubernetes objects whose values are shown. Annotations are not: they

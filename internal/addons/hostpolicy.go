@@ -12,9 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
+	"bastide/internal/estate/cilium"
+	"bastide/internal/estate/firewall"
 	"bastide/internal/outcome"
 )
 

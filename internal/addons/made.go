@@ -10,7 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // Names that Scaleway's cloud controller and storage driver use in Kubernetes.

@@ -13,11 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/shell"
 )
 
 // Observe compares the objects in the cluster with those of the file.

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"bastide/internal/kube"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // podsOf says what keeps the pods of a workload from running. It is empty if nothing is known.

@@ -9,8 +9,8 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"

@@ -16,8 +16,8 @@ import (
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/mask"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 )
 
 // addOn is one add-on of the file.

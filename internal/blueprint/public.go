@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
+	"bastide/internal/estate/firewall"
 )
 
 // PublicIP is the reserved public address of a node. It outlives the Instance, so that certificates

@@ -13,7 +13,7 @@ import (
 	"bastide/internal/autoscaler"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 	"bastide/internal/session"
 )
 

@@ -5,12 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/keyvar"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
-	"bastide/internal/trace"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/trace"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
+	"bastide/internal/vault/keyvar"
 )
 
 // debugging is the state of --debug, and of what else a user sends after a failure.

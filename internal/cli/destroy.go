@@ -13,12 +13,12 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/price"
-	"bastide/internal/run"
+	"bastide/internal/plan/price"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 

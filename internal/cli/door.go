@@ -12,8 +12,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/sim/program"
 )
 

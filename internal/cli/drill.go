@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/sim"
 	"bastide/internal/store"
 	"bastide/internal/ui"

@@ -13,9 +13,9 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/scaleway/tofu"
 	"bastide/internal/session"
-	"bastide/internal/shell"
-	"bastide/internal/tofu"
 )
 
 func (a *app) exportCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

@@ -8,8 +8,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/picture"
 	"bastide/internal/session"
+	"bastide/internal/ui/picture"
 )
 
 func (a *app) graphCommand() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 
 	"bastide/internal/iam"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // rights is the JSON output of iam.

@@ -10,11 +10,11 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/image"
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/operation"
-	"bastide/internal/run"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )

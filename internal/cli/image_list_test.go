@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/ui"

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/operation"
-	"bastide/internal/run"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 

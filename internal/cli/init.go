@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/cli/wizard"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
-	"bastide/internal/wizard"
 )
 
 // initialized is the JSON output of init.

@@ -12,10 +12,10 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 )
 
 func (a *app) nodeCommand() *cobra.Command {

@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/probe"
 	"bastide/internal/outcome"
-	"bastide/internal/price"
-	"bastide/internal/probe"
-	"bastide/internal/run"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/price"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 

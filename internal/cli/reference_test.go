@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
+	"bastide/internal/estate/firewall"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated sections of docs/reference.md")

@@ -15,11 +15,11 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/rehearsal"
-	"bastide/internal/report"
-	"bastide/internal/shell"
 	"bastide/internal/sim"
 	"bastide/internal/ui"
+	"bastide/internal/ui/report"
 )
 
 type rehearseFlags struct {

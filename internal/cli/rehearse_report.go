@@ -9,9 +9,9 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 	"bastide/internal/rehearsal"
-	"bastide/internal/report"
+	"bastide/internal/ui/report"
 )
 
 // reportStage gives the report what is known before the region starts. The prices are those of

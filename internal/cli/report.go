@@ -11,14 +11,14 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/picture"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/price"
-	"bastide/internal/quorum"
-	"bastide/internal/report"
+	"bastide/internal/plan/price"
 	"bastide/internal/session"
-	"bastide/internal/shell"
+	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
+	"bastide/internal/ui/picture"
+	"bastide/internal/ui/report"
 )
 
 // reporting is the state of --report.

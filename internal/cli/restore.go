@@ -10,10 +10,10 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/store"
 )
 

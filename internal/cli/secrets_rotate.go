@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/operation"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/vault"
 )

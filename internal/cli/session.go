@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
-	"bastide/internal/run"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
 )

@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/sim"
 	"bastide/internal/sim/fault"
 	"bastide/internal/sim/metal"

@@ -8,8 +8,8 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/rehearsal"
-	"bastide/internal/shell"
 	"bastide/internal/ui"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
 	"bastide/internal/supply"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bastide/internal/operation/support"
 	"bastide/internal/outcome"
-	"bastide/internal/support"
-	"bastide/internal/trace"
+	"bastide/internal/outcome/trace"
 )
 
 // supported is the JSON output of support.

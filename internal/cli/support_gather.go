@@ -15,10 +15,10 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/estate"
+	"bastide/internal/operation/support"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/session"
-	"bastide/internal/shell"
-	"bastide/internal/support"
 	"bastide/internal/talos"
 	"bastide/internal/ui"
 )

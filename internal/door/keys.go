@@ -15,8 +15,8 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"bastide/internal/estate"
-	"bastide/internal/keyvar"
 	"bastide/internal/outcome"
+	"bastide/internal/vault/keyvar"
 )
 
 // IdentityVariable holds a private key, or the path of its file, to use instead of all other keys.

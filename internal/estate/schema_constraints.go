@@ -3,7 +3,7 @@ package estate
 import (
 	"regexp"
 
-	"bastide/internal/component"
+	"bastide/internal/estate/component"
 )
 
 // constraints are the schema's keywords for rules on one value, by type or field in Go.

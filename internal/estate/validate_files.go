@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/component"
+	"bastide/internal/estate/component"
 )
 
 type namedFile struct {

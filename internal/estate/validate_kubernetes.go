@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/component"
+	"bastide/internal/estate/component"
 )
 
 // Limits of etcd's database. etcd warns above 8 GiB, because a member takes too long to

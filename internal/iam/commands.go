@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"bastide/internal/estate"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // functions has every call of scw. Values reach it only as quoted arguments and variables, and none

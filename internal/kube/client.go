@@ -23,7 +23,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"bastide/internal/trace"
+	"bastide/internal/outcome/trace"
 )
 
 // Manager is the name under which Kubernetes remembers which fields bastide set.

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"bastide/internal/mask"
+	"bastide/internal/outcome/mask"
 )
 
 // Decode reads the objects of a manifest in YAML or JSON. Its errors quote no value.

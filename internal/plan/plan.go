@@ -8,7 +8,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 type Op string

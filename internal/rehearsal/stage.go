@@ -26,7 +26,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/iam"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/sim"
 	"bastide/internal/vault"
 )

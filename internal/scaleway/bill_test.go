@@ -6,7 +6,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // bill is what the estate costs, live and by the live catalogue.

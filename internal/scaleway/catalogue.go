@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"

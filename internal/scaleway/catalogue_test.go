@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"bastide/internal/outcome"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fault"

@@ -5,8 +5,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
-	"bastide/internal/price"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/price"
 
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 )

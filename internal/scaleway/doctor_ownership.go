@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 )
 
 // ownership asks whose things are: what carries the estate's mark without a

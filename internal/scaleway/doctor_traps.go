@@ -7,7 +7,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 )

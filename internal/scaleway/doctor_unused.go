@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"

@@ -15,8 +15,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 	"bastide/internal/vault"
 )
 

@@ -3,7 +3,7 @@ package scaleway
 import (
 	"fmt"
 
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // EndKeys returns a command that deletes the keys which bastide iam created for an application in a

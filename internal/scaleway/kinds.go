@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )

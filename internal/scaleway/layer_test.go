@@ -6,8 +6,8 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
-	"bastide/internal/run"
-	"bastide/internal/run/layertest"
+	"bastide/internal/plan/run"
+	"bastide/internal/plan/run/layertest"
 	"bastide/internal/scaleway"
 )
 

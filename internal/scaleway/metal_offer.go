@@ -9,9 +9,9 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/price"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"

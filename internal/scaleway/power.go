@@ -11,9 +11,9 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"

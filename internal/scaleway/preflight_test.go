@@ -10,9 +10,9 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/iam"
+	"bastide/internal/operation/preflight"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/sim/api"
 )

@@ -16,7 +16,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	scwapi "bastide/internal/scaleway/api"
 	"bastide/internal/sim/api"

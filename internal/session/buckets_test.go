@@ -8,7 +8,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/tags"
 
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/sim"
 )

@@ -10,12 +10,12 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/factory"
+	"bastide/internal/image/factory"
+	"bastide/internal/image/rescue"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/rescue"
-	"bastide/internal/run"
-	"bastide/internal/shell"
+	"bastide/internal/plan/run"
 	"bastide/internal/talos/config"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"bastide/internal/addons/ports"
 	"bastide/internal/addons/profile"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway"
-	"bastide/internal/shell"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 )

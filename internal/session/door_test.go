@@ -21,7 +21,7 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/sim"
 	"bastide/internal/sim/api"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
-	"bastide/internal/shell"
 )
 
 // Expiry is a credential that expires, and how to renew it.

@@ -8,7 +8,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/tofu"
+	"bastide/internal/scaleway/tofu"
 )
 
 // ExportTofu returns the estate's cloud resources as configuration for OpenTofu. It only reads, and

@@ -6,7 +6,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/talos"
 )
 

@@ -8,7 +8,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/snapshot"
+	"bastide/internal/talos/snapshot"
 )
 
 // A file that does not choose a network plug-in has two meanings. A new cluster gets Cilium and the other

@@ -21,11 +21,11 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/sim"
-	"bastide/internal/snapshot"
 	"bastide/internal/store"
+	"bastide/internal/talos/snapshot"
 	"bastide/internal/vault"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/outcome"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/sim"
 	"bastide/internal/sim/api"

@@ -10,7 +10,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // between is the time between two looks at what Argo CD has applied.

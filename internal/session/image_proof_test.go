@@ -10,7 +10,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 )
 
 const otherDigest = "sha256:0000000000000000000000000000000000000000000000000000000000000000"

@@ -12,10 +12,10 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
-	"bastide/internal/shell"
 )
 
 // Import is what the estate would take over, and what up would find afterwards.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"bastide/internal/estate"
-	"bastide/internal/factory"
+	"bastide/internal/image/factory"
 	"bastide/internal/talos/config"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/plan"
-	"bastide/internal/run"
-	"bastide/internal/run/layertest"
+	"bastide/internal/plan/run"
+	"bastide/internal/plan/run/layertest"
 	"bastide/internal/session"
 )
 

@@ -8,7 +8,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/store"

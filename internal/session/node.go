@@ -11,9 +11,9 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/run"
-	"bastide/internal/shell"
+	"bastide/internal/plan/run"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 )

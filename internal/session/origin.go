@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"bastide/internal/outcome"
-	"bastide/internal/snapshot"
+	"bastide/internal/talos/snapshot"
 )
 
 // ownSnapshot refuses a snapshot whose Secrets the cluster could not read, and returns the version of its etcd.

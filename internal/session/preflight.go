@@ -7,9 +7,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"bastide/internal/operation/preflight"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 )

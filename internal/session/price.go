@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
 )
 

@@ -13,10 +13,10 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/run"
-	"bastide/internal/snapshot"
+	"bastide/internal/plan/run"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/snapshot"
 )
 
 // EnsureBundle brings the secrets bundle back from its copy if it is missing here.

@@ -13,14 +13,14 @@ import (
 
 	"bastide/internal/door"
 	"bastide/internal/estate"
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/outcome"
-	"bastide/internal/quorum"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/shell"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/quorum"
 	"bastide/internal/vault"
 )
 

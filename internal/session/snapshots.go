@@ -13,9 +13,9 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway/objects"
-	"bastide/internal/snapshot"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/snapshot"
 )
 
 // ReadSnapshotsFrom chooses the store of snapshots: FromReplica, or the estate's bucket.

@@ -9,10 +9,10 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
-	"bastide/internal/shell"
 	"bastide/internal/talos"
 	"bastide/internal/vault"
 )

@@ -8,10 +8,10 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/images"
+	"bastide/internal/image/images"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 )

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
 
-	"bastide/internal/trace"
+	"bastide/internal/outcome/trace"
 )
 
 // calls logs the calls to one node, for --debug. It logs only the code of an error: Talos quotes

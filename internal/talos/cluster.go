@@ -17,10 +17,10 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/quorum"
-	"bastide/internal/shell"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/quorum"
 	"bastide/internal/vault"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // Removing a node begins with cordoning it. A killed run leaves it cordoned, and the file may

@@ -12,7 +12,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // Drain cordons a node and evicts its pods, as PodDisruptionBudgets allow. If that fails, the

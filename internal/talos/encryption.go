@@ -11,7 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // plainDisks names the nodes that are older than diskEncryption in the file: it is for new disks only.

@@ -12,7 +12,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
 	"bastide/internal/estate"
-	"bastide/internal/quorum"
+	"bastide/internal/talos/quorum"
 )
 
 // EtcdNode is what one control plane node itself says of etcd.

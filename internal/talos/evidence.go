@@ -18,7 +18,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/mask"
+	"bastide/internal/outcome/mask"
 	"bastide/internal/talos/config"
 )
 

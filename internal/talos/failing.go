@@ -13,8 +13,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/config"
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 
-	"bastide/internal/component"
 	"bastide/internal/estate"
+	"bastide/internal/estate/component"
 )
 
 // failing judges a service that fails. Failures from before the present configuration do not

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // attempt is what bastide notes on a Kubernetes node before Talos's installer runs there. The

@@ -7,8 +7,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/plan"
-	"bastide/internal/run"
-	"bastide/internal/run/layertest"
+	"bastide/internal/plan/run"
+	"bastide/internal/plan/run/layertest"
 )
 
 // The fake nodes have no Kubernetes API, so that no worker joins: the control plane's

@@ -10,7 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/quorum"
+	"bastide/internal/talos/quorum"
 )
 
 // Spare waits until the cluster can do without a control plane node: etcd keeps its quorum, and every

@@ -18,7 +18,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
 )
 

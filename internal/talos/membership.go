@@ -8,7 +8,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/quorum"
+	"bastide/internal/talos/quorum"
 )
 
 // membership merges the members that the nodes list. Lists that differ mean two clusters, or a

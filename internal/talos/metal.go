@@ -5,8 +5,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/shell"
 )
 
 // metalIsSlower multiplies the time for a boot. Firmware takes 5 minutes on most servers, and 20 on some.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/quorum"
+	"bastide/internal/talos/quorum"
 )
 
 // reading says only what the answers prove. A node that bastide cannot reach may still vote, so

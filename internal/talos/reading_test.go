@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/quorum"
+	"bastide/internal/talos/quorum"
 )
 
 func TestAReadingSaysOnlyWhatWasAnswered(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/quorum"
-	"bastide/internal/shell"
+	"bastide/internal/talos/quorum"
 )
 
 // observeRemoved adds what Kubernetes knows of nodes that left the file: what their pods lose, and

@@ -11,7 +11,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/talos/talostest"
 )
 

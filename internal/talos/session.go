@@ -28,8 +28,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"bastide/internal/estate"
-	"bastide/internal/mask"
-	"bastide/internal/trace"
+	"bastide/internal/outcome/mask"
+	"bastide/internal/outcome/trace"
 	"bastide/internal/vault"
 )
 

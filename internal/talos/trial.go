@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // onTrial makes a node undo the change of an outage by itself, unless bastide confirms it in time. bastide does

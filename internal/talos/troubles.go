@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // Trouble is something in a cluster that will hurt later, why, and the command that puts it right.

@@ -6,8 +6,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/shell"
 	"bastide/internal/talos/config"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // PriceDocument is a bill with its total. Amounts are exact numbers of euros, excluding tax.

@@ -6,7 +6,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // someGraph has steps that change, stay, are off or are new, and some without a price.

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // toFill matches commands with the placeholder ENV, such as `bastide secrets restore ENV`.

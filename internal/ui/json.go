@@ -11,7 +11,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // jsonPrinter prints documents for scripts. Standard error stays plain text.

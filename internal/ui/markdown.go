@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // markdown prints a plan as a comment for a pull request. Text from the file, from Scaleway or from

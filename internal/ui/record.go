@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // Record returns a printer that prints as New does, and also writes plans, status, verdicts,

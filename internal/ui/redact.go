@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	hiding "bastide/internal/mask"
+	hiding "bastide/internal/outcome/mask"
 )
 
 // mask replaces a secret.

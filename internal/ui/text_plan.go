@@ -8,7 +8,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // grouped groups actions by heading. Within a group, they keep their order.

@@ -38,7 +38,7 @@ import (
 	"golang.org/x/term"
 
 	"bastide/internal/plan"
-	"bastide/internal/price"
+	"bastide/internal/plan/price"
 )
 
 // Printer prints everything that a command says. Commands do not know which printer they use. It is

@@ -8,8 +8,8 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"bastide/internal/keyvar"
 	"bastide/internal/outcome"
+	"bastide/internal/vault/keyvar"
 )
 
 // maxWorkFactor limits the cost of a passphrase: 2^20 takes 1 GiB of memory and some

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
-	"bastide/internal/shell"
+	"bastide/internal/estate/cilium"
+	"bastide/internal/estate/firewall"
+	"bastide/internal/outcome/shell"
 )
 
 // Metal judges claims on the servers of Elastic Metal, which have no security group.

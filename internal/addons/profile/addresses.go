@@ -9,7 +9,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
+	"bastide/internal/estate/firewall"
 	"bastide/internal/plan"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
+	"bastide/internal/estate/cilium"
+	"bastide/internal/estate/firewall"
 	"bastide/internal/kube"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/trace"
+	"bastide/internal/outcome/trace"
 )
 
 // Variable is the environment variable for a mirror: https://HOST/PATH is asked at

@@ -21,7 +21,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/shell"
+	"bastide/internal/outcome/shell"
 )
 
 // CacheDir is the folder of downloads in an environment.

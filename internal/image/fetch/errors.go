@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode"
 
-	"bastide/internal/trace"
+	"bastide/internal/outcome/trace"
 )
 
 // Status is a server's answer that is not the file.

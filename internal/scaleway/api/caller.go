@@ -18,7 +18,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/trace"
+	"bastide/internal/outcome/trace"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )

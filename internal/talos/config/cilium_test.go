@@ -34,7 +34,7 @@ func TestCiliumReplacesFlannelAndKubeProxy(t *testing.T) {
 	}
 }
 
-// Values and patches that would cut the nodes' network. Report 53 has more in internal/cilium.
+// Values and patches that would cut the nodes' network. Report 53 has more in internal/estate/cilium.
 func TestFieldReport16WhatDoesNotFitCilium(t *testing.T) {
 	for _, c := range []struct {
 		name, patch string

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"bastide/internal/estate"
-	"bastide/internal/mask"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 )
 
 // secretsOf reads the hidden values of patches when a message first needs them.

@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
-	"bastide/internal/mask"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 )
 
 const maxPatch = 1 << 20

@@ -12,7 +12,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/nethelpers"
 
 	"bastide/internal/estate"
-	"bastide/internal/firewall"
+	"bastide/internal/estate/firewall"
 )
 
 // firewall is the node's own ingress firewall. Security groups filter public

@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"bastide/internal/mask"
+	"bastide/internal/outcome/mask"
 )
 
 const (

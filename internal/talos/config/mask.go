@@ -15,7 +15,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 	"github.com/siderolabs/talos/pkg/machinery/textdiff"
 
-	"bastide/internal/mask"
+	"bastide/internal/outcome/mask"
 	"bastide/internal/vault"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/program"
 	"bastide/internal/talos/talostest"

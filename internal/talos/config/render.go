@@ -20,8 +20,8 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/mask"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 	"bastide/internal/plan"
 	"bastide/internal/vault"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 )
 
 // cilium: if it is the network plug-in, there is no other, and it finds the Kubernetes API.

@@ -7,8 +7,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/meta"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 
-	"bastide/internal/component"
 	"bastide/internal/estate"
+	"bastide/internal/estate/component"
 )
 
 // programs checks the settings that Talos passes on to Kubernetes's programs as they are.

@@ -15,8 +15,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/role"
 
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 )
 
 // KubePrismPort is the port of each node's own balancer of the Kubernetes API, on localhost.

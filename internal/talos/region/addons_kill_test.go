@@ -18,7 +18,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/sim/charts"
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fault"

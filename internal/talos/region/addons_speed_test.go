@@ -20,8 +20,8 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/blueprint"
-	"bastide/internal/cilium"
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/sim/program"

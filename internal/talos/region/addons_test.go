@@ -22,8 +22,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
-	"bastide/internal/run"
-	"bastide/internal/run/layertest"
+	"bastide/internal/plan/run"
+	"bastide/internal/plan/run/layertest"
 	"bastide/internal/talos/config"
 )
 

@@ -17,7 +17,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
-	"bastide/internal/run"
+	"bastide/internal/plan/run"
 	"bastide/internal/sim/balancer"
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fabric"

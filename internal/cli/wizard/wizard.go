@@ -1,0 +1,161 @@
+// Package wizard writes a new environment: it asks a few questions, offers what the account has, and
+// creates the file, the keys and the secrets bundle. It only reads from Scaleway, and replaces no file.
+package wizard
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/plan/price"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/ui"
+)
+
+// Config names the folder and says how to reach the user and Scaleway.
+type Config struct {
+	Dir   string
+	Home  string
+	Given map[string]string // answers by the name of their flag
+	API   api.Options       // without an estate
+	// Ask asks until accept takes an answer; nil takes the defaults.
+	Ask    func(ctx context.Context, q ui.Question, accept func(string) error) error
+	Notice func(string)
+}
+
+// Setting is a flag of init, and the question that the flag answers.
+type Setting struct {
+	Flag, Usage string
+	Values      []string // for shell completion
+
+	field      func(*answers) *string
+	title, why string                                     // empty if only the flag sets it
+	offer      func(*wizard, context.Context) []ui.Choice // the first is the default; optional
+}
+
+// Settings are in the order of the questions.
+var Settings = []Setting{
+	{Flag: "name", Usage: "name of the estate (default: that of the folder)", field: func(a *answers) *string { return &a.Name }},
+	{Flag: "from", Usage: "kind of estate: private or public (default private)", Values: []string{estate.ModePrivate, estate.ModePublic},
+		field: func(a *answers) *string { return &a.Mode }, offer: (*wizard).modes,
+		title: "Private or public?", why: "This decides how nodes reach each other, and it cannot change later."},
+	{Flag: "project", Usage: "ID of the Scaleway project (default: that of your settings, or a placeholder)",
+		field: func(a *answers) *string { return &a.Project }, offer: (*wizard).projects,
+		title: "Which Scaleway project?", why: "The project with this ID owns all resources and pays for them."},
+	{Flag: "zone", Usage: "zone of the nodes (default: that of your settings, or fr-par-1)", Values: estate.Zones(),
+		field: func(a *answers) *string { return &a.Zone }, offer: (*wizard).zones,
+		title: "Which zone?", why: "Choose one near your users: an estate cannot move to another region."},
+	{Flag: "control-planes", Usage: "number of control plane nodes (default 3)", Values: []string{"1", "3", "5", "7"},
+		field: func(a *answers) *string { return &a.ControlPlanes }},
+	{Flag: "control-plane-type", Usage: "Instance type of the control plane (default PLAY2-NANO, if stock and quota allow)", Values: controlPlaneTypes,
+		field: func(a *answers) *string { return &a.ControlPlaneType },
+		offer: (*wizard).controlPlaneTypes,
+		title: "Which Instance type for the control plane?", why: "These nodes run etcd and the Kubernetes API; 4 GiB suit a small cluster."},
+	{Flag: "worker-type", Usage: "Instance type of the workers (default PLAY2-MICRO, if stock and quota allow)", Values: workerTypes,
+		field: func(a *answers) *string { return &a.WorkerType },
+		offer: (*wizard).workerTypes,
+		title: "Which Instance type for the workers?", why: "Workers run your applications; you can change their type later."},
+	{Flag: "workers", Usage: "number of workers (default 2)", field: func(a *answers) *string { return &a.Workers },
+		title: "How many workers?", why: "With two or more, your applications keep running while one reboots. The control plane nodes come on top."},
+	{Flag: "admin", Usage: "public IPv4 addresses or ranges that may come in, with commas (default: a placeholder)",
+		field: func(a *answers) *string { return &a.Admin },
+		offer: func(*wizard, context.Context) []ui.Choice { return []ui.Choice{placeholder} },
+		title: "What is your public IP address?", why: "Only this address or range may come in; bastide does not look it up."},
+	{Flag: "ssh-key", Usage: "public SSH key, its file, or new (default: yours in ~/.ssh, or a new one)",
+		field: func(a *answers) *string { return &a.SSHKey }, offer: (*wizard).sshKeys,
+		title: "Which public SSH key?", why: "bastide logs in with it at the gateway, and to install servers of Elastic Metal."},
+}
+
+// Result is a new environment.
+type Result struct {
+	Estate *estate.Estate
+	Files  []File
+	Bill   price.Bill
+}
+
+type wizard struct {
+	Config
+	answers
+	account
+}
+
+// Run asks all questions, and only then writes.
+func Run(ctx context.Context, c Config) (*Result, error) {
+	f, err := openFolder(c.Dir)
+	if err != nil {
+		return nil, err
+	}
+	w := &wizard{Config: c, answers: defaults(c.Dir, f.recipient)}
+	var open []Setting
+	for _, s := range Settings {
+		if value, given := c.Given[s.Flag]; given {
+			if err := w.set(s, value); err != nil {
+				return nil, outcome.Refuse("--"+s.Flag+" cannot be used", "", "").Because(err)
+			}
+		} else if s.title != "" {
+			open = append(open, s)
+		}
+	}
+	w.connect()
+	for i, s := range open {
+		if err := w.ask(ctx, s, fmt.Sprintf("%d/%d %s", i+1, len(open), s.title)); err != nil {
+			return nil, err
+		}
+	}
+	return w.finish(ctx, f)
+}
+
+// set takes an answer if the file is valid with it.
+func (w *wizard) set(s Setting, value string) error {
+	next, err := w.with(s, value)
+	if err == nil {
+		w.answers = next
+	}
+	return err
+}
+
+func (w *wizard) with(s Setting, value string) (answers, error) {
+	next := w.answers
+	*s.field(&next) = value
+	return next, next.check(w.Home)
+}
+
+func (w *wizard) ask(ctx context.Context, s Setting, title string) error {
+	q := ui.Question{Title: title, Why: s.why, Default: *s.field(&w.answers)}
+	if s.offer != nil {
+		q.Choices = slices.DeleteFunc(s.offer(w, ctx), func(c ui.Choice) bool {
+			_, err := w.with(s, c.Value)
+			return err != nil
+		})
+	}
+	if len(q.Choices) > 0 {
+		q.Default = q.Choices[0].Value
+	}
+	if w.Ask == nil {
+		return w.set(s, q.Default)
+	}
+	return w.Ask(ctx, q, func(value string) error { return w.set(s, value) })
+}
+
+func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
+	text, e, err := w.file()
+	if err != nil {
+		return nil, err
+	}
+	g, err := blueprint.Build(e, nil, nil)
+	if err != nil {
+		return nil, outcome.Refuse("cannot plan such an estate", "", "run the command again with other answers").Because(err)
+	}
+	for _, p := range w.allowance(ctx).Fits(e.Nodes()) {
+		w.Notice("warning: " + p.What + ": " + p.Why + "; " + p.Do)
+	}
+	bill := price.Make(g, nil, w.prices(ctx))
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	files, err := f.write(text, e, w.SSHKey == newKey)
+	return &Result{e, files, bill}, err
+}

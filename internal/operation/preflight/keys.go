@@ -1,0 +1,95 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+)
+
+// checkStoredKeys looks at the keys of programs in the cluster. One that does not work would show only at the end
+// of a run, when everything is bought.
+func checkStoredKeys(ctx context.Context, in Input) List {
+	if in.Key == nil || in.Undecided {
+		return nil
+	}
+	secrets := in.Estate.KeySecrets()
+	return each(slices.Sorted(maps.Keys(secrets)), func(program string) List {
+		applied := slices.ContainsFunc(in.Plan.Actions, func(a plan.Action) bool {
+			return a.Step.ID == blueprint.ID(blueprint.KindAddOn, program) && a.Op != plan.Keep
+		})
+		// A new node takes no pods until the cloud controller has found its server.
+		releases := program == estate.CloudControllerName &&
+			len(created[blueprint.Server](in.Plan))+len(created[blueprint.MetalServer](in.Plan)) > 0
+		if !applied && !releases {
+			return nil
+		}
+		key, err := in.Key(ctx, program, secrets[program])
+		switch {
+		case api.Forbidden(err):
+			return unreadKey(ctx, in, program, secrets[program]).blocksIf(applied)
+		case err != nil:
+			return From(err).blocksIf(applied)
+		case program == estate.ArgoCDName: // only its repository knows that one
+			return nil
+		}
+		return tryKey(ctx, in, program, secrets[program], key).blocksIf(releases || in.First && in.buys())
+	})
+}
+
+// unreadKey is for a key that may only see whether secrets exist, as that of a CI system.
+func unreadKey(ctx context.Context, in Input, program, secret string) List {
+	if err := in.Cloud.HasKey(ctx, program, secret); err != nil {
+		return From(err)
+	}
+	return refuse("the key of the add-on "+program+" cannot be read", "your API key may not read the secret "+secret+" in Secret Manager",
+		"use the key from `bastide iam ENV bastide`, or give yours SecretManagerSecretAccess").local()
+}
+
+// tryKey makes the reading with which a program begins.
+func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.Key) List {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	what, do := "the API key of the add-on "+program+" does not work", "store a new one with `bastide iam ENV "+shell.Word(program)+" | sh`"
+	lacks := func(right string) List {
+		return refuse(what, "the key in the secret "+secret+" may not "+right+" in the project", do+"; a new key may need two minutes until it works")
+	}
+	product := scaleway.Instances
+	switch {
+	case program == estate.StorageName:
+		product = scaleway.BlockStorage
+	case program == estate.CloudControllerName && len(created[blueprint.MetalServer](in.Plan)) > 0 && !in.First:
+		product = scaleway.ElasticMetal // the key may be older than the first such pool
+	}
+	cloud, err := scaleway.As(ctx, in.API, key)
+	if err == nil {
+		err = cloud.Try(ctx, product)
+	}
+	denied := errors.Is(err, scaleway.ErrKeyDenied)
+	switch {
+	case errors.Is(err, scaleway.ErrKeyRejected):
+		return refuse(what, "Scaleway does not accept the key in the secret "+secret+": it has expired, or was deleted", do)
+	case program == estate.BackupName && (denied || err == nil):
+		// It may only write, so a denial shows that it is valid. Only IAM knows more.
+		if grants, err := in.Cloud.Grants(ctx, key.Access.Reveal()); err == nil && grants.OnlyReads(scaleway.ObjectStorage) {
+			return lacks("write objects")
+		}
+	case denied && !in.First && (product != scaleway.ElasticMetal || cloud == nil || cloud.Try(ctx, scaleway.Instances) != nil):
+		return warn("the API key of the add-on "+program+" may not work",
+			"the key in the secret "+secret+" may not read "+string(product)+" from this machine; that is right if its policy admits only the cluster's address",
+			"otherwise "+do)
+	case denied:
+		return lacks("read " + string(product))
+	case err != nil: // its text would show the access key
+		return warn("the API key of the add-on "+program+" could not be tried", "Scaleway gave no usable answer to a reading with it",
+			"run the command again")
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+// Package probe asks a real account what only a real account can answer.
+//
+// A probe is a small estate of its own, with its own name, tags, bucket and lock. So no command takes its
+// resources for those of the file's estate, its teardown finds only its own, and two probes exclude each other.
+// It creates and deletes them with the layers that up and destroy use.
+package probe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/outcome"
+	"bastide/internal/plan/run"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+)
+
+// Account reports steps to the user. The second function ends the report.
+type Account func(title string, steps int) (func(run.Event), func())
+
+// Options says what to ask, and how to reach the user.
+type Options struct {
+	Paid []Set
+	// Consent gets the paid sets and the longest time that they run, before anything is created.
+	Consent func(context.Context, []Offer, time.Duration) error
+	Account Account
+	Note    func(experiment, text string) // gets what an experiment waits for
+	Learnt  func(secrets ...string)       // gets the secrets that no output may have
+	Limits  Limits
+}
+
+// Limits are the times of the experiments. Zero fields take their defaults.
+type Limits struct {
+	Life   time.Duration // of all experiments
+	Boot   time.Duration // until Talos answers
+	Metal  time.Duration // the same on Elastic Metal
+	Health time.Duration // until a health check passes
+	Late   time.Duration // how long a second lease or a fault of a disk is waited for
+	Pause  time.Duration // between two tries
+}
+
+func (l Limits) orDefaults(sets []Set) Limits {
+	return Limits{Life: cmp.Or(l.Life, life(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute), Metal: cmp.Or(l.Metal, 25*time.Minute),
+		Health: cmp.Or(l.Health, 2*time.Minute), Late: cmp.Or(l.Late, 20*time.Second), Pause: cmp.Or(l.Pause, 2*time.Second)}
+}
+
+// Run deletes what an earlier probe left, runs the experiments, and deletes what they created. The report is
+// nil if no experiment began. It is valid with an error too.
+func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
+	o.Limits = o.Limits.orDefaults(o.Paid)
+	l, err := newLab(ctx, s, o, nil)
+	if err != nil {
+		return nil, err
+	}
+	k, err := look(ctx, s, o.Paid, o.Account)
+	if err != nil {
+		return nil, err
+	}
+	// A key that cannot list everything could not prove that it is gone.
+	before, err := k.Cloud.WholeInventory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	report, err := l.agree(ctx)
+	if err != nil {
+		return nil, err
+	}
+	deadline := time.Now().Add(o.Limits.Life)
+	tags := []string{scaleway.TagProbe + s.Estate.Name, blueprint.TagExpires + deadline.UTC().Format(time.RFC3339)}
+	if l, err = newLab(ctx, s, o, tags); err != nil {
+		return nil, err
+	}
+	held, err := k.take(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer k.release(ctx)
+	if k.found || len(before.Items) > 0 {
+		if err := k.clear(held, "delete what an earlier probe left", nil); err != nil {
+			return nil, k.explain(err)
+		}
+	}
+	if err = k.label(held, tags); err == nil {
+		l.lock = k.lock
+		report.Results = l.askAll(ctx, held, deadline)
+	}
+	left := k.finish(held, l.created())
+	if err != nil {
+		return nil, errors.Join(outcome.Begun(err), left)
+	}
+	report.Clean = left == nil
+	return report, cmp.Or(left, context.Cause(ctx))
+}
+
+// agree prices the paid sets, and asks for consent to those that the user named.
+func (l *lab) agree(ctx context.Context) (*Report, error) {
+	r := &Report{Region: l.file.Scaleway.Region, Zone: l.file.Home(), Talos: l.file.Talos.Version, Network: l.file.Network.Mode, NotRun: []Offer{}}
+	var chosen []Offer
+	for _, set := range Paid {
+		if slices.Contains(l.Paid, set) {
+			chosen = append(chosen, l.offer(ctx, set, true))
+		} else {
+			r.NotRun = append(r.NotRun, l.offer(ctx, set, false))
+		}
+	}
+	if len(chosen) > 0 {
+		if err := l.Consent(ctx, chosen, l.Limits.Life); err != nil {
+			return nil, err
+		}
+	}
+	return r, ctx.Err()
+}
+
+// askAll runs the experiments until they end, the user interrupts, the lock is lost or the deadline comes.
+func (l *lab) askAll(user, held context.Context, deadline time.Time) []Result {
+	ctx, cancel := context.WithDeadlineCause(held, deadline, cannot("the probe reached its deadline"))
+	defer cancel()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	defer context.AfterFunc(user, func() { stop(cannot("the probe was stopped")) })()
+	for _, b := range []*bench{l.private, l.x86, l.arm} {
+		b.Under(l.lock)
+		defer b.Close()
+	}
+	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool { return x.Set != Free && !slices.Contains(l.Paid, x.Set) })
+	tell, end := l.Account("probe "+l.file.Name, len(chosen))
+	defer end()
+	results := make([]Result, len(chosen))
+	var wg sync.WaitGroup
+	for i, x := range chosen {
+		step, begun := blueprint.Step{ID: x.Name}, time.Now()
+		tell(run.Event{Step: step, Phase: run.Started, At: begun})
+		wg.Go(func() {
+			a, err := x.ask(context.WithValue(ctx, sayer{}, func(text string) { l.Note(x.Name, text) }), l)
+			if err != nil && ctx.Err() != nil && !errors.As(err, new(cannot)) {
+				err = context.Cause(ctx)
+			}
+			results[i] = l.result(x, a, err)
+			tell(run.Event{Step: step, Phase: run.Finished, At: time.Now(), Took: time.Since(begun)})
+		})
+	}
+	wg.Wait()
+	return results
+}

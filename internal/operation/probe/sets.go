@@ -1,0 +1,128 @@
+package probe
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/outcome"
+	"bastide/internal/plan/price"
+)
+
+// Set is a group of experiments that use the same resources.
+type Set string
+
+// All sets but the first cost money.
+const (
+	Free     Set = "free"
+	Instance Set = "instance"
+	ARM      Set = "arm64"
+	Private  Set = "private"
+	Metal    Set = "metal"
+	Database Set = "database"
+)
+
+// Paid are the sets that need consent.
+var Paid = []Set{Instance, ARM, Private, Metal, Database}
+
+// All is the user's word for all paid sets.
+const All = "all"
+
+// minutes is how long each set takes at Scaleway, by the times of its recorded calls.
+var minutes = map[Set]int{Instance: 9, ARM: 9, Private: 12, Metal: 35, Database: 5}
+
+// ParseSets reads the names of paid sets.
+func ParseSets(names []string) ([]Set, error) {
+	for _, name := range names {
+		if name != All && !slices.Contains(Paid, Set(name)) {
+			return nil, outcome.Refuse("nothing was done", "--paid does not know "+name, "use "+All+", or one or more of "+join(Paid, ", "))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(Paid), func(s Set) bool {
+		return !slices.Contains(names, string(s)) && !slices.Contains(names, All)
+	}), nil
+}
+
+func join(sets []Set, between string) string {
+	var names []string
+	for _, s := range sets {
+		names = append(names, string(s))
+	}
+	return strings.Join(names, between)
+}
+
+// life is after how long a probe stops its experiments and deletes everything. Users report more than an hour
+// for the delivery of Elastic Metal.
+func life(sets []Set) time.Duration {
+	if slices.Contains(sets, Metal) {
+		return 170 * time.Minute
+	}
+	return 50 * time.Minute
+}
+
+// Offer is a paid set with its price.
+type Offer struct {
+	Set         Set          `json:"set"`
+	Experiments []string     `json:"experiments"`
+	Buys        []string     `json:"buys"`
+	Hour        price.Amount `json:"hour"` // euros for each started hour
+	NotPriced   []string     `json:"notPriced,omitempty"`
+	Minutes     int          `json:"minutes"`
+}
+
+// offer prices a set. With ask, the prices are those of Scaleway's catalogue if that can be read.
+func (l *lab) offer(ctx context.Context, set Set, ask bool) Offer {
+	b, book := l.bench(set), price.Table()
+	if ask {
+		if newer, err := b.Cloud.Prices(ctx); err == nil {
+			book = book.Over(newer)
+		}
+	}
+	bill := price.Make(&blueprint.Graph{Steps: b.bought(set)}, nil, book)
+	o := Offer{Set: set, Hour: bill.Want.Hour, Minutes: minutes[set]}
+	for _, x := range Experiments {
+		if x.Set == set {
+			o.Experiments = append(o.Experiments, x.Name)
+		}
+	}
+	for _, line := range bill.Lines {
+		switch {
+		case line.Kind == blueprint.KindImageObject || line.Kind == blueprint.KindSnapshot: // a few GB for an hour
+		case line.NotPriced != "":
+			o.NotPriced = append(o.NotPriced, line.What)
+		default:
+			o.Buys = append(o.Buys, line.What)
+		}
+	}
+	return o
+}
+
+// bought are the steps that the experiments of a set apply.
+func (b *bench) bought(set Set) []blueprint.Step {
+	var all []blueprint.Step
+	var add func(blueprint.Step)
+	add = func(s blueprint.Step) {
+		if slices.ContainsFunc(all, func(have blueprint.Step) bool { return have.ID == s.ID }) {
+			return
+		}
+		all = append(all, s)
+		for _, id := range s.Needs {
+			add(b.step(id))
+		}
+	}
+	switch set {
+	case Metal:
+		add(b.of(blueprint.KindMetalServer, set))
+	case Database:
+		add(b.database())
+	case Private:
+		add(b.of(blueprint.KindPower, set))
+		add(b.named(blueprint.KindLoadBalancer, "api"))
+		add(b.controllersBalancer())
+	default:
+		add(b.of(blueprint.KindPower, set))
+	}
+	return all
+}
