@@ -24,10 +24,10 @@ func (o offers) documents(t *testing.T, c *code) {
 		if !is {
 			continue
 		}
-		if to := c.object(method.X); to != nil && to.Name() == "toPage" { // only an HTML report gets it
+		if to := c.object(method.X); to != nil && strings.EqualFold(to.Name(), "toPage") { // only an HTML report gets it
 			continue
 		}
-		inCommand := strings.Contains(c.set.Position(call.Pos()).Filename, "internal/cli/")
+		inCommand := !strings.Contains(c.set.Position(call.Pos()).Filename, "internal/ui/")
 		f, is := c.object(method).(*types.Func)
 		switch {
 		case !is || f.Pkg() == nil || f.Pkg().Path() != "bastide/internal/ui":

@@ -12,13 +12,16 @@ import (
 
 	"bastide/internal/autoscaler"
 	"bastide/internal/operation"
+	"bastide/internal/operation/access"
+	"bastide/internal/operation/scale"
 	"bastide/internal/outcome"
-	"bastide/internal/plan/run"
 	"bastide/internal/session"
 )
 
+func init() { add("maintain", (*app).autoscaleCommand) }
+
 func (a *app) autoscaleCommand() *cobra.Command {
-	return &cobra.Command{
+	return a.reports(&cobra.Command{
 		Use:   "autoscale ENV [-- FLAGS...]",
 		Short: "Add and remove workers as the cluster autoscaler decides",
 		Long: `Run Kubernetes's cluster-autoscaler on this machine, and create and delete the nodes that
@@ -38,7 +41,7 @@ cluster-autoscaler has to be in PATH. It gets the flags after --.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return scaler{a, args[0]}.run(cmd.Context(), args[1:])
 		},
-	}
+	})
 }
 
 // scaler does what the autoscaler asks for. It opens the environment for each request, so it always uses the
@@ -53,9 +56,9 @@ func (c scaler) run(ctx context.Context, flags []string) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		err := c.in(ctx, c.path, session.Config{Quiet: true}, func(ctx context.Context, s *session.Session) error {
-			return s.Supervise(ctx, autoscaler.Program, c.Err, func(dir, kubeconfig string) ([]string, func(), error) {
-				_, _ = c.scale(ctx, "finish an interrupted change", session.Scale{}) // if that fails, the autoscaler removes the node later
+		err := c.in(ctx, c.path, session.Config{Quiet: true}, func(ctx context.Context, s operation.Env) error {
+			return access.Supervise(ctx, s.Session, autoscaler.Program, c.Err, func(dir, kubeconfig string) ([]string, func(), error) {
+				_, _ = c.scale(ctx, scale.Request{Title: "finish an interrupted change"}) // if that fails, the autoscaler removes the node later
 				own, stop, err := autoscaler.Serve(c, dir)
 				return slices.Concat(own, []string{"--kubeconfig=" + kubeconfig}, flags), stop, err
 			})
@@ -87,8 +90,8 @@ func (c scaler) check() error {
 }
 
 func (c scaler) Groups(ctx context.Context) (groups []autoscaler.Group, err error) {
-	err = c.in(ctx, c.path, session.Config{Quiet: true}, func(ctx context.Context, s *session.Session) error {
-		ids, err := s.ProviderIDs(ctx)
+	err = c.in(ctx, c.path, session.Config{Quiet: true}, func(ctx context.Context, s operation.Env) error {
+		ids, err := scale.ProviderIDs(ctx, s.Session)
 		groups = autoscaler.GroupsOf(s.Estate, ids)
 		return err
 	})
@@ -98,7 +101,7 @@ func (c scaler) Groups(ctx context.Context) (groups []autoscaler.Group, err erro
 // Add deletes servers again that did not start, as when the type is out of stock. They hold no data, and every up
 // and restore would fail at them.
 func (c scaler) Add(ctx context.Context, pool string, nodes int) error {
-	unstarted, err := c.scale(ctx, fmt.Sprintf("grow %s by %d", pool, nodes), session.Scale{Pool: pool, Add: nodes})
+	unstarted, err := c.scale(ctx, scale.Request{Title: fmt.Sprintf("grow %s by %d", pool, nodes), Pool: pool, Add: nodes})
 	if len(unstarted) > 0 && ctx.Err() == nil {
 		err = errors.Join(err, c.Remove(ctx, pool, unstarted))
 	}
@@ -106,29 +109,14 @@ func (c scaler) Add(ctx context.Context, pool string, nodes int) error {
 }
 
 func (c scaler) Remove(ctx context.Context, pool string, providerIDs []string) error {
-	_, err := c.scale(ctx, fmt.Sprintf("shrink %s by %d", pool, len(providerIDs)), session.Scale{Pool: pool, Remove: providerIDs})
+	_, err := c.scale(ctx, scale.Request{Title: fmt.Sprintf("shrink %s by %d", pool, len(providerIDs)), Pool: pool, Remove: providerIDs})
 	return err
 }
 
-func (c scaler) scale(ctx context.Context, title string, want session.Scale) (unstarted []string, err error) {
-	config := session.Config{Writes: true, Quiet: true, Scale: want, Patience: 10 * time.Second}
-	err = c.in(ctx, c.path, config, func(ctx context.Context, s *session.Session) error {
-		return c.change(ctx, s, func(ctx context.Context) (operation.Proposal, error) {
-			v, err := s.Survey(ctx)
-			if err != nil {
-				return operation.Proposal{}, err
-			}
-			p, err := s.PlanScale(v)
-			return operation.Proposal{
-				Title: title, Plan: p, Show: func() {}, Ask: c.asks(true, ""),
-				Check: func(ctx context.Context) error { return s.Ready(ctx, v, p) },
-				Carry: func(ctx context.Context, report func(run.Event)) error {
-					err := s.Scale(ctx, v, p, report)
-					unstarted = s.Unstarted(v)
-					return err
-				},
-			}, err
-		})
+func (c scaler) scale(ctx context.Context, want scale.Request) (unstarted []string, err error) {
+	err = c.in(ctx, c.path, session.Config{Writes: true, Quiet: true, Patience: 10 * time.Second}, func(ctx context.Context, s operation.Env) error {
+		unstarted, err = want.Run(ctx, s)
+		return err
 	})
 	return unstarted, c.told(ctx, err)
 }

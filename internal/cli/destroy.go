@@ -5,32 +5,26 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/plan"
 	"bastide/internal/plan/price"
-	"bastide/internal/plan/run"
-	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
 
-type destroyFlags struct {
-	yes     bool
-	data    []string // classes of data to delete too
-	typed   string   // the estate's name, given with --confirm
-	expired bool     // only an estate that is past its deadline
-}
+func init() { add("create", (*app).destroyCommand) }
 
 func (a *app) destroyCommand() *cobra.Command {
-	var r destroyFlags
+	o := destroy.Options{Show: func(d destroy.Teardown) {
+		a.ui.Table(inventoryTable(d.Plan.Estate, d.Before.Items))
+		a.showKept(d.Plan.Estate, d.Kept)
+	}}
 	cmd := env(&cobra.Command{
 		Use:   "destroy ENV",
 		Short: "Delete the estate and prove that nothing is left",
@@ -49,54 +43,37 @@ can delete the rest later.`,
 			"  bastide destroy envs/demo --expired --yes\n" +
 			"  bastide destroy envs/staging --delete-data postgres,buckets --confirm staging",
 		RunE: a.with(session.Config{Writes: true, Need: estate.Place},
-			func(ctx context.Context, s *session.Session) error { return a.destroy(ctx, s, r) }),
+			func(ctx context.Context, s operation.Env) error { return a.destroy(ctx, s, o) }),
 	})
-	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVar(&r.expired, "expired", false, "delete it only if it was created with up --ttl and that time is over")
-	cmd.Flags().StringSliceVar(&r.data, "delete-data", nil, "classes of data to delete as well, such as postgres,buckets")
+	cmd.Flags().BoolVar(&o.Expired, "expired", false, "delete it only if it was created with up --ttl and that time is over")
+	cmd.Flags().StringSliceVar(&o.Data, "delete-data", nil, "classes of data to delete as well, such as postgres,buckets")
 	completes(cmd, "delete-data", blueprint.DataClasses...)
-	cmd.Flags().StringVar(&r.typed, "confirm", "", "the estate's name, instead of typing it")
-	return cmd
+	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
+	return a.asks(cmd)
 }
 
-func (a *app) destroy(ctx context.Context, s *session.Session, r destroyFlags) error {
+func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) error {
 	name := s.Estate.Name
-	if err := a.checkConfirm(r, name); err != nil {
-		return err
+	if a.typed == "" && len(o.Data) > 0 && !a.questions().Interactive() {
+		return outcome.Refuse("nothing was done", "bastide deletes data only if you type the estate's name, and there is no terminal",
+			"check what would be deleted, then add --confirm with the estate's name")
 	}
-	if r.expired {
-		at, err := s.Expires(ctx)
-		if err != nil {
+	if o.Expired {
+		if why, err := destroy.Stays(ctx, s.Session); err != nil {
 			return err
-		}
-		if !past(at) {
-			a.ui.Verdict(ui.Verdict{Passed: true, Sentence: staysUntil(name, at)})
-			return a.sweepProbe(ctx, s, r)
+		} else if why != "" {
+			a.ui.Verdict(ui.Verdict{Passed: true, Sentence: why})
+			return a.sweepProbe(ctx, s, true)
 		}
 	}
-	var d session.Teardown
-	err := a.change(ctx, s, func(ctx context.Context) (_ operation.Proposal, err error) {
-		d, err = s.Teardown(ctx, r.data)
-		if err == nil && r.expired && !past(d.Before.Expires) {
-			return operation.Proposal{}, outcome.Refuse("nothing was done", "another run changed the deadline: "+staysUntil(name, d.Before.Expires), "")
-		}
-		return operation.Proposal{
-			Title: "destroy " + name, Plan: d.Plan, Besides: d.Stored || d.Copies > 0, Flags: dataFlags(d.Data(), name),
-			Show: func() {
-				a.ui.Table(inventoryTable(name, d.Before))
-				a.showKept(name, d.Kept)
-			},
-			Ask:   func(ctx context.Context) error { return a.askToDelete(ctx, name, d, r) },
-			Carry: func(ctx context.Context, report func(run.Event)) error { return s.Destroy(ctx, &d, report) },
-		}, err
-	})
+	d, err := destroy.Run(ctx, s, o)
 	if left := d.Left(); len(left) > 0 {
 		a.ui.Table(leftTable(name, left))
 	} else if d.After != nil {
-		a.ui.Table(inventoryTable(name, d.After))
+		a.ui.Table(inventoryTable(name, d.After.Items))
 	}
 	if err == nil {
-		err = a.sweepProbe(ctx, s, r)
+		err = a.sweepProbe(ctx, s, o.Expired)
 	}
 	if err != nil {
 		return err
@@ -104,61 +81,8 @@ func (a *app) destroy(ctx context.Context, s *session.Session, r destroyFlags) e
 	return a.reportDeleted(name, d)
 }
 
-// past reports whether a deadline is over. The zero time is none.
-func past(at time.Time) bool { return !at.IsZero() && time.Now().After(at) }
-
-func staysUntil(name string, at time.Time) string {
-	if at.IsZero() {
-		return name + " has no deadline, so it stays"
-	}
-	return name + " stays until " + at.Local().Format(time.DateTime)
-}
-
-// checkConfirm refuses a wrong --confirm, and a missing one if there is no terminal to type the
-// name on.
-func (a *app) checkConfirm(r destroyFlags, name string) error {
-	switch {
-	case r.typed != "" && r.typed != name:
-		return outcome.Refuse("nothing was done", fmt.Sprintf("--confirm says %s, the estate is %s", r.typed, name),
-			"check that you named the right environment")
-	case r.typed == "" && len(r.data) > 0 && !a.questions().Interactive():
-		return outcome.Refuse("nothing was done", "bastide deletes data only if you type the estate's name, and there is no terminal",
-			"check what would be deleted, then add --confirm with the estate's name")
-	}
-	return nil
-}
-
-// askToDelete asks for a yes or, if data would be deleted, for the estate's name.
-func (a *app) askToDelete(ctx context.Context, name string, d session.Teardown, r destroyFlags) error {
-	if r.typed == name {
-		return nil
-	}
-	if data := d.Data(); len(data) > 0 {
-		lost := fmt.Sprintf("This deletes the data in %s for good, and everything else except what is kept", strings.Join(data, ", "))
-		return a.questions().Typed(ctx, lost, name)
-	}
-	if len(d.Plan.Actions) == 0 {
-		return nil // at most the estate's bucket goes, and only if it holds nothing but locks and journals
-	}
-	except := ""
-	if len(d.Kept) > 0 {
-		except = ", except what is kept"
-	}
-	volumes := d.Plan.Only(func(a plan.Action) bool { return a.Step.Kind == blueprint.KindVolume }).Having(plan.Delete)
-	return a.confirm(ctx, r.yes, fmt.Sprintf("Delete all this%s, with the data on its %s?", except,
-		ui.Plural(len(volumes), "volume", "volumes")))
-}
-
-// dataFlags are the flags that a later run needs to go on deleting data.
-func dataFlags(data []string, name string) string {
-	if len(data) == 0 {
-		return ""
-	}
-	return " --delete-data " + shell.Word(strings.Join(data, ",")) + " --confirm " + shell.Word(name)
-}
-
 // showKept lists what stays, why, and how to delete it.
-func (a *app) showKept(name string, kept []scaleway.Kept) {
+func (a *app) showKept(name string, kept []destroy.Kept) {
 	if len(kept) == 0 {
 		return
 	}
@@ -174,7 +98,7 @@ func (a *app) showKept(name string, kept []scaleway.Kept) {
 }
 
 // reportDeleted says what is left. It never claims that something is gone that could not be read.
-func (a *app) reportDeleted(name string, d session.Teardown) error {
+func (a *app) reportDeleted(name string, d destroy.Teardown) error {
 	a.showLookalikes(d)
 	sentence := name + " has no resources at Scaleway"
 	if others := d.Before.Others; len(others) > 0 && len(d.Before.Items) == 0 {
@@ -198,7 +122,7 @@ func (a *app) reportDeleted(name string, d session.Teardown) error {
 }
 
 // keptSentence says what was kept and how to delete it.
-func keptSentence(name string, kept []scaleway.Kept) string {
+func keptSentence(name string, kept []destroy.Kept) string {
 	var hold, data, alone []string
 	for _, k := range kept {
 		what := string(k.Item.Kind) + " " + k.Item.Name
@@ -225,7 +149,7 @@ func keptSentence(name string, kept []scaleway.Kept) string {
 }
 
 // showLookalikes lists resources that look like the estate's but lack its tags.
-func (a *app) showLookalikes(d session.Teardown) {
+func (a *app) showLookalikes(d destroy.Teardown) {
 	inv := d.After
 	if inv == nil {
 		inv = d.Before
@@ -233,7 +157,7 @@ func (a *app) showLookalikes(d session.Teardown) {
 	t := ui.Table{Kind: "lookalikes", Title: "probably not the estate's, and left alone",
 		Columns: []string{"kind", "name", "id", "zone", "why"}}
 	for _, l := range inv.Lookalikes {
-		if !slices.ContainsFunc(d.Kept, func(k scaleway.Kept) bool { return k.Item.CloudID == l.ID }) {
+		if !slices.ContainsFunc(d.Kept, func(k destroy.Kept) bool { return k.Item.CloudID == l.ID }) {
 			t.Rows = append(t.Rows, []string{string(l.Kind), l.Name, l.ID, l.Zone, l.Why})
 		}
 	}
@@ -242,17 +166,17 @@ func (a *app) showLookalikes(d session.Teardown) {
 	}
 }
 
-func inventoryTable(name string, inv *scaleway.Inventory) ui.Table {
+func inventoryTable(name string, items []destroy.Item) ui.Table {
 	t := ui.Table{Kind: "inventory", Title: "inventory of " + name, Columns: []string{"kind", "name", "id", "zone", "status"},
 		Empty: name + " has no resources at Scaleway"}
-	for _, it := range inv.Items {
+	for _, it := range items {
 		t.Rows = append(t.Rows, []string{string(it.Kind), it.Name, it.CloudID, it.Zone, it.Status})
 	}
 	return t
 }
 
 // leftTable lists what a failed destroy left, and what it costs.
-func leftTable(name string, left []scaleway.Item) ui.Table {
+func leftTable(name string, left []destroy.Item) ui.Table {
 	t := ui.Table{Kind: "left", Columns: []string{"kind", "name", "id", "zone", "status", "euros a month"}}
 	var total price.Amount
 	for _, it := range left {

@@ -11,11 +11,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/access"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
 	"bastide/internal/sim/program"
 )
+
+func init() { add("access", (*app).doorCommand, (*app).kubeconfigCommand, (*app).talosconfigCommand) }
 
 func (a *app) doorCommand() *cobra.Command {
 	return &cobra.Command{
@@ -42,8 +46,8 @@ The exit code is the command's own.`,
 			if err := addTools(); err != nil {
 				return err
 			}
-			return a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s *session.Session) error {
-				code, err := s.Enter(ctx, args[1:], a.In, a.Out, a.Err)
+			return a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+				code, err := access.Enter(ctx, s.Session, args[1:], a.In, a.Out, a.Err)
 				if err != nil {
 					return err
 				}
@@ -65,8 +69,16 @@ func addTools() error {
 	return os.Setenv("PATH", strings.TrimPrefix(os.Getenv("PATH")+string(filepath.ListSeparator)+dir, string(filepath.ListSeparator)))
 }
 
+func (a *app) kubeconfigCommand() *cobra.Command {
+	return a.credentialCommand("kubeconfig", "kubectl", access.Kubeconfig)
+}
+
+func (a *app) talosconfigCommand() *cobra.Command {
+	return a.credentialCommand("talosconfig", "talosctl", access.Talosconfig)
+}
+
 func (a *app) credentialCommand(name, program string,
-	get func(*session.Session, context.Context, time.Duration) ([]byte, error)) *cobra.Command {
+	get func(context.Context, *session.Session, time.Duration) ([]byte, error)) *cobra.Command {
 	var life time.Duration
 	var out string
 	cmd := env(&cobra.Command{
@@ -76,8 +88,8 @@ func (a *app) credentialCommand(name, program string,
 It comes from the secrets bundle, so no node has to answer. In a private estate its
 addresses are private: use it inside the network, or run ` + program + ` with bastide door.`,
 		Example: "  " + shell.Command("bastide", name, "envs/staging", "--out", name),
-		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s *session.Session) error {
-			text, err := get(s, ctx, life)
+		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+			text, err := get(ctx, s.Session, life)
 			if err != nil {
 				return err
 			}
@@ -91,7 +103,7 @@ addresses are private: use it inside the network, or run ` + program + ` with ba
 			return nil
 		}),
 	})
-	cmd.Flags().DurationVar(&life, "valid", session.CredentialLife, "how long the credential is valid")
+	cmd.Flags().DurationVar(&life, "valid", access.CredentialLife, "how long the credential is valid")
 	cmd.Flags().StringVar(&out, "out", "", "write it to this file, which only you can read; an existing file is replaced")
 	return cmd
 }

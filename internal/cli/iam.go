@@ -23,6 +23,8 @@ type application struct {
 	Commands []string `json:"commands"`
 }
 
+func init() { add("create", (*app).iamCommand) }
+
 func (a *app) iamCommand() *cobra.Command {
 	var newKey bool
 	cmd := &cobra.Command{

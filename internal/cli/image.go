@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -9,14 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
-	"bastide/internal/image"
-	"bastide/internal/image/images"
 	"bastide/internal/operation"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/plan/run"
+	"bastide/internal/operation/image"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
+
+func init() { add("maintain", (*app).imageCommand) }
 
 func (a *app) imageCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -30,8 +30,7 @@ of extensions. up builds it when it needs it.`,
 }
 
 func (a *app) imageBuildCommand() *cobra.Command {
-	var yes, replace bool
-	var from string
+	var o image.Options
 	cmd := env(&cobra.Command{
 		Use:   "build ENV",
 		Short: "Build the image that the file asks for",
@@ -46,77 +45,18 @@ refused while a volume, a node or an import uses it.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide image build envs/staging\n" +
 			"  bastide image build envs/staging --from metal-amd64.raw.zst",
-		RunE: a.with(session.Config{Writes: true, Need: estate.Layout}, func(ctx context.Context, s *session.Session) error {
-			b := &building{app: a, session: s, from: from, yes: yes, replace: replace}
-			err := a.change(ctx, s, b.propose)
-			if err == nil {
-				a.ui.Verdict(ui.Verdict{Passed: true, Sentence: b.build.Made()})
+		RunE: a.with(session.Config{Writes: true, Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+			o.Replaced = func(old image.Unpinned) {
+				table := unpinnedTable(s.Estate.Name, old)
+				table.Kind, table.Title = "replaced", "the image of "+s.Estate.Name+" that is deleted"
+				a.ui.Table(table)
 			}
-			return err
+			return a.passed(image.Make(ctx, s, o))
 		}),
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVar(&replace, "replace", false, "rebuild the image even if it exists (refused while it is in use)")
-	cmd.Flags().StringVar(&from, "from", "", "build it from this file instead of the Image Factory")
-	return cmd
-}
-
-type building struct {
-	*app
-	session *session.Session
-	from    string // a file or an address; empty for the Image Factory
-	yes     bool   // do not ask
-	replace bool   // delete the existing image first
-	build   *session.Build
-}
-
-func (b *building) propose(ctx context.Context) (p operation.Proposal, err error) {
-	s := b.session
-	if b.replace {
-		if old, err := s.Replaced(ctx); err != nil || !old.Plan(s.Estate.Name).Empty() {
-			return b.removeOld(old), err
-		}
-	}
-	build, err := s.ImagePlan(ctx)
-	if err != nil {
-		return p, err
-	}
-	if b.build == nil || b.build.Digest != build.Digest { // reading a large file once is enough
-		if err := s.CanBuild(ctx, build, b.from); err != nil {
-			return p, err
-		}
-	}
-	b.build = build
-	return operation.Proposal{
-		Title: "image of " + s.Estate.Name, Plan: build.Plan, Flags: b.flags(),
-		Show:  func() { b.ui.Plan(build.Plan, nil) },
-		Ask:   b.asks(b.yes, "Build this image?"),
-		Carry: func(ctx context.Context, report func(run.Event)) error { return s.Build(ctx, build, b.from, report) },
-	}, nil
-}
-
-// removeOld deletes the existing, unused image before a new one is built. One yes covers both.
-func (b *building) removeOld(old images.Unpinned) operation.Proposal {
-	s, name := b.session, b.session.Estate.Name
-	table := unpinnedTable(name, old)
-	table.Kind, table.Title = "replaced", "the image of "+name+" that is deleted"
-	return operation.Proposal{
-		Title: "remove the image of " + name, Plan: old.Plan(name), More: true, Flags: b.flags() + " --replace",
-		Show:  func() { b.ui.Table(table) },
-		Check: func(ctx context.Context) error { return s.CanReplace(ctx, b.from) },
-		Ask:   b.asks(b.yes, "Delete this and rebuild the image?"),
-		Carry: func(ctx context.Context, report func(run.Event)) error {
-			b.yes, b.replace = true, false
-			return s.Prune(ctx, old, report)
-		},
-	}
-}
-
-func (b *building) flags() string {
-	if b.from == "" {
-		return ""
-	}
-	return " --from " + shell.Word(b.from)
+	cmd.Flags().BoolVar(&o.Replace, "replace", false, "rebuild the image even if it exists (refused while it is in use)")
+	cmd.Flags().StringVar(&o.From, "from", "", "build it from this file instead of the Image Factory")
+	return a.asks(cmd)
 }
 
 func (a *app) imageCheckCommand() *cobra.Command {
@@ -129,35 +69,17 @@ code is 3.`,
 		Example: "  bastide image check metal-amd64.raw.zst",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.checkImage(cmd.Context(), args[0])
+			c, err := image.Check(cmd.Context(), a.ui, args[0])
 			if err != nil {
 				return err
 			}
-			a.ui.Result("image", checkedText(c), struct {
-				File string `json:"file"`
-				*image.Result
-			}{c.Name, c.Result})
+			a.ui.Result("image", checkedText(c), image.Described{File: c.Name, Result: c.Result})
 			return nil
 		},
 	}
 }
 
-func (a *app) checkImage(ctx context.Context, file string) (*images.Checked, error) {
-	progress, end := a.begin("", 1)
-	defer end()
-	begun := time.Now()
-	progress.Start("check")
-	pace := images.Pace(func(text string, r images.Reading) { progress.Reading("check", text, ui.Reading(r)) })
-	c, err := images.Check(ctx, file, 0, pace, a.ui.Notice)
-	if err != nil {
-		progress.Failed("check", time.Since(begun), nil)
-		return nil, err
-	}
-	progress.Done("check", time.Since(begun))
-	return c, nil
-}
-
-func checkedText(c *images.Checked) string {
+func checkedText(c *image.Checked) string {
 	r := c.Result
 	how := "it is uploaded as it is"
 	switch {
@@ -182,7 +104,6 @@ func checkedText(c *images.Checked) string {
 }
 
 func (a *app) imagePruneCommand() *cobra.Command {
-	var yes bool
 	cmd := env(&cobra.Command{
 		Use:   "prune ENV",
 		Short: "Delete unused images",
@@ -191,31 +112,14 @@ image if the file names it, or if a volume, a running import or a node uses it. 
 node does not answer, prune keeps every image that it may run.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide image prune envs/staging",
-		RunE: a.with(session.Config{Writes: true, Need: estate.Layout},
-			func(ctx context.Context, s *session.Session) error { return a.pruneImages(ctx, s, yes) }),
+		RunE: a.with(session.Config{Writes: true, Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+			return image.Prune(ctx, s, func(u image.Unpinned) { a.ui.Table(unpinnedTable(s.Estate.Name, u)) })
+		}),
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	return cmd
+	return a.asks(cmd)
 }
 
-func (a *app) pruneImages(ctx context.Context, s *session.Session, yes bool) error {
-	name := s.Estate.Name
-	return a.change(ctx, s, func(ctx context.Context) (operation.Proposal, error) {
-		i, err := s.Images(ctx)
-		if err != nil {
-			return operation.Proposal{}, err
-		}
-		of := i.Unpinned()
-		return operation.Proposal{
-			Title: "prune images of " + name, Plan: of.Plan(name),
-			Show:  func() { a.ui.Table(unpinnedTable(name, of)) },
-			Ask:   a.asks(yes, "Delete these images?"),
-			Carry: func(ctx context.Context, report func(run.Event)) error { return s.Prune(ctx, of, report) },
-		}, nil
-	})
-}
-
-func unpinnedTable(name string, u images.Unpinned) ui.Table {
+func unpinnedTable(name string, u image.Unpinned) ui.Table {
 	t := ui.Table{Kind: "unpinned", Title: "images of " + name + " that nothing uses", Columns: []string{"kind", "name", "id"},
 		Empty: "every image of " + name + " is in use"}
 	for _, s := range u.Snapshots {
@@ -225,4 +129,120 @@ func unpinnedTable(name string, u images.Unpinned) ui.Table {
 		t.Rows = append(t.Rows, []string{"image-object", o.Key, ""})
 	}
 	return t
+}
+
+func (a *app) imageListCommand() *cobra.Command {
+	return env(&cobra.Command{
+		Use:   "list ENV",
+		Short: "List images, what uses each one, and what each node runs",
+		Long: `List the estate's images, as snapshots and as files in its bucket, what uses each
+one, and what each node runs. It changes nothing. It asks the nodes if it can reach
+them.`,
+		Example: "  bastide image list envs/staging",
+		RunE: a.with(session.Config{}, func(ctx context.Context, s operation.Env) error {
+			i, err := image.ListAll(ctx, s.Session)
+			if err != nil {
+				return err
+			}
+			a.showImages(s.Estate.Name, i)
+			return nil
+		}),
+	})
+}
+
+func (a *app) showImages(name string, i *image.List) {
+	snapshots := ui.Table{Kind: "snapshots", Title: "snapshots of " + name,
+		Columns: []string{"name", "id", "status", "talos", "schematic", "used by"}, Empty: name + " has no snapshots"}
+	for _, s := range i.Snapshots {
+		snapshots.Rows = append(snapshots.Rows, []string{s.Name, s.CloudID, s.Status, s.Talos, s.Schematic, kept(s.Pins)})
+	}
+	objects := ui.Table{Kind: "objects", Title: "files in the bucket of " + name,
+		Columns: []string{"key", "size", "written", "content", "from", "used by"}, Empty: "no image file in the bucket of " + name}
+	for _, o := range i.Objects {
+		content, from := "not verified, so not used", "-"
+		if o.Image != nil {
+			content, from = o.Image.Digest, cmp.Or(o.Image.Source, "-")
+		}
+		objects.Rows = append(objects.Rows, []string{o.Key, fmt.Sprintf("%.1f MB", float64(o.Size)/1e6),
+			o.Written.UTC().Format(time.RFC3339), content, from, kept(o.Pins)})
+	}
+	nodes := ui.Table{Kind: "nodes", Title: "nodes of " + name, Columns: []string{"node", "talos", "schematic"},
+		Empty: name + " has no node"}
+	for _, n := range i.Nodes {
+		if n.Unread != "" {
+			nodes.Rows = append(nodes.Rows, []string{n.Node, "not read", n.Unread})
+			continue
+		}
+		nodes.Rows = append(nodes.Rows, []string{n.Node, n.Talos, cmp.Or(n.Schematic, "-")})
+	}
+	if i.NotAsked != "" {
+		nodes.Empty = "could not ask the nodes: " + i.NotAsked
+	}
+	a.ui.Tables("images", listed(name, i), snapshots, objects, nodes)
+}
+
+// ImageList is the JSON output of image list.
+type ImageList struct {
+	Estate    string           `json:"estate"`
+	Snapshots []ListedSnapshot `json:"snapshots"`
+	Objects   []ListedObject   `json:"objects"`
+	Nodes     []ListedNode     `json:"nodes"`
+	NotAsked  string           `json:"notAsked,omitempty"` // why the nodes were not asked
+}
+
+// ListedSnapshot is a snapshot of the estate.
+type ListedSnapshot struct {
+	Name      string   `json:"name"`
+	ID        string   `json:"id"`
+	Status    string   `json:"status"`
+	Talos     string   `json:"talos"`
+	Schematic string   `json:"schematic"`
+	KeptBy    []string `json:"keptBy"`
+}
+
+// ListedObject is an image file in the estate's bucket.
+type ListedObject struct {
+	Key         string   `json:"key"`
+	Size        int64    `json:"size"`                  // bytes
+	VirtualSize int64    `json:"virtualSize,omitempty"` // bytes of the disk inside, if the file is verified
+	Written     string   `json:"written"`               // RFC 3339
+	Digest      string   `json:"digest,omitempty"`
+	Source      string   `json:"source,omitempty"`   // what it was built from
+	Unproven    string   `json:"unproven,omitempty"` // why it is not used
+	KeptBy      []string `json:"keptBy"`
+}
+
+// ListedNode is the version that a node runs.
+type ListedNode struct {
+	Node      string `json:"node"`
+	Talos     string `json:"talos,omitempty"`
+	Schematic string `json:"schematic,omitempty"`
+	Unread    string `json:"unread,omitempty"` // why it could not be asked
+}
+
+// listed never returns null for a list, so that scripts can iterate without a check.
+func listed(name string, i *image.List) ImageList {
+	l := ImageList{Estate: name, Snapshots: []ListedSnapshot{}, Objects: []ListedObject{}, Nodes: []ListedNode{}, NotAsked: i.NotAsked}
+	for _, s := range i.Snapshots {
+		l.Snapshots = append(l.Snapshots, ListedSnapshot{s.Name, s.CloudID, s.Status, s.Talos, s.Schematic, append([]string{}, s.Pins...)})
+	}
+	for _, o := range i.Objects {
+		entry := ListedObject{Key: o.Key, Size: o.Size, Written: o.Written.UTC().Format(time.RFC3339), Unproven: o.Unproven,
+			KeptBy: append([]string{}, o.Pins...)}
+		if o.Image != nil {
+			entry.Digest, entry.VirtualSize, entry.Source = o.Image.Digest, o.Image.VirtualSize, o.Image.Source
+		}
+		l.Objects = append(l.Objects, entry)
+	}
+	for _, n := range i.Nodes {
+		l.Nodes = append(l.Nodes, ListedNode{n.Node, n.Talos, n.Schematic, n.Unread})
+	}
+	return l
+}
+
+func kept(pins []string) string {
+	if len(pins) == 0 {
+		return "nothing"
+	}
+	return strings.Join(pins, ", ")
 }

@@ -7,11 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/cli/wizard"
 	"bastide/internal/estate"
+	"bastide/internal/operation/wizard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
-	"bastide/internal/scaleway/api"
 	"bastide/internal/ui"
 )
 
@@ -22,6 +21,8 @@ type initialized struct {
 	Placeholders estate.Problems `json:"placeholders"`
 	Next         []string        `json:"next"`
 }
+
+func init() { add("start", (*app).initCommand) }
 
 func (a *app) initCommand() *cobra.Command {
 	var yes bool
@@ -48,12 +49,12 @@ for rehearsals.`,
 			completes(cmd, s.Flag, s.Values...)
 		}
 	}
-	return cmd
+	return a.reports(cmd)
 }
 
 func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
-	c := wizard.Config{Dir: dir, Home: a.getenv("HOME"), Given: map[string]string{}, Notice: a.ui.Notice,
-		API: api.Options{UserAgent: "bastide/" + Version}}
+	c := wizard.Config{Dir: dir, Home: a.getenv("HOME"), Given: map[string]string{}, Notice: a.ui.Notice}
+	c.API.UserAgent = "bastide/" + Version
 	for _, s := range wizard.Settings {
 		if f := cmd.Flag(s.Flag); f.Changed {
 			c.Given[s.Flag] = f.Value.String()

@@ -3,8 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,11 +10,12 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/node"
 	"bastide/internal/outcome/shell"
-	"bastide/internal/plan"
-	"bastide/internal/plan/run"
 	"bastide/internal/session"
 )
+
+func init() { add("maintain", (*app).nodeCommand) }
 
 func (a *app) nodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -44,17 +43,17 @@ func oneNode(cmd *cobra.Command, args []string) error {
 }
 
 func (a *app) nodeRebootCommand() *cobra.Command {
-	return a.errandCommand(&cobra.Command{
+	return a.actionCommand(&cobra.Command{
 		Use:   "reboot ENV NODE",
 		Short: "Move a node's pods away, reboot it, and wait until it works",
 		Long: `Move a node's pods away, reboot it, and wait until it works and takes pods again. A
 control plane node reboots only if etcd keeps its quorum without it.`,
 		Example: "  bastide node reboot envs/staging staging-cp-1",
-	}, session.Reboot, "Reboot %s?")
+	}, node.Reboot)
 }
 
 func (a *app) nodeResetCommand() *cobra.Command {
-	return a.errandCommand(&cobra.Command{
+	return a.actionCommand(&cobra.Command{
 		Use:   "reset ENV NODE",
 		Short: "Delete a node's data, except its configuration, and let it join again",
 		Long: `Move a node's pods away, delete its data except its configuration and user volumes, reboot
@@ -62,43 +61,23 @@ it, and wait until it works and takes pods again. Its server, addresses and Kube
 stay. A control plane node is reset only if all others are healthy. It joins etcd as a new
 member and gets the data from them.`,
 		Example: "  bastide node reset envs/staging staging-web-2",
-	}, session.Reset, "Delete the data of %s and let it join again?")
+	}, node.Reset)
 }
 
-func (a *app) errandCommand(cmd *cobra.Command, e session.Errand, question string) *cobra.Command {
-	var yes bool
-	var drain time.Duration
+func (a *app) actionCommand(cmd *cobra.Command, action node.Action) *cobra.Command {
+	drain := drainFlag(cmd)
 	cmd.Args, cmd.Annotations = oneNode, map[string]string{streams: "yes"}
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, node := session.Config{Writes: true, Drain: drain, Patience: shortWait}, args[1]
-		return a.with(c, func(ctx context.Context, s *session.Session) error {
-			return a.change(ctx, s, func(ctx context.Context) (operation.Proposal, error) {
-				v, err := s.Survey(ctx)
-				if err != nil {
-					return operation.Proposal{}, err
-				}
-				p, err := s.PlanErrand(ctx, v, e, node)
-				return operation.Proposal{
-					Title: cmd.Name() + " " + node, Plan: p, Flags: " " + shell.Word(node),
-					Show:  func() { a.ui.Plan(p, nil) },
-					Ask:   a.asks(yes, fmt.Sprintf(question, node)),
-					Carry: func(ctx context.Context, report func(run.Event)) error { return s.Run(ctx, v, e, p, report) },
-				}, err
-			})
-		})(cmd, args)
-	}
-	drainFlags(cmd, &yes, &drain)
-	return cmd
+	cmd.RunE = a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
+		return action.Run(ctx, s, a.args[1], *drain)
+	})
+	return a.asks(cmd)
 }
 
-func drainFlags(cmd *cobra.Command, yes *bool, drain *time.Duration) {
-	cmd.Flags().BoolVarP(yes, "yes", "y", false, "do not ask")
-	cmd.Flags().DurationVar(drain, "drain-timeout", 10*time.Minute, "time to evict the pods of the node")
+func drainFlag(cmd *cobra.Command) *time.Duration {
+	return cmd.Flags().Duration("drain-timeout", 10*time.Minute, "time to evict the pods of the node")
 }
 
 func (a *app) nodeReplaceCommand() *cobra.Command {
-	var yes, verbose bool
-	var drain time.Duration
 	cmd := &cobra.Command{
 		Use:   "replace ENV NODE...",
 		Args:  func(cmd *cobra.Command, args []string) error { return oneNode(cmd, args[:min(2, len(args))]) },
@@ -109,33 +88,12 @@ if the others are healthy. This also replaces a node that is broken or gone. If 
 nodes are down, name all of them.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide node replace envs/staging staging-web-2",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c := session.Config{Writes: true, Drain: drain, Replace: slices.Compact(slices.Sorted(slices.Values(args[1:]))), Patience: time.Minute}
-			r := &upOperation{app: a, title: "up", yes: yes}
-			return a.with(c, func(ctx context.Context, s *session.Session) error { return r.run(ctx, s, verbose) })(cmd, args)
-		},
 	}
-	drainFlags(cmd, &yes, &drain)
-	cmd.Flags().BoolVar(&verbose, "verbose", false, "also list the checks that passed")
-	return cmd
-}
-
-// replaceFirst removes the nodes that are replaced. Creating them is part of the next plan.
-func (r *upOperation) replaceFirst(v *session.Survey, removal plan.Plan) operation.Proposal {
-	return operation.Proposal{
-		Title: "remove a node of " + removal.Estate, Plan: removal, More: true, Flags: r.session.Flags(),
-		Show:  func() { r.ui.Plan(removal, nil) },
-		Check: func(ctx context.Context) error { return r.session.Replaceable(ctx, v) },
-		Ask:   r.asks(r.yes, question(removal)),
-		Carry: func(ctx context.Context, report func(run.Event)) error {
-			err := r.session.Up(ctx, v, removal, report)
-			if err == nil {
-				r.yes = true // creating the nodes is what the user agreed to
-				r.session.Recreate()
-			}
-			return err
-		},
-	}
+	drain := drainFlag(cmd)
+	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute}, func(ctx context.Context, s operation.Env) error {
+		return a.verdict(node.Replace(ctx, s, a.args[1:], *drain))
+	})
+	return a.converges(cmd)
 }
 
 func (a *app) nodeCordonCommand(on bool) *cobra.Command {
@@ -143,19 +101,17 @@ func (a *app) nodeCordonCommand(on bool) *cobra.Command {
 	if on {
 		verb, short, said = "cordon", "Let a node take no new pods", " takes no new pods"
 	}
-	return &cobra.Command{
+	return a.reports(&cobra.Command{
 		Use:     verb + " ENV NODE",
 		Args:    oneNode,
 		Short:   short,
 		Example: "  bastide node " + shell.Word(verb) + " envs/staging staging-web-2",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s *session.Session) error {
-				err := s.Cordon(ctx, args[1], on)
-				if err == nil {
-					a.ui.Notice(args[1] + said)
-				}
-				return err
-			})(cmd, args)
-		},
-	}
+		RunE: a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
+			err := node.Cordon(ctx, s.Session, a.args[1], on)
+			if err == nil {
+				a.ui.Notice(a.args[1] + said)
+			}
+			return err
+		}),
+	})
 }

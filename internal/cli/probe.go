@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation"
 	"bastide/internal/operation/probe"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
@@ -19,9 +20,10 @@ import (
 	"bastide/internal/ui"
 )
 
+func init() { add("create", (*app).probeCommand) }
+
 func (a *app) probeCommand() *cobra.Command {
 	var paid []string
-	var yes bool
 	cmd := env(&cobra.Command{
 		Use:   "probe ENV",
 		Short: "Test on your account what bastide believes of Scaleway and no rehearsal can show",
@@ -40,12 +42,12 @@ the next probe or destroy does.
 Exit codes: 0 unless the file relies on a belief that is wrong or a resource may be
 left, then 1. An unknown answer does not change the exit code.`,
 		Example: "  bastide probe envs/staging\n  bastide probe envs/staging --paid instance,private",
-		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
 			sets, err := probe.ParseSets(paid)
 			if err != nil {
 				return err
 			}
-			return a.probe(ctx, s, sets, yes)
+			return a.probe(ctx, s, sets)
 		}),
 	})
 	names := []string{probe.All}
@@ -54,22 +56,17 @@ left, then 1. An unknown answer does not change the exit code.`,
 	}
 	cmd.Flags().StringSliceVar(&paid, "paid", nil, "sets of experiments that cost money: "+strings.Join(names, ", "))
 	completes(cmd, "paid", names...)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask")
 	return cmd
 }
 
-func (a *app) probe(ctx context.Context, s *session.Session, sets []probe.Set, yes bool) error {
+func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) error {
 	ctx, stop := outliveTerminal(ctx)
 	defer stop()
-	report, err := probe.Run(ctx, s, probe.Options{Paid: sets, Learnt: a.ui.Redact,
+	report, err := probe.Run(ctx, s.Session, probe.Options{Paid: sets, Learnt: a.ui.Redact, Note: s.Say,
 		Account: func(title string, steps int) (func(run.Event), func()) {
 			a.resume = s.Command()
-			return a.probeAccount(title, steps)
-		},
-		Note: func(experiment, text string) {
-			if p := a.progress.Load(); p != nil {
-				(*p).Note(experiment, text)
-			}
+			return a.Progress(title, steps)
 		},
 		Consent: func(ctx context.Context, offers []probe.Offer, most time.Duration) error {
 			var hour price.Amount
@@ -80,7 +77,7 @@ func (a *app) probe(ctx context.Context, s *session.Session, sets []probe.Set, y
 			total := fmt.Sprintf("about %s euros for each started hour, for at most %.0f minutes", cents(hour), most.Minutes())
 			a.ui.Notice("together " + total)
 			a.ui.Notice("if this run is killed, also by a second Ctrl-C, `bastide probe ENV` deletes what is left")
-			return a.confirm(ctx, yes, "Buy this for "+total+"?")
+			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})
 	if report == nil {
 		return err
@@ -96,11 +93,6 @@ func (a *app) probe(ctx context.Context, s *session.Session, sets []probe.Set, y
 		}
 	}
 	return err
-}
-
-func (a *app) probeAccount(title string, steps int) (func(run.Event), func()) {
-	progress, end := a.begin(title, steps)
-	return func(e run.Event) { showEvent(progress, e) }, end
 }
 
 // cents rounds a price up to a cent.
@@ -141,9 +133,11 @@ func probeText(r *probe.Report) string {
 }
 
 // sweepProbe deletes what a killed probe of the estate left, as a part of destroy.
-func (a *app) sweepProbe(ctx context.Context, s *session.Session, r destroyFlags) error {
-	swept, err := probe.Sweep(ctx, s, probe.Sweeping{Expired: r.expired, Account: a.probeAccount,
-		Consent: a.asks(r.yes || r.typed != "", "A probe of "+s.Estate.Name+" did not end. Delete what it left?")})
+func (a *app) sweepProbe(ctx context.Context, s operation.Env, expired bool) error {
+	swept, err := probe.Sweep(ctx, s.Session, probe.Sweeping{Expired: expired, Account: a.Progress,
+		Consent: func(ctx context.Context) error {
+			return a.Confirm(ctx, "A probe of "+s.Estate.Name+" did not end. Delete what it left?")
+		}})
 	switch {
 	case errors.Is(err, probe.ErrRunning):
 		a.ui.Notice("a probe of " + s.Estate.Name + " runs, or was killed within two minutes, so its resources stay; if it was killed, run the command again")

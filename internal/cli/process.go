@@ -2,10 +2,106 @@ package cli
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/outcome"
 )
+
+// limit applies --timeout to the command.
+func (a *app) limit(cmd *cobra.Command) error {
+	if a.timeout < 0 {
+		return outcome.Refuse(fmt.Sprintf("--timeout %s is not possible", a.timeout), "it limits the time of the command",
+			"give a time such as 30m, or omit it")
+	}
+	if a.timeout > 0 {
+		a.over = a.timeoutError()
+		ctx, cancel := context.WithTimeoutCause(cmd.Context(), a.timeout, a.over)
+		a.cancel = cancel
+		cmd.SetContext(ctx)
+	}
+	return nil
+}
+
+// timeoutError is the reason why a command ends at its --timeout. If it has changed nothing yet,
+// the state of the estate is unknown.
+func (a *app) timeoutError() *outcome.Error {
+	what, why := "the command did not end in time", fmt.Sprintf("--timeout allows %s", a.timeout)
+	if a.environment.Load() && a.resume == "" {
+		return outcome.CannotTell(what, why, "give it more time, or run it again; nothing was changed")
+	}
+	return outcome.Fail(what, why, "give it more time, or run the command again: it continues where it stopped")
+}
+
+// explainTimeout adds --timeout to an error that only says that some deadline passed, and says what
+// the command was waiting for.
+func (a *app) explainTimeout(err error) error {
+	mine := a.over != nil && errors.Is(err, a.over)
+	if err == nil || a.timeout <= 0 || !mine && !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	late := a.timeoutError()
+	var told *outcome.Error
+	switch errors.As(err, &told); {
+	case told == nil || told == a.over:
+		waited := err.Error()
+		if mine { // it may be part of that error's text
+			waited = strings.TrimRight(strings.TrimSuffix(waited, told.Error()), ": \n")
+		}
+		if waited != "" {
+			late.Why += ", and it was still waiting: " + waited
+		}
+		return late.Because(err)
+	case mine:
+		return err // it already says what the command waited for
+	}
+	return errors.Join(err, late)
+}
+
+// explainInterrupt replaces a bare "context canceled".
+func explainInterrupt(err error) error {
+	var told *outcome.Error
+	if !errors.Is(err, context.Canceled) || errors.As(err, &told) {
+		return err
+	}
+	return &outcome.Error{Code: outcome.Interrupted, What: "the command was interrupted", Why: "it was still waiting for something",
+		Do: "run it again", Err: err}
+}
+
+// sink remembers that writing to a stream failed.
+type sink struct {
+	to  io.Writer
+	err error
+}
+
+func (s *sink) Write(p []byte) (int, error) {
+	n, err := s.to.Write(p)
+	if err != nil && s.err == nil {
+		s.err = err
+	}
+	return n, err
+}
+
+// checkOutput fails a command whose output was lost, because a script would take an incomplete file
+// for the whole. If the reader is gone, as with head, the process has already ended quietly.
+func (a *app) checkOutput(err error) error {
+	if a.out.err == nil {
+		return err
+	}
+	lost := outcome.Fail("could not write all output", a.out.err.Error(), "write it to another place; the command itself is done")
+	var quiet exit
+	if err == nil || errors.Is(err, a.out.err) || errors.As(err, &quiet) {
+		return lost
+	}
+	return errors.Join(err, lost)
+}
 
 // outliveTerminal makes a closed terminal stop a command as Ctrl-C does, so that it can still clean up. A closed
 // pipe does not end it either.

@@ -3,19 +3,20 @@ package cli
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/addons"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/render"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
-	"bastide/internal/talos/config"
 )
+
+func init() { add("start", (*app).renderCommand, (*app).validateCommand, (*app).schemaCommand) }
 
 func (a *app) renderCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "render", Short: "Show what bastide sends to the nodes and the cluster"}
@@ -40,8 +41,8 @@ always gives the same output. Scaleway is not asked: the gateway's public addres
 			if err != nil {
 				return outcome.Refuse("--gateway-address "+gateway+" is not an address", err.Error(), "give an IPv4 address")
 			}
-			return a.with(session.Config{}, func(_ context.Context, s *session.Session) error {
-				rendered, err := s.RenderMachines(address, secret)
+			return a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
+				rendered, err := render.Machines(s.Session, address, secret)
 				if err != nil {
 					return err
 				}
@@ -51,13 +52,12 @@ always gives the same output. Scaleway is not asked: the gateway's public addres
 	})
 	flags := cmd.Flags()
 	flags.StringVar(&dir, "out", "", "write one file for each node to this folder")
-	flags.StringVar(&gateway, "gateway-address", config.StandIn.String(), "the gateway's public address")
+	flags.StringVar(&gateway, "gateway-address", render.StandIn.String(), "the gateway's public address")
 	flags.BoolVar(&secret, "show-secrets", false, "show secrets; needs the real secrets bundle")
 	return cmd
 }
 
 func (a *app) renderAddOnsCommand() *cobra.Command {
-	forms := map[string]addons.Form{"show-secrets": addons.WithSecrets, "without-secrets": addons.WithoutSecrets, "explain": addons.Explained}
 	cmd := &cobra.Command{
 		Use:   "addons ENV [NAME]",
 		Short: "Render the Kubernetes objects of the add-ons",
@@ -69,32 +69,30 @@ cluster is asked. Charts that are not in the environment's cache are downloaded.
   bastide render addons envs/staging traefik --show-secrets
   bastide render addons envs/staging cilium --explain`,
 		Args: cobra.RangeArgs(1, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.with(session.Config{}, func(ctx context.Context, s *session.Session) error {
-				form := addons.Masked
-				for flag, f := range forms {
-					if cmd.Flags().Changed(flag) {
-						form = f
-					}
-				}
-				rendered, err := s.RenderAddOns(ctx, append(args, "")[1], form)
-				for _, r := range rendered {
-					if err == nil {
-						err = a.ui.Reveal("add-on", r.Name, "# "+r.Name+"\n"+string(r.Text))
-					}
-				}
-				return err
-			})(cmd, args)
-		},
 	}
+	cmd.RunE = a.with(session.Config{}, func(ctx context.Context, s operation.Env) error {
+		form := render.Forms[""]
+		for flag, f := range render.Forms {
+			if cmd.Flags().Changed(flag) {
+				form = f
+			}
+		}
+		rendered, err := render.AddOns(ctx, s.Session, append(a.args, "")[1], form)
+		for _, r := range rendered {
+			if err == nil {
+				err = a.ui.Reveal("add-on", r.Name, "# "+r.Name+"\n"+string(r.Text))
+			}
+		}
+		return err
+	})
 	cmd.Flags().Bool("show-secrets", false, "show all values, also of Secrets")
 	cmd.Flags().Bool("without-secrets", false, "leave Secrets out, for git")
 	cmd.Flags().Bool("explain", false, "show instead which values bastide sets, and why")
-	cmd.MarkFlagsMutuallyExclusive(slices.Sorted(maps.Keys(forms))...)
+	cmd.MarkFlagsMutuallyExclusive("explain", "show-secrets", "without-secrets")
 	return cmd
 }
 
-func (a *app) writeMachines(machines []session.RenderedMachine, dir string) error {
+func (a *app) writeMachines(machines []render.Machine, dir string) error {
 	var files []string
 	for i, m := range machines {
 		if dir == "" {
@@ -122,4 +120,66 @@ func (a *app) writeMachines(machines []session.RenderedMachine, dir string) erro
 			map[string][]string{"files": files})
 	}
 	return nil
+}
+
+// validated is the JSON output of validate.
+type validated struct {
+	Estate   string          `json:"estate"`
+	Nodes    int             `json:"nodes"`
+	Warnings estate.Problems `json:"warnings"`
+}
+
+func (a *app) validateCommand() *cobra.Command {
+	return env(&cobra.Command{
+		Use:   "validate ENV",
+		Short: "Check an environment file, offline and without secrets",
+		Example: `  bastide validate examples/private
+  bastide validate envs/staging --output json`,
+		RunE: func(_ *cobra.Command, args []string) error {
+			e, err := a.loadEstate(args[0])
+			if err != nil {
+				return err
+			}
+			warnings, err := render.Check(e)
+			if err != nil {
+				return err
+			}
+			for _, w := range warnings {
+				a.ui.Warn(w)
+			}
+			for _, p := range e.Placeholders() {
+				a.ui.Warn(p.Error())
+			}
+			a.ui.Result("validated", fmt.Sprintf("%s is valid: %d nodes", e.Name, len(e.Nodes())),
+				validated{e.Name, len(e.Nodes()), append(estate.Problems{}, append(e.Warnings(), e.Placeholders()...)...)})
+			return nil
+		},
+	})
+}
+
+// loadEstate reads a file and prints its warnings.
+func (a *app) loadEstate(path string) (*estate.Estate, error) {
+	e, err := estate.Load(path)
+	if err != nil {
+		return nil, outcome.Refuse(path+" is not valid", "", "").Because(err)
+	}
+	for _, w := range e.Warnings() {
+		a.ui.Warn(w.Error())
+	}
+	return e, nil
+}
+
+func (a *app) schemaCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "schema",
+		Short:   "Print the JSON Schema of the environment file, for editors",
+		Example: "  bastide schema > estate.schema.json",
+		RunE: func(*cobra.Command, []string) error {
+			schema, err := estate.Schema()
+			if err == nil {
+				_, err = a.out.Write(append(schema, '\n')) // also with --output json: it is JSON, and editors expect only the schema
+			}
+			return err
+		},
+	}
 }

@@ -8,10 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/trace"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
 	"bastide/internal/session"
@@ -19,6 +20,7 @@ import (
 	"bastide/internal/ui"
 	"bastide/internal/ui/picture"
 	"bastide/internal/ui/report"
+	"bastide/internal/vault/keyvar"
 )
 
 // reporting is the state of --report.
@@ -34,23 +36,6 @@ func (a *app) reports(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringVar(&a.reportFile, "report", "", "also write an HTML page to this file, even if the command fails")
 	_ = cmd.MarkFlagFilename("report", "html") // the flag exists
 	return cmd
-}
-
-// changing are the commands that change an estate or its secrets.
-var changing = []string{
-	"init", "up", "upgrade", "destroy", "import", "restore", "unlock", "autoscale", "image build", "image prune", "etcd snapshot", "etcd check",
-	"node cordon", "node uncordon", "node reboot", "node reset", "node replace", "gitops handover", "gitops takeback",
-	"secrets new", "secrets import", "secrets rekey", "secrets restore", "secrets rotate-ca",
-}
-
-// reportChanges gives --report to the commands that change something.
-func (a *app) reportChanges(cmd *cobra.Command) {
-	if slices.Contains(changing, strings.TrimPrefix(cmd.CommandPath(), "bastide ")) && cmd.Flags().Lookup("report") == nil {
-		a.reports(cmd)
-	}
-	for _, sub := range cmd.Commands() {
-		a.reportChanges(sub)
-	}
 }
 
 func (a *app) beginReport(cmd *cobra.Command, args []string) error {
@@ -88,18 +73,13 @@ func (a *app) endReport(code outcome.Code) outcome.Code {
 
 // reportMap gives the report the picture of a plan's steps.
 func (a *app) reportMap(e *estate.Estate, p plan.Plan) {
-	if a.page == nil {
-		return
+	if a.page != nil {
+		a.toPage.Result("map", "", picture.MapOf(e, p.Steps()))
 	}
-	var steps []blueprint.Step
-	for _, action := range p.Actions {
-		steps = append(steps, action.Step)
-	}
-	a.toPage.Result("map", "", picture.MapOf(e, steps))
 }
 
 // reportSurvey gives the report the plan and the price, which status does not print.
-func (a *app) reportSurvey(ctx context.Context, s *session.Session, v *session.Survey) {
+func (a *app) reportSurvey(ctx context.Context, s operation.Env, v *session.Survey) {
 	if a.page == nil || s.AskPrices(ctx) != nil { // the survey has opened the cloud, so it cannot fail
 		return
 	}
@@ -118,4 +98,39 @@ func (a *app) quorumReader() func(quorum.Reading) {
 		return nil
 	}
 	return func(r quorum.Reading) { to.Result("quorum", r.Text, r) }
+}
+
+// debugging is the state of --debug, and of what else a user sends after a failure.
+type debugging struct {
+	debug    bool
+	redactor *ui.Redactor // of all output
+	env      string       // as the command line names it
+}
+
+// redactKeys masks private keys in variables, and those that were given as an argument by mistake.
+func (a *app) redactKeys(args []string) {
+	a.redactor = ui.Redact(nil)
+	values := slices.Clone(args)
+	for _, name := range session.KeyVariables {
+		values = append(values, a.getenv(name))
+	}
+	for _, v := range values {
+		a.redactor.Add(keyvar.Secrets(v)...)
+	}
+}
+
+// logCalls applies --debug to the command.
+func (a *app) logCalls(cmd *cobra.Command) {
+	if a.debug {
+		cmd.SetContext(trace.With(cmd.Context(), a.logCall))
+	}
+}
+
+func (a *app) logCall(line string) { a.ui.Notice("debug: " + line) }
+
+// offerSupport says what to send after a change that failed halfway.
+func (a *app) offerSupport(code outcome.Code) {
+	if code == outcome.Failed && a.resume != "" && a.env != "" {
+		a.ui.Notice("if you need help, `bastide support " + shell.Word(a.env) + "` writes a masked archive to send")
+	}
 }

@@ -1,5 +1,5 @@
-// Package cli is the command line, with one small file for each command. Commands parse flags, open
-// a session and print the result; other packages do the work.
+// Package cli is the command line, with one file for each command or a few that belong together. Commands parse flags, call
+// an operation and print its result.
 package cli
 
 import (
@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/outcome"
-	"bastide/internal/session"
 	"bastide/internal/ui"
 )
 
@@ -30,15 +29,18 @@ type app struct {
 	Streams
 	reporting
 	debugging
-	out     *sink // standard output, except for the command behind the door
-	getenv  func(string) string
-	ui      ui.Printer
-	command string // shown to others, such as "bastide up"
-	output  string
-	noColor bool
-	timeout time.Duration
-	over    *outcome.Error // the error if --timeout passes
-	cancel  context.CancelFunc
+	out          *sink // standard output, except for the command behind the door
+	getenv       func(string) string
+	ui           ui.Printer
+	command      string // shown to others, such as "bastide up"
+	args         []string
+	yes, verbose bool   // the flags of these names
+	typed        string // the estate's name, given with --confirm
+	output       string
+	noColor      bool
+	timeout      time.Duration
+	over         *outcome.Error // the error if --timeout passes
+	cancel       context.CancelFunc
 	// progress shows notes about nodes; nil if no steps are running.
 	progress    atomic.Pointer[ui.Progress]
 	waiting     sync.Map    // nodes with a notice that bastide waits for them
@@ -145,7 +147,7 @@ Exit codes:
 			return cmd.Help()
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			a.command = cmd.CommandPath()
+			a.command, a.args = cmd.CommandPath(), args
 			if !slices.Contains(outputs(cmd), a.output) {
 				return outcome.Refuse(fmt.Sprintf("--output %s is not known", a.output), cmd.CommandPath()+" has no such format", "use "+strings.Join(outputs(cmd), " or "))
 			}
@@ -173,38 +175,32 @@ Exit codes:
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")
 	})
-	group(root, "start", "Write and rehearse an environment",
-		a.initCommand(), a.validateCommand(), a.schemaCommand(), a.renderCommand(), a.rehearseCommand(), a.simCommand())
-	group(root, "create", "Create and delete",
-		a.iamCommand(), a.probeCommand(), a.costCommand(), a.planCommand(), a.upCommand(), a.destroyCommand())
-	group(root, "access", "Reach the cluster",
-		a.doorCommand(),
-		a.credentialCommand("kubeconfig", "kubectl", (*session.Session).Kubeconfig),
-		a.credentialCommand("talosconfig", "talosctl", (*session.Session).Talosconfig))
-	group(root, "inspect", "Inspect",
-		a.statusCommand(), a.watchCommand(), a.doctorCommand(), a.graphCommand(), a.supportCommand())
-	group(root, "maintain", "Maintain",
-		a.upgradeCommand(), a.nodeCommand(), a.autoscaleCommand(), a.imageCommand(), a.unlockCommand())
-	group(root, "recover", "Back up and recover",
-		a.etcdCommand(), a.restoreCommand(), a.secretsCommand())
-	group(root, "move", "Take over and hand over",
-		a.importCommand(), a.exportCommand(), a.gitopsCommand())
-	group(root, "about", "About bastide", a.versionCommand())
+	for _, g := range groups {
+		root.AddGroup(&cobra.Group{ID: g.id, Title: g.title + ":"})
+		for _, command := range commands[g.id] {
+			c := command(a)
+			c.GroupID = g.id
+			root.AddCommand(c)
+		}
+	}
 	root.SetHelpCommandGroupID("about")
 	root.SetCompletionCommandGroupID("about")
-	a.reportChanges(root)
 	strict(root)
 	strictHelp(root)
 	return root
 }
 
-// group adds the commands of one task. The help and the reference list them under its title.
-func group(root *cobra.Command, id, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: id, Title: title + ":"})
-	for _, c := range commands {
-		c.GroupID = id
-	}
-	root.AddCommand(commands...)
+// groups are the tasks. The help and the reference list the commands under their titles.
+var groups = []struct{ id, title string }{
+	{"start", "Write and rehearse an environment"}, {"create", "Create and delete"}, {"access", "Reach the cluster"}, {"inspect", "Inspect"},
+	{"maintain", "Maintain"}, {"recover", "Back up and recover"}, {"move", "Take over and hand over"}, {"about", "About bastide"},
+}
+
+var commands = map[string][]func(*app) *cobra.Command{}
+
+// add puts commands into a group. Each file calls it for its own.
+func add(group string, own ...func(*app) *cobra.Command) {
+	commands[group] = append(commands[group], own...)
 }
 
 // outputs are the values of --output.

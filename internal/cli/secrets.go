@@ -3,14 +3,15 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/outcome"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/rotate"
+	"bastide/internal/operation/secrets"
 	"bastide/internal/session"
-	"bastide/internal/vault"
 )
 
 // identity is the JSON output of the secrets commands.
@@ -18,6 +19,8 @@ type identity struct {
 	Path        string `json:"path"`
 	Fingerprint string `json:"fingerprint"`
 }
+
+func init() { add("recover", (*app).secretsCommand) }
 
 func (a *app) secretsCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -30,60 +33,47 @@ func (a *app) secretsCommand() *cobra.Command {
 }
 
 func (a *app) secretsNewCommand() *cobra.Command {
-	return env(&cobra.Command{
+	return a.reports(env(&cobra.Command{
 		Use:     "new ENV",
 		Short:   "Create the secrets of a new cluster; existing ones are never replaced",
 		Example: "  bastide secrets new envs/staging",
-		RunE: a.with(session.Config{}, func(_ context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
 			b, err := s.Vault().New(s.Estate.Talos.Version, time.Now())
 			return a.showFingerprint(s, b, "created", err)
 		}),
-	})
+	}))
 }
 
 func (a *app) secretsImportCommand() *cobra.Command {
-	return &cobra.Command{
+	return a.reports(&cobra.Command{
 		Use:   "import ENV FILE",
 		Short: "Import the secrets of an existing cluster, from `talosctl gen secrets`",
 		Example: `  bastide secrets import envs/staging secrets.yaml
   pass show talos/staging | bastide secrets import envs/staging -`,
 		Args: cobra.ExactArgs(2),
-		RunE: func(_ *cobra.Command, args []string) error {
-			s, err := a.open(args[0], session.Config{})
-			if err != nil {
-				return err
-			}
-			from, name := io.Reader(a.In), "standard input"
-			if args[1] != "-" {
-				f, err := vault.OpenGiven(args[1])
-				if err != nil {
-					return outcome.Refuse(args[1]+" cannot be read", err.Error(), "name the file that talosctl gen secrets wrote")
-				}
-				defer func() { _ = f.Close() }()
-				from, name = f, args[1]
-			}
-			b, err := s.Vault().Import(name, from, time.Now())
+		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
+			b, err := secrets.Import(s.Session, a.args[1], a.In)
 			return a.showFingerprint(s, b, "imported", err)
-		},
-	}
+		}),
+	})
 }
 
 func (a *app) secretsRekeyCommand() *cobra.Command {
-	return env(&cobra.Command{
+	return a.reports(env(&cobra.Command{
 		Use:   "rekey ENV",
 		Short: "Encrypt the secrets bundle again, after you changed secrets.recipients",
 		Long: `Encrypt the secrets bundle again, so that every key in secrets.recipients can open it.
 The secrets stay the same. A key that you removed still opens older copies, such as
 those in git.`,
 		Example: "  bastide secrets rekey envs/staging",
-		RunE: a.with(session.Config{}, func(_ context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
 			b, err := s.Bundle()
 			if err == nil {
 				err = s.Vault().Rekey(b)
 			}
 			return a.showFingerprint(s, b, "encrypted", err)
 		}),
-	})
+	}))
 }
 
 func (a *app) secretsFingerprintCommand() *cobra.Command {
@@ -91,7 +81,7 @@ func (a *app) secretsFingerprintCommand() *cobra.Command {
 		Use:     "fingerprint ENV",
 		Short:   "Print the fingerprint of the secrets bundle, which is not secret",
 		Example: "  bastide secrets fingerprint envs/staging",
-		RunE: a.with(session.Config{}, func(_ context.Context, s *session.Session) error {
+		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
 			b, err := s.Bundle()
 			if err == nil {
 				a.ui.Result("identity", b.Fingerprint(), identity{s.Vault().Path, b.Fingerprint()})
@@ -101,7 +91,7 @@ func (a *app) secretsFingerprintCommand() *cobra.Command {
 	})
 }
 
-func (a *app) showFingerprint(s *session.Session, b *vault.Bundle, done string, err error) error {
+func (a *app) showFingerprint(s operation.Env, b interface{ Fingerprint() string }, done string, err error) error {
 	if err != nil {
 		return err
 	}
@@ -109,4 +99,65 @@ func (a *app) showFingerprint(s *session.Session, b *vault.Bundle, done string, 
 	a.ui.Result("identity", fmt.Sprintf("%s %s, fingerprint %s\nkeep a copy: without it nobody can administer the cluster", done,
 		path, b.Fingerprint()), identity{path, b.Fingerprint()})
 	return nil
+}
+
+// restored is the JSON output of secrets restore.
+type restored struct {
+	Path   string `json:"path"`
+	From   string `json:"from"`
+	Digest string `json:"digest"`          // SHA-256 of the encrypted bundle
+	Aside  string `json:"aside,omitempty"` // where the previous bundle is now
+}
+
+func (a *app) secretsRestoreCommand() *cobra.Command {
+	var from string
+	var replace bool
+	cmd := env(&cobra.Command{
+		Use:   "restore ENV",
+		Short: "Restore the encrypted secrets from a copy",
+		Long: `Restore the encrypted secrets bundle from its newest copy, in the estate's bucket and
+in the replica. Both must agree. If one of them is lost, name the other with --from.
+
+restore does not overwrite another bundle, unless you add --replace: then it renames
+the existing one. The copy stays encrypted, so you do not need the age key here.`,
+		Example: "  bastide secrets restore envs/staging\n  bastide secrets restore envs/staging --from replica",
+		RunE: a.with(session.Config{Need: estate.Place}, func(ctx context.Context, s operation.Env) error {
+			r, err := secrets.Restore(ctx, s.Session, from, replace)
+			if err != nil {
+				return err
+			}
+			text := fmt.Sprintf("%s is the newest copy in %s, digest %s", r.Path, r.From, r.Digest)
+			if r.Aside != "" {
+				text += "\nthe previous bundle is now " + r.Aside
+			}
+			a.ui.Result("restored", text, restored{r.Path, r.From, r.Digest, r.Aside})
+			return nil
+		}),
+	})
+	cmd.Flags().StringVar(&from, "from", secrets.FromBoth, "take the copy only from store (the estate's bucket) or replica")
+	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
+	cmd.Flags().BoolVar(&replace, "replace", false, "replace another secrets bundle, which is renamed")
+	return a.reports(cmd)
+}
+
+func (a *app) secretsRotateCommand() *cobra.Command {
+	return a.converges(env(&cobra.Command{
+		Use:   "rotate-ca ENV",
+		Short: "Replace the certificate authorities of Talos and Kubernetes",
+		Long: `Replace the certificate authorities of Talos and Kubernetes, so that nobody can use an old
+talosconfig or kubeconfig any more. All nodes change four times, and each time one control
+plane node after the other: they accept the new authorities, get certificates of them, and
+forget the old ones. Nothing reboots. The secrets bundle has the new authorities before any
+node changes. You can stop or kill the command at any moment: run it again and it continues.`,
+		Annotations: map[string]string{streams: "yes"},
+		Example:     "  bastide secrets rotate-ca envs/staging",
+		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
+			r, done, err := rotate.Run(ctx, s)
+			if err = a.verdict(r, err); err == nil && done {
+				a.ui.Notice("the certificate authorities are new. Store " + s.Vault().Path + " where the old one was, give it to your colleagues, and write new " +
+					"credentials with `bastide kubeconfig " + s.Path() + "` and `bastide talosconfig " + s.Path() + "`: the old ones do not work any more")
+			}
+			return err
+		}),
+	}))
 }

@@ -2,33 +2,32 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/image/images"
+	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/price"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/ui"
-	"bastide/internal/vault"
 )
 
 // How long to wait for nodes that do not answer.
 const (
 	noWait    = time.Nanosecond // one attempt
 	shortWait = 5 * time.Second // the user is waiting for the output
+	longWait  = 3 * time.Minute // an earlier run may have left nodes booting
 )
-
-// open opens the environment that a command names.
-func (a *app) open(path string, c session.Config) (*session.Session, error) {
-	return session.Open(a.configure(path, c))
-}
 
 // configure connects a session with the user.
 func (a *app) configure(path string, c session.Config) session.Config {
@@ -53,17 +52,13 @@ func (a *app) configure(path string, c session.Config) session.Config {
 			(*p).Note(step, text)
 		}
 	}
-	c.Reading = func(step, text string, r images.Reading) {
+	c.Reading = func(step, text string, r session.Reading) {
 		if p := a.progress.Load(); p != nil {
 			(*p).Reading(step, text, ui.Reading(r))
 		}
 	}
-	questions := a.questions()
-	if questions.Interactive() {
-		c.Ask = func(label string) (vault.Secret, error) {
-			text, err := questions.Secret(label)
-			return vault.NewSecret(string(text)), err
-		}
+	if a.questions().Interactive() {
+		c.Ask = a.questions().Secret
 	}
 	a.environment.Store(true)
 	return c
@@ -71,9 +66,55 @@ func (a *app) configure(path string, c session.Config) session.Config {
 
 func (a *app) questions() ui.Questions { return ui.Questions{In: a.In, Err: a.Err} }
 
-// confirm asks before something is changed, unless --yes was given.
-func (a *app) confirm(ctx context.Context, yes bool, question string) error {
-	if yes {
+// env makes ENV the only argument of a command.
+func env(cmd *cobra.Command) *cobra.Command {
+	cmd.Args = cobra.ExactArgs(1)
+	return cmd
+}
+
+// with runs f in the environment that a command names.
+func (a *app) with(c session.Config, f func(context.Context, operation.Env) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error { return a.in(cmd.Context(), args[0], c, f) }
+}
+
+// in opens an environment and runs f. If f has changed something, an error is a failure and not a refusal.
+func (a *app) in(ctx context.Context, path string, c session.Config, f func(context.Context, operation.Env) error) error {
+	s, err := session.Open(a.configure(path, c))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = s.Close() }()
+	if a.typed != "" && a.typed != s.Estate.Name {
+		return outcome.Refuse("nothing was done", fmt.Sprintf("--confirm says %s, the estate is %s", a.typed, s.Estate.Name),
+			"check that you named the right environment")
+	}
+	if err = f(ctx, operation.Env{Session: s, User: a}); s.Wrote() {
+		err = outcome.Begun(err)
+	}
+	return err
+}
+
+// The app is the operation.User of every command.
+
+// asks gives --yes and --report to a command that changes an estate.
+func (a *app) asks(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask")
+	return a.reports(cmd)
+}
+
+func (a *app) Notice(sentence string) { a.ui.Notice(sentence) }
+
+func (a *app) Resume(command string) { a.resume = command }
+
+func (a *app) ShowPlan(e *estate.Estate, p plan.Plan, bill *price.Bill) {
+	if bill != nil {
+		a.reportMap(e, p)
+	}
+	a.ui.Plan(p, bill)
+}
+
+func (a *app) Confirm(ctx context.Context, question string) error {
+	if a.yes || a.typed != "" {
 		return nil
 	}
 	ok, err := a.questions().Confirm(ctx, question)
@@ -83,52 +124,90 @@ func (a *app) confirm(ctx context.Context, yes bool, question string) error {
 	return err
 }
 
-func (a *app) asks(yes bool, question string) func(context.Context) error {
-	return func(ctx context.Context) error { return a.confirm(ctx, yes, question) }
+func (a *app) ConfirmLoss(ctx context.Context, loss, name string) error {
+	if a.typed == name {
+		return nil
+	}
+	return a.questions().Typed(ctx, loss, name)
 }
 
-// change runs an operation.
-func (a *app) change(ctx context.Context, s *session.Session, propose func(context.Context) (operation.Proposal, error)) error {
-	return operation.Operation{
-		Session: s, Propose: propose,
-		Begun: func(resume string) { a.resume = resume },
-		Account: func(title string, steps int) (func(run.Event), func()) {
-			progress, end := a.begin(title, steps)
-			return func(e run.Event) { showEvent(progress, e) }, end
-		},
-	}.Run(ctx)
-}
-
-// begin starts a progress display, which also shows notes about nodes.
-func (a *app) begin(title string, steps int) (ui.Progress, func()) {
+// Progress starts a progress display, which also shows notes about nodes.
+func (a *app) Progress(title string, steps int) (operation.Report, func()) {
 	p := a.ui.Progress(title, steps)
 	a.progress.Store(&p)
-	return p, func() {
+	return func(e run.Event) { showEvent(p, e) }, func() {
 		a.progress.Store(nil)
 		p.End()
 	}
 }
 
-// env makes ENV the only argument of a command.
-func env(cmd *cobra.Command) *cobra.Command {
-	cmd.Args = cobra.ExactArgs(1)
-	return cmd
+// showEvent passes a step's event on to the progress display.
+func showEvent(p ui.Progress, e run.Event) {
+	switch e.Phase {
+	case run.Started:
+		p.Start(e.Step.ID)
+	case run.Waiting:
+		p.Note(e.Step.ID, "another node changes first")
+	case run.Finished:
+		p.Done(e.Step.ID, e.Took)
+	case run.Broke:
+		p.Failed(e.Step.ID, e.Took, interrupted(e.Err))
+	case run.Skipped:
+		p.Skipped(e.Step.ID, "an earlier step failed")
+	}
 }
 
-// with runs f in the environment that a command names.
-func (a *app) with(c session.Config, f func(context.Context, *session.Session) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error { return a.in(cmd.Context(), args[0], c, f) }
+// interrupted replaces the text "context canceled".
+func interrupted(err error) error {
+	var told *outcome.Error
+	if errors.Is(err, context.Canceled) && !errors.As(err, &told) {
+		return errors.New("interrupted")
+	}
+	return err
 }
 
-// in opens an environment and runs f. If f has changed something, an error is a failure and not a refusal.
-func (a *app) in(ctx context.Context, path string, c session.Config, f func(context.Context, *session.Session) error) error {
-	s, err := a.open(path, c)
+// converges is asks for a command that ends with the checks of up.
+func (a *app) converges(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "also list the checks that passed")
+	return a.asks(cmd)
+}
+
+// verdict prints the failed checks, or all of them, and fails if there is one. What the user still
+// has to do is a notice and no failure.
+func (a *app) verdict(r operation.Result, err error) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = s.Close() }()
-	if err = f(ctx, s); s.Wrote() {
-		err = outcome.Begun(err)
+	name, checks, pending, bad := r.Estate, r.Checks, r.Pending, r.Failed()
+	v := ui.Verdict{Passed: len(bad) == 0}
+	for _, c := range checks {
+		if (c.OK || c.Pending) && !a.verbose && a.output != "json" {
+			continue
+		}
+		detail := c.Have
+		if !c.OK {
+			detail = fmt.Sprintf("have %s, want %s; %s", c.Have, c.Want, c.Fix)
+		}
+		v.Checks = append(v.Checks, ui.Check{Name: c.Node + ": " + c.Name, Passed: c.OK || c.Pending, Detail: detail})
+	}
+	if v.Passed {
+		v.Sentence = fmt.Sprintf("%s is up: %d checks on the running nodes passed", name, len(checks))
+		a.ui.Verdict(v)
+		if len(pending) > 0 { // one notice, so that each command can be pasted
+			a.ui.Notice("for you to complete:\n  " + strings.Join(pending, "\n  "))
+		}
+		return nil
+	}
+	v.Sentence = fmt.Sprintf("%s is up, but %d of %d checks failed", name, len(bad), len(checks))
+	a.ui.Verdict(v)
+	return outcome.Fail(name+" differs from the file", fmt.Sprintf("%d of %d checks failed, the first is %s", len(bad),
+		len(checks), bad[0].Node+" "+bad[0].Name), "see the checks above")
+}
+
+// passed prints the verdict of a command, unless it failed.
+func (a *app) passed(sentence string, err error) error {
+	if err == nil {
+		a.ui.Verdict(ui.Verdict{Passed: true, Sentence: sentence})
 	}
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
+	"bastide/internal/operation/rehearse"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/sim"
@@ -58,6 +59,8 @@ func child(ctx context.Context, s Streams, args []string) (outcome.Code, bool) {
 	}
 	return outcome.Done, true
 }
+
+func init() { add("start", (*app).simCommand) }
 
 func (a *app) simCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -118,7 +121,7 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	o.Kubernetes = a.kubernetes(f.offline).Folder
+	o.Kubernetes = rehearse.Kubernetes(a.ui, f.offline).Folder
 	if f.forget {
 		var end context.CancelFunc
 		ctx, end = context.WithCancel(ctx)
@@ -139,7 +142,7 @@ func (a *app) simServe(ctx context.Context, f simFlags) (err error) {
 }
 
 func (f simFlags) options(getenv func(string) string) (sim.Options, error) {
-	if err := cmp.Or(canSimulate(false), checkSpeed(f.speed)); err != nil {
+	if err := cmp.Or(rehearse.CanSimulate(false), checkSpeed(f.speed)); err != nil {
 		return sim.Options{}, err
 	}
 	host, _, err := net.SplitHostPort(f.listen)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/rehearse"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/metal"
 	"bastide/internal/tier"
@@ -40,7 +41,7 @@ func TestRealNodesAreCheckedFirst(t *testing.T) {
 		}
 	}
 	public := &estate.Estate{Name: "edge", Network: estate.Network{Mode: estate.ModePublic}}
-	if err := new(app).rehearse(t.Context(), public, rehearseFlags{nodes: "real"}, nil); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "nodes of edge need one") {
+	if err := (&rehearse.Options{Nodes: "real"}).Run(t.Context(), public); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "nodes of edge need one") {
 		t.Errorf("a public estate on real nodes: %v", err)
 	}
 	path := os.Getenv("PATH")

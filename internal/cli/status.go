@@ -3,28 +3,31 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 	"github.com/spf13/cobra"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/plan"
 	"bastide/internal/session"
-	"bastide/internal/talos"
 	"bastide/internal/ui"
-	"bastide/internal/vault"
 )
 
 // statusConfig is how status reads an environment.
-var statusConfig = session.Config{Need: estate.Running, Patience: noWait, Created: true}
+var statusConfig = session.Config{Need: estate.Running, Patience: noWait}
+
+func init() { add("inspect", (*app).statusCommand, (*app).watchCommand) }
 
 func (a *app) statusCommand() *cobra.Command {
 	var metrics string
@@ -42,7 +45,7 @@ what), 3 if a node belongs to another cluster, 4 if the nodes cannot be reached.
   bastide status envs/*
   bastide status envs/staging --metrics /var/lib/node_exporter/staging.prom`,
 	}
-	one := a.with(statusConfig, func(ctx context.Context, s *session.Session) error {
+	one := a.with(statusConfig, func(ctx context.Context, s operation.Env) error {
 		shown, err := a.status(ctx, s)
 		if shown.Estate != "" {
 			a.ui.Status(shown)
@@ -74,240 +77,177 @@ what), 3 if a node belongs to another cluster, 4 if the nodes cannot be reached.
 }
 
 // status reads an estate. If the cluster cannot be reached, it returns what it read and an error.
-func (a *app) status(ctx context.Context, s *session.Session) (ui.Status, error) {
-	st, err := s.Status(ctx)
+func (a *app) status(ctx context.Context, s operation.Env) (ui.Status, error) {
+	st, err := status.Read(ctx, s)
 	if err != nil {
 		return ui.Status{}, err
 	}
 	a.reportSurvey(ctx, s, st.Survey)
-	return statusOf(s.Estate.Name, st), cmp.Or(st.WrongCluster, st.Survey.NoAccess)
+	return status.Judge(s.Estate.Name, st), cmp.Or(st.Survey.WrongCluster, st.Survey.NoAccess)
 }
 
-// statusOf turns what was read into the output. An estate of which nothing exists counts as
-// healthy.
-func statusOf(name string, st *session.Status) ui.Status {
-	out := ui.Status{Estate: name}
-	for _, it := range st.Inventory.Items {
-		out.Cloud = append(out.Cloud, ui.CloudItem{Kind: string(it.Kind), Name: it.Name, ID: it.CloudID, Zone: it.Zone,
-			State: it.Status, OK: it.Settled && it.Broken == "", Note: it.Broken})
-		if it.Broken != "" {
-			out.Problems = append(out.Problems, fmt.Sprintf("%s %s: %s", it.Kind, it.Name, it.Broken))
+// overview shows one line for each of several environments. It fails if one of them is not healthy.
+func (a *app) overview(cmd *cobra.Command, paths []string) error {
+	t := ui.Table{Kind: "overview", Columns: []string{"ENV", "ESTATE", "NODES", "STATE"}}
+	worst := outcome.Done
+	for _, path := range paths {
+		var shown ui.Status
+		err := a.with(statusConfig, func(ctx context.Context, s operation.Env) (err error) {
+			shown, err = a.status(ctx, s)
+			return err
+		})(cmd, []string{path})
+		if cmd.Context().Err() != nil {
+			return err
 		}
+		row, code := overviewOf(shown, err)
+		t.Rows = append(t.Rows, append([]string{path}, row...))
+		worst = max(worst, code)
 	}
-	if len(out.Cloud) == 0 {
-		out.Healthy = true
-		return out
+	a.ui.Table(t)
+	if worst != outcome.Done {
+		return exit(worst)
 	}
-	var off []string
-	if st.Survey.Cluster != nil {
-		off = st.Survey.Cluster.Off(st.Survey.Live)
+	return nil
+}
+
+// overviewOf says in a few words how an estate is.
+func overviewOf(s ui.Status, err error) ([]string, outcome.Code) {
+	if err != nil {
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		return []string{s.Estate, "", "unknown: " + first}, outcome.CodeOf(err)
 	}
-	for _, action := range st.Survey.Plan().Actions {
-		if action.Op == plan.Unknown && st.Survey.NoAccess != nil {
-			continue // there is one line for all of them below
+	nodes := ""
+	if k := s.Kubernetes; k != nil {
+		nodes = fmt.Sprintf("%d of %d ready", k.Ready, k.Nodes)
+	}
+	switch {
+	case len(s.Problems) > 1:
+		return []string{s.Estate, nodes, fmt.Sprintf("%d problems, the first: %s", len(s.Problems), s.Problems[0])}, outcome.Failed
+	case len(s.Problems) == 1:
+		return []string{s.Estate, nodes, "problem: " + s.Problems[0]}, outcome.Failed
+	case len(s.Cloud) == 0:
+		return []string{s.Estate, nodes, "no resources at Scaleway"}, outcome.Done
+	}
+	return []string{s.Estate, nodes, "healthy"}, outcome.Done
+}
+
+func (a *app) watchCommand() *cobra.Command {
+	w := &watch{app: a}
+	cmd := env(&cobra.Command{
+		Use:   "watch ENV",
+		Short: "Repeat status, and say what changes",
+		Long: `Read the status again and again, and print each problem when it begins and when it
+ends. With --listen, Prometheus can read the last status at /metrics. watch runs until
+you stop it. In a cron job, use status with its exit code and --metrics.`,
+		Annotations: map[string]string{streams: "yes"},
+		Example: `  bastide watch envs/staging
+  bastide watch envs/staging --every 5m --listen 127.0.0.1:9750`,
+		RunE: func(cmd *cobra.Command, args []string) error { return w.run(cmd, args) },
+	})
+	cmd.Flags().DurationVar(&w.every, "every", time.Minute, "time between two readings")
+	cmd.Flags().StringVar(&w.listen, "listen", "", "address and port for Prometheus; nothing listens without it")
+	return cmd
+}
+
+// watch compares each status with the one before.
+type watch struct {
+	*app
+	every  time.Duration
+	listen string
+	last   atomic.Pointer[prometheus.Gatherer]
+	known  []string // the present problems
+	begun  bool
+}
+
+func (w *watch) run(cmd *cobra.Command, args []string) error {
+	if w.every < time.Second {
+		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", w.every), "each reading asks all nodes", "give one second or more, such as 1m")
+	}
+	if w.listen != "" {
+		stop, err := w.serve()
+		if err != nil {
+			return err
 		}
-		// The state of a stopped machine is unknown, and power shows that it is stopped.
-		if action.Op != plan.Keep && !(action.Step.Kind.Cluster() && slices.Contains(off, action.Step.Node)) {
-			text := action.Reason
-			if action.Remedy != "" {
-				text += "; " + action.Remedy
+		defer stop()
+	}
+	look := w.with(statusConfig, func(ctx context.Context, s operation.Env) error {
+		shown, err := w.status(ctx, s)
+		if err != nil {
+			return err
+		}
+		m := ui.Metrics(shown, time.Now())
+		w.last.Store(&m)
+		w.compare(shown.Problems, shown)
+		return nil
+	})
+	for {
+		if err := look(cmd, args); err != nil {
+			if cmd.Context().Err() != nil {
+				return nil // the user stopped it
 			}
-			if action.Step.Kind == blueprint.KindEtcdMembers && (action.Op == plan.Refuse || st.Etcd != nil && st.Etcd.Leaderless()) {
-				out.Alert = text
+			if !w.begun && outcome.CodeOf(err) == outcome.Refused {
+				return err // the file or a credential is wrong
 			}
-			out.Problems = append(out.Problems, action.Step.ID+": "+text)
+			w.compare([]string{"the status could not be read: " + strings.ReplaceAll(err.Error(), "\n", "; ")}, nil)
 		}
-	}
-	out.AddOns = addOnsOf(st.Survey)
-	for _, stray := range st.Survey.Live.Strays {
-		group := stray.Kind == blueprint.KindPlacementGroup || stray.Kind == blueprint.KindSecurityGroup || stray.Kind == blueprint.KindSecurityRules
-		if _, wanted := st.Survey.Graph.Step(stray.Step); group && stray.Step != "" && !wanted {
-			continue // of a deleted pool: it is free, and stays until destroy
-		}
-		out.Problems = append(out.Problems, fmt.Sprintf("%s %s (%s): %s", stray.Kind, stray.Name, stray.CloudID, stray.Why))
-	}
-	var shut *outcome.Error
-	if errors.As(st.Survey.NoAccess, &shut) {
-		out.Problems = append(out.Problems, fmt.Sprintf("could not ask the nodes, etcd and Kubernetes: %s: %s", shut.What, shut.Why))
-	}
-	out.Pending = st.Survey.Live.Pending
-	if st.Survey.Stage != vault.Settled {
-		out.Pending = append(out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets rotate-ca ENV`")
-	}
-	expiriesOf(st, time.Now(), &out)
-	nodesOf(st, &out)
-	etcdOf(st.Etcd, &out)
-	kubernetesOf(st, &out)
-	backupOf(st.Backup, time.Now(), &out)
-	checksOf(st, &out)
-	for i, p := range out.Problems {
-		out.Problems[i] = strings.ReplaceAll(strings.TrimSpace(p), "\n", "; ") // one line each
-	}
-	out.Healthy = len(out.Problems) == 0
-	return out
-}
-
-// addOnsOf lists the add-ons that were read, with what up would do to them.
-func addOnsOf(v *session.Survey) []ui.AddOn {
-	var out []ui.AddOn
-	for _, action := range v.Plan().Actions {
-		live, read := v.Live.Steps[action.Step.ID]
-		if action.Step.Kind != blueprint.KindAddOn || !read {
-			continue
-		}
-		a := ui.AddOn{Name: action.Step.Name, State: live.Status, Owner: cmp.Or(live.Owner, "bastide"), OK: action.Op == plan.Keep}
-		if !a.OK {
-			a.State = action.Reason
-		}
-		out = append(out, a)
-	}
-	return out
-}
-
-// checksOf adds the failed checks of up. It leaves out what is already reported, unless nothing
-// else is wrong.
-func checksOf(st *session.Status, out *ui.Status) {
-	failed := talos.Failed(st.Checks)
-	if len(out.Problems) > 0 {
-		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
-	}
-	for _, c := range failed {
-		out.Problems = append(out.Problems, fmt.Sprintf("%s: %s: have %s, want %s; %s", c.Node, c.Name, c.Have, c.Want, c.Fix))
-	}
-}
-
-// expiriesOf adds the credentials that expire. One that has expired is a problem.
-func expiriesOf(st *session.Status, now time.Time, out *ui.Status) {
-	for _, e := range st.Expiries {
-		out.Expiries = append(out.Expiries, ui.Expiry{What: e.What, At: e.At.UTC(), OK: !e.Soon(now)})
-		switch {
-		case now.After(e.At):
-			out.Problems = append(out.Problems, fmt.Sprintf("%s expired on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
-		case e.Soon(now):
-			out.Pending = append(out.Pending, fmt.Sprintf("%s expires on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
+		select {
+		case <-cmd.Context().Done():
+			return nil
+		case <-time.After(w.every):
 		}
 	}
 }
 
-func nodesOf(st *session.Status, out *ui.Status) {
-	kube := map[string]talos.KubernetesNode{}
-	for _, n := range st.Kubernetes {
-		kube[n.Name] = n
+// subject is what a problem is about. Its details change from one reading to the next.
+func subject(problem string) string {
+	s, _, _ := strings.Cut(problem, ": ")
+	return s
+}
+
+// compare prints the problems that began and those that ended.
+func (w *watch) compare(problems []string, document any) {
+	now := time.Now().Format(time.TimeOnly)
+	among := func(list []string, p string) bool {
+		return slices.ContainsFunc(list, func(other string) bool { return subject(other) == subject(p) })
 	}
-	for _, n := range st.Nodes {
-		item := ui.NodeItem{Name: n.Name, Role: string(n.Role), Power: power(st, n.Name),
-			Stage: cmp.Or(n.Stage, string(n.State)), Talos: n.Version, Kube: "absent", Note: n.Problem}
-		if n.Address.IsValid() { // Scaleway assigns that of Elastic Metal
-			item.Address = n.Address.String()
+	var lines []string
+	for _, p := range problems {
+		if !among(w.known, p) {
+			lines = append(lines, now+" problem: "+p)
 		}
-		if st.APIErr != nil {
-			item.Kube = "unknown"
+	}
+	for _, p := range w.known {
+		if !among(problems, p) {
+			lines = append(lines, now+" solved: "+subject(p))
 		}
-		if k, ok := kube[n.Name]; ok {
-			item.Kube = "Ready"
-			switch {
-			case !k.Ready:
-				item.Kube, item.Note = "NotReady", strings.TrimSpace(item.Note+" "+k.Why)
-			case k.Pressure != "":
-				item.Kube, item.Note = "Ready,"+k.Pressure,
-					strings.TrimSpace(item.Note+" it takes no new pods; `kubectl describe node "+shell.Word(n.Name)+"` shows its events")
-			}
-		}
-		item.OK = n.State == talos.Ours && n.Problem == "" && item.Kube == "Ready"
-		if n.Staged {
-			item.OK, item.Note = false, "a change waits for a reboot"
-		}
-		if !item.OK {
-			out.Problems = append(out.Problems, fmt.Sprintf("%s is %s, Kubernetes says %s: %s", n.Name, item.Stage, item.Kube,
-				cmp.Or(item.Note, "no reason was given")))
-		}
-		out.Nodes = append(out.Nodes, item)
+	}
+	if len(problems) == 0 && (len(lines) > 0 || !w.begun) {
+		lines = append(lines, now+" healthy")
+	}
+	w.known, w.begun = problems, true
+	if len(lines) > 0 {
+		w.ui.Result("watch", strings.Join(lines, "\n"), struct {
+			Problems []string `json:"problems"`
+			Status   any      `json:"status,omitempty"`
+		}{append([]string{}, problems...), document})
 	}
 }
 
-func power(st *session.Status, node string) string {
-	for _, k := range []blueprint.Kind{blueprint.KindPower, blueprint.KindMetalServer} {
-		if o, ok := st.Survey.Live.Steps[blueprint.ID(k, node)]; ok {
-			return o.Status
+// serve answers Prometheus with the last status that could be read.
+func (w *watch) serve() (stop func(), err error) {
+	l, err := net.Listen("tcp", w.listen)
+	if err != nil {
+		return nil, outcome.Refuse("cannot listen on "+w.listen, err.Error(), "give a free address and port, such as 127.0.0.1:9750")
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		if m := w.last.Load(); m != nil {
+			return (*m).Gather()
 		}
-	}
-	return "absent"
-}
-
-func etcdOf(h *talos.EtcdHealth, out *ui.Status) {
-	if h == nil {
-		return
-	}
-	e := &ui.Etcd{Picture: h.Members.Bar(), OK: h.Members.Has() && h.Split == ""}
-	if h.Divided != "" {
-		e.Picture = ""
-	}
-	missing := "no member"
-	if h.Bootstrapped() && len(h.Members) == 0 {
-		missing = "unknown"
-		e.Picture = "could not list the members; these are in the file:\n" + h.Assumed().Bar()
-		if !h.Leaderless() { // etcd-members says why
-			out.Problems = append(out.Problems, "could not list etcd's members; it may have lost its quorum")
-		}
-	}
-	for _, n := range h.Nodes {
-		m := ui.EtcdMember{Name: n.Node, ID: fmt.Sprintf("%016x", n.MemberID), Role: "voter", Leader: n.Leader,
-			Healthy: n.Problem == "" && len(n.Errors) == 0 && n.MemberID != 0, Size: n.DBSize, Note: n.Problem}
-		if n.MemberID == 0 {
-			m.ID, m.Role = memberOf(h, n.Node, missing)
-		} else if n.Learner {
-			m.Role = "learner"
-		}
-		if !m.Healthy {
-			m.Note = n.State()
-			out.Problems = append(out.Problems, strings.TrimSuffix(fmt.Sprintf("etcd on %s: %s; %s", n.Node, m.Note, n.Rejoin), "; "))
-		}
-		e.Alarms = append(e.Alarms, n.Alarms...)
-		e.Members = append(e.Members, m)
-	}
-	for _, m := range h.Members.Strangers() {
-		e.Members = append(e.Members, ui.EtcdMember{Name: m.Name, ID: fmt.Sprintf("%016x", m.ID), Role: m.Kind(), Note: m.Note})
-	}
-	if voters := len(h.Voters()); h.Bootstrapped() && len(h.Members) > 0 && voters < len(h.Nodes) {
-		out.Problems, e.OK = append(out.Problems, fmt.Sprintf("etcd has %d of %d voters", voters, len(h.Nodes))), false
-	}
-	for _, alarm := range e.Alarms {
-		out.Problems, e.OK = append(out.Problems, "etcd alarm: "+alarm), false
-	}
-	if h.Split != "" && h.Divided == "" {
-		out.Problems = append(out.Problems, "etcd's members are changing: "+h.Split)
-	}
-	out.Etcd = e
-}
-
-// memberOf looks up a node that does not answer in etcd's member list.
-func memberOf(h *talos.EtcdHealth, node, otherwise string) (id, role string) {
-	if m, known := h.Members.On(node); known {
-		return fmt.Sprintf("%016x", m.ID), m.Kind()
-	}
-	return "", otherwise
-}
-
-func kubernetesOf(st *session.Status, out *ui.Status) {
-	if st.Endpoint == "" {
-		return
-	}
-	k := &ui.Kubernetes{Endpoint: st.Endpoint, Version: st.Version, Reachable: st.APIErr == nil, Nodes: len(st.Nodes)}
-	var others []string
-	for _, n := range st.Kubernetes {
-		switch asked := slices.ContainsFunc(st.Nodes, func(of talos.NodeStatus) bool { return of.Name == n.Name }); {
-		case !asked:
-			others = append(others, n.Name)
-		case n.Ready:
-			k.Ready++
-		}
-	}
-	if len(others) > 0 {
-		k.Note = "not in the file: " + strings.Join(others, ", ")
-	}
-	if st.APIErr != nil {
-		k.Note = st.APIErr.Error()
-		out.Problems = append(out.Problems, "the Kubernetes API does not answer: "+k.Note)
-	}
-	out.Kubernetes = k
+		return nil, nil
+	}), promhttp.HandlerOpts{}))
+	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
+	go func() { _ = s.Serve(l) }()
+	w.ui.Notice("metrics are at http://" + l.Addr().String() + "/metrics")
+	return func() { _ = s.Close() }, nil
 }

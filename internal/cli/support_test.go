@@ -177,7 +177,7 @@ func TestEveryChangeReportsItsFailure(t *testing.T) {
 		code, text := s.run(args...)
 		html, err := os.ReadFile(page)
 		if code == outcome.Done || err != nil || !regexp.MustCompile(`<title>(Refused|Failed|Unknown): bastide `+name).Match(html) {
-			t.Errorf("bastide %s writes no report of its failure (exit code %d, %v); add it to changing, or to withoutReport\n%s", name, code, err, text)
+			t.Errorf("bastide %s writes no report of its failure (exit code %d, %v); give it one with a.asks or a.reports, or to withoutReport\n%s", name, code, err, text)
 		}
 	}
 	visit(cli.Commands())

@@ -6,7 +6,6 @@ package estate
 import (
 	"net/netip"
 	"slices"
-	"time"
 )
 
 // APIVersion and Kind are the only ones that this build reads.
@@ -45,23 +44,8 @@ type Estate struct {
 	Dir string `yaml:"-"`
 	// File is the path that it was read from.
 	File string `yaml:"-"`
-	// Leaving are nodes that left the file and still run, with their addresses: control plane nodes,
-	// and workers of a public estate. Firewalls let them in until they are gone. A session sets it when
-	// it reads the estate.
-	Leaving map[string]netip.Addr `yaml:"-"`
-	// Expires is when a throw-away estate may be deleted; zero for all others. up --ttl sets it.
-	Expires time.Time `yaml:"-"`
-	// Placed are the zones of the nodes that exist. A session sets it, too.
-	Placed map[string]string `yaml:"-"`
-	// Types are the Instance types of the nodes that exist. A session sets them, too.
-	Types map[string]string `yaml:"-"`
-	// Extras are the names of the nodes that the autoscaler added. A session sets them, too.
-	Extras []string `yaml:"-"`
-	// PlainDisk says that the estate has a disk image with only the file's kernel arguments, which new nodes go on
-	// using. A session sets it, too.
-	PlainDisk bool `yaml:"-"`
-	// Registry is the host from which nodes pull installers; empty for the public Image Factory. A session sets it, too.
-	Registry string `yaml:"-"`
+	// Roster is empty in the parsed file; see With.
+	Roster `yaml:"-"`
 	// FlannelAddons is what Addons means for a cluster that runs flannel; nil if the file decides that itself.
 	FlannelAddons *Addons `yaml:"-"`
 }

@@ -1,65 +1,99 @@
-// Package operation runs every command that changes an estate. It reads the estate, shows the plan,
-// asks, takes the lock and reads again. If the plan changed, it asks again. Then it carries the
-// plan out.
+// Package operation is the flow of every command that changes an estate, and the phases that several of
+// them share. Each command has a folder below it, with its options, its state and its phases.
 package operation
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/price"
 	"bastide/internal/plan/run"
-	"bastide/internal/session"
 )
 
-// Proposal is what a command would do, given the last reading of the estate.
+// User is the person who runs a command.
+type User interface {
+	Notice(sentence string)
+	// ShowPlan prints a plan. A part of one has no bill.
+	ShowPlan(*estate.Estate, plan.Plan, *price.Bill)
+	// Confirm asks for a yes, and ConfirmLoss for the estate's name. Flags can answer both.
+	Confirm(ctx context.Context, question string) error
+	ConfirmLoss(ctx context.Context, loss, name string) error
+	Progress(title string, steps int) (report Report, end func())
+	// Resume gets the command that continues after a failure.
+	Resume(command string)
+}
+
+// Report gets the events of steps.
+type Report = func(run.Event)
+
+// Locker gives the estate's lock.
+type Locker interface {
+	Command() string
+	Hold(context.Context) (context.Context, Lock, error)
+	OrBusy(context.Context, error) error
+}
+
+// Lock is the lock while a run holds it, with the journal.
+type Lock interface {
+	Note(run.Event)
+	Release(ctx context.Context, result error)
+}
+
+// Phase proposes what to do about a reading of the estate. With nil, it leaves that to the next phase.
+type Phase[S any] func(context.Context, S) (*Proposal, error)
+
+// Proposal is what a command would do next.
 type Proposal struct {
-	Title   string    // such as "up staging"
-	Plan    plan.Plan // if it changes under the lock, the user is asked again
-	Besides bool      // there is work besides the plan's steps
-	More    bool      // the rest can be planned only after this
-	Flags   string    // added to the command that resumes after a failure
-	Show    func()
-	Check   func(context.Context) error // optional; refuses a plan that would fail
-	Ask     func(context.Context) error
-	Carry   func(ctx context.Context, report func(run.Event)) error
+	Title     string    // such as "up staging"
+	Plan      plan.Plan // if it changes under the lock, the user is asked again
+	OtherWork bool      // there is work besides the plan's steps
+	More      bool      // the rest can be planned only after this
+	Resume    string    // the command that continues, if it differs from the one that runs
+
+	Preface  string // is said before the question
+	Question string // empty for none
+	Loss     string // instead of the question: the user types the estate's name
+	Covers   bool   // the answer also counts for later questions, but not for a loss
+
+	Show  func()                      // optional
+	Check func(context.Context) error // optional; refuses a plan that would fail
+	Apply func(context.Context, Report) error
 }
 
-// Operation is a command that changes an estate.
-type Operation struct {
-	Session *session.Session
-	Propose func(context.Context) (Proposal, error)
-	Begun   func(resume string)                                     // gets the command that resumes from here
-	Account func(title string, steps int) (func(run.Event), func()) // reports steps to the user; the second function ends the report
-}
-
-// mostRepeats is how often a run carries out the same plan in a row.
+// mostRepeats is how often a run applies the same plan in a row.
 const mostRepeats = 5
 
-// Run proposes, asks and carries out. If there is nothing to do, it takes no lock and writes
-// nothing.
-func (o Operation) Run(ctx context.Context) (err error) {
-	p, err := o.Propose(ctx)
+// Run reads the estate, lets the first phase propose that has something to do, asks and applies. If there
+// is nothing to do, it takes no lock and writes nothing.
+func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context) (S, error), phases ...Phase[S]) (err error) {
+	propose := func(ctx context.Context) (p *Proposal, err error) {
+		seen, err := look(ctx)
+		for i := 0; i < len(phases) && p == nil && err == nil; i++ {
+			p, err = phases[i](ctx, seen)
+		}
+		return cmp.Or(p, &Proposal{}), err
+	}
+	p, err := propose(ctx)
 	if err == nil {
-		err = p.agree(ctx)
+		err = p.agree(ctx, u, false)
 	}
-	if err != nil {
-		return o.Session.OrBusy(ctx, err)
+	if err != nil || p.nothing() {
+		return l.OrBusy(ctx, err)
 	}
-	if p.nothing() {
-		return nil
-	}
-	ctx, h, err := o.Session.Lock(ctx)
+	ctx, h, err := l.Hold(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { h.Release(ctx, err) }()
-	o.Begun(o.Session.Command() + p.Flags)
-	repeats := 0
+	u.Resume(cmp.Or(p.Resume, l.Command()))
+	repeats, covered := 0, false
 	for more := true; more; more = p.More {
 		agreed := p.Plan.Actions
-		if p, err = o.Propose(ctx); err != nil || p.nothing() {
+		if p, err = propose(ctx); err != nil || p.nothing() {
 			return err
 		}
 		switch {
@@ -67,51 +101,71 @@ func (o Operation) Run(ctx context.Context) (err error) {
 			repeats = 0
 		case !reflect.DeepEqual(agreed, p.Plan.Actions): // another run just ended, or bastide can read more now
 			repeats = 0
-			if err := p.agree(ctx); err != nil {
+			if err := p.agree(ctx, u, covered); err != nil {
 				return err
 			}
 		case repeats == mostRepeats:
 			return outcome.Fail(p.Title+" makes no progress", "its steps report success, and the same plan is left each time",
 				"run `bastide plan` to see what still differs, and report this as a bug")
 		}
-		repeats++
-		o.Begun(o.Session.Command() + p.Flags)
-		if err := o.carry(ctx, h, p); err != nil {
+		repeats, covered = repeats+1, covered || p.Covers
+		u.Resume(cmp.Or(p.Resume, l.Command()))
+		if err := p.apply(ctx, u, h); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p Proposal) nothing() bool { return p.Plan.Empty() && !p.Besides }
+// After makes the proposal do something else first.
+func (p *Proposal) After(first func(context.Context) error) *Proposal {
+	then := p.Apply
+	p.Apply = func(ctx context.Context, report Report) error {
+		if err := first(ctx); err != nil {
+			return err
+		}
+		return then(ctx, report)
+	}
+	return p
+}
 
-// agree shows the proposal and asks for confirmation. It refuses a plan that cannot be carried out.
-func (p Proposal) agree(ctx context.Context) error {
-	p.Show()
+func (p *Proposal) nothing() bool { return p.Plan.Empty() && !p.OtherWork }
+
+// agree shows the proposal and asks for confirmation. It refuses a plan that cannot be applied.
+func (p *Proposal) agree(ctx context.Context, u User, covered bool) error {
+	if p.Show != nil {
+		p.Show()
+	}
 	if p.nothing() {
 		return nil
 	}
-	if err := run.Blocked(p.Plan); err != nil {
+	err := run.Blocked(p.Plan)
+	if err == nil && p.Check != nil && !p.Plan.Empty() {
+		err = p.Check(ctx)
+	}
+	if err == nil && p.Preface != "" {
+		u.Notice(p.Preface)
+	}
+	switch {
+	case err != nil:
 		return err
+	case p.Loss != "":
+		return u.ConfirmLoss(ctx, p.Loss, p.Plan.Estate)
+	case p.Question == "" || covered:
+		return nil
 	}
-	if p.Check != nil && !p.Plan.Empty() {
-		if err := p.Check(ctx); err != nil {
-			return err
-		}
-	}
-	return p.Ask(ctx)
+	return u.Confirm(ctx, p.Question)
 }
 
-// carry carries the proposal out and reports each step to the user and the journal.
-func (o Operation) carry(ctx context.Context, h *session.Lock, p Proposal) error {
-	report := func(run.Event) {}
-	if !p.Plan.Empty() {
-		tell, end := o.Account(p.Title, len(p.Plan.Actions)-len(p.Plan.Having(plan.Keep)))
-		defer end()
-		report = func(e run.Event) {
-			tell(e)
-			h.Note(e)
-		}
+// apply reports each step to the user and the journal.
+func (p *Proposal) apply(ctx context.Context, u User, h Lock) error {
+	if p.Plan.Empty() {
+		return p.Apply(ctx, h.Note)
 	}
-	return p.Carry(ctx, report)
+	tell, end := u.Progress(p.Title, len(p.Plan.Actions)-len(p.Plan.Having(plan.Keep)))
+	defer end()
+	return p.Apply(ctx, func(e run.Event) {
+		tell(e)
+		h.Note(e)
+	})
 }

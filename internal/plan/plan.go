@@ -333,3 +333,11 @@ func reasonFor(changes []Change) string {
 	}
 	return "differs from the file: " + strings.Join(names, ", ")
 }
+
+// Steps are those of all actions.
+func (p Plan) Steps() (steps []blueprint.Step) {
+	for _, a := range p.Actions {
+		steps = append(steps, a.Step)
+	}
+	return steps
+}

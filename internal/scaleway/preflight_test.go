@@ -10,10 +10,10 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/iam"
-	"bastide/internal/operation/preflight"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway"
+	"bastide/internal/session/preflight"
 	"bastide/internal/sim/api"
 )
 

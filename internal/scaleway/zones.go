@@ -29,6 +29,12 @@ func (c *Cloud) in(zone scw.Zone) *Cloud {
 	return &there
 }
 
+// For is the view of a copy of the file that has its roster.
+func (c Cloud) For(e *estate.Estate) *Cloud {
+	c.estate = e
+	return &c
+}
+
 // at is the view of the zone that a step is in.
 func (c *Cloud) at(j job) *Cloud {
 	switch spec := j.step.Spec.(type) {

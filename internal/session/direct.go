@@ -18,21 +18,21 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// directTimeout is how long one node may take to accept a connection, so that another control plane
+// DirectTimeout is how long one node may take to accept a connection, so that another control plane
 // node can still be tried.
-const directTimeout = 5 * time.Second
+const DirectTimeout = 5 * time.Second
 
 // direct connects to the nodes of a public estate. They need no door: their firewalls admit
 // admin.cidrs. The name of the API stands for all control plane nodes.
 func (s *Session) direct(v *Survey) talos.Dialer {
-	d := net.Dialer{Timeout: directTimeout}
+	d := net.Dialer{Timeout: DirectTimeout}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		if v.NoAccess != nil && v.known == nil {
+		if v.NoAccess != nil && v.Known == nil {
 			return nil, v.NoAccess
 		}
 		host, port, err := net.SplitHostPort(address)
 		if port == strconv.Itoa(blueprint.TalosPort) {
-			if err := s.admit(ctx); err != nil {
+			if err := s.Admit(ctx); err != nil {
 				return nil, err
 			}
 		}
@@ -40,8 +40,8 @@ func (s *Session) direct(v *Survey) talos.Dialer {
 			return d.DialContext(ctx, network, address)
 		}
 		err = errors.New("no control plane node has an address yet")
-		for _, node := range s.controlPlaneAddresses(config.Addresses{}.Now(s.Estate, v.now())) {
-			conn, failed := d.DialContext(ctx, network, net.JoinHostPort(node, port))
+		for _, node := range v.ControlPlane(config.Addresses{}.Now(v.Estate, v.Now())) {
+			conn, failed := d.DialContext(ctx, network, net.JoinHostPort(node.String(), port))
 			if failed == nil {
 				return conn, nil
 			}
@@ -54,16 +54,16 @@ func (s *Session) direct(v *Survey) talos.Dialer {
 // shutOut returns an error if the firewall differs from the file and no control plane node answers, so
 // that bastide does not wait for them.
 func (s *Session) shutOut(ctx context.Context, v *Survey) error {
-	if v.Plan().OpensDoor().Empty() || s.cloud.Reaches(ctx, v.Live) {
+	if v.Plan().OpensDoor().Empty() || v.Cloud.Reaches(ctx, v.Live) {
 		return nil
 	}
 	return outcome.CannotTell("cannot reach the nodes", "their firewall differs from the file, and none of them answers",
-		"run bastide up "+s.config.Path+", which opens it to admin.cidrs first")
+		"run bastide up "+s.Path()+", which opens it to admin.cidrs first")
 }
 
-// answers reports whether a port of a node answers a new connection. A firewall may accept one and
+// Answers reports whether a port of a node answers a new connection. A firewall may accept one and
 // stay silent, so TLS has to begin.
-func answers(ctx context.Context, at netip.AddrPort) bool {
+func Answers(ctx context.Context, at netip.AddrPort) bool {
 	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // nothing is said on it
 	conn, err := d.DialContext(ctx, "tcp", at.String())
 	if err == nil {
@@ -72,9 +72,9 @@ func answers(ctx context.Context, at netip.AddrPort) bool {
 	return err == nil
 }
 
-// admit opens Talos's API for this run, once, if admin.talosApi is onDemand. Commands that only read
+// Admit opens Talos's API for this run, once, if admin.talosApi is onDemand. Commands that only read
 // do that too: they cannot ask the nodes otherwise.
-func (s *Session) admit(ctx context.Context) error {
+func (s *Session) Admit(ctx context.Context) error {
 	if s.Estate.Admin.TalosAPI != estate.TalosAPIOnDemand {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (s *Session) admit(ctx context.Context) error {
 	if s.porter != nil {
 		return nil
 	}
-	o := s.reach()
+	o := s.API()
 	o.Decorators = nil
 	porter, _, err := scaleway.New(ctx, o)
 	if err != nil {
@@ -134,4 +134,14 @@ func (s *Session) dismiss() {
 	if err := s.porter.Dismiss(ctx); err != nil {
 		s.config.Notice("Talos's API is still open to admin.cidrs, until the next command that works on the nodes: " + err.Error())
 	}
+}
+
+// ControlPlane are the addresses of the control plane nodes that have one.
+func (v *Survey) ControlPlane(a config.Addresses) (out []netip.Addr) {
+	for _, n := range v.Estate.Nodes() {
+		if address := a.Nodes[n.Name]; n.Role == estate.RoleControlPlane && address.IsValid() {
+			out = append(out, address)
+		}
+	}
+	return out
 }

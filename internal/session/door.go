@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/door"
@@ -16,23 +19,23 @@ import (
 	"bastide/internal/talos"
 )
 
-// dialer connects to nodes. The first connection opens the door, because a first up creates the
+// Dialer connects to nodes. The first connection opens the door, because a first up creates the
 // gateway on the way. Opening the door may take as long as the survey (life), not only as long as
 // one request: the other requests wait for it too, and it stays open afterwards.
-func (s *Session) dialer(life context.Context, v *Survey) talos.Dialer {
+func (s *Session) Dialer(life context.Context, v *Survey) talos.Dialer {
 	if s.Estate.Public() {
 		return s.direct(v)
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if to, err := netip.ParseAddrPort(address); err == nil && !s.Estate.Network.CIDR.Contains(to.Addr()) {
 			// A node on Elastic Metal before its first configuration.
-			return (&net.Dialer{Timeout: directTimeout}).DialContext(ctx, network, address)
+			return (&net.Dialer{Timeout: DirectTimeout}).DialContext(ctx, network, address)
 		}
 		opening := life
 		if life.Err() != nil { // the survey has ended, the command goes on
 			opening = ctx
 		}
-		d, err := s.door(opening, v)
+		d, err := s.Door(opening, v)
 		if err != nil {
 			return nil, err
 		}
@@ -40,17 +43,17 @@ func (s *Session) dialer(life context.Context, v *Survey) talos.Dialer {
 	}
 }
 
-// door opens the way into the private network, once.
-func (s *Session) door(ctx context.Context, v *Survey) (*door.Door, error) {
+// Door opens the way into the private network, once.
+func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.opened != nil {
 		return s.opened, nil
 	}
-	if v.shut != nil && v.known == nil {
-		return nil, v.shut
+	if v.Shut != nil && v.Known == nil {
+		return nil, v.Shut
 	}
-	if err := s.checkAccess(v); err != nil {
+	if err := s.CheckAccess(v); err != nil {
 		return nil, err
 	}
 	gateway, address, port := s.bastion(v)
@@ -69,13 +72,13 @@ func (s *Session) door(ctx context.Context, v *Survey) (*door.Door, error) {
 		// The plan registers the key, so the state of the nodes is only unknown for now.
 		err = outcome.CannotTell("cannot reach the nodes yet",
 			"the bastion accepted none of your SSH keys, and one of admin.sshKeys is not registered",
-			"run bastide up "+s.config.Path+", which registers it first").Because(err)
+			"run bastide up "+s.Path()+", which registers it first").Because(err)
 	case s.lock.Load() == nil:
 		// If a run was killed after it registered a key, the gateway may not know the key. To make
 		// it read the keys again is a change, so that needs the lock.
 		v.StaleKeys = true
 		why, do := "the bastion accepted none of your SSH keys",
-			"run bastide up "+s.config.Path+", which makes the bastion read the project's SSH keys again; if it still accepts none, "+ownKey
+			"run bastide up "+s.Path()+", which makes the bastion read the project's SSH keys again; if it still accepts none, "+OwnKey
 		if !s.config.Writes {
 			err = outcome.Refuse("cannot reach the nodes", why, do).Because(err)
 		} else {
@@ -89,7 +92,7 @@ func (s *Session) door(ctx context.Context, v *Survey) (*door.Door, error) {
 		opened, err = openDoor(ctx, config)
 	}
 	if err != nil {
-		v.shut = err
+		v.Shut = err
 		return nil, err
 	}
 	s.opened = opened
@@ -99,13 +102,24 @@ func (s *Session) door(ctx context.Context, v *Survey) (*door.Door, error) {
 // findKeys finds the user's SSH keys, once. The caller holds mu.
 func (s *Session) findKeys() (err error) {
 	if s.sshKeys == nil {
-		src := door.KeySource{Getenv: s.getenv, Home: s.getenv("HOME"), Dir: s.Estate.Dir, Allowed: s.Estate.Admin.SSHKeys}
+		src := door.KeySource{Getenv: s.Getenv, Home: s.Getenv("HOME"), Dir: s.Estate.Dir, Allowed: s.Estate.Admin.SSHKeys}
 		if s.config.Ask != nil {
-			src.Passphrase = s.passphrase
+			src.Passphrase = func(file string) ([]byte, error) { return s.config.Ask("passphrase of " + file) }
 		}
 		s.sshKeys, err = door.FindKeys(src)
 	}
 	return err
+}
+
+// Signers are the user's SSH keys, and the reasons why others cannot be used.
+func (s *Session) Signers() (_ []ssh.Signer, skipped []string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.findKeys(); err != nil {
+		return nil, nil, err
+	}
+	signers, err := s.sshKeys.Signers()
+	return signers, s.sshKeys.Skipped, err
 }
 
 // openDoor opens a door that outlives ctx. If ctx ends first, it gives up.
@@ -119,31 +133,77 @@ func openDoor(ctx context.Context, config door.Config) (*door.Door, error) {
 	return nil, errors.Join(context.Cause(ctx), opened.Close())
 }
 
-// ownKey is the advice when the bastion accepts none of the user's keys.
-const ownKey = "set " + door.IdentityVariable + " to the private half of a key in admin.sshKeys, or add it to the SSH agent"
+// OwnKey is the advice when the bastion accepts none of the user's keys.
+const OwnKey = "set " + door.IdentityVariable + " to the private half of a key in admin.sshKeys, or add it to the SSH agent"
 
 // registersKey reports whether an SSH key of the file is still to be registered.
 func (s *Survey) registersKey() bool {
 	return slices.ContainsFunc(s.Graph.Steps, func(step blueprint.Step) bool {
-		_, there := s.now().Get(step.ID)
+		_, there := s.Now().Get(step.ID)
 		return step.Kind == blueprint.KindSSHKey && !there
 	})
 }
 
 // bastion finds the gateway, which the current run may have created.
 func (s *Session) bastion(v *Survey) (gateway plan.Observed, address netip.Addr, port uint16) {
-	gateway, _ = v.now().Get(blueprint.ID(blueprint.KindGateway, blueprint.GatewayName(s.Estate.Name)))
-	spec := gateway.Spec.(blueprint.Gateway) // checkAccess has found it
-	if ip, ok := v.now().Get(spec.IP); ok {
+	gateway, _ = v.Now().Get(blueprint.ID(blueprint.KindGateway, blueprint.GatewayName(s.Estate.Name)))
+	spec := gateway.Spec.(blueprint.Gateway) // CheckAccess has found it
+	if ip, ok := v.Now().Get(spec.IP); ok {
 		address = ip.Spec.(blueprint.GatewayIP).Address
 	}
 	return gateway, address, uint16(spec.BastionPort)
 }
 
-func (s *Session) passphrase(file string) ([]byte, error) {
-	secret, err := s.config.Ask("passphrase of " + file)
-	if err != nil {
-		return nil, err
+// CheckAccess returns an error if settings at Scaleway block the way to the nodes, so that bastide
+// does not wait for a door that cannot open.
+func (s *Session) CheckAccess(v *Survey) error {
+	why, person := s.accessProblem(v.Now())
+	if why == "" {
+		return nil
 	}
-	return []byte(secret.Reveal()), nil
+	if !v.Inventory.HasServers() {
+		return outcome.Refuse("cannot reach the nodes", why, "repair it with bastide up "+s.Path())
+	}
+	do := "run bastide up " + s.Path() + ", which repairs that first"
+	if person {
+		var act string
+		if why, act, _ = strings.Cut(why, "; "); act == "" {
+			act = "repair that"
+		}
+		do = act + "; then run the command again"
+	}
+	return outcome.CannotTell("cannot reach the nodes", why, do)
+}
+
+// accessProblem says what blocks the way to the nodes, and whether only a person can repair it.
+func (s *Session) accessProblem(known plan.Known) (why string, person bool) {
+	if s.Estate.Public() {
+		return "", false
+	}
+	name := blueprint.GatewayName(s.Estate.Name)
+	gateway, there := known.Get(blueprint.ID(blueprint.KindGateway, name))
+	switch {
+	case !there:
+		return "the estate has no gateway", false
+	case gateway.Broken != "":
+		return gateway.Broken, true
+	}
+	address, there := known.Get(blueprint.ID(blueprint.KindGatewayIP, name))
+	spec, _ := gateway.Spec.(blueprint.Gateway)
+	switch {
+	case !there:
+		return "the gateway " + name + " has no public address of the estate", false
+	case address.Broken != "":
+		return address.Broken, true
+	case spec.BastionPort == 0:
+		return "the bastion of the gateway " + name + " is off", false
+	}
+	link, there := known.Get(blueprint.ID(blueprint.KindGatewayNetwork, name))
+	switch {
+	case !there:
+		return "the gateway " + name + " is not attached to the private network", false
+	case link.Broken != "":
+		return link.Broken, true
+	}
+	return "", false
 }

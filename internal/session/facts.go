@@ -6,7 +6,9 @@ import (
 	"errors"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/addons/source"
 	"bastide/internal/blueprint"
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway"
@@ -16,34 +18,30 @@ import (
 )
 
 // facts are what the profiles need of Scaleway. A key that this run cannot read is left out.
-func (s *Session) facts(ctx context.Context, known plan.Known) (profile.Facts, error) {
-	f := profile.Facts{Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(s.Estate, known).Nodes}
-	f.Public = profile.PublicAddresses(s.Estate, known)
-	if o, ok := known.Get(blueprint.ID(blueprint.KindPrivateNetwork, s.Estate.Name)); ok {
+func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known) (profile.Facts, error) {
+	f := profile.Facts{Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(e, known).Nodes}
+	f.Public = profile.PublicAddresses(e, known)
+	if o, ok := known.Get(blueprint.ID(blueprint.KindPrivateNetwork, e.Name)); ok {
 		f.Network = o.CloudID
 	}
-	for _, n := range s.Estate.Nodes() {
+	for _, n := range e.Nodes() {
 		if o, _ := known.Get(blueprint.ID(blueprint.KindServer, n.Name)); n.Metal == nil { // a new one changes the plan, too
 			f.Servers = append(f.Servers, profile.Server{Node: n.Name, ID: cmp.Or(o.CloudID, "known-when-it-exists"), Zone: n.Zone,
 				Ephemeral: n.Ephemeral != nil})
 		}
 	}
-	if s.bundle != nil { // otherwise there is no cluster
-		f.Derived, f.Certificate = s.derived, s.certificate
-		if s.Estate.Backup != nil {
-			key, err := s.bundle.SnapshotKey()
+	if bundle := s.bundle.Load(); bundle != nil { // otherwise there is no cluster
+		f.Derived, f.Certificate = s.Derived, s.Certificate
+		if e.Backup != nil {
+			key, err := bundle.SnapshotKey()
 			if err != nil {
 				return f, err
 			}
 			f.SnapshotKey = key.Recipient().String()
 		}
 	}
-	for program, name := range s.Estate.KeySecrets() {
-		if k, ok := s.keys.Load(program); ok {
-			f.Keys[program] = forProgram(k.(scaleway.Key))
-			continue
-		}
-		key, err := s.cloud.Key(ctx, program, name)
+	for program, name := range e.KeySecrets() {
+		key, err := s.Key(ctx, program, name)
 		var why *outcome.Error
 		switch {
 		case api.Forbidden(err): // a key for plans; up says so before it changes anything
@@ -52,26 +50,40 @@ func (s *Session) facts(ctx context.Context, known plan.Known) (profile.Facts, e
 		case err != nil:
 			return f, err
 		default:
-			f.Keys[program] = forProgram(key)
-			s.learn(key.Secret)
-			s.keys.Store(program, key)
+			f.Keys[program] = profile.Key{Access: key.Access, Secret: key.Secret}
 		}
 	}
 	return f, nil
 }
 
-func forProgram(k scaleway.Key) profile.Key { return profile.Key{Access: k.Access, Secret: k.Secret} }
+// Key reads the API key of a program in the cluster, once.
+func (s *Session) Key(ctx context.Context, program, secret string) (scaleway.Key, error) {
+	if key, ok := s.keys.Load(program); ok {
+		return key.(scaleway.Key), nil
+	}
+	key, err := s.cloud.Key(ctx, program, secret)
+	if err == nil {
+		s.learn(key.Secret)
+		s.keys.Store(program, key)
+	}
+	return key, err
+}
 
-// derived is a password from the secrets bundle, which no output shows from now on.
-func (s *Session) derived(purpose string) vault.Secret {
-	secret := s.bundle.Derived(purpose)
+// KeysRead visits the keys that were read.
+func (s *Session) KeysRead(visit func(program string, key scaleway.Key) bool) {
+	s.keys.Range(func(program, key any) bool { return visit(program.(string), key.(scaleway.Key)) })
+}
+
+// Derived is a password from the secrets bundle, which no output shows from now on.
+func (s *Session) Derived(purpose string) vault.Secret {
+	secret := s.bundle.Load().Derived(purpose)
 	s.learn(secret)
 	return secret
 }
 
-// certificate is one from the secrets bundle. No output shows its key from now on.
-func (s *Session) certificate(program string, names ...string) (vault.Certificate, error) {
-	c, err := s.bundle.Certificate(program, names...)
+// Certificate is one from the secrets bundle. No output shows its key from now on.
+func (s *Session) Certificate(program string, names ...string) (vault.Certificate, error) {
+	c, err := s.bundle.Load().Certificate(program, names...)
 	if err == nil {
 		s.learn(c.Key)
 	}
@@ -84,14 +96,7 @@ func (s *Session) learn(secret vault.Secret) {
 	}
 }
 
-// ArgoCDPassword is the password of Argo CD's admin.
-func (s *Session) ArgoCDPassword() (vault.Secret, error) {
-	if s.Estate.GitOps == nil {
-		return vault.Secret{}, outcome.Refuse(s.Estate.Name+" has no Argo CD of bastide", "the file has no gitops", "add gitops.repository to it, and run `bastide up`")
-	}
-	bundle, err := s.Bundle()
-	if err != nil {
-		return vault.Secret{}, err
-	}
-	return bundle.Derived(profile.AdminPassword(s.Estate)), nil
+// Charts is how the repositories of charts are reached.
+func (s *Session) Charts() source.Options {
+	return source.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice}
 }

@@ -7,38 +7,46 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/image/factory"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
 )
 
-// graph builds the graph of the file around what exists at Scaleway. inv is nil if that is not
-// known.
-func (s *Session) graph(inv *scaleway.Inventory) (*blueprint.Graph, error) {
-	var booked map[string]netip.Addr
-	if inv != nil {
-		if err := s.checkRange(inv); err != nil {
-			return nil, err
-		}
-		booked = inv.Booked()
-		s.Estate.Placed, s.Estate.Types = inv.Placed(s.config.Replace), inv.Types(s.config.Replace)
-		s.Estate.Extras = s.extras(inv)
-		s.Estate.PlainDisk, s.Estate.Registry = inv.PlainDisk(s.Estate.Talos), s.installerRegistry()
-		s.Estate.Leaving = inv.Leaving(s.Estate)
-		if err := s.checkProcessors(); err != nil {
-			return nil, err
-		}
-	}
-	g, err := blueprint.Build(s.Estate, booked, s.Estate.Admin.PublicKeys)
+// Draft is the graph of a file alone, as if nothing existed.
+func Draft(e *estate.Estate) (*blueprint.Graph, error) { return build(e, nil) }
+
+func build(e *estate.Estate, booked map[string]netip.Addr) (*blueprint.Graph, error) {
+	g, err := blueprint.Build(e, booked, e.Admin.PublicKeys)
 	if err != nil {
 		return nil, outcome.Refuse("cannot plan the estate", err.Error(), "change the file").Because(err)
 	}
-	if s.recovery != nil {
-		g.Restore(s.recovery.Snapshot)
-	}
-	if s.config.Upgrade && inv != nil && inv.HasServers() {
-		g.Upgrade(s.Estate)
-	}
 	return g, nil
+}
+
+// Around begins a survey: it builds the graph of the file around what exists at Scaleway. Live is empty.
+func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err error) {
+	if err := s.checkRange(inv); err != nil {
+		return nil, err
+	}
+	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires})
+	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}
+	if f, err := factory.New(v.Images.Factory); err == nil { // commands that ask the Factory report a wrong address
+		e.Registry = f.Registry()
+	}
+	for _, n := range e.ExtraNodes() {
+		if server, _ := inv.Node(n.Name); r.Extra == nil && server != "" || r.Extra != nil && r.Extra(inv, n) {
+			e.Extras = append(e.Extras, n.Name)
+		}
+	}
+	e.Leaving = inv.Leaving(e)
+	if err := checkProcessors(e); err != nil {
+		return nil, err
+	}
+	if s.cloud != nil {
+		v.Cloud = s.cloud.For(e)
+	}
+	v.Graph, err = build(e, inv.Booked())
+	return v, err
 }
 
 // checkNames refuses a file that has lost names of nodes: up would create others in their place.
@@ -50,11 +58,20 @@ func (s *Session) checkNames(inv *scaleway.Inventory) error {
 	return nil
 }
 
+// checkImported refuses an estate whose import was interrupted.
+func (s *Session) checkImported(inv *scaleway.Inventory) error {
+	if inv.Importing {
+		return outcome.Refuse("the import of "+s.Estate.Name+" is not finished", "some resources still lack their tags, and up would create them again",
+			"run bastide import "+s.Path())
+	}
+	return nil
+}
+
 // checkProcessors refuses types with another processor than the nodes that exist, if all new nodes get the
 // disk of one snapshot.
-func (s *Session) checkProcessors() error {
-	for _, n := range s.Estate.Nodes() {
-		if n.NextType != "" && s.Estate.Talos.Snapshot != "" {
+func checkProcessors(e *estate.Estate) error {
+	for _, n := range e.Nodes() {
+		if n.NextType != "" && e.Talos.Snapshot != "" {
 			return outcome.Refuse(fmt.Sprintf("%s is a %s and cannot become a %s", n.Name, n.Type, n.NextType),
 				"their processors differ, and talos.snapshot is a disk for one of them",
 				fmt.Sprintf("remove talos.snapshot from the file, and bastide builds an image for each; or write type: %s again", n.Type))

@@ -50,25 +50,24 @@ func TestAnotherProcessorNeedsAnotherNode(t *testing.T) {
 		kind    string
 		advice  int
 	}{{nil, "PLAY2-NANO", 1}, {[]string{"staging-cp-1"}, "BASIC2-A2C-4G", 0}} {
-		s := &Session{config: Config{Path: "envs/staging", Replace: c.replace}, Estate: &estate.Estate{Name: "staging",
+		s := &Session{config: Config{Path: "envs/staging"}, Estate: &estate.Estate{Name: "staging",
 			Scaleway:     estate.Scaleway{Region: "fr-par", Zones: []string{"fr-par-1"}},
 			Network:      estate.Network{CIDR: estate.Prefix{Prefix: netip.MustParsePrefix("172.16.0.0/22")}},
 			ControlPlane: estate.ControlPlane{Count: 1, Type: "BASIC2-A2C-4G"}}}
 		s.config.LookupEnv = func(string) (string, bool) { return "", false }
-		s.image = s.imageLayer()
-		g, err := s.graph(inv)
+		v, err := s.Around(inv, Request{Replace: c.replace})
 		if err != nil {
 			t.Fatal(err)
 		}
-		step, _ := g.Step("server/staging-cp-1")
+		step, _ := v.Graph.Step("server/staging-cp-1")
 		if have := step.Spec.(blueprint.Server).Type; have != c.kind {
 			t.Errorf("replacing %v: the type is %s", c.replace, have)
 		}
-		if have := s.moves(); len(have) != c.advice || c.advice > 0 && !strings.HasSuffix(have[0], ": bastide node replace envs/staging staging-cp-1") {
+		if have := s.moves(v.Estate); len(have) != c.advice || c.advice > 0 && !strings.HasSuffix(have[0], ": bastide node replace envs/staging staging-cp-1") {
 			t.Errorf("replacing %v: %q", c.replace, have)
 		}
 		s.Estate.Talos.Snapshot = "mine"
-		if _, err := s.graph(inv); (outcome.CodeOf(err) == outcome.Refused) != (c.advice > 0) {
+		if _, err := s.Around(inv, Request{Replace: c.replace}); (outcome.CodeOf(err) == outcome.Refused) != (c.advice > 0) {
 			t.Errorf("replacing %v with a snapshot for one processor: %v", c.replace, err)
 		}
 	}

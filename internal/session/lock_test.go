@@ -15,7 +15,8 @@ func TestJournalHasNoSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Session{bundle: b}
+	s := &Session{}
+	s.Use(b)
 	secrets := b.Secrets()
 	if len(secrets) < 5 {
 		t.Fatalf("only %d secrets", len(secrets))

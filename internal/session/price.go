@@ -48,7 +48,7 @@ func (s *Session) AskPrices(ctx context.Context) error {
 // askImageSize asks for the size of the image file. If it gets no answer, the file has no price,
 // and no message says so.
 func (s *Session) askImageSize(ctx context.Context, q *quote) {
-	o := s.reach()
+	o := s.API()
 	o.Notice = nil
 	bucket, err := s.bucket(o)
 	if err != nil || !s.Estate.Talos.MakesImage() {
@@ -108,9 +108,4 @@ const alone = "could not read the price list of Scaleway, so bastide uses its ow
 func (s *Session) Offline() (bool, error) {
 	has, err := api.HasCredentials(s.config.LookupEnv)
 	return !has, err
-}
-
-// Draft is the graph of the file alone, as if nothing existed.
-func (s *Session) Draft() (*blueprint.Graph, error) {
-	return s.graph(nil)
 }

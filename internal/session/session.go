@@ -1,11 +1,9 @@
-// Package session opens one environment: its file, secrets bundle, cloud, door and cluster, each
-// when a command first needs it.
+// Package session holds the connections of one environment: its secrets bundle, cloud, bucket, lock and
+// door, each opened when it is first needed. It reads the estate through them, and knows no command.
 package session
 
 import (
 	"context"
-	"errors"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -19,97 +17,57 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
-	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/vault"
 )
 
 // Config names the environment and says how to reach the user.
 type Config struct {
-	Path      string      // ENV: the folder of estate.yaml, or the file itself; Open quotes it for commands
+	Path      string      // ENV: the folder of estate.yaml, or the file itself
 	Need      estate.Need // how much of the file the command needs
 	LookupEnv func(string) (string, bool)
 	UserAgent string
-	Command   string // shown to others, such as "bastide up envs/staging"
-	// Writes allows calls that change something at Scaleway. All others fail, so that a command
-	// that only reads can never write.
-	Writes bool
-	// Created also reads what the cluster created at Scaleway, for which bastide has no step.
-	Created bool
-	// Patience is how long to wait for nodes that do not answer; 0 is the short default of the
-	// cluster layer.
-	Patience time.Duration
-	// Drain is how long the pods of a removed node may take to leave; 0 is the default of the
-	// cluster layer.
-	Drain time.Duration
-	// Try is after which time nodes undo changes of their configuration that do not work; 0 for never.
-	Try time.Duration
-	// Reinstall names nodes on Elastic Metal whose disks are written again.
-	Reinstall []string
-	// DiskPosition is the disk that these nodes get Talos on; 0 for the one that has it.
-	DiskPosition int
-	// EraseDisks are IDs of disks of Elastic Metal whose data may go.
-	EraseDisks []string
-	// TTL is for how long a throw-away estate exists; 0 for all others.
-	TTL time.Duration
-	// Replace names nodes that are removed and created again.
-	Replace []string
-	// Scale adds or removes nodes of the autoscaler.
-	Scale Scale
-	// Quiet leaves out the warnings about the file, for a command that opens it again and again.
-	Quiet bool
-	// Upgrade also plans the versions of Talos and Kubernetes that the nodes run.
-	Upgrade bool
-	// SkipChecks are checks before an upgrade that the user does not want.
-	SkipChecks []string
-	// Notice prints information that is not an error.
-	Notice func(string)
-	// Note gets what bastide waits for on a node; optional.
-	Note func(node, text string)
-	// Step gets the progress of a step; optional.
-	Step func(step, text string)
-	// Reading gets the progress of a step that reads, with numbers; optional.
-	Reading func(step, text string, r images.Reading)
-	// Quorum gets each answer of etcd; optional. With it, bastide also asks etcd while steps run.
-	Quorum func(quorum.Reading)
-	// Learnt gets the secrets of the bundle, to mask them in all output; optional.
-	Learnt func(secrets ...string)
-	// Ask prompts for a secret; nil if there is no terminal.
-	Ask func(label string) (vault.Secret, error)
+	Command   string        // shown to others, such as "bastide up envs/staging"
+	Writes    bool          // without it, all calls fail that change something at Scaleway
+	Patience  time.Duration // how long to wait for nodes that do not answer; 0 is the cluster layer's short default
+	Quiet     bool          // no warnings about the file, for a command that opens it again and again
+
+	Notice func(string) // prints information that is not an error; the others are optional
+
+	Note    func(node, text string)            // gets what bastide waits for on a node
+	Step    func(step, text string)            // gets the progress of a step
+	Reading func(step, text string, r Reading) // gets the progress of a step that reads
+	Quorum  func(quorum.Reading)               // gets each answer of etcd, which is then also asked while steps run
+	Learnt  func(secrets ...string)            // gets secrets, to mask them in all output
+	Ask     func(label string) ([]byte, error) // prompts for a secret
 }
+
+// Reading is how much a step has read.
+type Reading = images.Reading
+
+// KeyVariables may hold a private key instead of a path.
+var KeyVariables = []string{vault.IdentityVariable, door.IdentityVariable}
 
 // Session is an open environment. It is safe for concurrent use.
 type Session struct {
-	Estate *estate.Estate
+	Estate *estate.Estate // the parsed file, which never changes; see Survey.Estate
+	Clock  api.Clock      // of this machine, by the answers of the API
 
 	config Config
-	given  string // ENV without quotes
-	cloud  *scaleway.Cloud
-	bundle *vault.Bundle
-	kept   *store.Store
-	shelf  *store.Store // where snapshots are read from; nil for the estate's bucket
-	image  *images.Layer
+	plugIn plugIn
+	bundle atomic.Pointer[vault.Bundle]
 	lock   atomic.Pointer[Lock] // nil while this run does not hold it
-	quote  *quote               // nil before AskPrices
 	wrote  atomic.Bool          // something was changed, or may have been
 	keys   sync.Map             // API keys of programs in the cluster, by the add-on's name
 	warned sync.Map             // texts that Warn has printed
-	clock  api.Clock            // of this machine, by the answers of the API
-	tenant tenant               // only for destroy
 
-	replacing  []string   // nodes that this run replaces, also after their removal
-	announcing sync.Mutex // an older list of servers must not overwrite a newer one
-
-	assumed *scaleway.Cloud // only for import: reads the estate as it will be
-
-	recovery *talos.Recovery // only for restore
-	backup   *os.File        // its content
-
-	restoresFlannel bool          // that snapshot is of a cluster with flannel
-	dropped         *withDefaults // if the cluster runs flannel
+	opening sync.Mutex
+	cloud   *scaleway.Cloud
+	store   *store.Store
+	quote   *quote // nil before AskPrices
 
 	mu      sync.Mutex
-	porter  *scaleway.Cloud // opened Talos's API for this run; see admit
+	porter  *scaleway.Cloud // opened Talos's API for this run; see Admit
 	port    *door.Shared    // says who else needs that
 	opened  *door.Door
 	sshKeys *door.Keys
@@ -129,20 +87,20 @@ func Open(c Config) (*Session, error) {
 			c.Notice(w.Error())
 		}
 	}
-	s := &Session{Estate: e, config: c, given: c.Path, replacing: c.Replace}
-	s.config.Path = shell.Path(c.Path)
-	s.image = s.imageLayer()
-	return s, nil
+	return &Session{Estate: e, config: c}, nil
 }
+
+// Config is what the session was opened with.
+func (s *Session) Config() Config { return s.config }
+
+// New opens an estate that has no file.
+func New(e *estate.Estate, c Config) *Session { return &Session{Estate: e, config: c} }
 
 // Close closes the door, if it is open.
 func (s *Session) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dismiss()
-	if s.backup != nil {
-		_ = s.backup.Close()
-	}
 	var err error
 	if s.opened != nil {
 		err = s.opened.Close()
@@ -150,9 +108,6 @@ func (s *Session) Close() error {
 	}
 	if s.sshKeys != nil {
 		_ = s.sshKeys.Close()
-	}
-	if s.tenant.session != nil {
-		err = errors.Join(err, s.tenant.session.Close())
 	}
 	return err
 }
@@ -164,37 +119,54 @@ func (s *Session) Vault() vault.File {
 
 // Bundle decrypts the secrets bundle.
 func (s *Session) Bundle() (*vault.Bundle, error) {
-	if s.bundle == nil {
-		identity, _ := s.config.LookupEnv(vault.IdentityVariable)
-		b, err := s.Vault().Load(vault.Keys{IdentityFile: identity, Prompt: s.config.Ask}, time.Now())
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	if s.bundle.Load() == nil {
+		keys := vault.Keys{IdentityFile: s.Getenv(vault.IdentityVariable)}
+		if s.config.Ask != nil {
+			keys.Prompt = func(label string) (vault.Secret, error) {
+				text, err := s.config.Ask(label)
+				return vault.NewSecret(string(text)), err
+			}
+		}
+		b, err := s.Vault().Load(keys, time.Now())
 		if err != nil {
 			return nil, err
 		}
-		s.use(b)
+		s.Use(b)
 	}
-	return s.bundle, nil
+	return s.bundle.Load(), nil
 }
 
-func (s *Session) Cloud(ctx context.Context) (*scaleway.Cloud, error) {
+// Use makes a bundle the session's.
+func (s *Session) Use(b *vault.Bundle) {
+	s.bundle.Store(b)
+	for _, secret := range b.Secrets() {
+		s.learn(secret)
+	}
+}
+
+// Cloud connects to Scaleway. Only the first call may add decorators.
+func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.Cloud, error) {
+	s.opening.Lock()
+	defer s.opening.Unlock()
 	if s.cloud == nil {
 		if err := s.Estate.Complete(); err != nil {
 			return nil, err
 		}
-		o := s.reach()
-		o.Decorators = append(o.Decorators, api.Guard(s.beforeChange), s.clock.Watch)
+		o := s.API()
+		o.Decorators = append(append(o.Decorators, api.Guard(s.BeforeChange), s.Clock.Watch), more...)
 		c, warnings, err := scaleway.New(ctx, o)
-		s.notices(warnings)
-		if err != nil {
+		if s.Notices(warnings); err != nil {
 			return nil, err
 		}
-		c.Answers = answers
-		s.cloud = c
+		c.Answers, s.cloud = Answers, c
 	}
 	return s.cloud, nil
 }
 
-// reach returns the options for all calls to Scaleway.
-func (s *Session) reach() api.Options {
+// API returns the options for all calls to Scaleway.
+func (s *Session) API() api.Options {
 	o := api.Options{Estate: s.Estate, UserAgent: s.config.UserAgent, LookupEnv: s.config.LookupEnv, Notice: s.config.Notice,
 		Learnt: s.config.Learnt}
 	if !s.config.Writes {
@@ -203,13 +175,38 @@ func (s *Session) reach() api.Options {
 	return o
 }
 
-func (s *Session) notices(texts []string) {
+func (s *Session) Notices(texts []string) {
 	for _, text := range texts {
 		s.config.Notice(text)
 	}
 }
 
-func (s *Session) getenv(name string) string {
+func (s *Session) Getenv(name string) string {
 	v, _ := s.config.LookupEnv(name)
 	return v
 }
+
+// Warn prints each text once: a run checks every plan that it makes.
+func (s *Session) Warn(texts []string) {
+	for _, text := range texts {
+		if _, said := s.warned.LoadOrStore(text, true); !said {
+			s.config.Notice(text)
+		}
+	}
+}
+
+// Notice prints information that is not an error.
+func (s *Session) Notice(text string) { s.config.Notice(text) }
+
+// Say reports the progress of a step.
+func (s *Session) Say(step, text string) {
+	if s.config.Step != nil {
+		s.config.Step(step, text)
+	}
+}
+
+// Command is the current command, to show to others and to repeat.
+func (s *Session) Command() string { return s.config.Command }
+
+// Path is how the user calls the environment, quoted for a command. It is not the name of a file.
+func (s *Session) Path() string { return shell.Path(s.config.Path) }

@@ -1,223 +1,290 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/profile"
 	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/image/factory"
+	"bastide/internal/image/images"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/session/preflight"
+	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/vault"
 )
 
+// Request is what an operation adds to a survey. All of it is optional.
+type Request struct {
+	Created  bool            // also read what the cluster created at Scaleway, for which bastide has no step
+	Image    bool            // read the image even if nothing needs it
+	Replace  []string        // nodes that are created again, so they get the file's zone and type
+	Expires  time.Time       // a new deadline
+	Limits   talos.Limits    // of waits
+	Recovery *talos.Recovery // the data with which etcd starts
+	Flannel  bool            // that data is of a cluster with flannel
+	Assumed  *scaleway.Cloud // reads the estate as it will be
+
+	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
+	Extra func(*scaleway.Inventory, estate.Node) bool
+	// Amend may change the graph and what was read of the cloud, before the nodes are asked.
+	Amend func(*Survey) error
+}
+
 // Survey is what the file asks for, and what exists.
 type Survey struct {
+	Estate    *estate.Estate // a copy of the file with the roster of this reading
+	Request   Request
 	Inventory *scaleway.Inventory
 	Graph     *blueprint.Graph
 	Live      plan.Live
-	Cluster   *talos.Cluster // nil if there is no secrets bundle
+	Known     plan.Known // what exists now; nil unless a run is changing it
 
-	// NoAccess is why the nodes could not be asked, if settings at Scaleway are the reason.
-	NoAccess error
-	// StaleKeys says that the bastion knows none of the user's SSH keys. A survey under the lock
-	// makes it read the project's keys again.
-	StaleKeys bool
-	Stage     vault.Stage // of replacing the certificate authorities
-	// Undecided says that the add-ons depend on the network plug-in of nodes that cannot be read now.
-	Undecided bool
+	Cloud   *scaleway.Cloud
+	Images  *images.Layer
+	AddOns  *addons.Layer
+	Cluster *talos.Cluster                   // nil if there is no secrets bundle
+	Layers  map[blueprint.Layer]run.Executor // those that have observed
 
-	notes        []string // for the plan
-	layers       map[blueprint.Layer]run.Executor
-	wrongCluster error      // a node belongs to another cluster
-	shut         error      // why the door did not open; a run tries again
-	known        plan.Known // what exists now; nil unless a run is changing it
+	NoAccess     error       // why the nodes could not be asked, if settings at Scaleway are the reason
+	Shut         error       // why the door did not open; a run tries again
+	WrongCluster error       // a node belongs to another cluster
+	StaleKeys    bool        // the bastion knows none of the user's SSH keys; a survey under the lock repairs that
+	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
+	Stage        vault.Stage // of replacing the certificate authorities
 }
 
 // Plan compares the two.
-func (s *Survey) Plan() plan.Plan {
-	p := plan.Make(s.Graph, s.Live)
-	p.Notes = append(p.Notes, s.notes...)
-	if s.Undecided {
+func (v *Survey) Plan() plan.Plan {
+	p := plan.Make(v.Graph, v.Live)
+	for _, pool := range v.Estate.Pools { // prices count only the nodes that exist
+		if pool.Autoscaled() {
+			p.Notes = append(p.Notes, fmt.Sprintf("bastide autoscale may grow the pool %s to %d nodes; the price is for the present number", pool.Name, pool.MaxCount))
+		}
+	}
+	if v.Undecided {
 		p = withoutAddOns(p)
 	}
-	if s.Inventory != nil && !s.Inventory.Expires.IsZero() {
-		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+s.Inventory.Expires.Local().Format(time.DateTime))
+	if v.Inventory != nil && !v.Inventory.Expires.IsZero() {
+		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+v.Inventory.Expires.Local().Format(time.DateTime))
 	}
 	return p
 }
 
-// now is what exists now: what the survey found, and what a run has changed since.
-func (s *Survey) now() plan.Known {
-	if s.known != nil {
-		return s.known
+// Now is what the survey found, and what a run has changed since.
+func (v *Survey) Now() plan.Known {
+	if v.Known != nil {
+		return v.Known
 	}
-	return s.Live
+	return v.Live
 }
 
-// Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that
-// under the lock it may make the bastion read its keys again. It fails if there are servers and no
-// secrets bundle, or if a node belongs to another cluster.
-func (s *Session) Survey(ctx context.Context) (*Survey, error) {
-	v, err := s.survey(ctx)
-	if v != nil && v.wrongCluster != nil {
-		return nil, v.wrongCluster
-	}
-	return v, err
-}
-
-// survey is Survey, but a node of another cluster is no error.
-func (s *Session) survey(ctx context.Context) (*Survey, error) {
-	v, err := s.SurveyCloud(ctx)
+// Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that under the
+// lock it may make the bastion read its keys again. It fails if there are servers and no secrets bundle.
+// If a node belongs to another cluster, it returns the survey and its WrongCluster.
+func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
+	v, err := s.SurveyCloud(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory), s.reinstall(v), s.replace(v)); err != nil {
+	if err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory)); r.Amend != nil {
+		err = errors.Join(err, r.Amend(v))
+	}
+	if err != nil {
 		return nil, err
 	}
 	err = s.surveyCluster(ctx, v)
-	if s.keepsFlannel(ctx, v) {
-		return s.surveyFlannel(ctx)
+	if s.findsFlannel(ctx, v) {
+		if v, err = s.Survey(ctx, r); v != nil && s.plugIn.flannel && !s.config.Quiet {
+			s.config.Notice("the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
+		}
+		return v, err
 	}
 	if err == nil {
-		err = s.observe(ctx, v, blueprint.LayerAddOns, s.addOns(v.Cluster))
+		v.AddOns = s.addOns(v)
+		err = s.observe(ctx, v, blueprint.LayerAddOns, v.AddOns)
 	}
-	if err == nil && s.takesDefaultsBack(v) {
-		return s.survey(ctx)
+	if err == nil && s.hasDefaults(v) {
+		s.plugIn.flannel = false
+		return s.Survey(ctx, r)
 	}
-	return v, err
+	return v, cmp.Or(v.WrongCluster, err)
 }
 
 // addOns is the layer of add-ons. Without a cluster it only reads the file.
-func (s *Session) addOns(c *talos.Cluster) *addons.Layer {
-	l := &addons.Layer{Estate: s.Estate, Charts: s.charts(), Step: s.say, Facts: s.facts}
-	if c != nil {
-		l.API = c.Kubernetes
+func (s *Session) addOns(v *Survey) *addons.Layer {
+	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say,
+		Facts: func(ctx context.Context, known plan.Known) (profile.Facts, error) {
+			return s.facts(ctx, v.Estate, known)
+		}}
+	if v.Cluster != nil {
+		l.API = v.Cluster.Kubernetes
 	}
 	return l
 }
 
 // SurveyCloud reads only the cloud. It needs no secrets bundle, asks no node, and leaves out the
 // cluster's steps.
-func (s *Session) SurveyCloud(ctx context.Context) (*Survey, error) { return s.surveyCloud(ctx, false) }
-
-// surveyCloud also reads the image if image is true, even if nothing needs it.
-func (s *Session) surveyCloud(ctx context.Context, image bool) (*Survey, error) {
-	inv, g, err := s.read(ctx)
+func (s *Session) SurveyCloud(ctx context.Context, r Request) (*Survey, error) {
+	v, err := s.read(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	s.notices(inv.Warnings)
-	if err := s.proveSnapshots(ctx, g, inv, image); err != nil {
+	s.Notices(v.Inventory.Warnings)
+	if err := s.proveSnapshots(ctx, v.Graph, v.Inventory, r.Image); err != nil {
 		return nil, err
 	}
-	v := &Survey{Inventory: inv, Graph: g, notes: autoscaled(s.Estate), layers: map[blueprint.Layer]run.Executor{blueprint.LayerDisks: s.disks()}}
-	if err := s.observe(ctx, v, blueprint.LayerCloud, scaleway.Layer{Cloud: s.cloud, Read: inv, Image: image}); err != nil {
+	v.Layers = map[blueprint.Layer]run.Executor{}
+	if err := s.observe(ctx, v, blueprint.LayerCloud, scaleway.Layer{Cloud: v.Cloud, Read: v.Inventory, Image: r.Image}); err != nil {
 		return nil, err
 	}
-	s.explainExtras(v)
-	v.Live.Pending = append(v.Live.Pending, s.moves()...)
-	return v, s.observe(ctx, v, blueprint.LayerImages, s.image)
+	for _, n := range v.Estate.ExtraNodes() {
+		if o, left := v.Live.Get(blueprint.ID(blueprint.KindRemovedNode, n.Name)); left {
+			o.Why = "this node of the autoscaler has no server; up deletes the rest of it"
+			v.Live.Steps[o.Step] = o
+		}
+	}
+	v.Live.Pending = append(v.Live.Pending, s.moves(v.Estate)...)
+	return v, s.observe(ctx, v, blueprint.LayerImages, v.Images)
 }
 
 // moves are the nodes that get the file's zone or processor only when they are replaced.
-func (s *Session) moves() []string {
+func (s *Session) moves(e *estate.Estate) []string {
 	var out []string
-	for _, n := range s.Estate.Nodes() {
+	for _, n := range e.Nodes() {
 		if n.NextType != "" {
 			out = append(out, fmt.Sprintf("%s stays a %s, because its disk cannot boot on the processor of a %s; to change it: bastide node replace %s %s",
-				n.Name, n.Type, n.NextType, s.config.Path, shell.Word(n.Name)))
+				n.Name, n.Type, n.NextType, s.Path(), shell.Word(n.Name)))
 		}
 		switch {
 		case n.MovesTo == "":
-		case n.Metal != nil || s.Estate.Public():
+		case n.Metal != nil || e.Public():
 			out = append(out, fmt.Sprintf("%s stays in %s, because its address or its server cannot leave that zone; for nodes in %s, add a pool",
 				n.Name, n.Zone, n.MovesTo))
 		default:
 			out = append(out, fmt.Sprintf("%s is in %s, and the file puts it into %s; to move it: bastide node replace %s %s",
-				n.Name, n.Zone, n.MovesTo, s.config.Path, shell.Word(n.Name)))
+				n.Name, n.Zone, n.MovesTo, s.Path(), shell.Word(n.Name)))
 		}
 	}
 	return out
 }
 
-// read reads the estate's resources and builds the graph of the file around them.
-func (s *Session) read(ctx context.Context) (*scaleway.Inventory, *blueprint.Graph, error) {
+// Resources only lists the estate's resources at Scaleway.
+func (s *Session) Resources(ctx context.Context, r Request) (*Survey, error) {
+	v, err := s.read(ctx, r)
+	if err == nil {
+		v.Live = v.Inventory.Live(v.Graph)
+	}
+	return v, err
+}
+
+func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
 	cloud, err := s.Cloud(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	if s.assumed != nil {
-		cloud = s.assumed
-	}
+	cloud = cmp.Or(r.Assumed, cloud)
 	read := cloud.Inventory
-	if s.config.Created {
+	if r.Created {
 		read = cloud.WholeInventory
 	}
 	inv, err := read(ctx)
 	if err = s.afterReading(ctx, inv, err); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	cloud.LearnTypes(ctx, inv)
-	g, err := s.graph(inv)
-	return inv, g, err
+	return s.Around(inv, r)
+}
+
+// afterReading names causes on this side before they are blamed on Scaleway or on the nodes: the clock, and all
+// rights that are missing instead of the first.
+func (s *Session) afterReading(ctx context.Context, inv *scaleway.Inventory, err error) error {
+	if !s.config.Quiet && (err != nil || inv.HasServers()) {
+		clock := preflight.Clock(s.Clock.Ahead())
+		for i := range clock {
+			clock[i].Blocks = false
+		}
+		s.Warn(clock.Warnings(false))
+	}
+	if !api.Forbidden(err) || outcome.CodeOf(err) != outcome.Unknown {
+		return err
+	}
+	if all := preflight.Unreadable(ctx, s.Estate, s.cloud); len(all) > 1 {
+		return errors.Join(err, all.Err())
+	}
+	return err
 }
 
 // observe adds what a layer observes to a survey.
 func (s *Session) observe(ctx context.Context, v *Survey, of blueprint.Layer, l run.Layer) error {
 	live, err := l.Observe(ctx, v.Graph, v.Live)
-	s.notices(live.Warnings)
+	s.Notices(live.Warnings)
 	v.Live.Merge(live)
-	v.layers[of] = l
+	v.Layers[of] = l
 	return err
 }
 
-func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
-	there, err := s.Vault().Exists()
-	if err != nil {
-		return err
-	}
-	if !there {
-		if v.Inventory.HasServers() {
-			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
-				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
-				fmt.Sprintf("restore it with bastide secrets restore %[1]s, or copy your backup back", s.config.Path))
+// proveSnapshots finds out which snapshot belongs to a step, by the digest of the image file. It
+// reads the bucket only if a snapshot is needed or several claim the step, so a running estate can
+// be planned while its bucket cannot be read.
+func (s *Session) proveSnapshots(ctx context.Context, g *blueprint.Graph, inv *scaleway.Inventory, always bool) error {
+	for _, step := range g.Steps {
+		want, ok := step.Spec.(blueprint.Snapshot)
+		if !ok {
+			continue
 		}
-		return nil
-	}
-	bundle, err := s.Bundle()
-	if err != nil {
-		return err
-	}
-	if v.Inventory.HasServers() {
-		if v.NoAccess = s.checkAccess(v); s.Estate.Public() {
-			v.NoAccess = s.shutOut(ctx, v)
+		claims := inv.Claims(step.ID)
+		if claims == 0 || claims == 1 && !always && !inv.Needed(g, step.ID) {
+			continue
 		}
+		file, _ := g.Step(want.Object)
+		kept, err := s.Store()
+		if err != nil {
+			return err
+		}
+		digest := ""
+		found, _, err := kept.Image(ctx, file.Spec.(blueprint.ImageObject).Key)
+		if err != nil {
+			return err
+		}
+		if found != nil {
+			digest = found.Digest
+		}
+		inv.Prove(step.ID, want.Object, digest)
 	}
-	v.Stage = bundle.Stage()
-	v.Cluster, err = talos.New(s.clusterOptions(ctx, v, bundle))
-	if err != nil {
-		return err
-	}
-	v.layers[blueprint.LayerNodes] = s.removeNode(v)
-	if err = s.observe(ctx, v, blueprint.LayerCluster, v.Cluster); errors.Is(err, talos.ErrStranger) {
-		v.wrongCluster, err = err, nil
-	}
-	return err
+	return nil
 }
 
-// clusterOptions are those of the cluster layer with some secrets.
-func (s *Session) clusterOptions(ctx context.Context, v *Survey, bundle *vault.Bundle) talos.Options {
-	o := talos.Options{Estate: s.Estate, Bundle: bundle, Graph: v.Graph, Dial: s.dialer(ctx, v), Note: s.config.Note, Step: s.config.Step,
-		Path: s.config.Path, Recovery: s.recovery, Quorum: s.config.Quorum, Limits: talos.Limits{Patience: s.config.Patience, Drain: s.config.Drain, Try: s.config.Try}}
-	if !s.Estate.Public() { // which has a load balancer
-		o.Rotation = s.cloud.Rotate
+// ImageLayer builds images. Its uploads get more time than other calls, because parts of an image
+// are large, and check the lock before each part.
+func (s *Session) ImageLayer(e *estate.Estate) *images.Layer {
+	return &images.Layer{
+		Estate: e, Bucket: s.Store, Step: s.Say,
+		Factory: factory.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice},
+		Uploads: sync.OnceValues(func() (*store.Store, error) {
+			o := s.API()
+			o.Retry = api.Retry{Attempt: 2 * time.Minute, Budget: 10 * time.Minute}
+			o.Decorators = append(o.Decorators, api.Guard(s.BeforeChange))
+			return s.bucket(o)
+		}),
+		Reading: func(step string) func(read, total int64) {
+			return images.Pace(func(text string, r images.Reading) {
+				if s.config.Reading != nil {
+					s.config.Reading(step, text, r)
+				}
+			})
+		},
 	}
-	return o
 }

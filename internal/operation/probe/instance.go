@@ -40,7 +40,7 @@ func (l *lab) booted(ctx context.Context, set Set) (*machine, error) {
 			return err
 		}
 		at, _ := l.Get(b.of(address, set).ID)
-		m.server, m.Unconfigured = power.CloudID, talos.Unconfigured{Dial: b.Dialer(ctx, b.graph, l), Address: blueprint.AddressIn(at.Spec)}
+		m.server, m.Unconfigured = power.CloudID, talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
 		m.Hardware, err = l.read(ctx, m, l.Limits.Boot)
 		return err
 	})

@@ -41,7 +41,7 @@ type lab struct {
 // bench is one shape of the probe's estate. Steps with the same ID are one resource on all benches.
 type bench struct {
 	*lab
-	*session.Beside
+	*beside
 	estate *estate.Estate
 	graph  *blueprint.Graph
 }
@@ -72,10 +72,10 @@ func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (
 	} {
 		e.Admin.PublicKeys = []string{strings.TrimSpace(string(ssh.MarshalAuthorizedKey(l.signer.PublicKey())))}
 		b := &bench{lab: l, estate: e}
-		if b.Beside, err = s.Beside(ctx, e, tags, map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))}); err != nil {
+		if b.beside, err = openBeside(ctx, s, e, tags, map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))}); err != nil {
 			return nil, err
 		}
-		if b.graph, err = b.Graph(); err != nil {
+		if b.graph, err = session.Draft(b.Estate); err != nil {
 			return nil, err
 		}
 		*place = b
@@ -183,7 +183,7 @@ func (l *lab) created() (ids []string) {
 }
 
 // withKey opens the probe's estate with the stored API key of a program in the cluster.
-func (l *lab) withKey(ctx context.Context, program string) (*session.Beside, error) {
+func (l *lab) withKey(ctx context.Context, program string) (*beside, error) {
 	name := l.file.KeySecrets()[program]
 	if name == "" {
 		return nil, cannot("the file has no add-on " + program + ", so no key for it")
@@ -193,7 +193,7 @@ func (l *lab) withKey(ctx context.Context, program string) (*session.Beside, err
 		return nil, err
 	}
 	l.Learnt(key.Secret.Reveal())
-	b, err := l.own.Beside(ctx, l.private.estate, l.tags, map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
+	b, err := openBeside(ctx, l.own, l.private.estate, l.tags, map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
 	if err != nil {
 		return nil, err
 	}

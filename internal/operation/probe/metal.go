@@ -34,7 +34,7 @@ func (l *lab) metal(ctx context.Context) (*machine, error) {
 			return err
 		}
 		server, _ := l.Get(b.of(blueprint.KindMetalServer, Metal).ID)
-		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.graph, l), Address: blueprint.AddressIn(server.Spec)}
+		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(server.Spec)}
 		m.Hardware, err = l.read(ctx, m, l.Limits.Metal)
 		return err
 	})

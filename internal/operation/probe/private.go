@@ -18,7 +18,8 @@ func (b *bench) door(ctx context.Context) error {
 		if _, err := b.need(ctx, b.named(blueprint.KindGatewayNetwork, "gateway")); err != nil {
 			return err
 		}
-		return b.OpenDoor(ctx, b.graph, b.lab)
+		_, err := b.Door(ctx, b.survey(b.graph, b.lab))
+		return err
 	})
 }
 

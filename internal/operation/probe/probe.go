@@ -125,7 +125,7 @@ func (l *lab) askAll(user, held context.Context, deadline time.Time) []Result {
 	defer context.AfterFunc(user, func() { stop(cannot("the probe was stopped")) })()
 	for _, b := range []*bench{l.private, l.x86, l.arm} {
 		b.Under(l.lock)
-		defer b.Close()
+		defer func() { _ = b.Close() }()
 	}
 	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool { return x.Set != Free && !slices.Contains(l.Paid, x.Set) })
 	tell, end := l.Account("probe "+l.file.Name, len(chosen))

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/destroy"
 	"bastide/internal/operation/probe"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/run"
@@ -156,7 +157,7 @@ func TestProbeAndEstateKeepApart(t *testing.T) {
 				}
 			}
 		}
-		d, err := a.open(true).Teardown(t.Context(), nil)
+		d, err := (&destroy.Destroyer{Session: a.open(true)}).Teardown(t.Context(), nil)
 		if err != nil || tagged < 5 || len(d.Before.Items) != 1 || len(d.Before.Others)+len(d.Before.Foreign) > 0 {
 			t.Errorf("%v: with %d resources of the probe, the estate has %+v", err, tagged, d.Before)
 		}

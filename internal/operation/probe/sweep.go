@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bastide/internal/blueprint"
+	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -26,7 +27,7 @@ var ErrRunning = errors.New("another probe runs")
 
 // keeper has the probe's lock and deletes its resources.
 type keeper struct {
-	*session.Beside
+	*beside
 	own     *session.Session
 	account Account
 	sets    []Set
@@ -71,7 +72,7 @@ func (k *keeper) read(ctx context.Context) error {
 }
 
 func (k *keeper) open(ctx context.Context) (err error) {
-	if k.Beside, err = k.own.Beside(ctx, small(k.own.Estate, anyMode, k.sets...), nil, nil); err == nil {
+	if k.beside, err = openBeside(ctx, k.own, small(k.own.Estate, anyMode, k.sets...), nil, nil); err == nil {
 		k.Under(k.lock)
 	}
 	return err
@@ -127,8 +128,8 @@ func (k *keeper) clear(ctx context.Context, title string, created []string) erro
 	if err := k.Cloud.DropUntagged(ctx); err != nil {
 		return err
 	}
-	d, _, err := api.LookAgain(ctx, k.Cloud.Caller, k.Cloud.Pace.Settle, func(ctx context.Context) (session.Teardown, bool, error) {
-		d, err := k.Teardown(ctx)
+	d, _, err := api.LookAgain(ctx, k.Cloud.Caller, k.Cloud.Pace.Settle, func(ctx context.Context) (destroy.Teardown, bool, error) {
+		d, err := k.Teardown(ctx, blueprint.DataClasses)
 		return d, err == nil && !slices.ContainsFunc(created, func(id string) bool {
 			return !slices.ContainsFunc(d.Before.Items, func(it scaleway.Item) bool { return it.CloudID == id })
 		}), err
@@ -138,7 +139,7 @@ func (k *keeper) clear(ctx context.Context, title string, created []string) erro
 	}
 	tell, end := k.account(title, len(d.Plan.Actions))
 	defer end()
-	err = k.Delete(ctx, &d, tell)
+	err = k.DeleteAll(ctx, &d, tell)
 	k.left = d.Left()
 	return err
 }

@@ -48,3 +48,11 @@ func Exports(environ []string) string {
 	}
 	return b.String()
 }
+
+// ListFlag is a flag with its values, to append to a command; empty without values.
+func ListFlag(flag string, values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return " " + flag + " " + Word(strings.Join(values, ","))
+}

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/doctor"
+	"bastide/internal/operation/support"
+	"bastide/internal/outcome"
+	"bastide/internal/session"
+)
+
+func init() { add("inspect", (*app).doctorCommand, (*app).supportCommand) }
+
+func (a *app) doctorCommand() *cobra.Command {
+	return env(&cobra.Command{
+		Use:   "doctor ENV",
+		Short: "Find leftovers and risky settings in the project, each with its fix",
+		Long: `Check the Scaleway project for leftovers and risky settings: resources that the file
+does not explain, that lost their tags, or that cost money for nothing, and settings
+that can hurt later. Each finding comes with its fix. doctor changes nothing.
+
+It reads the estate's region at Scaleway, the copies of the secrets bundle
+if the file names a replica, and Services and nodes in Kubernetes if it can reach
+them.
+
+Exit codes: 0 if everything is fine, 1 if doctor found something, 4 if it could not
+read everything.`,
+		Example: "  bastide doctor envs/staging\n  bastide doctor envs/staging -o json",
+		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
+			d, code, err := doctor.Run(ctx, s.Session)
+			if err != nil {
+				return err
+			}
+			if a.ui.Diagnosis(d); code != outcome.Done {
+				return exit(code)
+			}
+			return nil
+		}),
+	})
+}
+
+// supported is the JSON output of support.
+type supported struct {
+	Archive string        `json:"archive"`
+	Files   []string      `json:"files"`
+	Missing []support.Gap `json:"missing"`
+}
+
+func (a *app) supportCommand() *cobra.Command {
+	var out string
+	cmd := env(&cobra.Command{
+		Use:   "support ENV",
+		Short: "Write a masked archive to send with a bug report",
+		Long: `Write one archive with versions, the file and its patches, plan, status, the journals
+of the last runs, and the logs and events of nodes that are not well. Secrets are
+masked. support changes nothing at Scaleway or in the cluster, and sends nothing.
+
+It works without a key, a valid file or a cluster, and after --timeout or Ctrl-C.
+README.txt in the archive says what is missing, and why.
+
+Exit codes: 0 if the archive was written, whatever it lacks.`,
+		Example: `  bastide support envs/staging
+  bastide support envs/staging --out staging.tar.gz`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return a.support(cmd.Context(), args[0], out)
+		},
+	})
+	cmd.Flags().StringVar(&out, "out", "", "write the archive to this new file (default: bastide-support-TIME.tar.gz)")
+	return cmd
+}
+
+func (a *app) support(ctx context.Context, env, out string) error {
+	now := time.Now().UTC()
+	folder := "bastide-support-" + now.Format("20060102T150405Z")
+	out = cmp.Or(out, folder+".tar.gz")
+	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return outcome.Refuse("cannot write the archive to "+out, "", "name a new file with --out").Because(err)
+	}
+	a.ui.Notice("reading " + env + "; Ctrl-C ends that and keeps what was read")
+	archive := support.Gather(ctx, support.Options{Config: a.configure(env, statusConfig), Redactor: a.redactor, Version: Version})
+	files, missing, err := archive.Write(f, folder, now, a.redactor.String)
+	if err = errors.Join(err, f.Close()); err != nil {
+		_ = os.Remove(out)
+		return outcome.Fail("the archive was not written", "", "name another file with --out").Because(err)
+	}
+	var text strings.Builder
+	for _, gap := range missing {
+		why, _, _ := strings.Cut(gap.Why, "\n")
+		fmt.Fprintf(&text, "missing: %s: %s\n", gap.Part, why)
+	}
+	fmt.Fprintf(&text, "wrote %s with %d files; it is masked, but has names and addresses, so read it before you send it", filepath.Clean(out), len(files))
+	a.ui.Result("support", text.String(), supported{out, files, missing})
+	return nil
+}

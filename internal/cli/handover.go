@@ -1,0 +1,180 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/adopt"
+	"bastide/internal/operation/export"
+	"bastide/internal/operation/gitops"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/session"
+	"bastide/internal/ui"
+)
+
+func init() { add("move", (*app).importCommand, (*app).exportCommand, (*app).gitopsCommand) }
+
+func (a *app) importCommand() *cobra.Command {
+	var o adopt.Options
+	cmd := env(&cobra.Command{
+		Use:   "import ENV",
+		Short: "Take over a cluster that OpenTofu or a person created",
+		Long: `Take over a cluster that OpenTofu or a person created. import finds the resources that
+the file describes and reads the nodes. It shows the matches, what it leaves alone, and
+what up would do afterwards. Then it asks. It only adds tags: it deletes, replaces and
+restarts nothing. If it is interrupted, run it again.`,
+		Annotations: map[string]string{streams: "yes"},
+		Example: `  bastide import envs/staging --dry-run
+  bastide import envs/staging
+  bastide import envs/staging --match edge-ip/staging-edge=none`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return a.in(cmd.Context(), args[0], session.Config{Writes: !o.Dry}, func(ctx context.Context, s operation.Env) error {
+				o.Show = func(i adopt.Import) { a.showImport(s, i) }
+				n, err := adopt.Run(ctx, s, o)
+				if err == nil && n > 0 {
+					a.ui.Result("imported", fmt.Sprintf(afterImport, ui.Plural(n, "resource", "resources"), s.Estate.Name, s.Path()), map[string]int{"resources": n})
+				}
+				return err
+			})
+		},
+	})
+	cmd.Flags().BoolVar(&o.Dry, "dry-run", false, "only show; a key that can only read is enough")
+	cmd.Flags().StringToStringVar(&o.Chosen, "match", nil, "the resource of a step, as `STEP=ID`, where import cannot tell")
+	completes(cmd, "match") // no names of files
+	return a.asks(cmd)
+}
+
+const afterImport = `imported %s into %s
+if OpenTofu created them, do not run tofu apply or tofu destroy again; make it forget them, in each root:
+  tofu state pull > before-import.tfstate
+  tofu state rm $(tofu state list)
+if a root also has resources that were left alone, name only the imported ones instead
+then delete the blocks of the imported resources, and run:
+  bastide etcd snapshot %s
+  bastide up %[3]s`
+
+func (a *app) showImport(s operation.Env, i adopt.Import) {
+	matches := ui.Table{Title: "matches", Columns: []string{"step", "name", "ID", "why"}, Empty: "nothing to import"}
+	for _, m := range i.Matches {
+		matches.Rows = append(matches.Rows, []string{m.Step, m.Name, m.ID, m.Why})
+	}
+	rest := ui.Table{Title: "\nleft alone", Columns: []string{"kind", "name", "ID", "why"}, Empty: "nothing"}
+	for _, r := range i.LeftAlone {
+		rest.Rows = append(rest.Rows, []string{string(r.Kind), r.Name, r.ID, r.Why})
+	}
+	if i.After == nil {
+		a.ui.Tables("import", i.Import, matches, rest)
+		return
+	}
+	a.ui.Tables("import", i.Import, matches, rest, ui.Table{Title: "\nwhat up would do after the import"})
+	s.Show(&operation.Survey{Survey: i.After, Planned: i.After.Plan()})
+}
+
+func (a *app) exportCommand() *cobra.Command {
+	var out string
+	toTofu := env(&cobra.Command{
+		Use:   "tofu ENV",
+		Short: "Write the estate's cloud resources as configuration for OpenTofu",
+		Long: `Write what exists of the estate at Scaleway as configuration for OpenTofu and the
+official provider, with import blocks. The first tofu plan only imports.
+
+The export changes nothing at Scaleway, holds no secret and overwrites no file. It
+leaves out Talos, Kubernetes and what the cluster created, and says how to get those.`,
+		Example: `  bastide export tofu envs/staging
+  bastide export tofu envs/staging --out infrastructure/staging`,
+		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+			return a.exportTofu(ctx, s, cmp.Or(out, filepath.Join(s.Estate.Dir, "tofu")))
+		}),
+	})
+	toTofu.Flags().StringVar(&out, "out", "", "write to this folder, which has to be new or empty (default: ENV/tofu)")
+	_ = toTofu.MarkFlagDirname("out") // the flag exists
+	cmd := &cobra.Command{Use: "export", Short: "Hand the estate over to another program"}
+	cmd.AddCommand(toTofu)
+	return cmd
+}
+
+func (a *app) exportTofu(ctx context.Context, s operation.Env, dir string) error {
+	c, files, err := export.Tofu(ctx, s.Session, dir)
+	if err != nil {
+		return err
+	}
+	a.ui.Result("export", fmt.Sprintf(`%d resources of %s are exported to %s.
+
+%s
+To take the resources over, check that the plan only imports, then apply it:
+
+    tofu -chdir=%[5]s init
+    tofu -chdir=%[5]s plan
+    tofu -chdir=%[5]s apply`, c.Resources, s.Estate.Name, dir, c.Rest(s.Estate.Dir), shell.Path(dir)),
+		map[string]any{"folder": dir, "files": files, "resources": c.Resources, "omitted": c.Omitted})
+	return nil
+}
+
+func (a *app) gitopsCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "gitops", Short: "Give add-ons to Argo CD, take them back, or show its password"}
+	cmd.AddCommand(a.handoverCommand(), a.takebackCommand(), a.passwordCommand())
+	return cmd
+}
+
+func (a *app) handoverCommand() *cobra.Command {
+	var limit time.Duration
+	cmd := &cobra.Command{
+		Use:   "handover ENV NAME",
+		Short: "Give an add-on to Argo CD",
+		Long: `Give an add-on to Argo CD. bastide first waits until Argo CD applies every field that
+bastide applies, with the same values, so nothing changes or restarts. Then bastide lets
+go, and up never touches these objects again. Secrets stay with bastide, because they do
+not belong into git.
+
+Before that, commit what "bastide render addons ENV NAME --without-secrets" prints, and
+create an Application for it with the sync option ServerSideApply=true.`,
+		Example: "  bastide gitops handover envs/staging traefik",
+		Args:    cobra.ExactArgs(2),
+		RunE: a.with(session.Config{Writes: true}, func(ctx context.Context, s operation.Env) error {
+			return a.passed(a.args[1]+" belongs to Argo CD", gitops.HandOver(ctx, s, a.args[1], limit))
+		}),
+	}
+	cmd.Flags().DurationVar(&limit, "wait", 10*time.Minute, "how long to wait for Argo CD")
+	return a.asks(cmd)
+}
+
+func (a *app) takebackCommand() *cobra.Command {
+	return a.asks(&cobra.Command{
+		Use:   "takeback ENV NAME",
+		Short: "Take an add-on back from Argo CD",
+		Long: `Take an add-on back from Argo CD. bastide applies it as the file says, and removes Argo
+CD as an owner of its objects. Switch off automatic syncs of its Application first. Delete
+the Application afterwards with "argocd app delete NAME --cascade=false", so that its
+objects stay.`,
+		Example: "  bastide gitops takeback envs/staging traefik",
+		Args:    cobra.ExactArgs(2),
+		RunE: a.with(session.Config{Writes: true}, func(ctx context.Context, s operation.Env) error {
+			return a.passed(a.args[1]+" belongs to bastide", gitops.TakeBack(ctx, s, a.args[1]))
+		}),
+	})
+}
+
+func (a *app) passwordCommand() *cobra.Command {
+	return env(&cobra.Command{
+		Use:   "password ENV",
+		Short: "Print the password of Argo CD's admin, which is secret",
+		Long: `Print the password of Argo CD's user admin, which is secret. It comes from the secrets
+bundle, so the cluster is not asked. To make a new one, raise gitops.passwordVersion and
+run "bastide up": that ends all sessions too.`,
+		Example: "  bastide gitops password envs/staging",
+		RunE: a.with(session.Config{Need: estate.Layout}, func(_ context.Context, s operation.Env) error {
+			password, err := gitops.ArgoCDPassword(s.Session)
+			if err != nil {
+				return err
+			}
+			return a.ui.Reveal("password", s.Estate.Name, password.Reveal()+"\n")
+		}),
+	})
+}

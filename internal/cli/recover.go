@@ -1,0 +1,178 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/restore"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/session"
+	"bastide/internal/ui"
+)
+
+// snapshotResult is the JSON output for one snapshot.
+type snapshotResult struct {
+	ID       string     `json:"id"`
+	Taken    time.Time  `json:"taken"`
+	By       string     `json:"by"`     // requested or scheduled
+	Stored   int64      `json:"stored"` // bytes in the bucket
+	Checked  *time.Time `json:"checked,omitempty"`
+	Size     int64      `json:"size,omitempty"` // bytes of the database
+	Revision int64      `json:"revision,omitempty"`
+	Keys     int        `json:"keys,omitempty"`
+}
+
+func resultOf(s backup.Snapshot) snapshotResult {
+	return snapshotResult{s.ID, s.Taken, s.By, s.Stored, s.Checked, s.Size, s.Revision, s.Keys}
+}
+
+// snapshotList is the JSON output of etcd list.
+type snapshotList struct {
+	Estate    string           `json:"estate"`
+	Snapshots []snapshotResult `json:"snapshots"`
+}
+
+func init() { add("recover", (*app).etcdCommand, (*app).restoreCommand) }
+
+func (a *app) etcdCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "etcd",
+		Short: "Take, list and check snapshots of etcd",
+	}
+	cmd.AddCommand(a.etcdSnapshotCommand(), a.etcdListCommand(), a.etcdCheckCommand())
+	return cmd
+}
+
+func (a *app) etcdSnapshotCommand() *cobra.Command {
+	return a.reports(env(&cobra.Command{
+		Use:   "snapshot ENV",
+		Short: "Take a snapshot of etcd into the estate's bucket",
+		Long: `Take a snapshot of etcd now. A healthy member sends it. bastide checks it, encrypts it
+for secrets.recipients, writes it to the estate's bucket, reads it back and opens it.
+
+It works while another command changes the estate.`,
+		Example: "  bastide etcd snapshot envs/staging",
+		RunE: a.with(session.Config{Need: estate.Running, Writes: true}, func(ctx context.Context, s operation.Env) error {
+			snap, err := backup.Take(ctx, s.Session)
+			if err == nil {
+				a.ui.Result("snapshot", "took the snapshot "+describe(snap), resultOf(snap))
+			}
+			return err
+		}),
+	}))
+}
+
+func (a *app) etcdCheckCommand() *cobra.Command {
+	var from string
+	cmd := &cobra.Command{
+		Use:   "check ENV [ID]",
+		Args:  cobra.RangeArgs(1, 2),
+		Short: "Download a snapshot of etcd, decrypt it and open it",
+		Long: `Download a snapshot of etcd, decrypt it and open it, as a restore does. Without an ID it
+checks the newest one.`,
+		Example: "  bastide etcd check envs/staging\n  bastide etcd check envs/staging 2026-12-24T06:00:00Z",
+		RunE: a.with(session.Config{Need: estate.Running, Writes: true}, func(ctx context.Context, s operation.Env) error {
+			bucket, err := backup.Open(s.Session, from)
+			if err != nil {
+				return err
+			}
+			snap, err := bucket.Check(ctx, append(a.args, "")[1])
+			if err == nil {
+				a.ui.Result("snapshot", "good: "+describe(snap), resultOf(snap))
+			}
+			return err
+		}),
+	}
+	fromFlag(cmd, &from)
+	return a.reports(cmd)
+}
+
+// fromFlag lets a command read snapshots from the replica.
+func fromFlag(cmd *cobra.Command, from *string) {
+	cmd.Flags().StringVar(from, "from", secrets.FromStore, "read the snapshots in store (the estate's bucket) or replica")
+	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
+}
+
+func describe(s backup.Snapshot) string {
+	return fmt.Sprintf("%s: %s, revision %d, %d keys", s.ID, megabytes(s.Size), s.Revision, s.Keys)
+}
+
+func (a *app) etcdListCommand() *cobra.Command {
+	var from string
+	cmd := env(&cobra.Command{
+		Use:     "list ENV",
+		Short:   "List the snapshots of etcd, the newest last",
+		Example: "  bastide etcd list envs/staging",
+		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
+			bucket, err := backup.Open(s.Session, from)
+			if err != nil {
+				return err
+			}
+			all, err := bucket.List(ctx)
+			if err != nil {
+				return err
+			}
+			t := ui.Table{Kind: "snapshots", Columns: []string{"id", "age", "taken", "database", "revision", "checked"},
+				Empty: s.Estate.Name + " has no snapshot of etcd"}
+			list := snapshotList{s.Estate.Name, []snapshotResult{}}
+			for _, v := range all {
+				list.Snapshots = append(list.Snapshots, resultOf(v))
+				row := []string{v.ID, ui.Age(v.Taken), v.By, "-", "-", "never"}
+				if v.Good() {
+					row = append(row[:3], megabytes(v.Size), strconv.FormatInt(v.Revision, 10), ui.Age(*v.Checked)+" ago")
+				}
+				t.Rows = append(t.Rows, row)
+			}
+			a.ui.Tables("snapshots", list, t)
+			return nil
+		}),
+	})
+	fromFlag(cmd, &from)
+	return cmd
+}
+
+func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
+
+func (a *app) restoreCommand() *cobra.Command {
+	o := restore.Options{Restored: func(r restore.Restored) {
+		a.ui.Result("restored", fmt.Sprintf("every control plane node has the data of the snapshot %s, which was %s old; the restore took %s", r.Snapshot,
+			seconds(r.AgeMS), seconds(r.TookMS)), r)
+	}}
+	cmd := a.converges(env(&cobra.Command{
+		Use:   "restore ENV",
+		Short: "Restore the cluster from a snapshot of etcd",
+		Long: `Restore the cluster from a snapshot of etcd. It works onto the same servers, onto new ones
+if they are gone, and if etcd has lost its quorum. restore first reads and checks the whole
+snapshot, creates what is missing, and saves the data that etcd still has. Then it resets
+the control plane nodes, so you type the estate's name, or give it with --confirm.
+You can stop or kill it at any moment: run it again and it continues. Once it has said
+that every control plane node has the data, another restore begins from the start.`,
+		Annotations: map[string]string{streams: "yes"},
+		Example: "  bastide restore envs/staging\n" +
+			"  bastide restore envs/staging --at 2026-12-24T12:00\n" +
+			"  bastide restore envs/staging --file etcd.db",
+		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
+			o.Confirmed = a.typed != ""
+			return a.verdict(restore.Run(ctx, s, o))
+		}),
+	}))
+	cmd.Flags().StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
+	cmd.Flags().StringVar(&o.At, "at", "", "restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
+	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that talosctl etcd snapshot wrote")
+	fromFlag(cmd, &o.From)
+	cmd.Flags().BoolVar(&o.Unsaved, "no-last-snapshot", false, "go on even if the data that etcd still has cannot be saved")
+	cmd.Flag("yes").Usage = "do not ask, unless data of etcd would be deleted"
+	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
+	return cmd
+}
+
+func seconds(ms int64) time.Duration {
+	return (time.Duration(ms) * time.Millisecond).Round(time.Second)
+}

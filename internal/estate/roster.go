@@ -1,0 +1,25 @@
+package estate
+
+import (
+	"net/netip"
+	"time"
+)
+
+// Roster is what a reading of Scaleway adds to the file.
+type Roster struct {
+	// Leaving are nodes that left the file and still run, with their addresses: control plane nodes,
+	// and workers of a public estate. Firewalls let them in until they are gone.
+	Leaving   map[string]netip.Addr
+	Placed    map[string]string // the zones of the nodes that exist
+	Types     map[string]string // their Instance types
+	Extras    []string          // the names of the nodes that the autoscaler added
+	PlainDisk bool              // new nodes go on using a disk image that has only the file's kernel arguments
+	Registry  string            // the host from which nodes pull installers; empty for the public Image Factory
+	Expires   time.Time         // the new deadline of a throw-away estate; zero for all others
+}
+
+// With returns a copy of the file that has a roster. The parsed file never changes.
+func (e Estate) With(r Roster) *Estate {
+	e.Roster = r
+	return &e
+}

@@ -1,0 +1,218 @@
+package operation
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/image/factory"
+	"bastide/internal/image/images"
+	"bastide/internal/image/rescue"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/run"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos/config"
+)
+
+// Apply lets each layer apply its steps of a plan. There may be no cluster yet.
+func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
+	if v.Undecided && slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Step.Kind == blueprint.KindMachine && a.Op != plan.Keep }) {
+		return outcome.CannotTell("no node was configured", "no node answers, and the file does not say whether the cluster runs Cilium or flannel",
+			"set addons.defaults in the file: true for Cilium, false for flannel")
+	}
+	if factoryQuestion(v.Survey, p) == images.WhetherRefused {
+		v.Images.Register(ctx) // not earlier: it changes something at the Factory, so it needs a yes and the lock
+	}
+	if !config.Upgrades(v.Estate.Talos.Version) { // then up prepares an upgrade with talosctl
+		if err := RegisterInstallers(ctx, v); err != nil {
+			return err
+		}
+	}
+	if v.Cluster != nil {
+		v.Cluster.Expect(p)
+	}
+	p, err := s.root(ctx, v.Survey, p)
+	if err != nil {
+		return err
+	}
+	return s.Walk(ctx, v, p, report)
+}
+
+// RegisterInstallers makes the Image Factory know the images to which an upgrade brings the nodes. They have what
+// the hardware needs, and on Elastic Metal the present admin.cidrs.
+func RegisterInstallers(ctx context.Context, v *Survey) error {
+	var all []estate.Talos
+	for _, n := range v.Estate.Nodes() {
+		t, err := config.ImageFor(v.Estate, n)
+		if err != nil {
+			return err
+		}
+		all = append(all, t)
+	}
+	v.Images.Register(ctx, all...)
+	return nil
+}
+
+// root creates the resource with the deadline before all others.
+func (s Env) root(ctx context.Context, v *session.Survey, p plan.Plan) (plan.Plan, error) {
+	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Op == plan.Create && scaleway.IsRoot(v.Estate.Name, a.Step.ID) })
+	if v.Estate.Expires.IsZero() || i < 0 {
+		return p, nil
+	}
+	seen, err := s.Locked(v.Layers[blueprint.LayerCloud]).Apply(ctx, p.Actions[i], v.Live)
+	if err != nil {
+		return p, err
+	}
+	v.Live.Steps[seen.Step] = seen
+	p.Actions = slices.Clone(p.Actions)
+	p.Actions[i].Op = plan.Keep
+	return p, nil
+}
+
+// Walk is Apply without its preparations.
+func (s Env) Walk(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
+	w := run.New(p, v.Live)
+	v.Known = w.Known()
+	// Before the bootstrap there may be no door, and the steps that start etcd ask it themselves.
+	if _, runs := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)]; runs && s.Config().Quorum != nil {
+		defer v.Cluster.WatchEtcd(ctx)()
+	}
+	return w.Run(ctx, func(k blueprint.Kind) run.Executor { return s.Executor(v, k) }, report)
+}
+
+// Executor applies the steps of one kind, while the run holds the lock.
+func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
+	layer := v.Layers[k.Facts().Layer]
+	switch {
+	case k.Facts().Layer == blueprint.LayerDisks:
+		layer = s.disks(v)
+	case k.Facts().Layer == blueprint.LayerNodes:
+		layer = s.removeNode(v.Survey)
+	case k == blueprint.KindServer && v.Cluster != nil:
+		layer = s.stopping(v.Survey, layer)
+	case k == blueprint.KindMachine:
+		layer = s.joining(v.Survey, layer)
+	}
+	return s.Locked(layer)
+}
+
+// disks is the layer that writes Talos to the disks of Elastic Metal. Before that it lets the server in
+// at the other nodes, whose firewalls may be older than its address.
+func (s Env) disks(v *Survey) run.Func {
+	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
+		if err := v.Cloud.LetIn(ctx, known); err != nil {
+			return plan.Observed{}, err
+		}
+		disks := rescue.Layer{Estate: v.Estate, Cloud: v.Cloud.Of(a.Step.Node), LookupEnv: s.Config().LookupEnv, Step: s.Say, Reading: v.Images.Reading,
+			Wish:    rescue.Wish{Erase: v.Disks.Erase},
+			Factory: func() (*factory.Factory, error) { return factory.New(v.Images.Factory) },
+			Signers: func() ([]ssh.Signer, error) {
+				signers, _, err := s.Signers()
+				return signers, err
+			},
+			Talos: func() (estate.Talos, error) {
+				nodes := v.Estate.Nodes()
+				return config.ImageFor(v.Estate, nodes[slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })])
+			}}
+		if slices.Contains(v.Live.Renewed, a.Step.ID) {
+			disks.Wish.Again, disks.Wish.Position = true, v.Disks.Position
+		}
+		return disks.Apply(ctx, a, known)
+	}
+}
+
+// announcing keeps an older list of servers from overwriting a newer one.
+var announcing sync.Mutex
+
+// joining announces a new node's server before the node gets its first configuration.
+func (s Env) joining(v *session.Survey, cluster run.Executor) run.Func {
+	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
+		if a.Op != plan.Update {
+			if err := s.Announce(ctx, v); err != nil {
+				return plan.Observed{}, err
+			}
+		}
+		return cluster.Apply(ctx, a, known)
+	}
+}
+
+// Announce updates the storage driver's list of servers, if the cluster runs and bastide manages the driver.
+func (s Env) Announce(ctx context.Context, v *session.Survey) error {
+	driver, installed := v.Live.Steps[blueprint.ID(blueprint.KindAddOn, estate.StorageName)]
+	runs := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)].Settled && v.Request.Recovery == nil
+	if !installed || !runs || driver.Owner != "" {
+		return nil
+	}
+	announcing.Lock()
+	defer announcing.Unlock()
+	return v.AddOns.AnnounceServers(ctx, v.Now())
+}
+
+// stopping moves a node's pods away before its server stops to be changed, and waits until it is back.
+func (s Env) stopping(v *session.Survey, cloud run.Executor) run.Func {
+	return func(ctx context.Context, a plan.Action, known plan.Known) (seen plan.Observed, err error) {
+		if a.Lane == (plan.Lane{}) { // it does not stop, or is off
+			return cloud.Apply(ctx, a, known)
+		}
+		err = v.Cluster.Stop(ctx, a.Step.Node, func(text string) { s.Say(a.Step.ID, text) }, func() error {
+			seen, err = cloud.Apply(ctx, a, known)
+			return err
+		})
+		return seen, err
+	}
+}
+
+// removeNode removes a node that is no longer in the file: first its pods, then the server, then its
+// entry in Kubernetes. A control plane node leaves the load balancer and etcd before its server goes.
+// All can be repeated after a kill at any point.
+//
+// Firewalls name the address of a public node and of a member of etcd, so it is released only by the
+// next plan, after they have changed. Otherwise a stranger could get it.
+func (s Env) removeNode(v *session.Survey) run.Func {
+	return func(ctx context.Context, a plan.Action, _ plan.Known) (plan.Observed, error) {
+		node := a.Step.Spec.(blueprint.RemovedNode)
+		machine := node.Runs()
+		say := func(text string) { s.Say(a.Step.ID, text) }
+		if node.Votes() {
+			if err := v.Cluster.Spare(ctx, node.Node, say); err != nil {
+				return plan.Observed{}, err
+			}
+		}
+		if machine {
+			if err := v.Cluster.Drain(ctx, node.Node, say); err != nil {
+				return plan.Observed{}, err
+			}
+			node.Parts = slices.DeleteFunc(slices.Clone(node.Parts), func(p blueprint.RemovedPart) bool {
+				return p.Kind == blueprint.KindPublicIP || p.Kind == blueprint.KindAddress && node.Votes()
+			})
+		}
+		if node.Votes() {
+			if err := s.leaveControlPlane(ctx, v, node.Node, say); err != nil {
+				return plan.Observed{}, err
+			}
+		}
+		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
+			return plan.Observed{}, err
+		}
+		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true}, v.Cluster.Forget(ctx, node.Node, machine, say)
+	}
+}
+
+// leaveControlPlane makes a node useless for the others: the load balancer sends it no clients, and etcd
+// does not count it.
+func (s Env) leaveControlPlane(ctx context.Context, v *session.Survey, node string, say func(string)) error {
+	if address := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes[node]; address.IsValid() && !v.Estate.Public() {
+		say("leaving the load balancer")
+		if err := v.Cloud.TakeOut(ctx, address); err != nil {
+			return v.Cloud.Failed("could not take "+node+" out of the load balancer", err)
+		}
+	}
+	return v.Cluster.LeaveEtcd(ctx, node, say)
+}

@@ -1,0 +1,275 @@
+// Package backup takes, lists and checks the snapshots of etcd.
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/session"
+	"bastide/internal/store"
+	"bastide/internal/talos/snapshot"
+)
+
+// Snapshot is a copy of etcd's database in a store.
+type Snapshot = store.Snapshot
+
+// Bucket has the snapshots of an estate.
+type Bucket struct {
+	*session.Session
+	store   *store.Store
+	replica bool
+}
+
+// Open chooses the store: secrets.FromReplica, or the estate's bucket. It makes no call.
+func Open(s *session.Session, from string) (b *Bucket, err error) {
+	switch b = (&Bucket{Session: s, replica: from == secrets.FromReplica}); {
+	case from == secrets.FromBoth || from == secrets.FromStore:
+		b.store, err = s.Store()
+	case !b.replica:
+		err = outcome.Refuse("no snapshot was read", "--from does not know "+from, "write "+secrets.FromStore+" or "+secrets.FromReplica)
+	case s.Estate.Store.Replica == nil:
+		err = outcome.Refuse("no snapshot was read", "the file names no store.replica", "add it to the file, or leave out --from")
+	default:
+		b.store, err = s.ReplicaStore()
+	}
+	return b, err
+}
+
+// List lists the snapshots, the newest last.
+func (s *Bucket) List(ctx context.Context) ([]Snapshot, error) { return s.store.Snapshots(ctx) }
+
+// Find finds a snapshot by its ID. Without an ID it is the newest.
+func (s *Bucket) Find(ctx context.Context, id string) (Snapshot, error) {
+	all, err := s.List(ctx)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if id == "" && len(all) > 0 {
+		return all[len(all)-1], nil
+	}
+	if i := slices.IndexFunc(all, func(v Snapshot) bool { return v.ID == id }); i >= 0 {
+		return all[i], nil
+	}
+	if len(all) == 0 {
+		return Snapshot{}, outcome.Refuse("there is no snapshot of "+s.Estate.Name, "the bucket "+s.Estate.BucketName()+" has none",
+			"take one with `bastide etcd snapshot "+s.Path()+"`")
+	}
+	return Snapshot{}, outcome.Refuse("there is no snapshot "+id, "the bucket "+s.Estate.BucketName()+" does not have it",
+		"`bastide etcd list "+s.Path()+"` shows all")
+}
+
+// Download downloads and decrypts a snapshot and checks it whole. What it returns is the file that
+// etcd sent: the database, and behind it its digest. It is in memory where the system allows that.
+func (s *Bucket) Download(ctx context.Context, snap Snapshot) (*os.File, snapshot.Facts, error) {
+	bundle, err := s.Bundle()
+	if err != nil {
+		return nil, snapshot.Facts{}, err
+	}
+	f, facts, err := readSnapshot(s.store.ReadSnapshot(ctx, snap), bundle.DecryptSnapshot, snap.Packed())
+	var told *outcome.Error
+	if err == nil || errors.As(err, &told) || ctx.Err() != nil {
+		return f, facts, err
+	}
+	return nil, facts, outcome.Fail(fmt.Sprintf("the snapshot %s cannot be used", snap.ID), err.Error(),
+		"use another one; `bastide etcd list "+s.Path()+"` shows all").Because(err)
+}
+
+// readSnapshot decrypts and checks a snapshot.
+func readSnapshot(sealed io.Reader, decrypt func(io.Reader) (io.Reader, error), packed bool) (_ *os.File, facts snapshot.Facts, err error) {
+	f, err := snapshot.Scratch()
+	if err != nil {
+		return nil, facts, err
+	}
+	defer func() {
+		if err != nil {
+			_ = f.Close()
+		}
+	}()
+	content, err := decrypt(sealed)
+	if err != nil {
+		return nil, facts, err
+	}
+	if packed {
+		unpacked, err := zstd.NewReader(content)
+		if err != nil {
+			return nil, facts, err
+		}
+		defer unpacked.Close()
+		content = unpacked
+	}
+	if _, err = io.Copy(f, content); err != nil {
+		return nil, facts, err
+	}
+	if facts, err = snapshot.Inspect(f); err != nil {
+		return nil, facts, err
+	}
+	_, err = f.Seek(0, io.SeekStart)
+	return f, facts, err
+}
+
+// Save writes a database into the bucket. It returns when the copy was read back and opened.
+func (s *Bucket) Save(ctx context.Context, f *os.File, taken time.Time, by string) (Snapshot, error) {
+	snap, err := s.store.NewSnapshot(ctx, taken, by)
+	if err == nil {
+		err = s.store.UploadSnapshot(ctx, &snap, func(to io.Writer) error { return s.packSnapshot(to, f) })
+	}
+	if err != nil {
+		return snap, err
+	}
+	back, err := s.prove(ctx, &snap)
+	if err == nil {
+		_ = back.Close()
+	}
+	return snap, err
+}
+
+// prove reads a snapshot back and opens it, as a restore does, and writes down that it is good.
+func (s *Bucket) prove(ctx context.Context, snap *Snapshot) (*os.File, error) {
+	f, facts, err := s.Download(ctx, *snap)
+	if err != nil {
+		return nil, err
+	}
+	snap.Checked, snap.Size, snap.Revision, snap.Keys = new(time.Now().UTC()), facts.Size, facts.Revision, facts.Keys
+	if err := s.store.ProveSnapshot(ctx, *snap); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// packSnapshot compresses and encrypts a snapshot.
+func (s *Bucket) packSnapshot(to io.Writer, f *os.File) error {
+	bundle, err := s.Bundle()
+	if err != nil {
+		return err
+	}
+	sealed, err := s.Vault().EncryptSnapshot(bundle, to)
+	if err != nil {
+		return outcome.Refuse("could not encrypt the snapshot", "", "correct secrets.recipients in the environment file").Because(err)
+	}
+	packed, err := zstd.NewWriter(sealed)
+	if err != nil {
+		return err
+	}
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	if _, err := io.Copy(packed, f); err != nil {
+		return errors.Join(err, packed.Close())
+	}
+	return errors.Join(packed.Close(), sealed.Close())
+}
+
+// Take takes a snapshot of etcd now. It needs no lock: it changes neither the estate nor another
+// snapshot. What it returns was read back from the bucket.
+func Take(ctx context.Context, s *session.Session) (snap Snapshot, err error) {
+	b, err := Open(s, secrets.FromStore)
+	if err != nil {
+		return snap, err
+	}
+	if there, err := b.store.Exists(ctx); err != nil || !there {
+		return snap, cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+b.store.Name+" does not exist",
+			"run bastide up "+s.Path()+", which creates it"))
+	}
+	f, err := snapshot.Scratch()
+	if err != nil {
+		return snap, err
+	}
+	defer func() { _ = f.Close() }()
+	now := time.Now()
+	if err := fetchSnapshot(ctx, s, f); err != nil {
+		return snap, err
+	}
+	if snap, err = b.Save(ctx, f, now, store.TakenByCommand); err != nil {
+		return snap, err
+	}
+	return snap, b.retain(ctx, snap, f)
+}
+
+// fetchSnapshot gets a snapshot from a member and checks it.
+func fetchSnapshot(ctx context.Context, s *session.Session, f *os.File) error {
+	v, _, err := s.Locate(ctx)
+	if err == nil {
+		err = s.Connect(ctx, v)
+	}
+	if err != nil {
+		return err
+	}
+	from, err := v.Cluster.Snapshot(ctx, f)
+	if err != nil {
+		return err
+	}
+	facts, err := snapshot.Inspect(f)
+	if err == nil && facts.Index < from.Index {
+		err = fmt.Errorf("it ends at entry %d of etcd's log, and the member was at %d before", facts.Index, from.Index)
+	}
+	if err != nil {
+		return outcome.Fail("the snapshot that "+from.Node+" sent is not good", err.Error(), "run the command again; if it fails again, "+
+			"run bastide status "+s.Path()).Because(err)
+	}
+	return nil
+}
+
+// Check proves that a snapshot is good; without an ID, the newest.
+func (s *Bucket) Check(ctx context.Context, id string) (Snapshot, error) {
+	snap, err := s.Find(ctx, id)
+	if err != nil {
+		return snap, err
+	}
+	f, err := s.prove(ctx, &snap)
+	if err != nil {
+		return snap, err
+	}
+	defer func() { _ = f.Close() }()
+	return snap, s.retain(ctx, snap, f)
+}
+
+// retain gives the replica a copy of a good snapshot. Older ones may go then.
+func (s *Bucket) retain(ctx context.Context, snap Snapshot, f *os.File) error {
+	if err := s.pruneSnapshots(ctx, s.store); err != nil || s.replica || s.Estate.Store.Replica == nil {
+		return err
+	}
+	replica, err := s.ReplicaStore()
+	if err == nil {
+		err = replica.CopySnapshot(ctx, snap, func(to io.Writer) error { return s.packSnapshot(to, f) })
+	}
+	if err != nil {
+		return outcome.Fail("the snapshot "+snap.ID+" is good, but it has no copy in the replica", "",
+			"when the replica works again, run bastide etcd check ENV").Because(err)
+	}
+	if err := s.pruneSnapshots(ctx, replica); err != nil {
+		s.Notice("old snapshots stay in the replica: " + err.Error())
+	}
+	return nil
+}
+
+// pruneSnapshots deletes the snapshots in a store that the file does not keep. A file without backup keeps all.
+func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
+	if s.Estate.Backup == nil {
+		return nil
+	}
+	all, err := kept.Snapshots(ctx)
+	if err != nil {
+		return err
+	}
+	k := s.Estate.Backup.Etcd.Keep
+	old := store.Outdated(all, store.Keep{Last: k.Last, Daily: k.Daily, Weekly: k.Weekly})
+	for _, snap := range old {
+		if err := kept.RemoveSnapshot(ctx, snap); err != nil {
+			return err
+		}
+	}
+	if len(old) > 0 {
+		s.Notice(fmt.Sprintf("deleted old snapshots, as backup.etcd.keep says: %d of %d", len(old), len(all)))
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/image/images"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/session"
+	"bastide/internal/session/preflight"
+	"bastide/internal/talos"
+	"bastide/internal/talos/config"
+)
+
+// Obstacles lists all that stands in the way of a plan. It only reads.
+func (s Env) Obstacles(ctx context.Context, v *session.Survey, p plan.Plan) preflight.List {
+	return preflight.Run(ctx, s.preflightInput(v, p))
+}
+
+// Preflight refuses a plan with all that stands in its way, before anything is bought or deleted.
+func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
+	in := s.preflightInput(v.Survey, p)
+	withoutImage := in
+	withoutImage.Image = nil // Ask looks closer, but it registers the image at the Factory
+	found := preflight.Run(ctx, withoutImage)
+	s.Warn(found.Warnings(false))
+	if found.Err() != nil {
+		return append(found, preflight.Image(ctx, in)...).Err()
+	}
+	if _, err := s.Bundle(); err != nil {
+		return err
+	}
+	if err := v.Images.Ask(ctx, factoryQuestion(v.Survey, p)); err != nil || v.Cluster == nil {
+		return err
+	}
+	return v.Cluster.Upgradable(ctx, p, v.SkipChecks)
+}
+
+func (s Env) preflightInput(v *session.Survey, p plan.Plan) preflight.Input {
+	in := preflight.Input{Estate: v.Estate, Plan: p, Live: v.Live, Inventory: v.Inventory, Cloud: v.Cloud, API: s.API(),
+		Ahead: s.Clock.Ahead(), Undecided: v.Undecided, Bundle: s.hasBundle, Key: s.Key,
+		Replica: func() error { return secrets.CheckReplica(s.Session) },
+		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v, p)) }}
+	if v.Inventory != nil {
+		in.First, in.SSHKeys = !v.Inventory.HasServers() && v.Request.Recovery == nil, s.offeredKeys
+	}
+	return in
+}
+
+func (s Env) hasBundle() error {
+	there, err := s.Vault().Exists()
+	if err != nil || there {
+		return err
+	}
+	return outcome.Refuse("there is no secrets bundle yet", s.Vault().Path+" is missing",
+		"create it with `bastide secrets new ENV`; if the estate had one, get that back with `bastide secrets restore ENV`")
+}
+
+func (s Env) offeredKeys() (keys, skipped []string, err error) {
+	signers, skipped, err := s.Signers()
+	for _, signer := range signers {
+		keys = append(keys, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(signer.PublicKey()))))
+	}
+	return keys, skipped, err
+}
+
+// factoryQuestion is what bastide has to ask the Image Factory before it carries out a plan.
+func factoryQuestion(v *session.Survey, p plan.Plan) images.Question {
+	var have talos.Installers
+	if v.Cluster != nil {
+		have = v.Cluster.Installers
+	}
+	return v.Images.QuestionOf(p, images.Proven(v.Inventory, v.Graph, v.Live), have)
+}
+
+// Verify checks the running nodes against the file, and that the load balancer uses them.
+func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
+	now, gateway := v.Now(), v.Inventory.GatewayIP()
+	v.Cluster.Place(now)
+	if o, ok := now.Get(blueprint.ID(blueprint.KindGatewayIP, blueprint.GatewayName(v.Estate.Name))); ok { // the run may have created it
+		gateway = o.Spec.(blueprint.GatewayIP).Address
+	}
+	var served []talos.Check
+	var wg sync.WaitGroup
+	wg.Go(func() { served = s.Served(ctx, v) })
+	checks := v.Cluster.Verify(ctx, gateway)
+	wg.Wait()
+	return append(checks, served...)
+}
+
+// servedWithin limits how long a node may take to pass its first health check; the load balancer
+// checks every five seconds.
+const servedWithin = time.Minute
+
+// Served checks that the load balancer forwards connections to each control plane node. Even a
+// healthy node can be missing there.
+func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []talos.Check {
+	if v.Estate.Public() {
+		return nil
+	}
+	const want = "running, health check passed"
+	all, err := v.Cloud.Served(ctx, min(s.Config().Patience, servedWithin))
+	if err != nil {
+		return []talos.Check{{Node: v.Estate.Name + "-api", Name: "load balancer", Want: want, Have: "not known: " + err.Error(),
+			Fix: "run the command again"}}
+	}
+	nodes := map[netip.Addr]string{}
+	for node, address := range config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes {
+		nodes[address] = node
+	}
+	var checks []talos.Check
+	for _, one := range all {
+		node := nodes[one.Server]
+		if node == "" {
+			node = one.Server.String()
+		}
+		if slices.Contains(off, node) {
+			continue
+		}
+		checks = append(checks, talos.Check{Node: node, Name: fmt.Sprintf("load balancer to port %d", one.Port), OK: one.Passed,
+			Want: want, Have: one.State,
+			Fix: "check the node's etcd and API server; if they are healthy, its firewall blocks the load balancer " + one.Balancer})
+	}
+	return checks
+}

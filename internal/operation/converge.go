@@ -1,0 +1,214 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/run"
+	"bastide/internal/session"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+)
+
+// Target is the estate as the shared phases see it. Env is the real one.
+type Target interface {
+	Locker
+	Path() string
+	Look(context.Context, session.Request) (*Survey, error)
+	Copies(context.Context) (*secrets.Copies, error)
+	Snapshots(context.Context) ([]store.Snapshot, error)
+	Show(*Survey)
+	Preflight(context.Context, *Survey, plan.Plan) error
+	Apply(context.Context, *Survey, plan.Plan, Report) error
+	Verify(context.Context, *session.Survey) []talos.Check
+}
+
+// Converger has the phases that make an estate match its file. One run of one command uses it.
+type Converger struct {
+	Target     Target
+	User       User
+	Title      string                // of the command
+	Resume     func() string         // the command that continues
+	Permit     func(plan.Plan) error // refuses what the command's options do not allow
+	NewCluster bool                  // etcd may begin although there are snapshots of an earlier cluster
+
+	Last   *Survey
+	opened bool     // the access was repaired
+	left   bool     // nodes were removed, and this is the rest of it
+	kept   []string // objects of manifests that the run could not renew
+}
+
+// NewConverger checks what needs no call.
+func NewConverger(e Env, title string) (*Converger, error) {
+	_, err := e.Bundle()
+	if err == nil {
+		err = secrets.CheckReplica(e.Session)
+	}
+	return &Converger{Target: e, User: e.User, Title: title, Resume: e.Command, Permit: func(plan.Plan) error { return nil }}, err
+}
+
+// Look reads the estate and the copies of its secrets bundle.
+func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error) {
+	v, err := c.Target.Look(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if at := v.Inventory.Expires; r.Expires.IsZero() && !at.IsZero() && time.Now().After(at) {
+		return nil, outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime), "`bastide destroy --expired` can delete it at any time",
+			"keep it with bastide up ENV --ttl 4h, or delete it with bastide destroy ENV")
+	}
+	c.Last = v
+	v.Copies, err = c.Target.Copies(ctx)
+	return v, err
+}
+
+// Propose is the usual proposal for a part of a survey's plan.
+func (c *Converger) Propose(title string, v *Survey, part plan.Plan) *Proposal {
+	return &Proposal{Title: title, Plan: part, More: true, Resume: c.Resume(), Question: Question(v.Planned),
+		Show:  func() { c.Target.Show(v) },
+		Check: func(ctx context.Context) error { return c.Target.Preflight(ctx, v, v.Planned) },
+		Apply: func(ctx context.Context, report Report) error { return c.Target.Apply(ctx, v, part, report) }}
+}
+
+// RepairAccess comes first: while a node cannot be read, nothing else changes.
+func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error) {
+	p := c.Propose("repair the access to "+v.Estate.Name, v, AccessRepair(v.Planned))
+	p.Check, p.Question = nil, "Apply these changes first?"
+	switch {
+	case !p.Plan.Empty() && !c.opened:
+		p.Preface = "cannot reach the nodes yet; up repairs the access first"
+		p.Apply = func(ctx context.Context, report Report) error {
+			c.opened = true
+			return c.Settle(ctx, v, p.Plan, report)
+		}
+	case v.StaleKeys: // the survey under the lock makes the bastion read the keys again
+		p.Plan, p.OtherWork = plan.Plan{}, true
+		p.Preface = "cannot reach the nodes yet; the bastion accepted none of your SSH keys; up first makes it read the project's keys again"
+	default:
+		return nil, nil
+	}
+	return p, nil
+}
+
+// StartMachines only starts the servers, if the rest of the plan depends on what their disks have.
+func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, error) {
+	switch p := v.Planned; {
+	case v.Undecided && !p.Machines().Empty(): // the nodes will tell which add-ons the file means
+		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil { // the first part of the plan would hide that
+			c.Target.Show(v)
+			return nil, err
+		}
+	case !p.Revives() || c.mayBegin(ctx, p) == nil: // otherwise the old disks may still have the cluster
+		return nil, nil
+	}
+	return c.Propose("create the machines of "+v.Estate.Name, v, v.Planned.Machines()), nil
+}
+
+// Converge proposes the whole plan.
+func (c *Converger) Converge(_ context.Context, v *Survey) (*Proposal, error) {
+	return c.ConvergeTo(v, v.Planned), nil
+}
+
+// ConvergeTo proposes a part of it.
+func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
+	p, leaving := c.Propose(c.Title+" "+v.Estate.Name, v, part), len(v.Estate.Leaving) > 0
+	p.OtherWork, p.Covers = len(v.Copies.Lacking()) > 0, leaving
+	p.More = leaving && !c.left // then firewalls forget nodes
+	p.Check = func(ctx context.Context) error {
+		if err := errors.Join(c.mayBegin(ctx, v.Planned), c.Permit(v.Planned)); err != nil {
+			return err
+		}
+		return c.Target.Preflight(ctx, v, v.Planned)
+	}
+	p.Apply = func(ctx context.Context, report Report) error {
+		c.left = leaving
+		if err := v.Copies.Keep(ctx); err != nil || part.Empty() { // before anything that needs the bundle
+			return err
+		}
+		return c.Settle(ctx, v, part, report)
+	}
+	return p
+}
+
+// Settle applies a plan, and waits for the add-ons that came before the nodes.
+func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
+	err := c.Target.Apply(ctx, v, p, report)
+	if err != nil || v.Cluster == nil {
+		return err
+	}
+	c.kept = append(c.kept, v.Cluster.Kept()...)
+	return v.AddOns.Settle(ctx, v.Known)
+}
+
+// mayBegin refuses an empty cluster in place of one that can be restored: all control plane nodes may be lost,
+// or a restore was interrupted.
+func (c *Converger) mayBegin(ctx context.Context, p plan.Plan) error {
+	if c.NewCluster || !Begins(p) {
+		return nil
+	}
+	all, err := c.Target.Snapshots(ctx)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	return outcome.Refuse("up would begin an empty cluster", fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
+		all[len(all)-1].Taken.Local().Format(time.DateTime)),
+		"bring it back with `bastide restore ENV`; if you want an empty one, add --new-cluster")
+}
+
+// Result is the state of the running nodes after a change.
+type Result struct {
+	Estate  string
+	Checks  []talos.Check
+	Pending []string // what the user still has to do
+}
+
+// Failed are the checks that did not pass.
+func (r Result) Failed() []talos.Check { return talos.Failed(r.Checks) }
+
+// Finish checks the running nodes, unless the run failed.
+func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
+	if failure != nil {
+		return Result{}, failure
+	}
+	r := Result{c.Last.Estate.Name, c.Target.Verify(ctx, c.Last.Survey), c.Last.Live.Pending}
+	for _, line := range c.kept {
+		if !slices.Contains(r.Pending, line) {
+			r.Pending = append(r.Pending, line)
+		}
+	}
+	return r, ctx.Err() // what was not asked is no failure
+}
+
+// Begins says whether a plan starts etcd.
+func Begins(p plan.Plan) bool {
+	return slices.ContainsFunc(p.Having(plan.Create), func(a plan.Action) bool { return a.Step.Kind == blueprint.KindEtcdBootstrap })
+}
+
+// Question names the nodes whose data the plan would delete.
+func Question(p plan.Plan) string {
+	if p.Empty() {
+		return "Back up the secrets bundle now?"
+	}
+	if lost := p.Losing(); len(lost) > 0 {
+		return "Apply this plan? All data on the disks of " + strings.Join(lost, ", ") + " is lost for good."
+	}
+	return "Apply this plan?"
+}
+
+// AccessRepair is the part of a plan that lets bastide reach the nodes, such as a changed admin range. It
+// is empty if all nodes could be read. While one cannot be read, up changes nothing else.
+func AccessRepair(p plan.Plan) plan.Plan {
+	if len(p.Having(plan.Unknown)) == 0 {
+		return plan.Plan{}
+	}
+	return p.OpensDoor()
+}

@@ -1,0 +1,205 @@
+// Package destroy deletes an estate, and proves that nothing is left.
+package destroy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/addons"
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/ui"
+)
+
+// Options are the flags of destroy.
+type Options struct {
+	Data    []string // classes of data to delete too
+	Expired bool     // only an estate that is past its deadline
+	Show    func(Teardown)
+}
+
+// Item and Kept are rows of a teardown.
+type (
+	Item = scaleway.Item
+	Kept = scaleway.Kept
+)
+
+// Destroyer plans teardowns and applies them.
+type Destroyer struct {
+	*session.Session
+	NoCluster bool // the cluster is not asked to delete what it created
+
+	cloud  *scaleway.Cloud
+	whole  *session.Session // has the whole file, while destroy needs only its first lines
+	addOns *addons.Layer    // of its cluster
+}
+
+// Run deletes the estate. It returns the last teardown, also after a failure.
+func Run(ctx context.Context, e operation.Env, o Options) (d Teardown, err error) {
+	s, name := &Destroyer{Session: e.Session}, e.Estate.Name
+	defer s.leaveCluster()
+	look := func(ctx context.Context) (_ *Teardown, err error) {
+		if d, err = s.Teardown(ctx, o.Data); err == nil && o.Expired && stays(name, d.Before.Expires) != "" {
+			err = outcome.Refuse("nothing was done", "another run changed the deadline: "+stays(name, d.Before.Expires), "")
+		}
+		return &d, err
+	}
+	err = operation.Run(ctx, e, e.User, look, func(_ context.Context, d *Teardown) (*operation.Proposal, error) {
+		p := propose(d, e.Command())
+		p.Show = func() { o.Show(*d) }
+		p.Apply = func(ctx context.Context, report operation.Report) error { return s.Destroy(ctx, d, report) }
+		return p, nil
+	})
+	return d, err
+}
+
+// propose asks for a yes or, if data would be deleted, for the estate's name.
+func propose(d *Teardown, command string) *operation.Proposal {
+	p := &operation.Proposal{Title: "destroy " + d.Plan.Estate, Plan: d.Plan, OtherWork: d.Stored || d.Copies > 0}
+	if data := d.Data(); len(data) > 0 {
+		p.Loss = fmt.Sprintf("This deletes the data in %s for good, and everything else except what is kept", strings.Join(data, ", "))
+		p.Resume = command + shell.ListFlag("--delete-data", data) + " --confirm " + shell.Word(d.Plan.Estate)
+	}
+	except := ""
+	if len(d.Kept) > 0 {
+		except = ", except what is kept"
+	}
+	if len(d.Plan.Actions) > 0 { // otherwise at most the estate's bucket goes, and only if it holds nothing but locks and journals
+		volumes := d.Plan.Only(func(a plan.Action) bool { return a.Step.Kind == blueprint.KindVolume }).Having(plan.Delete)
+		p.Question = fmt.Sprintf("Delete all this%s, with the data on its %s?", except, ui.Plural(len(volumes), "volume", "volumes"))
+	}
+	return p
+}
+
+// Stays says why an estate has not expired; empty if it has.
+func Stays(ctx context.Context, s *session.Session) (string, error) {
+	cloud, err := s.Cloud(ctx)
+	if err != nil {
+		return "", err
+	}
+	inv, err := cloud.Inventory(ctx)
+	if err != nil {
+		return "", err
+	}
+	return stays(s.Estate.Name, inv.Expires), nil
+}
+
+func stays(name string, deadline time.Time) string {
+	switch {
+	case deadline.IsZero():
+		return name + " has no deadline, so it stays"
+	case time.Now().After(deadline):
+		return ""
+	}
+	return name + " stays until " + deadline.Local().Format(time.DateTime)
+}
+
+// forCluster limits the wait of destroy for an answer of the cluster, which may be broken.
+const forCluster = 30 * time.Second
+
+// askCluster asks the cluster about its load balancers, if it may have something to delete at
+// Scaleway. It says whether the cluster answers. Without it, destroy deletes by tags and names.
+func (s *Destroyer) askCluster(ctx context.Context, inv *scaleway.Inventory, data []string) bool {
+	goes := func(k blueprint.Kind) bool {
+		return k == blueprint.KindClusterBalancer || k == blueprint.KindClusterVolume && slices.Contains(data, blueprint.DataVolumes)
+	}
+	created := slices.ContainsFunc(inv.Items, func(it scaleway.Item) bool { return goes(it.Kind) })
+	perhaps := slices.ContainsFunc(inv.Lookalikes, func(l scaleway.Lookalike) bool { return goes(l.Kind) })
+	if !created && !perhaps || !inv.HasServers() || s.NoCluster {
+		return false
+	}
+	asking, cancel := context.WithTimeout(ctx, forCluster)
+	defer cancel()
+	services, err := s.services(asking, inv)
+	if err != nil {
+		s.NoCluster = true
+		var told *outcome.Error
+		if errors.As(err, &told) {
+			err = errors.New(strings.TrimSuffix(told.What+": "+told.Why, ": ")) // its advice is for an estate that stays
+		}
+		if created && ctx.Err() == nil {
+			s.Notice("the cluster cannot delete what it created at Scaleway, so bastide does it: " + err.Error())
+		}
+		return false
+	}
+	reserved := map[string]bool{}
+	for _, v := range services {
+		reserved[v.UID] = v.Reserved
+	}
+	inv.Served(reserved)
+	return true
+}
+
+func (s *Destroyer) services(ctx context.Context, inv *scaleway.Inventory) ([]addons.Service, error) {
+	if s.addOns == nil {
+		if err := s.connect(ctx, inv); err != nil {
+			return nil, err
+		}
+	}
+	api, err := s.addOns.API()
+	if err != nil {
+		return nil, err
+	}
+	defer api.Close()
+	return addons.ListServices(ctx, api)
+}
+
+// connect reaches the cluster by the whole file.
+func (s *Destroyer) connect(ctx context.Context, inv *scaleway.Inventory) error {
+	c := s.Config()
+	c.Need, c.Writes = estate.Layout, false
+	e, _, err := estate.LoadFor(c.Path, c.Need) // its warnings do not matter now
+	if err != nil {
+		return outcome.Refuse(c.Path+" cannot be used", "", "").Because(err)
+	}
+	s.whole = session.New(e, c)
+	v, err := s.whole.Around(inv, session.Request{})
+	if err == nil {
+		v.Live = inv.Live(v.Graph)
+		err = s.whole.Connect(ctx, v)
+	}
+	if err == nil {
+		s.addOns = v.AddOns
+	}
+	return err
+}
+
+func (s *Destroyer) leaveCluster() {
+	if s.whole != nil {
+		_ = s.whole.Close()
+	}
+}
+
+// addCleanup lets the cluster go first in a teardown.
+func (d *Teardown) addCleanup(name string) {
+	step := blueprint.Step{ID: blueprint.ID(blueprint.KindCleanup, name), Kind: blueprint.KindCleanup, Name: name}
+	for i := range d.Plan.Actions {
+		needs := &d.Plan.Actions[i].Step.Needs
+		*needs = append(*needs, step.ID)
+	}
+	d.Plan.Actions = slices.Insert(d.Plan.Actions, 0, plan.Action{Step: step, Op: plan.Delete, Disruption: plan.None,
+		Reason: "the cluster deletes what it created at Scaleway"})
+}
+
+// cleanUp lets the cluster delete what it created. What it leaves, the next steps delete.
+func (s *Destroyer) cleanUp(ctx context.Context, d *Teardown, step string) error {
+	err := s.addOns.Vacate(ctx, step, slices.Contains(d.data, blueprint.DataVolumes))
+	s.leaveCluster() // the door would break with the gateway
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		s.Notice("the cluster did not delete all that it created at Scaleway, so bastide deletes the rest: " + err.Error())
+	}
+	return nil
+}

@@ -1,0 +1,249 @@
+package destroy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/objects"
+	"bastide/internal/store"
+)
+
+// Teardown is the plan of a destroy: what exists, what it deletes in which order, and what it
+// keeps.
+type Teardown struct {
+	Before   *scaleway.Inventory
+	Plan     plan.Plan
+	Kept     []scaleway.Kept
+	After    *scaleway.Inventory         // what exists afterwards; nil before
+	Stored   bool                        // the estate's bucket exists
+	Replica  string                      // the replica that keeps its copies; empty if there is none
+	Copies   int                         // how many copies of the secrets bundle it deletes from the replica
+	replica  *store.Shelf                // has these copies
+	data     []string                    // the classes that the user named
+	removals map[string]scaleway.Removal // by step ID
+}
+
+// takesStore reports whether the user named the class of the estate's own bucket. The bucket is not
+// a step: it holds the lock, so it goes last.
+func (d Teardown) takesStore() bool { return slices.Contains(d.data, blueprint.DataStore) }
+
+// Unread lists what the last reading of the project could not read.
+func (d Teardown) Unread() []string {
+	if d.After != nil {
+		return d.After.Unread
+	}
+	return d.Before.Unread
+}
+
+// Data are the classes of data that the destroy would delete.
+func (d Teardown) Data() []string {
+	var out []string
+	for _, r := range d.removals {
+		if class := r.Item.Kind.Data(); class != "" && !r.Claim && !slices.Contains(out, class) {
+			out = append(out, class)
+		}
+	}
+	if (d.Stored || d.Copies > 0) && d.takesStore() {
+		out = append(out, blueprint.DataStore)
+	}
+	slices.Sort(out)
+	return out
+}
+
+// Teardown reads what exists and plans its deletion. It keeps data unless the user named its class.
+// If the cluster works, it first deletes what it created itself.
+func (s *Destroyer) Teardown(ctx context.Context, data []string) (Teardown, error) {
+	for _, class := range data {
+		if !slices.Contains(blueprint.DataClasses, class) {
+			return Teardown{}, outcome.Refuse("nothing was done", "--delete-data does not know "+class,
+				"use one or more of "+strings.Join(blueprint.DataClasses, ", "))
+		}
+	}
+	cloud, err := s.Cloud(ctx)
+	if err != nil {
+		return Teardown{}, err
+	}
+	s.cloud = cloud
+	inv, err := cloud.WholeInventory(ctx)
+	if err != nil {
+		return Teardown{}, err
+	}
+	answers := s.askCluster(ctx, inv, data)
+	t, err := cloud.Teardown(inv, data)
+	if err != nil {
+		return Teardown{}, err
+	}
+	kept, err := s.Store()
+	if err != nil {
+		return Teardown{}, err
+	}
+	stored, err := kept.Exists(ctx)
+	if err != nil {
+		return Teardown{}, err
+	}
+	d := Teardown{Before: inv, Kept: t.Kept, Stored: stored, data: data, removals: map[string]scaleway.Removal{}}
+	names := stepNames(t.Removals)
+	for _, r := range t.Removals {
+		d.removals[names[r.ID]] = r
+	}
+	d.Plan = s.teardownPlan(t.Removals, names)
+	if answers {
+		d.addCleanup(s.Estate.Name)
+	}
+	err = s.addReplica(ctx, &d)
+	return d, err
+}
+
+// teardownPlan turns removals into steps.
+func (s *Destroyer) teardownPlan(removals []scaleway.Removal, names map[string]string) plan.Plan {
+	p := plan.Plan{Estate: s.Estate.Name}
+	for _, r := range removals {
+		step := blueprint.Step{ID: names[r.ID], Kind: r.Item.Kind, Name: r.Item.Name, Spec: r.Item.Spec}
+		for _, first := range r.After {
+			step.Needs = append(step.Needs, names[first])
+		}
+		a := plan.Action{Step: step, Op: plan.Delete, Reason: "it is part of " + s.Estate.Name, Disruption: plan.None}
+		if r.Claim {
+			a.Op, a.Reason = plan.Update, "it has no tags, but its node belongs to "+s.Estate.Name
+		}
+		p.Actions = append(p.Actions, a)
+	}
+	return p
+}
+
+func stepNames(removals []scaleway.Removal) map[string]string {
+	names, taken := map[string]string{}, map[string]bool{}
+	for _, r := range removals {
+		name := blueprint.ID(r.Item.Kind, r.Item.Name)
+		if r.Claim {
+			name = "mark " + name
+		}
+		if taken[name] {
+			name += " " + r.Item.CloudID
+		}
+		taken[name], names[r.ID] = true, name
+	}
+	return names
+}
+
+// lastLook limits the last reading after a failed destroy.
+const lastLook = 30 * time.Second
+
+// Destroy carries out a teardown: first the plan, then the copies in the replica, then the estate's
+// bucket with the lock in it. It reads the project again after the plan, even if that
+// failed: leftovers cost money.
+func (s *Destroyer) Destroy(ctx context.Context, d *Teardown, report operation.Report) error {
+	if !d.Plan.Empty() {
+		if err := s.DeleteAll(ctx, d, report); err != nil {
+			return err
+		}
+	}
+	s.Notices(s.cloud.KeysLeft(ctx))
+	if d.Copies > 0 {
+		if err := d.replica.Clear(ctx); err != nil {
+			return err
+		}
+	}
+	if d.replica != nil {
+		replica, err := s.ReplicaStore()
+		if err == nil {
+			err = replica.ClearSnapshots(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	stays, err := s.Held().Retire(ctx, d.takesStore())
+	if stays {
+		bucket := s.Estate.BucketName()
+		d.Kept = append(d.Kept, scaleway.Kept{Item: scaleway.Item{Kind: blueprint.KindStore, Name: bucket, CloudID: bucket},
+			Class: blueprint.DataStore, Why: "it holds more than locks and journals"})
+	}
+	return err
+}
+
+// DeleteAll applies the plan, and reads the project again.
+func (s *Destroyer) DeleteAll(ctx context.Context, d *Teardown, report operation.Report) error {
+	err := s.Each(ctx, d.Plan, report, func(ctx context.Context, a plan.Action) error {
+		if a.Step.Kind == blueprint.KindCleanup {
+			return s.cleanUp(ctx, d, a.Step.ID)
+		}
+		r := d.removals[a.Step.ID]
+		if r.Item.Kind == blueprint.KindBucket && !r.Claim {
+			if err := s.emptyBucket(ctx, r.Item.Name); err != nil {
+				return err
+			}
+		}
+		return s.cloud.Delete(ctx, r)
+	})
+	if err != nil {
+		// ctx may have run out of time.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLook)
+		defer cancel()
+		if inv, unread := s.cloud.WholeInventory(ctx); unread == nil {
+			d.After = inv
+		}
+		return err
+	}
+	if d.After, err = s.cloud.WholeInventory(ctx); err != nil {
+		return outcome.Unproven(err)
+	}
+	if left := len(d.Left()); left > 0 {
+		return outcome.Fail("could not delete the whole estate", fmt.Sprintf("%d resources are left", left), "run the command again")
+	}
+	return nil
+}
+
+// Left is what still exists and should not.
+func (d *Teardown) Left() (left []scaleway.Item) {
+	if d.After == nil {
+		return nil
+	}
+	for _, it := range d.After.Items {
+		if !slices.ContainsFunc(d.Kept, func(k scaleway.Kept) bool { return k.Item.CloudID == it.CloudID }) {
+			left = append(left, it)
+		}
+	}
+	return left
+}
+
+// emptyBucket deletes all versions, delete markers and uploads in an application's bucket. Object
+// storage deletes only empty buckets.
+func (s *Destroyer) emptyBucket(ctx context.Context, name string) error {
+	objects, _, err := objects.New(s.API())
+	if err != nil {
+		return err
+	}
+	return store.NewBucket(objects, name).Empty(ctx, nil)
+}
+
+// addReplica adds the replica's copies of the bundle to a teardown. They stay, and the replica is
+// not asked, unless the user named the class of the estate's bucket. Then the replica must answer
+// before anything is deleted.
+func (s *Destroyer) addReplica(ctx context.Context, d *Teardown) error {
+	if s.Estate.Store.Replica == nil {
+		return nil
+	}
+	if !d.takesStore() {
+		d.Replica = fmt.Sprintf("%s at %s", s.Estate.Store.Replica.Bucket, objects.ReplicaAddress(s.Estate, s.Config().LookupEnv))
+		return nil
+	}
+	replica, err := s.Replica()
+	if err != nil {
+		return err
+	}
+	copies, err := replica.List(ctx)
+	if err != nil && objects.Code(err) != "NoSuchBucket" {
+		return err
+	}
+	d.replica, d.Copies = replica, len(copies)
+	return nil
+}

@@ -1,0 +1,79 @@
+package operation
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/image/rescue"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/price"
+	"bastide/internal/session"
+	"bastide/internal/store"
+)
+
+// Env is an open environment with its user.
+type Env struct {
+	*session.Session
+	User User
+}
+
+// Survey is a reading of the estate with its plan.
+type Survey struct {
+	*session.Survey
+	Planned    plan.Plan
+	Locked     bool            // it was read under the lock
+	Copies     *secrets.Copies // of the secrets bundle; only a Converger lists them
+	Disks      rescue.Wish     // for the disks of Elastic Metal that are written
+	SkipChecks []string        // checks before an upgrade that the user does not want
+}
+
+// Hold takes the estate's lock.
+func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) { return s.Lock(ctx) }
+
+// Look reads the estate and compares it with the file. Meanwhile it asks for prices.
+func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
+	if err := s.AskPrices(ctx); err != nil {
+		return nil, err
+	}
+	v, err := s.Survey(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return &Survey{Survey: v, Planned: v.Plan(), Locked: s.Held() != nil}, nil
+}
+
+// Show prints a plan with its price. It hardly waits for the catalogue, because the price table is good enough.
+func (s Env) Show(v *Survey) {
+	s.User.ShowPlan(v.Estate, v.Planned, new(price.Make(v.Graph, &v.Live, s.Prices(time.Second))))
+	for _, place := range v.Copies.Lacking() {
+		s.Notice(place + " has no current copy of the secrets bundle; up creates one first")
+	}
+}
+
+// Copies lists the copies of the secrets bundle.
+func (s Env) Copies(ctx context.Context) (*secrets.Copies, error) {
+	return secrets.ListCopies(ctx, s.Session)
+}
+
+// Snapshots lists the snapshots of etcd in the estate's bucket, the newest last.
+func (s Env) Snapshots(ctx context.Context) ([]store.Snapshot, error) {
+	kept, err := s.Store()
+	if err != nil {
+		return nil, err
+	}
+	return kept.Snapshots(ctx)
+}
+
+// RefuseFrozen refuses to disturb frozen nodes.
+func RefuseFrozen(e *estate.Estate, nodes ...string) error {
+	for _, node := range nodes {
+		if slices.Contains(e.Frozen, node) {
+			return outcome.Refuse(node+" is frozen", "the file says that bastide leaves it alone", "remove it from `frozen` in the file first")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,67 @@
+// Package node reboots, resets, replaces and cordons single nodes.
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/operation"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+)
+
+// Action is what a user asks for one running node.
+type Action struct {
+	Verb, Question, Reason string
+
+	Can func(c *talos.Cluster, ctx context.Context, node string) (detail []string, err error) // refuses what etcd would not survive
+	Do  func(c *talos.Cluster, ctx context.Context, node string, say func(text string)) error
+}
+
+// The actions.
+var (
+	Reboot = Action{"reboot", "Reboot %s?", "you asked for a reboot", (*talos.Cluster).CanReboot, (*talos.Cluster).Reboot}
+	Reset  = Action{"reset", "Delete the data of %s and let it join again?",
+		"you asked for a reset: all data on the node is deleted, except its configuration", (*talos.Cluster).CanReset, (*talos.Cluster).Reset}
+)
+
+// Run does it. drain is how long the node's pods may take to leave.
+func (a Action) Run(ctx context.Context, e operation.Env, node string, drain time.Duration) error {
+	look := func(ctx context.Context) (*session.Survey, error) {
+		return e.Survey(ctx, session.Request{Limits: talos.Limits{Drain: drain}})
+	}
+	return operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
+		if err := cmp.Or(operation.RefuseFrozen(v.Estate, node), e.Reachable(v)); err != nil {
+			return nil, err
+		}
+		detail, err := a.Can(v.Cluster, ctx, node)
+		step := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, node), Kind: blueprint.KindPower, Name: node, Node: node}
+		p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place,
+			Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.Drain, Reason: a.Reason, Detail: detail}}}
+		return &operation.Proposal{Title: a.Verb + " " + node, Plan: p, Resume: e.Command() + " " + shell.Word(node), Question: fmt.Sprintf(a.Question, node),
+			Show: func() { e.User.ShowPlan(v.Estate, p, nil) },
+			Apply: func(ctx context.Context, report operation.Report) error {
+				return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error {
+					e.MarkChanged()
+					return a.Do(v.Cluster, ctx, node, func(text string) { e.Say(step.ID, text) })
+				})
+			}}, err
+	})
+}
+
+// Cordon decides whether a node takes new pods.
+func Cordon(ctx context.Context, s *session.Session, node string, on bool) error {
+	v, err := s.Survey(ctx, session.Request{})
+	if err != nil {
+		return err
+	}
+	if err := s.Reachable(v); err != nil {
+		return err
+	}
+	return v.Cluster.Cordon(ctx, node, on)
+}

@@ -1,0 +1,176 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/run"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/config"
+)
+
+type replace struct {
+	*operation.Converger
+	nodes []string // that are still to be removed
+}
+
+// Replace deletes nodes with their disks, and then does what up does, which creates them again.
+func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Duration) (operation.Result, error) {
+	c, err := operation.NewConverger(e, "up")
+	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes)))}
+	c.Resume = func() string {
+		if len(r.nodes) == 0 {
+			return "bastide up " + e.Path()
+		}
+		return e.Command() + " " + shell.Command(r.nodes...)
+	}
+	look := func(ctx context.Context) (*operation.Survey, error) {
+		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: talos.Limits{Drain: drain}, Amend: r.addRemovals,
+			Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
+				server, parts := inv.Node(n.Name)
+				return server != "" || parts && slices.Contains(nodes, n.Name)
+			}})
+	}
+	if err == nil {
+		err = operation.Run(ctx, e, e.User, look, c.RepairAccess, r.removeNodes, c.StartMachines, c.Converge)
+	}
+	return c.Finish(ctx, err)
+}
+
+// addRemovals adds the removal of the nodes that the user wants to replace. The plan after that creates them.
+func (r *replace) addRemovals(v *session.Survey) error {
+	if err := operation.RefuseFrozen(v.Estate, r.nodes...); err != nil {
+		return err
+	}
+	for _, node := range r.nodes {
+		if _, ok := v.Graph.Step(blueprint.ID(blueprint.KindServer, node)); !ok {
+			return outcome.Refuse("cannot replace "+node, "the file has no such Instance",
+				"see the nodes with bastide status "+r.Target.Path()+"; on Elastic Metal, bastide up --reinstall writes the disk again")
+		}
+		if n := v.Inventory.Whole(node); len(n.Parts) > 0 {
+			if n.Votes() && n.Runs() && v.Estate.ControlPlane.Count == 1 {
+				return talos.OnlyMember(node, r.Target.Path())
+			}
+			id := blueprint.ID(blueprint.KindRemovedNode, node)
+			v.Live.Steps[id] = plan.Observed{Step: id, Status: "to be replaced", Settled: true, Spec: n, Why: "it is replaced; up then creates it again"}
+		}
+	}
+	return nil
+}
+
+// removeNodes comes first. Creating them is part of the next plan.
+func (r *replace) removeNodes(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	removal := v.Planned.Only(func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindRemovedNode && slices.Contains(r.nodes, a.Step.Node)
+	})
+	if removal.Empty() {
+		return nil, nil
+	}
+	return &operation.Proposal{Title: "remove a node of " + removal.Estate, Plan: removal, More: true, Resume: r.Resume(),
+		Question: operation.Question(removal), Covers: true,
+		Show:  func() { r.User.ShowPlan(v.Estate, removal, nil) },
+		Check: func(ctx context.Context) error { return r.replaceable(ctx, v) },
+		Apply: func(ctx context.Context, report operation.Report) error {
+			err := r.Settle(ctx, v, removal, report)
+			if err == nil {
+				r.nodes = nil
+			}
+			return err
+		}}, upgraded(r.replaced(v.Survey), r.Target.Path(), r.nodes)
+}
+
+// upgraded refuses to replace a node while others wait for an upgrade of Kubernetes.
+func upgraded(after plan.Plan, env string, replace []string) error {
+	for _, a := range after.Having(plan.Refuse) {
+		if a.Remedy == config.UpgradeFirst(env) {
+			return outcome.Refuse(strings.Join(replace, ", ")+" is not replaced: an upgrade of Kubernetes is not finished", a.Step.Node+" still waits for it",
+				"finish it first: "+a.Remedy)
+		}
+	}
+	return nil
+}
+
+// replaced is the plan after the nodes to replace are removed.
+func (r *replace) replaced(v *session.Survey) plan.Plan {
+	after := v.Live
+	after.Steps, after.Unreachable = maps.Clone(v.Live.Steps), maps.Clone(v.Live.Unreachable)
+	for _, step := range v.Graph.Steps {
+		if slices.Contains(r.nodes, step.Node) && step.Kind != blueprint.KindAddress && step.Kind != blueprint.KindPublicIP {
+			delete(after.Steps, step.ID)
+			delete(after.Unreachable, step.ID)
+		}
+	}
+	return plan.Make(v.Graph, after)
+}
+
+// replaceable checks, before a node is removed, that up can create it again.
+func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
+	if err := cmp.Or(r.oneMember(v.Survey), r.servesOthers(v.Survey)); err != nil {
+		return err
+	}
+	p := r.replaced(v.Survey)
+	var silent []string
+	for _, a := range p.Having(plan.Unknown) {
+		if a.Step.Kind == blueprint.KindMachine {
+			silent = append(silent, a.Step.Node)
+		}
+	}
+	if len(silent) > 0 && v.Cluster.EtcdHealth(ctx).Members.Has() {
+		return outcome.CannotTell("nothing was deleted", "other nodes do not answer: "+strings.Join(silent, ", "),
+			"if they are broken, replace them too: bastide node replace "+r.Target.Path()+" "+shell.Command(slices.Concat(r.nodes, silent)...))
+	}
+	if err := run.Blocked(p); err != nil {
+		return err
+	}
+	return r.Target.Preflight(ctx, v, p)
+}
+
+// oneMember refuses to remove a control plane node that answers together with another one. All are removed
+// before any is created, so etcd would have too few members for minutes.
+func (r *replace) oneMember(v *session.Survey) error {
+	members := slices.DeleteFunc(slices.Clone(r.nodes), func(node string) bool {
+		pool, _, _ := v.Estate.ParseName(node)
+		return pool != estate.ControlPlanePool
+	})
+	for _, node := range members {
+		if len(members) > 1 && v.Live.Steps[blueprint.ID(blueprint.KindMachine, node)].Settled {
+			return outcome.Refuse("nothing was deleted: "+node+" still answers", "control plane nodes that work are replaced one at a time",
+				"run the command without "+node+" first")
+		}
+	}
+	return nil
+}
+
+// servesOthers refuses to remove a control plane node while another one is not behind the load balancer, for
+// example because it was just created.
+func (r *replace) servesOthers(v *session.Survey) error {
+	at := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes
+	for _, step := range v.Graph.Steps {
+		want, is := step.Spec.(blueprint.LBBackend)
+		have, read := v.Live.Steps[step.ID].Spec.(blueprint.LBBackend)
+		for _, n := range v.Estate.Nodes() {
+			if !is || !read || slices.Contains(r.nodes, n.Name) || !slices.Contains(want.Servers, at[n.Name]) || slices.Contains(have.Servers, at[n.Name]) {
+				continue
+			}
+			if !slices.ContainsFunc(r.nodes, func(name string) bool { return slices.Contains(want.Servers, at[name]) }) {
+				return nil // workers are not behind it
+			}
+			return outcome.Refuse("nothing was deleted: the load balancer does not serve "+n.Name+" yet", "the other control plane nodes would have its work too",
+				"run `bastide up "+r.Target.Path()+"` first")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,222 @@
+// Package rehearse runs the real binary against a simulated region, and judges what it does.
+package rehearse
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/rehearsal"
+	"bastide/internal/session"
+	"bastide/internal/sim"
+	"bastide/internal/store"
+	"bastide/internal/ui"
+	"bastide/internal/ui/report"
+	"bastide/internal/vault"
+)
+
+// Options are the flags of rehearse, and where it prints.
+type Options struct {
+	Dir, Faults, Fault, Nodes string
+	Speed                     float64
+	Keep, Offline, RealCharts bool
+
+	Version    string                     // of bastide
+	CanRun     func(*estate.Estate) error // refuses nodes that this machine cannot run
+	UI, ToPage ui.Printer
+	Page       *report.Report    // nil without --report
+	Debug      func(line string) // nil without --debug
+}
+
+// ErrFailed ends a rehearsal whose verdict says why it failed.
+var ErrFailed = errors.New("the rehearsal failed")
+
+// Run plays the life of an estate, or a disaster.
+func (a *Options) Run(ctx context.Context, e *estate.Estate) error { return a.rehearse(ctx, e, nil) }
+
+func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) error {
+	if err := CanSimulate(e.HasMetal()); err != nil {
+		return err
+	}
+	if a.Nodes == "real" && (e.Public() || e.HasMetal()) {
+		return outcome.Refuse("real nodes have no public addresses", "in the region these are loopback addresses of this machine, and nodes of "+e.Name+" need one",
+			"remove --nodes real")
+	}
+	if err := a.CanRun(e); err != nil {
+		return err
+	}
+	var trouble rehearsal.Disaster
+	if a.Fault != "" {
+		var err error
+		if trouble, err = rehearsal.DisasterNamed(a.Fault, e); err != nil {
+			return err
+		}
+	}
+	if a.Dir == "" {
+		a.Dir = rehearsal.DefaultDir(e.Name)
+	}
+	dir, err := filepath.Abs(a.Dir)
+	if err != nil {
+		return err
+	}
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	stage, err := rehearsal.Build(e, dir, time.Now())
+	if err != nil {
+		return err
+	}
+	standIns, err := a.equip(ctx, stage, e)
+	if err != nil {
+		return err
+	}
+	if d != nil {
+		if err := errors.Join(stage.Reads(d.secrets, e.Talos.Version, time.Now()), stage.HasImage(e)); err != nil {
+			return err
+		}
+	}
+	a.UI.Notice(fmt.Sprintf("rehearsing %s in %s, %g times real speed", e.Name, dir, a.Speed))
+	a.reportStage(e, a.Speed, trouble.Story)
+	further := []string{"--nodes", a.Nodes, fmt.Sprint("--offline=", a.Offline)}
+	if d != nil && !a.Keep {
+		further = append(further, "--forget")
+	}
+	if a.Faults != "" {
+		further = append(further, "--faults", a.Faults)
+	}
+	p, err := rehearsal.Open(ctx, stage, program, a.Speed, further...)
+	if err != nil {
+		return err
+	}
+	p.Debug = a.Debug
+	r := &rehearser{Options: a, file: e, play: p}
+	switch {
+	case d != nil:
+		if !a.Keep {
+			defer func() { _ = stage.Forget() }()
+		}
+		d.run(ctx, r)
+	case a.Fault != "":
+		r.runDisaster(ctx, trouble)
+	default:
+		r.runAll(ctx)
+	}
+	a.UI.Timeline(ui.Timeline{Title: "timeline", Bars: r.bars})
+	v := r.verdict(e.Name)
+	if d != nil {
+		d.report(r, &v, a.Speed)
+	}
+	if v.NotRehearsed = standIns; len(standIns) > 0 {
+		v.Sentence += ", with " + standInsFor(standIns)
+	}
+	r.reportFaults(ctx, v.Sentence)
+	a.UI.Verdict(v)
+	if a.Keep && p.Access.Alive() {
+		err = a.showAccess(stage, p.Access)
+	} else {
+		err = p.Close()
+	}
+	if err == nil && ctx.Err() != nil {
+		return &outcome.Error{Code: outcome.Interrupted, What: "the rehearsal was stopped", Why: "it was interrupted", Err: ctx.Err()}
+	}
+	if err == nil && !v.Passed {
+		return ErrFailed
+	}
+	return err
+}
+
+// showAccess writes the exports for the region and prints how to use it. The commands name this
+// program as it was called, because it may not be in PATH.
+func (a *Options) showAccess(s *rehearsal.Stage, access sim.Access) error {
+	if err := os.WriteFile(s.Script, []byte(shell.Exports(s.Environ(access))), 0o600); err != nil {
+		return err
+	}
+	a.UI.Result("kept", fmt.Sprintf(`use it:    . %[1]s
+           %[2]s door %[3]s -- kubectl get nodes -o wide
+look:      %[4]s/sim/
+delete it: %[2]s destroy %[3]s
+end:       %[2]s sim stop --dir %[5]s`, shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL, shell.Path(s.Region)),
+		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})
+	return nil
+}
+
+// drill restores the newest snapshot of an estate in a simulated region.
+type drill struct {
+	snapshot store.Snapshot
+	database *os.File // in memory where the system allows that
+	secrets  *vault.Bundle
+	began    time.Time
+	took     time.Duration
+}
+
+// drilled is the JSON output.
+type drilled struct {
+	Estate     string    `json:"estate"`
+	Snapshot   string    `json:"snapshot"`
+	Taken      time.Time `json:"taken"`
+	Began      time.Time `json:"began"`
+	AgeMS      int64     `json:"ageMs"`      // of the data: what a disaster at the drill's begin would have lost
+	RecoveryMS int64     `json:"recoveryMs"` // from no server at all to a cluster that passes all checks
+	Speed      float64   `json:"speed"`      // how much faster than real the region's delays were
+	Passed     bool      `json:"passed"`
+}
+
+// Drill plays a restore drill.
+func (a *Options) Drill(ctx context.Context, s *session.Session) (err error) {
+	d := &drill{began: time.Now()}
+	if d.secrets, err = s.Bundle(); err != nil {
+		return err
+	}
+	bucket, err := backup.Open(s, secrets.FromStore)
+	if err != nil {
+		return err
+	}
+	all, err := bucket.List(ctx)
+	if err != nil {
+		return err
+	}
+	var ok bool
+	if d.snapshot, ok = store.Choose(all, time.Time{}); !ok {
+		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd", "take one with `bastide etcd snapshot "+s.Path()+"`")
+	}
+	if d.database, _, err = bucket.Download(ctx, d.snapshot); err != nil {
+		return err
+	}
+	defer func() { _ = d.database.Close() }()
+	// The snapshot of a real cluster has the objects of real charts. Stand-ins would rewrite them.
+	a.RealCharts = a.RealCharts || os.Getenv("SCW_ACCESS_KEY") != sim.AccessKey
+	return a.rehearse(ctx, s.Estate, d)
+}
+
+func (d *drill) run(ctx context.Context, r *rehearser) {
+	env, from := r.play.Stage.Env, r.play.Elapsed()
+	r.play.Files = []*os.File{d.database}
+	r.run(ctx, "restore", outcome.Done, "restore", env, "--file", "/dev/fd/3", "--yes")
+	d.took = r.play.Elapsed() - from
+	r.run(ctx, "plan is empty", outcome.Done, "plan", env, "--exit-code")
+}
+
+// report prints what an auditor asks for.
+func (d *drill) report(r *rehearser, v *ui.Verdict, speed float64) {
+	age := d.began.Sub(d.snapshot.Taken)
+	if v.Passed {
+		v.Sentence = fmt.Sprintf("%s was restored from the snapshot %s: recovery took %s, and its data was %s old", r.file.Name, d.snapshot.ID,
+			d.took.Round(time.Second), age.Round(time.Second))
+	}
+	note := "at real speed"
+	if speed != 1 {
+		note = fmt.Sprintf("in a region %g times as fast as the real one", speed)
+	}
+	r.UI.Result("drill", fmt.Sprintf("restore drill of %s, %s\nsnapshot:       %s\nage of data:    %s\nrecovery time:  %s, %s", r.file.Name,
+		d.began.UTC().Format(time.RFC3339), d.snapshot.ID, age.Round(time.Second), d.took.Round(time.Second), note),
+		drilled{r.file.Name, d.snapshot.ID, d.snapshot.Taken, d.began.UTC(), age.Milliseconds(), d.took.Milliseconds(), speed, v.Passed})
+}

@@ -1,0 +1,114 @@
+// Package rotate replaces the certificate authorities of Talos and Kubernetes.
+package rotate
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/vault"
+)
+
+type rotate struct {
+	*operation.Converger
+	env  operation.Env
+	done bool
+}
+
+// Run does what up does. Whenever the nodes have one stage, it begins the next. done says that the last one is over.
+func Run(ctx context.Context, e operation.Env) (_ operation.Result, done bool, err error) {
+	c, err := operation.NewConverger(e, "rotate-ca")
+	r := &rotate{Converger: c, env: e}
+	if err == nil {
+		err = operation.Run(ctx, e, e.User, r.look, c.RepairAccess, c.StartMachines, r.converge, r.nextStage)
+	}
+	result, err := c.Finish(ctx, err)
+	return result, r.done, err
+}
+
+func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
+	v, err := r.Look(ctx, session.Request{})
+	if err != nil {
+		return nil, err
+	}
+	return v, r.env.Reachable(v.Survey)
+}
+
+func (r *rotate) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	p := r.ConvergeTo(v, v.Planned)
+	if p.More = true; p.Plan.Empty() && !p.OtherWork {
+		return nil, nil
+	}
+	return p, nil
+}
+
+// words say what each stage does, by the stage that it follows.
+var words = map[vault.Stage]string{
+	vault.Settled: "all nodes accept new certificate authorities besides the present ones",
+	vault.Accept:  "the new certificate authorities sign all certificates; programs in kube-system restart before that",
+	vault.Issue:   "the workers forget the old certificate authorities",
+	vault.Renew:   "the control plane forgets the old certificate authorities",
+	vault.Finish:  "the secrets bundle forgets that they were replaced",
+}
+
+func (r *rotate) nextStage(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	return &operation.Proposal{Title: "replace the certificate authorities of " + v.Estate.Name, OtherWork: !r.done, More: true, Covers: true,
+		Question: "Replace the certificate authorities of " + v.Estate.Name + "? Every kubeconfig and talosconfig stops working.",
+		Apply: func(ctx context.Context, _ operation.Report) error {
+			r.User.Notice("next: " + words[v.Stage])
+			stage, err := advance(ctx, r.env, v.Survey)
+			r.done = err == nil && stage == vault.Settled
+			return err
+		}}, nil
+}
+
+// advance begins the next stage of replacing the certificate authorities, once every node has the present
+// one. It changes only the secrets bundle: the next plan changes the nodes.
+func advance(ctx context.Context, s operation.Env, v *session.Survey) (vault.Stage, error) {
+	have, err := s.Bundle()
+	if err != nil {
+		return "", err
+	}
+	if err := operation.RefuseFrozen(s.Estate, s.Estate.Frozen...); err != nil { // it would accept nobody any more
+		return have.Stage(), err
+	}
+	if failed := talos.Failed(s.Verify(ctx, v)); len(failed) > 0 {
+		c := failed[0]
+		return have.Stage(), outcome.Fail("the certificate authorities are not replaced while a node differs from the file",
+			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), c.Fix+", then run the command again")
+	}
+	if have.Stage() == vault.Issue {
+		if err := v.Cluster.TrustNext(ctx, s.Notice); err != nil {
+			return have.Stage(), err
+		}
+	}
+	next, err := have.Advance(s.Estate.Talos.Version, time.Now())
+	if err != nil {
+		return have.Stage(), err
+	}
+	cluster, err := s.NewCluster(ctx, v, next)
+	if err != nil {
+		return have.Stage(), err
+	}
+	cluster.Place(v.Now())
+	if err := cluster.Opens(ctx); err != nil {
+		return have.Stage(), err
+	}
+	if err := s.BeforeChange(ctx); err != nil { // another run may have taken the lock
+		return have.Stage(), err
+	}
+	aside, err := s.Vault().Advance(have, next)
+	if err != nil {
+		return have.Stage(), err
+	}
+	if aside != "" {
+		s.Notice("the old secrets bundle is " + aside + "; delete it when all is done")
+	}
+	s.MarkChanged()
+	s.Use(next)
+	return next.Stage(), nil
+}

@@ -1,0 +1,126 @@
+// Package scale adds and removes the nodes that the cluster autoscaler asks for.
+package scale
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos/config"
+)
+
+// Request is what the cluster autoscaler asks for. If it asks for nothing, a killed run is finished.
+type Request struct {
+	Title  string
+	Pool   string
+	Add    int
+	Remove []string // provider IDs: a name may belong to another server by now
+}
+
+// Run does it without a question. It returns the provider IDs of new servers that did not start.
+func (r Request) Run(ctx context.Context, e operation.Env) (failed []string, err error) {
+	look := func(ctx context.Context) (*session.Survey, error) {
+		return e.Survey(ctx, session.Request{Extra: r.extras()})
+	}
+	err = operation.Run(ctx, e, e.User, look, func(_ context.Context, v *session.Survey) (*operation.Proposal, error) {
+		p, err := planScale(e.Session, v, r)
+		whole := &operation.Survey{Survey: v}
+		return &operation.Proposal{Title: r.Title, Plan: p,
+			Check: func(ctx context.Context) error { return e.Preflight(ctx, whole, p) },
+			Apply: func(ctx context.Context, report operation.Report) error {
+				err := e.Apply(ctx, whole, p, report)
+				if failed = unstarted(v); err != nil {
+					return err
+				}
+				return e.Announce(ctx, v)
+			}}, err
+	})
+	return failed, err
+}
+
+// extras chooses the autoscaler's nodes that the estate has after this run: those with a server, and those that
+// the run adds. Nothing else stores them.
+func (r Request) extras() func(*scaleway.Inventory, estate.Node) bool {
+	var added []string
+	return func(inv *scaleway.Inventory, n estate.Node) bool {
+		server, parts := inv.Node(n.Name)
+		if !parts && n.Pool == r.Pool && len(added) < r.Add { // a new server cannot read the encrypted disk of an old one
+			added = append(added, n.Name)
+		}
+		removed := slices.Contains(r.Remove, config.ProviderID(n, server)) && inv.Autoscaled(n.Name)
+		return !removed && (server != "" || slices.Contains(added, n.Name))
+	}
+}
+
+// ProviderIDs are those of the servers that the autoscaler may delete, by the name of the node.
+func ProviderIDs(ctx context.Context, s *session.Session) (map[string]string, error) {
+	v, err := s.Resources(ctx, session.Request{})
+	if err != nil {
+		return nil, err
+	}
+	ids := config.InstancesOf(v.Estate, v.Live)
+	maps.DeleteFunc(ids, func(node, _ string) bool { return !v.Inventory.Autoscaled(node) })
+	return ids, nil
+}
+
+// planScale plans what the autoscaler asked for. It also deletes what is left of its nodes without a server.
+func planScale(s *session.Session, v *session.Survey, want Request) (plan.Plan, error) {
+	if err := s.Reachable(v); err != nil {
+		return plan.Plan{}, err
+	}
+	whole := v.Plan()
+	var join, remove []string
+	for _, n := range v.Estate.ExtraNodes() {
+		switch server, _ := v.Inventory.Node(n.Name); {
+		case !slices.Contains(v.Estate.Extras, n.Name):
+			remove = append(remove, n.Name)
+		case slices.Contains(want.Remove, config.ProviderID(n, server)):
+			return plan.Plan{}, outcome.Refuse(n.Name+" was not removed", "an up with a higher count took it from the autoscaler", "get the newest version of the file")
+		case server == "", want.Pool == "" && whole.Unfinished(n.Name):
+			join = append(join, n.Name)
+		}
+	}
+	p := whole.Scaling(join, remove)
+	if want.Add > 0 && p.Empty() {
+		return p, outcome.Refuse("no node was added", "the pool "+want.Pool+" is full", "raise its maxCount")
+	}
+	if len(join) == 0 && p.Empty() {
+		return p, nil
+	}
+	if nodes := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)]; !nodes.Settled {
+		return p, outcome.CannotTell("no node was added or removed", "the Kubernetes API does not answer", "see bastide status "+s.Path())
+	}
+	if len(join) > 0 {
+		return p, applied(s, whole)
+	}
+	return p, nil
+}
+
+// applied refuses a file that the running nodes do not have: it may be outdated, or nobody has approved it yet.
+func applied(s *session.Session, p plan.Plan) error {
+	for _, a := range slices.Concat(p.Having(plan.Update), p.Having(plan.Refuse)) {
+		if a.Step.Kind == blueprint.KindMachine || a.Step.Kind == blueprint.KindServer {
+			return outcome.Refuse("no node was added: "+a.Step.Node+" differs from the file", "a new node would get settings that nobody has applied yet",
+				"get the newest version of the file, or apply this one with bastide up "+s.Path())
+		}
+	}
+	return nil
+}
+
+// unstarted are the provider IDs of the servers that a failed run created and could not start.
+func unstarted(v *session.Survey) (ids []string) {
+	for node, id := range config.InstancesOf(v.Estate, v.Now()) {
+		_, old := v.Live.Get(blueprint.ID(blueprint.KindServer, node))
+		if _, runs := v.Now().Get(blueprint.ID(blueprint.KindPower, node)); !old && !runs {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,208 @@
+// Package secrets keeps copies of the secrets bundle, checks them, and restores it from them.
+package secrets
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"bastide/internal/outcome"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/store"
+)
+
+// Copies compares the environment's encrypted bundle with its copies in the estate's bucket and in
+// the replica. Copies are not steps of the graph: every step that needs the bundle would depend on
+// them, and a plan would fail if a store is down that it does not change.
+type Copies struct {
+	session *session.Session
+	sealed  []byte
+	shelf   []shelved
+}
+
+// shelved is one store and the state of its copies.
+type shelved struct {
+	*store.Shelf
+	standing store.Standing
+	number   int // of the current copy, or of the next one
+}
+
+// Lacking names the stores that have no copy of the current bundle.
+func (c *Copies) Lacking() []string {
+	var out []string
+	if c != nil {
+		for _, s := range c.shelf {
+			if s.standing == store.Lacking {
+				out = append(out, s.Title)
+			}
+		}
+	}
+	return out
+}
+
+// ListCopies lists the copies, with one call for each store. It returns nil if the file asks for
+// none. It refuses if the bundle is older than the newest copy: up would go back to a
+// bundle that a colleague has replaced.
+func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
+	if !s.Estate.KeepsCopies() {
+		return nil, nil
+	}
+	sealed, err := s.Vault().Sealed()
+	if err != nil {
+		return nil, err
+	}
+	shelves, err := allShelves(s)
+	if err != nil {
+		return nil, err
+	}
+	lists, err := list(ctx, s, shelves)
+	if err != nil {
+		return nil, err
+	}
+	c := &Copies{session: s, sealed: sealed}
+	for i, shelf := range shelves {
+		standing, number := store.Stand(lists[i], sealed)
+		if standing == store.Behind {
+			return nil, outcome.Refuse(fmt.Sprintf("%s is older than its newest copy", s.Vault().Path),
+				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", shelf.Title, number,
+					lists[i][len(lists[i])-1].Digest[:12]),
+				fmt.Sprintf("get the newer one with bastide secrets restore %s --replace; or, if yours is right, run bastide secrets rekey %[1]s",
+					s.Path()))
+		}
+		c.shelf = append(c.shelf, shelved{shelf, standing, number})
+	}
+	return c, nil
+}
+
+// CheckReplica refuses a replica that makes no sense, such as the estate's own store. It makes no
+// call, so it can run first.
+func CheckReplica(s *session.Session) error {
+	if s.Estate.Store.Replica == nil {
+		return nil
+	}
+	_, err := allShelves(s)
+	return err
+}
+
+// Keep writes the bundle to the stores that lack it. The caller holds the lock and has listed
+// the copies under it, because another run may have written one before.
+func (c *Copies) Keep(ctx context.Context) error {
+	if c == nil {
+		return nil
+	}
+	for _, shelf := range c.shelf {
+		if shelf.standing != store.Lacking {
+			continue
+		}
+		// The client of the estate's bucket does not check the lock, because the lock is in that bucket.
+		if err := c.session.BeforeChange(ctx); err != nil {
+			return err
+		}
+		if err := shelf.Keep(ctx, shelf.number, c.sealed); err != nil {
+			return err
+		}
+		c.session.Notice(fmt.Sprintf("copied the secrets bundle to %s, as number %d", shelf.Title, shelf.number))
+	}
+	return nil
+}
+
+// allShelves are the stores for copies: the estate's bucket, then the replica.
+func allShelves(s *session.Session) ([]*store.Shelf, error) {
+	own, err := ownShelf(s)
+	if err != nil {
+		return nil, err
+	}
+	if s.Estate.Store.Replica == nil {
+		return []*store.Shelf{own}, nil
+	}
+	replica, err := s.Replica()
+	return []*store.Shelf{own, replica}, err
+}
+
+func ownShelf(s *session.Session) (*store.Shelf, error) {
+	kept, err := s.Store()
+	if err != nil {
+		return nil, err
+	}
+	return kept.Copies(), nil
+}
+
+// list reads all stores at once. If the estate's own bucket cannot be read because it belongs to
+// another account, it reports that instead.
+func list(ctx context.Context, s *session.Session, shelves []*store.Shelf) ([][]store.Copy, error) {
+	lists, errs := make([][]store.Copy, len(shelves)), make([]error, len(shelves))
+	var all sync.WaitGroup
+	for i, shelf := range shelves {
+		all.Go(func() { lists[i], errs[i] = shelf.List(ctx) })
+	}
+	all.Wait()
+	if errs[0] != nil {
+		kept, _ := s.Store() // the shelves are of it
+		if _, err := kept.Exists(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return lists, cmp.Or(errs...)
+}
+
+// CheckCopies checks for doctor that the newest copy in each store is this bundle, byte for byte.
+func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
+	check := scaleway.Check{Name: "bundle-copies"}
+	found := func(what, why, fix string) {
+		check.Findings = append(check.Findings, scaleway.Finding{What: what, Why: why, Fix: fix})
+	}
+	path := s.Vault().Path
+	there, err := s.Vault().Exists()
+	if err == nil && !there {
+		found(path, "is missing", "restore it with bastide secrets restore ENV, or create it with bastide secrets new ENV for a new cluster")
+		return check
+	}
+	sealed, err := s.Vault().Sealed()
+	if err != nil {
+		check.Unread = err.Error()
+		return check
+	}
+	shelves := []func(*session.Session) (*store.Shelf, error){ownShelf}
+	if s.Estate.Store.Replica != nil {
+		shelves = append(shelves, (*session.Session).Replica)
+	}
+	for _, open := range shelves {
+		if err := checkShelf(ctx, s, open, sealed, path, found); err != nil {
+			check.Unread = strings.TrimPrefix(check.Unread+"; "+err.Error(), "; ")
+		}
+	}
+	return check
+}
+
+// checkShelf checks the copies in one store.
+func checkShelf(ctx context.Context, s *session.Session, open func(*session.Session) (*store.Shelf, error), sealed []byte, path string,
+	found func(what, why, fix string)) error {
+	shelf, err := open(s)
+	if err != nil {
+		return err
+	}
+	copies, err := shelf.List(ctx)
+	if err != nil {
+		return err
+	}
+	switch standing, number := store.Stand(copies, sealed); standing {
+	case store.Lacking:
+		found(shelf.Title, "has no current copy of "+path, "run bastide up ENV, which creates one")
+		return nil
+	case store.Behind:
+		found(path, fmt.Sprintf("is older than the copy number %d in %s", number, shelf.Title),
+			"get the newer one with bastide secrets restore ENV --replace")
+		return nil
+	}
+	_, err = shelf.Fetch(ctx, copies[len(copies)-1])
+	var damaged *store.DamagedError
+	if errors.As(err, &damaged) {
+		found(shelf.Title, err.Error(), "delete that object with an S3 client, then run bastide up ENV, which creates it again")
+		return nil
+	}
+	return err
+}

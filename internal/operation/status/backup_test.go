@@ -1,0 +1,54 @@
+package status
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"bastide/internal/store"
+	"bastide/internal/ui"
+)
+
+func TestStatusOfSnapshots(t *testing.T) {
+	now := time.Now()
+	ago := func(hours int) time.Time { return now.Add(-time.Duration(hours) * time.Hour) }
+	snap := func(taken, checked int) *store.Snapshot {
+		s := &store.Snapshot{Taken: ago(taken), Written: ago(taken)}
+		if at := ago(checked); checked >= 0 {
+			s.Checked = &at
+		}
+		return s
+	}
+	for name, c := range map[string]struct {
+		backup           Backup
+		problem, pending string
+	}{
+		"the first one is still to come":        {Backup{Since: ago(5)}, "", ""},
+		"the first one never came":              {Backup{Since: ago(13)}, "no snapshot yet", ""},
+		"no backup is wanted and there is none": {Backup{}, "", "`bastide etcd snapshot ENV`"},
+		"no backup is wanted, the last is old":  {Backup{Newest: snap(200, 200), Good: snap(200, 200)}, "", "add `backup: {}`"},
+		"no backup is wanted, one was taken":    {Backup{Newest: snap(100, 100), Good: snap(100, 100)}, "", ""},
+		"nobody knows since when":               {Backup{}, "", ""},
+		"one failed":                            {Backup{Newest: snap(11, 1), Good: snap(11, 1)}, "", ""},
+		"two failed":                            {Backup{Newest: snap(13, 1), Good: snap(13, 1)}, "the newest is 13h0m old", ""},
+		"snapshots come, and nobody looks":      {Backup{Newest: snap(2, -1)}, "", "etcd check ENV"},
+		"the last look was long ago":            {Backup{Newest: snap(2, -1), Good: snap(400, 200)}, "", "etcd check ENV"},
+		"the bucket could not be read":          {Backup{Unread: errors.New("403")}, "could not be read", ""},
+		"a clock that is wrong by ten years":    {Backup{Newest: &store.Snapshot{Taken: ago(-87600), Written: ago(13)}}, "late", ""},
+	} {
+		if !strings.HasPrefix(name, "no backup") {
+			c.backup.Every = 6 * time.Hour
+		}
+		var out ui.Status
+		backupOf(&c.backup, now, &out)
+		for _, got := range []struct {
+			have []string
+			want string
+		}{{out.Problems, c.problem}, {out.Pending, c.pending}} {
+			if all := strings.Join(got.have, "\n"); !strings.Contains(all, got.want) || got.want == "" && all != "" {
+				t.Errorf("%s: %q, want %q", name, all, got.want)
+			}
+		}
+	}
+}

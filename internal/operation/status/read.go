@@ -1,0 +1,127 @@
+// Package status reads an estate, and says whether it is healthy.
+package status
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/config"
+)
+
+// Status is the current state of an estate.
+type Status struct {
+	Survey     *session.Survey
+	Nodes      []talos.NodeStatus
+	Etcd       *talos.EtcdHealth
+	Endpoint   string
+	Kubernetes []talos.KubernetesNode
+	Version    string        // of Kubernetes
+	APIErr     error         // why the Kubernetes API did not answer
+	Checks     []talos.Check // the same as at the end of up
+	Expiries   []Expiry
+	Backup     *Backup // nil if there is nothing to say
+}
+
+// Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
+// of time it returns an error, so that a node that was not asked in time is not shown as broken.
+func Read(ctx context.Context, s operation.Env) (*Status, error) {
+	v, err := s.Survey(ctx, session.Request{Created: true})
+	if err != nil && (v == nil || v.WrongCluster == nil) {
+		return nil, err
+	}
+	st := &Status{Survey: v}
+	if v.Inventory.HasServers() {
+		st.Expiries = expiries(ctx, s, v)
+		if at := v.Inventory.Expires; !at.IsZero() {
+			st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +
+				", `bastide destroy --expired` deletes it; keep it longer with `bastide up " + s.Path() + " --ttl 4h`"}}, st.Expiries...)
+		}
+	}
+	if v.Cluster == nil || !v.Inventory.HasServers() || !v.Inventory.GatewayIP().IsValid() && !s.Estate.Public() || v.NoAccess != nil {
+		return st, nil
+	}
+	st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
+	off := v.Cluster.Off(v.Live)
+	v.Cluster.Place(v.Live)
+	var wg sync.WaitGroup
+	wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, off...) })
+	wg.Go(func() {
+		health := v.Cluster.EtcdHealth(ctx, off...)
+		st.Etcd = &health
+	})
+	wg.Go(func() {
+		if st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx); st.APIErr == nil {
+			st.Version, st.APIErr = v.Cluster.KubernetesVersion(ctx)
+		}
+	})
+	wg.Go(func() { st.Checks = v.Cluster.Verify(ctx, v.Inventory.GatewayIP(), off...) })
+	wg.Go(func() { st.Backup = backupState(ctx, s, v) })
+	var served []talos.Check
+	wg.Go(func() { served = s.Served(ctx, v, off...) })
+	wg.Wait()
+	st.Checks = append(st.Checks, served...)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
+			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
+	}
+	return st, ctx.Err()
+}
+
+// Expiry is a credential that expires, and how to renew it.
+type Expiry struct {
+	What  string
+	At    time.Time
+	Early time.Duration // how long before that the user should hear of it
+	Renew string
+}
+
+const day = 24 * time.Hour
+
+// Soon says whether it is time to renew it.
+func (e Expiry) Soon(now time.Time) bool { return now.Add(e.Early).After(e.At) }
+
+// expiries lists the credentials of the estate that expire, the first one first: API keys, the
+// user's kubeconfig and talosconfig, and the cluster's certificate authorities. Talos renews all
+// other certificates by itself. The cluster has to be read before.
+func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry {
+	var out []Expiry
+	add := func(what string, at time.Time, early time.Duration, renew string) {
+		if !at.IsZero() {
+			out = append(out, Expiry{what, at, early, renew})
+		}
+	}
+	env := s.Path()
+	s.KeysRead(func(program string, key scaleway.Key) bool {
+		add("API key of "+program, key.Expires, 30*day,
+			"run `bastide iam "+env+" "+shell.Word(program)+" | sh`, then `bastide up "+env+"`")
+		return true
+	})
+	access, at := v.Cloud.OwnKey(ctx)
+	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide --new-key`")
+	if bundle, err := s.Bundle(); err == nil {
+		replaced, kept := bundle.Expires()
+		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")
+		add("the certificate authority of etcd", kept, 365*day, "this version of bastide cannot renew it")
+		for _, kind := range []string{"kubeconfig", "talosconfig"} {
+			for _, file := range filepath.SplitList(s.Getenv(strings.ToUpper(kind))) {
+				if text, err := os.ReadFile(file); err == nil {
+					add(file, bundle.Expiry(text), 30*day, "run `bastide "+kind+" "+env+" --out "+shell.Word(file)+"`")
+				}
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b Expiry) int { return a.At.Compare(b.At) })
+	return out
+}

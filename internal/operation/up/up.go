@@ -1,0 +1,169 @@
+// Package up creates an estate, or changes it to match the file.
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/image/rescue"
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/run"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+)
+
+// Options are the flags of up.
+type Options struct {
+	Approved     string        // the ID of the only plan that may begin; empty for any
+	NewCluster   bool          // begin without the data of an earlier cluster
+	Drain        time.Duration // how long the pods of a node may take to leave
+	Try          time.Duration // after this time, nodes undo a configuration that does not work; 0 for never
+	TTL          time.Duration // how long a throw-away estate exists; 0 for all others
+	Reinstall    []string      // nodes on Elastic Metal whose disks are written again
+	DiskPosition int           // the disk that these nodes get Talos on; 0 for the one that has it
+	EraseDisks   []string      // IDs of disks of Elastic Metal whose data may go
+}
+
+type up struct {
+	Options
+	*operation.Converger
+	expires time.Time // the new deadline
+}
+
+// Run makes the estate match its file, and checks the running nodes.
+func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
+	c, err := operation.NewConverger(e, "up")
+	if err == nil {
+		err = Converge(ctx, c, o)
+	}
+	return c.Finish(ctx, err)
+}
+
+// Converge runs the phases of up.
+func Converge(ctx context.Context, c *operation.Converger, o Options) error {
+	u := &up{Options: o, Converger: c}
+	if c.NewCluster, c.Permit, c.Resume = o.NewCluster, u.permit, u.resume; o.TTL > 0 {
+		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
+	}
+	return operation.Run(ctx, c.Target, c.User, u.look, u.checkApproval, c.RepairAccess, c.StartMachines, u.converge)
+}
+
+func (u *up) look(ctx context.Context) (*operation.Survey, error) {
+	u.Reinstall = slices.DeleteFunc(u.Reinstall, func(node string) (written bool) {
+		if u.Last != nil {
+			_, written = u.Last.Now().Get(blueprint.ID(blueprint.KindMetalDisk, node))
+		}
+		return written
+	})
+	v, err := u.Look(ctx, session.Request{Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	if err != nil {
+		return nil, err
+	}
+	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
+	if have := v.Inventory.Expires; u.TTL > 0 && !have.Equal(u.expires) {
+		if begun(v) && have.IsZero() {
+			return nil, outcome.Refuse(v.Estate.Name+" gets no deadline", "it was created without --ttl, so it may be needed", "run the command without --ttl")
+		}
+		v.Planned.Notes = append(v.Planned.Notes, "new deadline: "+u.expires.Local().Format(time.DateTime)+"; then bastide destroy --expired deletes the estate")
+	}
+	return v, nil
+}
+
+// begun says whether the estate exists, at least in part.
+func begun(v *operation.Survey) bool {
+	return v.Inventory.HasServers() ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool { return scaleway.IsRoot(v.Estate.Name, step) })
+}
+
+// checkApproval refuses another plan than the approved one. The last plan that it checks is the first one
+// under the lock: later ones are the rest of that.
+func (u *up) checkApproval(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if u.Approved != "" && !v.Planned.Empty() && v.Planned.ID() != u.Approved {
+		u.Target.Show(v)
+		return nil, outcome.Refuse("this is not the approved plan "+u.Approved, "the ID is wrong, or the estate or the file has changed since",
+			"run `bastide plan ENV --output markdown` again, and approve its ID")
+	}
+	if v.Locked {
+		u.Approved = ""
+	}
+	return nil, nil
+}
+
+// converge also moves the deadline.
+func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	p := u.ConvergeTo(v, v.Planned)
+	if u.TTL == 0 || !begun(v) || v.Inventory.Expires.Equal(u.expires) {
+		return p, nil
+	}
+	if p.OtherWork = true; p.Plan.Empty() {
+		p.Question = "Change the deadline?"
+	}
+	return p.After(v.Cloud.Extend), nil
+}
+
+// forgetDisks makes the plan write disks again. Nobody then asks these nodes, which may belong to a stranger.
+func (u *up) forgetDisks(v *session.Survey) error {
+	var metal []string
+	for _, n := range v.Estate.Nodes() {
+		if n.Metal != nil {
+			metal = append(metal, n.Name)
+		}
+	}
+	for _, node := range u.Reinstall {
+		if !slices.Contains(metal, node) {
+			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal", "name one of "+strings.Join(metal, ", "))
+		}
+		disk := blueprint.ID(blueprint.KindMetalDisk, node)
+		delete(v.Live.Steps, disk)
+		v.Live.Renewed = append(v.Live.Renewed, disk)
+	}
+	return operation.RefuseFrozen(v.Estate, u.Reinstall...)
+}
+
+// permit refuses to try what Talos cannot undo.
+func (u *up) permit(p plan.Plan) error {
+	for _, a := range p.Having(plan.Update) {
+		if u.Try > 0 && a.Step.Kind == blueprint.KindMachine && a.Disruption == plan.Reboot {
+			return outcome.Refuse("--try does not work for this plan", "the change of "+a.Step.Node+" needs a reboot, and Talos cannot undo that",
+				"run bastide up ENV without --try; nothing was changed")
+		}
+	}
+	return nil
+}
+
+func (u *up) resume() string {
+	command := u.Target.Command() + shell.ListFlag("--reinstall", u.Reinstall)
+	if len(u.Reinstall) > 0 && u.DiskPosition > 0 {
+		command += " --disk-position " + shell.Word(strconv.Itoa(u.DiskPosition))
+	}
+	return command + shell.ListFlag("--erase-disk", u.EraseDisks)
+}
+
+// Plan shows what up would do, and ends with the error with which up would.
+func Plan(ctx context.Context, e operation.Env) (plan.Plan, error) {
+	v, err := e.Look(ctx, session.Request{})
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	found := e.Obstacles(ctx, v.Survey, v.Planned)
+	v.Planned.Problems, err = found, found.PlanErr()
+	e.Show(v)
+	e.Warn(found.Warnings(err == nil))
+	p := v.Planned
+	if len(p.Having(plan.Unknown)) == 0 {
+		return p, errors.Join(err, run.Blocked(p))
+	}
+	// If access needs a repair by hand, say that before what depends on it.
+	return p, cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, run.Blocked(p))
+}

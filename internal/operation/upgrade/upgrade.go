@@ -1,0 +1,120 @@
+// Package upgrade brings running nodes to the versions of Talos and Kubernetes in the file.
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/session"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+)
+
+// Options are the flags of upgrade.
+type Options struct {
+	Drain      time.Duration // how long the pods of a node may take to leave
+	SkipChecks []string
+}
+
+// Checks are the names for SkipChecks.
+func Checks() []string { return talos.UpgradeChecks() }
+
+// NotPulled says that an upgrade ended because the nodes could not pull its images.
+func NotPulled(err error) bool { return errors.Is(err, talos.ErrNotPulled) }
+
+type upgrade struct {
+	Options
+	*operation.Converger
+	env operation.Env
+}
+
+// Run does what up does, brings the nodes to the file's versions, and checks them.
+func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
+	c, err := operation.NewConverger(e, "upgrade")
+	if u := (upgrade{o, c, e}); err == nil {
+		c.Permit, c.Resume = u.permit, func() string { return e.Command() + shell.ListFlag("--skip-check", o.SkipChecks) }
+		err = operation.Run(ctx, e, e.User, u.look, c.RepairAccess, c.StartMachines, u.removeLeavingNodes, u.upgrade)
+	}
+	return c.Finish(ctx, err)
+}
+
+func (u upgrade) look(ctx context.Context) (*operation.Survey, error) {
+	v, err := u.Look(ctx, session.Request{Limits: talos.Limits{Drain: u.Drain}, Amend: func(v *session.Survey) error {
+		if v.Inventory.HasServers() {
+			v.Graph.Upgrade(v.Estate)
+		}
+		return nil
+	}})
+	if err == nil {
+		v.SkipChecks = u.SkipChecks
+	}
+	return v, err
+}
+
+// upgrades says whether a plan upgrades Talos or Kubernetes.
+func upgrades(p plan.Plan, of ...blueprint.Kind) bool {
+	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool { return slices.Contains(of, a.Step.Kind) })
+}
+
+// upgradeKinds are the steps that change the versions of running nodes, or follow from that.
+var upgradeKinds = []blueprint.Kind{blueprint.KindTalos, blueprint.KindKubernetes, blueprint.KindForm}
+
+// removeLeavingNodes is all of a plan except its upgrades if nodes leave, because these would keep their old versions.
+func (u upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	leaves := func(a plan.Action) bool { return a.Step.Kind == blueprint.KindRemovedNode && a.Op == plan.Delete }
+	if !upgrades(v.Planned, upgradeKinds...) || !slices.ContainsFunc(v.Planned.Actions, leaves) {
+		return nil, nil
+	}
+	p := u.ConvergeTo(v, v.Planned.Only(func(a plan.Action) bool {
+		return !slices.Contains(upgradeKinds, a.Step.Kind) && a.Step.Kind != blueprint.KindManifests
+	}))
+	p.More = true
+	return p, nil
+}
+
+func (u upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	p := u.ConvergeTo(v, v.Planned)
+	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // then settings change
+	return p.After(func(ctx context.Context) error {
+		if err := operation.RegisterInstallers(ctx, v); err != nil || !upgrades(p.Plan, upgradeKinds...) {
+			return err
+		}
+		return u.snapshotFirst(ctx)
+	}), nil
+}
+
+// permit refuses an upgrade without all control plane nodes.
+func (u upgrade) permit(p plan.Plan) error {
+	for _, n := range u.Last.Estate.Nodes() {
+		if n.Frozen && n.Role == estate.RoleControlPlane && upgrades(p, blueprint.KindTalos, blueprint.KindKubernetes) {
+			return outcome.Refuse("the cluster is not upgraded: "+n.Name+" is frozen", "control plane nodes have to run the same versions",
+				"remove it from `frozen` in the file first; nothing was changed")
+		}
+	}
+	return nil
+}
+
+// lastSnapshot is how old the newest snapshot may be when an upgrade begins.
+const lastSnapshot = time.Hour
+
+// snapshotFirst takes a snapshot of etcd, if there is no new one.
+func (u upgrade) snapshotFirst(ctx context.Context) error {
+	all, err := u.env.Snapshots(ctx)
+	if err != nil || slices.ContainsFunc(all, func(s store.Snapshot) bool { return s.Good() && time.Since(s.Taken) < lastSnapshot }) {
+		return err
+	}
+	snap, err := backup.Take(ctx, u.env.Session)
+	if err == nil {
+		u.User.Notice("took the snapshot " + snap.ID + " of etcd before the upgrade")
+	}
+	return err
+}

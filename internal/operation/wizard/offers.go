@@ -1,0 +1,181 @@
+package wizard
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/plan/price"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/session/preflight"
+	"bastide/internal/ui"
+)
+
+// Instance types to begin with. The user can type any other.
+var (
+	controlPlaneTypes = []string{"PLAY2-NANO", "BASIC3-X2C-4G", "PRO2-XXS", "POP2-2C-8G"}
+	workerTypes       = []string{"PLAY2-MICRO", "BASIC3-X4C-8G", "PRO2-XS", "POP2-4C-16G", "PLAY2-NANO"}
+)
+
+var placeholder = ui.Choice{Value: later, Note: "a placeholder, which is enough for rehearsals"}
+
+// patience limits each reading of the account, because a person waits.
+const patience = 10 * time.Second
+
+// account is what is known of the user's account.
+type account struct {
+	profile api.Profile
+	online  bool                         // there is an API key, and Scaleway answers
+	quotas  map[string]preflight.Account // by project and zone
+}
+
+func (w *wizard) connect() {
+	var err error
+	_, w.profile, err = w.API.Settings()
+	switch {
+	case err != nil:
+		w.Notice("going on without your Scaleway settings: " + err.Error())
+	case w.profile.SecretKey == "":
+		w.Notice("there is no API key, so bastide uses its own lists and prices")
+	default:
+		w.online = true
+	}
+}
+
+// read asks Scaleway about the project and zone chosen so far. A failure only means that there is less to offer.
+func (w *wizard) read(ctx context.Context, what string, f func(context.Context, *scaleway.Cloud) error) {
+	if !w.online || ctx.Err() != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	c, err := w.cloud(ctx)
+	if err == nil {
+		err = f(ctx, c)
+	}
+	if err != nil {
+		w.Notice(fmt.Sprintf("going on without %s: %v", what, err))
+		w.online = api.Forbidden(err) || api.NotFound(err) // the key may have other rights
+	}
+}
+
+func (w *wizard) cloud(ctx context.Context) (*scaleway.Cloud, error) {
+	_, e, err := w.file()
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range slices.Concat(controlPlaneTypes, workerTypes) { // a cloud reads the prices of its pools
+		e.Pools = append(e.Pools, estate.Pool{Type: t})
+	}
+	o := w.API
+	o.Estate, o.Decorators = e, []api.Decorator{api.ReadOnly()}
+	c, _, err := scaleway.New(ctx, o)
+	return c, err
+}
+
+func (*wizard) modes(context.Context) []ui.Choice {
+	return []ui.Choice{
+		{Value: estate.ModePrivate, Note: "no node has a public address; you come in through a gateway"},
+		{Value: estate.ModePublic, Note: "costs less, but has no load balancers, volumes or PostgreSQL"},
+	}
+}
+
+func (w *wizard) projects(ctx context.Context) []ui.Choice {
+	out := []ui.Choice{{Value: w.profile.Project, Note: "from your Scaleway settings"}}
+	w.read(ctx, "the list of projects", func(ctx context.Context, c *scaleway.Cloud) (err error) {
+		if out[0].Value == "" {
+			if out[0].Value, err = c.KeyProject(ctx); err != nil {
+				return err
+			}
+		}
+		projects, err := c.Projects(ctx, out[0].Value)
+		for _, p := range projects {
+			if p.ID == out[0].Value {
+				out[0].Note = p.Name
+			} else {
+				out = append(out, ui.Choice{Value: p.ID, Note: p.Name})
+			}
+		}
+		return err
+	})
+	return append(out, placeholder)
+}
+
+func (w *wizard) zones(context.Context) []ui.Choice {
+	cities := map[string]string{"fr-par": "Paris", "nl-ams": "Amsterdam", "pl-waw": "Warsaw"}
+	var out []ui.Choice
+	for _, zone := range estate.Zones() {
+		c := ui.Choice{Value: zone, Note: cities[answers{Zone: zone}.Region()]}
+		if zone == cmp.Or(w.profile.Zone, w.profile.Region+"-1") {
+			c.Note += ", from your Scaleway settings"
+			out = slices.Insert(out, 0, c)
+		} else {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// types offers the Instance types that the account may have for a pool, with their prices. Those that the zone
+// cannot deliver come last.
+func (w *wizard) types(ctx context.Context, names []string, field func(*answers) *string, workers bool) []ui.Choice {
+	var stock map[string]instance.ServerTypesAvailability
+	w.read(ctx, "the stock", func(ctx context.Context, c *scaleway.Cloud) (err error) {
+		stock, err = c.Stock(ctx)
+		return err
+	})
+	book := w.prices(ctx)
+	var first, last []ui.Choice
+	for _, name := range w.affordable(ctx, names, field, workers) {
+		t, _ := estate.LookupInstanceType(name)
+		note := fmt.Sprintf("%d cores\t%s\t%s euros a month", t.Cores, t.Memory, book.Monthly(blueprint.Server{Type: name}).Euros(2))
+		switch {
+		case len(stock) == 0:
+			first = append(first, ui.Choice{Value: name, Note: note})
+		case stock[name] == instance.ServerTypesAvailabilityAvailable:
+			first = append(first, ui.Choice{Value: name, Note: note + "\tin stock"})
+		case stock[name] == instance.ServerTypesAvailabilityScarce:
+			first = append(first, ui.Choice{Value: name, Note: note + "\tfew left"})
+		default:
+			last = append(last, ui.Choice{Value: name, Note: note + "\tnone in " + w.Zone})
+		}
+	}
+	return append(first, last...)
+}
+
+// prices are those of the zone's catalogue, or else of bastide's own table.
+func (w *wizard) prices(ctx context.Context) price.Book {
+	var live map[price.Item]price.Price
+	w.read(ctx, "today's prices", func(ctx context.Context, c *scaleway.Cloud) (err error) {
+		live, err = c.Prices(ctx)
+		return err
+	})
+	return price.Table().Over(live)
+}
+
+// sshKeys never begins with a key of the project: it may be a colleague's.
+func (w *wizard) sshKeys(ctx context.Context) []ui.Choice {
+	var out []ui.Choice
+	for _, kind := range []string{"ed25519", "ecdsa", "rsa"} { // ask leaves out those that do not exist
+		out = append(out, ui.Choice{Value: "~/.ssh/id_" + kind + ".pub", Note: "on this machine"})
+	}
+	out = append(out, ui.Choice{Value: newKey, Note: "create " + sshKeyFile + " next to the file"})
+	if w.Project == later || w.Ask == nil {
+		return out
+	}
+	w.read(ctx, "the project's SSH keys", func(ctx context.Context, c *scaleway.Cloud) error {
+		keys, err := c.SSHKeys(ctx)
+		for _, k := range keys {
+			out = append(out, ui.Choice{Value: k.PublicKey, Label: k.Name, Note: "in the project; your SSH agent has to hold it"})
+		}
+		return err
+	})
+	return out
+}

@@ -1,0 +1,51 @@
+package wizard
+
+import (
+	"context"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/scaleway"
+	"bastide/internal/session/preflight"
+	"bastide/internal/ui"
+)
+
+func (w *wizard) controlPlaneTypes(ctx context.Context) []ui.Choice {
+	_, given := w.Given["worker-type"]
+	return w.types(ctx, controlPlaneTypes, func(a *answers) *string { return &a.ControlPlaneType }, given)
+}
+
+func (w *wizard) workerTypes(ctx context.Context) []ui.Choice {
+	return w.types(ctx, workerTypes, func(a *answers) *string { return &a.WorkerType }, true)
+}
+
+// allowance is what the chosen project may have. If that cannot be read, it is what a new account may have.
+func (w *wizard) allowance(ctx context.Context) preflight.Account {
+	place := w.Project + " " + w.Zone
+	a, read := w.quotas[place]
+	if read || w.Project == later {
+		return a
+	}
+	w.read(ctx, "your quotas, with those of a new account", func(ctx context.Context, c *scaleway.Cloud) (err error) {
+		if a.Quotas, err = c.Quotas(ctx); err == nil {
+			a.Held, err = c.HeldServers(ctx)
+		}
+		return err
+	})
+	w.quotas = map[string]preflight.Account{place: a}
+	return a
+}
+
+// affordable are the types of which the account may have enough, if one is written into a field. Workers count
+// only if their type is settled.
+func (w *wizard) affordable(ctx context.Context, names []string, field func(*answers) *string, workers bool) []string {
+	a := w.allowance(ctx)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		with := w.answers
+		*field(&with) = name
+		_, e, err := with.file()
+		return err != nil || len(a.Fits(slices.DeleteFunc(e.Nodes(), func(n estate.Node) bool {
+			return n.Type != name || !workers && n.Role != estate.RoleControlPlane
+		}))) > 0
+	})
+}

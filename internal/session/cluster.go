@@ -1,0 +1,103 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/outcome"
+	"bastide/internal/talos"
+	"bastide/internal/talos/config"
+	"bastide/internal/vault"
+)
+
+func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
+	there, err := s.Vault().Exists()
+	if err != nil {
+		return err
+	}
+	if !there {
+		if v.Inventory.HasServers() {
+			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
+				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
+				fmt.Sprintf("restore it with bastide secrets restore %[1]s, or copy your backup back", s.Path()))
+		}
+		return nil
+	}
+	bundle, err := s.Bundle()
+	if err != nil {
+		return err
+	}
+	if v.Inventory.HasServers() {
+		if v.NoAccess = s.CheckAccess(v); s.Estate.Public() {
+			v.NoAccess = s.shutOut(ctx, v)
+		}
+	}
+	v.Stage = bundle.Stage()
+	if v.Cluster, err = s.NewCluster(ctx, v, bundle); err != nil {
+		return err
+	}
+	if err = s.observe(ctx, v, blueprint.LayerCluster, v.Cluster); errors.Is(err, talos.ErrStranger) {
+		v.WrongCluster, err = err, nil
+	}
+	return err
+}
+
+// Connect gives a survey of the cloud its cluster. It asks no node.
+func (s *Session) Connect(ctx context.Context, v *Survey) error {
+	if err := s.CheckAccess(v); err != nil {
+		return err
+	}
+	bundle, err := s.Bundle()
+	if err != nil {
+		return err
+	}
+	if v.Cluster, err = s.NewCluster(ctx, v, bundle); err == nil {
+		v.Cluster.Place(v.Live)
+		v.AddOns = s.addOns(v)
+	}
+	return err
+}
+
+// NewCluster is the cluster layer with some secrets.
+func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
+	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: s.Dialer(ctx, v), Note: s.config.Note, Step: s.config.Step,
+		Path: s.Path(), Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits}
+	o.Limits.Patience = s.config.Patience
+	if !s.Estate.Public() { // which has a load balancer
+		o.Rotation = v.Cloud.Rotate
+	}
+	return talos.New(o)
+}
+
+// Reachable refuses what needs nodes, if there are none or nobody can ask them.
+func (s *Session) Reachable(v *Survey) error {
+	if v.NoAccess != nil {
+		return v.NoAccess
+	}
+	if v.Cluster == nil || !v.Inventory.HasServers() {
+		return outcome.Refuse(s.Estate.Name+" has no nodes", "", "create them with bastide up "+s.Path())
+	}
+	return nil
+}
+
+// Locate reads the estate's addresses at Scaleway. It refuses if there is no secrets bundle, or nothing to
+// connect to.
+func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, err error) {
+	if _, err := s.Bundle(); err != nil {
+		return nil, a, err
+	}
+	if v, err = s.Resources(ctx, Request{}); err != nil {
+		return nil, a, err
+	}
+	gateway := v.Inventory.GatewayIP()
+	if !gateway.IsValid() && !v.Inventory.HasServers() {
+		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway", "create it with bastide up "+s.Path())
+	}
+	if a = config.AddressesOf(v.Graph, v.Estate, gateway); !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlane(a)) == 0 {
+		err = cmp.Or(s.CheckAccess(v), s.Reachable(v))
+	}
+	return v, a, err
+}

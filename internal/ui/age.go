@@ -1,0 +1,19 @@
+package ui
+
+import (
+	"fmt"
+	"time"
+)
+
+// Age is how long ago something was, in its two largest units.
+func Age(at time.Time) string {
+	d := time.Since(at).Round(time.Minute)
+	days, hours := int(d.Hours())/24, int(d.Hours())%24
+	switch {
+	case days > 0:
+		return fmt.Sprintf("%dd%dh", days, hours)
+	case hours > 0:
+		return fmt.Sprintf("%dh%dm", hours, int(d.Minutes())%60)
+	}
+	return fmt.Sprintf("%dm", max(0, int(d.Minutes())))
+}
