@@ -70,7 +70,7 @@ var house = map[string]room{
 	"rehearsal": {[]string{"addons/source", "blueprint", "iam", "outcome", "estate", "vault", "door", "sim"},
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts"},
 	"session": {[]string{"session/preflight", "addons", "outcome", "estate", "blueprint", "plan", "plan/price", "plan/run", "talos/quorum", "vault", "door",
-		"scaleway", "store", "image/factory", "image/images", "talos"},
+		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},
 		"it holds the connections and reads the estate; it knows no command and prints nothing"},
 	"operation": {[]string{"session", "session/preflight", "addons", "outcome", "outcome/trace", "estate", "blueprint", "plan", "plan/price", "plan/run", "vault", "door",
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/snapshot", "rehearsal", "sim", "supply", "ui", "ui/picture", "ui/report"},

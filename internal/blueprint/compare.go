@@ -86,7 +86,7 @@ func (s Volume) Attributes() []Attribute {
 	}
 	return []Attribute{
 		routine("name", s.Name), fixed("zone", s.Zone), grow("size", s.Size.String()), inPlace("iops", fmt.Sprint(s.IOPS)),
-		origin,
+		origin, s.Key.attribute(),
 	}
 }
 

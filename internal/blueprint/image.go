@@ -28,7 +28,7 @@ const (
 	TagTalos     = "bastide:talos="
 	TagSchematic = "bastide:schematic="
 	TagDigest    = "bastide:digest="   // of the file's content, see image.Result
-	TagEncrypted = "bastide:encrypted" // of a volume that only its first server can read
+	TagEncrypted = "bastide:encrypted" // of a volume that Talos encrypts; see TagKeyServer
 	TagArch      = "bastide:arch="     // only of images that are not for amd64
 )
 

@@ -97,6 +97,7 @@ type Volume struct {
 	IOPS     int
 	Snapshot string // name or UUID of the snapshot that it is created from; empty for a blank volume
 	Image    string // step of the snapshot that bastide builds for it; once created, the volume does not need it
+	Key      VolumeKey
 }
 
 // Server is an Instance. bastide creates it stopped.

@@ -44,6 +44,8 @@ type Live struct {
 	Strays []Stray
 	// Created is what the cluster created at Scaleway, if it was read.
 	Created []Stray
+	// Aside are volumes that their nodes no longer use, and that are kept on purpose.
+	Aside []Stray
 	// Pending is what the user has to complete, in lines.
 	Pending []string
 	// Unreachable says, by step ID, why a cluster step could not be read. Such a step is unknown,
@@ -68,6 +70,7 @@ func (l *Live) Merge(other Live) {
 	}
 	l.Strays = append(l.Strays, other.Strays...)
 	l.Created = append(l.Created, other.Created...)
+	l.Aside = append(l.Aside, other.Aside...)
 	l.Pending = append(l.Pending, other.Pending...)
 	l.Others = append(l.Others, other.Others...)
 	if l.Unreachable == nil {

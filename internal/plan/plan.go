@@ -75,7 +75,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 			p.Notes = append(p.Notes, PrivateTraffic)
 		}
 	}
-	p.Notes = slices.Concat(p.Notes, mail(p.Actions), resize(live, p.Actions))
+	p.Notes = slices.Concat(p.Notes, mail(p.Actions), unlocks(live, p.Actions), resize(live, p.Actions))
 	for _, kind := range rolled {
 		roll(p.Actions, kind)
 		p.Notes = append(p.Notes, order(p.Actions, kind)...)

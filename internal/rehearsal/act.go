@@ -30,13 +30,23 @@ func (p *Play) Prepare(ctx context.Context, e *estate.Estate, a Act) (args, envi
 		pairs = append(pairs, fmt.Sprintf("$%d", i+1), e.NodeName(estate.ControlPlanePool, i+1))
 	}
 	fill := strings.NewReplacer(pairs...)
+	if a.Write {
+		if err := p.writeData(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	if a.Find {
+		if err := p.findData(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
 	if a.Faults != "" {
 		if err := p.Break(ctx, fill.Replace(a.Faults)); err != nil {
 			return nil, nil, err
 		}
 	}
-	for _, node := range a.Lose {
-		if err := p.lose(ctx, fill.Replace(fmt.Sprintf("$%d", node))); err != nil {
+	for _, node := range slices.Concat(a.Lose, a.Delete) {
+		if err := p.lose(ctx, fill.Replace(fmt.Sprintf("$%d", node)), slices.Contains(a.Lose, node)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -72,8 +82,8 @@ func (p *Play) Break(ctx context.Context, script string) error {
 	return nil
 }
 
-// lose deletes a server and its disks, as a mistake in the console would.
-func (p *Play) lose(ctx context.Context, name string) error {
+// lose deletes a server, with or without its disks, as a mistake in the console would.
+func (p *Play) lose(ctx context.Context, name string, withDisks bool) error {
 	client, err := p.client()
 	if err != nil {
 		return err
@@ -94,8 +104,12 @@ func (p *Play) lose(ctx context.Context, name string) error {
 	}
 	for _, v := range s.Volumes {
 		for { // until the server has let go of it
-			err := disks.DeleteVolume(&block.DeleteVolumeRequest{Zone: s.Zone, VolumeID: v.ID}, with)
-			if gone := new(scw.ResourceNotFoundError); err == nil || errors.As(err, &gone) {
+			now, err := disks.GetVolume(&block.GetVolumeRequest{Zone: s.Zone, VolumeID: v.ID}, with)
+			free := err == nil && now.Status == block.VolumeStatusAvailable
+			if free && withDisks {
+				err = disks.DeleteVolume(&block.DeleteVolumeRequest{Zone: s.Zone, VolumeID: v.ID}, with)
+			}
+			if gone := new(scw.ResourceNotFoundError); free && err == nil || errors.As(err, &gone) {
 				break
 			}
 			select {

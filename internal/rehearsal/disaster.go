@@ -22,6 +22,9 @@ type Act struct {
 	Title  string   // what the command has to show
 	Faults string   // a fault script, which replaces the last one; $1, $2 and $3 are the control plane nodes
 	Lose   []int    // control plane nodes whose servers and disks are deleted
+	Delete []int    // control plane nodes whose servers are deleted, and whose disks stay
+	Write  bool     // first of all, the cluster gets data that no snapshot has
+	Find   bool     // the cluster must have that data
 	Edit   bool     // the file asks for one more extension of Talos
 	Kill   int      // the command is killed each time it has finished so many steps, until it succeeds
 	Env    []string // variables of the command; $DIR is the folder of the rehearsal

@@ -39,6 +39,8 @@ type Cloud struct {
 
 	// Answers reports whether a port of a node answers a new connection; optional. See tryRules.
 	Answers func(context.Context, netip.AddrPort) bool
+	// WriteKey is needed to start a new server from encrypted disks. See unlock.
+	WriteKey KeyWriter
 
 	vpc       *vpc.API
 	iam       *iam.API

@@ -46,7 +46,7 @@ func unexplained(p *Premises, g *blueprint.Graph) []Finding {
 		switch {
 		case !wanted && told[nodeOf(it.Step)]:
 			continue // told as one node
-		case it.Kind == blueprint.KindPower, it.Kind == blueprint.KindMetalDisk, it.Kind.ByCluster():
+		case it.Kind == blueprint.KindPower, it.Kind == blueprint.KindMetalDisk, it.Kind.ByCluster(), it.aside != "":
 			continue // told with its server, or by checks of their own
 		case api.Leaving(it.Status):
 			continue

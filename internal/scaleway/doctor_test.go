@@ -271,7 +271,7 @@ func TestDoctorSaysWhatItDidNotRead(t *testing.T) {
 	w.volume("scratch")
 	w.settled()
 	w.budget = 1
-	estate := []string{"taken-names", "idle-metal", "closed-products", "unexplained-marks", "in-the-way", "default-route", "cluster-load-balancers", "cluster-volumes", "cluster-snapshots"}
+	estate := []string{"taken-names", "disks-set-aside", "idle-metal", "closed-products", "unexplained-marks", "in-the-way", "default-route", "cluster-load-balancers", "cluster-volumes", "cluster-snapshots"}
 	for path, mine := range map[string][]string{
 		"/instance/**/ips":          {"unused-flexible-addresses"},
 		"/vpc-gw/**/pat-rules":      {"open-ports"},

@@ -23,6 +23,7 @@ var unused = []question{
 	{"unused-load-balancer-addresses", []reading{readBalancerIPs}, unusedBalancerIPs},
 	{"unused-private-addresses", []reading{readAddresses}, unusedAddresses},
 	{"unused-volumes", []reading{readVolumes}, unusedVolumes},
+	{"disks-set-aside", []reading{readEstate}, disksAside},
 	{"unused-snapshots", []reading{readSnapshots, readVolumes}, unusedSnapshots},
 	{"interfaces-without-server", []reading{readInterfaces, readServers}, lostInterfaces},
 	{"idle-load-balancers", []reading{readBalancers}, idleBalancers},

@@ -35,12 +35,16 @@ type handChange struct {
 	have, want      string // a part of each value
 	refused         bool   // up cannot change it back
 	public          bool   // in a public estate
+	encrypted       bool   // in an estate with encrypted disks
 }
 
 // estate is the one in which the change is made.
 func (h handChange) estate() *estate.Estate {
 	if h.public {
 		return publicEstate(1)
+	}
+	if h.encrypted {
+		return encryptedEstate()
 	}
 	return smallServices()
 }
@@ -110,6 +114,9 @@ var handChanges = []handChange{
 		r.PolicyMode = &enforced
 	})},
 	{step: "volume/staging-system-1", attribute: "name", have: "other", want: "staging-system-1", by: volume(func(r *block.UpdateVolumeRequest) { r.Name = scw.StringPtr("other") })},
+	{step: "volume/staging-cp-1", attribute: "key tag", have: "missing", want: "set", encrypted: true, by: volume(func(r *block.UpdateVolumeRequest) {
+		r.Tags = &[]string{"bastide:estate=staging", "bastide:step=volume/staging-cp-1", "bastide:encrypted"}
+	})},
 	{step: "volume/staging-system-1", attribute: "iops", have: "15000", want: "5000", by: volume(func(r *block.UpdateVolumeRequest) { r.PerfIops = scw.Uint32Ptr(15000) })},
 	{step: "volume/staging-system-1", attribute: "size", have: "30GB", want: "20GB", refused: true, by: volume(func(r *block.UpdateVolumeRequest) {
 		size := scw.Size(30e9)

@@ -89,6 +89,9 @@ func (m *matcher) take(step string, entry any, why string) error {
 		return nil
 	}
 	r.Why, r.tags = why, withTags(r.tags, blueprint.Tags(m.estate.Name, blueprint.Step{ID: step})...)
+	if r.Kind == blueprint.KindVolume && m.estate.Talos.DiskEncryption { // up then adds the ID of its key
+		r.tags = withTags(r.tags, blueprint.TagEncrypted)
+	}
 	match := Match{Step: step, Resource: r}
 	if b, ok := entry.(*bucket); ok {
 		match.marks = map[string]string{bucketEstate: m.estate.Name, bucketStep: step}

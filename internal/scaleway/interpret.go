@@ -44,6 +44,7 @@ func (c *Cloud) interpret(f *found) *Inventory {
 	r.expiry()
 	r.leftovers()
 	r.resolve()
+	r.volumeKeys()
 	r.strangers()
 	return inv
 }
@@ -171,7 +172,7 @@ func (r *reader) volumes() {
 		}
 		j := volumeVerdict(v)
 		r.claim(v.Tags, v.CreatedAt, Item{Name: v.Name, CloudID: v.ID, Zone: string(v.Zone), Status: string(v.Status), Settled: j.Done,
-			Broken: cmp.Or(j.Failed, unreadable(v)), Spec: r.refs.volumeSpec(v), on: serverOf(v)})
+			Broken: j.Failed, Spec: r.refs.volumeSpec(v), on: serverOf(v), aside: asideOf(v)})
 		r.inv.parents[v.ID] = orZero(v.ParentSnapshotID)
 	}
 }

@@ -44,6 +44,8 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 		switch {
 		case it.Kind.ByCluster():
 			live.Created = append(live.Created, it.created()...)
+		case it.aside != "":
+			live.Aside = append(live.Aside, it.stray("set aside"))
 		case (it.Kind == blueprint.KindPower || it.Kind == blueprint.KindMetalDisk) && (!wanted || it.Second):
 			continue // the server is reported
 		case it.Kind == blueprint.KindSnapshot && it.Step != "" && !wanted:
@@ -62,8 +64,12 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 			live.Strays = append(live.Strays, it.stray(it.unwanted()))
 		default:
 			live.Steps[it.Step] = inv.observed(it, step)
+			if it.todo != "" {
+				live.Pending = append(live.Pending, it.todo)
+			}
 		}
 	}
+	live.Pending = append(live.Pending, inv.asideLine()...)
 	for _, s := range g.Steps {
 		inv.missing(s, &live)
 	}
@@ -88,7 +94,7 @@ func (it Item) created() []plan.Stray {
 
 func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	o := plan.Observed{Step: it.Step, CloudID: it.CloudID, Zone: it.Zone, Status: it.Status, Settled: it.Settled, Broken: it.Broken,
-		Spec: it.Spec}
+		Remedy: it.remedy, Spec: it.Spec}
 	switch spec := it.Spec.(type) {
 	case blueprint.PrivateNetwork:
 		if inv.sharedVPC != "" {
@@ -100,6 +106,9 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 		spec.Snapshot = inv.origin(it.CloudID, want.Snapshot)
 		if spec.Image = want.Image; want.Image != "" {
 			spec.Snapshot = "" // what it was made from counts no more: what runs is read from the node
+		}
+		if spec.Key.Untagged {
+			o.Why = "it needs a tag with its server's ID, which opens it if that server is lost"
 		}
 		o.Spec = spec
 	case blueprint.Snapshot:

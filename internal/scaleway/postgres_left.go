@@ -98,6 +98,9 @@ func (r *reader) names(user string) bool {
 // unwanted says why a thing is a stray that the file does not ask for, and what a
 // person does about it where there is more to say.
 func (it Item) unwanted() string {
+	if strings.HasSuffix(it.Step, rescueSuffix) {
+		return "an interrupted run left it; up deletes it before it creates the server of " + nodeOf(it.Step)
+	}
 	if it.left.why == "" {
 		return "it is not in the file"
 	}

@@ -35,6 +35,12 @@ func (c *Cloud) applyPower(ctx context.Context, j job, want blueprint.Power) (pl
 	if want.State != string(running) {
 		goal = stopped
 	}
+	seen, _ := j.known.Get(want.Server)
+	if spec, _ := seen.Spec.(blueprint.Server); j.encrypted(spec.Volumes) {
+		if err := c.noteKey(ctx, j.step.Node, server); err != nil { // before the first boot makes the key
+			return plan.Observed{}, err
+		}
+	}
 	s, err := c.power(ctx, j.step.Name, server, goal)
 	if err != nil {
 		return plan.Observed{}, err

@@ -71,7 +71,7 @@ func (inv *Inventory) Node(name string) (server string, parts bool) {
 		if nodeOf(it.Step) != name {
 			continue
 		}
-		if parts = true; it.Kind == blueprint.KindServer && !it.Second && !api.Leaving(it.Status) {
+		if parts = true; it.Step == serverStep(name).ID && !it.Second && !api.Leaving(it.Status) {
 			server = it.CloudID
 		}
 	}
@@ -125,6 +125,9 @@ func (it Item) isStray(s plan.Stray) bool { return s.Kind == it.Kind && s.CloudI
 // nodeOf is the node that a step is of; empty for steps that are of none.
 func nodeOf(step string) string {
 	kind, name, _ := strings.Cut(step, "/")
+	if node, temporary := strings.CutSuffix(name, rescueSuffix); temporary {
+		return node
+	}
 	switch blueprint.Kind(kind) {
 	case blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindAddress, blueprint.KindPublicIP, blueprint.KindMetalServer:
 		return name

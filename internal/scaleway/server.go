@@ -96,6 +96,9 @@ func serverTags(have []string, want blueprint.Server) []string {
 }
 
 func (c *Cloud) createServer(ctx context.Context, j job, want blueprint.Server, group string) (*instance.Server, error) {
+	if err := c.unlock(ctx, j, want); err != nil {
+		return nil, err
+	}
 	req := &instance.CreateServerRequest{Zone: c.Zone, Project: &c.Project, Name: j.step.Name, Tags: serverTags(c.tags(j.step), want), CommercialType: want.Type,
 		DynamicIPRequired: &want.DynamicIP, SecurityGroup: &group, Volumes: map[string]*instance.VolumeServerTemplate{}}
 	for i, step := range want.Volumes {

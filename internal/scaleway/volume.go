@@ -9,7 +9,6 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
 
@@ -138,6 +137,14 @@ func (c *Cloud) applyVolume(ctx context.Context, j job, want blueprint.Volume) (
 			return plan.Observed{}, err
 		}
 	}
+	seen, _ := j.known.Get(j.step.ID)
+	have, _ := seen.Spec.(blueprint.Volume)
+	if have.Key.Untagged && serverOf(v) != "" {
+		if err := c.noteKey(ctx, j.step.Node, serverOf(v)); err != nil {
+			return plan.Observed{}, err
+		}
+	}
+	want.Key.Encrypted = have.Key.Encrypted || slices.Contains(v.Tags, blueprint.TagEncrypted)
 	return j.done(v.ID, want.Zone, string(v.Status), want), nil
 }
 
@@ -146,7 +153,7 @@ func (c *Cloud) createVolume(ctx context.Context, j job, want blueprint.Volume) 
 	req := &block.CreateVolumeRequest{Zone: c.Zone, ProjectID: c.Project, Name: j.step.Name, Tags: c.tags(j.step),
 		PerfIops: scw.Uint32Ptr(uint32(want.IOPS))}
 	if c.estate.Talos.DiskEncryption {
-		req.Tags = append(req.Tags, blueprint.TagEncrypted)
+		req.Tags = append(req.Tags, blueprint.TagEncrypted, blueprint.TagKeyServer+blueprint.NoKeyYet)
 	}
 	switch {
 	case want.Image != "":
@@ -216,16 +223,6 @@ func (c *Cloud) readVolume(id string) func(context.Context) (*block.Volume, erro
 	return func(ctx context.Context) (*block.Volume, error) {
 		return c.blocks.GetVolume(&block.GetVolumeRequest{Zone: c.Zone, VolumeID: id}, scw.WithContext(ctx))
 	}
-}
-
-// unreadable says why no other server can start from a volume. Only a person can know whether its own server
-// is gone for good, so bastide does not delete it.
-func unreadable(v *block.Volume) string {
-	if v.LastDetachedAt == nil || serverOf(v) != "" || !slices.Contains(v.Tags, blueprint.TagEncrypted) {
-		return ""
-	}
-	return "it is encrypted, and only the server that it was taken from can read it; if that server is gone, delete the volume with " +
-		fmt.Sprintf("`scw block volume delete %s zone=%s`", shell.Word(v.ID), shell.Word(v.Zone))
 }
 
 func volumeVerdict(v *block.Volume) api.Verdict {

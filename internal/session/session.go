@@ -12,6 +12,7 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/image/images"
+	"bastide/internal/image/rescue"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
@@ -160,7 +161,7 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 		if s.Notices(warnings); err != nil {
 			return nil, err
 		}
-		c.Answers, s.cloud = Answers, c
+		c.Answers, c.WriteKey, s.cloud = Answers, rescue.Keys{LookupEnv: s.config.LookupEnv}.Write, c
 	}
 	return s.cloud, nil
 }

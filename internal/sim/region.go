@@ -128,6 +128,7 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	if len(o.Real) == 0 { // real nodes have private networks only
 		elastic.Nodes = farm
 	}
+	elastic.Volumes, _ = farm.(hardware.Volumes) // real nodes have no disks
 	metals := baremetal.New(elastic)
 	r.Access.RescueSSH = baremetal.SSHPort()
 	r.parts = append(r.parts, gateways, balancers, databases, metals, farm)

@@ -249,9 +249,6 @@ func (m *machineStep) expired(after time.Duration) error {
 	if m.last == string(Refusing)+" (connection refused)" || m.last == "" {
 		do = "check that it boots the Talos image and has its default route, then run `bastide up` again"
 	}
-	if replace := m.c.lockedDisk(m.node); replace != "" {
-		do += "; " + replace
-	}
 	if m.c.estate.Public() && strings.HasPrefix(m.last, string(Unreachable)) {
 		do = "make sure that admin.cidrs has your public address, then run `bastide up` again"
 	}

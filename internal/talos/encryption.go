@@ -6,12 +6,13 @@ import (
 	"path"
 	"strings"
 
+	"github.com/cosi-project/runtime/pkg/state"
 	"github.com/google/uuid"
+	"github.com/siderolabs/talos/pkg/machinery/meta"
 	"github.com/siderolabs/talos/pkg/machinery/resources/hardware"
+	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 
-	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 )
 
 // plainDisks names the nodes that are older than diskEncryption in the file: it is for new disks only.
@@ -56,6 +57,13 @@ func (m *machineStep) keyStays(ctx context.Context, s *session) (wait string, er
 	if sameUUID(info.TypedSpec().UUID, path.Base(m.c.at().Instances[m.node.Name])) {
 		return "", nil
 	}
+	override, err := resourceOf[*runtime.MetaKey](ctx, s, runtime.MetaKeyTagToID(meta.UUIDOverride))
+	if err == nil && override.TypedSpec().Value == info.TypedSpec().UUID {
+		return "", nil // the UUID of the disks' first server, which stays with them
+	}
+	if err != nil && !state.IsNotFoundError(err) {
+		return "its META is not readable yet: " + err.Error(), nil
+	}
 	return "", outcome.Fail("the disks of "+m.node.Name+" were not encrypted",
 		fmt.Sprintf("Talos makes the key from the machine's UUID, %s; this is not the server's ID, so it may change, and then the disks would not open again", info.TypedSpec().UUID),
 		"write `diskEncryption: false` under talos: in the file, then run `bastide up` again")
@@ -74,15 +82,6 @@ func (m *machineStep) boardKey(id string) error {
 // WeakUUID reports whether Talos makes no key from a UUID: it is empty, or one character fills more than half.
 func WeakUUID(id string) bool {
 	return id == "" || strings.ContainsFunc(id, func(r rune) bool { return strings.Count(id, string(r)) > len(id)/2 })
-}
-
-// lockedDisk is what helps a node whose server was deleted without its disks: another server cannot open
-// them. It is empty if the estate has no such disks.
-func (c *Cluster) lockedDisk(n estate.Node) string {
-	if !c.estate.Talos.DiskEncryption || n.Metal != nil {
-		return ""
-	}
-	return fmt.Sprintf("if it is broken, or its server is not the one that encrypted its disks, replace it: bastide node replace %s %s", c.path, shell.Word(n.Name))
 }
 
 // sameUUID compares UUIDs. Some firmware writes the bytes of the first three groups in reverse order.

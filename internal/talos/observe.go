@@ -195,9 +195,6 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			live.Unreachable[id] = "etcd's members cannot be listed and its Talos API does not answer: " + s.contact.why
 		case joined:
 			live.Unreachable[id] = "it is part of the cluster and its Talos API does not answer: " + s.contact.why
-			if replace := c.lockedDisk(s.node); replace != "" {
-				live.Unreachable[id] += "; " + replace
-			}
 			if s.node.Metal != nil && !c.estate.Public() {
 				live.Unreachable[id] += "; if it was out of the private network, " + c.lostVLAN(s.node)
 			}

@@ -32,8 +32,14 @@ func (s *System) Run(ctx context.Context, command string) ([]byte, error) {
 	return s.run(ctx, command, nil, nil)
 }
 
+// root is the user of an Instance's rescue system.
+const root = "root"
+
 // Root runs a script as root until its first error. input may be nil.
 func (s *System) Root(ctx context.Context, script string, input io.Reader) ([]byte, error) {
+	if s.target.Login.User == root {
+		return s.run(ctx, shell.Command("sh", "-ec", script), input, nil)
+	}
 	if !s.SudoAsks {
 		return s.run(ctx, shell.Command("sudo", "-n", "sh", "-ec", script), input, nil)
 	}

@@ -176,7 +176,8 @@ func TestStoredTagsAreFound(t *testing.T) {
 	// The digest is that of the simulated region's image, which may change.
 	digest := regexp.MustCompile(`digest=sha256:[0-9a-f]{64}`)
 	want := digest.ReplaceAllString(string(stored(t, "tags.txt")), "digest=")
-	if got := digest.ReplaceAllString(tagsIn(t, region), "digest="); got != want {
+	today := strings.ReplaceAll(tagsIn(t, region), " "+blueprint.TagKeyServer+blueprint.NoKeyYet, "") // newer than that release
+	if got := digest.ReplaceAllString(today, "digest="); got != want {
 		t.Errorf("the tags are\n%s\nwant\n%s", got, want)
 	}
 	v, err = s.SurveyCloud(ctx, session.Request{})

@@ -71,7 +71,7 @@ func Make(g *blueprint.Graph, live *plan.Live, book Book) Bill {
 		for _, s := range live.Strays {
 			b.stray(s, "not in the file, left alone", book)
 		}
-		for _, s := range live.Created {
+		for _, s := range slices.Concat(live.Created, live.Aside) {
 			b.stray(s, s.Why, book)
 		}
 		b.settle()

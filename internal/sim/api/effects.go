@@ -17,6 +17,8 @@ type effects struct {
 	gateways  hardware.Gateways
 	databases hardware.Databases
 
+	rescued sync.Map // IDs of the Instances that run a rescue system
+
 	mu      sync.Mutex
 	changed *sync.Cond
 	queues  map[string][]func()
@@ -91,10 +93,16 @@ func (e *effects) wait() {
 	}
 }
 
-func (e *effects) powerOn(m hardware.Machine) { e.do(m.ServerID, func() { e.machines.PowerOn(m) }) }
-func (e *effects) powerOff(id string)         { e.do(id, func() { e.machines.PowerOff(id) }) }
-func (e *effects) reboot(m hardware.Machine)  { e.do(m.ServerID, func() { e.machines.Reboot(m) }) }
-func (e *effects) removeMachine(id string)    { e.do(id, func() { e.machines.Remove(id) }) }
+func (e *effects) powerOn(m hardware.Machine) {
+	e.do(m.ServerID, func() { e.boot(m, e.machines.PowerOn) })
+}
+func (e *effects) powerOff(id string) { e.do(id, func() { e.endRescue(id); e.machines.PowerOff(id) }) }
+func (e *effects) reboot(m hardware.Machine) {
+	e.do(m.ServerID, func() { e.boot(m, e.machines.Reboot) })
+}
+func (e *effects) removeMachine(id string) {
+	e.do(id, func() { e.endRescue(id); e.machines.Remove(id) })
+}
 func (e *effects) filter(id string, g *hardware.SecurityGroup) {
 	e.do(id, func() { e.machines.Filter(id, g) })
 }

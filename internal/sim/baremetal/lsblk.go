@@ -40,7 +40,7 @@ func (r *rescue) disk(d attached) row {
 	if kind := signed(f, 0); kind != "" {
 		disk["fstype"] = kind
 	}
-	var parts []row
+	parts := r.partRows(d)
 	for _, p := range talosdisk.Partitions(f) {
 		part := device(d.partition(p.Number), "part", p.Size)
 		part["partlabel"] = p.Name

@@ -19,6 +19,8 @@ type Options struct {
 	Dir   string            // has a folder for each server
 	Nodes hardware.Machines // run Talos; nil boots no disk
 	Log   *slog.Logger      // nil is silent
+	// Volumes has the disks of Instances that boot a rescue system; with nil they are empty.
+	Volumes hardware.Volumes
 }
 
 // Machines is all servers of Elastic Metal in a region.
@@ -50,6 +52,9 @@ func (s *Machines) PowerOn(m hardware.Metal) {
 		return
 	}
 	log := s.options.Log.With("server", m.Name)
+	if m.BootsRescue {
+		m.Disks = volumeDisks(m.Machine)
+	}
 	if err := s.plugIn(m); err != nil {
 		log.Error("a server of Elastic Metal has no disks", "err", err)
 		return
@@ -64,7 +69,7 @@ func (s *Machines) PowerOn(m hardware.Metal) {
 		s.bootDisk(m, log)
 		return
 	}
-	system, err := boot(m, s.folder(m.ServerID), log)
+	system, err := boot(m, s.folder(m.ServerID), s.options.Volumes, log)
 	if err != nil {
 		log.Error("the rescue system does not start", "err", err)
 		return

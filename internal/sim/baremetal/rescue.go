@@ -34,6 +34,8 @@ var SSHPort = sync.OnceValue(func() int {
 type rescue struct {
 	machine  hardware.Metal
 	folder   string
+	volumes  hardware.Volumes
+	parts    []plugged // of an Instance
 	log      *slog.Logger
 	server   *ssh.ServerConfig // for the next client
 	listener net.Listener
@@ -48,9 +50,9 @@ type rescue struct {
 }
 
 // boot starts a rescue system with a new host key.
-func boot(m hardware.Metal, folder string, log *slog.Logger) (*rescue, error) {
-	r := &rescue{machine: m, folder: folder, log: log, open: map[net.Conn]struct{}{}, lacks: slices.Clone(m.Rescue.Lacks)}
-	err := r.assemble()
+func boot(m hardware.Metal, folder string, volumes hardware.Volumes, log *slog.Logger) (*rescue, error) {
+	r := &rescue{machine: m, folder: folder, volumes: volumes, log: log, open: map[net.Conn]struct{}{}, lacks: slices.Clone(m.Rescue.Lacks)}
+	err := errors.Join(r.assemble(), r.plugVolumes())
 	if err != nil {
 		return nil, err
 	}
@@ -121,6 +123,9 @@ func (r *rescue) halt() {
 	if err := r.stopRAID(); err != nil {
 		r.log.Error("the RAID does not stop", "err", err)
 	}
+	if err := r.unplugVolumes(); err != nil {
+		r.log.Error("a volume lost what the rescue system wrote", "err", err)
+	}
 }
 
 func (r *rescue) accept() {
@@ -152,7 +157,7 @@ func (r *rescue) serve(c net.Conn, server *ssh.ServerConfig) {
 		delete(r.open, c)
 		r.mu.Unlock()
 	}()
-	if r.ctx.Err() != nil {
+	if r.ctx.Err() != nil || !admitsSSH(r.machine.Group) {
 		return
 	}
 	_, channels, requests, err := ssh.NewServerConn(c, server)
@@ -186,7 +191,11 @@ func (r *rescue) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 			continue
 		}
 		r.running.Go(func() { ssh.DiscardRequests(requests) })
-		status := r.run(r.ctx, command.Text, channel, channel, channel.Stderr())
+		ctx := r.ctx
+		if r.machine.Rescue.User == "root" {
+			ctx = context.WithValue(ctx, asRoot{}, true)
+		}
+		status := r.run(ctx, command.Text, channel, channel, channel.Stderr())
 		_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(status)}))
 		return
 	}

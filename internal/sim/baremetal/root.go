@@ -88,6 +88,8 @@ func (r *rescue) aptGet(hc interp.HandlerContext, args []string) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.lacks = slices.DeleteFunc(r.lacks, func(name string) bool { return slices.Contains(args[1:], name) })
+	r.lacks = slices.DeleteFunc(r.lacks, func(name string) bool {
+		return slices.Contains(args[1:], name) || name == "cryptsetup" && slices.Contains(args[1:], "cryptsetup-bin")
+	})
 	return nil
 }

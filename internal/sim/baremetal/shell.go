@@ -82,6 +82,9 @@ func (r *rescue) locate(name string) (string, error) {
 	}
 	name = strings.TrimPrefix(name, r.memory()) // the interpreter makes relative names absolute
 	name = path.Clean("/" + name)
+	if p, ok := r.part(name); ok && p.Content != nil {
+		return r.partFile(p), nil
+	}
 	if strings.HasPrefix(name, "/dev/") {
 		d, found := r.named(name)
 		if !found {
@@ -141,7 +144,8 @@ func (r *rescue) exec(ctx context.Context, args []string) error {
 	if !r.installed(args[0]) {
 		return fail(127, "command not found")
 	}
-	if own := map[string]func(interp.HandlerContext, []string) error{"apt-get": r.aptGet, "mdadm": r.mdadm, "wipefs": r.wipefs}[args[0]]; own != nil {
+	if own := map[string]func(interp.HandlerContext, []string) error{"apt-get": r.aptGet, "mdadm": r.mdadm, "wipefs": r.wipefs,
+		"cryptsetup": r.cryptsetup}[args[0]]; own != nil {
 		if !isRoot(ctx) {
 			return fail(1, "Permission denied")
 		}

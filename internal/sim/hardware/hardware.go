@@ -29,6 +29,9 @@ type Machine struct {
 	// NoMetadata is true for Elastic Metal, which has no metadata service.
 	NoMetadata bool
 	UUID       string // of its mainboard; empty for the server's ID
+	// BootsRescue is true for an Instance whose boot type is rescue. RescueKeys may log in there.
+	BootsRescue bool
+	RescueKeys  []string
 }
 
 // NIC is a private network interface with its leased address.

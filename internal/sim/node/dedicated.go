@@ -35,7 +35,7 @@ func (n *node) provisionDedicated(cfg config.Provider) error {
 		s := r.TypedSpec()
 		s.Type, s.Phase = block.VolumeTypeDirectory, block.VolumePhaseReady
 		if v, _ := cfg.Volumes().ByName(label); volumes.ProvisioningRequested(v.Provisioning()) {
-			keys := keysOf(keySources(cfg, label), n.hw.ServerID)
+			keys := keysOf(keySources(cfg, label), n.disks.system().uuid)
 			d, err := n.disks.dedicate(label, v.Provisioning(), keys)
 			if err == nil {
 				err = opens(d.Dedicated[label].Keys, keys)

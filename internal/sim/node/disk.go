@@ -71,6 +71,8 @@ type table struct {
 	StateKeys     []string `json:"stateKeys,omitempty"`
 	EphemeralKeys []string `json:"ephemeralKeys,omitempty"`
 	Meta          []string `json:"meta,omitempty"`
+	// UUIDOverride is in META too, and outlives a wipe of STATE and an upgrade.
+	UUIDOverride string `json:"uuidOverride,omitempty"`
 	// Dedicated are the partitions of ETCD, CRI, KUBELET and LOG, by label.
 	Dedicated map[string]partition `json:"dedicated,omitempty"`
 }
@@ -95,7 +97,7 @@ type disks []*disk
 func openDisks(f *Farm, hw hardware.Machine, q quirks) (disks, error) {
 	var all disks
 	for _, v := range hw.Volumes {
-		d := &disk{dir: f.volumeDir(v.ID), vol: v, uuid: machineUUID(hw)}
+		d := &disk{dir: f.volumeDir(v.ID), vol: v}
 		if err := d.load(); err != nil {
 			return nil, err
 		}
@@ -111,6 +113,7 @@ func openDisks(f *Farm, hw hardware.Machine, q quirks) (disks, error) {
 		return nil, fmt.Errorf("the system on disk %s is for another processor", all[0].vol.ID)
 	}
 	all[0].boot = true
+	all.takeUUID(hw)
 	if err := all.forget(q.Forget); err != nil {
 		return nil, err
 	}

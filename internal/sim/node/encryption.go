@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
+	"github.com/siderolabs/talos/pkg/machinery/meta"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 	"github.com/siderolabs/talos/pkg/machinery/resources/hardware"
+	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 
 	board "bastide/internal/sim/hardware"
 )
@@ -105,9 +107,14 @@ func (d *disk) makesKey() error {
 	return nil
 }
 
-// publishMachine publishes the firmware's UUID of the machine.
+// publishMachine publishes the UUID of the machine, and the value in META that overrides it.
 func (n *node) publishMachine() {
 	r := hardware.NewSystemInformation(hardware.SystemInformationID)
-	r.TypedSpec().UUID = machineUUID(n.hw)
+	r.TypedSpec().UUID = n.disks.system().uuid
 	n.put(r)
+	if id := n.disks.system().UUIDOverride; id != "" {
+		key := runtime.NewMetaKey(runtime.NamespaceName, runtime.MetaKeyTagToID(meta.UUIDOverride))
+		key.TypedSpec().Value = id
+		n.put(key)
+	}
 }

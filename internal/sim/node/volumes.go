@@ -17,7 +17,7 @@ func (n *node) provision(cfg config.Provider) error {
 		return err
 	}
 	created := n.disks.ephemeral() == nil
-	keys := keysOf(keySources(cfg, "EPHEMERAL"), n.hw.ServerID)
+	keys := keysOf(keySources(cfg, "EPHEMERAL"), n.disks.system().uuid)
 	d, err := n.ephemeralDisk(cfg)
 	if err == nil && created {
 		d.EphemeralKeys = keys

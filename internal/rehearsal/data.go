@@ -1,0 +1,114 @@
+package rehearsal
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// The data of a disaster is one namespace.
+const (
+	namespaces = "/api/v1/namespaces"
+	newestData = "newest-data"
+)
+
+// writeData writes something to the cluster that no earlier snapshot has.
+func (p *Play) writeData(ctx context.Context) error {
+	if err := p.callKubernetes(ctx, http.MethodPost, namespaces, `{"metadata": {"name": "`+newestData+`"}}`); err != nil {
+		return fmt.Errorf("could not write to the cluster: %w", err)
+	}
+	return nil
+}
+
+// findData fails unless the cluster still has that.
+func (p *Play) findData(ctx context.Context) error {
+	if err := p.callKubernetes(ctx, http.MethodGet, namespaces+"/"+newestData, ""); err != nil {
+		return fmt.Errorf("could not find the newest data: %w", err)
+	}
+	return nil
+}
+
+// callKubernetes makes one call through the door, which a shell holds open. So a rehearsal needs no kubectl.
+func (p *Play) callKubernetes(ctx context.Context, method, path, body string) error {
+	door := p.Command(ctx, "door", p.Stage.Env, "--", "sh", "-c", `echo "$KUBECONFIG"; echo "$HTTPS_PROXY"; read -r end; true`)
+	var said strings.Builder
+	door.Stderr = &said
+	in, err := door.StdinPipe()
+	if err != nil {
+		return err
+	}
+	out, err := door.StdoutPipe()
+	if err == nil {
+		err = door.Start()
+	}
+	if err != nil {
+		return err
+	}
+	var told []string
+	for lines := bufio.NewScanner(out); len(told) < 2 && lines.Scan(); {
+		told = append(told, lines.Text())
+	}
+	if err = errors.New("the door did not open"); len(told) == 2 {
+		err = callAs(ctx, told[0], told[1], method, path, body)
+	}
+	_ = in.Close()
+	if failed := door.Wait(); failed != nil {
+		return fmt.Errorf("%w: %s", failed, strings.TrimSpace(said.String()))
+	}
+	return err
+}
+
+// callAs calls Kubernetes with a kubeconfig of bastide. The nodes of a public estate are on this machine, and need no proxy.
+func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string) error {
+	text, err := os.ReadFile(kubeconfig)
+	if err != nil {
+		return err
+	}
+	var config struct {
+		Clusters [1]struct{ Cluster map[string]string }
+		Users    [1]struct{ User map[string]string }
+	}
+	if err := yaml.Unmarshal(text, &config); err != nil {
+		return err
+	}
+	cluster, user := config.Clusters[0].Cluster, config.Users[0].User
+	pem := func(encoded string) []byte {
+		decoded, wrong := base64.StdEncoding.DecodeString(encoded)
+		err = cmp.Or(err, wrong)
+		return decoded
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem(cluster["certificate-authority-data"]))
+	admin, wrong := tls.X509KeyPair(pem(user["client-certificate-data"]), pem(user["client-key-data"]))
+	if err = cmp.Or(err, wrong); err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, cluster["server"]+path, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{admin}}}
+	if !strings.HasPrefix(req.URL.Host, "127.") {
+		transport.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(proxy) }
+	}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return err
+	}
+	if err := resp.Body.Close(); err != nil || resp.StatusCode < http.StatusBadRequest {
+		return err
+	}
+	return errors.New("the API server answers " + resp.Status)
+}

@@ -1,0 +1,107 @@
+package scaleway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/price"
+	"bastide/internal/scaleway/api"
+
+	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// SetAside deletes a node's Instance and keeps its volumes, but no longer as the node's: the next plan creates the
+// node with new disks. The volumes stay the estate's, with the ID of their key. It can be repeated after a kill.
+func (c *Cloud) SetAside(ctx context.Context, inv *Inventory, node string) error {
+	var servers, volumes []Item
+	for _, part := range inv.Whole(node).Parts {
+		it := inv.Items[slices.IndexFunc(inv.Items, func(it Item) bool { return it.Kind == part.Kind && it.CloudID == part.CloudID })]
+		switch it.Kind {
+		case blueprint.KindServer, blueprint.KindSecurityGroup:
+			servers = slices.Insert(servers, 0, it) // a group goes after its server
+		case blueprint.KindVolume:
+			volumes = append(volumes, it)
+		}
+	}
+	for _, it := range servers {
+		if it.Kind == blueprint.KindServer {
+			err := c.in(scw.Zone(it.Zone)).noteKey(ctx, node, it.CloudID)
+			if err == nil {
+				err = c.release(ctx, it, volumes)
+			}
+			if err != nil && !api.NotFound(err) {
+				return c.Failed("could not take the volumes from the server "+it.Name, err)
+			}
+		}
+		if err := c.Delete(ctx, Removal{Item: it}); err != nil {
+			return err
+		}
+	}
+	// The system volume goes last: while it is the node's, a repetition sees that disks are left.
+	slices.SortStableFunc(volumes, func(a, b Item) int { return len(b.Step) - len(a.Step) })
+	for _, it := range volumes {
+		if err := c.in(scw.Zone(it.Zone)).volumeAside(ctx, it); err != nil && !api.NotFound(err) {
+			return c.Failed(fmt.Sprintf("could not set the volume %s (%s) aside", it.Name, it.CloudID), err)
+		}
+	}
+	return nil
+}
+
+// volumeAside returns when no listing has the volume under its step any more.
+func (c *Cloud) volumeAside(ctx context.Context, it Item) error {
+	v, err := c.readVolume(it.CloudID)(ctx)
+	if err != nil {
+		return err
+	}
+	tags := slices.DeleteFunc(slices.Clone(v.Tags), func(tag string) bool { return strings.HasPrefix(tag, blueprint.TagStep) })
+	if err := c.retagVolume(ctx, v, new(strings.TrimSuffix(v.Name, "_aside")+"_aside"), withTags(tags, blueprint.TagAside+it.Step)); err != nil {
+		return err
+	}
+	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "leave its node", Limit: api.ForVisible},
+		func(ctx context.Context) ([]*block.Volume, error) { return c.listVolumes(ctx, c.markTags()) },
+		func(all []*block.Volume) api.Verdict {
+			listed := slices.ContainsFunc(all, func(v *block.Volume) bool { return v.ID == it.CloudID && stepOf(v.Tags) != "" })
+			return api.Verdict{Done: !listed, Status: "still listed with its old tags"}
+		}))
+}
+
+// asideOf is the node whose volume this was; empty for one that was not set aside.
+func asideOf(v *block.Volume) string {
+	if stepOf(v.Tags) != "" {
+		return "" // a person gave it back
+	}
+	return nodeOf(tagged(v.Tags, blueprint.TagAside))
+}
+
+// asideLine is the one line that plan and status have for all such volumes.
+func (inv *Inventory) asideLine() []string {
+	var nodes []string
+	for _, it := range inv.Items {
+		if it.aside != "" {
+			nodes = append(nodes, it.aside)
+		}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	slices.Sort(nodes)
+	return []string{fmt.Sprintf("old disks of %s were set aside, and you pay for them; `%s` lists them",
+		strings.Join(slices.Compact(nodes), ", "), shell.Command("bastide", "doctor", cmp.Or(inv.file.Dir, "ENV")))}
+}
+
+func disksAside(p *Premises, _ *blueprint.Graph) []Finding {
+	return each(p.Inventory.Items, func(it Item) (bool, Finding) {
+		if it.aside == "" {
+			return false, Finding{}
+		}
+		return true, Finding{called("volume", it.Name, it.CloudID, it.Zone),
+			fmt.Sprintf("%s got new disks, and this one still has its old data; it costs %s euros a month", it.aside, price.Monthly(it.Spec).Euros(2)),
+			"when the cluster has all the data that you need: " + p.cloud.removal(it.Kind, it.CloudID, it.Zone)}
+	})
+}

@@ -1,0 +1,217 @@
+package scaleway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/scaleway/api"
+
+	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
+	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// nodeDisks are the volumes of one node. They have one key, because Talos has one UUID.
+type nodeDisks []*block.Volume
+
+// keyOf is the ID of the server from which a volume's key is made; empty if its tags have none.
+func keyOf(v *block.Volume) string {
+	for _, tag := range v.Tags {
+		if id, ok := strings.CutPrefix(tag, blueprint.TagKeyServer); ok && uuid.MatchString(id) {
+			return strings.ToLower(id)
+		}
+	}
+	return ""
+}
+
+func isSystem(v *block.Volume) bool {
+	step := stepOf(v.Tags)
+	return step == blueprint.ID(blueprint.KindVolume, nodeOf(step))
+}
+
+// system is nil if that volume is gone.
+func (ds nodeDisks) system() *block.Volume {
+	if i := slices.IndexFunc(ds, isSystem); i >= 0 {
+		return ds[i]
+	}
+	return nil
+}
+
+// key prefers the system volume: that one decides which UUID Talos has.
+func (ds nodeDisks) key() (id string) {
+	for _, v := range ds {
+		if key := keyOf(v); key != "" && (id == "" || isSystem(v)) {
+			id = key
+		}
+	}
+	return id
+}
+
+func (ds nodeDisks) keyOnDisk() bool {
+	return ds.system() != nil && slices.Contains(ds.system().Tags, blueprint.TagKeyOnDisk)
+}
+
+// locked says that a new server cannot open the disks as they are.
+func (ds nodeDisks) locked() bool { return ds.key() != "" && !ds.keyOnDisk() }
+
+// encrypts says whether Talos encrypts a volume. The configuration on the system disk decides for a second
+// volume too, also if that is newer.
+func (ds nodeDisks) encrypts(v *block.Volume) bool {
+	return slices.ContainsFunc([]*block.Volume{v, cmp.Or(ds.system(), v)}, func(v *block.Volume) bool {
+		return keyOf(v) != "" || slices.Contains(v.Tags, blueprint.TagEncrypted)
+	})
+}
+
+// unknownKey says that a volume got its key from a server that it has left, and that no tag has that server's ID.
+func (ds nodeDisks) unknownKey(v *block.Volume) bool {
+	return ds.key() == "" && slices.Contains(v.Tags, blueprint.TagEncrypted) && !slices.Contains(v.Tags, blueprint.TagKeyServer+blueprint.NoKeyYet)
+}
+
+// untagged says that a volume of a server lacks the ID of its key, and that the ID is known. A volume that was
+// detached before the server existed has the key of an earlier one.
+func (ds nodeDisks) untagged(v *block.Volume, s *instance.Server) bool {
+	older := func(v *block.Volume) bool {
+		return ds.unknownKey(v) && v.LastDetachedAt != nil && v.LastDetachedAt.Before(orZero(s.CreationDate))
+	}
+	return ds.encrypts(v) && keyOf(v) == "" && !slices.ContainsFunc(ds, older)
+}
+
+// withKey replaces the tag that names the server of the key.
+func withKey(tags []string, id string) []string {
+	others := slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return strings.HasPrefix(tag, blueprint.TagKeyServer) })
+	return append(others, blueprint.TagKeyServer+id)
+}
+
+// tagCommand is how a person gives a volume the ID of its key. Scaleway replaces all tags at once.
+func tagCommand(v *block.Volume) string {
+	words := []string{"scw block volume update", shell.Word(v.ID), "zone=" + shell.Word(v.Zone)}
+	for i, tag := range withKey(v.Tags, "OLD_ID") {
+		words = append(words, shell.Word(fmt.Sprintf("tags.%d=%s", i, tag)))
+	}
+	return strings.Join(words, " ")
+}
+
+// whereOldID says how a person finds the ID of a deleted server.
+const whereOldID = "Scaleway's Audit Trail, the node's providerID in Kubernetes or in a snapshot of etcd, and an old `bastide status -o json` have it"
+
+// volumeKeys notes on each volume of a node what its tags say about its key.
+func (r *reader) volumeKeys() {
+	nodes, items := map[string]nodeDisks{}, map[string]*Item{}
+	for i, it := range r.inv.Items {
+		if at := slices.IndexFunc(r.f.volumes, func(v *block.Volume) bool { return v.ID == it.CloudID }); at >= 0 && it.Kind == blueprint.KindVolume &&
+			it.Step != "" && !it.Second {
+			nodes[nodeOf(it.Step)], items[it.CloudID] = append(nodes[nodeOf(it.Step)], r.f.volumes[at]), &r.inv.Items[i]
+		}
+	}
+	for node, disks := range nodes {
+		at := slices.IndexFunc(r.f.servers, func(s *instance.Server) bool { return r.ours(s.Tags, serverStep(node)) })
+		for _, v := range disks {
+			it := items[v.ID]
+			spec := it.Spec.(blueprint.Volume)
+			spec.Key.Encrypted = disks.encrypts(v)
+			switch {
+			case at >= 0:
+				s := r.f.servers[at]
+				unbooted := s.State == stopped && slices.Contains(v.Tags, blueprint.TagKeyServer+blueprint.NoKeyYet) // the start tags it
+				spec.Key.Untagged = it.on == s.ID && disks.untagged(v, s) && !unbooted
+				if isSystem(v) {
+					it.todo = r.keyAdvice(node, disks, s)
+				}
+			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || it.on == "" && v.LastDetachedAt != nil):
+				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
+				it.remedy = fmt.Sprintf("find the ID (%s), put it for OLD_ID in `%s`, then run the command again; if you do not need the node's data: %s",
+					whereOldID, tagCommand(v), r.replaceCommand(node))
+			default:
+				spec.Key.Locked = disks.locked()
+			}
+			it.Spec = spec
+		}
+	}
+}
+
+func serverStep(node string) blueprint.Step {
+	return blueprint.Step{ID: blueprint.ID(blueprint.KindServer, node)}
+}
+
+func (c *Cloud) replaceCommand(node string) string {
+	return shell.Command("bastide", "node", "replace", cmp.Or(c.estate.Dir, "ENV"), node)
+}
+
+// keyAdvice is what a person should know about a node whose server is not the first one of its disks.
+func (c *Cloud) keyAdvice(node string, disks nodeDisks, s *instance.Server) string {
+	switch {
+	case disks.keyOnDisk():
+		return fmt.Sprintf("the system disk of %s has its key in clear, since it lost its first server; for new disks with a new key: %s",
+			node, c.replaceCommand(node))
+	case disks.locked() && disks.key() != s.ID:
+		return fmt.Sprintf("the disks of %s are tagged with the key of another server, %s; if the node does not boot, run `%s`, then up",
+			node, disks.key(), c.removal(blueprint.KindServer, s.ID, string(s.Zone)))
+	}
+	return ""
+}
+
+// encrypted says whether one of these steps is an encrypted volume.
+func (j job) encrypted(volumes []string) bool {
+	return slices.ContainsFunc(volumes, func(step string) bool {
+		o, _ := j.known.Get(step)
+		v, _ := o.Spec.(blueprint.Volume)
+		return v.Key.Encrypted
+	})
+}
+
+// readDisks reads those of some volumes that are a node's own.
+func (c *Cloud) readDisks(ctx context.Context, node string, ids []string) (nodeDisks, error) {
+	all, err := api.Each(ctx, ids, func(ctx context.Context, id string) (*block.Volume, error) { return c.readVolume(id)(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(all, func(v *block.Volume) bool { return !c.marked(v.Tags) || nodeOf(stepOf(v.Tags)) != node }), nil
+}
+
+// noteKey gives the encrypted volumes of a node's server the ID of their key: that which one of them has, or else
+// the server's own. It never changes an ID.
+func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
+	s, err := c.readServer(server)(ctx)
+	if err != nil || !c.ours(s.Tags, serverStep(node)) {
+		return err
+	}
+	var ids []string
+	for _, v := range s.Volumes {
+		if v != nil && v.VolumeType == instance.VolumeServerVolumeTypeSbsVolume {
+			ids = append(ids, v.ID)
+		}
+	}
+	disks, err := c.readDisks(ctx, node, ids)
+	if err != nil {
+		return err
+	}
+	for _, v := range disks {
+		if !disks.untagged(v, s) {
+			continue
+		}
+		if err := c.retagVolume(ctx, v, nil, withKey(v.Tags, cmp.Or(disks.key(), s.ID))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// retagVolume replaces the tags of a volume, and its name unless that is nil. It returns when the volume shows them.
+func (c *Cloud) retagVolume(ctx context.Context, v *block.Volume, name *string, tags []string) error {
+	if err := c.Steady(ctx, forVolume, func(ctx context.Context) error {
+		return c.repeated(ctx, func(ctx context.Context) error {
+			return errOf(c.blocks.UpdateVolume(&block.UpdateVolumeRequest{Zone: v.Zone, VolumeID: v.ID, Name: name, Tags: &tags}, scw.WithContext(ctx)))
+		})
+	}); err != nil {
+		return err
+	}
+	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the volume " + v.Name, To: "show its tags", Limit: api.ForVisible}, c.readVolume(v.ID),
+		func(v *block.Volume) api.Verdict {
+			return api.Verdict{Done: len(withTags(v.Tags, tags...)) == len(v.Tags), Status: "without them"}
+		}))
+}
