@@ -51,7 +51,7 @@ var house = map[string]room{
 	"store":  {[]string{"scaleway/api", "scaleway/objects", "blueprint", "outcome"}, "it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"addons": {[]string{"outcome/trace", "vault", "estate/cilium", "estate/firewall", "blueprint", "plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
 	"kube":   {[]string{"outcome/trace"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
-	"talos":  {[]string{"outcome/trace", "estate/component", "blueprint", "plan", "estate", "kube", "outcome", "talos/quorum", "vault", "tier"}, "the cluster layer knows nothing of Scaleway"},
+	"talos":  {[]string{"outcome/trace", "estate/component", "blueprint", "plan", "estate", "kube", "outcome", "talos/quorum", "talos/snapshot", "vault", "tier"}, "the cluster layer knows nothing of Scaleway"},
 	"talos/config": {[]string{"estate/cilium", "estate/firewall", "estate/component", "blueprint", "plan", "estate", "outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
 	"plan/run":      {[]string{"blueprint", "plan", "outcome"}, "it walks any plan with any executor"},

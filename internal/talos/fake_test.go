@@ -70,6 +70,7 @@ type fakeNode struct {
 	accept  chan net.Conn
 
 	disks func() []resource.Resource // optional
+	data  fakeData
 
 	uploaded   string // the snapshot for a restore
 	etcd       string // state of the service
@@ -231,7 +232,10 @@ func (n *fakeNode) SystemStat(context.Context, *emptypb.Empty) (*machine.SystemS
 	return &machine.SystemStatResponse{Messages: []*machine.SystemStat{{BootTime: uint64(n.booted.Unix())}}}, nil
 }
 
-func (n *fakeNode) Read(_ *machine.ReadRequest, stream machine.MachineService_ReadServer) error {
+func (n *fakeNode) Read(in *machine.ReadRequest, stream machine.MachineService_ReadServer) error {
+	if in.Path == memberDatabase {
+		return n.sendDatabase(stream)
+	}
 	n.farm.mu.Lock()
 	boot := n.boot
 	n.farm.mu.Unlock()

@@ -92,6 +92,11 @@ func (a *talosAPI) Mounts(context.Context, *emptypb.Empty) (*machine.MountsRespo
 	m := &machine.Mounts{}
 	if size := uint64(a.node.ephemeralSize()); size > 0 {
 		m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/EPHEMERAL", Size: size, Available: size / 10 * 9, MountedOn: "/var"})
+		// Talos mounts a partition of its own for as long as the service wants it.
+		if d := a.node.disks.holding(constants.EtcdDataVolumeID); d != nil && !slices.Contains([]string{"", stateFinished, stateFailed}, a.node.services.state("etcd")) {
+			size := uint64(d.Dedicated[constants.EtcdDataVolumeID].Size)
+			m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/ETCD", Size: size, Available: size / 10 * 9, MountedOn: constants.EtcdDataPath})
+		}
 	}
 	return &machine.MountsResponse{Messages: []*machine.Mounts{m}}, nil
 }
@@ -109,6 +114,8 @@ func (a *talosAPI) Read(in *machine.ReadRequest, s grpc.ServerStreamingServer[co
 	case text != "":
 	case a.node.isFolder(in.Path):
 		return errors.New("path must be a regular file")
+	case a.node.etcdPath(path.Dir(in.Path)) != "":
+		return a.node.sendEtcdFile(in.Path, s)
 	default:
 		return status.Errorf(codes.NotFound, "stat %s: no such file or directory", in.Path)
 	}

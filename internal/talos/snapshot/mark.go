@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -29,7 +30,8 @@ func nextRevision(snapshot int64, now time.Time) int64 { return max(snapshot+ahe
 
 // Mark prepares an inspected snapshot for a restore. It adds a ConfigMap to the data, so that the
 // restored cluster says from its first moment where it comes from. All earlier revisions count as
-// compacted: a program that asks for one has to list again.
+// compacted: a program that asks for one has to list again. The old cluster's alarms are dropped.
+// So are old revisions and free pages, which would count against the quota and raise the alarm again.
 func Mark(f *os.File, namespace, name string, data map[string]string, now time.Time) error {
 	facts, err := Inspect(f)
 	if err != nil {
@@ -47,21 +49,63 @@ func Mark(f *os.File, namespace, name string, data map[string]string, now time.T
 		return err
 	}
 	revision := mvcc.RevToBytes(next, mvcc.NewRevBytes())
-	if err := f.Truncate(facts.Size - sha256.Size); err != nil {
-		return err
-	}
-	db, err := bolt.Open(f.Name(), 0o600, &bolt.Options{NoSync: true, Timeout: time.Second, OpenFile: same(f)})
+	marked, err := Scratch()
 	if err != nil {
 		return err
 	}
-	err = db.Update(func(tx *bolt.Tx) error {
-		return errors.Join(tx.Bucket(schema.Key.Name()).Put(revision, pair),
-			tx.Bucket(schema.Meta.Name()).Put(schema.ScheduledCompactKeyName, revision))
+	defer func() { _ = marked.Close() }()
+	var size int64
+	err = view(f, func(from *bolt.Tx) error {
+		db, err := bolt.Open(marked.Name(), 0o600, &bolt.Options{NoSync: true, PageSize: from.DB().Info().PageSize, OpenFile: same(marked)})
+		if err != nil {
+			return err
+		}
+		err = db.Update(func(tx *bolt.Tx) error {
+			if err := copyPresent(tx, from); err != nil {
+				return err
+			}
+			return errors.Join(tx.Bucket(schema.Key.Name()).Put(revision, pair),
+				tx.Bucket(schema.Meta.Name()).Put(schema.ScheduledCompactKeyName, revision))
+		})
+		return errors.Join(err, db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }), db.Close())
 	})
-	if err = errors.Join(err, db.Close()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := Empty(f); err != nil {
+		return err
+	}
+	if _, err := io.Copy(f, io.NewSectionReader(marked, 0, size)); err != nil {
 		return err
 	}
 	return Sign(f)
+}
+
+// copyPresent copies a database without its alarms, and with only the present value of each key.
+// The members stay: Talos's recovery replaces them.
+func copyPresent(to, from *bolt.Tx) error {
+	keys, err := present(from)
+	if err != nil {
+		return err
+	}
+	kept := make(map[string]bool, len(keys))
+	for _, revision := range keys {
+		kept[string(revision)] = true
+	}
+	return from.ForEach(func(name []byte, old *bolt.Bucket) error {
+		b, err := to.CreateBucket(name)
+		if err != nil || bytes.Equal(name, schema.Alarm.Name()) {
+			return err
+		}
+		b.FillPercent = 0.9 // as etcd fills it
+		all := !bytes.Equal(name, schema.Key.Name())
+		return old.ForEach(func(key, value []byte) error {
+			if all || kept[string(key)] {
+				return b.Put(key, value)
+			}
+			return nil
+		})
+	})
 }
 
 // Sign adds the digest to a database that has none: a copy from a member's disk.

@@ -4,52 +4,60 @@ import (
 	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
-	"errors"
+	"maps"
 	"os"
-	"time"
+	"slices"
+	"strings"
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"golang.org/x/crypto/nacl/secretbox"
-	"google.golang.org/protobuf/proto"
 )
 
 // Keys are those with which Talos lets Kubernetes encrypt Secrets. A cluster may lack one.
-type Keys struct{ Secretbox, AESCBC []byte }
-
-// Origin says what made a snapshot.
-type Origin struct {
-	Etcd    string // the version of its storage, such as 3.6.0; empty before that
-	Foreign bool   // it has Secrets that Talos encrypted, and the keys open none of them
+type Keys struct {
+	Secretbox, AESCBC []byte
+	Token             string // the ID of the bootstrap token, before its dot; optional
 }
 
-// OriginOf tries keys on the Secrets of an inspected snapshot. Secrets with the keys of a patch say nothing.
+// Origin says what made a snapshot. One that is neither Own nor Foreign has nothing to tell it by.
+type Origin struct {
+	Etcd    string // the version of its storage, such as 3.6.0; empty before that
+	Own     bool   // the keys open one of its Secrets
+	Foreign bool   // it has Secrets that Talos encrypted, and the keys open none of them
+	// Locked are the Secrets that Talos encrypted and the keys do not open, as namespace/name, sorted.
+	// While one exists, the API server cannot list Secrets.
+	Locked []string
+}
+
+// OriginOf tries keys on the Secrets of an inspected snapshot. Secrets in plain text or with the keys of a patch say
+// nothing. If all are such, the name of the bootstrap token decides, which Talos keeps in a Secret.
 func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
-	db, err := bolt.Open(f.Name(), 0o400, &bolt.Options{ReadOnly: true, Timeout: time.Second, OpenFile: same(f)})
-	if err != nil {
-		return o, err
-	}
-	err = db.View(func(tx *bolt.Tx) error {
+	locked, tokens := map[string]bool{}, map[string]bool{}
+	err = view(f, func(tx *bolt.Tx) error {
 		o.Etcd = string(tx.Bucket(schema.Meta.Name()).Get(schema.MetaStorageVersionName))
-		all := tx.Bucket(schema.Key.Name()).Cursor()
-		for revision, value := all.Last(); revision != nil; revision, value = all.Prev() {
-			var pair mvccpb.KeyValue
-			if err := proto.Unmarshal(value, &pair); err != nil {
-				return err
+		return history(tx, func(_ []byte, pair *mvccpb.KeyValue) {
+			name, is := strings.CutPrefix(string(pair.Key), "/registry/secrets/")
+			if !is {
+				return
 			}
-			if !bytes.HasPrefix(pair.Key, []byte("/registry/secrets/")) {
-				continue
+			if id, is := strings.CutPrefix(name, "kube-system/bootstrap-token-"); is {
+				tokens[id] = true
 			}
-			if tried, opens := keys.try(pair.Value); tried {
-				if o.Foreign = !opens; opens {
-					break
-				}
+			delete(locked, name)
+			if tried, opens := keys.try(pair.Value); opens {
+				o.Own = true
+			} else if tried {
+				o.Foreign, locked[name] = true, true
 			}
-		}
-		return nil
+		})
 	})
-	return o, errors.Join(err, db.Close())
+	if !o.Own && !o.Foreign && keys.Token != "" {
+		o.Own, o.Foreign = tokens[keys.Token], len(tokens) > 0
+	}
+	o.Foreign, o.Locked = o.Foreign && !o.Own, slices.Sorted(maps.Keys(locked))
+	return o, err
 }
 
 // try opens a value as the API server does.

@@ -25,16 +25,27 @@ type Facts struct {
 	Keys     int
 	Members  []string // names of the cluster's members, sorted
 	Index    uint64   // the last entry of etcd's log that is in it
+
+	Written time.Time // when a Lease was last renewed, which a running cluster does every few seconds; zero if it has none
+	Cluster string    // the UID of kube-system, which a restore keeps; empty if no API server has written to it
+	Alarms  []string  // such as NOSPACE and CORRUPT, sorted
 }
 
-// Inspect checks a snapshot as etcd sends it: a database, and behind it its SHA-256. It reads
-// every key, so it finds a damaged database even if the digest fits.
+// Inspect checks a snapshot as etcd sends it: a database, and behind it its SHA-256. It checks
+// every page and reads every key, so it finds a damaged database even if the digest fits. But only the
+// digest shows a change inside a value.
 func Inspect(f *os.File) (Facts, error) {
 	facts, err := checkDigest(f)
 	if err != nil {
 		return Facts{}, err
 	}
 	return facts, readKeys(f, &facts)
+}
+
+// Signed says whether a file ends with a digest, as etcd tells it: by its size. Inspect checks the digest.
+func Signed(f *os.File) (bool, error) {
+	info, err := f.Stat()
+	return err == nil && info.Size() > sha256.Size && info.Size()%512 == sha256.Size, err
 }
 
 // checkDigest compares the database with the digest behind it. A file without a digest was cut, or
@@ -61,36 +72,54 @@ func checkDigest(f *os.File) (Facts, error) {
 	return Facts{Size: info.Size(), Digest: hex.EncodeToString(want)}, nil
 }
 
-// readKeys reads the whole database. The library panics if a page makes no sense.
-func readKeys(f *os.File, facts *Facts) (err error) {
+// readKeys reads the whole database.
+func readKeys(f *os.File, facts *Facts) error {
+	return view(f, func(tx *bolt.Tx) (err error) {
+		if index := tx.Bucket([]byte("meta")).Get([]byte("consistent_index")); len(index) == 8 {
+			facts.Index = binary.BigEndian.Uint64(index)
+		}
+		if facts.Members, err = members(tx); err != nil {
+			return damaged(err)
+		}
+		if facts.Alarms, err = alarms(tx); err != nil {
+			return damaged(err)
+		}
+		if err := readHistory(tx, facts); err != nil {
+			return damaged(err)
+		}
+		return tx.ForEach(func(_ []byte, b *bolt.Bucket) error {
+			return b.ForEach(func(_, _ []byte) error { facts.Keys++; return nil })
+		})
+	})
+}
+
+func damaged(why error) error { return fmt.Errorf("its database is damaged: %w", why) }
+
+// view reads a database of etcd whose pages are in order. The libraries panic if an entry makes no sense.
+func view(f *os.File, read func(*bolt.Tx) error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("its database is damaged: %v", r)
+			err = damaged(fmt.Errorf("%v", r))
 		}
 	}()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
 	db, err := bolt.Open(f.Name(), 0o400, &bolt.Options{ReadOnly: true, Timeout: time.Second, OpenFile: same(f)})
 	if err != nil {
 		return fmt.Errorf("it does not open as a database: %w", err)
 	}
 	defer func() { _ = db.Close() }()
 	return db.View(func(tx *bolt.Tx) error {
-		meta, keys := tx.Bucket([]byte("meta")), tx.Bucket([]byte("key"))
-		if meta == nil || keys == nil {
+		if err := checkPages(f, info.Size(), tx); err != nil {
+			return damaged(err)
+		}
+		if tx.Bucket([]byte("meta")) == nil || tx.Bucket([]byte("key")) == nil {
 			return errors.New("it is a database, but not etcd's")
 		}
-		if index := meta.Get([]byte("consistent_index")); len(index) == 8 {
-			facts.Index = binary.BigEndian.Uint64(index)
-		}
-		if last, _ := keys.Cursor().Last(); len(last) >= 8 {
-			facts.Revision = int64(binary.BigEndian.Uint64(last))
-		}
-		if facts.Members, err = members(tx); err != nil {
-			return err
-		}
-		return tx.ForEach(func(_ []byte, b *bolt.Bucket) error {
-			return b.ForEach(func(_, _ []byte) error { facts.Keys++; return nil })
-		})
+		return read(tx)
 	})
 }
 

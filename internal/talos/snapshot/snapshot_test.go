@@ -29,7 +29,7 @@ func database(t *testing.T, buckets ...string) []byte {
 				err = b.Put([]byte("consistent_index"), binary.BigEndian.AppendUint64(nil, 42))
 			}
 			for revision := uint64(5); name == "key" && revision < 8 && err == nil; revision++ {
-				err = b.Put(append(binary.BigEndian.AppendUint64(nil, revision), "_\x00\x00\x00\x00\x00\x00\x00\x00"...), []byte("a value"))
+				err = b.Put(append(binary.BigEndian.AppendUint64(nil, revision), "_\x00\x00\x00\x00\x00\x00\x00\x00"...), []byte("\x0a\x05a key"))
 			}
 			if err != nil {
 				return err

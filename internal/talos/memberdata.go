@@ -1,0 +1,186 @@
+package talos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"google.golang.org/grpc/codes"
+
+	"bastide/internal/talos/config"
+	"bastide/internal/talos/snapshot"
+)
+
+// ErrNoData says that a node certainly has no data of etcd.
+var ErrNoData = errors.New("it has no data of etcd")
+
+// memberDatabase is the file that Talos's guide for disasters copies.
+const memberDatabase = constants.EtcdDataPath + "/member/snap/db"
+
+// MemberData replaces the content of a file with one control plane node's data of etcd, whatever the quorum. It changes
+// nothing on the node.
+//
+// etcd serves clients only after it had a quorum once since its start. So the data of a member that restarted without
+// one, or that does not start, comes from its disk. That copy has no digest. It lacks what is only in etcd's log: writes
+// that the member did not know to be committed, and the last tenth of a second if etcd never started again.
+func (c *Cluster) MemberData(ctx context.Context, node string, to *os.File) (fromDisk bool, err error) {
+	n, known := c.node(node)
+	if !known {
+		return false, fmt.Errorf("the estate has no node %s", node)
+	}
+	seen, s, err := c.visit(ctx, n)
+	if err != nil {
+		return false, err
+	}
+	if s == nil {
+		return false, errors.New(strings.TrimSpace(fmt.Sprintf("its Talos API is %s %s", seen.state, seen.why)))
+	}
+	defer s.close()
+	etcd, err := s.service(ctx, "etcd")
+	if err != nil {
+		return false, fmt.Errorf("its services could not be read: %w", err)
+	}
+	unserved := s.served(ctx, etcd, to)
+	if unserved == nil {
+		return false, nil
+	}
+	err = snapshot.Copy(to, func() (io.ReadCloser, error) { return s.download(ctx, memberDatabase) })
+	if absent(err) {
+		err = s.noDatabase(ctx, etcd)
+	}
+	if err != nil && !errors.Is(err, ErrNoData) {
+		err = fmt.Errorf("etcd sends no snapshot (%w), and its database could not be copied: %w", unserved, err)
+	}
+	return err == nil, err
+}
+
+// served writes the snapshot that the member sends.
+func (s *session) served(ctx context.Context, etcd service, to *os.File) error {
+	if etcd.state != "Running" {
+		return errors.New("it does not run")
+	}
+	brief, cancel := s.briefly(ctx, etcd)
+	defer cancel()
+	if _, err := s.applied(brief); err != nil {
+		return err
+	}
+	if err := snapshot.Empty(to); err != nil {
+		return err
+	}
+	if err := s.snapshot(ctx, to); err != nil {
+		return err
+	}
+	// Talos ends the stream without an error if etcd ends in the middle of it.
+	whole, err := snapshot.Signed(to)
+	if err == nil && !whole {
+		return errors.New("it stopped in the middle")
+	}
+	return err
+}
+
+// briefly limits the first question to a member that Talos does not call healthy. One that restarted without a
+// quorum accepts the connection and never answers.
+func (s *session) briefly(ctx context.Context, etcd service) (context.Context, context.CancelFunc) {
+	if etcd.healthy {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, s.limits.Call/3)
+}
+
+func absent(err error) bool {
+	return err != nil && (code(err) == codes.NotFound || strings.Contains(err.Error(), "no such file"))
+}
+
+// noDatabase says why a node lacks the file: ErrNoData, or what leaves a doubt.
+func (s *session) noDatabase(ctx context.Context, etcd service) error {
+	if etcd.state != "Preparing" { // Talos prepares a service after it has mounted its volumes
+		if err := s.etcdMounted(ctx); err != nil {
+			return err
+		}
+	}
+	entries, err := s.etcdData(ctx, true)
+	switch {
+	case err != nil && !absent(err):
+		return err
+	case slices.ContainsFunc(entries, func(e dataEntry) bool { return !e.folder }):
+		return errors.New(constants.EtcdDataPath + " has files, but no database")
+	}
+	return ErrNoData
+}
+
+// etcdMounted makes sure that etcd's folder shows what is on the disk.
+func (s *session) etcdMounted(ctx context.Context) error {
+	have, err := s.configurations(ctx)
+	if err != nil {
+		return err
+	}
+	volumes, err := config.DataVolumes(have.active)
+	if err != nil {
+		return err
+	}
+	place := constants.EphemeralMountPoint
+	if slices.ContainsFunc(volumes, func(v config.DataVolume) bool { return v.Name == constants.EtcdDataVolumeID }) {
+		place = constants.EtcdDataPath
+	}
+	mounts, err := ask(ctx, s, s.machine.Mounts)
+	if err != nil {
+		return err
+	}
+	for _, m := range mounts.GetMessages() {
+		if slices.ContainsFunc(m.GetStats(), func(mount *machine.MountStat) bool { return mount.GetMountedOn() == place }) {
+			return nil
+		}
+	}
+	return errors.New(place + " is not mounted")
+}
+
+// download is a file of the node that is being read. Like a snapshot it has no time limit, except for silence.
+type download struct {
+	s       *session
+	stream  parts
+	rest    []byte
+	silence *time.Timer
+	cancel  context.CancelFunc
+}
+
+func (s *session) download(ctx context.Context, path string) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	d := &download{s: s, silence: time.AfterFunc(s.limits.Send, cancel), cancel: cancel}
+	var err error
+	if d.stream, err = s.machine.Read(ctx, &machine.ReadRequest{Path: path}); err != nil {
+		return nil, errors.Join(s.clean(err), d.Close())
+	}
+	return d, nil
+}
+
+func (d *download) Read(p []byte) (int, error) {
+	for len(d.rest) == 0 {
+		part, err := d.stream.Recv()
+		d.silence.Reset(d.s.limits.Send)
+		switch why := part.GetMetadata().GetError(); {
+		case errors.Is(err, io.EOF):
+			return 0, io.EOF
+		case err != nil:
+			return 0, d.s.clean(err)
+		case why != "":
+			return 0, errors.New(why)
+		}
+		d.rest = part.GetBytes()
+	}
+	n := copy(p, d.rest)
+	d.rest = d.rest[n:]
+	return n, nil
+}
+
+func (d *download) Close() error {
+	d.silence.Stop()
+	d.cancel()
+	return nil
+}
