@@ -209,7 +209,7 @@ func (s *session) etcd(ctx context.Context, out *EtcdNode) {
 	if v.state != "Running" {
 		// A stopped etcd does not list members. Whether it ever had some shows on its disk.
 		out.Problem, out.left = "etcd does not run", v.state == "Finished"
-		if waiting(v.state) {
+		if waiting(v.state) || v.state == "Failed" {
 			has, err := s.hasData(ctx)
 			// Only a clear answer counts. Before Talos prepares etcd, the disk with its data may not be mounted.
 			out.empty, out.stale = err == nil && !has && v.state == "Preparing", has
@@ -221,7 +221,9 @@ func (s *session) etcd(ctx context.Context, out *EtcdNode) {
 	led, ignored := context.WithCancel(ctx)
 	defer ignored()
 	all.Go(func() {
-		if status = s.etcdStatus(ctx, out); out.lost && !out.Learner {
+		brief, cancel := s.briefly(ctx, v)
+		defer cancel()
+		if status = s.etcdStatus(brief, out); status != nil || out.lost && !out.Learner {
 			ignored() // without a leader etcd lets the other questions wait for long
 		}
 	})

@@ -73,7 +73,7 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 		health = c.EtcdHealth(ctx, c.Off(cloud)...) // nodes came up meanwhile
 	}
 	if health.Starts() {
-		health = c.whileEtcd(ctx, EtcdHealth.Starts, c.limits.Patience, health, c.Off(cloud))
+		health = c.whileEtcd(ctx, c.stillStarts(), c.limits.Patience, health, c.Off(cloud))
 		go func() { known <- c.knownSoon(ctx, <-known) }()
 	}
 	if health.Leaderless() { // an election takes a second or two

@@ -82,3 +82,25 @@ func TestMemberData(t *testing.T) {
 		}
 	}
 }
+
+// A survivor that restarted never answers. A command that is patient with nodes does not wait for it.
+func TestNobodyWaitsForMembersThatAreTooFew(t *testing.T) {
+	t.Parallel()
+	silent, booting := EtcdNode{Service: service{state: "Running"}.String(), stale: true}, EtcdNode{Service: service{state: "Waiting"}.String()}
+	gone, empty := EtcdNode{}, EtcdNode{Service: service{state: "Preparing"}.String(), empty: true}
+	c := &Cluster{} // gives them no time at all
+	for name, test := range map[string]struct {
+		nodes []EtcdNode
+		waits bool
+	}{
+		"one of three":         {[]EtcdNode{silent, gone, empty}, false},
+		"two of five":          {[]EtcdNode{silent, silent, gone, gone, empty}, false},
+		"two of three":         {[]EtcdNode{silent, silent, gone}, true},
+		"a second one is near": {[]EtcdNode{silent, booting, gone}, true},
+		"the only one":         {[]EtcdNode{silent}, true},
+	} {
+		if waits := c.stillStarts()(EtcdHealth{Nodes: test.nodes}); waits != test.waits {
+			t.Errorf("%s: waits is %t", name, waits)
+		}
+	}
+}

@@ -133,7 +133,8 @@ func TestStoredBucketOpens(t *testing.T) {
 		must(t, err)
 		defer func() { must(t, f.Close()) }()
 		if want := (snapshot.Facts{Size: 819232, Digest: "de207bac05847b6db09eccdf0e4eaa766026529b87d80f4bfd444f7980b6142e",
-			Revision: 455, Keys: 467, Members: []string{"kept-cp-1"}, Index: 490}); !reflect.DeepEqual(facts, want) {
+			Revision: 455, Keys: 467, Members: []string{"kept-cp-1"}, Index: 490,
+			Written: storedTime(t, "2026-12-25T20:33:11.903847Z"), Cluster: "b7865d71-2de4-4d76-af32-b33d04842f34"}); !reflect.DeepEqual(facts, want) {
 			t.Errorf("it holds %+v, want %+v", facts, want)
 		}
 		sets, err := snapshot.DaemonSets(f)
