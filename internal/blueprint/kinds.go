@@ -55,6 +55,7 @@ const (
 	KindMachine         Kind = "machine"
 	KindEtcdBootstrap   Kind = "etcd-bootstrap"
 	KindEtcdMembers     Kind = "etcd-members"
+	KindEtcdAlarm       Kind = "etcd-alarm"
 	KindKubernetesNodes Kind = "kubernetes-nodes"
 	KindAddOn           Kind = "add-on"
 	KindTalos           Kind = "talos"       // the image that a node runs; see TalosImage
@@ -175,6 +176,7 @@ var kinds = []Facts{
 	{Kind: KindMachine, Layer: LayerCluster, Group: groupNode, Free: true, Disruption: Restart},
 	{Kind: KindEtcdBootstrap, Layer: LayerCluster, Group: groupCluster, Free: true},
 	{Kind: KindEtcdMembers, Layer: LayerCluster, Group: groupCluster, Free: true},
+	{Kind: KindEtcdAlarm, Layer: LayerCluster, Group: groupCluster, Free: true},
 	{Kind: KindKubernetesNodes, Layer: LayerCluster, Group: groupCluster, Free: true},
 	{Kind: KindAddOn, Layer: LayerAddOns, Group: groupAddOns, Free: true},
 	{Kind: KindTalos, Layer: LayerCluster, Group: groupNode, Free: true, Disruption: Reboot},

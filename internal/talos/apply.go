@@ -40,6 +40,8 @@ func (c *Cluster) Apply(ctx context.Context, a plan.Action, known plan.Known) (p
 		return c.applyBootstrap(ctx, a)
 	case blueprint.KindEtcdMembers:
 		return c.applyMembers(ctx, a)
+	case blueprint.KindEtcdAlarm:
+		return c.applyAlarm(ctx, a)
 	case blueprint.KindKubernetesNodes:
 		return c.applyNodes(ctx, a)
 	}

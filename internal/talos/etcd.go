@@ -24,18 +24,20 @@ type EtcdNode struct {
 	MemberID uint64
 	Leader   bool
 	Learner  bool
-	DBSize   int64 // bytes
-	DBInUse  int64 // bytes
-	Errors   []string
-	Alarms   []string
+	DBSize   int64        // bytes
+	DBInUse  int64        // bytes
+	Quota    int64        // bytes, as its process has it; only read during the alarm NOSPACE
+	Errors   []string     // without the alarms
+	Alarms   []string     // that its member raised, or that have no member; any of them stops all writes
 	Members  []EtcdMember // the membership in its own eyes
 	Rejoin   string       // how to let it join again, if it does not become a voter by itself
 
-	empty    bool // certain: it has never been part of any etcd cluster
-	left     bool // its etcd was stopped, as after it left a cluster
-	lost     bool // it runs and sees no leader
-	stale    bool // its etcd does not run, and its disk has data of one
-	stranded bool // a learner that Talos does not promote any more
+	told     []alarm // of the whole cluster
+	empty    bool    // certain: it has never been part of any etcd cluster
+	left     bool    // its etcd was stopped, as after it left a cluster
+	lost     bool    // it runs and sees no leader
+	stale    bool    // its etcd does not run, and its disk has data of one
+	stranded bool    // a learner that Talos does not promote any more
 }
 
 // State describes etcd on the node: what is wrong, and the state of its service.
@@ -163,6 +165,7 @@ func (c *Cluster) EtcdHealth(ctx context.Context, off ...string) EtcdHealth {
 	}
 	wg.Wait()
 	h.Members, h.Split = membership(h.Nodes, c.at().Nodes)
+	h.placeAlarms()
 	if h.Divided = divided(h.Nodes); h.Divided != "" {
 		h.Split = h.Divided
 	}
@@ -196,6 +199,9 @@ func (c *Cluster) askEtcd(ctx context.Context, n estate.Node) EtcdNode {
 	}
 	defer s.close()
 	s.etcd(ctx, &out)
+	if slices.ContainsFunc(out.told, func(a alarm) bool { return a.name == quorum.NoSpace }) {
+		out.Quota = s.quota(ctx)
+	}
 	return out
 }
 
@@ -227,7 +233,7 @@ func (s *session) etcd(ctx context.Context, out *EtcdNode) {
 			ignored() // without a leader etcd lets the other questions wait for long
 		}
 	})
-	var raised map[uint64][]string
+	var raised []alarm
 	all.Go(func() { raised, alarms = s.alarms(led) })
 	var listed []EtcdMember
 	all.Go(func() { listed, members = s.members(led) })
@@ -249,7 +255,7 @@ func (s *session) etcd(ctx context.Context, out *EtcdNode) {
 		out.Problem = "etcd does not answer: " + members.Error()
 		return
 	default:
-		out.Members, out.Alarms = listed, raised[out.MemberID]
+		out.Members, out.told = listed, raised
 	}
 	if out.stranded = out.Learner && s.restartedSinceJoining(ctx); out.stranded {
 		out.Problem = "a learner that Talos does not promote any more, because the node restarted after it joined"
@@ -292,28 +298,12 @@ func (s *session) etcdStatus(ctx context.Context, out *EtcdNode) error {
 	for _, m := range st.GetMessages() {
 		v := m.GetMemberStatus()
 		out.MemberID, out.Learner = v.GetMemberId(), v.GetIsLearner()
-		out.DBSize, out.DBInUse, out.Errors = v.GetDbSize(), v.GetDbSizeInUse(), v.GetErrors()
+		out.DBSize, out.DBInUse = v.GetDbSize(), v.GetDbSizeInUse()
+		out.Errors, out.told = splitAlarms(v.GetErrors())
 		out.Leader = v.GetLeader() == v.GetMemberId() && v.GetLeader() != 0
 		if out.lost = v.GetLeader() == 0; out.lost {
 			out.Errors = append(out.Errors, "it sees no leader")
 		}
 	}
 	return nil
-}
-
-// alarms lists the alarms of each member.
-func (s *session) alarms(ctx context.Context) (map[uint64][]string, error) {
-	list, err := ask(ctx, s, s.machine.EtcdAlarmList)
-	if err != nil {
-		return nil, err
-	}
-	out := map[uint64][]string{}
-	for _, m := range list.GetMessages() {
-		for _, a := range m.GetMemberAlarms() {
-			if a.GetAlarm() != machine.EtcdMemberAlarm_NONE {
-				out[a.GetMemberId()] = append(out[a.GetMemberId()], a.GetAlarm().String())
-			}
-		}
-	}
-	return out, nil
 }

@@ -173,25 +173,8 @@ func (n *fakeNode) EtcdStatus(context.Context, *emptypb.Empty) (*machine.EtcdSta
 	if n.sick != "" {
 		st.Errors = []string{n.sick}
 	}
+	st.Errors = append(st.Errors, f.alarmTexts()...)
 	return &machine.EtcdStatusResponse{Messages: []*machine.EtcdStatus{{MemberStatus: st}}}, nil
-}
-
-func (n *fakeNode) EtcdAlarmList(context.Context, *emptypb.Empty) (*machine.EtcdAlarmListResponse, error) {
-	f := n.farm
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	out := &machine.EtcdAlarm{}
-	if n.alarm != machine.EtcdMemberAlarm_NONE {
-		out.MemberAlarms = []*machine.EtcdMemberAlarm{{MemberId: n.id, Alarm: n.alarm}}
-	}
-	return &machine.EtcdAlarmListResponse{Messages: []*machine.EtcdAlarm{out}}, nil
-}
-
-func (n *fakeNode) EtcdDefragment(context.Context, *emptypb.Empty) (*machine.EtcdDefragmentResponse, error) {
-	n.farm.mu.Lock()
-	defer n.farm.mu.Unlock()
-	n.size = n.inUse
-	return &machine.EtcdDefragmentResponse{}, nil
 }
 
 // EtcdLeaveCluster also stops etcd, which only a reboot starts again.

@@ -46,6 +46,8 @@ type fakeFarm struct {
 	clusters map[string]*fakeEtcd
 	// configurations by their text: reading one takes long under the race detector
 	read map[string]config.Provider
+	// alarms of no member
+	alarms []*machine.EtcdMemberAlarm
 }
 
 type fakeNode struct {
@@ -89,9 +91,10 @@ type fakeNode struct {
 	leaderless bool
 	size       int64 // of etcd's database; 0: a small one
 	inUse      int64
-	unwell     ailment // what the node ails from, until it is changed
-	sickened   ailment // what it ails from after its next change
-	sees       int     // how many members its list has, as while others join; 0: all
+	etcdFlags  map[int]string // by boot
+	unwell     ailment        // what the node ails from, until it is changed
+	sickened   ailment        // what it ails from after its next change
+	sees       int            // how many members its list has, as while others join; 0: all
 
 	// faults are asked before and after each request, by method.
 	before, after func(n *fakeNode, method string) error

@@ -27,6 +27,8 @@ func (c *Cluster) gate(node string, h EtcdHealth, mode config.Mode) error {
 	case !h.Members.Has():
 		return outcome.Refuse(what+": etcd has no quorum", "nothing can change until it has one\n"+h.Picture(),
 			do+"; if they are lost for good, `bastide restore "+c.path+"` brings the cluster back")
+	case len(h.alarms()) > 0: // Kubernetes could not tell whether the node works afterwards
+		return c.refuseAlarm(what, h)
 	case mode == config.WithReboot && !ok && c.estate.ControlPlane.Count > 1:
 		return outcome.Refuse(what+": etcd would lose its quorum without it", why+"\n"+h.Picture(), do)
 	}

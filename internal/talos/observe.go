@@ -85,6 +85,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 	defer c.observeRestore(ctx, &live, seen)
 	if seen.health.Bootstrapped() {
 		c.observeEtcd(&live, seen)
+		c.observeAlarm(&live, seen)
 		c.observeKubernetes(&live, seen.known, seen.sights)
 		c.observeRemoved(ctx, &live, cloud, seen.health, seen.known)
 	} else {

@@ -42,10 +42,17 @@ func (c *Cluster) Cordon(ctx context.Context, name string, on bool) error {
 // CanReboot says whether a node may reboot now, with etcd's arithmetic if it is a control plane node.
 func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, err error) {
 	n, err := c.find(name)
+	if err != nil {
+		return nil, err
+	}
+	h := c.EtcdHealth(ctx)
+	repairs, err := c.rebootInAlarm(n, h)
 	if err != nil || n.Role != estate.RoleControlPlane {
 		return nil, err
 	}
-	h, err := c.checkQuorum(ctx, n, config.WithReboot)
+	if !repairs {
+		h, err = c.checkQuorum(ctx, n, config.WithReboot)
+	}
 	return strings.Split(strings.TrimSpace(h.Picture()), "\n"), err
 }
 
@@ -60,11 +67,22 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 		return err
 	}
 	defer s.close()
-	if _, err := s.bootID(ctx); err != nil {
+	boot, err := s.bootID(ctx)
+	if err != nil {
 		return outcome.CannotTell(name+" was not rebooted", "its Talos API does not answer",
 			"if it is broken, replace it with `bastide node replace`").Because(err)
 	}
-	return c.Stop(ctx, name, say, func() error { return s.reboot(ctx, name, say) })
+	h := c.EtcdHealth(ctx)
+	switch repairs, err := c.rebootInAlarm(n, h); {
+	case err != nil:
+		return err
+	case !repairs:
+		return c.Stop(ctx, name, say, func() error { return s.reboot(ctx, name, say) })
+	}
+	if err := s.reboot(ctx, name, say); err != nil {
+		return err
+	}
+	return c.votesAgain(ctx, n, boot, h)
 }
 
 func (s *session) reboot(ctx context.Context, name string, say func(text string)) error {

@@ -121,7 +121,7 @@ func TestQuorumGate(t *testing.T) {
 			[]string{"etcd would lose its quorum without it", "etcdserver: no leader"}},
 		{"another member is full", func(s *scene) {
 			s.farm.with("staging-cp-2", func(n *fakeNode) { n.alarm = machine.EtcdMemberAlarm_NOSPACE })
-		}, []string{"staging-cp-2 has raised NOSPACE"}},
+		}, []string{"alarm NOSPACE", "bastide up"}},
 		{"another member learns", func(s *scene) {
 			s.farm.with("staging-cp-2", func(n *fakeNode) { n.learner, n.learnFor = true, -1 })
 		}, []string{"staging-cp-2 is still a learner"}},

@@ -77,14 +77,10 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 }
 
 func (c *Cluster) etcdAlarms(ctx context.Context, _ plan.Plan) ([]string, error) {
-	var out []string
-	for _, n := range c.EtcdHealth(ctx).Nodes {
-		if len(n.Alarms) > 0 {
-			out = append(out, fmt.Sprintf("etcd on %s has the alarm %s: free space, then run %s", n.Node, strings.Join(n.Alarms, ", "),
-				c.talosctl(n.Node, "etcd alarm disarm")))
-		}
+	if why, do := c.AlarmAdvice(c.EtcdHealth(ctx)); why != "" {
+		return []string{why + "; " + do}, nil
 	}
-	return out, nil
+	return nil, nil
 }
 
 // forImages is the space that the images of an upgrade take, in bytes.

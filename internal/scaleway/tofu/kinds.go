@@ -68,6 +68,7 @@ var reasons = map[blueprint.Kind]string{
 	blueprint.KindPostgresSnapshot: "it is a backup, not configuration",
 	blueprint.KindMachine:          inCluster,
 	blueprint.KindEtcdBootstrap:    inCluster,
+	blueprint.KindEtcdAlarm:        inCluster,
 	blueprint.KindEtcdMembers:      inCluster,
 	blueprint.KindKubernetesNodes:  inCluster,
 	blueprint.KindAddOn:            inCluster,

@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -25,6 +27,9 @@ const (
 type etcdService struct {
 	node *node
 	seen chan struct{} // holds one item once a client has seen this member as a learner
+
+	process atomic.Pointer[machine.ProcessInfo] // while it runs
+	scale   atomic.Int64                        // how often each byte of its database counts; see scaleEtcd
 
 	mu        sync.Mutex
 	bootstrap bool // make a new cluster when there is no data
@@ -102,7 +107,7 @@ func (e *etcdService) live(ctx context.Context) {
 func (e *etcdService) once(ctx context.Context, args []string) error {
 	n := e.node
 	argsFile := filepath.Join(n.runDir, "etcd.args")
-	if err := os.WriteFile(argsFile, []byte(strings.Join(args, "\n")), 0o600); err != nil {
+	if err := os.WriteFile(argsFile, []byte(strings.Join(e.scaled(args), "\n")), 0o600); err != nil {
 		return err
 	}
 	proxy, err := n.startEtcdProxy()
@@ -114,6 +119,7 @@ func (e *etcdService) once(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	defer e.show(c.cmd.Process.Pid, args)()
 	defer n.serve(etcdClientPort)()
 	defer n.serve(etcdPeerPort)()
 	n.services.run("etcd", c.cmd.Process.Pid)

@@ -87,8 +87,9 @@ func (a *talosAPI) EtcdStatus(ctx context.Context, _ *emptypb.Empty) (*machine.E
 		if err != nil {
 			return fmt.Errorf("failed to query etcd status: %w", err)
 		}
+		scale := a.node.etcd.scale.Load()
 		out = &machine.EtcdMemberStatus{
-			MemberId: r.Header.MemberId, ProtocolVersion: r.Version, StorageVersion: r.StorageVersion, DbSize: r.DbSize, DbSizeInUse: r.DbSizeInUse,
+			MemberId: r.Header.MemberId, ProtocolVersion: r.Version, StorageVersion: r.StorageVersion, DbSize: scale * r.DbSize, DbSizeInUse: scale * r.DbSizeInUse,
 			Leader: r.Leader, RaftIndex: r.RaftIndex, RaftTerm: r.RaftTerm, RaftAppliedIndex: r.RaftAppliedIndex, Errors: r.Errors, IsLearner: r.IsLearner,
 		}
 		if r.IsLearner {

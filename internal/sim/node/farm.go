@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -79,6 +80,8 @@ type Farm struct {
 	opt  Options
 	ctx  context.Context
 	stop context.CancelFunc
+
+	etcdScale atomic.Int64 // see scaleEtcd
 
 	mu        sync.Mutex
 	machines  map[string]*instance            // by server id

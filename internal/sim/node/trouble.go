@@ -66,6 +66,8 @@ func troubles() map[string]trouble {
 		"etcd-join-power-loss": quirk(func(q *quirks, _ hardware.NodeEvent) error { q.LostAtJoin = true; return nil }),
 		// etcd gets a member for a machine that never comes, as with `etcdctl member add`.
 		"etcd-member-added": func(_ *Farm, m *instance, _ hardware.NodeEvent) error { return m.addMember() },
+		"etcd-scale":        scaleEtcd,
+		"etcd-full":         fillEtcd,
 		// etcd stays in Preparing until the event comes again with `off: true`.
 		"etcd-stuck-preparing": quirk(func(q *quirks, e hardware.NodeEvent) error { q.StuckPreparing = !off(e); return nil }),
 		// A new EPHEMERAL volume has at most `bytes`.
@@ -108,7 +110,8 @@ func troubles() map[string]trouble {
 type trouble func(*Farm, *instance, hardware.NodeEvent) error
 
 // immediateTroubles are the events that need a machine that has run.
-var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true, "heal": true, "etcd-member-added": true}
+var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true, "heal": true, "etcd-member-added": true,
+	"etcd-full": true}
 
 // Events lists the names of the node events.
 func Events() []string {
@@ -131,7 +134,7 @@ func (f *Farm) Check(e hardware.NodeEvent) error {
 		_, err := duration(e, "for")
 		return err
 	}
-	return act(f, &instance{}, e)
+	return act(&Farm{}, &instance{}, e)
 }
 
 // Event implements hardware.Trouble. An event for a name without a machine waits until one

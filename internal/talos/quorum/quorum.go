@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // Member is an entry of etcd's member list with its state. Only the ID identifies it: names can be
@@ -17,7 +16,7 @@ type Member struct {
 	Name    string // for people; empty if the member has never started
 	Node    string // the estate's node that it runs on; empty if there is none
 	Voter   bool   // false for a learner, which replicates but does not vote
-	Healthy bool   // its etcd answered without errors
+	Healthy bool   // its etcd answered without errors; an alarm is none
 	Leader  bool
 	Alarms  []string // such as NOSPACE or CORRUPT
 	Note    string   // what is wrong, in a few words
@@ -28,7 +27,7 @@ type Members []Member
 // Quorum is how many voters must agree: a majority of all of them, healthy or not.
 func (ms Members) Quorum() int { return ms.voters()/2 + 1 }
 
-// Has reports whether the cluster can accept writes now.
+// Has reports whether the cluster has a quorum now.
 func (ms Members) Has() bool { return ms.voters() > 0 && ms.healthy() >= ms.Quorum() }
 
 // Spare is how many more healthy voters the cluster can lose. It is negative if the quorum is lost.
@@ -89,8 +88,8 @@ func (ms Members) unsettled(id uint64) string {
 		case m.ID == id:
 		case !m.Voter && m.Node != "":
 			return ms.label(m) + " is still a learner; one change at a time"
-		case len(m.Alarms) > 0:
-			return fmt.Sprintf("%s has raised %s", ms.label(m), strings.Join(m.Alarms, " and "))
+		case slices.Contains(m.Alarms, Corrupt): // its vote is no substitute for that of a member with good data
+			return ms.label(m) + " has raised " + Corrupt
 		}
 	}
 	return ""

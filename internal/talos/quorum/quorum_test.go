@@ -19,8 +19,8 @@ func voter(name string, healthy bool) Member {
 
 func TestCanLose(t *testing.T) {
 	learner := Member{ID: idOf("c"), Name: "c", Node: "c", Healthy: true}
-	full := voter("c", true)
-	full.Alarms = []string{"NOSPACE"}
+	full, corrupt := voter("c", true), voter("c", true)
+	full.Alarms, corrupt.Alarms = []string{NoSpace}, []string{Corrupt}
 	cases := []struct {
 		name    string
 		members Members
@@ -34,7 +34,8 @@ func TestCanLose(t *testing.T) {
 		{"one of two", Members{voter("a", true), voter("b", true)}, "a", "without a 1 of 2"},
 		{"while another is a learner", Members{voter("a", true), voter("b", true), learner}, "a", "c is still a learner"},
 		{"the learner itself", Members{voter("a", true), voter("b", true), learner}, "c", ""},
-		{"while another is out of space", Members{voter("a", true), voter("b", true), full}, "a", "c has raised NOSPACE"},
+		{"while another is out of space", Members{voter("a", true), voter("b", true), full}, "a", ""},
+		{"while another is corrupt", Members{voter("a", true), voter("b", true), corrupt}, "a", "c has raised CORRUPT"},
 		{"an unknown member", Members{voter("a", true)}, "z", "7a is not a member"},
 		{"no members", nil, "a", "61 is not a member"},
 		{"a learner that never starts", Members{voter("a", true), voter("b", true), voter("c", true), {ID: 0xbeef}}, "a", ""},

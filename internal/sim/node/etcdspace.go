@@ -1,0 +1,102 @@
+package node
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/storage"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"bastide/internal/sim/hardware"
+)
+
+// Processes lists etcd, with the flags that it got at its start.
+func (a *talosAPI) Processes(context.Context, *emptypb.Empty) (*machine.ProcessesResponse, error) {
+	out := &machine.Process{Processes: []*machine.ProcessInfo{{Pid: 1, State: "S", Command: "init", Executable: "/sbin/init", Args: "/sbin/init"}}}
+	if p := a.node.etcd.process.Load(); p != nil {
+		out.Processes = append(out.Processes, p)
+	}
+	return &machine.ProcessesResponse{Messages: []*machine.Process{out}}, nil
+}
+
+// show lists the member among the processes until the result is called.
+func (e *etcdService) show(pid int, args []string) (hide func()) {
+	const program = "/usr/local/bin/etcd"
+	shown := strings.Replace(strings.Join(args, " "), "--data-dir="+e.dataDir(), "--data-dir=/var/lib/etcd", 1)
+	e.process.Store(&machine.ProcessInfo{Pid: int32(pid), Ppid: 1, State: "S", Command: "etcd", Executable: program, Args: program + " " + shown})
+	return func() { e.process.Store(nil) }
+}
+
+// scaleEtcd lets each byte of all databases of etcd count `factor` times, so that a few megabytes
+// fill one. It holds for members that start later.
+func scaleEtcd(f *Farm, _ *instance, e hardware.NodeEvent) error {
+	factor, _ := number(e.Params["factor"])
+	if factor < 1 {
+		return errors.New("etcd-scale needs a factor of at least 1")
+	}
+	f.etcdScale.Store(factor)
+	return nil
+}
+
+// scaled are the flags that the process really gets. The member keeps the factor until it ends.
+func (e *etcdService) scaled(args []string) []string {
+	const flag = "--quota-backend-bytes="
+	factor, quota := max(1, e.node.farm.etcdScale.Load()), storage.DefaultQuotaBytes
+	if e.scale.Store(factor); factor == 1 {
+		return args
+	}
+	for _, arg := range args {
+		if value, found := strings.CutPrefix(arg, flag); found && value != "0" {
+			quota, _ = strconv.ParseInt(value, 0, 64)
+		}
+	}
+	if quota <= 0 {
+		return args
+	}
+	return append(slices.Clone(args), flag+strconv.FormatInt(quota/factor, 10))
+}
+
+// fillEtcd writes keys that Kubernetes does not read until etcd raises NOSPACE. With `deleted` they
+// are deleted and compacted, so only their free pages are left.
+func fillEtcd(_ *Farm, m *instance, e hardware.NodeEvent) error {
+	m.mu.Lock()
+	n := m.node
+	m.mu.Unlock()
+	if n == nil {
+		return errors.New("the machine does not run")
+	}
+	deleted, _ := e.Params["deleted"].(bool)
+	return n.withEtcd(n.ctx, "etcd put", true, func(ctx context.Context, c *clientv3.Client) error {
+		const prefix, most = "/filler/", 256 << 20
+		status, err := c.Status(ctx, c.Endpoints()[0])
+		if err != nil {
+			return err
+		}
+		if status.DbSizeQuota < 0 || status.DbSizeQuota > most {
+			return fmt.Errorf("etcd-full writes at most %d MiB: use etcd-scale before etcd starts", most>>20)
+		}
+		value := strings.Repeat("x", int(min(status.DbSizeQuota/256, 1<<20)))
+		for err == nil {
+			_, err = c.Put(ctx, prefix+rand.Text(), value)
+		}
+		if !errors.Is(err, rpctypes.ErrNoSpace) {
+			return err
+		}
+		if !deleted {
+			return nil
+		}
+		gone, err := c.Delete(ctx, prefix, clientv3.WithPrefix())
+		if err == nil {
+			_, err = c.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
+		}
+		return err
+	})
+}

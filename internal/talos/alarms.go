@@ -1,0 +1,182 @@
+package talos
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+
+	"bastide/internal/outcome"
+	"bastide/internal/talos/quorum"
+)
+
+// alarm is one alarm of etcd. Its member is 0 if etcd cannot tell whose data is corrupt.
+type alarm struct {
+	member uint64
+	name   string
+}
+
+// alarmText is an alarm among the errors of a status. Every member lists those of the whole cluster
+// there, also without a leader. The number of spaces differs between builds of etcd.
+var alarmText = regexp.MustCompile(`^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)\s*$`)
+
+// splitAlarms separates the alarms in a status from its errors.
+func splitAlarms(texts []string) (errs []string, alarms []alarm) {
+	for _, text := range texts {
+		found := alarmText.FindStringSubmatch(text)
+		if found == nil {
+			errs = append(errs, text)
+			continue
+		}
+		member, _ := strconv.ParseUint(found[1], 10, 64)
+		alarms = append(alarms, alarm{member, found[2]})
+	}
+	return errs, alarms
+}
+
+// alarms lists the alarms of the whole cluster. It needs a quorum.
+func (s *session) alarms(ctx context.Context) ([]alarm, error) {
+	list, err := ask(ctx, s, s.machine.EtcdAlarmList)
+	var out []alarm
+	for _, m := range list.GetMessages() {
+		for _, a := range m.GetMemberAlarms() {
+			if a.GetAlarm() != machine.EtcdMemberAlarm_NONE {
+				out = append(out, alarm{a.GetMemberId(), a.GetAlarm().String()})
+			}
+		}
+	}
+	return out, err
+}
+
+// placeAlarms gives each alarm to the node of its member, even if that does not answer. An alarm
+// outlives its member: then it goes to every node that tells of it.
+func (h *EtcdHealth) placeAlarms() {
+	for teller, n := range h.Nodes {
+		for _, a := range n.told {
+			at := slices.IndexFunc(h.Nodes, func(owner EtcdNode) bool {
+				m, _ := h.Members.On(owner.Node)
+				return a.member != 0 && a.member == cmp.Or(owner.MemberID, m.ID)
+			})
+			if at < 0 {
+				at = teller
+			}
+			if !slices.Contains(h.Nodes[at].Alarms, a.name) {
+				h.Nodes[at].Alarms = append(h.Nodes[at].Alarms, a.name)
+			}
+		}
+	}
+	for i, m := range h.Members {
+		h.Members[i].Alarms = h.of(m.Node).Alarms
+	}
+}
+
+// Raised says whether the cluster has an alarm of this name.
+func (h EtcdHealth) Raised(name string) bool { return slices.Contains(h.alarms(), name) }
+
+// alarms are the names of all alarms, sorted.
+func (h EtcdHealth) alarms() []string {
+	names := map[string]bool{}
+	for _, n := range h.Nodes {
+		for _, name := range n.Alarms {
+			names[name] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+// AlarmAdvice says why etcd takes no writes, and what helps. Both are empty without an alarm.
+func (c *Cluster) AlarmAdvice(h EtcdHealth) (why, do string) {
+	switch {
+	case h.Raised(quorum.Corrupt):
+		return c.corruptAdvice(h)
+	case !h.Raised(quorum.NoSpace):
+		return "", ""
+	}
+	full := h.measured(func(s quorum.Space) bool { return !s.Room() })
+	if len(full) == 0 {
+		return "etcd takes no writes until its alarm NOSPACE is cleared", "run `bastide up " + c.env() + "`, which clears it"
+	}
+	n := largest(full)
+	return fmt.Sprintf("etcd is full and takes no writes (alarm NOSPACE): %s has %s", n.Node, n.Space()), c.moreSpace(h, full, quorum.Space.Room)
+}
+
+func (c *Cluster) corruptAdvice(h EtcdHealth) (why, do string) {
+	var nodes []string
+	for _, n := range h.Nodes {
+		if slices.Contains(n.Alarms, quorum.Corrupt) {
+			nodes = append(nodes, n.Node)
+		}
+	}
+	why = "etcd takes no writes, because it found corrupt data on " + strings.Join(nodes, ", ") + " (alarm CORRUPT)"
+	if len(nodes) > len(h.Nodes)/2 {
+		return why, fmt.Sprintf("choose a snapshot from before the alarm with `bastide etcd list %s`, then run `bastide restore %[1]s --snapshot ID`", c.env())
+	}
+	return why, fmt.Sprintf("run `bastide etcd snapshot %s`, which copies another member, then `bastide restore %[1]s`", c.env())
+}
+
+// refuseAlarm refuses what needs a Kubernetes that takes writes. It returns nil without an alarm.
+func (c *Cluster) refuseAlarm(what string, h EtcdHealth) error {
+	why, do := c.AlarmAdvice(h)
+	if why == "" {
+		return nil
+	}
+	return outcome.Refuse(what, why, do+"; nothing was changed")
+}
+
+// env is the environment in a command to paste.
+func (c *Cluster) env() string { return cmp.Or(c.path, "ENV") }
+
+// Disarm clears the alarm NOSPACE if every member that answers has room, and says whether there was
+// one. Talos clears all alarms at once, so it sends nothing during CORRUPT.
+func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
+	const what = "the alarm of etcd is not cleared"
+	var last string
+	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+		h := c.EtcdHealth(ctx)
+		last = h.Describe()
+		switch {
+		case ctx.Err() != nil || h.Split != "" || !h.Members.Has():
+			return nil
+		case len(h.alarms()) == 0:
+			return errStop
+		case h.Raised(quorum.Corrupt) || len(h.measured(func(s quorum.Space) bool { return !s.Room() })) > 0:
+			why, do := c.AlarmAdvice(h)
+			return outcome.Fail(what, why, do)
+		case !h.allMeasured():
+			last = "a member does not tell its quota"
+			return nil
+		}
+		cleared = true // the next look tells, whatever the answer
+		gone, err := c.disarm(ctx, h.Nodes[slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return h.votes(n.Node) })].Node)
+		if last = "etcd raises it again"; err != nil {
+			last = err.Error()
+		}
+		if slices.Contains(gone, quorum.Corrupt) {
+			return outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE", "a member may serve wrong data",
+				"read which one with "+c.talosctl(h.Nodes[0].Node, "logs etcd")+", then run `bastide node reset "+c.env()+"` for its node")
+		}
+		return nil
+	}, func(time.Duration) error { return outcome.Fail(what, last, "run the command again") })
+	return cleared && err == nil, err
+}
+
+// disarm returns the names of the alarms that it cleared.
+func (c *Cluster) disarm(ctx context.Context, node string) (gone []string, err error) {
+	err = c.askVoter(ctx, node, func(s *session) error {
+		answer, err := ask(ctx, s, s.machine.EtcdAlarmDisarm)
+		for _, m := range answer.GetMessages() {
+			for _, a := range m.GetMemberAlarms() {
+				gone = append(gone, a.GetAlarm().String())
+			}
+		}
+		return err
+	})
+	return gone, err
+}

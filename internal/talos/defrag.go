@@ -1,0 +1,117 @@
+package talos
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"bastide/internal/outcome"
+	"bastide/internal/talos/quorum"
+)
+
+// Defragmentation is what `etcd defrag` would do.
+type Defragmentation struct {
+	Members []EtcdNode // the healthy voters, the leader last
+	Skipped []EtcdNode // control plane nodes without one
+	Alarm   bool       // NOSPACE is raised
+	Health  EtcdHealth
+}
+
+// Defragmentable finds the members to defragment, or what stands in the way. It only reads.
+func (c *Cluster) Defragmentable(ctx context.Context) (Defragmentation, error) {
+	const what = "etcd is not defragmented"
+	h := c.withQuotas(ctx, c.EtcdHealth(ctx))
+	d := Defragmentation{Alarm: h.Raised(quorum.NoSpace), Health: h}
+	if ctx.Err() != nil {
+		return d, ctx.Err()
+	}
+	if h.Raised(quorum.Corrupt) {
+		return d, c.refuseAlarm(what, h)
+	}
+	for _, n := range h.Nodes {
+		if h.votes(n.Node) {
+			d.Members = append(d.Members, n)
+		} else {
+			d.Skipped = append(d.Skipped, n)
+		}
+	}
+	switch {
+	case !h.Bootstrapped():
+		return d, outcome.CannotTell(what+": no member answers", h.Describe(), "`bastide status "+c.env()+"` says what helps")
+	case len(d.Members) == 0:
+		return d, c.refusePause(h, h.Nodes[0].Node, what)
+	}
+	slices.SortStableFunc(d.Members, leaderLast)
+	for _, n := range d.Members {
+		if h.canPause(n.Node) != "" {
+			return d, c.refusePause(h, n.Node, what)
+		}
+		if free, known := c.freeDisk(ctx, n.Node); known && free < uint64(n.DBInUse) {
+			_, path := c.etcdVolume()
+			return d, outcome.Refuse(what, fmt.Sprintf("%s has %d MiB left on its disk, and etcd writes a copy of %d MiB", n.Node, free>>20, n.DBInUse>>20),
+				"raise "+path+", run `bastide up "+c.env()+"`, and reboot the node as it says")
+		}
+	}
+	return d, nil
+}
+
+// freeDisk is the free space of the file system that has etcd's data.
+func (c *Cluster) freeDisk(ctx context.Context, node string) (bytes uint64, known bool) {
+	_ = c.askVoter(ctx, node, func(s *session) error {
+		mounts, err := ask(ctx, s, s.machine.Mounts)
+		for _, m := range mounts.GetMessages() {
+			for _, at := range m.GetStats() {
+				if on := at.GetMountedOn(); on == "/var/lib/etcd" || on == "/var" && !known {
+					bytes, known = at.GetAvailable(), true
+				}
+			}
+		}
+		return err
+	})
+	return bytes, known
+}
+
+// Defragment rewrites the database of one member, and returns it as it is then. The member answers
+// nothing meanwhile, so the others must have a quorum without it, and one of them leads.
+func (c *Cluster) Defragment(ctx context.Context, node string, say func(text string)) (quorum.Space, error) {
+	what := "etcd on " + node + " is not defragmented"
+	before, err := c.whenSpared(ctx, node, what)
+	if err != nil {
+		return quorum.Space{}, err
+	}
+	if before.Raised(quorum.Corrupt) {
+		return quorum.Space{}, c.refuseAlarm(what, before)
+	}
+	c.handOver(ctx, node, before)
+	say("defragmenting")
+	err = c.askVoter(ctx, node, func(s *session) error {
+		call, cancel := context.WithTimeout(ctx, c.limits.Etcd)
+		defer cancel()
+		_, err := s.machine.EtcdDefragment(call, &emptypb.Empty{})
+		return c.clean(err)
+	})
+	if err != nil {
+		return quorum.Space{}, outcome.Fail(what, "", "etcd finishes what it began; when `bastide status "+c.env()+"` shows the member healthy, run the command again").Because(err)
+	}
+	var after EtcdHealth
+	last := "no answer yet"
+	err = c.until(ctx, c.limits.Etcd, func(ctx context.Context) error {
+		if after = c.EtcdHealth(ctx); ctx.Err() != nil {
+			return nil
+		}
+		if last = lost(before, after, node); last == "" {
+			return errStop
+		}
+		say(last)
+		return nil
+	}, func(time.Duration) error {
+		return outcome.Fail("etcd is not healthy after the defragmentation of "+node, last, "no other member was begun; look at "+c.talosctl(node, "logs etcd"))
+	})
+	if err != nil {
+		return quorum.Space{}, err
+	}
+	return c.withQuotas(ctx, after).of(node).Space(), nil
+}

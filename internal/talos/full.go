@@ -1,0 +1,288 @@
+package talos
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/talos/config"
+	"bastide/internal/talos/quorum"
+)
+
+// While etcd is full, Kubernetes can neither cordon a node nor report on one, and an API server that
+// restarts may not become ready. So one step ends the alarm before anything else changes. It gives
+// the full members nothing but the larger quota, and asks only etcd whether they are back.
+
+// observeAlarm plans that step. A restore needs none, because it replaces the data.
+func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
+	h := seen.health
+	if c.recovery != nil || h.Divided != "" || !h.Members.Has() {
+		return
+	}
+	c.observeSmallQuota(live, seen)
+	why, do := c.AlarmAdvice(h)
+	if why == "" {
+		return
+	}
+	id, spec := c.stepOf(blueprint.KindEtcdAlarm), blueprint.EtcdAlarm{Raised: strings.Join(h.alarms(), " ")}
+	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: why + "; `bastide up " + c.env() + "` clears the alarm"}
+	if !c.clearable(h) {
+		o.Broken, o.Remedy, o.Why = why, do, why
+	}
+	needsAll := false
+	for _, n := range c.toEnlarge(h) {
+		o.Cost, needsAll = plan.Reboot, needsAll || h.canPause(n.Node) != ""
+		o.Detail = append(o.Detail, fmt.Sprintf("%s reboots with a quota of %s and no other change; it cannot be drained first", n.Node, estate.Size(c.wantedQuota(n))))
+	}
+	for _, n := range c.controlPlaneNodes() {
+		if _, member := h.Members.On(n.Name); !h.votes(n.Name) && (member || needsAll || len(h.Voters()) == 2) && !h.Raised(quorum.Corrupt) {
+			spec.Away = append(spec.Away, n.Name)
+		}
+	}
+	o.Spec = spec
+	live.Steps[id] = o
+}
+
+// observeSmallQuota refuses to lower the quota below what the database needs.
+func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
+	for _, s := range seen.sights {
+		n, id := seen.health.of(s.node.Name), blueprint.ID(blueprint.KindMachine, s.node.Name)
+		o, observed := live.Steps[id]
+		if n.MemberID == 0 || s.node.Frozen || !observed || o.Broken != "" {
+			continue
+		}
+		wanted := c.wantedQuota(n)
+		if n.Space().With(wanted).Room() {
+			continue
+		}
+		if have, err := config.QuotaIn(s.texts.active); err == nil && have > wanted {
+			o.Broken = fmt.Sprintf("its database of etcd has %d MiB, so Kubernetes would take no writes with a quota of %s", n.DBSize>>20, estate.Size(wanted))
+			o.Remedy = fmt.Sprintf("keep the quota of %s until you have deleted objects and run `bastide etcd defrag %s`", estate.Size(have), c.env())
+			live.Steps[id] = o
+		}
+	}
+}
+
+// clearable says whether up can end the alarm.
+func (c *Cluster) clearable(h EtcdHealth) bool {
+	return !h.Raised(quorum.Corrupt) && c.upHelps(h.measured(func(s quorum.Space) bool { return !s.Room() }), quorum.Space.Room)
+}
+
+// toEnlarge are the members that need the file's quota now, the leader last. The others get it in the
+// usual way.
+func (c *Cluster) toEnlarge(h EtcdHealth) []EtcdNode {
+	if !c.clearable(h) {
+		return nil
+	}
+	nodes := slices.DeleteFunc(h.measured(quorum.Space.Tight), func(n EtcdNode) bool { return c.wantedQuota(n) <= n.Quota })
+	slices.SortStableFunc(nodes, leaderLast)
+	return nodes
+}
+
+func leaderLast(a, b EtcdNode) int {
+	rank := map[bool]int{true: 1}
+	return cmp.Compare(rank[a.Leader], rank[b.Leader])
+}
+
+// canPause says why the cluster cannot do without a node's member for a while; empty if it can. A
+// single member has no quorum to keep.
+func (h EtcdHealth) canPause(node string) string {
+	m, member := h.Members.On(node)
+	switch {
+	case h.Split != "":
+		return h.Split
+	case !h.Members.Has():
+		return "etcd has no quorum"
+	case !member:
+		return node + " is not a member of etcd"
+	case len(h.Members) == 1:
+		return ""
+	}
+	_, why := h.Members.CanLose(m.ID)
+	return why
+}
+
+// whenSpared waits a little until the cluster can do without a node's member.
+func (c *Cluster) whenSpared(ctx context.Context, node, what string) (h EtcdHealth, err error) {
+	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+		seen := c.EtcdHealth(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if h = seen; h.canPause(node) == "" {
+			return errStop
+		}
+		return nil
+	}, func(time.Duration) error { return c.refusePause(h, node, what) })
+	return h, err
+}
+
+func (c *Cluster) refusePause(h EtcdHealth, node, what string) error {
+	switch {
+	case h.Divided != "":
+		return c.refuseDivided(h)
+	case !h.Members.Has():
+		return outcome.Refuse(what+": etcd has no quorum", h.Describe(), "`bastide status "+c.env()+"` says what brings it back")
+	}
+	do := c.removeStrangers(h)
+	if i := slices.IndexFunc(h.Members, func(m quorum.Member) bool { return m.Node != "" && !m.Healthy }); i >= 0 {
+		do = fmt.Sprintf("bring %s back: `bastide up %s` starts a node that is off, and `bastide node replace %[2]s %[1]s` replaces a broken one", h.Members[i].Node, c.env())
+	}
+	return outcome.Refuse(what+": etcd would lose its quorum without "+node, h.canPause(node)+"\n"+h.Picture(),
+		cmp.Or(do, "wait until every member is a healthy voter")+"; then run the command again")
+}
+
+// applyAlarm restarts the full members with the file's quota, clears the alarm, and gives Kubernetes
+// time to recover.
+func (c *Cluster) applyAlarm(ctx context.Context, a plan.Action) (plan.Observed, error) {
+	defer c.notesTo(a.Step.ID)()
+	h, err := c.withMembers(ctx, a.Step.Spec.(blueprint.EtcdAlarm).Away)
+	if err != nil {
+		return plan.Observed{}, err
+	}
+	if !c.clearable(h) {
+		why, do := c.AlarmAdvice(h)
+		return plan.Observed{}, outcome.Refuse("the alarm of etcd is not cleared", why, do)
+	}
+	if h.Raised(quorum.NoSpace) {
+		for _, n := range c.toEnlarge(h) {
+			if err := c.enlarge(ctx, n.Node); err != nil {
+				return plan.Observed{}, err
+			}
+		}
+	}
+	c.noteStep(a.Step.ID, "clearing the alarm")
+	if _, err := c.Disarm(ctx); err != nil {
+		return plan.Observed{}, err
+	}
+	if err := c.AfterAlarm(ctx, func(text string) { c.noteStep(a.Step.ID, text) }); err != nil {
+		return plan.Observed{}, err
+	}
+	return plan.Observed{Step: a.Step.ID, Status: "cleared", Settled: true, Spec: blueprint.EtcdAlarm{}}, nil
+}
+
+// withMembers waits until etcd has a quorum, and the nodes that this run started are healthy voters.
+func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHealth, err error) {
+	err = c.until(ctx, c.limits.Etcd, func(ctx context.Context) error {
+		seen := c.EtcdHealth(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		h = seen
+		missing := c.missing(h, started)
+		if len(missing) == 0 && h.Members.Has() {
+			return errStop
+		}
+		for _, name := range missing {
+			c.note(name, "waiting for its member: "+serviceOf(h, name))
+		}
+		return shutOut(h)
+	}, func(after time.Duration) error {
+		return outcome.Fail(fmt.Sprintf("the alarm of etcd is not cleared: its members were not back within %s", after), h.Describe(),
+			"`bastide status "+c.env()+"` says what helps")
+	})
+	return h, err
+}
+
+// enlarge reboots a node with the file's quota, and waits until its member votes again.
+func (c *Cluster) enlarge(ctx context.Context, name string) error {
+	what := name + " does not get the larger quota"
+	if c.limits.Try > 0 {
+		return outcome.Refuse(what, "that needs a reboot, and Talos cannot undo one", "run `bastide up "+c.env()+"` without --try")
+	}
+	before, err := c.whenSpared(ctx, name, what)
+	if err != nil {
+		return err
+	}
+	voters := c.voters()
+	m := &machineStep{c: c, node: voters[slices.IndexFunc(voters, func(n estate.Node) bool { return n.Name == name })]}
+	s, err := c.open(m.node)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	boot, err := s.bootID(ctx)
+	if err == nil {
+		m.talos, err = s.version(ctx)
+	}
+	var have texts
+	if err == nil {
+		have, err = s.configurations(ctx)
+	}
+	if wanted, known := c.quotaSource(name); err == nil && known {
+		m.text, err = wanted.WithQuota(have.active)
+	}
+	if err != nil || m.text == nil {
+		return m.unreadable(c.clean(err))
+	}
+	c.handOver(ctx, name, before)
+	if err := c.change(ctx, s, m, config.WithReboot); err != nil {
+		return err
+	}
+	return c.votesAgain(ctx, m.node, boot, before)
+}
+
+// votesAgain waits until a node has rebooted, and etcd has the voters that it had before.
+func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, before EtcdHealth) error {
+	rebooted, last := c.rebooted(n, boot), "no answer yet"
+	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
+		why := rebooted(ctx)
+		if why == "" {
+			why = lost(before, c.EtcdHealth(ctx), n.Name)
+		}
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case why == "":
+			return errStop
+		}
+		last = why
+		c.note(n.Name, why)
+		return nil
+	}, func(time.Duration) error {
+		return outcome.Fail(n.Name+" is not back in etcd after its reboot", last,
+			"no other node was rebooted; look at it with "+c.talosctl(n.Name, "logs etcd")+", then run `bastide up "+c.env()+"`")
+	})
+}
+
+// AfterAlarm gives the control plane time to recover. Its programs ended when they could not renew
+// their leases, and a kubelet waits up to five minutes before it starts one again. A node that is not
+// well by then is left to the checks that follow. It fails if the alarm returns.
+func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
+	return c.until(ctx, c.limits.Crashing+c.limits.Doubt, func(ctx context.Context) error {
+		h := c.EtcdHealth(ctx)
+		if why, do := c.AlarmAdvice(h); why != "" {
+			return outcome.Fail("etcd has raised an alarm again", why, do)
+		}
+		for _, n := range c.controlPlaneNodes() {
+			if !h.votes(n.Name) {
+				continue
+			}
+			if a := c.examined(ctx, n); !a.well() {
+				a.log = ""
+				say("waiting for " + n.Name + ": " + a.String())
+				return nil
+			}
+		}
+		return errStop
+	}, func(time.Duration) error { return nil })
+}
+
+// rebootInAlarm decides on a reboot during an alarm. Pods could not move, so it is allowed only
+// where it may be the repair: for a node whose member is down.
+func (c *Cluster) rebootInAlarm(n estate.Node, h EtcdHealth) (allowed bool, refusal error) {
+	if !h.Members.Has() || len(h.alarms()) == 0 {
+		return false, nil
+	}
+	if m, member := h.Members.On(n.Name); member && !m.Healthy {
+		return true, nil
+	}
+	return false, c.refuseAlarm(n.Name+" is not rebooted, because its pods could not move", h)
+}
