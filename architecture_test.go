@@ -73,7 +73,7 @@ var house = map[string]room{
 		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},
 		"it holds the connections and reads the estate; it knows no command and prints nothing"},
 	"operation": {[]string{"session", "session/preflight", "addons", "outcome", "outcome/trace", "estate", "blueprint", "plan", "plan/price", "plan/run", "vault", "door",
-		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/snapshot", "rehearsal", "sim", "supply", "ui", "ui/picture", "ui/report"},
+		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot", "rehearsal", "sim", "supply", "ui", "ui/picture", "ui/report"},
 		"each command has its folder here; it gets its flags as options, and knows no command line"},
 	"cli": {[]string{"operation", "session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui", "ui/picture", "ui/report",
 		"blueprint", "plan", "plan/price", "plan/run", "iam", "talos/quorum", "autoscaler", "rehearsal", "sim", "sim/"},

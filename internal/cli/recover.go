@@ -44,9 +44,9 @@ func init() { add("recover", (*app).etcdCommand, (*app).restoreCommand) }
 func (a *app) etcdCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "etcd",
-		Short: "Take, list and check snapshots of etcd",
+		Short: "Take, list and check snapshots of etcd, or defragment it",
 	}
-	cmd.AddCommand(a.etcdSnapshotCommand(), a.etcdListCommand(), a.etcdCheckCommand())
+	cmd.AddCommand(a.etcdSnapshotCommand(), a.etcdListCommand(), a.etcdCheckCommand(), a.etcdDefragCommand())
 	return cmd
 }
 

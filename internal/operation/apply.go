@@ -186,7 +186,7 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 			}
 		}
 		if machine {
-			if err := v.Cluster.Drain(ctx, node.Node, say); err != nil {
+			if err := v.Cluster.DrainIfPossible(ctx, node.Node, say); err != nil {
 				return plan.Observed{}, err
 			}
 			node.Parts = slices.DeleteFunc(slices.Clone(node.Parts), func(p blueprint.RemovedPart) bool {

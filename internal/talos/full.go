@@ -132,8 +132,8 @@ func (c *Cluster) refusePause(h EtcdHealth, node, what string) error {
 		return outcome.Refuse(what+": etcd has no quorum", h.Describe(), "`bastide status "+c.env()+"` says what brings it back")
 	}
 	do := c.removeStrangers(h)
-	if i := slices.IndexFunc(h.Members, func(m quorum.Member) bool { return m.Node != "" && !m.Healthy }); i >= 0 {
-		do = fmt.Sprintf("bring %s back: `bastide up %s` starts a node that is off, and `bastide node replace %[2]s %[1]s` replaces a broken one", h.Members[i].Node, c.env())
+	if i := slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return n.Problem != "" }); i >= 0 {
+		do = fmt.Sprintf("bring %s back: `bastide up %s` starts a node that is off, and `bastide node replace %[2]s %[1]s` replaces a broken one", h.Nodes[i].Node, c.env())
 	}
 	return outcome.Refuse(what+": etcd would lose its quorum without "+node, h.canPause(node)+"\n"+h.Picture(),
 		cmp.Or(do, "wait until every member is a healthy voter")+"; then run the command again")
@@ -275,14 +275,26 @@ func (c *Cluster) AfterAlarm(ctx context.Context, say func(text string)) error {
 	}, func(time.Duration) error { return nil })
 }
 
-// rebootInAlarm decides on a reboot during an alarm. Pods could not move, so it is allowed only
-// where it may be the repair: for a node whose member is down.
-func (c *Cluster) rebootInAlarm(n estate.Node, h EtcdHealth) (allowed bool, refusal error) {
-	if !h.Members.Has() || len(h.alarms()) == 0 {
+// withoutDrain decides on a reboot or a removal during an alarm, when no pod can move. It allows one
+// only where that may be the repair: for a control plane node without a healthy member.
+func (c *Cluster) withoutDrain(h EtcdHealth, node, what string) (allowed bool, refusal error) {
+	if !h.Members.Has() || h.Split != "" || len(h.alarms()) == 0 {
 		return false, nil
 	}
-	if m, member := h.Members.On(n.Name); member && !m.Healthy {
+	if h.of(node).Node != "" && !h.votes(node) {
 		return true, nil
 	}
-	return false, c.refuseAlarm(n.Name+" is not rebooted, because its pods could not move", h)
+	return false, c.refuseAlarm(node+" is not "+what+", because its pods could not move", h)
+}
+
+// DrainIfPossible is Drain, except during an alarm: a broken member has to go before the others can reboot.
+func (c *Cluster) DrainIfPossible(ctx context.Context, node string, say func(text string)) error {
+	switch repairs, err := c.withoutDrain(c.EtcdHealth(ctx), node, "removed"); {
+	case err != nil:
+		return err
+	case repairs:
+		say("not drained, because etcd takes no writes")
+		return nil
+	}
+	return c.Drain(ctx, node, say)
 }

@@ -46,7 +46,7 @@ func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, 
 		return nil, err
 	}
 	h := c.EtcdHealth(ctx)
-	repairs, err := c.rebootInAlarm(n, h)
+	repairs, err := c.withoutDrain(h, name, "rebooted")
 	if err != nil || n.Role != estate.RoleControlPlane {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 			"if it is broken, replace it with `bastide node replace`").Because(err)
 	}
 	h := c.EtcdHealth(ctx)
-	switch repairs, err := c.rebootInAlarm(n, h); {
+	switch repairs, err := c.withoutDrain(h, name, "rebooted"); {
 	case err != nil:
 		return err
 	case !repairs:

@@ -2,6 +2,7 @@ package talos
 
 import (
 	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -91,6 +92,8 @@ func TestAnAlarmIsNotALostQuorum(t *testing.T) {
 	if h = s.cluster.EtcdHealth(t.Context()); h.Members.Spare() != 1 || !slices.Equal(h.Nodes[0].Alarms, []string{"CORRUPT"}) {
 		t.Errorf("of no member: %+v", h.Nodes)
 	}
+	_, err := s.cluster.Snapshot(t.Context(), io.Discard)
+	s.refuses(err, outcome.Refused, "CORRUPT", "from before the alarm")
 }
 
 // The rest of a change waits until Kubernetes can tell whether it works.

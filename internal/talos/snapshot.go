@@ -13,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
 	"bastide/internal/outcome"
+	"bastide/internal/talos/quorum"
 )
 
 // SnapshotSource says where a snapshot comes from.
@@ -28,8 +29,13 @@ func (c *Cluster) Snapshot(ctx context.Context, to io.Writer) (SnapshotSource, e
 	if err != nil {
 		return SnapshotSource{}, err
 	}
-	voters := slices.DeleteFunc(slices.Clone(health.Nodes), func(n EtcdNode) bool { return !health.votes(n.Node) || len(n.Errors) > 0 })
+	voters := slices.DeleteFunc(slices.Clone(health.Nodes), func(n EtcdNode) bool {
+		return !health.votes(n.Node) || slices.Contains(n.Alarms, quorum.Corrupt)
+	})
 	slices.SortStableFunc(voters, func(a, b EtcdNode) int { return cmp.Compare(leads(a), leads(b)) })
+	if len(voters) == 0 && health.Raised(quorum.Corrupt) {
+		return SnapshotSource{}, c.refuseAlarm("no snapshot is taken, because it would hide the good ones", health)
+	}
 	if len(voters) == 0 {
 		return SnapshotSource{}, outcome.CannotTell("could not take a snapshot of etcd", "no control plane node has a healthy voter:\n"+health.Describe(),
 			"repair etcd first; if its members are lost for good, `bastide restore "+c.path+"` goes on with what is left")

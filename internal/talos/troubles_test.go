@@ -2,6 +2,7 @@ package talos
 
 import (
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -97,6 +98,9 @@ func TestDefragment(t *testing.T) {
 
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.alarm = machine.EtcdMemberAlarm_CORRUPT })
 	s.refuses(s.defragment(), outcome.Refused, "corrupt data on staging-cp-2")
+	if from, _ := s.cluster.Snapshot(t.Context(), io.Discard); from.Node != "staging-cp-3" {
+		t.Errorf("a snapshot comes from %q", from.Node)
+	}
 	_, err := s.cluster.Disarm(t.Context())
 	s.refuses(err, outcome.Failed, "CORRUPT")
 	s.refuses(s.upAgain(t.Context()), outcome.Refused, "CORRUPT")

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/etcd"
+	"bastide/internal/session"
+	"bastide/internal/ui"
+)
+
+func (a *app) etcdDefragCommand() *cobra.Command {
+	return a.asks(env(&cobra.Command{
+		Use:   "defrag ENV",
+		Short: "Shrink etcd's databases to the data in use, and clear the alarm NOSPACE",
+		Long: `Shrink etcd's databases to the data in use, one member at a time, the leader last. A member
+answers nothing meanwhile, so the others must keep the quorum. With one control plane node,
+the Kubernetes API pauses.
+
+If etcd has the alarm NOSPACE and all members have room afterwards, the alarm is cleared.
+During the alarm CORRUPT, nothing is done.`,
+		Example:     "  bastide etcd defrag envs/staging",
+		Annotations: map[string]string{streams: "yes"},
+		RunE: a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
+			done, err := etcd.Defrag(ctx, s)
+			table := ui.Table{Columns: []string{"node", "before", "after", "quota"}}
+			size := func(bytes int64) string { return fmt.Sprintf("%d MiB", bytes>>20) }
+			for _, m := range done.Members {
+				table.Rows = append(table.Rows, []string{m.Node, size(m.Before.Size), size(m.After.Size), size(m.After.Quota)})
+			}
+			if len(table.Rows) > 0 {
+				a.ui.Tables("defrag", done, table)
+			}
+			sentence := "etcd is defragmented"
+			if done.Disarmed {
+				sentence += ", and the alarm NOSPACE is cleared"
+			}
+			return a.passed(sentence, err)
+		}),
+	}))
+}
