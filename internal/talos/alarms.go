@@ -99,7 +99,7 @@ func (c *Cluster) AlarmAdvice(h EtcdHealth) (why, do string) {
 	case !h.Raised(quorum.NoSpace):
 		return "", ""
 	}
-	full := h.measured(func(s quorum.Space) bool { return !s.Room() })
+	full := h.full()
 	if len(full) == 0 {
 		return "etcd takes no writes until its alarm NOSPACE is cleared", "run `bastide up " + c.env() + "`, which clears it"
 	}
@@ -137,34 +137,40 @@ func (c *Cluster) env() string { return cmp.Or(c.path, "ENV") }
 // one. Talos clears all alarms at once, so it sends nothing during CORRUPT.
 func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
 	const what = "the alarm of etcd is not cleared"
-	var last string
+	h, err := c.readable(ctx, what)
+	if err != nil || len(h.alarms()) == 0 {
+		return false, err
+	}
+	if why, do := c.AlarmAdvice(h); h.Raised(quorum.Corrupt) || len(h.full()) > 0 {
+		return false, outcome.Fail(what, why, do)
+	}
+	node := h.Nodes[slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return h.votes(n.Node) })].Node
+	gone, refused := c.disarm(ctx, node)
+	if slices.Contains(gone, quorum.Corrupt) {
+		return false, outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE", "a member may serve wrong data",
+			"read which one with "+c.talosctl(node, "logs etcd")+", then run `bastide node reset "+c.env()+"` for its node")
+	}
+	switch h, err = c.readable(ctx, what); { // the answer may have been lost
+	case err != nil || len(h.alarms()) == 0:
+		return err == nil, err
+	case refused != nil:
+		return false, outcome.Fail(what, "", "run the command again").Because(refused)
+	}
+	why, do := c.AlarmAdvice(h)
+	return false, outcome.Fail("etcd has raised an alarm again", why, do)
+}
+
+// readable waits a little until etcd has a quorum, and during NOSPACE until all voters tell their quota.
+func (c *Cluster) readable(ctx context.Context, what string) (h EtcdHealth, err error) {
 	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		h := c.EtcdHealth(ctx)
-		last = h.Describe()
-		switch {
-		case ctx.Err() != nil || h.Split != "" || !h.Members.Has():
-			return nil
-		case len(h.alarms()) == 0:
+		if h = c.EtcdHealth(ctx); h.Split == "" && h.Members.Has() && (h.allMeasured() || !h.Raised(quorum.NoSpace)) {
 			return errStop
-		case h.Raised(quorum.Corrupt) || len(h.measured(func(s quorum.Space) bool { return !s.Room() })) > 0:
-			why, do := c.AlarmAdvice(h)
-			return outcome.Fail(what, why, do)
-		case !h.allMeasured():
-			last = "a member does not tell its quota"
-			return nil
-		}
-		cleared = true // the next look tells, whatever the answer
-		gone, err := c.disarm(ctx, h.Nodes[slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return h.votes(n.Node) })].Node)
-		if last = "etcd raises it again"; err != nil {
-			last = err.Error()
-		}
-		if slices.Contains(gone, quorum.Corrupt) {
-			return outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE", "a member may serve wrong data",
-				"read which one with "+c.talosctl(h.Nodes[0].Node, "logs etcd")+", then run `bastide node reset "+c.env()+"` for its node")
 		}
 		return nil
-	}, func(time.Duration) error { return outcome.Fail(what, last, "run the command again") })
-	return cleared && err == nil, err
+	}, func(time.Duration) error {
+		return outcome.CannotTell(what+": could not read the state of its members", h.Describe(), "run the command again")
+	})
+	return h, err
 }
 
 // disarm returns the names of the alarms that it cleared.

@@ -64,7 +64,7 @@ func (c *Cluster) freeDisk(ctx context.Context, node string) (bytes uint64, know
 		mounts, err := ask(ctx, s, s.machine.Mounts)
 		for _, m := range mounts.GetMessages() {
 			for _, at := range m.GetStats() {
-				if on := at.GetMountedOn(); on == "/var/lib/etcd" || on == "/var" && !known {
+				if on := at.GetMountedOn(); at.GetSize() > 0 && (on == "/var/lib/etcd" || on == "/var" && !known) {
 					bytes, known = at.GetAvailable(), true
 				}
 			}

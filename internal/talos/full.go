@@ -72,7 +72,7 @@ func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 
 // clearable says whether up can end the alarm.
 func (c *Cluster) clearable(h EtcdHealth) bool {
-	return !h.Raised(quorum.Corrupt) && c.upHelps(h.measured(func(s quorum.Space) bool { return !s.Room() }), quorum.Space.Room)
+	return !h.Raised(quorum.Corrupt) && c.upHelps(h.full(), quorum.Space.Room)
 }
 
 // toEnlarge are the members that need the file's quota now, the leader last. The others get it in the

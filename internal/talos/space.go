@@ -61,6 +61,11 @@ func (h EtcdHealth) measured(is func(quorum.Space) bool) []EtcdNode {
 	return slices.DeleteFunc(slices.Clone(h.Nodes), func(n EtcdNode) bool { return n.Quota == 0 || !is(n.Space()) })
 }
 
+// full are the nodes whose database has no room.
+func (h EtcdHealth) full() []EtcdNode {
+	return h.measured(func(s quorum.Space) bool { return !s.Room() })
+}
+
 // allMeasured says whether the quota of every healthy voter is known.
 func (h EtcdHealth) allMeasured() bool {
 	return !slices.ContainsFunc(h.Nodes, func(n EtcdNode) bool { return h.votes(n.Node) && n.Quota == 0 })
