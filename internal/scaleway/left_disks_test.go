@@ -323,3 +323,39 @@ func TestSetAsideKilledAtEveryCall(t *testing.T) {
 		}
 	})
 }
+
+// A run dies while the temporary Instance has the disks, and the next command is not up.
+func TestTemporaryInstanceGoesWithItsNode(t *testing.T) {
+	t.Parallel()
+	for name, next := range map[string]func(w *locked){
+		"set aside": func(w *locked) { w.did(setAside(w.Context(), w, w.cloud())) },
+		"replace": func(w *locked) {
+			inv := must(w.cloud().Inventory(w.Context()))(w)
+			w.did(w.cloud().RemoveNode(w.Context(), inv, inv.Whole(theNode)))
+		},
+		"destroy": func(w *locked) {
+			w.did(w.destroy(w.Context(), w.cloud()))
+			w.wantNothingLeft()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newLocked(t)
+			w.loseServer()
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			c := w.cloud()
+			c.WriteKey = func(context.Context, netip.Addr, ssh.Signer, string) (bool, error) {
+				cancel()
+				return false, ctx.Err()
+			}
+			if err := w.up(ctx, c); err == nil || !strings.Contains(w.strays()[theServer+"_rescue"], "an interrupted run left it") {
+				t.Fatalf("up ends with %v, and leaves %v", err, w.strays())
+			}
+			next(w)
+			w.mustUp()
+			w.wantConverged()
+			w.wantKey(w.find(theServer).CloudID, false)
+		})
+	}
+}

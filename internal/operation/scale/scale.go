@@ -51,7 +51,7 @@ func (r Request) extras() func(*scaleway.Inventory, estate.Node) bool {
 	var added []string
 	return func(inv *scaleway.Inventory, n estate.Node) bool {
 		server, parts := inv.Node(n.Name)
-		if !parts && n.Pool == r.Pool && len(added) < r.Add { // a new server cannot read the encrypted disk of an old one
+		if !parts && n.Pool == r.Pool && len(added) < r.Add { // a new node takes no disk of an old one
 			added = append(added, n.Name)
 		}
 		removed := slices.Contains(r.Remove, config.ProviderID(n, server)) && inv.Autoscaled(n.Name)
