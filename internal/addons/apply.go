@@ -3,6 +3,7 @@ package addons
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 )
@@ -168,24 +170,27 @@ func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
 // await waits until objects are ready.
 func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 	return each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
-		return r.insist(ctx, o, "is not ready", forReady, func(ctx context.Context) error {
-			have, err := r.api.Find(ctx, o)
-			if err != nil {
-				return err
-			}
-			if have == nil {
-				return errors.New("it was deleted again")
-			}
-			text := lacks(have)
-			if text == "" {
-				return nil
-			}
-			if pods := podsOf(ctx, r.api, have); pods != "" {
-				text += "; " + pods
-			}
-			return errors.New(text)
-		})
+		return r.insist(ctx, o, "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, o) })
 	})
+}
+
+// ready says why an object is not ready.
+func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
+	have, err := r.api.Find(ctx, o)
+	if err != nil {
+		return err
+	}
+	if have == nil {
+		return errors.New("it was deleted again")
+	}
+	text := lacks(have)
+	if text == "" {
+		return nil
+	}
+	if cause := reason.Of(ctx, r.api, have); cause != "" {
+		text += "; " + secretsOf(o, have).From(cause)
+	}
+	return errors.New(text)
 }
 
 // each does something with several objects at the same time, beginning in their order.
@@ -217,6 +222,9 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 		}
 		return false, nil
 	})
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) && told != "" {
+		return fmt.Errorf("%s: %w", told, ctx.Err())
+	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 )
 
 // lasting makes a Job stay after it has finished. One that Kubernetes deletes would look as if it
@@ -35,7 +36,11 @@ func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
 		err = r.api.Delete(ctx, uri+"?propagationPolicy="+string(metav1.DeletePropagationForeground))
 	}
 	if err == nil {
-		err = errors.New("the old one has to be deleted first")
+		text := "the old one has to be deleted first"
+		if cause := reason.Of(ctx, r.api, have); cause != "" {
+			text += "; " + secretsOf(have).From(cause)
+		}
+		err = errors.New(text)
 	}
 	return err
 }

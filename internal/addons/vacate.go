@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 )
 
 const (
@@ -66,10 +67,10 @@ func (l *Layer) Vacate(ctx context.Context, step string, data bool) error {
 	} else if err != nil {
 		return err
 	}
-	if err := r.vacate(ctx, "the cloud controller", "scaleway-cloud-controller-manager", r.deleteServices); err != nil || !data {
+	if err := r.vacate(ctx, "the cloud controller", "scaleway-cloud-controller-manager", "Service", r.deleteServices); err != nil || !data {
 		return err
 	}
-	return r.vacate(ctx, "the storage driver", "scaleway-csi", r.deleteClaims)
+	return r.vacate(ctx, "the storage driver", "scaleway-csi", "PersistentVolume", r.deleteClaims)
 }
 
 // enforced waits until controllers can create no more claims. Each API server reads new policies once a
@@ -88,11 +89,12 @@ func enforced(ctx context.Context, api *kube.Client) error {
 }
 
 // vacate repeats a deletion until a program has done its part. The deletion returns what is left.
-func (r *rollout) vacate(ctx context.Context, who, image string, again func(context.Context) ([]string, error)) error {
+// The program reports its failures as events about objects of a kind.
+func (r *rollout) vacate(ctx context.Context, who, image, kind string, again func(context.Context) ([]string, error)) error {
 	if on, err := runs(ctx, r.api, image); err != nil || !on {
 		return err
 	}
-	var left []string
+	var left string
 	var last error
 	err := wait.PollUntilContextTimeout(ctx, time.Second, forVacate, true, func(ctx context.Context) (bool, error) {
 		now, err := again(ctx)
@@ -103,10 +105,14 @@ func (r *rollout) vacate(ctx context.Context, who, image string, again func(cont
 			r.Step(r.step, err.Error())
 			return false, nil
 		}
-		if left = now; len(left) == 0 {
+		if len(now) == 0 {
 			return true, nil
 		}
-		r.Step(r.step, fmt.Sprintf("waiting for %s to delete what it created for %s", who, strings.Join(left, ", ")))
+		left = strings.Join(now, ", ")
+		if warning := reason.Warning(ctx, r.api, reason.About{Kind: kind}); warning != "" {
+			left += "; the last warning about a " + kind + " is " + warning
+		}
+		r.Step(r.step, fmt.Sprintf("waiting for %s to delete what it created for %s", who, left))
 		return false, nil
 	})
 	switch {
@@ -115,7 +121,7 @@ func (r *rollout) vacate(ctx context.Context, who, image string, again func(cont
 	case last != nil:
 		return last
 	case err != nil:
-		return fmt.Errorf("within %s, %s did not delete what it created for %s", forVacate, who, strings.Join(left, ", "))
+		return fmt.Errorf("within %s, %s did not delete what it created for %s", forVacate, who, left)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (a *app) actionCommand(cmd *cobra.Command, action node.Action) *cobra.Comma
 }
 
 func drainFlag(cmd *cobra.Command) *time.Duration {
-	return cmd.Flags().Duration("drain-timeout", 10*time.Minute, "time to evict the pods of the node")
+	return cmd.Flags().Duration("drain-timeout", 10*time.Minute, "time to evict the pods of the node, and again for their workloads to be ready")
 }
 
 func (a *app) nodeReplaceCommand() *cobra.Command {

@@ -55,7 +55,7 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 		},
 	})
 	cmd.Flags().StringVar(&o.Approved, "approved", "", "do not ask, and apply only the plan with this ID, from plan --output markdown or json")
-	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node that is removed or reboots")
+	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node, and again for their workloads to be ready")
 	cmd.Flags().DurationVar(&o.Try, "try", 0, "nodes undo a change of their configuration that does not work within this time, such as 2m")
 	cmd.Flags().DurationVar(&o.TTL, "ttl", 0, "create a throw-away estate, which destroy --expired deletes after this time")
 	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false, "begin an empty cluster although there are snapshots of an earlier one")
@@ -139,7 +139,7 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 			return err
 		},
 	})
-	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node")
+	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node, and again for their workloads to be ready")
 	cmd.Flags().StringVar(&to, "to", "", "first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
 	cmd.Flags().StringSliceVar(&o.SkipChecks, "skip-check", nil, "upgrade without a check: "+strings.Join(upgrade.Checks(), ", "))
 	completes(cmd, "to") // no names of files

@@ -20,6 +20,8 @@ var (
 	servicesSource string
 	//go:embed types_backup.go
 	backupSource string
+	//go:embed types_health.go
+	healthSource string
 )
 
 // Schema is the JSON Schema (draft 2020-12) of the estate file, for editors and other
@@ -29,7 +31,7 @@ var (
 // The generator is our own, because the keys, defaults and requirements are in tags that
 // the decoder reads too. A library would need them twice.
 func Schema() ([]byte, error) {
-	g := generator{docs: fieldDocs(typesSource, servicesSource, backupSource), definitions: map[string]any{}}
+	g := generator{docs: fieldDocs(typesSource, servicesSource, backupSource, healthSource), definitions: map[string]any{}}
 	root := g.object(reflect.TypeFor[Estate]())
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["$id"] = "urn:bastide:estate:v1" // a name, and no address: nothing is to be fetched

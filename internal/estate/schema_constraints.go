@@ -81,6 +81,10 @@ var constraints = map[string]map[string]any{
 	"Taint.Effect":                  {"enum": taintEffects},
 	"AdmissionPlugin.Configuration": {"minLength": 1},
 
+	"HealthCheck.APIVersion": {"pattern": groupVersion.String()},
+	"HealthCheck.Kind":       {"pattern": kindName.String()},
+	"HealthCheck.Namespace":  {"pattern": namespaceName.String()},
+
 	"Postgres.Engine":              offer(postgresEngines, postgresEngine),
 	"Postgres.Type":                {"pattern": databaseType.String()},
 	"Postgres.Settings":            {"propertyNames": map[string]any{"pattern": settingName.String()}},

@@ -156,7 +156,7 @@ func TestSchemaIsNoStricterThanTheDecoder(t *testing.T) {
 
 // Each constraint is on a field that exists, each field has a description.
 func TestSchemaCoversTheTypes(t *testing.T) {
-	docs := fieldDocs(typesSource, servicesSource, backupSource)
+	docs := fieldDocs(typesSource, servicesSource, backupSource, healthSource)
 	fields := map[string]bool{}
 	collect(reflect.TypeFor[Estate](), fields, func(name, typeName string) {
 		if docs[name] == "" && docs[typeName] == "" {

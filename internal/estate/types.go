@@ -37,6 +37,9 @@ type Estate struct {
 	DNS          *DNS         `yaml:"dns"`    // records in a zone that exists at Scaleway
 	Backup       *Backup      `yaml:"backup"` // snapshots of etcd, which the cluster takes regularly
 
+	// HealthChecks have to hold before a node is drained, and before an upgrade.
+	HealthChecks []HealthCheck `yaml:"healthChecks"`
+
 	// Frozen are names of nodes that bastide leaves alone: it does not configure, reboot, upgrade or remove them.
 	Frozen []string `yaml:"frozen"`
 

@@ -30,6 +30,7 @@ func (s *source) validate(e *Estate) {
 	s.validateAddons(e)
 	s.validateGitOps(e.GitOps)
 	s.validateBackup(e.Backup)
+	s.validateHealthChecks(e.HealthChecks)
 	s.refuseBare()
 	s.validateRoom(e)
 	s.validatePatches(e)

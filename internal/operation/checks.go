@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -43,7 +44,7 @@ func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 	if err := v.Images.Ask(ctx, factoryQuestion(v.Survey, p)); err != nil || v.Cluster == nil {
 		return err
 	}
-	return v.Cluster.Upgradable(ctx, p, v.SkipChecks)
+	return errors.Join(v.Cluster.Upgradable(ctx, p, v.SkipChecks), v.Cluster.Healthy(ctx, v.Planned))
 }
 
 func (s Env) preflightInput(v *session.Survey, p plan.Plan) preflight.Input {

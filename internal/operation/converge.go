@@ -58,6 +58,9 @@ func NewConverger(e Env, title string) (*Converger, error) {
 
 // Look reads the estate and the copies of its secrets bundle.
 func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error) {
+	if r.Recovery == nil { // what continues a restore depends on how far it came
+		r.Command = c.Resume()
+	}
 	v, err := c.Target.Look(ctx, r)
 	if err != nil {
 		return nil, err
@@ -139,14 +142,17 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	return p
 }
 
-// Settle applies a plan, and waits for the add-ons that came before the nodes.
+// Settle applies a plan, and waits for the add-ons that came before the nodes, and for the workloads of replaced nodes.
 func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	err := c.Target.Apply(ctx, v, p, report)
 	if err != nil || v.Cluster == nil {
 		return err
 	}
 	c.kept = append(c.kept, v.Cluster.Kept()...)
-	return v.AddOns.Settle(ctx, v.Known)
+	if err := v.AddOns.Settle(ctx, v.Known); err != nil {
+		return err
+	}
+	return v.Cluster.AwaitReplaced(ctx)
 }
 
 // mayBegin refuses an empty cluster in place of one that can be restored: all control plane nodes may be lost,

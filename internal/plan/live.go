@@ -54,6 +54,8 @@ type Live struct {
 	Renewed     []string // disks that the user wants to be written again
 	Others      []string // estates of the same project
 	Warnings    []string // what a person may not have meant, where a layer found that
+	// Stakes says, by step ID, what the steps take away that drain a node or delete its data.
+	Stakes map[string]Stake
 }
 
 func (l Live) Get(stepID string) (Observed, bool) {
@@ -73,6 +75,9 @@ func (l *Live) Merge(other Live) {
 	l.Aside = append(l.Aside, other.Aside...)
 	l.Pending = append(l.Pending, other.Pending...)
 	l.Others = append(l.Others, other.Others...)
+	if other.Stakes != nil {
+		l.Stakes = other.Stakes
+	}
 	if l.Unreachable == nil {
 		l.Unreachable = map[string]string{}
 	}

@@ -85,6 +85,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 	others := slices.DeleteFunc(p.changed(), func(id string) bool { return slices.Contains(served, id) })
 	p.Actions = append(p.Actions, removals(g, live, others)...)
 	p.serveLast(served)
+	p.addStakes(live)
 	p.alarmFirst(live)
 	if idle := idleIOPS(p); idle != "" {
 		p.Notes = append(p.Notes, idle)

@@ -33,6 +33,7 @@ type Request struct {
 	Replace  []string        // nodes that are created again, so they get the file's zone and type
 	Expires  time.Time       // a new deadline
 	Limits   talos.Limits    // of waits
+	Command  string          // that continues after a failed wait, for advice
 	Recovery *talos.Recovery // the data with which etcd starts
 	Flannel  bool            // that data is of a cluster with flannel
 	Assumed  *scaleway.Cloud // reads the estate as it will be

@@ -235,7 +235,7 @@ func (m *machineStep) waitEtcd(ctx context.Context, s *session) error {
 		m.status = "configured, etcd " + v.state
 		return errStop
 	}
-	m.saw("configured, etcd " + v.String())
+	m.saw(and("configured, etcd "+v.String(), s.failedVolumes(ctx)))
 	return nil
 }
 

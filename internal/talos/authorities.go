@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/vault"
 )
@@ -117,9 +118,10 @@ func (c *Cluster) TrustNext(ctx context.Context, say func(text string)) error {
 					if r, err := status.Compute(have); err == nil && r.Status == status.CurrentStatus {
 						return errStop
 					} else if err == nil {
-						last = item.Metadata.Name + ": " + r.Message
+						last = item.Metadata.Name + ": " + and(r.Message, reason.Of(ctx, api, have))
 					}
 				}
+				say(last)
 				return nil
 			}, failed); err != nil {
 				return err

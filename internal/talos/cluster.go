@@ -44,7 +44,7 @@ type Limits struct {
 	Reboot   time.Duration // a node back after its configuration was changed
 	Trial    time.Duration // until a node undoes a change that it only tries
 	Try      time.Duration // until a node undoes a change that does not work; 0 for never
-	Drain    time.Duration // the pods of a node that is removed, gone to other nodes
+	Drain    time.Duration // the pods of a node, gone; and as long again until their workloads are ready
 	Silence  time.Duration // until Kubernetes notices that a node's machine is gone; it takes about 50 seconds
 	Canary   time.Duration // how long a canary node has to run before the others are upgraded
 	Pull     time.Duration // one image
@@ -75,6 +75,7 @@ type Options struct {
 	// Step receives the same for steps that concern more than one node.
 	Step     func(step, text string)
 	Path     string    // how the user calls the environment, for commands to paste
+	Command  string    // optional: what the user ran, for the advice to run it again
 	Recovery *Recovery // optional: the snapshot with which etcd starts
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
 	Rotation Rotation
@@ -89,6 +90,7 @@ type Cluster struct {
 	estate   *estate.Estate
 	nodes    []estate.Node
 	path     string // how the user calls the environment
+	command  string // what the user ran
 	bundle   *vault.Bundle
 	renderer *config.Renderer
 	dial     Dialer
@@ -106,6 +108,7 @@ type Cluster struct {
 	roll        roll
 	running     running
 	emptied     sync.Map // names of nodes that this run cordoned, and uncordons itself
+	moves       moves
 	workersLook firstLook
 	canaryLook  canaryLook
 	examined    func(context.Context, estate.Node) ailment                    // ails; tests without a Kubernetes API have their own
@@ -134,7 +137,7 @@ func New(o Options) (*Cluster, error) {
 	c := &Cluster{
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
-		note: o.Note, noteStep: o.Step, path: o.Path, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
+		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
 	}
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {

@@ -38,17 +38,20 @@ func cordonAs(ctx context.Context, k *kube.Client, manager, node string, on bool
 	err := k.PatchAs(ctx, manager, "/api/v1/nodes/"+node, map[string]any{"spec": map[string]any{"unschedulable": on}})
 	if err != nil {
 		return outcome.Fail(node+" could not be "+map[bool]string{true: "cordoned", false: "uncordoned"}[on], "",
-			"run `bastide up` again").Because(err)
+			"run the command again").Because(err)
 	}
 	return nil
 }
+
+// autoscalerTaint is on a node that the cluster autoscaler empties.
+const autoscalerTaint = "ToBeDeletedByClusterAutoscaler"
 
 // keepNode removes the taint of an autoscaler that was stopped while it emptied a node.
 func keepNode(ctx context.Context, api *kube.Client, name string) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		k, _, err := readNode(ctx, api, name)
 		have := k.item.Spec.Taints
-		rest := slices.DeleteFunc(slices.Clone(have), func(t core.Taint) bool { return t.Key == "ToBeDeletedByClusterAutoscaler" })
+		rest := slices.DeleteFunc(slices.Clone(have), func(t core.Taint) bool { return t.Key == autoscalerTaint })
 		if err != nil || len(rest) == len(have) {
 			return err
 		}

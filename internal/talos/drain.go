@@ -8,15 +8,19 @@ import (
 	"strings"
 	"time"
 
+	core "k8s.io/api/core/v1"
+	storage "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 )
 
-// Drain cordons a node and evicts its pods, as PodDisruptionBudgets allow. If that fails, the
-// node takes pods again, if it did before.
+// Drain prepares the removal of a node. It cordons the node, evicts its pods as PodDisruptionBudgets allow,
+// and waits until their workloads run elsewhere. If that fails, the node takes pods again, if it did before.
 func (c *Cluster) Drain(ctx context.Context, node string, say func(text string)) error {
 	api, err := c.Kubernetes()
 	if err != nil {
@@ -34,49 +38,75 @@ func (c *Cluster) drain(ctx context.Context, api *kube.Client, node string, say 
 	if why := c.indispensable(k, EtcdHealth{}); why != "" {
 		return outcome.Refuse(node+" was not removed", why, "add it to the file again")
 	}
-	return c.empty(ctx, api, k, say)
+	if err := c.awaitTurn(ctx, api, k, say); err != nil {
+		return err
+	}
+	defer c.moves.back(node)
+	if err := c.empty(ctx, api, k, say); err != nil || !k.Ready { // the pods of a dead node can move only when it is gone
+		return err
+	}
+	return c.giveBack(ctx, api, k, say, c.awaitElsewhere(ctx, api, node, say))
 }
 
-// empty does it, whatever comes next.
+// empty cordons a node and evicts its pods, whatever comes next.
 func (c *Cluster) empty(ctx context.Context, api *kube.Client, k KubernetesNode, say func(text string)) error {
-	node := k.Name
-	c.emptied.Store(node, true)
-	if k.Schedulable {
-		if err := cordon(ctx, api, node, true); err != nil {
+	c.moves.cordons.Lock()
+	c.emptied.Store(k.Name, true)
+	c.moves.cordons.Unlock()
+	c.moves.away(k.Name)
+	if k.Schedulable || k.cordonedHere() {
+		if err := cordon(ctx, api, k.Name, true); err != nil {
 			return err
 		}
 	}
-	d := &draining{c: c, api: api, say: say, node: node, ready: k.Ready, refused: map[string]error{}}
-	err := c.until(ctx, c.limits.Drain, d.look, d.expired)
+	d := &draining{c: c, api: api, say: say, node: k, asked: map[types.UID]bool{}, refused: map[types.UID]error{}}
+	return c.giveBack(ctx, api, k, say, c.until(ctx, c.limits.Drain, d.look, d.expired))
+}
+
+// giveBack lets a node take pods again after a failure, unless a user cordoned it.
+func (c *Cluster) giveBack(ctx context.Context, api *kube.Client, k KubernetesNode, say func(text string), err error) error {
 	if err == nil {
 		return nil
 	}
-	state := fmt.Sprintf("%s still takes no new pods; to undo that, run `bastide node uncordon %s %s`", node, c.path, shell.Word(node))
+	state := fmt.Sprintf("%s still takes no new pods; to undo that, run `bastide node uncordon %s %s`", k.Name, c.path, shell.Word(k.Name))
 	if k.Schedulable || k.cordonedHere() {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.limits.Call)
 		defer cancel()
-		if cordon(after, api, node, false) == nil {
-			state = node + " takes pods again"
+		if cordon(after, api, k.Name, false) == nil {
+			state = k.Name + " takes pods again"
 		}
 	}
 	say(state)
 	var told *outcome.Error
 	if errors.As(err, &told) {
-		told.Why = strings.TrimPrefix(told.Why+"; "+state, "; ")
+		told.Why = and(told.Why, state)
 	}
 	return err
 }
 
+// again is the advice to repeat what the user ran.
+func (c *Cluster) again() string {
+	if c.command == "" {
+		return "run the command again"
+	}
+	return "run `" + c.command + "` again"
+}
+
+// draining evicts the pods that a node had when it was cordoned, and waits for those, as kubectl drain does.
+// Controllers can put new pods on a cordoned node. To evict them too would never end.
 type draining struct {
-	c       *Cluster
-	api     *kube.Client
-	say     func(text string)
-	node    string
-	ready   bool             // its kubelet reports, and will tell when a pod has ended
-	refused map[string]error // pods that may not leave yet, and why
+	c    *Cluster
+	api  *kube.Client
+	say  func(text string)
+	node KubernetesNode
+
+	rounds  int                 // how often pods were chosen
+	asked   map[types.UID]bool  // the chosen pods; true once the eviction was accepted
+	refused map[types.UID]error // pods that may not leave yet, and why
 	left    []pod
+	why     string // what holds them
 	last    error
-	again   time.Time // before which refused pods are not asked for once more
+	retry   time.Time // before which refused pods are not asked for once more
 	empty   time.Time // since when no pod is left
 }
 
@@ -84,89 +114,169 @@ type draining struct {
 const pause = 5 * time.Second
 
 func (d *draining) look(ctx context.Context) error {
-	pods, err := evictable(ctx, d.api, d.node)
-	if ctx.Err() != nil {
-		return nil
+	for {
+		pods, err := podsOn(ctx, d.api, d.node.Name)
+		if ctx.Err() != nil {
+			return nil
+		}
+		for d.last = err; d.last == nil && len(d.remaining(pods)) == 0 && d.rounds < 2; {
+			if err := d.choose(ctx, pods); err != nil {
+				return err
+			}
+		}
+		if d.last != nil {
+			d.say("Kubernetes API: " + d.last.Error())
+			return nil
+		}
+		d.left = d.remaining(pods)
+		if len(d.left) == 0 {
+			return d.detached(ctx, pods)
+		}
+		if accepted, err := d.evictAll(ctx); err != nil {
+			return err
+		} else if !accepted {
+			break
+		}
 	}
-	if d.last = err; err != nil {
-		d.say("Kubernetes API: " + err.Error())
-		return nil
+	if k, there, err := readNode(ctx, d.api, d.node.Name); err == nil { // its kubelet may have stopped
+		d.node.Ready = there && k.Ready
 	}
-	if _, alone, remedy := losses(pods); alone != "" {
-		return outcome.Fail(d.node+" was not emptied", alone, remedy+"; then run `bastide up` again")
+	if why := d.waiting(ctx); ctx.Err() == nil {
+		d.why = why
+		d.say(why)
 	}
-	// Without a kubelet nobody reports the end of a pod. It ends with the machine, which is next.
-	d.left = slices.DeleteFunc(pods, func(p pod) bool { return p.DeletionTimestamp != nil && !d.ready })
-	if len(d.left) == 0 {
-		return d.detached(ctx)
+	return nil
+}
+
+// remaining are the chosen pods that are still there. Without a kubelet nobody reports the end of a pod. It
+// ends with the machine, which is next.
+func (d *draining) remaining(pods []pod) []pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(p pod) bool {
+		_, chosen := d.asked[p.UID]
+		return !chosen || p.DeletionTimestamp != nil && !d.node.Ready
+	})
+}
+
+// choose decides which pods have to leave. The second round is for those that the scheduler placed before
+// it learned of the cordon.
+func (d *draining) choose(ctx context.Context, pods []pod) error {
+	chosen := slices.DeleteFunc(slices.Clone(pods), func(p pod) bool {
+		_, known := d.asked[p.UID]
+		return known || p.stays() || d.rounds > 0 && p.ignoresCordon()
+	})
+	if alone, remedy := abandoned(chosen); alone != "" {
+		return outcome.Fail(d.node.Name+" was not emptied", alone, remedy+"; then "+d.c.again())
 	}
-	d.empty = time.Time{}
-	retry := time.Now().After(d.again)
+	if d.rounds == 0 && d.node.Ready {
+		if d.last = d.c.noteMove(ctx, d.api, d.node, chosen, d.say); d.last != nil {
+			return nil
+		}
+	}
+	d.rounds++
+	for _, p := range chosen {
+		d.asked[p.UID] = false
+	}
+	return nil
+}
+
+// evictAll asks for the evictions that are due, and says whether one was accepted.
+func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
+	retry := time.Now().After(d.retry)
+	if retry {
+		d.retry = time.Now().Add(min(pause, d.c.limits.Drain/4))
+	}
 	for _, p := range d.left {
-		if p.DeletionTimestamp != nil || d.refused[p.String()] != nil && !retry {
+		if p.DeletionTimestamp != nil {
+			delete(d.refused, p.UID)
+		}
+		if d.asked[p.UID] || p.DeletionTimestamp != nil || d.refused[p.UID] != nil && !retry {
 			continue
 		}
-		if err := d.evict(ctx, p); err != nil {
-			return err
+		switch err := evict(ctx, d.api, p); {
+		case ctx.Err() != nil:
+			return false, nil
+		case err == nil, apierrors.IsNotFound(err):
+			delete(d.refused, p.UID)
+			d.asked[p.UID], accepted = true, true
+		case strings.Contains(err.Error(), "more than one PodDisruptionBudget"):
+			return false, outcome.Fail(d.node.Name+" was not emptied", fmt.Sprintf("cannot evict %s: %s", p, kube.Why(err)),
+				"let only one of them select the pod (`kubectl get poddisruptionbudgets -n "+shell.Word(p.Namespace)+"`), then "+d.c.again())
+		case apierrors.IsForbidden(err) && !apierrors.HasStatusCause(err, core.NamespaceTerminatingCause):
+			return false, outcome.Fail(d.node.Name+" was not emptied", "", "check why the eviction was refused, then "+d.c.again()).Because(err)
+		default:
+			d.refused[p.UID] = err
 		}
 	}
-	if retry {
-		d.again = time.Now().Add(min(pause, d.c.limits.Drain/4))
+	return accepted, nil
+}
+
+// first is the pod that says most about the wait: one that may not leave, or else one that does not end.
+func (d *draining) first() pod {
+	return d.left[max(0, slices.IndexFunc(d.left, func(p pod) bool { return d.refused[p.UID] != nil }))]
+}
+
+func (d *draining) waiting(ctx context.Context) string {
+	p := d.first()
+	refusal := d.refused[p.UID]
+	if refusal == nil {
+		return and(fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), p), reason.Ending(ctx, d.api, p.Pod))
 	}
-	d.say(d.waiting())
-	return nil
+	text := fmt.Sprintf("waiting for %s; cannot evict %s: %s", count(len(d.left), "pod"), p, kube.Why(refusal))
+	if w, has := workloadOf(p); has { // a budget may wait for another pod of it
+		if pods, err := newCensus(d.api).podsOf(ctx, w); err == nil {
+			text = and(text, reason.OfPods(ctx, d.api, pods))
+		}
+	}
+	return text
 }
 
 // forDetach is how long the storage driver may take to detach volumes. It detaches the rest once
 // the machine is off.
 const forDetach = time.Minute
 
-func (d *draining) detached(ctx context.Context) error {
+// detached waits for the volumes of the pods that left. pods are those that the node still has.
+func (d *draining) detached(ctx context.Context, pods []pod) error {
 	if d.empty.IsZero() {
 		d.empty = time.Now()
+		if back := namesOf(pods, func(p pod) bool { _, chosen := d.asked[p.UID]; return !chosen && !p.stays() && !p.finished() }); len(back) > 0 {
+			d.say("these pods came in spite of the cordon, and stop with the node: " + strings.Join(back, ", "))
+		}
 	}
-	if !d.ready || time.Since(d.empty) > forDetach {
+	if !d.node.Ready || time.Since(d.empty) > forDetach {
 		return errStop
 	}
-	type attachment struct {
-		Spec struct {
-			NodeName string `json:"nodeName"`
-		} `json:"spec"`
-	}
-	all, err := kube.List[attachment](ctx, d.api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
+	all, err := kube.List[storage.VolumeAttachment](ctx, d.api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
 	if err != nil {
 		d.say("Kubernetes API: " + err.Error())
 		return nil
 	}
 	for _, v := range all {
-		if v.Spec.NodeName == d.node {
-			d.say("no pod is left; waiting until the storage driver has detached their volumes")
-			return nil
+		name := v.Name
+		if volume := v.Spec.Source.PersistentVolumeName; volume != nil {
+			name = *volume
 		}
+		if v.Spec.NodeName != d.node.Name || d.inUse(ctx, name, pods) {
+			continue
+		}
+		text := "no pod is left; waiting until the storage driver has detached the volume " + name
+		if failed := v.Status.DetachError; failed != nil {
+			text += ": " + failed.Message
+		}
+		d.say(text)
+		return nil
 	}
 	return errStop
 }
 
-func (d *draining) evict(ctx context.Context, p pod) error {
-	err := evict(ctx, d.api, p)
-	delete(d.refused, p.String())
-	switch {
-	case err == nil, apierrors.IsNotFound(err), ctx.Err() != nil:
-		return nil
-	case apierrors.IsForbidden(err):
-		return outcome.Fail(d.node+" was not emptied", "", "check why the eviction was refused, then run `bastide up` again").Because(err)
+// inUse says that one of the pods keeps a volume attached.
+func (d *draining) inUse(ctx context.Context, volume string, pods []pod) bool {
+	var v core.PersistentVolume
+	if d.api.Get(ctx, "/api/v1/persistentvolumes/"+volume, &v) != nil || v.Spec.ClaimRef == nil {
+		return false
 	}
-	d.refused[p.String()] = err
-	return nil
-}
-
-func (d *draining) waiting() string {
-	for _, p := range d.left {
-		if err := d.refused[p.String()]; err != nil {
-			return fmt.Sprintf("waiting for %s; cannot evict %s: %s", count(len(d.left), "pod"), p, kube.Why(err))
-		}
-	}
-	return fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), d.left[0])
+	return slices.ContainsFunc(pods, func(p pod) bool {
+		return !p.finished() && p.Namespace == v.Spec.ClaimRef.Namespace && p.claims(v.Spec.ClaimRef.Name)
+	})
 }
 
 func (d *draining) expired(after time.Duration) error {
@@ -174,14 +284,18 @@ func (d *draining) expired(after time.Duration) error {
 		return nil // only volumes were waited for
 	}
 	if d.last != nil || len(d.left) == 0 {
-		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node, after), "the Kubernetes API did not answer",
-			"run `bastide up` again").Because(d.last)
+		why := "the Kubernetes API did not answer"
+		if d.last != nil {
+			why += ": " + d.last.Error()
+		}
+		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why, d.c.again()).Because(d.last)
 	}
-	do := "look at it with `kubectl describe pod -n " + shell.Word(d.left[0].Namespace) + " " + shell.Word(d.left[0].Name) + "`, then run `bastide up` again"
-	if len(d.refused) > 0 {
-		do = "give the application more replicas or change the budget (`kubectl get poddisruptionbudgets -A`), then run `bastide up` again"
+	p := d.first()
+	do := "look at it with `kubectl describe pod -n " + shell.Word(p.Namespace) + " " + shell.Word(p.Name) + "`"
+	if apierrors.IsTooManyRequests(d.refused[p.UID]) {
+		do = "give the application more replicas or change the budget (`kubectl get poddisruptionbudgets -A`)"
 	}
-	return outcome.Fail(fmt.Sprintf("%s was not emptied within %s; nothing of it was deleted", d.node, after), d.waiting(), do)
+	return outcome.Fail(fmt.Sprintf("%s was not emptied within %s; nothing of it was deleted", d.node.Name, after), d.why, do+", then "+d.c.again())
 }
 
 // Forget deletes the Kubernetes node of a deleted machine. It waits until no kubelet reports for
@@ -192,24 +306,31 @@ func (c *Cluster) Forget(ctx context.Context, node string, gone bool, say func(t
 		return err
 	}
 	defer api.Close()
-	err = c.until(ctx, c.limits.Silence, func(ctx context.Context) error {
+	return c.forget(ctx, api, node, gone, say)
+}
+
+func (c *Cluster) forget(ctx context.Context, api *kube.Client, node string, gone bool, say func(text string)) error {
+	var why string
+	return c.until(ctx, c.limits.Silence, func(ctx context.Context) error {
 		k, there, err := readNode(ctx, api, node)
-		if !there && err == nil {
-			return errStop
-		}
-		if err != nil || k.Ready && !gone {
+		if there && k.Ready && !gone {
+			why = "its kubelet may still be running, on a server without the estate's tags"
 			say("waiting until Kubernetes notices that its server is gone")
 			return nil
 		}
-		if err = api.Delete(ctx, "/api/v1/nodes/"+node); err == nil {
+		if there {
+			err = api.Delete(ctx, "/api/v1/nodes/"+node)
+		}
+		if err == nil {
 			return errStop
 		}
-		say(err.Error())
+		if ctx.Err() == nil {
+			why = err.Error()
+			say(why)
+		}
 		return nil
 	}, func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after),
-			"its kubelet may still be running, on a server without the estate's tags",
-			"look at it with `kubectl describe node "+shell.Word(node)+"`, then run `bastide up` again")
+		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after), why,
+			"look at it with `kubectl describe node "+shell.Word(node)+"`, then "+c.again())
 	})
-	return err
 }

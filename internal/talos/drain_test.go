@@ -21,24 +21,22 @@ import (
 // What a drain does with a pod, as kubectl drain does.
 func TestPodsOfARemovedNode(t *testing.T) {
 	for name, c := range map[string]struct {
-		pod                   string
-		stays, alone, scratch bool
+		pod          string
+		stays, alone bool
 	}{
-		"of a ReplicaSet":            {pod: `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","controller":true}]}}`},
-		"of a DaemonSet":             {pod: `{"metadata":{"ownerReferences":[{"kind":"DaemonSet","controller":true}]}}`, stays: true},
-		"of the kubelet itself":      {pod: `{"metadata":{"annotations":{"kubernetes.io/config.mirror":"x"},"ownerReferences":[{"kind":"Node","controller":true}]}}`, stays: true},
-		"by hand":                    {pod: `{}`, alone: true},
-		"by hand, ended":             {pod: `{"status":{"phase":"Succeeded"}}`},
-		"owned and not controlled":   {pod: `{"metadata":{"ownerReferences":[{"kind":"Thing"}]}}`, alone: true},
-		"with an emptyDir":           {pod: `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","controller":true}]},"spec":{"volumes":[{"emptyDir":{}}]}}`, scratch: true},
-		"with an emptyDir in memory": {pod: `{"metadata":{"ownerReferences":[{"kind":"Job","controller":true}]},"spec":{"volumes":[{"configMap":{}},{"emptyDir":{"medium":"Memory"}}]}}`, scratch: true},
+		"of a ReplicaSet":          {pod: `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","controller":true}]}}`},
+		"of a DaemonSet":           {pod: `{"metadata":{"ownerReferences":[{"kind":"DaemonSet","controller":true}]}}`, stays: true},
+		"of the kubelet itself":    {pod: `{"metadata":{"annotations":{"kubernetes.io/config.mirror":"x"},"ownerReferences":[{"kind":"Node","controller":true}]}}`, stays: true},
+		"by hand":                  {pod: `{}`, alone: true},
+		"by hand, ended":           {pod: `{"status":{"phase":"Succeeded"}}`},
+		"owned and not controlled": {pod: `{"metadata":{"ownerReferences":[{"kind":"Thing"}]}}`, alone: true},
 	} {
 		var p pod
 		if err := json.Unmarshal([]byte(c.pod), &p); err != nil {
 			t.Fatal(err)
 		}
-		if p.stays() != c.stays || !c.stays && p.alone() != c.alone || p.scratch() != c.scratch {
-			t.Errorf("%s: stays %v, alone %v, scratch %v", name, p.stays(), p.alone(), p.scratch())
+		if p.stays() != c.stays || !c.stays && p.alone() != c.alone {
+			t.Errorf("%s: stays %v, alone %v", name, p.stays(), p.alone())
 		}
 	}
 }
@@ -81,6 +79,7 @@ func (a *api) RoundTrip(r *http.Request) (*http.Response, error) {
 			items = append(items, a.pods[name])
 		}
 		text = `{"items":[` + strings.Join(items, ",") + `]}`
+	case path.Base(r.URL.Path) != "eviction":
 	case a.refusals[name] != 0:
 		a.refusals[name]--
 		status, text = http.StatusTooManyRequests, budget
@@ -94,7 +93,7 @@ func (a *api) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func aPod(name, owner string) string {
-	return fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"default","ownerReferences":[{"kind":%q,"controller":true}]}}`, name, owner)
+	return fmt.Sprintf(`{"metadata":{"name":%q,"uid":%[1]q,"namespace":"default","ownerReferences":[{"kind":%q,"controller":true}]}}`, name, owner)
 }
 
 func TestDrain(t *testing.T) {

@@ -221,6 +221,7 @@ func (n *fakeNode) configure() {
 		n.state, n.etcd, n.turning = Ours, "Preparing", 2
 	} else {
 		n.state = Refusing
+		return // a busy machine would lose the answer, and nobody can ask a worker again
 	}
 	for c := range n.conns {
 		// The answer still leaves; the listener closes behind it.

@@ -197,6 +197,9 @@ func (c *Cluster) stageOf(ctx context.Context, n estate.Node) sight {
 			_, a := session.podStates(ctx, n)
 			s.stage = s.stage.unless(a)
 		}
+		if s.err == nil && !s.stage.ready {
+			s.stage.holdup = session.holdup(ctx)
+		}
 	}
 	return s
 }

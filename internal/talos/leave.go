@@ -21,7 +21,7 @@ func (c *Cluster) Spare(ctx context.Context, node string, say func(text string))
 		if refusal = c.spares(ctx, node); refusal == nil {
 			return errStop
 		}
-		say("waiting until the cluster can do without it")
+		say("waiting until the cluster can do without it: " + causeOf(refusal))
 		return nil
 	}, func(time.Duration) error { return refusal })
 }
@@ -83,7 +83,7 @@ func (c *Cluster) LeaveEtcd(ctx context.Context, node string, say func(text stri
 		}
 		switch last = err; {
 		case err != nil:
-			say("waiting for etcd")
+			say("waiting for etcd: " + causeOf(err))
 			return nil
 		case m.ID == 0:
 			return errStop

@@ -43,6 +43,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	live.Pending = append(c.pending(g, seen, c.path), c.otherVolumes(seen)...)
 	c.observeForm(&live, g, seen)
 	c.observeManifests(ctx, &live, g, seen)
+	c.observeStakes(ctx, &live, g, cloud, seen)
 	if c.Installers, err = c.installers(g, seen); err != nil {
 		return live, err
 	}
@@ -87,7 +88,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 		c.observeEtcd(&live, seen)
 		c.observeAlarm(&live, seen)
 		c.observeKubernetes(&live, seen.known, seen.sights)
-		c.observeRemoved(ctx, &live, cloud, seen.health, seen.known)
+		c.observeRemoved(&live, cloud, seen.health, seen.known)
 	} else {
 		c.observeNoEtcd(&live, g, seen)
 	}

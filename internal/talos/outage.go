@@ -20,6 +20,7 @@ type outage struct {
 	node    estate.Node
 	mode    config.Mode
 	serves  bool     // its API server goes on
+	repairs bool     // it takes a change back, so workloads and health checks do not hold it up
 	admits  []string // nodes that its firewall lets in only after the change
 	say     func(text string)
 	may     func(context.Context) error  // optional: instead of asking whether the node may reboot
@@ -39,7 +40,8 @@ func (o outage) run(ctx context.Context) error {
 	}
 	pods := &vacation{}
 	if o.mode == config.WithReboot {
-		if pods, err = c.vacate(ctx, o.node, o.say); err != nil {
+		defer c.moves.back(o.node.Name)
+		if pods, err = c.vacate(ctx, o); err != nil {
 			return err
 		}
 		defer pods.api.Close()
@@ -76,7 +78,10 @@ func (o outage) run(ctx context.Context) error {
 	if err != nil && o.within == 0 {
 		return err
 	}
-	return errors.Join(err, o.rotate(ctx, before, true))
+	if err := errors.Join(err, o.rotate(ctx, before, true)); err != nil || pods.api == nil {
+		return err
+	}
+	return c.awaitReturn(ctx, pods.api, o.node.Name, o.say)
 }
 
 // ask says whether the others can do without the node now.
@@ -116,26 +121,33 @@ type vacation struct {
 
 // vacate moves a node's pods away. It leaves them if there is no other node, or if the node or the API
 // does not work: then there is nothing to save, and the reboot may be the repair.
-func (c *Cluster) vacate(ctx context.Context, n estate.Node, say func(text string)) (*vacation, error) {
+func (c *Cluster) vacate(ctx context.Context, o outage) (*vacation, error) {
+	n := o.node
 	api, err := c.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
 	v := &vacation{c: c, node: n, api: api}
 	k, _, err := readNode(ctx, api, n.Name)
-	if err != nil || !k.Ready || len(c.nodes) == 1 {
+	if err != nil || !k.Ready {
 		return v, ctx.Err()
 	}
-	if n.Role == estate.RoleControlPlane && !k.Schedulable && !k.cordonedHere() {
+	alone := len(c.nodes) == 1
+	if n.Role == estate.RoleControlPlane && !alone && !k.Schedulable && !k.cordonedHere() {
 		api.Close()
 		return nil, outcome.Refuse(k.Name+" is not rebooted: "+k.Cordoner()+" cordoned it", "bastide could not tell when it is healthy again",
 			fmt.Sprintf("run bastide node uncordon %s %s first", c.path, shell.Word(k.Name)))
 	}
-	if err := c.empty(ctx, api, k, say); err != nil {
+	if !o.repairs {
+		err = c.awaitTurn(ctx, api, k, o.say)
+	}
+	if err == nil && !alone {
+		v.before, err = k, c.empty(ctx, api, k, o.say)
+	}
+	if err != nil {
 		api.Close()
 		return nil, err
 	}
-	v.before = k
 	return v, nil
 }
 

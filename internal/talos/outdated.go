@@ -136,15 +136,6 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 	image, err := config.InstallerFor(c.estate, s.node, want.Version)
 	if err == nil && known[i].attempt().wentBack(image, s.runs.boot) {
 		o.Broken, o.Remedy = "it was upgraded to this image and went back to its old system", c.tryAgain(s.node.Name)
-		return
-	}
-	api, err := c.Kubernetes()
-	if err != nil {
-		return
-	}
-	defer api.Close()
-	if pods, err := evictable(ctx, api, s.node.Name); err == nil {
-		o.Detail, o.Broken, o.Remedy = losses(pods)
 	}
 }
 

@@ -2,14 +2,18 @@ package talos
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 
 	core "k8s.io/api/core/v1"
+	policy "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
+	"bastide/internal/outcome/shell"
 )
 
 type pod struct{ core.Pod }
@@ -35,24 +39,92 @@ func (p pod) stays() bool {
 	return mirror || p.controller() == "DaemonSet" && !p.finished()
 }
 
-// alone says that nothing would start the pod on another node.
-func (p pod) alone() bool { return p.controller() == "" && !p.finished() }
+// alone says that nothing would start the pod on another node. One that is deleted already is no loss.
+func (p pod) alone() bool { return p.controller() == "" && !p.finished() && p.DeletionTimestamp == nil }
 
-// scratch says that the pod keeps data in an emptyDir, which is deleted with it.
-func (p pod) scratch() bool {
-	return !p.finished() && slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool { return v.EmptyDir != nil })
-}
-
-// evictable lists the pods that have to leave a node before its removal.
-func evictable(ctx context.Context, k *kube.Client, node string) ([]pod, error) {
-	all, err := kube.List[pod](ctx, k, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName=" + node}})
-	return slices.DeleteFunc(all, pod.stays), err
-}
-
-// evict evicts a pod. The API server refuses while a PodDisruptionBudget forbids it, and names
-// the budget.
-func evict(ctx context.Context, k *kube.Client, p pod) error {
-	return k.Post(ctx, fmt.Sprintf("/api/v1/namespaces/%s/pods/%s/eviction", p.Namespace, p.Name), map[string]any{
-		"apiVersion": "policy/v1", "kind": "Eviction", "metadata": map[string]string{"name": p.Name, "namespace": p.Namespace},
+// ignoresCordon says that a controller can put a pod like this one on a cordoned node.
+func (p pod) ignoresCordon() bool {
+	return p.namesNode() || slices.ContainsFunc(p.Spec.Tolerations, func(t core.Toleration) bool {
+		return (t.Effect == "" || t.Effect == core.TaintEffectNoSchedule) && (t.Key == "" || t.Key == core.TaintNodeUnschedulable) &&
+			(t.Operator == core.TolerationOpExists || t.Value == "")
 	})
+}
+
+// namesNode says that the pod was created with spec.nodeName. If a scheduler sets that field, it has no manager.
+func (p pod) namesNode() bool {
+	return slices.ContainsFunc(p.ManagedFields, func(f metav1.ManagedFieldsEntry) bool {
+		_, set := fieldsIn(f).Spec["f:nodeName"]
+		return set
+	})
+}
+
+// managedFields are some of the fields that one manager has set.
+type managedFields struct {
+	Metadata struct {
+		Annotations map[string]json.RawMessage `json:"f:annotations"`
+	} `json:"f:metadata"`
+	Spec map[string]json.RawMessage `json:"f:spec"`
+}
+
+func fieldsIn(f metav1.ManagedFieldsEntry) (set managedFields) {
+	if f.FieldsV1 != nil {
+		_ = json.Unmarshal(f.FieldsV1.Raw, &set) // none, if it has another form
+	}
+	return set
+}
+
+// pinned says that no other node can run the pod. local are the PersistentVolumes of its node.
+func (p pod) pinned(local []core.PersistentVolume) bool {
+	node := p.Spec.NodeName
+	if a := p.Spec.Affinity; a != nil && a.NodeAffinity != nil && selectsOnly(a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution, node) {
+		return true
+	}
+	return p.namesNode() || p.Spec.NodeSelector[core.LabelHostname] == node || slices.ContainsFunc(local, func(v core.PersistentVolume) bool {
+		claim := v.Spec.ClaimRef
+		return claim != nil && v.Spec.NodeAffinity != nil && claim.Namespace == p.Namespace && p.claims(claim.Name)
+	})
+}
+
+func (p pod) claims(name string) bool {
+	return slices.ContainsFunc(p.Spec.Volumes, func(v core.Volume) bool {
+		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == name
+	})
+}
+
+// podsOn lists all pods of a node.
+func podsOn(ctx context.Context, k *kube.Client, node string) ([]pod, error) {
+	return kube.List[pod](ctx, k, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName=" + node}})
+}
+
+// evict evicts a pod, and not a later one of the same name. The API server refuses while a
+// PodDisruptionBudget forbids it, and names the budget.
+func evict(ctx context.Context, k *kube.Client, p pod) error {
+	return k.Post(ctx, fmt.Sprintf("/api/v1/namespaces/%s/pods/%s/eviction", p.Namespace, p.Name), policy.Eviction{
+		TypeMeta:      metav1.TypeMeta{APIVersion: "policy/v1", Kind: "Eviction"},
+		ObjectMeta:    metav1.ObjectMeta{Name: p.Name, Namespace: p.Namespace},
+		DeleteOptions: metav1.NewPreconditionDeleteOptions(string(p.UID)),
+	})
+}
+
+// namesOf lists the pods for which something is true.
+func namesOf(pods []pod, chosen func(pod) bool) []string {
+	var out []string
+	for _, p := range pods {
+		if chosen(p) {
+			out = append(out, p.String())
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// abandoned refuses to evict pods that nothing would start again, as kubectl drain does.
+func abandoned(pods []pod) (refused, remedy string) {
+	alone := namesOf(pods, func(p pod) bool { return p.alone() && !p.stays() })
+	if len(alone) == 0 {
+		return "", ""
+	}
+	namespace, name, _ := strings.Cut(alone[0], "/")
+	return "no controller would start " + strings.Join(alone, ", ") + " on another node",
+		fmt.Sprintf("delete it if you do not need it, with `kubectl delete pod -n %s %s`, or keep the node", shell.Word(namespace), shell.Word(name))
 }

@@ -109,13 +109,15 @@ type stage struct {
 	name  string // booting, running, rebooting...
 	ready bool
 	unmet []string
+
+	holdup string // what its services and volumes say, if they were asked
 }
 
 func (g stage) String() string {
 	if len(g.unmet) == 0 {
-		return g.name
+		return and(g.name, g.holdup)
 	}
-	return g.name + ", waiting for " + strings.Join(g.unmet, "; ")
+	return and(g.name+", waiting for "+strings.Join(g.unmet, "; "), g.holdup)
 }
 
 // unless corrects ready. Talos calls a control plane node ready before its API server has

@@ -47,13 +47,19 @@ func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, 
 	}
 	h := c.EtcdHealth(ctx)
 	repairs, err := c.withoutDrain(h, name, "rebooted")
-	if err != nil || n.Role != estate.RoleControlPlane {
+	if err != nil {
 		return nil, err
 	}
-	if !repairs {
-		h, err = c.checkQuorum(ctx, n, config.WithReboot)
+	if n.Role == estate.RoleControlPlane {
+		if !repairs {
+			h, err = c.checkQuorum(ctx, n, config.WithReboot)
+		}
+		if detail = strings.Split(strings.TrimSpace(h.Picture()), "\n"); err != nil || repairs {
+			return detail, err
+		}
 	}
-	return strings.Split(strings.TrimSpace(h.Picture()), "\n"), err
+	lost, err := c.foresee(ctx, n, drained, name+" is not rebooted")
+	return append(detail, lost...), err
 }
 
 // Reboot moves the node's pods away, restarts it, and waits until it works and takes pods again.
@@ -113,8 +119,16 @@ func (c *Cluster) Stop(ctx context.Context, name string, say func(text string), 
 // rebooted says, again and again, whether a node runs another boot than this one.
 func (c *Cluster) rebooted(n estate.Node, boot string) func(context.Context) string {
 	return func(ctx context.Context) string {
-		if now := c.bootOf(ctx, n); now == "" || now == boot {
-			return "has not rebooted yet"
+		s, err := c.open(n)
+		if err != nil {
+			return err.Error()
+		}
+		defer s.close()
+		switch now, err := s.bootID(ctx); {
+		case err != nil:
+			return "does not answer yet: " + err.Error()
+		case now == boot:
+			return and("has not rebooted yet", s.holdup(ctx))
 		}
 		return ""
 	}

@@ -28,20 +28,8 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (loses []string, er
 		}
 		loses = strings.Split(strings.TrimSpace(c.EtcdHealth(ctx).Picture()), "\n")
 	}
-	api, err := c.Kubernetes()
-	if err != nil {
-		return nil, err
-	}
-	defer api.Close()
-	pods, err := evictable(ctx, api, name)
-	if err != nil { // the reset may be the repair
-		return append(loses, "its pods could not be listed: "+err.Error()), nil
-	}
-	lost, alone, remedy := losses(pods)
-	if alone != "" {
-		return nil, outcome.Refuse(name+" is not reset", alone, remedy)
-	}
-	return append(loses, lost...), nil
+	lost, err := c.foresee(ctx, n, wiped, name+" is not reset")
+	return append(loses, lost...), err
 }
 
 // Reset deletes a node's data except its configuration and user volumes, and lets it join again. This one request is

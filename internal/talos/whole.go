@@ -66,6 +66,9 @@ func (c *Cluster) ails(ctx context.Context, n estate.Node) ailment {
 	if a.part != "" && (a.broken() || a.crashed) && a.log == "" {
 		a.log = s.lastWords(ctx, n, a.part)
 	}
+	if !a.well() && !a.broken() && !a.crashed {
+		a.why = and(a.why, s.holdup(ctx))
+	}
 	return a.byItsLog()
 }
 

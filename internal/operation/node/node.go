@@ -33,7 +33,7 @@ var (
 // Run does it. drain is how long the node's pods may take to leave.
 func (a Action) Run(ctx context.Context, e operation.Env, node string, drain time.Duration) error {
 	look := func(ctx context.Context) (*session.Survey, error) {
-		return e.Survey(ctx, session.Request{Limits: talos.Limits{Drain: drain}})
+		return e.Survey(ctx, session.Request{Command: e.Command() + " " + shell.Word(node), Limits: talos.Limits{Drain: drain}})
 	}
 	return operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
 		if err := cmp.Or(operation.RefuseFrozen(v.Estate, node), e.Reachable(v)); err != nil {

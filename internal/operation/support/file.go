@@ -33,11 +33,12 @@ var harmless = mask.Allow(map[string]string{
 	"file.controlPlane|pools.**":     "# name names zones type size billing minSize transport model path serial wwn key value effect",
 	"file.controlPlane|pools.labels": "*",
 
-	"file.addons.*":    "version name files path repository chart digest namespace valuesFiles",
-	"file.gitops":      "repository path revision version passwordVersion",
-	"file.dns":         "zone api edge ttl",
-	"file.backup.**":   "# every",
-	"file.services.**": "# name engine type size databases versioning prefix origins methods",
+	"file.addons.*":     "version name files path repository chart digest namespace valuesFiles",
+	"file.gitops":       "repository path revision version passwordVersion",
+	"file.dns":          "zone api edge ttl",
+	"file.backup.**":    "# every",
+	"file.healthChecks": "apiVersion kind namespace name timeout",
+	"file.services.**":  "# name engine type size databases versioning prefix origins methods",
 
 	"file.services.postgres.users.privileges": "*",
 })

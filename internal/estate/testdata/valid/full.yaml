@@ -180,3 +180,10 @@ backup:
     every: 4h
     keep: {last: 12, daily: 14, weekly: 8}
     key: staging-backup
+healthChecks:
+  - apiVersion: ceph.rook.io/v1
+    kind: CephCluster
+    namespace: rook-ceph
+    name: rook-ceph
+    expr: status.ceph.health == "HEALTH_OK"
+    timeout: 30m

@@ -1,4 +1,4 @@
-package addons
+package reason
 
 import (
 	"testing"

@@ -1,0 +1,177 @@
+package talos
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// awaitTurn waits until the cluster can do without one more node: the workloads that left other nodes are
+// ready again, and the health checks of the file hold.
+func (c *Cluster) awaitTurn(ctx context.Context, api *kube.Client, k KubernetesNode, say func(text string)) error {
+	if !k.serves() || c.recovery != nil { // after a restore, workloads are of another time
+		return nil
+	}
+	w := returning{c: c, api: api, say: say, failure: k.Name + " is not drained: workloads that left other nodes are not ready again",
+		chosen: func(node string) bool { return node != k.Name && !c.moves.isAway(node) },
+		first:  func(ctx context.Context) error { return c.uncordonLeft(ctx, api) }}
+	if err := w.wait(ctx); err != nil {
+		return err
+	}
+	return c.awaitHealth(ctx, api, k.Name, say)
+}
+
+// serves says that workloads lose something if the node goes. To wait before one that is down could hold up
+// its repair. One that an interrupted run or the autoscaler has begun to empty has had its turn.
+func (n KubernetesNode) serves() bool {
+	return n.Ready && !n.cordonedHere() && !slices.ContainsFunc(n.item.Spec.Taints, func(t core.Taint) bool { return t.Key == autoscalerTaint })
+}
+
+// uncordonLeft gives back the nodes that an interrupted run left cordoned. The pods of the next one need them.
+func (c *Cluster) uncordonLeft(ctx context.Context, api *kube.Client) error {
+	c.moves.cordons.Lock()
+	defer c.moves.cordons.Unlock()
+	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
+	for _, item := range nodes {
+		_, stays := c.node(item.Name)
+		if _, now := c.emptied.Load(item.Name); err == nil && stays && !now && nodeOf(item).cordonedHere() {
+			err = cordon(ctx, api, item.Name, false)
+		}
+	}
+	return err
+}
+
+// awaitReturn waits for the workloads of a node that is back. Now those can run that no other node takes.
+func (c *Cluster) awaitReturn(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
+	c.moves.back(node)
+	if !c.moves.has(node) {
+		return nil
+	}
+	return returning{c: c, api: api, say: say, failure: node + " is back, but its workloads are not ready again", done: true,
+		chosen: func(name string) bool { return name == node }}.wait(ctx)
+}
+
+// awaitElsewhere waits, before a node is deleted, for those of its workloads that other nodes take.
+func (c *Cluster) awaitElsewhere(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
+	if !c.moves.has(node) {
+		return nil
+	}
+	return returning{c: c, api: api, say: say, failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
+		chosen: func(name string) bool { return name == node }}.wait(ctx)
+}
+
+// AwaitReplaced waits for the workloads of the nodes that were deleted, and that this run has created again.
+func (c *Cluster) AwaitReplaced(ctx context.Context) error {
+	fresh := func(node string) bool { _, is := c.fresh.Load(node); return is }
+	if !slices.ContainsFunc(c.nodes, func(n estate.Node) bool { return fresh(n.Name) }) || !c.observed.health.Bootstrapped() || c.recovery != nil {
+		return nil
+	}
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	step := c.stepOf(blueprint.KindKubernetesNodes)
+	return returning{c: c, api: api, say: func(text string) { c.noteStep(step, text) }, chosen: fresh, done: true,
+		failure: "the nodes are replaced, but their workloads are not ready again"}.wait(ctx)
+}
+
+// returning is a wait for the workloads that left some nodes.
+type returning struct {
+	c       *Cluster
+	api     *kube.Client
+	say     func(text string)
+	failure string
+	chosen  func(node string) bool
+	leaving string                      // optional: a node that is deleted next
+	first   func(context.Context) error // optional: done at each look
+	done    bool                        // the node has its change, which must not be repeated
+}
+
+func (r returning) wait(ctx context.Context) error {
+	why := []string{"the Kubernetes API did not answer"}
+	return r.c.until(ctx, r.c.limits.Drain, func(ctx context.Context) error {
+		short, err := r.look(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err != nil:
+			short = []string{err.Error()}
+		case len(short) == 0:
+			return errStop
+		}
+		why = short
+		r.say("waiting for " + count(len(why), "workload") + " that moved: " + why[0])
+		return nil
+	}, func(after time.Duration) error {
+		forget := "`kubectl delete configmap -n kube-system " + movesName + "`"
+		do := "repair them, then " + r.c.again() + "; to go on without them, first run " + forget
+		if r.done {
+			do = "repair them: for a day, no other node is drained until they are ready; to go on without them, run " + forget
+		}
+		return outcome.Fail(fmt.Sprintf("%s after %s", r.failure, after), strings.Join(why, "\n"), do)
+	})
+}
+
+// look says what the workloads lack, and deletes those from the notes that are ready.
+func (r returning) look(ctx context.Context) (short []string, err error) {
+	if r.first != nil {
+		if err := r.first(ctx); err != nil {
+			return nil, err
+		}
+	}
+	notes, err := r.c.moves.read(ctx, r.api)
+	if err != nil {
+		return nil, err
+	}
+	now := newCensus(r.api)
+	var homeless []string
+	for _, node := range slices.Sorted(maps.Keys(notes)) {
+		note := notes[node]
+		if !r.chosen(node) || len(note.Workloads) == 0 {
+			continue
+		}
+		if err := now.readNodes(ctx); err != nil {
+			return nil, err
+		}
+		_, exists := now.nodes[node]
+		_, stays := r.c.node(node)
+		absent := !exists || !stays || node == r.leaving
+		rest := move{At: note.At}
+		for _, m := range note.Workloads {
+			want := m.Ready
+			if absent {
+				want -= m.Pinned
+			}
+			lack, err := now.lacks(ctx, m.workload, want, r.leaving)
+			switch {
+			case err != nil:
+				return nil, err
+			case lack.homeless && r.leaving != "": // the next node waits for it
+				homeless = append(homeless, lack.why)
+			case lack.why != "":
+				short = append(short, lack.why)
+			case want == m.Ready || !stays: // otherwise the rest of it waits for the new node
+				continue
+			}
+			rest.Workloads = append(rest.Workloads, m)
+		}
+		if len(rest.Workloads) < len(note.Workloads) {
+			_ = r.c.moves.write(ctx, r.api, node, rest) // a later run would find them ready too
+		}
+	}
+	if len(short) == 0 && len(homeless) > 0 {
+		r.say("no other node takes these pods now: " + strings.Join(homeless, "; "))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(short))), nil
+}

@@ -1,0 +1,133 @@
+package talos
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
+)
+
+// workload is the controller of pods that run until they are deleted. It can be of any kind, so bastide
+// counts the pods, and does not read its status.
+type workload struct {
+	APIVersion string `json:"apiVersion"`
+	Kind       string `json:"kind"`
+	Namespace  string `json:"namespace"`
+	Name       string `json:"name"`
+}
+
+func (w workload) String() string { return w.Kind + " " + w.Namespace + "/" + w.Name }
+
+// workloadOf finds the workload of a pod. A pod that ends by itself, as that of a Job, has none.
+func workloadOf(p pod) (workload, bool) {
+	owner := metav1.GetControllerOf(&p.Pod)
+	if owner == nil || p.Spec.RestartPolicy != core.RestartPolicyAlways {
+		return workload{}, false
+	}
+	w := workload{owner.APIVersion, owner.Kind, p.Namespace, owner.Name}
+	// A rollout can replace the ReplicaSet meanwhile. Its name is that of its Deployment and the hash.
+	if name, cut := strings.CutSuffix(w.Name, "-"+p.Labels[apps.DefaultDeploymentUniqueLabelKey]); cut && w.Kind == "ReplicaSet" {
+		w.Kind, w.Name = "Deployment", name
+	}
+	return w, true
+}
+
+// census counts pods at one moment. It reads each list once.
+type census struct {
+	api   *kube.Client
+	pods  map[string][]core.Pod // by namespace
+	nodes map[string]bool       // whether each is Ready
+}
+
+func newCensus(api *kube.Client) *census { return &census{api: api, pods: map[string][]core.Pod{}} }
+
+func (s *census) podsOf(ctx context.Context, w workload) ([]core.Pod, error) {
+	all, read := s.pods[w.Namespace]
+	if !read {
+		var err error
+		if all, err = kube.List[core.Pod](ctx, s.api, "/api/v1/namespaces/"+w.Namespace+"/pods", nil); err != nil {
+			return nil, err
+		}
+		s.pods[w.Namespace] = all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(p core.Pod) bool { its, _ := workloadOf(pod{p}); return its != w }), nil
+}
+
+func (s *census) readNodes(ctx context.Context) error {
+	if s.nodes != nil {
+		return nil
+	}
+	nodes, err := kube.List[core.Node](ctx, s.api, "/api/v1/nodes", nil)
+	if err != nil {
+		return err
+	}
+	s.nodes = map[string]bool{}
+	for _, n := range nodes {
+		s.nodes[n.Name] = nodeOf(n).Ready
+	}
+	return nil
+}
+
+// ready counts the pods that serve, except on one node. Those of a deleted node look ready for a minute.
+func (s *census) ready(pods []core.Pod, except string) (n int) {
+	for _, p := range pods {
+		if reason.Ready(p) && s.nodes[p.Spec.NodeName] && p.Spec.NodeName != except {
+			n++
+		}
+	}
+	return n
+}
+
+// shortage is what a workload lacks.
+type shortage struct {
+	why      string // empty if it lacks nothing
+	homeless bool   // no node that stays takes one of its pods
+}
+
+// lacks compares the ready pods of a workload with a number. leaving is a node whose pods do not count. A
+// workload that was deleted or scaled down since needs fewer.
+func (s *census) lacks(ctx context.Context, w workload, want int, leaving string) (shortage, error) {
+	pods, err := s.podsOf(ctx, w)
+	if err != nil {
+		return shortage{}, err
+	}
+	ready := s.ready(pods, leaving)
+	if ready >= want {
+		return shortage{}, nil
+	}
+	o := &kube.Object{}
+	o.SetAPIVersion(w.APIVersion)
+	o.SetKind(w.Kind)
+	o.SetNamespace(w.Namespace)
+	o.SetName(w.Name)
+	if o, err = s.api.Find(ctx, o); err != nil || o == nil || o.GetDeletionTimestamp() != nil {
+		return shortage{}, err
+	}
+	if replicas, given, _ := unstructured.NestedInt64(o.Object, "spec", "replicas"); given {
+		want = min(want, int(replicas))
+	}
+	if ready >= want {
+		return shortage{}, nil
+	}
+	cause := reason.OfPods(ctx, s.api, pods)
+	if i := slices.IndexFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName != "" && !s.nodes[p.Spec.NodeName] }); i >= 0 && cause == "" {
+		cause = fmt.Sprintf("pod %s is on %s, which is not Ready or gone", pods[i].Name, pods[i].Spec.NodeName)
+	}
+	if cause == "" {
+		cause = reason.OfController(ctx, s.api, o)
+	}
+	return shortage{
+		why: and(fmt.Sprintf("%s has %d of %s ready", w, ready, count(want, "pod")), cause),
+		homeless: slices.ContainsFunc(pods, func(p core.Pod) bool {
+			return reason.Unschedulable(p) != "" || p.Spec.NodeName == leaving && leaving != ""
+		}),
+	}, nil
+}
