@@ -222,7 +222,7 @@ func (n *newcomer) follow(problems []plan.Problem, sets *[]string) {
 	}
 }
 
-// The recipe of the docs breaks ten preconditions.
+// The recipe of the docs breaks eleven preconditions.
 func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/preconditions.md")
@@ -237,12 +237,12 @@ func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	n := arrive(t, string(recipe[1]))
 	n.must(string(recipe[2]))
 
-	ten := n.problems(3, "stock quota quota stored-key stored-key rights rights secrets ssh-key clock")
+	all := n.problems(3, "stock quota quota stored-key stored-key stored-key rights rights secrets ssh-key clock")
 	n.readsOnly(3, "up demo --yes")
-	n.follow(ten[7:8], &sets) // without a bundle, up ends before it reads anything
-	nine := slices.Delete(ten, 7, 8)
-	n.upRefuses(nine)
-	n.follow(nine[:5], &sets)
+	n.follow(all[8:9], &sets) // without a bundle, up ends before it reads anything
+	rest := slices.Delete(all, 8, 9)
+	n.upRefuses(rest)
+	n.follow(rest[:6], &sets)
 
 	// What is left concerns only this machine and key, so there is a plan.
 	local := n.problems(0, "rights rights ssh-key clock")
@@ -252,7 +252,7 @@ func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	// Keys that are stored and do not work, an image that does not exist, and a guess.
 	n.must(`sed -i.old 's/^  diskEncryption: true/&\
   extensions: [siderolabs\/no-such-extension]/; s/^    count: 2/&\
-    maxCount: 6/' demo/estate.yaml; echo 'backup: {}' >> demo/estate.yaml`)
+    maxCount: 6/' demo/estate.yaml`)
 	useless := func(a *iam.Application) { a.Grants = []iam.Grant{{Set: "ContainerRegistryReadOnly"}} }
 	n.storeKey("backup", useless)
 	n.storeKey("cloud-controller", nil)()
