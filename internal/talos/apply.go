@@ -68,7 +68,7 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 	if _, left := c.left.Load(n.Name); left && a.Op == plan.Wait {
 		m.left, limit = true, c.limits.Trial // it runs, so it answers soon or never
 	}
-	if err := c.until(ctx, limit, m.look, m.expired); err != nil {
+	if err := m.await(ctx, limit); err != nil {
 		return plan.Observed{}, err
 	}
 	if m.differs {
@@ -93,10 +93,29 @@ type machineStep struct {
 	last    string    // what was last seen
 	differs bool      // it runs with another configuration
 	runs    []byte    // that one
+	tries   bool      // it was last seen with a configuration that it only tries
+	before  texts     // what it had when its turn came
 	talos   string    // the version that it runs
 	filters bool      // only its firewall changes
 	text    []byte    // the configuration in the form of that version; secret
 	status  string
+}
+
+// await waits until the node is configured, or runs with another configuration that is there to stay.
+func (m *machineStep) await(ctx context.Context, limit time.Duration) error {
+	if err := m.c.until(ctx, limit, m.look, m.expired); err != nil || !m.tries {
+		return err
+	}
+	s, err := m.c.open(m.node)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if _, err := m.c.lasting(ctx, s, m.node); err != nil {
+		return m.unreadable(err)
+	}
+	m.differs = false
+	return m.c.until(ctx, limit, m.look, m.expired)
 }
 
 func (m *machineStep) look(ctx context.Context) error {
@@ -213,7 +232,7 @@ func (m *machineStep) configured(ctx context.Context, s *session) error {
 	if err != nil {
 		return m.tolerate(ctx, err)
 	}
-	if have.digest != m.config.Digest || have.staged {
+	if m.tries = have.tried; have.digest != m.config.Digest || have.staged || have.tried {
 		m.differs = true
 		return errStop
 	}

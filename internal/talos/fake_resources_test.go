@@ -39,18 +39,9 @@ func (r *fakeResources) made(ctx context.Context) (*cosiserver.State, error) {
 	n := r.node
 	n.farm.mu.Lock()
 	core := state.WrapCore(namespaced.NewState(inmem.Build))
-	for id, text := range map[string][]byte{configres.ActiveID: n.active, configres.PersistentID: n.stored} {
-		if text == nil {
-			continue
-		}
-		p, err := n.farm.parsed(text)
-		if err == nil {
-			err = core.Create(ctx, configres.NewMachineConfigWithID(p, id))
-		}
-		if err != nil {
-			n.farm.mu.Unlock()
-			return nil, err
-		}
+	if err := n.configurations(ctx, core); err != nil {
+		n.farm.mu.Unlock()
+		return nil, err
 	}
 	st := runtime.NewMachineStatus()
 	st.TypedSpec().Stage = n.stage
@@ -65,4 +56,32 @@ func (r *fakeResources) made(ctx context.Context) (*cosiserver.State, error) {
 		}
 	}
 	return cosiserver.NewState(core), nil
+}
+
+// configurations creates both, in the order in which the node has changed them.
+func (n *fakeNode) configurations(ctx context.Context, core state.State) error {
+	var active resource.Resource
+	for _, id := range []string{configres.ActiveID, configres.PersistentID} {
+		text := map[string][]byte{configres.ActiveID: n.active, configres.PersistentID: n.stored}[id]
+		if text == nil || id == configres.PersistentID && n.unsaid {
+			continue
+		}
+		p, err := n.farm.parsed(text)
+		if err != nil {
+			return err
+		}
+		r := configres.NewMachineConfigWithID(p, id)
+		if err := core.Create(ctx, r); err != nil {
+			return err
+		}
+		if id == configres.ActiveID {
+			active = r
+		}
+	}
+	for range n.tries {
+		if err := core.Update(ctx, active); err != nil {
+			return err
+		}
+	}
+	return nil
 }

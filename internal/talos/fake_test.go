@@ -64,6 +64,8 @@ type fakeNode struct {
 	active  []byte
 	stored  []byte
 	trial   *time.Timer // until it undoes a change
+	tries   int         // how often a try or its end has changed the active configuration since another change
+	unsaid  bool        // it has booted, and tells nothing of its stored configuration
 	boot    int
 	booted  time.Time // by the node's clock
 	joined  time.Time // when its etcd data was made
@@ -187,12 +189,16 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 		mode = machine.ApplyConfigurationRequest_REBOOT
 	}
 	answer := &machine.ApplyConfigurationResponse{Messages: []*machine.ApplyConfiguration{{Mode: mode}}}
+	if n.trial != nil { // also for a dry run
+		n.trial.Stop()
+	}
 	if in.DryRun {
 		return answer, nil
 	}
 	n.did("ApplyConfiguration %s in %s", in.Mode, n.state)
-	if n.trial != nil {
-		n.trial.Stop()
+	if in.Mode == machine.ApplyConfigurationRequest_STAGED {
+		n.stored, n.tries, n.unsaid = in.Data, 0, false
+		return answer, nil
 	}
 	old := n.active
 	n.active, n.unwell = in.Data, n.sickened
@@ -201,10 +207,12 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			n.active, n.unwell = old, ailment{}
+			n.tries++
 		})
+		n.tries++
 		return answer, nil
 	}
-	n.stored = in.Data
+	n.stored, n.tries, n.unsaid = in.Data, 0, false
 	switch {
 	case n.state == Maintenance:
 		n.configure()

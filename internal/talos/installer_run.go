@@ -17,16 +17,14 @@ import (
 
 // nameDisk adds a disk to a configuration that has none, because the installer would refuse it. Nothing restarts.
 func (u *upgrade) nameDisk(ctx context.Context, s *session) error {
-	have, err := s.configurations(ctx)
+	have, err := u.c.lasting(ctx, s, u.node)
 	var text []byte
 	if err == nil {
 		text, err = config.ForInstaller(have.active)
 	}
 	if err == nil && text != nil {
 		u.say("naming a disk for the installer in its configuration")
-		call, cancel := context.WithTimeout(ctx, u.c.limits.Send)
-		defer cancel()
-		_, err = s.machine.ApplyConfiguration(call, &machine.ApplyConfigurationRequest{Data: text, Mode: machine.ApplyConfigurationRequest_NO_REBOOT})
+		err = s.send(ctx, text, machine.ApplyConfigurationRequest_NO_REBOOT)
 	}
 	if err != nil {
 		return outcome.Fail(u.node.Name+" was not upgraded: its configuration could not be prepared for the installer", "",

@@ -211,5 +211,5 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 	if all.Wait(); s.err == nil {
 		s.err = cmp.Or(stageErr, runsErr)
 	}
-	s.stage = s.stage.unless(server)
+	s.texts, s.stage = s.texts.settled(), s.stage.unless(server)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	cosi "github.com/cosi-project/runtime/api/v1alpha1"
 	"github.com/cosi-project/runtime/pkg/resource"
@@ -23,6 +24,10 @@ import (
 type texts struct {
 	active    []byte // running; secret
 	persisted []byte // on disk; differs from active after a staged or tried change; secret
+
+	told    bool      // the node has told persisted; otherwise it is taken for active
+	tried   bool      // active is only tried
+	changed time.Time // when active last changed, by the node's clock
 }
 
 // holding is the configuration that a node has.
@@ -52,6 +57,7 @@ func (s *session) configurations(ctx context.Context) (texts, error) {
 		return texts{}, fmt.Errorf("read machine configuration: %w", err)
 	}
 	var t texts
+	var active, persisted *resource.Metadata
 	for _, r := range list.Items {
 		text, err := configText(r)
 		if err != nil {
@@ -59,15 +65,16 @@ func (s *session) configurations(ctx context.Context) (texts, error) {
 		}
 		switch r.Metadata().ID() {
 		case configres.ActiveID:
-			t.active = text
+			t.active, active = text, r.Metadata()
 		case configres.PersistentID:
-			t.persisted = text
+			t.persisted, persisted = text, r.Metadata()
 		}
 	}
 	if t.active == nil {
 		return t, errors.New("read machine configuration: the node has none that is active")
 	}
-	if t.persisted == nil {
+	t.told, t.tried, t.changed = persisted != nil, t.tries(active, persisted), active.Updated()
+	if !t.told {
 		t.persisted = t.active
 	}
 	return t, nil

@@ -23,10 +23,10 @@ func TestStagedConfiguration(t *testing.T) {
 		texts
 		staged bool
 	}{
-		"the same":     {texts{runs.Bytes(), runs.Bytes()}, false},
-		"reordered":    {texts{runs.Bytes(), reordered}, false},
-		"another":      {texts{runs.Bytes(), next.Bytes()}, true},
-		"as if edited": {texts{reordered, next.Bytes()}, true},
+		"the same":     {texts{active: runs.Bytes(), persisted: runs.Bytes()}, false},
+		"reordered":    {texts{active: runs.Bytes(), persisted: reordered}, false},
+		"another":      {texts{active: runs.Bytes(), persisted: next.Bytes()}, true},
+		"as if edited": {texts{active: reordered, persisted: next.Bytes()}, true},
 	} {
 		for _, wanted := range []config.Rendered{{}, runs} {
 			h, err := c.holding(wanted)
@@ -35,7 +35,7 @@ func TestStagedConfiguration(t *testing.T) {
 			}
 		}
 	}
-	if _, err := (texts{runs.Bytes(), []byte("machine: {colour: blue}")}).holding(config.Rendered{}); err == nil {
+	if _, err := (texts{active: runs.Bytes(), persisted: []byte("machine: {colour: blue}")}).holding(config.Rendered{}); err == nil {
 		t.Error("what cannot be read is not staged for certain")
 	}
 }

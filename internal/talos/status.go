@@ -76,6 +76,9 @@ func (c *Cluster) nodeStatus(ctx context.Context, n estate.Node) NodeStatus {
 		if !s.stage.ready {
 			out.Problem = s.stage.String()
 		}
+		if s.texts.tried {
+			out.Problem = "it is " + onlyTries
+		}
 	}
 	return out
 }

@@ -54,7 +54,8 @@ func (m *machineStep) onTrial(ctx context.Context, s *session, o outage) outage 
 // undone waits until a node has its old configuration again, and for a while until it works with that.
 func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 	c, last := m.c, "it does not answer"
-	c.note(m.node.Name, "does not work with the change, so it undoes it")
+	c.note(m.node.Name, "does not work with the change; waiting for it to undo that")
+	arrived := false
 	err := c.until(ctx, c.limits.Try+c.limits.Patience, func(ctx context.Context) error {
 		s, err := c.open(m.node)
 		if err != nil {
@@ -66,7 +67,8 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 			last = err.Error()
 			return nil
 		}
-		if last = "it still has the new one"; bytes.Equal(now.active, m.runs) {
+		if last = "it still has the new one"; bytes.Equal(now.active, m.runs) && !now.tried {
+			arrived = !now.changed.Equal(m.before.changed)
 			return errStop
 		}
 		return nil
@@ -76,6 +78,9 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 	})
 	if err != nil {
 		return err
+	}
+	if !arrived {
+		return outcome.Fail(m.node.Name+" did not get its new configuration", "it has its old one", "no other node was changed; run the command again")
 	}
 	why := failed.String()
 	var now ailment

@@ -85,18 +85,19 @@ func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (m
 		if ctx.Err() != nil {
 			return nil // cut short: it says nothing of the node
 		}
-		if last = err; ambiguous(err) {
+		var told *outcome.Error
+		if last = err; ambiguous(err) && !errors.As(err, &told) {
 			c.note(m.node.Name, "not readable: "+err.Error())
 			return nil
 		}
 		return m.unreadable(err)
 	}
 	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		have, err := s.configurations(ctx) // its turn may have come late
+		have, err := c.lasting(ctx, s, m.node) // its turn may have come late
 		if err != nil {
 			return again(err)
 		}
-		m.runs = have.active
+		m.runs, m.before = have.active, have
 		if m.talos, err = s.version(ctx); err != nil {
 			return again(err)
 		}
@@ -120,6 +121,9 @@ func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (m
 }
 
 func (m *machineStep) unreadable(err error) error {
+	if told := (*outcome.Error)(nil); errors.As(err, &told) || errors.Is(err, context.Canceled) {
+		return err
+	}
 	return outcome.CannotTell("the configuration of "+m.node.Name+" was not changed", "",
 		"repair the node, then run `bastide up` again").Because(err)
 }

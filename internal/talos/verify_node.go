@@ -85,7 +85,10 @@ func (v *verifier) configuration(ctx context.Context, s *session) {
 	runs := p.Machine().Install().Image()
 	v.add("installer image", runs == image, image, runs, "run `bastide up`").elsewhere = true
 	staged := map[bool]string{true: "a staged change", false: "nothing staged"}[have.staged]
-	v.add("no change waits for a reboot", !have.staged, "nothing staged", staged, "run `bastide up`").elsewhere = true
+	if have.tried {
+		staged = "a change that it only tries"
+	}
+	v.add("no change waits for a reboot", !have.staged && !have.tried, "nothing staged", staged, "run `bastide up`").elsewhere = true
 	if unknown == nil {
 		v.add("configuration", wanted.Digest == have.digest, wanted.Digest, have.digest, "run `bastide up`").elsewhere = true
 	}

@@ -39,7 +39,8 @@ func (a *talosAPI) ApplyConfiguration(ctx context.Context, in *machine.ApplyConf
 			return nil, status.FromContextError(err).Err()
 		}
 	}
-	if in.Mode != machine.ApplyConfigurationRequest_TRY {
+	endsTry := in.Mode != machine.ApplyConfigurationRequest_TRY
+	if endsTry && !n.documents() { // until Talos 1.13, even a dry run or a rejected configuration does
 		n.cancelRollback()
 	}
 	cfg, warnings, err := n.judge(ctx, in.Data, maintenance)
@@ -60,6 +61,9 @@ func (a *talosAPI) ApplyConfiguration(ctx context.Context, in *machine.ApplyConf
 		}
 		details, _, _ = strings.Cut(details, ": ") // why it takes a reboot is not said here
 		return applied(mode, fmt.Sprintf("Dry run summary:\n%s (skipped in dry-run).\nConfig diff:\n\n%s", details, diff), nil), nil
+	}
+	if endsTry {
+		n.cancelRollback()
 	}
 	n.console.printf("apply config request: mode %s", mode)
 	if details, err = n.enact(mode, cfg, in, details); err != nil {

@@ -56,7 +56,10 @@ func (n *node) acquire() error {
 			return n.never(fmt.Errorf("the configuration on STATE: %w", err))
 		}
 		n.console.printf("loaded config from STATE partition")
-		n.setConfig(cfg, true)
+		n.mu.Lock()
+		n.persistent = cfg // without a resource: Talos publishes that only when it writes STATE
+		n.mu.Unlock()
+		n.setConfig(cfg, false)
 	}
 	if n.configured() {
 		return nil
@@ -94,6 +97,9 @@ func (n *node) acquire() error {
 func (n *node) load(raw []byte) (config.Provider, error) {
 	cfg, err := configloader.NewFromBytes(raw)
 	if err != nil {
+		return nil, err
+	}
+	if err := knows(n.version(), cfg); err != nil {
 		return nil, err
 	}
 	if _, err := validate(n.version(), cfg, cloudMode{}); err != nil {

@@ -187,7 +187,7 @@ func (n *node) resetSequence(actor string, in *machine.ResetRequest, labels []st
 func (a *talosAPI) Rollback(context.Context, *machine.RollbackRequest) (*machine.RollbackResponse, error) {
 	d := a.node.disks.system()
 	if d.Previous == nil {
-		return nil, status.Error(codes.Unknown, "failed to revert bootloader: previous BootEntry not found")
+		return nil, status.Error(codes.Unknown, "previous UKI not found")
 	}
 	d.Boot, d.Previous = d.Previous, d.Boot
 	if err := d.save(); err != nil {
