@@ -200,7 +200,9 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 		case s.refused != nil:
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
 			o.Remedy = "correct " + cmp.Or(a.files[r], "the values of "+a.name)
-			if apierrors.IsConflict(s.refused) {
+			if immutable(s.refused) {
+				o.Remedy = replaceByHand(r)
+			} else if apierrors.IsConflict(s.refused) {
 				o.Remedy += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", shell.Command(address(r)...), shell.Word(r.Name), shell.Word(managed))
 			}
 		case !s.exists:

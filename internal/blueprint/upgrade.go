@@ -2,6 +2,7 @@ package blueprint
 
 import (
 	"slices"
+	"strings"
 
 	"bastide/internal/estate"
 )
@@ -13,12 +14,14 @@ type TalosImage struct {
 	Role      estate.Role
 	Version   string
 	Schematic string
+
+	Extensions, KernelArgs string // what the schematic lists
 }
 
 func (TalosImage) Kind() Kind { return KindTalos }
 
 func (i TalosImage) Attributes() []Attribute {
-	return []Attribute{inPlace("version", i.Version), inPlace("schematic", i.Schematic)}
+	return []Attribute{inPlace("version", i.Version), inPlace("extensions", i.Extensions), inPlace("kernelArgs", i.KernelArgs), inPlace("schematic", i.Schematic)}
 }
 
 // KubernetesRelease is a version that all programs of Kubernetes get on the way to the file's. Only
@@ -46,8 +49,10 @@ func (g *Graph) Upgrade(e *estate.Estate) {
 		if n.Frozen {
 			continue
 		}
+		t := e.Talos.For(n)
 		all = append(all, g.add(Step{Kind: KindTalos, Name: n.Name, Node: n.Name, Needs: first,
-			Spec: TalosImage{Node: n.Name, Role: n.Role, Version: e.Talos.Version, Schematic: e.Talos.For(n).SchematicID()}}))
+			Spec: TalosImage{Node: n.Name, Role: n.Role, Version: t.Version, Schematic: t.SchematicID(),
+				Extensions: strings.Join(t.Extensions, ", "), KernelArgs: strings.Join(t.KernelArgs, " ")}}))
 	}
 	g.releases(all, after)
 	g.takeTurns(e)

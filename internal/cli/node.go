@@ -20,9 +20,9 @@ func init() { add("maintain", (*app).nodeCommand) }
 func (a *app) nodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
-		Short: "Reboot, reset, replace or cordon one node",
+		Short: "Reboot, roll back, reset, replace or cordon one node",
 	}
-	cmd.AddCommand(a.nodeRebootCommand(), a.nodeResetCommand(), a.nodeReplaceCommand(), a.nodeCordonCommand(true), a.nodeCordonCommand(false))
+	cmd.AddCommand(a.nodeRebootCommand(), a.nodeRollbackCommand(), a.nodeResetCommand(), a.nodeReplaceCommand(), a.nodeCordonCommand(true), a.nodeCordonCommand(false))
 	return cmd
 }
 
@@ -90,9 +90,11 @@ nodes are down, name all of them.`,
 		Example:     "  bastide node replace envs/staging staging-web-2",
 	}
 	drain := drainFlag(cmd)
+	var skip []string
 	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute}, func(ctx context.Context, s operation.Env) error {
-		return a.verdict(node.Replace(ctx, s, a.args[1:], *drain))
+		return a.verdict(node.Replace(ctx, s, a.args[1:], *drain, skip))
 	})
+	skips(cmd, &skip, operation.DrainChecks())
 	return a.converges(cmd)
 }
 

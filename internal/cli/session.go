@@ -191,7 +191,7 @@ func (a *app) verdict(r operation.Result, err error) error {
 		v.Checks = append(v.Checks, ui.Check{Name: c.Node + ": " + c.Name, Passed: c.OK || c.Pending, Detail: detail})
 	}
 	if v.Passed {
-		v.Sentence = fmt.Sprintf("%s is up: %d checks on the running nodes passed", name, len(checks))
+		v.Sentence, v.Passed, v.Skipped = r.Sentence(), len(r.Skipped) == 0, r.Skipped
 		a.ui.Verdict(v)
 		if len(pending) > 0 { // one notice, so that each command can be pasted
 			a.ui.Notice("for you to complete:\n  " + strings.Join(pending, "\n  "))

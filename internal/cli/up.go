@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -63,6 +61,7 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 	cmd.Flags().IntVar(&o.DiskPosition, "disk-position", 0, "with --reinstall: write Talos to this disk, counted from 1 in the order of the ports")
 	cmd.Flags().StringSliceVar(&o.EraseDisks, "erase-disk", nil, "serial number of a disk of Elastic Metal whose data may be erased when Talos is written")
 	completesFrom(cmd, "reinstall", nodeNames)
+	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	return a.converges(cmd)
 }
 
@@ -121,11 +120,6 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 		Example: `  bastide upgrade envs/staging
   bastide upgrade envs/staging --to 1.37.1`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			for _, name := range o.SkipChecks {
-				if !slices.Contains(upgrade.Checks(), name) {
-					return outcome.Refuse("there is no check "+name, "", "skip one of "+strings.Join(upgrade.Checks(), ", "))
-				}
-			}
 			edit, err := a.setVersion(args[0], to)
 			if err != nil {
 				return err
@@ -141,9 +135,8 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 	})
 	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node, and again for their workloads to be ready")
 	cmd.Flags().StringVar(&to, "to", "", "first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
-	cmd.Flags().StringSliceVar(&o.SkipChecks, "skip-check", nil, "upgrade without a check: "+strings.Join(upgrade.Checks(), ", "))
 	completes(cmd, "to") // no names of files
-	completes(cmd, "skip-check", upgrade.Checks()...)
+	skips(cmd, &o.SkipChecks, upgrade.Checks())
 	return a.converges(cmd)
 }
 

@@ -183,7 +183,9 @@ func Why(err error) string {
 	words := []string{status.Message}
 	if status.Details != nil {
 		for _, cause := range status.Details.Causes {
-			words = append(words, cause.Message)
+			if !strings.Contains(status.Message, cause.Message) {
+				words = append(words, cause.Message)
+			}
 		}
 	}
 	return strings.Join(words, " ")

@@ -36,7 +36,11 @@ func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 	found := preflight.Run(ctx, withoutImage)
 	s.Warn(found.Warnings(false))
 	if found.Err() != nil {
-		return append(found, preflight.Image(ctx, in)...).Err()
+		err := append(found, preflight.Image(ctx, in)...).Err()
+		if v.Cluster != nil && v.NoAccess == nil {
+			err = errors.Join(err, v.Cluster.Upgradable(ctx, p, v.SkipChecks))
+		}
+		return err
 	}
 	if _, err := s.Bundle(); err != nil {
 		return err

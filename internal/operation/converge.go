@@ -40,11 +40,15 @@ type Converger struct {
 	Resume     func() string         // the command that continues
 	Permit     func(plan.Plan) error // refuses what the command's options do not allow
 	NewCluster bool                  // etcd may begin although there are snapshots of an earlier cluster
+	Skip       []string              // checks that the user does not want
+	Upgrades   bool                  // the command brings the nodes to the file's versions
 
 	Last   *Survey
 	opened bool     // the access was repaired
 	left   bool     // nodes were removed, and this is the rest of it
 	kept   []string // objects of manifests that the run could not renew
+
+	unchecked []string // checks that the run did without
 }
 
 // NewConverger checks what needs no call.
@@ -69,7 +73,7 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 		return nil, outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime), "`bastide destroy --expired` can delete it at any time",
 			"keep it with bastide up ENV --ttl 4h, or delete it with bastide destroy ENV")
 	}
-	c.Last = v
+	c.Last, v.SkipChecks = v, c.Skip
 	v.Copies, err = c.Target.Copies(ctx)
 	return v, err
 }
@@ -132,6 +136,9 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 		}
 		return c.Target.Preflight(ctx, v, v.Planned)
 	}
+	if v.Cluster != nil {
+		p.Obstacles = func(ctx context.Context) error { return v.Cluster.Upgradable(ctx, v.Planned, c.Skip) }
+	}
 	p.Apply = func(ctx context.Context, report Report) error {
 		c.left = leaving
 		if err := v.Copies.Keep(ctx); err != nil || part.Empty() { // before anything that needs the bundle
@@ -148,7 +155,7 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	if err != nil || v.Cluster == nil {
 		return err
 	}
-	c.kept = append(c.kept, v.Cluster.Kept()...)
+	c.kept, c.unchecked = append(c.kept, v.Cluster.Kept()...), append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	if err := v.AddOns.Settle(ctx, v.Known); err != nil {
 		return err
 	}
@@ -175,18 +182,42 @@ type Result struct {
 	Estate  string
 	Checks  []talos.Check
 	Pending []string // what the user still has to do
+	Skipped []string // work of the command that was left out; Pending has these lines too
+	Reached string   // the versions that the nodes run after an upgrade
 }
 
 // Failed are the checks that did not pass.
 func (r Result) Failed() []talos.Check { return talos.Failed(r.Checks) }
+
+// Sentence sums up a result without a failed check.
+func (r Result) Sentence() string {
+	passed := slices.DeleteFunc(slices.Clone(r.Checks), func(c talos.Check) bool { return !c.OK })
+	text := fmt.Sprintf("%s is up: %d checks on the running nodes passed", r.Estate, len(passed))
+	if len(r.Skipped) > 0 {
+		text = r.Estate + ` is up, but work was left out (see "for you to complete")`
+	}
+	if r.Reached != "" {
+		text += "; it runs " + r.Reached
+	}
+	return text
+}
 
 // Finish checks the running nodes, unless the run failed.
 func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	if failure != nil {
 		return Result{}, failure
 	}
-	r := Result{c.Last.Estate.Name, c.Target.Verify(ctx, c.Last.Survey), c.Last.Live.Pending}
-	for _, line := range c.kept {
+	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
+	if cluster := c.Last.Cluster; cluster != nil {
+		r.Skipped = slices.Concat(c.kept, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
+	}
+	for _, name := range c.unchecked {
+		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")
+	}
+	if r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped))); c.Upgrades {
+		r.Reached = talos.Reached(r.Checks)
+	}
+	for _, line := range r.Skipped {
 		if !slices.Contains(r.Pending, line) {
 			r.Pending = append(r.Pending, line)
 		}

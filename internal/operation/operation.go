@@ -5,6 +5,7 @@ package operation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"reflect"
 
 	"bastide/internal/estate"
@@ -62,6 +63,8 @@ type Proposal struct {
 	Show  func()                      // optional
 	Check func(context.Context) error // optional; refuses a plan that would fail
 	Apply func(context.Context, Report) error
+	// Obstacles is the part of Check that also runs if steps of the plan are refused, so that all shows at once; optional.
+	Obstacles func(context.Context) error
 }
 
 // mostRepeats is how often a run applies the same plan in a row.
@@ -140,6 +143,9 @@ func (p *Proposal) agree(ctx context.Context, u User, covered bool) error {
 		return nil
 	}
 	err := run.Blocked(p.Plan)
+	if outcome.CodeOf(err) == outcome.Refused && p.Obstacles != nil {
+		err = errors.Join(err, p.Obstacles(ctx))
+	}
 	if err == nil && p.Check != nil && !p.Plan.Empty() {
 		err = p.Check(ctx)
 	}

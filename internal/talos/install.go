@@ -63,17 +63,21 @@ var inSystem = &common.ContainerdInstance{Driver: common.ContainerDriver_CONTAIN
 // pull fetches the installer while the node still works.
 func (u *upgrade) pull(ctx context.Context, s *session) error {
 	u.say("pulling " + u.image)
-	ctx, cancel := context.WithTimeout(ctx, u.c.limits.Pull)
+	if err := s.pullInstaller(ctx, u.image); err != nil {
+		return outcome.Refuse(u.node.Name+" is not upgraded: it cannot pull "+u.image, "",
+			"nothing was changed on it; check talos.version and the way to the registry, then run `bastide upgrade` again").Because(err)
+	}
+	return nil
+}
+
+func (s *session) pullInstaller(ctx context.Context, image string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.limits.Pull)
 	defer cancel()
-	stream, err := machine.NewImageServiceClient(s.conn).Pull(ctx, &machine.ImageServicePullRequest{Containerd: inSystem, ImageRef: u.image})
+	stream, err := machine.NewImageServiceClient(s.conn).Pull(ctx, &machine.ImageServicePullRequest{Containerd: inSystem, ImageRef: image})
 	if err == nil {
 		err = receive(stream, func(*machine.ImageServicePullResponse) {})
 	}
-	if err != nil {
-		return outcome.Refuse(u.node.Name+" is not upgraded: it cannot pull "+u.image, "",
-			"nothing was changed on it; check talos.version and the way to the registry, then run `bastide upgrade` again").Because(u.c.clean(err))
-	}
-	return nil
+	return s.clean(err)
 }
 
 // install writes the new system next to the running one. The node boots it next.
@@ -83,8 +87,12 @@ func (u *upgrade) install(ctx context.Context, s *session) error {
 		return err
 	}
 	u.say("installing Talos " + u.c.estate.Talos.Version)
+	undo := u.noteEntries(ctx, s)
 	run := u.runInstaller(ctx, s)
 	if err := run.failure(); err != nil {
+		if run.wroteNothing() {
+			undo()
+		}
 		do := "it still runs its old Talos; correct what the message names, then run `bastide upgrade` again"
 		if !run.wroteNothing() || u.annotate(ctx, nil) != nil {
 			do += ": that reboots the node first, because a second installer in one boot could delete the system that works"

@@ -97,11 +97,12 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 		for _, line := range behind {
 			live.Pending = append(live.Pending, fmt.Sprintf("%s; to change that, run: bastide upgrade %s", line, c.path))
 		}
+		live.Pending = append(live.Pending, kept...)
 		return
 	case unread != nil: // applying looks again
 		behind = []string{"they could not be compared: " + c.clean(unread).Error()}
 	case len(behind) == 0:
-		live.Pending = append(live.Pending, kept...)
+		live.Pending, c.kept = append(live.Pending, kept...), kept
 		return
 	}
 	id := g.Finish(blueprint.Manifests{State: "current"})
@@ -145,12 +146,16 @@ func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole b
 	lines, stay, unread := make([]string, len(objects)), make([][]string, len(objects)), make([]error, len(objects))
 	each(len(objects), atOnce, func(i int) {
 		if !whole {
-			lines[i], unread[i] = otherImage(ctx, api, objects[i])
-			return
+			if lines[i], unread[i] = otherImage(ctx, api, objects[i]); lines[i] == "" {
+				return
+			}
 		}
 		r, err := c.renewalOf(ctx, api, objects[i])
-		if stay[i], unread[i] = r.kept, err; r.Changes {
+		switch stay[i], unread[i] = r.kept, err; {
+		case whole && r.Changes:
 			lines[i] = objects[i].String()
+		case len(r.kept) > 0 && !r.Changes: // an upgrade would not help
+			lines[i] = ""
 		}
 	})
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" }), slices.Concat(stay...), cmp.Or(err, cmp.Or(unread...))

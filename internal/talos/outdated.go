@@ -26,6 +26,8 @@ type runs struct {
 	boot      string // changes with every boot
 	ephemeral uint64 // size of the volume for /var, in bytes; 0 while there is none
 	plain     bool   // that volume is not encrypted
+
+	extensions, kernelArgs []string // of the schematic
 }
 
 func (s *session) runs(ctx context.Context) (runs, error) {
@@ -33,7 +35,8 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 	var first, second, third error
 	var all sync.WaitGroup
 	all.Go(func() { out.talos, first = s.version(ctx) })
-	all.Go(func() { out.schematic, second = s.schematic(ctx) })
+	var image runs
+	all.Go(func() { second = s.contents(ctx, &image) })
 	all.Go(func() { out.boot, third = s.bootID(ctx) })
 	all.Go(func() {
 		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
@@ -43,6 +46,7 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 		}
 	})
 	all.Wait()
+	out.schematic, out.extensions, out.kernelArgs = image.schematic, image.extensions, image.kernelArgs
 	return out, cmp.Or(first, second, third)
 }
 
@@ -123,8 +127,13 @@ func (s Seen) anyRuns(version string) bool {
 // observeOutdated says what an upgrade of a node costs, or why it is not possible.
 func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight, known []KubernetesNode) {
 	want := o.Spec.(blueprint.TalosImage)
-	runs := schematicOf(s.runs.schematic, c.wantedSchematic(s.node, s.runs.schematic))
-	o.Spec = blueprint.TalosImage{Node: want.Node, Role: want.Role, Version: s.runs.talos, Schematic: runs}
+	have := s.runs.system()
+	if have.named() { // then the lists show the difference, and no IDs
+		have.Schematic = want.Schematic
+	}
+	o.Spec = blueprint.TalosImage{Node: want.Node, Role: want.Role, Version: have.Talos, Schematic: have.Schematic,
+		Extensions: strings.Join(have.Extensions, ", "), KernelArgs: strings.Join(have.KernelArgs, " ")}
+	defer func() { o.Detail = append(have.until(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
 	if !config.Upgrades(s.runs.talos) {
 		o.Broken, o.Remedy = "bastide upgrades nodes from Talos 1.13 on", c.byHand(s)
 		return
@@ -142,11 +151,12 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 // upgrades says which nodes run another Talos image than the file says: up only writes the new
 // installer into their configuration.
 func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen, env string) []string {
-	var names []string
+	var names, changes []string
 	for _, s := range seen.sights {
 		_, planned := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
 		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs) && !c.takesBack(s.runs) {
 			names = append(names, s.node.Name+" "+s.runs.talos)
+			changes = append(changes, s.runs.system().until(systemOf(c.estate.Talos.For(s.node)))...)
 		}
 	}
 	if len(names) == 0 {
@@ -156,8 +166,14 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen, env string) []string {
 	if len(names) == 1 {
 		verb = "runs"
 	}
-	return []string{fmt.Sprintf("%s %s another Talos image than the file says (%s, schematic %.8s): %s; to upgrade, run: bastide upgrade %s", count(len(names), "node"),
-		verb, c.estate.Talos.Version, c.estate.Talos.SchematicID(), strings.Join(names, ", "), env)}
+	image := c.estate.Talos.Version
+	if len(changes) > 0 {
+		slices.Sort(changes)
+		slices.Reverse(changes) // losses first
+		image += ", which " + strings.Join(slices.Compact(changes), ", ")
+	}
+	return []string{fmt.Sprintf("%s %s another Talos image than the file says (%s): %s; to upgrade, run: bastide upgrade %s", count(len(names), "node"),
+		verb, image, strings.Join(names, ", "), env)}
 }
 
 func count(n int, what string) string {

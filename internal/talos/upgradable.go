@@ -12,24 +12,34 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 )
 
-// upgradeChecks find what would make an upgrade fail, or would break workloads. Each returns what is
+// upgradeChecks find what would make an upgrade or a drain fail, or would break workloads. Each returns what is
 // wrong and what to do about it.
 var upgradeChecks = []struct {
-	name string // with which a user skips the check
-	of   []blueprint.Kind
-	look func(*Cluster, context.Context, plan.Plan) ([]string, error)
+	name     string // with which a user skips the check
+	concerns func(plan.Action) bool
+	look     func(*Cluster, context.Context, plan.Plan) ([]string, error)
 }{
-	{"removed-apis", []blueprint.Kind{blueprint.KindKubernetes}, (*Cluster).removedAPIs},
-	{"disruption-budgets", []blueprint.Kind{blueprint.KindTalos}, (*Cluster).shutBudgets},
-	{"etcd-members", []blueprint.Kind{blueprint.KindTalos, blueprint.KindKubernetes}, (*Cluster).etcdMembers},
-	{"etcd-alarms", []blueprint.Kind{blueprint.KindTalos, blueprint.KindKubernetes}, (*Cluster).etcdAlarms},
-	{"disk-space", []blueprint.Kind{blueprint.KindTalos, blueprint.KindKubernetes}, (*Cluster).fullDisks},
+	{"removed-apis", updates(blueprint.KindKubernetes), (*Cluster).removedAPIs},
+	{BudgetsCheck, plan.Action.Drains, (*Cluster).shutBudgets},
+	{"etcd-members", newVersion, (*Cluster).etcdMembers},
+	{"etcd-alarms", newVersion, (*Cluster).etcdAlarms},
+	{"disk-space", newVersion, (*Cluster).fullDisks},
 }
+
+// BudgetsCheck is the only check that also concerns other commands than upgrade.
+const BudgetsCheck = "disruption-budgets"
+
+func updates(kinds ...blueprint.Kind) func(plan.Action) bool {
+	return func(a plan.Action) bool { return a.Op == plan.Update && slices.Contains(kinds, a.Step.Kind) }
+}
+
+var newVersion = updates(blueprint.KindTalos, blueprint.KindKubernetes)
+
+func upgrades(p plan.Plan) bool { return slices.ContainsFunc(p.Actions, newVersion) }
 
 // UpgradeChecks are the names of the checks before an upgrade.
 func UpgradeChecks() []string {
@@ -37,16 +47,31 @@ func UpgradeChecks() []string {
 	for _, c := range upgradeChecks {
 		out = append(out, c.name)
 	}
-	return out
+	return append(out, imagesCheck)
 }
 
-// Upgradable refuses an upgrade with everything that is in its way. It only reads.
+// Skipped are those of some checks that a plan would have had.
+func Skipped(p plan.Plan, skip []string) (names []string) {
+	for _, check := range upgradeChecks {
+		if slices.Contains(skip, check.name) && slices.ContainsFunc(p.Actions, check.concerns) {
+			names = append(names, check.name)
+		}
+	}
+	if slices.Contains(skip, imagesCheck) && upgrades(p) {
+		names = append(names, imagesCheck)
+	}
+	return names
+}
+
+// Upgradable refuses a plan that upgrades or drains nodes with everything that is in its way. It only reads.
 func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) error {
+	if c.recovery != nil {
+		return nil
+	}
 	found, unread := make([][]string, len(upgradeChecks)), make([]error, len(upgradeChecks))
 	var all sync.WaitGroup
 	for i, check := range upgradeChecks {
-		concerns := func(a plan.Action) bool { return slices.Contains(check.of, a.Step.Kind) }
-		if slices.Contains(skip, check.name) || !slices.ContainsFunc(p.Having(plan.Update), concerns) {
+		if slices.Contains(skip, check.name) || !slices.ContainsFunc(p.Actions, check.concerns) {
 			continue
 		}
 		all.Go(func() { // a killed run may have left a node or an API server starting
@@ -67,11 +92,15 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 		problems = append(problems, found[i]...)
 	}
 	again := fmt.Sprintf("then run `bastide upgrade %s` again; to upgrade anyway, add --skip-check %s", c.path, strings.Join(names, ","))
+	what := c.estate.Name + " is not upgraded"
+	if !upgrades(p) {
+		what, again = "no node of "+c.estate.Name+" is drained", "then run the command again; to go on anyway, add --skip-check "+BudgetsCheck
+	}
 	if err := errors.Join(unread...); err != nil {
-		return outcome.CannotTell(c.estate.Name+" is not upgraded: a check before it got no answer", strings.Join(append(problems, err.Error()), "\n"), "repair the cluster, "+again).Because(err)
+		return outcome.CannotTell(what+": a check before it got no answer", strings.Join(append(problems, err.Error()), "\n"), "repair the cluster, "+again).Because(err)
 	}
 	if len(problems) > 0 {
-		return outcome.Refuse(c.estate.Name+" is not upgraded yet, and nothing was changed", strings.Join(problems, "\n"), "correct this, "+again)
+		return outcome.Refuse(what+" yet, and nothing was changed", strings.Join(problems, "\n"), "correct this, "+again)
 	}
 	return nil
 }
@@ -116,46 +145,4 @@ func (c *Cluster) fullDisks(ctx context.Context, p plan.Plan) ([]string, error) 
 		}
 	})
 	return slices.DeleteFunc(found, func(s string) bool { return s == "" }), errors.Join(unread...)
-}
-
-// disruptionBudget is what bastide needs of a PodDisruptionBudget.
-type disruptionBudget struct {
-	Metadata struct{ Namespace, Name string }
-	Status   struct{ ExpectedPods, DesiredHealthy int }
-}
-
-// shut says that a budget never lets the last pods go, however healthy they are: it wants all of them, or
-// there is no other worker on which new ones could start first.
-func (b disruptionBudget) shut(workers int) bool {
-	return b.Status.ExpectedPods > 0 && (b.Status.DesiredHealthy >= b.Status.ExpectedPods || workers < 2 && b.Status.DesiredHealthy > 0)
-}
-
-// cure is what lets the pods go.
-func (b disruptionBudget) cure() string {
-	if b.Status.DesiredHealthy >= b.Status.ExpectedPods {
-		return "; give the application more replicas"
-	}
-	return ", and there is no other worker for them; add one"
-}
-
-// budgetsThatShut lists the budgets that never let the last pods go.
-func (c *Cluster) budgetsThatShut(ctx context.Context) ([]disruptionBudget, error) {
-	api, err := c.Kubernetes()
-	if err != nil {
-		return nil, err
-	}
-	defer api.Close()
-	workers := len(c.nodes) - len(c.controlPlaneNodes())
-	budgets, err := kube.List[disruptionBudget](ctx, api, "/apis/policy/v1/poddisruptionbudgets", nil)
-	return slices.DeleteFunc(budgets, func(b disruptionBudget) bool { return !b.shut(workers) }), err
-}
-
-func (c *Cluster) shutBudgets(ctx context.Context, _ plan.Plan) ([]string, error) {
-	budgets, err := c.budgetsThatShut(ctx)
-	var out []string
-	for _, b := range budgets {
-		out = append(out, fmt.Sprintf("the PodDisruptionBudget %s/%s would hold up the upgrade: it wants %d of %d pods healthy%s, "+
-			"or delete the budget for the time of the upgrade", b.Metadata.Namespace, b.Metadata.Name, b.Status.DesiredHealthy, b.Status.ExpectedPods, b.cure()))
-	}
-	return out, err
 }

@@ -21,6 +21,7 @@ type upgrade struct {
 	say     func(text string)
 	before  KubernetesNode
 	boot    string  // that the node runs
+	runs    system  // in that boot
 	attempt attempt // the last one
 	isNew   bool    // it was seen with the new system
 	old     string  // the system that it runs after the reboot, if that is not the new one
@@ -93,7 +94,7 @@ func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err erro
 	if err != nil {
 		return false, outcome.CannotTell(u.node.Name+" was not upgraded", "", "repair the node, then run `bastide upgrade` again").Because(err)
 	}
-	u.boot, u.attempt = have.boot, u.before.attempt()
+	u.boot, u.runs, u.attempt = have.boot, have.system(), u.before.attempt()
 	return u.c.outdated(u.node, have), nil
 }
 
@@ -128,7 +129,7 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 func (u *upgrade) lost(a ailment) error {
 	do := "no other node was upgraded; look at this one with " + u.c.throughDoor(u.node, "dmesg")
 	if u.isNew {
-		do += ", and boot its old system with " + u.c.throughDoor(u.node, "rollback") + ": Talos does that by itself only after 70 minutes, or never"
+		do += ", and boot its old system with " + u.c.nodeCommand("rollback", u.node.Name) + ": Talos does that by itself only after 70 minutes, or never"
 	} else if u.old == "" {
 		do += ", or at its console if it does not answer: Talos does not return from a kernel that hangs"
 	}

@@ -48,7 +48,12 @@ func (c *Cluster) upgradeFirst(s sight) string {
 		return fmt.Sprintf("remove what needs Talos %s from the file and its patches, run `bastide upgrade %s`, and add it again",
 			config.Minor(c.estate.Talos.Version), c.path)
 	}
-	return fmt.Sprintf("write %s back into the file, %s, and only then write %s", s.runs.talos, c.byHand(s), c.nextStop(s.runs.talos))
+	stop := c.nextStop(s.runs.talos)
+	way := fmt.Sprintf("write %s back into the file, %s, and only then write %s", s.runs.talos, c.byHand(s), stop)
+	if want := c.estate.Talos.Version; stop != want {
+		way += fmt.Sprintf("; Talos changes one minor version at a time, so `bastide upgrade %s --to %s` comes last", c.path, shell.Word(want))
+	}
+	return way
 }
 
 // byHand is how to upgrade a node whose Talos lacks the calls that bastide uses. up names a disk for the installer,

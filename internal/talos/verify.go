@@ -186,7 +186,7 @@ func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
 	if config.EarlierMinor(n.KubeletVersion, version) {
 		fix = "run `bastide upgrade " + v.c.path + "`"
 	}
-	runs := v.add("Kubernetes version", n.KubeletVersion == version, version, n.KubeletVersion, fix)
+	runs := v.add(kubernetesCheck, n.KubeletVersion == version, version, n.KubeletVersion, fix)
 	runs.passing, runs.elsewhere = true, config.EarlierMinor(n.KubeletVersion, version) // its configuration shows that too
 	v.add("Kubernetes address", slices.Equal(n.InternalIPs, []string{address}), address, strings.Join(n.InternalIPs, " "),
 		"run `bastide up`: machine.kubelet.nodeIP.validSubnets binds the kubelet")

@@ -16,17 +16,16 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 	"github.com/siderolabs/talos/pkg/machinery/resources/cluster"
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
-	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 )
 
 func (v *verifier) version(ctx context.Context, s *session) {
 	want := v.c.estate.Talos.Version
 	have, err := s.version(ctx)
 	if err != nil {
-		v.unread("Talos version", want, err)
+		v.unread(talosCheck, want, err)
 		return
 	}
-	v.add("Talos version", have == want, want, have, "upgrade the node: the plan shows the command").Pending = have != want
+	v.add(talosCheck, have == want, want, have, "upgrade the node: the plan shows the command").Pending = have != want
 }
 
 // schematic compares the extensions of the running image, by the mark that the Image Factory
@@ -35,11 +34,11 @@ func (v *verifier) schematic(ctx context.Context, s *session) {
 	have, err := s.schematic(ctx)
 	want := v.c.wantedSchematic(v.node, have)
 	if err != nil {
-		v.unread("running schematic", want, err)
+		v.unread(schematicCheck, want, err)
 		return
 	}
 	have = schematicOf(have, want)
-	v.add("running schematic", have == want, want, have, "upgrade the node: the plan shows the command").Pending = have != want
+	v.add(schematicCheck, have == want, want, have, "upgrade the node: the plan shows the command").Pending = have != want
 }
 
 // schematicOf reads that mark. An image without extensions has none, or the Factory's own for
@@ -56,16 +55,9 @@ func schematicOf(mark, want string) string {
 
 // schematic is the ID of the image's schematic; empty if the image does not say.
 func (s *session) schematic(ctx context.Context) (string, error) {
-	list, err := resourcesOf[*runtime.ExtensionStatus](ctx, s)
-	if err != nil {
-		return "", err
-	}
-	for e := range list.All() {
-		if m := e.TypedSpec().Metadata; m.Name == "schematic" {
-			return estate.WithoutFirstConfig(m.Version, m.ExtraInfo), nil
-		}
-	}
-	return "", nil
+	var have runs
+	err := s.contents(ctx, &have)
+	return have.schematic, err
 }
 
 func (v *verifier) configuration(ctx context.Context, s *session) {

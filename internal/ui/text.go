@@ -99,7 +99,9 @@ func (t *text) Verdict(v Verdict) {
 		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + " of the add-on " + n.AddOn + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
 	}
 	word := t.paint.green("passed")
-	if !v.Passed {
+	if len(v.Skipped) > 0 {
+		word = t.paint.yellow("incomplete")
+	} else if !v.Passed {
 		word = t.paint.red("failed")
 	}
 	b.WriteString(t.paint.bold("verdict: ") + word + ", " + v.Sentence + "\n")

@@ -121,6 +121,8 @@ type Verdict struct {
 	Passed   bool    `json:"passed"`
 	Sentence string  `json:"sentence"`
 	Checks   []Check `json:"checks"`
+	// Skipped is work that the run has left out. Then it has not passed, although no check failed.
+	Skipped []string `json:"skipped,omitempty"`
 	// NotRehearsed is what stand-ins replaced.
 	NotRehearsed []NotRehearsed `json:"notRehearsed,omitempty"`
 }

@@ -1,4 +1,4 @@
-// Package node reboots, resets, replaces and cordons single nodes.
+// Package node reboots, rolls back, resets, replaces and cordons single nodes.
 package node
 
 import (
@@ -43,7 +43,7 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 		step := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, node), Kind: blueprint.KindPower, Name: node, Node: node}
 		p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place,
 			Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.Drain, Reason: a.Reason, Detail: detail}}}
-		return &operation.Proposal{Title: a.Verb + " " + node, Plan: p, Resume: e.Command() + " " + shell.Word(node), Question: fmt.Sprintf(a.Question, node),
+		return &operation.Proposal{Title: a.Verb + " " + node, Plan: p, Resume: e.Command() + " " + shell.Word(node) + operation.DrainFlag(drain), Question: fmt.Sprintf(a.Question, node),
 			Show: func() { e.User.ShowPlan(v.Estate, p, nil) },
 			Apply: func(ctx context.Context, report operation.Report) error {
 				return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error {

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
@@ -28,14 +29,16 @@ type replace struct {
 }
 
 // Replace deletes nodes with their disks, and then does what up does, which creates them again.
-func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Duration) (operation.Result, error) {
+func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Duration, skip []string) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "up")
 	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes)))}
+	c.Skip = skip
 	c.Resume = func() string {
+		flags := operation.DrainFlag(drain) + shell.ListFlag("--skip-check", skip)
 		if len(r.nodes) == 0 {
-			return "bastide up " + e.Path()
+			return "bastide up " + e.Path() + flags
 		}
-		return e.Command() + " " + shell.Command(r.nodes...)
+		return e.Command() + " " + shell.Command(r.nodes...) + flags
 	}
 	look := func(ctx context.Context) (*operation.Survey, error) {
 		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: talos.Limits{Drain: drain}, Amend: r.addRemovals,
@@ -133,7 +136,7 @@ func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
 			"if they are broken, replace them too: bastide node replace "+r.Target.Path()+" "+shell.Command(slices.Concat(r.nodes, silent)...))
 	}
 	if err := run.Blocked(p); err != nil {
-		return err
+		return errors.Join(err, v.Cluster.Upgradable(ctx, p, r.Skip))
 	}
 	return r.Target.Preflight(ctx, v, p)
 }

@@ -31,6 +31,9 @@ func Run(ctx context.Context, e operation.Env) (_ operation.Result, done bool, e
 }
 
 func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
+	if err := operation.RefuseFrozen(r.env.Estate, r.env.Estate.Frozen...); err != nil { // it would accept nobody any more
+		return nil, err
+	}
 	v, err := r.Look(ctx, session.Request{})
 	if err != nil {
 		return nil, err
@@ -73,13 +76,15 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey) (vault.Sta
 	if err != nil {
 		return "", err
 	}
-	if err := operation.RefuseFrozen(s.Estate, s.Estate.Frozen...); err != nil { // it would accept nobody any more
-		return have.Stage(), err
-	}
 	if failed := talos.Failed(s.Verify(ctx, v)); len(failed) > 0 {
 		c := failed[0]
 		return have.Stage(), outcome.Fail("the certificate authorities are not replaced while a node differs from the file",
 			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), c.Fix+", then run the command again")
+	}
+	if have.Stage() == vault.Settled {
+		if err := v.Cluster.Restartable(ctx); err != nil {
+			return have.Stage(), err
+		}
 	}
 	if have.Stage() == vault.Issue {
 		if err := v.Cluster.TrustNext(ctx, s.Notice); err != nil {

@@ -31,7 +31,7 @@ func (r Request) Run(ctx context.Context, e operation.Env) (failed []string, err
 	}
 	err = operation.Run(ctx, e, e.User, look, func(_ context.Context, v *session.Survey) (*operation.Proposal, error) {
 		p, err := planScale(e.Session, v, r)
-		whole := &operation.Survey{Survey: v}
+		whole := &operation.Survey{Survey: v, SkipChecks: operation.DrainChecks()} // the autoscaler has asked the budgets
 		return &operation.Proposal{Title: r.Title, Plan: p,
 			Check: func(ctx context.Context) error { return e.Preflight(ctx, whole, p) },
 			Apply: func(ctx context.Context, report operation.Report) error {

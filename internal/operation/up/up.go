@@ -33,6 +33,7 @@ type Options struct {
 	Reinstall    []string      // nodes on Elastic Metal whose disks are written again
 	DiskPosition int           // the disk that these nodes get Talos on; 0 for the one that has it
 	EraseDisks   []string      // IDs of disks of Elastic Metal whose data may go
+	SkipChecks   []string
 }
 
 type up struct {
@@ -53,7 +54,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 // Converge runs the phases of up.
 func Converge(ctx context.Context, c *operation.Converger, o Options) error {
 	u := &up{Options: o, Converger: c}
-	if c.NewCluster, c.Permit, c.Resume = o.NewCluster, u.permit, u.resume; o.TTL > 0 {
+	if c.NewCluster, c.Skip, c.Permit, c.Resume = o.NewCluster, o.SkipChecks, u.permit, u.resume; o.TTL > 0 {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
 	return operation.Run(ctx, c.Target, c.User, u.look, u.checkApproval, c.RepairAccess, c.StartMachines, u.converge)
@@ -143,7 +144,12 @@ func (u *up) permit(p plan.Plan) error {
 }
 
 func (u *up) resume() string {
-	command := u.Target.Command() + shell.ListFlag("--reinstall", u.Reinstall)
+	command := u.Target.Command() + operation.TimeFlag("--try", u.Try) + operation.TimeFlag("--ttl", u.TTL) + operation.DrainFlag(u.Drain) +
+		shell.ListFlag("--skip-check", u.SkipChecks)
+	if u.Options.NewCluster && operation.Begins(u.Last.Planned) {
+		command += " --new-cluster"
+	}
+	command += shell.ListFlag("--reinstall", u.Reinstall)
 	if len(u.Reinstall) > 0 && u.DiskPosition > 0 {
 		command += " --disk-position " + shell.Word(strconv.Itoa(u.DiskPosition))
 	}

@@ -15,7 +15,6 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/session"
-	"bastide/internal/store"
 	"bastide/internal/talos"
 )
 
@@ -41,7 +40,10 @@ type upgrade struct {
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "upgrade")
 	if u := (upgrade{o, c, e}); err == nil {
-		c.Permit, c.Resume = u.permit, func() string { return e.Command() + shell.ListFlag("--skip-check", o.SkipChecks) }
+		c.Permit, c.Skip, c.Upgrades = u.permit, o.SkipChecks, true
+		c.Resume = func() string {
+			return e.Command() + operation.DrainFlag(o.Drain) + shell.ListFlag("--skip-check", o.SkipChecks)
+		}
 		err = operation.Run(ctx, e, e.User, u.look, c.RepairAccess, c.StartMachines, u.removeLeavingNodes, u.upgrade)
 	}
 	return c.Finish(ctx, err)
@@ -54,8 +56,12 @@ func (u upgrade) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return nil
 	}})
-	if err == nil {
-		v.SkipChecks = u.SkipChecks
+	if err == nil && upgrades(v.Planned, upgradeKinds...) {
+		note := "upgrade first takes a snapshot of etcd, and keeps it in the estate's bucket"
+		if recent, err := u.recentSnapshot(ctx); err == nil && recent != "" {
+			note = "upgrade takes no snapshot of etcd: " + recent + " is less than an hour old"
+		}
+		v.Planned.Notes = append(v.Planned.Notes, note)
 	}
 	return v, err
 }
@@ -78,18 +84,26 @@ func (u upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*op
 		return !slices.Contains(upgradeKinds, a.Step.Kind) && a.Step.Kind != blueprint.KindManifests
 	}))
 	p.More = true
-	return p, nil
+	return p.After(u.prepare(v)), nil
 }
 
 func (u upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // then settings change
-	return p.After(func(ctx context.Context) error {
-		if err := operation.RegisterInstallers(ctx, v); err != nil || !upgrades(p.Plan, upgradeKinds...) {
+	return p.After(u.prepare(v)), nil
+}
+
+// prepare does what could stop the upgrade halfway, before anything changes.
+func (u upgrade) prepare(v *operation.Survey) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := operation.RegisterInstallers(ctx, v); err != nil || !upgrades(v.Planned, upgradeKinds...) {
+			return err
+		}
+		if err := v.Cluster.TryImages(ctx, v.Planned, u.SkipChecks, u.User.Notice); err != nil {
 			return err
 		}
 		return u.snapshotFirst(ctx)
-	}), nil
+	}
 }
 
 // permit refuses an upgrade without all control plane nodes.
@@ -106,10 +120,20 @@ func (u upgrade) permit(p plan.Plan) error {
 // lastSnapshot is how old the newest snapshot may be when an upgrade begins.
 const lastSnapshot = time.Hour
 
+// recentSnapshot is the ID of the newest good snapshot, if that is new enough.
+func (u upgrade) recentSnapshot(ctx context.Context) (id string, err error) {
+	all, err := u.env.Snapshots(ctx)
+	for _, s := range all {
+		if s.Good() && time.Since(s.Taken) < lastSnapshot {
+			id = s.ID
+		}
+	}
+	return id, err
+}
+
 // snapshotFirst takes a snapshot of etcd, if there is no new one.
 func (u upgrade) snapshotFirst(ctx context.Context) error {
-	all, err := u.env.Snapshots(ctx)
-	if err != nil || slices.ContainsFunc(all, func(s store.Snapshot) bool { return s.Good() && time.Since(s.Taken) < lastSnapshot }) {
+	if recent, err := u.recentSnapshot(ctx); err != nil || recent != "" {
 		return err
 	}
 	snap, err := backup.Take(ctx, u.env.Session)

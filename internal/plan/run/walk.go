@@ -152,14 +152,24 @@ func Blocked(p plan.Plan) error {
 		return outcome.CannotTell("could not read the state of "+a.Step.ID, a.Reason,
 			"make sure that you can reach it, then run the command again")
 	}
-	if refused := p.Having(plan.Refuse); len(refused) > 0 {
-		a, do := refused[0], "correct the file or the resource"
+	var all []error
+	said := map[blueprint.Layer]bool{} // the steps of a layer mostly have one cause, except add-ons
+	for _, a := range p.Having(plan.Refuse) {
+		layer := a.Step.Kind.Facts().Layer
+		if said[layer] && a.Step.Kind != blueprint.KindAddOn {
+			continue
+		}
+		said[layer] = true
+		do := "correct the file or the resource"
 		if len(a.Changes) == 0 { // the file is not the problem
 			do = "repair or delete it in the Scaleway console, then run the command again"
 		}
-		return outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, cmp.Or(a.Remedy, do))
+		all = append(all, outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, cmp.Or(a.Remedy, do)))
 	}
-	return nil
+	if len(all) == 1 {
+		return all[0]
+	}
+	return errors.Join(all...)
 }
 
 // result waits until a step ends or postponed ones may try again.

@@ -63,6 +63,7 @@ func (i installed) embedded() string {
 type table struct {
 	Boot     *installed `json:"boot,omitempty"`     // nil: not a Talos disk
 	Previous *installed `json:"previous,omitempty"` // the other boot entry
+	UserMeta [3]string  `json:"userMeta,omitzero"`  // the keys of META that Talos leaves to its users
 	State    bool       `json:"state,omitempty"`
 	// EphemeralSize is the size of the EPHEMERAL partition in bytes, 0 for none.
 	EphemeralSize int64 `json:"ephemeralSize,omitempty"`

@@ -28,6 +28,7 @@ func (n *node) publishHardware() {
 	n.put(v)
 	n.publishDisks()
 	n.publishMachine()
+	n.publishUserMeta()
 	sec := runtime.NewSecurityStateSpec(runtime.NamespaceName)
 	sec.TypedSpec().BootedWithUKI = true
 	n.put(sec)

@@ -84,6 +84,8 @@ func (p page) Headline() headline {
 		return headline{"warn", "Not finished", "the command is still running, or it was killed"}
 	case c.Error != nil:
 		h.Sentence = firstLine(c.Error.Errors[0].What)
+	case c.Verdict != nil && len(c.Verdict.Skipped) > 0:
+		h = headline{"warn", "Incomplete", c.Verdict.Sentence}
 	case c.Verdict != nil:
 		h.Sentence = c.Verdict.Sentence
 	case p.Status != nil && !p.Status.Healthy:

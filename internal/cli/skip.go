@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/outcome"
+)
+
+// skips gives a command --skip-check. Call it when the command has its RunE.
+func skips(cmd *cobra.Command, into *[]string, checks []string) {
+	cmd.Flags().StringSliceVar(into, "skip-check", nil, "go on without a check: "+strings.Join(checks, ", "))
+	completes(cmd, "skip-check", checks...)
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		for _, name := range *into {
+			if !slices.Contains(checks, name) {
+				return outcome.Refuse("there is no check "+name, "", "skip one of "+strings.Join(checks, ", "))
+			}
+		}
+		return run(cmd, args)
+	}
+}

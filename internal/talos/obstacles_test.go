@@ -1,0 +1,146 @@
+package talos
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cosi-project/runtime/pkg/resource"
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+)
+
+func TestBudgetsThatHoldUpADrain(t *testing.T) {
+	budget := func(name, app string, pods, healthy int) (b disruptionBudget) {
+		b.Metadata.Namespace, b.Metadata.Name = "shop", name
+		b.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}
+		b.Status.ExpectedPods, b.Status.DesiredHealthy = pods, healthy
+		return b
+	}
+	on := func(node, app string) pod {
+		return pod{core.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Labels: map[string]string{"app": app}},
+			Spec: core.PodSpec{NodeName: node}, Status: core.PodStatus{Phase: core.PodRunning}}}
+	}
+	budgets := []disruptionBudget{budget("db", "db", 2, 2), budget("web", "web", 3, 2), budget("stays", "far", 1, 1), budget("a", "twice", 3, 1), budget("b", "twice", 3, 1)}
+	pods := []pod{on("w1", "db"), on("w1", "db"), on("w1", "web"), on("w2", "far"), on("w1", "twice"), on("w1", "free")}
+	got := (&Cluster{}).holdUps(budgets, pods, map[string]int{"w1": 2})
+	if len(got) != 2 || !strings.Contains(got[0], "shop/db would hold up the drain of w1") || !strings.Contains(got[1], "shop/a and shop/b") {
+		t.Errorf("found:\n%s", strings.Join(got, "\n"))
+	}
+}
+
+func TestNodesThatAPlanDrains(t *testing.T) {
+	worker := func(name string) estate.Node { return estate.Node{Name: name, Role: estate.RoleWorker} }
+	c := &Cluster{nodes: []estate.Node{{Name: "cp", Role: estate.RoleControlPlane}, worker("reboots"), worker("restarts"), worker("dead")}}
+	var p plan.Plan
+	for node, a := range map[string]plan.Action{"reboots": {Op: plan.Update, Disruption: plan.Reboot}, "restarts": {Op: plan.Update, Disruption: plan.Restart},
+		"dead": {Op: plan.Delete, Disruption: plan.Drain}, "leaves": {Op: plan.Delete, Disruption: plan.Drain}} {
+		a.Step.Node, a.Step.Kind = node, map[plan.Op]blueprint.Kind{plan.Update: blueprint.KindMachine, plan.Delete: blueprint.KindRemovedNode}[a.Op]
+		p.Actions, c.observed.known = append(p.Actions, a), append(c.observed.known, KubernetesNode{Name: node, Ready: node != "dead"})
+	}
+	if got := c.emptiedBy(p); !maps.Equal(got, map[string]int{"reboots": 3, "leaves": 4}) {
+		t.Errorf("drained: %v", got)
+	}
+	if got := Skipped(p, UpgradeChecks()); !slices.Equal(got, []string{BudgetsCheck}) {
+		t.Errorf("skipped: %v", got)
+	}
+}
+
+// ImagePull has no programs of the control plane of Kubernetes 1.36.1.
+func (n *fakeNode) ImagePull(_ context.Context, in *machine.ImagePullRequest) (*machine.ImagePullResponse, error) {
+	if strings.Contains(in.GetReference(), "/kube-") && strings.HasSuffix(in.GetReference(), ":v1.36.1") {
+		return nil, status.Error(codes.NotFound, "not found")
+	}
+	return &machine.ImagePullResponse{}, nil
+}
+
+func TestImagesOfTheLastVersionAreTriedFirst(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	s.estate.Kubernetes.Version, s.estate.Talos.Extensions = "1.34.5", nil
+	s.rerun().up()
+	try := func(version string, skip ...string) error {
+		s.estate.Kubernetes.Version = version
+		p := s.upgrade()
+		return s.cluster.TryImages(t.Context(), p, skip, func(string) {})
+	}
+	s.refuses(try("1.36.1"), outcome.Refused, "no node was changed", "kube-apiserver:v1.36.1", "kube-scheduler:v1.36.1", "--skip-check images")
+	if first, second := try("1.36.1", "images"), try("1.36.3"); first != nil || second != nil {
+		t.Errorf("without the check: %v; with images that exist: %v", first, second)
+	}
+}
+
+func TestAPlanNamesExtensionsAndKernelArguments(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up()
+	old := estate.Talos{Extensions: []string{"siderolabs/gvisor", "siderolabs/iscsi-tools"}, KernelArgs: []string{"noapic"}}
+	s.farm.with("staging-cp-1", func(n *fakeNode) {
+		n.disks = func() []resource.Resource {
+			e := runtime.NewExtensionStatus(runtime.NamespaceName, "0")
+			m := &e.TypedSpec().Metadata
+			m.Name, m.Version, m.ExtraInfo = "schematic", old.SchematicID(), string(old.Schematic())
+			return []resource.Resource{e}
+		}
+	})
+	s.estate.Talos.Extensions, s.estate.Talos.KernelArgs = []string{"siderolabs/gvisor", "siderolabs/zfs"}, []string{"console=tty0"}
+	actions := s.upgrade().Having(plan.Update)
+	a := actions[slices.IndexFunc(actions, func(a plan.Action) bool { return a.Step.ID == blueprint.ID(blueprint.KindTalos, "staging-cp-1") })]
+	if want := []plan.Change{{Attribute: "extensions", Have: "siderolabs/gvisor, siderolabs/iscsi-tools", Want: "siderolabs/gvisor, siderolabs/zfs"},
+		{Attribute: "kernelArgs", Have: "noapic", Want: "console=tty0"}}; !slices.Equal(a.Changes, want) {
+		t.Errorf("changes: %+v", a.Changes)
+	}
+	live, err := s.rerun().observe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"takes away the extension siderolabs/iscsi-tools", "takes away the kernel argument noapic", "adds the extension siderolabs/zfs"} {
+		if !slices.Contains(a.Detail, want) || !strings.Contains(strings.Join(live.Pending, "\n"), want) {
+			t.Errorf("upgrade or plan lacks %q:\n%q\n%q", want, a.Detail, live.Pending)
+		}
+	}
+}
+
+func TestWhatARunLeftBehind(t *testing.T) {
+	c := &Cluster{nodes: []estate.Node{{Name: "new"}, {Name: "old", Frozen: true}}}
+	checks := []Check{{Node: "new", Name: talosCheck, OK: true, Have: "v1.14.1"}, {Node: "new", Name: kubernetesCheck, OK: true, Have: "v1.36.3"},
+		{Node: "old", Name: talosCheck, Pending: true, Have: "v1.13.5"}, {Node: "old", Name: kubernetesCheck, OK: true, Have: "v1.36.3"}}
+	if got := Reached(checks); got != "Talos v1.13.5/v1.14.1 and Kubernetes v1.36.3" {
+		t.Errorf("reached %s", got)
+	}
+	if got := c.Behind(checks, true); !slices.Equal(got, []string{"old differs from the file in: Talos version (v1.13.5); it is frozen"}) {
+		t.Errorf("upgrade left %q", got)
+	}
+	if got := c.Behind(checks, false); len(got) > 0 {
+		t.Errorf("up does not upgrade, and left %q", got)
+	}
+}
+
+func TestProgramsThatWouldNotRestart(t *testing.T) {
+	const well = `"status": {"observedGeneration": 1, "desiredNumberScheduled": 2, "currentNumberScheduled": 2, "updatedNumberScheduled": 2, "numberAvailable": 2, "numberReady": 2}`
+	for rest, want := range map[string]string{
+		well: "",
+		strings.Replace(well, `"numberAvailable": 2`, `"numberAvailable": 1`, 1): "Available: 1/2",
+		well + `, "spec": {"updateStrategy": {"type": "OnDelete"}}`:              "its update strategy is OnDelete",
+	} {
+		o := &kube.Object{}
+		if err := json.Unmarshal([]byte(`{"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"generation": 1}, `+rest+`}`), &o.Object); err != nil {
+			t.Fatal(err)
+		}
+		if got := unrestartable(o); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package talos
+
+import (
+	"context"
+	"errors"
+
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"google.golang.org/grpc/codes"
+
+	"bastide/internal/outcome"
+	"bastide/internal/talos/config"
+)
+
+// RollBack moves the node's pods away, boots its older system, and waits until it works with that.
+func (c *Cluster) RollBack(ctx context.Context, r Rollback, say func(text string)) error {
+	name := r.node.Name
+	b := &rollingBack{c: c, Rollback: r}
+	lost := func(a ailment) error {
+		what := name + " is not back after its rollback"
+		if b.runs.is(r.old) {
+			what = name + " runs Talos " + r.To + " again, and does not work"
+		}
+		return outcome.Fail(what, a.String(), "look at it with "+c.throughDoor(r.node, "dmesg")+", or run "+c.nodeCommand("replace", name))
+	}
+	var err error
+	if r.Booted { // an earlier run ended before it was back
+		b.boot = ""
+		err = c.waitRecovered(ctx, comeback{node: r.node, before: c.EtcdHealth(ctx), arrived: b.arrived, failed: lost})
+	} else {
+		err = outage{c: c, node: r.node, mode: config.WithReboot, repairs: true, say: say, arrived: b.arrived, lost: lost,
+			may:    func(ctx context.Context) error { return c.mayRollBack(ctx, r.node) },
+			change: func() error { return b.call(ctx, say) }}.run(ctx)
+	}
+	if ctx.Err() != nil || b.runs.Talos == "" || b.runs.is(r.old) {
+		return err
+	}
+	return errors.Join(outcome.Fail(name+" has rebooted, and does not run the system that was expected", "it runs Talos "+b.runs.Talos+", and its older system should be "+r.To,
+		"Talos boots the other of its two systems at each rollback; "+c.throughDoor(r.node, "rollback")+" undoes this one"), err)
+}
+
+type rollingBack struct {
+	Rollback
+	c    *Cluster
+	runs system // after the reboot
+}
+
+// call chooses the other boot entry and reboots. It is never repeated: that would choose the first one again.
+func (b *rollingBack) call(ctx context.Context, say func(text string)) error {
+	s, err := b.c.open(b.node)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if boot, err := s.bootID(ctx); err != nil || boot != b.boot { // Talos may have gone back by itself
+		return outcome.Fail(b.node.Name+" was not rolled back: it has rebooted meanwhile, or does not answer", "", "run the command again").Because(err)
+	}
+	say("rebooting into Talos " + b.To)
+	call, cancel := context.WithTimeout(ctx, s.limits.Send)
+	defer cancel()
+	_, err = s.machine.Rollback(call, &machine.RollbackRequest{})
+	if err == nil || ambiguous(err) && code(err) != codes.Unknown { // its boot loaders' errors have no code
+		return nil
+	}
+	return outcome.Fail(b.node.Name+" refused the rollback, and still runs Talos "+b.From, "",
+		"if it has no older system, write the version that you want into the file, and run `bastide upgrade "+b.c.path+"`").Because(s.clean(err))
+}
+
+// arrived says why the node has not finished its next boot. It ends a cordon that the failed upgrade or an earlier
+// run has left. That also proves that the cluster has an API again.
+func (b *rollingBack) arrived(ctx context.Context) string {
+	s, err := b.c.open(b.node)
+	if err != nil {
+		return err.Error()
+	}
+	defer s.close()
+	have, failed := s.runs(ctx)
+	g, err := s.stage(ctx)
+	switch err = errors.Join(err, failed); {
+	case err != nil:
+		return "not readable: " + err.Error()
+	case have.boot == b.boot:
+		return "has not rebooted yet"
+	case !have.system().is(b.old) && g.name != "running":
+		return "it is " + g.String() // its extensions may not be listed yet
+	}
+	b.runs = have.system()
+	api, err := b.c.Kubernetes()
+	if err != nil {
+		return err.Error()
+	}
+	defer api.Close()
+	k, _, err := readNode(ctx, api, b.node.Name)
+	if err == nil && k.cordonedHere() {
+		err = cordon(ctx, api, b.node.Name, false)
+	}
+	if err != nil {
+		return "Kubernetes API: " + err.Error()
+	}
+	return ""
+}

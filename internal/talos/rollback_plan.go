@@ -1,0 +1,215 @@
+package talos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/talos/config"
+)
+
+// Rollback is the way of one node back to the system that it ran before its last upgrade.
+type Rollback struct {
+	From, To string   // versions of Talos
+	Detail   []string // what else changes, and etcd's arithmetic
+	Booted   bool     // the node runs that system already
+	Works    bool     // it also works and takes pods, so nothing is left to do
+
+	node estate.Node
+	old  system
+	boot string
+}
+
+// PlanRollback finds all that stands in the way of a rollback. It only reads. to is the version that the node ran
+// before, for a node that bastide did not upgrade; it may be empty.
+func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, error) {
+	n, err := c.find(name)
+	if err != nil {
+		return Rollback{}, err
+	}
+	s, err := c.open(n)
+	if err != nil {
+		return Rollback{}, err
+	}
+	defer s.close()
+	have, err := s.runs(ctx)
+	if err != nil {
+		return Rollback{}, outcome.CannotTell(name+" is not rolled back: its Talos API does not answer", "",
+			"if it is rebooting, run the command again; otherwise choose the older entry of the boot menu at its console, or run "+c.nodeCommand("replace", name)).Because(err)
+	}
+	entries, _, first := s.bootEntries(ctx)
+	texts, second := s.configurations(ctx)
+	g, third := s.stage(ctx)
+	if err := errors.Join(first, second, third); err != nil {
+		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it could not be read", "", "run the command again").Because(err)
+	}
+	if g.name != "running" && g.name != "booting" { // a second call would choose the newer system again
+		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it is "+g.name, "an earlier run may have begun that", "run the command again when it has booted")
+	}
+	old, err := c.olderSystem(name, entries, have, to)
+	if err != nil {
+		return Rollback{}, err
+	}
+	r := Rollback{From: have.talos, To: old.Talos, Booted: have.system().is(old), node: n, old: old, boot: have.boot}
+	if r.Booted {
+		k, _, err := c.kubernetesNode(ctx, name)
+		r.Works = err == nil && !k.cordonedHere() && c.examined(ctx, n).well()
+		return r, nil
+	}
+	r.Detail = have.system().until(old)
+	err = errors.Join(c.checkRollback(ctx, &r, texts.persisted), c.checkPods(ctx, &r))
+	return r, err
+}
+
+// checkPods adds what the drain takes away. Health checks do not count: the rollback may be their repair.
+func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	h := c.holdingsOf(ctx, api, c.observed, r.node.Name, drained)
+	if alone, remedy := abandoned(h.pods); alone != "" && h.evicts {
+		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
+	}
+	r.Detail = append(r.Detail, h.losses()...)
+	return nil
+}
+
+func (c *Cluster) nodeCommand(verb, node string) string {
+	return fmt.Sprintf("`bastide node %s %s %s`", shell.Word(verb), c.path, shell.Word(node))
+}
+
+// olderSystem is what the node ran before its last upgrade.
+func (c *Cluster) olderSystem(name string, e bootEntries, have runs, to string) (system, error) {
+	what, now := name+" is not rolled back", have.system()
+	noted := now.is(e.Old) || now.is(e.New) // else another tool has upgraded it since
+	switch {
+	case e.Boot == have.boot:
+		return system{}, outcome.Refuse(what+": its upgrade is not finished", "it still runs Talos "+have.talos+", and the installer has deleted any older system",
+			"run `bastide upgrade "+c.path+"` first")
+	case noted && to != "" && to != e.Old.Talos:
+		return system{}, outcome.Refuse(what+": its older system is Talos "+e.Old.Talos+", not "+to, "Talos keeps only one", "run the command without --to")
+	case noted:
+		return e.Old, nil
+	case to == "":
+		return system{}, outcome.Refuse(what+": bastide knows of no older system on it", "a node has one only after an upgrade, and bastide has not upgraded this one to "+have.talos,
+			"if another tool did, add --to with the version that it ran before")
+	}
+	return system{Talos: to}, nil
+}
+
+// checkRollback refuses with all that the older system could not start with, and asks etcd.
+func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, stored []byte) error {
+	name := r.node.Name
+	old, known := estate.MinorOf(r.To)
+	if !known {
+		return outcome.Refuse(name+" is not rolled back: bastide does not know Talos "+r.To, "", "write the version that it ran before, such as "+estate.TalosMinors[1].Newest)
+	}
+	why, err := config.Unbootable(stored, old)
+	if err != nil {
+		return outcome.CannotTell(name+" is not rolled back: its configuration could not be read", "", "run the command again").Because(c.clean(err))
+	}
+	obstacles := []string{why}
+	if now, _ := estate.MinorOf(r.From); r.node.Role == estate.RoleControlPlane && now.Etcd != old.Etcd {
+		switch version := c.etcdVersion(ctx, r.node, old); version {
+		case old.Etcd:
+		case "":
+			r.Detail = append(r.Detail, fmt.Sprintf("no member of etcd answers; if all have run etcd %s, that of the older Talos will not start", now.Etcd))
+		default:
+			obstacles = append(obstacles, fmt.Sprintf("all members have run etcd %s, so etcd %s cannot read their data", version, old.Etcd))
+		}
+	}
+	if obstacles = slices.DeleteFunc(obstacles, func(why string) bool { return why == "" }); len(obstacles) > 0 {
+		return outcome.Refuse(name+" is not rolled back: Talos "+r.To+" would not work there", strings.Join(obstacles, "\n"),
+			"nothing was changed; write a later release or other extensions into the file, and run `bastide upgrade "+c.path+"`")
+	}
+	if err := c.mayRollBack(ctx, r.node); err != nil || r.node.Role != estate.RoleControlPlane {
+		return err
+	}
+	if h := c.EtcdHealth(ctx); len(h.Members) > 0 {
+		r.Detail = append(r.Detail, strings.Split(strings.TrimSpace(h.Picture()), "\n")...)
+	}
+	return nil
+}
+
+// etcdVersion is the minor version of etcd's cluster; empty if no member answers. It rises, for good, when the last
+// member runs a later one.
+func (c *Cluster) etcdVersion(ctx context.Context, of estate.Node, old estate.TalosMinor) (version string) {
+	for _, n := range c.controlPlaneNodes() {
+		s, err := c.open(n)
+		if err != nil {
+			continue
+		}
+		talos, _ := s.version(ctx)
+		status, err := ask(ctx, s, s.machine.EtcdStatus)
+		s.close()
+		if err != nil || len(status.GetMessages()) == 0 {
+			continue
+		}
+		runs, _ := estate.MinorOf(talos)
+		if runs.Etcd == old.Etcd && n.Name != of.Name || strings.HasPrefix(status.GetMessages()[0].GetMemberStatus().GetStorageVersion(), old.Etcd+".") {
+			return old.Etcd
+		}
+		version = runs.Etcd
+	}
+	return version
+}
+
+// mayRollBack is etcd's gate. A rollback is a repair, so a worker does not wait for other nodes to be well, and
+// neither does a node whose etcd does not work: the quorum does not count on it.
+func (c *Cluster) mayRollBack(ctx context.Context, n estate.Node) error {
+	if n.Role != estate.RoleControlPlane {
+		return nil
+	}
+	s, err := c.open(n)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if v, err := s.service(ctx, "etcd"); err == nil && !v.healthy && c.EtcdHealth(ctx).of(n.Name).MemberID == 0 {
+		return nil
+	}
+	_, err = c.checkQuorum(ctx, n, config.WithReboot)
+	return err
+}
+
+func (c *Cluster) kubernetesNode(ctx context.Context, name string) (KubernetesNode, bool, error) {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return KubernetesNode{}, false, err
+	}
+	defer api.Close()
+	return readNode(ctx, api, name)
+}
+
+// AfterRollback says what the file and later commands do with a node that runs its older system.
+func (c *Cluster) AfterRollback(ctx context.Context, r Rollback) []string {
+	name, file := r.node.Name, c.estate.Talos
+	if r.old.Talos == file.Version && (r.old.Schematic == "" || r.old.Schematic == c.wantedSchematic(r.node, r.old.Schematic)) {
+		return []string{"the file names that system, so `bastide upgrade " + c.path + "` leaves " + name + " as it is"}
+	}
+	next := "upgrades " + name + " again"
+	image, _ := config.InstallerFor(c.estate, r.node, file.Version)
+	if k, _, err := c.kubernetesNode(ctx, name); err != nil {
+		next += ", unless this image has failed there"
+	} else if k.attempt().wentBack(image, "") {
+		next = "refuses this image, because it has failed on " + name
+	}
+	stay := "to stay on the older system, write its talos.version (" + r.old.Talos + "), extensions and kernelArgs into the file"
+	var later []string
+	for _, s := range c.observed.sights {
+		if s.node.Name != name && config.EarlierMinor(r.old.Talos, s.runs.talos) {
+			later = append(later, s.node.Name)
+		}
+	}
+	if len(later) > 0 {
+		stay += ", after a rollback of " + some(later)
+	}
+	return []string{fmt.Sprintf("the file still names another system (Talos %s): up leaves that to `bastide upgrade %s`, which %s", file.Version, c.path, next), stay}
+}

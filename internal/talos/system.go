@@ -1,0 +1,157 @@
+package talos
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/cosi-project/runtime/pkg/state"
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"github.com/siderolabs/talos/pkg/machinery/meta"
+	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/estate"
+)
+
+// system is a Talos image that a node runs or can boot.
+type system struct {
+	Talos      string   `json:"talos"`
+	Schematic  string   `json:"schematic,omitempty"` // empty if it is not known
+	Extensions []string `json:"extensions,omitempty"`
+	KernelArgs []string `json:"kernelArgs,omitempty"`
+}
+
+func systemOf(t estate.Talos) system {
+	return system{Talos: t.Version, Schematic: t.SchematicID(), Extensions: t.Extensions, KernelArgs: t.KernelArgs}
+}
+
+func (r runs) system() system {
+	return system{Talos: r.talos, Schematic: cmp.Or(r.schematic, estate.NoSchematic), Extensions: r.extensions, KernelArgs: r.kernelArgs}
+}
+
+func (s system) is(other system) bool {
+	return s.Talos == other.Talos && (s.Schematic == other.Schematic || s.Schematic == "" || other.Schematic == "")
+}
+
+// named says that the lists are all that its schematic has.
+func (s system) named() bool {
+	return estate.Talos{Extensions: s.Extensions, KernelArgs: s.KernelArgs}.SchematicID() == s.Schematic
+}
+
+// until names what a node loses and gains when it boots another system.
+func (s system) until(next system) (lines []string) {
+	if next.Schematic == "" {
+		return nil
+	}
+	say := func(verb, what string, of, without []string, key func(string) string) {
+		for _, name := range of {
+			if !slices.ContainsFunc(without, func(other string) bool { return key(other) == key(name) }) {
+				lines = append(lines, verb+" the "+what+" "+name)
+			}
+		}
+	}
+	say("takes away", "extension", s.Extensions, next.Extensions, path.Base)
+	say("takes away", "kernel argument", s.KernelArgs, next.KernelArgs, strings.Clone)
+	say("adds", "extension", next.Extensions, s.Extensions, path.Base)
+	say("adds", "kernel argument", next.KernelArgs, s.KernelArgs, strings.Clone)
+	return lines
+}
+
+// contents reads what the image has. An image of the Image Factory carries its schematic. Of others, only the
+// short names of the extensions are known, unless the ID proves the full ones.
+func (s *session) contents(ctx context.Context, into *runs) error {
+	list, err := resourcesOf[*runtime.ExtensionStatus](ctx, s)
+	if err != nil {
+		return err
+	}
+	var text string
+	for e := range list.All() {
+		switch m := e.TypedSpec().Metadata; m.Name {
+		case "schematic":
+			into.schematic, text = estate.WithoutFirstConfig(m.Version, m.ExtraInfo), m.ExtraInfo
+		case "modules.dep": // Talos makes it for the others
+		default:
+			into.extensions = append(into.extensions, m.Name)
+		}
+	}
+	var schematic struct {
+		Customization struct {
+			KernelArgs []string `yaml:"extraKernelArgs"`
+			Extensions struct {
+				Official []string `yaml:"officialExtensions"`
+			} `yaml:"systemExtensions"`
+		} `yaml:"customization"`
+	}
+	if text != "" && yaml.Unmarshal([]byte(text), &schematic) == nil {
+		into.extensions, into.kernelArgs = schematic.Customization.Extensions.Official, schematic.Customization.KernelArgs
+		return nil
+	}
+	official := into.system()
+	official.Extensions = nil
+	for _, name := range into.extensions {
+		official.Extensions = append(official.Extensions, "siderolabs/"+name)
+	}
+	if official.named() {
+		into.extensions = official.Extensions
+	}
+	return nil
+}
+
+// bootEntries are the two systems on a node's disk after an upgrade. Talos does not tell what the other one is, so
+// bastide notes both in the META partition. That stays with the disk, and is readable without Kubernetes.
+type bootEntries struct {
+	Old  system `json:"old"`
+	New  system `json:"new"`
+	Boot string `json:"boot"` // during which the installer ran
+}
+
+// entriesKey is one of the keys that Talos leaves to its users.
+const entriesKey = meta.UserReserved3
+
+// bootEntries reads the note. It is empty if there is none. foreign says that the key has another use.
+func (s *session) bootEntries(ctx context.Context) (e bootEntries, foreign bool, err error) {
+	key, err := resourceOf[*runtime.MetaKey](ctx, s, runtime.MetaKeyTagToID(entriesKey))
+	if state.IsNotFoundError(err) {
+		return e, false, nil
+	}
+	if err != nil {
+		return e, false, err
+	}
+	if text := key.TypedSpec().Value; json.Unmarshal([]byte(text), &e) != nil || !strings.HasPrefix(text, `{"old":`) {
+		return bootEntries{}, true, nil
+	}
+	return e, false, nil
+}
+
+func (s *session) noteEntries(ctx context.Context, e bootEntries) error {
+	text, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
+	defer cancel()
+	_, err = s.machine.MetaWrite(ctx, &machine.MetaWriteRequest{Key: entriesKey, Value: text})
+	return s.clean(err)
+}
+
+// noteEntries comes before the installer, which writes META too. undo is for an installer that wrote nothing. An
+// upgrade does not depend on the note: without one, a rollback asks for the version.
+func (u *upgrade) noteEntries(ctx context.Context, s *session) (undo func()) {
+	before, foreign, err := s.bootEntries(ctx)
+	if err == nil && !foreign {
+		err = s.noteEntries(ctx, bootEntries{Old: u.runs, New: systemOf(u.c.estate.Talos.For(u.node)), Boot: u.boot})
+	}
+	if err != nil || foreign {
+		u.say("could not note its old system; a rollback will need --to " + u.runs.Talos)
+		return func() {}
+	}
+	return func() {
+		if err := s.noteEntries(ctx, before); err != nil {
+			u.say("could not note that its disk is as before: " + err.Error())
+		}
+	}
+}

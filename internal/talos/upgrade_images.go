@@ -1,0 +1,124 @@
+package talos
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/siderolabs/talos/pkg/machinery/api/common"
+	"github.com/siderolabs/talos/pkg/machinery/api/machine"
+	"google.golang.org/grpc/codes"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/talos/config"
+)
+
+// imagesCheck is the name with which a user skips TryImages.
+const imagesCheck = "images"
+
+// needed is an image of an upgrade, and the node that tries to pull it.
+type needed struct {
+	image
+	on        sight
+	installer bool
+}
+
+// TryImages lets one node pull each image that an upgrade will need, also those of its last version. Otherwise a
+// missing one would stop it halfway.
+func (c *Cluster) TryImages(ctx context.Context, p plan.Plan, skip []string, say func(text string)) error {
+	if slices.Contains(skip, imagesCheck) || !upgrades(p) {
+		return nil
+	}
+	all, err := c.neededImages(p)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	say("pulling " + count(len(all), "image") + " of the upgrade on one node each, before anything changes")
+	missing := make([]string, len(all))
+	each(len(all), pullsAtOnce, func(i int) {
+		if err := c.pullNeeded(ctx, all[i]); err != nil {
+			missing[i] = all[i].on.node.Name + " cannot pull " + all[i].ref + ": " + err.Error()
+		}
+	})
+	if missing = slices.DeleteFunc(missing, func(line string) bool { return line == "" }); ctx.Err() != nil || len(missing) == 0 {
+		return ctx.Err()
+	}
+	return outcome.Refuse(c.estate.Name+" is not upgraded, and no node was changed: images cannot be pulled", strings.Join(missing, "\n"),
+		"check talos.version, talos.extensions, "+strings.TrimPrefix(checkImages, "check ")+", then run the command again; "+
+			"if this run also brings the settings of that registry, add --skip-check "+imagesCheck).Because(ErrNotPulled)
+}
+
+// pullsAtOnce is small, because one node has most of them.
+const pullsAtOnce = 4
+
+func (c *Cluster) neededImages(p plan.Plan) (all []needed, err error) {
+	add := func(n needed) {
+		if !slices.ContainsFunc(all, func(have needed) bool { return have.ref == n.ref && have.on.node.Arch() == n.on.node.Arch() }) {
+			all = append(all, n)
+		}
+	}
+	for _, s := range c.observed.sights {
+		wanted, rendered := c.renderer.Last(s.node.Name)
+		if !rendered || s.node.Frozen || s.contact.state != Ours || s.err != nil {
+			continue
+		}
+		have, err := config.ImagesOf(s.texts.active)
+		if err != nil {
+			return nil, c.clean(err)
+		}
+		for _, a := range p.Having(plan.Update) {
+			switch spec := a.Step.Spec.(type) {
+			case blueprint.TalosImage:
+				if spec.Node != s.node.Name {
+					continue
+				}
+				ref, err := config.InstallerFor(c.estate, s.node, spec.Version)
+				if err != nil {
+					return nil, err
+				}
+				add(needed{image{ref, common.ContainerdNamespace_NS_SYSTEM}, s, true})
+			case blueprint.KubernetesRelease:
+				for _, i := range releaseImages(have, wanted.Images(), "v"+spec.Version) {
+					add(needed{i, s, false})
+				}
+			}
+		}
+	}
+	return all, nil
+}
+
+// releaseImages are those that a node gets for a version of Kubernetes. kube-proxy is left out: a cluster
+// may have none.
+func releaseImages(have, wanted config.Images, version string) (out []image) {
+	for _, program := range slices.Sorted(maps.Keys(wanted)) {
+		if program == config.Proxy || !lags(have[program], wanted[program], version) {
+			continue
+		}
+		i := image{release{version: version}.next(have, wanted, program)[program], common.ContainerdNamespace_NS_CRI}
+		if program == config.Kubelet {
+			i.space = common.ContainerdNamespace_NS_SYSTEM
+		}
+		out = append(out, i)
+	}
+	return out
+}
+
+func (c *Cluster) pullNeeded(ctx context.Context, n needed) error {
+	s, err := c.open(n.on.node)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if n.installer {
+		return s.pullInstaller(ctx, n.ref)
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.limits.Pull)
+	defer cancel()
+	if _, err = s.machine.ImagePull(ctx, &machine.ImagePullRequest{Namespace: n.space, Reference: n.ref}); code(err) == codes.Unimplemented {
+		return nil
+	}
+	return c.clean(err)
+}
