@@ -1,0 +1,104 @@
+// Package diagnosis says what is the matter with a control plane, and which command helps. It is a pure
+// function of what can be seen. Every command takes its advice from here, so no two can disagree.
+package diagnosis
+
+import (
+	"slices"
+	"time"
+)
+
+// State is what can be seen of a control plane.
+type State struct {
+	Env       string // the environment, quoted for a command
+	Nodes     []Node
+	Snapshots Snapshots
+	// Divided is set if the nodes have several clusters, and Full during the alarm NOSPACE. What helps then
+	// depends on sizes and addresses, so the cluster layer says it.
+	Divided, Full Remedy
+}
+
+// Remedy is a problem and what helps, as a sentence with its commands.
+type Remedy struct{ Why, Do string }
+
+// Snapshots is what the bucket has. Only the words of a diagnosis depend on it, unless no node has data.
+type Snapshots struct {
+	Listed bool
+	Newest time.Time // zero if there is none
+}
+
+// Node is one control plane node.
+type Node struct {
+	Name      string
+	Condition Condition
+	Detail    string // what the node or Scaleway says
+	Leader    bool
+	Corrupt   bool   // etcd has raised that alarm for its member
+	Restart   string // the command that restarts its server; empty without one
+	Logs      string // the command that shows the log of its etcd
+}
+
+// Condition is what can be seen of a node's server, disk, Talos and etcd.
+type Condition string
+
+// The conditions. An encrypted disk counts as left if the ID of its old server is known.
+const (
+	Voting     Condition = "voting"      // its member sees a leader
+	Leaderless Condition = "leaderless"  // its member answers, and sees none
+	Stopped    Condition = "stopped"     // its disk has data, and its member does not answer
+	Starting   Condition = "starting"    // Talos answers, and cannot tell yet whether there is data
+	Empty      Condition = "empty"       // it has no data of its own: it is new, was reset, or is joining
+	Off        Condition = "off"         // its server is off, or not in the network
+	Silent     Condition = "silent"      // its server runs, and Talos does not answer
+	DiskLeft   Condition = "disk left"   // its server is gone, and a new one can start from its disk
+	DiskLocked Condition = "disk locked" // its server is gone, and none can start from its disk as it is
+	Gone       Condition = "gone"        // with its disk
+)
+
+// Conditions are all that the diagnosis tells apart.
+var Conditions = []Condition{Voting, Leaderless, Stopped, Starting, Empty, Off, Silent, DiskLeft, DiskLocked, Gone}
+
+// In names the nodes that are in one of these conditions.
+func (s State) In(conditions ...Condition) (names []string) {
+	for _, n := range s.Nodes {
+		if slices.Contains(conditions, n.Condition) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// Has says whether a node is in one of these conditions.
+func (s State) Has(conditions ...Condition) bool {
+	return slices.ContainsFunc(s.Nodes, func(n Node) bool { return slices.Contains(conditions, n.Condition) })
+}
+
+// Corrupt names the nodes with that alarm.
+func (s State) Corrupt() (names []string) {
+	for _, n := range s.Nodes {
+		if n.Corrupt {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// Works says that etcd has a leader and no corrupt member. A full etcd works: its data is good.
+func (s State) Works() bool { return s.Has(Voting) && len(s.Corrupt()) == 0 }
+
+// enough says whether the nodes in these conditions would be a quorum.
+func (s State) enough(conditions ...Condition) bool { return len(s.In(conditions...)) > len(s.Nodes)/2 }
+
+// Data is the database of a member, or a snapshot.
+type Data struct {
+	Revision int64
+	Written  time.Time // of its last change
+	Cluster  string    // tells a cluster from an earlier one of the same name; empty if it does not say
+}
+
+// NewerThan compares revisions. Those of different clusters say nothing, so there the time decides.
+func (d Data) NewerThan(other Data) bool {
+	if d.Cluster != other.Cluster {
+		return d.Written.After(other.Written)
+	}
+	return d.Revision > other.Revision
+}
