@@ -144,16 +144,22 @@ func (a *app) restoreCommand() *cobra.Command {
 	o := restore.Options{Restored: func(r restore.Restored) {
 		a.ui.Result("restored", fmt.Sprintf("every control plane node has the data of the snapshot %s, which was %s old; the restore took %s", r.Snapshot,
 			seconds(r.AgeMS), seconds(r.TookMS)), r)
+	}, CameBack: func() {
+		a.ui.Result("came-back", "the cluster came back with its own data, so nothing was restored; to take it back to a snapshot, name one with --snapshot", nil)
 	}}
 	cmd := a.converges(env(&cobra.Command{
 		Use:   "restore ENV",
 		Short: "Restore the cluster from a snapshot of etcd",
-		Long: `Restore the cluster from a snapshot of etcd. It works onto the same servers, onto new ones
-if they are gone, and if etcd has lost its quorum. restore first reads and checks the whole
-snapshot, creates what is missing, and saves the data that etcd still has. Then it resets
-the control plane nodes, so you type the estate's name, or give it with --confirm.
-You can stop or kill it at any moment: run it again and it continues. Once it has said
-that every control plane node has the data, another restore begins from the start.`,
+		Long: `Bring the cluster back. If etcd has lost its quorum, restore goes on with the newest data
+that there is: that of a member, of a disk that is left, or of a snapshot. If the cluster
+comes back on the way, it ends there. If etcd works, or you name a snapshot, it takes the
+cluster back to that snapshot.
+
+restore shows one plan, and asks once. It creates what is missing, saves the newest data
+in the estate's bucket and reads it back. Then it resets the control plane nodes, so you
+type the estate's name, or give it with --confirm. You can stop or kill it at any moment:
+run it again and it continues. Once it has said that every control plane node has the
+data, another restore begins from the start.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide restore envs/staging\n" +
 			"  bastide restore envs/staging --at 2026-12-24T12:00\n" +
@@ -166,6 +172,9 @@ that every control plane node has the data, another restore begins from the star
 	cmd.Flags().StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
 	cmd.Flags().StringVar(&o.At, "at", "", "restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
 	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that talosctl etcd snapshot wrote")
+	cmd.Flags().BoolVar(&o.NoDigest, "no-digest", false, "with --file: it is a copy from a member's disk, so it lacks etcd's digest")
+	cmd.Flags().StringSliceVar(&o.Lost, "lost", nil, "control plane node to go on without: its server is deleted, and its disks are set aside")
+	completesFrom(cmd, "lost", nodeNames)
 	fromFlag(cmd, &o.From)
 	cmd.Flags().BoolVar(&o.Unsaved, "no-last-snapshot", false, "go on even if the data that etcd still has cannot be saved")
 	cmd.Flag("yes").Usage = "do not ask, unless data of etcd would be deleted"

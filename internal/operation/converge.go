@@ -17,6 +17,7 @@ import (
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
 )
 
 // Target is the estate as the shared phases see it. Env is the real one.
@@ -108,7 +109,12 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 
 // StartMachines only starts the servers, if the rest of the plan depends on what their disks have.
 func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, error) {
-	switch p := v.Planned; {
+	d := diagnosis.Of(v.Etcd)
+	switch p, blocked := v.Planned, ControlPlaneBlocks(v); {
+	case d.Cause == diagnosis.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) && !p.Machines().Empty():
+	case blocked != nil:
+		c.Target.Show(v)
+		return nil, blocked
 	case v.Undecided && !p.Machines().Empty(): // the nodes will tell which add-ons the file means
 		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil { // the first part of the plan would hide that
 			c.Target.Show(v)
@@ -118,6 +124,17 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 		return nil, nil
 	}
 	return c.Propose("create the machines of "+v.Estate.Name, v, v.Planned.Machines()), nil
+}
+
+// ControlPlaneBlocks is the error of a plan that a control plane node holds up, with the advice of the diagnosis.
+func ControlPlaneBlocks(v *Survey) error {
+	blocked, is := errors.AsType[*outcome.Error](run.Blocked(v.Planned))
+	if !is || v.NoAccess != nil || v.Shut != nil || !v.Etcd.Has(diagnosis.Silent, diagnosis.DiskLocked) {
+		return nil
+	}
+	d, told := diagnosis.Of(v.Etcd), *blocked
+	told.Why, told.Do = told.Why+"\n"+d.What, d.Advice()
+	return &told
 }
 
 // Converge proposes the whole plan.

@@ -4,6 +4,8 @@ package plan
 
 import (
 	"errors"
+	"maps"
+	"slices"
 
 	"bastide/internal/blueprint"
 )
@@ -92,4 +94,16 @@ var ErrNotBegun = errors.New("an earlier step failed")
 // Known finds what exists by step ID while a run carries out a plan.
 type Known interface {
 	Get(stepID string) (Observed, bool)
+}
+
+// Without is what is left when some nodes are gone. Their addresses stay.
+func (l Live) Without(g *blueprint.Graph, nodes []string) Live {
+	l.Steps, l.Unreachable = maps.Clone(l.Steps), maps.Clone(l.Unreachable)
+	for _, step := range g.Steps {
+		if slices.Contains(nodes, step.Node) && step.Kind != blueprint.KindAddress && step.Kind != blueprint.KindPublicIP {
+			delete(l.Steps, step.ID)
+			delete(l.Unreachable, step.ID)
+		}
+	}
+	return l
 }

@@ -42,6 +42,7 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 	if err = s.observe(ctx, v, blueprint.LayerCluster, v.Cluster); errors.Is(err, talos.ErrStranger) {
 		v.WrongCluster, err = err, nil
 	}
+	v.Etcd = v.Cluster.Observed()
 	return err
 }
 
@@ -96,7 +97,7 @@ func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, er
 	if !gateway.IsValid() && !v.Inventory.HasServers() {
 		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway", "create it with bastide up "+s.Path())
 	}
-	if a = config.AddressesOf(v.Graph, v.Estate, gateway); !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlane(a)) == 0 {
+	if a = config.AddressesOf(v.Graph, v.Estate, gateway); !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlaneAddresses(a)) == 0 {
 		err = cmp.Or(s.CheckAccess(v), s.Reachable(v))
 	}
 	return v, a, err

@@ -40,7 +40,7 @@ func (s *Session) direct(v *Survey) talos.Dialer {
 			return d.DialContext(ctx, network, address)
 		}
 		err = errors.New("no control plane node has an address yet")
-		for _, node := range v.ControlPlane(config.Addresses{}.Now(v.Estate, v.Now())) {
+		for _, node := range v.ControlPlaneAddresses(config.Addresses{}.Now(v.Estate, v.Now())) {
 			conn, failed := d.DialContext(ctx, network, net.JoinHostPort(node.String(), port))
 			if failed == nil {
 				return conn, nil
@@ -136,8 +136,8 @@ func (s *Session) dismiss() {
 	}
 }
 
-// ControlPlane are the addresses of the control plane nodes that have one.
-func (v *Survey) ControlPlane(a config.Addresses) (out []netip.Addr) {
+// ControlPlaneAddresses are the addresses of the control plane nodes that have one.
+func (v *Survey) ControlPlaneAddresses(a config.Addresses) (out []netip.Addr) {
 	for _, n := range v.Estate.Nodes() {
 		if address := a.Nodes[n.Name]; n.Role == estate.RoleControlPlane && address.IsValid() {
 			out = append(out, address)

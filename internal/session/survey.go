@@ -23,6 +23,7 @@ import (
 	"bastide/internal/session/preflight"
 	"bastide/internal/store"
 	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
 	"bastide/internal/vault"
 )
 
@@ -51,7 +52,8 @@ type Survey struct {
 	Inventory *scaleway.Inventory
 	Graph     *blueprint.Graph
 	Live      plan.Live
-	Known     plan.Known // what exists now; nil unless a run is changing it
+	Etcd      diagnosis.State // of the control plane; without nodes if there is no secrets bundle
+	Known     plan.Known      // what exists now; nil unless a run is changing it
 
 	Cloud   *scaleway.Cloud
 	Images  *images.Layer

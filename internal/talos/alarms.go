@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
@@ -93,32 +92,21 @@ func (h EtcdHealth) alarms() []string {
 
 // AlarmAdvice says why etcd takes no writes, and what helps. Both are empty without an alarm.
 func (c *Cluster) AlarmAdvice(h EtcdHealth) (why, do string) {
-	switch {
-	case h.Raised(quorum.Corrupt):
-		return c.corruptAdvice(h)
-	case !h.Raised(quorum.NoSpace):
+	if len(h.alarms()) == 0 {
 		return "", ""
 	}
+	d := c.diagnose(h)
+	return d.What, d.Advice()
+}
+
+// spaceAdvice is what the diagnosis says of the alarm NOSPACE.
+func (c *Cluster) spaceAdvice(h EtcdHealth) (why, do string) {
 	full := h.full()
 	if len(full) == 0 {
 		return "etcd takes no writes until its alarm NOSPACE is cleared", "run `bastide up " + c.env() + "`, which clears it"
 	}
 	n := largest(full)
 	return fmt.Sprintf("etcd is full and takes no writes (alarm NOSPACE): %s has %s", n.Node, n.Space()), c.moreSpace(h, full, quorum.Space.Room)
-}
-
-func (c *Cluster) corruptAdvice(h EtcdHealth) (why, do string) {
-	var nodes []string
-	for _, n := range h.Nodes {
-		if slices.Contains(n.Alarms, quorum.Corrupt) {
-			nodes = append(nodes, n.Node)
-		}
-	}
-	why = "etcd takes no writes, because it found corrupt data on " + strings.Join(nodes, ", ") + " (alarm CORRUPT)"
-	if len(nodes) > len(h.Nodes)/2 {
-		return why, fmt.Sprintf("choose a snapshot from before the alarm with `bastide etcd list %s`, then run `bastide restore %[1]s --snapshot ID`", c.env())
-	}
-	return why, fmt.Sprintf("run `bastide etcd snapshot %s`, which copies another member, then `bastide restore %[1]s`", c.env())
 }
 
 // refuseAlarm refuses what needs a Kubernetes that takes writes. It returns nil without an alarm.

@@ -101,6 +101,7 @@ type Cluster struct {
 	quorum   func(quorum.Reading)
 	recovery *Recovery
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
+	cloud    plan.Live     // as it was last read; see Place
 	observed Seen          // by the last Observe
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
@@ -189,6 +190,9 @@ func (c *Cluster) at() config.Addresses {
 func (c *Cluster) Place(known plan.Known) config.Addresses {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if live, whole := known.(plan.Live); whole {
+		c.cloud = live
+	}
 	c.addresses = c.addresses.Now(c.estate, known)
 	return c.addresses
 }

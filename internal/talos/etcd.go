@@ -38,6 +38,8 @@ type EtcdNode struct {
 	lost     bool    // it runs and sees no leader
 	stale    bool    // its etcd does not run, and its disk has data of one
 	stranded bool    // a learner that Talos does not promote any more
+
+	unconfigured bool // it is in maintenance mode
 }
 
 // State describes etcd on the node: what is wrong, and the state of its service.
@@ -184,7 +186,7 @@ func (c *Cluster) askEtcd(ctx context.Context, n estate.Node) EtcdNode {
 	case Maintenance:
 		// Its disk may hold an old cluster's data, but nobody can bootstrap a node in
 		// maintenance.
-		out.Problem = "it is in maintenance mode"
+		out.Problem, out.unconfigured = "it is in maintenance mode", true
 		return out
 	case Foreign:
 		out.Problem = "it belongs to another cluster, " + seen.fingerprint

@@ -19,7 +19,15 @@ func TestWhatBringsTheQuorumBack(t *testing.T) {
 	for _, name := range []string{"staging-cp-2", "staging-cp-3"} {
 		s.farm.with(name, func(n *fakeNode) { n.state = Unreachable })
 	}
-	gone := func(k known, name string) { delete(k, "power/"+name) }
+	gone := func(k known, name string) {
+		for _, kind := range []string{"power/", "server/", "volume/"} {
+			delete(k, kind+name)
+		}
+	}
+	diskLeft := func(k known, name string) {
+		gone(k, name)
+		k["volume/"+name] = plan.Observed{Settled: true}
+	}
 	off := func(k known, name string) {
 		k["power/"+name] = plan.Observed{Settled: true, Spec: blueprint.Power{State: "stopped"}}
 	}
@@ -29,9 +37,10 @@ func TestWhatBringsTheQuorumBack(t *testing.T) {
 		says          string
 	}{
 		"two are gone":               {gone, gone, plan.Refuse, "run `bastide restore "},
-		"one is gone, one is off":    {gone, off, plan.Update, "that are off: staging-cp-3; `bastide up "},
+		"one is gone, one is off":    {gone, off, plan.Update, "staging-cp-3 is off; staging-cp-2 is gone with its disk; run `bastide up "},
+		"two disks are left":         {diskLeft, diskLeft, plan.Update, "their disks are left; run `bastide up "},
 		"two are off":                {off, off, plan.Update, "`bastide up "},
-		"one is gone, one is silent": {gone, nil, plan.Unknown, "without staging-cp-3: "},
+		"one is gone, one is silent": {gone, nil, plan.Unknown, "staging-cp-3 does not answer"},
 	} {
 		cloud := cloud(s.estate)
 		c.second(cloud, "staging-cp-2")

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/talos/diagnosis"
 )
 
 // sight is what one node answered.
@@ -30,9 +31,10 @@ type sight struct {
 
 // Seen is what nodes, etcd and Kubernetes answered.
 type Seen struct {
-	sights []sight
-	health EtcdHealth
-	known  []KubernetesNode
+	sights   []sight
+	health   EtcdHealth
+	known    []KubernetesNode
+	returned bool // etcd got its leader only while bastide waited
 }
 
 // atOnce is how many nodes are asked at a time: as many as two connections to the bastion carry
@@ -69,6 +71,7 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	}
 	sights := c.lookAt(ctx, cloud)
 	etcd.Wait()
+	led := c.ControlPlane(cloud, health).Has(diagnosis.Voting)
 	if slices.ContainsFunc(sights, func(s sight) bool { return s.looks > 1 }) {
 		health = c.EtcdHealth(ctx, c.Off(cloud)...) // nodes came up meanwhile
 	}
@@ -79,10 +82,21 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	if health.Leaderless() { // an election takes a second or two
 		health = c.whileEtcd(ctx, EtcdHealth.Leaderless, c.limits.Election, health, c.Off(cloud))
 	}
-	if !health.Bootstrapped() || health.Leaderless() {
-		return Seen{sights, health, nil} // without etcd there is no Kubernetes API to wait for
+	comes := func(h EtcdHealth) bool { // members that have just started may still bring the quorum
+		s := c.ControlPlane(cloud, h)
+		return h.Leaderless() && s.Has(diagnosis.Starting, diagnosis.Stopped) && len(s.In(diagnosis.Leaderless, diagnosis.Starting, diagnosis.Stopped)) > len(s.Nodes)/2
 	}
-	seen := Seen{sights, health, <-known}
+	if comes(health) {
+		health = c.whileEtcd(ctx, comes, c.limits.Patience, health, c.Off(cloud))
+		health = c.whileEtcd(ctx, EtcdHealth.Leaderless, c.limits.Election, health, c.Off(cloud))
+		if !health.Leaderless() {
+			go func() { known <- c.knownSoon(ctx, <-known) }()
+		}
+	}
+	if !health.Bootstrapped() || health.Leaderless() {
+		return Seen{sights: sights, health: health} // without etcd there is no Kubernetes API to wait for
+	}
+	seen := Seen{sights, health, <-known, !led}
 	c.lookAgain(ctx, seen)
 	return seen
 }

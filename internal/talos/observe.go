@@ -25,6 +25,9 @@ var ErrStranger = errors.New("a node of another cluster")
 // machine does not run, its step is absent, not unreachable.
 func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Live) (plan.Live, error) {
 	// Ask the nodes and render their configurations at the same time.
+	c.mu.Lock()
+	c.cloud = cloud
+	c.mu.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	looked := make(chan Seen, 1)
@@ -314,7 +317,7 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 		return
 	}
 	if health.Leaderless() {
-		c.observeLeaderless(live, seen)
+		c.observeNoQuorum(live, c.diagnose(health))
 		return
 	}
 	live.Strays = append(live.Strays, c.strangers(health)...)
@@ -360,6 +363,9 @@ func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) 
 		if step, ok := g.Step(id); ok { // as wanted, so that applying looks again
 			live.Steps[id] = plan.Observed{Step: id, Status: "not known: " + strings.Join(hidden, "; "), Spec: step.Spec}
 		}
+	}
+	if d := c.diagnose(seen.health); d.UpRefuses() {
+		c.observeNoQuorum(live, d)
 	}
 }
 

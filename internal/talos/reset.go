@@ -118,5 +118,5 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 
 func (r *resets) expired(after time.Duration) error {
 	return outcome.Fail(fmt.Sprintf("control plane nodes still have etcd's data after %s", after), reasons(r.left),
-		"repair these nodes, or delete their servers in the Scaleway console, then run the command again")
+		"run the command again; to go on without a node that is broken, add --lost NODE")
 }

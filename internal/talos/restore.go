@@ -117,29 +117,6 @@ func (c *Cluster) markOn(ctx context.Context, n estate.Node) (map[string]string,
 	return mark.Data, nil
 }
 
-// LastSnapshot writes what a restore is about to delete. If etcd has lost its quorum, the member sends it
-// that has the most; quorum is false then.
-func (c *Cluster) LastSnapshot(ctx context.Context, to io.Writer) (from SnapshotSource, quorum bool, err error) {
-	h := c.EtcdHealth(ctx)
-	if h.Members.Has() {
-		from, err = c.Snapshot(ctx, to)
-		return from, true, err
-	}
-	for _, n := range h.Nodes {
-		if n.MemberID == 0 || n.Learner {
-			continue
-		}
-		if index, err := asked(ctx, c, n.Node, (*session).applied); err == nil && index >= from.Index {
-			from = SnapshotSource{Node: n.Node, Index: index}
-		}
-	}
-	if from.Node == "" {
-		return from, false, outcome.CannotTell("no member of etcd can send its data", h.Describe(), "")
-	}
-	_, err = asked(ctx, c, from.Node, func(s *session, ctx context.Context) (any, error) { return nil, s.snapshot(ctx, to) })
-	return from, false, err
-}
-
 // asked asks one node.
 func asked[T any](ctx context.Context, c *Cluster, name string, question func(*session, context.Context) (T, error)) (out T, err error) {
 	n, _ := c.node(name)

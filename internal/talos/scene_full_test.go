@@ -93,7 +93,7 @@ func TestAnAlarmIsNotALostQuorum(t *testing.T) {
 		t.Errorf("of no member: %+v", h.Nodes)
 	}
 	_, err := s.cluster.Snapshot(t.Context(), io.Discard)
-	s.refuses(err, outcome.Refused, "CORRUPT", "from before the alarm")
+	s.refuses(err, outcome.Refused, "CORRUPT", "run `bastide restore ")
 }
 
 // The rest of a change waits until Kubernetes can tell whether it works.

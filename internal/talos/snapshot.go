@@ -38,7 +38,7 @@ func (c *Cluster) Snapshot(ctx context.Context, to io.Writer) (SnapshotSource, e
 	}
 	if len(voters) == 0 {
 		return SnapshotSource{}, outcome.CannotTell("could not take a snapshot of etcd", "no control plane node has a healthy voter:\n"+health.Describe(),
-			"repair etcd first; if its members are lost for good, `bastide restore "+c.path+"` goes on with what is left")
+			c.repairFirst(health))
 	}
 	from := SnapshotSource{Node: voters[0].Node}
 	n, _ := c.node(from.Node)

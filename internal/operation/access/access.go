@@ -140,14 +140,14 @@ func locate(ctx context.Context, s *session.Session) (*vault.Bundle, *session.Su
 }
 
 func hosts(v *session.Survey, a config.Addresses) (out []string) {
-	for _, address := range v.ControlPlane(a) {
+	for _, address := range v.ControlPlaneAddresses(a) {
 		out = append(out, address.String())
 	}
 	return out
 }
 
 func ports(v *session.Survey, a config.Addresses, port uint16) (out []netip.AddrPort) {
-	for _, address := range v.ControlPlane(a) {
+	for _, address := range v.ControlPlaneAddresses(a) {
 		out = append(out, netip.AddrPortFrom(address, port))
 	}
 	return out

@@ -81,8 +81,14 @@ func (s *Bucket) Download(ctx context.Context, snap Snapshot) (*os.File, snapsho
 		return f, facts, err
 	}
 	return nil, facts, outcome.Fail(fmt.Sprintf("the snapshot %s cannot be used", snap.ID), err.Error(),
-		"use another one; `bastide etcd list "+s.Path()+"` shows all").Because(err)
+		"use another one; `bastide etcd list "+s.Path()+"` shows all").Because(damaged{err})
 }
+
+// damaged is the cause of an error that another snapshot may not have.
+type damaged struct{ error }
+
+// Damaged says that Download got a snapshot, and could not open it.
+func Damaged(err error) bool { return errors.As(err, new(damaged)) }
 
 // readSnapshot decrypts and checks a snapshot.
 func readSnapshot(sealed io.Reader, decrypt func(io.Reader) (io.Reader, error), packed bool) (_ *os.File, facts snapshot.Facts, err error) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -108,15 +107,7 @@ func upgraded(after plan.Plan, env string, replace []string) error {
 
 // replaced is the plan after the nodes to replace are removed.
 func (r *replace) replaced(v *session.Survey) plan.Plan {
-	after := v.Live
-	after.Steps, after.Unreachable = maps.Clone(v.Live.Steps), maps.Clone(v.Live.Unreachable)
-	for _, step := range v.Graph.Steps {
-		if slices.Contains(r.nodes, step.Node) && step.Kind != blueprint.KindAddress && step.Kind != blueprint.KindPublicIP {
-			delete(after.Steps, step.ID)
-			delete(after.Unreachable, step.ID)
-		}
-	}
-	return plan.Make(v.Graph, after)
+	return plan.Make(v.Graph, v.Live.Without(v.Graph, r.nodes))
 }
 
 // replaceable checks, before a node is removed, that up can create it again.

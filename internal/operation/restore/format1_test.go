@@ -21,6 +21,7 @@ import (
 
 	"bastide/internal/blueprint"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
@@ -115,10 +116,12 @@ func TestStoredBucketOpens(t *testing.T) {
 	})
 
 	t.Run("snapshot", func(t *testing.T) {
-		r := &restore{env: operation.Env{Session: s}}
-		defer r.close()
+		r := &restore{target: cluster{operation.Env{Session: s}}}
 		must(t, r.choose(ctx))
-		all, err := r.bucket.List(ctx)
+		r.source.close()
+		bucket, err := backup.Open(s, secrets.FromStore)
+		must(t, err)
+		all, err := bucket.List(ctx)
 		must(t, err)
 		if len(all) != 1 {
 			t.Fatalf("the snapshots are %+v, want one", all)
@@ -129,7 +132,7 @@ func TestStoredBucketOpens(t *testing.T) {
 		if !reflect.DeepEqual(all[0], want) {
 			t.Errorf("the snapshot is %+v, want %+v", all[0], want)
 		}
-		f, facts, err := r.bucket.Download(ctx, all[0])
+		f, facts, err := bucket.Download(ctx, all[0])
 		must(t, err)
 		defer func() { must(t, f.Close()) }()
 		if want := (snapshot.Facts{Size: 819232, Digest: "de207bac05847b6db09eccdf0e4eaa766026529b87d80f4bfd444f7980b6142e",

@@ -1,35 +1,43 @@
-// Package restore brings a cluster back from a snapshot of etcd, or from the data that a member still has.
+// Package restore brings a cluster back. If etcd works, or the user names a snapshot, it goes back to a
+// snapshot. Otherwise it goes on with the newest data that there is, and ends early if the cluster comes back.
+//
+// It never deletes data of etcd before the newest has a copy that was read back, unless the user says so.
 package restore
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/operation"
-	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
+	"bastide/internal/store"
+	"bastide/internal/talos/diagnosis"
 )
 
 // Options are the flags of restore.
 type Options struct {
-	File, ID, At string // each names a snapshot
-	From         string // the store of snapshots
-	Confirmed    bool   // the user has given the estate's name
-	Unsaved      bool   // go on even if the present data cannot be saved
+	File, ID, At string   // each names a snapshot
+	From         string   // the store of snapshots
+	NoDigest     bool     // the file is a copy from a member's disk
+	Lost         []string // control plane nodes to go on without
+	Confirmed    bool     // the user has given the estate's name
+	Unsaved      bool     // go on even if the present data cannot be saved
 
 	Restored func(Restored) // gets the result as soon as it is proven
+	CameBack func()         // instead, if nothing had to be restored
 }
 
 // Restored is the data that the cluster has after a restore.
 type Restored struct {
 	Snapshot string    `json:"snapshot"`
 	Taken    time.Time `json:"taken"`
+	Revision int64     `json:"revision"`
 	AgeMS    int64     `json:"ageMs"`  // of the data when the restore began
 	TookMS   int64     `json:"tookMs"` // from the command's start to the proof
 }
@@ -37,167 +45,212 @@ type Restored struct {
 type restore struct {
 	Options
 	*operation.Converger
-	source
-	env         operation.Env
-	bucket      *backup.Bucket
-	resets      int  // how often the control plane nodes had data
-	interrupted bool // an earlier restore has not finished
-	open        bool // the present data may still take the place of the snapshot
+	target Target
+	intent store.Intent // of an earlier run
+
+	source   *Data     // with which etcd starts; nil while there is none
+	unusable error     // why the newest snapshot is not the source
+	newest   time.Time // of the newest snapshot
+
+	decided   bool     // whether this is a rescue
+	rescue    bool     // the newest data is wanted
+	aside     []string // nodes whose servers go, and whose disks are set aside
+	agreed    bool     // the one question was answered
+	saved     bool     // the present data has its copy
+	committed bool     // etcd's data was replaced, or is being replaced
+	cameBack  bool
+	resets    int
 }
 
 // Run restores the cluster, and checks the running nodes.
-func Run(ctx context.Context, e operation.Env, o Options) (_ operation.Result, err error) {
-	r, began := &restore{Options: o, env: e}, time.Now()
-	defer r.close()
-	if err := r.choose(ctx); err != nil {
+func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
+	if err := cmp.Or(o.check(e.Estate), secrets.EnsureBundle(ctx, e.Session)); err != nil {
 		return operation.Result{}, err
 	}
-	if r.Converger, err = operation.NewConverger(e, "restore"); err == nil {
-		r.NewCluster, r.Resume = true, r.resume
-		err = operation.Run(ctx, e, e.User, r.look, r.RepairAccess, r.createMachines, r.saveAndReset, r.converge)
-	}
+	c, err := operation.NewConverger(e, "restore")
 	if err == nil {
-		err = r.prove(ctx, began)
+		err = runPhases(ctx, c, cluster{e}, o)
 	}
-	return r.Finish(ctx, err)
+	return c.Finish(ctx, err)
 }
 
-// auto says that the user named no snapshot.
-func (r *restore) auto() bool { return r.File == "" && r.ID == "" && r.At == "" }
-
-// rescues says whether the present data is wanted. If etcd has lost its quorum, a member may have newer data than
-// any snapshot. But if an earlier restore was interrupted, that is what the user wants to leave behind.
-func (r *restore) rescues(quorum bool) bool { return !quorum && r.auto() && !r.interrupted }
-
-func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
-	v, err := r.Look(ctx, r.request())
-	if err != nil {
-		return nil, err
+func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options) (err error) {
+	r, began := &restore{Options: o, Converger: c, target: t}, time.Now()
+	defer func() { r.source.close() }()
+	c.Resume = r.resume
+	if err := r.choose(ctx); err != nil {
+		return err
 	}
-	if have := present(v); r.auto() && have != "" && have != r.name { // an earlier run restored it, and did not finish
-		if err := r.use(ctx, have); err != nil {
+	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse, r.setAside, r.createMachines, r.saveNewest, r.reset, r.converge)
+	if err != nil {
+		return err
+	}
+	return r.finish(ctx, began)
+}
+
+// endAsUp does what is left if the cluster came back by itself.
+func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if !r.cameBack {
+		return nil, nil
+	}
+	p, err := r.StartMachines(ctx, v)
+	if p == nil && err == nil {
+		p, err = r.Converge(ctx, v)
+	}
+	if err == nil && r.agreed {
+		p.Show = nil
+	}
+	return p, err
+}
+
+// refuse ends a restore that cannot succeed, before its next change.
+func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	mayHaveData := v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0
+	switch d := diagnosis.Of(v.Etcd); {
+	case v.NoAccess != nil:
+		return nil, v.NoAccess
+	case v.Etcd.Has(diagnosis.Silent): // it may have the newest data, and its old member must not come back
+		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice())
+	case r.unusable != nil && !r.rescue:
+		return nil, r.unusable
+	case r.source == nil && !(r.rescue && mayHaveData):
+		return nil, r.noData()
+	}
+	return nil, r.target.Restorable(v)
+}
+
+func (r *restore) noData() error {
+	do := "`bastide etcd list ENV` shows all; --file restores a file"
+	if r.rescue {
+		do = "if you have a file, name it with --file; otherwise run `bastide up ENV --new-cluster`, which begins an empty cluster"
+	}
+	return outcome.Refuse("there is no snapshot to restore", "the bucket has none that fits", do)
+}
+
+// setAside makes room for new nodes. It deletes no disk.
+func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if len(r.aside) == 0 {
+		return nil, nil
+	}
+	return r.propose(ctx, v, "set disks aside", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
+		for _, node := range r.aside {
+			r.User.Notice("setting the disks of " + node + " aside")
+			if err := r.target.SetAside(ctx, v, node); err != nil {
+				return err
+			}
+		}
+		r.aside, r.Lost = nil, nil
+		return nil
+	})
+}
+
+// createMachines comes before the resets, because the disks of these may have the newest data.
+func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	machines := v.Planned.Machines()
+	if machines.Empty() {
+		return nil, nil
+	}
+	return r.propose(ctx, v, "create the machines of "+v.Estate.Name, machines, func(ctx context.Context, report operation.Report) error {
+		return r.Target.Apply(ctx, v, machines, report)
+	})
+}
+
+// saveNewest is a phase of its own in a rescue: the next survey plans with that data, and sees whether the
+// cluster has come back meanwhile.
+func (r *restore) saveNewest(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if !r.rescue || r.saved || v.Planned.Resets().Empty() {
+		return nil, nil
+	}
+	return r.propose(ctx, v, "save the data of etcd", plan.Plan{}, func(ctx context.Context, _ operation.Report) error { return r.save(ctx, v) })
+}
+
+// mostResets is how often the control plane nodes may have data again.
+const mostResets = 3
+
+// reset deletes etcd's data. After that, the estate is like a new one.
+func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	resets := v.Planned.Resets()
+	if resets.Empty() {
+		return nil, nil
+	}
+	if r.agreed { // otherwise propose does it
+		if err := r.checkRest(ctx, v); err != nil {
 			return nil, err
 		}
-		return r.look(ctx)
 	}
-	return v, nil
-}
-
-// present is the snapshot that the running cluster comes from, if its restore was not completed.
-func present(v *operation.Survey) string {
-	spec, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
-	return spec.Snapshot
-}
-
-// createMachines comes before the resets, because the disks of these may have data of etcd.
-func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if err := v.Cluster.Restorable(); err != nil {
-		return nil, err
-	}
-	r.open = r.resets == 0 && v.Inventory.HasServers() && present(v) == "" && r.rescues(v.Cluster.EtcdHealth(ctx).Members.Has())
-	if v.Planned.Machines().Empty() {
-		return nil, nil
-	}
-	p := r.Propose("create the machines of "+v.Estate.Name, v, v.Planned.Machines())
-	p.Covers = true
-	return p, nil
-}
-
-// saveAndReset deletes etcd's data. After that, the estate is like a new one.
-func (r *restore) saveAndReset(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if v.Planned.Resets().Empty() {
-		return nil, nil
-	}
-	p, since := r.Propose("reset the control plane nodes of "+v.Estate.Name, v, v.Planned.Resets()), r.taken.Local().Format(time.DateTime)
-	p.Check, p.Covers = func(ctx context.Context) error { return r.readyToReset(ctx, v) }, true
-	p.Loss = "This replaces the cluster's data. Everything written since " + since + " is gone from it; a last snapshot keeps that"
-	if r.open {
-		p.Preface = "etcd has no quorum: restore goes on with the data that a member still has, and uses the snapshot only if none can send it"
-		p.Loss = "etcd has lost its quorum. This goes on with the data that a member still has; if none can send it, everything written since " + since + " is lost"
-	}
-	if r.Confirmed {
-		p.Loss, p.Question = "", ""
-	}
-	return p.After(func(ctx context.Context) error {
-		if r.resets++; r.resets > 3 {
+	return r.propose(ctx, v, "reset the control plane nodes of "+v.Estate.Name, resets, func(ctx context.Context, report operation.Report) error {
+		if r.resets++; r.resets > mostResets {
 			return outcome.Fail("the control plane nodes have data of etcd again and again", "", "look at them with bastide status ENV, then run the command again")
 		}
-		r.Confirmed = true
-		return r.save(ctx, v)
-	}), nil
+		if !r.saved {
+			if err := r.save(ctx, v); err != nil {
+				return err
+			}
+		}
+		if err := r.noteIntent(ctx); err != nil {
+			return err
+		}
+		r.saved, r.committed = false, true
+		return r.Target.Apply(ctx, v, resets, report)
+	})
 }
 
-// readyToReset checks what a restore needs after the control plane nodes were reset: then it is too late
-// to find out that another part of the plan cannot be carried out.
-func (r *restore) readyToReset(ctx context.Context, v *operation.Survey) error {
+// converge starts etcd with the source, and does what up does.
+func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if r.source == nil {
+		return nil, r.noData()
+	}
+	r.NewCluster = true // it is not empty
+	whole := r.ConvergeTo(v, v.Planned)
+	if whole.Plan.Empty() && !whole.OtherWork {
+		return &operation.Proposal{}, nil
+	}
+	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
+		r.committed = true
+		return whole.Apply(ctx, report)
+	})
+	if err == nil {
+		p.Check, p.More = whole.Check, whole.More || operation.Begins(whole.Plan)
+	}
+	return p, err
+}
+
+// checkRest checks what a restore needs after the resets: then it is too late to find out that another part of
+// the plan cannot be applied.
+func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	for _, a := range v.Planned.Actions {
 		if n, ok := a.Step.Spec.(blueprint.RemovedNode); ok && n.Votes() {
 			return outcome.Refuse("the cluster cannot be restored while "+n.Node+" is to be removed", "its member would go on with the old data",
 				"raise controlPlane.count again, restore, and lower it then")
 		}
 	}
-	etcd := []blueprint.Kind{blueprint.KindEtcdBootstrap, blueprint.KindEtcdMembers, blueprint.KindKubernetesNodes, blueprint.KindAddOn}
-	rest := v.Planned.Only(func(a plan.Action) bool { return !slices.Contains(etcd, a.Step.Kind) })
+	rest := v.Planned.Only(func(a plan.Action) bool { return !slices.Contains(etcdKinds, a.Step.Kind) })
 	if err := run.Blocked(rest); err != nil || rest.Empty() {
 		return err
 	}
 	return r.Target.Preflight(ctx, v, rest)
 }
 
-// save keeps what the resets delete.
-func (r *restore) save(ctx context.Context, v *operation.Survey) error {
-	last, quorum, err := saveLast(ctx, r.env.Session, v.Cluster)
-	switch {
-	case err == nil && r.rescues(quorum):
-		r.open, r.From = false, secrets.FromStore
-		if r.bucket, err = backup.Open(r.env.Session, r.From); err == nil {
-			err = r.use(ctx, last.ID)
+// finish proves that all control plane nodes serve the data of the source.
+func (r *restore) finish(ctx context.Context, began time.Time) error {
+	if !r.cameBack {
+		if err := r.target.Prove(ctx, r.Last); err != nil {
+			return err
 		}
-		r.User.Resume(r.resume())
-		return err
-	case err == nil:
+	}
+	env := r.Target.Path()
+	r.User.Resume("bastide up " + env) // another restore would begin again, and delete what was written since
+	if err := r.target.SetIntent(ctx, store.Intent{}); err != nil {
+		r.User.Notice("for a day, the next restore may take itself for the rest of this one: " + err.Error())
+	}
+	if r.cameBack {
+		r.CameBack()
 		return nil
-	case quorum && !r.Unsaved:
-		return outcome.Fail("nothing was deleted", "the data that etcd has now could not be saved: "+err.Error(),
-			"run the command again; to lose that data, add --no-last-snapshot").Because(err)
 	}
-	r.User.Notice("the data that etcd still has could not be saved: " + err.Error())
-	return nil
-}
-
-func (r *restore) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	p := r.ConvergeTo(v, v.Planned)
-	p.More = p.More || operation.Begins(p.Plan)
-	return p, nil
-}
-
-// resume is the command with which a later run chooses the same data.
-func (r *restore) resume() string {
-	command := r.Target.Command()
-	switch {
-	case r.File != "":
-		command += " --file " + shell.Word(r.File)
-	case !r.open: // a named snapshot would win over newer data
-		command += " --snapshot " + shell.Word(r.name)
-	}
-	if r.From == secrets.FromReplica {
-		command += " --from " + shell.Word(r.From)
-	}
-	if r.Confirmed {
-		command += " --confirm " + shell.Word(r.env.Estate.Name)
-	}
-	return command
-}
-
-// prove makes sure that all control plane nodes serve the data of the snapshot.
-func (r *restore) prove(ctx context.Context, began time.Time) error {
-	if err := r.Last.Cluster.ProveRestore(ctx, time.Now()); err != nil {
-		return err
-	}
-	r.User.Resume("bastide up " + r.env.Path()) // another restore would begin again, and delete what was written since
-	if _, err := backup.Take(ctx, r.env.Session); err != nil {
+	if err := r.target.TakeSnapshot(ctx); err != nil {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
-	r.Restored(Restored{r.name, r.taken, max(0, began.Sub(r.taken)).Milliseconds(), time.Since(began).Milliseconds()})
+	d := r.source
+	r.Restored(Restored{d.Name, d.Time, d.Revision, max(0, began.Sub(d.Time)).Milliseconds(), time.Since(began).Milliseconds()})
 	return nil
 }

@@ -1,33 +1,21 @@
 package restore
 
 import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
+
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/outcome"
 	"bastide/internal/session"
 )
-
-// The data of the last member is what the user wants, unless an earlier restore was about to replace it.
-func TestWhetherARestoreGoesOnWithThePresentData(t *testing.T) {
-	for name, c := range map[string]struct {
-		o      restore
-		quorum bool
-		want   bool
-	}{
-		"the quorum is lost":           {restore{}, false, true},
-		"etcd works":                   {restore{}, true, false},
-		"the user named a snapshot":    {restore{Options: Options{ID: "2026-12-24T12:00:00Z"}}, false, false},
-		"the user named a time":        {restore{Options: Options{At: "2026-12-24"}}, false, false},
-		"the user named a file":        {restore{Options: Options{File: "etcd.db"}}, false, false},
-		"a killed restore caused that": {restore{interrupted: true}, false, false},
-	} {
-		if have := c.o.rescues(c.quorum); have != c.want {
-			t.Errorf("%s: %v", name, have)
-		}
-	}
-}
 
 func TestMoment(t *testing.T) {
 	noon := time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
@@ -44,16 +32,71 @@ func TestMoment(t *testing.T) {
 
 // The command that resumes a restore has to choose the same data.
 func TestHowARestoreIsResumed(t *testing.T) {
-	for want, o := range map[string]restore{
-		" --snapshot A --confirm e":    {source: source{name: "A"}, Options: Options{Confirmed: true}},
-		" --confirm e":                 {source: source{name: "A"}, Options: Options{Confirmed: true}, open: true},
-		" --snapshot A --from replica": {source: source{name: "A"}, Options: Options{From: "replica"}},
-		" --file etcd.db":              {Options: Options{File: "etcd.db"}},
+	a := &Data{ID: "A"}
+	for want, r := range map[string]restore{
+		" --snapshot A --confirm e":    {source: a, Options: Options{Confirmed: true}},
+		" --lost e-cp-2 --confirm e":   {source: a, rescue: true, Options: Options{Confirmed: true, Lost: []string{"e-cp-2"}}},
+		" --snapshot A --from replica": {source: a, Options: Options{From: "replica"}},
+		" --file etcd.db":              {source: a, Options: Options{File: "etcd.db"}},
+		" --no-digest --file db":       {source: a, Options: Options{File: "db", NoDigest: true}},
 	} {
-		o.env.Session = session.New(&estate.Estate{Name: "e"}, session.Config{})
-		o.Converger = &operation.Converger{Target: o.env}
-		if have := o.resume(); have != want {
+		e := &estate.Estate{Name: "e"}
+		r.Converger = &operation.Converger{Target: operation.Env{Session: session.New(e, session.Config{})}, Last: &operation.Survey{Survey: &session.Survey{Estate: e}}}
+		if have := r.resume(); have != want {
 			t.Errorf("%q, want %q", have, want)
 		}
+	}
+}
+
+// The question has the time and the revision that the cluster will have, and what is lost.
+func TestTheOneQuestion(t *testing.T) {
+	const at = ", of 2026-12-24 12:0"
+	for name, c := range map[string]struct {
+		kinds []string
+		want  []string
+	}{
+		"etcd works":        {[]string{"running", "running", "running"}, []string{"The cluster works now", "snapshot 0 (revision 3" + at + "3:00 UTC)", "Everything written since", "first saves"}},
+		"a member has more": {[]string{"restarted", "gone", "gone"}, []string{"a member still has: cp-1 (revision 4" + at + "4:00 UTC)", "deleted on cp-1"}},
+		"disks are left":    {[]string{"gone", "disk left", "locked"}, []string{"snapshot 0 (revision 3", "first starts cp-2", "cp-3: the server goes, and the disks are set aside"}},
+	} {
+		m := &model{world: newWorld(c.kinds, 0, 3)}
+		if err := m.run("bastide restore ENV"); err != nil || m.shown != 1 || len(m.asked) != 1 {
+			t.Fatalf("%s: %v; %d plans, questions %q", name, err, m.shown, m.asked)
+		}
+		for _, part := range c.want {
+			if !strings.Contains(m.asked[0], part) {
+				t.Errorf("%s: %q lacks %q", name, m.asked[0], part)
+			}
+		}
+	}
+}
+
+// A file without a digest may be cut short, so the user has to say where it is from.
+func TestAFileWithoutADigestNeedsAFlag(t *testing.T) {
+	s, _ := openFormat1(t)
+	bundle, err := s.Bundle()
+	must(t, err)
+	plain, err := bundle.DecryptSnapshot(bytes.NewReader(stored(t, "bucket/snapshot.snap.zst.age")))
+	must(t, err)
+	unpacked, err := zstd.NewReader(plain)
+	must(t, err)
+	defer unpacked.Close()
+	whole, err := io.ReadAll(unpacked)
+	must(t, err)
+	read := func(content []byte, noDigest bool) error {
+		path := filepath.Join(t.TempDir(), "etcd.db")
+		must(t, os.WriteFile(path, content, 0o600))
+		d, err := cluster{}.ReadFile(path, noDigest)
+		d.close()
+		return err
+	}
+	must(t, read(whole, false))
+	fromDisk := whole[:len(whole)-32]
+	if err := read(fromDisk, false); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "add --no-digest") {
+		t.Errorf("without the flag: %v", err)
+	}
+	must(t, read(fromDisk, true))
+	if err := read(fromDisk[:len(fromDisk)/8192*4096], true); outcome.CodeOf(err) != outcome.Refused {
+		t.Errorf("half of it: %v", err)
 	}
 }

@@ -168,8 +168,8 @@ func Plan(ctx context.Context, e operation.Env) (plan.Plan, error) {
 	e.Warn(found.Warnings(err == nil))
 	p := v.Planned
 	if len(p.Having(plan.Unknown)) == 0 {
-		return p, errors.Join(err, run.Blocked(p))
+		return p, errors.Join(err, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
 	}
 	// If access needs a repair by hand, say that before what depends on it.
-	return p, cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, run.Blocked(p))
+	return p, cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
 }

@@ -57,7 +57,7 @@ func (d Diagnosis) Advice() string {
 
 // UpRefuses says that up must not begin: it would wait in vain, or start an empty cluster.
 func (d Diagnosis) UpRefuses() bool {
-	return slices.Contains([]Cause{Divided, Corrupt, NodesSilent, NoLeader, QuorumLost, DataLost}, d.Cause)
+	return slices.Contains([]Cause{Divided, Corrupt, NodesSilent, QuorumLost, DataLost}, d.Cause)
 }
 
 // Of diagnoses a control plane.
@@ -92,7 +92,7 @@ func (s State) withQuorum() Diagnosis {
 	switch down := []Condition{Starting, Empty, Off, DiskLeft, Gone}; {
 	case len(silent) > 0:
 		return Diagnosis{Cause: MemberBroken, Nodes: s.In(Silent, DiskLocked), What: s.describe(Silent, DiskLocked) + rest,
-			Command: s.node(silent[0]).Restart, Effect: "restarts " + silent[0], If: "that does not help", Otherwise: replace}
+			Command: s.restart(silent), Effect: "restarts " + and(silent), If: "that does not help", Otherwise: replace}
 	case len(locked) > 0:
 		return Diagnosis{Cause: MemberBroken, Nodes: locked, What: s.describe(DiskLocked) + rest, Command: replace, Effect: "deletes that disk and creates the node again"}
 	case s.Has(Stopped, Leaderless):
@@ -137,7 +137,7 @@ func (s State) withoutLeader() Diagnosis {
 
 func (s State) silent(because string) Diagnosis {
 	env, silent := s.Env, s.In(Silent)
-	d := Diagnosis{Cause: NodesSilent, Nodes: silent, What: because + s.describe(Silent), Command: s.node(silent[0]).Restart, Effect: "restarts " + silent[0],
+	d := Diagnosis{Cause: NodesSilent, Nodes: silent, What: because + s.describe(Silent), Command: s.restart(silent), Effect: "restarts " + and(silent),
 		If: "that does not help", Otherwise: "bastide restore " + env + shell.ListFlag("--lost", silent)}
 	if !s.Has(Voting, Leaderless, Stopped, Starting, Empty) {
 		d.What = "no control plane node answers, so the cause may be on the way there, such as admin.cidrs: " + s.describe(Silent)
@@ -153,6 +153,14 @@ func (s State) up(cause Cause, nodes []string, what, effect string) Diagnosis {
 func (s State) restore(cause Cause, nodes []string, what, effect string) Diagnosis {
 	env := s.Env
 	return Diagnosis{Cause: cause, Nodes: nodes, What: what, Command: "bastide restore " + env, Effect: effect}
+}
+
+func (s State) restart(names []string) string {
+	var commands []string
+	for _, name := range names {
+		commands = append(commands, s.node(name).Restart)
+	}
+	return strings.Join(commands, "; ")
 }
 
 func (s State) node(name string) Node {

@@ -12,6 +12,7 @@ type State struct {
 	Env       string // the environment, quoted for a command
 	Nodes     []Node
 	Snapshots Snapshots
+	Returned  bool // etcd had no leader when the reading began, and got one while that waited
 	// Divided is set if the nodes have several clusters, and Full during the alarm NOSPACE. What helps then
 	// depends on sizes and addresses, so the cluster layer says it.
 	Divided, Full Remedy

@@ -1,0 +1,230 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/session"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
+)
+
+// The conditions of nodes whose data can be read now, and of those that have to start first.
+var (
+	holders = []diagnosis.Condition{diagnosis.Voting, diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Starting}
+	down    = []diagnosis.Condition{diagnosis.Off, diagnosis.DiskLeft}
+)
+
+func (o Options) check(e *estate.Estate) error {
+	if named := slices.DeleteFunc([]string{o.ID, o.At, o.File}, func(text string) bool { return text == "" }); len(named) > 1 {
+		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot", "choose one of them")
+	}
+	if o.NoDigest && o.File == "" {
+		return outcome.Refuse("nothing was restored", "--no-digest is only for --file", "name the file, or leave the flag out")
+	}
+	for _, node := range o.Lost {
+		if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Name == node && n.Role == estate.RoleControlPlane }) {
+			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is no control plane node of "+e.Name, "`bastide status ENV` shows their names")
+		}
+	}
+	_, err := moment(o.At)
+	return cmp.Or(err, operation.RefuseFrozen(e, o.Lost...))
+}
+
+// moment reads a time. Without a zone it is in UTC, as in the IDs of snapshots.
+func moment(text string) (time.Time, error) {
+	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+		if at, err := time.Parse(form, text); err == nil {
+			return at, nil
+		}
+	}
+	if text == "" {
+		return time.Time{}, nil
+	}
+	return time.Time{}, outcome.Refuse("nothing was restored", "--at does not understand "+text, "write a time such as 2026-12-24T12:00")
+}
+
+// named says that the user chose the data.
+func (o Options) named() bool { return o.File != "" || o.ID != "" || o.At != "" }
+
+// choose finds the snapshot and checks it, so that nothing is deleted for one that cannot be used.
+func (r *restore) choose(ctx context.Context) error {
+	if r.File != "" {
+		d, err := r.target.ReadFile(r.File, r.NoDigest)
+		if err != nil {
+			return err
+		}
+		return r.use(d)
+	}
+	all, err := r.target.List(ctx, r.From)
+	if err != nil {
+		return err
+	}
+	if len(all) > 0 {
+		r.newest = all[len(all)-1].Taken
+	}
+	if r.ID != "" {
+		return r.useSnapshot(ctx, r.ID)
+	}
+	before, _ := moment(r.At) // check has read it
+	for {
+		snap, ok := store.Choose(all, before)
+		if !ok && r.named() {
+			return r.noData()
+		} else if !ok {
+			return nil
+		}
+		if err := r.useSnapshot(ctx, snap.ID); r.named() || !backup.Damaged(err) {
+			return err
+		} else if r.unusable == nil { // a rescue may not need it
+			r.unusable = err
+		}
+		all = slices.DeleteFunc(all, func(other store.Snapshot) bool { return other.Key == snap.Key })
+	}
+}
+
+func (r *restore) useSnapshot(ctx context.Context, id string) error {
+	d, err := r.target.Download(ctx, r.From, id)
+	if err != nil {
+		return err
+	}
+	return r.use(d)
+}
+
+// use makes later surveys plan with some data.
+func (r *restore) use(d *Data) error {
+	r.source.close()
+	r.source = d
+	return r.target.Prepare(d)
+}
+
+// look reads the estate, and again whenever that changes what the restore is about.
+func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
+	for {
+		v, err := r.Look(ctx, r.request())
+		if err != nil {
+			return nil, err
+		}
+		for i, n := range v.Etcd.Nodes {
+			if slices.Contains(r.aside, n.Name) {
+				v.Etcd.Nodes[i] = diagnosis.Node{Name: n.Name, Condition: diagnosis.Gone}
+			}
+		}
+		if repair, _ := r.RepairAccess(ctx, v); repair != nil || r.cameBack || r.committed {
+			return v, nil
+		}
+		if again, err := r.reconsider(ctx, v); err != nil || !again {
+			return v, err
+		}
+	}
+}
+
+func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bool, err error) {
+	bootstrap, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
+	switch have := bootstrap.Snapshot; {
+	case r.source != nil && have == r.source.ID: // an earlier run restored it, and did not finish
+		r.committed, r.unusable = true, nil
+		return false, nil
+	case have != "" && !r.named() && !strings.Contains(have, "@"): // the same, with another snapshot of the bucket
+		return true, r.useSnapshot(ctx, have)
+	case !r.decided:
+		if again, err := r.decide(ctx, v.Etcd); again || err != nil {
+			return again, err
+		}
+	}
+	if r.rescue && v.Etcd.Works() {
+		r.cameBack = true
+		return true, nil
+	}
+	aside := v.Etcd.In(diagnosis.DiskLocked)
+	for _, n := range v.Etcd.Nodes {
+		if slices.Contains(r.Lost, n.Name) && !slices.Contains([]diagnosis.Condition{diagnosis.Voting, diagnosis.Empty, diagnosis.Gone, diagnosis.DiskLocked}, n.Condition) {
+			aside = append(aside, n.Name)
+		}
+	}
+	r.aside = append(r.aside, aside...) // the next survey does not see them
+	return len(aside) > 0, nil
+}
+
+// decide finds out what a restore without a named snapshot is for. One that was interrupted goes on as it began.
+func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, err error) {
+	if r.decided = true; !r.named() {
+		if r.intent, err = r.target.Intent(ctx); err != nil {
+			return false, err
+		}
+		r.rescue = r.intent.Newest || (!s.Works() || s.Returned) && r.intent == store.Intent{}
+		if !r.rescue && !s.Works() {
+			r.ID, r.From, r.File, r.NoDigest, r.unusable = r.intent.Snapshot, r.intent.From, r.intent.File, r.intent.File != "", nil
+			r.User.Notice("an interrupted restore of " + r.ID + r.File + " goes on")
+			return true, r.choose(ctx)
+		}
+	}
+	if r.rescue && r.unusable != nil {
+		r.User.Notice("going on without the newest snapshot: " + r.unusable.Error())
+	}
+	return false, nil
+}
+
+// noteIntent lets a later run go on as this one began.
+func (r *restore) noteIntent(ctx context.Context) error {
+	i := store.Intent{Newest: true}
+	switch {
+	case r.rescue:
+	case r.File != "":
+		i = store.Intent{File: r.source.path}
+	default:
+		i = store.Intent{Snapshot: r.source.ID, From: r.From}
+	}
+	if i == r.intent {
+		return nil
+	}
+	if err := r.target.SetIntent(ctx, i); err != nil && !r.Unsaved {
+		return err
+	}
+	r.intent = i
+	return nil
+}
+
+// request makes a survey plan the restore, as if the nodes that are set aside were gone.
+func (r *restore) request() session.Request {
+	if r.cameBack {
+		return session.Request{}
+	}
+	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
+	return session.Request{Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, Amend: func(v *session.Survey) error {
+		v.Graph.Restore(d.recovery.Snapshot)
+		v.Live = v.Live.Without(v.Graph, r.aside)
+		return nil
+	}}
+}
+
+// resume is the command with which a later run chooses the same data.
+func (r *restore) resume() string {
+	command := r.Target.Command()
+	switch {
+	case r.File != "" && r.NoDigest:
+		command += " --no-digest --file " + shell.Word(r.File)
+	case r.File != "":
+		command += " --file " + shell.Word(r.File)
+	case !r.rescue && r.source != nil: // in a rescue, a named snapshot would win over newer data
+		command += " --snapshot " + shell.Word(r.source.ID)
+	}
+	if r.From == secrets.FromReplica {
+		command += " --from " + shell.Word(r.From)
+	}
+	if command += shell.ListFlag("--lost", r.Lost); r.Confirmed {
+		command += " --confirm " + shell.Word(r.Last.Estate.Name)
+	}
+	return command
+}

@@ -1,0 +1,70 @@
+package restore
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/outcome"
+	"bastide/internal/talos"
+	"bastide/internal/talos/snapshot"
+)
+
+func (c cluster) Prepare(d *Data) error {
+	e := c.Estate
+	// The Secrets of another estate could not be decrypted, and its nodes are others.
+	own := func(member string) bool {
+		return strings.HasPrefix(member, e.Name+"-cp-") || slices.Contains(e.ControlPlane.Names, member)
+	}
+	if members := d.facts.Members; len(members) > 0 && !slices.ContainsFunc(members, own) {
+		return outcome.Refuse("the snapshot "+d.ID+" is not of "+e.Name, "its cluster had the nodes "+strings.Join(members, ", "),
+			"choose another snapshot, or the environment that it is of")
+	}
+	etcd, err := c.checkKeys(d)
+	if err != nil {
+		return err
+	}
+	if e.FlannelAddons != nil {
+		has, err := snapshot.DaemonSets(d.file)
+		if d.flannel = has["kube-system/kube-flannel"] && !has["kube-system/cilium"]; err != nil {
+			return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+		}
+	}
+	now := time.Now()
+	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339), "restored": now.UTC().Format(time.RFC3339)}
+	if err := snapshot.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
+		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
+	}
+	d.recovery = talos.Recovery{Snapshot: d.ID, Etcd: etcd, Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
+	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
+	return nil
+}
+
+// checkKeys refuses a snapshot whose Secrets the cluster could not read, and returns the version of its etcd.
+func (c cluster) checkKeys(d *Data) (etcd string, err error) {
+	bundle, err := c.Bundle()
+	if err != nil {
+		return "", err
+	}
+	keys := bundle.Machine().Secrets
+	box, first := base64.StdEncoding.DecodeString(keys.SecretboxEncryptionSecret)
+	cbc, second := base64.StdEncoding.DecodeString(keys.AESCBCEncryptionSecret)
+	token, _, _ := strings.Cut(keys.BootstrapToken, ".")
+	origin, err := snapshot.OriginOf(d.file, snapshot.Keys{Secretbox: box, AESCBC: cbc, Token: token})
+	switch err := errors.Join(first, second, err); {
+	case err != nil:
+		return "", fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+	case origin.Foreign:
+		return "", outcome.Refuse("the snapshot "+d.ID+" is not of this cluster", "the key in "+c.Vault().Path+" opens none of its Secrets, so it is of another cluster with the same name",
+			"choose another snapshot, or restore this one into a new estate with the secrets.age of its own cluster; nothing was changed")
+	case !origin.Own:
+		d.note = "It has no Secret that shows whether it is of this cluster"
+	case len(origin.Locked) > 0:
+		d.note = "The cluster's key does not open these Secrets of it: " + strings.Join(origin.Locked, ", ")
+	}
+	return origin.Etcd, nil
+}

@@ -1,0 +1,117 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/operation"
+	"bastide/internal/plan"
+	"bastide/internal/talos/diagnosis"
+)
+
+// propose is the proposal of a phase. The first one shows the whole restore and asks for all of it.
+func (r *restore) propose(ctx context.Context, v *operation.Survey, title string, part plan.Plan,
+	apply func(context.Context, operation.Report) error) (*operation.Proposal, error) {
+	part.Estate = v.Estate.Name
+	p := &operation.Proposal{Title: title, Plan: part, OtherWork: true, More: true, Covers: true, Resume: r.resume(), Apply: apply}
+	if r.agreed {
+		return p, nil
+	}
+	var m members
+	err := r.checkRest(ctx, v)
+	if err == nil && !v.Etcd.Works() {
+		m, err = r.readMembers(ctx, v)
+		defer m.close(nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.Show = func() { r.Target.Show(r.shown(v)) }
+	p.Preface, p.Question = r.outcome(v.Etcd, m), "Restore "+v.Estate.Name+"?"
+	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0)
+	if deletes && !r.Confirmed {
+		p.Preface, p.Loss = "", p.Preface
+	}
+	return p.After(func(ctx context.Context) error {
+		r.agreed, r.Confirmed = true, r.Confirmed || deletes
+		if r.User.Resume(r.resume()); r.rescue {
+			return r.noteIntent(ctx)
+		}
+		return nil
+	}), nil
+}
+
+// shown is the survey with the plan of the whole restore. What only etcd could tell comes back with its data.
+func (r *restore) shown(v *operation.Survey) *operation.Survey {
+	whole := *v
+	whole.Planned.Actions = slices.DeleteFunc(slices.Clone(v.Planned.Actions), func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindAddOn && !r.committed
+	})
+	if len(whole.Planned.Actions) < len(v.Planned.Actions) {
+		whole.Planned.Notes = append(slices.Clip(whole.Planned.Notes), "add-ons come back with the data of etcd; restore then makes them match the file")
+	}
+	for i, a := range whole.Planned.Actions {
+		if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
+			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot, Reason: "it follows when all control plane nodes run"}
+		}
+	}
+	return &whole
+}
+
+// etcdKinds are the steps that cannot be read before etcd runs with its new data.
+var etcdKinds = []blueprint.Kind{blueprint.KindEtcdBootstrap, blueprint.KindEtcdMembers, blueprint.KindKubernetesNodes, blueprint.KindAddOn}
+
+// outcome says which data the cluster will have, and what is lost.
+func (r *restore) outcome(s diagnosis.State, m members) string {
+	var text []string
+	say := func(format string, args ...any) { text = append(text, fmt.Sprintf(format, args...)) }
+	next := r.better(m)
+	d := cmp.Or(next, r.source)
+	switch {
+	case r.committed:
+		return "the cluster has the data of the snapshot " + d.describe() + " already; restore finishes its work"
+	case s.Works():
+		say("The cluster works now. This takes it back to the snapshot %s. Everything written since is gone from it", d.describe())
+	case next != nil:
+		say("This goes on with the data that a member still has: %s. Anything that was written later is lost", d.describe())
+	case d != nil:
+		say("The cluster will have the data of the snapshot %s. Everything written since is gone from it", d.describe())
+	default:
+		say("There is no snapshot, and no data that can be read now. All of it may be lost")
+	}
+	if next != nil && next != m.good {
+		say("etcd calls that data corrupt, but there is no other")
+	} else if next == nil && d != nil && d.corrupt {
+		say("That snapshot was taken during the alarm CORRUPT; --at chooses an earlier one")
+	}
+	switch newer := m.newest != nil && m.newest != next && m.newest.NewerThan(d.Data); {
+	case newer && r.Unsaved, s.Works() && r.Unsaved:
+		say("The present data is lost if it cannot be saved")
+	case newer:
+		say("bastide first saves the newer data of %s as a snapshot", m.newest.describe())
+	case s.Works():
+		say("bastide first saves the present data as a snapshot")
+	}
+	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescue {
+		say("restore first starts %s. If that brings the cluster back, it ends there; if that brings newer data, it uses that", starts)
+	}
+	if len(r.aside) > 0 {
+		say("%s: the server goes, and the disks are set aside. What only they have is not in the cluster", strings.Join(r.aside, ", "))
+	}
+	if resets := slices.Concat(s.In(holders...), s.In(down...)); len(resets) > 0 {
+		say("Everything in /var is deleted on %s", strings.Join(resets, ", "))
+	}
+	if d != nil && d.note != "" {
+		say("%s", d.note)
+	}
+	return strings.Join(text, ".\n")
+}
+
+func (d *Data) describe() string {
+	return fmt.Sprintf("%s (revision %d, of %s UTC)", d.Name, d.Revision, d.Time.UTC().Format(time.DateTime))
+}

@@ -1,0 +1,212 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/quorum"
+	"bastide/internal/talos/snapshot"
+)
+
+// Target is what a restore reads and changes, besides the steps of up. Tests give a model.
+type Target interface {
+	List(ctx context.Context, from string) ([]store.Snapshot, error)
+	Download(ctx context.Context, from, id string) (*Data, error)
+	ReadFile(path string, noDigest bool) (*Data, error)
+	// ReadMember returns nil if the node certainly has no data.
+	ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error)
+	// Save returns when the copy was read back from the estate's bucket.
+	Save(ctx context.Context, d *Data, taken time.Time, by string) (store.Snapshot, error)
+	// Prepare checks that data is of this cluster, and makes it what etcd can start with.
+	Prepare(*Data) error
+	Restorable(*operation.Survey) error
+	SetAside(ctx context.Context, v *operation.Survey, node string) error
+	Intent(context.Context) (store.Intent, error)
+	SetIntent(context.Context, store.Intent) error
+	Prove(context.Context, *operation.Survey) error
+	TakeSnapshot(context.Context) error
+}
+
+// Data is a database of etcd that was read and checked.
+type Data struct {
+	diagnosis.Data
+	ID   string    // in the mark; it has an @ unless the data is a snapshot in a store
+	Name string    // of the snapshot, the file or the node
+	Time time.Time // of its last change
+
+	corrupt  bool   // it has that alarm
+	path     string // of the user's file
+	note     string // what the user has to know of it
+	file     *os.File
+	facts    snapshot.Facts
+	recovery talos.Recovery
+	flannel  bool // it is of a cluster with flannel
+}
+
+// newData takes the time from the data itself, if that tells.
+func newData(name string, f *os.File, facts snapshot.Facts, taken time.Time) *Data {
+	return &Data{Data: diagnosis.Data{Revision: facts.Revision, Written: facts.Written, Cluster: facts.Cluster},
+		ID: filepath.Base(name) + "@" + facts.Digest[:12], Name: name, Time: cmp.Or(facts.Written, taken),
+		corrupt: slices.Contains(facts.Alarms, quorum.Corrupt), file: f, facts: facts}
+}
+
+func (d *Data) close() {
+	if d != nil && d.file != nil {
+		_ = d.file.Close()
+	}
+}
+
+// cluster is the real Target.
+type cluster struct{ operation.Env }
+
+func (c cluster) List(ctx context.Context, from string) ([]store.Snapshot, error) {
+	bucket, err := backup.Open(c.Session, from)
+	if err != nil {
+		return nil, err
+	}
+	return bucket.List(ctx)
+}
+
+func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
+	bucket, err := backup.Open(c.Session, from)
+	if err != nil {
+		return nil, err
+	}
+	snap, err := bucket.Find(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	f, facts, err := bucket.Download(ctx, snap)
+	if err != nil {
+		return nil, err
+	}
+	d := newData(snap.ID, f, facts, snap.Taken)
+	if d.ID = snap.ID; snap.By != store.TakenToRestore && snap.By != store.TakenBeforeRestore { // those may be of a member that was cut off
+		d.Time = snap.Taken
+	}
+	return d, nil
+}
+
+// ReadFile takes a file that talosctl wrote, or a copy from a member's disk.
+func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
+	var modified time.Time
+	do := "choose another one; nothing was changed"
+	f, facts, err := fill(func(to *os.File) (sign bool, err error) {
+		if modified, err = copyFile(to, path); err != nil {
+			return false, err
+		}
+		signed, err := snapshot.Signed(to)
+		if err == nil && !signed && !noDigest {
+			do = "if it is a copy of member/snap/db from a node's disk, add --no-digest; otherwise " + do
+			err = errors.New("it lacks etcd's digest, so nothing shows that it is whole")
+		}
+		return !signed, err
+	})
+	if err == nil && facts.Cluster == "" {
+		err = errors.Join(errors.New("it has no data of Kubernetes"), f.Close())
+	}
+	if err != nil {
+		return nil, outcome.Refuse("the snapshot "+path+" cannot be restored", "", do).Because(err)
+	}
+	d := newData(path, f, facts, modified)
+	d.path, err = filepath.Abs(path)
+	return d, err
+}
+
+func copyFile(to *os.File, path string) (modified time.Time, err error) {
+	from, err := os.Open(path)
+	if err != nil {
+		return modified, err
+	}
+	defer func() { _ = from.Close() }()
+	info, err := from.Stat()
+	if err != nil {
+		return modified, err
+	}
+	_, err = io.Copy(to, from)
+	return info.ModTime(), err
+}
+
+// fill writes a database into a file in memory, and checks it. sign says that it comes without a digest.
+func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapshot.Facts, err error) {
+	f, err := snapshot.Scratch()
+	if err != nil {
+		return nil, facts, err
+	}
+	sign, err := write(f)
+	if err == nil && sign {
+		err = snapshot.Sign(f)
+	}
+	if err == nil {
+		facts, err = snapshot.Inspect(f)
+	}
+	if err != nil {
+		_ = f.Close()
+	}
+	return f, facts, err
+}
+
+func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
+	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.MemberData(ctx, node, to) })
+	switch {
+	case errors.Is(err, talos.ErrNoData):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case facts.Cluster == "": // no API server has written to it
+		return nil, f.Close()
+	}
+	return newData(node, f, facts, time.Now()), nil
+}
+
+func (c cluster) Save(ctx context.Context, d *Data, taken time.Time, by string) (store.Snapshot, error) {
+	bucket, err := backup.Open(c.Session, secrets.FromStore)
+	if err != nil {
+		return store.Snapshot{}, err
+	}
+	return bucket.Save(ctx, d.file, taken, by)
+}
+
+func (c cluster) Restorable(v *operation.Survey) error { return v.Cluster.Restorable() }
+
+func (c cluster) SetAside(ctx context.Context, v *operation.Survey, node string) error {
+	return v.Cloud.SetAside(ctx, v.Inventory, node)
+}
+
+func (c cluster) Intent(ctx context.Context) (store.Intent, error) {
+	bucket, err := c.Store()
+	if err != nil {
+		return store.Intent{}, err
+	}
+	return bucket.Intent(ctx)
+}
+
+func (c cluster) SetIntent(ctx context.Context, i store.Intent) error {
+	bucket, err := c.Store()
+	if err != nil {
+		return err
+	}
+	return bucket.SetIntent(ctx, i)
+}
+
+func (c cluster) Prove(ctx context.Context, v *operation.Survey) error {
+	return v.Cluster.ProveRestore(ctx, time.Now())
+}
+
+func (c cluster) TakeSnapshot(ctx context.Context) error {
+	_, err := backup.Take(ctx, c.Session)
+	return err
+}

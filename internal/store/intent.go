@@ -1,0 +1,52 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"bastide/internal/scaleway/objects"
+)
+
+// intentKey is the object that says what an unfinished restore was doing.
+const intentKey = "restore.json"
+
+// intentLife is how long a later run continues that.
+const intentLife = 24 * time.Hour
+
+// Intent is what a restore set out to do. The cluster alone does not show it to the next run.
+type Intent struct {
+	Newest   bool   `json:"newest,omitempty"` // it wanted the newest data; otherwise the rest names the data
+	Snapshot string `json:"snapshot,omitempty"`
+	From     string `json:"from,omitempty"`
+	File     string `json:"file,omitempty"`
+}
+
+// Intent reads it. It is empty if no restore of the last day is unfinished.
+func (s *Store) Intent(ctx context.Context) (i Intent, err error) {
+	o, err := s.get(ctx, intentKey)
+	switch {
+	case objects.Is(err, "NoSuchKey") || objects.Is(err, "NoSuchBucket") || err == nil && o.age > intentLife:
+		return i, nil
+	case err == nil:
+		err = json.Unmarshal(o.body, &i)
+	}
+	if err != nil {
+		return i, s.objects.CannotTell("could not read "+intentKey+" in the bucket "+s.Name, err)
+	}
+	return i, nil
+}
+
+// SetIntent writes it, or deletes an empty one.
+func (s *Store) SetIntent(ctx context.Context, i Intent) error {
+	text, err := json.Marshal(i)
+	if i == (Intent{}) {
+		err = s.erase(ctx, intentKey, "")
+	} else if err == nil {
+		_, err = s.put(ctx, intentKey, append(text, '\n'), "application/json")
+	}
+	if err != nil && !objects.Is(err, "NoSuchKey") {
+		return s.objects.Failed("could not write "+intentKey+" to the bucket "+s.Name, err)
+	}
+	return nil
+}

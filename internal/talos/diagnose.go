@@ -1,0 +1,107 @@
+package talos
+
+import (
+	"cmp"
+	"slices"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/talos/diagnosis"
+	"bastide/internal/talos/quorum"
+)
+
+// ControlPlane is what the cloud and etcd show of the control plane nodes, for their diagnosis.
+func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
+	env := c.env()
+	s := diagnosis.State{Env: env}
+	for _, n := range c.controlPlaneNodes() {
+		member := h.of(n.Name)
+		node := diagnosis.Node{Name: n.Name, Leader: member.Leader, Corrupt: slices.Contains(member.Alarms, quorum.Corrupt),
+			Logs: "bastide door " + env + " -- talosctl -n " + shell.Word(c.at().Nodes[n.Name].String()) + " logs etcd"}
+		node.Condition, node.Detail = c.condition(cloud, n, member)
+		server := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
+		node.Restart = "scw instance server reboot " + shell.Word(server.CloudID) + " zone=" + shell.Word(n.Zone)
+		s.Nodes = append(s.Nodes, node)
+	}
+	if h.Divided != "" {
+		s.Divided = diagnosis.Remedy{Why: "there are " + h.Divided, Do: c.keepOne(h)}
+	}
+	if h.Raised(quorum.NoSpace) {
+		s.Full.Why, s.Full.Do = c.spaceAdvice(h)
+	}
+	return s
+}
+
+// condition believes a node that answers. Of the others, the cloud tells.
+func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ diagnosis.Condition, detail string) {
+	_, exists := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
+	switch {
+	case member.empty || member.Learner || member.unconfigured:
+		return diagnosis.Empty, member.State()
+	case member.MemberID != 0 && !member.lost:
+		return diagnosis.Voting, ""
+	case member.MemberID != 0:
+		return diagnosis.Leaderless, member.State()
+	case member.stale:
+		return diagnosis.Stopped, member.State()
+	case member.Service != "":
+		return diagnosis.Starting, member.State()
+	case c.powered(cloud, n):
+		return diagnosis.Silent, member.Problem
+	case exists || goesOff(cloud, n):
+		return diagnosis.Off, ""
+	}
+	left := diagnosis.Gone
+	for _, name := range []string{n.Name, n.Name + "-ephemeral"} { // the last one has etcd's data
+		volume, there := cloud.Steps[blueprint.ID(blueprint.KindVolume, name)]
+		switch {
+		case volume.Broken != "":
+			return diagnosis.DiskLocked, volume.Broken + "; " + volume.Remedy
+		case there:
+			left = diagnosis.DiskLeft
+		}
+	}
+	return left, ""
+}
+
+// Observed is the control plane as the last Observe saw it.
+func (c *Cluster) Observed() diagnosis.State {
+	s := c.ControlPlane(c.lastCloud(), c.observed.health)
+	s.Returned = c.observed.returned
+	return s
+}
+
+func (c *Cluster) lastCloud() plan.Live {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.cloud
+}
+
+// diagnose is for an error in the middle of a run, with a newer answer of etcd.
+func (c *Cluster) diagnose(h EtcdHealth) diagnosis.Diagnosis {
+	return diagnosis.Of(c.ControlPlane(c.lastCloud(), h))
+}
+
+// observeNoQuorum says why etcd has no quorum, and what brings it back. If that is not up, up must not begin
+// anything else. A restore itself goes on.
+func (c *Cluster) observeNoQuorum(live *plan.Live, d diagnosis.Diagnosis) {
+	id := c.stepOf(blueprint.KindEtcdMembers)
+	o := plan.Observed{Step: id, Status: "without a quorum", Spec: blueprint.EtcdMembers{}, Why: d.What + "; " + d.Advice()}
+	switch {
+	case d.Cause == diagnosis.NodesSilent:
+		live.Unreachable[id] = d.What
+		return
+	case c.recovery != nil:
+		o.Why = "all control plane nodes become members"
+	case d.UpRefuses():
+		o.Broken, o.Remedy = d.What, d.Advice()
+	}
+	live.Steps[id] = o
+}
+
+// repairFirst is the advice of a command that needs the quorum.
+func (c *Cluster) repairFirst(h EtcdHealth) string {
+	return cmp.Or(c.diagnose(h).Advice(), "repair the other members first")
+}
