@@ -11,6 +11,7 @@ import (
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/quorum"
@@ -133,7 +134,7 @@ func (c *Cluster) refusePause(h EtcdHealth, node, what string) error {
 	}
 	do := c.removeStrangers(h)
 	if i := slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return n.Problem != "" }); i >= 0 {
-		do = fmt.Sprintf("bring %s back: `bastide up %s` starts a node that is off, and `bastide node replace %[2]s %[1]s` replaces a broken one", h.Nodes[i].Node, c.env())
+		do = fmt.Sprintf("bring %s back: `bastide up %s` starts a node that is off, and `bastide node replace %[2]s %[1]s` replaces a broken one", shell.Word(h.Nodes[i].Node), c.env())
 	}
 	return outcome.Refuse(what+": etcd would lose its quorum without "+node, h.canPause(node)+"\n"+h.Picture(),
 		cmp.Or(do, "wait until every member is a healthy voter")+"; then run the command again")

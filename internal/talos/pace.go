@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 )
 
 // awaitTurn waits until the cluster can do without one more node: the workloads that left other nodes are
@@ -114,7 +115,7 @@ func (r returning) wait(ctx context.Context) error {
 		r.say("waiting for " + count(len(why), "workload") + " that moved: " + why[0])
 		return nil
 	}, func(after time.Duration) error {
-		forget := "`kubectl delete configmap -n kube-system " + movesName + "`"
+		forget := "`kubectl delete configmap -n kube-system " + shell.Word(movesName) + "`"
 		do := "repair them, then " + r.c.again() + "; to go on without them, first run " + forget
 		if r.done {
 			do = "repair them: for a day, no other node is drained until they are ready; to go on without them, run " + forget

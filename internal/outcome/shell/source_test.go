@@ -22,9 +22,9 @@ var inCommand = regexp.MustCompile("(?:^ --[a-z]|(?:^|[\\s`(])(?:scw [a-z-]+ [a-
 // quotedAlready matches the operands that need no call of this package.
 var quotedAlready = regexp.MustCompile(`^(` + strings.Join([]string{
 	`shell\.\w+\(.*\)`,
-	`[\w.]*(\bc\.path|\.config\.Path|\.Path\(\))|env`, // session.Open quotes the environment
-	`[\w.]+\.at\(\)\.Nodes\[.*\]`,                     // an IP address
-	`quoted[A-Z]\w*(\(.*\))?`,                         // made with this package nearby
+	`[\w.]*(\bc\.path|\bc\.env\(\)|\.config\.Path|\.Path\(\))|env`, // session.Open quotes the environment
+	`[\w.]+\.at\(\)\.Nodes\[.*\]`,                                  // an IP address
+	`quoted[A-Z]\w*(\(.*\))?`,                                      // made with this package nearby
 }, "|") + `)$`)
 
 // prose matches sentences that begin like a command.
