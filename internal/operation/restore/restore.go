@@ -97,10 +97,13 @@ func (r *restore) endAsUp(ctx context.Context, v *operation.Survey) (*operation.
 	if p == nil && err == nil {
 		p, err = r.Converge(ctx, v)
 	}
-	if err == nil && r.agreed {
+	if err != nil {
+		return nil, err
+	}
+	if r.agreed {
 		p.Show = nil
 	}
-	return p, err
+	return p.After(r.noteIntent), nil
 }
 
 // refuse ends a restore that cannot succeed, before its next change.

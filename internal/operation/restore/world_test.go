@@ -19,9 +19,9 @@ type machine struct {
 }
 
 // kinds are the states in which a node begins. The diagnosis cannot tell the last ones from others.
-var kinds = []string{"running", "restarted", "cut off", "booting", "empty", "off", "dead", "disk left", "locked", "gone", "hung", "broken", "damaged"}
+var kinds = []string{"running", "restarted", "cut off", "booting", "empty", "off", "dead", "disk left", "locked", "gone", "broken", "hung", "damaged"}
 
-const hiddenKinds = 3
+const hiddenKinds = 2
 
 func newMachine(kind string, revision int64) machine {
 	m := machine{server: "running", disk: "usable", revision: revision, etcd: "restarted"}
