@@ -62,6 +62,11 @@ http:
 		{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}},
 		{Title: "status says that the quorum is lost", Lose: []int{2, 3}, Args: status, Want: outcome.Failed},
 		{Title: "restore brings the cluster back", Args: []string{"restore", "$ENV", "--yes", "--confirm", "$NAME"}}, well}},
+	{Name: "old-disks", Story: "the servers of two of three control plane nodes are deleted, and their disks stay", Nodes: 3, Acts: []Act{create,
+		{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}},
+		{Title: "status says that the quorum is lost", Write: true, Delete: []int{2, 3}, Args: status, Want: outcome.Failed},
+		{Title: "up starts new servers from the disks", Args: up},
+		{Title: "what was written after the snapshot is still there", Find: true, Args: status}}},
 	{Name: "volume-swap", Story: "a node restarts, and its disks have other names", Acts: []Act{create,
 		{Title: "up finds the node as it was", Args: up, Faults: `
 events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},
