@@ -133,6 +133,14 @@ func (c *Client) Delete(ctx context.Context, uri string) error {
 	return err
 }
 
+// DeletePodNow deletes a pod without waiting for its kubelet. A later pod of the same name stays.
+func (c *Client) DeletePodNow(ctx context.Context, namespace, name string, uid types.UID) error {
+	options := metav1.NewPreconditionDeleteOptions(string(uid))
+	options.GracePeriodSeconds = new(int64)
+	r := c.rest.Delete().RequestURI("/api/v1/namespaces/" + namespace + "/pods/" + name)
+	return c.send(ctx, r.SetHeader("Content-Type", "application/json"), options, nil)
+}
+
 func (c *Client) send(ctx context.Context, r *rest.Request, body, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.limit)
 	defer cancel()

@@ -9,6 +9,8 @@ import (
 
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/kube"
 )
 
 // A controller puts a new pod on the cordoned node. The drain evicts only the one that was there.
@@ -157,4 +159,29 @@ func TestRemovalWaitsForWorkloads(t *testing.T) {
 	if err := k.remove(endless, "web-1"); err != nil || len(k.moved) > 0 {
 		t.Fatalf("error %v, left %v", err, k.moved)
 	}
+}
+
+// The next node would wait a minute for a pod that came in spite of the cordon.
+func TestPodsEndWithTheirDeletedNode(t *testing.T) {
+	k := newKube(t, readyPod("db-0", "StatefulSet", "web-1"), readyPod("db-1", "StatefulSet", "web-2"))
+	c, api := k.run(endless)
+	if err := c.forget(t.Context(), api, "web-1", true, k.say); err != nil || fmt.Sprint(k.evicted) != "[db-0]" {
+		t.Errorf("error %v, deleted %v", err, k.evicted)
+	}
+}
+
+func TestWaitsForObjectsSayWhy(t *testing.T) {
+	k := newKube(t)
+	k.answers["/api/v1/nodes/web-1"] = failure(http.StatusForbidden, "Forbidden", "a webhook denied the request", "")
+	const dns = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"dns","namespace":"shop"},"spec":{"replicas":1},
+		"status":{"conditions":[{"type":"ReplicaFailure","status":"True","reason":"FailedCreate","message":"exceeded quota"}]}}`
+	k.answers["/apis/apps/v1/namespaces/shop/deployments/dns"] = dns
+	objects, err := kube.Decode([]byte(dns))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, api := k.run(instant)
+	c.limits.Reboot, c.note = instant, func(string, string) {}
+	wantWords(t, fmt.Sprint(c.forget(t.Context(), api, "web-1", true, k.say)), "a webhook denied the request")
+	wantWords(t, fmt.Sprint(c.rolledOut(t.Context(), api, manifested{Object: objects[0]})), "FailedCreate: exceeded quota")
 }

@@ -132,6 +132,8 @@ func (k *fakeKube) answer(r *http.Request) string {
 	case path.Base(at) == "pods":
 		node, chosen := strings.CutPrefix(r.URL.Query().Get("fieldSelector"), "spec.nodeName=")
 		return asJSON(k.t, core.PodList{Items: slices.DeleteFunc(slices.Clone(k.pods), func(p core.Pod) bool { return chosen && p.Spec.NodeName != node })})
+	case path.Base(path.Dir(at)) == "pods" && r.Method == http.MethodDelete:
+		return k.evict(policy.Eviction{ObjectMeta: metav1.ObjectMeta{Name: path.Base(at)}, DeleteOptions: new(bodyOf[metav1.DeleteOptions](k.t, r))})
 	case path.Base(at) == "eviction":
 		return k.evict(bodyOf[policy.Eviction](k.t, r))
 	case strings.Contains(at, "/configmaps"):

@@ -17,6 +17,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
@@ -264,9 +265,10 @@ func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested)
 		if err != nil {
 			return err
 		}
-		if last = state.Message; state.Status == status.CurrentStatus {
+		if state.Status == status.CurrentStatus {
 			return errStop
 		}
+		last = and(state.Message, reason.Of(ctx, api, have))
 		c.note(o.GetName(), last)
 		return nil
 	}, func(after time.Duration) error { return fmt.Errorf("after %s: %s", after, last) })

@@ -1,0 +1,60 @@
+package talos
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+)
+
+// Forget deletes the Kubernetes node of a deleted machine. It waits until no kubelet reports for
+// it: otherwise there is a machine somewhere.
+func (c *Cluster) Forget(ctx context.Context, node string, gone bool, say func(text string)) error {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	return c.forget(ctx, api, node, gone, say)
+}
+
+func (c *Cluster) forget(ctx context.Context, api *kube.Client, node string, gone bool, say func(text string)) error {
+	var why string
+	return c.until(ctx, c.limits.Silence, func(ctx context.Context) error {
+		k, there, err := readNode(ctx, api, node)
+		if there && k.Ready && !gone {
+			why = "its kubelet may still be running, on a server without the estate's tags"
+			say("waiting until Kubernetes notices that its server is gone")
+			return nil
+		}
+		if there {
+			err = api.Delete(ctx, "/api/v1/nodes/"+node)
+		}
+		if err == nil {
+			collect(ctx, api, node)
+			return errStop
+		}
+		if ctx.Err() == nil {
+			why = err.Error()
+			say(why)
+		}
+		return nil
+	}, func(after time.Duration) error {
+		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after), why,
+			"look at it with `kubectl describe node "+shell.Word(node)+"`, then "+c.again())
+	})
+}
+
+// collect deletes the pods that a deleted node still has, so that their controllers start others. Kubernetes
+// does the same a minute later, so a failure costs only time.
+func collect(ctx context.Context, api *kube.Client, node string) {
+	pods, _ := podsOn(ctx, api, node)
+	for _, p := range pods {
+		if !p.stays() {
+			_ = api.DeletePodNow(ctx, p.Namespace, p.Name, p.UID)
+		}
+	}
+}
