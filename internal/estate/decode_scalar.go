@@ -16,6 +16,8 @@ import (
 var scalars = map[reflect.Type]func(*source, *yaml.Node, reflect.Value, string){
 	reflect.TypeFor[Size]():   (*source).decodeSize,
 	reflect.TypeFor[Prefix](): (*source).decodePrefix,
+
+	reflect.TypeFor[Expression](): (*source).decodeExpression,
 }
 
 func (s *source) refuseType(n *yaml.Node, path, wanted, hint string) {

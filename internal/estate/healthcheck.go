@@ -3,12 +3,14 @@ package estate
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/google/cel-go/cel"
+	"go.yaml.in/yaml/v4"
 )
 
 // Objects names what the check reads.
@@ -23,7 +25,7 @@ func (h HealthCheck) Objects() string {
 }
 
 func (h HealthCheck) String() string {
-	return h.Objects() + ": " + strings.Join(strings.Fields(h.Expr), " ")
+	return h.Objects() + ": " + strings.Join(strings.Fields(string(h.Expr)), " ")
 }
 
 // Limit is how long a node waits for the check.
@@ -54,7 +56,7 @@ func (h HealthCheck) Condition() (func(object map[string]any) (bool, error), err
 	if err != nil {
 		return nil, err
 	}
-	ast, issues := env.Compile(h.Expr)
+	ast, issues := env.Compile(string(h.Expr))
 	if found := issues.Errors(); len(found) > 0 {
 		return nil, errors.New(strings.TrimSuffix(found[0].Message, " (in container '')"))
 	}
@@ -90,6 +92,14 @@ var (
 	namespaceName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 	objectName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.:_@-]*$`)
 )
+
+func (s *source) decodeExpression(n *yaml.Node, v reflect.Value, path string) {
+	if n.Kind != yaml.ScalarNode || n.ShortTag() != "!!str" {
+		s.refuseType(n, path, "a condition in CEL", `write one such as status.phase == "Ready", in single quotes`)
+		return
+	}
+	v.SetString(strings.TrimSpace(n.Value))
+}
 
 func (s *source) validateHealthChecks(checks []HealthCheck) {
 	for i, h := range checks {

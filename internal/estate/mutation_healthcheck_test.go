@@ -18,6 +18,8 @@ var healthCheckMutations = []mutation{
 	{"healthChecks[0].expr", `status.phase == Ready`, ""},
 	{"healthChecks[0].expr", `size(status.conditions)`, ""},
 	{"healthChecks[0].expr", `" "`, ""},
+	{"healthChecks[0].expr", `"status.a == 1 &&\n  status.b == 2\n"`, "-"},
+	{"healthChecks[0].expr", `[status.ready]`, ""},
 	{"healthChecks[0].timeout", "(removed)", "-"},
 	{"healthChecks[0].timeout", "1h30m", "-"},
 	{"healthChecks[0].timeout", "600", ""},

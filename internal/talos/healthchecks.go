@@ -79,7 +79,7 @@ func against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (strin
 		if ok, err := holds(o.Object); err != nil {
 			return name + ": " + err.Error(), nil
 		} else if !ok {
-			return and("it is false for "+name, statusOf(o, h.Expr)), nil
+			return and("it is false for "+name, statusOf(o, string(h.Expr))), nil
 		}
 	}
 	if len(items) == 0 {

@@ -156,7 +156,7 @@ func TestHealthChecksHoldTheNextNode(t *testing.T) {
 			k := newKube(t)
 			k.answers["/apis/ceph.rook.io/v1"] = `{"resources":[{"name":"cephclusters","kind":"CephCluster","namespaced":true}]}`
 			k.answers["/apis/ceph.rook.io/v1/cephclusters"] = `{"items":[` + c.items + `]}`
-			err := k.turn(estate.HealthCheck{APIVersion: "ceph.rook.io/v1", Kind: c.kind, Expr: c.expr, Timeout: time.Millisecond.String()})
+			err := k.turn(estate.HealthCheck{APIVersion: "ceph.rook.io/v1", Kind: c.kind, Expr: estate.Expression(c.expr), Timeout: time.Millisecond.String()})
 			if (err != nil) != (c.holds != nil) || strings.Contains(fmt.Sprint(err), "Zr8") {
 				t.Fatalf("got %v", err)
 			}

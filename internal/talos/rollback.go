@@ -79,9 +79,9 @@ func (b *rollingBack) arrived(ctx context.Context) string {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == b.boot:
-		return "has not rebooted yet"
+		return and("has not rebooted yet", s.holdup(ctx))
 	case !have.system().is(b.old) && g.name != "running":
-		return "it is " + g.String() // its extensions may not be listed yet
+		return and("it is "+g.String(), s.holdup(ctx)) // its extensions may not be listed yet
 	}
 	b.runs = have.system()
 	api, err := b.c.Kubernetes()

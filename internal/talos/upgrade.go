@@ -113,12 +113,12 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == u.boot:
-		return "has not rebooted yet"
+		return and("has not rebooted yet", s.holdup(ctx))
 	case !u.c.outdated(u.node, have):
 		u.isNew = true
 		return ""
 	case g.name != "running":
-		return "it is " + g.String() // its extensions may not be listed yet
+		return and("it is "+g.String(), s.holdup(ctx)) // its extensions may not be listed yet
 	}
 	u.isNew, u.old = false, fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))
 	return ""

@@ -32,6 +32,9 @@ func OfPods(ctx context.Context, api *kube.Client, pods []core.Pod) string {
 	} else if text = Warning(ctx, api, About{Namespace: p.Namespace, UID: p.UID}); text == "" {
 		text = unmet(p)
 	}
+	if text == "" && p.Spec.NodeName != "" && p.Status.Phase != "" {
+		return fmt.Sprintf("pod %s is %s on %s", p.Name, p.Status.Phase, p.Spec.NodeName)
+	}
 	if text == "" {
 		return ""
 	}

@@ -35,7 +35,7 @@ func Rollback(ctx context.Context, e operation.Env, node string, o RollbackOptio
 	}
 	r := &rollback{RollbackOptions: o, env: e, node: node}
 	look := func(ctx context.Context) (*session.Survey, error) {
-		return e.Survey(ctx, session.Request{Limits: talos.Limits{Drain: o.Drain}})
+		return e.Survey(ctx, session.Request{Command: r.resume(), Limits: talos.Limits{Drain: o.Drain}})
 	}
 	err = operation.Run(ctx, e, e.User, look, r.propose)
 	return r.sentence, err

@@ -45,10 +45,14 @@ func (k *kubelet) watchPods(ctx context.Context, c *kube.Client) error {
 			k.endContainers(uid)
 		}
 	}
+	hadCNI := k.hasCNI()
 	for i := range list.Items {
 		if err := k.runPod(ctx, c, &list.Items[i]); err != nil {
 			return err
 		}
+	}
+	if !hadCNI && k.hasCNI() {
+		return nil // list again: pods before the network plug-in can start now
 	}
 	opts.ResourceVersion = list.ResourceVersion
 	seconds := int64(60) // pods that waited for the network are looked at again
