@@ -33,7 +33,7 @@ const (
 func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path, c.Command, c.UserAgent, c.LookupEnv = path, a.command+" "+shell.Path(path), "bastide/"+Version, os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
-	c.Note = func(node, text string) {
+	note := func(node, text string) {
 		if p := a.progress.Load(); p != nil {
 			(*p).Note(blueprint.ID(blueprint.KindMachine, node), text)
 			return
@@ -46,6 +46,9 @@ func (a *app) configure(path string, c session.Config) session.Config {
 			}
 			a.ui.Notice(fmt.Sprintf("waiting for %s, at most %s: %s", node, c.Patience, text))
 		}
+	}
+	if c.Note == nil {
+		c.Note = note
 	}
 	c.Step = func(step, text string) {
 		if p := a.progress.Load(); p != nil {

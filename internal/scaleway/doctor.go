@@ -41,6 +41,7 @@ type Finding struct {
 // from it.
 type Premises struct {
 	Inventory *Inventory // nil when it could not be read
+	Used      Used       // the caller asks the cluster
 
 	cloud       *Cloud
 	servers     []*instance.Server

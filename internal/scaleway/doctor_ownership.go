@@ -195,9 +195,9 @@ func ofSomeEstate(tags []string) bool {
 func (p *Premises) ofCluster(kind blueprint.Kind) []Finding {
 	var out []Finding
 	for _, l := range p.Inventory.Lookalikes {
-		if l.Kind == kind {
+		if l.Kind == kind && !p.Used.has(l.ID) {
 			out = append(out, Finding{called(string(kind), l.Name, l.ID, l.Zone), l.Why,
-				"if no cluster needs it: " + p.cloud.removal(kind, l.ID, l.Zone)})
+				p.Used.deletion("if no cluster needs it: " + p.cloud.removal(kind, l.ID, l.Zone))})
 		}
 	}
 	if p.Inventory.HasServers() {

@@ -67,9 +67,9 @@ func unusedGatewayIPs(p *Premises, _ *blueprint.Graph) []Finding {
 
 func unusedBalancerIPs(p *Premises, _ *blueprint.Graph) []Finding {
 	return each(p.balancerIPs, func(v *lb.IP) (bool, Finding) {
-		return orZero(v.LBID) == "" && !ofSomeEstate(v.Tags),
+		return orZero(v.LBID) == "" && !ofSomeEstate(v.Tags) && !p.Used.has(v.ID, v.IPAddress),
 			Finding{called("load balancer address", v.IPAddress, v.ID, string(v.Zone)), "you pay for it, and it belongs to no load balancer",
-				fmt.Sprintf("if you do not need it: scw lb ip delete %s zone=%s", shell.Word(v.ID), shell.Word(v.Zone))}
+				p.Used.deletion(fmt.Sprintf("if you do not need it: scw lb ip delete %s zone=%s", shell.Word(v.ID), shell.Word(v.Zone)))}
 	})
 }
 
@@ -78,19 +78,19 @@ func unusedBalancerIPs(p *Premises, _ *blueprint.Graph) []Finding {
 func unusedAddresses(p *Premises, _ *blueprint.Graph) []Finding {
 	return each(p.addresses, func(v *ipam.IP) (bool, Finding) {
 		private := v.Source != nil && (v.Source.SubnetID != nil || v.Source.PrivateNetworkID != nil)
-		return private && (v.Resource == nil || v.Resource.ID == "") && !ofSomeEstate(v.Tags),
+		return private && (v.Resource == nil || v.Resource.ID == "") && !ofSomeEstate(v.Tags) && !p.Used.has(v.ID),
 			Finding{called("private address", addressOf(v).String(), v.ID, ""),
 				"it is reserved for nothing, and its network cannot be deleted with it",
-				"if you do not need it: " + p.cloud.removal(blueprint.KindAddress, v.ID, "")}
+				p.Used.deletion("if you do not need it: " + p.cloud.removal(blueprint.KindAddress, v.ID, ""))}
 	})
 }
 
 func unusedVolumes(p *Premises, _ *blueprint.Graph) []Finding {
 	return each(p.volumes, func(v *block.Volume) (bool, Finding) {
-		used := len(v.References) > 0 || v.Status == block.VolumeStatusCreating || byDriver(v.Name, v.Tags, claimName)
+		used := len(v.References) > 0 || v.Status == block.VolumeStatusCreating || byDriver(v.Name, v.Tags, claimName) || p.Used.has(v.ID)
 		return !used && !ofSomeEstate(v.Tags),
 			Finding{called("volume", v.Name, v.ID, string(v.Zone)), "you pay for it, and no server uses it",
-				"if you do not need its data: " + p.cloud.removal(blueprint.KindVolume, v.ID, string(v.Zone))}
+				p.Used.deletion("if you do not need its data: " + p.cloud.removal(blueprint.KindVolume, v.ID, string(v.Zone)))}
 	})
 }
 
@@ -104,11 +104,11 @@ func unusedSnapshots(p *Premises, _ *blueprint.Graph) []Finding {
 	wanted := p.cloud.estate.Talos.Snapshot
 	return each(p.snapshots, func(s *block.Snapshot) (bool, Finding) {
 		used := len(s.References) > 0 || s.Status == block.SnapshotStatusCreating || byDriver(s.Name, s.Tags, snapshotName) ||
-			s.Name == wanted || s.ID == wanted || s.ParentVolume != nil && volumes[s.ParentVolume.ID]
+			s.Name == wanted || s.ID == wanted || s.ParentVolume != nil && volumes[s.ParentVolume.ID] || p.Used.has(s.ID)
 		return !used && !ofSomeEstate(s.Tags),
 			Finding{called("snapshot", s.Name, s.ID, string(s.Zone)), "you pay for it, its volume is gone, and nothing was created from it",
-				"if you do not need it, also not in another estate's talos.snapshot: " +
-					p.cloud.removal(blueprint.KindClusterSnapshot, s.ID, string(s.Zone))}
+				p.Used.deletion("if you do not need it, also not in another estate's talos.snapshot: " +
+					p.cloud.removal(blueprint.KindClusterSnapshot, s.ID, string(s.Zone)))}
 	})
 }
 
@@ -129,10 +129,10 @@ func lostInterfaces(p *Premises, _ *blueprint.Graph) []Finding {
 
 func idleBalancers(p *Premises, _ *blueprint.Graph) []Finding {
 	return each(p.balancers, func(b *lb.LB) (bool, Finding) {
-		idle := b.BackendCount == 0 && b.FrontendCount == 0
+		idle := b.BackendCount == 0 && b.FrontendCount == 0 && !p.Used.has(b.ID)
 		return idle && !ofSomeEstate(b.Tags) && !slices.Contains(b.Tags, tagCloudController),
 			Finding{called("load balancer", b.Name, b.ID, string(b.Zone)), "you pay for it, and it has neither frontend nor backend",
-				"if you do not need it: " + p.cloud.removal(blueprint.KindLoadBalancer, b.ID, string(b.Zone))}
+				p.Used.deletion("if you do not need it: " + p.cloud.removal(blueprint.KindLoadBalancer, b.ID, string(b.Zone)))}
 	})
 }
 

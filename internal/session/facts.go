@@ -98,5 +98,9 @@ func (s *Session) learn(secret vault.Secret) {
 
 // Charts is how the repositories of charts are reached.
 func (s *Session) Charts() source.Options {
-	return source.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice}
+	o := source.Options{LookupEnv: s.config.LookupEnv, UserAgent: s.config.UserAgent, Notice: s.config.Notice}
+	if s.config.Charts != nil {
+		o.Notice = s.config.Charts
+	}
+	return o
 }

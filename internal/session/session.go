@@ -35,6 +35,7 @@ type Config struct {
 
 	Notice func(string) // prints information that is not an error; the others are optional
 
+	Charts  func(string)                       // gets what is downloaded for add-ons, instead of Notice
 	Note    func(node, text string)            // gets what bastide waits for on a node
 	Step    func(step, text string)            // gets the progress of a step
 	Reading func(step, text string, r Reading) // gets the progress of a step that reads

@@ -9,7 +9,7 @@ import (
 )
 
 // toFill matches commands with the placeholder ENV, such as `bastide secrets restore ENV`.
-var toFill = regexp.MustCompile(`\bbastide( [a-z]+){1,2} ENV\b`)
+var toFill = regexp.MustCompile(`\bbastide( [a-z][a-z-]*){1,2} ENV\b`)
 
 // unnamed matches commands in backquotes that lack the environment, such as `bastide up`.
 var unnamed = regexp.MustCompile("`bastide (up|upgrade|plan|status|doctor|destroy)`")

@@ -31,9 +31,9 @@ func (m measured) Collect(out chan<- prometheus.Metric) {
 		d := prometheus.NewDesc("bastide_"+name, help, names, prometheus.Labels{"estate": m.Estate})
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, values...)
 	}
-	gauge("status_time_seconds", "When the status was read. An old one says nothing of the present.", seconds(m.at))
+	gauge("status_time_seconds", "When the status could last be read, or 0. An old one says nothing of the present.", max(seconds(m.at), 0))
 	gauge("healthy", "Whether bastide status found no problem.", one(m.Healthy))
-	gauge("problems", "How many problems bastide status lists.", float64(len(m.Problems)))
+	gauge("problems", "How many problems bastide status lists, with their consequences.", float64(len(m.Problems)))
 	for _, n := range m.Nodes {
 		gauge("node_healthy", "Whether a node runs and is Ready.", one(n.OK), "node", n.Name, "role", n.Role)
 	}

@@ -2,65 +2,178 @@ package ui
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
+	"unicode/utf8"
+)
+
+// What status prints without --verbose.
+const (
+	screenLines  = 24 // rows and notes give way to the problems beyond that
+	mostPerCause = 3
 )
 
 func (t *text) Status(s Status) {
+	word := t.paint.green("healthy")
+	if !s.Healthy {
+		word = t.paint.red("not healthy")
+	}
+	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)
+	if s.Verbose {
+		t.result(paragraphs(head, t.allRows(s), t.pending(s.Pending)))
+		return
+	}
+	var unwell []NodeItem
+	for _, n := range s.Nodes {
+		if !n.OK && (n.Kube != "unknown" || n.Note != "") { // the others only share the API's trouble
+			unwell = append(unwell, n)
+		}
+	}
+	out := paragraphs(head, t.nodeTable(unwell, false)+summary(s), t.pending(s.Pending))
+	if s.Healthy || t.lines(out) <= screenLines {
+		t.result(out)
+		return
+	}
+	if out = paragraphs(head, summary(s), t.pending(s.Pending)); t.lines(out) > screenLines && len(s.Pending) > 0 {
+		out = paragraphs(head, summary(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
+	}
+	t.result(out)
+}
+
+// paragraphs puts one empty line between texts.
+func paragraphs(texts ...string) string {
+	var parts []string
+	for _, text := range texts {
+		if text != "" {
+			parts = append(parts, strings.TrimRight(text, "\n")+"\n")
+		}
+	}
+	return strings.Join(parts, "\n")
+}
+
+var colourCode = regexp.MustCompile("\x1b\\[[0-9]+m")
+
+// lines counts the lines that a text takes on the terminal.
+func (t *text) lines(text string) (n int) {
+	for line := range strings.Lines(colourCode.ReplaceAllString(fillEnvironment(text, t.environment), "")) {
+		n += 1 + max(utf8.RuneCountInString(line)-2, 0)/t.o.Width
+	}
+	return n
+}
+
+// problems prints each with its advice. Advice that the next one shares is printed after that.
+func (t *text) problems(s Status) string {
+	var shown []Problem
+	count := map[string]int{}
+	for _, p := range s.Causes {
+		if count[p.Cause]++; s.Verbose || count[p.Cause] <= mostPerCause {
+			shown = append(shown, p)
+		}
+	}
+	var b strings.Builder
+	for i, p := range shown {
+		b.WriteString(t.paint.red("problem: ") + p.Text + "\n")
+		if shared := i+1 < len(shown) && shown[i+1].Advice == p.Advice; p.Advice != "" && (s.Verbose || !shared) {
+			b.WriteString("  do: " + p.Advice + "\n")
+		}
+		for _, c := range p.Consequences {
+			if s.Verbose {
+				b.WriteString("  consequence: " + c.Text + "\n")
+			}
+		}
+	}
+	var folded []string
+	if n := len(s.Causes) - len(shown); n > 0 {
+		folded = append(folded, Plural(n, "more problem", "more problems")+" like these")
+	}
+	consequences := 0
+	for _, p := range s.Causes {
+		consequences += len(p.Consequences)
+	}
+	if consequences > 0 && !s.Verbose {
+		folded = append(folded, Plural(consequences, "consequence", "consequences"))
+	}
+	if len(folded) > 0 {
+		b.WriteString("  " + t.paint.faint("--verbose lists "+strings.Join(folded, " and ")) + "\n")
+	}
+	return b.String()
+}
+
+// summary is the cluster in a line or two. If Kubernetes does not answer, the problems say why.
+func summary(s Status) string {
+	k := s.Kubernetes
+	if k == nil || !k.Reachable {
+		return ""
+	}
+	out := join(k.Count(), "Kubernetes "+k.Version, k.Note) + "\n"
+	if s.Backup != nil && s.Backup.Newest != nil {
+		out += "snapshots of etcd: " + s.Backup.Text + "\n"
+	}
+	return out
+}
+
+// Count says how many nodes are ready.
+func (k Kubernetes) Count() string {
+	return fmt.Sprintf("%d of %s ready", k.Ready, Plural(k.Nodes, "node", "nodes"))
+}
+
+// nodeTable has all columns if it is wide, and otherwise fits a terminal.
+func (t *text) nodeTable(nodes []NodeItem, wide bool) string {
+	if len(nodes) == 0 {
+		return ""
+	}
+	rows := [][]string{{"", "NODE", "SERVER", "STAGE", "KUBERNETES"}}
+	if wide {
+		rows[0] = []string{"", "NODE", "ROLE", "ADDRESS", "SERVER", "STAGE", "TALOS", "KUBERNETES", "KUBELET", "NOTE"}
+	}
+	for _, n := range nodes {
+		row := []string{t.tick(n.OK), n.Name, n.Power, n.Stage, n.Kube}
+		if wide {
+			row = []string{t.tick(n.OK), n.Name, n.Role, n.Address, n.Power, n.Stage, n.Talos, n.Kube, n.Kubelet, n.Note}
+		}
+		rows = append(rows, row)
+	}
+	return t.tint(columns(rows, "  "), func(i int) bool { return i == 0 || nodes[i-1].OK })
+}
+
+// allRows is everything that was read, healthy or not.
+func (t *text) allRows(s Status) string {
 	var b strings.Builder
 	section := func(title string, rows [][]string, ok func(int) bool) {
 		if len(rows) > 0 {
 			b.WriteString(t.paint.bold(title) + "\n" + t.tint(columns(rows, "  "), ok) + "\n")
 		}
 	}
-	if s.Alert != "" {
-		b.WriteString(t.paint.red(s.Alert) + "\n\n")
+	if len(s.Nodes) > 0 {
+		b.WriteString(t.paint.bold("nodes") + "\n" + t.nodeTable(s.Nodes, true) + "\n")
 	}
-	var cloud, nodes [][]string
-	for _, c := range s.Cloud {
-		cloud = append(cloud, []string{t.tick(c.OK), c.Kind, c.Name, c.State, c.Note})
-	}
-	section("cloud", cloud, func(i int) bool { return s.Cloud[i].OK })
-	for _, n := range s.Nodes {
-		nodes = append(nodes, []string{t.tick(n.OK), n.Name, n.Role, n.Address, n.Power, n.Stage, n.Talos, n.Kube, n.Note})
-	}
-	section("nodes", nodes, func(i int) bool { return s.Nodes[i].OK })
 	t.etcd(&b, s.Etcd)
 	if k := s.Backup; k != nil {
 		section("snapshots of etcd", [][]string{{t.tick(!k.Late), k.Text}}, func(int) bool { return !k.Late })
 	}
 	if k := s.Kubernetes; k != nil {
-		reach := "answers"
-		if !k.Reachable {
-			reach = "does not answer"
+		line := join(k.Endpoint+" does not answer", k.Note)
+		if k.Reachable {
+			line = join(k.Endpoint+" answers", k.Version, k.Count(), k.Note)
 		}
-		line := join(k.Endpoint+" "+reach, k.Version, fmt.Sprintf("%d of %s ready", k.Ready, Plural(k.Nodes, "node", "nodes")), k.Note)
 		ok := k.Reachable && k.Ready == k.Nodes
 		section("kubernetes", [][]string{{t.tick(ok), line}}, func(int) bool { return ok })
 	}
-	var addOns [][]string
+	var addOns, expiries, cloud [][]string
 	for _, a := range s.AddOns {
 		addOns = append(addOns, []string{t.tick(a.OK), a.Name, a.Owner, a.State})
 	}
 	section("add-ons", addOns, func(i int) bool { return s.AddOns[i].OK })
-	var expiries [][]string
 	for _, e := range s.Expiries {
 		expiries = append(expiries, []string{t.tick(e.OK), e.At.Format(time.DateOnly), e.What})
 	}
 	section("expires", expiries, func(i int) bool { return s.Expiries[i].OK })
-	for _, p := range s.Problems {
-		b.WriteString(t.paint.red("problem: ") + p + "\n")
+	for _, c := range s.Cloud {
+		cloud = append(cloud, []string{t.tick(c.OK), c.Kind, c.Name, c.State, c.Note})
 	}
-	b.WriteString(t.pending(s.Pending))
-	word := t.paint.green("healthy")
-	switch {
-	case !s.Healthy:
-		word = t.paint.red("not healthy")
-	case len(s.Cloud) == 0:
-		word = "no resources at Scaleway"
-	}
-	b.WriteString(t.paint.bold(s.Estate+": ") + word + "\n")
-	t.result(b.String())
+	section("cloud", cloud, func(i int) bool { return s.Cloud[i].OK })
+	return b.String()
 }
 
 func (t *text) etcd(b *strings.Builder, e *Etcd) {

@@ -97,12 +97,19 @@ func someStatus() Status {
 			},
 			Picture: "voters 1 of 2 up, 2 needed\n  #####.....\n"},
 		Kubernetes: &Kubernetes{Endpoint: "https://172.16.0.5:6443", Version: "v1.36.3", Reachable: true, Ready: 1, Nodes: 2},
-		Problems:   []string{"etcd has lost its quorum"},
+		Problems:   []string{"etcd has lost its quorum; run `bastide restore staging`", "staging-cp-2 is off"},
+		Causes: []Problem{{Cause: "quorum-lost", Subject: "control plane", Nodes: []string{"staging-cp-2"}, Text: "etcd has lost its quorum",
+			Command: "bastide restore staging", Advice: "run `bastide restore staging`", Consequences: []Consequence{{"staging-cp-2", "staging-cp-2 is off"}}}},
 	}
 }
 
 func TestStatus(t *testing.T) {
 	golden(t, "status", []string{"text", "ascii", "color", "json"}, func(p Printer, _ *clock) { p.Status(someStatus()) })
+	golden(t, "status_verbose", []string{"text", "color"}, func(p Printer, _ *clock) {
+		s := someStatus()
+		s.Verbose = true
+		p.Status(s)
+	})
 	golden(t, "status_nothing", []string{"text", "json"}, func(p Printer, _ *clock) { p.Status(Status{Estate: "staging"}) })
 }
 

@@ -6,7 +6,7 @@ import "time"
 type Status struct {
 	Estate     string      `json:"estate"`
 	Healthy    bool        `json:"healthy"`
-	Alert      string      `json:"alert,omitempty"` // printed first
+	Alert      string      `json:"alert,omitempty"` // etcd has no quorum, or is divided
 	Cloud      []CloudItem `json:"cloud"`
 	Nodes      []NodeItem  `json:"nodes"`
 	Etcd       *Etcd       `json:"etcd,omitempty"`
@@ -14,8 +14,36 @@ type Status struct {
 	Kubernetes *Kubernetes `json:"kubernetes,omitempty"`
 	AddOns     []AddOn     `json:"addOns,omitempty"`
 	Expiries   []Expiry    `json:"expiries,omitempty"` // of credentials, the first one first
-	Problems   []string    `json:"problems"`           // sentences, worst first
+	Problems   []string    `json:"problems"`           // sentences: the causes, then their consequences
+	Causes     []Problem   `json:"causes"`             // the same as values, worst first
 	Pending    []string    `json:"pending,omitempty"`  // what the user still has to do; it does not make the estate unhealthy
+	Verbose    bool        `json:"-"`                  // the text has the consequences, and all rows
+}
+
+// Problem is one thing that is wrong with an estate, with all that follows from it.
+type Problem struct {
+	Cause   string   `json:"cause"`           // a short name that never changes, such as quorum-lost
+	Subject string   `json:"subject"`         // what has it: a node, a step, the control plane
+	Nodes   []string `json:"nodes,omitempty"` // those that it is about
+	Text    string   `json:"text"`
+	Command string   `json:"command,omitempty"` // the one to run first
+	Advice  string   `json:"advice,omitempty"`  // a sentence with that command
+
+	Consequences []Consequence `json:"consequences,omitempty"`
+}
+
+// Consequence is what is wrong because of a problem.
+type Consequence struct {
+	Subject string `json:"subject"`
+	Text    string `json:"text"`
+}
+
+// String is the problem and its advice in one line.
+func (p Problem) String() string {
+	if p.Advice == "" {
+		return p.Text
+	}
+	return p.Text + "; " + p.Advice
 }
 
 // Backup is the state of etcd's snapshots.
@@ -41,10 +69,11 @@ type NodeItem struct {
 	Name    string `json:"name"`
 	Role    string `json:"role"` // control-plane or worker
 	Address string `json:"address"`
-	Power   string `json:"power"`           // running, stopped, ...
-	Stage   string `json:"stage"`           // Talos's word: maintenance, booting, running, ...
-	Talos   string `json:"talos,omitempty"` // version
-	Kube    string `json:"kubernetes"`      // Ready, NotReady, absent
+	Power   string `json:"power"`             // running, stopped, ...
+	Stage   string `json:"stage"`             // Talos's word: maintenance, booting, running, ...
+	Talos   string `json:"talos,omitempty"`   // version
+	Kube    string `json:"kubernetes"`        // Ready, NotReady, absent
+	Kubelet string `json:"kubelet,omitempty"` // version
 	OK      bool   `json:"ok"`
 	Note    string `json:"note,omitempty"`
 }

@@ -4,6 +4,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"bastide/internal/addons/ports"
@@ -70,7 +71,12 @@ func check(ctx context.Context, s *session.Session) ([]scaleway.Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	checks := append(p.Checks(v.Graph), checkKubernetes(ctx, s, v)...)
+	var first, last []scaleway.Check
+	if v.Inventory != nil {
+		v.Live = v.Inventory.Live(v.Graph)
+		first, last, p.Used = checkCluster(ctx, s, v)
+	}
+	checks := slices.Concat(first, p.Checks(v.Graph), last)
 	if s.Estate.KeepsCopies() {
 		checks = append(checks, secrets.CheckCopies(ctx, s))
 	}
@@ -96,17 +102,9 @@ var clusterChecks = []struct {
 	{"full-etcd", (*talos.Cluster).FullEtcd},
 }
 
-// checkKubernetes answers them, and checks the ports of Services and pods. Without the secrets
-// bundle or a working cluster it prints a notice and skips what it could not ask.
+// checkKubernetes answers them, and checks the ports of Services and pods. It prints a notice and skips
+// what it could not ask.
 func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
-	if v.Inventory == nil || !v.Inventory.HasServers() {
-		return nil
-	}
-	v.Live = v.Inventory.Live(v.Graph)
-	if err := s.Connect(ctx, v); err != nil {
-		s.Notice("could not check the cluster: " + err.Error())
-		return nil
-	}
 	out, err := checkPorts(ctx, s, v)
 	for _, check := range clusterChecks {
 		found, failed := check.find(v.Cluster, ctx)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/operation"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/ui"
@@ -43,13 +42,12 @@ func (b *Backup) Unproven(now time.Time) bool {
 	return b.Newest != nil && (b.Good == nil || now.Sub(*b.Good.Checked) > uncheckedFor)
 }
 
-// backupState reads the snapshots for status; nil if nobody wants any and they could not be read.
-func backupState(ctx context.Context, s operation.Env, v *session.Survey) *Backup {
+// backupState takes the bucket's list; it is nil if the file asks for no snapshots and they could not be listed.
+func backupState(ctx context.Context, v *session.Survey, all []store.Snapshot, err error) *Backup {
 	b := &Backup{}
-	if s.Estate.Backup != nil {
-		b.Every = s.Estate.Backup.Etcd.Period()
+	if v.Estate.Backup != nil {
+		b.Every = v.Estate.Backup.Etcd.Period()
 	}
-	all, err := s.Snapshots(ctx)
 	if err != nil && b.Every == 0 {
 		return nil
 	}
@@ -69,17 +67,16 @@ func backupState(ctx context.Context, s operation.Env, v *session.Survey) *Backu
 	return b
 }
 
-// backupOf shows the snapshots of etcd.
-func backupOf(b *Backup, now time.Time, out *ui.Status) {
+// backupOf shows the snapshots of etcd, and returns their problem if they have one.
+func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 	if b == nil {
-		return
+		return nil
 	}
 	shown := &ui.Backup{Late: b.Late(now) || b.Missing(now), Text: "no snapshot yet"}
 	out.Backup = shown
 	if b.Unread != nil {
 		shown.Text = "unknown"
-		out.Problems = append(out.Problems, "the snapshots of etcd could not be read: "+b.Unread.Error())
-		return
+		return newProblem(rankRest, causeBackupUnread, subjectBackup, "the snapshots of etcd could not be read: "+b.Unread.Error())
 	}
 	if b.Newest != nil {
 		shown.Newest, shown.Text = &b.Newest.Taken, "the newest is "+ui.Age(b.Newest.Taken)+" old"
@@ -93,10 +90,11 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) {
 		shown.Text = "no backup"
 		out.Pending = append(out.Pending, "etcd has no backup of the last 7 days; take one with `bastide etcd snapshot ENV`, or add `backup: {}` to the file")
 	case shown.Late:
-		out.Problems = append(out.Problems, fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s; "+
-			"`kubectl --namespace kube-system get jobs,pods --selector app=etcd-backup` shows why, and `bastide etcd snapshot ENV` takes one now",
-			shown.Text, b.Every))
+		p := newProblem(rankRest, causeBackupLate, subjectBackup, fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
+		return p.run(door(env, "kubectl", "--namespace", "kube-system", "get", "jobs,pods", "--selector", "app=etcd-backup"),
+			"shows why; `bastide etcd snapshot "+env+"` takes one now")
 	case b.Unproven(now):
 		out.Pending = append(out.Pending, "no snapshot of etcd was checked in the last 7 days; run `bastide etcd check ENV`")
 	}
+	return nil
 }

@@ -41,7 +41,9 @@ func TestStatusOfSnapshots(t *testing.T) {
 			c.backup.Every = 6 * time.Hour
 		}
 		var out ui.Status
-		backupOf(&c.backup, now, &out)
+		if p := backupOf(&c.backup, "env", now, &out); p != nil {
+			problems{p}.into(&out)
+		}
 		for _, got := range []struct {
 			have []string
 			want string

@@ -8,241 +8,212 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
 )
 
-// Judge turns what was read into the output. An estate of which nothing exists counts as
-// healthy.
+// judge finds the causes first, and folds all else that is wrong under them.
+type judge struct {
+	*Status
+	problems
+	out     ui.Status
+	actions []plan.Action // those that are not up to date
+
+	// Each of these is nil if there is no such problem.
+	access   *problem
+	control  *problem // the diagnosis
+	stopped  *problem // one of those two, if Kubernetes cannot work or be seen because of it
+	absent   *problem // the diagnosis, if there is no cluster at all
+	balancer *problem // why the API's load balancer does not work
+	api      *problem // why the Kubernetes API does not answer
+	anyGone  *problem // of the first node without a server
+	anyDown  *problem // of the first node that is down
+	anyNode  *problem // of the first node that is down or not ready
+
+	down  map[string]*problem // by node
+	ill   map[string]*problem // by node, of those that run
+	steps map[string]*problem // by step, of those that are missing or follow from another problem
+}
+
+// Judge turns what was read into the output.
 func Judge(name string, st *Status) ui.Status {
-	out := ui.Status{Estate: name}
-	for _, it := range st.Survey.Inventory.Items {
-		out.Cloud = append(out.Cloud, ui.CloudItem{Kind: string(it.Kind), Name: it.Name, ID: it.CloudID, Zone: it.Zone,
-			State: it.Status, OK: it.Settled && it.Broken == "", Note: it.Broken})
-		if it.Broken != "" {
-			out.Problems = append(out.Problems, fmt.Sprintf("%s %s: %s", it.Kind, it.Name, it.Broken))
-		}
+	j := &judge{Status: st, out: rowsOf(name, st), down: map[string]*problem{}, ill: map[string]*problem{}, steps: map[string]*problem{}}
+	if len(j.out.Cloud) == 0 {
+		problems{j.gone(name)}.into(&j.out)
+		return j.out
 	}
-	if len(out.Cloud) == 0 {
-		out.Healthy = true
-		return out
-	}
-	var off []string
-	if st.Survey.Cluster != nil {
-		off = st.Survey.Cluster.Off(st.Survey.Live)
-	}
-	for _, action := range st.Survey.Plan().Actions {
-		if action.Op == plan.Unknown && st.Survey.NoAccess != nil {
-			continue // there is one line for all of them below
-		}
-		// The state of a stopped machine is unknown, and power shows that it is stopped.
-		if action.Op != plan.Keep && !(action.Step.Kind.Cluster() && slices.Contains(off, action.Step.Node)) {
-			text := action.Reason
-			if action.Remedy != "" {
-				text += "; " + action.Remedy
-			}
-			if action.Step.Kind == blueprint.KindEtcdMembers && (action.Op == plan.Refuse || st.Etcd != nil && st.Etcd.Leaderless()) {
-				out.Alert = text
-			}
-			out.Problems = append(out.Problems, action.Step.ID+": "+text)
-		}
-	}
-	out.AddOns = addOnsOf(st.Survey)
-	for _, stray := range st.Survey.Live.Strays {
-		group := stray.Kind == blueprint.KindPlacementGroup || stray.Kind == blueprint.KindSecurityGroup || stray.Kind == blueprint.KindSecurityRules
-		if _, wanted := st.Survey.Graph.Step(stray.Step); group && stray.Step != "" && !wanted {
-			continue // of a deleted pool: it is free, and stays until destroy
-		}
-		out.Problems = append(out.Problems, fmt.Sprintf("%s %s (%s): %s", stray.Kind, stray.Name, stray.CloudID, stray.Why))
-	}
-	var shut *outcome.Error
-	if errors.As(st.Survey.NoAccess, &shut) {
-		out.Problems = append(out.Problems, fmt.Sprintf("could not ask the nodes, etcd and Kubernetes: %s: %s", shut.What, shut.Why))
-	}
-	out.Pending = st.Survey.Live.Pending
+	j.actions = slices.DeleteFunc(st.Survey.Plan().Actions, func(a plan.Action) bool { return a.Op == plan.Keep })
+	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)
 	if st.Survey.Stage != vault.Settled {
-		out.Pending = append(out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets rotate-ca ENV`")
+		j.out.Pending = append(j.out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets rotate-ca "+st.Env+"`")
 	}
-	expiriesOf(st, time.Now(), &out)
-	nodesOf(st, &out)
-	etcdOf(st.Etcd, &out)
-	kubernetesOf(st, &out)
-	backupOf(st.Backup, time.Now(), &out)
-	checksOf(st, &out)
-	for i, p := range out.Problems {
-		out.Problems[i] = strings.ReplaceAll(strings.TrimSpace(p), "\n", "; ") // one line each
+	now := time.Now()
+	j.findAccess()
+	d := j.diagnose()
+	j.downNodes()
+	j.cloudSteps()
+	j.runningNodes()
+	j.etcd()
+	j.clusterSteps()
+	j.leftovers()
+	for _, p := range st.Deleted {
+		j.add(&problem{p, rankRest})
 	}
-	out.Healthy = len(out.Problems) == 0
-	return out
+	j.expiries(now)
+	if late := backupOf(st.Backup, st.Env, now, &j.out); late != nil {
+		j.add(late)
+	}
+	j.checks()
+	if d.UpRefuses() || j.access != nil {
+		j.postpone()
+	}
+	j.into(&j.out)
+	return j.out
 }
 
-// addOnsOf lists the add-ons that were read, with what up would do to them.
-func addOnsOf(v *session.Survey) []ui.AddOn {
-	var out []ui.AddOn
-	for _, action := range v.Plan().Actions {
-		live, read := v.Live.Steps[action.Step.ID]
-		if action.Step.Kind != blueprint.KindAddOn || !read {
-			continue
-		}
-		a := ui.AddOn{Name: action.Step.Name, State: live.Status, Owner: cmp.Or(live.Owner, "bastide"), OK: action.Op == plan.Keep}
-		if !a.OK {
-			a.State = action.Reason
-		}
-		out = append(out, a)
+// gone is the problem of an estate of which nothing exists.
+func (j *judge) gone(name string) *problem {
+	p := newProblem(rankAccess, causeGone, subjectEstate, name+" has no resources at Scaleway")
+	const check = "check name and scaleway.project in the file"
+	switch d := diagnosis.Of(j.ControlPlane); {
+	case d.Cause == diagnosis.DataLost:
+		p.Text += ", but its bucket has snapshots of etcd"
+		p.Command, p.Advice = d.Command, d.Advice()
+	case !j.ControlPlane.Snapshots.Listed:
+		p.Text += ", and its bucket could not be read"
+		p.run("bastide etcd list "+j.Env, "says why, or lists the snapshots to restore").Advice += "; " + check
+	default:
+		p.run("bastide up "+j.Env, "creates it").Advice += "; if it should exist, " + check
 	}
-	return out
+	return p
 }
 
-// checksOf adds the failed checks of up. It leaves out what is already reported, unless nothing
-// else is wrong.
-func checksOf(st *Status, out *ui.Status) {
-	failed := talos.Failed(st.Checks)
-	if len(out.Problems) > 0 {
-		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
+// findAccess finds what keeps bastide from asking the nodes.
+func (j *judge) findAccess() {
+	v := j.Survey
+	err := cmp.Or(v.WrongCluster, v.NoAccess, v.Shut)
+	if err == nil {
+		return
 	}
-	for _, c := range failed {
-		out.Problems = append(out.Problems, fmt.Sprintf("%s: %s: have %s, want %s; %s", c.Node, c.Name, c.Have, c.Want, c.Fix))
+	said, ok := errors.AsType[*outcome.Error](err)
+	if !ok {
+		said = &outcome.Error{What: err.Error()}
 	}
+	p := newProblem(rankAccess, causeNoAccess, subjectAccess, "could not ask the nodes, etcd and Kubernetes: "+
+		strings.TrimSuffix(strings.TrimPrefix(said.What+": "+said.Why, "cannot reach the nodes: "), ": "))
+	if v.WrongCluster != nil {
+		p = newProblem(rankAccess, causeWrongCluster, subjectAccess, said.What+": "+said.Why)
+	}
+	if p.advise(said.Do); strings.HasPrefix(said.Do, "run bastide up ") {
+		p.Command = "bastide up " + j.Env
+	}
+	j.access = j.add(p)
+	j.stopped = j.access
 }
 
-// expiriesOf adds the credentials that expire. One that has expired is a problem.
-func expiriesOf(st *Status, now time.Time, out *ui.Status) {
-	for _, e := range st.Expiries {
-		out.Expiries = append(out.Expiries, ui.Expiry{What: e.What, At: e.At.UTC(), OK: !e.Soon(now)})
-		switch {
-		case now.After(e.At):
-			out.Problems = append(out.Problems, fmt.Sprintf("%s expired on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
-		case e.Soon(now):
-			out.Pending = append(out.Pending, fmt.Sprintf("%s expires on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
-		}
+// diagnose takes the control plane's problem from the diagnosis. Without access, a silent node means nothing.
+func (j *judge) diagnose() diagnosis.Diagnosis {
+	s := j.ControlPlane
+	if len(s.Nodes) == 0 || j.access != nil && s.Has(diagnosis.Silent) {
+		return diagnosis.Diagnosis{}
 	}
+	d := diagnosis.Of(s)
+	if d.Cause == diagnosis.Healthy {
+		return d
+	}
+	j.control = j.add(newProblem(rankControlPlane, string(d.Cause), subjectControlPlane, d.What).of(d.Nodes...))
+	j.control.Command, j.control.Advice = d.Command, oneLine(d.Advice())
+	j.absent = when(d.Cause == diagnosis.NoCluster || d.Cause == diagnosis.DataLost, j.control)
+	if !s.Has(diagnosis.Voting) || d.Cause == diagnosis.Divided {
+		j.out.Alert = j.control.String()
+	}
+	if !s.Works() || d.Cause == diagnosis.Divided || d.Cause == diagnosis.Full {
+		j.stopped = cmp.Or(j.stopped, j.control)
+	}
+	return d
 }
 
-func nodesOf(st *Status, out *ui.Status) {
-	kube := map[string]talos.KubernetesNode{}
-	for _, n := range st.Kubernetes {
-		kube[n.Name] = n
-	}
-	for _, n := range st.Nodes {
-		item := ui.NodeItem{Name: n.Name, Role: string(n.Role), Power: power(st, n.Name),
-			Stage: cmp.Or(n.Stage, string(n.State)), Talos: n.Version, Kube: "absent", Note: n.Problem}
-		if n.Address.IsValid() { // Scaleway assigns that of Elastic Metal
-			item.Address = n.Address.String()
+// postpone takes away advice that changes the estate, if the first problem would make that command refuse.
+func (j *judge) postpone() {
+	for _, p := range j.problems {
+		if p.rank > rankControlPlane && (strings.HasPrefix(p.Command, "bastide up ") || strings.HasPrefix(p.Command, "bastide plan ")) {
+			p.Command, p.Advice = "", "solve the first problem, then run status again"
 		}
-		if st.APIErr != nil {
-			item.Kube = "unknown"
-		}
-		if k, ok := kube[n.Name]; ok {
-			item.Kube = "Ready"
-			switch {
-			case !k.Ready:
-				item.Kube, item.Note = "NotReady", strings.TrimSpace(item.Note+" "+k.Why)
-			case k.Pressure != "":
-				item.Kube, item.Note = "Ready,"+k.Pressure,
-					strings.TrimSpace(item.Note+" it takes no new pods; `kubectl describe node "+shell.Word(n.Name)+"` shows its events")
-			}
-		}
-		item.OK = n.State == talos.Ours && n.Problem == "" && item.Kube == "Ready"
-		if n.Staged {
-			item.OK, item.Note = false, "a change waits for a reboot"
-		}
-		if !item.OK {
-			out.Problems = append(out.Problems, fmt.Sprintf("%s is %s, Kubernetes says %s: %s", n.Name, item.Stage, item.Kube,
-				cmp.Or(item.Note, "no reason was given")))
-		}
-		out.Nodes = append(out.Nodes, item)
 	}
 }
 
-func power(st *Status, node string) string {
-	for _, k := range []blueprint.Kind{blueprint.KindPower, blueprint.KindMetalServer} {
-		if o, ok := st.Survey.Live.Steps[blueprint.ID(k, node)]; ok {
-			return o.Status
-		}
-	}
-	return "absent"
-}
-
-func etcdOf(h *talos.EtcdHealth, out *ui.Status) {
+// etcd adds what the members say. If the diagnosis found nothing, they changed between two readings.
+func (j *judge) etcd() {
+	h := j.Etcd
 	if h == nil {
 		return
 	}
-	e := &ui.Etcd{Picture: h.Members.Bar(), OK: h.Members.Has() && h.Split == ""}
-	if h.Divided != "" {
-		e.Picture = ""
+	add := func(subject, text string) {
+		j.add(j.again(newProblem(rankControlPlane, causeUnsteady, subject, text)), j.control, j.access, j.down[subject])
 	}
-	missing := "no member"
 	if h.Bootstrapped() && len(h.Members) == 0 {
-		missing = "unknown"
-		e.Picture = "could not list the members; these are in the file:\n" + h.Assumed().Bar()
-		if !h.Leaderless() { // etcd-members says why
-			out.Problems = append(out.Problems, "could not list etcd's members; it may have lost its quorum")
-		}
+		add(subjectControlPlane, "could not list etcd's members")
 	}
 	for _, n := range h.Nodes {
-		m := ui.EtcdMember{Name: n.Node, ID: fmt.Sprintf("%016x", n.MemberID), Role: "voter", Leader: n.Leader,
-			Healthy: n.Problem == "" && len(n.Errors) == 0 && n.MemberID != 0, Size: n.DBSize, Note: n.Problem}
-		if n.MemberID == 0 {
-			m.ID, m.Role = memberOf(h, n.Node, missing)
-		} else if n.Learner {
-			m.Role = "learner"
+		if !memberWorks(n) {
+			add(n.Node, "etcd on "+n.Node+": "+n.State())
 		}
-		if !m.Healthy {
-			m.Note = n.State()
-			out.Problems = append(out.Problems, strings.TrimSuffix(fmt.Sprintf("etcd on %s: %s; %s", n.Node, m.Note, n.Rejoin), "; "))
+		for _, alarm := range n.Alarms {
+			add(n.Node, "etcd alarm: "+alarm+" on "+n.Node)
 		}
-		e.Alarms = append(e.Alarms, n.Alarms...)
-		e.Members = append(e.Members, m)
-	}
-	for _, m := range h.Members.Strangers() {
-		e.Members = append(e.Members, ui.EtcdMember{Name: m.Name, ID: fmt.Sprintf("%016x", m.ID), Role: m.Kind(), Note: m.Note})
 	}
 	if voters := len(h.Voters()); h.Bootstrapped() && len(h.Members) > 0 && voters < len(h.Nodes) {
-		out.Problems, e.OK = append(out.Problems, fmt.Sprintf("etcd has %d of %d voters", voters, len(h.Nodes))), false
-	}
-	for _, alarm := range e.Alarms {
-		out.Problems, e.OK = append(out.Problems, "etcd alarm: "+alarm), false
+		add(subjectControlPlane, fmt.Sprintf("etcd has %d of %d voters", voters, len(h.Nodes)))
 	}
 	if h.Split != "" && h.Divided == "" {
-		out.Problems = append(out.Problems, "etcd's members are changing: "+h.Split)
+		add(subjectControlPlane, "etcd's members are changing: "+h.Split)
 	}
-	out.Etcd = e
 }
 
-// memberOf looks up a node that does not answer in etcd's member list.
-func memberOf(h *talos.EtcdHealth, node, otherwise string) (id, role string) {
-	if m, known := h.Members.On(node); known {
-		return fmt.Sprintf("%016x", m.ID), m.Kind()
-	}
-	return "", otherwise
+func (j *judge) again(p *problem) *problem {
+	return p.run("bastide status "+j.Env, "reads it again")
 }
 
-func kubernetesOf(st *Status, out *ui.Status) {
-	if st.Endpoint == "" {
-		return
-	}
-	k := &ui.Kubernetes{Endpoint: st.Endpoint, Version: st.Version, Reachable: st.APIErr == nil, Nodes: len(st.Nodes)}
-	var others []string
-	for _, n := range st.Kubernetes {
-		switch asked := slices.ContainsFunc(st.Nodes, func(of talos.NodeStatus) bool { return of.Name == n.Name }); {
-		case !asked:
-			others = append(others, n.Name)
-		case n.Ready:
-			k.Ready++
+// expiries adds the credentials that have expired, or soon will.
+func (j *judge) expiries(now time.Time) {
+	for _, e := range j.Expiries {
+		j.out.Expiries = append(j.out.Expiries, ui.Expiry{What: e.What, At: e.At.UTC(), OK: !e.Soon(now)})
+		switch {
+		case now.After(e.At):
+			j.add(newProblem(rankRest, causeExpired, e.What, e.What+" expired on "+e.At.Format(time.DateOnly)).advise(e.Renew))
+		case e.Soon(now):
+			j.out.Pending = append(j.out.Pending, fmt.Sprintf("%s expires on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
 		}
 	}
-	if len(others) > 0 {
-		k.Note = "not in the file: " + strings.Join(others, ", ")
+}
+
+// checks adds the failed checks of up. It leaves out what is already reported, unless nothing else is wrong.
+func (j *judge) checks() {
+	failed := talos.Failed(j.Checks)
+	if len(j.problems) > 0 {
+		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
 	}
-	if st.APIErr != nil {
-		k.Note = st.APIErr.Error()
-		out.Problems = append(out.Problems, "the Kubernetes API does not answer: "+k.Note)
+	for _, c := range failed {
+		p := newProblem(rankRest, causeCheck, c.Node+": "+c.Name, fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix)
+		switch port, served := strings.CutPrefix(c.Name, "load balancer to port "); {
+		case served:
+			p.Text = fmt.Sprintf("the load balancer cannot reach %s on port %s: %s", c.Node, port, c.Have)
+			j.add(p, j.down[c.Node], j.ill[c.Node], when(j.diagnosed(c.Node), j.control), j.stopped, j.balancer)
+		case c.Name == "load balancer":
+			j.add(p, j.balancer)
+		default:
+			j.add(p, j.down[c.Node], when(strings.HasPrefix(c.Have, "could not be read"), cmp.Or(j.ill[c.Node], j.stopped)))
+		}
 	}
-	out.Kubernetes = k
+}
+
+// diagnosed says whether the diagnosis is about a node.
+func (j *judge) diagnosed(node string) bool {
+	return j.control != nil && slices.ContainsFunc(j.ControlPlane.Nodes, func(n diagnosis.Node) bool {
+		return n.Name == node && n.Condition != diagnosis.Voting
+	})
 }

@@ -1,52 +1,183 @@
 package status
 
 import (
+	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/blueprint"
-	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
-	"bastide/internal/scaleway"
-	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
 )
 
-// status reports the failed checks of up, each once.
-func TestStatusRepeatsTheChecks(t *testing.T) {
-	passed := talos.Check{Node: "staging-cp-1", Name: "Talos version", OK: true}
-	small := talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: "recreate it"}
-	for name, c := range map[string]struct {
-		checks []talos.Check
-		want   string // the problems; empty if healthy
-	}{
-		"nothing was checked":  {nil, ""},
-		"all is well":          {[]talos.Check{passed}, ""},
-		"only a check sees it": {[]talos.Check{passed, small}, "staging-cp-1: EPHEMERAL volume: have 1200 MiB, want at least 4096 MiB; recreate it"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			st := &Status{
-				Survey: &session.Survey{Estate: &estate.Estate{}, Inventory: &scaleway.Inventory{Items: []scaleway.Item{{Kind: blueprint.KindVPC, Name: "staging", Settled: true}}},
-					Graph: &blueprint.Graph{Estate: "staging"}, Live: plan.Live{}},
-				Checks: c.checks,
+var losses = map[diagnosis.Condition]struct{ controlPlane, worker string }{
+	diagnosis.Gone:     {"quorum-lost", causeNodeGone},
+	diagnosis.DiskLeft: {"nodes-down", causeNodeGone},
+	diagnosis.Off:      {"nodes-down", causeNodeOff},
+	diagnosis.Silent:   {"nodes-silent", causeNodeSilent},
+}
+
+func TestHealthyRowsNeedVerbose(t *testing.T) {
+	got := newWorld(t).wantCauses()
+	if text := printed(got, false); !strings.HasPrefix(text, "staging: healthy\n") || strings.Contains(text, "✓") {
+		t.Errorf("without --verbose:\n%s", text)
+	}
+	if text := printed(got, true); !strings.Contains(text, "✓  staging-cp-1") || len(got.Nodes) != 5 {
+		t.Errorf("with --verbose:\n%s", text)
+	}
+}
+
+func TestTwoLostControlPlaneNodesAreOneProblem(t *testing.T) {
+	for how, want := range losses {
+		t.Run(string(how), func(t *testing.T) {
+			w := newWorld(t)
+			w.loseQuorum(how)
+			got, d := w.wantCauses(want.controlPlane), diagnosis.Of(w.ControlPlane)
+			text := printed(got, false)
+			if !strings.HasPrefix(text, "staging: not healthy\nproblem: "+d.What+"\n  do: "+d.Advice()+"\n") || height(text) > 24 || strings.Contains(text, "firewall") {
+				t.Errorf("%d lines:\n%s", height(text), text)
 			}
-			got := Judge("staging", st)
-			if got.Healthy != (c.want == "") || strings.Join(got.Problems, "\n") != c.want {
-				t.Errorf("healthy %t, problems %q, want %q", got.Healthy, got.Problems, c.want)
+			folded := got.Causes[0].Consequences
+			if !strings.HasPrefix(got.Problems[0], d.What) || got.Causes[0].Command != d.Command || len(got.Problems) != 1+len(folded) || got.Alert == "" {
+				t.Errorf("JSON has %q, %+v", got.Problems, got.Causes)
+			}
+			verbose := printed(got, true)
+			if !strings.Contains(text, fmt.Sprintf("%d consequences", len(folded))) || strings.Count(verbose, "consequence: ") != len(folded) ||
+				!strings.Contains(verbose, "consequence: the Kubernetes API does not answer") || strings.Contains(verbose, "Kubernetes says unknown") {
+				t.Errorf("the consequences:\n%s\n%s", text, verbose)
 			}
 		})
 	}
 }
 
-func TestStatusReportsPressure(t *testing.T) {
-	st := &Status{
-		Survey: &session.Survey{Estate: &estate.Estate{}, Inventory: &scaleway.Inventory{Items: []scaleway.Item{{Kind: blueprint.KindVPC, Name: "staging", Settled: true}}},
-			Graph: &blueprint.Graph{Estate: "staging"}, Live: plan.Live{}},
-		Nodes:      []talos.NodeStatus{{Name: "staging-web-1", State: talos.Ours, Stage: "running"}}, // it has lost its address
-		Kubernetes: []talos.KubernetesNode{{Name: "staging-web-1", Ready: true, Pressure: "DiskPressure"}},
+func TestEachLostWorkerIsOneProblem(t *testing.T) {
+	for how, want := range losses {
+		t.Run(string(how), func(t *testing.T) {
+			w := newWorld(t)
+			w.lose("staging-system-1", how)
+			w.lose("staging-system-2", how)
+			got := w.wantCauses(want.worker, want.worker)
+			if text := printed(got, false); got.Causes[0].Subject != "staging-system-1" || got.Causes[0].Command == "" || height(text) > 24 {
+				t.Errorf("%d lines:\n%s", height(text), text)
+			}
+		})
 	}
-	got := Judge("staging", st)
-	if got.Healthy || got.Nodes[0].Address != "" || !strings.Contains(strings.Join(got.Problems, "\n"), "staging-web-1 is running, Kubernetes says Ready,DiskPressure: it takes no new pods") {
-		t.Errorf("healthy %t, address %q, problems %q", got.Healthy, got.Nodes[0].Address, got.Problems)
+}
+
+func TestOnlyTheDiagnosisAdvisesWhileUpRefuses(t *testing.T) {
+	w := newWorld(t)
+	w.lose("staging-system-1", diagnosis.Gone)
+	w.loseQuorum(diagnosis.Gone)
+	if text := printed(w.wantCauses("quorum-lost", causeNodeGone), false); strings.Contains(text, "bastide up") {
+		t.Error(text)
+	}
+}
+
+func TestAccessComesFirst(t *testing.T) {
+	w := newWorld(t)
+	w.lose("staging-system-1", diagnosis.Silent)
+	w.loseQuorum(diagnosis.Silent)
+	w.Survey.Shut = outcome.CannotTell("cannot reach the bastion", "it does not answer", "check admin.cidrs")
+	if text := printed(w.wantCauses(causeNoAccess), false); !strings.Contains(text, "do: check admin.cidrs") || strings.Contains(text, "reboot") {
+		t.Error(text)
+	}
+}
+
+func TestADeletedLoadBalancerExplainsTheAPI(t *testing.T) {
+	w := newWorld(t)
+	w.change(kinds("", blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend), deleted)
+	w.loseAPI()
+	if got := w.wantCauses(causeMissing); got.Causes[0].Subject != "load-balancer/staging-api" {
+		t.Errorf("%+v", got.Causes)
+	}
+}
+
+func TestAnAlarmExplainsNodesThatAreNotReady(t *testing.T) {
+	w := newWorld(t)
+	w.ControlPlane.Full = diagnosis.Remedy{Why: "etcd is full (alarm NOSPACE)", Do: "run `bastide etcd defrag envs/staging`"}
+	w.Kubernetes[3].Ready = false
+	alarm := blueprint.ID(blueprint.KindEtcdAlarm, "staging")
+	w.Survey.Live.Steps[alarm] = plan.Observed{Step: alarm, Settled: true, Spec: blueprint.EtcdAlarm{Raised: "NOSPACE"}}
+	if text := printed(w.wantCauses("etcd-full"), true); !strings.Contains(text, "consequence: "+alarm) {
+		t.Error(text)
+	}
+}
+
+func TestTheAPIEitherAnswersOrNot(t *testing.T) {
+	for _, first := range []bool{true, false} {
+		w := newWorld(t)
+		if first {
+			w.missAPI()
+			w.wantCauses(causeUnsteady)
+		} else {
+			w.Kubernetes, w.APIErr = nil, errors.New("EOF")
+			w.wantCauses(causeAPIDown)
+		}
+		text := printed(w.judge(), true)
+		if strings.Contains(text, " answers") != first || strings.Contains(text, "does not answer") == first {
+			t.Error(text)
+		}
+	}
+}
+
+func TestANodeThatWasLateIsNamed(t *testing.T) {
+	w := newWorld(t)
+	w.change(kinds("", blueprint.KindKubernetesNodes), func(o *plan.Observed) bool {
+		o.Spec = blueprint.KubernetesNodes{Ready: o.Spec.(blueprint.KubernetesNodes).Ready[1:]}
+		return true
+	})
+	if got := w.wantCauses(causeUnsteady); !strings.HasSuffix(got.Causes[0].Text, ": staging-cp-1") {
+		t.Error(got.Problems)
+	}
+}
+
+func TestAnEditedFileComesLastAndIsShort(t *testing.T) {
+	w := newWorld(t)
+	w.change(func(s blueprint.Step) bool { return s.Kind == blueprint.KindMachine }, edited)
+	w.Expiries = []Expiry{{What: "a key", At: time.Now().Add(-time.Hour), Renew: "run `bastide iam envs/staging`"}}
+	got := w.wantCauses(slices.Concat([]string{causeExpired}, slices.Repeat([]string{causeDiffers}, 5))...)
+	if text := printed(got, false); strings.Count(text, "bastide plan") != 1 || !strings.Contains(text, "2 more problems") {
+		t.Error(text)
+	}
+}
+
+func TestAnEstateThatIsGoneIsNotHealthy(t *testing.T) {
+	for command, snapshots := range map[string]diagnosis.Snapshots{
+		"bastide up envs/staging":        {Listed: true},
+		"bastide restore envs/staging":   {Listed: true, Newest: time.Now()},
+		"bastide etcd list envs/staging": {},
+	} {
+		w := newWorld(t)
+		w.Survey.Inventory.Items, w.ControlPlane = nil, diagnosis.State{Env: w.Env, Snapshots: snapshots}
+		got := w.wantCauses(causeGone)
+		var o Overview
+		if o.Add(w.Env, got, nil); got.Causes[0].Command != command || o.Code != outcome.Failed {
+			t.Errorf("%+v, want %s; the overview ends with %d", got.Causes, command, o.Code)
+		}
+	}
+}
+
+func TestStatusRepeatsChecks(t *testing.T) {
+	w := newWorld(t)
+	w.Checks = []talos.Check{{Node: "staging-cp-1", Name: "Talos version", OK: true}}
+	w.wantCauses()
+	w.Checks = append(w.Checks, talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: "recreate it"})
+	if got := w.wantCauses(causeCheck); got.Problems[0] != "staging-cp-1: EPHEMERAL volume: have 1200 MiB, want at least 4096 MiB; recreate it" {
+		t.Error(got.Problems)
+	}
+}
+
+func TestStatusReportsPressure(t *testing.T) {
+	w := newWorld(t)
+	w.Kubernetes[3].Pressure = "DiskPressure"
+	w.Nodes[3].Address = talos.NodeStatus{}.Address // it has lost its address
+	got := w.wantCauses(causeNodeNotReady)
+	if got.Nodes[3].Address != "" || !strings.Contains(got.Problems[0], "staging-system-1 is running, Kubernetes says Ready,DiskPressure: it takes no new pods") {
+		t.Errorf("address %q, problems %q", got.Nodes[3].Address, got.Problems)
 	}
 }

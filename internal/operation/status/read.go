@@ -11,27 +11,36 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/addons"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
+	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
+	"bastide/internal/talos/diagnosis"
+	"bastide/internal/ui"
 )
 
 // Status is the current state of an estate.
 type Status struct {
-	Survey     *session.Survey
-	Nodes      []talos.NodeStatus
-	Etcd       *talos.EtcdHealth
-	Endpoint   string
-	Kubernetes []talos.KubernetesNode
-	Version    string        // of Kubernetes
-	APIErr     error         // why the Kubernetes API did not answer
-	Checks     []talos.Check // the same as at the end of up
-	Expiries   []Expiry
-	Backup     *Backup // nil if there is nothing to say
+	Env          string // the environment, quoted for a command
+	Survey       *session.Survey
+	ControlPlane diagnosis.State // it has no nodes without the secrets bundle
+	Off          []string        // nodes
+	Nodes        []talos.NodeStatus
+	Etcd         *talos.EtcdHealth
+	Endpoint     string
+	Kubernetes   []talos.KubernetesNode
+	Version      string        // of Kubernetes
+	APIErr       error         // why the Kubernetes API did not answer
+	Checks       []talos.Check // the same as at the end of up
+	Deleted      []ui.Problem  // objects in Kubernetes whose resources are gone
+	Pending      []string
+	Expiries     []Expiry
+	Backup       *Backup // nil if there is nothing to say
 }
 
 // Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
@@ -41,7 +50,11 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
-	st := &Status{Survey: v}
+	st := &Status{Env: s.Path(), Survey: v, ControlPlane: v.Etcd}
+	st.ControlPlane.Env = st.Env
+	if v.Cluster != nil {
+		st.Off = v.Cluster.Off(v.Live)
+	}
 	if v.Inventory.HasServers() {
 		st.Expiries = expiries(ctx, s, v)
 		if at := v.Inventory.Expires; !at.IsZero() {
@@ -49,34 +62,72 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 				", `bastide destroy --expired` deletes it; keep it longer with `bastide up " + s.Path() + " --ttl 4h`"}}, st.Expiries...)
 		}
 	}
-	if v.Cluster == nil || !v.Inventory.HasServers() || !v.Inventory.GatewayIP().IsValid() && !s.Estate.Public() || v.NoAccess != nil {
-		return st, nil
+	asks := v.Cluster != nil && v.Inventory.HasServers() && (v.Inventory.GatewayIP().IsValid() || s.Estate.Public()) && v.NoAccess == nil
+	if asks {
+		st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
+		v.Cluster.Place(v.Live)
 	}
-	st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
-	off := v.Cluster.Off(v.Live)
-	v.Cluster.Place(v.Live)
 	var wg sync.WaitGroup
-	wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, off...) })
 	wg.Go(func() {
-		health := v.Cluster.EtcdHealth(ctx, off...)
-		st.Etcd = &health
-	})
-	wg.Go(func() {
-		if st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx); st.APIErr == nil {
-			st.Version, st.APIErr = v.Cluster.KubernetesVersion(ctx)
+		all, err := s.Snapshots(ctx)
+		if st.ControlPlane.Snapshots = Snapshots(all, err); asks {
+			st.Backup = backupState(ctx, v, all, err)
 		}
 	})
-	wg.Go(func() { st.Checks = v.Cluster.Verify(ctx, v.Inventory.GatewayIP(), off...) })
-	wg.Go(func() { st.Backup = backupState(ctx, s, v) })
-	var served []talos.Check
-	wg.Go(func() { served = s.Served(ctx, v, off...) })
+	if asks {
+		st.ask(ctx, s)
+	}
 	wg.Wait()
-	st.Checks = append(st.Checks, served...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
 			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
 	}
 	return st, ctx.Err()
+}
+
+// ask asks the nodes, etcd, Kubernetes and the load balancer at the same time.
+func (st *Status) ask(ctx context.Context, s operation.Env) {
+	v := st.Survey
+	var wg sync.WaitGroup
+	var tight []talos.Trouble
+	var served []talos.Check
+	var unchecked error
+	wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
+	wg.Go(func() {
+		health := v.Cluster.EtcdHealth(ctx, st.Off...)
+		st.Etcd, tight = &health, v.Cluster.SpaceWarnings(ctx, health)
+	})
+	wg.Go(func() {
+		if st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx); st.APIErr == nil {
+			st.Version, st.APIErr = v.Cluster.KubernetesVersion(ctx)
+		}
+		if st.APIErr != nil {
+			return
+		}
+		var uses []addons.Use
+		if uses, unchecked = Uses(ctx, v.Cluster); unchecked == nil {
+			st.Deleted, unchecked = Deleted(ctx, v, uses, st.Env)
+		}
+	})
+	wg.Go(func() { st.Checks = v.Cluster.Verify(ctx, v.Inventory.GatewayIP(), st.Off...) })
+	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
+	wg.Wait()
+	st.Checks = append(st.Checks, served...)
+	for _, t := range tight {
+		st.Pending = append(st.Pending, t.String())
+	}
+	if unchecked != nil {
+		st.Pending = append(st.Pending, "could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
+	}
+}
+
+// Snapshots is the bucket's list, for the diagnosis.
+func Snapshots(all []store.Snapshot, err error) diagnosis.Snapshots {
+	out := diagnosis.Snapshots{Listed: err == nil}
+	if len(all) > 0 {
+		out.Newest = all[len(all)-1].Taken
+	}
+	return out
 }
 
 // Expiry is a credential that expires, and how to renew it.

@@ -172,6 +172,7 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 			return err
 		}
 		shown := status.Judge(s.Estate.Name, st)
+		shown.Verbose = true
 		g.printed("status", func(p ui.Printer) { p.Status(shown) })
 		v, ill, whole = st.Survey, unwell(st, shown), true
 		return nil

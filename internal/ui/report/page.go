@@ -90,8 +90,6 @@ func (p page) Headline() headline {
 		h.Sentence = c.Verdict.Sentence
 	case p.Status != nil && !p.Status.Healthy:
 		return headline{"bad", "Not healthy", p.Status.Estate + " has " + ui.Plural(len(c.Problems), "problem", "problems")}
-	case p.Status != nil && len(p.Status.Cloud) == 0:
-		h = headline{"info", "Absent", p.Status.Estate + " has no resources at Scaleway"}
 	case p.Status != nil:
 		h = headline{"good", "Healthy", p.Status.Estate + " matches the file, and all checks passed"}
 	case len(c.Steps) > 0: // the plan is what was done
@@ -197,7 +195,10 @@ func (p page) Troubles() []Fault {
 		}
 		if len(c.Problems) > 0 {
 			found := "status found " + ui.Plural(len(c.Problems), "problem", "problems")
-			out = append(out, Fault{c.To, found + "\n" + strings.Join(c.Problems, "\n"), "status only reports"})
+			for _, problem := range c.Problems {
+				found += "\n" + problem.Text
+			}
+			out = append(out, Fault{c.To, found, "status only reports"})
 		}
 		if c.Error != nil && c != p.Own && !c.Broke() {
 			e := c.Error.Errors[0]

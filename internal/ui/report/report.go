@@ -70,7 +70,7 @@ type command struct {
 	Plans    []ui.PlanDocument
 	Verdict  *ui.Verdict
 	Error    *ui.ErrorDocument
-	Problems []string
+	Problems []ui.Problem
 	Messages []string
 
 	running map[string]*span
@@ -192,7 +192,7 @@ func (r *Report) plan(c *command, d ui.PlanDocument) {
 }
 
 func (r *Report) status(c *command, d ui.Status) {
-	r.Status, c.Problems = &d, d.Problems
+	r.Status, c.Problems = &d, d.Causes
 	for _, n := range d.Nodes {
 		step := blueprint.ID(blueprint.KindMachine, n.Name)
 		if !n.OK {

@@ -1,0 +1,96 @@
+package addons
+
+import (
+	"context"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/kube"
+)
+
+// ReservedAddresses is the annotation that gives a Service public addresses by their IDs.
+const ReservedAddresses = balancerAnnotation + "ip-ids"
+
+// Use is an object in Kubernetes that stands for a resource at Scaleway.
+type Use struct {
+	Kind            blueprint.Kind // of the resource: a cluster's load balancer, volume or snapshot
+	Handle          string         // ZONE/ID; empty for a Service that waits for its load balancer
+	Namespace, Name string         // of the Service, PersistentVolume or VolumeSnapshotContent
+	Claim           string         // in Namespace, if a PersistentVolume is bound
+
+	// Of a Service:
+	Addresses []string // those that it shows
+	Reserved  []string // the IDs of the public addresses that it asks for
+	Private   []string // and those of the private ones
+	Fixed     string   // its spec.loadBalancerIP
+	External  bool     // the cloud controller does not create its load balancer
+}
+
+// snapshotContent is what bastide reads of a VolumeSnapshotContent.
+type snapshotContent struct {
+	metav1.ObjectMeta `json:"metadata"`
+	Spec              struct {
+		Driver string `json:"driver"`
+	} `json:"spec"`
+	Status struct {
+		Handle string `json:"snapshotHandle"`
+	} `json:"status"`
+}
+
+// ListUses lists what the cluster counts on at Scaleway. It leaves out objects that are being deleted.
+func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
+	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
+	if err != nil {
+		return nil, err
+	}
+	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	if err != nil {
+		return nil, err
+	}
+	snapshots, err := kube.List[snapshotContent](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotcontents", nil)
+	if err != nil && !apierrors.IsNotFound(err) { // a cluster need not have that kind
+		return nil, err
+	}
+	var out []Use
+	for _, s := range services {
+		if s.Spec.Type == core.ServiceTypeLoadBalancer && s.Spec.LoadBalancerClass == nil && s.DeletionTimestamp == nil {
+			out = append(out, useOfService(s))
+		}
+	}
+	for _, v := range volumes {
+		goes := v.Status.Phase == core.VolumeReleased && v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimDelete
+		if v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.DeletionTimestamp != nil || goes {
+			continue
+		}
+		u := Use{Kind: blueprint.KindClusterVolume, Handle: v.Spec.CSI.VolumeHandle, Name: v.Name}
+		if claim := v.Spec.ClaimRef; claim != nil && v.Status.Phase == core.VolumeBound {
+			u.Namespace, u.Claim = claim.Namespace, claim.Name
+		}
+		out = append(out, u)
+	}
+	for _, s := range snapshots {
+		if s.Spec.Driver == storageDriver && s.DeletionTimestamp == nil {
+			out = append(out, Use{Kind: blueprint.KindClusterSnapshot, Handle: s.Status.Handle, Name: s.Name})
+		}
+	}
+	return out, nil
+}
+
+func useOfService(s core.Service) Use {
+	list := func(annotation string) []string {
+		return strings.FieldsFunc(s.Annotations[annotation], func(r rune) bool { return r == ',' || r == ' ' })
+	}
+	u := Use{Kind: blueprint.KindClusterBalancer, Handle: strings.ToLower(s.Annotations[balancerAnnotation+"id"]), Namespace: s.Namespace, Name: s.Name,
+		Reserved: list(ReservedAddresses), Private: list(balancerAnnotation + "private-ip-ids"), Fixed: s.Spec.LoadBalancerIP,
+		External: strings.EqualFold(s.Annotations[balancerAnnotation+"externally-managed"], "true")}
+	for _, at := range s.Status.LoadBalancer.Ingress {
+		if at.IP != "" {
+			u.Addresses = append(u.Addresses, at.IP)
+		}
+	}
+	return u
+}

@@ -1,0 +1,93 @@
+package doctor
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"bastide/internal/addons"
+	"bastide/internal/blueprint"
+	"bastide/internal/operation"
+	"bastide/internal/operation/status"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
+)
+
+// checkCluster returns the check of the control plane, the other checks of the cluster, and what it uses at Scaleway.
+// Without the secrets bundle or a way to the nodes, it prints a notice and skips them.
+func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (first, last []scaleway.Check, used scaleway.Used) {
+	if !v.Inventory.HasServers() {
+		return checkRemains(ctx, s, v), nil, used
+	}
+	if err := s.Connect(ctx, v); err != nil {
+		s.Notice("could not check the cluster: " + err.Error())
+		return nil, nil, scaleway.Used{Unasked: true}
+	}
+	state := v.Cluster.ControlPlane(v.Live, v.Cluster.EtcdHealth(ctx, v.Cluster.Off(v.Live)...))
+	if v.Shut != nil { // then a silent node means nothing
+		s.Notice("could not check the cluster: " + v.Shut.Error())
+		return nil, nil, scaleway.Used{Unasked: true}
+	}
+	state.Snapshots = status.Snapshots(operation.Env{Session: s}.Snapshots(ctx))
+	first, last = []scaleway.Check{controlPlane(diagnosis.Of(state))}, checkKubernetes(ctx, s, v)
+	uses, err := status.Uses(ctx, v.Cluster)
+	if err != nil {
+		s.Notice("could not ask the cluster which load balancers and volumes it uses: " + err.Error())
+		return first, last, scaleway.Used{Unasked: true}
+	}
+	for _, u := range uses {
+		used.Names = slices.Concat(used.Names, []string{path.Base(u.Handle), u.Fixed}, u.Addresses, u.Reserved, u.Private)
+	}
+	return first, append(last, deletedResources(ctx, s, v, uses)), used
+}
+
+// checkRemains checks the control plane of an estate without servers. One that has no data anywhere is not
+// created yet, or was destroyed: that is no finding.
+func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
+	state := diagnosis.State{Env: s.Path()}
+	if slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool { return it.Kind == blueprint.KindVolume }) {
+		bundle, err := s.Bundle()
+		if err == nil {
+			v.Cluster, err = s.NewCluster(ctx, v, bundle)
+		}
+		if err != nil {
+			s.Notice("could not check the control plane: " + err.Error())
+			return nil
+		}
+		state = v.Cluster.ControlPlane(v.Live, talos.EtcdHealth{})
+	}
+	all, err := operation.Env{Session: s}.Snapshots(ctx)
+	state.Snapshots = status.Snapshots(all, err)
+	d := diagnosis.Of(state)
+	if d.Cause != diagnosis.NoCluster {
+		return []scaleway.Check{controlPlane(d)}
+	}
+	c := controlPlane(diagnosis.Diagnosis{})
+	if err != nil {
+		c.Unread = err.Error()
+	}
+	return []scaleway.Check{c}
+}
+
+func controlPlane(d diagnosis.Diagnosis) scaleway.Check {
+	c := scaleway.Check{Name: "control-plane"}
+	if d.Cause != diagnosis.Healthy {
+		c.Findings = []scaleway.Finding{{What: "the control plane", Why: d.What, Fix: d.Advice()}}
+	}
+	return c
+}
+
+func deletedResources(ctx context.Context, s *session.Session, v *session.Survey, uses []addons.Use) scaleway.Check {
+	c := scaleway.Check{Name: "deleted-resources"}
+	found, err := status.Deleted(ctx, v, uses, s.Path())
+	if err != nil {
+		c.Unread = err.Error()
+		return c
+	}
+	for _, p := range found {
+		c.Findings = append(c.Findings, scaleway.Finding{What: p.Subject, Why: p.Text, Fix: p.Advice})
+	}
+	return c
+}

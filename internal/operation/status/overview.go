@@ -1,0 +1,33 @@
+package status
+
+import (
+	"fmt"
+	"strings"
+
+	"bastide/internal/outcome"
+	"bastide/internal/ui"
+)
+
+// Overview has one row for each of several environments.
+type Overview struct {
+	Rows [][]string   // the environment, its estate, its nodes and its state
+	Code outcome.Code // the worst
+}
+
+// Add says in a few words how an estate is.
+func (o *Overview) Add(path string, s ui.Status, err error) {
+	nodes, state, code := "", "healthy", outcome.Done
+	if k := s.Kubernetes; k != nil && k.Reachable && err == nil {
+		nodes = fmt.Sprintf("%d of %d ready", k.Ready, k.Nodes)
+	}
+	switch {
+	case err != nil:
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		state, code = "unknown: "+first, outcome.CodeOf(err)
+	case len(s.Causes) > 1:
+		state, code = fmt.Sprintf("%d problems, the first: %s", len(s.Causes), s.Causes[0].Text), outcome.Failed
+	case len(s.Causes) == 1:
+		state, code = "problem: "+s.Causes[0].Text, outcome.Failed
+	}
+	o.Rows, o.Code = append(o.Rows, []string{path, s.Estate, nodes, state}), max(o.Code, code)
+}

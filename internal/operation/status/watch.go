@@ -1,0 +1,74 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"bastide/internal/ui"
+)
+
+// Reading is a status with its time.
+type Reading struct {
+	ui.Status
+	At time.Time // zero if the status could not be read
+}
+
+// Failed says that the status could not be read.
+func (r Reading) Failed() bool { return r.At.IsZero() }
+
+// Unread is the reading of an estate that could not be read. It is not healthy.
+func Unread(name string, err error) Reading {
+	out := ui.Status{Estate: name}
+	problems{newProblem(rankAccess, causeUnread, "reading the status", "the status could not be read: "+err.Error())}.into(&out)
+	return Reading{Status: out}
+}
+
+// Watch compares each reading with those before it.
+type Watch struct {
+	Last Reading  // if it failed, it has the estate's name and the time of the last one that did not
+	open []string // the subjects of problems that were reported, and are not known to be solved
+}
+
+// Next returns a line for each problem that began or ended.
+func (w *Watch) Next(r Reading) []string {
+	if r.Failed() {
+		r.Estate, r.At = cmp.Or(r.Estate, w.Last.Estate), w.Last.At
+	}
+	s := r.Status
+	var lines []string
+	w.open = slices.DeleteFunc(w.open, func(subject string) bool {
+		solved := seesAll(s) && !concerns(s, subject)
+		if solved {
+			lines = append(lines, "solved: "+subject)
+		}
+		return solved
+	})
+	for _, p := range s.Causes {
+		if !slices.ContainsFunc(w.Last.Causes, func(known ui.Problem) bool { return same(known, p) }) {
+			lines = append(lines, "problem: "+p.String())
+		}
+		if !slices.Contains(w.open, p.Subject) {
+			w.open = append(w.open, p.Subject)
+		}
+	}
+	if s.Healthy && !w.Last.Healthy {
+		lines = append(lines, "healthy")
+	}
+	w.Last = r
+	return lines
+}
+
+// same ignores the text, whose details change from one reading to the next.
+func same(a, b ui.Problem) bool {
+	return a.Cause == b.Cause && a.Subject == b.Subject && slices.Equal(a.Nodes, b.Nodes)
+}
+
+// seesAll says that a problem which a status does not list is solved, and not hidden by a worse one.
+func seesAll(s ui.Status) bool { return s.Healthy || s.Kubernetes != nil && s.Kubernetes.Reachable }
+
+func concerns(s ui.Status, subject string) bool {
+	return slices.ContainsFunc(s.Causes, func(p ui.Problem) bool {
+		return p.Subject == subject || slices.ContainsFunc(p.Consequences, func(c ui.Consequence) bool { return c.Subject == subject })
+	})
+}
