@@ -33,11 +33,11 @@ func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Du
 	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes)))}
 	c.Skip = skip
 	c.Resume = func() string {
-		flags := operation.DrainFlag(drain) + shell.ListFlag("--skip-check", skip)
-		if len(r.nodes) == 0 {
-			return "bastide up " + e.Path() + flags
+		command := "bastide up " + e.Path()
+		if len(r.nodes) > 0 {
+			command = e.Command() + " " + shell.Command(r.nodes...)
 		}
-		return e.Command() + " " + shell.Command(r.nodes...) + flags
+		return command + operation.DrainFlag(drain) + shell.ListFlag("--skip-check", skip)
 	}
 	look := func(ctx context.Context) (*operation.Survey, error) {
 		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: talos.Limits{Drain: drain}, Amend: r.addRemovals,
