@@ -102,7 +102,11 @@ func (u upgrade) prepare(v *operation.Survey) func(context.Context) error {
 		if err := v.Cluster.TryImages(ctx, v.Planned, u.SkipChecks, u.User.Notice); err != nil {
 			return err
 		}
-		return u.snapshotFirst(ctx)
+		err := u.snapshotFirst(ctx)
+		if told := (*outcome.Error)(nil); errors.As(err, &told) {
+			told.What = "the upgrade has not begun, because it has no snapshot of etcd: " + told.What
+		}
+		return err
 	}
 }
 
