@@ -37,7 +37,7 @@ func TestNoSecretLeaks(t *testing.T) {
 		"up":               play(t, p, 0, "up", env, "--yes", "--debug", "--report", filepath.Join(pages, "up.html")),
 		"up, JSON":         play(t, p, 0, "up", env, "--yes", "--output", "json"),
 		"plan, JSON":       play(t, p, 0, "plan", env, "--output", "json"),
-		"status":           play(t, p, 0, "status", env, "--report", filepath.Join(p.Stage.Env, "status.html")),
+		"status":           play(t, p, 0, "status", env, "--verbose", "--report", filepath.Join(p.Stage.Env, "status.html")),
 		"status, JSON":     play(t, p, 0, "status", env, "--output", "json"),
 		"fingerprint":      play(t, p, 0, "secrets", "fingerprint", env),
 		"door, kubectl":    play(t, p, 0, "door", env, "--", kubectl, "get", "nodes"),

@@ -31,7 +31,11 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		return nil, nil, scaleway.Used{Unasked: true}
 	}
 	state.Snapshots = status.Snapshots(operation.Env{Session: s}.Snapshots(ctx))
-	first, last = []scaleway.Check{controlPlane(diagnosis.Of(state))}, checkKubernetes(ctx, s, v)
+	if first = []scaleway.Check{controlPlane(diagnosis.Of(state))}; !state.Has(diagnosis.Voting) { // each question would only time out
+		s.Notice("could not check Kubernetes, because etcd has no leader")
+		return first, nil, scaleway.Used{Unasked: true}
+	}
+	last = checkKubernetes(ctx, s, v)
 	uses, err := status.Uses(ctx, v.Cluster)
 	if err != nil {
 		s.Notice("could not ask the cluster which load balancers and volumes it uses: " + err.Error())
