@@ -49,8 +49,8 @@ type Phase[S any] func(context.Context, S) (*Proposal, error)
 
 // Proposal is what a command would do next.
 type Proposal struct {
-	Title     string    // such as "up staging"
-	Plan      plan.Plan // if it changes under the lock, the user is asked again
+	Title     string    // such as "up staging"; if it changes, the user is asked again
+	Plan      plan.Plan // likewise
 	OtherWork bool      // there is work besides the plan's steps
 	More      bool      // the rest can be planned only after this
 	Resume    string    // the command that continues, if it differs from the one that runs
@@ -95,14 +95,14 @@ func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context
 	u.Resume(cmp.Or(p.Resume, l.Command()))
 	repeats, covered := 0, false
 	for more := true; more; more = p.More {
-		agreed := p.Plan.Actions
+		before := p
 		if p, err = propose(ctx); err != nil || p.nothing() {
 			return err
 		}
 		switch {
-		case p.Plan.Empty():
+		case p.Plan.Empty() && p.Title == before.Title:
 			repeats = 0
-		case !reflect.DeepEqual(agreed, p.Plan.Actions): // another run just ended, or bastide can read more now
+		case p.Title != before.Title || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions): // another run just ended, or bastide can read more now
 			repeats = 0
 			if err := p.agree(ctx, u, covered); err != nil {
 				return err

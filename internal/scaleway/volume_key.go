@@ -7,13 +7,14 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/scaleway/api"
-
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/blueprint"
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/scaleway/api"
 )
 
 // nodeDisks are the volumes of one node. They have one key, because Talos has one UUID.
@@ -124,8 +125,10 @@ func (r *reader) volumeKeys() {
 				}
 			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || it.on == "" && v.LastDetachedAt != nil):
 				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
-				it.remedy = fmt.Sprintf("find the ID (%s), put it for OLD_ID in `%s`, then run the command again; if you do not need the node's data: %s",
-					whereOldID, tagCommand(v), r.replaceCommand(node))
+				it.remedy = fmt.Sprintf("find the ID (%s), put it for OLD_ID in `%s`, then run `bastide up`", whereOldID, tagCommand(v))
+				if pool, _, _ := r.estate.ParseName(node); pool != estate.ControlPlanePool { // for the others, the diagnosis knows what helps
+					it.remedy += "; if you do not need the node's data: " + r.replaceCommand(node)
+				}
 			default:
 				spec.Key.Locked = disks.locked()
 			}

@@ -66,7 +66,7 @@ func (s *Session) Connect(ctx context.Context, v *Survey) error {
 func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
 	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: s.Dialer(ctx, v), Note: s.config.Note, Step: s.config.Step,
 		Path: s.Path(), Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits}
-	o.Limits.Patience = s.config.Patience
+	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if !s.Estate.Public() { // which has a load balancer
 		o.Rotation = v.Cloud.Rotate
 	}

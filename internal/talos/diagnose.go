@@ -3,6 +3,7 @@ package talos
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"bastide/internal/blueprint"
 	"bastide/internal/estate"
@@ -20,7 +21,7 @@ func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
 		member := h.of(n.Name)
 		node := diagnosis.Node{Name: n.Name, Leader: member.Leader, Corrupt: slices.Contains(member.Alarms, quorum.Corrupt),
 			Logs: "bastide door " + env + " -- talosctl -n " + shell.Word(c.at().Nodes[n.Name].String()) + " logs etcd"}
-		node.Condition, node.Detail = c.condition(cloud, n, member)
+		node.Condition, node.Locked = c.condition(cloud, n, member)
 		server := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 		node.Restart = "scw instance server reboot " + shell.Word(server.CloudID) + " zone=" + shell.Word(n.Zone)
 		s.Nodes = append(s.Nodes, node)
@@ -35,35 +36,35 @@ func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
 }
 
 // condition believes a node that answers. Of the others, the cloud tells.
-func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ diagnosis.Condition, detail string) {
+func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ diagnosis.Condition, locked diagnosis.Remedy) {
 	_, exists := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 	switch {
-	case member.empty || member.Learner || member.unconfigured:
-		return diagnosis.Empty, member.State()
+	case member.empty || member.unconfigured || member.Learner && !member.lost:
+		return diagnosis.Empty, locked
 	case member.MemberID != 0 && !member.lost:
-		return diagnosis.Voting, ""
+		return diagnosis.Voting, locked
 	case member.MemberID != 0:
-		return diagnosis.Leaderless, member.State()
-	case member.stale:
-		return diagnosis.Stopped, member.State()
+		return diagnosis.Leaderless, locked
+	case member.stale || strings.HasPrefix(member.Service, "Failed"): // Talos does not try again
+		return diagnosis.Stopped, locked
 	case member.Service != "":
-		return diagnosis.Starting, member.State()
+		return diagnosis.Starting, locked
 	case c.powered(cloud, n):
-		return diagnosis.Silent, member.Problem
+		return diagnosis.Silent, locked
 	case exists || goesOff(cloud, n):
-		return diagnosis.Off, ""
+		return diagnosis.Off, locked
 	}
 	left := diagnosis.Gone
 	for _, name := range []string{n.Name, n.Name + "-ephemeral"} { // the last one has etcd's data
 		volume, there := cloud.Steps[blueprint.ID(blueprint.KindVolume, name)]
 		switch {
 		case volume.Broken != "":
-			return diagnosis.DiskLocked, volume.Broken + "; " + volume.Remedy
+			return diagnosis.DiskLocked, diagnosis.Remedy{Why: volume.Broken, Do: volume.Remedy}
 		case there:
 			left = diagnosis.DiskLeft
 		}
 	}
-	return left, ""
+	return left, locked
 }
 
 // Observed is the control plane as the last Observe saw it.

@@ -111,6 +111,7 @@ func (r *restore) use(d *Data) error {
 
 // look reads the estate, and again whenever that changes what the restore is about.
 func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
+	r.aside = nil // a node may have come back while the user was asked
 	for {
 		v, err := r.Look(ctx, r.request())
 		if err != nil {
@@ -147,7 +148,10 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 		r.cameBack = true
 		return true, nil
 	}
-	aside := v.Etcd.In(diagnosis.DiskLocked)
+	var aside []string
+	if len(r.Lost) > 0 || diagnosis.Of(v.Etcd).Cause != diagnosis.DisksLocked { // otherwise they have the only data
+		aside = v.Etcd.In(diagnosis.DiskLocked)
+	}
 	for _, n := range v.Etcd.Nodes {
 		if slices.Contains(r.Lost, n.Name) && !slices.Contains([]diagnosis.Condition{diagnosis.Voting, diagnosis.Empty, diagnosis.Gone, diagnosis.DiskLocked}, n.Condition) {
 			aside = append(aside, n.Name)
@@ -202,7 +206,11 @@ func (r *restore) request() session.Request {
 		return session.Request{}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
-	return session.Request{Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, Amend: func(v *session.Survey) error {
+	var limits talos.Limits
+	if len(r.Lost) > 0 { // the user has waited for them already
+		limits.Patience = talos.Defaults().Patience
+	}
+	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, Amend: func(v *session.Survey) error {
 		v.Graph.Restore(d.recovery.Snapshot)
 		v.Live = v.Live.Without(v.Graph, r.aside)
 		return nil

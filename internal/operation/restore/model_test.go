@@ -33,6 +33,7 @@ type model struct {
 
 	kills       []world // what a kill would leave, after each change
 	asked, said []string
+	meanwhile   func() // happens while the user is asked
 	shown       int
 }
 
@@ -56,7 +57,7 @@ func (m *model) run(command string) error {
 			o.Lost = strings.Split(words[i+1], ",")
 		}
 		return runPhases(context.Background(), c, m, o)
-	case verb == "logs":
+	case verb == "logs" || verb == "tag":
 	case verb == "bastide etcd defrag":
 		m.alarm = ""
 	case words[0] == "restart":
@@ -143,7 +144,7 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 	return v, nil
 }
 
-func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, _ operation.Report) error {
+func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, report operation.Report) error {
 	for _, a := range p.Actions {
 		switch kind := a.Step.Kind; {
 		case a.Op == plan.Keep:
@@ -164,6 +165,8 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, _ ope
 			}
 			m.each(names, func(n *machine) { *n = newMachine("running", m.committed) })
 			m.changed()
+			report(run.Event{Step: a.Step, Phase: run.Finished})
+			m.changed()
 		case kind == blueprint.KindEtcdMembers:
 			if m.settle(); len(m.seen().In(diagnosis.Voting)) < m.size {
 				return outcome.Fail("etcd lacks voters", "", m.status().Advice())
@@ -183,7 +186,9 @@ func (m *model) Snapshots(context.Context) (all []store.Snapshot, _ error) {
 }
 
 func (m *model) Confirm(_ context.Context, question string) error {
-	m.asked = append(m.asked, question)
+	if m.asked = append(m.asked, question); m.meanwhile != nil {
+		m.meanwhile()
+	}
 	return nil
 }
 

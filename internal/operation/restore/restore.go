@@ -114,6 +114,8 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 		return nil, v.NoAccess
 	case v.Etcd.Has(diagnosis.Silent): // it may have the newest data, and its old member must not come back
 		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice())
+	case d.Cause == diagnosis.DisksLocked:
+		return nil, outcome.Refuse("nothing was restored", d.What, d.Advice())
 	case r.unusable != nil && !r.rescue:
 		return nil, r.unusable
 	case r.source == nil && !(r.rescue && mayHaveData):
@@ -210,7 +212,12 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	}
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
 		r.committed = true
-		return whole.Apply(ctx, report)
+		return whole.Apply(ctx, func(e run.Event) {
+			// From now on the mark tells what goes on. The user may finish with up, and then the intent would stay.
+			if report(e); e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue && r.target.SetIntent(ctx, store.Intent{}) == nil {
+				r.intent = store.Intent{}
+			}
+		})
 	})
 	if err == nil {
 		p.Check, p.More = whole.Check, whole.More || operation.Begins(whole.Plan)

@@ -100,3 +100,23 @@ func TestAFileWithoutADigestNeedsAFlag(t *testing.T) {
 		t.Errorf("half of it: %v", err)
 	}
 }
+
+// Nodes that the user has given up may come back before the answer.
+func TestLostNodesThatComeBackStay(t *testing.T) {
+	m := &model{world: newWorld([]string{"hung", "hung", "hung"}, 0, 3)}
+	m.meanwhile = func() { m.each(names, func(n *machine) { n.server = "running" }) }
+	if err := m.run("bastide restore ENV --lost cp-1,cp-2,cp-3"); err != nil || m.committed != 4 || m.aside != 0 {
+		t.Errorf("%v: %+v", err, m.world)
+	}
+}
+
+// A restore that went back, and was not finished, does not decide what a later one does.
+func TestAnEarlierRestoreDoesNotUndoLaterWrites(t *testing.T) {
+	m := &model{world: newWorld([]string{"running", "running", "running"}, 0, 3)}
+	must(t, m.run("bastide restore ENV"))
+	m = &model{world: m.kills[len(m.kills)-2]} // etcd runs again, and nothing is proven yet
+	m.nodes[0].revision, m.committed, m.nodes[1], m.nodes[2] = 9, 9, machine{}, machine{}
+	if err := m.run("bastide restore ENV"); err != nil || m.committed != 9 {
+		t.Errorf("%v: %+v", err, m.world)
+	}
+}

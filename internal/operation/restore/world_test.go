@@ -130,6 +130,9 @@ func (w *world) seen() diagnosis.State {
 	owned := slices.ContainsFunc(w.nodes[:], func(m machine) bool { return m.corrupt })
 	for i, m := range w.nodes[:w.size] {
 		n := diagnosis.Node{Name: names[i], Restart: "restart " + names[i], Logs: "logs"}
+		if m.disk == "locked" {
+			n.Locked.Do = "find its key, and run `tag`" // which the user cannot
+		}
 		switch {
 		case m.server == "":
 			n.Condition = map[string]diagnosis.Condition{"": diagnosis.Gone, "usable": diagnosis.DiskLeft, "locked": diagnosis.DiskLocked}[m.disk]

@@ -23,8 +23,9 @@ const (
 	MemberDown   Cause = "member-down"    // up can
 	NodesDown    Cause = "nodes-down"     // nodes that may have data can be started
 	NodesSilent  Cause = "nodes-silent"   // nodes that may have the newest data do not answer
-	NoLeader     Cause = "no-leader"      // enough members have their data
-	QuorumLost   Cause = "quorum-lost"    // too few have
+	NoLeader     Cause = "no-leader"      // enough nodes run
+	QuorumLost   Cause = "quorum-lost"    // too few have their data
+	DisksLocked  Cause = "disks-locked"   // only disks have data, and no server can start from them yet
 	DataLost     Cause = "data-lost"      // none has, and there are snapshots
 	NoCluster    Cause = "no-cluster-yet" // none has, and there is no snapshot
 )
@@ -57,7 +58,7 @@ func (d Diagnosis) Advice() string {
 
 // UpRefuses says that up must not begin: it would wait in vain, or start an empty cluster.
 func (d Diagnosis) UpRefuses() bool {
-	return slices.Contains([]Cause{Divided, Corrupt, NodesSilent, QuorumLost, DataLost}, d.Cause)
+	return slices.Contains([]Cause{Divided, Corrupt, NodesSilent, QuorumLost, DisksLocked, DataLost}, d.Cause)
 }
 
 // Of diagnoses a control plane.
@@ -72,6 +73,10 @@ func Of(s State) Diagnosis {
 			"goes on with the data of another member, or with the newest snapshot")
 	case len(corrupt) > 0:
 		return s.silent("etcd found corrupt data on " + and(corrupt) + " (alarm CORRUPT), and ")
+	case s.Full.Why != "" && s.Has(Silent, DiskLocked): // such a node holds up the cure
+		d := s.withQuorum()
+		d.What += "; " + s.Full.Why
+		return d
 	case s.Full.Why != "":
 		return s.Full.diagnosis(Full)
 	}
@@ -94,7 +99,8 @@ func (s State) withQuorum() Diagnosis {
 		return Diagnosis{Cause: MemberBroken, Nodes: s.In(Silent, DiskLocked), What: s.describe(Silent, DiskLocked) + rest,
 			Command: s.restart(silent), Effect: "restarts " + and(silent), If: "that does not help", Otherwise: replace}
 	case len(locked) > 0:
-		return Diagnosis{Cause: MemberBroken, Nodes: locked, What: s.describe(DiskLocked) + rest, Command: replace, Effect: "deletes that disk and creates the node again"}
+		return Diagnosis{Cause: MemberBroken, Nodes: locked, What: s.describe(DiskLocked) + rest, Command: replace,
+			Effect: "deletes that disk and creates the node again; to use the disk instead, " + s.node(locked[0]).Locked.Do}
 	case s.Has(Stopped, Leaderless):
 		n := s.node(s.In(Stopped, Leaderless)[0])
 		return Diagnosis{Cause: MemberBroken, Nodes: s.In(Stopped, Leaderless), What: s.describe(Stopped, Leaderless) + rest,
@@ -116,10 +122,15 @@ func (s State) withoutLeader() Diagnosis {
 	case s.Has(Silent):
 		return s.silent("etcd has no quorum: ")
 	case s.enough(holders...) && !s.Has(down...):
-		d := s.restore(NoLeader, s.In(holders...), "etcd has no quorum, although enough nodes have their data: "+s.describe(holders...), "")
+		d := s.restore(NoLeader, s.In(holders...), "etcd has no quorum, although enough nodes run: "+s.describe(holders...), "")
 		d.Command, d.Effect, d.If, d.Otherwise = s.node(d.Nodes[0]).Logs, "shows why", "it stays so", d.Command
 		return d
-	case s.Has(usable...) || s.Has(DiskLocked):
+	case s.Has(DiskLocked) && !s.Has(usable...):
+		env, locked := s.Env, s.In(DiskLocked)
+		r := Remedy{"no control plane node can start: " + s.describe(DiskLocked), s.node(locked[0]).Locked.Do}
+		r.Do += "; to go on without that data and keep the disks, run `bastide restore " + env + shell.ListFlag("--lost", locked) + "`"
+		return r.diagnosis(DisksLocked)
+	case s.Has(usable...):
 		what := "etcd has lost its quorum, because the data of " + and(s.In(missing...)) + " is gone"
 		if s.Has(DiskLocked) {
 			what = "etcd has lost its quorum: " + s.describe(append(missing, down...)...)
@@ -170,7 +181,7 @@ func (s State) node(name string) Node {
 // phrases describe one node, and several.
 var phrases = map[Condition][2]string{
 	Leaderless: {"etcd on %s sees no leader", ""},
-	Stopped:    {"etcd on %s has its data and does not answer", ""},
+	Stopped:    {"etcd on %s does not answer", ""},
 	Starting:   {"%s is starting", "%s are starting"},
 	Empty:      {"%s has no data of etcd", "%s have no data of etcd"},
 	Off:        {"%s is off", "%s are off"},
@@ -185,8 +196,8 @@ func (s State) describe(conditions ...Condition) string {
 	for _, c := range conditions {
 		if names, phrase := s.In(c), phrases[c]; len(names) > 0 {
 			part := fmt.Sprintf(cmp.Or(phrase[min(1, len(names)-1)], phrase[0]), and(names))
-			if detail := s.node(names[0]).Detail; c == DiskLocked && detail != "" {
-				part += " (" + detail + ")"
+			if why := s.node(names[0]).Locked.Why; why != "" {
+				part += " (" + why + ")"
 			}
 			parts = append(parts, part)
 		}

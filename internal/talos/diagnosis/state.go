@@ -31,7 +31,7 @@ type Snapshots struct {
 type Node struct {
 	Name      string
 	Condition Condition
-	Detail    string // what the node or Scaleway says
+	Locked    Remedy // why no server can start from its disk, and what lets one
 	Leader    bool
 	Corrupt   bool   // etcd has raised that alarm for its member
 	Restart   string // the command that restarts its server; empty without one
@@ -45,9 +45,9 @@ type Condition string
 const (
 	Voting     Condition = "voting"      // its member sees a leader
 	Leaderless Condition = "leaderless"  // its member answers, and sees none
-	Stopped    Condition = "stopped"     // its disk has data, and its member does not answer
+	Stopped    Condition = "stopped"     // its member does not answer, although it has data or has tried to start
 	Starting   Condition = "starting"    // Talos answers, and cannot tell yet whether there is data
-	Empty      Condition = "empty"       // it has no data of its own: it is new, was reset, or is joining
+	Empty      Condition = "empty"       // it has no data of its own: it is new, was reset, or joins a leader
 	Off        Condition = "off"         // its server is off, or not in the network
 	Silent     Condition = "silent"      // its server runs, and Talos does not answer
 	DiskLeft   Condition = "disk left"   // its server is gone, and a new one can start from its disk
