@@ -2,7 +2,6 @@ package node
 
 import (
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -25,13 +24,16 @@ func (n *node) sendEtcdFile(name string, s grpc.ServerStreamingServer[common.Dat
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	for {
-		part := make([]byte, 1024)
-		size, _ := io.ReadFull(f, part)
-		if size == 0 {
+	const partSize, margin = 1024, 32 // the margin has the rest of a version that two parts share
+	for at := int64(0); ; at += partSize {
+		before := min(at, margin)
+		around := make([]byte, before+partSize+margin)
+		size, _ := f.ReadAt(around, at-before)
+		if int64(size) <= before {
 			return nil
 		}
-		if err := s.Send(&common.Data{Bytes: part[:size]}); err != nil {
+		part := n.asOnDisk(around[:size])[before:min(int64(size), before+partSize)]
+		if err := s.Send(&common.Data{Bytes: part}); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 
 	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/version"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 )
 
@@ -33,6 +35,16 @@ func (n *node) asSent(r io.ReadCloser) (io.ReadCloser, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
+}
+
+// asOnDisk is a part of a database as the etcd of the node's Talos writes it. A page has each value right
+// behind its key, and no checksum.
+func (n *node) asOnDisk(part []byte) []byte {
+	if n.documents() {
+		return part
+	}
+	key := string(schema.MetaStorageVersionName)
+	return bytes.ReplaceAll(part, []byte(key+version.V3_7.String()), []byte(key+olderStorage))
 }
 
 // backdate changes the version in a snapshot and the digest behind it, and rewinds the file.
