@@ -31,7 +31,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	if err != nil {
 		return nil, err
 	}
-	p.Show = func() { r.Target.Show(r.shown(v)) }
+	p.Show = func() { r.Target.Show(r.shown(v, r.better(m))) }
 	p.Preface, p.Question = r.outcome(v.Etcd, m), "Restore "+v.Estate.Name+"?"
 	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0)
 	if deletes && !r.Confirmed {
@@ -47,7 +47,8 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 }
 
 // shown is the survey with the plan of the whole restore. What only etcd could tell comes back with its data.
-func (r *restore) shown(v *operation.Survey) *operation.Survey {
+// next is the data of a member that takes the place of the snapshot, if any does.
+func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 	whole := *v
 	whole.Planned.Actions = slices.DeleteFunc(slices.Clone(v.Planned.Actions), func(a plan.Action) bool {
 		return a.Step.Kind == blueprint.KindAddOn && !r.committed
@@ -58,6 +59,8 @@ func (r *restore) shown(v *operation.Survey) *operation.Survey {
 	for i, a := range whole.Planned.Actions {
 		if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
 			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot, Reason: "it follows when all control plane nodes run"}
+		} else if next != nil && a.Step.Kind == blueprint.KindEtcdBootstrap {
+			whole.Planned.Actions[i].Reason, whole.Planned.Actions[i].Changes = "it starts again with the data of "+next.Name, nil
 		}
 	}
 	return &whole
