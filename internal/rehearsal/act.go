@@ -55,6 +55,11 @@ func (p *Play) Prepare(ctx context.Context, e *estate.Estate, a Act) (args, envi
 			return nil, nil, err
 		}
 	}
+	if a.Quota != "" {
+		if err := setQuota(filepath.Join(p.Stage.Env, estate.FileName), a.Quota); err != nil {
+			return nil, nil, err
+		}
+	}
 	for _, arg := range a.Args {
 		args = append(args, fill.Replace(arg))
 	}

@@ -26,6 +26,7 @@ type Act struct {
 	Write  bool     // first of all, the cluster gets data that no snapshot has
 	Find   bool     // the cluster must have that data
 	Edit   bool     // the file asks for one more extension of Talos
+	Quota  string   // the file gets this kubernetes.etcd.quota
 	Kill   int      // the command is killed each time it has finished so many steps, until it succeeds
 	Env    []string // variables of the command; $DIR is the folder of the rehearsal
 	Args   []string // of bastide; $ENV is the environment
@@ -83,6 +84,7 @@ events: [{node: $1, event: boot-old-version, on: {rpc: Reboot, node: $1}}]`},
 	{Name: "slow-learner", Story: "etcd takes minutes to accept new members", Nodes: 3, Acts: []Act{
 		{Title: "up waits, and removes no member", Args: up, Faults: `
 events: [{node: $2, event: etcd-stuck-learner, params: {for: 150s}}, {node: $3, event: etcd-stuck-learner, params: {for: 150s}}]`}, well}},
+	etcdFull,
 	{Name: "partition", Story: "no packet reaches a control plane node", Nodes: 3, Acts: []Act{create,
 		{Title: "status names the node", Args: status, Want: outcome.Failed, Faults: `
 events: [{node: $2, event: partition}]`},
