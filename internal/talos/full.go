@@ -33,9 +33,10 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 		return
 	}
 	id, spec := c.stepOf(blueprint.KindEtcdAlarm), blueprint.EtcdAlarm{Raised: strings.Join(h.alarms(), " ")}
-	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: why + "; `bastide up " + c.env() + "` clears the alarm"}
+	// The step names no size: that changes, and a plan that changes is asked for again.
+	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared"}
 	if !c.clearable(h) {
-		o.Broken, o.Remedy, o.Why = why, do, why
+		o.Broken, o.Remedy = why, do
 	}
 	needsAll := false
 	for _, n := range c.toEnlarge(h) {

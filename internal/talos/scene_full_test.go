@@ -2,6 +2,7 @@ package talos
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -102,6 +103,18 @@ func TestALargerQuotaComesFirst(t *testing.T) {
 	s := fullScene(t, 3, 2000<<20)
 	s.estate.Kubernetes.Etcd.Quota = 4 << 30
 	s.change(immediate)
+	first := func() string {
+		live, err := s.observe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(plan.Make(s.graph, live).Actions[0])
+	}
+	shown := first()
+	s.farm.with("staging-cp-1", func(n *fakeNode) { n.inUse -= 50 << 20 })
+	if now := first(); now != shown || !strings.Contains(now, "etcd-alarm") {
+		t.Errorf("the first step was\n%s\nand is\n%s", shown, now)
+	}
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
 		n.before = func(n *fakeNode, method string) error {
 			n.farm.mu.Lock()

@@ -159,7 +159,7 @@ func (c *Cluster) largerQuota(nodes []EtcdNode) string {
 	}
 	for _, n := range nodes {
 		if node, _ := c.node(n.Node); node.Frozen {
-			text += ", remove " + n.Node + " from `frozen`"
+			text += ", remove " + n.Node + " from the list frozen"
 		}
 	}
 	return text
