@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -75,7 +76,7 @@ func fillEtcd(_ *Farm, m *instance, e hardware.NodeEvent) error {
 	}
 	deleted, _ := e.Params["deleted"].(bool)
 	return n.withEtcd(n.ctx, "etcd put", true, func(ctx context.Context, c *clientv3.Client) error {
-		const prefix, most = "/filler/", 256 << 20
+		const prefix, spare, spares, most = "/filler/", "/spare/", 30, 256 << 20
 		status, err := c.Status(ctx, c.Endpoints()[0])
 		if err != nil {
 			return err
@@ -84,6 +85,9 @@ func fillEtcd(_ *Farm, m *instance, e hardware.NodeEvent) error {
 			return fmt.Errorf("etcd-full writes at most %d MiB: use etcd-scale before etcd starts", most>>20)
 		}
 		value := strings.Repeat("x", int(min(status.DbSizeQuota/256, 1<<20)))
+		for i := 0; i < spares && deleted && err == nil; i++ {
+			_, err = c.Put(ctx, spare+strconv.Itoa(i), "")
+		}
 		for err == nil {
 			_, err = c.Put(ctx, prefix+rand.Text(), value)
 		}
@@ -96,6 +100,11 @@ func fillEtcd(_ *Farm, m *instance, e hardware.NodeEvent) error {
 		gone, err := c.Delete(ctx, prefix, clientv3.WithPrefix())
 		if err == nil {
 			_, err = c.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
+		}
+		// A member counts pages as free only some commits later, and a full etcd commits nothing but deletions.
+		for i := 0; i < spares && err == nil; i++ {
+			time.Sleep(100 * time.Millisecond) // etcd's own interval, which the region's clock does not shorten
+			_, err = c.Delete(ctx, spare+strconv.Itoa(i))
 		}
 		return err
 	})
