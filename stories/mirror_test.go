@@ -13,10 +13,10 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/addons/source"
+	"bastide/internal/rehearsal/supply"
 	"bastide/internal/sim/charts"
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fault"
-	"bastide/internal/supply"
 )
 
 // mirror leaves a script with nothing but the binary. A mirror stands in for the releases of Kubernetes and

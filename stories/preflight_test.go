@@ -18,7 +18,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/plan"
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim"

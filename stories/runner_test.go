@@ -19,7 +19,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/program"
 )

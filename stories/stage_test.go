@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/nodetest"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 )
 
 // The region's own key shows that an estate is simulated. With any other key it counts as real.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"bastide/internal/addons/profile"
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // AnnounceServers tells an installed storage driver which servers the nodes have now. A new node needs that

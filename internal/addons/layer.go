@@ -9,11 +9,11 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Layer observes and applies add-ons.

@@ -12,12 +12,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Observe compares the objects in the cluster with those of the file.

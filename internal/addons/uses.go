@@ -8,8 +8,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/kube"
+	"bastide/internal/plan/blueprint"
 )
 
 // ReservedAddresses is the annotation that gives a Service public addresses by their IDs.

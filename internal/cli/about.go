@@ -10,10 +10,10 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/spf13/cobra"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 )
 
 // completes registers a flag's values for shell completion. In a list, it completes the part after

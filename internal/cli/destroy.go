@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/session"
 	"bastide/internal/ui"

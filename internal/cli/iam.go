@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 )

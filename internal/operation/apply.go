@@ -8,13 +8,13 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/image/images"
 	"bastide/internal/image/rescue"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"

@@ -12,13 +12,13 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/image/images"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/preflight"
 	"bastide/internal/session"
-	"bastide/internal/session/preflight"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 )

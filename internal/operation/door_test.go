@@ -17,11 +17,11 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/door"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
 	"bastide/internal/sim"

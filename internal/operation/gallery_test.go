@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/image/images"
 	"bastide/internal/operation"
 	"bastide/internal/operation/image"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/sim"
 	"bastide/internal/sim/api"

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/plan/run/layertest"
 	"bastide/internal/session"

@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // alarmFirst puts the end of an alarm of etcd before all other changes. Kubernetes takes no writes

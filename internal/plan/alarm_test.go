@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // A node that is off starts before the alarm's step, even if that will refuse. All else waits for it.

@@ -1,6 +1,6 @@
 package plan
 
-import "bastide/internal/blueprint"
+import "bastide/internal/plan/blueprint"
 
 // Details are what Scaleway says of a resource beyond its spec. bastide does not compare them, but
 // another program that takes the resource over does.

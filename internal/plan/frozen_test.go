@@ -3,8 +3,8 @@ package plan
 import (
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestFrozenNodesStayAsTheyAre(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // grown is the example estate with so many nodes.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // ID identifies what a plan changes, where, from which values to which, and what that disrupts. It

@@ -3,7 +3,7 @@ package plan
 import (
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestAnotherPlanHasAnotherID(t *testing.T) {

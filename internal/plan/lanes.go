@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 // Lane is a queue: only so many of the actions in it are carried out at a time. Actions without a lane

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func machine(name string, role estate.Role, op Op, cost Disruption) Action {

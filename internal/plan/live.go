@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // Observed is an existing resource or cluster step, in the terms of the graph. References in Spec

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // unlocks tells what it takes to start new servers from encrypted disks.

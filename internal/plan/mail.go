@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // mail names the security groups that allow outgoing mail now and are going to block it. Only public

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 )
 
 type Op string

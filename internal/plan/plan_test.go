@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func staging() *estate.Estate {

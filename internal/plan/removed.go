@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // removals delete the nodes that left the file: after all else, so that there is capacity for

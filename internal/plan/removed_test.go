@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func leaving(l Live, nodes ...blueprint.RemovedNode) Live {

@@ -3,8 +3,8 @@ package plan
 import (
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 // Stops says whether an action stops a server, to change what a running one has for good.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // A server that an interrupted run stopped comes back before the next one stops, and starts only when it

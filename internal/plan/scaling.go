@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // Scaling is the part of a plan that lets some workers join and removes others. It changes no other node, and

@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 // The load balancer gets a new control plane node when that one is a voter of etcd and Ready. A node

@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // Stake is what a step takes away from the cluster.

@@ -9,7 +9,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 )
 
 // giveKeys does in the region what bastide iam tells the user to do for the programs in the

@@ -21,12 +21,12 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/addons/source"
-	"bastide/internal/blueprint"
 	"bastide/internal/door"
 	"bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim"
 	"bastide/internal/vault"
 )

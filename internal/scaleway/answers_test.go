@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/tier"

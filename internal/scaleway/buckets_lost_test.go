@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/fault"
 	"bastide/internal/tier"
 )

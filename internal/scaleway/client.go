@@ -7,8 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 

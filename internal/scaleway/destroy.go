@@ -3,9 +3,9 @@ package scaleway
 import (
 	"fmt"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 )

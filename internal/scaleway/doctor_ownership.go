@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/fault"

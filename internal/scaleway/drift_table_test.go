@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 
 	"bastide/internal/sim/fault"
 	"github.com/minio/minio-go/v7/pkg/cors"

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/fault"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"

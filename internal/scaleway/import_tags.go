@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	s3tags "github.com/minio/minio-go/v7/pkg/tags"

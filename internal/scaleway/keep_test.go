@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	iam "github.com/scaleway/scaleway-sdk-go/api/iam/v1alpha1"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"

@@ -3,7 +3,7 @@ package scaleway
 import (
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestEveryKindOfTheCloudHasAHandler(t *testing.T) {
@@ -15,7 +15,7 @@ func TestEveryKindOfTheCloudHasAHandler(t *testing.T) {
 		}
 		switch {
 		case k.Layer != blueprint.LayerCloud && there:
-			t.Errorf("%s has a handler here and is of the layer %s (internal/blueprint/kinds.go)", k.Kind, k.Layer)
+			t.Errorf("%s has a handler here and is of the layer %s (internal/plan/blueprint/kinds.go)", k.Kind, k.Layer)
 		case k.Layer != blueprint.LayerCloud:
 		case !there:
 			lacks("is of the cloud layer and has no handler")

@@ -3,9 +3,9 @@ package scaleway_test
 import (
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/plan/run/layertest"
 	"bastide/internal/scaleway"

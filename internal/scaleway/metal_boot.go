@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"

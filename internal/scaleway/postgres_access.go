@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/vault"
 

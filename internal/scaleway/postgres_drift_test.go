@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"

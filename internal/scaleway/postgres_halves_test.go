@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"

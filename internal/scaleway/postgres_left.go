@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
 )

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"

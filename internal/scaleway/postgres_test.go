@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/fault"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	scwapi "bastide/internal/scaleway/api"
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/fault"

@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/preflight"
 	"bastide/internal/scaleway"
-	"bastide/internal/session/preflight"
 	"bastide/internal/sim/api"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	domain "github.com/scaleway/scaleway-sdk-go/api/domain/v2beta1"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/api/account/v3"

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // A server keeps its processor, because its disk boots on no other. One with another processor

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	secret "github.com/scaleway/scaleway-sdk-go/api/secret/v1beta1"

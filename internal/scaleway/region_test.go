@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	scwapi "bastide/internal/scaleway/api"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 )

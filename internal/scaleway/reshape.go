@@ -3,7 +3,7 @@ package scaleway
 import (
 	"context"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
 	"bastide/internal/sim/api"
 )

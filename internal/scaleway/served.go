@@ -10,7 +10,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // The region of these tests has no machines, so no server ever passes a check.

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"

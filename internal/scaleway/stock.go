@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"

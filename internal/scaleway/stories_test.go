@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/clock"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 )

@@ -15,9 +15,9 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
 

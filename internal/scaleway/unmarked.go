@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/scaleway/scaleway-sdk-go/api/vpc/v2"

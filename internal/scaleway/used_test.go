@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/sim/fault"
 

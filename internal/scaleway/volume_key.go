@@ -11,9 +11,9 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"

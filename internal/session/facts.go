@@ -7,10 +7,10 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/talos/config"

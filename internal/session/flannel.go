@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // A file that does not choose a network plug-in has two meanings. A new cluster gets Cilium and the other

@@ -5,10 +5,10 @@ import (
 	"net/netip"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 

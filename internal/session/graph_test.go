@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 

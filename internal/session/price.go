@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
 )

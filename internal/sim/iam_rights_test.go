@@ -15,7 +15,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	file "bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/sim"
 )
 

@@ -20,7 +20,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	file "bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/scaleway"
 	"bastide/internal/sim"
 	"bastide/internal/sim/program"

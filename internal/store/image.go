@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/objects"
 
 	"github.com/minio/minio-go/v7"

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/objects"
 )
 

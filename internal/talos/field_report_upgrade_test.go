@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // A node that returned to its old system is not upgraded to the same image again by itself.

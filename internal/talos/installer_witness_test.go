@@ -14,8 +14,8 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/program"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/talostest"

@@ -13,11 +13,11 @@ import (
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // KubernetesNode is what bastide needs of a Node object.

@@ -12,12 +12,12 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/labels"
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/plan/run/layertest"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Without a quorum, the plan says at once what brings it back.

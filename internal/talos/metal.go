@@ -3,10 +3,10 @@ package talos
 import (
 	"fmt"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // metalIsSlower multiplies the time for a boot. Firmware takes 5 minutes on most servers, and 20 on some.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestASilentServerIsAdvisedItsNextDisk(t *testing.T) {

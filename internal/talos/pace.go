@@ -10,11 +10,11 @@ import (
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 )
 
 // awaitTurn waits until the cluster can do without one more node: the workloads that left other nodes are

@@ -5,9 +5,9 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/quorum"
 )
 

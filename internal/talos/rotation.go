@@ -7,9 +7,9 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Rotation removes a control plane node from the API's load balancer, or adds it.

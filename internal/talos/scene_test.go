@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/vault"

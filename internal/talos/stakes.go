@@ -7,11 +7,11 @@ import (
 	"net/netip"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 )
 

@@ -3,8 +3,8 @@ package talos
 import (
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // A node that the same upgrade creates has no disk yet. Any other one that does not answer may be full.

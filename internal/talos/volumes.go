@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/plan/blueprint"
 )
 
 // takesWrites finds an API server that is ready and refuses what another one accepts, as with the

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 )
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // comment is that of a failed plan that has a text wherever others can write. Its last step deletes a node.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Row is a step of a plan in the words of the text output.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestEqualDifferencesArePrintedOnce(t *testing.T) {

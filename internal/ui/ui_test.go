@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 func step(kind blueprint.Kind, name, node string, spec blueprint.Spec) blueprint.Step {

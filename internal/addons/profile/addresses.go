@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/estate/firewall"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // publicPorts are lists in CEL, for the policies that keep Services and pods from naming the public address of

@@ -16,9 +16,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
 )
 

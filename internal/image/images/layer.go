@@ -16,7 +16,6 @@ import (
 	"fmt"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/image"
 	"bastide/internal/image/factory"
@@ -24,6 +23,7 @@ import (
 	"bastide/internal/image/format"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
 )
 

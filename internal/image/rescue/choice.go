@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 // Wish is what the user asks for one server, besides the file.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 // What lsblk prints in Ubuntu 22.04, and in an older form with texts for numbers.

@@ -15,8 +15,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/meta"
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
 )
 
 // Keys opens encrypted disks for another machine, in the rescue system of an Instance.

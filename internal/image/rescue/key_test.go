@@ -13,8 +13,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/meta"
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/image/rescue"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/baremetal"
 	"bastide/internal/sim/hardware"
 )

@@ -15,12 +15,12 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Cloud boots servers, and remembers in their tags what is on their disks.

@@ -25,11 +25,11 @@ import (
 	"github.com/ulikunitz/xz"
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/image/rescue"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/baremetal"
 	"bastide/internal/sim/hardware"
 )

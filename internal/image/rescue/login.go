@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/door"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 )
 
 // PortVariable is the environment variable for another SSH port than 22.

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"

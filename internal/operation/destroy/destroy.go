@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"bastide/internal/addons"
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/ui"

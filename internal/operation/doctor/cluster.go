@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"bastide/internal/addons"
-	"bastide/internal/blueprint"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"

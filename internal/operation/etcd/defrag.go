@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/tofu"
 	"bastide/internal/session"
 )

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/image/images"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 )
 

@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	disk "bastide/internal/image"
 	"bastide/internal/image/images"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/operation"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 )

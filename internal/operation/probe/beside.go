@@ -8,12 +8,12 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/tags"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/objects"

@@ -3,7 +3,7 @@ package probe
 import (
 	"context"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 func databaseUser(ctx context.Context, l *lab) (answer, error) {

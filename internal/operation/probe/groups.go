@@ -3,7 +3,7 @@ package probe
 import (
 	"context"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/talos"
 )

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"net/netip"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"

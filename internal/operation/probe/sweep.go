@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/session"

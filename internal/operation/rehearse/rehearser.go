@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui"
 	"bastide/internal/ui/report"

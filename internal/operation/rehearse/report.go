@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui/picture"

@@ -16,7 +16,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/rehearsal"
-	"bastide/internal/supply"
+	"bastide/internal/rehearsal/supply"
 	"bastide/internal/ui"
 )
 

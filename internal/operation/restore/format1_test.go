@@ -19,11 +19,11 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway/objects"
 	"bastide/internal/session"

@@ -10,11 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/operation"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/store"
 	"bastide/internal/talos/diagnosis"

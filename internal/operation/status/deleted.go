@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/addons"
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"

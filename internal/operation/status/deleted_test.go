@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"bastide/internal/addons"
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 )

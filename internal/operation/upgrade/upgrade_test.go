@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 )
 

@@ -9,12 +9,12 @@ import (
 
 	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/preflight"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
-	"bastide/internal/session/preflight"
 	"bastide/internal/ui"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/plan/preflight"
 	"bastide/internal/scaleway"
-	"bastide/internal/session/preflight"
 	"bastide/internal/ui"
 )
 

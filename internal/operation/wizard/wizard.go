@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/ui"

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 type Line struct {

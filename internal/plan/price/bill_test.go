@@ -6,9 +6,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/tier"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // Part is one billed item of a resource. Most resources have one, a database has several.

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Executor applies a step and returns the result. It must be safe to repeat, because an earlier run

@@ -12,9 +12,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/tier"
 )
 

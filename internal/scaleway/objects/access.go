@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
 	"github.com/minio/minio-go/v7"

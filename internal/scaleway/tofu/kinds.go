@@ -1,6 +1,6 @@
 package tofu
 
-import "bastide/internal/blueprint"
+import "bastide/internal/plan/blueprint"
 
 // mapping is how the resources of a kind become resources of the provider.
 type mapping struct {

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 func (x *exporter) vpc(r Resource, s blueprint.VPC) {

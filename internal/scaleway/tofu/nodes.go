@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func (x *exporter) placementGroup(r Resource, s blueprint.PlacementGroup) {

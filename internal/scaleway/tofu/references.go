@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 )
 
 // register gives a resource its label, so that others can refer to it.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func (x *exporter) postgres(r Resource, s blueprint.Postgres) {

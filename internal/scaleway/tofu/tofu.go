@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // Resource is something of the estate that exists at Scaleway.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 )
 
 func TestEveryKindIsExportedOrSaysWhyNot(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
 	talosconfig "bastide/internal/talos/config"
 	"bastide/internal/talos/talostest"
 )

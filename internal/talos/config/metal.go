@@ -9,9 +9,9 @@ import (
 	"go.yaml.in/yaml/v4"
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // cloudMode is how Talos validates on a platform with ready-made disks.

@@ -19,11 +19,11 @@ import (
 	"time"
 
 	"bastide/internal/addons"
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim/program"
 	"bastide/internal/talos/config"
 	"bastide/internal/tier"

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // A first configuration meets a node whose key changes while it is looked at, which

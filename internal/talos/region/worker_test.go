@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // There is no Kubernetes API here, so no kubelet ever joins. Control plane nodes sign

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/estate/firewall"
+	"bastide/internal/plan/blueprint"
 )
 
 // Map is an estate as people draw it: by place, not by order. It has the same steps as a Picture.

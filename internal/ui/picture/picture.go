@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 )
 
 // State is an operation of a plan, or one of the states below.

@@ -17,9 +17,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/tier"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/blueprint"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
 	"bastide/internal/ui/picture"

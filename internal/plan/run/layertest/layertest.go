@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 )
 

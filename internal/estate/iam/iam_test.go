@@ -24,8 +24,8 @@ func load(t *testing.T, file string) *estate.Estate {
 }
 
 const (
-	full    = "../estate/testdata/valid/full.yaml"
-	minimal = "../estate/testdata/valid/minimal.yaml"
+	full    = "../testdata/valid/full.yaml"
+	minimal = "../testdata/valid/minimal.yaml"
 )
 
 func TestOnlyNeededApplications(t *testing.T) {

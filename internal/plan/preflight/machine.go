@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/door"
+	"bastide/internal/plan/blueprint"
 )
 
 // checkSecrets looks for the secrets that up needs on this machine.

@@ -54,7 +54,7 @@ func TestEveryKindHasOneRow(t *testing.T) {
 			}
 		}
 		if rows != 1 {
-			t.Errorf("%s has %d rows in kinds (internal/blueprint/kinds.go), want 1: {Kind: %s, Layer: ..., Group: ...}, "+
+			t.Errorf("%s has %d rows in kinds (internal/plan/blueprint/kinds.go), want 1: {Kind: %s, Layer: ..., Group: ...}, "+
 				"at its place in the order of creation", name, rows, name)
 		}
 	}

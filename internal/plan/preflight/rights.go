@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
-	"bastide/internal/iam"
+	"bastide/internal/estate/iam"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 

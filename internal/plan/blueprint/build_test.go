@@ -126,7 +126,7 @@ func TestAssignRefusesFullNetworks(t *testing.T) {
 
 // Without a node, the edge has no record.
 func TestEdgeWithoutNodes(t *testing.T) {
-	e, err := estate.Load("../../examples/public")
+	e, err := estate.Load("../../../examples/public")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/blueprint"
 	"bastide/internal/estate"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
 
