@@ -174,8 +174,7 @@ func TestDisksWhoseOldServerIsNotKnown(t *testing.T) {
 	follow := func(advice, id string) {
 		t.Helper()
 		command := regexp.MustCompile("`scw block volume update (\\S+) zone=fr-par-1 ([^`]+)`").FindStringSubmatch(advice)
-		if command == nil || strings.Contains(advice, "volume delete") || !strings.Contains(advice, "Audit Trail") ||
-			!strings.Contains(advice, "bastide node replace ENV "+theNode) {
+		if command == nil || strings.Contains(advice, "volume delete") || !strings.Contains(advice, "Audit Trail") {
 			t.Fatalf("the advice is %q", advice)
 		}
 		var tags []string
@@ -193,6 +192,9 @@ func TestDisksWhoseOldServerIsNotKnown(t *testing.T) {
 	err := w.up(t.Context(), w.cloud())
 	if err == nil || len(w.written) > 0 || w.census() != census {
 		t.Fatalf("with a wrong ID, up ends with %v, wrote %v, and leaves\n%s", err, w.written, w.census())
+	}
+	if !strings.Contains(err.Error(), "bastide node replace ENV "+theNode) || !strings.Contains(err.Error(), "bastide restore ENV --lost "+theNode) {
+		t.Errorf("there is no way on without the ID: %v", err)
 	}
 	follow(err.Error(), strings.ToUpper(w.key))
 	w.mustUp()
