@@ -26,7 +26,7 @@ func TestWhatBringsTheQuorumBack(t *testing.T) {
 	}
 	diskLeft := func(k known, name string) {
 		gone(k, name)
-		k["volume/"+name] = plan.Observed{Settled: true}
+		k["volume/"+name] = plan.Observed{Settled: true, Spec: blueprint.Volume{}}
 	}
 	off := func(k known, name string) {
 		k["power/"+name] = plan.Observed{Settled: true, Spec: blueprint.Power{State: "stopped"}}
