@@ -18,7 +18,12 @@ func TestKilledAtTheFirstChangeAgainAndAgain(t *testing.T) {
 	t.Parallel()
 	p, e := performOn(t, tier.Pick(small, small, plain(t)))
 	empty := census(t, p)
-	ups := chain(t, p, "up", p.Stage.Env, "--yes")
+	up := []string{"up", p.Stage.Env, "--yes"}
+	ups := chainUntil(t, p, func(_ int, at string) bool { return strings.HasSuffix(at, "/action") || strings.Contains(at, "/talos/") }, up...)
+	for _, when := range []string{"before", "after"} { // a chain can step over a call
+		strike(t, p, kill{1, when, "~^/talos/.*/Bootstrap$"}, up...)
+	}
+	ups += chain(t, p, up...)
 	play(t, p, 0, "plan", p.Stage.Env, "--exit-code")
 	wholeOnce(t, p, e)
 	oneBootstrap(t, p)

@@ -101,7 +101,7 @@ func (r *restore) better(m members) *Data {
 	return nil
 }
 
-// save gives the newest data a copy, if the source is not one already. In a rescue, it becomes the source.
+// save gives the newest data a copy. In a rescue that becomes the source, unless the source is as new.
 func (r *restore) save(ctx context.Context, v *operation.Survey) error {
 	m, err := r.readMembers(ctx, v)
 	defer func() { m.close(r.source) }()
@@ -113,7 +113,7 @@ func (r *restore) save(ctx context.Context, v *operation.Survey) error {
 	if kept == nil {
 		return r.noData()
 	}
-	if d := m.newest; d != nil && (d.Cluster != kept.Cluster || d.Revision > kept.Revision) {
+	if d := m.newest; d != nil && (!r.rescue || d.Cluster != kept.Cluster || d.Revision > kept.Revision) {
 		if err := r.copy(ctx, d, store.TakenBeforeRestore); err != nil {
 			return err
 		}
