@@ -181,3 +181,17 @@ func TestStatusReportsPressure(t *testing.T) {
 		t.Errorf("address %q, problems %q", got.Nodes[3].Address, got.Problems)
 	}
 }
+
+// A monitor must not raise an alarm because bastide was updated.
+func TestAMissingKeyTagIsNoProblem(t *testing.T) {
+	w := newWorld(t)
+	step, _ := w.Survey.Graph.Step("volume/staging-cp-1")
+	want := blueprint.Volume{Name: "staging-cp-1", Size: 20e9}
+	have := want
+	have.Key.Untagged, step.Spec = true, want
+	w.Survey.Graph.Replace(step)
+	w.Survey.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Settled: true, Spec: have}
+	if got := w.wantCauses(); !got.Healthy || !strings.Contains(strings.Join(got.Pending, "\n"), "lack the tag") {
+		t.Errorf("healthy %t, pending %q", got.Healthy, got.Pending)
+	}
+}

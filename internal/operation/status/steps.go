@@ -59,6 +59,13 @@ func (j *judge) cloudSteps() {
 		if !inCloud(a) || j.steps[a.Step.ID] != nil {
 			continue
 		}
+		// An estate of the first release lacks this tag, and works.
+		if have, _ := j.Survey.Live.Steps[a.Step.ID].Spec.(blueprint.Volume); have.Key.Untagged && a.Op == plan.Update && len(a.Changes) == 1 {
+			if line := "encrypted disks lack the tag that opens them if their server is lost; `bastide up " + j.Env + "` adds it"; !slices.Contains(j.out.Pending, line) {
+				j.out.Pending = append(j.out.Pending, line)
+			}
+			continue
+		}
 		kind := a.Step.Kind
 		opensDoor := j.Survey.WrongCluster == nil && slices.ContainsFunc(way, func(d plan.Action) bool { return d.Step.ID == a.Step.ID && d.Op != plan.Keep })
 		image := kind == blueprint.KindSnapshot || kind == blueprint.KindImageObject // only a missing disk needs one
