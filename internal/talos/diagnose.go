@@ -41,7 +41,7 @@ func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ 
 	switch {
 	case member.empty || member.unconfigured || member.Learner && !member.lost:
 		return diagnosis.Empty, locked
-	case member.MemberID != 0 && !member.lost:
+	case member.MemberID != 0 && !member.lost && member.Problem == "": // for some seconds, a member still names a leader that is gone
 		return diagnosis.Voting, locked
 	case member.MemberID != 0:
 		return diagnosis.Leaderless, locked

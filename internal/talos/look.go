@@ -75,6 +75,9 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	if slices.ContainsFunc(sights, func(s sight) bool { return s.looks > 1 }) {
 		health = c.EtcdHealth(ctx, c.Off(cloud)...) // nodes came up meanwhile
 	}
+	if health.unlisted() && !health.Leaderless() { // it named a leader, and then got no answer from it
+		health = c.EtcdHealth(ctx, c.Off(cloud)...)
+	}
 	if health.Starts() {
 		health = c.whileEtcd(ctx, c.stillStarts(), c.limits.Patience, health, c.Off(cloud))
 		go func() { known <- c.knownSoon(ctx, <-known) }()
