@@ -22,6 +22,19 @@ type Intent struct {
 	File     string `json:"file,omitempty"`
 }
 
+// String names the data; empty without an intent.
+func (i Intent) String() string {
+	switch {
+	case i.Newest:
+		return "the newest data that is left"
+	case i.File != "":
+		return "the file " + i.File
+	case i.Snapshot != "":
+		return "the snapshot " + i.Snapshot
+	}
+	return ""
+}
+
 // Intent reads it. It is empty if no restore of the last day is unfinished.
 func (s *Store) Intent(ctx context.Context) (i Intent, err error) {
 	o, err := s.get(ctx, intentKey)

@@ -96,6 +96,8 @@ func (c *Cluster) observeNoQuorum(live *plan.Live, d diagnosis.Diagnosis) {
 		return
 	case c.recovery != nil:
 		o.Why = "all control plane nodes become members"
+	case d.Cause == diagnosis.NodesDown: // this plan is what helps
+		o.Why = d.What
 	case d.UpRefuses():
 		o.Broken, o.Remedy = d.What, d.Advice()
 	}

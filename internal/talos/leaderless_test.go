@@ -37,9 +37,9 @@ func TestWhatBringsTheQuorumBack(t *testing.T) {
 		says          string
 	}{
 		"two are gone":               {gone, gone, plan.Refuse, "run `bastide restore "},
-		"one is gone, one is off":    {gone, off, plan.Update, "staging-cp-3 is off; staging-cp-2 is gone with its disk; run `bastide up "},
-		"two disks are left":         {diskLeft, diskLeft, plan.Update, "their disks are left; run `bastide up "},
-		"two are off":                {off, off, plan.Update, "`bastide up "},
+		"one is gone, one is off":    {gone, off, plan.Update, "staging-cp-3 is off; staging-cp-2 is gone with its disk"},
+		"two disks are left":         {diskLeft, diskLeft, plan.Update, "their disks are left"},
+		"two are off":                {off, off, plan.Update, "staging-cp-2 and staging-cp-3 are off"},
 		"one is gone, one is silent": {gone, nil, plan.Unknown, "staging-cp-3 does not answer"},
 	} {
 		cloud := cloud(s.estate)

@@ -63,7 +63,7 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 		state = v.Cluster.ControlPlane(v.Live, talos.EtcdHealth{})
 	}
 	all, err := operation.Env{Session: s}.Snapshots(ctx)
-	state.Snapshots = status.Snapshots(all, err)
+	state.Snapshots = status.Snapshots(ctx, s, all, err)
 	d := diagnosis.Of(state)
 	if d.Cause != diagnosis.NoCluster {
 		return []scaleway.Check{controlPlane(d)}

@@ -5,14 +5,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
 )
 
 // Action is what a user asks for one running node.
@@ -38,6 +41,10 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 	return operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
 		if err := cmp.Or(operation.RefuseFrozen(v.Estate, node), e.Reachable(v)); err != nil {
 			return nil, err
+		}
+		if d := diagnosis.Of(v.Etcd); !v.Etcd.Has(diagnosis.Voting) && !slices.Contains(v.Etcd.In(diagnosis.Conditions...), node) {
+			// Nobody could move the pods of a worker, or tell that it is back.
+			return nil, outcome.Refuse(node+" is left alone", d.What, d.Advice()+"; nothing was changed")
 		}
 		detail, err := a.Can(v.Cluster, ctx, node)
 		step := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, node), Kind: blueprint.KindPower, Name: node, Node: node}

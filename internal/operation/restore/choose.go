@@ -170,8 +170,14 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 		r.rescue = r.intent.Newest || (!s.Works() || s.Returned) && r.intent == store.Intent{}
 		if !r.rescue && !s.Works() {
 			r.ID, r.From, r.File, r.NoDigest, r.unusable = r.intent.Snapshot, r.intent.From, r.intent.File, r.intent.File != "", nil
-			r.User.Notice("an interrupted restore of " + r.ID + r.File + " goes on")
+			r.User.Notice("an interrupted restore goes on with " + r.intent.String())
 			return true, r.choose(ctx)
+		}
+	}
+	for _, node := range s.In(diagnosis.Voting) {
+		if s.Works() && !r.rescue && slices.Contains(r.Lost, node) {
+			return false, outcome.Refuse("nothing was restored", "--lost names "+node+", which works, and etcd has its quorum",
+				"see `bastide status ENV`; to take the cluster back to a snapshot, run the command without that node")
 		}
 	}
 	if r.rescue && r.unusable != nil {

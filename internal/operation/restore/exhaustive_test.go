@@ -209,7 +209,7 @@ func TestAdviceInEveryState(t *testing.T) {
 			for _, failure := range s.failures {
 				t.Error(failure)
 			}
-			if causes := 12; size > 1 && len(s.causes) != causes && !t.Failed() { // all but two clusters, between which only a person can choose
+			if causes := 13; size > 1 && len(s.causes) != causes && !t.Failed() { // all but two clusters, between which only a person can choose
 				t.Errorf("only these causes were met: %v", s.causes)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/talos/diagnosis"
 )
 
 func TestMoment(t *testing.T) {
@@ -118,5 +119,23 @@ func TestAnEarlierRestoreDoesNotUndoLaterWrites(t *testing.T) {
 	m.nodes[0].revision, m.committed, m.nodes[1], m.nodes[2] = 9, 9, machine{}, machine{}
 	if err := m.run("bastide restore ENV"); err != nil || m.committed != 9 {
 		t.Errorf("%v: %+v", err, m.world)
+	}
+}
+
+func TestANodeThatWorksIsNotLost(t *testing.T) {
+	m := &model{world: newWorld([]string{"running", "running", "running"}, 0, 3)}
+	if err := m.run("bastide restore ENV --lost cp-1"); outcome.CodeOf(err) != outcome.Refused || len(m.kills) > 0 {
+		t.Errorf("%v: %+v", err, m.world)
+	}
+}
+
+// up begins an empty cluster in place of snapshots only if the user says so.
+func TestAnEmptyClusterNeedsItsFlag(t *testing.T) {
+	m := &model{world: newWorld([]string{"gone"}, 0, 3)}
+	if err := m.run("bastide up ENV"); outcome.CodeOf(err) != outcome.Refused {
+		t.Errorf("without the flag: %v", err)
+	}
+	if err := m.run("bastide up ENV --new-cluster"); err != nil || m.status().Cause != diagnosis.Healthy {
+		t.Errorf("with it: %v", err)
 	}
 }

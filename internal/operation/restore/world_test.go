@@ -164,6 +164,7 @@ func (w *world) seen() diagnosis.State {
 // status is the diagnosis that the command of that name prints.
 func (w *world) status() diagnosis.Diagnosis {
 	s := w.seen()
+	s.Snapshots.Restoring = w.intent.String()
 	if s.Snapshots.Listed = true; w.snapshots[0].revision > 0 {
 		s.Snapshots.Newest = timeOf(w.snapshots[0].revision)
 	}

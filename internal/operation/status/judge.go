@@ -80,7 +80,7 @@ func (j *judge) gone(name string) *problem {
 	p := newProblem(rankAccess, causeGone, subjectEstate, name+" has no resources at Scaleway")
 	const check = "check name and scaleway.project in the file"
 	switch d := diagnosis.Of(j.ControlPlane); {
-	case d.Cause == diagnosis.DataLost:
+	case d.Cause == diagnosis.DataLost || d.Cause == diagnosis.Interrupted && !j.ControlPlane.Snapshots.Newest.IsZero():
 		p.Text += ", but its bucket has snapshots of etcd"
 		p.Command, p.Advice = d.Command, d.Advice()
 	case !j.ControlPlane.Snapshots.Listed:

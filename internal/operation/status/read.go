@@ -70,7 +70,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		all, err := s.Snapshots(ctx)
-		if st.ControlPlane.Snapshots = Snapshots(all, err); asks {
+		if st.ControlPlane.Snapshots = Snapshots(ctx, s.Session, all, err); asks {
 			st.Backup = backupState(ctx, v, all, err)
 		}
 	})
@@ -121,11 +121,17 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 	}
 }
 
-// Snapshots is the bucket's list, for the diagnosis.
-func Snapshots(all []store.Snapshot, err error) diagnosis.Snapshots {
+// Snapshots is what a restore would find in the bucket, for the diagnosis.
+func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, err error) diagnosis.Snapshots {
 	out := diagnosis.Snapshots{Listed: err == nil}
-	if len(all) > 0 {
+	if snap, ok := store.Choose(all, time.Time{}); ok {
+		out.Newest = snap.Taken
+	} else if len(all) > 0 { // up begins no empty cluster over these either
 		out.Newest = all[len(all)-1].Taken
+	}
+	if bucket, unopened := s.Store(); err == nil && unopened == nil {
+		intent, _ := bucket.Intent(ctx) // restore says so itself if it cannot read it
+		out.Restoring = intent.String()
 	}
 	return out
 }

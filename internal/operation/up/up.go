@@ -146,7 +146,7 @@ func (u *up) permit(p plan.Plan) error {
 func (u *up) resume() string {
 	command := u.Target.Command() + operation.TimeFlag("--try", u.Try) + operation.TimeFlag("--ttl", u.TTL) + operation.DrainFlag(u.Drain) +
 		shell.ListFlag("--skip-check", u.SkipChecks)
-	if u.Options.NewCluster && operation.Begins(u.Last.Planned) {
+	if u.Options.NewCluster && (u.Last == nil || operation.Begins(u.Last.Planned)) {
 		command += " --new-cluster"
 	}
 	command += shell.ListFlag("--reinstall", u.Reinstall)

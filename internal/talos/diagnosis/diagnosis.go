@@ -19,15 +19,16 @@ const (
 	Divided      Cause = "etcd-divided"
 	Corrupt      Cause = "etcd-corrupt"
 	Full         Cause = "etcd-full"
-	MemberBroken Cause = "member-broken"  // up cannot repair it
-	MemberDown   Cause = "member-down"    // up can
-	NodesDown    Cause = "nodes-down"     // nodes that may have data can be started
-	NodesSilent  Cause = "nodes-silent"   // nodes that may have the newest data do not answer
-	NoLeader     Cause = "no-leader"      // enough nodes run
-	QuorumLost   Cause = "quorum-lost"    // too few have their data
-	DisksLocked  Cause = "disks-locked"   // only disks have data, and no server can start from them yet
-	DataLost     Cause = "data-lost"      // none has, and there are snapshots
-	NoCluster    Cause = "no-cluster-yet" // none has, and there is no snapshot
+	MemberBroken Cause = "member-broken"      // up cannot repair it
+	MemberDown   Cause = "member-down"        // up can
+	NodesDown    Cause = "nodes-down"         // nodes that may have data can be started
+	NodesSilent  Cause = "nodes-silent"       // nodes that may have the newest data do not answer
+	NoLeader     Cause = "no-leader"          // enough nodes run
+	QuorumLost   Cause = "quorum-lost"        // too few have their data
+	DisksLocked  Cause = "disks-locked"       // only disks have data, and no server can start from them yet
+	Interrupted  Cause = "restore-unfinished" // a restore has begun, so nodes may be losing their data
+	DataLost     Cause = "data-lost"          // none has, and there are snapshots
+	NoCluster    Cause = "no-cluster-yet"     // none has, and there is no snapshot
 )
 
 // Diagnosis is what is the matter, and what helps.
@@ -66,6 +67,8 @@ func Of(s State) Diagnosis {
 	switch corrupt := s.Corrupt(); {
 	case s.Divided.Why != "":
 		return s.Divided.diagnosis(Divided)
+	case !s.Has(Voting, Silent, DiskLocked) && s.Snapshots.Restoring != "":
+		return s.restore(Interrupted, s.In(Conditions...), "etcd has no quorum, and a restore runs or was interrupted", "goes on with "+s.Snapshots.Restoring)
 	case !s.Has(Voting):
 		return s.withoutLeader()
 	case len(corrupt) > 0 && !s.Has(Silent):

@@ -23,8 +23,9 @@ type Remedy struct{ Why, Do string }
 
 // Snapshots is what the bucket has. Only the words of a diagnosis depend on it, unless no node has data.
 type Snapshots struct {
-	Listed bool
-	Newest time.Time // zero if there is none
+	Listed    bool
+	Newest    time.Time // of the one that restore would take; zero if there is none
+	Restoring string    // the data of a restore that has not finished; empty if there is none
 }
 
 // Node is one control plane node.
