@@ -19,7 +19,9 @@ func TestKilledAtTheFirstChangeAgainAndAgain(t *testing.T) {
 	p, e := performOn(t, tier.Pick(small, small, plain(t)))
 	empty := census(t, p)
 	up := []string{"up", p.Stage.Env, "--yes"}
-	ups := chainUntil(t, p, func(_ int, at string) bool { return strings.HasSuffix(at, "/action") || strings.Contains(at, "/talos/") }, up...)
+	ups := chainUntil(t, p, func(_ int, at string) bool {
+		return strings.HasSuffix(at, "/action") || strings.Contains(at, "/talos/")
+	}, up...)
 	for _, when := range []string{"before", "after"} { // a chain can step over a call
 		strike(t, p, kill{1, when, "~^/talos/.*/Bootstrap$"}, up...)
 	}

@@ -30,7 +30,8 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		s.Notice("could not check the cluster: " + v.Shut.Error())
 		return nil, nil, scaleway.Used{Unasked: true}
 	}
-	state.Snapshots = status.Snapshots(operation.Env{Session: s}.Snapshots(ctx))
+	all, unlisted := operation.Env{Session: s}.Snapshots(ctx)
+	state.Snapshots = status.Snapshots(ctx, s, all, unlisted)
 	if first = []scaleway.Check{controlPlane(diagnosis.Of(state))}; !state.Has(diagnosis.Voting) { // each question would only time out
 		s.Notice("could not check Kubernetes, because etcd has no leader")
 		return first, nil, scaleway.Used{Unasked: true}

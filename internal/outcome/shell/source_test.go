@@ -23,8 +23,8 @@ var inCommand = regexp.MustCompile("(?:^ --[a-z]|(?:^|[\\s`(])(?:scw [a-z-]+ [a-
 var quotedAlready = regexp.MustCompile(`^(` + strings.Join([]string{
 	`shell\.\w+\(.*\)`,
 	`[\w.]*(\bc\.path|\bc\.env\(\)|\b(j|st)\.Env|\.config\.Path|\.Path\(\))|env`, // session.Open quotes the environment
-	`[\w.]+\.at\(\)\.Nodes\[.*\]`,                                  // an IP address
-	`quoted[A-Z]\w*(\(.*\))?`,                                      // made with this package nearby
+	`[\w.]+\.at\(\)\.Nodes\[.*\]`, // an IP address
+	`quoted[A-Z]\w*(\(.*\))?`,     // made with this package nearby
 }, "|") + `)$`)
 
 // prose matches sentences that begin like a command.
