@@ -176,8 +176,8 @@ func (c *Cloud) readDisks(ctx context.Context, node string, ids []string) (nodeD
 	return slices.DeleteFunc(all, func(v *block.Volume) bool { return !c.marked(v.Tags) || nodeOf(stepOf(v.Tags)) != node }), nil
 }
 
-// noteKey gives the encrypted volumes of a node's server the ID of their key: that which one of them has, or else
-// the server's own. It never changes an ID.
+// noteKey tags the encrypted volumes of a node's server with the ID of their key. That is the ID that one of them
+// already has, or else the server's own. It never changes an ID.
 func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
 	s, err := c.readServer(server)(ctx)
 	if err != nil || !c.ours(s.Tags, serverStep(node)) {

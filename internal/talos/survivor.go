@@ -6,7 +6,7 @@ import (
 )
 
 // stillStarts is EtcdHealth.Starts for one wait. Members that run, and are too few for a quorum, will never
-// answer. They get a short time all the same, because etcd may have fewer members than the file has nodes.
+// answer. They still get a short wait, because etcd may have fewer members than the file has nodes.
 func (c *Cluster) stillStarts() func(EtcdHealth) bool {
 	var since time.Time
 	return func(h EtcdHealth) bool {
