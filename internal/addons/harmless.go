@@ -61,14 +61,7 @@ func shown(o *kube.Object, found *mask.Secrets) *kube.Object {
 
 // supplied says whether values of the user can be in the objects of an add-on.
 func supplied(e *estate.Estate, name string) bool {
-	values := map[string]map[string]any{
-		estate.CiliumName: e.Addons.Cilium.Values, estate.MetricsServerName: e.Addons.MetricsServer.Values,
-		estate.CertManagerName: e.Addons.CertManager.Values,
-	}
-	if e.GitOps != nil {
-		values[estate.ArgoCDName] = e.GitOps.Values
-	}
-	return len(values[name]) > 0 ||
+	return len(e.OwnValues(name)) > 0 ||
 		slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == name }) ||
 		slices.ContainsFunc(e.Addons.Manifests, func(m estate.Manifests) bool { return m.Name == name })
 }
@@ -113,6 +106,9 @@ func withoutValues(err error, values map[string]any) error {
 // as far as the files can be read. It renders no chart.
 func Secrets(e *estate.Estate) mask.Secrets {
 	var found mask.Secrets
+	for _, values := range e.FileValues {
+		mask.Rules{}.Value([]string{"values"}, values, &found)
+	}
 	for _, c := range e.Addons.Charts {
 		for _, file := range c.ValuesFiles {
 			if f, err := os.Open(e.Path(file)); err == nil {

@@ -34,7 +34,7 @@ func chartedProfiles(e *estate.Estate) []charted {
 				"kubelets sign their own certificates; with addons.kubeletCertificates it checks them")}
 		}
 		out = append(out, charted{estate.Chart{Name: estate.MetricsServerName, Repository: "https://kubernetes-sigs.github.io/metrics-server",
-			Version: m.Version, Namespace: "kube-system", Values: estate.Values(settings, m.Values)}, settings})
+			Version: m.Version, Namespace: "kube-system", Values: estate.Values(settings, e.OwnValues(estate.MetricsServerName))}, settings})
 	}
 	if c := e.Addons.CertManager; c.On() {
 		settings := []estate.Setting{
@@ -42,7 +42,7 @@ func chartedProfiles(e *estate.Estate) []charted {
 			estate.Set("startupapicheck.enabled", false, "it is a Job that only checks the installation, as up does"),
 		}
 		out = append(out, charted{estate.Chart{Name: estate.CertManagerName, Repository: "oci://quay.io/jetstack/charts/cert-manager",
-			Version: c.Version, Namespace: "cert-manager", Values: estate.Values(settings, c.Values)}, settings})
+			Version: c.Version, Namespace: "cert-manager", Values: estate.Values(settings, e.OwnValues(estate.CertManagerName))}, settings})
 	}
 	return out
 }

@@ -51,6 +51,8 @@ type Estate struct {
 	Roster `yaml:"-"`
 	// FlannelAddons is what Addons means for a cluster that runs flannel; nil if the file decides that itself.
 	FlannelAddons *Addons `yaml:"-"`
+	// FileValues are the merged valuesFiles of built-in add-ons, by the add-on's name; see OwnValues.
+	FileValues map[string]map[string]any `yaml:"-"`
 }
 
 // Scaleway says where the estate is built. These values always win over the
@@ -183,6 +185,8 @@ type Cilium struct {
 	Enabled *bool          `yaml:"enabled"`                         // it cannot change after the cluster was created
 	Version string         `yaml:"version" estate:"default=1.20.5"` // of the chart at https://helm.cilium.io
 	Values  map[string]any `yaml:"values"`                          // of the chart; they win over those that bastide sets
+
+	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
 }
 
 // GatewayAPI is the kinds Gateway, HTTPRoute and others, which Cilium serves.
@@ -220,6 +224,8 @@ type MetricsServer struct {
 	Enabled *bool          `yaml:"enabled" estate:"default=false"`  // whether the estate has it
 	Version string         `yaml:"version" estate:"default=3.13.0"` // of the chart at https://kubernetes-sigs.github.io/metrics-server
 	Values  map[string]any `yaml:"values"`                          // of the chart; they win over those that bastide sets
+
+	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
 }
 
 // CertManager makes certificates for workloads, such as from Let's Encrypt.
@@ -227,6 +233,8 @@ type CertManager struct {
 	Enabled *bool          `yaml:"enabled" estate:"default=false"`   // whether the estate has it
 	Version string         `yaml:"version" estate:"default=v1.21.1"` // of the chart at oci://quay.io/jetstack/charts/cert-manager
 	Values  map[string]any `yaml:"values"`                           // of the chart; they win over those that bastide sets
+
+	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
 }
 
 // Manifests are files of Kubernetes objects that belong together.
@@ -257,6 +265,8 @@ type GitOps struct {
 	PasswordVersion int            `yaml:"passwordVersion" estate:"default=1"`                                       // raise it to make a new admin password
 	Version         string         `yaml:"version" estate:"default=10.8.0"`                                          // of the chart argo-cd at https://argoproj.github.io/argo-helm
 	Values          map[string]any `yaml:"values"`                                                                   // of the chart; they win over those that bastide sets
+
+	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
 }
 
 // Network is how nodes reach each other, and the cluster's own ranges.

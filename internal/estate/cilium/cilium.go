@@ -44,7 +44,7 @@ func Settings(e *estate.Estate) []estate.Setting {
 	if e.Addons.Gateway.On() {
 		out = append(out, estate.Set("gatewayAPI.enabled", true, "addons.gateway is on"))
 	}
-	return append(out, hubbleSettings(e.Addons.Cilium.Values)...)
+	return append(out, hubbleSettings(e.OwnValues(estate.CiliumName))...)
 }
 
 // Chart is Cilium's chart with all its values.
@@ -54,7 +54,7 @@ func Chart(e *estate.Estate) estate.Chart {
 }
 
 func values(e *estate.Estate) map[string]any {
-	return estate.Values(Settings(e), e.Addons.Cilium.Values)
+	return estate.Values(Settings(e), e.OwnValues(estate.CiliumName))
 }
 
 // Value is a value of the chart, or nil if neither bastide nor the file sets it.

@@ -52,7 +52,7 @@ func wanted(v map[string]any, needs []string) bool {
 
 // Certificates lists those that bastide has to create for Hubble.
 func Certificates(e *estate.Estate) []Certificate {
-	if !e.Addons.Cilium.On() || at(e.Addons.Cilium.Values, "hubble.tls") != nil {
+	if !e.Addons.Cilium.On() || at(e.OwnValues(estate.CiliumName), "hubble.tls") != nil {
 		return nil
 	}
 	v := values(e)

@@ -41,7 +41,7 @@ func portSettings(e *estate.Estate) []estate.Setting {
 // withoutNetfilter names the value of the file that rules out portmap, which needs the host's routing. An agent
 // with netkit and portmap does not start.
 func withoutNetfilter(e *estate.Estate) string {
-	own := e.Addons.Cilium.Values
+	own := e.OwnValues(estate.CiliumName)
 	switch {
 	case strings.HasPrefix(fmt.Sprint(at(own, "bpf.datapathMode")), "netkit"):
 		return "bpf.datapathMode"
