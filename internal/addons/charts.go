@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 
 	helm "helm.sh/helm/v4/pkg/chart/v2"
@@ -24,6 +23,9 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
 )
+
+// builtInNamespaces are those that every cluster has.
+var builtInNamespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease"}
 
 // renderCharts adds the charts of the estate. A chart sees the kinds that the add-ons above
 // it bring, so that a plan without a cluster has the same objects as one with it.
@@ -39,6 +41,9 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 		if err == nil {
 			err = first.add("the chart "+c.Name, a.objects)
 		}
+		for _, h := range a.hooks {
+			encode(h.Object)
+		}
 		if err != nil { // the others do not depend on it
 			a = addOn{name: c.Name, missing: &mistake{c.Name, err}}
 			failed = cmp.Or(failed, a.missing)
@@ -48,7 +53,7 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 	}
 	for i, c := range list {
 		namespace := ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}
-		if c.Namespace == "default" || strings.HasPrefix(c.Namespace, "kube-") || first[namespace.key()] != "" {
+		if slices.Contains(builtInNamespaces, c.Namespace) || first[namespace.key()] != "" {
 			continue // the cluster or an add-on has it
 		}
 		first[namespace.key()] = c.Name
@@ -86,7 +91,7 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	case c.Name == estate.CiliumName:
 		own, err = certificates(e, f)
 	}
-	a.objects, a.notes, a.leftOut = slices.Concat(own, done.Objects), done.Warnings, done.LeftOut
+	a.objects, a.hooks, a.notes, a.leftOut = slices.Concat(own, done.Objects), done.Hooks, done.Warnings, done.LeftOut
 	return a, err
 }
 
@@ -183,7 +188,7 @@ func render(c *helm.Chart, r chart.Release) (*chart.Rendered, error) {
 	}
 	done, err := chart.Render(c, r)
 	if err == nil {
-		err = check("the chart "+r.Name, done.Objects)
+		err = check("the chart "+r.Name, slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks)))
 	}
 	if err == nil {
 		rendered.Store(key, done)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"bastide/internal/addons/chart"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
@@ -24,6 +25,7 @@ import (
 type addOn struct {
 	name    string
 	objects []*kube.Object
+	hooks   []chart.Hook   // of a chart, in Helm's order; they are not among the objects
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
 	leftOut []string       // hooks of a chart that are not applied

@@ -3,12 +3,14 @@ package addons
 import (
 	"errors"
 	"runtime"
+	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/addons/chart"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -75,6 +77,7 @@ func (a addOn) text(form Form, mask string, supplied bool) ([]byte, error) {
 	for _, line := range a.leftOut {
 		out = append(out, "# "+line+"\n"...)
 	}
+	a.objects = slices.Concat(a.objects, chart.ObjectsOf(a.hooks))
 	if form == WithoutSecrets {
 		a.objects = public(a.objects)
 	}

@@ -4,6 +4,8 @@ package estate
 var addonsMutations = []mutation{
 	{"addons.charts[0].name", "Edge", ""},
 	{"addons.charts[0].namespace", "Edge", ""},
+	{"addons.charts[0].podSecurity", "privileged", "-"},
+	{"addons.charts[0].podSecurity", "root", ""},
 	{"addons.manifests[0].files[0]", "http://example.org/install.yaml", ""},
 	{"addons.manifests[0].files[0]", "https://me:secret@example.org/install.yaml", ""},
 	{"addons.manifests[0].files[0]", "https://example.org/v1.2/install.yaml", "-"},

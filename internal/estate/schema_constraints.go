@@ -42,6 +42,7 @@ var constraints = map[string]map[string]any{
 	"Manifests.Files":        {"minItems": 1},
 	"Chart.Name":             {"pattern": dnsLabel.String(), "maxLength": maxAddOnName},
 	"Chart.Namespace":        {"pattern": dnsLabel.String(), "maxLength": 63},
+	"Chart.PodSecurity":      {"enum": PodSecurityLevels},
 	"Chart.Repository":       {"pattern": chartRepository.String()},
 	"Chart.Chart":            {"pattern": chartName.String()},
 	"Chart.Version":          {"pattern": chartVersion.String()},

@@ -252,6 +252,7 @@ type Chart struct {
 	Version     string         `yaml:"version"`                                // of the chart in the repository, such as 41.3.0
 	Digest      string         `yaml:"digest"`                                 // of the archive, such as sha256:...; addons.lock has it too
 	Namespace   string         `yaml:"namespace" estate:"default=default"`     // up creates it if no add-on has it
+	PodSecurity string         `yaml:"podSecurity"`                            // what pods in its namespace may do: privileged, baseline or restricted
 	ValuesFiles []string       `yaml:"valuesFiles"`                            // files with values; later ones win
 	Values      map[string]any `yaml:"values"`                                 // they win over those of the files
 }

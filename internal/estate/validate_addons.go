@@ -10,6 +10,9 @@ import (
 // maxAddOnName leaves room in the names of objects that are called after an add-on.
 const maxAddOnName = 40
 
+// PodSecurityLevels are those of Kubernetes, beginning with the one that allows most.
+var PodSecurityLevels = []string{"privileged", "baseline", "restricted"}
+
 func (s *source) validateAddons(e *Estate) {
 	s.validateKeys(e)
 	a, first := &e.Addons, map[string]string{}
@@ -58,6 +61,10 @@ func (s *source) validateAddons(e *Estate) {
 		if c.Namespace != "" && (!dnsLabel.MatchString(c.Namespace) || len(c.Namespace) > 63) {
 			s.refuse(path+".namespace", quoted(c.Namespace)+" cannot be a namespace", "Kubernetes refuses the name",
 				"write at most 63 lower-case letters, digits and dashes")
+		}
+		if c.PodSecurity != "" && !slices.Contains(PodSecurityLevels, c.PodSecurity) {
+			s.refuse(path+".podSecurity", quoted(c.PodSecurity)+" is not a level of Pod Security", "Kubernetes has three",
+				"write privileged, baseline or restricted")
 		}
 		if c.Path != "" {
 			s.validateLocalChart(path, c)

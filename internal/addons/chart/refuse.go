@@ -11,7 +11,6 @@ import (
 
 	"helm.sh/helm/v4/pkg/chart/common/util"
 	helm "helm.sh/helm/v4/pkg/chart/v2"
-	release "helm.sh/helm/v4/pkg/release/v1"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -35,27 +34,6 @@ func differs(template string, o *kube.Object) error {
 		"it depends on the clock or on random numbers, so every `up` would change it",
 		cmp.Or(known[chartOf(template)].differs,
 			"find the value of the chart that takes your own password or certificate, or an existing Secret"))
-}
-
-// leaveOut says why an object is not applied; it is empty for most. Hooks that need no
-// particular moment are applied like other objects.
-func leaveOut(template string, o *kube.Object) (string, error) {
-	hook, is := o.GetAnnotations()[release.HookAnnotation]
-	if !is {
-		return "", nil
-	}
-	name := o.GetKind() + " " + o.GetName()
-	installs := func(event string) bool {
-		return !strings.HasPrefix(event, "test") && !strings.HasSuffix(event, "-delete") && !strings.HasSuffix(event, "-rollback")
-	}
-	if !slices.ContainsFunc(strings.Split(strings.ReplaceAll(hook, " ", ""), ","), installs) {
-		return name + " is left out: Helm applies it only at " + hook, nil
-	}
-	if o.GetKind() == "Job" || o.GetKind() == "Pod" {
-		return "", outcome.Refuse(fmt.Sprintf("the template %s has the hook %s", template, name), "bastide does not run programs at "+hook,
-			cmp.Or(known[chartOf(template)].hook, "find the value of the chart that switches it off"))
-	}
-	return "", nil
 }
 
 // misspelt finds values that a chart does not know, but whose names are close to one that it

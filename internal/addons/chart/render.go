@@ -36,8 +36,9 @@ type Release struct {
 // Rendered are the objects of a chart in the order in which they are applied.
 type Rendered struct {
 	Objects  []*kube.Object
+	Hooks    []Hook // in Helm's order
 	Warnings []string
-	LeftOut  []string // hooks that an installation does not run
+	LeftOut  []string // tests, and hooks that Helm does not know
 }
 
 // Render renders a chart twice, with another clock and other random numbers, and refuses it
@@ -80,7 +81,8 @@ func Render(c *helm.Chart, r Release) (*Rendered, error) {
 		}
 	}
 	slices.SortStableFunc(out.Objects[crds:], func(a, b *kube.Object) int { return rank(a) - rank(b) })
-	for _, o := range out.Objects {
+	sortHooks(out.Hooks)
+	for _, o := range slices.Concat(out.Objects, ObjectsOf(out.Hooks)) {
 		if o.GetNamespace() == "" && !slices.Contains(clusterWide, o.GetKind()) {
 			o.SetNamespace(r.Namespace)
 		}
@@ -160,12 +162,11 @@ func (out *Rendered) add(template, text, again string) error {
 		}
 	}
 	for _, o := range first {
-		left, err := leaveOut(template, o)
-		switch {
-		case err != nil:
-			return err
-		case left != "":
-			out.LeftOut = append(out.LeftOut, left)
+		switch h, is := hookOf(o); {
+		case is && len(h.Events) == 0:
+			out.LeftOut = append(out.LeftOut, fmt.Sprintf("%s %s is left out: Helm applies it only at %s", o.GetKind(), o.GetName(), o.GetAnnotations()["helm.sh/hook"]))
+		case is:
+			out.Hooks = append(out.Hooks, h)
 		default:
 			out.Objects = append(out.Objects, o)
 		}

@@ -66,13 +66,16 @@ func TestRenderGivesAllObjectsInOrder(t *testing.T) {
 	for _, o := range got.Objects {
 		names = append(names, strings.Join([]string{o.GetKind(), o.GetNamespace(), o.GetName()}, "/"))
 	}
-	want := []string{"CustomResourceDefinition//shops.example.org", "ServiceAccount/other/web", "ConfigMap/shop/early", "ClusterRole//v1.36.3",
+	want := []string{"CustomResourceDefinition//shops.example.org", "ServiceAccount/other/web", "ClusterRole//v1.36.3",
 		"Deployment/shop/web", "Shop/shop/first"}
 	if !slices.Equal(names, want) {
 		t.Errorf("got  %s\nwant %s", names, want)
 	}
-	if replicas := got.Objects[4].Object["spec"].(map[string]any)["replicas"]; replicas != int64(2) {
+	if replicas := got.Objects[3].Object["spec"].(map[string]any)["replicas"]; replicas != int64(2) {
 		t.Errorf("the Deployment has %v replicas", replicas)
+	}
+	if len(got.Hooks) != 1 || got.Hooks[0].Object.GetNamespace() != "shop" || !slices.Equal(got.Hooks[0].Events, []Event{PreInstall, PreUpgrade}) {
+		t.Errorf("the hooks are %v", got.Hooks)
 	}
 	if len(got.LeftOut) != 1 || !strings.Contains(got.LeftOut[0], "Pod check") {
 		t.Errorf("left out: %q", got.LeftOut)
@@ -91,8 +94,6 @@ func TestRenderRefuses(t *testing.T) {
 		"a hidden day":    {[]string{settings(`{{ date "2006" "" | quote }}`)}, "", "each time"},
 		"an age":          {[]string{settings(`{{ ago 0 }}`)}, "", "each time"},
 		"a chance object": {[]string{"templates/a.yaml\n{{ if eq 1 (randInt 0 2) }}{apiVersion: v1, kind: Secret, metadata: {name: x}}{{ end }}"}, "", "another Secret x"},
-		"a known Job": {[]string{"Chart.yaml\n{apiVersion: v2, name: cert-manager, version: 1.2.3}",
-			"templates/a.yaml\n{apiVersion: batch/v1, kind: Job, metadata: {name: check, annotations: {helm.sh/hook: post-install}}}"}, "", "startupapicheck.enabled: false"},
 		"an unknown value": {[]string{"values.schema.json\n" + `{"properties": {"size": {}}, "additionalProperties": false}`}, "sice: 1", "'sice' not allowed"},
 		"a remote schema":  {[]string{"values.schema.json\n" + `{"$ref": "https://example.org/schema.json"}`}, "", "external schema $ref"},
 		"a local schema":   {[]string{"values.schema.json\n" + `{"$ref": "file:///etc/passwd"}`}, "", "external schema $ref"},
@@ -106,14 +107,6 @@ func TestRenderRefuses(t *testing.T) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 		})
-	}
-}
-
-// A Job cannot change after it has run, so the next version of the chart would fail.
-func TestFieldReport31JobsOfChartsAreRefused(t *testing.T) {
-	job := "templates/a.yaml\n{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, annotations: {helm.sh/hook: pre-upgrade}}}"
-	if _, err := Render(chartWith(t, job), withValues(t, "")); err == nil || !strings.Contains(err.Error(), "the hook Job migrate") {
-		t.Errorf("got %v", err)
 	}
 }
 
