@@ -28,6 +28,7 @@ var house = map[string]room{
 	"outcome/trace":    {nil, "every client logs its calls with it, so it knows none of them"},
 	"vault/keyvar":     {nil, "it reads a private key from a variable, and knows no use of it"},
 	"outcome/mask":     {nil, "every package may hide what users supply with it, so it imports none"},
+	"input":            {nil, "every package reads users' files with it, so it imports none"},
 	"talos/quorum":     {nil, "arithmetic: values in, values out"},
 	"estate/component": {nil, "what a program of Kubernetes takes is that program's own word"},
 	"estate/cilium":    {[]string{"estate", "outcome"}, "what Cilium needs follows from the file alone"},
@@ -135,7 +136,7 @@ func allowed(from string, r room, to string) bool {
 	if slices.Contains(parts, row) && !slices.Contains(r.may, row) {
 		row = path.Dir(row)
 	}
-	if to == from || row == from || (to == "outcome/shell" || to == "outcome/mask") && from != "sim" {
+	if to == from || row == from || (to == "input" || to == "outcome/shell" || to == "outcome/mask") && from != "sim" {
 		return true
 	}
 	return slices.ContainsFunc(r.may, func(m string) bool {

@@ -1,0 +1,197 @@
+package input
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// Limits of all files. The library's time grows with the square of the depth and of the keys of one
+// mapping, and each level of aliases multiplies the size.
+const (
+	mostDepth       = 100     // lists and mappings inside one another
+	mostKeys        = 4096    // of one mapping
+	mostAliasValues = 200_000 // that the aliases of a file add
+	mostAliasBytes  = 8 << 20
+)
+
+const (
+	tooDeep = "it is nested more than 100 levels deep"
+	flatten = "flatten it"
+)
+
+// size is that of a node after expansion.
+type size struct{ values, bytes, depth int }
+
+// expansion replaces aliases and merge keys by copies, and checks the result.
+type expansion struct {
+	Options
+	forbidden string
+	anchors   map[*yaml.Node]size // those that are complete
+	added     size
+	changed   bool
+}
+
+func errorAt(n *yaml.Node, what, hint string) *Error { return &Error{n.Line, n.Column, what, hint} }
+
+func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
+	if n.Kind == yaml.AliasNode {
+		return x.alias(n, depth)
+	}
+	if depth > mostDepth+1 { // the document counts too
+		return size{}, errorAt(n, tooDeep, flatten)
+	}
+	if x.forbidden != "" && strings.Contains(n.Value, x.forbidden) {
+		return size{}, errorAt(n, "a value has a forbidden character", "")
+	}
+	total := size{values: 1, bytes: len(n.Value)}
+	for _, child := range n.Content {
+		s, err := x.expand(child, depth+1)
+		if err != nil {
+			return size{}, err
+		}
+		total = size{total.values + s.values, total.bytes + s.bytes, max(total.depth, s.depth+1)}
+	}
+	if n.Kind == yaml.MappingNode {
+		if err := x.mapping(n); err != nil {
+			return size{}, err
+		}
+	}
+	if n.Anchor != "" {
+		x.anchors[n], n.Anchor = total, ""
+	}
+	return total, nil
+}
+
+func (x *expansion) alias(n *yaml.Node, depth int) (size, error) {
+	s, complete := x.anchors[n.Alias]
+	x.added.values, x.added.bytes, x.changed = x.added.values+s.values, x.added.bytes+s.bytes, true
+	const hint = "use fewer aliases, or split the file"
+	switch {
+	case !complete:
+		return s, errorAt(n, "an alias is inside the value that it stands for", "move it out of that value")
+	case depth+s.depth > mostDepth+1:
+		return s, errorAt(n, tooDeep, flatten)
+	case x.added.values > mostAliasValues:
+		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d values", mostAliasValues), hint)
+	case x.added.bytes > mostAliasBytes:
+		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d MiB", mostAliasBytes>>20), hint)
+	}
+	*n = *clone(n.Alias)
+	return s, nil
+}
+
+func clone(n *yaml.Node) *yaml.Node {
+	c := *n
+	c.Content = slices.Clone(n.Content)
+	for i, child := range c.Content {
+		c.Content[i] = clone(child)
+	}
+	return &c
+}
+
+func isMerge(key *yaml.Node) bool {
+	return key.Kind == yaml.ScalarNode && key.Value == "<<" && key.ShortTag() == "!!merge"
+}
+
+// mapping checks the keys of a mapping whose values are expanded, and resolves its merge keys.
+func (x *expansion) mapping(n *yaml.Node) error {
+	var sources []*yaml.Node // the first that has a key wins
+	own := n.Content[:0]
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, value := n.Content[i], n.Content[i+1]
+		if key.Style == 0 && strings.IndexAny(key.Value, "\u00a0\u200b\u202f\u3000") == 0 {
+			return errorAt(key, "a line is indented with a character that only looks like a space", "indent it with spaces")
+		}
+		if !isMerge(key) {
+			own = append(own, key, value)
+			continue
+		}
+		merged := []*yaml.Node{value}
+		if value.Kind == yaml.SequenceNode {
+			merged = value.Content
+		}
+		if slices.ContainsFunc(merged, func(m *yaml.Node) bool { return m.Kind != yaml.MappingNode }) {
+			return errorAt(key, "the merge key << has a value that is not a mapping", "give it the alias of a mapping, or a list of such aliases")
+		}
+		sources, x.changed = slices.Concat(merged, sources), true
+	}
+	n.Content = own
+	if !x.RepeatedKeys {
+		if err := x.once(n); err != nil {
+			return err
+		}
+	}
+	merge(n, sources)
+	if !x.ManyKeys && len(n.Content) > 2*mostKeys {
+		return errorAt(n, fmt.Sprintf("a mapping has more than %d keys", mostKeys), "split it")
+	}
+	return nil
+}
+
+// merge adds to a mapping the keys of others that it lacks.
+func merge(n *yaml.Node, sources []*yaml.Node) {
+	if len(sources) == 0 {
+		return
+	}
+	has := map[string]bool{}
+	for i := 0; i < len(n.Content); i += 2 {
+		has[n.Content[i].Value] = true
+	}
+	for _, source := range sources {
+		for pair := range slices.Chunk(source.Content, 2) {
+			if key := pair[0]; key.Kind != yaml.ScalarNode || !has[key.Value] {
+				has[key.Value] = true
+				n.Content = append(n.Content, pair...)
+			}
+		}
+	}
+}
+
+// word is a key that an error may name. Other text in a key's place could be a secret.
+var word = regexp.MustCompile(`^[A-Za-z][A-Za-z._/-]{0,40}$`)
+
+// once refuses repeated keys, unless each has the same value again: then no value is lost.
+func (x *expansion) once(n *yaml.Node) error {
+	first := make(map[string]int, len(n.Content)/2)
+	var repeated *Error
+	kept := n.Content[:0]
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, value := n.Content[i], n.Content[i+1]
+		at, twice := first[key.Value]
+		if !twice || key.Kind != yaml.ScalarNode {
+			if key.Kind == yaml.ScalarNode {
+				first[key.Value] = len(kept)
+			}
+			kept = append(kept, key, value)
+			continue
+		}
+		if x.changed = true; repeated == nil {
+			repeated = repeatedKey(kept[at], key)
+		}
+		if !same(kept[at+1], value) {
+			return repeated
+		}
+	}
+	n.Content = kept
+	return nil
+}
+
+func repeatedKey(first, second *yaml.Node) *Error {
+	name, hint := "a key", "remove one of the two"
+	if word.MatchString(second.Value) {
+		name = "the key " + second.Value
+	}
+	if second.Column == 1 {
+		hint += "; if a new document begins here, write a line with --- before it"
+	}
+	return errorAt(second, fmt.Sprintf("%s is written twice, the first time on line %d", name, first.Line), hint)
+}
+
+func same(a, b *yaml.Node) bool {
+	return a.Kind == b.Kind && a.Value == b.Value && a.ShortTag() == b.ShortTag() &&
+		(a.Kind != yaml.ScalarNode || typed(a) == typed(b)) && slices.EqualFunc(a.Content, b.Content, same)
+}

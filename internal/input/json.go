@@ -1,0 +1,85 @@
+package input
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// jsonDocuments reads a text that is JSON objects and nothing else. The parser of YAML refuses
+// some of JSON: one object after another, and the escapes of emoji.
+func jsonDocuments(text []byte) (all []*yaml.Node, isJSON bool, err error) {
+	if !bytes.HasPrefix(bytes.TrimLeft(text, " \t\n"), []byte("{")) {
+		return nil, false, nil
+	}
+	r := jsonReader{text: text, tokens: json.NewDecoder(bytes.NewReader(text)), line: 1, column: 1}
+	r.tokens.UseNumber()
+	for {
+		more := r.tokens.More()
+		root, err := r.node(1)
+		switch {
+		case !more && errors.Is(err, io.EOF):
+			return all, true, nil
+		case errors.As(err, new(*Error)):
+			return nil, true, err
+		case err != nil || root.Kind != yaml.MappingNode:
+			return nil, false, nil
+		}
+		all = append(all, &yaml.Node{Kind: yaml.DocumentNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}})
+	}
+}
+
+type jsonReader struct {
+	text             []byte
+	tokens           *json.Decoder
+	at, line, column int
+}
+
+// place moves to the beginning of the next token.
+func (r *jsonReader) place() {
+	for read := int(r.tokens.InputOffset()); r.at < len(r.text) && (r.at < read || strings.IndexByte(" \t\n,:", r.text[r.at]) >= 0); r.at++ {
+		if r.text[r.at] == '\n' {
+			r.line, r.column = r.line+1, 1
+		} else if utf8.RuneStart(r.text[r.at]) {
+			r.column++
+		}
+	}
+}
+
+func (r *jsonReader) node(depth int) (*yaml.Node, error) {
+	r.place()
+	n := &yaml.Node{Kind: yaml.ScalarNode, Line: r.line, Column: r.column}
+	token, err := r.tokens.Token()
+	if err != nil {
+		return nil, err
+	}
+	switch t := token.(type) {
+	case string:
+		n.Tag, n.Value, n.Style = "!!str", t, yaml.DoubleQuotedStyle
+	case json.Delim:
+		if depth > mostDepth {
+			return nil, errorAt(n, tooDeep, flatten)
+		}
+		n.Kind, n.Tag, n.Style = yaml.SequenceNode, "!!seq", yaml.FlowStyle
+		if t == '{' {
+			n.Kind, n.Tag = yaml.MappingNode, "!!map"
+		}
+		for r.tokens.More() {
+			child, err := r.node(depth + 1)
+			if err != nil {
+				return nil, err
+			}
+			n.Content = append(n.Content, child)
+		}
+		_, err = r.tokens.Token()
+	default:
+		n.Value = string(r.text[r.at:r.tokens.InputOffset()])
+		n.Tag = n.ShortTag()
+	}
+	return n, err
+}

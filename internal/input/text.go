@@ -1,0 +1,144 @@
+// Package input reads the files that users write: the estate file, patches, values, manifests and bundles.
+// It takes what editors save, and refuses what would lose a value or use up the machine.
+package input
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+)
+
+// Error is a mistake in a text. It quotes no value, because a value can be a secret.
+type Error struct {
+	Line, Column int // from 1; 0 if the place is not known
+	What         string
+	Hint         string // what to do
+}
+
+func (e *Error) Error() string {
+	if e.Line == 0 {
+		return e.What
+	}
+	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.What)
+}
+
+// Hint says what to do about an error of this package, and has general advice for any other.
+func Hint(err error) string {
+	if e := new(Error); errors.As(err, &e) && e.Hint != "" {
+		return e.Hint
+	}
+	return "correct the file"
+}
+
+// TooLargeError says that a file is over its limit.
+type TooLargeError struct{ Limit int64 }
+
+func (e *TooLargeError) Error() string { return fmt.Sprintf("it is larger than %d KiB", e.Limit>>10) }
+
+// ReadFile reads a regular file of at most limit bytes, because a pipe or device would
+// block and a huge file fill the memory. The error for a larger one is a TooLargeError.
+func ReadFile(path string, limit int64) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("it is not a regular file")}
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	data, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if err == nil && int64(len(data)) > limit {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: &TooLargeError{limit}}
+	}
+	return data, err
+}
+
+// Text gives UTF-8 with LF and without byte order marks, from UTF-8, UTF-16 or UTF-32.
+func Text(data []byte) ([]byte, error) {
+	text, err := decode(data)
+	if err == nil && !utf8.Valid(text) {
+		return nil, notUTF8(text)
+	}
+	return text, err
+}
+
+// Whole ends the last line of a text. kubectl and Helm do that, so a block at the end of their
+// files keeps its line break.
+func Whole(data []byte) []byte {
+	text, err := decode(data)
+	if err != nil {
+		return data // reading it gives the error
+	}
+	if !bytes.HasSuffix(text, []byte("\n")) {
+		text = append(text[:len(text):len(text)], '\n')
+	}
+	return text
+}
+
+const mark = "\ufeff"
+
+// decode is Text, but it leaves bytes that are not UTF-8.
+func decode(data []byte) ([]byte, error) {
+	if wide := wideEncoding(data); wide != nil {
+		text, err := wide.NewDecoder().Bytes(data)
+		again, _ := wide.NewEncoder().Bytes(text) // the decoder replaces what it cannot read
+		if err != nil || !bytes.Equal(again, data) {
+			return nil, &Error{What: "it begins as UTF-16 or UTF-32, but does not go on so", Hint: "save it as UTF-8"}
+		}
+		data = text
+	}
+	// A mark begins a later line where files were joined with cat.
+	for _, pair := range [][2]string{{"\r\n", "\n"}, {"\r", "\n"}, {"\n" + mark, "\n"}} {
+		if bytes.Contains(data, []byte(pair[0])) {
+			data = bytes.ReplaceAll(data, []byte(pair[0]), []byte(pair[1]))
+		}
+	}
+	return bytes.TrimLeft(data, mark), nil
+}
+
+// wideEncoding goes by the byte order mark, or by the zeros of a first character in ASCII, as YAML does.
+func wideEncoding(data []byte) encoding.Encoding {
+	has := func(at int, text string) bool { return len(data) >= at && bytes.HasPrefix(data[at:], []byte(text)) }
+	switch {
+	case has(0, "\x00\x00\xfe\xff"), has(0, "\x00\x00\x00"):
+		return utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
+	case has(0, "\xff\xfe\x00\x00"), has(1, "\x00\x00\x00"):
+		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
+	case has(0, "\xfe\xff"), has(0, "\x00"):
+		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	case has(0, "\xff\xfe"), has(1, "\x00"):
+		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	}
+	return nil
+}
+
+func notUTF8(text []byte) *Error {
+	at := 0
+	for at < len(text) {
+		r, size := utf8.DecodeRune(text[at:])
+		if r == utf8.RuneError && size < 2 {
+			break
+		}
+		at += size
+	}
+	line, column := Place(text, at)
+	return &Error{line, column, "it is not UTF-8 text", "save it as UTF-8"}
+}
+
+// Place is the line and the column of an offset in what Text gave.
+func Place(text []byte, at int) (line, column int) {
+	before := text[:at]
+	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:]) + 1
+}
