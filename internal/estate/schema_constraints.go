@@ -17,6 +17,7 @@ var constraints = map[string]map[string]any{
 	"Scaleway.Zones": {"minItems": 1, "maxItems": 1,
 		"items": map[string]any{"type": "string", "enum": usableZones(regions...)}},
 	"Secrets.Recipients":     {"minItems": 1, "uniqueItems": true},
+	"Secrets.Values":         {"propertyNames": map[string]any{"pattern": SecretName.String()}},
 	"Store.Bucket":           {"pattern": bucketName.String()},
 	"Replica.Endpoint":       {"pattern": replicaAddress.String()},
 	"Replica.Region":         {"pattern": replicaRegion.String()},

@@ -63,9 +63,22 @@ type Scaleway struct {
 	Zones   []string `yaml:"zones" estate:"required,example=[fr-par-1]"`                             // the zone of the gateway and the load balancer, and of the nodes, such as fr-par-1
 }
 
-// Secrets names who can decrypt the machine secrets bundle.
+// Secrets names who can decrypt the machine secrets bundle, and the secrets that files refer to.
 type Secrets struct {
 	Recipients []string `yaml:"recipients" estate:"required,example=[age1...]"` // age public keys (age1...)
+
+	// Values are the secrets that patches, chart values and manifests refer to as ${NAME}, by name.
+	Values map[string]SecretValue `yaml:"values"`
+	// Read gives the values that this run has read. It is nil in the parsed file; see Estate.Reading.
+	Read func(name string) (value string, known bool) `yaml:"-" json:"-"`
+}
+
+// SecretValue is a secret that patches, values and manifests refer to as ${NAME}. Without a source, it is
+// in the environment's values.age.
+type SecretValue struct {
+	SecretManager string `yaml:"secretManager"` // path and name of a secret in Secret Manager, such as app/smtp; without it, `bastide secrets set` stores the value
+	Key           string `yaml:"key"`           // one key of that secret, if it is a JSON object
+	Example       string `yaml:"example"`       // a harmless value of the same form, for validate, render and rehearse
 }
 
 // Store is the estate's own bucket in object storage, the home of its lock,

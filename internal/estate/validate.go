@@ -12,6 +12,7 @@ func (s *source) validate(e *Estate) {
 	s.validateName(e)
 	s.validateScaleway(&e.Scaleway)
 	s.validateRecipients(e.Secrets.Recipients)
+	s.validateSecretValues(e.Secrets.Values)
 	s.validateBucketName("store.bucket", e.Store.Bucket, "")
 	s.validateReplica(e)
 	s.validateTalos(&e.Talos)

@@ -1,0 +1,39 @@
+package estate
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// SecretName is the form of the name in ${NAME}.
+var SecretName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`)
+
+// InSecretManager says whether a declared secret is in Secret Manager.
+func (s Secrets) InSecretManager() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.Values)), func(v SecretValue) bool { return v.SecretManager != "" })
+}
+
+// Reading returns a copy of the estate whose references get their values from read.
+func (e Estate) Reading(read func(name string) (value string, known bool)) *Estate {
+	e.Secrets.Read = read
+	return &e
+}
+
+func (s *source) validateSecretValues(values map[string]SecretValue) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		v, path := values[name], keyed("secrets.values", name)
+		if !SecretName.MatchString(name) {
+			s.refuse(path, "cannot be the name of a secret", "a name has letters, digits and underscores, and no digit first", "write a name like REGISTRY_TOKEN")
+		}
+		if v.Key != "" && v.SecretManager == "" {
+			s.refuse(path+".key", "needs secretManager", "only a secret in Secret Manager has keys", "name that secret, or remove the key")
+		}
+		wrong := func(part string) bool { return !secretPart.MatchString(part) }
+		if v.SecretManager != "" && slices.ContainsFunc(strings.Split(strings.TrimPrefix(v.SecretManager, "/"), "/"), wrong) {
+			s.refuse(path+".secretManager", "cannot be a secret's name", "folders and name are "+secretLetters+", with one slash between",
+				"write a value like app/smtp")
+		}
+	}
+}
