@@ -24,6 +24,8 @@ type Layer struct {
 	Step   func(step, text string) // gets what a step waits for
 	// Facts are what profiles need and the file does not have; nil means nothing.
 	Facts func(context.Context, plan.Known) (profile.Facts, error)
+
+	ahead *ahead // see Begin
 }
 
 // read gives the add-ons with all that they need. It also downloads charts that are not there yet.

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 
+	"bastide/internal/addons/applied"
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
@@ -22,25 +25,20 @@ import (
 
 // Observe compares the objects in the cluster with those of the file.
 func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live) (plan.Live, error) {
-	all, err := l.read(ctx, live)
-	if err != nil {
-		return spoilt(g, err), ctx.Err()
-	}
-	complete(g, all)
-	out := plan.Live{Steps: map[string]plan.Observed{}, Unreachable: map[string]string{}, Warnings: warnings(all)}
 	nodes := blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name)
 	cluster, exists := live.Steps[nodes]
 	unread := live.Unreachable[nodes]
-	if !exists && unread == "" {
-		return out, nil
-	}
 	if exists && !cluster.Settled { // the Kubernetes API did not answer
 		unread = cluster.Status
 	}
-	if unread == "" {
-		if err := l.observe(ctx, all, live, &out); err != nil {
-			unread = err.Error()
-		}
+	r := l.reading(ctx, live, exists && unread == "")
+	if r.mistake != nil {
+		return spoilt(g, r.mistake), ctx.Err()
+	}
+	all, out, unread := r.all, r.out, cmp.Or(unread, r.unread)
+	complete(g, all)
+	if !exists && unread == "" {
+		return out, nil
 	}
 	for _, a := range all {
 		id := blueprint.ID(blueprint.KindAddOn, a.name)
@@ -64,11 +62,35 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 	}
 	defer api.Close()
 	known, err := readInventories(ctx, api)
-	if err != nil {
-		return err
+	if err == nil {
+		l.observeWith(ctx, api, known, all, live, out)
 	}
+	return err
+}
+
+// observeWith reads all add-ons at the same time.
+func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known inventories, all []addOn, live plan.Live, out *plan.Live) {
+	var objects []*kube.Object
 	for _, a := range all {
-		seen, err := lookAll(ctx, api, a, known[a.name])
+		objects = append(objects, a.objects...)
+	}
+	api.Expect(ctx, objects)
+	var orphans, troubles []string
+	sights, errs := make([][]seen, len(all)), make([]error, len(all))
+	var group sync.WaitGroup
+	for i, a := range all {
+		group.Go(func() { sights[i], errs[i] = lookAll(ctx, api, a, known[a.name]) })
+	}
+	group.Go(func() {
+		var err error
+		if orphans, err = l.orphans(ctx, api, known); err != nil {
+			orphans = []string{"could not find out which load balancers and volumes nobody would delete: " + err.Error()}
+		}
+	})
+	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
+	group.Wait()
+	for i, a := range all {
+		seen, err := sights[i], errs[i]
 		if err != nil {
 			out.Unreachable[blueprint.ID(blueprint.KindAddOn, a.name)] = err.Error()
 			continue
@@ -100,18 +122,14 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 				Broken: "it could not be read: " + err.Error(), Remedy: "run the command again"}
 		}
 	}
-	orphans, err := l.orphans(ctx, api, known)
-	if err != nil {
-		orphans = []string{"could not find out which load balancers and volumes nobody would delete: " + err.Error()}
-	}
-	out.Warnings = slices.Concat(out.Warnings, orphans, l.repositoryTrouble(ctx))
-	return nil
+	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
 }
 
 func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]seen, error) {
 	all := make([]seen, len(a.objects))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(atOnce)
+	group.SetLimit(kube.AtOnce)
+	listed := sets.New(has.objects...)
 	for i, o := range a.objects {
 		group.Go(func() (err error) {
 			if has.given && o.GetKind() != "Secret" {
@@ -119,7 +137,7 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 				return err
 			}
 			all[i], err = look(ctx, api, o)
-			all[i].listed = slices.Contains(has.objects, refOf(o))
+			all[i].listed = listed.Has(refOf(o))
 			return err
 		})
 	}
@@ -141,6 +159,9 @@ func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	have, err := api.Find(ctx, o)
 	if err != nil || have == nil {
 		return seen{}, err
+	}
+	if applied.Already(have, marked(o, have)) {
+		return seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: lacks(have)}, nil
 	}
 	want, err := api.Apply(ctx, marked(o, have), kube.Applying{Try: true, Force: overrides(have)})
 	switch err = discreet(err, o, have); {

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -37,6 +38,10 @@ type Client struct {
 	rest  *rest.RESTClient
 	limit time.Duration // of one request
 	kinds sync.Map      // the resources of each group that was asked for
+
+	asking       singleflight.Group       // for the kinds of a group
+	lists        map[place]func() listing // see Expect
+	calls, tries chan struct{}            // those under way
 }
 
 // New makes a client of a server such as https://172.16.0.3:6443.
@@ -46,7 +51,24 @@ func New(server string, transport http.RoundTripper, limit time.Duration) (*Clie
 	config := rest.Config{Host: server, QPS: -1, WarningHandler: rest.NoWarnings{}}
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	c, err := rest.UnversionedRESTClientForConfigAndClient(&config, &http.Client{Transport: trace.HTTP("kubernetes", transport)})
-	return &Client{rest: c, limit: limit}, err
+	return &Client{rest: c, limit: limit, calls: make(chan struct{}, AtOnce), tries: make(chan struct{}, triesAtOnce)}, err
+}
+
+// AtOnce is how many calls a client has under way; more wait for their turn. Dry runs load a small API
+// server much more than reads do.
+const (
+	AtOnce      = 64
+	triesAtOnce = 16
+)
+
+// enter waits for a free place.
+func enter(ctx context.Context, places chan struct{}) (leave func()) {
+	select {
+	case places <- struct{}{}:
+		return func() { <-places }
+	case <-ctx.Done(): // the call fails with its error
+		return func() {}
+	}
 }
 
 // Within changes how long each request may take.
@@ -142,6 +164,7 @@ func (c *Client) DeletePodNow(ctx context.Context, namespace, name string, uid t
 }
 
 func (c *Client) send(ctx context.Context, r *rest.Request, body, into any) error {
+	defer enter(ctx, c.calls)()
 	ctx, cancel := context.WithTimeout(ctx, c.limit)
 	defer cancel()
 	if body != nil {
@@ -158,10 +181,18 @@ func (c *Client) send(ctx context.Context, r *rest.Request, body, into any) erro
 	if into == nil {
 		return nil
 	}
-	if text, _ := answer.Raw(); json.Unmarshal(text, into) != nil {
+	if text, _ := answer.Raw(); unmarshal(text, into) != nil {
 		return fmt.Errorf("the Kubernetes API at %s does not answer with JSON: %q", r.URL().Path, text[:min(len(text), 100)])
 	}
 	return nil
+}
+
+// unmarshal spares a type that reads JSON by itself two more passes over a large answer.
+func unmarshal(text []byte, into any) error {
+	if own, is := into.(json.Unmarshaler); is {
+		return own.UnmarshalJSON(text)
+	}
+	return json.Unmarshal(text, into)
 }
 
 // Answer is how the API server explains an error; nil if the error is not its answer.

@@ -39,12 +39,10 @@ func (c *Client) URI(ctx context.Context, o *Object) (string, error) {
 	resources, _ := known.([]metav1.APIResource)
 	i := slices.IndexFunc(resources, isKind)
 	if i < 0 {
-		var list metav1.APIResourceList
-		if err := c.Get(ctx, root, &list); err != nil && !apierrors.IsNotFound(err) {
+		var err error
+		if resources, err = c.discover(ctx, root); err != nil {
 			return "", err
 		}
-		resources = list.APIResources
-		c.kinds.Store(root, resources)
 		if i = slices.IndexFunc(resources, isKind); i < 0 {
 			return "", &NoKindError{kind}
 		}
@@ -55,6 +53,35 @@ func (c *Client) URI(ctx context.Context, o *Object) (string, error) {
 	return path.Join(root, "namespaces", cmp.Or(o.GetNamespace(), metav1.NamespaceDefault), resources[i].Name, o.GetName()), nil
 }
 
+// discover asks for the kinds of a group. Callers at the same time share one call.
+func (c *Client) discover(ctx context.Context, root string) ([]metav1.APIResource, error) {
+	for {
+		answer := c.asking.DoChan(root, func() (any, error) {
+			var list metav1.APIResourceList
+			if err := c.Get(ctx, root, &list); ctx.Err() != nil {
+				return nil, errLeft
+			} else if err != nil && !apierrors.IsNotFound(err) {
+				return nil, err
+			}
+			c.kinds.Store(root, list.APIResources)
+			return list.APIResources, nil
+		})
+		select {
+		case told := <-answer:
+			if resources, _ := told.Val.([]metav1.APIResource); !errors.Is(told.Err, errLeft) {
+				return resources, told.Err
+			}
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return nil, fmt.Errorf("the Kubernetes API at %s: %w", root, ctx.Err())
+		}
+	}
+}
+
+// errLeft tells those who shared a call to make their own.
+var errLeft = errors.New("the caller stopped waiting")
+
 // Find reads an object; nil if it, or its kind, does not exist.
 func (c *Client) Find(ctx context.Context, o *Object) (*Object, error) {
 	uri, err := c.URI(ctx, o)
@@ -64,8 +91,11 @@ func (c *Client) Find(ctx context.Context, o *Object) (*Object, error) {
 	if err != nil {
 		return nil, err
 	}
+	if found, tells := c.listed(o, uri); tells {
+		return found, nil
+	}
 	found := &Object{}
-	if err := c.Get(ctx, uri, found); err != nil {
+	if err := c.Get(ctx, uri, (*content)(&found.Object)); err != nil {
 		if apierrors.IsNotFound(err) {
 			err = nil
 		}
@@ -90,6 +120,7 @@ func (c *Client) Apply(ctx context.Context, o *Object, how Applying) (*Object, e
 	}
 	r := c.rest.Patch(types.ApplyYAMLPatchType).RequestURI(uri).Param("fieldManager", cmp.Or(how.As, Manager)).Param("force", strconv.FormatBool(how.Force))
 	if how.Try {
+		defer enter(ctx, c.tries)()
 		r = r.Param("dryRun", metav1.DryRunAll)
 	}
 	applied := &Object{}

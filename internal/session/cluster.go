@@ -13,7 +13,8 @@ import (
 	"bastide/internal/vault"
 )
 
-func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
+// openCluster gives a survey its cluster layer, if there is a secrets bundle.
+func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	there, err := s.Vault().Exists()
 	if err != nil {
 		return err
@@ -36,10 +37,17 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 		}
 	}
 	v.Stage = bundle.Stage()
-	if v.Cluster, err = s.NewCluster(ctx, v, bundle); err != nil {
-		return err
+	v.reached = make(chan struct{})
+	v.Cluster, err = s.clusterBy(noting(s.Dialer(ctx, v), v.reached), v, bundle)
+	return err
+}
+
+func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
+	if v.Cluster == nil {
+		return nil
 	}
-	if err = s.observe(ctx, v, blueprint.LayerCluster, v.Cluster); errors.Is(err, talos.ErrStranger) {
+	err := s.observe(ctx, v, blueprint.LayerCluster, v.Cluster)
+	if errors.Is(err, talos.ErrStranger) {
 		v.WrongCluster, err = err, nil
 	}
 	v.Etcd = v.Cluster.Observed()
@@ -64,7 +72,11 @@ func (s *Session) Connect(ctx context.Context, v *Survey) error {
 
 // NewCluster is the cluster layer with some secrets.
 func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
-	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: s.Dialer(ctx, v), Note: s.config.Note, Step: s.config.Step,
+	return s.clusterBy(s.Dialer(ctx, v), v, bundle)
+}
+
+func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
+	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note, Step: s.config.Step,
 		Path: s.Path(), Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if !s.Estate.Public() { // which has a load balancer

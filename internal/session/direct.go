@@ -40,7 +40,10 @@ func (s *Session) direct(v *Survey) talos.Dialer {
 			return d.DialContext(ctx, network, address)
 		}
 		err = errors.New("no control plane node has an address yet")
-		for _, node := range v.ControlPlaneAddresses(config.Addresses{}.Now(v.Estate, v.Now())) {
+		s.merging.RLock()
+		nodes := v.ControlPlaneAddresses(config.Addresses{}.Now(v.Estate, v.Now()))
+		s.merging.RUnlock()
+		for _, node := range nodes {
 			conn, failed := d.DialContext(ctx, network, net.JoinHostPort(node.String(), port))
 			if failed == nil {
 				return conn, nil

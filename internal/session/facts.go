@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
@@ -40,8 +41,14 @@ func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known)
 			f.SnapshotKey = key.Recipient().String()
 		}
 	}
-	for program, name := range e.KeySecrets() {
-		key, err := s.Key(ctx, program, name)
+	reads := map[string]func() (scaleway.Key, error){}
+	for program, name := range e.KeySecrets() { // all at the same time
+		read := sync.OnceValues(func() (scaleway.Key, error) { return s.Key(ctx, program, name) })
+		reads[program] = read
+		go func() { _, _ = read() }()
+	}
+	for program, read := range reads {
+		key, err := read()
 		var why *outcome.Error
 		switch {
 		case api.Forbidden(err): // a key for plans; up says so before it changes anything

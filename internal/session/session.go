@@ -63,6 +63,8 @@ type Session struct {
 	keys   sync.Map             // API keys of programs in the cluster, by the add-on's name
 	warned sync.Map             // texts that Warn has printed
 
+	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
+
 	opening sync.Mutex
 	cloud   *scaleway.Cloud
 	store   *store.Store
@@ -89,6 +91,7 @@ func Open(c Config) (*Session, error) {
 			c.Notice(w.Error())
 		}
 	}
+	c.Ask = inTurn(c.Ask)
 	return &Session{Estate: e, config: c}, nil
 }
 

@@ -67,6 +67,8 @@ type Survey struct {
 	StaleKeys    bool        // the bastion knows none of the user's SSH keys; a survey under the lock repairs that
 	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
 	Stage        vault.Stage // of replacing the certificate authorities
+
+	reached chan struct{} // closed after the first connection to a node
 }
 
 // Plan compares the two.
@@ -108,15 +110,21 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err = s.openCluster(ctx, v); err != nil {
+		return v, err
+	}
+	v.AddOns = s.addOns(v)
+	stop := s.begin(ctx, v)
+	defer stop()
 	err = s.surveyCluster(ctx, v)
 	if s.findsFlannel(ctx, v) {
+		stop()
 		if v, err = s.Survey(ctx, r); v != nil && s.plugIn.flannel && !s.config.Quiet {
 			s.config.Notice("the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
 		}
 		return v, err
 	}
 	if err == nil {
-		v.AddOns = s.addOns(v)
 		err = s.observe(ctx, v, blueprint.LayerAddOns, v.AddOns)
 	}
 	if err == nil && s.hasDefaults(v) {
@@ -234,6 +242,8 @@ func (s *Session) afterReading(ctx context.Context, inv *scaleway.Inventory, err
 func (s *Session) observe(ctx context.Context, v *Survey, of blueprint.Layer, l run.Layer) error {
 	live, err := l.Observe(ctx, v.Graph, v.Live)
 	s.Notices(live.Warnings)
+	s.merging.Lock()
+	defer s.merging.Unlock()
 	v.Live.Merge(live)
 	v.Layers[of] = l
 	return err

@@ -1,0 +1,61 @@
+package applied
+
+import (
+	"encoding/json"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"bastide/internal/kube"
+)
+
+// An API server does not keep the objects of its own kinds as they were sent.
+
+func isBuiltIn(o *kube.Object) bool { return scheme.Scheme.Recognizes(o.GroupVersionKind()) }
+
+// asStored is an object without the empty values that its Go type drops, and with quantities in their
+// canonical form. It has no defaults.
+func asStored(o *kube.Object) (stored map[string]any, known bool) {
+	typed, err := scheme.Scheme.New(o.GroupVersionKind())
+	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, typed, true) != nil {
+		return nil, false
+	}
+	text, err := json.Marshal(typed)
+	return stored, err == nil && utiljson.Unmarshal(text, &stored) == nil
+}
+
+// defaults are those of fields in lists and maps that an apply replaces as a whole, by the parent's name and
+// their own. One that is missing here only costs a dry run.
+var defaults = map[[2]string]string{
+	{"fieldRef", "apiVersion"}: "v1",
+	{"ports", "protocol"}:      "TCP", // of a NetworkPolicy
+	{"roleRef", "apiGroup"}:    "rbac.authorization.k8s.io",
+	{"rules", "scope"}:         "*", // of a webhook
+	{"resourceRules", "scope"}: "*",
+
+	{"matchConstraints", "matchPolicy"}: "Equivalent",
+	{"matchResources", "matchPolicy"}:   "Equivalent",
+
+	{"volumeClaimTemplates", "apiVersion"}: "v1",
+	{"volumeClaimTemplates", "kind"}:       "PersistentVolumeClaim",
+	{"spec", "volumeMode"}:                 "Filesystem",
+	{"status", "phase"}:                    "Pending",
+}
+
+// isDefault says that the API server would give a field this value if it was not sent.
+func (c comparison) isDefault(parent, name string, value any) bool {
+	if selector, is := value.(map[string]any); is {
+		return c.builtIn && len(selector) == 0 && (parent == "matchConstraints" || parent == "matchResources") &&
+			(name == "namespaceSelector" || name == "objectSelector")
+	}
+	text, has := defaults[[2]string{parent, name}]
+	return c.builtIn && has && value == text
+}
+
+// leaves says that an apply leaves a map as it is, with the keys of others. Charts often send these without any.
+func (c comparison) leaves(name string, sent any) bool {
+	keys, isMap := sent.(map[string]any)
+	return c.builtIn && (sent == nil || isMap && len(keys) == 0) && slices.Contains([]string{"annotations", "labels", "strategy", "updateStrategy"}, name)
+}

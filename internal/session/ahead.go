@@ -1,0 +1,42 @@
+package session
+
+import (
+	"context"
+	"net"
+	"sync"
+
+	"bastide/internal/talos"
+)
+
+// begin lets the add-ons be read while the nodes are asked. The caller calls stop when the survey ends.
+func (s *Session) begin(ctx context.Context, v *Survey) (stop func()) {
+	if v.Cluster == nil || v.NoAccess != nil || !v.Inventory.HasServers() {
+		return func() {}
+	}
+	return v.AddOns.Begin(ctx, v.Live, v.reached)
+}
+
+// noting closes reached after the first connection. So the add-ons never open the door themselves.
+func noting(dial talos.Dialer, reached chan<- struct{}) talos.Dialer {
+	note := sync.OnceFunc(func() { close(reached) })
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err == nil {
+			note()
+		}
+		return conn, err
+	}
+}
+
+// inTurn lets one prompt end before the next begins.
+func inTurn(ask func(string) ([]byte, error)) func(string) ([]byte, error) {
+	if ask == nil {
+		return nil
+	}
+	var mu sync.Mutex
+	return func(label string) ([]byte, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		return ask(label)
+	}
+}
