@@ -36,6 +36,31 @@ type rule struct {
 
 const remove = "remove the value"
 
+// needed are values that null must not remove: the chart has no second default for them.
+var needed = []string{"cni.install", "cni.confPath", "cni.binPath", "ipv4.enabled", "k8sServicePort", "cgroup.hostRoot", "ipam.mode"}
+
+// removed names the null that removes a value: its own, or that of a mapping around it.
+func (c chart) removed(key string) string {
+	m, steps := c.values, strings.Split(key, ".")
+	for i, step := range steps {
+		value, set := m[step]
+		if set && value == nil {
+			return strings.Join(steps[:i+1], ".")
+		}
+		m, _ = value.(map[string]any)
+	}
+	return ""
+}
+
+// place names the field of the file that a value comes from.
+func (c chart) place(key string) string {
+	inline := chart{values: c.estate.Addons.Cilium.Values}
+	if len(c.estate.FileValues[estate.CiliumName]) > 0 && at(inline.values, key) == nil && inline.removed(key) == "" {
+		return "addons.cilium.valuesFiles: "
+	}
+	return "addons.cilium.values: "
+}
+
 // rules are the values that would cut nodes or pods from the network on Talos or at Scaleway.
 var rules = []rule{
 	{"cni.install", func(c chart) bool { return c.is("cni.install", "false") },
@@ -53,7 +78,7 @@ var rules = []rule{
 	{"k8sServiceHost", func(c chart) bool { return !c.is("k8sServiceHost", "localhost", "127.0.0.1", "", "<nil>", "auto") },
 		"localhost finds any API server that works, and this address only one", ""},
 	{"ipv4.enabled", func(c chart) bool { return c.is("ipv4.enabled", "false") }, "the cluster uses IPv4", remove},
-	{"routingMode", func(c chart) bool { return !c.is("routingMode", "tunnel", "native", "") }, "Cilium knows only tunnel and native", remove},
+	{"routingMode", func(c chart) bool { return !c.is("routingMode", "tunnel", "native", "", "<nil>") }, "Cilium knows only tunnel and native", remove},
 	{"tunnelPort", func(c chart) bool {
 		_, err := portOf(at(c.values, "tunnelPort"))
 		return err != nil
@@ -69,8 +94,6 @@ var rules = []rule{
 		"the nodes' firewall lets only pods of network.pods in: use the same range in ipam.operator", ""},
 	{"ipv6.enabled", func(c chart) bool { return c.on("ipv6.enabled") && c.is("ipam.mode", "kubernetes") },
 		"network.pods is an IPv4 range, and Cilium would wait for an IPv6 range of each node", remove},
-	{"routingMode", func(c chart) bool { return c.is("routingMode", "native") },
-		"nobody has documented whether Scaleway's private networks carry packets from addresses of pods", ""},
 	{"enableIPv4Masquerade", func(c chart) bool { return c.is("enableIPv4Masquerade", "false") },
 		"the gateway does not know addresses of pods, so they would not reach the internet", remove},
 	{"encryption.type", func(c chart) bool { return c.on("encryption.enabled") && c.is("encryption.type", "ipsec") },
@@ -103,16 +126,28 @@ var rules = []rule{
 func Check(e *estate.Estate, hostPolicies bool) (warnings []string, err error) {
 	c := chart{e, values(e), hostPolicies}
 	for _, capability := range forbidden(at(c.values, "securityContext.capabilities")) {
-		return nil, outcome.Refuse("addons.cilium.values: securityContext.capabilities has "+capability,
+		return nil, outcome.Refuse(c.place("securityContext.capabilities")+"securityContext.capabilities has "+capability,
 			"Talos gives it to no pod, so Cilium would not start", "remove "+capability)
 	}
-	for _, r := range rules {
+	keys := needed
+	if !c.on("securityContext.privileged") {
+		keys = append(slices.Clone(keys), "securityContext.capabilities.ciliumAgent")
+	}
+	for _, key := range keys {
+		if null := c.removed(key); null != "" && (key != "k8sServicePort" || !c.is("k8sServiceHost", "", "<nil>", "auto")) {
+			return nil, outcome.Refuse(c.place(null)+null+" is null", "that removes the default too, and Cilium does not work without "+key, remove)
+		}
+	}
+	for _, r := range append(slices.Clone(rules), routingRules(e)...) {
 		if !r.broken(c) {
 			continue
 		}
 		what := fmt.Sprintf("%s is %v", r.key, at(c.values, r.key))
+		if c.removed(r.key) != "" {
+			what = r.key + " is null"
+		}
 		if r.do != "" {
-			return nil, outcome.Refuse("addons.cilium.values: "+what, r.why, r.do)
+			return nil, outcome.Refuse(c.place(r.key)+what, r.why, r.do)
 		}
 		warnings = append(warnings, what+": "+r.why)
 	}

@@ -1,6 +1,7 @@
 package cilium
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -9,7 +10,7 @@ import (
 
 func estateWith(version string, values map[string]any) *estate.Estate {
 	on := true
-	return &estate.Estate{Addons: estate.Addons{Cilium: estate.Cilium{Enabled: &on, Version: version, Values: values}}}
+	return &estate.Estate{Network: estate.Network{Pods: estate.Prefix{Prefix: netip.MustParsePrefix("10.244.0.0/16")}}, Addons: estate.Addons{Cilium: estate.Cilium{Enabled: &on, Version: version, Values: values}}}
 }
 
 type m = map[string]any
@@ -48,7 +49,21 @@ func TestFieldReport53SettingsThatBreakTalos(t *testing.T) {
 		{"addresses of another provider", "1.20.5", m{"ipam": m{"mode": "eni"}}, false, "", "ipam.mode is eni"},
 		{"addresses of its own", "1.20.5", m{"ipam": m{"mode": "cluster-pool"}}, false, "network.pods", ""},
 		{"IPv6", "1.20.5", m{"ipv6": m{"enabled": true}}, false, "", "ipv6.enabled is true"},
-		{"native routes", "1.20.5", m{"routingMode": "native"}, false, "private networks", ""},
+		{"native routes", "1.20.5", m{"routingMode": "native", nativeRange: "10.0.0.0/8"}, false, "private networks", ""},
+		{"native routes without a range", "1.20.5", m{"routingMode": "native"}, false, "", "set ipv4NativeRoutingCIDR to 10.244.0.0/16"},
+		{"native routes with the advice", "1.20.5", m{"routingMode": "native", nativeRange: "10.244.0.0/16"}, false, "private networks", ""},
+		{"native routes with the agent", "1.20.5", m{"routingMode": "native", "ipMasqAgent": m{"enabled": true}}, false, "private networks", ""},
+		{"another cluster's range", "1.20.5", m{"routingMode": "native", nativeRange: "10.42.0.0/16"}, false, "", "does not hold network.pods"},
+		{"half of the range", "1.20.5", m{"routingMode": "native", nativeRange: "10.244.0.0/17"}, false, "", "does not hold network.pods"},
+		{"another range with a tunnel", "1.20.5", m{nativeRange: "10.42.0.0/16"}, false, "does not hold network.pods", ""},
+		{"a bond", "1.20.5", m{"devices": "bond+"}, false, "devices is bond+", ""},
+		{"a bond in a list", "1.20.5", m{"devices": []any{"eth0", "bond0"}}, false, "no such device", ""},
+		{"network cards", "1.20.5", m{"devices": "eth+ en+"}, false, "", ""},
+		{"null for the plug-in", "1.20.5", m{"cni": m{"install": nil}}, false, "", "cni.install is null"},
+		{"null for IPv4", "1.20.5", m{"ipv4": nil}, false, "", "ipv4 is null"},
+		{"null for capabilities", "1.20.5", m{"securityContext": m{"capabilities": nil}}, false, "", "securityContext.capabilities is null"},
+		{"null for the way to the API", "1.20.5", m{"k8sServiceHost": nil}, false, "", "k8sServiceHost is null"},
+		{"null that does no harm", "1.20.5", m{"routingMode": nil, "operator": m{"replicas": nil}}, false, "", ""},
 		{"no masquerading", "1.20.5", m{"enableIPv4Masquerade": false}, false, "", "enableIPv4Masquerade is false"},
 		{"IPsec", "1.20.5", m{"encryption": m{"type": "ipsec"}}, false, "", "encryption.type is ipsec"},
 		{"IPsec that is off", "1.20.5", m{"encryption": m{"type": "ipsec", "enabled": false}}, false, "", ""},
@@ -126,5 +141,30 @@ func TestAPublicEstateEncrypts(t *testing.T) {
 	e.Network.Mode = estate.ModePublic
 	if _, err := Check(e, false); err == nil || !strings.Contains(err.Error(), "encryption.enabled is false") {
 		t.Errorf("a public estate: %v", err)
+	}
+}
+
+func TestNativeRoutingWithoutAPrivateNetwork(t *testing.T) {
+	e := estateWith("1.20.5", m{"routingMode": "native", nativeRange: "10.244.0.0/16"})
+	e.Network.Mode = estate.ModePublic
+	warnings, err := Check(e, false)
+	if got := strings.Join(warnings, "; "); err != nil || !strings.Contains(got, "internet") || strings.Contains(got, "private") {
+		t.Errorf("warned %q, %v", got, err)
+	}
+}
+
+// Guards and ports follow the values files, with values over them.
+func TestValuesFilesCount(t *testing.T) {
+	e := estateWith("1.20.5", nil)
+	e.FileValues = map[string]m{estate.CiliumName: {"cni": m{"install": false}, "tunnelPort": int64(8473)}}
+	if _, err := Check(e, false); err == nil || !strings.Contains(err.Error(), "addons.cilium.valuesFiles: cni.install is false") {
+		t.Errorf("the file's value: %v", err)
+	}
+	e.Addons.Cilium.Values = m{"cni": m{"install": true}}
+	if _, err := Check(e, false); err != nil {
+		t.Errorf("values win: %v", err)
+	}
+	if got := Openings(e)[1]; got.First != 8473 {
+		t.Errorf("the tunnel is %+v", got)
 	}
 }
