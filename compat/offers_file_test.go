@@ -25,6 +25,9 @@ type schema struct {
 	Others     json.RawMessage   `json:"additionalProperties"` // false, or a schema
 }
 
+// anyValue begins the types of a value that bastide only passes on.
+const anyValue = `["string","number","boolean","array","object"`
+
 func (o offers) fileFields(t *testing.T) {
 	text, err := estate.Schema()
 	check(t, err)
@@ -41,7 +44,15 @@ func (o offers) fileField(t *testing.T, path string, s schema, defs map[string]s
 			o.add("file %s: %s %s", path[1:], what, strings.ReplaceAll(string(value), `"`, ""))
 		}
 	}
-	is("type", s.Type)
+	var types []json.RawMessage
+	switch {
+	case json.Unmarshal(s.Type, &types) != nil || len(types) == 0:
+		is("type", s.Type)
+	case bytes.HasPrefix(s.Type, []byte(anyValue)):
+		is("type", []byte(anyValue+"]"))
+	default:
+		is("type", types[0]) // the others are spellings of it
+	}
 	is("default", s.Default)
 	for _, value := range append(s.Enum, s.Const) {
 		is("can be", value)

@@ -3,20 +3,23 @@ package estate
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode"
 
 	"go.yaml.in/yaml/v4"
 )
 
-// decodeInto fills v from n. It refuses unknown and repeated keys, values of another type
-// and keys without a value. Refused values stay zero.
-func (s *source) decodeInto(n *yaml.Node, v reflect.Value, path string) {
+// decodeInto fills v from n. It refuses unknown and repeated keys, and values that have no meaning
+// or more than one. Refused values stay zero.
+func (s *source) decodeInto(n *yaml.Node, v reflect.Value, path string) { s.decode(n, v, path, form{}) }
+
+func (s *source) decode(n *yaml.Node, v reflect.Value, path string, f form) {
 	if _, ok := s.at[path]; !ok {
 		s.at[path] = mark{n.Line, n.Column}
 	}
-	if n.ShortTag() == "!!null" {
-		s.refuse(path, "has no value", "it could mean nothing, zero or the default", "write one, or remove the line for the default")
+	if isNull(n) {
+		s.decodeNull(v, path, f)
 		return
 	}
 	if decode, ok := scalars[v.Type()]; ok {
@@ -27,27 +30,68 @@ func (s *source) decodeInto(n *yaml.Node, v reflect.Value, path string) {
 	case reflect.Struct:
 		s.decodeStruct(n, v, path)
 	case reflect.Map:
-		s.decodeMap(n, v, path)
+		s.decodeMap(n, v, path, f)
 	case reflect.Slice:
-		s.decodeList(n, v, path)
+		s.decodeList(n, v, path, f)
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		s.decodeInto(n, v.Elem(), path)
+		s.decode(n, v.Elem(), path, f)
 	case reflect.String:
-		s.decodeString(n, v, path)
+		s.decodeString(n, v, path, f)
 	case reflect.Int:
 		s.decodeInt(n, v, path)
 	case reflect.Bool:
 		s.decodeBool(n, v, path)
 	case reflect.Interface:
-		v.Set(reflect.ValueOf(s.plainValue(n, path)))
+		if value := s.plainValue(n, path, f); value != nil {
+			v.Set(reflect.ValueOf(value))
+		}
 	default:
 		panic(fmt.Sprintf("estate: no decoding for %s at %s", v.Type(), path)) // a new field type, caught by every test
 	}
 }
 
+func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
+
+// child is the value of a key; nil if there is none.
+func child(n *yaml.Node, key string) *yaml.Node {
+	for i := 0; i+1 < len(n.Content) && n.Kind == yaml.MappingNode; i += 2 {
+		if n.Content[i].Value == key {
+			return n.Content[i+1]
+		}
+	}
+	return nil
+}
+
+// decodeNull refuses a key without a value, unless it is Helm's null.
+func (s *source) decodeNull(v reflect.Value, path string, f form) {
+	switch {
+	case f.helm:
+	case f.blank != "" && hasItems(v.Type()):
+		s.refuse(path, "has no value", f.blank, f.fill)
+	case f.truths != noTruth && f.spell == nil:
+		s.refuse(path, "has no value", "it could mean an empty text, or none", `write "" for an empty text, or remove the line`)
+	default:
+		s.refuse(path, "has no value", "it could mean nothing, zero or the default", "write one, or remove the line for the default")
+	}
+}
+
+// hasItems says whether a type is a list, a mapping or a section.
+func hasItems(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	_, scalar := scalars[t]
+	return !scalar && (t.Kind() == reflect.Slice || t.Kind() == reflect.Map || t.Kind() == reflect.Struct)
+}
+
+// leftOut says whether a key counts as missing, because all its items are commented out.
+func leftOut(n *yaml.Node, t reflect.Type, f form) bool {
+	return isNull(n) && hasItems(t) && f.blank == ""
+}
+
 // entries calls each for the keys of a mapping. It refuses keys that are not words, or
-// repeated.
+// repeated. A number or a boolean is the word that is written.
 func (s *source) entries(n *yaml.Node, path string, each func(key string, at mark, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		s.refuseType(n, path, "a mapping of keys to values", "write the keys below it, indented, or {key: value}")
@@ -57,7 +101,7 @@ func (s *source) entries(n *yaml.Node, path string, each func(key string, at mar
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		at := mark{key.Line, key.Column}
-		if key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str" || oldTruth(key) {
+		if key.Kind != yaml.ScalarNode || isNull(key) {
 			s.refuseAt(at, path, "has a key that is "+describe(key), "keys are words", quoteHint(key))
 			continue
 		}
@@ -73,11 +117,11 @@ func (s *source) entries(n *yaml.Node, path string, each func(key string, at mar
 
 // decodeKeyed decodes the value of a key. Errors in lists and mappings point to their key,
 // because readers look for that.
-func (s *source) decodeKeyed(n *yaml.Node, v reflect.Value, path string, key mark) {
+func (s *source) decodeKeyed(n *yaml.Node, v reflect.Value, path string, key mark, f form) {
 	if n.Kind != yaml.ScalarNode || n.Value == "" {
 		s.at[path] = key
 	}
-	s.decodeInto(n, v, path)
+	s.decode(n, v, path, f)
 }
 
 func (s *source) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
@@ -94,7 +138,16 @@ func (s *source) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 			if f.key != key {
 				continue
 			}
-			s.decodeKeyed(value, v.Field(f.index), keyed(path, key), at)
+			field := v.Type().Field(f.index)
+			how := formOf(v.Type().Name() + "." + field.Name)
+			if leftOut(value, field.Type, how) {
+				s.at[keyed(path, key)] = at
+				s.refuseEmpty(f, v.Field(f.index), keyed(path, key))
+				s.refuseMissing(f, field.Type, keyed(path, key))
+				delete(s.at, keyed(path, key)) // rules ask whether a key is written
+				return
+			}
+			s.decodeKeyed(value, v.Field(f.index), keyed(path, key), at, how)
 			s.refuseEmpty(f, v.Field(f.index), keyed(path, key))
 			return
 		}
@@ -153,43 +206,80 @@ func (s *source) refuseMissing(f field, t reflect.Type, path string) {
 	}
 }
 
-func (s *source) decodeMap(n *yaml.Node, v reflect.Value, path string) {
+func (s *source) decodeMap(n *yaml.Node, v reflect.Value, path string, f form) {
 	v.Set(reflect.MakeMap(v.Type()))
 	s.entries(n, path, func(key string, at mark, value *yaml.Node) {
+		if leftOut(value, v.Type().Elem(), f) {
+			return
+		}
+		if bare, dashes := strings.CutPrefix(key, "--"); f.flags && dashes && flagName.MatchString(bare) {
+			if child(n, bare) != nil {
+				s.refuseAt(at, keyed(path, key), "is written twice", "it is there without dashes too, and only one can count", "remove one of the two")
+				return
+			}
+			key = bare
+		}
 		elem := reflect.New(v.Type().Elem()).Elem()
-		s.decodeKeyed(value, elem, keyed(path, key), at)
+		s.decodeKeyed(value, elem, keyed(path, key), at, f)
 		if !s.refused[keyed(path, key)] {
 			v.SetMapIndex(reflect.ValueOf(key), elem)
 		}
 	})
 }
 
-func (s *source) decodeList(n *yaml.Node, v reflect.Value, path string) {
+func (s *source) decodeList(n *yaml.Node, v reflect.Value, path string, f form) {
+	items := n.Content
 	if n.Kind != yaml.SequenceNode {
-		s.refuseType(n, path, "a list", "write it as [a, b], or one item per line after a dash")
-		return
+		if !isItem(n, v.Type().Elem()) {
+			s.refuseType(n, path, "a list", "write it as [a, b], or one item per line after a dash")
+			return
+		}
+		items = []*yaml.Node{n}
 	}
-	v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
-	for i, item := range n.Content {
-		s.decodeInto(item, v.Index(i), indexed(path, i))
+	f.blank = "" // it is about the list
+	v.Set(reflect.MakeSlice(v.Type(), len(items), len(items)))
+	for i, item := range items {
+		s.decode(item, v.Index(i), indexed(path, i), f)
 	}
 }
 
-func (s *source) decodeString(n *yaml.Node, v reflect.Value, path string) {
-	switch {
-	case n.Kind != yaml.ScalarNode:
-		s.refuseType(n, path, "text", "write one value")
-	case n.ShortTag() != "!!str":
-		v.SetString(n.Value)
-		s.bare = append(s.bare, bare{path, "is " + describe(n), "it has to be text", quoteHint(n)})
-	case oldTruth(n):
-		v.SetString(n.Value)
-		s.bare = append(s.bare, bare{path, "is " + describe(n), whyOldTruth, quoteHint(n)})
-	case strings.TrimSpace(n.Value) != n.Value:
-		s.refuse(path, "has white space around it", "it would become part of the value", "remove the spaces or line breaks at its ends")
-	case strings.ContainsFunc(n.Value, unicode.IsControl):
-		s.refuse(path, "contains a line break or control character", "the value is one line of text", "write it on one line")
-	default:
-		v.SetString(n.Value)
+// isItem says whether a value in place of a list can only be its one item. A mapping by names is not, nor
+// are words with commas or line breaks between them.
+func isItem(n *yaml.Node, t reflect.Type) bool {
+	if hasItems(t) {
+		return t.Kind() == reflect.Struct && slices.ContainsFunc(fieldsOf(t), func(f field) bool { return child(n, f.key) != nil })
 	}
+	text := strings.TrimSpace(n.Value)
+	_, truth := truthOf(text)
+	return n.Kind == yaml.ScalarNode && text != "" && !truth && !strings.Contains(text, "\n") && (!strings.Contains(text, ", ") || IsInlineSSHKey(text))
+}
+
+func (s *source) decodeString(n *yaml.Node, v reflect.Value, path string, f form) {
+	if n.Kind != yaml.ScalarNode {
+		s.refuseType(n, path, "text", "write one value")
+		return
+	}
+	text := n.Value
+	if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 || IsInlineSSHKey(text) {
+		text = strings.TrimSpace(text) // a block ends with a line break, and so does a key that was copied from its file
+	}
+	if f.spell != nil {
+		text = f.spell(strings.TrimSpace(text))
+	}
+	switch {
+	case strings.TrimSpace(text) != text:
+		s.refuse(path, "has white space around it", "it would become part of the value", "remove the spaces or line breaks at its ends")
+		return
+	case strings.ContainsFunc(text, unicode.IsControl):
+		s.refuse(path, "contains a line break or control character", "the value is one line of text", "write it on one line")
+		return
+	case n.ShortTag() == "!!bool" && f.truths == noTruth:
+		s.bare = append(s.bare, bare{path, "is " + describe(n), "it has to be text", quoteHint(n)})
+	case oldTruth(n) && f.truths == noTruth:
+		s.bare = append(s.bare, bare{path, "is " + describe(n), whyOldTruth, quoteHint(n)})
+	case oldTruth(n) && f.truths == plainTruth:
+		s.bare = append(s.bare, bare{path, "is " + describe(n), "it could be a boolean or a word, and the program takes only true and false as booleans",
+			"write true or false, or " + quoteHint(n)})
+	}
+	v.SetString(text)
 }

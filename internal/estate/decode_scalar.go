@@ -2,7 +2,6 @@ package estate
 
 import (
 	"fmt"
-	"net/netip"
 	"reflect"
 	"regexp"
 	"slices"
@@ -56,11 +55,10 @@ func quoteHint(n *yaml.Node) string {
 	return fmt.Sprintf("put it in quotes: %q", brief(n.Value))
 }
 
-// oldTruth finds words that YAML 1.1 reads as true or false, and this program as text.
-// Half of the tools disagree about them, so they need quotes.
+// oldTruth finds words that YAML 1.1 reads as true or false, and YAML 1.2 as text.
 func oldTruth(n *yaml.Node) bool {
-	const quoted = yaml.SingleQuotedStyle | yaml.DoubleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
-	if n.Kind != yaml.ScalarNode || n.Style&quoted != 0 || len(n.Value) > len("off") {
+	const quoted = yaml.SingleQuotedStyle | yaml.DoubleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle | yaml.TaggedStyle
+	if n.Kind != yaml.ScalarNode || n.Style&quoted != 0 || n.Value == "" || len(n.Value) > len("off") {
 		return false
 	}
 	switch w := n.Value; w {
@@ -84,27 +82,29 @@ func brief(text string) string {
 // quoted is a text from the file in a message.
 func quoted(text string) string { return strconv.Quote(brief(text)) }
 
-var decimal = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,9})$`)
+// wholeNumber has no leading zero, because 010 is 8 to some, and no three decimals, because 5.000 is 5000 to some.
+var wholeNumber = regexp.MustCompile(`^ *([-+]?(?:0|[1-9][0-9]{0,9}|[1-9][0-9]{0,2}(?:_[0-9]{3}){1,2}))(?:\.00?)? *$`)
 
 func (s *source) decodeInt(n *yaml.Node, v reflect.Value, path string) {
-	if n.Kind != yaml.ScalarNode || n.ShortTag() != "!!int" {
-		s.refuseType(n, path, "a whole number", "write it in digits, without quotes or unit")
-		return
-	}
-	if !decimal.MatchString(n.Value) {
+	m := wholeNumber.FindStringSubmatch(n.Value)
+	switch tag := n.ShortTag(); {
+	case m != nil:
+		i, _ := strconv.ParseInt(m[1], 0, 64) // at most ten digits
+		v.SetInt(i)
+	case tag == "!!int", tag == "!!float" && len(n.Value)-strings.IndexByte(n.Value, '.') == len(".000"):
 		s.refuse(path, fmt.Sprintf("is written as %q", brief(n.Value)), "other forms are easily misread", "write it in plain decimal digits")
-		return
+	default:
+		s.refuseType(n, path, "a whole number", "write it in digits, without a unit")
 	}
-	i, _ := strconv.ParseInt(n.Value, 10, 64) // at most ten digits
-	v.SetInt(i)
 }
 
 func (s *source) decodeBool(n *yaml.Node, v reflect.Value, path string) {
-	if n.Kind != yaml.ScalarNode || n.Value != "true" && n.Value != "false" || n.ShortTag() != "!!bool" {
-		s.refuseType(n, path, "a boolean", "write true or false, without quotes")
+	on, is := truthOf(n.Value)
+	if !is {
+		s.refuseType(n, path, "a boolean", "write true or false")
 		return
 	}
-	v.SetBool(n.Value == "true")
+	v.SetBool(on)
 }
 
 func (s *source) decodeSize(n *yaml.Node, v reflect.Value, path string) {
@@ -140,17 +140,13 @@ func (s *source) decodePrefix(n *yaml.Node, v reflect.Value, path string) {
 		s.refuseType(n, path, "an address range", rangeHint(path))
 		return
 	}
-	text := n.Value
+	text := strings.TrimSpace(n.Value)
 	if text == "" {
 		return // reported as empty where a value is needed
 	}
-	prefix, err := netip.ParsePrefix(text)
+	prefix, err := parseRange(text, !strings.HasPrefix(path, "network."))
 	if err != nil {
-		hint := rangeHint(path)
-		if addr, err := netip.ParseAddr(text); err == nil && addr.Is4() && strings.HasPrefix(path, "admin.") {
-			hint = fmt.Sprintf("for that one address write %s/32", addr)
-		}
-		s.refuse(path, quoted(text)+" is not an address range", "it has to be in CIDR notation", hint)
+		s.refuse(path, quoted(text)+" is not an address range", "it has to be in CIDR notation", rangeHint(path))
 		return
 	}
 	if prefix.Masked() != prefix {
@@ -168,27 +164,29 @@ func (s *source) decodePrefix(n *yaml.Node, v reflect.Value, path string) {
 }
 
 // plainValue decodes a value without a fixed type, such as a piece of kubelet
-// configuration, to the Go values of JSON.
-func (s *source) plainValue(n *yaml.Node, path string) any {
+// configuration, to the Go values of JSON. yes and no are booleans, as for Kubernetes and Helm.
+func (s *source) plainValue(n *yaml.Node, path string, f form) any {
 	switch n.Kind {
 	case yaml.MappingNode:
 		m := map[string]any{}
 		s.entries(n, path, func(key string, at mark, value *yaml.Node) {
 			s.at[keyed(path, key)] = at
-			m[key] = s.plainValue(value, keyed(path, key))
+			m[key] = s.plainValue(value, keyed(path, key), f)
 		})
 		return m
 	case yaml.SequenceNode:
 		list := make([]any, len(n.Content))
 		for i, item := range n.Content {
 			s.at[indexed(path, i)] = mark{item.Line, item.Column}
-			list[i] = s.plainValue(item, indexed(path, i))
+			list[i] = s.plainValue(item, indexed(path, i), f)
 		}
 		return list
 	}
-	if oldTruth(n) {
-		s.refuse(path, "is "+describe(n), whyOldTruth, fmt.Sprintf("write true or false, or put it in quotes: %q", n.Value))
-		return ""
+	if on, _ := truthOf(n.Value); oldTruth(n) {
+		return on
+	}
+	if isNull(n) && f.helm {
+		return nil
 	}
 	var value any
 	switch n.ShortTag() {

@@ -23,7 +23,7 @@ func fullText(t *testing.T) []byte {
 // seven ways to fill in the admin ranges is right.
 func TestFieldReport62OnlyARealAdminRangeIsAccepted(t *testing.T) {
 	for value, accepted := range map[string]bool{
-		`[]`: false, `["0.0.0.0/0"]`: false, `["198.51.100.7/0"]`: false, `["::/0"]`: false, `["198.51.100.7"]`: false, `["YOUR_IP/32"]`: false,
+		`[]`: false, `["0.0.0.0/0"]`: false, `["198.51.100.7/0"]`: false, `["::/0"]`: false, `["0.0.0.0"]`: false, `["YOUR_IP/32"]`: false,
 		`["0.0.0.0/1", "128.0.0.0/1"]`: false, `["0.0.0.0/2", "64.0.0.0/2", "128.0.0.0/2", "192.0.0.0/2"]`: false,
 		`["198.51.100.7/32"]`: true,
 	} {

@@ -1,6 +1,7 @@
 package estate
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"bastide/internal/input"
 )
 
 const (
@@ -29,10 +32,10 @@ func (e *Estate) Path(name string) string {
 	return filepath.Join(e.Dir, name)
 }
 
-// RelativeFiles lists the files that the estate names by relative paths, as written.
+// RelativeFiles lists the files that the estate names by relative paths.
 func (e *Estate) RelativeFiles() []string {
 	var out []string
-	for _, f := range slices.Concat(e.patchFiles(), e.manifestFiles(), e.otherFiles()) {
+	for _, f := range e.namedFiles() {
 		if f.chart {
 			out = append(out, e.filesOf(f.file)...)
 		} else {
@@ -59,17 +62,19 @@ func (e *Estate) filesOf(name string) []string {
 	return out
 }
 
-// checkFiles reads each file that the estate names, and sets the SSH keys.
+// checkFiles expands folders and patterns, and reads each file that the estate names. It sets the SSH keys
+// and the values of built-in add-ons.
 func (s *source) checkFiles(e *Estate) {
-	for _, f := range append(e.patchFiles(), e.manifestFiles()...) {
+	for _, f := range append(s.expandFiles(e), e.singleFiles()...) {
 		if info, err := os.Stat(e.Path(f.file)); f.chart && err == nil && info.IsDir() {
 			f.file = filepath.Join(f.file, "Chart.yaml")
 		}
-		s.readNamed(e, f)
-	}
-	for _, f := range e.otherFiles() {
-		if data, ok := s.readNamed(e, f); ok {
+		switch data, ok := s.readNamed(e, f); {
+		case !ok:
+		case f.judge != nil:
 			s.checkObject(f, data)
+		case f.builtIn != "":
+			e.addFileValues(f.builtIn, s.readValues(f, data))
 		}
 	}
 	e.Admin.PublicKeys = nil
@@ -87,7 +92,7 @@ func (s *source) readNamed(e *Estate, f namedFile) ([]byte, bool) {
 		return nil, false
 	}
 	limit := max(f.limit, maxNamedFile)
-	data, err := ReadFile(e.Path(f.file), limit)
+	data, err := input.ReadFile(e.Path(f.file), limit)
 	what, why, hint := "", "", "check the path; it starts at the directory of this file"
 	if strings.HasPrefix(f.file, "~") || filepath.IsAbs(f.file) {
 		hint = "check the path; it leads to " + e.Path(f.file)
@@ -95,17 +100,27 @@ func (s *source) readNamed(e *Estate, f namedFile) ([]byte, bool) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		what, why = fmt.Sprintf("there is no file %s", brief(f.file)), "bastide needs every file that is named here"
-	case errors.As(err, new(*TooLargeError)):
+	case errors.As(err, new(*input.TooLargeError)):
 		what, why = fmt.Sprintf("%s is larger than %d MiB", brief(f.file), limit>>20), "it has to stay small"
+		if f.patch {
+			why, hint = "a patch is part of each node's configuration", "move its inline manifests to files in addons.manifests"
+		} else if f.limit > 0 && !f.chart {
+			hint = "split it into several files"
+		}
 	case err != nil:
 		what, why = fmt.Sprintf("cannot read %s", brief(f.file)), withoutPath(err)
-	case strings.TrimSpace(string(data)) == "":
+	case !f.values && !f.chart && isBlank(data), f.chart && len(data) == 0:
 		what, why, hint = brief(f.file)+" is empty", "it would change nothing", "fill the file, or remove it from here"
 	default:
 		return data, true
 	}
 	s.refuse(f.path, what, why, hint)
 	return nil, false
+}
+
+func isBlank(data []byte) bool {
+	text, err := input.Text(data)
+	return err == nil && len(bytes.TrimSpace(text)) == 0
 }
 
 // withoutPath is a file error's reason without its path, which the message already has.
@@ -120,14 +135,17 @@ func withoutPath(err error) string {
 // API server would. Errors contain nothing of the file, because it may be another one,
 // with secrets.
 func (s *source) checkObject(f namedFile, data []byte) {
-	docs, err := Documents(data)
+	docs, err := input.Documents(data)
+	var value any
+	if err == nil && len(docs) == 1 {
+		value, err = input.JSON(docs[0])
+	}
 	if err != nil {
-		s.refuse(f.path, brief(f.file)+" is not valid YAML", "the API server would not start",
-			"correct the file: "+strings.ReplaceAll(err.Error(), "\n", " "))
+		s.refuse(f.path, brief(f.file)+" is not valid YAML", err.Error(), input.Hint(err))
 		return
 	}
-	var object map[string]any
-	if len(docs) != 1 || docs[0].Decode(&object) != nil {
+	object, is := value.(map[string]any)
+	if !is {
 		s.refuse(f.path, brief(f.file)+" is not one YAML mapping", "the API server would not start", "write only the object that belongs here")
 		return
 	}
@@ -153,6 +171,9 @@ func (s *source) sshKeyLine(e *Estate, f namedFile) (string, bool) {
 	data, ok := s.readNamed(e, f)
 	if !ok {
 		return "", false
+	}
+	if text, err := input.Text(data); err == nil { // otherwise its comment has another encoding, or it is no key
+		data = text
 	}
 	if secretText.Match(data) {
 		s.refuse(f.path, brief(f.file)+" holds a PRIVATE KEY", "bastide needs only the public key", "name the file that ends in .pub")

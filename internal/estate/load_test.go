@@ -92,6 +92,7 @@ func TestLoadChecksNamedFiles(t *testing.T) {
 	for _, c := range []struct{ file, content, path, says string }{
 		{"patches/common.yaml", "", "talos.patches.all[0]", "is empty"},
 		{"patches/common.yaml", strings.Repeat("# comment\n", 110000), "talos.patches.all[0]", "larger than 1 MiB"},
+		{"patches/common.yaml", strings.Repeat("# comment\n", 110000), "talos.patches.all[0]", "addons.manifests"},
 		{"audit-policy.yaml", "a: [", "kubernetes.apiServer.auditPolicy", "not valid YAML"},
 		{"audit-policy.yaml", "kind: Policy\n", "kubernetes.apiServer.auditPolicy", "not an audit policy"},
 		{"audit-policy.yaml", auditPolicy + "rules: [{level: Metadta}]\n", "kubernetes.apiServer.auditPolicy", "rules[0].level has a value that is not allowed"},
@@ -122,7 +123,7 @@ func wantRefused(t *testing.T, dir, path, says string) {
 		return
 	}
 	for _, p := range problems {
-		if p.Path == path && strings.Contains(p.What+p.Why, says) && p.Line > 0 {
+		if p.Path == path && strings.Contains(p.What+p.Why+p.Hint, says) && p.Line > 0 {
 			return
 		}
 	}
@@ -192,7 +193,7 @@ func TestSizesReadBack(t *testing.T) {
 			t.Errorf("%s: got %d (%s), %v", text, got, got, err)
 		}
 	}
-	for _, text := range []string{"", "20", "GB", "20gb", "20 GB", "1.5GB", "-1GB", "0x1GB", "99999999999TB", "20GB "} {
+	for _, text := range []string{"", "20", "GB", "20G", "2 0GB", "1.5MB", "0.01GiB", "1,5GB", "-1GB", "0x1GB", "99999999999TB"} {
 		if got, err := ParseSize(text); err == nil {
 			t.Errorf("%q: got %s, want an error", text, got)
 		}

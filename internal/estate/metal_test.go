@@ -19,7 +19,7 @@ func TestMetalPool(t *testing.T) {
 		"{name: edge, count: 1, type: EM-A116X-SSD, metal: {unencrypted: true, disk: {position: 2}}}":                                                "",
 		"{name: edge, count: 1, type: EM-A116X-SSD, metal: {disk: {position: -1}}}":                                                                  "metal.disk.position",
 		"{name: edge, count: 1, type: EM-A116X-SSD, metal: {disk: {position: 1, path: /dev/sda}}}":                                                   "metal.disk.position",
-		"{name: edge, count: 1, type: EM-a116x}":                                                                                                     "type",
+		"{name: edge, count: 1, type: EM-A116_}":                                                                                                     "type",
 		"{name: edge, count: 1, type: EM-RV1-C4M16S128-A}":                                                                                           "type",
 		"{name: edge, count: 1, type: EM-A116X-SSD, disk: {size: 20GB}}":                                                                             "disk",
 		"{name: edge, count: 1, type: EM-A116X-SSD, ephemeral: {size: 20GB}}":                                                                        "ephemeral",

@@ -86,7 +86,7 @@ func (n Need) standsOn(path string, inText bool) bool {
 	}
 	switch n {
 	case Layout:
-		return inText || top == "admin"
+		return inText || top == "admin" || strings.HasPrefix(path, "addons.cilium.") // its values open ports
 	case Place:
 		return top == "" || slices.Contains([]string{"apiVersion", "kind", "name", "scaleway", "store"}, top) || path == "dns.zone"
 	}

@@ -92,7 +92,7 @@ func namedIn(t *testing.T) (patch, policy string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return e.patchFiles()[0].file, e.otherFiles()[0].file
+	return e.namedFiles()[0].file, e.otherFiles()[0].file
 }
 
 // destroy looks for the products of public estates unless the file surely says that this is none.

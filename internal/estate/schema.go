@@ -62,6 +62,7 @@ func (g *generator) object(t reflect.Type) map[string]any {
 		for keyword, value := range constraints[name] {
 			p[keyword] = value
 		}
+		p = widened(p, t.Field(f.index).Type, formOf(name))
 		if f.fallback != "" {
 			p["default"] = g.example(t.Field(f.index).Type, f.fallback)
 		}
@@ -70,12 +71,18 @@ func (g *generator) object(t reflect.Type) map[string]any {
 		}
 		if f.required || g.needed(t.Field(f.index).Type) {
 			required = append(required, f.key)
+			if hasItems(t.Field(f.index).Type) {
+				p["not"] = map[string]any{"type": "null"}
+			}
 		}
 		properties[f.key] = p
 	}
 	schema := map[string]any{"type": "object", "additionalProperties": false, "properties": properties}
 	if len(required) > 0 {
 		schema["required"] = required
+	}
+	if t != reflect.TypeFor[Estate]() {
+		schema["type"] = []string{"object", "null"} // all its keys can be commented out
 	}
 	for keyword, value := range constraints[t.Name()] {
 		schema[keyword] = value
@@ -104,7 +111,7 @@ func (g *generator) property(t reflect.Type) map[string]any {
 	case reflect.TypeFor[Size]():
 		return map[string]any{"type": "string", "pattern": writtenSize.String()}
 	case reflect.TypeFor[Prefix]():
-		return map[string]any{"type": "string", "pattern": `^[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}$`}
+		return map[string]any{"type": "string", "pattern": `^[0-9]{1,3}(\.[0-9]{1,3}){3}(/[0-9]{1,2})?$`}
 	}
 	switch t.Kind() {
 	case reflect.String:

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -111,9 +112,9 @@ func TestSchemaAndDecoderRefuseUnknownKeys(t *testing.T) {
 func eachObject(value any, visit func(map[string]any, bool), key string) {
 	switch v := value.(type) {
 	case map[string]any:
-		open := strings.HasPrefix(key, "extra") || key == "labels" || key == "pools" || key == "nodes"
+		open := strings.HasPrefix(key, "extra") || slices.Contains([]string{"labels", "pools", "nodes", "tags", "privileges", "settings", "values"}, key)
 		visit(v, open)
-		if strings.HasPrefix(key, "extra") {
+		if strings.HasPrefix(key, "extra") || key == "values" {
 			return
 		}
 		for k, below := range v {

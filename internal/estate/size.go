@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"strconv"
+	"strings"
 )
 
 // Units of a Size. Scaleway's volumes have decimal units, memory and etcd binary ones.
@@ -18,26 +18,39 @@ const (
 )
 
 var (
-	writtenSize = regexp.MustCompile(`^([0-9]{1,12})(MB|GB|TB|MiB|GiB)$`)
-	sizeUnits   = map[string]Size{"MB": MB, "GB": GB, "TB": TB, "MiB": MiB, "GiB": GiB}
+	// writtenSize has at most two decimals, because 1.000 is a thousand to some.
+	writtenSize = regexp.MustCompile(caseless(`^ *([0-9]{1,12}(?:\.[0-9]{1,2})?) *([MGT](?:B|iB?)) *$`))
+	halfUnit    = regexp.MustCompile(`(?i)^[0-9.]+ *([MGT]?)$`)
+	sizeUnits   = map[string]Size{"mb": MB, "gb": GB, "tb": TB, "mi": MiB, "gi": GiB, "ti": GiB << 10}
 )
 
-// ParseSize reads a whole number with a unit.
+// ParseSize reads a number with a unit, such as 20GB, 20 gb, 4Gi or 1.5TB.
 func ParseSize(text string) (Size, error) {
+	text = strings.Join(strings.Fields(text), " ") // also spaces that do not break
 	m := writtenSize.FindStringSubmatch(text)
 	if m == nil {
-		return 0, errors.New("it has to be a whole number directly followed by MB, GB, TB, MiB or GiB")
+		switch half := halfUnit.FindStringSubmatch(strings.ToUpper(text)); {
+		case half == nil:
+			return 0, errors.New("it has to be a number with at most two decimals, and MB, GB, TB, MiB, GiB or TiB")
+		case half[1] == "":
+			return 0, errors.New("it has no unit")
+		default:
+			return 0, fmt.Errorf("%[1]s is %[1]sB to some programs and %[1]siB to others", half[1])
+		}
 	}
-	n, err := strconv.ParseInt(m[1], 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("the number cannot be read: %w", err)
-	}
-	unit := sizeUnits[m[2]]
-	if n > math.MaxInt64/int64(unit) {
+	n, unit := Size(hundredths(m[1])), sizeUnits[strings.ToLower(m[2][:2])]
+	if n/100 >= math.MaxInt64/unit {
 		return 0, errors.New("it is larger than any disk")
 	}
-	return Size(n) * unit, nil
+	size := n/100*unit + n%100*unit/100
+	if n%100*unit%100 != 0 || size%MB != 0 && size%MiB != 0 {
+		return 0, errors.New("it is not a whole number of MB or MiB")
+	}
+	return size, nil
 }
+
+// MarshalYAML writes the size as the file does.
+func (s Size) MarshalYAML() (any, error) { return s.String(), nil }
 
 // String writes the size in the largest unit without a remainder, in ParseSize's form, or
 // else in bytes.

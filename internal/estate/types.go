@@ -53,6 +53,8 @@ type Estate struct {
 	FlannelAddons *Addons `yaml:"-"`
 	// FileValues are the merged valuesFiles of built-in add-ons, by the add-on's name; see OwnValues.
 	FileValues map[string]map[string]any `yaml:"-"`
+
+	passedOver Problems // warnings about files that a folder or pattern leaves out
 }
 
 // Scaleway says where the estate is built. These values always win over the
@@ -133,7 +135,7 @@ type Patches struct {
 
 // Kubernetes is the cluster that runs on the nodes.
 type Kubernetes struct {
-	Version   string            `yaml:"version" estate:"required,example=1.36.3"` // such as 1.36.3, without v
+	Version   string            `yaml:"version" estate:"required,example=1.36.3"` // such as 1.36.3
 	APIServer APIServer         `yaml:"apiServer"`
 	Etcd      Etcd              `yaml:"etcd"`
 	Kubelet   Kubelet           `yaml:"kubelet"`

@@ -43,6 +43,9 @@ func (s *source) validateBackup(b *Backup) {
 	if b == nil {
 		return
 	}
+	if wholeNumber.MatchString(b.Etcd.Every) {
+		s.refuse("backup.etcd.every", quoted(b.Etcd.Every)+" has no unit", "it could mean hours, minutes or seconds", "write "+oneOfText(backupPeriods))
+	}
 	s.oneOf("backup.etcd.every", b.Etcd.Every, backupPeriods, "the times have to be the same each day")
 	keep := b.Etcd.Keep
 	for path, n := range map[string]int{"last": keep.Last, "daily": keep.Daily, "weekly": keep.Weekly} {

@@ -45,6 +45,14 @@ func (s *source) validateAddons(e *Estate) {
 		s.refuse("addons.gateway.version", quoted(a.Gateway.Version)+" is not one version", "bastide downloads the kinds of exactly one release",
 			"write all three numbers, such as v1.6.3")
 	}
+	for _, c := range []struct {
+		key, version string
+		on           bool
+	}{{"cilium", a.Cilium.Version, a.Cilium.On()}, {"metricsServer", a.MetricsServer.Version, a.MetricsServer.On()}, {"certManager", a.CertManager.Version, a.CertManager.On()}} {
+		if c.on {
+			s.validateChartVersion("addons."+c.key+".version", c.version)
+		}
+	}
 	for i, m := range a.Manifests {
 		path := indexed("addons.manifests", i)
 		name(path, m.Name)

@@ -16,50 +16,79 @@ type namedFile struct {
 	judge func(map[string]any) *component.Fault // of an object that the API server reads
 	limit int64                                 // bytes; 0 is maxNamedFile
 	chart bool                                  // it can be a folder with a Helm chart
+
+	patch   bool
+	values  bool   // it can be empty, as for Helm
+	builtIn string // the built-in add-on that gets these values
 }
 
-// patchFiles lists the patch files in the order in which they are applied.
-func (e *Estate) patchFiles() []namedFile {
-	var files []namedFile
-	add := func(path string, names []string) {
-		for i, name := range names {
-			files = append(files, namedFile{path: indexed(path, i), file: name})
+// fileList is a list of files. Before Load expands it, an entry can be a folder or a pattern.
+type fileList struct {
+	namedFile // what its entries share
+	names     []string
+	set       func([]string)
+}
+
+func (l fileList) entry(i int) namedFile {
+	f := l.namedFile
+	f.path, f.file = indexed(l.path, i), l.names[i]
+	return f
+}
+
+// remote says whether an entry is downloaded. Only manifests can be.
+func (l fileList) remote(name string) bool { return !l.patch && !l.values && IsAddress(name) }
+
+// fileLists are the patches in the order in which they are applied, the manifests, and the values files.
+func (e *Estate) fileLists() []fileList {
+	var lists []fileList
+	add := func(f namedFile, names *[]string) {
+		lists = append(lists, fileList{f, *names, func(to []string) { *names = to }})
+	}
+	byName := func(path string, all map[string][]string) {
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			lists = append(lists, fileList{namedFile{path: keyed(path, name), patch: true}, all[name], func(to []string) { all[name] = to }})
 		}
 	}
-	p := e.Talos.Patches
-	add("talos.patches.all", p.All)
-	add("talos.patches.controlPlane", p.ControlPlane)
-	add("talos.patches.workers", p.Workers)
-	for _, pool := range slices.Sorted(maps.Keys(p.Pools)) {
-		add(keyed("talos.patches.pools", pool), p.Pools[pool])
+	p := &e.Talos.Patches
+	add(namedFile{path: "talos.patches.all", patch: true}, &p.All)
+	add(namedFile{path: "talos.patches.controlPlane", patch: true}, &p.ControlPlane)
+	add(namedFile{path: "talos.patches.workers", patch: true}, &p.Workers)
+	byName("talos.patches.pools", p.Pools)
+	byName("talos.patches.nodes", p.Nodes)
+	for i := range e.Addons.Manifests {
+		add(namedFile{path: indexed("addons.manifests", i) + ".files", limit: maxManifest}, &e.Addons.Manifests[i].Files)
 	}
-	for _, node := range slices.Sorted(maps.Keys(p.Nodes)) {
-		add(keyed("talos.patches.nodes", node), p.Nodes[node])
+	for i := range e.Addons.Charts {
+		add(namedFile{path: indexed("addons.charts", i) + ".valuesFiles", values: true}, &e.Addons.Charts[i].ValuesFiles)
 	}
-	return files
+	for _, c := range e.builtInCharts() {
+		add(namedFile{path: c.path + ".valuesFiles", values: true, builtIn: c.name}, c.files)
+	}
+	return lists
 }
 
-// manifestFiles lists the files of add-ons.
-func (e *Estate) manifestFiles() []namedFile {
+// namedFiles are all local files that the estate names, except SSH keys.
+func (e *Estate) namedFiles() []namedFile {
 	var files []namedFile
-	for i, m := range e.Addons.Manifests {
-		for j, name := range m.Files {
-			if IsAddress(name) {
-				continue
+	for _, list := range e.fileLists() {
+		for i, name := range list.names {
+			if !list.remote(name) {
+				files = append(files, list.entry(i))
 			}
-			files = append(files, namedFile{path: indexed(indexed("addons.manifests", i)+".files", j), file: name, limit: maxManifest})
 		}
 	}
+	return append(files, e.singleFiles()...)
+}
+
+// singleFiles are those that are in no list of files.
+func (e *Estate) singleFiles() []namedFile {
+	var files []namedFile
 	for i, c := range e.Addons.Charts {
-		path := indexed("addons.charts", i)
 		if c.Path != "" {
-			files = append(files, namedFile{path: path + ".path", file: c.Path, limit: maxManifest, chart: true})
-		}
-		for j, name := range c.ValuesFiles {
-			files = append(files, namedFile{path: indexed(path+".valuesFiles", j), file: name})
+			files = append(files, namedFile{path: indexed("addons.charts", i) + ".path", file: c.Path, limit: maxManifest, chart: true})
 		}
 	}
-	return files
+	return append(files, e.otherFiles()...)
 }
 
 // otherFiles lists the audit policy and the admission configurations.
@@ -91,7 +120,7 @@ func (s *source) validatePatches(e *Estate) {
 		s.knownKeys("talos.patches.pools", slices.Sorted(maps.Keys(e.Talos.Patches.Pools)), pools, "pool")
 		s.knownKeys("talos.patches.nodes", slices.Sorted(maps.Keys(e.Talos.Patches.Nodes)), nodes, "node")
 	}
-	for _, f := range slices.Concat(e.patchFiles(), e.manifestFiles(), e.otherFiles()) {
+	for _, f := range e.namedFiles() {
 		switch {
 		case f.file == "":
 			s.refuse(f.path, "is empty", "it names no file", "write a path relative to this file, or remove the element")

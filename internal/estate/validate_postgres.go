@@ -46,11 +46,7 @@ func (s *source) validatePostgres(p *Postgres) {
 	}
 	const at = "services.postgres"
 	s.validateOffer(at+".engine", p.Engine, postgresEngine, postgresEngines, "a version of PostgreSQL")
-	switch {
-	case p.Type == "":
-	case databaseType.MatchString(strings.ToUpper(p.Type)) && p.Type != strings.ToUpper(p.Type):
-		s.refuse(at+".type", quoted(p.Type)+" is not in capitals", "node types are written in capitals", "write "+strings.ToUpper(p.Type))
-	case !databaseType.MatchString(p.Type):
+	if p.Type != "" && !databaseType.MatchString(p.Type) {
 		s.refuse(at+".type", quoted(p.Type)+" is not a node type for databases", "their names begin with DB-",
 			suggest(p.Type, databaseTypes, "write a value like DB-DEV-S; see: scw rdb node-type list"))
 	}

@@ -16,6 +16,8 @@ var (
 	extensionName     = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]*[a-z0-9])?/[a-z0-9]([a-z0-9._-]*[a-z0-9])?$`)
 )
 
+const whyOneRelease = "it has to name one release, so that only the file changes what nodes run"
+
 // unsupported refuses a version with which bastide cannot configure a node. A cluster can still run it.
 func (s *source) unsupported(path, what, why, hint string) {
 	before := len(s.problems)
@@ -32,8 +34,8 @@ func (s *source) validateTalos(t *Talos) {
 				fmt.Sprintf("choose a v1.%d release, or another version of bastide", newestTalos().Minor))
 		}
 	} else if t.Version != "" {
-		s.refuse("talos.version", quoted(t.Version)+" is not a Talos version", "images need the full version",
-			"write all three numbers after a v, such as "+newestTalos().Newest)
+		s.refuse("talos.version", quoted(t.Version)+" is not a Talos version", whyOneRelease,
+			"write all three numbers, such as "+newestTalos().Newest)
 	}
 	s.validateExtensions(t.Extensions)
 	s.validateKernelArgs(t.KernelArgs)
@@ -85,12 +87,8 @@ func (s *source) validateExtensions(names []string) {
 // validateVersions checks with the machinery library that this Talos runs this Kubernetes.
 func (s *source) validateVersions(e *Estate) {
 	if v := e.Kubernetes.Version; !kubernetesVersion.MatchString(v) {
-		hint := "write all three numbers, such as 1.36.3"
-		if kubernetesVersion.MatchString(strings.TrimPrefix(v, "v")) {
-			hint = "leave out the v: " + strings.TrimPrefix(v, "v")
-		}
 		if v != "" {
-			s.refuse("kubernetes.version", quoted(v)+" is not a Kubernetes version", "images need the full version", hint)
+			s.refuse("kubernetes.version", quoted(v)+" is not a Kubernetes version", whyOneRelease, "write all three numbers, such as 1.36.3")
 		}
 		return
 	}
@@ -104,7 +102,7 @@ func (s *source) validateVersions(e *Estate) {
 	}
 	talos, err := compatibility.ParseTalosVersion(&machine.VersionInfo{Tag: e.Talos.Version})
 	if err != nil {
-		s.refuse("talos.version", "cannot be read", err.Error(), "write all three numbers after a v")
+		s.refuse("talos.version", "cannot be read", err.Error(), "write all three numbers")
 		return
 	}
 	kubernetes, err := compatibility.ParseKubernetesVersion(e.Kubernetes.Version)

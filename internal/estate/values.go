@@ -1,5 +1,11 @@
 package estate
 
+import (
+	"fmt"
+
+	"bastide/internal/input"
+)
+
 // builtInChart is what the file says of the chart of a built-in add-on.
 type builtInChart struct {
 	name   string // of the add-on
@@ -34,4 +40,41 @@ func (e *Estate) OwnValues(name string) map[string]any {
 		return c.values
 	}
 	return nil
+}
+
+// readValues merges the documents of a values file as Helm does. An empty file has no values.
+func (s *source) readValues(f namedFile, data []byte) map[string]any {
+	docs, err := input.Documents(input.Whole(data))
+	values := map[string]any{}
+	for _, doc := range docs {
+		var value any
+		if value, err = input.JSON(doc); err != nil {
+			break
+		}
+		more, is := value.(map[string]any)
+		if !is {
+			s.refuse(f.path, brief(f.file)+" does not have values for a chart", fmt.Sprintf("line %d is not a mapping of keys to values", doc.Content[0].Line),
+				"correct the file")
+			return nil
+		}
+		values = merge(values, more)
+	}
+	if err != nil {
+		s.refuse(f.path, brief(f.file)+" cannot be read", err.Error(), input.Hint(err))
+	}
+	return values
+}
+
+// addFileValues puts the values of a file over those of the add-on's earlier files.
+func (e *Estate) addFileValues(name string, values map[string]any) {
+	if len(values) == 0 {
+		return
+	}
+	if e.FileValues == nil {
+		e.FileValues = map[string]map[string]any{}
+	}
+	if earlier := e.FileValues[name]; earlier != nil {
+		values = merge(earlier, values)
+	}
+	e.FileValues[name] = values
 }

@@ -14,7 +14,7 @@ const wideAdmin = 24
 
 // Warnings are valid but risky settings. They have paths, but no lines.
 func (e *Estate) Warnings() Problems {
-	var ws Problems
+	ws := slices.Clone(e.passedOver)
 	warn := func(path, what, why, hint string) {
 		ws = append(ws, Problem{Path: path, What: what, Why: why, Hint: hint})
 	}

@@ -1,0 +1,129 @@
+package estate
+
+import (
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// Patterns of the schema for what the decoder reads. Editors' regular expressions have no flag for letter case.
+var (
+	writtenTruth    = caseless(`^(true|false|yes|no|on|off|y|n)$`)
+	writtenDuration = caseless(wholeDuration.String())
+)
+
+var (
+	patternPart = regexp.MustCompile(`\\.|\[[^\]]*\]|[A-Za-z]`)
+	letters     = regexp.MustCompile(`[A-Za-z](-[A-Za-z])?`)
+	leadingV    = regexp.MustCompile(`^\^(v\??)?`)
+)
+
+// caseless is a pattern that ignores letter case.
+func caseless(pattern string) string {
+	return patternPart.ReplaceAllStringFunc(pattern, func(part string) string {
+		if part[0] == '\\' {
+			return part
+		}
+		class := strings.Trim(part, "[]")
+		return "[" + strings.Map(otherCase, strings.Join(letters.FindAllString(class, -1), "")) + class + "]"
+	})
+}
+
+func otherCase(r rune) rune {
+	if unicode.IsUpper(r) {
+		return unicode.ToLower(r)
+	}
+	return unicode.ToUpper(r)
+}
+
+func anyV(pattern string) string { return leadingV.ReplaceAllString(pattern, "^[vV]?") }
+
+// widened is the schema of a value with all spellings that the decoder takes. The first of several
+// types is that of the usual spelling.
+func widened(strict map[string]any, t reflect.Type, f form) map[string]any {
+	p := maps.Clone(strict)
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if _, scalar := scalars[t]; scalar {
+		return p
+	}
+	if f.blank != "" {
+		p["not"], f.blank = map[string]any{"type": "null"}, ""
+	}
+	switch t.Kind() {
+	case reflect.String:
+		widenText(p, f)
+	case reflect.Int:
+		p["type"], p["pattern"] = []string{"integer", "string"}, wholeNumber.String()
+		if known, is := p["enum"].([]int); is {
+			var texts []string
+			for _, n := range known {
+				texts = append(texts, strconv.Itoa(n))
+			}
+			either(p, oneWord(texts))
+		}
+	case reflect.Bool:
+		p["type"], p["pattern"] = []string{"boolean", "string"}, writtenTruth
+	case reflect.Interface:
+		if types, is := p["type"].([]string); is && f.helm {
+			p["type"] = append(slices.Clone(types), "null")
+		}
+	case reflect.Slice:
+		items, _ := p["items"].(map[string]any)
+		items = widened(items, t.Elem(), f)
+		p["type"], p["items"] = []string{"array", "null", "string", "number", "object"}, items
+		p["if"], p["else"] = map[string]any{"type": []string{"array", "null"}}, items
+	case reflect.Map:
+		values, _ := p["additionalProperties"].(map[string]any)
+		p["type"], p["additionalProperties"] = []string{"object", "null"}, widened(values, t.Elem(), f)
+		if f.flags {
+			p["propertyNames"] = map[string]any{"pattern": "^(--)?" + strings.TrimPrefix(flagName.String(), "^")}
+		}
+	}
+	return p
+}
+
+func widenText(p map[string]any, f form) {
+	known, _ := p["enum"].([]string)
+	pattern, _ := p["pattern"].(string)
+	offered, _ := p["anyOf"].([]any)
+	switch {
+	case f.truths != noTruth:
+		p["type"] = []string{"string", "number", "boolean"}
+	case f.spell == nil && p["const"] == nil:
+		p["type"] = []string{"string", "number"}
+	}
+	switch {
+	case f.written == nil:
+	case known != nil:
+		either(p, f.written(oneWord(known)))
+		if p["type"] == nil {
+			p["if"], p["else"] = map[string]any{"type": "string"}, false
+		}
+	case pattern != "":
+		p["pattern"] = f.written(pattern)
+	case offered != nil:
+		others, _ := offered[1].(map[string]any)
+		pattern, _ = others["pattern"].(string)
+		p["anyOf"] = []any{offered[0], map[string]any{"pattern": f.written(pattern)}}
+	}
+}
+
+// either lets editors propose the choices, and accept texts with a pattern too.
+func either(p map[string]any, pattern string) {
+	other := map[string]any{"pattern": pattern}
+	if _, numbers := p["enum"].([]int); numbers {
+		other["type"] = "string"
+	}
+	p["anyOf"] = []any{map[string]any{"enum": p["enum"]}, other}
+	delete(p, "enum")
+}
+
+func oneWord(words []string) string {
+	return "^(" + strings.ReplaceAll(regexp.QuoteMeta(strings.Join(words, " ")), " ", "|") + ")$"
+}
