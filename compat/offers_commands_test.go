@@ -33,7 +33,11 @@ func (o offers) command(c *cobra.Command) {
 		o.add("command %s: prints events", path)
 	}
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		o.add("flag %s --%s: %s, default %q", path, f.Name, f.Value.Type(), strings.ReplaceAll(f.DefValue, sim.DefaultDir(), "REGION_DIR"))
+		fallback := f.DefValue
+		if f.Value.Type() == "duration" && fallback == "0" {
+			fallback = "0s"
+		}
+		o.add("flag %s --%s: %s, default %q", path, f.Name, f.Value.Type(), strings.ReplaceAll(fallback, sim.DefaultDir(), "REGION_DIR"))
 		if f.Shorthand != "" {
 			o.add("flag %s --%s: short -%s", path, f.Name, f.Shorthand)
 		}

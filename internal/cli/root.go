@@ -186,6 +186,7 @@ Exit codes:
 	root.SetHelpCommandGroupID("about")
 	root.SetCompletionCommandGroupID("about")
 	strict(root)
+	spellDurations(root)
 	strictHelp(root)
 	return root
 }

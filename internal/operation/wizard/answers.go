@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/input"
 )
 
 // kubernetes is the version of a new estate, as in the examples.
@@ -59,6 +60,15 @@ func nameOf(dir string) string {
 		name = "estate-" + name
 	}
 	return strings.TrimRight(name[:min(len(name), estate.MaxNameLength)], "-")
+}
+
+// respell writes the answers as the estate keeps them, so that any spelling gives the same file.
+func (a *answers) respell() {
+	for answer, field := range map[*string]string{&a.Mode: "Network.Mode", &a.Project: "Scaleway.Project", &a.Zone: "Scaleway.Zones",
+		&a.ControlPlaneType: "ControlPlane.Type", &a.WorkerType: "Pool.Type"} {
+		*answer = estate.Spell(field, *answer)
+	}
+	a.ControlPlanes, a.Workers, a.SSHKey = strings.TrimSpace(a.ControlPlanes), strings.TrimSpace(a.Workers), strings.TrimSpace(a.SSHKey)
 }
 
 func (a answers) Region() string { return strings.TrimRight(a.Zone, "-0123456789") }
@@ -138,9 +148,12 @@ func (a answers) check(home string) error {
 	if rest, ok := strings.CutPrefix(path, "~/"); ok {
 		path = filepath.Join(home, rest)
 	}
-	key, err := estate.ReadFile(path, maxFile)
+	key, err := input.ReadFile(path, maxFile)
 	if err != nil {
 		return fmt.Errorf("%w; name the file of a public SSH key, or write %s", err, newKey)
+	}
+	if text, err := input.Text(key); err == nil {
+		key = text
 	}
 	if a.SSHKey = strings.TrimSpace(string(key)); !estate.IsInlineSSHKey(a.SSHKey) {
 		return errors.New(path + " is not a public SSH key; name the file that ends in .pub")

@@ -120,6 +120,7 @@ func (w *wizard) set(s Setting, value string) error {
 func (w *wizard) with(s Setting, value string) (answers, error) {
 	next := w.answers
 	*s.field(&next) = value
+	next.respell()
 	return next, next.check(w.Home)
 }
 

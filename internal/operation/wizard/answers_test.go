@@ -1,0 +1,29 @@
+package wizard
+
+import "testing"
+
+func TestAnswersInAnySpellingGiveOneFile(t *testing.T) {
+	const recipient = "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8"
+	file := func(given map[string]string) string {
+		w := &wizard{answers: defaults("demo", recipient)}
+		for _, s := range Settings {
+			if value, has := given[s.Flag]; has {
+				if err := w.set(s, value); err != nil {
+					t.Fatalf("--%s %s: %v", s.Flag, value, err)
+				}
+			}
+		}
+		text, _, err := w.file()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	got := file(map[string]string{"from": "Public", "zone": "NL-AMS-1", "project": "ABCDEF11-1111-4111-8111-111111111111",
+		"control-plane-type": "play2-micro", "worker-type": " pro2-xxs", "workers": " 3"})
+	want := file(map[string]string{"from": "public", "zone": "nl-ams-1", "project": "abcdef11-1111-4111-8111-111111111111",
+		"control-plane-type": "PLAY2-MICRO", "worker-type": "PRO2-XXS", "workers": "3"})
+	if got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
