@@ -30,15 +30,15 @@ func TestManifestsShowNoSecret(t *testing.T) {
 		manifest, want string
 		form           Form
 	}{
-		{"# a\n\napiVersion: v1\nKind: Secret\nmetadata: {name: a}\nstringData: {password: CANARY}\n", "at line 3: an object has no kind", Masked},
+		{"# a\n\napiVersion: v1\nKind: Secret\nmetadata: {name: a}\nstringData: {password: CANARY}\n", "line 3, column 1: an object has no kind", Masked},
 		{"{apiVersion: v1, kind: List, items: [{metadata: {name: a}, stringData: {a: CANARY}}]}", "an object has no kind", Masked},
 		{"{apiVersion: v1, kind: SecretList, items: [{metadata: {name: a}, stringData: {a: CANARY}}]}", "kind: Secret\n", Masked},
 		{"{apiVersion: v1, kind: SecretList, items: [{metadata: {name: a}, stringData: {a: CANARY}}]}", "", WithoutSecrets},
 		{"{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: SecretList, items: [{metadata: {name: a}, stringData: {a: CANARY}}]}]}", "", WithoutSecrets},
-		{"kind: Secret\nstringData:\n  a: *CANARY\n", "put it in quotes", Masked},
-		{"kind: Secret\nstringData:\n  a: {{ CANARY }}\n", "as in a template", Masked},
-		{"kind: Secret\nstringData:\n  a: !!int CANARY\n", "cannot decode", Masked},
-		{"kind: Secret\n--- CANARY\n", "separator", Masked},
+		{"kind: Secret\nstringData:\n  a: *CANARY\n", "begins with * in quotes", Masked},
+		{"kind: Secret\nstringData:\n  a: {{ CANARY }}\n", "this is a template", Masked},
+		{"kind: Secret\nstringData:\n  a: !!int CANARY\n", "no such key or value", Masked},
+		{"kind: Secret\n--- CANARY\n", "no metadata.name", Masked},
 		{"{apiVersion: v1, kind: ConfigMap, metadata: {name: a, annotations: {b: CANARY}}, data: {name: CANARY}}", "name: a\n", Masked},
 		{"{apiVersion: example.org/v1, kind: Team, metadata: {name: a}, spec: {name: CANARY, pin: 424242}}", "kind: Team", Masked},
 		{`{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: "a:1", args: [CANARY], env: [{name: A, value: CANARY}]}]}}`,

@@ -125,11 +125,11 @@ func (a *addOn) read(e *estate.Estate, file string, first owners) error {
 	if err != nil {
 		return err
 	}
-	objects, err := kube.Decode(text)
-	if err != nil {
-		return outcome.Refuse(file+" is not a Kubernetes manifest", err.Error(), "correct the file")
+	objects, err := decodeManifest(e, file, text)
+	if err == nil {
+		err = first.add(file, objects)
 	}
-	if err := cmp.Or(check(file, objects), first.add(file, objects)); err != nil {
+	if err != nil {
 		return err
 	}
 	for _, o := range objects {

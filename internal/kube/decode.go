@@ -1,83 +1,104 @@
 package kube
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/apimachinery/pkg/util/yaml"
+	"go.yaml.in/yaml/v4"
 
-	"bastide/internal/outcome/mask"
+	"bastide/internal/input"
 )
 
-// Decode reads the objects of a manifest in YAML or JSON. Its errors quote no value.
+// Decode reads the objects that a chart or another program wrote, in YAML or JSON. Of a repeated key the
+// last counts, as in Helm. Its errors quote no value.
 func Decode(text []byte) ([]*Object, error) {
-	var out []*Object
-	documents := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(text), len(text)+1)
-	for i := 1; ; i++ {
-		var raw runtime.RawExtension
-		err := documents.Decode(&raw)
-		if errors.Is(err, io.EOF) {
-			return out, nil
-		}
-		if o := (&Object{}); err == nil && len(raw.Raw) > 0 && string(raw.Raw) != "null" {
-			if err = json.Unmarshal(raw.Raw, &o.Object); err == nil {
-				out, err = appendObjects(out, o)
-			}
-		}
-		if errors.Is(err, errNoKind) {
-			return nil, fmt.Errorf("document %d%s: %w", i, lineWithoutKind(text), err)
+	m, err := read(text, input.Options{RepeatedKeys: true, ManyKeys: true})
+	return m.Objects, err
+}
+
+// Manifest is the objects of a file.
+type Manifest struct {
+	Objects []*Object
+	Lines   []int // where each begins
+}
+
+// Read is Decode for a file that a person wrote. It refuses a repeated key: after a forgotten ---,
+// an object would vanish, and up would delete it. The error is an *input.Error.
+func Read(text []byte) (Manifest, error) { return read(text, input.Options{ManyKeys: true}) }
+
+func read(text []byte, o input.Options) (Manifest, error) {
+	documents, err := o.Documents(input.Whole(text))
+	if err != nil {
+		return Manifest{}, err
+	}
+	var m Manifest
+	for _, d := range documents {
+		value, err := input.JSON(d)
+		if err == nil {
+			err = m.add(d.Content[0], value, &Object{})
 		}
 		if err != nil {
-			return nil, fmt.Errorf("document %d: %s", i, mask.Decoding(err.Error()))
+			return Manifest{}, err
 		}
 	}
+	return m, nil
 }
 
-var errNoKind = errors.New("an object has no kind")
-
-// appendObjects adds an object, or the items of a list.
-func appendObjects(out []*Object, o *Object) ([]*Object, error) {
-	items, isList := o.Object["items"].([]any)
-	switch {
-	case o.GetKind() == "":
-		return nil, errNoKind
-	case !isList && o.GetName() == "":
-		return nil, fmt.Errorf("a %s has no metadata.name", o.GetKind())
-	case !isList:
-		return append(out, o), nil
+// add adds an object, or the items of a list. list is the one that it is in.
+func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
+	o := &Object{}
+	refuse := func(what, hint string) error {
+		return &input.Error{Line: n.Line, Column: n.Column, What: what, Hint: hint}
 	}
-	for _, fields := range items {
-		item := &Object{}
-		if item.Object, _ = fields.(map[string]any); item.Object == nil {
-			return nil, fmt.Errorf("an item of a %s is not an object", o.GetKind())
+	if o.Object, _ = value.(map[string]any); o.Object == nil {
+		return refuse("this is not an object", "write each object as a mapping with apiVersion, kind and metadata, and --- between two")
+	}
+	if kind, typed := strings.CutSuffix(list.GetKind(), "List"); typed && kind != "" && o.GetKind() == "" {
+		o.SetKind(kind) // the API server leaves both out in a typed list, such as a SecretList
+		if o.GetAPIVersion() == "" {
+			o.SetAPIVersion(list.GetAPIVersion())
 		}
-		// The API server leaves both out in a typed list, such as a SecretList.
-		if item.GetKind() == "" {
-			item.SetKind(strings.TrimSuffix(o.GetKind(), "List"))
-			if item.GetAPIVersion() == "" {
-				item.SetAPIVersion(o.GetAPIVersion())
+	}
+	field, has := o.Object["items"]
+	items, isList := field.([]any)
+	switch {
+	case isKustomization(o):
+		return refuse("this is a kustomization, and bastide does not run Kustomize", "run `kubectl kustomize FOLDER > objects.yaml`, and name that file")
+	case o.GetKind() == "":
+		return refuse("an object has no kind", "add kind, in small letters")
+	case has && (isList || field == nil) && (strings.HasSuffix(o.GetKind(), "List") && o.GetName() == "" || areObjects(items)):
+		for i, item := range items {
+			if err := m.add(itemAt(n, i), item, o); err != nil {
+				return err
 			}
 		}
-		var err error
-		if out, err = appendObjects(out, item); err != nil {
-			return nil, err
-		}
+		return nil
+	case o.GetName() == "":
+		return refuse(fmt.Sprintf("a %s has no metadata.name", o.GetKind()), "give it a name as text; bastide finds objects by their names")
 	}
-	return out, nil
+	m.Objects, m.Lines = append(m.Objects, o), append(m.Lines, n.Line)
+	return nil
 }
 
-// lineWithoutKind says where the first document without a kind begins, if there is one.
-func lineWithoutKind(text []byte) string {
-	documents, _ := mask.Documents(text)
-	for _, d := range documents {
-		if len(d.Content) > 0 && mask.Lookup(d, "kind") == "" {
-			return fmt.Sprintf(", at line %d", d.Line)
+// areObjects tells a list of objects from a custom resource that has a field items.
+func areObjects(items []any) bool {
+	if len(items) == 0 {
+		return false
+	}
+	first, _ := items[0].(map[string]any)
+	return first["metadata"] != nil
+}
+
+func isKustomization(o *Object) bool {
+	return strings.HasPrefix(o.GetAPIVersion(), "kustomize.config.k8s.io/") ||
+		o.GetName() == "" && (o.GetKind() == "Kustomization" || o.GetKind() == "" && o.Object["resources"] != nil)
+}
+
+func itemAt(list *yaml.Node, index int) *yaml.Node {
+	for i := 0; i+1 < len(list.Content); i += 2 {
+		if items := list.Content[i+1].Content; list.Content[i].Value == "items" && index < len(items) {
+			return items[index]
 		}
 	}
-	return ""
+	return list
 }

@@ -1,0 +1,106 @@
+package addons
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"bastide/internal/estate"
+	"bastide/internal/input"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// decodeManifest gives the objects of a manifest. Its errors name the line of the file.
+func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object, error) {
+	m, err := kube.Read(text)
+	if err != nil {
+		do := input.Hint(err)
+		if estate.IsAddress(file) {
+			do = "name another version of it, or a copy that you have corrected"
+		}
+		return nil, outcome.Refuse(file+" is not a Kubernetes manifest", err.Error(), do)
+	}
+	for i, o := range m.Objects {
+		place := fmt.Sprintf("%s:%d", file, m.Lines[i])
+		// An object that was saved from a cluster has these. Another cluster would refuse them.
+		for _, field := range []string{"uid", "resourceVersion", "managedFields", "generation", "selfLink"} {
+			unstructured.RemoveNestedField(o.Object, "metadata", field)
+		}
+		if why, do := unserved(o, e.Kubernetes.Version); why != "" {
+			return nil, outcome.Refuse(fmt.Sprintf("%s: Kubernetes would refuse %s", place, refOf(o)), why, do)
+		}
+		if err := check(place, m.Objects[i:i+1]); err != nil {
+			return nil, err
+		}
+	}
+	return m.Objects, nil
+}
+
+// unserved says why no cluster of a version has the kind of an object. It passes what a newer Kubernetes
+// or a CustomResourceDefinition may bring.
+func unserved(o *kube.Object, kubernetes string) (why, do string) {
+	kind := o.GroupVersionKind()
+	if kind.Version == "" {
+		return "it has no apiVersion", "add one, such as apiVersion: " + stable(o.GetKind(), schema.GroupVersion{Version: "v1"}).String()
+	}
+	if !scheme.Scheme.IsGroupRegistered(kind.Group) {
+		return "", ""
+	}
+	if typed, err := scheme.Scheme.New(kind); err == nil && !removed(typed, kubernetes) {
+		return "", ""
+	}
+	switch right := stable(kind.Kind, kind.GroupVersion()); {
+	case right != kind.GroupVersion() && (right.Group != kind.Group || !newer(kind.Version, right.Version)):
+		return fmt.Sprintf("%s is in %s, not in %s", kind.Kind, right, kind.GroupVersion()), "write apiVersion: " + right.String() + ", with the fields of that version"
+	case kind.Kind == "PodSecurityPolicy":
+		return "Kubernetes 1.25 removed that kind", "remove the object; labels of its namespace say what pods may do"
+	}
+	var kinds []string
+	for name := range scheme.Scheme.KnownTypes(kind.GroupVersion()) {
+		kinds = append(kinds, name)
+	}
+	slices.Sort(kinds)
+	if near := estate.Nearest(kind.Kind, kinds); near != "" && near != kind.Kind {
+		return kind.GroupVersion().String() + " has no kind " + kind.Kind, "write kind: " + near
+	}
+	return "", ""
+}
+
+// stable is the stable version that has a kind, if possible in the group of otherwise; else it is otherwise.
+func stable(kind string, otherwise schema.GroupVersion) schema.GroupVersion {
+	var found []schema.GroupVersion
+	for _, v := range scheme.Scheme.PrioritizedVersionsAllGroups() {
+		if len(v.Version) == len("v1") && scheme.Scheme.Recognizes(v.WithKind(kind)) {
+			found = append(found, v)
+		}
+	}
+	if len(found) == 0 {
+		return otherwise
+	}
+	own := func(v schema.GroupVersion) string {
+		return strconv.FormatBool(v.Group == otherwise.Group) + v.Version + v.Group
+	}
+	return slices.MaxFunc(found, func(a, b schema.GroupVersion) int { return strings.Compare(own(a), own(b)) })
+}
+
+// newer says whether a version such as v2beta1 may come after a stable one.
+func newer(version, stable string) bool {
+	return len(version) >= len(stable) && version[:len(stable)] > stable
+}
+
+func removed(typed runtime.Object, kubernetes string) bool {
+	lifecycle, has := typed.(interface{ APILifecycleRemoved() (major, minor int) })
+	var major, minor int
+	if _, err := fmt.Sscanf(kubernetes, "%d.%d", &major, &minor); !has || err != nil {
+		return false
+	}
+	_, since := lifecycle.APILifecycleRemoved()
+	return since > 0 && minor >= since
+}
