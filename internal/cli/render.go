@@ -20,7 +20,7 @@ func init() { add("start", (*app).renderCommand, (*app).validateCommand, (*app).
 
 func (a *app) renderCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "render", Short: "Show what bastide sends to the nodes and the cluster"}
-	cmd.AddCommand(a.renderMachinesCommand(), a.renderAddOnsCommand())
+	cmd.AddCommand(a.renderEstateCommand(), a.renderMachinesCommand(), a.renderAddOnsCommand())
 	return cmd
 }
 
@@ -170,16 +170,23 @@ func (a *app) loadEstate(path string) (*estate.Estate, error) {
 }
 
 func (a *app) schemaCommand() *cobra.Command {
-	return &cobra.Command{
+	var partial bool
+	cmd := &cobra.Command{
 		Use:     "schema",
 		Short:   "Print the JSON Schema of the environment file, for editors",
 		Example: "  bastide schema > estate.schema.json",
 		RunE: func(*cobra.Command, []string) error {
-			schema, err := estate.Schema()
+			generate := estate.Schema
+			if partial {
+				generate = estate.PartialSchema
+			}
+			schema, err := generate()
 			if err == nil {
 				_, err = a.out.Write(append(schema, '\n')) // also with --output json: it is JSON, and editors expect only the schema
 			}
 			return err
 		},
 	}
+	cmd.Flags().BoolVar(&partial, "partial", false, "require no field: for a base, or a file that extends one")
+	return cmd
 }

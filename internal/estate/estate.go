@@ -3,13 +3,14 @@ package estate
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
 
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/input"
 )
 
 // Load reads an estate from a directory with estate.yaml, or from that file, and checks
@@ -24,14 +25,24 @@ func read(path string) (file string, data []byte, err error) {
 		return "", nil, Problems{{File: `""`, What: "the environment is missing", Why: "an empty name does not mean the current directory",
 			Hint: "name the directory that holds " + FileName}}
 	}
-	file = path
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		file = filepath.Join(path, FileName)
-	}
-	if data, err = ReadFile(file, maxFileSize); err != nil {
+	file = FileOf(path)
+	if data, err = input.ReadFile(file, maxFileSize); err != nil {
 		return "", nil, unreadable(file, err)
 	}
 	return file, data, nil
+}
+
+// FileOf is the estate file in a folder: estate.yaml, or else estate.yml. Any other path is the file itself.
+func FileOf(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return path
+	}
+	for _, name := range []string{FileName, "estate.yml"} {
+		if _, err := os.Lstat(filepath.Join(path, name)); err == nil {
+			return filepath.Join(path, name)
+		}
+	}
+	return filepath.Join(path, FileName)
 }
 
 func unreadable(file string, err error) Problems {
@@ -48,7 +59,7 @@ func unreadable(file string, err error) Problems {
 	return Problems{p}
 }
 
-// Parse reads an estate from text. It does not read the files that the estate names. The
+// Parse reads an estate from text. Of the files that the estate names, it reads only its bases. The
 // error is Problems.
 func Parse(name string, data []byte) (*Estate, error) {
 	e, s := parse(name, data)
@@ -69,8 +80,8 @@ func Validate(e *Estate) error {
 // nothing then.
 func parse(name string, data []byte) (*Estate, *source) {
 	s := newSource(name)
-	root := s.compose(data)
-	if root == nil || !s.sniff(root) {
+	root := s.tree(data)
+	if root == nil {
 		return nil, s
 	}
 	e := &Estate{}
@@ -108,34 +119,13 @@ func (s *source) sniff(root *yaml.Node) bool {
 func lookalike(root *yaml.Node, wanted string) string {
 	for i := 0; i < len(root.Content); i += 2 {
 		if key := root.Content[i]; Nearest(key.Value, []string{wanted}) != "" {
-			return fmt.Sprintf(" (line %d says %s)", key.Line, brief(key.Value))
+			return fmt.Sprintf(" (line %d says %s)", key.Line%linesPerFile, brief(key.Value))
 		}
 	}
 	return ""
 }
 
-// ReadFile reads a regular file of at most limit bytes, because a pipe or device would
-// block and a huge file fill the memory. The error for a larger one is a TooLargeError.
-func ReadFile(path string, limit int64) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("it is not a regular file")}
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, limit+1))
-	if err == nil && int64(len(data)) > limit {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: &TooLargeError{limit}}
-	}
-	return data, err
-}
+// ReadFile is input.ReadFile.
+func ReadFile(path string, limit int64) ([]byte, error) { return input.ReadFile(path, limit) }
 
-type TooLargeError struct{ Limit int64 }
-
-func (e *TooLargeError) Error() string { return fmt.Sprintf("it is larger than %d KiB", e.Limit>>10) }
+type TooLargeError = input.TooLargeError

@@ -10,7 +10,11 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/input"
 )
+
+var lineBreaks = strings.NewReplacer("\u0085", "\n", "\u2028", "\n", "\u2029", "\n")
 
 // No text makes Parse panic. Each error has a place inside the text, and says what, why
 // and what to do. An accepted estate is valid, and the same when it is written again.
@@ -96,7 +100,7 @@ func wantPlaces(t *testing.T, text []byte, err error) {
 
 // yamlLines cuts a text where YAML ends lines.
 func yamlLines(text []byte) []string {
-	return strings.Split(lineBreaks.Replace(strings.TrimPrefix(string(text), "\ufeff")), "\n")
+	return strings.Split(lineBreaks.Replace(string(input.Whole(text))), "\n")
 }
 
 // Whatever is in the files that an estate names, the result is an error with the place in

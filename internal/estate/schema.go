@@ -37,6 +37,7 @@ func Schema() ([]byte, error) {
 	root["$id"] = "urn:bastide:estate:v1" // a name, and no address: nothing is to be fetched
 	root["title"] = "bastide estate"
 	root["$defs"] = g.definitions
+	root["patternProperties"] = map[string]any{"^" + ownPrefix: true}
 	out, err := json.MarshalIndent(root, "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("writing the schema: %w", err)

@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/input"
 )
 
 // Edit is a change of a file.
@@ -27,66 +29,115 @@ func (e Edit) Undo() (undone bool, err error) {
 }
 
 // SetVersion writes a version of Talos (v1.14.1) or Kubernetes (1.36.3) into an estate file. All else in
-// it stays as it is. It writes nothing if the file would be wrong. The error is Problems. An older version
-// may correct a typo: only the plan knows what the cluster runs, and refuses a step back.
+// it stays as it is, and so does its base, which other environments share. It writes nothing if the file
+// would be wrong. The error is Problems. An older version may correct a typo: only the plan knows what
+// the cluster runs, and refuses a step back.
 func SetVersion(path, version string) (Edit, error) {
 	file, data, err := read(path)
 	if err != nil {
 		return Edit{}, err
 	}
 	s := newSource(file)
-	key, root := "kubernetes.version", s.compose(data)
+	section, root := "kubernetes", s.compose(data, input.Options{RepeatedKeys: true})
 	if strings.HasPrefix(version, "v") {
-		key = "talos.version"
+		section = "talos"
 	}
 	if root == nil {
 		return Edit{}, s.problems.orNil()
 	}
-	value := valueAt(root, strings.Split(key, "."))
-	at, found := offsetOf(data, value)
-	if !found {
-		s.refuse(key, "cannot be changed here", "bastide did not find its place in the file", "write "+version+" there yourself")
+	text, save := editable(data)
+	e := Edit{file, data, save(withVersion(text, root, section, version))}
+	if !onlyVersionDiffers(file, data, e.after, section, version) {
+		s.at[""] = mark{root.Line, root.Column}
+		s.refuse(section+".version", "cannot be changed here", "bastide did not find its place in the file", "write "+version+" there yourself")
 		return Edit{}, s.problems.orNil()
 	}
-	next := slices.Concat(data[:at], []byte(version), data[at+len(value.Value):])
-	e := Edit{file, data, next}
-	if _, err := Parse(file, next); err != nil || bytes.Equal(data, next) {
+	if _, err := Parse(file, e.after); err != nil || bytes.Equal(data, e.after) {
 		return e, err
 	}
-	return e, os.WriteFile(file, next, 0o600) // which keeps the mode of a file that exists
+	return e, os.WriteFile(file, e.after, 0o600) // which keeps the mode of a file that exists
 }
 
-// valueAt finds a value by its keys; nil if there is none.
-func valueAt(n *yaml.Node, keys []string) *yaml.Node {
-	if len(keys) == 0 {
-		return n
+// editable gives a text whose lines are those that the parser counts, and the way back to the file's
+// form. UTF-16 and CR become UTF-8 and LF.
+func editable(data []byte) (text []byte, save func([]byte) []byte) {
+	if text, err := input.Text(data); err == nil && (!utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 || !bytes.Contains(data, []byte("\n"))) {
+		data = text
 	}
-	for i := 0; i+1 < len(n.Content) && n.Kind == yaml.MappingNode; i += 2 {
-		if n.Content[i].Value == keys[0] {
-			return valueAt(n.Content[i+1], keys[1:])
+	text = bytes.TrimPrefix(data, []byte("\ufeff"))
+	return text, func(next []byte) []byte { return slices.Concat(data[:len(data)-len(text)], next) }
+}
+
+// withVersion replaces the version of a section, or adds it. It gives the same text if it finds no place.
+func withVersion(text []byte, root *yaml.Node, section, version string) []byte {
+	if value := valueAt(root, section, "version"); value != nil {
+		at := offsetOf(text, value)
+		if at < len(text) && (text[at] == '"' || text[at] == '\'') {
+			at++
 		}
+		if value.Value == "" || !bytes.HasPrefix(text[at:], []byte(value.Value)) {
+			return text
+		}
+		return slices.Concat(text[:at], []byte(version), text[at+len(value.Value):])
 	}
-	return nil
+	in, entry := valueAt(root, section), "version: "+version
+	if in == nil {
+		in, entry = root, section+": {"+entry+"}"
+	}
+	at, lineEnd := offsetOf(text, in), "\n"
+	if bytes.Contains(text, []byte("\r\n")) {
+		lineEnd = "\r\n"
+	}
+	switch {
+	case in.Kind != yaml.MappingNode || valueAt(root, extendsKey) == nil || at == len(text):
+		return text
+	case in.Style&yaml.FlowStyle != 0:
+		return slices.Concat(text[:at+1], []byte(entry+", "), text[at+1:])
+	case in == root:
+		if !bytes.HasSuffix(text, []byte("\n")) {
+			entry = lineEnd + entry
+		}
+		return slices.Concat(text, []byte(entry+lineEnd))
+	}
+	return slices.Concat(text[:at], []byte(entry+lineEnd+strings.Repeat(" ", in.Column-1)), text[at:])
 }
 
-// offsetOf finds the text of a value, without its quotes.
-func offsetOf(data []byte, n *yaml.Node) (at int, found bool) {
-	if n == nil || n.Kind != yaml.ScalarNode || n.Value == "" {
-		return 0, false
+// onlyVersionDiffers says whether an edit set a version and no other value, which an alias could have.
+func onlyVersionDiffers(file string, before, after []byte, section, version string) bool {
+	was, is := newSource(file).tree(before), newSource(file).tree(after)
+	if was == nil {
+		return true // Parse says what is wrong with the file
 	}
+	if is == nil || valueAt(is, section, "version") == nil || valueAt(is, section, "version").Value != version {
+		return false
+	}
+	if old := valueAt(was, section, "version"); old != nil {
+		old.Value = version
+	}
+	return valueAt(was, section, "version") == nil || slices.Equal(texts(was), texts(is))
+}
+
+// texts are all keys and values below a node.
+func texts(n *yaml.Node) []string {
+	out := []string{n.Value}
+	for _, child := range n.Content {
+		out = append(out, texts(child)...)
+	}
+	return out
+}
+
+// offsetOf is where a node begins in a text.
+func offsetOf(text []byte, n *yaml.Node) (at int) {
 	for range n.Line - 1 {
-		next := bytes.IndexByte(data[at:], '\n')
+		next := bytes.IndexByte(text[at:], '\n')
 		if next < 0 {
-			return 0, false
+			return len(text)
 		}
 		at += next + 1
 	}
 	for range n.Column - 1 {
-		_, size := utf8.DecodeRune(data[at:])
+		_, size := utf8.DecodeRune(text[at:])
 		at += size
 	}
-	if at < len(data) && (data[at] == '"' || data[at] == '\'') {
-		at++
-	}
-	return at, bytes.HasPrefix(data[at:], []byte(n.Value))
+	return at
 }

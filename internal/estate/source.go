@@ -6,13 +6,16 @@ import (
 	"strings"
 )
 
-// mark is a place in the text; both numbers start at 1.
+// mark is a place in the text; both numbers start at 1. The lines of each base follow after a
+// further linesPerFile, so that a value keeps its origin when files are merged.
 type mark struct{ line, column int }
+
+const linesPerFile = 1 << 20
 
 // source records the place of each path in the text and the refused paths, so that every
 // pass can name a place and no problem is reported twice.
 type source struct {
-	file     string
+	files    []string        // the estate file, then its bases
 	at       map[string]mark // path -> where its value is (its key, for a list or mapping)
 	refused  map[string]bool
 	problems Problems
@@ -25,7 +28,7 @@ type source struct {
 type bare struct{ path, what, why, hint string }
 
 func newSource(file string) *source {
-	return &source{file: file, at: map[string]mark{"": {1, 1}}, refused: map[string]bool{}, repeated: map[string]int{}}
+	return &source{files: []string{file}, at: map[string]mark{"": {1, 1}}, refused: map[string]bool{}, repeated: map[string]int{}}
 }
 
 // refuse records a problem at a path, unless that path or a parent has one already, which
@@ -42,7 +45,7 @@ func (s *source) refuse(path, what, why, hint string) {
 // that path are still recorded.
 func (s *source) refuseAt(m mark, path, what, why, hint string) {
 	s.problems = append(s.problems, Problem{
-		File: s.file, Line: m.line, Column: m.column, Path: path, What: what, Why: why, Hint: hint,
+		File: s.files[m.line/linesPerFile], Line: m.line % linesPerFile, Column: m.column, Path: path, What: what, Why: why, Hint: hint,
 	})
 }
 

@@ -20,6 +20,7 @@ type Estate struct {
 	APIVersion   string       `yaml:"apiVersion" estate:"required,example=bastide/v1"` // version of this file's form
 	Kind         string       `yaml:"kind" estate:"required,example=Estate"`           // what the file describes
 	Name         string       `yaml:"name" estate:"required,example=staging"`          // at most 32 characters; nodes, load balancer and network are named after it
+	Extends      string       `yaml:"extends"`                                         // a base file, or its folder; this file then has only what differs from it
 	Scaleway     Scaleway     `yaml:"scaleway"`
 	Secrets      Secrets      `yaml:"secrets"`
 	Store        Store        `yaml:"store"`

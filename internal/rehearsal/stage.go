@@ -138,7 +138,15 @@ func (s *Stage) copyEnvironment(e *estate.Estate) error {
 	for depth := depthOf(names); depth > 0; depth-- {
 		s.Env = filepath.Join(s.Env, "env")
 	}
-	if err := copyFile(e.File, filepath.Join(s.Env, estate.FileName)); err != nil {
+	whole, err := estate.ReadWhole(e.File)
+	if err != nil {
+		return err
+	}
+	text, err := whole.Standalone() // a rehearsal edits its copy
+	if err == nil {
+		err = writeFile(filepath.Join(s.Env, estate.FileName), text)
+	}
+	if err != nil {
 		return err
 	}
 	for _, name := range names {
@@ -163,6 +171,10 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
+	return writeFile(to, data)
+}
+
+func writeFile(to string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}

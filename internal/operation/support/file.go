@@ -2,7 +2,6 @@ package support
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome/mask"
 	"bastide/internal/talos/config"
 )
@@ -49,13 +49,12 @@ const maxFile = 1 << 20
 // AddFile adds the file of an environment and its patches, masked and without comments. It needs no
 // valid file, only YAML.
 func (a *Archive) AddFile(env string) {
-	name := env
-	if info, err := os.Stat(env); err == nil && info.IsDir() {
-		name = filepath.Join(env, estate.FileName)
-	}
-	text, err := estate.ReadFile(name, maxFile)
+	name := estate.FileOf(env)
+	text, err := input.ReadFile(name, maxFile)
 	var docs []*yaml.Node
-	if err == nil {
+	if whole, wrong := estate.ReadWhole(env); wrong == nil {
+		docs = []*yaml.Node{whole.Root}
+	} else if err == nil {
 		docs, err = mask.Documents(text)
 	}
 	if err != nil {
@@ -68,11 +67,14 @@ func (a *Archive) AddFile(env string) {
 		// Plans name the public SSH keys.
 		a.Secrets.Learn(slices.DeleteFunc(harmless.Node("file", d), func(f mask.Field) bool { return strings.HasPrefix(f.Was, "ssh-") }))
 	}
+	if e, _, err := estate.LoadFor(env, estate.Layout); err == nil {
+		patches = e.PatchFiles() // those of folders and patterns too
+	}
 	text, err = mask.Encode(docs)
 	a.Add(estate.FileName, string(text), err)
 	slices.Sort(patches)
 	for i, patch := range slices.Compact(patches) {
-		text, err := estate.ReadFile((&estate.Estate{Dir: filepath.Dir(name)}).Path(patch), maxFile)
+		text, err := input.ReadFile((&estate.Estate{Dir: filepath.Dir(name)}).Path(patch), maxFile)
 		if err == nil {
 			a.Secrets.Join(config.SecretsIn(text))
 			text, err = config.MaskedPatch(text)

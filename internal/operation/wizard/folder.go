@@ -63,8 +63,8 @@ func openFolder(dir string) (*folder, error) {
 	if _, err := os.ReadDir(dir); dir == "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, outcome.Refuse(fmt.Sprintf("%q cannot be the folder of an environment", dir), "", "name another folder").Because(err)
 	}
-	if f.has(estate.FileName) {
-		return nil, outcome.Refuse(f.path(estate.FileName)+" exists already", "init replaces no file", "edit it, or name another folder")
+	if file := estate.FileOf(dir); file != dir && f.has(filepath.Base(file)) {
+		return nil, outcome.Refuse(file+" exists already", "init replaces no file", "edit it, or name another folder")
 	}
 	for name, key := range map[string]string{vault.FileName: vault.IdentityName, sshKeyFile + ".pub": sshKeyFile} {
 		if f.has(name) && !f.has(key) {

@@ -1,6 +1,6 @@
 apiVersion: bastide/v1
 kind: Estate
-name: !!str staging
+name: !vault staging
 scaleway:
   project: 11111111-1111-4111-8111-111111111111
   region: fr-par

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation/render"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
+)
+
+func init() { add("start", (*app).diffCommand) }
+
+// compared is the JSON output of diff.
+type compared struct {
+	From        string              `json:"from"`
+	To          string              `json:"to"`
+	Differences []estate.Difference `json:"differences"`
+	Warnings    estate.Problems     `json:"warnings"`
+}
+
+func (a *app) diffCommand() *cobra.Command {
+	var secrets, exitCode bool
+	cmd := &cobra.Command{
+		Use:   "diff ENV OTHER",
+		Short: "Show how the files of two environments differ",
+		Long: `Compare what two estate files mean: with their bases and defaults, whatever the spelling.
+Patches, manifests and values count by their contents. Values of charts are masked,
+except harmless ones. diff warns about names that only one of the two can have. It asks
+neither Scaleway nor a cluster; plan compares a file with what runs.`,
+		Example: `  bastide diff envs/staging envs/prod
+  bastide diff envs/staging envs/prod --exit-code --output json`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			var both [2]*estate.Estate
+			for i, path := range args {
+				var err error
+				if both[i], err = estate.Load(path); err != nil {
+					return outcome.Refuse(path+" is not valid", "", "").Because(err)
+				}
+			}
+			c := compared{args[0], args[1], append([]estate.Difference{}, render.Diff(both[0], both[1], secrets)...),
+				append(estate.Problems{}, estate.Shared(both[0], both[1])...)}
+			a.ui.Result("diff", c.String(), c)
+			for _, w := range c.Warnings {
+				a.ui.Warn(w.Error())
+			}
+			if exitCode && len(c.Differences) > 0 {
+				return exit(outcome.Changes)
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&secrets, "show-secrets", false, "show all values")
+	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if they differ")
+	return cmd
+}
+
+func (c compared) String() string {
+	if len(c.Differences) == 0 {
+		return c.From + " and " + c.To + " describe the same estate"
+	}
+	lines := []string{c.From + " -> " + c.To}
+	for _, d := range c.Differences {
+		change := cmp.Or(d.From, "none") + " -> " + cmp.Or(d.To, "none")
+		switch {
+		case d.Contents:
+			change = d.To + " with other contents"
+		case d.From == d.To:
+			change = d.To + mask.Changed
+		}
+		lines = append(lines, fmt.Sprintf("  %s: %s", d.Path, strings.ReplaceAll(change, "\n", `\n`)))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (a *app) renderEstateCommand() *cobra.Command {
+	var origins, secrets bool
+	cmd := env(&cobra.Command{
+		Use:   "estate ENV",
+		Short: "Show the estate file with its bases filled in",
+		Long: `Show the estate file as one file: laid over the base that it extends, with aliases
+expanded, and with paths that start at ENV. Values of charts are masked, except harmless
+ones. It also prints a file that is not valid, and then its mistakes.`,
+		Example: `  bastide render estate envs/prod
+  bastide render estate envs/prod --origins`,
+		RunE: func(_ *cobra.Command, args []string) error {
+			text, err := render.Estate(args[0], origins, secrets)
+			if err != nil {
+				return outcome.Refuse(args[0]+" is not valid", "", "").Because(err)
+			}
+			if err = a.ui.Reveal("estate", args[0], string(text)); err == nil {
+				_, err = a.loadEstate(args[0])
+			}
+			return err
+		},
+	})
+	cmd.Flags().BoolVar(&origins, "origins", false, "note the file and line of each value")
+	cmd.Flags().BoolVar(&secrets, "show-secrets", false, "show all values")
+	return cmd
+}

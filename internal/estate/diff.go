@@ -1,0 +1,238 @@
+package estate
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"bastide/internal/input"
+)
+
+// Difference is a field that two estates have differently. A side that lacks it is empty.
+type Difference struct {
+	Path string `json:"path"` // such as pools[web].count
+	From string `json:"from"`
+	To   string `json:"to"`
+	// Contents says that the files which the field names differ, while it names the same ones.
+	Contents bool `json:"contents,omitempty"`
+}
+
+// Show gives what may be printed of a text or a number. keys is its path, without the indexes of lists.
+type Show func(keys []string, text string, number bool) string
+
+// Diff compares what two files mean: with bases and defaults, whatever their spelling. Files that they name
+// count by their contents.
+func Diff(from, to *Estate, show Show) []Difference {
+	d := differ{from: from, to: to, show: show}
+	d.compare("", nil, reflect.ValueOf(from), reflect.ValueOf(to))
+	return d.found
+}
+
+type differ struct {
+	from, to *Estate
+	show     Show
+	found    []Difference
+}
+
+func (d *differ) compare(path string, keys []string, a, b reflect.Value) {
+	a, b = behind(a), behind(b)
+	both := a.IsValid() && b.IsValid() && a.Type() == b.Type()
+	switch {
+	case both && hasParts(a.Type()):
+		d.compareParts(path, keys, a, b)
+	case both && pathFields.MatchString(strings.Join(keys, ".")):
+		if !slices.Equal(d.from.contents(a), d.to.contents(b)) {
+			from, to := d.show.text(keys, a), d.show.text(keys, b)
+			d.found = append(d.found, Difference{path, from, to, from == to})
+		}
+	case Show(asItIs).text(keys, a) != Show(asItIs).text(keys, b):
+		d.found = append(d.found, Difference{Path: path, From: d.show.text(keys, a), To: d.show.text(keys, b)})
+	}
+}
+
+func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
+	left, right := partsOf(a), partsOf(b)
+	var names, leftOrder, rightOrder []string
+	for _, p := range slices.Concat(left, right) {
+		if !slices.Contains(names, p.key) {
+			names = append(names, p.key)
+		}
+	}
+	for _, name := range names {
+		l, r := partNamed(left, name), partNamed(right, name)
+		if a.Kind() != reflect.Slice {
+			d.compare(keyed(path, name), append(slices.Clip(keys), name), l, r)
+			continue
+		}
+		d.compare(path+"["+name+"]", keys, l, r)
+		if l.IsValid() && r.IsValid() {
+			leftOrder = append(leftOrder, name)
+		}
+	}
+	for _, p := range right {
+		if slices.Contains(leftOrder, p.key) {
+			rightOrder = append(rightOrder, p.key)
+		}
+	}
+	if !slices.Equal(leftOrder, rightOrder) {
+		d.found = append(d.found, Difference{Path: path, From: "in the order " + strings.Join(leftOrder, ", "), To: strings.Join(rightOrder, ", ")})
+	}
+}
+
+// behind is the value behind a pointer or an interface; not valid for a nil pointer.
+func behind(v reflect.Value) reflect.Value {
+	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface && !v.IsNil() {
+		return v.Elem()
+	}
+	return v
+}
+
+func hasParts(t reflect.Type) bool {
+	_, scalar := scalars[t]
+	return !scalar && (t.Kind() == reflect.Struct || t.Kind() == reflect.Map || hasNames(t))
+}
+
+// part is a field of a struct, an entry of a map, or an item with a name.
+type part struct {
+	key   string
+	value reflect.Value
+	field *field
+}
+
+func partsOf(v reflect.Value) (out []part) {
+	switch v.Kind() {
+	case reflect.Struct:
+		for _, f := range fieldsOf(v.Type()) {
+			out = append(out, part{f.key, v.Field(f.index), &f})
+		}
+	case reflect.Map:
+		for key, value := range v.Seq2() {
+			out = append(out, part{key: key.String(), value: value})
+		}
+		slices.SortFunc(out, func(a, b part) int { return strings.Compare(a.key, b.key) })
+	default:
+		for _, item := range v.Seq2() {
+			out = append(out, part{key: partNamed(partsOf(item), "name").String(), value: item})
+		}
+	}
+	return out
+}
+
+func partNamed(parts []part, key string) reflect.Value {
+	if i := slices.IndexFunc(parts, func(p part) bool { return p.key == key }); i >= 0 {
+		return parts[i].value
+	}
+	return reflect.Value{}
+}
+
+func asItIs(_ []string, text string, _ bool) string { return text }
+
+// text is a value on one line, without the fields that have their defaults. It is empty if there is no value.
+func (show Show) text(keys []string, v reflect.Value) string {
+	var items []string
+	if v = behind(v); !v.IsValid() {
+		return ""
+	}
+	if _, scalar := scalars[v.Type()]; scalar {
+		if v.IsZero() {
+			return ""
+		}
+		return fmt.Sprint(v.Interface())
+	}
+	switch v.Kind() {
+	case reflect.Interface:
+		return "null"
+	case reflect.Bool:
+		return strconv.FormatBool(v.Bool())
+	case reflect.String:
+		if v.String() == "" {
+			return ""
+		}
+		return show(keys, v.String(), false)
+	case reflect.Slice:
+		for _, item := range v.Seq2() {
+			items = append(items, show.item(keys, item))
+		}
+		return "[" + strings.Join(items, ", ") + "]"
+	case reflect.Struct, reflect.Map:
+		for _, p := range partsOf(v) {
+			text := show.item(append(slices.Clip(keys), p.key), p.value)
+			if f := p.field; f == nil || f.required || !p.value.IsZero() && text != f.fallback && (text != "{}" || p.value.Kind() == reflect.Pointer) {
+				items = append(items, p.key+": "+text)
+			}
+		}
+		return "{" + strings.Join(items, ", ") + "}"
+	}
+	return show(keys, fmt.Sprint(v.Interface()), true)
+}
+
+func (show Show) item(keys []string, v reflect.Value) string {
+	if text := show.text(keys, v); text != "" {
+		return text
+	}
+	return `""`
+}
+
+// contents has a digest for each file that a field names. An address or a key stands for itself.
+func (e *Estate) contents(v reflect.Value) (out []string) {
+	names, isList := v.Interface().([]string)
+	if !isList && v.String() != "" {
+		names = []string{v.String()}
+	}
+	for _, name := range names {
+		digest, files := sha256.New(), e.filesOf(name)
+		for _, file := range files {
+			data, _ := input.ReadFile(e.Path(file), maxManifest) // Load has read it
+			if text, err := input.Text(data); err == nil {
+				data = text
+			}
+			_, _ = fmt.Fprintf(digest, "%s %x\n", strings.TrimPrefix(e.Path(file), e.Path(name)), sha256.Sum256(data))
+		}
+		if len(files) > 0 {
+			name = string(digest.Sum(nil))
+		}
+		out = append(out, name)
+	}
+	return out
+}
+
+// Shared lists the fields in which two estates name one thing that only one of them can have.
+func Shared(a, b *Estate) Problems {
+	var out Problems
+	own := a.exclusive()
+	for _, theirs := range b.exclusive() {
+		if slices.Contains(own, theirs) {
+			out = append(out, Problem{Path: theirs.path, What: "both environments have " + theirs.thing, Why: "only one can own it", Hint: "give one of them another name"})
+		}
+	}
+	return out
+}
+
+type owned struct{ path, thing string }
+
+func (e *Estate) exclusive() []owned {
+	out := []owned{{"name", "the estate " + e.Name + " in the project " + e.Scaleway.Project}}
+	if e.Store.Bucket != "" {
+		out = append(out, owned{"store.bucket", "the bucket " + e.Store.Bucket})
+	}
+	for _, b := range e.Services.Buckets {
+		out = append(out, owned{"services.buckets", "the bucket " + b.Name})
+	}
+	if r := e.Services.Registry; r != nil {
+		out = append(out, owned{"services.registry.name", "the registry " + r.Name})
+	}
+	for _, s := range e.Services.Secrets {
+		out = append(out, owned{"services.secrets", "the secret " + s.Name + " in the project " + e.Scaleway.Project})
+	}
+	if d := e.DNS; d != nil {
+		for _, record := range []owned{{"dns.api", d.API}, {"dns.edge", d.Edge}} {
+			if record.thing != "" {
+				out = append(out, owned{record.path, "the record " + record.thing + " in " + d.Zone})
+			}
+		}
+	}
+	return out
+}
