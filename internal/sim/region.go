@@ -132,9 +132,13 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	metals := baremetal.New(elastic)
 	r.Access.RescueSSH = baremetal.SSHPort()
 	r.parts = append(r.parts, gateways, balancers, databases, metals, farm)
+	var unchecked http.Handler
+	if simulated, ok := farm.(*node.Farm); ok {
+		unchecked = &simulated.Assumed
+	}
 	handler := api.New(api.Options{
 		PublicBlock: block, Clock: c, Machines: farm, Metals: metals, Trouble: farm, Balancers: balancers, Gateways: gateways, Databases: databases, Log: o.Log, Host: r.host,
-		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project,
+		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked,
 		Objects: func(region, bucket, key string) (api.Object, error) {
 			return diskImage(r.store, region, bucket, key) // the store is there before the first call is
 		},

@@ -98,6 +98,9 @@ func (t *text) Verdict(v Verdict) {
 	for _, n := range v.NotRehearsed {
 		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + " of the add-on " + n.AddOn + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
 	}
+	for _, n := range v.NotChecked {
+		b.WriteString(t.paint.yellow("not checked: ") + n.What + ": " + n.Why + "\n")
+	}
 	word := t.paint.green("passed")
 	if len(v.Skipped) > 0 {
 		word = t.paint.yellow("incomplete")

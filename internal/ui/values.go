@@ -154,6 +154,14 @@ type Verdict struct {
 	Skipped []string `json:"skipped,omitempty"`
 	// NotRehearsed is what stand-ins replaced.
 	NotRehearsed []NotRehearsed `json:"notRehearsed,omitempty"`
+	// NotChecked is what the simulated region assumed, because it runs no containers.
+	NotChecked []NotChecked `json:"notChecked,omitempty"`
+}
+
+// NotChecked is a webhook, a Secret or a ConfigMap that only a real cluster can show to work.
+type NotChecked struct {
+	What string `json:"what"`
+	Why  string `json:"why"`
 }
 
 // NotRehearsed is a chart or manifest that a rehearsal could not get.

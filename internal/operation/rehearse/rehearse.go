@@ -118,6 +118,9 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if v.NotRehearsed = standIns; len(standIns) > 0 {
 		v.Sentence += ", with " + standInsFor(standIns)
 	}
+	if err := p.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
+		v.Sentence += "; what only containers can do was not checked"
+	}
 	r.reportFaults(ctx, v.Sentence)
 	a.UI.Verdict(v)
 	if a.Keep && p.Access.Alive() {

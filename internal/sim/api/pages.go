@@ -24,6 +24,13 @@ func (r *Region) pageRoutes() {
 	r.mux.HandleFunc("GET /sim/host", func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, doc{"trouble": r.opts.Host.Trouble()})
 	})
+	r.mux.HandleFunc("GET /sim/unchecked", func(w http.ResponseWriter, req *http.Request) {
+		if r.opts.Unchecked == nil {
+			writeJSON(w, []doc{})
+			return
+		}
+		r.opts.Unchecked.ServeHTTP(w, req)
+	})
 	r.mux.HandleFunc("GET /sim/ports", r.portsPage)
 	r.mux.HandleFunc("POST /sim/reset", func(w http.ResponseWriter, _ *http.Request) {
 		r.Reset()
@@ -138,7 +145,7 @@ func (r *Region) indexPage(w http.ResponseWriter, _ *http.Request) {
 	var b strings.Builder
 	b.WriteString("<!doctype html><title>Simulated region</title><style>body{font:15px sans-serif;margin:2em;max-width:70em}" +
 		"td,th{padding:.2em .8em .2em 0;text-align:left}code{background:#eee}</style><h1>Simulated region</h1><p>")
-	for _, l := range []string{"requests", "state", "faults", "host"} {
+	for _, l := range []string{"requests", "state", "faults", "host", "unchecked"} {
 		fmt.Fprintf(&b, `<a href="/sim/%s">%s</a> `, l, l)
 	}
 	fmt.Fprintf(&b, "· %d calls · speed %g</p><table><tr><th>kind<th>name<th>status<th>id<th>tags</tr>", len(r.Requests(0)), r.opts.Clock.Speed())

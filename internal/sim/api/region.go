@@ -68,6 +68,8 @@ type Options struct {
 	Log *slog.Logger
 	// Host is the source of GET /sim/host; may be nil.
 	Host *host.Host
+	// Unchecked answers GET /sim/unchecked; may be nil.
+	Unchecked http.Handler
 }
 
 // Region is the simulated region. It is an http.Handler for both the Scaleway

@@ -11,17 +11,26 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/siderolabs/crypto/x509"
 	k8sres "github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 
+	"bastide/internal/sim/assume"
+	"bastide/internal/sim/kube"
 	"bastide/internal/sim/program"
 )
 
 // apiserver runs the real kube-apiserver of a control plane node, once the node's etcd
 // member is healthy. A learner is not.
-type apiserver struct{ node *node }
+type apiserver struct {
+	node *node
+
+	mu     sync.Mutex
+	client *kube.Client // see admin
+	signed time.Time
+}
 
 func (a *apiserver) ready() bool { return a.node.pod(k8sres.APIServerID).ready }
 
@@ -61,13 +70,16 @@ func (a *apiserver) once(ctx context.Context, version string, restarts int) erro
 	if err := a.writeFiles(); err != nil {
 		return err
 	}
+	a.mu.Lock()
+	a.client = nil // the cluster's authority may be new
+	a.mu.Unlock()
 	egress, end, err := n.refuseContainers()
 	if err != nil {
 		return err
 	}
 	defer end()
 	flags := n.podFlags(k8sres.APIServerID)
-	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID)))}
+	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID))), "SSL_CERT_FILE=" + n.runFile("webhooks.crt")}
 	for k, v := range n.config().K8sAPIServerConfig().Env() {
 		env = append(env, k+"="+v)
 	}
@@ -192,8 +204,13 @@ func (a *apiserver) writeFiles() error {
 	if err != nil {
 		return fmt.Errorf("service account key: %w", err)
 	}
+	webhooks, err := assume.Authority()
+	if err != nil {
+		return fmt.Errorf("authority of webhooks: %w", err)
+	}
 	files := map[string][]byte{
-		"ca.crt": bundled(authority.AcceptedCAs()), "aggregator-ca.crt": bundled(aggregator.AcceptedCAs()),
+		"webhooks.crt": webhooks,
+		"ca.crt":       bundled(authority.AcceptedCAs()), "aggregator-ca.crt": bundled(aggregator.AcceptedCAs()),
 		"service-account.pub": key.GetPublicKeyPEM(), "service-account.key": key.GetPrivateKeyPEM(),
 	}
 	for name, doc := range map[string]any{

@@ -15,8 +15,6 @@ import (
 
 	k8sres "github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -134,16 +132,7 @@ func (k *kubelet) refuse(ctx context.Context, c *kube.Client, p *core.Pod, why e
 		return why
 	}
 	k.tryAgain()
-	waiting := core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: why.Error()}}
-	if have := p.Status.ContainerStatuses; len(have) > 0 && equality.Semantic.DeepEqual(have[0].State, waiting) {
-		return nil
-	}
-	p.Status.ContainerStatuses = nil
-	for _, at := range p.Spec.Containers {
-		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, core.ContainerStatus{Name: at.Name, Image: at.Image, State: waiting})
-	}
-	_, err := c.Pods(p.Namespace).UpdateStatus(ctx, p)
-	return ignore(err, isNotFound, apierrors.IsConflict)
+	return keepWaiting(ctx, c, p, core.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: why.Error()})
 }
 
 // tellContainers reports whether the containers of a pod run.
@@ -213,8 +202,11 @@ func repository(image string) string {
 // process is what the program of a container sees at its start.
 func (k *kubelet) process(ctx context.Context, c *kube.Client, p *core.Pod, at *core.Container) (container.Process, error) {
 	n := k.node
+	if n.farm.opt.Programs[repository(at.Image)] == nil {
+		return container.Process{}, nil
+	}
 	env, err := environment(ctx, c, p, at)
-	if err != nil || n.farm.opt.Programs[repository(at.Image)] == nil {
+	if err != nil {
 		return container.Process{}, err
 	}
 	service := k8sres.APIServerServiceAddrs(n.ranges().ServiceCIDRs())[0].String()

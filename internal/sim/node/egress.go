@@ -2,18 +2,24 @@ package node
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"syscall"
+	"time"
+
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+
+	"bastide/internal/sim/assume"
 )
 
-// noContainers is the error of kubectl logs, exec and port-forward, and of webhooks in the
-// cluster.
+// noContainers is the error of kubectl logs, exec and port-forward.
 const noContainers = "the simulated region runs no containers, so there are no logs and nothing to exec, attach or forward to"
 
 // refuseContainers answers the API server's calls to kubelets and pods. Without it, the
@@ -54,6 +60,9 @@ func (n *node) refuseContainer(c net.Conn) {
 	defer c.Close()
 	answer := "501 " + noContainers
 	if r, err := http.ReadRequest(bufio.NewReader(c)); err == nil {
+		if n.playWebhook(c, r.Host) {
+			return
+		}
 		up, err := n.dial(n.ctx, "tcp", r.Host)
 		if err == nil {
 			_ = up.Close()
@@ -62,4 +71,32 @@ func (n *node) refuseContainer(c net.Conn) {
 		}
 	}
 	_, _ = io.WriteString(c, "HTTP/1.1 "+answer+"\r\nContent-Length: 0\r\n\r\n")
+}
+
+// playWebhook answers a call if it goes to a webhook.
+func (n *node) playWebhook(c net.Conn, address string) bool {
+	at, err := netip.ParseAddrPort(address)
+	if err != nil || at.Port() == constants.KubeletPort {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, time.Minute)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	var hook *assume.Webhook
+	admin, err := n.apiserver.admin()
+	if err == nil {
+		hook, err = n.farm.Assumed.Webhook(ctx, admin, at)
+	}
+	switch {
+	case err != nil:
+		_, _ = fmt.Fprintf(c, "HTTP/1.1 502 dial tcp %s: %v\r\nContent-Length: 0\r\n\r\n", address, err)
+	case hook == nil:
+		return false
+	default:
+		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\n\r\n")
+		if err := hook.Answer(ctx, admin, c); err != nil {
+			n.logOf("webhooks").add(address + ": " + err.Error())
+		}
+	}
+	return true
 }

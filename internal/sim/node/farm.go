@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"bastide/internal/sim/assume"
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/container"
 	"bastide/internal/sim/fabric"
@@ -77,6 +78,9 @@ type RPCFault struct {
 
 // Farm has all simulated machines of a region.
 type Farm struct {
+	// Assumed is what the farm assumes about the programs that it does not run.
+	Assumed assume.Book
+
 	opt  Options
 	ctx  context.Context
 	stop context.CancelFunc

@@ -29,10 +29,14 @@ func (n *node) endpointDial(ctx context.Context, _, _ string) (net.Conn, error) 
 // down, as KubePrism does on a control plane node. Workers have only the endpoint.
 func (n *node) ownDial(ctx context.Context, network, address string) (net.Conn, error) {
 	if n.isControlPlane() && n.apiserver.ready() {
-		var d net.Dialer
-		return d.DialContext(ctx, "tcp", netip.AddrPortFrom(n.loopback, uint16(n.apiPort())).String())
+		return n.loopbackDial(ctx, network, address)
 	}
 	return n.endpointDial(ctx, network, address)
+}
+
+func (n *node) loopbackDial(ctx context.Context, _, _ string) (net.Conn, error) {
+	var d net.Dialer
+	return d.DialContext(ctx, "tcp", netip.AddrPortFrom(n.loopback, uint16(n.apiPort())).String())
 }
 
 // ranges are the cluster's networks, by default Talos's.

@@ -14,6 +14,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cosi-project/runtime/pkg/safe"
@@ -39,6 +40,7 @@ type kubelet struct {
 	registered bool
 
 	again chan struct{} // some pods could not start: try them now
+	soon  atomic.Bool   // see tryAgain
 
 	// Used only by runPods: what ends the containers of a pod.
 	containers map[types.UID]context.CancelFunc

@@ -46,9 +46,13 @@ func (k *kubelet) attached(ctx context.Context, c *kube.Client, p *core.Pod) (bo
 	return true, nil
 }
 
-// tryAgain makes the kubelet look at all pods a little later.
+// tryAgain makes the kubelet look at all pods a little later, once for all that wait.
 func (k *kubelet) tryAgain() {
+	if k.soon.Swap(true) {
+		return
+	}
 	time.AfterFunc(k.node.farm.opt.Clock.Scale(crashPause), func() {
+		k.soon.Store(false)
 		select {
 		case k.again <- struct{}{}:
 		default:

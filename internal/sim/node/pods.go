@@ -126,17 +126,24 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 		k.tryAgain()
 		return err
 	}
+	p = p.DeepCopy()
+	if ready, err := k.supplied(ctx, c, p); err != nil || !ready {
+		k.tryAgain()
+		return err
+	}
 	if err := k.node.delay(ctx, imagePullTime); err != nil {
 		return nil
 	}
 	if isNetworkPlugin(p) && !k.awaitRange(ctx, c) {
 		return nil
 	}
-	p = p.DeepCopy()
 	if err := k.startContainers(ctx, c, p); err != nil {
 		return k.refuse(ctx, c, p, err)
 	}
 	if k.markRunning(p); p.Spec.RestartPolicy != core.RestartPolicyAlways && !k.plays(p) {
+		if err := k.ran(ctx, p); err != nil {
+			return err
+		}
 		markDone(p)
 	}
 	if _, err := c.Pods(p.Namespace).UpdateStatus(ctx, p); err != nil && !isNotFound(err) && !apierrors.IsConflict(err) {

@@ -1,0 +1,57 @@
+// Package assume decides what the region may assume about programs that it does not run: that a webhook allows a call,
+// and that a Job or an operator creates a Secret. Each assumption needs evidence in the cluster, and is noted for the
+// verdict of a rehearsal.
+package assume
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// Note is one thing that the region did not check.
+type Note struct {
+	What string `json:"what"`
+	Why  string `json:"why"`
+}
+
+// Book has the assumptions of a region. The zero value is ready, and safe for concurrent use.
+type Book struct {
+	mu    sync.Mutex
+	notes map[string]Note
+	// The accounts of pods that ran once, by the UID of their namespace and by name. A chart deletes its
+	// hooks, and their rights with them.
+	ended map[types.UID]map[string]account
+}
+
+// note keeps the first reason for each thing.
+func (b *Book) note(what, why string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.notes == nil {
+		b.notes = map[string]Note{}
+	}
+	if _, has := b.notes[what]; !has {
+		b.notes[what] = Note{what, why}
+	}
+}
+
+// Notes are all assumptions so far, in order.
+func (b *Book) Notes() []Note {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	all := slices.AppendSeq([]Note{}, maps.Values(b.notes))
+	slices.SortFunc(all, func(x, y Note) int { return cmp.Compare(x.What, y.What) })
+	return all
+}
+
+// ServeHTTP answers with the notes.
+func (b *Book) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(b.Notes())
+}

@@ -1,0 +1,129 @@
+package assume
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+	discovery "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/sim/kube"
+)
+
+// ErrNoPod says that the Service of a webhook has no ready pod.
+var ErrNoPod = errors.New("connect: connection refused")
+
+// Webhook is a Service that the API server calls for admission or conversion.
+type Webhook struct {
+	book    *Book
+	service service
+	callers []caller
+}
+
+type service struct{ Namespace, Name string }
+
+// clientConfig says where a webhook is, and whose certificate it has.
+type clientConfig struct {
+	Service  service
+	CABundle []byte
+}
+
+// caller is an object that names a webhook.
+type caller struct {
+	group, resource string
+	meta            metav1.ObjectMeta
+	caBundle        []byte
+}
+
+// Webhook finds the webhook at an address that the API server calls. It returns nil for any other address.
+func (b *Book) Webhook(ctx context.Context, c *kube.Client, at netip.AddrPort) (*Webhook, error) {
+	s, ready, err := serviceAt(ctx, c, at)
+	if err != nil || s == (service{}) {
+		return nil, err
+	}
+	callers, err := callersOf(ctx, c, s)
+	if err != nil || len(callers) == 0 {
+		return nil, err
+	}
+	if !ready {
+		return nil, ErrNoPod
+	}
+	return &Webhook{b, s, callers}, nil
+}
+
+// serviceAt finds a Service by its own address or, for --enable-aggregator-routing, by that of a ready pod.
+func serviceAt(ctx context.Context, c *kube.Client, at netip.AddrPort) (found service, ready bool, err error) {
+	services, err := kube.Items[core.Service](ctx, c, "/api/v1/services")
+	if err != nil {
+		return found, false, err
+	}
+	address, number, portName := at.Addr().String(), int32(at.Port()), ""
+	for _, s := range services {
+		if i := slices.IndexFunc(s.Spec.Ports, func(p core.ServicePort) bool { return p.Port == number }); i >= 0 && s.Spec.ClusterIP == address {
+			found, portName = service{s.Namespace, s.Name}, s.Spec.Ports[i].Name
+		}
+	}
+	all, err := kube.Items[discovery.EndpointSlice](ctx, c, "/apis/discovery.k8s.io/v1/endpointslices")
+	for _, slice := range all {
+		owner := service{slice.Namespace, slice.Labels[discovery.LabelServiceName]}
+		for _, e := range slice.Endpoints {
+			for _, p := range slice.Ports {
+				byService := owner == found && p.Name != nil && *p.Name == portName
+				byPod := slices.Contains(e.Addresses, address) && p.Port != nil && *p.Port == number
+				if (byService || byPod) && (e.Conditions.Ready == nil || *e.Conditions.Ready) {
+					return owner, true, nil
+				}
+			}
+		}
+	}
+	return found, false, err
+}
+
+// callersOf finds the configurations of admission that name a Service, or else the definitions that it converts.
+func callersOf(ctx context.Context, c *kube.Client, s service) ([]caller, error) {
+	var out []caller
+	for _, resource := range []string{"validatingwebhookconfigurations", "mutatingwebhookconfigurations"} {
+		const group = "admissionregistration.k8s.io"
+		all, err := kube.Items[struct {
+			Metadata metav1.ObjectMeta
+			Webhooks []struct{ ClientConfig clientConfig }
+		}](ctx, c, "/apis/"+group+"/v1/"+resource)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range all {
+			for _, w := range o.Webhooks {
+				if w.ClientConfig.Service == s {
+					out = append(out, caller{group, resource, o.Metadata, w.ClientConfig.CABundle})
+				}
+			}
+		}
+	}
+	if len(out) > 0 {
+		return out, nil
+	}
+	// The API server calls aggregated APIs all the time, and the list of definitions is large.
+	type aggregated struct{ Spec struct{ Service service } }
+	apis, err := kube.Items[aggregated](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices")
+	if err != nil || slices.ContainsFunc(apis, func(a aggregated) bool { return a.Spec.Service == s }) {
+		return nil, err
+	}
+	const group, resource = "apiextensions.k8s.io", "customresourcedefinitions"
+	definitions, err := kube.Items[struct {
+		Metadata metav1.ObjectMeta
+		Spec     struct {
+			Conversion struct {
+				Webhook struct{ ClientConfig clientConfig }
+			}
+		}
+	}](ctx, c, "/apis/"+group+"/v1/"+resource)
+	for _, d := range definitions {
+		if to := d.Spec.Conversion.Webhook.ClientConfig; to.Service == s {
+			out = append(out, caller{group, resource, d.Metadata, to.CABundle})
+		}
+	}
+	return out, err
+}

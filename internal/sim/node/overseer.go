@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/sim/kube"
+)
+
+// overseer is the region's own view of the node's cluster. A kubelet may not read what the region needs for its assumptions.
+func (n *node) overseer() (*kube.Client, error) {
+	n.farm.mu.Lock()
+	all := slices.Collect(maps.Values(n.farm.machines))
+	n.farm.mu.Unlock()
+	for _, m := range all {
+		m.mu.Lock()
+		other := m.node
+		m.mu.Unlock()
+		if other != nil && other.config() != nil && other.config().Cluster().Token().ID() == n.config().Cluster().Token().ID() &&
+			other.isControlPlane() && other.apiserver.ready() {
+			return other.apiserver.admin()
+		}
+	}
+	return nil, errors.New("no API server of the cluster is ready")
+}
+
+// admin is an administrator's client of this API server.
+func (a *apiserver) admin() (*kube.Client, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.client == nil || time.Since(a.signed) > day/2 {
+		c, err := a.node.adminClient(a.node.loopbackDial)
+		if err != nil {
+			return nil, err
+		}
+		a.client, a.signed = c, time.Now()
+	}
+	return a.client, nil
+}
+
+// ran remembers what a pod that runs once could have done.
+func (k *kubelet) ran(ctx context.Context, p *core.Pod) error {
+	admin, err := k.node.overseer()
+	if err != nil {
+		return err
+	}
+	return k.node.farm.Assumed.Ran(ctx, admin, p)
+}
