@@ -41,8 +41,10 @@ func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 	}
 	defer api.Close()
 	api.Within(forAnswer / 4) // a slow answer counts, and a broken connection leaves time for others
-	r := rollout{Layer: l, api: api, step: a.Step.ID, addOn: on, all: all}
+	r := rollout{Layer: l, api: api, step: a.Step.ID, addOn: on, all: all, steps: known}
+	l.failed.Delete(on.name)
 	if err := r.run(ctx); err != nil {
+		l.failed.Store(on.name, true)
 		return plan.Observed{}, err
 	}
 	return plan.Observed{Step: a.Step.ID, Status: "applied", Settled: true, Spec: blueprint.AddOn{Objects: len(on.objects)}}, nil
@@ -80,95 +82,156 @@ func (l *Layer) Settle(ctx context.Context, known plan.Known) error {
 type rollout struct {
 	*Layer
 	addOn
-	api  *kube.Client
-	step string
-	all  []addOn // of the file
+	api   *kube.Client
+	step  string
+	all   []addOn    // of the file
+	steps plan.Known // of the run; nil without one
+
+	known    inventories
+	has      inventory // as save writes it
+	supplies supplies
 }
 
 // run can be stopped anywhere: the inventory names an object before it is created, and
-// until it is deleted.
+// until it is deleted. It names the hooks that are due before the first change.
 func (r *rollout) run(ctx context.Context) error {
-	var known inventories
-	err := r.insist(ctx, inventoryOf(r.name), "was not read", forReady, func(ctx context.Context) (err error) {
-		known, err = readInventories(ctx, r.api) // the API server of a new cluster may still be starting
+	if err := r.begin(ctx); err != nil {
+		return err
+	}
+	old, now := r.known.left(r.name, r.all), refsOf(r.everything())
+	if r.has.given {
+		r.objects, r.hooks = slices.Concat(secrets(r.objects), r.hookSecrets()), nil
+	}
+	var secret, others, custom []*kube.Object
+	for _, o := range r.objects {
+		switch {
+		case isFoundation(o):
+		case o.GetKind() == "Secret": // some programs create theirs if it is missing
+			secret = append(secret, o)
+		case refOf(o).custom(): // it may wait for one of the others
+			custom = append(custom, o)
+		default:
+			others = append(others, o)
+		}
+	}
+	r.has.objects = slices.Concat(now, old)
+	for _, step := range []func() error{
+		func() error { return r.prepareFor(ctx) },
+		func() error { return r.apply(ctx, secret) },
+		func() error { return r.putInOrder(ctx, slices.Concat(others, custom)) },
+		func() error { return r.finishHooks(ctx) },
+		func() error { return r.await(ctx, slices.Concat(others, custom)) },
+		func() error { return r.prune(ctx, old) },
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	if slices.ContainsFunc(old, func(o ref) bool { return o.Kind == "HorizontalPodAutoscaler" }) { // the file's replicas count again
+		if err := r.apply(ctx, others); err != nil {
+			return err
+		}
+	}
+	r.has.objects = now
+	return r.save(ctx)
+}
+
+// begin reads what the cluster has of the add-on, and decides which hooks are due.
+func (r *rollout) begin(ctx context.Context) error {
+	return r.insist(ctx, inventoryOf(r.name), "was not read", forReady, func(ctx context.Context) (err error) {
+		if r.known, err = readInventories(ctx, r.api); err != nil { // the API server of a new cluster may still be starting
+			return err
+		}
+		r.all = identify(ctx, r.api, r.all, r.known)
+		r.has, r.supplies = r.known[r.name], suppliesOf(r.Estate, r.all)
+		i := slices.IndexFunc(r.all, func(a addOn) bool { return a.name == r.name })
+		if i < 0 { // if it comes back, parts of it may be gone
+			if r.has.hooks.Release != "" {
+				r.has.hooks = progress{Due: install, AtRemoval: r.has.hooks.AtRemoval}
+			}
+			return nil
+		}
+		r.addOn = r.all[i]
+		r.has.hooks, err = r.due(ctx, r.api, r.addOn, r.has)
 		return err
 	})
-	if err != nil {
+}
+
+func (r *rollout) save(ctx context.Context) error {
+	return r.insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) error {
+		return r.known.write(ctx, r.api, r.name, r.has)
+	})
+}
+
+func isFoundation(o *kube.Object) bool {
+	return o.GetKind() == "Namespace" || o.GetKind() == "CustomResourceDefinition"
+}
+
+// prepareFor does what comes before the other objects: the inventory, namespaces and kinds, and hooks.
+func (r *rollout) prepareFor(ctx context.Context) error {
+	own := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return !isFoundation(o) })
+	theirs := r.supplies.foundations(r.addOn, r.known)
+	if err := r.save(ctx); err != nil {
 		return err
 	}
-	keep := func(has inventory) error {
-		return r.insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) error {
-			return known.write(ctx, r.api, r.name, has)
-		})
-	}
-	has := known[r.name]
-	old := known.left(r.name, r.all)
-	var now []ref
-	for _, o := range r.objects {
-		now = append(now, refOf(o))
-	}
-	if has.given {
-		r.objects = secrets(r.objects)
-	}
-	var first, then, last []*kube.Object // what others need is ready before they are applied
-	for _, o := range r.objects {
-		switch o.GetKind() {
-		case "Namespace", "CustomResourceDefinition":
-			first = append(first, o)
-		case "Secret": // some programs create theirs if it is missing
-			then = append(then, o)
-		default:
-			last = append(last, o)
-		}
-	}
-	if err := keep(inventory{slices.Concat(now, old), has.given}); err != nil {
+	if err := r.supply(ctx, theirs); err != nil {
 		return err
 	}
-	for _, wave := range [][]*kube.Object{first, then, last} {
-		if err := r.apply(ctx, wave); err != nil {
-			return err
-		}
+	if err := each(ctx, own, r.put); err != nil {
+		return err
 	}
-	for _, o := range slices.Backward(old) {
-		if kept(o) {
-			continue
-		}
-		err := r.insist(ctx, o.object(), "was not deleted", forAnswer, func(ctx context.Context) error {
-			have, err := r.api.Find(ctx, o.object())
-			if err != nil || have == nil || !isManaged(have) {
-				return err
-			}
-			return r.api.Remove(ctx, have)
-		})
-		if err != nil {
-			return err
-		}
+	if err := r.await(ctx, slices.Concat(theirs, own)); err != nil || len(r.hooks) == 0 {
+		return err
 	}
-	return keep(inventory{now, has.given})
+	return r.runHooks(ctx, r.has.hooks.Due.before())
 }
 
 // apply applies a wave, and waits until all of it is ready.
 func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
-	err := each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
-		return r.insist(ctx, o, "was not applied", forAnswer, func(ctx context.Context) error {
-			have, err := r.api.Find(ctx, o)
-			if err == nil {
-				_, err = r.api.Apply(ctx, marked(o, have), kube.Applying{Force: overrides(have)})
-			}
-			if outdated(have, err) {
-				err = r.clear(ctx, have)
-			}
-			return discreet(err, o, have)
-		})
-	})
-	if err != nil {
+	if err := each(ctx, wave, r.put); err != nil {
 		return err
 	}
 	return r.await(ctx, wave)
 }
 
+// put applies an object. It keeps trying while an add-on starts that may bring a missing kind or webhook.
+func (r *rollout) put(ctx context.Context, o *kube.Object) error {
+	for end := time.Now().Add(forReady); ; {
+		var hope bool
+		err := r.insist(ctx, o, "was not applied", forAnswer, func(ctx context.Context) error {
+			err := r.putOnce(ctx, o)
+			if !errors.Is(err, context.DeadlineExceeded) {
+				hope = tooEarly(err) && (hope || r.starting.Load() > 0 || r.ownWebhook(o))
+			}
+			return err
+		})
+		if !hope || ctx.Err() != nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
+func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
+	have, err := r.api.Find(ctx, o)
+	if err != nil {
+		return err
+	}
+	offered, _, err := offer(ctx, r.api, o, have)
+	if err == nil {
+		_, err = r.api.Apply(ctx, offered, kube.Applying{Force: overrides(have)})
+	}
+	if outdated(have, err) {
+		err = r.clear(ctx, have)
+	} else if have != nil && immutable(err) {
+		err = &unchangeable{err, replaceByHand(o, have)}
+	}
+	return discreet(err, o, have)
+}
+
 // await waits until objects are ready.
 func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
+	r.starting.Add(1)
+	defer r.starting.Add(-1)
 	return each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
 		return r.insist(ctx, o, "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, o) })
 	})
@@ -235,13 +298,11 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 	if none := (*kube.NoKindError)(nil); errors.As(last, &none) {
 		do = "correct its kind and apiVersion, or add the program that brings its CustomResourceDefinition to addons; then run `bastide up` again"
 	}
+	if fixed := (*unchangeable)(nil); errors.As(last, &fixed) {
+		do = fixed.remedy
+	}
 	return outcome.Fail("the add-on "+r.name+": "+failure, why(o, last), do)
 }
 
 // final says that trying again does not help. A conflict is about fields that others set.
 func final(err error) bool { return kube.Refused(err) || apierrors.IsConflict(err) }
-
-// kept says that bastide does not delete an object, because data would go with it.
-func kept(r ref) bool {
-	return slices.Contains([]string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"}, r.Kind)
-}

@@ -2,6 +2,7 @@ package addons
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,11 +31,13 @@ type Gift struct {
 	Name    string
 	Done    bool     // it is already there
 	Missing []string // what Argo CD does not apply yet, or what up still has to change
+	Hooks   []string // that run when it is taken back
 	layer   *Layer
 	addOn   addOn
 	all     []addOn // of the file
 	known   inventories
-	held    bool // bastide still applies a field: an earlier run was stopped
+	due     progress // when it is taken back
+	held    bool     // bastide still applies a field: an earlier run was stopped
 }
 
 func secrets(all []*kube.Object) []*kube.Object {
@@ -70,9 +73,20 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if len(g.known[name].objects) == 0 {
 		return nil, outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", "run `bastide up` first")
 	}
+	g.all = identify(ctx, api, all, g.known)
+	g.addOn = g.all[i]
 	if back {
 		g.Done = !g.known[name].given
+		if g.due, err = l.due(ctx, api, g.addOn, inventory{objects: g.known[name].objects, hooks: g.known[name].hooks}); err != nil {
+			return nil, err
+		}
+		g.Hooks = g.due.lines(g.addOn)
 		return g, g.checkSync(ctx, api)
+	}
+	if has := g.known[name]; !has.given && has.hooks.Due != "" {
+		if p, err := l.due(ctx, api, g.addOn, has); err != nil || len(p.lines(g.addOn)) > 0 {
+			return nil, cmp.Or[error](err, outcome.Refuse("hooks of "+name+" are still due", "", "run `bastide up` first"))
+		}
 	}
 	for _, o := range public(g.addOn.objects) {
 		have, err := api.Find(ctx, o)
@@ -179,7 +193,7 @@ func (g *Gift) HandOver(ctx context.Context) error {
 		return err
 	}
 	defer api.Close()
-	if err := g.known.write(ctx, api, g.Name, inventory{g.known[g.Name].objects, true}); err != nil {
+	if err := g.known.write(ctx, api, g.Name, inventory{objects: g.known[g.Name].objects, given: true}); err != nil {
 		return err
 	}
 	return g.release(ctx, api, kube.Manager)
@@ -192,18 +206,34 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 		return err
 	}
 	defer api.Close()
+	r := rollout{Layer: g.layer, api: api, step: blueprint.ID(blueprint.KindAddOn, g.Name), addOn: g.addOn, all: g.all, known: g.known, has: g.known[g.Name]}
+	r.has.hooks = g.due
+	if err := r.save(ctx); err != nil {
+		return err
+	}
+	if err := r.runHooks(ctx, g.due.Due.before()); err != nil {
+		return err
+	}
 	for _, o := range public(g.addOn.objects) {
-		if _, err := api.Apply(ctx, marked(o, nil), kube.Applying{Force: true}); discreet(err, o) != nil {
+		have, err := api.Find(ctx, o)
+		offered := o
+		if err == nil {
+			offered, _, err = offer(ctx, api, marked(o, nil), have)
+		}
+		if err == nil {
+			_, err = api.Apply(ctx, offered, kube.Applying{Force: true})
+		}
+		if discreet(err, o, have) != nil {
 			return outcome.Fail(refOf(o).String()+" was not taken back", why(o, err), "correct the add-on, then run the command again")
 		}
 	}
 	if err := g.release(ctx, api, argoCD); err != nil {
 		return err
 	}
-	if err := g.known.write(ctx, api, g.Name, inventory{g.known[g.Name].objects, false}); err != nil {
+	r.has.given = false
+	if err := r.save(ctx); err != nil {
 		return err
 	}
-	r := rollout{Layer: g.layer, api: api, step: blueprint.ID(blueprint.KindAddOn, g.Name), addOn: g.addOn, all: g.all}
 	return r.run(ctx) // it waits until all is ready
 }
 

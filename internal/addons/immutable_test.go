@@ -18,7 +18,7 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 		refusal *field.Error
 		advice  string
 	}{
-		{"DaemonSet", field.Invalid(spec, "b", "field is immutable"), "kubectl delete --namespace agent daemonset a`"},
+		{"DaemonSet", field.Invalid(spec, "b", "field is immutable"), "kubectl delete --namespace agent daemonset a --cascade=orphan`"},
 		{"StatefulSet", field.Forbidden(spec, "updates to statefulset spec for fields other than 'replicas' are forbidden"), "statefulset a --cascade=orphan`"},
 		{"RoleBinding", field.Invalid(spec, "b", "cannot change roleRef"), "kubectl delete --namespace agent rolebinding a`"},
 		{"PersistentVolumeClaim", field.Forbidden(spec, "spec is immutable after creation"), "deleting it would delete its data"},
@@ -29,7 +29,11 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		refused := apierrors.NewInvalid(schema.GroupKind{Kind: c.kind}, "a", field.ErrorList{c.refusal})
-		o, _ := describe(addOn{name: "agent", objects: objects}, []seen{{exists: true, refused: refused}})
+		s, err := unaccepted(objects[0], objects[0], refused)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o, _ := describe(addOn{name: "agent", objects: objects}, []seen{s})
 		if !strings.Contains(o.Remedy, c.advice) || strings.Count(o.Broken, c.refusal.Detail) != 1 {
 			t.Errorf("%s: %s\n%s", c.kind, o.Broken, o.Remedy)
 		}

@@ -1,10 +1,12 @@
 package addons
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -26,6 +28,7 @@ const (
 type inventory struct {
 	objects []ref
 	given   bool // Argo CD keeps the objects, except Secrets
+	hooks   progress
 }
 
 type inventories map[string]inventory
@@ -40,7 +43,8 @@ func readInventories(ctx context.Context, api *kube.Client) (inventories, error)
 			continue
 		}
 		has := inventory{given: m.Data["owner"] == ownerArgoCD}
-		if err := json.Unmarshal([]byte(m.Data["objects"]), &has.objects); err != nil {
+		if err := cmp.Or(json.Unmarshal([]byte(m.Data["objects"]), &has.objects),
+			json.Unmarshal([]byte(cmp.Or(m.Data["hooks"], "{}")), &has.hooks)); err != nil {
 			return nil, fmt.Errorf("the inventory %s/%s is damaged: %w", m.Namespace, m.Name, err)
 		}
 		out[name] = has
@@ -54,7 +58,7 @@ func inventoryOf(name string) *kube.Object {
 
 // write stores the inventory of an add-on, and deletes an empty one.
 func (i inventories) write(ctx context.Context, api *kube.Client, name string, has inventory) error {
-	if slices.Equal(i[name].objects, has.objects) && i[name].given == has.given {
+	if slices.Equal(i[name].objects, has.objects) && i[name].given == has.given && reflect.DeepEqual(i[name].hooks, has.hooks) {
 		return nil
 	}
 	text, err := json.Marshal(has.objects)
@@ -63,13 +67,21 @@ func (i inventories) write(ctx context.Context, api *kube.Client, name string, h
 	}
 	o := inventoryOf(name)
 	if len(has.objects) == 0 {
-		i[name] = has
-		return api.Remove(ctx, o)
+		if err = api.Remove(ctx, o); err == nil {
+			i[name] = has
+		}
+		return err
 	}
 	o.SetLabels(map[string]string{managedBy: kube.Manager})
 	data := map[string]any{"objects": string(text)}
 	if has.given {
 		data["owner"] = ownerArgoCD
+	}
+	if !reflect.ValueOf(has.hooks).IsZero() {
+		if text, err = json.Marshal(has.hooks); err != nil {
+			return err
+		}
+		data["hooks"] = string(text)
 	}
 	o.Object["data"] = data
 	if _, err = api.Apply(ctx, o, kube.Applying{Force: true}); err == nil {
@@ -78,11 +90,36 @@ func (i inventories) write(ctx context.Context, api *kube.Client, name string, h
 	return err
 }
 
-// left lists what an add-on had, and no add-on of the file has any more.
+// left lists what an add-on had, and neither an add-on of the file nor Argo CD has any more.
 func (i inventories) left(name string, all []addOn) []ref {
-	return slices.DeleteFunc(slices.Clone(i[name].objects), func(r ref) bool {
-		return slices.ContainsFunc(all, func(a addOn) bool {
-			return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return refOf(o).key() == r.key() })
-		})
-	})
+	old := keysOf(i[name].objects)
+	for _, a := range all {
+		for _, o := range a.everything() {
+			delete(old, refOf(o).key())
+		}
+	}
+	for other, has := range i {
+		if has.given && other != name {
+			for _, r := range has.objects {
+				delete(old, r.key())
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(i[name].objects), func(r ref) bool { return !old[r.key()] })
+}
+
+func refsOf(objects []*kube.Object) []ref {
+	var out []ref
+	for _, o := range objects {
+		out = append(out, refOf(o))
+	}
+	return out
+}
+
+func keysOf(refs []ref) map[ref]bool {
+	out := map[ref]bool{}
+	for _, r := range refs {
+		out[r.key()] = true
+	}
+	return out
 }

@@ -29,11 +29,15 @@ func outdated(have *kube.Object, err error) bool {
 		!slices.ContainsFunc(told.Details.Causes, func(c metav1.StatusCause) bool { return !strings.Contains(c.Message, "field is immutable") })
 }
 
-// clear deletes an outdated Job after its pods, so that it never runs twice at the same time.
+// clear deletes an outdated Job or hook after its pods, so that it never runs twice at the same time.
 func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
+	policy := metav1.DeletePropagationForeground
+	if done, _ := ended(have); done || have.GetKind() != "Job" {
+		policy = metav1.DeletePropagationBackground
+	}
 	uri, err := r.api.URI(ctx, have)
 	if err == nil {
-		err = r.api.Delete(ctx, uri+"?propagationPolicy="+string(metav1.DeletePropagationForeground))
+		err = r.api.Delete(ctx, uri+"?propagationPolicy="+string(policy))
 	}
 	if err == nil {
 		text := "the old one has to be deleted first"

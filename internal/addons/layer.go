@@ -6,6 +6,9 @@ package addons
 import (
 	"context"
 	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
@@ -25,7 +28,9 @@ type Layer struct {
 	// Facts are what profiles need and the file does not have; nil means nothing.
 	Facts func(context.Context, plan.Known) (profile.Facts, error)
 
-	ahead *ahead // see Begin
+	ahead    *ahead       // see Begin
+	starting atomic.Int32 // how many rollouts wait for their programs
+	failed   sync.Map     // names of the add-ons whose last rollout failed
 }
 
 // read gives the add-ons with all that they need. It also downloads charts that are not there yet.
@@ -83,11 +88,11 @@ func (l *Layer) presentKey(ctx context.Context, name string) (profile.Key, error
 // atOnce is how many objects are read or applied at the same time.
 const atOnce = 16
 
-// complete writes into a graph how many objects its add-ons have.
+// complete writes into a graph how many objects its add-ons have, and which hooks install them.
 func complete(g *blueprint.Graph, all []addOn) {
 	for _, a := range all {
 		if step, ok := g.Step(blueprint.ID(blueprint.KindAddOn, a.name)); ok {
-			step.Spec = blueprint.AddOn{Objects: len(a.objects)}
+			step.Spec = blueprint.AddOn{Objects: len(a.objects), Install: strings.Join(progress{Due: install}.lines(a), "\n")}
 			g.Replace(step)
 		}
 	}

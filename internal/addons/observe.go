@@ -3,6 +3,7 @@ package addons
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,6 +71,7 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 
 // observeWith reads all add-ons at the same time.
 func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known inventories, all []addOn, live plan.Live, out *plan.Live) {
+	all = identify(ctx, api, all, known)
 	var objects []*kube.Object
 	for _, a := range all {
 		objects = append(objects, a.objects...)
@@ -95,7 +97,8 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 			out.Unreachable[blueprint.ID(blueprint.KindAddOn, a.name)] = err.Error()
 			continue
 		}
-		if o, exists := describe(a, seen); exists {
+		out.Warnings = append(out.Warnings, leftAlone(a, seen)...)
+		if o, exists := describe(a, seen); exists || len(a.hooks) > 0 && len(known[a.name].objects) > 0 {
 			if known[a.name].given {
 				o.Owner = "Argo CD"
 			} else if a.name == estate.CiliumName {
@@ -115,13 +118,13 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 		if has.given && !inFile {
 			continue // Argo CD keeps it, and may need its Secrets
 		}
-		old := known.left(name, all)
-		if err := l.leaving(ctx, api, out.Steps, name, old); err != nil {
+		if err := l.leaving(ctx, api, out.Steps, name, all, known); err != nil {
 			id := blueprint.ID(blueprint.KindAddOn, name)
-			out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{Old: len(old)},
+			out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{Old: len(known.left(name, all))},
 				Broken: "it could not be read: " + err.Error(), Remedy: "run the command again"}
 		}
 	}
+	l.review(ctx, api, all, known, out)
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
 }
 
@@ -151,6 +154,7 @@ type seen struct {
 	backTo  string   // an older version that the user allows
 	listed  bool     // the inventory has it
 	changes []string // what applying it would change
+	left    []string // fields that are left to controllers
 	refused error    // by the API server, if it was applied
 	waits   string   // what it lacks to be ready
 }
@@ -160,19 +164,20 @@ func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	if err != nil || have == nil {
 		return seen{}, err
 	}
-	if applied.Already(have, marked(o, have)) {
-		return seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: lacks(have)}, nil
-	}
-	want, err := api.Apply(ctx, marked(o, have), kube.Applying{Try: true, Force: overrides(have)})
-	switch err = discreet(err, o, have); {
-	case outdated(have, err):
-		return seen{exists: true, changes: []string{"is replaced and runs again, because Kubernetes cannot change a Job"}}, nil
-	case err != nil && final(err):
-		return seen{exists: true, refused: err}, nil
-	case err != nil:
+	offered, left, err := offer(ctx, api, o, have)
+	if err != nil {
 		return seen{}, err
 	}
-	return seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], changes: compare(have, want), waits: lacks(have)}, nil
+	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: lacks(have), left: left}
+	if applied.Already(have, offered) {
+		return s, nil
+	}
+	want, err := api.Apply(ctx, offered, kube.Applying{Try: true, Force: overrides(have)})
+	if err != nil {
+		return unaccepted(o, have, err)
+	}
+	s.changes = compare(have, want)
+	return s, nil
 }
 
 // watch looks at an object that Argo CD manages: only at its health.
@@ -221,8 +226,8 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 		case s.refused != nil:
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
 			o.Remedy = "correct " + cmp.Or(a.files[r], "the values of "+a.name)
-			if immutable(s.refused) {
-				o.Remedy = replaceByHand(r)
+			if fixed := (*unchangeable)(nil); errors.As(s.refused, &fixed) {
+				o.Remedy = fixed.remedy
 			} else if apierrors.IsConflict(s.refused) {
 				o.Remedy += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", shell.Command(address(r)...), shell.Word(r.Name), shell.Word(managed))
 			}
@@ -247,39 +252,6 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 	}
 	o.Spec = spec
 	return o, exists
-}
-
-// leaving adds to the steps what happens to the objects of an add-on that left the file.
-func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]plan.Observed, name string, old []ref) error {
-	id := blueprint.ID(blueprint.KindAddOn, name)
-	o, exists := steps[id]
-	if !exists {
-		o = plan.Observed{Step: id, Status: "applied", Settled: true, Spec: blueprint.AddOn{}}
-	}
-	spec := o.Spec.(blueprint.AddOn)
-	spec.Old = len(old)
-	o.Spec = spec
-	if name == estate.CiliumName && len(old) > 0 && !l.Estate.Addons.Cilium.On() {
-		o.Broken, o.Remedy = "it is the network of all pods, so bastide does not delete it", "set addons.cilium.enabled to true"
-		steps[id] = o
-		return nil
-	}
-	for _, r := range old {
-		have, err := api.Find(ctx, r.object())
-		switch {
-		case err != nil:
-			return err
-		case have == nil:
-		case kept(r):
-			o.Detail = append(o.Detail, r.String()+": stays, because deleting it deletes data")
-		case !isManaged(have):
-			o.Detail = append(o.Detail, r.String()+": stays, because bastide did not create it")
-		default:
-			o.Detail, o.Cost = append(o.Detail, r.String()+": is deleted"), plan.Restart
-		}
-	}
-	steps[id] = o
-	return nil
 }
 
 // restarts says whether a change makes a workload replace its pods.

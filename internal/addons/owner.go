@@ -1,9 +1,13 @@
 package addons
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"bastide/internal/kube"
 )
@@ -32,15 +36,47 @@ func marked(o, have *kube.Object) *kube.Object {
 // overrides says whether bastide may set fields that others set too: of an object that it
 // manages, or applied before.
 func overrides(have *kube.Object) bool {
-	return have != nil && (isManaged(have) || slices.ContainsFunc(have.GetManagedFields(), func(f metav1.ManagedFieldsEntry) bool {
-		return f.Manager == kube.Manager && f.Operation == metav1.ManagedFieldsOperationApply
-	}))
+	return have != nil && (isManaged(have) || appliedBefore(have))
 }
 
-// why is the reason of the API server. It can quote values, so that of a Secret stays hidden.
+func appliedBefore(have *kube.Object) bool {
+	return slices.ContainsFunc(have.GetManagedFields(), func(f metav1.ManagedFieldsEntry) bool {
+		return f.Manager == kube.Manager && f.Operation == metav1.ManagedFieldsOperationApply
+	})
+}
+
+// Parts of the API server's answers that only have names. What follows them is in the words of another program.
+var (
+	denial   = regexp.MustCompile(`admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request`)
+	noAnswer = regexp.MustCompile(`failed calling webhook "[^"]*"(: failed to call webhook: Post "[^"]*": [^\n]*)?`)
+)
+
+// why is the reason of the API server. Of a Secret, it leaves out what could quote a value.
 func why(o *kube.Object, err error) string {
-	if told := kube.Answer(err); told != nil && o.GetKind() == "Secret" {
-		return "it is not valid, or another program manages it; the API server's words could show the secret"
+	told := kube.Answer(err)
+	if told == nil || o.GetKind() != "Secret" {
+		return kube.Why(err)
 	}
-	return kube.Why(err)
+	const hidden = "; the rest of the answer could show the secret"
+	switch {
+	case denial.MatchString(told.Message):
+		return denial.FindString(told.Message) + hidden
+	case noAnswer.MatchString(told.Message):
+		return noAnswer.FindString(told.Message)
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err), apierrors.IsConflict(err), apierrors.IsTimeout(err),
+		apierrors.IsTooManyRequests(err), apierrors.IsServiceUnavailable(err), apierrors.IsRequestEntityTooLargeError(err),
+		strings.HasPrefix(told.Message, "etcdserver: "):
+		return secretsOf(o).From(told.Message)
+	case apierrors.IsInvalid(err) && told.Details != nil:
+		var fields []string
+		for _, c := range told.Details.Causes {
+			problem := field.ErrorType(c.Type).String()
+			if cannotChange.MatchString(c.Message) {
+				problem = "field is immutable"
+			}
+			fields = append(fields, c.Field+": "+problem)
+		}
+		return "it is not valid: " + strings.Join(fields, ", ") + hidden
+	}
+	return "the API server does not accept it" + hidden
 }

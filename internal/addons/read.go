@@ -26,6 +26,7 @@ type addOn struct {
 	name    string
 	objects []*kube.Object
 	hooks   []chart.Hook   // of a chart, in Helm's order; they are not among the objects
+	key     []byte         // for the digest of what a chart has rendered
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
 	leftOut []string       // hooks of a chart that are not applied
@@ -106,6 +107,15 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out = append(out, a)
 	}
 	out, err := renderCharts(e, f, out, first)
+	out = definedScopes(out).apply(out)
+	if wrong := twice(out); wrong != nil && err == nil {
+		err = wrong
+	}
+	for i, a := range out {
+		if f.Derived != nil && len(a.hooks) > 0 {
+			out[i].key = []byte(f.Derived("releases of charts").Reveal())
+		}
+	}
 	return out, cmp.Or(failed, err)
 }
 
@@ -236,9 +246,17 @@ func (r ref) String() string {
 	return r.Kind + " " + r.Namespace + "/" + r.Name
 }
 
+// resource is how kubectl names the kind. Several groups may have a custom one, such as Cluster.
+func (r ref) resource() string {
+	if r.custom() {
+		return strings.ToLower(r.groupKind().String())
+	}
+	return strings.ToLower(r.Kind)
+}
+
 // address is how kubectl finds the kind and the namespace of an object.
 func address(r ref) []string {
-	kind := strings.ToLower(r.Kind)
+	kind := r.resource()
 	if r.Namespace != "" {
 		return []string{"--namespace", r.Namespace, kind}
 	}

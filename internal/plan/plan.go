@@ -232,6 +232,9 @@ func decide(s blueprint.Step, live Live) Action {
 		if slices.Contains(live.Renewed, s.ID) {
 			a.Reason, a.Disruption = "it is written again, and all data on the node is lost; drain it first", Reboot
 		}
+		if on, is := s.Spec.(blueprint.AddOn); is && on.Install != "" {
+			a.Detail = strings.Split(on.Install, "\n")
+		}
 		for _, attr := range s.Spec.Attributes() {
 			if attr.Routine {
 				continue

@@ -32,7 +32,11 @@ func TakeBack(ctx context.Context, e operation.Env, name string) error {
 
 func changeOwner(question string, change func(*addons.Gift, context.Context) error) operation.Phase[*addons.Gift] {
 	return func(_ context.Context, g *addons.Gift) (*operation.Proposal, error) {
-		return &operation.Proposal{OtherWork: !g.Done, Question: question,
+		var preface string
+		if len(g.Hooks) > 0 {
+			preface = "The add-on differs from the file, so this " + strings.Join(g.Hooks, ", and ") + "."
+		}
+		return &operation.Proposal{OtherWork: !g.Done, Preface: preface, Question: question,
 			Apply: func(ctx context.Context, _ operation.Report) error { return change(g, ctx) }}, nil
 	}
 }

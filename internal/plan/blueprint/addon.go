@@ -13,6 +13,9 @@ type AddOn struct {
 	Objects int // that are there, if the file has them
 	Differ  int // of these: that are not as the file says
 	Old     int // that left the file, and are still there
+	Hooks   int // that are due
+	// Install has a line for each hook that runs if the add-on is new. It is not compared.
+	Install string
 }
 
 // Kind is the kind of step that applies an add-on.
@@ -24,7 +27,7 @@ func (a AddOn) Attributes() []Attribute {
 	if a.Differ > 0 {
 		objects += fmt.Sprintf(", %d to change", a.Differ)
 	}
-	return []Attribute{inPlace("objects", objects), routine("objects to delete", strconv.Itoa(a.Old))}
+	return []Attribute{inPlace("objects", objects), routine("objects to delete", strconv.Itoa(a.Old)), routine("hooks to run", strconv.Itoa(a.Hooks))}
 }
 
 // profiles adds the profiles that nodes need to become ready, or the others.

@@ -1,0 +1,235 @@
+package addons
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+)
+
+// occasion is why hooks run.
+type occasion string
+
+const (
+	install occasion = "install"
+	upgrade occasion = "upgrade"
+)
+
+func (o occasion) before() chart.Event { return chart.Event("pre-" + o) }
+func (o occasion) after() chart.Event  { return chart.Event("post-" + o) }
+
+// noHooks is the release of a chart without hooks, which needs no digest.
+const noHooks = "no hooks"
+
+// progress is what an inventory knows of a chart's hooks. The inventories of bastide's first release have none.
+type progress struct {
+	Release   string    `json:"release,omitempty"`   // digest of what the cluster has; empty while that changes
+	Namespace string `json:"namespace,omitempty"` // UID of the one in which the hooks ran
+	AtRemoval []string  `json:"atRemoval,omitempty"` // hooks that Helm would run when the chart has left the file
+
+	Due    occasion `json:"due,omitempty"`
+	Toward string   `json:"toward,omitempty"` // digest of what they are due for
+	Run    string   `json:"run,omitempty"`    // marks their objects
+	Done   []string `json:"done,omitempty"`   // events, and single hooks of them
+}
+
+func hookName(event chart.Event, h chart.Hook) string {
+	return fmt.Sprintf("%s hook %s", event, refOf(h.Object))
+}
+
+// rest are the hooks of an event that still have to run.
+func (p progress) rest(a addOn, event chart.Event) []chart.Hook {
+	if p.Due == "" || slices.Contains(p.Done, string(event)) {
+		return nil
+	}
+	return slices.DeleteFunc(chart.At(a.hooks, event), func(h chart.Hook) bool { return slices.Contains(p.Done, hookName(event, h)) })
+}
+
+// lines say what a rollout still does about hooks. Objects that only serve a Job are counted.
+func (p progress) lines(a addOn) []string {
+	var out []string
+	for _, event := range []chart.Event{p.Due.before(), p.Due.after()} {
+		hooks := p.rest(a, event)
+		programs := slices.DeleteFunc(slices.Clone(hooks), func(h chart.Hook) bool { return !runsOnce(h.Object) })
+		if len(programs) > 0 {
+			hooks = programs
+		}
+		for _, h := range hooks {
+			out = append(out, "runs the "+hookName(event, h))
+		}
+		if len(hooks) == 0 && p.Due != "" && !slices.Contains(p.Done, string(event)) && len(chart.At(a.hooks, event)) > 0 {
+			out = append(out, "cleans up after the "+string(event)+" hooks")
+		}
+	}
+	return out
+}
+
+// hooksAt are the objects of the hooks of some events, each once.
+func (a addOn) hooksAt(events ...chart.Event) []*kube.Object {
+	var out []*kube.Object
+	has := map[ref]bool{}
+	for _, event := range events {
+		for _, o := range chart.ObjectsOf(chart.At(a.hooks, event)) {
+			if key := refOf(o).key(); !has[key] {
+				out, has[key] = append(out, o), true
+			}
+		}
+	}
+	return out
+}
+
+// usedHooks are the objects of the hooks that bastide runs.
+func (a addOn) usedHooks() []*kube.Object {
+	return a.hooksAt(chart.PreInstall, chart.PostInstall, chart.PreUpgrade, chart.PostUpgrade)
+}
+
+// everything is all that an add-on may have in the cluster.
+func (a addOn) everything() []*kube.Object { return slices.Concat(a.objects, a.usedHooks()) }
+
+// due decides which hooks a rollout runs, and gives the progress with which it starts.
+func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventory) (p progress, err error) {
+	p = has.hooks
+	switch {
+	case has.given: // Argo CD runs them
+		return p, nil
+	case len(a.hooks) == 0 && slices.ContainsFunc(l.Estate.Addons.Charts, func(c estate.Chart) bool { return c.Name == a.name }):
+		return progress{Release: noHooks}, nil
+	case len(a.hooks) == 0:
+		return progress{}, nil
+	}
+	p.AtRemoval = nil
+	for _, event := range []chart.Event{chart.PreDelete, chart.PostDelete} {
+		for _, h := range chart.At(a.hooks, event) {
+			if runsOnce(h.Object) {
+				p.AtRemoval = append(p.AtRemoval, hookName(event, h))
+			}
+		}
+	}
+	now, err := a.release()
+	if err != nil {
+		return p, err
+	}
+	var next occasion
+	switch {
+	case p.Due != "" && p.Toward == now:
+		return p, nil
+	case p.Due == upgrade && p.Release == now: // the file went back before the upgrade had changed an object
+	case p.Due != "":
+		next = p.Due
+	case len(has.objects) == 0:
+		next, err = a.arrival(ctx, api)
+	case p.Release == "":
+		next, err = a.differs(ctx, api, has)
+	default:
+		var namespace string
+		if namespace, err = l.namespaceOf(ctx, api, a); p.Namespace != "" && namespace != p.Namespace {
+			next = install // what the hooks have made is not in this one
+		} else if p.Release != now {
+			next = upgrade
+		}
+	}
+	if next == "" {
+		return progress{Release: now, Namespace: p.Namespace, AtRemoval: p.AtRemoval}, err
+	}
+	p.Due, p.Toward, p.Run, p.Done = next, now, rand.Text(), nil
+	return p, err
+}
+
+// release is a digest of what a chart has rendered. It has a key, or it would confirm guessed passwords.
+func (a addOn) release() (string, error) {
+	digest := hmac.New(sha256.New, a.key)
+	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
+		if o.GetKind() == "Namespace" { // it goes to the first chart that names it
+			continue
+		}
+		if refOf(o).custom() { // its scope may be unknown before the first run
+			o = o.DeepCopy()
+			o.SetNamespace("")
+		}
+		if err := json.NewEncoder(digest).Encode(o.Object); err != nil {
+			return "", err
+		}
+	}
+	return hex.EncodeToString(digest.Sum(nil)[:16]), nil
+}
+
+// namespaceOf is the UID of a chart's namespace; empty if it does not exist.
+func (l *Layer) namespaceOf(ctx context.Context, api *kube.Client, a addOn) (string, error) {
+	for _, c := range charts(l.Estate) {
+		if c.Name != a.name {
+			continue
+		}
+		have, err := api.Find(ctx, namespaceRef(c.Namespace).object())
+		if err != nil || have == nil {
+			return "", err
+		}
+		return string(have.GetUID()), nil
+	}
+	return "", nil
+}
+
+func namespaceRef(name string) ref { return ref{APIVersion: "v1", Kind: "Namespace", Name: name} }
+
+// arrival is the occasion of a chart without an inventory. It is an upgrade if Helm or another program has
+// installed it. What stays after a removal does not count.
+func (a addOn) arrival(ctx context.Context, api *kube.Client) (occasion, error) {
+	var found, missing, byHelm atomic.Bool
+	err := each(ctx, a.objects, func(ctx context.Context, o *kube.Object) error {
+		if stays(o) != "" {
+			return nil
+		}
+		have, err := api.Find(ctx, o)
+		switch {
+		case have == nil:
+			missing.Store(true)
+		case have.GetAnnotations()["meta.helm.sh/release-name"] == a.name:
+			byHelm.Store(true)
+		default:
+			found.Store(true)
+		}
+		return err
+	})
+	if byHelm.Load() || found.Load() && !missing.Load() {
+		return upgrade, err
+	}
+	return install, err
+}
+
+// differs decides without a digest, by the objects in the cluster. bastide's first release applied hooks
+// like other objects.
+func (a addOn) differs(ctx context.Context, api *kube.Client, has inventory) (occasion, error) {
+	var changed atomic.Bool
+	listed, ordinary := keysOf(has.objects), keysOf(refsOf(a.objects))
+	for _, o := range a.usedHooks() {
+		delete(listed, refOf(o).key())
+	}
+	for key := range listed {
+		if !ordinary[key] && key.Kind != "Namespace" {
+			return upgrade, nil
+		}
+	}
+	listed = keysOf(has.objects)
+	err := each(ctx, slices.Concat(a.objects, a.hooksAt(chart.PreInstall, chart.PostInstall)), func(ctx context.Context, o *kube.Object) error {
+		key := refOf(o).key()
+		if !ordinary[key] && runsOnce(o) {
+			changed.CompareAndSwap(false, !listed[key])
+			return nil
+		}
+		s, err := look(ctx, api, o)
+		changed.CompareAndSwap(false, !listed[key] || ordinary[key] && !s.exists || s.refused != nil || len(s.changes) > 0)
+		return err
+	})
+	if changed.Load() {
+		return upgrade, err
+	}
+	return "", err
+}

@@ -1,0 +1,84 @@
+package addons
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	autoscaling "k8s.io/api/autoscaling/v1"
+
+	"bastide/internal/kube"
+)
+
+// Kubernetes notes who has set each field, by the name of the program. bastide puts back what people and
+// their tools have changed. It leaves a field to a controller, which would only change it again.
+var (
+	tool = regexp.MustCompile(`(?i)^(kubectl|k9s|helm|kustomize|argocd-(controller|server)|terraform|hashicorp|opentofu|pulumi|headlamp|dashboard|` +
+		`mozilla|node-fetch|curl|python|openapi-generator|go-http-client|unknown|before-first-apply)`)
+	controller = regexp.MustCompile(`(?i)controller|operator|manager|injector`)
+	// filledIn are fields that programs of any name fill in.
+	filledIn = regexp.MustCompile(`\.caBundle$|^\.spec\.conversion\b`)
+)
+
+// horizontalScaler sets the replicas for each HorizontalPodAutoscaler, also for those of KEDA.
+const horizontalScaler = "kube-controller-manager"
+
+// offer is an object as it is applied: without the fields that controllers have taken. left warns of those
+// for which the file has a value that counts.
+func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube.Object, left []string, _ error) {
+	o = marked(o, have)
+	if have == nil {
+		return o, nil, nil
+	}
+	taken, err := kube.TakenFields(have, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	var theirs []kube.Taken
+	for _, t := range taken {
+		program := !tool.MatchString(t.Manager)
+		scaled := false
+		if t.Field == ".spec.replicas" {
+			if scaled, err = autoscaled(ctx, api, have); err != nil {
+				return nil, nil, err
+			}
+		}
+		switch {
+		case scaled, program && (t.Blank || filledIn.MatchString(t.Field)):
+		case t.Subresource == "scale" && t.Manager == horizontalScaler: // its autoscaler is gone
+			continue
+		case program && appliedBefore(have) && (controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret"):
+			left = append(left, fmt.Sprintf("the controller %s has changed %s of %s, so the file's value is not applied", t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
+		default:
+			continue
+		}
+		theirs = append(theirs, t)
+	}
+	if len(theirs) > 0 {
+		o = kube.Without(o, theirs)
+	}
+	return o, left, nil
+}
+
+// autoscaled says whether a HorizontalPodAutoscaler sets the replicas of an object.
+func autoscaled(ctx context.Context, api *kube.Client, have *kube.Object) (bool, error) {
+	if have.GetNamespace() == "" {
+		return false, nil
+	}
+	all, err := kube.List[autoscaling.HorizontalPodAutoscaler](ctx, api, "/apis/autoscaling/v1/namespaces/"+have.GetNamespace()+"/horizontalpodautoscalers", nil)
+	return slices.ContainsFunc(all, func(h autoscaling.HorizontalPodAutoscaler) bool {
+		return h.Spec.ScaleTargetRef.Kind == have.GetKind() && h.Spec.ScaleTargetRef.Name == have.GetName()
+	}), err
+}
+
+// leftAlone are the warnings of offer for an add-on.
+func leftAlone(a addOn, all []seen) []string {
+	var out []string
+	for _, s := range all {
+		a.notes = s.left
+		out = append(out, warnings([]addOn{a})...)
+	}
+	return out
+}

@@ -1,0 +1,238 @@
+package addons
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	release "helm.sh/helm/v4/pkg/release/v1"
+	batch "k8s.io/api/batch/v1"
+	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+)
+
+// hookRun is the annotation by which a rollout that continues knows the hooks that it has started.
+const hookRun = "bastide/hook-run"
+
+// runsOnce says that a hook is a program, whose end is waited for.
+func runsOnce(o *kube.Object) bool {
+	return (o.GetKind() == "Job" || o.GetKind() == "Pod") && !refOf(o).custom()
+}
+
+// runHooks runs the hooks of an event one after the other, as Helm does. Unlike Helm, it deletes nothing
+// after a failure, so that the logs can be read.
+func (r *rollout) runHooks(ctx context.Context, event chart.Event) error {
+	p := &r.has.hooks
+	hooks := chart.At(r.hooks, event)
+	if p.Due == "" || slices.Contains(p.Done, string(event)) {
+		return nil
+	}
+	for _, h := range p.rest(r.addOn, event) {
+		if err := r.startHook(ctx, event, h); err != nil {
+			return err
+		}
+		if !runsOnce(h.Object) {
+			continue
+		}
+		if err := r.awaitHook(ctx, event, h); err != nil {
+			return err
+		}
+		p.Done = append(slices.Clip(p.Done), hookName(event, h))
+		if err := r.save(ctx); err != nil {
+			return err
+		}
+	}
+	for _, h := range slices.Backward(hooks) {
+		if slices.Contains(h.Policies, chart.Succeeded) && !r.ordinary(h.Object) {
+			if err := r.deleteHook(ctx, h, func(*kube.Object) bool { return true }); err != nil {
+				return err
+			}
+		}
+	}
+	p.Done, p.Release = append(slices.Clip(p.Done), string(event)), ""
+	return r.save(ctx)
+}
+
+// finishHooks runs the hooks that come after the objects. Helm does not wait for these, so some only become ready
+// through such a hook.
+func (r *rollout) finishHooks(ctx context.Context) error {
+	p := &r.has.hooks
+	if len(r.hooks) == 0 {
+		return nil
+	}
+	if len(p.rest(r.addOn, p.Due.after())) > 0 {
+		if err := r.awaitAWhile(ctx, r.objects); err != nil {
+			return err
+		}
+	}
+	if err := r.runHooks(ctx, p.Due.after()); err != nil {
+		return err
+	}
+	*p = progress{Release: cmp.Or(p.Toward, p.Release), AtRemoval: p.AtRemoval}
+	err := r.insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) (err error) {
+		p.Namespace, err = r.namespaceOf(ctx, r.api, r.addOn)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return r.save(ctx)
+}
+
+// ordinary says that the file has the object of a hook as one that stays too.
+func (r *rollout) ordinary(hook *kube.Object) bool {
+	key := refOf(hook).key()
+	return slices.ContainsFunc(r.all, func(a addOn) bool {
+		return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return o.GetName() == key.Name && refOf(o).key() == key })
+	})
+}
+
+// startHook creates the object of a hook. One that this rollout has started before goes on, unless it has failed.
+func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook) error {
+	if r.ordinary(h.Object) {
+		return r.supply(ctx, []*kube.Object{h.Object})
+	}
+	o, mark := h.Object.DeepCopy(), string(event)+" "+r.has.hooks.Run
+	lasting(o)
+	if err := unstructured.SetNestedField(o.Object, mark, "metadata", "annotations", hookRun); err != nil {
+		return err
+	}
+	err := r.deleteHook(ctx, h, func(have *kube.Object) bool {
+		if _, failed := ended(have); have.GetAnnotations()[hookRun] == mark {
+			return failed || have.GetDeletionTimestamp() != nil
+		}
+		return renewed(h)
+	})
+	if err == nil {
+		err = r.awaitProviders(ctx, r.supplies.awaited(r.name, o))
+	}
+	if err == nil {
+		err = r.put(ctx, o)
+	}
+	if _, is := defines(o); is && err == nil {
+		err = r.await(ctx, []*kube.Object{o})
+	}
+	return err
+}
+
+// renewed says whether the object that a hook has left is deleted before the hook runs again. Others are
+// changed in place: pods use a ServiceAccount's tokens, and Secrets and custom resources can hold data.
+func renewed(h chart.Hook) bool {
+	r := refOf(h.Object)
+	return runsOnce(h.Object) || slices.Contains(h.Policies, chart.Succeeded) ||
+		slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.custom()
+}
+
+// deleteHook deletes the object of a hook if it is spent, and waits until it is gone. It spares what holds
+// data, and what is neither bastide's nor a hook that Helm has left.
+func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have *kube.Object) bool) error {
+	return r.insist(ctx, h.Object, "was not deleted", forReady, func(ctx context.Context) error {
+		have, err := r.api.Find(ctx, h.Object)
+		if err != nil || have == nil {
+			return err
+		}
+		_, hook := have.GetAnnotations()[release.HookAnnotation]
+		if !hook && !isManaged(have) || !runsOnce(have) && stays(have) != "" || !spent(have) {
+			return nil
+		}
+		err = r.clear(ctx, have)
+		if still, unread := r.api.Find(ctx, have); unread == nil && still == nil {
+			return nil
+		}
+		return err
+	})
+}
+
+// ended says whether a Job or a Pod has come to its end, and how.
+func ended(have *kube.Object) (done, failed bool) {
+	if !runsOnce(have) {
+		return false, false
+	}
+	if phase := textAt(have, "status", "phase"); have.GetKind() == "Pod" {
+		return phase == "Succeeded" || phase == "Failed", phase == "Failed"
+	}
+	conditions, _, _ := unstructured.NestedSlice(have.Object, "status", "conditions")
+	for _, c := range conditions {
+		if c, _ := c.(map[string]any); c["status"] == "True" && (c["type"] == "Complete" || c["type"] == "Failed") {
+			return true, c["type"] == "Failed"
+		}
+	}
+	return false, false
+}
+
+// awaitHook waits for the end of a hook that is a program.
+func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook) error {
+	r.starting.Add(1)
+	defer r.starting.Add(-1)
+	o := refOf(h.Object)
+	logs := "read its logs with `bastide door ENV -- " + shell.Command("kubectl", "logs", "--namespace", o.Namespace, o.resource()+"/"+o.Name, "--all-containers") + "`"
+	var failure error
+	err := r.insist(ctx, h.Object, "("+string(event)+" hook) has not finished", forReady, func(ctx context.Context) error {
+		have, err := r.api.Find(ctx, h.Object)
+		if err != nil {
+			return err
+		}
+		what := fmt.Sprintf("the add-on %s: its %s failed", r.name, hookName(event, h))
+		if have == nil {
+			failure = outcome.Fail(what, "it was deleted before it had finished", "run `bastide up` again, which starts it again")
+			return nil
+		}
+		done, failed := ended(have)
+		if done && !failed {
+			return nil
+		}
+		cause := secretsOf(r.everything()...).From(hookTrouble(ctx, r.api, have))
+		if failed {
+			failure = outcome.Fail(what, cause, logs+"; correct the cause, then run `bastide up` again, which runs the hook again")
+			return nil
+		}
+		return errors.New(cause)
+	})
+	if late := (*outcome.Error)(nil); errors.As(err, &late) {
+		late.Do = logs + "; `bastide up` waits for it again, or starts it again if the add-on has changed"
+	}
+	if err != nil {
+		return err
+	}
+	return failure
+}
+
+// hookTrouble is what Kubernetes says of a hook that has not succeeded.
+func hookTrouble(ctx context.Context, api *kube.Client, have *kube.Object) string {
+	text := "it still runs"
+	if _, failed := ended(have); failed {
+		text = "it ended with an error"
+	}
+	for _, cause := range []string{reason.Of(ctx, api, have), lastExit(ctx, api, have)} {
+		if cause != "" {
+			text += "; " + cause
+		}
+	}
+	return text
+}
+
+// lastExit says how a container of a hook has failed.
+func lastExit(ctx context.Context, api *kube.Client, have *kube.Object) (text string) {
+	query := url.Values{"labelSelector": {batch.ControllerUidLabel + "=" + string(have.GetUID())}}
+	if have.GetKind() == "Pod" {
+		query = url.Values{"fieldSelector": {"metadata.name=" + have.GetName()}}
+	}
+	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query) // it only adds to a reason
+	for _, p := range pods {
+		for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {
+				text = fmt.Sprintf("container %s of pod %s ended with exit code %d (%s)", c.Name, p.Name, end.ExitCode, end.Reason)
+			}
+		}
+	}
+	return text
+}

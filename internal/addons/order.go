@@ -1,0 +1,264 @@
+package addons
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	admission "k8s.io/api/admissionregistration/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// Single objects wait for another add-on, not whole add-ons: a manifest often has both a resource of an
+// operator and the Secret without which that operator does not start. No wait is for ever, because files do
+// not show all that a program needs.
+
+// forOthers is how long an object waits for an add-on before it is tried anyway.
+const forOthers = 2 * time.Minute
+
+var (
+	workloads = []string{"Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "Job", "CronJob", "Pod"}
+	// provisions are what the program behind a webhook may itself need. They do not wait for it.
+	provisions = []string{"Namespace", "CustomResourceDefinition", "Secret", "ConfigMap", "Service", "ServiceAccount", "Role", "RoleBinding",
+		"ClusterRole", "ClusterRoleBinding", "StorageClass", "PersistentVolume", "PriorityClass"}
+)
+
+// brought is an object with the name of its add-on.
+type brought struct {
+	by string
+	*kube.Object
+}
+
+// supplies are what add-ons bring for each other.
+type supplies struct {
+	estate     *estate.Estate
+	namespaces map[string]brought
+	kinds      map[schema.GroupKind]brought
+	webhooks   map[string][]admission.RuleWithOperations // by add-on
+	needs      map[string][]string                       // the other add-ons that each has objects for
+}
+
+func suppliesOf(e *estate.Estate, all []addOn) supplies {
+	s := supplies{e, map[string]brought{}, map[schema.GroupKind]brought{}, map[string][]admission.RuleWithOperations{}, map[string][]string{}}
+	for _, a := range all {
+		for _, o := range a.everything() {
+			if kind, is := defines(o); is {
+				s.kinds[kind] = brought{a.name, o}
+			} else if o.GetKind() == "Namespace" {
+				s.namespaces[o.GetName()] = brought{a.name, o}
+			} else if isWebhook(o.GetKind()) {
+				var both admission.ValidatingWebhookConfiguration // mutating ones have the same rules
+				if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &both) != nil {
+					continue // the API server says what is wrong
+				}
+				for _, w := range both.Webhooks {
+					if w.ClientConfig.Service != nil {
+						s.webhooks[a.name] = append(s.webhooks[a.name], w.Rules...)
+					}
+				}
+			}
+		}
+	}
+	for _, a := range all {
+		for _, o := range a.everything() {
+			for _, other := range s.providers(a.name, o) {
+				if !slices.Contains(s.needs[a.name], other) {
+					s.needs[a.name] = append(s.needs[a.name], other)
+				}
+			}
+		}
+	}
+	return s
+}
+
+func isWebhook(kind string) bool {
+	return kind == "ValidatingWebhookConfiguration" || kind == "MutatingWebhookConfiguration"
+}
+
+// providers are the other add-ons that bring the kind of an object, or a webhook for it. Nodes wait for some
+// built-in add-ons, and Argo CD for all, so no object may wait the other way.
+func (s supplies) providers(name string, o *kube.Object) []string {
+	var out []string
+	for other := range s.webhooks {
+		if s.guards(other, o) {
+			out = append(out, other)
+		}
+	}
+	if kind, has := s.kinds[refOf(o).groupKind()]; has {
+		out = append(out, kind.by)
+	}
+	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), func(p estate.Profile) bool { return p.Name == name && (p.First || !refOf(o).custom()) }) {
+		return nil
+	}
+	slices.Sort(out)
+	return slices.DeleteFunc(slices.Compact(out), func(other string) bool { return other == name || other == estate.ArgoCDName && s.estate.GitOps != nil })
+}
+
+// guards says whether a webhook of an add-on sees an object, or its pods.
+func (s supplies) guards(name string, o *kube.Object) bool {
+	if slices.Contains(provisions, o.GetKind()) {
+		return false
+	}
+	own, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
+	if kind, has := s.kinds[refOf(o).groupKind()]; has {
+		own.Resource = textAt(kind.Object, "spec", "names", "plural")
+	}
+	names := func(list []string, name string) bool {
+		return slices.ContainsFunc(list, func(item string) bool { return item == name || item == "*" || item == "*/*" || item == name+"/*" })
+	}
+	return slices.ContainsFunc(s.webhooks[name], func(r admission.RuleWithOperations) bool {
+		return names(r.APIGroups, own.Group) && names(r.Resources, own.Resource) ||
+			slices.Contains(workloads, o.GetKind()) && names(r.APIGroups, "") && names(r.Resources, "pods")
+	})
+}
+
+// awaited are the providers of an object, except those that wait for its add-on in turn.
+func (s supplies) awaited(name string, o *kube.Object) []string {
+	return slices.DeleteFunc(s.providers(name, o), func(other string) bool {
+		reached := []string{other}
+		for i := 0; i < len(reached); i++ {
+			for _, next := range s.needs[reached[i]] {
+				if !slices.Contains(reached, next) {
+					reached = append(reached, next)
+				}
+			}
+		}
+		return slices.Contains(reached, name)
+	})
+}
+
+// foundations are the Namespaces and CustomResourceDefinitions of other add-ons that an add-on needs. It
+// creates the missing ones itself, since their add-on may come later. Nothing ever deletes them.
+func (s supplies) foundations(a addOn, known inventories) []*kube.Object {
+	var out []*kube.Object
+	for _, o := range a.everything() {
+		for _, b := range []brought{s.namespaces[o.GetNamespace()], s.kinds[refOf(o).groupKind()]} {
+			if b.Object != nil && b.by != a.name && !known[b.by].given && !slices.Contains(out, b.Object) {
+				out = append(out, b.Object)
+			}
+		}
+	}
+	return out
+}
+
+// supply creates the objects that do not exist, and leaves the others as they are.
+func (r *rollout) supply(ctx context.Context, objects []*kube.Object) error {
+	return each(ctx, objects, func(ctx context.Context, o *kube.Object) error {
+		var have *kube.Object
+		err := r.insist(ctx, o, "was not read", forAnswer, func(ctx context.Context) (err error) {
+			have, err = r.api.Find(ctx, o)
+			return err
+		})
+		if err != nil || have != nil {
+			return err
+		}
+		return r.put(ctx, o)
+	})
+}
+
+// putInOrder applies objects, each after the add-ons that it waits for. Custom resources that the add-on's own
+// webhook sees come when the rest is ready.
+func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error {
+	var free, guarded []*kube.Object
+	waiting := map[string][]*kube.Object{} // by the names of the add-ons
+	for _, o := range objects {
+		others := r.supplies.awaited(r.name, o)
+		switch key := strings.Join(others, " "); {
+		case r.ownWebhook(o):
+			guarded = append(guarded, o)
+		case key != "":
+			waiting[key] = append(waiting[key], o)
+		default:
+			free = append(free, o)
+		}
+	}
+	if err := each(ctx, free, r.put); err != nil {
+		return err
+	}
+	group, together := errgroup.WithContext(ctx)
+	for _, key := range slices.Sorted(maps.Keys(waiting)) {
+		group.Go(func() error {
+			if err := r.awaitProviders(together, strings.Fields(key)); err != nil {
+				return err
+			}
+			return each(together, waiting[key], r.put)
+		})
+	}
+	if err := group.Wait(); err != nil || len(guarded) == 0 {
+		return err
+	}
+	if err := r.awaitAWhile(ctx, slices.DeleteFunc(slices.Clone(objects), r.ownWebhook)); err != nil {
+		return err
+	}
+	return each(ctx, guarded, r.put)
+}
+
+func (r *rollout) ownWebhook(o *kube.Object) bool {
+	return refOf(o).custom() && r.supplies.guards(r.name, o)
+}
+
+// awaitAWhile waits for objects that may only become ready through what comes after them.
+func (r *rollout) awaitAWhile(ctx context.Context, objects []*kube.Object) error {
+	limited, cancel := context.WithTimeout(ctx, forOthers/2)
+	defer cancel()
+	if err := r.await(limited, objects); limited.Err() == nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// awaitProviders waits until the run has finished other add-ons.
+func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
+	if r.steps == nil { // no plan runs
+		return nil
+	}
+	var told string
+	err := wait.PollUntilContextTimeout(ctx, time.Second/10, forOthers, true, func(context.Context) (bool, error) {
+		for _, a := range r.all {
+			if !slices.Contains(names, a.name) {
+				continue
+			}
+			if _, failed := r.failed.Load(a.name); failed {
+				return false, fmt.Errorf("it needs the add-on %s: %w", a.name, plan.ErrNotBegun)
+			}
+			if o, _ := r.steps.Get(blueprint.ID(blueprint.KindAddOn, a.name)); o.Settled && o.Spec == (blueprint.AddOn{Objects: len(a.objects)}) {
+				continue
+			}
+			if told != a.name {
+				told = a.name
+				r.Step(r.step, "waiting for the add-on "+a.name+", which brings a kind or a webhook that it needs")
+			}
+			return false, nil
+		}
+		return true, nil
+	})
+	if errors.Is(err, plan.ErrNotBegun) {
+		return err
+	}
+	return ctx.Err()
+}
+
+// noWebhook says that a webhook for an object gave no answer.
+func noWebhook(err error) bool {
+	told := kube.Answer(err)
+	return told != nil && (strings.Contains(told.Message, "failed calling webhook") || strings.Contains(told.Message, "conversion webhook for"))
+}
+
+// tooEarly says that an object lacks what a program brings when it has started.
+func tooEarly(err error) bool {
+	none := (*kube.NoKindError)(nil)
+	return errors.As(err, &none) || noWebhook(err)
+}

@@ -1,0 +1,157 @@
+package addons
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// resourcePolicy is the annotation with which a chart or a user tells Helm to keep an object.
+const resourcePolicy = "helm.sh/resource-policy"
+
+// kept says that bastide does not delete an object, because data would go with it.
+func kept(r ref) bool {
+	return slices.Contains([]string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"}, r.Kind)
+}
+
+// stays says why an object is never deleted; it is empty for most.
+func stays(o *kube.Object) string {
+	switch {
+	case kept(refOf(o)):
+		return "deleting it deletes data"
+	case strings.EqualFold(strings.TrimSpace(o.GetAnnotations()[resourcePolicy]), "keep"):
+		return "it has the annotation " + resourcePolicy + ": keep"
+	}
+	return ""
+}
+
+// fate reads an object that left the file, and says why it stays, if it does. have is nil if there is nothing to say.
+func fate(ctx context.Context, api *kube.Client, all []addOn, r ref) (have *kube.Object, spared string, err error) {
+	if have, err = api.Find(ctx, r.object()); err != nil || have == nil {
+		return nil, "", err
+	}
+	var namesakes []*kube.Object
+	for _, a := range all {
+		for _, o := range a.everything() {
+			if o.GetKind() == r.Kind && o.GetName() == r.Name {
+				namesakes = append(namesakes, o)
+			}
+		}
+	}
+	if wanted, err := stillWanted(ctx, api, namesakes, have); wanted {
+		return nil, "", err
+	}
+	if spared = stays(have); spared == "" && !isManaged(have) {
+		spared = "bastide did not create it"
+	}
+	return have, spared, nil
+}
+
+// leaving adds to the steps what happens to the objects of an add-on that left the file.
+func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]plan.Observed, name string, all []addOn, known inventories) error {
+	id := blueprint.ID(blueprint.KindAddOn, name)
+	o, exists := steps[id]
+	if !exists {
+		o = plan.Observed{Step: id, Status: "applied", Settled: true, Spec: blueprint.AddOn{}}
+	}
+	old := known.left(name, all)
+	spec := o.Spec.(blueprint.AddOn)
+	spec.Old = len(old)
+	o.Spec = spec
+	if name == estate.CiliumName && len(old) > 0 && !l.Estate.Addons.Cilium.On() {
+		o.Broken, o.Remedy = "it is the network of all pods, so bastide does not delete it", "set addons.cilium.enabled to true"
+		steps[id] = o
+		return nil
+	}
+	for _, r := range old {
+		have, spared, err := fate(ctx, api, all, r)
+		switch {
+		case err != nil:
+			return err
+		case have == nil:
+		case spared != "":
+			o.Detail = append(o.Detail, r.String()+": stays, because "+spared)
+		default:
+			o.Detail, o.Cost = append(o.Detail, r.String()+": is deleted"), plan.Restart
+		}
+	}
+	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {
+		for _, hook := range known[name].hooks.AtRemoval {
+			o.Detail = append(o.Detail, "the "+hook+" does not run, because such hooks can delete data; what it would clean up stays")
+		}
+	}
+	steps[id] = o
+	return nil
+}
+
+// prune deletes what left the file, against the order of a rollout: custom resources while their operator
+// runs, then webhooks while they answer, then the rest. If an operator may leave, the custom resources that
+// leave other add-ons go first too.
+func (r *rollout) prune(ctx context.Context, old []ref) error {
+	old = slices.Clone(old)
+	slices.Reverse(old)
+	if slices.ContainsFunc(old, func(o ref) bool {
+		return o.Kind == "CustomResourceDefinition" || len(r.objects) == 0 && slices.Contains(workloads, o.Kind)
+	}) {
+		for _, name := range slices.Sorted(maps.Keys(r.known)) {
+			if name != r.name && !r.known[name].given {
+				old = append(old, slices.DeleteFunc(r.known.left(name, r.all), func(o ref) bool { return !o.custom() })...)
+			}
+		}
+	}
+	var custom, webhooks, rest []*kube.Object
+	for _, o := range old {
+		switch {
+		case kept(o):
+		case o.custom():
+			custom = append(custom, o.object())
+		case isWebhook(o.Kind) || o.Kind == "APIService":
+			webhooks = append(webhooks, o.object())
+		default:
+			rest = append(rest, o.object())
+		}
+	}
+	for _, o := range custom { // all are asked to go before one is waited for: it may wait for another
+		if err := r.remove(ctx, o, false); err != nil {
+			return err
+		}
+	}
+	for _, o := range slices.Concat(custom, webhooks, rest) {
+		if err := r.remove(ctx, o, refOf(o).custom()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// remove deletes an object unless it stays. With gone, it waits for the finalizers.
+func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
+	var held *kube.Object
+	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
+		have, spared, err := fate(ctx, r.api, r.all, refOf(o))
+		switch {
+		case err != nil || have == nil || spared != "":
+			return err
+		case have.GetDeletionTimestamp() == nil:
+			return r.api.Remove(ctx, have)
+		case gone && len(have.GetFinalizers()) > 0:
+			held = have
+			return errors.New("it waits for its controller to remove the finalizer " + strings.Join(have.GetFinalizers(), ", "))
+		}
+		return nil
+	})
+	if late := (*outcome.Error)(nil); held != nil && errors.As(err, &late) {
+		words := slices.Concat([]string{"kubectl", "patch"}, address(refOf(held)), []string{held.GetName(), "--type", "merge", "--patch", `{"metadata":{"finalizers":null}}`})
+		late.Do = "run the command again, which waits longer; if that controller is gone, skip its cleanup with `bastide door ENV -- " + shell.Command(words...) + "`"
+	}
+	return err
+}
