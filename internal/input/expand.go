@@ -47,6 +47,9 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 	if x.forbidden != "" && strings.Contains(n.Value, x.forbidden) {
 		return size{}, errorAt(n, "a value has a forbidden character", "")
 	}
+	if n.Kind == yaml.ScalarNode && n.Tag == "!" { // this tag says what quotes say
+		n.Tag, n.Style = "!!str", yaml.DoubleQuotedStyle
+	}
 	total := size{values: 1, bytes: len(n.Value)}
 	for _, child := range n.Content {
 		s, err := x.expand(child, depth+1)

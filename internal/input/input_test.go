@@ -94,7 +94,7 @@ func TestSpellingsMeanTheSame(t *testing.T) {
 
 func TestValuesAreThoseOfKubectl(t *testing.T) {
 	for _, value := range strings.Split(`yes|No|ON|y|"yes"|~|null||0755|0o17|0x1F|1_000|1.10|1e3|1.|.5|-.5|+1|1.2.3|10Gi|500m|12:30|2026-01-02|`+
-		`2026-01-02T03:04:05Z|9223372036854775807|1e400|!!str 5|!!int "5"|!!binary aGk=|!own text|-x|--flag=a,b|...|_1|'it''s'|"\t\u00e9"|a b`, "|") {
+		`2026-01-02T03:04:05Z|9223372036854775807|1e400|!!str 5|!!int "5"|!!binary aGk=|!own text|! 5|! yes|-x|--flag=a,b|...|_1|'it''s'|"\t\u00e9"|a b`, "|") {
 		for _, text := range []string{"a: &a " + value + "\nb: *a\n", value + ": key\n"} {
 			want, wantErr := kubernetes.YAMLToJSON([]byte(text))
 			got, err := asJSON([]byte(text))
