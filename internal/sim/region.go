@@ -120,7 +120,7 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	if err != nil {
 		return nil, err
 	}
-	gateways := ssh.New(ssh.Options{Fabric: packets, Log: o.Log})
+	gateways := ssh.New(ssh.Options{Fabric: packets, Log: o.Log, RoundTrip: calls.roundTrip})
 	balancers := balancer.New(c, packets, o.Log)
 	balancers.OtherChecker = func() bool { return calls.disproves(fault.HealthChecks) }
 	databases := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find(), Log: o.Log})
@@ -191,6 +191,10 @@ type calls struct {
 }
 
 func (c *calls) disproves(b fault.Belief) bool { return c.region.Faults().Disproves(b) }
+
+func (c *calls) roundTrip() time.Duration {
+	return time.Duration(float64(c.region.Faults().RoundTrip()) / c.speed)
+}
 
 // RPC applies the fault script to a call of the Talos API and logs the call.
 func (c *calls) RPC(machine, method string, changes bool) node.RPCFault {

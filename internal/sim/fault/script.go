@@ -44,6 +44,7 @@ type Script struct {
 	Metal       Metal            `yaml:"metal" json:"metal,omitzero"`
 	Disprove    []Belief         `yaml:"disprove" json:"disprove,omitempty"`
 	Account     Account          `yaml:"account" json:"account,omitzero"`
+	Bastion     Bastion          `yaml:"bastion" json:"bastion,omitzero"`
 }
 
 // Factory makes the Image Factory one without a storage behind it.
@@ -262,6 +263,9 @@ func (s Script) check() error {
 	}
 	if err := s.Account.check(); err != nil {
 		return fmt.Errorf("account: %w", err)
+	}
+	if err := s.Bastion.check(); err != nil {
+		return fmt.Errorf("bastion: %w", err)
 	}
 	if err := s.Metal.check(); err != nil {
 		return fmt.Errorf("metal: %w", err)

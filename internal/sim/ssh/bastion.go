@@ -128,7 +128,9 @@ func (b *bastion) serve(c net.Conn) {
 		return
 	}
 	_ = c.SetDeadline(time.Now().Add(loginGrace))
-	conn, channels, requests, err := xssh.NewServerConn(c, b.config())
+	far, end := atDistance(b.ctx, c, b.gateway.trip())
+	defer end()
+	conn, channels, requests, err := xssh.NewServerConn(far, b.config())
 	if err != nil {
 		b.gateway.log.Info("bastion login failed", "from", c.RemoteAddr(), "err", err)
 		return

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	xssh "golang.org/x/crypto/ssh"
 
@@ -19,6 +20,7 @@ type gateway struct {
 	log     *slog.Logger
 	client  netip.Addr // see Options.ClientAddress
 	hostKey xssh.Signer
+	trip    func() time.Duration // see Options.RoundTrip
 
 	rules   atomic.Pointer[rules]
 	bastion *bastion // nil while off
@@ -32,7 +34,7 @@ type rules struct {
 }
 
 func newGateway(o Options, id string, hostKey xssh.Signer) *gateway {
-	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey}
+	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey, trip: o.RoundTrip}
 	g.rules.Store(&rules{})
 	return g
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"sync"
+	"time"
 
 	xssh "golang.org/x/crypto/ssh"
 
@@ -25,6 +26,8 @@ type Options struct {
 	// first allowed range; an empty list still admits nobody. A client that binds another
 	// loopback address keeps it.
 	ClientAddress netip.Addr
+	// RoundTrip is how far away a new client is, in real time; nil is near.
+	RoundTrip func() time.Duration
 }
 
 // Gateways is all public gateways of a region.
@@ -44,6 +47,9 @@ var _ hardware.Gateways = (*Gateways)(nil)
 func New(o Options) *Gateways {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if o.RoundTrip == nil {
+		o.RoundTrip = func() time.Duration { return 0 }
 	}
 	return &Gateways{options: o, running: map[string]*gateway{}, hostKeys: map[string]xssh.Signer{}}
 }
