@@ -1,8 +1,10 @@
 package addons
 
 import (
+	"cmp"
 	"context"
 	"strings"
+	"sync"
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -43,16 +45,17 @@ type snapshotContent struct {
 
 // ListUses lists what the cluster counts on at Scaleway. It leaves out objects that are being deleted.
 func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
-	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
-	if err != nil {
-		return nil, err
-	}
-	volumes, err := kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
-	if err != nil {
-		return nil, err
-	}
+	var services []core.Service
+	var volumes []core.PersistentVolume
+	var errs [2]error
+	var lists sync.WaitGroup
+	lists.Go(func() { services, errs[0] = kube.List[core.Service](ctx, api, "/api/v1/services", nil) })
+	lists.Go(func() { volumes, errs[1] = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil) })
 	snapshots, err := kube.List[snapshotContent](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotcontents", nil)
-	if err != nil && !apierrors.IsNotFound(err) { // a cluster need not have that kind
+	if lists.Wait(); apierrors.IsNotFound(err) { // a cluster need not have that kind
+		err = nil
+	}
+	if err := cmp.Or(errs[0], errs[1], err); err != nil {
 		return nil, err
 	}
 	var out []Use

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sync"
 	"strings"
 
 	"bastide/internal/plan/blueprint"
@@ -61,8 +62,16 @@ type remains struct {
 // for what was forgotten, and not each plan.
 func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 	var f *found
+	var unlisted error // it counts only if the estate has a database
 	r := &remains{networks: map[string][]string{}}
+	listSnapshots := sync.OnceFunc(func() { r.databaseSnapshots, unlisted = c.listDatabaseSnapshots(ctx) })
 	err := api.All(ctx,
+		func(context.Context) error {
+			if c.estate.Services.Postgres != nil {
+				listSnapshots()
+			}
+			return nil
+		},
 		func(ctx context.Context) (err error) { f, err = c.findAll(ctx, c.all()); return err },
 		into(&r.volumes, func(ctx context.Context) ([]*block.Volume, error) {
 			return across(ctx, c, c.all(), (*Cloud).listVolumes)
@@ -75,10 +84,10 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(f.databases) > 0 {
-		if r.databaseSnapshots, err = c.listDatabaseSnapshots(ctx); err != nil {
-			return nil, err
-		}
+	if len(f.databases) == 0 {
+		r.databaseSnapshots = nil
+	} else if listSnapshots(); unlisted != nil {
+		return nil, unlisted
 	}
 	f.remains = r
 	return c.interpret(f), nil

@@ -39,13 +39,42 @@ func (c *Cloud) Served(ctx context.Context, patience time.Duration) ([]Served, e
 	}
 }
 
-func (c *Cloud) served(ctx context.Context) (out []Served, err error) {
-	err = c.eachBalancer(ctx, func(b *lb.LB, backends []*lb.Backend) error {
+// StillServed is Served for the load balancers of an inventory, which it lists again only if something is amiss.
+func (c *Cloud) StillServed(ctx context.Context, inv *Inventory, patience time.Duration) ([]Served, error) {
+	if inv.listings != nil {
+		all, err := c.servedBy(ctx, inv.listings.balancers)
+		if err == nil && len(all) > 0 && !slices.ContainsFunc(all, func(s Served) bool { return !s.Passed }) {
+			return all, nil
+		}
+	}
+	return c.Served(ctx, patience)
+}
+
+func (c *Cloud) served(ctx context.Context) ([]Served, error) {
+	balancers, err := c.listBalancers(ctx, c.markTags())
+	if err != nil {
+		return nil, err
+	}
+	return c.servedBy(ctx, balancers)
+}
+
+func (c *Cloud) servedBy(ctx context.Context, balancers []*lb.LB) (out []Served, err error) {
+	for _, b := range balancers {
+		if !c.marked(b.Tags) || stepOf(b.Tags) == "" { // the cluster made it for a Service
+			continue
+		}
+		var backends []*lb.Backend
+		var stats []*lb.BackendServerStats
+		err := api.All(ctx,
+			func(ctx context.Context) (err error) { backends, err = c.listBackends(ctx, b.ID); return err },
+			func(ctx context.Context) (err error) { stats, err = c.listBackendStats(ctx, b.ID); return err })
+		if err != nil {
+			return out, err
+		}
 		ports := map[string]int{}
 		for _, backend := range backends {
 			ports[backend.ID] = int(backend.ForwardPort)
 		}
-		stats, err := c.listBackendStats(ctx, b.ID)
 		for _, s := range stats {
 			if port := ports[s.BackendID]; port != blueprint.APIPort && port != blueprint.TrustPort { // a backend of the user's
 				continue
@@ -55,9 +84,8 @@ func (c *Cloud) served(ctx context.Context) (out []Served, err error) {
 				Passed: s.ServerState == lb.BackendServerStatsServerStateRunning,
 				State:  fmt.Sprintf("%s, health check %s", s.ServerState, s.LastHealthCheckStatus)})
 		}
-		return err
-	})
-	return out, err
+	}
+	return out, nil
 }
 
 // eachBalancer calls f with each of the estate's load balancers and its backends, but not with

@@ -1,12 +1,14 @@
 package talos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
@@ -46,12 +48,13 @@ func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []stri
 		return nil, err
 	}
 	defer s.close()
-	have, err := s.configurations(ctx)
-	if err != nil {
-		return nil, err
-	}
+	var have texts
+	var unread error
+	var reading sync.WaitGroup
+	reading.Go(func() { have, unread = s.configurations(ctx) })
 	list, err := resourcesOf[*k8s.Manifest](ctx, s)
-	if err != nil {
+	reading.Wait()
+	if err := cmp.Or(unread, err); err != nil {
 		return nil, err
 	}
 	var out []manifested

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -82,14 +83,16 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 		return
 	}
 	defer api.Close()
-	noted, unread := readDue(ctx, api)
-	c.due = union(noted, c.willBeDue(*live, g, seen))
 	var behind, kept []string
-	if len(c.due) == 0 {
-		var err error
-		behind, kept, err = c.behindManifests(ctx, api, upgrading(g))
-		unread = cmp.Or(unread, err)
+	var uncompared error
+	var comparing sync.WaitGroup
+	coming := c.willBeDue(*live, g, seen)
+	if whole := upgrading(g); len(coming) == 0 {
+		comparing.Go(func() { behind, kept, uncompared = c.behindManifests(ctx, api, whole) })
 	}
+	noted, unread := readDue(ctx, api)
+	comparing.Wait()
+	c.due, unread = union(noted, coming), cmp.Or(unread, uncompared)
 	switch {
 	case len(c.due) > 0:
 		behind = []string{"manifests: " + strings.Join(c.due, ", ")}

@@ -131,12 +131,13 @@ func (v *verifier) all(ctx context.Context, off bool) {
 		return
 	}
 	defer s.close()
-	v.version(ctx, s)
-	v.schematic(ctx, s)
-	v.configuration(ctx, s)
-	v.ephemeral(ctx, s)
-	v.nodeIP(ctx, s)
-	v.discovery(ctx, s)
+	asks := []func(*verifier, context.Context, *session){(*verifier).version, (*verifier).schematic, (*verifier).configuration,
+		(*verifier).ephemeral, (*verifier).nodeIP, (*verifier).discovery}
+	parts := slices.Repeat([]verifier{{c: v.c, node: v.node, gateway: v.gateway}}, len(asks))
+	each(len(asks), len(asks), func(i int) { asks[i](&parts[i], ctx, s) })
+	for _, part := range parts {
+		v.checks = append(v.checks, part.checks...)
+	}
 }
 
 // unsigned is what to do about a certificate without the gateway's address.

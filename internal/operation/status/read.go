@@ -46,6 +46,20 @@ type Status struct {
 // Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
 // of time it returns an error, so that a node that was not asked in time is not shown as broken.
 func Read(ctx context.Context, s operation.Env) (*Status, error) {
+	if _, err := s.Cloud(ctx); err != nil {
+		return nil, err
+	}
+	var all []store.Snapshot
+	var unlisted error
+	var snapshots diagnosis.Snapshots
+	var bucket sync.WaitGroup // it needs no survey
+	early, cancel := context.WithCancel(ctx)
+	defer bucket.Wait()
+	defer cancel()
+	bucket.Go(func() {
+		all, unlisted = s.Snapshots(early)
+		snapshots = Snapshots(early, s.Session, all, unlisted)
+	})
 	v, err := s.Survey(ctx, session.Request{Created: true})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
@@ -55,23 +69,25 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if v.Cluster != nil {
 		st.Off = v.Cluster.Off(v.Live)
 	}
+	var wg sync.WaitGroup
 	if v.Inventory.HasServers() {
-		st.Expiries = expiries(ctx, s, v)
-		if at := v.Inventory.Expires; !at.IsZero() {
-			st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +
-				", `bastide destroy --expired` deletes it; keep it longer with `bastide up " + s.Path() + " --ttl 4h`"}}, st.Expiries...)
-		}
+		wg.Go(func() {
+			st.Expiries = expiries(ctx, s, v)
+			if at := v.Inventory.Expires; !at.IsZero() {
+				st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +
+					", `bastide destroy --expired` deletes it; keep it longer with `bastide up " + s.Path() + " --ttl 4h`"}}, st.Expiries...)
+			}
+		})
 	}
 	asks := v.Cluster != nil && v.Inventory.HasServers() && (v.Inventory.GatewayIP().IsValid() || s.Estate.Public()) && v.NoAccess == nil
 	if asks {
 		st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
 		v.Cluster.Place(v.Live)
 	}
-	var wg sync.WaitGroup
 	wg.Go(func() {
-		all, err := s.Snapshots(ctx)
-		if st.ControlPlane.Snapshots = Snapshots(ctx, s.Session, all, err); asks {
-			st.Backup = backupState(ctx, v, all, err)
+		bucket.Wait()
+		if st.ControlPlane.Snapshots = snapshots; asks {
+			st.Backup = backupState(ctx, v, all, unlisted)
 		}
 	})
 	if asks {
@@ -93,19 +109,27 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 	var served []talos.Check
 	var unchecked error
 	wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
+	wg.Go(func() { st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...)) })
+	wg.Go(func() { tight = v.Cluster.ObservedSpace(ctx) })
 	wg.Go(func() {
-		health := v.Cluster.EtcdHealth(ctx, st.Off...)
-		st.Etcd, tight = &health, v.Cluster.SpaceWarnings(ctx, health)
-	})
-	wg.Go(func() {
-		if st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx); st.APIErr == nil {
-			st.Version, st.APIErr = v.Cluster.KubernetesVersion(ctx)
+		var uses []addons.Use
+		var version string
+		var noUses, noVersion error
+		var others sync.WaitGroup
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		others.Go(func() { uses, noUses = Uses(ctx, v.Cluster) })
+		others.Go(func() { version, noVersion = v.Cluster.KubernetesVersion(ctx) })
+		if st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx); st.APIErr != nil {
+			cancel()
+		}
+		if others.Wait(); st.APIErr == nil {
+			st.Version, st.APIErr = version, noVersion
 		}
 		if st.APIErr != nil {
 			return
 		}
-		var uses []addons.Use
-		if uses, unchecked = Uses(ctx, v.Cluster); unchecked == nil {
+		if unchecked = noUses; unchecked == nil {
 			st.Deleted, unchecked = Deleted(ctx, v, uses, st.Env)
 		}
 	})
