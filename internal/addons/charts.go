@@ -4,13 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
-	"sync"
 
 	helm "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
@@ -72,7 +69,7 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	if err != nil {
 		return a, err
 	}
-	loaded, err := load(e, c)
+	content, err := contentOf(e, c)
 	if errors.Is(err, source.ErrMissing) {
 		a.missing = err
 		return a, nil
@@ -80,7 +77,7 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	if err != nil {
 		return a, err
 	}
-	done, err := render(loaded, chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds, Values: values})
+	done, err := render(e, f, c, content, chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds, Values: values})
 	if err != nil {
 		return a, withoutValues(err, values)
 	}
@@ -168,30 +165,4 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 		merged = loader.MergeMaps(merged, values)
 	}
 	return merged, nil
-}
-
-// rendered keeps what charts gave by their input: a run asks for the same ones many times.
-var rendered sync.Map
-
-func render(c *helm.Chart, r chart.Release) (*chart.Rendered, error) {
-	input := sha256.New()
-	for _, f := range c.Raw {
-		fmt.Fprintf(input, "%q %d\n", f.Name, len(f.Data))
-		input.Write(f.Data)
-	}
-	if err := json.NewEncoder(input).Encode(r); err != nil {
-		return nil, err
-	}
-	key := string(input.Sum(nil))
-	if done, ok := rendered.Load(key); ok {
-		return done.(*chart.Rendered), nil
-	}
-	done, err := chart.Render(c, r)
-	if err == nil {
-		err = check("the chart "+r.Name, slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks)))
-	}
-	if err == nil {
-		rendered.Store(key, done)
-	}
-	return done, err
 }

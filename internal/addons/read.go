@@ -96,7 +96,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	for _, m := range e.Manifests() {
 		a := addOn{name: m.Name, files: map[ref]string{}}
 		for _, file := range m.Files {
-			err := a.read(e, file, first)
+			err := a.read(e, f, file, first)
 			if errors.Is(err, source.ErrMissing) {
 				a.missing = err
 			} else if err != nil {
@@ -120,7 +120,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 }
 
 // read adds the objects of a manifest.
-func (a *addOn) read(e *estate.Estate, file string, first owners) error {
+func (a *addOn) read(e *estate.Estate, f profile.Facts, file string, first owners) error {
 	path := file
 	var text []byte
 	var err error
@@ -135,7 +135,7 @@ func (a *addOn) read(e *estate.Estate, file string, first owners) error {
 	if err != nil {
 		return err
 	}
-	objects, err := decodeManifest(e, file, text)
+	objects, err := manifestObjects(e, f, file, text)
 	if err == nil {
 		err = first.add(file, objects)
 	}

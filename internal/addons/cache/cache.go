@@ -1,0 +1,158 @@
+// Package cache keeps results on disk that take long to compute, such as the objects of a chart. They can have
+// secrets, so files are encrypted, and their names tell nothing without the key. A cache that is missing, damaged
+// or read-only is only slow.
+package cache
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"bastide/internal/estate"
+)
+
+// Limits of a folder. Beyond them, the files go that were not used for the longest time.
+const (
+	maxBytes = 64 << 20
+	maxFiles = 256
+)
+
+const ignore = ".gitignore"
+
+// Cache is a folder. A nil Cache keeps nothing.
+type Cache struct {
+	dir   string
+	names []byte // the key of file names
+	seal  cipher.AEAD
+	room  int64
+}
+
+// Open gives the cache of this build of the program. The secret must be too long to guess. It touches no file of the cache.
+func Open(dir, secret string) *Cache {
+	build, err := program()
+	if err != nil {
+		return nil
+	}
+	return open(dir, secret, build)
+}
+
+func open(dir, secret, build string) *Cache {
+	block, err := aes.NewCipher(keyed([]byte(secret), "content of "+build))
+	if err != nil {
+		return nil
+	}
+	seal, err := cipher.NewGCMWithRandomNonce(block)
+	if err != nil {
+		return nil
+	}
+	return &Cache{dir, keyed([]byte(secret), "names of "+build), seal, maxBytes}
+}
+
+// program identifies the binary: another one may compute something else. To hash it would take longer than a plan may.
+var program = sync.OnceValues(func() (string, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	file, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	info, _ := debug.ReadBuildInfo()
+	return fmt.Sprintln(file.Size(), file.ModTime().UnixNano(), info), nil
+})
+
+func keyed(key []byte, text string) []byte {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(text))
+	return mac.Sum(nil)
+}
+
+// Get gives what compute gave for the same input before, or calls it. input stands for all that the result depends on,
+// and the result must survive JSON. Errors are not kept.
+func Get[T any](c *Cache, input string, compute func() (T, error)) (T, error) {
+	if c == nil {
+		return compute()
+	}
+	var kept T
+	name := hex.EncodeToString(keyed(c.names, input))
+	if text, err := c.read(name); err == nil && json.Unmarshal(text, &kept) == nil {
+		return kept, nil
+	}
+	result, err := compute()
+	if err != nil {
+		return result, err
+	}
+	if text, err := json.Marshal(result); err == nil {
+		_ = c.write(name, text) // the next run computes it again
+	}
+	return result, nil
+}
+
+func (c *Cache) read(name string) ([]byte, error) {
+	file := filepath.Join(c.dir, name)
+	sealed, err := estate.ReadFile(file, maxBytes)
+	if err != nil {
+		return nil, err
+	}
+	_ = os.Chtimes(file, time.Time{}, time.Now()) // it only decides which file goes first
+	return c.seal.Open(nil, nil, sealed, []byte(name))
+}
+
+// write replaces a file in one step, so another run reads it whole or not at all.
+func (c *Cache) write(name string, text []byte) error {
+	if int64(len(text)) > c.room/2 {
+		return errors.New("it would push the others out")
+	}
+	if err := os.MkdirAll(c.dir, 0o700); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(c.dir, ignore), []byte("*\n"), 0o600); err != nil {
+		return err
+	}
+	defer c.trim()
+	f, err := os.CreateTemp(c.dir, "new-*")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(f.Name()) }() // it is gone if all went well
+	_, err = f.Write(c.seal.Seal(nil, nil, text, []byte(name)))
+	if err := errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), filepath.Join(c.dir, name))
+}
+
+// trim keeps the limits. So it also deletes, in time, what killed runs and other builds left.
+func (c *Cache) trim() {
+	entries, _ := os.ReadDir(c.dir)
+	var files []fs.FileInfo
+	for _, e := range entries {
+		if file, err := e.Info(); err == nil && ours.MatchString(e.Name()) {
+			files = append(files, file)
+		}
+	}
+	slices.SortFunc(files, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	var size int64
+	for i, file := range files {
+		if size += file.Size(); size > c.room || i >= maxFiles {
+			_ = os.Remove(filepath.Join(c.dir, file.Name())) // another run may have been first
+		}
+	}
+}
+
+// ours are the names that write gives. The folder may be a link to one with other files.
+var ours = regexp.MustCompile(`^([0-9a-f]{64}|new-[0-9]+)$`)

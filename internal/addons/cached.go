@@ -1,0 +1,96 @@
+package addons
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"bastide/internal/addons/cache"
+	"bastide/internal/addons/chart"
+	"bastide/internal/addons/profile"
+	"bastide/internal/addons/source"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// cacheOf is the cache of an environment. Its key comes from the secrets bundle, so without that there is none.
+func cacheOf(e *estate.Estate, f profile.Facts) *cache.Cache {
+	if f.Derived == nil {
+		return nil
+	}
+	return cache.Open(filepath.Join(e.Dir, ".bastide", "cache"), f.Derived("cache of add-ons").Reveal())
+}
+
+// results has what this process has computed, by its input: a run asks for the same many times.
+var results sync.Map
+
+// once computes something only if neither this process nor the cache has it. All callers get the same result.
+func once[T any](c *cache.Cache, compute func() (T, error), input ...any) (result T, err error) {
+	sum := sha256.New()
+	if err := json.NewEncoder(sum).Encode(input); err != nil {
+		return result, err
+	}
+	key := string(sum.Sum(nil))
+	if done, has := results.Load(key); has {
+		return done.(T), nil
+	}
+	if result, err = cache.Get(c, key, compute); err == nil {
+		results.Store(key, result)
+	}
+	return result, err
+}
+
+// contentOf identifies all files of a chart. It does not unpack a downloaded one.
+func contentOf(e *estate.Estate, c estate.Chart) (string, error) {
+	if c.Path == "" {
+		return source.Digest(e, source.Of(c))
+	}
+	loaded, err := load(e, c)
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.New()
+	for _, f := range loaded.Raw {
+		_, _ = fmt.Fprintf(sum, "%q %d\n%s", f.Name, len(f.Data), f.Data) // a hash does not fail
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil)), nil
+}
+
+// render gives the objects of a chart with some content. The caller must not change them.
+func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r chart.Release) (*chart.Rendered, error) {
+	return once(cacheOf(e, f), func() (*chart.Rendered, error) {
+		loaded, err := load(e, c)
+		if err != nil {
+			return nil, err
+		}
+		done, err := chart.Render(loaded, r)
+		if err != nil {
+			return nil, err
+		}
+		if now, err := contentOf(e, c); err != nil || now != content {
+			return nil, outcome.CannotTell("the chart "+r.Name+" changed while it was read", "", "run the command again").Because(err)
+		}
+		return done, check("the chart "+r.Name, slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks)))
+	}, "chart", content, r)
+}
+
+// longManifest is the size from which a manifest takes longer to read than a file of the cache.
+const longManifest = 32 << 10
+
+// manifestObjects is decodeManifest, once for each text.
+func manifestObjects(e *estate.Estate, f profile.Facts, file string, text []byte) ([]*kube.Object, error) {
+	if len(text) < longManifest {
+		return decodeManifest(e, file, text)
+	}
+	shared, err := once(cacheOf(e, f), func() ([]*kube.Object, error) { return decodeManifest(e, file, text) },
+		"manifest", sha256.Sum256(text), e.Kubernetes.Version)
+	objects := make([]*kube.Object, len(shared))
+	for i, o := range shared {
+		objects[i] = o.DeepCopy()
+	}
+	return objects, err
+}
