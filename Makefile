@@ -176,5 +176,8 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
+bench-plan: cluster-tools ## only the table of plan with add-ons, beside status, up and, if it is there, OpenTofu
+	go run ./bench -binary "$(BASTIDE)" -nodes= -up=false -roll 0 -runs 3 $(ARGS)
+
 bench-image: ## a compressed disk to a qcow2 file in a store, against zstd, qemu-img and aws; it needs these, 12 GB and an idle machine
 	go run ./bench/image $(ARGS)

@@ -1,14 +1,16 @@
-// Bench measures bastide in the simulated region: plan against its slowest chain of calls
+// Bench measures bastide in the simulated region: plan with add-ons against OpenTofu, status and up, plan against its slowest chain of calls
 // with 5, 50 and 200 nodes, up against the longest chain of simulated delays, and the size
 // and start time of the binary. It prints tables and fails only if it cannot measure
 // something.
 //
 //	make bench
 //	make bench ARGS="-nodes 5 -up=false"
+//	make bench-plan ARGS="-table 5"
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -17,6 +19,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // config has the options of a run.
@@ -30,6 +33,11 @@ type config struct {
 	roll   int     // workers of the estate that is rolled; 0: none is
 	raise  float64 // speed at which the estates for plan are raised and kept
 	keep   bool
+
+	table      []int         // sizes of the estates with add-ons whose commands run side by side
+	tableSpeed float64       // of their regions
+	objects    bool          // the first of them is also planned with more objects
+	bastion    time.Duration // the round trip
 }
 
 func main() {
@@ -47,7 +55,7 @@ func main() {
 
 func parse() (config, error) {
 	var c config
-	var nodes string
+	var nodes, table string
 	flag.StringVar(&c.binary, "binary", "bin/bastide", "the program to measure")
 	flag.StringVar(&c.env, "env", "examples/private", "the environment whose last pool is grown")
 	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), fmt.Sprintf("bastide-bench-%d", os.Getuid())), "scratch folder")
@@ -57,16 +65,20 @@ func parse() (config, error) {
 	flag.IntVar(&c.roll, "roll", 20, "upgrade 5 control plane nodes and this many workers one by one; 0 leaves it out")
 	flag.Float64Var(&c.raise, "raise", 2, "speed at which the estates for plan are raised and stand")
 	flag.BoolVar(&c.keep, "keep", false, "leave the scratch folder")
+	flag.StringVar(&table, "table", "5,50", "sizes of estates whose plan, status and up run side by side with OpenTofu")
+	flag.Float64Var(&c.tableSpeed, "table-speed", 8, "speed at which those are raised and stand")
+	flag.BoolVar(&c.objects, "objects", true, "plan the first of them with 300 and 3000 objects too")
+	flag.DurationVar(&c.bastion, "bastion", 30*time.Millisecond, "their round trip to the bastion")
 	flag.Parse()
-	for _, text := range strings.Split(nodes, ",") {
-		if text == "" {
-			continue
-		}
-		n, err := strconv.Atoi(text)
-		if err != nil || n < 4 {
-			return c, fmt.Errorf("-nodes %s: %q is no number of nodes from 4 up", nodes, text)
-		}
-		c.nodes = append(c.nodes, n)
+	var err error
+	if c.nodes, err = sizes("-nodes", nodes); err != nil {
+		return c, err
+	}
+	if c.table, err = sizes("-table", table); err != nil {
+		return c, err
+	}
+	if c.runs < 1 {
+		return c, errors.New("-runs must be at least 1")
 	}
 	binary, err := filepath.Abs(c.binary)
 	if err != nil {
@@ -75,6 +87,20 @@ func parse() (config, error) {
 	c.binary = binary
 	_, err = os.Stat(binary)
 	return c, err
+}
+
+func sizes(flag, list string) (out []int, err error) {
+	for _, text := range strings.Split(list, ",") {
+		if text == "" {
+			continue
+		}
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 4 {
+			return nil, fmt.Errorf("%s %s: %q is no number of nodes from 4 up", flag, list, text)
+		}
+		out = append(out, n)
+	}
+	return out, nil
 }
 
 func run(ctx context.Context, c config) error {
@@ -86,6 +112,11 @@ func run(ctx context.Context, c config) error {
 		return err
 	}
 	b.print(os.Stdout)
+	if len(c.table) > 0 {
+		if err := runSpeed(ctx, c); err != nil {
+			return err
+		}
+	}
 	var plans []planResult
 	for _, n := range c.nodes {
 		r, err := measurePlan(ctx, c, n)

@@ -51,7 +51,7 @@ func measurePlan(ctx context.Context, c config, nodes int) (planResult, error) {
 		what string
 		rpc  time.Duration
 	}{{"Scaleway", 0}, {"Scaleway and Talos", added}} {
-		if err := s.slow(ctx, c.raise, added, way.rpc); err != nil {
+		if err := s.slow(ctx, c.raise, added, way.rpc, 0); err != nil {
 			return result, err
 		}
 		r, err := s.round(ctx, c)
@@ -120,30 +120,16 @@ func (s *scene) once(ctx context.Context) (planRound, error) {
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// openTofu is what OpenTofu with the official provider needed for the same cloud resources
-// with the same 100 ms, in an earlier measurement. It reads every resource separately, and
-// no node.
-var openTofu = map[int]struct {
-	calls int
-	wall  time.Duration
-}{5: {130, 2900 * time.Millisecond}, 50: {760, 10400 * time.Millisecond}, 200: {2860, 36 * time.Second}}
-
 func printPlans(w io.Writer, results []planResult) {
 	if len(results) == 0 {
 		return
 	}
 	fmt.Fprintf(w, "\nplan of a live estate, %s added to every call of\n", added)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "nodes\tAPIs\tcalls\tRPCs\tchain\tlinks\twall\twall/chain\tCPU\tpeak memory\tOpenTofu calls\tOpenTofu wall\tup took\t\n")
+	fmt.Fprint(t, "nodes\tAPIs\tcalls\tRPCs\tchain\tlinks\twall\twall/chain\tCPU\tpeak memory\tup took\t\n")
 	for _, r := range results {
-		tofu, known := openTofu[r.nodes]
 		for _, p := range r.rounds {
 			fmt.Fprintf(t, "%d\t%s\t%d\t%d\t%.2f s\t%d\t%.2f s\t%.2f\t%.2f s\t%d MB\t", r.nodes, p.what, p.calls, p.rpcs, p.chain.Seconds(), p.deep, p.wall.Seconds(), p.ratio(), p.cpu.Seconds(), p.peak>>20)
-			if known {
-				fmt.Fprintf(t, "%d\t%.1f s\t", tofu.calls, tofu.wall.Seconds())
-			} else {
-				fmt.Fprint(t, "–\t–\t")
-			}
 			fmt.Fprintf(t, "%.0f s\t\n", r.raised.Seconds())
 		}
 	}

@@ -28,7 +28,8 @@ func (s size) nodes() int { return s.controlPlane + s.workers }
 // scene is a region with an environment of some size on it.
 type scene struct {
 	*rehearsal.Play
-	seen int // the last call of the region's log that was read
+	seen    int // the last call of the region's log that was read
+	shipped int // objects of the add-ons, before any were added
 }
 
 var poolCount = regexp.MustCompile(`(?m)^(\s+)count: \d+$`)
@@ -134,10 +135,10 @@ func (s *scene) calls(ctx context.Context) ([]request, error) {
 }
 
 // slow adds a delay, in real time, to every call of Scaleway's API and, if wanted, of the
-// nodes' API.
-func (s *scene) slow(ctx context.Context, speed float64, http_, rpc time.Duration) error {
+// nodes' API and to all that goes through the bastion.
+func (s *scene) slow(ctx context.Context, speed float64, http_, rpc, bastion time.Duration) error {
 	scaled := func(d time.Duration) string { return time.Duration(float64(d) * speed).String() } // the script is in the region's time
-	script := map[string]any{}
+	script := map[string]any{"bastion": map[string]string{"roundTrip": scaled(bastion)}}
 	if http_ > 0 {
 		script["http"] = []map[string]any{{"path": "/**", "delay": scaled(http_)}}
 	}
