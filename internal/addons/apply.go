@@ -158,7 +158,7 @@ func (r *rollout) begin(ctx context.Context) error {
 }
 
 func (r *rollout) save(ctx context.Context) error {
-	return r.insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) error {
+	return r.persist(ctx, inventoryOf(r.name), "was not written", func(ctx context.Context) error {
 		return r.known.write(ctx, r.api, r.name, r.has)
 	})
 }
@@ -194,21 +194,8 @@ func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
 	return r.await(ctx, wave)
 }
 
-// put applies an object. It keeps trying while an add-on starts that may bring a missing kind or webhook.
 func (r *rollout) put(ctx context.Context, o *kube.Object) error {
-	for end := time.Now().Add(forReady); ; {
-		var hope bool
-		err := r.insist(ctx, o, "was not applied", forAnswer, func(ctx context.Context) error {
-			err := r.putOnce(ctx, o)
-			if !errors.Is(err, context.DeadlineExceeded) {
-				hope = tooEarly(err) && (hope || r.starting.Load() > 0 || r.ownWebhook(o))
-			}
-			return err
-		})
-		if !hope || ctx.Err() != nil || time.Now().After(end) {
-			return err
-		}
-	}
+	return r.persist(ctx, o, "was not applied", func(ctx context.Context) error { return r.putOnce(ctx, o) })
 }
 
 func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
@@ -217,8 +204,15 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 		return err
 	}
 	offered, _, err := offer(ctx, r.api, o, have)
-	if err == nil {
-		_, err = r.api.Apply(ctx, offered, kube.Applying{Force: overrides(have)})
+	if err != nil {
+		return err
+	}
+	now, err := r.api.Apply(ctx, offered, kube.Applying{Force: overrides(have)})
+	if _, is := defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
+		r.defined.Store(o.GetName(), time.Now())
+	}
+	if kind, has := r.supplies.kinds[refOf(o).groupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
+		return errors.New(why(o, discreet(err, o, have))) // not final
 	}
 	if outdated(have, err) {
 		err = r.clear(ctx, have)

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"bastide/internal/addons/chart"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -32,9 +34,9 @@ const noHooks = "no hooks"
 
 // progress is what an inventory knows of a chart's hooks. The inventories of bastide's first release have none.
 type progress struct {
-	Release   string    `json:"release,omitempty"`   // digest of what the cluster has; empty while that changes
-	Namespace string `json:"namespace,omitempty"` // UID of the one in which the hooks ran
-	AtRemoval []string  `json:"atRemoval,omitempty"` // hooks that Helm would run when the chart has left the file
+	Release   string   `json:"release,omitempty"`   // digest of what the cluster has; empty while that changes
+	Namespace string   `json:"namespace,omitempty"` // UID of the one in which the hooks ran
+	AtRemoval []string `json:"atRemoval,omitempty"` // hooks that Helm would run when the chart has left the file
 
 	Due    occasion `json:"due,omitempty"`
 	Toward string   `json:"toward,omitempty"` // digest of what they are due for
@@ -90,6 +92,27 @@ func (a addOn) hooksAt(events ...chart.Event) []*kube.Object {
 // usedHooks are the objects of the hooks that bastide runs.
 func (a addOn) usedHooks() []*kube.Object {
 	return a.hooksAt(chart.PreInstall, chart.PostInstall, chart.PreUpgrade, chart.PostUpgrade)
+}
+
+// withHookNamespaces gives a chart's Namespace what the chart has written for it in a hook, such as a level of
+// Pod Security.
+func withHookNamespaces(a addOn) []*kube.Object {
+	objects := slices.Clone(a.objects)
+	for _, hook := range a.usedHooks() {
+		i := slices.IndexFunc(objects, func(o *kube.Object) bool { return o.GetKind() == "Namespace" && refOf(o) == refOf(hook) })
+		if i < 0 {
+			continue
+		}
+		both := hook.DeepCopy()
+		for _, part := range []string{"labels", "annotations"} {
+			own, _, _ := unstructured.NestedStringMap(objects[i].Object, "metadata", part)
+			for key, value := range own {
+				_ = unstructured.SetNestedField(both.Object, value, "metadata", part, key) // at worst, the hook's own stay
+			}
+		}
+		objects[i] = both
+	}
+	return objects
 }
 
 // everything is all that an add-on may have in the cluster.

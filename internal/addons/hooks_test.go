@@ -26,7 +26,7 @@ func TestRollouts(t *testing.T) {
 	}{
 		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a kill skips no hook", hooksAfterKills},
 		{"hooks of a release that exists", hooksOfOthers}, {"hooks after a hand-over", hooksOfArgoCD},
-		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder},
+		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(s.bench(t)) })
@@ -163,16 +163,19 @@ func (b *bench) applyAs(manager, namespace string, objects ...string) {
 	}
 }
 
-func namespace(name string) string { return "{apiVersion: v1, kind: Namespace, metadata: {name: " + name + "}}" }
+func namespace(name string) string {
+	return "{apiVersion: v1, kind: Namespace, metadata: {name: " + name + "}}"
+}
 
 func hooksOfOthers(b *bench) {
 	// The first release of bastide applied a hook like any object.
 	script := hook(configMap("script", "s"), "pre-install,pre-upgrade", 0, "hook-succeeded")
-	b.applyAs(kube.Manager, "old", namespace("old"), configMap("settings", "1"), script)
+	space := hook(namespace("old, labels: {pod-security.kubernetes.io/enforce: privileged}"), "pre-install", 0, "")
+	b.applyAs(kube.Manager, "old", space, configMap("settings", "1"), script)
 	b.applyAs(kube.Manager, "kube-system", `{apiVersion: v1, kind: ConfigMap, metadata: {name: bastide-addon-old, labels: {app.kubernetes.io/managed-by: bastide}}, data: {objects: '[
 		{"apiVersion":"v1","kind":"Namespace","name":"old"}, {"apiVersion":"v1","kind":"ConfigMap","namespace":"old","name":"settings"},
 		{"apiVersion":"v1","kind":"ConfigMap","namespace":"old","name":"script"}]'}}`)
-	b.chart("old", "old", configMap("settings", "1"), script)
+	b.chart("old", "old", configMap("settings", "1"), script, space)
 	if text := b.plan(); text != "" {
 		b.t.Errorf("an unchanged file has the plan\n%s", text)
 	}

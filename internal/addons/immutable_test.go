@@ -22,6 +22,7 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 		{"StatefulSet", field.Forbidden(spec, "updates to statefulset spec for fields other than 'replicas' are forbidden"), "statefulset a --cascade=orphan`"},
 		{"RoleBinding", field.Invalid(spec, "b", "cannot change roleRef"), "kubectl delete --namespace agent rolebinding a`"},
 		{"PersistentVolumeClaim", field.Forbidden(spec, "spec is immutable after creation"), "deleting it would delete its data"},
+		{"PriorityClass", field.Forbidden(spec, "may not be changed in an update."), "priorityclass a`"},
 		{"DaemonSet", field.Required(spec, "a name"), "correct the values of agent"},
 	} {
 		objects, err := kube.Decode([]byte("{apiVersion: v1, kind: " + c.kind + ", metadata: {name: a, namespace: agent}}"))

@@ -30,6 +30,7 @@ type Layer struct {
 
 	ahead    *ahead       // see Begin
 	starting atomic.Int32 // how many rollouts wait for their programs
+	defined  sync.Map     // when each CustomResourceDefinition was changed, by its name
 	failed   sync.Map     // names of the add-ons whose last rollout failed
 }
 

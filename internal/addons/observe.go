@@ -91,6 +91,7 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 	})
 	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
 	group.Wait()
+	afterDefinitions(all, sights)
 	for i, a := range all {
 		seen, err := sights[i], errs[i]
 		if err != nil {
@@ -161,6 +162,9 @@ type seen struct {
 
 func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	have, err := api.Find(ctx, o)
+	if noWebhook(err) { // that converts it
+		return unaccepted(o, nil, err)
+	}
 	if err != nil || have == nil {
 		return seen{}, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	admission "k8s.io/api/admissionregistration/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -249,6 +250,55 @@ func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
 		return err
 	}
 	return ctx.Err()
+}
+
+// persist makes a change. It keeps trying while a program starts that may bring a missing kind or webhook.
+func (r *rollout) persist(ctx context.Context, o *kube.Object, failure string, change func(context.Context) error) error {
+	for end := time.Now().Add(forReady); ; {
+		var hope bool
+		err := r.insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
+			err := change(ctx)
+			if !errors.Is(err, context.DeadlineExceeded) {
+				hope = tooEarly(err) && (hope || r.starting.Load() > 0 || r.ownWebhook(o))
+			}
+			return err
+		})
+		if !hope || ctx.Err() != nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
+// afterDefinitions takes back the refusal of a custom resource whose definition changes first: the dry run
+// has met the old one.
+func afterDefinitions(all []addOn, sights [][]seen) {
+	changing := map[schema.GroupKind]bool{}
+	for i, a := range all {
+		for j, s := range sights[i] {
+			if kind, is := defines(a.objects[j]); is && len(s.changes) > 0 {
+				changing[kind] = true
+			}
+		}
+	}
+	for i, a := range all {
+		for j, s := range sights[i] {
+			if s.refused != nil && changing[refOf(a.objects[j]).groupKind()] && !apierrors.IsConflict(s.refused) && !immutable(s.refused) {
+				sights[i][j].refused, sights[i][j].changes = nil, []string{"is applied without a comparison, after its CustomResourceDefinition has changed"}
+			}
+		}
+	}
+}
+
+// forDefinition is how long API servers may go on using the old definition of a kind.
+const forDefinition = 15 * time.Second
+
+// redefined says that the definition of a kind is about to change, or has only just changed.
+func (r *rollout) redefined(ctx context.Context, kind brought) bool {
+	if at, has := r.defined.Load(kind.GetName()); has {
+		return time.Since(at.(time.Time)) < forDefinition
+	}
+	s, err := look(ctx, r.api, kind.Object)
+	return err == nil && len(s.changes) > 0 && !r.known[kind.by].given
 }
 
 // noWebhook says that a webhook for an object gave no answer.

@@ -112,6 +112,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		err = wrong
 	}
 	for i, a := range out {
+		out[i].objects = withHookNamespaces(a)
 		if f.Derived != nil && len(a.hooks) > 0 {
 			out[i].key = []byte(f.Derived("releases of charts").Reveal())
 		}

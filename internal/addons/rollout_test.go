@@ -117,6 +117,18 @@ func inOrder(b *bench) {
 	b.did(changes, "brokens/")
 }
 
+func newField(b *bench) {
+	release := func(field string) {
+		b.chart("queue", "default", strings.Replace(definition("Queue", "Namespaced"), "x-kubernetes-preserve-unknown-fields: true", "properties: {"+field+": {type: string}}", 1),
+			"{apiVersion: example.org/v1, kind: Queue, metadata: {name: a}, "+field+": a}")
+	}
+	release("size")
+	b.up()
+	release("length")
+	b.says(b.plan(), "update queue", "Queue default/a is applied without a comparison")
+	b.up()
+}
+
 func removalInOrder(b *bench) {
 	const database = "/apis/example.org/v1/databases/main"
 	b.chart("operator", "removal", definition("Database", "Cluster"), deployment("operator"), webhook("removal", "example.org", "databases", "Ignore"))
