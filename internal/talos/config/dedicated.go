@@ -98,8 +98,11 @@ func namedVolume(p config.Provider) string {
 // Rejected says why the file's version of Talos rejects a configuration that can be rendered. Earlier
 // versions of bastide accepted such files, so commands that only read go on.
 func (r *Renderer) Rejected(c Rendered) *outcome.Error {
-	if r.estate.Talos.Documents() || c.provider == nil || namedVolume(c.provider) == "" {
+	if r.estate.Talos.Documents() || c.provider == nil {
 		return nil
+	}
+	if namedVolume(c.provider) == "" {
+		return r.dropped(c)
 	}
 	return outcome.Refuse(fmt.Sprintf("the %s of %s is not for Talos %s", namedVolume(c.provider), c.Node, r.estate.Talos.Version),
 		"it is new in Talos 1.14, and earlier nodes reject it", "remove that document from talos.patches")

@@ -61,7 +61,10 @@ func digestOf(p config.Provider) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	c, err := canonical(v.Provider)
+	if p, err = alike(v.Provider); err != nil {
+		return "", err
+	}
+	c, err := canonical(p)
 	if err != nil {
 		return "", err
 	}
@@ -121,7 +124,12 @@ func Compare(have, want []byte) (Change, error) {
 		return Change{}, err
 	}
 	if was.newer != next.newer { // only one has the documents of Talos 1.14
-		old, wanted = was.Provider, next.Provider
+		if old, err = alike(was.Provider); err != nil {
+			return Change{}, err
+		}
+		if wanted, err = alike(next.Provider); err != nil {
+			return Change{}, err
+		}
 	}
 	text, err := differences(old, wanted)
 	if err != nil {

@@ -35,13 +35,24 @@ func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
 		r.last.Store(n.Name, out)
 		return out, nil
 	}
+	all := parts(err)
+	for _, no := range r.ignored(n.Name) {
+		all = append(all, no)
+	}
+	for i, part := range all {
+		all[i] = r.discreetly(part)
+	}
+	return out, together(all)
+}
+
+func (r *Renderer) discreetly(err error) error {
 	var told *outcome.Error
 	if !errors.As(err, &told) {
-		return out, errors.New(r.Discreet(mask.Decoding(err.Error())))
+		return errors.New(r.Discreet(mask.Decoding(err.Error())))
 	}
 	clean := *told // the nodes of a pool share it
 	clean.Why = r.Discreet(mask.Decoding(told.Why))
-	return out, &clean
+	return &clean
 }
 
 // Last is the configuration of a node as it was last rendered.

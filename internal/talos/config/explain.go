@@ -1,206 +1,254 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"go.yaml.in/yaml/v4"
 
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
 )
 
-// explain turns the loader's error about a patch into a refusal with file, line and key.
-func (r *Renderer) explain(path string, text []byte, err error) error {
-	docs := documentsOf(text)
+// read loads a patch, or says all that is wrong with it on any node. One of comments alone is nil.
+func (r *Renderer) read(path string) (config.Provider, []*yaml.Node, error) {
+	text, err := input.Plain(r.files.patches[path])
+	if err != nil {
+		return nil, nil, unreadable(path, err)
+	}
+	docs := r.parsed(path)
+	var wrong []error
 	for _, doc := range docs {
-		kind, node := scalar(doc, "kind")
-		if kind != "" && strings.Contains(err.Error(), fmt.Sprintf("%q", kind)) && strings.Contains(err.Error(), "not registered") {
-			return outcome.Refuse(fmt.Sprintf("%s: there is no configuration document of kind %s", at(path, node.Line), kind),
-				"Talos "+r.estate.Talos.Version+" would reject it", "correct the kind or its apiVersion")
+		wrong = slices.Concat(wrong, directives(path, doc), r.unfit(path, doc))
+	}
+	loaded, err := configloader.NewFromBytes(text, configloader.WithAllowPatchDelete())
+	if errors.Is(err, configloader.ErrNoConfig) {
+		return nil, nil, errors.Join(wrong...)
+	}
+	if err != nil {
+		if wrong = append(wrong, r.explain(path, docs)...); errors.Join(wrong...) == nil {
+			wrong = append(wrong, outcome.Refuse(path+" is not a patch for a machine configuration", withoutTypes(err), "correct the file"))
 		}
 	}
-	if strings.Contains(err.Error(), "unknown keys found") {
-		for _, doc := range docs {
-			if keys, line := unknownKey(doc); len(keys) > 0 {
-				return outcome.Refuse(fmt.Sprintf("%s: %s is not a key that Talos %s knows", at(path, line), strings.Join(keys, "."),
-					r.estate.Talos.Version),
-					"Talos would ignore it silently", "correct the key or its place")
+	if err := errors.Join(wrong...); err != nil {
+		return nil, nil, err
+	}
+	return loaded, docs, nil
+}
+
+// parsed are the documents of a patch, with its lines. It has none if read refuses its text.
+func (r *Renderer) parsed(path string) []*yaml.Node {
+	docs, _ := input.Documents(r.files.patches[path])
+	for i, doc := range docs {
+		if doc.Kind == yaml.DocumentNode {
+			docs[i] = doc.Content[0]
+		}
+	}
+	return docs
+}
+
+// directives refuses what looks like `$patch: delete`. In a mapping of free keys, Talos would take it for a setting.
+func directives(path string, node *yaml.Node) (wrong []error) {
+	for _, pair := range pairsOf(node) {
+		switch key := pair[0]; {
+		case key.Value == "$$patch":
+			wrong = append(wrong, outcome.Refuse(at(path, key.Line)+": $$patch is talhelper's way to write $patch",
+				"talhelper turns two dollar signs into one, and bastide does not", "write `$patch: delete`"))
+		case key.Value == "$patch" && pair[1].Value != "delete":
+			wrong = append(wrong, outcome.Refuse(at(path, key.Line)+": $patch is not delete", "Talos knows no other directive",
+				"to replace a value, delete it with `$patch: delete`, and set it in a later file"))
+		}
+	}
+	for _, inner := range node.Content {
+		wrong = append(wrong, directives(path, inner)...)
+	}
+	return wrong
+}
+
+// mostMistakes limits the search in one document: each step of it asks the loader.
+const mostMistakes = 10
+
+// explain finds the places of a patch that the loader refuses. Its own errors have neither keys nor plain words.
+func (r *Renderer) explain(path string, docs []*yaml.Node) (wrong []error) {
+	first := map[string]int{}
+	for _, doc := range docs {
+		where := at(path, doc.Line)
+		switch name := nameOf(doc); {
+		case doc.Kind == yaml.SequenceNode:
+			return []error{outcome.Refuse(path+" is a JSON patch", "configurations have several documents, to which JSON patches cannot be applied",
+				"write it as a strategic merge patch: the keys to change, in place")}
+		case doc.Kind != yaml.MappingNode:
+			wrong = append(wrong, outcome.Refuse(where+" is not a patch for a machine configuration", "it has no keys", "correct the file"))
+		case first[name] > 0:
+			wrong = append(wrong, outcome.Refuse(where+" repeats the document of line "+fmt.Sprint(first[name]),
+				"Talos takes each document once in a file", "join the two, or move one to a file of its own"))
+		case r.unknownKind(path, doc) == nil && (r.estate.Talos.Documents() || r.tooNew(path, doc) == nil): // unfit names those
+			first[name] = doc.Line
+			for _, m := range mistakes(doc, doc, nil) {
+				wrong = append(wrong, r.refuseMistake(path, m))
 			}
 		}
 	}
-	if slices.ContainsFunc(docs, func(doc *yaml.Node) bool { return doc.Kind == yaml.SequenceNode }) {
-		return outcome.Refuse(path+" is a JSON patch", "configurations have several documents, to which JSON patches cannot be applied",
-			"write it as a strategic merge patch: the keys to change, in place")
-	}
-	return outcome.Refuse(at(path, innermostLine(err.Error()))+" is not a patch for a machine configuration", "",
-		"correct the file").Because(flat(errors.New(mask.Decoding(err.Error()))))
+	return wrong
 }
 
-// errorLine finds lines in a decoder's message. The innermost comes last, with a colon if the
-// message goes on.
-var errorLine = regexp.MustCompile(`line (\d+)(:?)`)
-
-func innermostLine(message string) int {
-	line, sure := 0, false
-	for _, m := range errorLine.FindAllStringSubmatch(message, -1) {
-		if m[2] == ":" || !sure {
-			line, _ = strconv.Atoi(m[1])
-			sure = m[2] == ":"
-		}
+// unknownKind refuses a document that Talos does not have, also if the patch only deletes it.
+func (r *Renderer) unknownKind(path string, doc *yaml.Node) error {
+	kind, key := scalar(doc, "kind")
+	if kind == "" {
+		return nil
 	}
-	return line
-}
-
-func documentsOf(text []byte) []*yaml.Node {
-	var out []*yaml.Node
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	for {
-		var doc yaml.Node
-		if err := decoder.Decode(&doc); err != nil {
-			return out // at the end, or the loader has said what is wrong
-		}
-		if len(doc.Content) > 0 {
-			out = append(out, doc.Content[0])
-		}
+	if version, _ := scalar(doc, "apiVersion"); version == "" {
+		return outcome.Refuse(at(path, key.Line)+": the document has no apiVersion", "Talos needs it beside kind", "add `apiVersion: v1alpha1`")
 	}
-}
-
-// find returns a key of a mapping and its value; nil if it has none of that name.
-func find(node *yaml.Node, key string) (name, value *yaml.Node) {
-	if node.Kind == yaml.MappingNode {
-		for i := 0; i+1 < len(node.Content); i += 2 {
-			if node.Content[i].Value == key {
-				return node.Content[i], node.Content[i+1]
-			}
-		}
+	if err := probe(doc, nil, &yaml.Node{Kind: yaml.MappingNode}); err != nil && strings.Contains(err.Error(), "not registered") {
+		return outcome.Refuse(fmt.Sprintf("%s: there is no configuration document of kind %s", at(path, key.Line), kind),
+			"Talos "+r.estate.Talos.Version+" would reject it", "correct the kind or its apiVersion")
 	}
-	return nil, nil
-}
-
-func scalar(doc *yaml.Node, key string) (string, *yaml.Node) {
-	name, value := find(doc, key)
-	if name == nil {
-		return "", nil
-	}
-	return value.Value, name
-}
-
-// unknownKey finds the first key that a document's type does not have. The loader hides it among
-// its neighbours, so each key is tried alone, outermost first.
-func unknownKey(doc *yaml.Node) (path []string, line int) {
-	if doc.Kind != yaml.MappingNode {
-		return nil, 0
-	}
-	try := func(steps []step) bool {
-		probe, err := yaml.Marshal(wrap(doc, steps))
-		if err != nil {
-			return false
-		}
-		_, err = configloader.NewFromBytes(probe)
-		return err != nil && strings.Contains(err.Error(), "unknown keys found")
-	}
-	return search(doc, nil, try)
+	return nil
 }
 
 // step is a key of a path, or an item of a list.
 type step struct {
-	key   string
-	index int // for items; the key is then empty
+	key   *yaml.Node
+	index int // for items; the key is then nil
 }
 
-func search(node *yaml.Node, prefix []step, unknown func([]step) bool) ([]string, int) {
-	switch node.Kind {
-	case yaml.MappingNode:
-		for i := 0; i+1 < len(node.Content); i += 2 {
-			here := append(slices.Clone(prefix), step{key: node.Content[i].Value})
-			if unknown(here) {
-				return names(here), node.Content[i].Line
-			}
-			if found, line := search(node.Content[i+1], here, unknown); len(found) > 0 {
-				return found, line
-			}
-		}
-	case yaml.SequenceNode:
-		for i, item := range node.Content {
-			if found, line := search(item, append(slices.Clone(prefix), step{index: i}), unknown); len(found) > 0 {
-				return found, line
-			}
-		}
-	}
-	return nil, 0
+// mistake is a value that the loader refuses on its own.
+type mistake struct {
+	path  []step
+	value *yaml.Node
+	err   error
 }
 
-// wrap builds a document with the path and its kind only.
-func wrap(doc *yaml.Node, steps []step) any {
-	var inner any
-	for i := len(steps) - 1; i >= 0; i-- {
-		if steps[i].key == "" {
-			inner = []any{inner}
-		} else {
-			inner = map[string]any{steps[i].key: inner}
+// mistakes finds the innermost of them below a node. It tries each key alone.
+func mistakes(doc, node *yaml.Node, path []step) (found []mistake) {
+	err := probe(doc, path, node)
+	if err == nil {
+		return nil
+	}
+	if bare := probe(doc, path, &yaml.Node{Kind: node.Kind, Tag: node.Tag, Value: node.Value, Style: node.Style}); bare != nil && len(path) > 0 {
+		if slices.ContainsFunc(node.Content, isDirective) && len(directives("", node)) > 0 {
+			return nil // named already
 		}
+		return []mistake{{path, node, bare}}
 	}
-	out, ok := inner.(map[string]any)
-	if !ok {
-		return inner
-	}
-	kind, _ := scalar(doc, "kind")
-	version, _ := scalar(doc, "apiVersion")
-	if kind == "" {
-		for _, key := range []string{"machine", "cluster"} {
-			if _, there := out[key]; !there {
-				out[key] = nil
-			}
-		}
-		return out
-	}
-	out["kind"], out["apiVersion"] = kind, version
-	return out
-}
-
-func names(steps []step) []string {
-	var out []string
-	for _, s := range steps {
-		if s.key != "" {
-			out = append(out, mask.Key(s.key))
-		} else if len(out) > 0 {
-			out[len(out)-1] += fmt.Sprintf("[%d]", s.index)
-		}
-	}
-	return out
-}
-
-// lineOf finds the line of a key in a patch, or of the nearest key above it.
-func lineOf(text []byte, path string) int {
-	best, depth := 0, 0
-	for _, doc := range documentsOf(text) {
-		node, kindPath := doc, strings.Split(path, ".")
-		if kind, _ := scalar(doc, "kind"); kind != "" {
-			if kindPath[0] != kind {
+	for i, inner := range node.Content {
+		next := step{index: i}
+		if node.Kind == yaml.MappingNode {
+			if i%2 == 0 || isDirective(node.Content[i-1]) || len(path) == 0 && isHead(doc, node.Content[i-1]) {
 				continue
 			}
-			kindPath = kindPath[1:]
-			if best == 0 {
-				best = doc.Line
-			}
+			next.key = node.Content[i-1]
 		}
-		for i, key := range kindPath {
-			name, value := find(node, key)
-			if name == nil {
-				break
-			}
-			if i+1 > depth {
-				best, depth = name.Line, i+1
-			}
-			node = value
+		if found = append(found, mistakes(doc, inner, append(slices.Clone(path), next))...); len(found) >= mostMistakes {
+			break
 		}
 	}
-	return best
+	if len(found) == 0 && len(path) > 0 && len(directives("", node)) == 0 {
+		return []mistake{{path, node, err}}
+	}
+	return found
+}
+
+func isDirective(key *yaml.Node) bool { return key.Value == "$patch" || key.Value == "$$patch" }
+
+func isHead(doc, key *yaml.Node) bool {
+	return !isMain(doc) && (key.Value == "kind" || key.Value == "apiVersion")
+}
+
+// probe loads a document that has one value, under a path.
+func probe(doc *yaml.Node, path []step, value *yaml.Node) error {
+	for _, s := range slices.Backward(path) {
+		if s.key == nil {
+			value = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{value}}
+		} else {
+			value = &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{s.key, value}}
+		}
+	}
+	alone := &yaml.Node{Kind: yaml.MappingNode, Content: slices.Clone(value.Content)}
+	for _, pair := range pairsOf(doc) {
+		if there, _ := find(alone, pair[0].Value); there == nil && isHead(doc, pair[0]) {
+			alone.Content = append(alone.Content, pair...)
+		}
+	}
+	if there, _ := find(alone, "machine"); there == nil && isMain(doc) { // the loader knows that document by this key
+		alone.Content = append(alone.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: "machine"}, &yaml.Node{Kind: yaml.MappingNode})
+	}
+	_, err := configloader.NewFromBytes(input.Encode([]*yaml.Node{alone}), configloader.WithAllowPatchDelete())
+	return err
+}
+
+// wantedType finds the type in the loader's error about a value.
+var wantedType = regexp.MustCompile(`cannot (?:construct|unmarshal) .* into (\S+)`)
+
+func (r *Renderer) refuseMistake(path string, m mistake) error {
+	key, line := "", m.value.Line
+	for _, s := range m.path {
+		if s.key == nil {
+			key += fmt.Sprintf("[%d]", s.index)
+		} else {
+			key = join(key, mask.Key(s.key.Value))
+		}
+	}
+	if last := m.path[len(m.path)-1].key; last != nil && strings.Contains(m.err.Error(), "unknown keys found") {
+		return outcome.Refuse(fmt.Sprintf("%s: %s is not a key that Talos %s knows", at(path, last.Line), key, r.estate.Talos.Version),
+			"Talos would ignore it silently", "correct the key or its place")
+	}
+	why := key + " has a value that Talos cannot read: " + withoutTypes(m.err)
+	if found := wantedType.FindStringSubmatch(m.err.Error()); found != nil {
+		why = key + " has a value of the wrong kind; Talos expects " + kindOfType(found[1], m.value)
+	}
+	return outcome.Refuse(at(path, line)+" is not a patch for a machine configuration", why, "correct the value")
+}
+
+// kindOfType says in plain words what a type of Go takes.
+func kindOfType(name string, have *yaml.Node) string {
+	has := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(name, w) })
+	}
+	switch {
+	case strings.HasPrefix(name, "[]") || has("List", "InlineManifests", "PortRanges", "IngressConfig"):
+		return "a list"
+	case name == "bool":
+		return "true or false"
+	case name == "string":
+		return "a text"
+	case has("Duration"):
+		return "a duration, such as 30s"
+	case strings.HasPrefix(name, "int") || strings.HasPrefix(name, "uint") || has("FileMode"):
+		return "a whole number"
+	case have.Kind != yaml.MappingNode && has("map[", "."):
+		return "keys with values"
+	}
+	return "another kind"
+}
+
+// technical finds the parts of the libraries' errors that speak of their own code.
+var technical = []struct {
+	in   *regexp.Regexp
+	with string
+}{
+	{regexp.MustCompile(`(?s)^.*merge type mismatch.*`), "a key has another kind of value than it had before"},
+	{regexp.MustCompile(`(?s)^.*cannot delete an inner key in.*`), "Talos deletes only whole items of a list"},
+	{regexp.MustCompile(`(?s)^.*missing kind.*`), "it has neither machine: nor cluster:, and no kind"},
+	{regexp.MustCompile(`(?s)^.*cannot (?:construct|unmarshal) .* into .*`), "a value is of the wrong kind"},
+	{regexp.MustCompile(`error decoding document \S+ \(line \d+\): |error decoding \S* to \S+: |yaml: (?:construct|unmarshal) errors:|line \d+: `), ""},
+	{regexp.MustCompile(`(?:merge field \S+|\b[a-z]+\.[A-Z]\w+\(.*?\)|\bParse[A-Z]\w+\(.*?\)): `), ""},
+	{regexp.MustCompile(`strconv\.\w+: parsing .*`), "it does not begin with a number"},
+	{regexp.MustCompile(`\S+ does not belong to \w+ values`), "it is not one of the allowed values"},
+}
+
+func withoutTypes(err error) string {
+	text := err.Error()
+	for _, t := range technical {
+		text = t.in.ReplaceAllString(text, t.with)
+	}
+	return flat(errors.New(mask.Decoding(text))).Error()
 }

@@ -88,10 +88,6 @@ func TestFieldReport12UnknownKeysAreRefusedEverywhere(t *testing.T) {
 			for _, key := range wrong {
 				tried++
 				keys := append(slices.Clone(path), key)
-				if len(path) == 0 { // at the top it could be a document of its own
-					refusedPatch(t, node, key+": {a: b}\n", "p.yaml:1 is not a patch")
-					continue
-				}
 				refusedPatch(t, node, strings.Join(keys, ": {")+": {a: b}"+strings.Repeat("}", len(keys)-1)+"\n", "p.yaml:1: "+strings.Join(keys, ".")+" is not a key")
 			}
 			for i := 0; i+1 < len(n.Content); i += 2 {

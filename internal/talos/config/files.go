@@ -6,9 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"go.yaml.in/yaml/v4"
-
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
 )
@@ -56,7 +55,7 @@ func readFiles(e *estate.Estate) (files, error) {
 }
 
 func (f files) addPatch(path string, text []byte) error {
-	if _, err := estate.Documents(text); err != nil {
+	if _, err := input.Documents(text); err != nil {
 		return unreadable(path, err)
 	}
 	f.patches[path] = text
@@ -65,10 +64,11 @@ func (f files) addPatch(path string, text []byte) error {
 
 func unreadable(path string, err error) error {
 	where := path
-	if t := new(estate.TextError); errors.As(err, &t) {
-		where = at(path, t.Line)
+	why := err.Error()
+	if t := new(input.Error); errors.As(err, &t) {
+		where, why = at(path, t.Line), t.What
 	}
-	return outcome.Refuse(where+" cannot be read", mask.Decoding(err.Error()), "correct the file").Because(err)
+	return outcome.Refuse(where+" cannot be read", mask.Decoding(why), input.Hint(err)).Because(err)
 }
 
 func patchPaths(p estate.Patches) []string {
@@ -87,7 +87,7 @@ func readFile(e *estate.Estate, path string) ([]byte, error) {
 	if !filepath.IsAbs(where) {
 		where = filepath.Join(e.Dir, path)
 	}
-	text, err := estate.ReadFile(where, maxPatch)
+	text, err := input.ReadFile(where, maxPatch)
 	if err != nil {
 		return nil, outcome.Refuse("could not read "+path+", which the environment file names", "", "correct the path or the file").Because(err)
 	}
@@ -100,7 +100,7 @@ func readObject(e *estate.Estate, path, apiVersion, kind string) (map[string]any
 	if err != nil {
 		return nil, err
 	}
-	docs, err := estate.Documents(text)
+	docs, err := input.Documents(text)
 	if err != nil {
 		return nil, unreadable(path, err)
 	}
@@ -109,7 +109,7 @@ func readObject(e *estate.Estate, path, apiVersion, kind string) (map[string]any
 		return nil, outcome.Refuse(at(path, docs[1].Line)+" starts a second document", "Kubernetes reads only the first one",
 			"keep one document in the file")
 	}
-	if err := yaml.Unmarshal(text, &object); err != nil {
+	if len(docs) == 1 && docs[0].Decode(&object) != nil {
 		return nil, outcome.Refuse(path+" is not a YAML object", "", "correct the file") // the library's error repeats what stands there
 	}
 	switch {

@@ -51,6 +51,10 @@ func conflicts(have, want config.Provider) []Conflict {
 	if c, found := versionConflict(have, want); found {
 		out = append(out, c)
 	}
+	plugIns := [2]string{plugInText(have), plugInText(want)}
+	if want.Machine() != nil && !want.Machine().Type().IsControlPlane() || becameManifests(have, want) {
+		plugIns[1] = plugIns[0] // a worker installs none
+	}
 	for _, c := range []Conflict{
 		{"the service range", ranges(old.ServiceCIDRs()), ranges(next.ServiceCIDRs()), "every Service keeps its address", "",
 			"for more addresses add a ServiceCIDR object: https://kubernetes.io/docs/tasks/network/extend-service-ip-ranges/"},
@@ -58,7 +62,7 @@ func conflicts(have, want config.Provider) []Conflict {
 			"another range needs a new cluster"},
 		{"the cluster domain", old.DNSDomain(), next.DNSDomain(), "workloads find each other by names in it", "",
 			"another domain needs a new cluster"},
-		{"the network plug-in", plugInText(have), plugInText(want), "Talos would not remove the old one, and pods would lose their network",
+		{"the network plug-in", plugIns[0], plugIns[1], "Talos would not remove the old one, and pods would lose their network",
 			fmt.Sprintf(" (addons.cilium.enabled: %t)", plugIn(have) == constants.NoneCNI),
 			"another plug-in needs a new cluster"},
 	} {

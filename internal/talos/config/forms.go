@@ -9,8 +9,8 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
-	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/container"
+	"github.com/siderolabs/talos/pkg/machinery/config/encoder"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/network"
 	"go.yaml.in/yaml/v4"
@@ -58,16 +58,18 @@ func older(p config.Provider) (view, error) {
 	for _, doc := range found {
 		name := fmt.Sprint(doc["kind"], "/", doc["name"])
 		root.take(doc)
-		if doc.trim(); len(doc) > 0 {
+		if plainResolver(doc) {
+			read, err := load(doc)
+			if err != nil {
+				return view{}, fmt.Errorf("read the older form: %w", err)
+			}
+			stay = append(stay, read.Documents()...)
+		} else if doc.trim(); len(doc) > 0 {
 			rest[name] = doc
 		}
 	}
 	root.complete()
-	main, err := yaml.Marshal(root)
-	if err != nil {
-		return view{}, fmt.Errorf("encode the older form: %w", err)
-	}
-	read, err := configloader.NewFromBytes(main)
+	read, err := load(root)
 	if err != nil {
 		return view{}, fmt.Errorf("read the older form: %w", err)
 	}
@@ -77,6 +79,14 @@ func older(p config.Provider) (view, error) {
 	}
 	text, err := yaml.Marshal(rest)
 	return view{whole, string(text), true}, err
+}
+
+// plainResolver says whether a document is a ResolverConfig with settings, all of which Talos 1.13 knows.
+func plainResolver(doc tree) bool {
+	return doc["kind"] == network.ResolverKind && len(doc.settings()) > 0 && !slices.ContainsFunc(itemsOf(doc["nameservers"]), func(item any) bool {
+		server, _ := item.(tree)
+		return len(server) > 1
+	})
 }
 
 // TextFor is the configuration that a node can get which runs some version of Talos and has this
@@ -150,7 +160,14 @@ func treeOf(d documents.Document) (tree, error) {
 		return nil, err
 	}
 	out := tree{}
-	if err := yaml.Unmarshal(text, &out); err != nil {
+	if yaml.Unmarshal(text, &out) == nil {
+		return out, nil
+	}
+	node, err := encoder.NewEncoder(d, encoder.WithComments(encoder.CommentsDisabled)).Marshal() // see quotedText
+	if err == nil {
+		err = node.Decode(&out)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", d.Kind(), err)
 	}
 	return out, nil

@@ -84,7 +84,7 @@ func TestSecretsOfPatchesAreMasked(t *testing.T) {
 func TestErrorsOfPatchesShowNoSecret(t *testing.T) {
 	for patch, want := range map[string]string{
 		"machine:\n  env: CANARY-of-some-length\n":                                                  "p.yaml:2",
-		"machine:\n  env:\n    A: *CANARY\n":                                                        "put it in quotes",
+		"machine:\n  env:\n    A: *CANARY\n":                                                        "in quotes",
 		"machine:\n  env:\n    A: !!int CANARY\n":                                                   "p.yaml",
 		"machine:\n  env:\n    A: {{ CANARY }}\n":                                                   "p.yaml",
 		"machine:\n  env: {A: b}\n  files: [{content:CANARY}]\n":                                    "p.yaml:3",

@@ -8,7 +8,6 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
-	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 
 	"bastide/internal/estate"
 )
@@ -16,9 +15,9 @@ import (
 // largest names the three largest inline manifests, each with its patch.
 func (r *Renderer) largest(p config.Provider, n estate.Node) string {
 	from := map[string]string{}
-	for _, path := range slices.Concat(r.patchesOf(n), r.estate.Talos.Patches.Nodes[n.Name]) {
-		loaded, err := configloader.NewFromBytes(r.files.patches[path], configloader.WithAllowPatchDelete())
-		if err != nil {
+	for _, path := range r.allPatchesOf(n) {
+		loaded, _, _ := r.read(path)
+		if loaded == nil {
 			continue // nothing but comments
 		}
 		for _, m := range loaded.K8sInlineManifestConfigs() {

@@ -58,8 +58,24 @@ var moves = []move{
 	{"UdevRulesConfig", "rules", "machine.udev.rules"},
 }
 
-// places are the new places of the other keys of machine: and cluster:. An empty document means
-// that there is none.
+// switches are the keys that say the opposite in the older form.
+var switches = []move{
+	{"KubeControllerManagerConfig", "enabled", "machine.controlPlane.controllerManager.disabled"},
+	{"KubeSchedulerConfig", "enabled", "machine.controlPlane.scheduler.disabled"},
+	{"KubeProxyConfig", "enabled", "cluster.proxy.disabled"},
+	{"KubeCoreDNSConfig", "enabled", "cluster.coreDNS.disabled"},
+}
+
+// list is an older list whose items are documents now. An item has a name and one more key.
+type list struct{ kind, key, old, oldKey string }
+
+var lists = []list{
+	{"KernelModuleConfig", "parameters", "machine.kernel.modules", "parameters"},
+	{"KubeAdmissionControlConfig", "configuration", "cluster.apiServer.admissionControl", "configuration"},
+	{"KubeInlineManifestConfig", "manifest", "cluster.inlineManifests", "contents"},
+}
+
+// places are the new places of the other keys of machine: and cluster:.
 var places = []move{
 	{"KubeAPIServerCAConfig", "", "cluster.ca"},
 	{"KubeAPIServerCAConfig", "acceptedCAs", "cluster.acceptedCAs"},
@@ -81,16 +97,13 @@ var places = []move{
 	{"KubeNetworkConfig", "", "cluster.network"},
 	{"KubeClusterConfig", "", "cluster.controlPlane"},
 	{"KubeNodeConfig", "taints", "cluster.allowSchedulingOnControlPlanes"},
+	{"KubeNodeConfig", "taints", "cluster.allowSchedulingOnMasters"},
 	{"DiscoveryServiceConfig", "", "cluster.discovery"},
 	{"KubeletConfig", "", "machine.kubelet"},
 	{"KubeStaticPodConfig", "", "machine.pods"},
 	{"KubeControllerManagerConfig", "", "machine.controlPlane"},
 	{"KubeControllerManagerConfig", "", "machine.controlPlane.controllerManager"},
-	{"KubeControllerManagerConfig", "enabled", "machine.controlPlane.controllerManager.disabled"},
 	{"KubeSchedulerConfig", "", "machine.controlPlane.scheduler"},
-	{"KubeSchedulerConfig", "enabled", "machine.controlPlane.scheduler.disabled"},
-	{"KubeProxyConfig", "enabled", "cluster.proxy.disabled"},
-	{"KubeCoreDNSConfig", "enabled", "cluster.coreDNS.disabled"},
 	{"KernelModuleConfig", "", "machine.kernel"},
 	{"UdevRulesConfig", "", "machine.udev"},
 	{"CRIBaseRuntimeSpecConfig", "", "machine.baseRuntimeSpecOverrides"},
@@ -112,25 +125,26 @@ var places = []move{
 	{"VolumeConfig", "encryption", "machine.systemDiskEncryption"},
 }
 
-// gone are the keys without a new place.
-var gone = strings.Fields(`machine.kubelet.extraMounts machine.kubelet.disableManifestsDirectory cluster.apiServer.extraVolumes
-	cluster.apiServer.disablePodSecurityPolicy cluster.controllerManager.extraVolumes cluster.scheduler.extraVolumes`)
-
-// besides are the old keys that a node accepts together with their document.
-var besides = strings.Fields(`machine.sysctls machine.sysfs machine.udev machine.kernel machine.env machine.pods machine.registries machine.disks
-	machine.files machine.network.interfaces machine.network.extraHostEntries cluster.acceptedCAs cluster.inlineManifests
+// staying are the older keys that bastide passes on as they are. Talos 1.14 reads them as 1.13 does, and their
+// documents have other names or defaults.
+var staying = strings.Fields(`machine.env machine.pods machine.registries machine.disks machine.time machine.systemDiskEncryption
+	machine.baseRuntimeSpecOverrides machine.features.imageCache machine.network.interfaces machine.network.extraHostEntries
 	cluster.extraManifests cluster.extraManifestHeaders`)
+
+func stays(old string) bool {
+	return slices.ContainsFunc(staying, func(key string) bool { return old == key || strings.HasPrefix(old, key+".") })
+}
 
 // deeper says whether keys below this one have places of their own.
 func deeper(old string) bool {
-	return slices.ContainsFunc(slices.Concat(moves, places), func(m move) bool { return strings.HasPrefix(m.old, old+".") })
+	return slices.ContainsFunc(slices.Concat(moves, switches, places), func(m move) bool { return strings.HasPrefix(m.old, old+".") })
 }
 
 // newPlace finds where Talos 1.14 has an older key, such as KubeletConfig.extraArgs.v; empty if
 // it did not move.
 func newPlace(old string) string {
 	best := move{}
-	for _, m := range slices.Concat(moves, places) {
+	for _, m := range slices.Concat(moves, switches, places) {
 		if (old == m.old || strings.HasPrefix(old, m.old+".") || strings.HasPrefix(old, m.old+"[")) && len(m.old) > len(best.old) {
 			best = m
 		}

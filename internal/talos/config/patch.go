@@ -6,17 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	documents "github.com/siderolabs/talos/pkg/machinery/config/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
-	"github.com/siderolabs/talos/pkg/machinery/config/configpatcher"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/meta"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/network"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -35,15 +36,15 @@ type draft struct {
 
 // draft reads a configuration back, which finds mistakes that only the whole shows, and checks
 // it. where is the file of the last change.
-func (r rules) draft(p config.Provider, where string, text []byte) (d draft, err error) {
+func (r rules) draft(p config.Provider, where string, docs []*yaml.Node) (d draft, err error) {
 	if d.Provider, _, err = reread(p); err != nil {
-		return d, r.unapplied(where, err)
+		return d, r.unapplied(where, docs, err)
 	}
 	if d.older, err = older(d.Provider); err != nil {
-		return d, r.unapplied(where, err)
+		return d, r.unapplied(where, docs, err)
 	}
 	if breach := r.check(d); breach != nil {
-		return d, breach.refusal(at(where, lineOf(text, breach.path)), r.node.Name)
+		return d, r.refuse(breach, where, docs)
 	}
 	d.warnings, d.invalid = r.judge(d.Provider)
 	return d, nil
@@ -116,39 +117,38 @@ func identify(args *meta.Args, providerID string) {
 }
 
 // patch applies patches in order. It checks the rules after each, to name the file that breaks
-// one.
+// one. It leaves such a file out and goes on, to name them all.
 func (r *Renderer) patch(d draft, paths []string, rules rules) (draft, error) {
+	var refusals []error
 	for _, path := range paths {
-		file := r.files.patches[path]
-		if err := r.form(path, file); err != nil {
-			return d, err
-		}
-		loaded, err := configloader.NewFromBytes(file, configloader.WithAllowPatchDelete())
-		if errors.Is(err, configloader.ErrNoConfig) {
-			continue // nothing but comments
-		}
-		if err != nil {
-			return d, r.explain(path, file, err)
-		}
-		if deletesNothing(loaded, d) {
-			return d, rules.unapplied(path, configloader.ErrLookupFailed)
-		}
-		if breach := accepts(loaded); breach != nil {
-			return d, breach.refusal(at(path, lineOf(file, breach.path)), rules.node.Name)
-		}
-		merged, err := configpatcher.StrategicMerge(d.Provider, configpatcher.NewStrategicMergePatch(loaded))
-		if err != nil {
-			return d, rules.unapplied(path, err)
-		}
-		since := d.since
-		if d, err = rules.draft(withoutDoubles(merged), path, file); err != nil {
-			return d, err
-		}
-		if d.invalid != nil {
-			d.since = cmp.Or(since, path)
+		next, err := r.patchWith(d, path, rules)
+		switch {
+		case err == nil:
+			d = next
+		case len(refusals) == 0 || !errors.Is(err, configloader.ErrLookupFailed): // the key may be of a file that was left out
+			refusals = append(refusals, err)
 		}
 	}
-	return d, nil
+	return d, errors.Join(refusals...)
+}
+
+func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, error) {
+	loaded, docs, err := r.read(path)
+	if loaded == nil {
+		return d, err
+	}
+	if breach := accepts(loaded); breach != nil {
+		return d, rules.refuse(breach, path, docs)
+	}
+	merged, err := rules.apply(d.Provider, loaded, docs)
+	if err != nil {
+		return d, rules.unapplied(path, docs, err)
+	}
+	since := d.since
+	if d, err = rules.draft(withoutDoubles(merged), path, docs); err == nil && d.invalid != nil {
+		d.since = cmp.Or(since, path)
+	}
+	return d, err
 }
 
 // withoutDoubles removes duplicates from lists that are sets: merging appends, and a duplicate
@@ -219,21 +219,6 @@ func reread(p config.Provider) (config.Provider, []byte, error) {
 	return p, text, err
 }
 
-// deletesNothing finds a deletion in a document that does not exist, which the library would
-// ignore.
-func deletesNothing(patch, p config.Provider) bool {
-	here := slices.Concat(p.Documents(), patch.Documents())
-	return slices.ContainsFunc(patch.Documents(), func(d documents.Document) bool {
-		return isDeletion(d) && !slices.ContainsFunc(here,
-			func(o documents.Document) bool { return !isDeletion(o) && documentName(o) == documentName(d) })
-	})
-}
-
-func isDeletion(d documents.Document) bool {
-	_, ok := d.(configloader.Selector)
-	return ok
-}
-
 // patchesOf lists the patches that a node shares with its pool, in their order.
 func (r *Renderer) patchesOf(n estate.Node) []string {
 	patches := r.estate.Talos.Patches
@@ -246,17 +231,27 @@ func (r *Renderer) patchesOf(n estate.Node) []string {
 	return append(out, patches.Pools[n.Pool]...)
 }
 
-func (r rules) unapplied(path string, err error) error {
-	if errors.Is(err, configloader.ErrLookupFailed) {
-		return outcome.Refuse(path+" does not apply to "+r.node.Name, "it deletes a key that the configuration does not have",
+// deleted finds the key in the library's error about a deletion.
+var deleted = regexp.MustCompile(`path '([^']*)' in document '[^/']*/([^']*)'`)
+
+func (r rules) unapplied(path string, docs []*yaml.Node, err error) error {
+	var b *breach
+	if errors.As(err, &b) {
+		return r.refuse(b, path, docs)
+	}
+	if m := deleted.FindStringSubmatch(err.Error()); m != nil && errors.Is(err, configloader.ErrLookupFailed) {
+		key := strings.TrimPrefix(m[2]+"."+m[1], mainKind+".")
+		line, _ := lineOf(docs, key)
+		return outcome.Refuse(at(path, line)+" does not apply to "+r.node.Name,
+			"it deletes a key that the configuration does not have: "+strings.ReplaceAll(key, ".[", "["),
 			"remove that part, or move it to the patches of the nodes that have it").Because(err)
 	}
-	return outcome.Refuse(path+" does not apply to "+r.node.Name, "", "correct the patch").Because(err)
+	return outcome.Refuse(path+" does not apply to "+r.node.Name, withoutTypes(err), "correct the patch").Because(err)
 }
 
 func flat(err error) error {
 	var lines []string
-	for line := range strings.Lines(err.Error()) {
+	for line := range strings.Lines(strings.ReplaceAll(err.Error(), "v1alpha1.Config: ", "")) {
 		line = strings.TrimSpace(strings.TrimLeft(strings.TrimSpace(line), "*"))
 		if line != "" && !strings.HasSuffix(line, "occurred:") && !strings.HasSuffix(line, "errors occurred:") {
 			lines = append(lines, line)

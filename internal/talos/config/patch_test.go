@@ -27,9 +27,9 @@ func TestRefusedPatches(t *testing.T) {
 			[]string{"p.yaml:7: provisioning.size is not a key"}},
 		{"unknown key in a list", "staging-cp-1", "machine:\n  files:\n    - path: /var/a\n      permissions: 0o600\n      contents: x\n", []string{"p.yaml:5: machine.files[0].contents is not a key"}},
 		{"wrong type", "staging-cp-1", "machine:\n  certSANs:\n    a: b\n", []string{"p.yaml:3 is not a patch"}},
-		{"duplicate key", "staging-cp-1", "machine:\n  sysctls: {a: b}\n  sysctls: {c: d}\n", []string{"p.yaml:3 cannot be read", "a key is written twice, the first time on line 2"}},
+		{"duplicate key", "staging-cp-1", "machine:\n  sysctls: {a: b}\n  sysctls: {c: d}\n", []string{"p.yaml:3 cannot be read", "is written twice, the first time on line 2"}},
 		{"JSON patch", "staging-cp-1", `[{"op": "add", "path": "/machine/sysctls", "value": {}}]`, []string{"is a JSON patch"}},
-		{"not YAML", "staging-cp-1", "machine: [", []string{"p.yaml:2 cannot be read", "it is not valid YAML"}},
+		{"not YAML", "staging-cp-1", "machine: [", []string{"p.yaml:1 cannot be read", "it is not valid YAML"}},
 		{"too deep", "staging-cp-1", "machine: " + strings.Repeat("{a: ", 20000), []string{"p.yaml:1 cannot be read"}},
 		{"too many keys", "staging-cp-1", "machine:\n  sysctls:\n" + manyKeys(50000), []string{"p.yaml:3 cannot be read", "a mapping has more than"}},
 		{"a bomb", "staging-cp-1", "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b]\nd: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c]\ne: &e [*d,*d,*d,*d,*d,*d,*d,*d,*d]\nf: [*e,*e,*e,*e,*e,*e,*e,*e,*e]\n", []string{"p.yaml"}},
@@ -85,8 +85,11 @@ func TestRefusedPatches(t *testing.T) {
 		{"machine deleted", "staging-cp-1", "machine: {$patch: delete}\n", []string{"machine is deleted"}},
 		{"kubespan", "staging-cp-1", "apiVersion: v1alpha1\nkind: KubeSpanConfig\nenabled: true\n", []string{"KubeSpanConfig.enabled is on", "discovery"}},
 		{"deletes what is not there", "staging-cp-1", "machine:\n  network:\n    interfaces:\n      - interface: eth1\n        $patch: delete\n", []string{"deletes a key that the configuration does not have"}},
-		{"deletes a document that is not there", "staging-cp-1", "apiVersion: v1alpha1\nkind: VolumeConfig\nname: SWAP\n$patch: delete\n", []string{"p.yaml does not apply", "deletes a key that the configuration does not have"}},
-		{"deletes a document of no kind", "staging-cp-1", "apiVersion: v1alpha1\nkind: Nothing\n$patch: delete\n", []string{"deletes a key that the configuration does not have"}},
+		{"deletes a document of no kind", "staging-cp-1", "apiVersion: v1alpha1\nkind: Nothing\n$patch: delete\n", []string{"p.yaml:2: there is no configuration document of kind Nothing"}},
+		{"talhelper's deletion", "staging-cp-1", "cluster:\n  apiServer:\n    admissionControl:\n      $$patch: delete\n", []string{"p.yaml:4: $$patch is talhelper's way to write $patch"}},
+		{"talhelper's deletion among free keys", "staging-cp-1", "machine: {sysctls: {$$patch: delete}}\n", []string{"talhelper"}},
+		{"a mistake behind a merge key", "staging-cp-1", "machine:\n  sysctls: &a {a: b}\n  sysfs:\n    <<: *a\n\n  certSANs: yes\n", []string{"p.yaml:6 is not a patch", "machine.certSANs has a value of the wrong kind; Talos expects a list"}},
+		{"a range that is too wide", "staging-cp-1", "machine: {kubelet: {nodeIP: {validSubnets: [172.0.0.0/8]}}}\n", []string{"also has public addresses"}},
 		{"value that is not valid", "staging-cp-1", "machine: {nodeLabels: {'-x': 'y'}}\n", []string{"p.yaml makes the machine configuration of staging-cp-1 invalid", "-x"}},
 	}
 	for _, c := range cases {
@@ -140,6 +143,12 @@ func TestAcceptedPatches(t *testing.T) {
 			func(c Rendered) bool { return len(c.provider.NetworkRules().Rules()) == 4 }},
 		{"report 37: block said again", "staging-system-1", "apiVersion: v1alpha1\nkind: NetworkDefaultActionConfig\ningress: block\n", "", nil},
 		{"report 37: another network of pods", "staging-cp-1", "cluster: {network: {cni: {name: none}}}\n", "flannel's port open alone", nil},
+		{"deletes a document that is not there", "staging-cp-1", "apiVersion: v1alpha1\nkind: VolumeConfig\nname: SWAP\n$patch: delete\n", "", nil},
+		{"a private range around the network", "staging-cp-1", "machine: {kubelet: {nodeIP: {validSubnets: [172.16.0.0/16]}}}\n", "", nil},
+		{"anchors and merge keys", "staging-cp-1", "machine:\n  nodeLabels: &both {team: blue}\n  nodeAnnotations:\n    <<: *both\n    note: a\n", "",
+			func(c Rendered) bool {
+				return fmt.Sprint(c.provider.K8sNodeConfig().Annotations()) == "map[note:a team:blue]"
+			}},
 		{"nothing but comments", "staging-cp-1", "# later\n", "", nil},
 		{"etcd flag", "staging-cp-1", "cluster: {etcd: {extraArgs: {max-request-bytes: '2097152'}}}\n", "", nil},
 		{"scheduling on control planes", "staging-cp-1", "cluster: {allowSchedulingOnControlPlanes: true}\n", "",

@@ -5,6 +5,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -206,19 +207,6 @@ func (r *Renderer) Assumed(a Addresses) ([]Rendered, error) {
 	return r.All(r.assumed(a))
 }
 
-// All renders the configurations of all nodes, in the order of the estate.
-func (r *Renderer) All(a Addresses) ([]Rendered, error) {
-	var out []Rendered
-	for _, n := range r.nodes { // one after the other: bastide asks the nodes meanwhile
-		c, err := r.Node(n, a)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, c)
-	}
-	return out, nil
-}
-
 // node is Node, with errors and warnings that may quote secrets.
 func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	if err := r.complete(n, a); err != nil {
@@ -226,6 +214,10 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	}
 	d, err := r.pool(n, a)
 	if err != nil {
+		for _, path := range r.estate.Talos.Patches.Nodes[n.Name] {
+			_, _, wrong := r.read(path)
+			err = errors.Join(err, wrong)
+		}
 		return Rendered{}, err
 	}
 	rules := r.rules(n, a)

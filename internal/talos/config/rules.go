@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -15,6 +14,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/network"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -39,6 +39,19 @@ type breach struct {
 	do   string
 }
 
+func (b *breach) Error() string { return b.path + " " + b.have }
+
+// refuse names a breach as the patch has it: by its older key, or by its document.
+func (r rules) refuse(b *breach, where string, docs []*yaml.Node) error {
+	line, depth := lineOf(docs, b.path)
+	if place := newPlace(b.path); place != "" && r.renderer.estate.Talos.Documents() && depth <= strings.Count(b.path, ".") {
+		if there, _ := lineOf(docs, place); there > 0 || line == 0 {
+			b.path, line = place, there
+		}
+	}
+	return b.refusal(at(where, line), r.node.Name)
+}
+
 func (b *breach) refusal(where, node string) error {
 	return outcome.Refuse(fmt.Sprintf("%s: %s %s on %s", where, b.path, b.have, node), b.why, b.do)
 }
@@ -48,8 +61,7 @@ func (r *Renderer) rules(n estate.Node, a Addresses) rules {
 	return rules{renderer: r, node: n, address: address, sans: r.sans(n.Role, a, address), endpoint: a.Endpoint(), openings: r.firewall(n, a)}
 }
 
-// check finds the first rule that a configuration breaks. Rules know the older form,
-// and what they find is named as the file's version of Talos has it.
+// check finds the first rule that a configuration breaks. Rules know the older form.
 func (r rules) check(d draft) *breach {
 	b := r.first(d.older)
 	if b == nil && d.older.newer {
@@ -57,9 +69,6 @@ func (r rules) check(d draft) *breach {
 	}
 	if b == nil {
 		b = r.programs(d.older.RawV1Alpha1())
-	}
-	if b != nil && r.renderer.estate.Talos.Documents() {
-		b.path = cmp.Or(newPlace(b.path), b.path)
 	}
 	return b
 }
@@ -237,11 +246,6 @@ func (r rules) arguments(_ config.Provider, c *v1alpha1.Config) *breach {
 		return nil
 	}
 	for flag, value := range c.ClusterConfig.APIServerConfig.ExtraArgsConfig.ToMap() {
-		if r.renderer.estate.Talos.Documents() && slices.Contains(apiServerOwned114, flag) {
-			return &breach{"cluster.apiServer.extraArgs." + flag, "is set",
-				"Talos decides it from 1.14 on, and would keep the API server's old flags",
-				"remove it; use KubeAuthenticationConfig for anonymous access"}
-		}
 		if flag != "advertise-address" {
 			continue
 		}

@@ -18,10 +18,9 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 		return nil
 	}
 	value := func(key string) any { return cilium.Value(e, key) }
-	const again = "remove it, or set addons.cilium.enabled to false"
 	if r.node.Role == estate.RoleControlPlane {
 		if name := plugIn(p); name != constants.NoneCNI {
-			return &breach{"cluster.network.cni", "is " + name, "addons.cilium is the network plug-in, and two would fight", again}
+			return twoPlugIns(name)
 		}
 		if replaced := cilium.On(e, "kubeProxyReplacement"); replaced == p.K8sProxyConfig().Enabled() {
 			return &breach{"cluster.proxy.disabled", fmt.Sprint("is ", !replaced),
@@ -43,4 +42,8 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 			"remove it, or set bpf.hostLegacyRouting to true too"}
 	}
 	return nil
+}
+
+func twoPlugIns(name string) *breach {
+	return &breach{plugInKey, "is " + name, "addons.cilium is the network plug-in, and two would fight", "remove it, or set addons.cilium.enabled to false"}
 }

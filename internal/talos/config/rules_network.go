@@ -45,7 +45,7 @@ func (r rules) networks(_ config.Provider, c *v1alpha1.Config) *breach {
 }
 
 // selects says what is wrong with a subnet filter. It must select the node's private address and
-// nothing outside the private network. A leading ! excludes.
+// no address of another kind. A leading ! excludes.
 func (r rules) selects(filter []string) string {
 	picked := false
 	for _, text := range filter {
@@ -59,8 +59,10 @@ func (r rules) selects(filter []string) string {
 		case excluded && holds:
 			return "excludes the node's own address " + r.address.String()
 		case excluded:
-		case prefix.Bits() < r.cidr().Bits() || !r.cidr().Contains(prefix.Addr()):
+		case !prefix.Overlaps(r.cidr()):
 			return fmt.Sprintf("holds %s, which is not within network.cidr %s, so no node address is in it", prefix, r.cidr())
+		case prefix.Bits() < r.cidr().Bits() && r.alsoIn(prefix) != "":
+			return fmt.Sprintf("holds %s, which is not within network.cidr %s and also has %s,", prefix, r.cidr(), r.alsoIn(prefix))
 		default:
 			picked = picked || holds
 		}
@@ -70,6 +72,23 @@ func (r rules) selects(filter []string) string {
 	}
 	return ""
 }
+
+// alsoIn names the other addresses of a node that a range around the private network could select.
+func (r rules) alsoIn(wider netip.Prefix) string {
+	n := r.renderer.estate.Network
+	switch {
+	case !slices.ContainsFunc(privateRanges, func(p netip.Prefix) bool { return p.Bits() <= wider.Bits() && p.Overlaps(wider) }):
+		return "public addresses"
+	case wider.Overlaps(n.Pods.Prefix):
+		return "addresses of network.pods"
+	case wider.Overlaps(n.Services.Prefix):
+		return "addresses of network.services"
+	}
+	return ""
+}
+
+// privateRanges are those of RFC 1918.
+var privateRanges = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"), netip.MustParsePrefix("192.168.0.0/16")}
 
 // rangeOf reads a range of addresses, or a single one.
 func rangeOf(text string) (netip.Prefix, error) {

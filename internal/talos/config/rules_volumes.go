@@ -1,6 +1,9 @@
 package config
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/block"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
@@ -8,7 +11,7 @@ import (
 )
 
 // claims: EPHEMERAL grows over the rest of its disk. So a further volume needs a limit on
-// EPHEMERAL's size, or a node whose EPHEMERAL has a disk of its own.
+// EPHEMERAL's size, or a node whose EPHEMERAL has a disk of its own, or another disk of Elastic Metal.
 func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 	bounded := false
 	for _, d := range p.Documents() {
@@ -38,9 +41,23 @@ func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 		if r.node.Ephemeral != nil && err == nil && string(match) == "system_disk" {
 			continue
 		}
+		do := "limit EPHEMERAL with provisioning.maxSize, or give the node a second volume with ephemeral: in the environment file and select system_disk here"
+		if r.node.Metal != nil {
+			if err == nil && !onlySystemDisk(string(match)) {
+				continue
+			}
+			do = "limit EPHEMERAL with provisioning.maxSize, or select another disk with `match: '!system_disk'`"
+		}
 		return &breach{d.Kind() + ".provisioning.diskSelector", "needs a disk that EPHEMERAL uses completely",
-			"only one of the two volumes would get the disk",
-			"limit EPHEMERAL with provisioning.maxSize, or give the node a second volume with ephemeral: in the environment file and select system_disk here"}
+			"only one of the two volumes would get the disk", do}
 	}
 	return nil
+}
+
+// onlySystemDisk says whether a selector asks for the system disk, alone or with more conditions.
+func onlySystemDisk(match string) bool {
+	return !strings.Contains(match, "||") && slices.ContainsFunc(strings.Split(match, "&&"), func(term string) bool {
+		term = strings.Trim(term, " \n()")
+		return term == systemDisk || term == systemDisk+" == true"
+	})
 }

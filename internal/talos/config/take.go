@@ -127,10 +127,11 @@ func (t tree) flannel(doc tree) {
 // complete adds what the older form has to say explicitly.
 func (t tree) complete() {
 	machine, cluster := t.in("machine"), t.in("cluster")
-	machine.set("kubelet.disableManifestsDirectory", true)
+	if t.get(manifestsKey) == nil {
+		t.set(manifestsKey, true)
+	}
 	if cluster["discovery"] == nil {
-		off := tree{"disabled": true}
-		cluster["discovery"] = tree{"enabled": false, "registries": tree{"kubernetes": off, "service": off}}
+		cluster["discovery"] = noDiscovery()
 	}
 	if machine["type"] != "controlplane" {
 		return
@@ -138,7 +139,10 @@ func (t tree) complete() {
 	// In the older form this label and this taint are implied.
 	delete(machine.in("nodeLabels"), constants.LabelNodeRoleControlPlane)
 	taints := machine.in("nodeTaints")
-	cluster["allowSchedulingOnControlPlanes"] = taints.pull(constants.LabelNodeRoleControlPlane) != constants.TaintEffectNoSchedule
+	closed := taints[constants.LabelNodeRoleControlPlane] == constants.TaintEffectNoSchedule
+	if cluster["allowSchedulingOnControlPlanes"] = !closed; closed {
+		delete(taints, constants.LabelNodeRoleControlPlane)
+	}
 	switch net := cluster.in("network"); {
 	case net["cni"] == nil:
 		net.set("cni.name", constants.NoneCNI)
