@@ -207,7 +207,10 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	if err != nil {
 		return err
 	}
-	now, err := r.api.Apply(ctx, offered, kube.Applying{Force: overrides(have)})
+	now, err := r.api.Apply(ctx, offered, kube.Applying{Force: overrides(have) || isHook(o) && isHook(have)})
+	if err == nil && ofRelease(now, r.name) {
+		err = r.api.Disown(ctx, now, helmManager) // or a field that leaves the chart would stay
+	}
 	if _, is := defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
 	}

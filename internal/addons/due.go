@@ -202,6 +202,14 @@ func (l *Layer) namespaceOf(ctx context.Context, api *kube.Client, a addOn) (str
 
 func namespaceRef(name string) ref { return ref{APIVersion: "v1", Kind: "Namespace", Name: name} }
 
+// helmManager is the name under which Helm sets fields.
+const helmManager = "helm"
+
+// ofRelease says that Helm has installed an object with the release of that name.
+func ofRelease(have *kube.Object, name string) bool {
+	return name != "" && have.GetAnnotations()["meta.helm.sh/release-name"] == name
+}
+
 // arrival is the occasion of a chart without an inventory. It is an upgrade if Helm or another program has
 // installed it. What stays after a removal does not count.
 func (a addOn) arrival(ctx context.Context, api *kube.Client) (occasion, error) {
@@ -214,7 +222,7 @@ func (a addOn) arrival(ctx context.Context, api *kube.Client) (occasion, error) 
 		switch {
 		case have == nil:
 			missing.Store(true)
-		case have.GetAnnotations()["meta.helm.sh/release-name"] == a.name:
+		case ofRelease(have, a.name):
 			byHelm.Store(true)
 		default:
 			found.Store(true)

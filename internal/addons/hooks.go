@@ -23,6 +23,8 @@ import (
 // hookRun is the annotation by which a rollout that continues knows the hooks that it has started.
 const hookRun = "bastide/hook-run"
 
+func isHook(o *kube.Object) bool { return o != nil && o.GetAnnotations()[release.HookAnnotation] != "" }
+
 // runsOnce says that a hook is a program, whose end is waited for.
 func runsOnce(o *kube.Object) bool {
 	return (o.GetKind() == "Job" || o.GetKind() == "Pod") && !refOf(o).custom()
@@ -140,8 +142,7 @@ func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have 
 		if err != nil || have == nil {
 			return err
 		}
-		_, hook := have.GetAnnotations()[release.HookAnnotation]
-		if !hook && !isManaged(have) || !runsOnce(have) && stays(have) != "" || !spent(have) {
+		if !isHook(have) && !isManaged(have) || !runsOnce(have) && stays(have) != "" || !spent(have) {
 			return nil
 		}
 		err = r.clear(ctx, have)

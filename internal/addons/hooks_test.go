@@ -186,6 +186,9 @@ func hooksOfOthers(b *bench) {
 	b.chart("shop", "helm", append(shop("1"), configMap("new", "1"))...)
 	b.says(b.plan(), "pre-upgrade hook", "!install")
 	b.did(b.up(), "create jobs", "create jobs/migrate", "create jobs/flush")
+	b.chart("shop", "helm", strings.Replace(configMap("settings", "1"), "value:", "renamed:", 1))
+	b.up()
+	b.says(text(b.find("/api/v1/namespaces/helm/configmaps/settings").Object["data"]), "renamed", "!value")
 }
 
 func hooksOfArgoCD(b *bench) {

@@ -2,9 +2,12 @@ package kube
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
@@ -59,6 +62,24 @@ func Without(o *Object, fields []Taken) *Object {
 		without(out.Object, t.path)
 	}
 	return out
+}
+
+// Disown lets Kubernetes forget which fields a manager has set. No value changes.
+func (c *Client) Disown(ctx context.Context, have *Object, manager string) error {
+	all := have.GetManagedFields()
+	rest := slices.DeleteFunc(slices.Clone(all), func(e metav1.ManagedFieldsEntry) bool { return e.Manager == manager })
+	if len(rest) == len(all) {
+		return nil
+	}
+	uri, err := c.URI(ctx, have)
+	if err != nil {
+		return err
+	}
+	err = c.Patch(ctx, uri, map[string]metav1.ObjectMeta{"metadata": {ResourceVersion: have.GetResourceVersion(), ManagedFields: rest}})
+	if apierrors.IsConflict(err) { // not one about fields, so another try helps
+		return errors.New("it has changed meanwhile")
+	}
+	return err
 }
 
 func fieldSet(e metav1.ManagedFieldsEntry) (*fieldpath.Set, error) {
