@@ -66,7 +66,7 @@ func linkTools(dir string) error {
 		}
 		links[name] = file
 	}
-	links["charts"] = realCharts()
+	links["charts"], links["common-charts"] = realCharts(), commonCharts()
 	err := errors.Join(os.Mkdir(dir, 0o755), os.Setenv("BASTIDE_TOOLS", dir))
 	for name, file := range links {
 		if file != "" {
@@ -75,6 +75,9 @@ func linkTools(dir string) error {
 	}
 	return err
 }
+
+// commonCharts is a folder with a folder for each of some charts that many use.
+func commonCharts() string { return tier.Pick("", "", os.Getenv("BASTIDE_TEST_COMMON_CHARTS")) }
 
 // realCharts is the folder with the publishers' charts. Only the soak tier has one.
 func realCharts() string { return tier.Pick("", "", os.Getenv("BASTIDE_TEST_CHARTS")) }

@@ -96,6 +96,8 @@ func condition(name string) (bool, error) {
 		return tier.Cluster, nil
 	case "soak":
 		return tier.Soak, nil
+	case "common-charts":
+		return commonCharts() != "", nil
 	case "charts":
 		return realCharts() != "", nil
 	}

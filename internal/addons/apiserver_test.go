@@ -33,6 +33,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -112,6 +113,7 @@ type bench struct {
 	t      *testing.T
 	api    *kube.Client
 	estate *estate.Estate
+	facts  func(context.Context, plan.Known) (profile.Facts, error)
 
 	mu      sync.Mutex
 	changes []string        // such as "create jobs/migrate", in their order
@@ -226,7 +228,7 @@ func (b *bench) find(uri string) *kube.Object {
 // survey is what a new process sees.
 func (b *bench) survey(ctx context.Context) (*Layer, plan.Plan, plan.Live) {
 	b.t.Helper()
-	l := &Layer{Estate: b.estate, Step: func(_, text string) { b.said(text) }, API: func() (*kube.Client, error) { return kube.New(b.address, b, time.Hour) }}
+	l := &Layer{Estate: b.estate, Facts: b.facts, Step: func(_, text string) { b.said(text) }, API: func() (*kube.Client, error) { return kube.New(b.address, b, time.Hour) }}
 	nodes := blueprint.ID(blueprint.KindKubernetesNodes, b.estate.Name)
 	g := must(blueprint.Build(b.whole(), nil, nil))(b.t)
 	live := plan.Live{Steps: map[string]plan.Observed{nodes: {Step: nodes, Settled: true, Spec: blueprint.KubernetesNodes{}}}}

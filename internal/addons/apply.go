@@ -100,7 +100,7 @@ func (r *rollout) run(ctx context.Context) error {
 	}
 	old, now := r.known.left(r.name, r.all), refsOf(r.everything())
 	if r.has.given {
-		r.objects, r.hooks = slices.Concat(secrets(r.objects), r.hookSecrets()), nil
+		r.objects, r.hooks = slices.Concat(r.secrets(r.objects), r.hookSecrets()), nil
 	}
 	var secret, others, custom []*kube.Object
 	for _, o := range r.objects {
@@ -151,7 +151,9 @@ func (r *rollout) begin(ctx context.Context) error {
 			}
 			return nil
 		}
-		r.addOn = r.all[i]
+		if r.addOn, err = r.all[i].drawn(ctx, r.api); err != nil {
+			return err
+		}
 		r.has.hooks, err = r.due(ctx, r.api, r.addOn, r.has)
 		return err
 	})
@@ -248,7 +250,7 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 		return nil
 	}
 	if cause := reason.Of(ctx, r.api, have); cause != "" {
-		text += "; " + secretsOf(o, have).From(cause)
+		text += "; " + secretsOf(o, have).From(cause) + r.podSecurityAdvice(o, cause)
 	}
 	return errors.New(text)
 }

@@ -37,4 +37,6 @@ func certificates(e *estate.Estate, f profile.Facts) ([]*kube.Object, error) {
 }
 
 // NeedSecrets says whether add-ons have passwords or certificates from the secrets bundle.
-func NeedSecrets(e *estate.Estate) bool { return e.GitOps != nil || len(cilium.Certificates(e)) > 0 }
+func NeedSecrets(e *estate.Estate) bool {
+	return e.GitOps != nil || len(cilium.Certificates(e)) > 0 || hasRandom(e)
+}

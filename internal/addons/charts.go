@@ -2,7 +2,6 @@ package addons
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,13 +15,11 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
 )
-
-// builtInNamespaces are those that every cluster has.
-var builtInNamespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease"}
 
 // renderCharts adds the charts of the estate. A chart sees the kinds that the add-ons above
 // it bring, so that a plan without a cluster has the same objects as one with it.
@@ -32,7 +29,7 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 		kinds = append(kinds, chart.Kinds(a.objects)...)
 	}
 	before, list := len(all), charts(e)
-	var failed error
+	var failed []error
 	for _, c := range list {
 		a, err := renderChart(e, f, c, kinds)
 		if err == nil {
@@ -43,24 +40,21 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 		}
 		if err != nil { // the others do not depend on it
 			a = addOn{name: c.Name, missing: &mistake{c.Name, err}}
-			failed = cmp.Or(failed, a.missing)
+			failed = append(failed, a.missing)
 		}
 		kinds = append(kinds, chart.Kinds(a.objects)...)
 		all = append(all, a)
 	}
 	for i, c := range list {
-		namespace := ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}
-		if slices.Contains(builtInNamespaces, c.Namespace) || first[namespace.key()] != "" {
-			continue // the cluster or an add-on has it
-		}
-		first[namespace.key()] = c.Name
-		a := &all[before+i]
-		a.objects = append([]*kube.Object{namespace.object()}, a.objects...)
+		failed = append(failed, addNamespace(all, &all[before+i], c))
+	}
+	if err := errors.Join(failed...); err != nil {
+		return all, err
 	}
 	if err := checkProfiles(e, all); err != nil {
-		failed = cmp.Or[error](failed, &mistake{estate.CiliumName, err})
+		return all, &mistake{estate.CiliumName, err}
 	}
-	return all, cmp.Or(failed, checkControllers(all))
+	return all, checkControllers(all)
 }
 
 func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []string) (addOn, error) {
@@ -77,10 +71,12 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	if err != nil {
 		return a, err
 	}
-	done, err := render(e, f, c, content, chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds, Values: values})
+	release := chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds, Values: values}
+	done, err := render(e, f, c, content, release)
 	if err != nil {
 		return a, withoutValues(err, values)
 	}
+	a.random = randomOf(e, f, c, release, done.Random)
 	var own []*kube.Object
 	switch {
 	case c.Name == estate.ArgoCDName && e.GitOps != nil:
@@ -156,6 +152,9 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 		if file != "" {
 			if text, err = os.ReadFile(e.Path(file)); err != nil {
 				return nil, outcome.Refuse("cannot read "+file, err.Error(), "correct addons.charts")
+			}
+			if text, err = input.Plain(input.Whole(text)); err != nil {
+				return nil, outcome.Refuse(file+" does not have values for a chart", err.Error(), input.Hint(err))
 			}
 		}
 		values, err := loader.LoadValues(bytes.NewReader(text))

@@ -40,13 +40,13 @@ type Gift struct {
 	held    bool     // bastide still applies a field: an earlier run was stopped
 }
 
-func secrets(all []*kube.Object) []*kube.Object {
-	return slices.DeleteFunc(slices.Clone(all), func(o *kube.Object) bool { return o.GetKind() != "Secret" })
+// secrets are the objects that stay with bastide.
+func (a addOn) secrets(all []*kube.Object) []*kube.Object {
+	return slices.DeleteFunc(slices.Clone(all), func(o *kube.Object) bool { return !a.private(o) })
 }
 
-func public(all []*kube.Object) []*kube.Object {
-	return slices.DeleteFunc(slices.Clone(all), func(o *kube.Object) bool { return o.GetKind() == "Secret" })
-}
+// public are the objects that can be in git.
+func (a addOn) public() []*kube.Object { return slices.DeleteFunc(slices.Clone(a.objects), a.private) }
 
 // Gift reads how far an add-on is on its way: to Argo CD, or back to bastide.
 func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool) (*Gift, error) {
@@ -58,7 +58,7 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if i < 0 {
 		return nil, noAddOn(name, all)
 	}
-	if why := l.needed(name); why != "" && !back {
+	if why := cmp.Or(l.needed(name), all[i].secretHook()); why != "" && !back {
 		return nil, outcome.Refuse("bastide has to keep "+name, why, "hand over other add-ons")
 	}
 	api, err := l.API()
@@ -74,7 +74,9 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 		return nil, outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", "run `bastide up` first")
 	}
 	g.all = identify(ctx, api, all, g.known)
-	g.addOn = g.all[i]
+	if g.addOn, err = g.all[i].drawn(ctx, api); err != nil {
+		return nil, err
+	}
 	if back {
 		g.Done = !g.known[name].given
 		if g.due, err = l.due(ctx, api, g.addOn, inventory{objects: g.known[name].objects, hooks: g.known[name].hooks}); err != nil {
@@ -88,7 +90,7 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 			return nil, cmp.Or[error](err, outcome.Refuse("hooks of "+name+" are still due", "", "run `bastide up` first"))
 		}
 	}
-	for _, o := range public(g.addOn.objects) {
+	for _, o := range g.addOn.public() {
 		have, err := api.Find(ctx, o)
 		if err != nil {
 			return nil, err
@@ -157,7 +159,7 @@ func (g *Gift) checkSync(ctx context.Context, api *kube.Client) error {
 	if g.Done {
 		return nil
 	}
-	for _, o := range public(g.addOn.objects) {
+	for _, o := range g.addOn.public() {
 		have, err := api.Find(ctx, o)
 		if err != nil {
 			return err
@@ -214,7 +216,7 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 	if err := r.runHooks(ctx, g.due.Due.before()); err != nil {
 		return err
 	}
-	for _, o := range public(g.addOn.objects) {
+	for _, o := range g.addOn.public() {
 		have, err := api.Find(ctx, o)
 		offered := o
 		if err == nil {
@@ -239,7 +241,7 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 
 // release gives up all fields of a manager. Those that another manager applied stay.
 func (g *Gift) release(ctx context.Context, api *kube.Client, manager string) error {
-	for _, o := range public(g.addOn.objects) {
+	for _, o := range g.addOn.public() {
 		have, err := api.Find(ctx, o)
 		if err != nil {
 			return err

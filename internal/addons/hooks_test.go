@@ -27,7 +27,7 @@ func TestRollouts(t *testing.T) {
 		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a kill skips no hook", hooksAfterKills},
 		{"hooks of a release that exists", hooksOfOthers}, {"hooks after a hand-over", hooksOfArgoCD},
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
-		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers},
+		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(s.bench(t)) })
 	}

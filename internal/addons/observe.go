@@ -81,7 +81,11 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 	sights, errs := make([][]seen, len(all)), make([]error, len(all))
 	var group sync.WaitGroup
 	for i, a := range all {
-		group.Go(func() { sights[i], errs[i] = lookAll(ctx, api, a, known[a.name]) })
+		group.Go(func() {
+			if all[i], errs[i] = a.drawn(ctx, api); errs[i] == nil {
+				sights[i], errs[i] = lookAll(ctx, api, all[i], known[a.name])
+			}
+		})
 	}
 	group.Go(func() {
 		var err error
@@ -136,7 +140,7 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 	listed := sets.New(has.objects...)
 	for i, o := range a.objects {
 		group.Go(func() (err error) {
-			if has.given && o.GetKind() != "Secret" {
+			if has.given && !a.private(o) {
 				all[i], err = watch(ctx, api, o)
 				return err
 			}

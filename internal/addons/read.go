@@ -30,6 +30,7 @@ type addOn struct {
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
 	leftOut []string       // hooks of a chart that are not applied
+	random  *random        // of a chart that makes secrets; see drawn
 	missing error          // why there are no objects: they are not downloaded, or have a mistake
 }
 
@@ -117,7 +118,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 			out[i].key = []byte(f.Derived("releases of charts").Reveal())
 		}
 	}
-	return out, cmp.Or(failed, err)
+	return out, errors.Join(failed, err)
 }
 
 // read adds the objects of a manifest.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
 
@@ -46,7 +47,8 @@ func TestWaitsShowTheReasonOfKubernetes(t *testing.T) {
 		says                  []string
 	}{
 		"Pod Security": {"", "FailedCreate", `Error creating: pods "exporter-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces`,
-			[]string{"violates PodSecurity", "`kubectl label namespace monitoring pod-security.kubernetes.io/enforce=privileged --overwrite`"}},
+			[]string{"violates PodSecurity", "`kubectl label namespace monitoring pod-security.kubernetes.io/enforce=privileged --overwrite`",
+				"`podSecurity: privileged` for metrics"}},
 		"a volume": {`{"metadata":{"name":"exporter-x","namespace":"monitoring"},"status":{"phase":"Pending"}}`, "FailedMount", `secret "tls" not found`,
 			[]string{`pod exporter-x: FailedMount: secret "tls" not found`}},
 		"an event that quotes a secret": {"", "FailedCreate", `Invalid value: "Zr8-q1Lk-77xP"`, []string{"FailedCreate: Invalid value"}},
@@ -68,7 +70,8 @@ func TestWaitsShowTheReasonOfKubernetes(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var said string
-			r := rollout{Layer: &Layer{Step: func(_, text string) { said = text; cancel() }}, api: api}
+			e := &estate.Estate{Addons: estate.Addons{Charts: []estate.Chart{{Name: "metrics", Namespace: "monitoring"}}}}
+			r := rollout{Layer: &Layer{Estate: e, Step: func(_, text string) { said = text; cancel() }}, api: api, addOn: addOn{name: "metrics"}}
 			err = r.insist(timedOut{ctx}, objects[0], "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, objects[0]) })
 			for _, text := range []string{said, fmt.Sprint(err)} {
 				for _, words := range c.says {

@@ -3,14 +3,12 @@ package addons
 import (
 	"errors"
 	"runtime"
-	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"bastide/internal/addons/chart"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -73,13 +71,13 @@ func noAddOn(name string, all []addOn) error {
 
 // text is the objects as YAML. If the user supplied values, the masked form has only harmless ones.
 func (a addOn) text(form Form, mask string, supplied bool) ([]byte, error) {
+	a, err := a.inForm(form)
+	if err != nil {
+		return nil, err
+	}
 	var out []byte
 	for _, line := range a.leftOut {
 		out = append(out, "# "+line+"\n"...)
-	}
-	a.objects = slices.Concat(a.objects, chart.ObjectsOf(a.hooks))
-	if form == WithoutSecrets {
-		a.objects = public(a.objects)
 	}
 	texts := make([][]byte, len(a.objects))
 	var group errgroup.Group // half the time for a large chart
@@ -95,7 +93,7 @@ func (a addOn) text(form Form, mask string, supplied bool) ([]byte, error) {
 			return err
 		})
 	}
-	err := group.Wait()
+	err = group.Wait()
 	for _, text := range texts {
 		out = append(append(out, "---\n"...), text...)
 	}

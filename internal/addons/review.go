@@ -63,7 +63,7 @@ func (l *Layer) hookLines(ctx context.Context, api *kube.Client, a addOn, has in
 // hookSecrets stay with bastide after a hand-over, as all Secrets do.
 func (a addOn) hookSecrets() []*kube.Object {
 	ordinary := keysOf(refsOf(a.objects))
-	return slices.DeleteFunc(secrets(a.usedHooks()), func(o *kube.Object) bool { return ordinary[refOf(o).key()] })
+	return slices.DeleteFunc(a.secrets(a.usedHooks()), func(o *kube.Object) bool { return ordinary[refOf(o).key()] })
 }
 
 // unaccepted is what is seen of an object whose dry run has failed.

@@ -50,7 +50,9 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	var errs [2]error
 	var lists sync.WaitGroup
 	lists.Go(func() { services, errs[0] = kube.List[core.Service](ctx, api, "/api/v1/services", nil) })
-	lists.Go(func() { volumes, errs[1] = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil) })
+	lists.Go(func() {
+		volumes, errs[1] = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
+	})
 	snapshots, err := kube.List[snapshotContent](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotcontents", nil)
 	if lists.Wait(); apierrors.IsNotFound(err) { // a cluster need not have that kind
 		err = nil

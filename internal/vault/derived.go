@@ -31,12 +31,17 @@ var bcryptText = base64.NewEncoding("./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmno
 // draws a new salt, so two renderings would differ.
 func Bcrypt(password Secret) string {
 	digest := sha256.Sum256([]byte("salt " + password.Reveal()))
-	salt, key := digest[:16], append([]byte(password.Reveal()), 0)
+	return BcryptWith(password, [16]byte(digest[:16]), bcryptCost)
+}
+
+// BcryptWith is the bcrypt hash of a password with a given salt and cost.
+func BcryptWith(password Secret, with [16]byte, cost int) string {
+	salt, key := with[:], append([]byte(password.Reveal()), 0)
 	c, err := blowfish.NewSaltedCipher(key, salt)
 	if err != nil {
 		panic(err) // only for an empty key
 	}
-	for range 1 << bcryptCost {
+	for range 1 << cost {
 		blowfish.ExpandKey(key, c)
 		blowfish.ExpandKey(salt, c)
 	}
@@ -46,5 +51,5 @@ func Bcrypt(password Secret) string {
 			c.Encrypt(hash[at:], hash[at:])
 		}
 	}
-	return fmt.Sprintf("$2a$%02d$%s%s", bcryptCost, bcryptText.EncodeToString(salt), bcryptText.EncodeToString(hash[:23]))
+	return fmt.Sprintf("$2a$%02d$%s%s", cost, bcryptText.EncodeToString(salt), bcryptText.EncodeToString(hash[:23]))
 }

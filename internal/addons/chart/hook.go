@@ -39,6 +39,7 @@ type Hook struct {
 	Events   []Event
 	Weight   int
 	Policies []Policy // never empty: the default is BeforeCreation
+	Upgrade  bool     // only the rendering for an upgrade has it, so `helm template` does not show it
 }
 
 // At gives the hooks of an event, in the order in which they run.

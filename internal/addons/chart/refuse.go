@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -13,27 +12,15 @@ import (
 	helm "helm.sh/helm/v4/pkg/chart/v2"
 
 	"bastide/internal/estate"
-	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
 
-// known says what to do in charts that many use.
-var known = map[string]struct{ differs, hook string }{
-	"argo-cd": {"set configs.secret.argocdServerAdminPasswordMtime too",
-		"set redisSecretInit.enabled: false, and create the Secret argocd-redis with the key auth: without it Redis has no password"},
-	"cert-manager": {"", "set startupapicheck.enabled: false: it only checks the installation"},
-	"cilium": {"set hubble.tls.auto.method or clustermesh.apiserver.tls.auto.method to cronJob: the cluster then makes the certificates",
-		"set hubble.enabled: false, or choose Cilium 1.19 or later"},
-	"ingress-nginx":  {"", "set controller.admissionWebhooks.enabled: false"},
-	"metrics-server": {"set tls.type: metrics-server", ""},
-}
+const giveYourOwn = "find the value of the chart that takes your own password or certificate, or an existing Secret"
 
-// differs refuses an object that is another one in each rendering.
-func differs(template string, o *kube.Object) error {
-	return outcome.Refuse(fmt.Sprintf("the template %s gives another %s %s each time", template, o.GetKind(), o.GetName()),
-		"it depends on the clock or on random numbers, so every `up` would change it",
-		cmp.Or(known[chartOf(template)].differs,
-			"find the value of the chart that takes your own password or certificate, or an existing Secret"))
+// differs refuses an object of which chance decides more than values.
+func differs(d document) error {
+	return outcome.Refuse(fmt.Sprintf("the template %s gives another %s %s each time", d.template, d.GetKind(), d.GetName()),
+		"a random value decides whether it exists, its name or which fields it has", giveYourOwn)
 }
 
 // misspelt finds values that a chart does not know, but whose names are close to one that it

@@ -4,20 +4,16 @@ package chart
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"maps"
 	"path"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
 	helm "helm.sh/helm/v4/pkg/chart/v2"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
-	"helm.sh/helm/v4/pkg/engine"
 	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
 
 	"bastide/internal/kube"
@@ -39,85 +35,66 @@ type Rendered struct {
 	Hooks    []Hook // in Helm's order
 	Warnings []string
 	LeftOut  []string // tests, and hooks that Helm does not know
+	Random   *Random  // nil, or the objects have blanks in place of secrets, and only those of Fill may be applied
 }
 
-// Render renders a chart twice, with another clock and other random numbers, and refuses it
-// if the objects differ. It changes the chart.
-func Render(c *helm.Chart, r Release) (*Rendered, error) {
-	out := &Rendered{Warnings: misspelt(c, r.Values)}
-	for _, crd := range slices.SortedFunc(slices.Values(c.CRDObjects()),
-		func(a, b helm.CRD) int { return strings.Compare(a.Filename, b.Filename) }) {
-		objects, err := kube.Decode(crd.File.Data)
-		if err != nil {
-			return nil, outcome.Refuse("the chart's "+crd.Filename+" is not a Kubernetes manifest", err.Error(),
-				"choose another version of the chart")
-		}
-		out.Objects = append(out.Objects, objects...)
-	}
-	r.Kinds = append(slices.Clone(r.Kinds), Kinds(out.Objects)...)
-	capabilities, err := r.prepare(c)
+// Render renders a chart, with blanks for its random values. It changes the chart.
+func Render(c *helm.Chart, release Release) (*Rendered, error) {
+	warnings := misspelt(c, release.Values)
+	r, err := release.prepare(c)
 	if err != nil {
 		return nil, err
 	}
-	var files [2]map[string]string
-	var errs [2]error
 	var refused error
-	var all sync.WaitGroup // the schema takes as long as a rendering
-	all.Go(func() { _, refused = r.values(c, capabilities, false) })
-	for i := range files {
-		all.Go(func() { files[i], errs[i] = r.templates(c, i, capabilities) })
-	}
-	all.Wait()
-	if err := cmp.Or(refused, errs[0], errs[1]); err != nil {
+	var schema sync.WaitGroup // it takes as long as a rendering
+	schema.Go(func() { _, refused = r.values(false, false) })
+	d := newDice(blanks)
+	blank, err := r.run(d)
+	schema.Wait()
+	if err := cmp.Or(refused, err); err != nil {
 		return nil, err
 	}
-	crds := len(out.Objects)
-	for _, name := range slices.Sorted(maps.Keys(files[0])) {
-		if strings.HasSuffix(name, "NOTES.txt") {
-			continue
-		}
-		if err := out.add(name, files[0][name], files[1][name]); err != nil {
-			return nil, err
-		}
-	}
-	slices.SortStableFunc(out.Objects[crds:], func(a, b *kube.Object) int { return rank(a) - rank(b) })
-	sortHooks(out.Hooks)
-	for _, o := range slices.Concat(out.Objects, ObjectsOf(out.Hooks)) {
-		if o.GetNamespace() == "" && !slices.Contains(clusterWide, o.GetKind()) {
-			o.SetNamespace(r.Namespace)
+	if asksForMoment(c) {
+		both := *blank
+		if r.add(&both, d, true) != nil {
+			warnings = append(warnings, "the chart cannot be rendered for an upgrade without a cluster, so an upgrade runs the hooks that `helm template` shows")
+		} else if r.upgrades = both.upgradeDiffers(); r.upgrades {
+			blank = &both
 		}
 	}
-	return out, nil
+	out := r.result(blank)
+	if d.timed {
+		warnings = append(warnings, r.dated(blank)...)
+	}
+	out.Warnings = warnings
+	out.Random, err = r.trace(blank)
+	return out, err
 }
 
-// values are what templates see. The chart's schema judges them, unless trusted says otherwise.
-func (r Release) values(c *helm.Chart, capabilities *common.Capabilities, trusted bool) (common.Values, error) {
-	options := common.ReleaseOptions{Name: r.Name, Namespace: r.Namespace, Revision: 1, IsInstall: true}
-	values, err := util.ToRenderValuesWithSchemaValidation(c, r.Values, options, capabilities, trusted)
-	if err != nil {
-		return nil, outcome.Refuse("the chart "+c.Name()+" refuses its values", hide(strings.TrimSpace(err.Error()), r.Values),
-			"correct values and valuesFiles of the add-on "+r.Name)
-	}
-	return values, nil
-}
+func blanks(int) luck { return luck{} }
 
-// templates renders all files of a chart. Templates can change values, so each round has its own.
-func (r Release) templates(c *helm.Chart, round int, capabilities *common.Capabilities) (map[string]string, error) {
-	values, err := r.values(c, capabilities, true)
-	if err != nil {
-		return nil, err
+// dated warns of values that are made of the time, which stands still. Names and annotations do no harm.
+func (r *renderer) dated(blank *pass) []string {
+	d := newDice(blanks)
+	d.clock = clock.AddDate(31, 9, 25).Add(13*time.Hour + 41*time.Minute + 53*time.Second)
+	later, err := r.run(d)
+	var changed []site
+	if err == nil {
+		changed, err = compare(blank, later)
 	}
-	e := engine.Engine{CustomTemplateFuncs: functions(round)}
-	files, err := e.RenderWithContext(context.Background(), c, values)
-	if err != nil {
-		return nil, outcome.Refuse("the chart "+c.Name()+" cannot be rendered", hide(err.Error(), r.Values),
-			"correct values and valuesFiles of the add-on "+r.Name)
+	what := "the chart"
+	if i := slices.IndexFunc(changed, func(s site) bool { return !strings.Contains(s.path, "metadata.") }); i >= 0 {
+		o := blank.documents[changed[i].document]
+		what = fmt.Sprintf("%s of %s %s", changed[i].path, o.GetKind(), o.GetName())
+	} else if err == nil {
+		return nil
 	}
-	return files, nil
+	return []string{what + " depends on the time, which for a chart is always " + clock.Format(time.DateOnly) + "; if that matters, set it in the values"}
 }
 
 // prepare decides which dependencies the chart has, and what it may know of the cluster.
-func (r Release) prepare(c *helm.Chart) (*common.Capabilities, error) {
+func (release Release) prepare(c *helm.Chart) (*renderer, error) {
+	r := &renderer{Release: release, chart: c, decoded: map[string][]*kube.Object{}}
 	version, err := common.ParseKubeVersion(r.Kubernetes)
 	if err != nil {
 		return nil, err
@@ -130,62 +107,29 @@ func (r Release) prepare(c *helm.Chart) (*common.Capabilities, error) {
 		return nil, outcome.Refuse("the chart "+c.Name()+" refuses its values", hide(err.Error(), r.Values),
 			"correct values and valuesFiles of the add-on "+r.Name)
 	}
+	var lacks []string
 	for _, d := range c.Metadata.Dependencies {
 		if !slices.ContainsFunc(c.Dependencies(), func(have *helm.Chart) bool { return have.Name() == d.Name }) {
-			return nil, outcome.Refuse("the chart "+c.Name()+" lacks the chart "+d.Name, "its folder charts does not have it",
-				"run `helm dependency build` in the chart's folder")
+			lacks = append(lacks, d.Name)
 		}
 	}
-	capabilities := common.DefaultCapabilities.Copy()
-	capabilities.KubeVersion, capabilities.APIVersions = *version, append(served(), r.Kinds...)
-	return capabilities, nil
-}
-
-// add takes the objects of a template. again is its second rendering.
-func (out *Rendered) add(template, text, again string) error {
-	first, err := decode(template, text)
-	if err != nil {
-		return err
+	if len(lacks) > 0 {
+		return nil, outcome.Refuse("the chart "+c.Name()+" lacks the chart "+strings.Join(lacks, " and the chart "), "its folder charts does not have it",
+			"run `helm dependency build` in the chart's folder")
 	}
-	if text != again {
-		second, err := decode(template, again)
+	// Only now the chart has lost the dependencies that are off, and their definitions.
+	for _, crd := range slices.SortedFunc(slices.Values(c.CRDObjects()), func(a, b helm.CRD) int { return strings.Compare(a.Filename, b.Filename) }) {
+		objects, err := kube.Decode(crd.File.Data)
 		if err != nil {
-			return err
+			return nil, outcome.Refuse("the chart's "+crd.Filename+" is not a Kubernetes manifest", err.Error(),
+				"choose another version of the chart")
 		}
-		for i, o := range first {
-			if i >= len(second) || !reflect.DeepEqual(o, second[i]) {
-				return differs(template, o)
-			}
-		}
-		if len(second) > len(first) {
-			return differs(template, second[len(first)])
-		}
+		r.crds = append(r.crds, objects...)
 	}
-	for _, o := range first {
-		switch h, is := hookOf(o); {
-		case is && len(h.Events) == 0:
-			out.LeftOut = append(out.LeftOut, fmt.Sprintf("%s %s is left out: Helm applies it only at %s", o.GetKind(), o.GetName(), o.GetAnnotations()["helm.sh/hook"]))
-		case is:
-			out.Hooks = append(out.Hooks, h)
-		default:
-			out.Objects = append(out.Objects, o)
-		}
-	}
-	return nil
-}
-
-func decode(template, text string) ([]*kube.Object, error) {
-	documents := releaseutil.SplitManifests(text)
-	var out []*kube.Object
-	for i := range len(documents) {
-		objects, err := kube.Decode([]byte(documents[fmt.Sprintf("manifest-%d", i)]))
-		if err != nil {
-			return nil, outcome.Refuse("the template "+template+" does not give a Kubernetes manifest", err.Error(),
-				"correct the values of the chart "+chartOf(template))
-		}
-		out = append(out, objects...)
-	}
-	return out, nil
+	r.place(r.crds)
+	r.capabilities = common.DefaultCapabilities.Copy()
+	r.capabilities.KubeVersion, r.capabilities.APIVersions = *version, slices.Concat(served(), r.Kinds, Kinds(r.crds))
+	return r, nil
 }
 
 // rank is the place of a kind in Helm's order of installation. Unknown kinds are last.

@@ -88,33 +88,23 @@ func TestRenderRefuses(t *testing.T) {
 		values string
 		want   string
 	}{
-		"a password":      {[]string{settings(`{{ randAlphaNum 1 }}`)}, "", "templates/settings.yaml gives another ConfigMap settings each time"},
-		"a small number":  {[]string{settings(`"{{ randInt 0 2 }}"`)}, "", "each time"},
-		"the day":         {[]string{settings(`{{ now | date "2006" | quote }}`)}, "", "each time"},
-		"a hidden day":    {[]string{settings(`{{ date "2006" "" | quote }}`)}, "", "each time"},
-		"an age":          {[]string{settings(`{{ ago 0 }}`)}, "", "each time"},
-		"a chance object": {[]string{"templates/a.yaml\n{{ if eq 1 (randInt 0 2) }}{apiVersion: v1, kind: Secret, metadata: {name: x}}{{ end }}"}, "", "another Secret x"},
-		"an unknown value": {[]string{"values.schema.json\n" + `{"properties": {"size": {}}, "additionalProperties": false}`}, "sice: 1", "'sice' not allowed"},
-		"a remote schema":  {[]string{"values.schema.json\n" + `{"$ref": "https://example.org/schema.json"}`}, "", "external schema $ref"},
-		"a local schema":   {[]string{"values.schema.json\n" + `{"$ref": "file:///etc/passwd"}`}, "", "external schema $ref"},
-		"an old cluster":   {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, kubeVersion: '>= 1.99'}"}, "", "does not support Kubernetes 1.36.3"},
-		"no dependency":    {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, dependencies: [{name: redis, version: 1.x}]}"}, "", "lacks the chart redis"},
-		"no manifest":      {[]string{"templates/a.yaml\nkind: {"}, "", "app/templates/a.yaml does not give a Kubernetes manifest"},
-		"a missing value":  {[]string{settings(`{{ required "give a size" .Values.size }}`)}, "", "give a size"},
+		"a chance object":    {[]string{"templates/a.yaml\n{{ if eq 1 (randInt 0 2) }}{apiVersion: v1, kind: Secret, metadata: {name: x}}{{ end }}"}, "", "another Secret x"},
+		"a secret in a name": {[]string{"templates/a.yaml\n{{ $p := randAlpha 16 }}{apiVersion: v1, kind: Secret, metadata: {name: x-{{ sha256sum $p | trunc 8 }}}, stringData: {p: {{ $p }}}}"}, "", "its name"},
+		"a chance field":     {[]string{"templates/a.yaml\n{apiVersion: v1, kind: Secret, metadata: {name: x}, stringData: { {{ randAlpha 16 }}: admin}}"}, "", "which fields it has"},
+		"two templates":      {[]string{"templates/a.yaml\nkind: {", "templates/b.yaml\nkind: {"}, "", "a.yaml does not give a Kubernetes manifest, and neither does app/templates/b.yaml"},
+		"an unknown value":   {[]string{"values.schema.json\n" + `{"properties": {"size": {}}, "additionalProperties": false}`}, "sice: 1", "'sice' not allowed"},
+		"a remote schema":    {[]string{"values.schema.json\n" + `{"$ref": "https://example.org/schema.json"}`}, "", "external schema $ref"},
+		"a local schema":     {[]string{"values.schema.json\n" + `{"$ref": "file:///etc/passwd"}`}, "", "external schema $ref"},
+		"an old cluster":     {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, kubeVersion: '>= 1.99'}"}, "", "does not support Kubernetes 1.36.3"},
+		"no dependency":      {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, dependencies: [{name: redis, version: 1.x}]}"}, "", "lacks the chart redis"},
+		"no manifest":        {[]string{"templates/a.yaml\nkind: {"}, "", "app/templates/a.yaml does not give a Kubernetes manifest"},
+		"a missing value":    {[]string{settings(`{{ required "give a size" .Values.size }}`)}, "", "give a size"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Render(chartWith(t, c.files...), withValues(t, c.values)); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 		})
-	}
-}
-
-func TestFieldReport52CertificatesOfChartsAreRefused(t *testing.T) {
-	for _, value := range []string{`{{ (genSelfSignedCert "a" nil nil 1).Cert | b64enc }}`, `{{ (genCA "a" 1).Key | b64enc }}`, `{{ genPrivateKey "ecdsa" | b64enc }}`} {
-		if _, err := Render(chartWith(t, settings(value)), withValues(t, "")); err == nil || !strings.Contains(err.Error(), "another ConfigMap settings each time") {
-			t.Errorf("%s: %v", value, err)
-		}
 	}
 }
 
@@ -162,5 +152,32 @@ func TestFieldReport64MisspeltValuesAreNamed(t *testing.T) {
 	want := []string{"the chart app has no value hostFirewal; did you mean hostFirewall?", "the chart app has no value hostFirewall.enable; did you mean hostFirewall.enabled?"}
 	if !slices.Equal(got.Warnings, want) {
 		t.Errorf("got %q", got.Warnings)
+	}
+}
+
+func TestDefinitionsOfDependenciesThatAreOff(t *testing.T) {
+	for values, want := range map[string]int{"sub: {enabled: false}": 0, "sub: {enabled: true}": 1} {
+		c := chartWith(t, "Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, dependencies: [{name: sub, version: 0.1.0, condition: sub.enabled}]}",
+			"charts/sub/Chart.yaml\n{apiVersion: v2, name: sub, version: 0.1.0}",
+			"charts/sub/crds/a.yaml\n{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: shops.example.org}}")
+		if got, err := Render(c, withValues(t, values)); err != nil || len(got.Objects) != want {
+			t.Errorf("%s gives %v, %v", values, got, err)
+		}
+	}
+}
+
+// The time stands still, which only matters where a program reads it.
+func TestTheTimeGetsAWarning(t *testing.T) {
+	for template, want := range map[string]int{
+		settings(`{{ now | date "2006" | quote }}`): 1,
+		settings(`{{ date "2006" "" | quote }}`):    1,
+		settings(`{{ ago 0 }}`):                     1,
+		settings(`{{ if now }}here{{ end }}`):       0,
+		"templates/a.yaml\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a{{ now | unixEpoch }}, annotations: {at: {{ now | quote }}}}}": 0,
+	} {
+		got, err := Render(chartWith(t, template), withValues(t, ""))
+		if err != nil || len(got.Warnings) != want || got.Random != nil || want > 0 && !strings.HasPrefix(got.Warnings[0], "data.value of ConfigMap settings depends on the time") {
+			t.Errorf("%s gives %v, %v", template, got, err)
+		}
 	}
 }

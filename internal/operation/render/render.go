@@ -24,6 +24,8 @@ var Forms = map[string]addons.Form{"": addons.Masked, "show-secrets": addons.Wit
 type Machine struct {
 	Node string
 	Text []byte
+
+	podSecurity map[string]any // the configuration of that plug-in
 }
 
 // Machines renders every node's configuration offline. Without secrets, it masks them and
@@ -60,7 +62,7 @@ func Machines(s *session.Session, gateway netip.Addr, secrets bool) ([]Machine, 
 				return nil, err
 			}
 		}
-		out = append(out, Machine{c.Node, text})
+		out = append(out, Machine{c.Node, text, c.Admission("PodSecurity")})
 	}
 	return out, nil
 }
@@ -73,10 +75,22 @@ func Check(e *estate.Estate) ([]string, error) {
 	for _, n := range e.ExtraNodes() { // a pool may have no other nodes
 		all.Extras = append(all.Extras, n.Name)
 	}
-	if _, err := Machines(session.New(all, session.Config{}), config.StandIn, false); err != nil {
+	machines, err := Machines(session.New(all, session.Config{}), config.StandIn, false)
+	if err != nil {
 		return nil, err
 	}
-	return addons.Check(e)
+	warnings, err := addons.Check(e)
+	if err != nil {
+		return nil, err
+	}
+	var podSecurity map[string]any
+	for _, m := range machines {
+		if podSecurity == nil { // workers have none
+			podSecurity = m.podSecurity
+		}
+	}
+	pods, err := addons.CheckPods(e, podSecurity)
+	return append(warnings, pods...), err
 }
 
 // AddOns renders the objects of one add-on, or of all. It downloads charts that are not

@@ -1,0 +1,155 @@
+package addons
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// random is what a chart with random values needs to get them. Until then its objects have blanks.
+type random struct {
+	*chart.Random
+	fill func(live map[chart.Name]*kube.Object) (*chart.Rendered, error)
+}
+
+func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release, places *chart.Random) *random {
+	if places == nil {
+		return nil
+	}
+	return &random{places, func(live map[chart.Name]*kube.Object) (*chart.Rendered, error) {
+		if f.Derived == nil {
+			return nil, outcome.Refuse("the chart "+c.Name+" makes random values", "they come from the secrets bundle, which is not open",
+				"put secrets.age beside the file")
+		}
+		loaded, err := load(e, c) // a rendering changes the chart
+		if err != nil {
+			return nil, err
+		}
+		return chart.Fill(loaded, r, places, chart.Secrets{Seed: f.Derived("random values of charts"), Live: live, Now: time.Now()})
+	}}
+}
+
+// names says whether a rendering's name is that of an object, which has lost its namespace if it is cluster-wide.
+func names(n chart.Name, o *kube.Object) bool {
+	return n.APIVersion == o.GetAPIVersion() && n.Kind == o.GetKind() && n.Name == o.GetName() && (n.Namespace == o.GetNamespace() || o.GetNamespace() == "")
+}
+
+// isRandom says whether an object depends on a secret that its chart makes.
+func (a addOn) isRandom(o *kube.Object) bool {
+	return a.random != nil && slices.ContainsFunc(a.random.Objects, func(n chart.Name) bool { return names(n, o) })
+}
+
+// private says that an object does not belong in git, and so stays with bastide.
+func (a addOn) private(o *kube.Object) bool { return o.GetKind() == "Secret" || a.isRandom(o) }
+
+// secretHook says why Argo CD cannot run the hooks of an add-on; it is empty for most.
+func (a addOn) secretHook() string {
+	for _, o := range a.usedHooks() {
+		if runsOnce(o) && a.isRandom(o) {
+			return "its hook " + refOf(o).String() + " depends on a secret that the chart makes, so it cannot be in git"
+		}
+	}
+	return ""
+}
+
+// drawn is the add-on with its random values: those that the cluster has, or else derived ones.
+func (a addOn) drawn(ctx context.Context, api *kube.Client) (addOn, error) {
+	if a.random == nil {
+		return a, nil
+	}
+	var wanted []*kube.Object
+	for _, n := range a.random.Objects {
+		wanted = append(wanted, ref(n).object())
+	}
+	live := map[chart.Name]*kube.Object{}
+	var mu sync.Mutex
+	err := each(ctx, wanted, func(ctx context.Context, o *kube.Object) error {
+		have, err := api.Find(ctx, o)
+		mu.Lock()
+		defer mu.Unlock()
+		live[chart.Name(refOf(o))] = have
+		return err
+	})
+	if err != nil {
+		return a, err
+	}
+	return a.drawnWith(live)
+}
+
+func (a addOn) drawnWith(live map[chart.Name]*kube.Object) (addOn, error) {
+	if a.random == nil {
+		return a, nil
+	}
+	done, err := a.random.fill(live)
+	if err != nil {
+		return a, err
+	}
+	// The objects of a.objects may have changed since they were rendered, so each only takes its new content.
+	take := func(o, filled *kube.Object) *kube.Object {
+		filled = filled.DeepCopy()
+		filled.SetNamespace(o.GetNamespace())
+		filled.SetLabels(merged(o.GetLabels(), filled.GetLabels()))
+		filled.SetAnnotations(merged(o.GetAnnotations(), filled.GetAnnotations()))
+		encode(filled)
+		return filled
+	}
+	a.objects, a.hooks = slices.Clone(a.objects), slices.Clone(a.hooks)
+	for _, filled := range slices.DeleteFunc(done.Objects, func(o *kube.Object) bool { return !a.isRandom(o) }) {
+		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return names(chart.Name(refOf(filled)), o) }); i >= 0 {
+			a.objects[i] = take(a.objects[i], filled)
+			lasting(a.objects[i])
+		}
+	}
+	for i, h := range a.hooks {
+		j := slices.IndexFunc(done.Hooks, func(filled chart.Hook) bool {
+			return names(chart.Name(refOf(filled.Object)), h.Object) && slices.ContainsFunc(h.Events, func(e chart.Event) bool { return slices.Contains(filled.Events, e) })
+		})
+		if j >= 0 && a.isRandom(h.Object) {
+			a.hooks[i].Object = take(h.Object, done.Hooks[j].Object)
+		}
+	}
+	return a, nil
+}
+
+func merged(first, second map[string]string) map[string]string {
+	if first == nil {
+		return second
+	}
+	maps.Copy(first, second)
+	return first
+}
+
+// inForm is the add-on as `render addons` shows it: with the hooks that `helm template` shows, after the other objects.
+func (a addOn) inForm(form Form) (addOn, error) {
+	if form == WithSecrets {
+		var err error
+		if a, err = a.drawnWith(nil); err != nil {
+			return a, err
+		}
+	}
+	a.objects = slices.Concat(a.objects, chart.ObjectsOf(slices.DeleteFunc(slices.Clone(a.hooks), func(h chart.Hook) bool { return h.Upgrade })))
+	if form != WithoutSecrets {
+		return a, nil
+	}
+	for _, o := range a.objects {
+		if a.isRandom(o) && o.GetKind() != "Secret" {
+			a.leftOut = append(slices.Clip(a.leftOut), refOf(o).String()+" is left out: it depends on a secret that the chart makes")
+		}
+	}
+	a.objects = slices.DeleteFunc(a.objects, a.private)
+	return a, nil
+}
+
+// hasRandom says whether a chart of the estate makes secrets.
+func hasRandom(e *estate.Estate) bool {
+	all, _ := readPresent(e, profile.Facts{}) // the next reading reports mistakes
+	return slices.ContainsFunc(all, func(a addOn) bool { return a.random != nil })
+}
