@@ -53,16 +53,6 @@ func (s *source) decode(n *yaml.Node, v reflect.Value, path string, f form) {
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
-// child is the value of a key; nil if there is none.
-func child(n *yaml.Node, key string) *yaml.Node {
-	for i := 0; i+1 < len(n.Content) && n.Kind == yaml.MappingNode; i += 2 {
-		if n.Content[i].Value == key {
-			return n.Content[i+1]
-		}
-	}
-	return nil
-}
-
 // decodeNull refuses a key without a value, unless it is Helm's null.
 func (s *source) decodeNull(v reflect.Value, path string, f form) {
 	switch {
@@ -209,11 +199,13 @@ func (s *source) refuseMissing(f field, t reflect.Type, path string) {
 func (s *source) decodeMap(n *yaml.Node, v reflect.Value, path string, f form) {
 	v.Set(reflect.MakeMap(v.Type()))
 	s.entries(n, path, func(key string, at mark, value *yaml.Node) {
-		if leftOut(value, v.Type().Elem(), f) {
+		if t := v.Type().Elem(); leftOut(value, t, f) && t.Kind() == reflect.Struct { // the key alone names something
+			value = &yaml.Node{Kind: yaml.MappingNode, Line: value.Line, Column: value.Column}
+		} else if leftOut(value, t, f) {
 			return
 		}
 		if bare, dashes := strings.CutPrefix(key, "--"); f.flags && dashes && flagName.MatchString(bare) {
-			if child(n, bare) != nil {
+			if valueAt(n, bare) != nil {
 				s.refuseAt(at, keyed(path, key), "is written twice", "it is there without dashes too, and only one can count", "remove one of the two")
 				return
 			}
@@ -247,7 +239,7 @@ func (s *source) decodeList(n *yaml.Node, v reflect.Value, path string, f form) 
 // are words with commas or line breaks between them.
 func isItem(n *yaml.Node, t reflect.Type) bool {
 	if hasItems(t) {
-		return t.Kind() == reflect.Struct && slices.ContainsFunc(fieldsOf(t), func(f field) bool { return child(n, f.key) != nil })
+		return t.Kind() == reflect.Struct && slices.ContainsFunc(fieldsOf(t), func(f field) bool { return valueAt(n, f.key) != nil })
 	}
 	text := strings.TrimSpace(n.Value)
 	_, truth := truthOf(text)

@@ -255,6 +255,6 @@ func (e *Estate) isKustomization(file string) bool {
 	if len(docs) == 0 {
 		return true
 	}
-	v := child(docs[0].Content[0], "apiVersion")
+	v := valueAt(docs[0].Content[0], "apiVersion")
 	return v == nil || strings.HasPrefix(v.Value, "kustomize.config.k8s.io/")
 }

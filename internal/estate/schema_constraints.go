@@ -51,7 +51,7 @@ var constraints = map[string]map[string]any{
 	"GitOps.Repository":      {"pattern": gitRepository.String()},
 	"GitOps.PasswordVersion": {"minimum": 1, "maximum": maxPasswordVersion},
 	"GitOps.Version":         {"pattern": chartVersion.String()},
-	"Network": {"if": map[string]any{"properties": map[string]any{"mode": map[string]any{"const": ModePublic}}, "required": []string{"mode"}},
+	"Network": {"if": map[string]any{"properties": map[string]any{"mode": map[string]any{"pattern": caseless("^" + ModePublic + "$")}}, "required": []string{"mode"}},
 		"then": map[string]any{"properties": map[string]any{"cidr": false, "gateway": map[string]any{"type": "null"}}}, "else": map[string]any{"required": []string{"cidr"}}},
 	"Network.Mode":                  {"enum": networkModes},
 	"Gateway.Type":                  offer(gatewayTypes, gatewayType),

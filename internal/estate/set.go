@@ -38,10 +38,8 @@ func SetVersion(path, version string) (Edit, error) {
 		return Edit{}, err
 	}
 	s := newSource(file)
-	section, root := "kubernetes", s.compose(data, input.Options{RepeatedKeys: true})
-	if strings.HasPrefix(version, "v") {
-		section = "talos"
-	}
+	section, version := versionSection(version)
+	root := s.compose(data, input.Options{RepeatedKeys: true})
 	if root == nil {
 		return Edit{}, s.problems.orNil()
 	}

@@ -28,6 +28,7 @@ func TestSetVersion(t *testing.T) {
 		{"quotes", "\n  version: \"1.36.3\"", "\n  version: \"1.36.4\"", "1.36.4", ""},
 		{"flow style", "{'version': '1.36.3' }", "{'version': '1.36.4' }", "1.36.4", ""},
 		{"Windows' line breaks", "\r\n  version: 1.36.3\r", "\r\n  version: 1.36.4\r", "1.36.4", ""},
+		{"with a v", "{version: v1.36.3}", "{version: 1.36.4}", "v1.36.4", ""},
 		{"the same", "{version: 1.36.3}", "{version: 1.36.3}", "1.36.3", ""},
 		{"an older one, after a typo", "{version: 1.36.99}", "{version: 1.36.3}", "1.36.3", ""},
 		{"one that the file's Talos does not run", "{version: 1.36.3}", "", "1.37.1", "does not run on Talos"},

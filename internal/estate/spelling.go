@@ -165,18 +165,18 @@ func spellChartVersion(text string) string {
 // firstKubernetes is a minor version that Talos has not reached, and that Kubernetes has long left.
 const firstKubernetes = 25
 
-// versionField says whether a version is one of Talos or of Kubernetes, and spells it for that field. The
+// versionSection says whether a version is one of Talos or of Kubernetes, and spells it for that field. The
 // numbers decide. The v decides only for a text that is no version.
-func versionField(text string) (key, spelled string) {
+func versionSection(text string) (section, spelled string) {
 	plain := formOf("Kubernetes.Version").spell(text)
 	talos := strings.HasPrefix(text, "v")
 	if kubernetesVersion.MatchString(plain) {
 		talos = minorOf(plain) < firstKubernetes
 	}
 	if talos {
-		return "talos.version", formOf("Talos.Version").spell(text)
+		return "talos", formOf("Talos.Version").spell(text)
 	}
-	return "kubernetes.version", plain
+	return "kubernetes", plain
 }
 
 func spellDomain(text string) string {

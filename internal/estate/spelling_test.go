@@ -29,6 +29,7 @@ func TestSpellingsOfOneValue(t *testing.T) {
 		{"addons.cilium", "{version: v1.20.5, valuesFiles: null}", "{version: 1.20.5}"},
 		{"addons.certManager", "{enabled: On, version: 1.21.1}", "{enabled: true, version: v1.21.1}"},
 		{"addons.charts[0].values", "{a: yes, b: 'yes', 80: x, y: 0}", "{a: true, b: 'yes', '80': x, 'y': 0}"},
+		{"secrets.values", "{TOKEN: null}", "{TOKEN: {}}"},
 		{"gitops", "null", "(removed)"},
 		{"backup.etcd.every", "1d", "24h"},
 		{"healthChecks[0].timeout", "1h30m", "90m"},
@@ -103,10 +104,10 @@ func TestSpellDuration(t *testing.T) {
 	}
 }
 
-func TestVersionField(t *testing.T) {
-	for text, want := range map[string]string{"1.14.1": "talos.version v1.14.1", "v1.14.1": "talos.version v1.14.1", "v1.14": "talos.version v1.14",
-		"v1.36.3": "kubernetes.version 1.36.3", "1.36.3": "kubernetes.version 1.36.3", "latest": "kubernetes.version latest"} {
-		if key, spelled := versionField(text); key+" "+spelled != want {
+func TestVersionSection(t *testing.T) {
+	for text, want := range map[string]string{"1.14.1": "talos v1.14.1", "v1.14.1": "talos v1.14.1", "v1.14": "talos v1.14",
+		"v1.36.3": "kubernetes 1.36.3", "1.36.3": "kubernetes 1.36.3", "latest": "kubernetes latest"} {
+		if key, spelled := versionSection(text); key+" "+spelled != want {
 			t.Errorf("%s: got %s %s, want %s", text, key, spelled, want)
 		}
 	}
