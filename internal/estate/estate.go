@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 
 	"go.yaml.in/yaml/v4"
 
@@ -102,7 +103,7 @@ func (s *source) sniff(root *yaml.Node) bool {
 				continue
 			}
 			found = true
-			if value.Kind != yaml.ScalarNode || value.Value != want.value {
+			if value.Kind != yaml.ScalarNode || !strings.EqualFold(value.Value, want.value) {
 				s.refuseAt(mark{value.Line, value.Column}, want.key, "is "+describe(value),
 					"this bastide reads only "+want.value, "write "+want.key+": "+want.value+", or use the bastide that this file was written for")
 			}

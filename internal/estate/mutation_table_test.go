@@ -18,7 +18,7 @@ var formMutations = []mutation{
 	{"apiVersion", "1", ""},
 	{"apiVersion", "[bastide/v1]", ""},
 	{"apiVersion", "(removed)", ""},
-	{"kind", "estate", ""},
+	{"kind", "estate", "-"},
 	{"kind", "EstateList", ""},
 	{"kind", "(removed)", ""},
 	// name

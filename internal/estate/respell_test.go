@@ -62,7 +62,7 @@ func (r respeller) anyCase(text string) string {
 }
 
 var (
-	pathsOfWords = regexp.MustCompile(`\.(type|zones|region|project|mode|door|effect|engine|loadBalancer|edgeAddress|versioning|methods|billing|transport|` +
+	pathsOfWords = regexp.MustCompile(`^\.(kind|apiVersion)$|\.(type|zones|region|project|mode|door|effect|engine|loadBalancer|edgeAddress|versioning|methods|billing|transport|` +
 		`extensions|digest|talosApi|privileges\.\w+|admission\.name|api\.names|dns\.(zone|api|edge))$`)
 	pathsOfVersions = regexp.MustCompile(`\.(talos|kubernetes|cilium|gateway|certManager|metricsServer|gitops)\.version$`)
 	pathsOfTexts    = regexp.MustCompile(`\.(extraArgs|labels|settings)\.`)

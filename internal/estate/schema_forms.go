@@ -92,10 +92,15 @@ func widenText(p map[string]any, f form) {
 	known, _ := p["enum"].([]string)
 	pattern, _ := p["pattern"].(string)
 	offered, _ := p["anyOf"].([]any)
+	if only, is := p["const"].(string); is && f.written != nil {
+		known = []string{only}
+		p["enum"] = known
+		delete(p, "const")
+	}
 	switch {
 	case f.truths != noTruth:
 		p["type"] = []string{"string", "number", "boolean"}
-	case f.spell == nil && p["const"] == nil:
+	case f.spell == nil:
 		p["type"] = []string{"string", "number"}
 	}
 	switch {
