@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,7 +34,8 @@ type client struct {
 	Options
 	http      http.Client
 	mirror    string
-	simulated bool // the mirror is a simulated region
+	logins    map[string]login // of LoginsVariable, by host; a mirror gets none
+	simulated bool             // the mirror is a simulated region
 }
 
 const (
@@ -42,37 +44,29 @@ const (
 )
 
 func newClient(o Options) (*client, error) {
-	d := &client{Options: o, http: http.Client{Transport: trace.HTTP("charts", o.Transport), CheckRedirect: redirect}}
-	if d.mirror, _ = o.LookupEnv(Variable); d.mirror == "" {
-		return d, nil
+	d := &client{Options: o, mirror: o.getenv(Variable)}
+	d.through(o.Transport)
+	if d.mirror == "" {
+		var err error
+		d.logins, err = givenLogins(o.getenv(LoginsVariable))
+		return d, err
 	}
 	d.mirror = strings.TrimRight(d.mirror, "/")
 	if u, err := url.Parse(d.mirror); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.User != nil {
-		return nil, outcome.Refuse("charts cannot be downloaded", d.mirror+" is not a valid address", "correct "+Variable+" or unset it")
+		return nil, outcome.Refuse("charts cannot be downloaded", bare(d.mirror)+" is not a valid address, or has a login or parameters", "correct "+Variable+" or unset it")
 	}
 	return d, nil
 }
 
-// redirect follows only to addresses that nobody on the way can change, and shows no token to
-// another host.
-func redirect(r *http.Request, via []*http.Request) error {
-	if r.URL.Scheme != "https" {
-		return fmt.Errorf("it leads to %s, which is not https", r.URL.Host)
-	}
-	if len(via) >= 10 {
-		return errors.New("it leads in a circle")
-	}
-	if r.URL.Host != via[0].URL.Host {
-		r.Header.Del("Authorization")
-	}
-	return nil
+// through sets the transport of the next calls.
+func (d *client) through(t http.RoundTripper) {
+	d.http = http.Client{Transport: route{d, trace.HTTP("charts", t)}, CheckRedirect: redirect}
 }
 
 // answerError is an answer other than success.
 type answerError struct {
-	status    int
-	text      string
-	challenge string // what a registry asks for
+	status int
+	text   string
 }
 
 func (e *answerError) Error() string {
@@ -92,7 +86,12 @@ func (unanswered) Is(target error) bool { return target == ErrUnavailable }
 
 // get reads an address.
 func (d *client) get(ctx context.Context, address string, header http.Header, limit int64) ([]byte, error) {
-	text, err := d.insist(ctx, address, header, limit)
+	return d.insist(ctx, func(ctx context.Context) ([]byte, error) { return d.once(ctx, address, header, limit) })
+}
+
+// insist makes a call, and marks a failure that does not say whether the file exists.
+func (d *client) insist(ctx context.Context, call func(context.Context) ([]byte, error)) ([]byte, error) {
+	text, err := repeat(ctx, call)
 	switch {
 	case err == nil, errors.Is(err, ErrUnavailable), answered(err, http.StatusOK), answered(err, http.StatusNotFound), answered(err, http.StatusGone):
 		return text, err
@@ -102,12 +101,14 @@ func (d *client) get(ctx context.Context, address string, header http.Header, li
 	return nil, unanswered{err}
 }
 
-// insist tries again after a failure that may pass.
-func (d *client) insist(ctx context.Context, address string, header http.Header, limit int64) ([]byte, error) {
+// repeat tries again after a failure that may pass.
+func repeat(ctx context.Context, call func(context.Context) ([]byte, error)) ([]byte, error) {
 	for n := 1; ; n++ {
-		text, err := d.once(ctx, address, header, limit)
+		limited, cancel := context.WithTimeout(ctx, patience)
+		text, err := call(limited)
+		cancel()
 		var a *answerError
-		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests || errors.Is(err, ErrUnavailable)
+		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests || errors.Is(err, ErrUnavailable) || untrusted(err)
 		if err == nil || settled || n == attempts || ctx.Err() != nil {
 			return text, errors.Join(err, ctx.Err())
 		}
@@ -121,16 +122,9 @@ func (d *client) insist(ctx context.Context, address string, header http.Header,
 	}
 }
 
+func untrusted(err error) bool { return errors.As(err, new(x509.UnknownAuthorityError)) }
+
 func (d *client) once(ctx context.Context, address string, header http.Header, limit int64) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	rest, secure := strings.CutPrefix(address, "https://")
-	if !secure {
-		return nil, fmt.Errorf("%s does not begin with https://", address)
-	}
-	if d.mirror != "" {
-		address = d.mirror + "/" + rest
-	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, err
@@ -138,25 +132,28 @@ func (d *client) once(ctx context.Context, address string, header http.Header, l
 	if header != nil {
 		r.Header = header.Clone()
 	}
-	r.Header.Set("User-Agent", d.UserAgent)
 	res, err := d.http.Do(r)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = res.Body.Close() }()
-	if err := d.noteRegion(res.Header); err != nil {
-		return nil, err
+	if res.StatusCode == http.StatusOK {
+		return readAtMost(res.Body, limit)
 	}
-	text, err := io.ReadAll(io.LimitReader(res.Body, limit+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%s: %w", address, err)
-	case res.StatusCode != http.StatusOK:
-		return nil, &answerError{res.StatusCode, words(res.Header, text), res.Header.Get("WWW-Authenticate")}
-	case int64(len(text)) > limit:
-		return nil, &answerError{res.StatusCode, fmt.Sprintf("more than %d MB", limit>>20), ""}
+	answer := &answerError{status: res.StatusCode}
+	if header == nil && bare(address) == address { // otherwise its text may repeat a login
+		text, _ := io.ReadAll(io.LimitReader(res.Body, 4096))
+		answer.text = words(res.Header, text)
 	}
-	return text, nil
+	return nil, answer
+}
+
+func readAtMost(body io.Reader, limit int64) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(body, limit+1))
+	if err == nil && int64(len(text)) > limit {
+		return nil, &answerError{http.StatusOK, fmt.Sprintf("more than %d MB", limit>>20)}
+	}
+	return text, err
 }
 
 // words is what an answer says to people. Many servers send a web page with an error.
@@ -169,22 +166,36 @@ func words(h http.Header, text []byte) string {
 }
 
 func (d *client) explain(c Chart, err error) error {
-	if errors.Is(err, context.Canceled) || errors.As(err, new(*outcome.Error)) {
-		return err
+	var explained *outcome.Error
+	switch {
+	case errors.As(err, &explained):
+		return explained
+	case errors.Is(err, context.Canceled):
+		return context.Canceled
 	}
 	do, other := "check repository, chart and version in the file", "a chart in a folder or file works too: use path instead of repository"
 	if c.Name == "" {
 		do, other = "check its address", "or download it yourself, and write its path instead"
 	}
-	var a *answerError
-	if !errors.As(err, &a) {
+	why := c.Repository + ": " + bare(err.Error())
+	var closed *deniedError
+	switch {
+	case errors.As(err, &closed):
+		more, how := closed.explain(c, d.mirror)
+		why, do = why+"; "+more, how+"; otherwise "+do
+	case untrusted(err):
+		do = "if it has its own authority, set SSL_CERT_FILE to a file with that certificate"
+	case !errors.As(err, new(*answerError)):
 		do = "make sure that you can reach it from here"
 	}
 	if d.mirror != "" {
 		do += ", and " + Variable
 	}
-	return outcome.CannotTell("cannot download "+c.String(), c.Repository+": "+err.Error(),
-		do+"; "+other).Because(err)
+	failed := outcome.CannotTell("cannot download "+c.String(), why, do+"; "+other)
+	if errors.Is(err, ErrUnavailable) { // the cause itself may have a signed address
+		return failed.Because(ErrUnavailable)
+	}
+	return failed
 }
 
 func decode(text []byte, into any) error {

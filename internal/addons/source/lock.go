@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v4"
 
@@ -96,11 +97,21 @@ func (e entry) key() Chart {
 
 func (c Chart) key() Chart { c.Digest = ""; return c }
 
+// spellings are a version as it is written, and with or without a v. Helm takes one for the other.
+func spellings(version string) []string {
+	if rest, has := strings.CutPrefix(version, "v"); has {
+		return []string{version, rest}
+	}
+	return []string{version, "v" + version}
+}
+
 // find returns nil for what is not pinned.
 func (l *lock) find(c Chart) *entry {
-	for _, e := range l.all() {
-		if e.key() == c.key() {
-			return &e
+	for _, c.Version = range spellings(c.Version) {
+		for _, e := range l.all() {
+			if e.key() == c.key() {
+				return &e
+			}
 		}
 	}
 	return nil
@@ -113,7 +124,10 @@ func (l *lock) with(e entry) *lock {
 // only removes all other entries.
 func (l *lock) only(charts []Chart) *lock {
 	return lockOf(slices.DeleteFunc(l.all(), func(e entry) bool {
-		return !slices.ContainsFunc(charts, func(c Chart) bool { return c.key() == e.key() })
+		return !slices.ContainsFunc(charts, func(c Chart) bool {
+			pinned := l.find(c)
+			return pinned != nil && *pinned == e
+		})
 	}))
 }
 

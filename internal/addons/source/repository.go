@@ -7,40 +7,97 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
 
-	"bastide/internal/estate"
 	"bastide/internal/outcome"
 )
 
 // longestIndex is the size limit of a repository's list. Large ones have 20 MB.
 const longestIndex = 64 << 20
 
-// chart downloads an archive, or a manifest. It prefers the address that is pinned, because repositories drop
-// old versions from their lists.
+// chart downloads an archive, or a manifest. The address that it returns has no login and no parameters.
 func (d *client) chart(ctx context.Context, c Chart, pinned *entry) (address string, archive []byte, err error) {
-	if c.Name == "" {
-		archive, err = d.get(ctx, c.Repository, nil, largest)
-		return c.Repository, archive, err
-	}
 	if strings.HasPrefix(c.Repository, oci) {
 		return d.fromRegistry(ctx, c)
 	}
-	if pinned != nil {
-		archive, err = d.get(ctx, pinned.URL, nil, largest)
-		if !answered(err, http.StatusNotFound) {
-			return pinned.URL, archive, err
+	r := repository{client: d}
+	if c.Name == "" {
+		archive, err = r.get(ctx, c.Repository, largest)
+		return c.Repository, archive, err
+	}
+	r.known, r.lookup = d.added(c.Repository)
+	own, err := r.known.transport(d.Transport)
+	if own != nil {
+		d.through(oneHost{hostOf(c.Repository), own, cmp.Or(d.Transport, http.DefaultTransport)})
+		defer d.through(d.Transport)
+	}
+	r.lookup = cmp.Or(r.lookup, err)
+	address, archive, err = r.chart(ctx, c, pinned)
+	if r.lookup != nil && untrusted(err) {
+		err = fmt.Errorf("%w; %w", err, r.lookup)
+	}
+	return bare(address), archive, err
+}
+
+// repository is a client with what Helm knows of one repository.
+type repository struct {
+	*client
+	known  added
+	lookup error // why that may be incomplete; it matters only if the repository is private
+}
+
+// get reads an address, with the login for its host.
+func (r repository) get(ctx context.Context, address string, limit int64) ([]byte, error) {
+	host := hostOf(address)
+	used, given := r.logins[host]
+	if !given && host == hostOf(r.known.URL) {
+		used = r.known.login()
+	}
+	var header http.Header
+	if !used.empty() {
+		header = used.header()
+	}
+	text, err := r.client.get(ctx, address, header, limit)
+	if !denied(err) {
+		return text, err
+	}
+	if header != nil { // it may be public, and the login too old
+		if text, err := r.client.get(ctx, address, nil, limit); err == nil {
+			return text, nil
 		}
 	}
-	address, digest, err := d.find(ctx, c)
+	return nil, &deniedError{err, host, used, r.lookup}
+}
+
+// chart prefers the address that is pinned, because repositories drop old versions from their lists. That
+// address may not be enough: the list may add parameters, which are not pinned.
+func (r repository) chart(ctx context.Context, c Chart, pinned *entry) (address string, archive []byte, err error) {
+	if pinned == nil {
+		return r.listed(ctx, c)
+	}
+	there, err := r.get(ctx, pinned.URL, largest)
+	var answer *answerError
+	refused := errors.As(err, &answer) && answer.status/100 == 4 && answer.status != http.StatusTooManyRequests
+	if err == nil && (r.simulated || digestOf(there) == pinned.Digest) || err != nil && !refused {
+		return pinned.URL, there, err
+	}
+	address, archive, again := r.listed(ctx, c)
+	if again != nil && err == nil { // the caller says that it has changed
+		return pinned.URL, there, nil
+	}
+	return address, archive, again
+}
+
+// listed downloads the archive that the repository's list names.
+func (r repository) listed(ctx context.Context, c Chart) (address string, archive []byte, err error) {
+	address, digest, err := r.find(ctx, c)
 	if err != nil {
 		return "", nil, err
 	}
-	if archive, err = d.get(ctx, address, nil, largest); err != nil {
+	if archive, err = r.get(ctx, address, largest); err != nil {
 		return "", nil, err
 	}
 	if has := digestOf(archive); digest != "" && digest != strings.TrimPrefix(has, "sha256:") {
@@ -56,13 +113,13 @@ type release struct {
 }
 
 // find asks the repository where a version is.
-func (d *client) find(ctx context.Context, c Chart) (address, digest string, err error) {
+func (r repository) find(ctx context.Context, c Chart) (address, digest string, err error) {
 	base := strings.TrimRight(c.Repository, "/") + "/"
-	text, err := d.get(ctx, base+"index.yaml", nil, longestIndex)
+	text, err := r.get(ctx, base+"index.yaml", longestIndex)
 	if err != nil {
 		return "", "", err
 	}
-	if d.simulated { // its list cannot have all versions of its stand-ins
+	if r.simulated { // its list cannot have all versions of its stand-ins
 		return base + c.Name + "-" + c.Version + ".tgz", "", nil
 	}
 	var index struct {
@@ -80,7 +137,12 @@ func (d *client) find(ctx context.Context, c Chart) (address, digest string, err
 	if err := listed.Decode(&releases); err != nil {
 		return "", "", fmt.Errorf("its index.yaml is damaged: %w", err)
 	}
-	i := slices.IndexFunc(releases, func(r release) bool { return r.Version == c.Version })
+	i := -1
+	for _, version := range spellings(c.Version) {
+		if i < 0 {
+			i = slices.IndexFunc(releases, func(r release) bool { return r.Version == version })
+		}
+	}
 	if i < 0 {
 		var newest []string
 		for _, r := range releases {
@@ -103,81 +165,4 @@ func (d *client) find(ctx context.Context, c Chart) (address, digest string, err
 		return "", "", err
 	}
 	return to.String(), releases[i].Digest, nil
-}
-
-// oci begins the address of a chart in a container registry.
-const oci = "oci://"
-
-const (
-	manifestType = "application/vnd.oci.image.manifest.v1+json"
-	archiveType  = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
-)
-
-// fromRegistry reads the manifest of a version, and then the archive that it names.
-func (d *client) fromRegistry(ctx context.Context, c Chart) (address string, archive []byte, err error) {
-	host, name, _ := strings.Cut(strings.TrimPrefix(c.Repository, oci), "/")
-	base := "https://" + host + "/v2/" + name
-	header := http.Header{"Accept": {manifestType}}
-	tag := strings.ReplaceAll(c.Version, "+", "_") // tags cannot have a plus
-	text, err := d.get(ctx, base+"/manifests/"+tag, header, 1<<20)
-	if answered(err, http.StatusUnauthorized) {
-		if err = d.login(ctx, header, err); err == nil {
-			text, err = d.get(ctx, base+"/manifests/"+tag, header, 1<<20)
-		}
-	}
-	if err != nil {
-		return "", nil, err
-	}
-	var manifest struct {
-		Layers []struct {
-			MediaType string `json:"mediaType"`
-			Digest    string `json:"digest"`
-		} `json:"layers"`
-	}
-	if err := decode(text, &manifest); err != nil {
-		return "", nil, err
-	}
-	for _, layer := range manifest.Layers {
-		if layer.MediaType != archiveType || !estate.ChartDigest.MatchString(layer.Digest) {
-			continue
-		}
-		address := base + "/blobs/" + layer.Digest
-		archive, err := d.get(ctx, address, header, largest)
-		if err == nil && digestOf(archive) != layer.Digest {
-			err = fmt.Errorf("the archive is not what its manifest says: it has the digest %s", digestOf(archive))
-		}
-		return address, archive, err
-	}
-	return "", nil, outcome.Refuse(c.Repository+" is not a Helm chart", "its manifest names no chart archive", "correct repository")
-}
-
-var parameter = regexp.MustCompile(`(\w+)="([^"]*)"`)
-
-// login gets the token that a registry gives to everybody.
-func (d *client) login(ctx context.Context, header http.Header, refused error) error {
-	var a *answerError
-	if !errors.As(refused, &a) || !strings.HasPrefix(strings.ToLower(a.challenge), "bearer ") {
-		return refused
-	}
-	query, realm := url.Values{}, ""
-	for _, match := range parameter.FindAllStringSubmatch(a.challenge, -1) {
-		if match[1] == "realm" {
-			realm = match[2]
-		} else if match[1] != "error" {
-			query.Set(match[1], match[2])
-		}
-	}
-	text, err := d.get(ctx, realm+"?"+query.Encode(), nil, 1<<20)
-	if err != nil {
-		return err
-	}
-	var answer struct {
-		Token       string `json:"token"`
-		AccessToken string `json:"access_token"`
-	}
-	if err := decode(text, &answer); err != nil {
-		return err
-	}
-	header.Set("Authorization", "Bearer "+cmp.Or(answer.Token, answer.AccessToken))
-	return nil
 }

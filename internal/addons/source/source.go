@@ -122,7 +122,7 @@ func (c Chart) read(dir string) ([]byte, error) {
 	if err := c.agrees(pinned.Digest); err != nil {
 		return nil, err
 	}
-	archive, err := estate.ReadFile(c.file(dir), largest)
+	archive, err := estate.ReadFile(pinned.key().file(dir), largest)
 	if err != nil || digestOf(archive) != pinned.Digest { // a damaged archive is downloaded again
 		return nil, missing(CacheDir)
 	}
