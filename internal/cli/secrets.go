@@ -49,6 +49,7 @@ func (a *app) secretsImportCommand() *cobra.Command {
 		Use:   "import ENV FILE",
 		Short: "Import the secrets of an existing cluster, from `talosctl gen secrets`",
 		Example: `  bastide secrets import envs/staging secrets.yaml
+  tofu state pull | bastide secrets import envs/staging -
   pass show talos/staging | bastide secrets import envs/staging -`,
 		Args: cobra.ExactArgs(2),
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {

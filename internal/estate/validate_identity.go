@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"filippo.io/age"
 )
 
 // MaxNameLength limits the estate's name, so that every derived name (of nodes, load
@@ -112,32 +110,4 @@ func (s *source) validateZone(path, zone, region string) {
 		return
 	}
 	s.refuse(path, fmt.Sprintf("%q is not a zone of %s", brief(zone), region), "an estate is in one region", zoneHint(region))
-}
-
-// validateRecipients checks age recipients. age refuses to encrypt one file to
-// post-quantum and classic keys together, because the weaker key would decide.
-func (s *source) validateRecipients(recipients []string) {
-	s.noEmpty("secrets.recipients", recipients, "an age public key")
-	hybrid := make([]bool, len(recipients))
-	for i, text := range recipients {
-		path := indexed("secrets.recipients", i)
-		parsed, err := age.ParseRecipients(strings.NewReader(text))
-		if text != "" && (err != nil || len(parsed) != 1) {
-			hint := "write the age1... line that age-keygen printed as the public key"
-			if strings.HasPrefix(text, "ssh-") {
-				hint = "an SSH key cannot be used here; make a key with age-keygen and write its age1... line"
-			}
-			s.refuse(path, quoted(text)+" is not an age public key", "the secrets bundle could not be encrypted to it", hint)
-			continue
-		}
-		if len(parsed) == 1 {
-			_, hybrid[i] = parsed[0].(*age.HybridRecipient)
-			if i > 0 && hybrid[i] != hybrid[0] {
-				s.refuse(path, "mixes post-quantum and classic keys",
-					"age does not encrypt a file to both, because the weaker key would decide its security",
-					"use keys of one kind for all recipients")
-			}
-		}
-	}
-	s.noRepeat("secrets.recipients", recipients)
 }

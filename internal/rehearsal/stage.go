@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -211,7 +212,7 @@ func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
 	text = []byte(complete.Replace(string(text)))
 	var identities strings.Builder
 	for _, theirs := range e.Secrets.Recipients {
-		identity, recipient, err := standIn(theirs)
+		identity, recipient, err := standIn(slices.ContainsFunc(e.Secrets.Recipients, estate.PostQuantum))
 		if err != nil {
 			return err
 		}
@@ -226,9 +227,9 @@ func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
 	return err
 }
 
-// standIn makes an age key of the same kind as another one: age does not mix them.
-func standIn(recipient string) (identity, public string, err error) {
-	if strings.HasPrefix(recipient, "age1pq1") {
+// standIn makes an age key of the same kind as the file's: age does not mix them.
+func standIn(quantum bool) (identity, public string, err error) {
+	if quantum {
 		id, err := age.GenerateHybridIdentity()
 		if err != nil {
 			return "", "", err

@@ -170,7 +170,7 @@ func (s *Session) bucket(o api.Options) (*store.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name, Seal: s.Vault().Seal,
+	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name, Seal: s.Vault().SealJournal,
 		Notice: o.Notice}), nil
 }
 

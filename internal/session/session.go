@@ -55,13 +55,14 @@ type Session struct {
 	Estate *estate.Estate // the parsed file, which never changes; see Survey.Estate
 	Clock  api.Clock      // of this machine, by the answers of the API
 
-	config Config
-	plugIn plugIn
-	bundle atomic.Pointer[vault.Bundle]
-	lock   atomic.Pointer[Lock] // nil while this run does not hold it
-	wrote  atomic.Bool          // something was changed, or may have been
-	keys   sync.Map             // API keys of programs in the cluster, by the add-on's name
-	warned sync.Map             // texts that Warn has printed
+	config  Config
+	plugIn  plugIn
+	bundle  atomic.Pointer[vault.Bundle]
+	lock    atomic.Pointer[Lock] // nil while this run does not hold it
+	wrote   atomic.Bool          // something was changed, or may have been
+	keys    sync.Map             // API keys of programs in the cluster, by the add-on's name
+	noticed sync.Map             // the texts of noticeOnce
+	warned  sync.Map             // texts that Warn has printed
 
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
 
@@ -119,7 +120,7 @@ func (s *Session) Close() error {
 
 // Vault is the environment's encrypted secrets bundle.
 func (s *Session) Vault() vault.File {
-	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Secrets.Recipients}
+	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Secrets.Recipients, Notice: s.noticeOnce}
 }
 
 // Bundle decrypts the secrets bundle.
@@ -127,7 +128,7 @@ func (s *Session) Bundle() (*vault.Bundle, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if s.bundle.Load() == nil {
-		keys := vault.Keys{IdentityFile: s.Getenv(vault.IdentityVariable)}
+		keys := vault.Keys{IdentityFile: s.Getenv(vault.IdentityVariable), Notice: s.config.Notice}
 		if s.config.Ask != nil {
 			keys.Prompt = func(label string) (vault.Secret, error) {
 				text, err := s.config.Ask(label)
@@ -141,6 +142,13 @@ func (s *Session) Bundle() (*vault.Bundle, error) {
 		s.Use(b)
 	}
 	return s.bundle.Load(), nil
+}
+
+// noticeOnce is for what each write of a journal would repeat.
+func (s *Session) noticeOnce(text string) {
+	if _, said := s.noticed.LoadOrStore(text, true); !said {
+		s.Notice(text)
+	}
 }
 
 // Use makes a bundle the session's.

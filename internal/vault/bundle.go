@@ -21,8 +21,6 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	talosx509 "github.com/siderolabs/crypto/x509"
-
-	"bastide/internal/estate"
 )
 
 // maxBundle is the size limit of a bundle. A real one is under 16 KiB.
@@ -58,22 +56,20 @@ func Generate(talosVersion string, now time.Time) (*Bundle, error) {
 	return &Bundle{machine: made}, nil
 }
 
-// Parse reads a bundle from `talosctl gen secrets`. It refuses unknown and missing keys,
+// Parse reads a bundle from `talosctl gen secrets`, or from Talos's provider for OpenTofu. It refuses unknown and missing keys,
 // keys that do not match their certificate, and expired authorities.
 func Parse(data []byte, now time.Time) (*Bundle, error) {
 	if len(data) > maxBundle {
 		return nil, fmt.Errorf("it is larger than %d bytes, so it is no secrets bundle", maxBundle)
 	}
-	if _, err := estate.Documents(data); err != nil {
+	data, err := asTalosctl(data)
+	if err != nil {
 		return nil, err
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
 	var machine secrets.Bundle
 	if err := decoder.Decode(&machine); err != nil {
-		if errors.Is(err, io.EOF) {
-			return nil, errors.New("it is empty")
-		}
 		return nil, withoutValues(err)
 	}
 	machine.Clock = secrets.NewClock()

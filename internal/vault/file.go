@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"filippo.io/age"
@@ -29,8 +28,9 @@ const IdentityName = "age.key"
 
 // File is the encrypted bundle of one environment.
 type File struct {
-	Path       string   // usually ENV/secrets.age
-	Recipients []string // age public keys that can decrypt it
+	Path       string       // usually ENV/secrets.age
+	Recipients []string     // age public keys that can decrypt it
+	Notice     func(string) // gets what plug-ins say, and which recipients were left out; optional
 }
 
 // Exists says whether there is a bundle. An unreadable directory is an error, because it
@@ -71,8 +71,7 @@ func (f File) Import(name string, from io.Reader, now time.Time) (*Bundle, error
 	}
 	b, err := Parse(data, now)
 	if err != nil {
-		return nil, outcome.Refuse(name+" is not a usable secrets bundle", "",
-			"give the file that `talosctl gen secrets` wrote for this cluster").Because(err)
+		return nil, outcome.Refuse(name+" is not a usable secrets bundle", "", importAdvice(name, err)).Because(err)
 	}
 	return b, f.write(b)
 }
@@ -82,6 +81,7 @@ type Keys struct {
 	IdentityFile string // value of BASTIDE_AGE_IDENTITY: a path, or the key itself
 	// Prompt asks the user for a secret; nil without a terminal.
 	Prompt func(label string) (Secret, error)
+	Notice func(string) // gets what plug-ins say; optional
 }
 
 // Sealed is the encrypted bundle.
@@ -106,13 +106,19 @@ func (f File) Load(keys Keys, now time.Time) (*Bundle, error) {
 	if _, err := os.Stat(beside); err != nil {
 		return f.load(keys, now)
 	}
+	var named error
 	if keys.IdentityFile != "" {
-		if b, err := f.load(keys, now); !errors.Is(err, errNoMatch) {
-			return b, err
+		var b *Bundle
+		if b, named = f.load(keys, now); !errors.Is(named, errNoMatch) {
+			return b, named
 		}
 	}
 	keys.IdentityFile = beside
-	return f.load(keys, now)
+	b, err := f.load(keys, now)
+	if errors.Is(err, errNoMatch) && errors.As(named, new(passedError)) { // it says more
+		return nil, named
+	}
+	return b, err
 }
 
 func (f File) load(keys Keys, now time.Time) (*Bundle, error) {
@@ -143,6 +149,8 @@ const restore = "restore the file from a copy, such as an earlier version in git
 // one.
 func adviceOn(sealed []byte, err error) string {
 	switch {
+	case errors.As(err, new(passedError)):
+		return "install the plug-in and connect its key, or point " + IdentityVariable + " to the age key of another recipient"
 	case errors.Is(err, errNoMatch):
 		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients later, ask one of them to run `bastide secrets rekey ENV`"
 	case !encrypted(sealed):
@@ -174,7 +182,7 @@ func (f File) write(b *Bundle) error {
 	}
 	sealed, err := f.Seal(plain)
 	if err != nil {
-		return outcome.Refuse("could not encrypt the secrets bundle", "", "correct secrets.recipients in the environment file").Because(err)
+		return outcome.Refuse("could not encrypt the secrets bundle", "", SealAdvice(err)).Because(err)
 	}
 	if err := f.place(sealed, os.Link); err != nil {
 		if errors.Is(err, fs.ErrExist) {
@@ -197,10 +205,10 @@ func (f File) Rekey(loaded *Bundle) error {
 		return err
 	}
 	sealed, err := f.Seal(plain)
-	if err == nil {
-		_, err = unseal(sealed, loaded.identities)
-	}
 	if err != nil {
+		return outcome.Refuse(f.Path+" was not changed", "", SealAdvice(err)).Because(err)
+	}
+	if _, err := unseal(sealed, loaded.identities); err != nil {
 		return outcome.Refuse(f.Path+" was not changed", "you could not decrypt it afterwards: "+err.Error(),
 			"make sure that secrets.recipients has your own age key")
 	}
@@ -248,12 +256,7 @@ func (f File) place(sealed []byte, settle func(from, to string) error) error {
 	return directory.Sync()
 }
 
-// Seal encrypts to the bundle's recipients.
-func (f File) Seal(plain []byte) ([]byte, error) {
-	to, err := age.ParseRecipients(strings.NewReader(strings.Join(f.Recipients, "\n")))
-	if err != nil {
-		return nil, err
-	}
+func seal(plain []byte, to []age.Recipient) ([]byte, error) {
 	var out bytes.Buffer
 	armored := armor.NewWriter(&out) // text, so that it can live in a git repository
 	w, err := age.Encrypt(armored, to...)
@@ -284,7 +287,7 @@ func unseal(sealed []byte, identities []age.Identity) ([]byte, error) {
 	if err != nil {
 		var none *age.NoIdentityMatchError
 		if errors.As(err, &none) {
-			return nil, errNoMatch
+			return nil, noMatch(none)
 		}
 		return nil, fmt.Errorf("it is damaged: %w", err)
 	}

@@ -3,7 +3,6 @@ package vault
 import (
 	"bytes"
 	"errors"
-	"strings"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
@@ -32,10 +31,9 @@ func (k Keys) identities() ([]age.Identity, error) {
 			return nil, err
 		}
 	}
-	identities, err := age.ParseIdentities(bytes.NewReader(text))
+	identities, err := k.parseIdentities(text)
 	if err != nil {
-		// The library's message may contain the line, which is the key.
-		return nil, outcome.Refuse(name+" is not an age identity", "a line in it is damaged, or is not a key (AGE-SECRET-KEY-1...)", setIdentity)
+		return nil, outcome.Refuse(name+" is not an age identity", err.Error(), setIdentity)
 	}
 	return identities, nil
 }
@@ -66,7 +64,7 @@ func (k Keys) asked() ([]age.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	identities, err := age.ParseIdentities(strings.NewReader(strings.TrimSpace(answer.Reveal())))
+	identities, err := k.parseIdentities([]byte(answer.Reveal()))
 	if err != nil {
 		return nil, outcome.Refuse("the secrets bundle cannot be decrypted", "what was typed is not an age identity",
 			"paste the line that starts with AGE-SECRET-KEY-1, or set "+IdentityVariable)

@@ -135,10 +135,10 @@ func (f File) Advance(from, to *Bundle) (aside string, err error) {
 		return "", err
 	}
 	sealed, err := f.Seal(plain)
-	if err == nil {
-		_, err = unseal(sealed, from.identities)
-	}
 	if err != nil {
+		return "", outcome.Refuse("the certificate authorities were not replaced", "", SealAdvice(err)).Because(err)
+	}
+	if _, err := unseal(sealed, from.identities); err != nil {
 		return "", outcome.Refuse("the certificate authorities were not replaced", "the new secrets bundle could not be decrypted again: "+err.Error(),
 			"make sure that secrets.recipients has your own age key; nothing was changed")
 	}

@@ -43,12 +43,19 @@ func (b *Bundle) snapshotKey(kind string) (string, error) {
 // EncryptSnapshot encrypts what is written to it for the bundle and for the file's recipients, who can
 // decrypt it with age alone.
 func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
-	recipients, err := age.ParseRecipients(strings.NewReader(strings.Join(f.Recipients, "\n")))
+	recipients, err := f.present("its keys open this snapshot only through the secrets bundle")
+	if err != nil {
+		return nil, err
+	}
+	if len(recipients) == 0 {
+		return nil, errors.New("there are no recipients")
+	}
+	quantum, err := postQuantum(recipients[0])
 	if err != nil {
 		return nil, err
 	}
 	var own age.Recipient
-	if _, quantum := recipients[0].(*age.HybridRecipient); quantum {
+	if quantum {
 		key, err := b.quantumKey()
 		if err != nil {
 			return nil, err

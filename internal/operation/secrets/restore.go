@@ -130,7 +130,7 @@ func EnsureBundle(ctx context.Context, s *session.Session) error {
 // Import takes the secrets of an existing cluster from a file of talosctl, or with "-" from in.
 func Import(s *session.Session, name string, in io.Reader) (*vault.Bundle, error) {
 	if name == "-" {
-		return s.Vault().Import("standard input", in, time.Now())
+		return s.Vault().Import(vault.StandardInput, in, time.Now())
 	}
 	f, err := vault.OpenGiven(name)
 	if err != nil {

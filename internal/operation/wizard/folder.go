@@ -86,16 +86,8 @@ func openFolder(dir string) (*folder, error) {
 func (f *folder) readIdentity() error {
 	path := f.path(vault.IdentityName)
 	text, _ := estate.ReadFile(path, maxFile)
-	if keys, err := age.ParseIdentities(bytes.NewReader(text)); err == nil { // its error may quote a key
-		switch key := keys[0].(type) {
-		case *age.X25519Identity:
-			f.recipient = key.Recipient().String()
-		case *age.HybridIdentity:
-			f.recipient = key.Recipient().String()
-		}
-	}
-	if f.recipient == "" {
-		return outcome.Refuse(path+" cannot be used", "it is not a readable age key without a passphrase", "move it away, or name another folder")
+	if f.recipient = vault.PublicKeyIn(text); f.recipient == "" {
+		return outcome.Refuse(path+" cannot be used", "it has no readable age key that needs neither a passphrase nor a plug-in", "move it away, or name another folder")
 	}
 	if !f.has(vault.FileName) {
 		return nil

@@ -40,7 +40,7 @@ func Key(value string) []byte {
 var (
 	armored = regexp.MustCompile(`(?s)(-----BEGIN [A-Z0-9 ]+-----)(.*?)(-----END [A-Z0-9 ]+-----)`)
 	indent  = regexp.MustCompile(`(?m)^[ \t]+`)
-	ageKey  = regexp.MustCompile(`AGE-SECRET-KEY-[A-Z0-9-]+`)
+	ageKey  = regexp.MustCompile(`AGE-SECRET-KEY-[A-Z0-9-]+|AGE-PLUGIN-[A-Z0-9+._-]+-1[A-Z0-9]+`)
 )
 
 // File returns nil if something is at the path, so that messages may name it. The error does not

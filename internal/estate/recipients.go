@@ -1,0 +1,68 @@
+package estate
+
+import (
+	"errors"
+	"strings"
+
+	"filippo.io/age"
+	"filippo.io/age/plugin"
+	"filippo.io/age/tag"
+)
+
+// ParseRecipient reads an age public key as age does. It starts no plug-in: ui is for the day of use.
+func ParseRecipient(text string, ui *plugin.ClientUI) (age.Recipient, error) {
+	switch key := strings.TrimSpace(text); {
+	case strings.HasPrefix(key, "age1tag1"), strings.HasPrefix(key, "age1tagpq1"):
+		return tag.ParseRecipient(key)
+	case strings.HasPrefix(key, "age1") && !strings.HasPrefix(key, "age1pq1") && strings.Count(key, "1") > 1:
+		return plugin.NewRecipient(key, ui)
+	}
+	all, err := age.ParseRecipients(strings.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	if len(all) != 1 {
+		return nil, errors.New("it holds more than one key")
+	}
+	return all[0], nil
+}
+
+// validateRecipients checks age recipients. age refuses to encrypt one file to
+// post-quantum and classic keys together, because the weaker key would decide.
+func (s *source) validateRecipients(recipients []string) {
+	s.noEmpty("secrets.recipients", recipients, "an age public key")
+	var kinds []bool // whether they are post-quantum
+	for i, text := range recipients {
+		path := indexed("secrets.recipients", i)
+		if strings.Contains(text, "AGE-PLUGIN-") {
+			s.refuse(path, "is the identity of an age plug-in", "it decrypts, and does not belong in a file that you commit",
+				"write the age1... line that the plug-in prints as the recipient")
+			continue
+		}
+		parsed, err := ParseRecipient(text, nil)
+		if err != nil {
+			hint := "write the age1... line that age-keygen printed as the public key"
+			if strings.HasPrefix(text, "ssh-") {
+				hint = "an SSH key cannot be used here; make a key with age-keygen and write its age1... line"
+			}
+			if text != "" {
+				s.refuse(path, quoted(text)+" is not an age public key", "the secrets bundle could not be encrypted to it", hint)
+			}
+			continue
+		}
+		if _, is := parsed.(*plugin.Recipient); is {
+			continue // only the plug-in knows its kind
+		}
+		if kinds = append(kinds, PostQuantum(text)); kinds[0] != PostQuantum(text) {
+			s.refuse(path, "mixes post-quantum and classic keys",
+				"age does not encrypt a file to both, because the weaker key would decide its security",
+				"use keys of one kind for all recipients")
+		}
+	}
+	s.noRepeat("secrets.recipients", recipients)
+}
+
+// PostQuantum says whether a recipient is one of age's own post-quantum kinds.
+func PostQuantum(recipient string) bool {
+	return strings.Contains(recipient, "age1pq1") || strings.Contains(recipient, "age1tagpq1")
+}
