@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"bastide/internal/estate"
 	"bastide/internal/outcome"
 )
 
@@ -25,7 +24,7 @@ func (k *Keys) addUsual(src KeySource) {
 	for _, name := range usualFiles {
 		file := filepath.Join(src.Home, ".ssh", name)
 		var public ssh.PublicKey
-		if text, err := estate.ReadFile(file+".pub", maxKeyFile); err == nil {
+		if text, err := readKey(file + ".pub"); err == nil {
 			public, _, _, _, _ = ssh.ParseAuthorizedKey(text)
 		}
 		switch signer := k.tryFile(file, public, src); {
@@ -41,7 +40,7 @@ func (k *Keys) addUsual(src KeySource) {
 // tryFile loads a private key, or notes why it cannot. It never asks for a passphrase: the key may be for
 // something else. public may be nil.
 func (k *Keys) tryFile(file string, public ssh.PublicKey, src KeySource) ssh.Signer {
-	text, err := estate.ReadFile(file, maxKeyFile)
+	text, err := readKey(file)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return nil // the key of a colleague, or kept in the agent only
 	}

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/vault/keyvar"
 )
@@ -105,11 +105,11 @@ func (k *Keys) addEntry(entry string, src KeySource) error {
 		return nil
 	}
 	file := expand(entry, src.Home, src.Dir)
-	text, err := estate.ReadFile(file, maxKeyFile)
+	text, err := readKey(file)
 	if err != nil {
 		return outcome.Refuse("could not read a public key of admin.sshKeys", err.Error(), "correct the path "+entry).Because(err)
 	}
-	public, _, _, _, err := ssh.ParseAuthorizedKey(bytes.TrimPrefix(text, []byte("\ufeff")))
+	public, _, _, _, err := ssh.ParseAuthorizedKey(text)
 	if err != nil {
 		return outcome.Refuse(file+" is not a public SSH key", err.Error(), "name the file that ends in .pub").Because(err)
 	}
@@ -171,7 +171,13 @@ func (k *Keys) agentSigners() ([]ssh.Signer, error) {
 		return nil, err
 	}
 	k.agent = c // the signers use it later
-	return agent.NewClient(c).Signers()
+	held, err := agent.NewClient(c).Signers()
+	for i, s := range held {
+		if s, can := s.(ssh.AlgorithmSigner); can {
+			held[i] = &agentKey{AlgorithmSigner: s}
+		}
+	}
+	return held, err
 }
 
 // Close closes the connection to the agent.
@@ -194,10 +200,23 @@ func expand(path, home, dir string) string {
 	return filepath.Join(dir, path)
 }
 
+// readKey reads a file with a key, as any editor saves it.
+func readKey(file string) ([]byte, error) {
+	data, err := input.ReadFile(file, maxKeyFile)
+	if err != nil {
+		return nil, err
+	}
+	text, err := input.Text(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not text", file)
+	}
+	return text, nil
+}
+
 // loadKey reads a private key. public may be nil. An encrypted key stays encrypted until
 // it has to sign.
 func loadKey(file string, public ssh.PublicKey, ask func(string) ([]byte, error)) (ssh.Signer, error) {
-	text, err := estate.ReadFile(file, maxKeyFile)
+	text, err := readKey(file)
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +249,7 @@ func parseKey(file string, text []byte, public ssh.PublicKey, ask func(string) (
 		public = locked.PublicKey // only the OpenSSH format carries it
 	}
 	if public == nil {
-		if side, err := estate.ReadFile(file+".pub", maxKeyFile); err == nil {
+		if side, err := readKey(file + ".pub"); err == nil {
 			public, _, _, _, _ = ssh.ParseAuthorizedKey(side)
 		}
 	}

@@ -75,13 +75,14 @@ func handshake(w *wire, cfg Config, hosts *hostKeys) (*ssh.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, channels, requests, err := ssh.NewClientConn(w, cfg.Gateway.String(), &ssh.ClientConfig{
+	config := &ssh.ClientConfig{
 		User:              User,
-		Auth:              []ssh.AuthMethod{ssh.PublicKeysCallback(cfg.Signers)},
 		HostKeyCallback:   func(_ string, _ net.Addr, key ssh.PublicKey) error { return hosts.check(cfg.Gateway, key) },
 		HostKeyAlgorithms: algorithms,
 		ClientVersion:     "SSH-2.0-bastide",
-	})
+	}
+	Offer(config, cfg.Signers)
+	conn, channels, requests, err := ssh.NewClientConn(w, cfg.Gateway.String(), config)
 	if err != nil {
 		return nil, NotAccepted(err)
 	}

@@ -1,7 +1,6 @@
 package estate
 
 import (
-	"bytes"
 	"crypto/rsa"
 	"fmt"
 	"net/netip"
@@ -11,6 +10,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"bastide/internal/input"
 )
 
 // Limits of the admin ranges. A home or office has one address, a company a few ranges. A
@@ -89,7 +90,9 @@ var partOfSSHKey = regexp.MustCompile(`^(ssh-(ed25519|rsa|dss)|ecdsa-sha2-nistp\
 var comments = regexp.MustCompile(`(?m)^\s*#.*$`)
 
 // IsInlineSSHKey distinguishes a key from the path of a key file.
-func IsInlineSSHKey(entry string) bool { return inlineSSHKey.MatchString(entry) }
+func IsInlineSSHKey(entry string) bool {
+	return inlineSSHKey.MatchString(entry) && (!strings.HasSuffix(entry, ".pub") || strings.Contains(entry, "AAAA")) // a path can have spaces
+}
 
 func (s *source) validateSSHKey(path, entry string) {
 	switch {
@@ -107,7 +110,8 @@ func (s *source) validateSSHKey(path, entry string) {
 // publicKey reads exactly one SSH public key and returns it as one line without its
 // comment. what and why describe an error, and never contain the key.
 func publicKey(text []byte) (line, what, why string) {
-	key, _, options, rest, err := ssh.ParseAuthorizedKey(bytes.TrimPrefix(text, []byte("\ufeff")))
+	text, _ = input.Text(text) // what is no text is no key
+	key, _, options, rest, err := ssh.ParseAuthorizedKey(text)
 	switch {
 	case err != nil:
 		return "", "is not an SSH public key", "it cannot be decoded"

@@ -129,14 +129,17 @@ func (s *System) answers(ctx context.Context, l Limits) error {
 	}
 }
 
-func (s *System) methods() []ssh.AuthMethod {
+// offer gives a connection the user's keys, or the password.
+func (s *System) offer(config *ssh.ClientConfig) *ssh.ClientConfig {
 	if !s.ByPassword {
-		return []ssh.AuthMethod{ssh.PublicKeysCallback(s.target.Signers)}
+		door.Offer(config, s.target.Signers)
+		return config
 	}
 	password := s.target.Login.Password
-	return []ssh.AuthMethod{ssh.Password(password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
+	config.Auth = []ssh.AuthMethod{ssh.Password(password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
 		return slices.Repeat([]string{password}, len(questions)), nil
 	})}
+	return config
 }
 
 // connect logs in. The connection ends with ctx. Only a host that lets bastide in is remembered: an installed
@@ -151,8 +154,8 @@ func (s *System) connect(ctx context.Context) (*ssh.Client, func(), error) {
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	late := context.AfterFunc(dialing, func() { _ = raw.Close() })
 	known, shown := s.host, make(chan ssh.PublicKey, 1)
-	conn, channels, requests, err := ssh.NewClientConn(raw, s.address.String(), &ssh.ClientConfig{
-		User: s.target.Login.User, Auth: s.methods(), ClientVersion: "SSH-2.0-bastide",
+	conn, channels, requests, err := ssh.NewClientConn(raw, s.address.String(), s.offer(&ssh.ClientConfig{
+		User: s.target.Login.User, ClientVersion: "SSH-2.0-bastide",
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
 			if known == nil {
 				known = key
@@ -162,7 +165,7 @@ func (s *System) connect(ctx context.Context) (*ssh.Client, func(), error) {
 				return fmt.Errorf("%w: it was %s and is %s", errHostKey, ssh.FingerprintSHA256(known), ssh.FingerprintSHA256(key))
 			}
 			return nil
-		}})
+		}}))
 	if !late() && err == nil {
 		err = context.Cause(dialing)
 	}
