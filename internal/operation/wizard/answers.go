@@ -73,6 +73,9 @@ func (a *answers) respell() {
 
 func (a answers) Region() string { return strings.TrimRight(a.Zone, "-0123456789") }
 
+// MetalWorkers says whether the workers are servers of Elastic Metal.
+func (a answers) MetalWorkers() bool { return estate.IsMetal(a.WorkerType) }
+
 // Ranges are the admin's addresses. A single address becomes a range of one.
 func (a answers) Ranges() []string {
 	if a.Admin == later {

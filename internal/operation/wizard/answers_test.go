@@ -27,3 +27,14 @@ func TestAnswersInAnySpellingGiveOneFile(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+// Most types have two equal disks, and a plan refuses a file that does not choose one.
+func TestWorkersOnElasticMetalGetADisk(t *testing.T) {
+	for _, mode := range []string{"private", "public"} {
+		a := defaults("demo", "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8")
+		a.Mode, a.WorkerType = mode, "EM-A116X-SSD"
+		if _, e, err := a.file(); err != nil || e.Pools[0].Metal.Disk.Position != 1 {
+			t.Errorf("%s: %v", mode, err)
+		}
+	}
+}
