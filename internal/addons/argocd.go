@@ -32,6 +32,8 @@ func (l *Layer) needed(name string) string {
 			return "nodes are not ready without it, and Argo CD starts only on ready nodes"
 		case p.Name == estate.HostFirewallName:
 			return "its objects change with the nodes' addresses, which git does not know"
+		case p.Name == estate.SecretsKeyName:
+			return "it is only an API key, which does not belong in git"
 		case l.Estate.KeySecrets()[name] != "":
 			return "its objects change with its API key and with the nodes, which git does not know"
 		}

@@ -79,7 +79,7 @@ func (l *Layer) presentKey(ctx context.Context, name string) (profile.Key, error
 		return profile.Key{}, err
 	}
 	defer api.Close()
-	have, err := api.Find(ctx, profile.KeyObject(name))
+	have, err := api.Find(ctx, profile.KeyObject(l.Estate, name))
 	if err != nil || have == nil {
 		return profile.Key{}, err
 	}

@@ -108,6 +108,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out = append(out, a)
 	}
 	out, err := renderCharts(e, f, out, first)
+	houseSecretsKey(e, out, first)
 	out = definedScopes(out).apply(out)
 	if wrong := twice(out); wrong != nil && err == nil {
 		err = wrong

@@ -33,8 +33,8 @@ func (a *app) iamCommand() *cobra.Command {
 		Short: "Print the least rights that the estate needs, as commands to run",
 		Long: `Print the scw commands that create IAM applications, policies and API keys for the
 estate, each with the least rights: for bastide, for plans in CI, the cloud
-controller, the storage driver, and pulling images. Only what the file uses
-is included. With NAME, such as cloud-controller, it prints the commands for this one.
+controller, the storage driver, reading secrets, and pulling images. Only what the
+file uses is included. With NAME, such as cloud-controller, it prints the commands for this one.
 Read the commands before you pipe them to sh. They stop at the first error. Each run
 sets the rights again, and creates a key only if none lasts for another month.
 

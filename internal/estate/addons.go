@@ -85,6 +85,9 @@ func (e *Estate) KeySecrets() map[string]string {
 	if e.Backup != nil {
 		out[BackupName] = e.backupKey()
 	}
+	if e.Addons.SecretsKey != nil {
+		out[SecretsKeyName] = e.secretsKey()
+	}
 	if g := e.GitOps; g != nil && g.Credentials != "" {
 		out[ArgoCDName] = g.Credentials
 	}
@@ -115,6 +118,7 @@ func (e *Estate) Profiles() []Profile {
 		{a.MetricsServer.On(), Profile{Name: MetricsServerName}},
 		{a.CertManager.On(), Profile{Name: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
+		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
 	} {
 		if p.on {
 			out = append(out, p.Profile)

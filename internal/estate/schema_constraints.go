@@ -37,6 +37,7 @@ var constraints = map[string]map[string]any{
 	"OIDC.Prefix":            {"pattern": oidcPrefix.String()},
 	"CloudController.Key":    {"pattern": secretPart.String()},
 	"CloudController.Prefix": {"pattern": balancerPrefix.String()},
+	"SecretsKey.Key":         {"pattern": secretPart.String()},
 	"Storage.Key":            {"pattern": secretPart.String()},
 	"EtcdBackup.Key":         {"pattern": secretPart.String()},
 	"Manifests.Name":         {"pattern": dnsLabel.String(), "maxLength": maxAddOnName},

@@ -192,6 +192,7 @@ type Addons struct {
 	Sandbox             Sandbox             `yaml:"sandbox"`             // gVisor for pods that ask for it
 	MetricsServer       MetricsServer       `yaml:"metricsServer"`       // what pods use
 	CertManager         CertManager         `yaml:"certManager"`         // certificates for workloads
+	SecretsKey          *SecretsKey         `yaml:"secretsKey"`          // an API key for a program that reads the application's secrets
 	Manifests           []Manifests         `yaml:"manifests"`           // your own Kubernetes objects, which up applies and keeps
 	Charts              []Chart             `yaml:"charts"`              // Helm charts, which up renders and then applies and keeps
 }

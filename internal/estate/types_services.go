@@ -85,6 +85,14 @@ type SecretContainer struct {
 	Protected bool     `yaml:"protected"`                                      // Scaleway refuses to delete it
 }
 
+// SecretsKey puts an API key into the cluster, for a program such as External Secrets. The key reads
+// services.secrets and the passwords of the database.
+type SecretsKey struct {
+	Namespace string `yaml:"namespace" estate:"required,example=external-secrets"` // of the Secret; bastide creates it if no add-on has it
+	Name      string `yaml:"name" estate:"required,example=scaleway"`              // of the Secret
+	Key       string `yaml:"key"`                                                  // secret in Secret Manager with that key; by default NAME-secrets
+}
+
 // DNS are records that point at the estate.
 type DNS struct {
 	Zone string `yaml:"zone" estate:"required,example=example.org"` // zone at Scaleway; it is never created

@@ -20,6 +20,7 @@ func (s *source) validateKeys(e *Estate) {
 	if e.Backup != nil {
 		s.validateKeyName("backup.etcd.key", e.Backup.Etcd.Key)
 	}
+	s.validateSecretsKey(e)
 	if p := e.Addons.CloudController.Prefix; p != "" && !balancerPrefix.MatchString(p) {
 		s.refuse("addons.cloudController.prefix", quoted(p)+" cannot begin a name", "load balancers of Services are named after it",
 			"write at most 100 letters, digits, dots, dashes and underscores")

@@ -54,9 +54,11 @@ func (p *Play) NewKey(ctx context.Context, a iam.Application) (*iamapi.APIKey, e
 	if err != nil {
 		return nil, err
 	}
-	sets := a.Sets()
-	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID,
-		Rules: []*iamapi.RuleSpecs{{PermissionSetNames: &sets, ProjectIDs: &[]string{a.Project}}}}, with); err != nil {
+	var rules []*iamapi.RuleSpecs
+	for _, r := range a.Rules() {
+		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition})
+	}
+	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules}, with); err != nil {
 		return nil, err
 	}
 	return rights.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &a.Project}, with)

@@ -126,7 +126,7 @@ func (c *Cloud) KeysLeft(ctx context.Context) []string {
 	var out []string
 	for _, s := range all {
 		if program, ours := strings.CutPrefix(s.Name, c.estate.Name+"-"); ours &&
-			slices.Contains([]string{estate.CloudControllerName, estate.StorageName, estate.BackupName}, program) {
+			slices.Contains([]string{estate.CloudControllerName, estate.StorageName, estate.BackupName, estate.SecretsKeyName}, program) {
 			out = append(out, fmt.Sprintf("the secret %s keeps an API key of the cluster; to end the key, run `%s`", s.Name, EndKeys(s.Name, c.Project)))
 		}
 	}

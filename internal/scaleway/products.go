@@ -26,6 +26,7 @@ const (
 	ObjectStorage   Product = "ObjectStorage"
 	VPC             Product = "VPC"
 	PrivateNetworks Product = "PrivateNetworks"
+	SecretManager   Product = "SecretManager"
 	DNS             Product = "DomainsDNS"
 )
 
@@ -55,7 +56,7 @@ var products = map[Product]productFacts{
 		blueprint.KindEdgeIP}, byTags((*Cloud).listBalancers)},
 	"RelationalDatabases": {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase, blueprint.KindPostgresUser},
 		byTags((*Cloud).listPostgres)},
-	"SecretManager": {[]blueprint.Kind{blueprint.KindPostgresSecret, blueprint.KindSecret},
+	SecretManager: {[]blueprint.Kind{blueprint.KindPostgresSecret, blueprint.KindSecret},
 		func(c *Cloud, ctx context.Context) error {
 			return errOf(c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()}))
 		}},

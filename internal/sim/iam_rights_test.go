@@ -196,7 +196,15 @@ func (s *house) give(a iam.Application, sets []string) *iamapi.APIKey {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if _, err := people.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: []*iamapi.RuleSpecs{{PermissionSetNames: &sets, ProjectIDs: &[]string{home}}}}); err != nil {
+	a.Grants = nil
+	for _, set := range sets {
+		a.Grants = append(a.Grants, iam.Grant{Set: set})
+	}
+	var rules []*iamapi.RuleSpecs
+	for _, r := range a.Rules() {
+		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{home}, Condition: r.Condition})
+	}
+	if _, err := people.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules}); err != nil {
 		s.t.Fatal(err)
 	}
 	key, err := people.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &home})
@@ -259,6 +267,41 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The key makes the calls of External Secrets. It reads the values of the file's secrets, and of no other.
+func TestKeyOfSecretsReadsOnlyThoseOfTheFile(t *testing.T) {
+	e, err := file.Load("../estate/testdata/valid/full.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.Scaleway.Project, e.Services.Secrets = project, []file.SecretContainer{{Name: "app/session"}, {Name: "mail"}}
+	s, apps := newHouse(t), iam.Needed(e)
+	app := apps[slices.IndexFunc(apps, func(a iam.Application) bool { return a.Name == "staging-secrets" })]
+	key := s.give(app, app.Sets())
+	if got := s.mayAs(key); got != "secrets" {
+		t.Errorf("it may %s", got)
+	}
+	for _, c := range []struct {
+		region, folder, name string
+		want                 int
+	}{
+		{"fr-par", "/app", "session", 200}, {"fr-par", "/", "mail", 200}, {"fr-par", "/bastide/staging/postgres", "app", 200},
+		{"fr-par", "/", "staging-storage", 403}, {"fr-par", "/app", "session-2", 403}, {"fr-par", "/app", "mail", 403},
+		{"fr-par", "/bastide/staging-2/postgres", "app", 403}, {"nl-ams", "/", "mail", 403},
+	} {
+		base := "/secret-manager/v1beta1/regions/" + c.region + "/secrets"
+		s.make("one", "POST", base, `{"project_id": "`+project+`", "name": "`+c.name+`", "path": "`+c.folder+`"}`)
+		s.make("", "POST", base+"/{one}/versions", `{"data": "eA=="}`)
+		for path, want := range map[string]int{
+			base + "?project_id=" + project + "&name=" + c.name: 200, base + "/{one}/versions/latest_enabled": 200, base + "/{one}/versions/1/access": c.want,
+			base + "-by-path/versions/1/access?project_id=" + project + "&secret_name=" + c.name + "&secret_path=" + c.folder: c.want,
+		} {
+			if status, _ := s.call(*key.SecretKey, "GET", path, ""); status != want {
+				t.Errorf("%+v: %s answered %d, want %d", c, path, status, want)
+			}
+		}
 	}
 }
 

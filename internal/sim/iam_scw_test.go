@@ -107,12 +107,25 @@ func (s *terminal) has(a iam.Application, keys int) {
 		s.Fatalf("%s: %v, %+v", a.Name, err, policies)
 	}
 	rules, err := s.people.ListRules(&iamapi.ListRulesRequest{PolicyID: policies.Policies[0].ID})
-	if err != nil || len(rules.Rules) != 1+min(len(a.Organization), 1) {
+	if err != nil || len(rules.Rules) != len(a.Rules())+min(len(a.Organization), 1) {
 		s.Fatalf("%s: %v, %+v", a.Name, err, rules)
 	}
-	if r := rules.Rules[0]; r.ProjectIDs == nil || !slices.Equal(*r.ProjectIDs, []string{a.Project}) || !slices.Equal(*r.PermissionSetNames, a.Sets()) {
-		s.Errorf("%s: the rule gives %v in %v", a.Name, r.PermissionSetNames, r.ProjectIDs)
+	for i, want := range a.Rules() {
+		r := rules.Rules[i]
+		if r.ProjectIDs == nil || !slices.Equal(*r.ProjectIDs, []string{a.Project}) || !slices.Equal(*r.PermissionSetNames, want.Sets) || r.Condition != want.Condition {
+			s.Errorf("%s: the rule gives %v in %v, if %q", a.Name, r.PermissionSetNames, r.ProjectIDs, r.Condition)
+		}
 	}
+}
+
+// The script replaces its own condition when the file gets another secret.
+func TestScriptFollowsTheSecretsOfTheFile(t *testing.T) {
+	s := newTerminal(t)
+	s.estate.Addons.SecretsKey = &file.SecretsKey{Namespace: "apps", Name: "scaleway"}
+	s.gives("new key in the secret staging-secrets); stored keys are in Secret Manager", false, s.needs("secrets"))
+	s.estate.Services.Secrets = append(s.estate.Services.Secrets, file.SecretContainer{Name: "app/mail"})
+	s.gives("rights set, key kept", false, s.needs("secrets"))
+	s.has(s.needs("secrets"), 1)
 }
 
 func TestScriptCreatesWhatIsMissingAndSetsRights(t *testing.T) {

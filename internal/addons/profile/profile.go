@@ -57,7 +57,7 @@ type Server struct {
 type Key struct{ Access, Secret vault.Secret }
 
 // KeyObject is the Secret in which a profile has its key.
-func KeyObject(name string) *kube.Object {
+func KeyObject(e *estate.Estate, name string) *kube.Object {
 	o := &kube.Object{}
 	o.SetAPIVersion("v1")
 	o.SetKind("Secret")
@@ -66,6 +66,10 @@ func KeyObject(name string) *kube.Object {
 	if name == estate.ArgoCDName {
 		o.SetNamespace(name)
 		o.SetName("repository")
+	}
+	if k := e.Addons.SecretsKey; name == estate.SecretsKeyName && k != nil {
+		o.SetNamespace(k.Namespace)
+		o.SetName(k.Name)
 	}
 	return o
 }
@@ -77,7 +81,7 @@ func KeyOf(o *kube.Object) Key {
 		text, _ := base64.StdEncoding.DecodeString(data[name]) // the API server has checked it
 		return vault.NewSecret(string(text))
 	}
-	if o.GetNamespace() == estate.ArgoCDName {
+	if _, api := data["SCW_ACCESS_KEY"]; !api {
 		return Key{value("username"), vault.NewSecret(value("password").Reveal() + value("sshPrivateKey").Reveal())}
 	}
 	return Key{value("SCW_ACCESS_KEY"), value("SCW_SECRET_KEY")}
@@ -92,6 +96,7 @@ type values struct {
 	Prefix                                    string // of load balancers
 	Servers                                   []Server
 	GitOps                                    *estate.GitOps
+	SecretsKey                                *estate.SecretsKey
 	Admin, Signature, Redis                   string // passwords of Argo CD
 	Kata                                      bool   // the nodes have its extension
 	Metal                                     bool   // some nodes are no Instances
@@ -114,12 +119,12 @@ func schedule(every time.Duration) string {
 // Objects gives the objects of a profile, or nothing for one that has a chart.
 func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	t := manifests.Lookup(name + ".yaml")
-	if t == nil {
+	if t == nil || name == estate.SecretsKeyName && e.Addons.SecretsKey == nil { // a chart can have that name
 		return nil, nil
 	}
 	v := values{
 		Name: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, Zone: e.Scaleway.Zones[0], Network: f.Network,
-		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps,
+		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps, SecretsKey: e.Addons.SecretsKey,
 		Kata: slices.Contains(e.Talos.Extensions, "siderolabs/kata-containers"), Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,
 	}
 	if f.Derived != nil && name == estate.ArgoCDName {

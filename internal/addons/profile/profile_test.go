@@ -75,7 +75,7 @@ func TestAnotherKeyRestartsThePrograms(t *testing.T) {
 			t.Errorf("%s: %q and %q", name, a, b)
 		}
 		i := slices.IndexFunc(objects(t, name, with("one")), func(o *kube.Object) bool { return o.GetKind() == "Secret" })
-		if o := objects(t, name, with("one"))[i]; o.GetName() != KeyObject(name).GetName() || o.GetNamespace() != KeyObject(name).GetNamespace() {
+		if o := objects(t, name, with("one"))[i]; o.GetName() != KeyObject(&estate.Estate{}, name).GetName() || o.GetNamespace() != KeyObject(&estate.Estate{}, name).GetNamespace() {
 			t.Errorf("the key of %s is in %s", name, o.GetName())
 		}
 	}
@@ -107,7 +107,7 @@ func TestStorageDriverKnowsItsServer(t *testing.T) {
 func TestKeyOfArgoCDIsFoundAgain(t *testing.T) {
 	for _, want := range []Key{{Secret: vault.NewSecret("-----BEGIN KEY")}, {vault.NewSecret("me"), vault.NewSecret("password")}} {
 		all := objects(t, estate.ArgoCDName, Facts{Keys: map[string]Key{estate.ArgoCDName: want}})
-		place := KeyObject(estate.ArgoCDName)
+		place := KeyObject(&estate.Estate{}, estate.ArgoCDName)
 		i := slices.IndexFunc(all, func(o *kube.Object) bool {
 			return o.GetKind() == "Secret" && o.GetNamespace() == place.GetNamespace() && o.GetName() == place.GetName()
 		})

@@ -25,15 +25,21 @@ func (a Application) Commands(newKey bool) []string {
 
 // calls are those of the script's functions. space is what separates rules.
 func (a Application) calls(space string) string {
-	rules := []string{"policy", shell.Word("rules.0.project-ids.0=" + a.Project)}
-	for i, set := range a.Sets() {
-		rules = append(rules, shell.Word(fmt.Sprintf("rules.0.permission-set-names.%d=%s", i, set)))
+	rules, own := []string{"policy"}, a.Rules()
+	for n, rule := range own {
+		rules = append(rules, shell.Word(fmt.Sprintf("rules.%d.project-ids.0=%s", n, a.Project)))
+		for i, set := range rule.Sets {
+			rules = append(rules, shell.Word(fmt.Sprintf("rules.%d.permission-set-names.%d=%s", n, i, set)))
+		}
+		if rule.Condition != "" {
+			rules = append(rules, shell.Word(fmt.Sprintf("rules.%d.condition=%s", n, rule.Condition)))
+		}
 	}
 	if len(a.Organization) > 0 {
-		rules = append(rules, `rules.1.organization-id="$ORGANIZATION"`)
+		rules = append(rules, fmt.Sprintf(`rules.%d.organization-id="$ORGANIZATION"`, len(own)))
 	}
 	for i, g := range a.Organization {
-		rules = append(rules, shell.Word(fmt.Sprintf("rules.1.permission-set-names.%d=%s", i, g.Set)))
+		rules = append(rules, shell.Word(fmt.Sprintf("rules.%d.permission-set-names.%d=%s", len(own), i, g.Set)))
 	}
 	key := shell.Command("shown_key", strconv.Itoa(a.Days))
 	if a.Secret != "" {
@@ -45,7 +51,7 @@ func (a Application) calls(space string) string {
 // inSubshell puts calls behind the functions. A shell reads all of a subshell before it runs any, so
 // a script that was cut does nothing, and no command can read the script as its input.
 func inSubshell(project, region string, newKey bool, calls string) string {
-	return fmt.Sprintf("(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: %%s\\n' \"$MADE\"\n) </dev/null\n",
+	return fmt.Sprintf("(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: %%s%%s\\n' \"$MADE\" \"$WHERE\"\n) </dev/null\n",
 		shell.Word(project), shell.Word(region), newKey, functions, calls)
 }
 

@@ -20,8 +20,14 @@ policy() {
         "give this estate another name, or, if that one is gone, run: scw iam application delete $APP"
     done
     # Setting the rules would drop a condition that was added by hand, such as on the caller's address.
-    CONDITIONS=$(scw iam rule list "$ID" -o template='{{ if .Condition }}yes{{ end }}')
-    case $CONDITIONS in *yes*)
+    CONDITIONS=$(scw iam rule list "$ID" -o template='{{ .Condition }}')
+    # One that only names secrets is ours, if the new rules have one too.
+    case $* in *.condition=*)
+      CONDITIONS=$(printf '%s\n' "$CONDITIONS" |
+        sed -E '/^resource\.locality\.startsWith\("[a-z-]+"\) && \((resource\.name( == "[^"]*"|\.startsWith\("[^"]*"\))( \|\| )?)+\)$/d')
+      ;;
+    esac
+    case $CONDITIONS in *[![:space:]]*)
       NEW="${NEW}rights NOT set, because its rules have a condition: compare them with this script"
       return
       ;;
@@ -56,6 +62,7 @@ shown_key() {
 # stored_key DAYS SECRET puts a new key into Secret Manager, unless the one there lasts.
 # The description of a version is its access key.
 stored_key() {
+  WHERE='; stored keys are in Secret Manager, where bastide up reads them'
   ALL=$(scw secret secret list name="$2" project-id="$PROJECT" region="$REGION" -o template='{{ .ID }} {{ .Name }}')
   pick "$2"
   SECRET=$ID
@@ -110,7 +117,7 @@ END
 made() { MADE="$MADE${MADE:+; }$NAME ($NEW, $1)"; }
 fail() { printf 'error: %s\n' "$*" >&2; exit 1; }
 
-NAME= MADE=
+NAME= MADE= WHERE=
 trap '[ $? = 0 ] || printf "stopped%s; correct the error above and run this again%s\n" "${NAME:+ at $NAME}" "${MADE:+; done: $MADE}" >&2' EXIT
 
 # scw calls nothing without an organization. If none is set, any ID will do to ask for the project's.

@@ -22,10 +22,12 @@ type Application struct {
 	Grants  []Grant `json:"grants"`
 	// Organization are rights to read that Scaleway gives only for the whole organization.
 	Organization []Grant `json:"organizationGrants,omitempty"`
-	Days         int     `json:"keyDays"`          // until the key expires
-	Keep         string  `json:"keep"`             // where to store the key
-	Secret       string  `json:"secret,omitempty"` // secret in Secret Manager from which bastide gives the key to the program
-	Region       string  `json:"region,omitempty"` // of that secret
+	// Condition limits which secrets SecretManagerSecretAccess reads.
+	Condition string `json:"condition,omitempty"`
+	Days      int    `json:"keyDays"`          // until the key expires
+	Keep      string `json:"keep"`             // where to store the key
+	Secret    string `json:"secret,omitempty"` // secret in Secret Manager from which bastide gives the key to the program
+	Region    string `json:"region,omitempty"` // of that secret
 }
 
 // Grant is a permission set and the reason for it.
@@ -52,6 +54,9 @@ func Needed(e *estate.Estate) []Application {
 	}
 	if secret := e.KeySecrets()[estate.BackupName]; secret != "" {
 		apps = append(apps, inCluster(e, secret, backup(e)))
+	}
+	if e.Services.HasSecrets() {
+		apps = append(apps, secrets(e))
 	}
 	if len(e.Services.Buckets) > 0 {
 		apps = append(apps, application(e))
@@ -140,11 +145,11 @@ func bastide(e *estate.Estate) Application {
 				Doubt: "not tested on a real account which of the five is needed for what"})
 		}
 	}
-	if len(e.KeySecrets()) > 0 && e.Services.Postgres == nil {
+	if reads := secretsRead(e); reads != "" && e.Services.Postgres == nil {
 		if len(e.Services.Secrets) == 0 {
-			a = with(a, "SecretManagerReadOnly", "to find the API keys of programs in the cluster")
+			a = with(a, "SecretManagerReadOnly", "to find "+reads)
 		}
-		a = with(a, "SecretManagerSecretAccess", "to read those keys")
+		a = with(a, readValues, "to read "+reads)
 	}
 	a.Grants = append(a.Grants, Grant{Set: "ObjectStorageBucketPolicyFullAccess",
 		Why:   "to read and correct a policy that opens a bucket to everybody",
@@ -160,7 +165,7 @@ func plans(e *estate.Estate) Application {
 	for _, p := range products(e) {
 		a.Grants = append(a.Grants, Grant{Set: p.read, Why: p.why})
 	}
-	if e.Services.Postgres != nil || len(e.Services.Secrets) > 0 || len(e.KeySecrets()) > 0 {
+	if e.Services.HasSecrets() || secretsRead(e) != "" {
 		a = with(a, "SecretManagerReadOnly", "to list secrets, without their content")
 	}
 	return with(a, "SSHKeysReadOnly", "to see whether admin.sshKeys are registered")
@@ -213,7 +218,7 @@ func application(e *estate.Estate) Application {
 func puller(e *estate.Estate) Application {
 	a := named(e, "registry-pull")
 	a.For, a.Keep = fmt.Sprintf("nodes: pulling images from rg.%s.scw.cloud/%s (user nologin, password the secret key)",
-		e.Scaleway.Region, e.Services.Registry.Name), "an image pull secret, or a patch of the machine configuration"
+		e.Scaleway.Region, e.Services.Registry.Name), "an image pull secret, or a secret of secrets.values that a patch refers to"
 	a.Grants = []Grant{{"ContainerRegistryReadOnly", "to pull images", "the registry's own protocol is not simulated"}}
 	return a
 }

@@ -69,6 +69,18 @@ func TestOnlyUpReadsKeysOfPrograms(t *testing.T) {
 	}
 }
 
+func TestOperatorsReadWhatTheFileRefersTo(t *testing.T) {
+	e := load(t, minimal)
+	e.Secrets.Values = map[string]estate.SecretValue{"TOKEN": {SecretManager: "app/token"}}
+	apps := Needed(e)
+	if up := apps[0].Sets(); !slices.Contains(up, "SecretManagerSecretAccess") || !slices.Contains(up, "SecretManagerReadOnly") {
+		t.Errorf("%s: %v", apps[0].Name, up)
+	}
+	if ci := apps[1].Sets(); slices.Contains(ci, "SecretManagerSecretAccess") || !slices.Contains(ci, "SecretManagerReadOnly") {
+		t.Errorf("%s: %v", apps[1].Name, ci)
+	}
+}
+
 // No key works outside the project, and none can change IAM.
 func TestRightsStayInTheProject(t *testing.T) {
 	e := load(t, full)

@@ -82,7 +82,7 @@ func PostgresName(estate string) string { return estate + "-postgres" }
 
 // PasswordsPath is the folder in Secret Manager with the passwords of the database users, one
 // secret each.
-func PasswordsPath(estate string) string { return "/bastide/" + estate + "/postgres" }
+func PasswordsPath(name string) string { return estate.PasswordsPath(name) }
 
 // privileges returns a user's privileges, without databases that it may not use.
 func privileges(u estate.DatabaseUser, databases []string) map[string]string {

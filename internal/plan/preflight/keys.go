@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
@@ -44,6 +45,24 @@ func checkStoredKeys(ctx context.Context, in Input) List {
 	})
 }
 
+// checkNewSecrets warns that the policy of addons.secretsKey names the secrets that the file had when it was set.
+func checkNewSecrets(_ context.Context, in Input) List {
+	var names []string
+	for _, a := range in.Plan.Having(plan.Create) {
+		if a.Step.ID == blueprint.ID(blueprint.KindAddOn, estate.SecretsKeyName) {
+			return nil // the key is new too
+		}
+		if a.Step.Kind == blueprint.KindSecret {
+			names = append(names, a.Step.Name)
+		}
+	}
+	if in.Estate.Addons.SecretsKey == nil || in.First || names == nil {
+		return nil
+	}
+	return warn("the API key of addons.secretsKey may not read "+strings.Join(names, ", "), "its policy names each secret that it reads",
+		"run `bastide iam ENV secrets | sh`, unless you have since the file changed")
+}
+
 // unreadKey is for a key that may only see whether secrets exist, as that of a CI system.
 func unreadKey(ctx context.Context, in Input, program, secret string) List {
 	if err := in.Cloud.HasKey(ctx, program, secret); err != nil {
@@ -65,6 +84,8 @@ func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.
 	switch {
 	case program == estate.StorageName:
 		product = scaleway.BlockStorage
+	case program == estate.SecretsKeyName:
+		product = scaleway.SecretManager
 	case program == estate.CloudControllerName && len(created[blueprint.MetalServer](in.Plan)) > 0 && !in.First:
 		product = scaleway.ElasticMetal // the key may be older than the first such pool
 	}

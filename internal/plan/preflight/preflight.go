@@ -49,6 +49,7 @@ var checks = []check{
 	{"stock", checkStock},
 	{"quota", checkQuotas},
 	{"stored-key", checkStoredKeys},
+	{"stored-key", checkNewSecrets},
 	{"snapshot", checkSnapshot},
 	{"image", checkImage},
 	{"rights", checkRights},

@@ -96,6 +96,11 @@ func (c *call) rules(in []policyRuleInput) ([]policyRule, error) {
 				return nil, notFound("project", p)
 			}
 		}
+		if r.Condition != "" {
+			if _, err := parseCondition(r.Condition); err != nil {
+				return nil, invalid("condition", "constraint", "the condition is not an expression of CEL")
+			}
+		}
 		out = append(out, policyRule{ID: newID(), Sets: r.Sets, Projects: r.Projects, Organization: r.Organization, Condition: r.Condition})
 	}
 	return out, nil

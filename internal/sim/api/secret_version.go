@@ -281,6 +281,9 @@ func accessSecretByPath(c *call) (any, error) {
 
 // reveal answers with a value, and expires a version that may be read only once.
 func (c *call) reveal(s *secret, v *secretVersion) (any, error) {
+	if err := c.mayReveal(s); err != nil {
+		return nil, err
+	}
 	if v.Status != versionEnabled {
 		return nil, precondition("resource_not_usable", "the version is not enabled")
 	}

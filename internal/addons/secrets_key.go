@@ -1,0 +1,21 @@
+package addons
+
+import (
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+)
+
+// houseSecretsKey gives the add-on of addons.secretsKey its namespace, unless the cluster or another add-on has it.
+func houseSecretsKey(e *estate.Estate, all []addOn, first owners) {
+	k := e.Addons.SecretsKey
+	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.SecretsKeyName })
+	if k == nil || i < 0 {
+		return
+	}
+	namespace := ref{APIVersion: "v1", Kind: "Namespace", Name: k.Namespace}
+	if !slices.Contains(builtInNamespaces, k.Namespace) && first[namespace.key()] == "" {
+		all[i].objects = append([]*kube.Object{namespace.object()}, all[i].objects...)
+	}
+}

@@ -1,0 +1,51 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/google/cel-go/cel"
+)
+
+// A rule's condition is an expression of CEL. The region judges those about a resource when the value of a
+// secret is read. It takes all others, such as on the caller's address, as true.
+
+var conditions = sync.OnceValues(func() (*cel.Env, error) { return cel.NewEnv() })
+
+// parseCondition checks only the syntax, as Scaleway does.
+func parseCondition(text string) (cel.Program, error) {
+	env, err := conditions()
+	if err != nil {
+		return nil, err
+	}
+	tree, issues := env.Parse(text)
+	if issues.Err() != nil {
+		return nil, issues.Err()
+	}
+	return env.Program(tree)
+}
+
+// admits says whether the rule's condition holds for a secret. Its name there includes its folder.
+func (r policyRule) admits(s *secret) bool {
+	if !strings.Contains(r.Condition, "resource.") {
+		return true
+	}
+	program, err := parseCondition(r.Condition)
+	if err != nil {
+		return false
+	}
+	result, _, err := program.Eval(map[string]any{
+		"resource": map[string]string{"id": s.ID, "name": strings.TrimSuffix(s.Path, "/") + "/" + s.Name, "locality": s.Region}})
+	return err == nil && result.Value() == true
+}
+
+// mayReveal refuses the value of a secret that the conditions of a key's rules leave out.
+func (c *call) mayReveal(s *secret) error {
+	k, need := c.granted, right{product: "secret-manager", action: "access", kind: "secret", project: s.Project}
+	k.rules = slices.DeleteFunc(slices.Clone(k.rules), func(r policyRule) bool { return !r.admits(s) })
+	if !k.may(need) {
+		return need.refused()
+	}
+	return nil
+}
