@@ -28,6 +28,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"commands":  pageCommands,
 	"shut":      shut,
 	"terminal":  terminal,
+	"screen":    screen,
 	"region":    region,
 	"mirror":    mirror,
 	"mask":      mask,

@@ -33,7 +33,7 @@ func TestNoSecretLeaks(t *testing.T) {
 	env := p.Stage.Env
 	addDatabase(t, p)
 	said := map[string]string{
-		"plan before":      play(t, p, 0, "plan", env),
+		"plan before":      play(t, p, 0, "plan", env, "--verbose"),
 		"up":               play(t, p, 0, "up", env, "--yes", "--debug", "--report", filepath.Join(pages, "up.html")),
 		"up, JSON":         play(t, p, 0, "up", env, "--yes", "--output", "json"),
 		"plan, JSON":       play(t, p, 0, "plan", env, "--output", "json"),

@@ -288,7 +288,7 @@ func TestInitOffersWhatTheAccountMayHave(t *testing.T) {
 	for _, c := range []struct{ env, flags, types, warning string }{
 		{"", "", "PRO2-XXS PRO2-XS", ""},
 		{"", "--zone fr-par-2", "PLAY2-NANO PLAY2-MICRO", ""},
-		{"", "--workers 3", "PRO2-XXS PLAY2-MICRO", "the account can have only 1 PLAY2-MICRO in fr-par-1"},
+		{"", "--workers 3", "PRO2-XXS PLAY2-MICRO", "your quota for PLAY2-MICRO in fr-par-1 is 1"},
 		{offline, "--control-planes 1 --workers 4", "PLAY2-NANO PLAY2-NANO", ""},
 		{offline, "--worker-type PRO2-XS", "PLAY2-NANO PRO2-XS", "a new account may have 0"},
 	} {

@@ -13,7 +13,7 @@ import (
 )
 
 func (a *app) etcdDefragCommand() *cobra.Command {
-	return a.asks(env(&cobra.Command{
+	return a.asks(a.plans(env(&cobra.Command{
 		Use:   "defrag ENV",
 		Short: "Shrink etcd's databases to the data in use, and clear the alarm NOSPACE",
 		Long: `Shrink etcd's databases to the data in use, one member at a time, the leader last. A member
@@ -40,5 +40,5 @@ During the alarm CORRUPT, nothing is done.`,
 			}
 			return a.passed(sentence, err)
 		}),
-	}))
+	})))
 }

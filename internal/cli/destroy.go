@@ -24,6 +24,7 @@ func (a *app) destroyCommand() *cobra.Command {
 	o := destroy.Options{Show: func(d destroy.Teardown) {
 		a.ui.Table(inventoryTable(d.Plan.Estate, d.Before.Items))
 		a.showKept(d.Plan.Estate, d.Kept)
+		a.ui.Stakes(d.AtStake())
 	}}
 	cmd := env(&cobra.Command{
 		Use:   "destroy ENV",

@@ -40,13 +40,12 @@ The exit code is the command's own.`,
 		Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.ArgsLenAtDash() != 1 {
-				return outcome.Refuse("the command is missing", "the environment comes before --, and the command after it",
-					"write bastide door ENV -- COMMAND")
+				return errNoDashes
 			}
 			if err := addTools(); err != nil {
 				return err
 			}
-			return a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+			return a.with(session.Config{Need: estate.Layout, Quiet: true}, func(ctx context.Context, s operation.Env) error {
 				code, err := access.Enter(ctx, s.Session, args[1:], a.In, a.Out, a.Err)
 				if err != nil {
 					return err
@@ -59,6 +58,9 @@ The exit code is the command's own.`,
 		},
 	}
 }
+
+var errNoDashes = outcome.Refuse("-- is missing before the command", "the environment and bastide's options come before --, and the command with its own after it",
+	"write bastide door ENV -- COMMAND")
 
 // addTools appends the folder of `make tools` to PATH, for the command and its children.
 func addTools() error {
@@ -88,7 +90,7 @@ func (a *app) credentialCommand(name, program string,
 It comes from the secrets bundle, so no node has to answer. In a private estate its
 addresses are private: use it inside the network, or run ` + program + ` with bastide door.`,
 		Example: "  " + shell.Command("bastide", name, "envs/staging", "--out", name),
-		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+		RunE: a.with(session.Config{Need: estate.Layout, Quiet: true}, func(ctx context.Context, s operation.Env) error {
 			text, err := get(ctx, s.Session, life)
 			if err != nil {
 				return err

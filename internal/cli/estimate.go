@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
@@ -107,6 +108,10 @@ Without an API key, or with --offline, graph draws only the file.`,
 			if offline && of != "file" && cmd.Flags().Changed("of") {
 				return outcome.Refuse(fmt.Sprintf("--of %s cannot be drawn with --offline", of),
 					"bastide can draw only the file offline", "remove one of the two options")
+			}
+			if !cmd.Flags().Changed("format") && a.output != "json" && term.IsTerminal(int(a.Out.Fd())) {
+				return outcome.Refuse("nothing was drawn", "graph writes SVG, and a terminal cannot show that",
+					"add `> graph.svg`; for a picture of the estate and not of its steps, run `bastide plan ENV --report plan.html`")
 			}
 			c := session.Config{Patience: shortWait}
 			if of == "file" || offline {

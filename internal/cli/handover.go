@@ -48,7 +48,7 @@ restarts nothing. If it is interrupted, run it again.`,
 	cmd.Flags().BoolVar(&o.Dry, "dry-run", false, "only show; a key that can only read is enough")
 	cmd.Flags().StringToStringVar(&o.Chosen, "match", nil, "the resource of a step, as `STEP=ID`, where import cannot tell")
 	completes(cmd, "match") // no names of files
-	return a.asks(cmd)
+	return a.asks(a.plans(cmd))
 }
 
 const afterImport = `imported %s into %s

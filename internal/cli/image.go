@@ -56,7 +56,7 @@ refused while a volume, a node or an import uses it.`,
 	})
 	cmd.Flags().BoolVar(&o.Replace, "replace", false, "rebuild the image even if it exists (refused while it is in use)")
 	cmd.Flags().StringVar(&o.From, "from", "", "build it from this file instead of the Image Factory")
-	return a.asks(cmd)
+	return a.asks(a.plans(cmd))
 }
 
 func (a *app) imageCheckCommand() *cobra.Command {

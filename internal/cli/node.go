@@ -70,7 +70,7 @@ func (a *app) actionCommand(cmd *cobra.Command, action node.Action) *cobra.Comma
 	cmd.RunE = a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 		return action.Run(ctx, s, a.args[1], *drain)
 	})
-	return a.asks(cmd)
+	return a.asks(a.plans(cmd))
 }
 
 func drainFlag(cmd *cobra.Command) *time.Duration {

@@ -28,5 +28,5 @@ its quorum. It does not change the file. A second run does not boot the newer sy
 	cmd.RunE = a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 		return a.passed(node.Rollback(ctx, s, a.args[1], node.RollbackOptions{To: *to, Drain: *drain}))
 	})
-	return a.asks(cmd)
+	return a.asks(a.plans(cmd))
 }

@@ -82,6 +82,7 @@ estate uses no stand-ins.`,
 	flags.BoolVar(&f.Keep, "keep", false, "keep the cluster and its region running, and print how to use them")
 	flags.BoolVar(&f.Offline, "offline", false, offlineUsage)
 	flags.BoolVar(&f.RealCharts, "real-charts", false, "use no stand-ins: a chart that cannot be had is an error")
+	flags.BoolVar(&a.verbose, "verbose", false, "show each step in the timeline, and not only each command")
 	cmd.MarkFlagsMutuallyExclusive("fault", "faults", "restore-drill")
 	return a.reports(cmd)
 }

@@ -93,6 +93,7 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	o := ui.Detect(a.Out, a.Err, a.getenv, a.noColor)
 	o.Out, o.Redactor = a.out, a.redactor
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
+	o.Verbose, o.Partial = a.verbose, !slices.Contains([]string{"bastide plan", "bastide up", "bastide upgrade"}, a.command)
 	o.Markdown = a.output == "markdown" && a.command == "bastide plan"
 	if a.page != nil {
 		a.ui, a.toPage = ui.Record(o, a.page)
@@ -148,6 +149,9 @@ Exit codes:
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			a.command, a.args = cmd.CommandPath(), args
+			if !slices.Contains(outputs(cmd), a.output) && cmd.Name() == "door" {
+				return errNoDashes
+			}
 			if !slices.Contains(outputs(cmd), a.output) {
 				return outcome.Refuse(fmt.Sprintf("--output %s is not known", a.output), cmd.CommandPath()+" has no such format", "use "+strings.Join(outputs(cmd), " or "))
 			}
@@ -173,6 +177,9 @@ Exit codes:
 	flags.BoolVar(&a.noColor, "no-color", false, "turn off colours; NO_COLOR does the same")
 	flags.DurationVar(&a.timeout, "timeout", 0, "stop after this time, such as 30m (default: each step has its own limit)")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if cmd.Name() == "door" {
+			return errNoDashes
+		}
 		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")
 	})
 	for _, g := range groups {
@@ -227,7 +234,7 @@ func strict(c *cobra.Command) {
 	check := c.Args
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {
-			return outcome.Refuse(err.Error(), "the command line is "+cmd.UseLine(),
+			return outcome.Refuse(wrongArguments(cmd, args, err), "the command line is "+cmd.UseLine(),
 				suggestions(cmd, args)+"see "+cmd.CommandPath()+" --help")
 		}
 		return nil

@@ -120,6 +120,7 @@ func (a *app) Confirm(ctx context.Context, question string) error {
 	if a.yes || a.typed != "" {
 		return nil
 	}
+	a.recap()
 	ok, err := a.questions().Confirm(ctx, question)
 	if err == nil && !ok {
 		err = outcome.Refuse("nothing was done", "you answered no", "")
@@ -131,7 +132,15 @@ func (a *app) ConfirmLoss(ctx context.Context, loss, name string) error {
 	if a.typed == name {
 		return nil
 	}
+	a.recap()
 	return a.questions().Typed(ctx, loss, name)
+}
+
+// recap puts what is at stake directly above a question.
+func (a *app) recap() {
+	if a.questions().Interactive() {
+		a.ui.Recap()
+	}
 }
 
 // Progress starts a progress display, which also shows notes about nodes.
@@ -156,7 +165,7 @@ func showEvent(p ui.Progress, e run.Event) {
 	case run.Broke:
 		p.Failed(e.Step.ID, e.Took, interrupted(e.Err))
 	case run.Skipped:
-		p.Skipped(e.Step.ID, "an earlier step failed")
+		p.Skipped(e.Step.ID, "not started")
 	}
 }
 
@@ -171,8 +180,14 @@ func interrupted(err error) error {
 
 // converges is asks for a command that ends with the checks of up.
 func (a *app) converges(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "also list the checks that passed")
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "show each step of the plan with all values, and the checks that passed")
 	return a.asks(cmd)
+}
+
+// plans gives --verbose to another command that shows a plan.
+func (a *app) plans(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "show each step of the plan with all values")
+	return cmd
 }
 
 // verdict prints the failed checks, or all of them, and fails if there is one. What the user still

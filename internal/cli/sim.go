@@ -21,6 +21,7 @@ import (
 	"bastide/internal/operation/rehearse"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/rehearsal"
 	"bastide/internal/sim"
 	"bastide/internal/sim/fault"
 	"bastide/internal/sim/metal"
@@ -294,7 +295,11 @@ func (a *app) simStopCommand() *cobra.Command {
 			if err := stopRegion(cmd.Context(), access); err != nil {
 				return err
 			}
-			a.ui.Notice("stopped the region in " + dir + "; the folder and the disks in it stay until you remove them. After a restore drill they hold your cluster's Secrets")
+			text := "stopped the region in " + dir + "; the folder and the disks in it stay until you remove them"
+			if rehearsal.Drilled(dir) {
+				text += ". They hold your cluster's Secrets from the restore drill"
+			}
+			a.ui.Notice(text)
 			return nil
 		},
 	}

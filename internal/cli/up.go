@@ -76,7 +76,8 @@ func (a *app) planCommand() *cobra.Command {
 	cmd := env(&cobra.Command{
 		Use:   "plan ENV",
 		Short: "Show what up would do, why, and what each step disrupts",
-		Long: `Show what up would do, why, and what each step disrupts. plan changes nothing. If up
+		Long: `Show what up would do, why, and what each step disrupts. plan changes nothing. A new
+node has one line, and --verbose shows each step with all values. If up
 would refuse, plan shows only what is refused; JSON has every step. If up could not
 start, plan has the same exit code as up: 3 if you need to correct something first, 4
 if something could not be read. What only this machine or API key lacks for up, such as
@@ -94,7 +95,7 @@ an SSH key, is a warning. --output markdown prints a comment for a pull request.
 		}),
 	})
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
-	return a.reports(cmd)
+	return a.reports(a.plans(cmd))
 }
 
 // gcPercent makes plan collect garbage less often. A plan of hundreds of nodes takes a second and

@@ -65,6 +65,12 @@ type Plan struct {
 	Problems []Problem // preconditions that are not met; Make does not know them
 }
 
+// Absent is the usual reason to create something, and Differs begins the usual reason to change it.
+const (
+	Absent  = "it does not exist"
+	Differs = "differs from the file: "
+)
+
 const PrivateTraffic = "traffic inside the private network is filtered by the nodes' own firewall (Talos ingress rules) only; security groups filter public interfaces, and Instances have none"
 
 func Make(g *blueprint.Graph, live Live) Plan {
@@ -224,7 +230,7 @@ func decide(s blueprint.Step, live Live) Action {
 	a := Action{Step: s, Op: Keep, Disruption: None}
 	o, ok := live.Steps[s.ID]
 	if !ok {
-		a.Op, a.Reason = Create, "it does not exist"
+		a.Op, a.Reason = Create, Absent
 		if why := live.Unreachable[s.ID]; why != "" {
 			a.Op, a.Reason = Unknown, "it could not be read: "+why
 			return a
@@ -336,7 +342,7 @@ func reasonFor(changes []Change) string {
 	for _, c := range changes {
 		names = append(names, c.Attribute)
 	}
-	return "differs from the file: " + strings.Join(names, ", ")
+	return Differs + strings.Join(names, ", ")
 }
 
 // Steps are those of all actions.

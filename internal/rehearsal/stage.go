@@ -252,7 +252,16 @@ func (s *Stage) Reads(other *vault.Bundle, talosVersion string, now time.Time) e
 	if err := os.Remove(s.bundle.Path); err != nil {
 		return err
 	}
-	return s.bundle.Keep(twin)
+	return errors.Join(s.bundle.Keep(twin), os.WriteFile(filepath.Join(s.Dir, drillMarker), nil, 0o600))
+}
+
+// drillMarker marks a rehearsal that has the data of a real cluster.
+const drillMarker = ".bastide-drill"
+
+// Drilled says whether the folder of a region is that of a restore drill.
+func Drilled(region string) bool {
+	_, err := os.Stat(filepath.Join(region, "..", drillMarker))
+	return err == nil
 }
 
 // Forget deletes what may hold the user's data, and keeps the logs.

@@ -125,7 +125,7 @@ func TestOffersAreCheckedFirst(t *testing.T) {
 		"no third disk":    {func(p *estate.Pool) { p.Metal.Disk.Path, p.Metal.Disk.Position = "", 3 }, "metal.disk.position is 3"},
 		"no disk matches":  {func(p *estate.Pool) { p.Metal.Disk.Transport = "nvme" }, "no disk of EM-A116X-SSD matches"},
 		"disks too small":  {func(p *estate.Pool) { p.Metal.Disk.MinSize = 2 * estate.TB }, "no disk of EM-A116X-SSD matches"},
-		"beyond the quota": {func(p *estate.Pool) { p.Count = 2 }, "the account can have only 1 EM-A116X-SSD"},
+		"beyond the quota": {func(p *estate.Pool) { p.Count = 2 }, "your quota for EM-A116X-SSD is 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

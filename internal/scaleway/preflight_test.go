@@ -61,17 +61,17 @@ func TestQuotaIsCheckedFirst(t *testing.T) {
 	}{
 		"it fits": {privateEstate(3), quotas{"PLAY2-MICRO": 3}, nil},
 		"two types": {privateEstate(4), quotas{"PLAY2-MICRO": 3, "PLAY2-NANO": 2}, []string{
-			"blocks: only 3 PLAY2-MICRO: the plan creates 4 Instances of the type PLAY2-MICRO and the project has 0", "blocks: only 2 PLAY2-NANO"}},
+			"blocks: quota for PLAY2-MICRO is 3: the plan creates 4 Instances of the type PLAY2-MICRO and the project has 0", "blocks: quota for PLAY2-NANO is 2"}},
 		"none in another zone": {privateEstate(1), quotas{"nl-ams-1/PLAY2-MICRO": 0}, nil},
-		"none in this zone":    {privateEstate(1), quotas{"fr-par-1/PLAY2-MICRO": 0}, []string{"blocks: only 0 PLAY2-MICRO in fr-par-1"}},
+		"none in this zone":    {privateEstate(1), quotas{"fr-par-1/PLAY2-MICRO": 0}, []string{"blocks: quota for PLAY2-MICRO in fr-par-1 is 0"}},
 		"unread, it fits":      {privateEstate(3), nil, nil},
 		"unread, too many":     {privateEstate(4), nil, []string{"warns: a new account may have 3, one with a verified identity 5"}},
 		"unread and unpublished": {with(privateEstate(1), func(p *estate.Pool) { p.Type = "BASIC3-X4C-8G" }), nil,
 			[]string{"warns: Scaleway publishes no quota for it"}},
 		"maxCount": {with(privateEstate(2), func(p *estate.Pool) { p.MaxCount = 6 }), quotas{"PLAY2-MICRO": 5},
-			[]string{"warns: only 5 PLAY2-MICRO: with pools at their maxCount, bastide creates 6"}},
-		"addresses":             {publicEstate(2), quotas{"addresses": 4}, []string{"blocks: only 4 public addresses"}},
-		"rules of one group":    {publicEstate(2), quotas{"security-rules": 10}, []string{"blocks: only 10 security rules"}},
+			[]string{"warns: quota for PLAY2-MICRO is 5: with pools at their maxCount, bastide creates 6"}},
+		"addresses":             {publicEstate(2), quotas{"addresses": 4}, []string{"blocks: quota for public addresses of Instances is 4"}},
+		"rules of one group":    {publicEstate(2), quotas{"security-rules": 10}, []string{"blocks: quota for security rules is 10"}},
 		"rules of all together": {publicEstate(70), quotas{"security-rules": 500}, []string{"warns: the quota may count all groups together"}},
 		"unread, large and public": {publicEstate(70), nil,
 			[]string{"warns: 70 Instances", "warns: a new account may have 20", "warns: a new account may have 500"}},
@@ -134,8 +134,8 @@ func TestPreconditionsOfAPurchaseDoNotBlockARepair(t *testing.T) {
 	w.wantProblems(replace, "warns: clock is 2m ahead")
 
 	w.estate.Pools[0].Type = "PRO2-XS"
-	w.wantProblems(w.input(), "blocks: only 0 PRO2-XS")
-	w.wantProblems(planning(plan.Create), "blocks: only 0 PRO2-XS")
+	w.wantProblems(w.input(), "blocks: quota for PRO2-XS is 0")
+	w.wantProblems(planning(plan.Create), "blocks: quota for PRO2-XS is 0")
 
 	w.estate.Pools[0].Type = "PLAY2-MICRO"
 	w.seed(api.Seed{Permissions: &api.Credential{PermissionSets: []string{"AllProductsReadOnly", "SSHKeysReadOnly", "IAMReadOnly", "ObjectStorageFullAccess"}}})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"bastide/internal/estate"
@@ -21,12 +22,23 @@ import (
 // program is ever newer than an API server. What the nodes run says how far an upgrade is.
 type release struct {
 	c       *Cluster
-	version string // such as v1.36.3
+	version string        // such as v1.36.3
+	done    *atomic.Int32 // programs that have it
 }
 
 func (c *Cluster) applyRelease(ctx context.Context, a plan.Action) (plan.Observed, error) {
-	defer c.notesTo(a.Step.ID)()
-	r := release{c: c, version: "v" + a.Step.Spec.(blueprint.KubernetesRelease).Version}
+	r := release{c: c, version: "v" + a.Step.Spec.(blueprint.KubernetesRelease).Version, done: new(atomic.Int32)}
+	programs := 3 * len(c.controlPlaneNodes())
+	for _, n := range c.nodes {
+		if !n.Frozen || n.Role == estate.RoleControlPlane {
+			programs++ // its kubelet
+		}
+	}
+	note := c.note
+	defer func() { c.note = note }()
+	c.note = func(node, text string) {
+		c.noteStep(a.Step.ID, fmt.Sprintf("%d/%d programs, %s: %s", r.done.Load(), programs, node, text))
+	}
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, inUpgrade(r.run(ctx))
 }
 
@@ -151,6 +163,7 @@ func (r release) pullOn(ctx context.Context, n estate.Node) error {
 // works again.
 func (r release) bring(ctx context.Context, n estate.Node, program string) error {
 	c := r.c
+	defer r.done.Add(1)
 	wanted, err := c.renderer.Node(n, c.at())
 	if err != nil {
 		return err

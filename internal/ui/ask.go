@@ -70,10 +70,22 @@ func (q Questions) answer(ctx context.Context, ask func() (bool, error)) (bool, 
 	}
 }
 
-// confirm accepts only the whole word: the command may spend money or delete something.
+// mostTries is how often a question is asked.
+const mostTries = 3
+
+// confirm accepts only the whole word: the command may spend money or delete something. It asks again
+// after an answer that is no clear no either.
 func confirm(in io.Reader, out io.Writer, question string) (bool, error) {
-	answer, err := reply(in, out, question+" (yes/no)")
-	return strings.ToLower(answer) == "yes", err
+	in, question = bufio.NewReader(in), question+" (yes/no)"
+	for range mostTries {
+		answer, err := reply(in, out, question)
+		switch strings.ToLower(answer) {
+		case "yes", "no", "n", "":
+			return strings.EqualFold(answer, "yes"), err
+		}
+		question = "Type the whole word, yes or no:"
+	}
+	return false, outcome.Refuse("nothing was done", "the answer was neither yes nor no", "run the command again and type yes")
 }
 
 func typed(in io.Reader, out io.Writer, question, word string) (bool, error) {

@@ -38,10 +38,12 @@ func (c *clock) Now() time.Time { return c.now }
 func newClock() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
 
 var modes = map[string]Options{
-	"text":  {},
-	"ascii": {ASCII: true, Width: 60},
-	"color": {Colour: true},
-	"json":  {JSON: true, Stream: true},
+	"text":     {},
+	"ascii":    {ASCII: true, Width: 60},
+	"terminal": {Wrap: true, Width: 60},
+	"verbose":  {Verbose: true},
+	"color":    {Colour: true},
+	"json":     {JSON: true, Stream: true},
 }
 
 // golden compares the output of printers in some modes with testdata/<name>.<mode>.txt.

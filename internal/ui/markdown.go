@@ -13,12 +13,13 @@ import (
 // the cluster appears only in code blocks, where it cannot link, mention or command.
 type markdown struct{ *text }
 
-// GitHub takes 65,536 characters. The steps and up to three other blocks get so many bytes; the
+// GitHub takes 65,536 characters. The steps, the obstacles and up to three other blocks get so many bytes; the
 // rest is for headings, and for a line that a workflow adds.
 const (
-	roomForSteps = 52_000
-	roomForBlock = 3_500
-	longestLine  = 800 // in characters
+	roomForSteps     = 52_000
+	roomForBlock     = 3_500
+	roomForObstacles = 1_000
+	longestLine      = 800 // in characters
 )
 
 var notInNames = regexp.MustCompile(`[^a-z0-9-]`)
@@ -30,7 +31,16 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 	if p.Empty() {
 		summary = "nothing to do"
 	}
+	obstacles := obstaclesOf(p)
+	if len(obstacles) > 0 { // nothing to approve
+		d.ID, summary = "", "**cannot be applied** ("+summary+")"
+	}
 	fmt.Fprintf(&b, "<!-- bastide plan %s -->\n### Plan for `%s`: %s\n\n", d.ID, cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
+	b.WriteString(fenced(m.lines("-", obstacles...), roomForObstacles))
+	rows := d.rows(brief)
+	if m.o.Verbose {
+		rows = d.Rows()
+	}
 	if bill != nil {
 		b.WriteString("**Price:**" + strings.TrimPrefix(bill.Sentence(), "price:") + "\n\n")
 	}
@@ -43,13 +53,29 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 		for _, t := range d.Tallies() {
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
-		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" + m.steps(d.Rows()) + "</details>\n\n")
+		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" + m.steps(rows) + "</details>\n\n")
 	}
 	b.WriteString(fenced(m.lines("#", d.Remarks()...), roomForBlock))
 	if d.ID != "" && !p.Empty() {
 		fmt.Fprintf(&b, "ID of this plan, for `up --approved`: `%s`\n\n", d.ID)
 	}
 	m.write(b.String())
+}
+
+// obstaclesOf names what makes plan fail, and up refuse on any machine.
+func obstaclesOf(p plan.Plan) (out []string) {
+	for _, problem := range p.Problems {
+		if problem.Blocks && !problem.Local {
+			out = append(out, problem.What)
+		}
+	}
+	for _, a := range p.Having(plan.Refuse) {
+		out = append(out, a.Step.ID+" is refused")
+	}
+	if n := len(p.Having(plan.Unknown)); n > 0 {
+		out = append(out, Plural(n, "step", "steps")+" could not be read")
+	}
+	return out
 }
 
 // Error also goes into the comment, so that nobody takes a failed plan for a good one.
@@ -75,7 +101,8 @@ func (m *markdown) steps(rows []Row) string {
 	room := roomForSteps
 	for i, r := range rows {
 		heads[i] = m.lines(signs[r.Op], fmt.Sprintf("%s %s/%s", r.Op, r.Kind, r.Name))
-		full[i] = append(m.lines(signs[r.Op], fmt.Sprintf("%s %s/%s (%s): %s", r.Op, r.Kind, r.Name, r.Disruption, r.Reason)), m.lines(" ", r.Details...)...)
+		head := fmt.Sprintf("%s %s/%s (%s): %s", r.Op, r.Kind, r.Name, r.Disruption, r.Reason)
+		full[i] = append(m.lines(signs[r.Op], strings.TrimSuffix(head, ": ")), m.lines(" ", r.Details...)...)
 		room -= size(heads[i])
 	}
 	room = max(room, roomForSteps/16) // the most serious steps keep their reasons in any case

@@ -16,6 +16,7 @@ const redraw = 120 * time.Millisecond
 type textProgress struct {
 	t     *text
 	total int
+	began time.Time
 
 	mu      sync.Mutex
 	done    int
@@ -34,7 +35,10 @@ type running struct {
 }
 
 func (t *text) Progress(title string, total int) Progress {
-	a := &textProgress{t: t, total: total, stop: make(chan struct{})}
+	a := &textProgress{t: t, total: total, began: t.o.Now(), stop: make(chan struct{})}
+	t.mu.Lock()
+	t.atStake = "" // a later question is about something else
+	t.mu.Unlock()
 	if title != "" {
 		t.Notice(title)
 	}
@@ -69,7 +73,7 @@ func (a *textProgress) draw() {
 	}
 }
 
-// line is the live line: how many steps are done, the oldest running one, and how many others run.
+// line is the live line: how many steps are done in what time, the oldest running one, and how many others run.
 func (a *textProgress) line(now time.Time) string {
 	if len(a.running) == 0 {
 		return ""
@@ -79,16 +83,25 @@ func (a *textProgress) line(now time.Time) string {
 		frames = []rune(`|/-\`)
 	}
 	oldest := a.running[0]
-	s := fmt.Sprintf("%c %s %s %s", frames[a.frame%len(frames)], a.count(), oldest.step, short(now.Sub(oldest.since)))
+	s := fmt.Sprintf("%c %s %s: %s %s", frames[a.frame%len(frames)], a.count(), short(now.Sub(a.began)), oldest.step, short(now.Sub(oldest.since)))
+	if more := len(a.running) - 1; more > 0 {
+		s += fmt.Sprintf(" (+%d)", more)
+	}
 	if oldest.note != "" {
 		s += ", " + oldest.note
 	}
-	if more := len(a.running) - 1; more > 0 {
-		s += fmt.Sprintf(" (and %d more)", more)
-	}
 	// Some terminals wrap if the last column is used. Mask before cutting, or half a secret would
 	// be left.
-	return cut(a.t.o.Redactor.String(s), a.t.o.Width-1)
+	return cutWords(a.t.o.Redactor.String(s), a.t.o.Width-1)
+}
+
+// cutWords shortens a line after a word.
+func cutWords(s string, width int) string {
+	shorter := cut(s, width)
+	if i := strings.LastIndexByte(shorter, ' '); shorter != s && i > len(shorter)/2 {
+		return shorter[:i] + "..."
+	}
+	return shorter
 }
 
 func (a *textProgress) count() string {

@@ -16,7 +16,11 @@ type Row struct {
 }
 
 // Rows lists the steps that are not up to date. What a reviewer must not miss comes first.
-func (d PlanDocument) Rows() (rows []Row) {
+func (d PlanDocument) Rows() []Row {
+	return d.rows(func(a plan.Action) (string, []string) { return reason(a), details(a) })
+}
+
+func (d PlanDocument) rows(words func(plan.Action) (why string, details []string)) (rows []Row) {
 	var actions []plan.Action
 	for _, a := range d.Actions {
 		if a.Op != plan.Keep {
@@ -30,7 +34,8 @@ func (d PlanDocument) Rows() (rows []Row) {
 		return cmp.Or(slices.Index(ops, a.Op)-slices.Index(ops, b.Op), slices.Index(harm, a.Disruption)-slices.Index(harm, b.Disruption))
 	})
 	for _, a := range mergeSame(actions) {
-		rows = append(rows, Row{a.Op, string(a.Step.Kind), a.Step.Name, disruption(a), reason(a), details(a)})
+		why, lines := words(a)
+		rows = append(rows, Row{a.Op, string(a.Step.Kind), a.Step.Name, disruption(a), why, lines})
 	}
 	return rows
 }
@@ -64,7 +69,7 @@ func (d PlanDocument) Remarks() (out []string) {
 		out = append(out, "for you to complete: "+line)
 	}
 	if d.Summary.Keep < len(d.Actions) {
-		out = append(out, d.Notes...)
+		out = append(out, slices.DeleteFunc(slices.Clone(d.Notes), constant)...)
 	}
 	if d.Price != nil {
 		out = append(out, d.Price.Notes...)

@@ -15,7 +15,7 @@ func TestEqualDifferencesArePrintedOnce(t *testing.T) {
 		return plan.Action{Step: step, Op: plan.Update, Disruption: plan.Restart, Detail: detail}
 	}
 	var out bytes.Buffer
-	New(Options{Out: &out, Err: &out}).Plan(plan.Plan{Estate: "staging", Actions: []plan.Action{
+	New(Options{Out: &out, Err: &out, Verbose: true}).Plan(plan.Plan{Estate: "staging", Actions: []plan.Action{
 		change("cp-1", "@@ -1 +1 @@", "-a", "+b"), change("cp-2", "@@ -2 +2 @@", "-a", "+b"), change("w-1", "+c"), change("cp-3", "@@ -1 +1 @@", "-a", "+b"),
 	}}, nil)
 	if text := out.String(); strings.Count(text, "+b") != 1 || !strings.Contains(text, "same on cp-2, cp-3\n") || strings.Count(text, "+c") != 1 || strings.Count(text, "~ machine") != 4 {

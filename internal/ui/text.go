@@ -33,9 +33,9 @@ func (t *text) Reveal(_, _, s string) error {
 
 func (t *text) Redact(secrets ...string) { t.o.Redactor.Add(secrets...) }
 
-func (t *text) Notice(s string) { t.print(t.err, prefix+s+"\n") }
+func (t *text) Notice(s string) { t.print(t.err, t.wrap(prefix+s, 2)+"\n") }
 
-func (t *text) Warn(s string) { t.print(t.err, prefix+t.paint.yellow("warning: ")+s+"\n") }
+func (t *text) Warn(s string) { t.Notice(t.paint.yellow("warning: ") + s) }
 
 func (t *text) Error(err error, resume string) {
 	var b strings.Builder
@@ -46,11 +46,15 @@ func (t *text) Error(err error, resume string) {
 			if i > 0 && strings.HasPrefix(line, " ") {
 				head = ""
 			}
-			b.WriteString(head + line + "\n")
+			b.WriteString(t.wrap(head+line, 2) + "\n")
 		}
 		for _, part := range []struct{ label, text string }{{"why:   ", f.Why}, {"do:    ", f.Do}} {
+			text := "  " + part.label + strings.ReplaceAll(part.text, "\n", "\n         ")
+			if !strings.Contains(part.text, "\n") { // several lines can be a text to paste
+				text = t.wrap(text, 9)
+			}
 			if part.text != "" {
-				b.WriteString("  " + part.label + strings.ReplaceAll(part.text, "\n", "\n         ") + "\n")
+				b.WriteString(text + "\n")
 			}
 		}
 	}
@@ -99,7 +103,7 @@ func (t *text) Verdict(v Verdict) {
 		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + " of the add-on " + n.AddOn + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
 	}
 	for _, n := range v.NotChecked {
-		b.WriteString(t.paint.yellow("not checked: ") + n.What + ": " + n.Why + "\n")
+		b.WriteString(t.wrap(t.paint.yellow("not checked: ")+n.What+": "+n.Why, 2) + "\n")
 	}
 	word := t.paint.green("passed")
 	if len(v.Skipped) > 0 {
@@ -107,7 +111,7 @@ func (t *text) Verdict(v Verdict) {
 	} else if !v.Passed {
 		word = t.paint.red("failed")
 	}
-	b.WriteString(t.paint.bold("verdict: ") + word + ", " + v.Sentence + "\n")
+	b.WriteString(t.wrap(t.paint.bold("verdict: ")+word+", "+v.Sentence, 2) + "\n")
 	t.result(b.String())
 }
 

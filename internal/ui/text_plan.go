@@ -50,15 +50,18 @@ func possible(p plan.Plan) (actions []plan.Action, hidden int) {
 
 func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 	var b strings.Builder
+	say := func(line string) { b.WriteString(t.wrap(line, 2) + "\n") }
 	if p.Place.Project != "" {
-		fmt.Fprintf(&b, "%s: project %s, region %s, zone %s\n\n", p.Estate, p.Place.Project, p.Place.Region, p.Place.Zone)
+		say(fmt.Sprintf("%s: project %s, region %s, zone %s\n", p.Estate, p.Place.Project, p.Place.Region, p.Place.Zone))
 	}
 	actions, hidden := possible(p)
-	names, groups := grouped(mergeSame(actions))
-	for _, g := range names {
-		b.WriteString(t.paint.bold(g) + "\n")
-		b.WriteString(t.actions(groups[g]))
-		b.WriteString("\n")
+	if t.o.Verbose {
+		names, groups := grouped(mergeSame(actions))
+		for _, g := range names {
+			b.WriteString(t.paint.bold(g) + "\n" + t.actions(groups[g]) + "\n")
+		}
+	} else if lines := shorten(actions); len(lines) > 0 {
+		b.WriteString(t.shortPlan(lines) + "\n")
 	}
 	if len(p.Strays) > 0 {
 		b.WriteString(t.paint.bold("not in the file, left alone") + "\n")
@@ -66,33 +69,39 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 		for _, s := range p.Strays {
 			rows = append(rows, []string{string(s.Kind), s.Name, s.CloudID, s.Why})
 		}
-		b.WriteString(columns(rows, "  ") + "\n")
+		b.WriteString(t.wrap(columns(rows, "  "), 4) + "\n")
 	}
 	b.WriteString(t.pending(p.Pending))
 	n := count(p)
 	if p.Empty() {
-		fmt.Fprintf(&b, "%s is up to date (%s), nothing to do\n", p.Estate, Plural(n.Keep, "step", "steps"))
+		say(fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, Plural(n.Keep, "step", "steps")))
 	} else {
 		for _, note := range p.Notes {
-			b.WriteString("note: " + note + "\n")
+			if t.o.Verbose || !constant(note) {
+				say("note: " + note)
+			}
 		}
 		if hidden > 0 {
-			fmt.Fprintf(&b, "up changes nothing while a step is refused; changes that wait: %d\n", hidden)
+			say(fmt.Sprintf("%s refused, so up does none of the other changes (%d)", Plural(n.Refuse, "step is", "steps are"), hidden))
 		}
-		b.WriteString(t.paint.bold(n.String()) + "\n")
+		say(t.paint.bold(n.String()))
 	}
 	if bill != nil {
-		b.WriteString(footer(*bill))
+		b.WriteString(t.wrap(footer(*bill), 2))
 	}
 	t.result(b.String())
+	t.Stakes(p)
 }
+
+// constant says that a note is in every plan of its kind of estate.
+func constant(note string) bool { return note == plan.PrivateTraffic }
 
 // pending lists what the user still has to do.
 func (t *text) pending(lines []string) string {
 	if len(lines) == 0 {
 		return ""
 	}
-	return t.paint.bold("for you to complete") + "\n  " + strings.Join(lines, "\n  ") + "\n\n"
+	return t.paint.bold("for you to complete") + t.wrap("\n  "+strings.Join(lines, "\n  "), 4) + "\n\n"
 }
 
 // actions prints a line for each action, with its details below.
@@ -106,9 +115,9 @@ func (t *text) actions(actions []plan.Action) string {
 		if i == len(actions) {
 			break
 		}
-		b.WriteString(t.shade(actions[i].Op, strings.TrimSuffix(line, "\n")) + "\n")
+		b.WriteString(t.shade(actions[i].Op, t.wrap(strings.TrimSuffix(line, "\n"), 6)) + "\n")
 		for _, d := range details(actions[i]) {
-			b.WriteString(t.paint.faint("    "+d) + "\n")
+			b.WriteString(t.paint.faint(t.wrap("    "+d, 6)) + "\n")
 		}
 	}
 	return b.String()

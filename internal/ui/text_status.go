@@ -3,6 +3,7 @@ package ui
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -206,6 +207,7 @@ func (t *text) etcd(b *strings.Builder, e *Etcd) {
 }
 
 func (t *text) Timeline(l Timeline) {
+	l.Bars = slices.DeleteFunc(slices.Clone(l.Bars), func(b Bar) bool { return b.Step && !b.Failed && !t.o.Verbose })
 	var b strings.Builder
 	if l.Title != "" {
 		b.WriteString(t.paint.bold(l.Title) + "\n")

@@ -16,6 +16,7 @@
 //     NO_COLOR or TERM=dumb.
 //   - On a terminal, the last line is redrawn, and no other. Elsewhere, progress is one plain line
 //     for each step that starts or ends.
+//   - On a terminal, lines of plans and messages break between words, but never inside a command.
 //   - Durations look like 850ms, 3.2s or 2m05s. Times are RFC 3339 and only in JSON.
 //   - With --output json, standard output has only JSON documents, one a line, each with a "type".
 //     A command with one result prints one document. A command that runs steps (up, destroy,
@@ -46,6 +47,8 @@ import (
 type Printer interface {
 	// Results, on standard output.
 	Plan(plan.Plan, *price.Bill) // with its price; nil if not asked for
+	// Stakes sums up what a plan disrupts and loses. Plan ends with that.
+	Stakes(plan.Plan)
 	Cost(price.Bill)
 	Status(Status)
 	Table(Table)
@@ -62,6 +65,8 @@ type Printer interface {
 	// Messages about the run, on standard error.
 	Notice(sentence string)
 	Warn(sentence string)
+	// Recap repeats the stakes before a question, if other lines came after them.
+	Recap()
 	// Error explains a failure. resume is the command that continues, if there is one.
 	Error(err error, resume string)
 
@@ -103,6 +108,11 @@ type Options struct {
 	Live  bool
 	ASCII bool // draw without UTF-8
 	Width int  // in columns; 0 means 80
+	Wrap  bool // both streams go to a terminal, so lines break between words
+	// Verbose shows each step of a plan with all its values, and each step in a timeline.
+	Verbose bool
+	// Partial means that the command does more than its plans show, so they cannot say that nothing is lost.
+	Partial bool
 	// Environment is the environment as the command line names it. It replaces ENV in messages.
 	Environment string
 	Now         func() time.Time
@@ -120,7 +130,7 @@ func Detect(stdout, stderr *os.File, getenv func(string) string, noColour bool) 
 		Colour: outTerm && errTerm && !dumb && !noColour && getenv("NO_COLOR") == "",
 		ASCII:  !utf8Locale(getenv)}
 	if w, _, err := term.GetSize(int(stderr.Fd())); err == nil {
-		o.Width = w
+		o.Width, o.Wrap = w, outTerm && w > 0
 	}
 	return o
 }
@@ -167,6 +177,9 @@ type screen struct {
 
 	painted     bool   // allow colours in texts
 	environment string // replaces ENV in texts
+
+	atStake string // the end of the last plan
+	buried  bool   // something was printed after it
 }
 
 const wipe = "\r\x1b[2K"
@@ -177,6 +190,7 @@ func (s *screen) print(to io.Writer, text string) {
 	if s.live != "" {
 		_, _ = io.WriteString(s.err, wipe)
 	}
+	s.buried = true
 	// The streams remember errors themselves.
 	_, _ = io.WriteString(to, escapeControls(fillEnvironment(text, s.environment), s.painted))
 	if s.live != "" {

@@ -185,23 +185,24 @@ func TestProgressOnATerminal(t *testing.T) {
 	var s streams
 	c := newClock()
 	p := New(Options{Out: &s.out, Err: &s.err, Live: true, Width: 60, Now: c.Now}).(*text)
-	a := &textProgress{t: p, total: 40, stop: make(chan struct{})} // no ticker: the test draws
+	a := &textProgress{t: p, total: 40, began: c.now, stop: make(chan struct{})} // no ticker: the test draws
 	a.Start("gateway/staging-gateway")
 	a.Start("volume/staging-cp-1")
 	c.now = c.now.Add(31 * time.Second)
-	a.Note("gateway/staging-gateway", "allocating")
+	a.Note("gateway/staging-gateway", "allocating an address")
 	p.Warn("slow today")
 	a.Done("gateway/staging-gateway", 31*time.Second)
 	a.Done("volume/staging-cp-1", 31*time.Second)
 	a.End()
+	const waiting = "⠋ 0/40 31s: gateway/staging-gateway 31s (+1),..."
 	want := strings.Join([]string{
-		wipe + "⠋ 0/40 gateway/staging-gateway 0ms",
-		wipe + "⠋ 0/40 gateway/staging-gateway 0ms (and 1 more)",
-		wipe + cut("⠋ 0/40 gateway/staging-gateway 31s, allocating (and 1 more)", 59),
-		wipe + "bastide: warning: slow today\n" + cut("⠋ 0/40 gateway/staging-gateway 31s, allocating (and 1 more)", 59),
-		wipe + "✓ gateway/staging-gateway 31s\n" + cut("⠋ 0/40 gateway/staging-gateway 31s, allocating (and 1 more)", 59),
-		wipe + "⠋ 1/40 volume/staging-cp-1 31s",
-		wipe + "✓ volume/staging-cp-1 31s\n⠋ 1/40 volume/staging-cp-1 31s",
+		wipe + "⠋ 0/40 0ms: gateway/staging-gateway 0ms",
+		wipe + "⠋ 0/40 0ms: gateway/staging-gateway 0ms (+1)",
+		wipe + waiting,
+		wipe + "bastide: warning: slow today\n" + waiting,
+		wipe + "✓ gateway/staging-gateway 31s\n" + waiting,
+		wipe + "⠋ 1/40 31s: volume/staging-cp-1 31s",
+		wipe + "✓ volume/staging-cp-1 31s\n⠋ 1/40 31s: volume/staging-cp-1 31s",
 		wipe,
 	}, "")
 	if got := s.err.String(); got != want {

@@ -143,6 +143,7 @@ type Bar struct {
 	To     time.Duration
 	Failed bool
 	Note   string
+	Step   bool // a part of another bar; the text has it only if it failed, or with --verbose
 }
 
 // Verdict is the result of a rehearsal or of checks.

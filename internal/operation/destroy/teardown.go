@@ -35,6 +35,16 @@ type Teardown struct {
 // a step: it holds the lock, so it goes last.
 func (d Teardown) takesStore() bool { return slices.Contains(d.data, blueprint.DataStore) }
 
+// AtStake is the plan with the estate's own bucket, if that is deleted with its data.
+func (d Teardown) AtStake() plan.Plan {
+	p := d.Plan
+	if d.Stored && d.takesStore() {
+		bucket := blueprint.Step{Kind: blueprint.KindStore, Name: "(snapshots of etcd, copies of the secrets bundle)"}
+		p.Actions = append(slices.Clone(p.Actions), plan.Action{Step: bucket, Op: plan.Delete})
+	}
+	return p
+}
+
 // Unread lists what the last reading of the project could not read.
 func (d Teardown) Unread() []string {
 	if d.After != nil {

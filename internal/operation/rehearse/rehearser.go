@@ -84,7 +84,7 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 			progress.Note(e.Step, e.Text)
 		case "finished", "failed":
 			took := time.Duration(e.Took) * time.Millisecond
-			r.bars = append(r.bars, ui.Bar{Label: e.Step, From: steps[e.Step], To: r.play.Elapsed(), Failed: e.Phase == "failed"})
+			r.bars = append(r.bars, ui.Bar{Label: e.Step, From: steps[e.Step], To: r.play.Elapsed(), Failed: e.Phase == "failed", Step: true})
 			if e.Phase == "failed" {
 				progress.Failed(e.Step, took, fmt.Errorf("%s", e.Text))
 			} else {

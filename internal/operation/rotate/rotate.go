@@ -4,6 +4,7 @@ package rotate
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"bastide/internal/operation"
@@ -49,20 +50,22 @@ func (r *rotate) converge(_ context.Context, v *operation.Survey) (*operation.Pr
 	return p, nil
 }
 
+var order = []vault.Stage{vault.Settled, vault.Accept, vault.Issue, vault.Renew, vault.Finish}
+
 // words say what each stage does, by the stage that it follows.
 var words = map[vault.Stage]string{
 	vault.Settled: "all nodes accept new certificate authorities besides the present ones",
 	vault.Accept:  "the new certificate authorities sign all certificates; programs in kube-system restart before that",
 	vault.Issue:   "the workers forget the old certificate authorities",
 	vault.Renew:   "the control plane forgets the old certificate authorities",
-	vault.Finish:  "the secrets bundle forgets that they were replaced",
+	vault.Finish:  "bastide marks the rotation as finished",
 }
 
 func (r *rotate) nextStage(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	return &operation.Proposal{Title: "replace the certificate authorities of " + v.Estate.Name, OtherWork: !r.done, More: true, Covers: true,
 		Question: "Replace the certificate authorities of " + v.Estate.Name + "? Every kubeconfig and talosconfig stops working.",
 		Apply: func(ctx context.Context, _ operation.Report) error {
-			r.User.Notice("next: " + words[v.Stage])
+			r.User.Notice(fmt.Sprintf("step %d of %d: %s", slices.Index(order, v.Stage)+1, len(order), words[v.Stage]))
 			stage, err := advance(ctx, r.env, v.Survey)
 			r.done = err == nil && stage == vault.Settled
 			return err

@@ -98,11 +98,10 @@ func (a Account) count(d *demand, q scaleway.Quota) (more, have int) {
 }
 
 func onlyHas(kind string, q scaleway.Quota) string {
-	what := fmt.Sprintf("the account can have only %d %s", q.Limit, kind)
 	if q.Where != "" {
-		what += " in " + q.Where
+		kind += " in " + q.Where
 	}
-	return what
+	return fmt.Sprintf("your quota for %s is %d", kind, q.Limit)
 }
 
 // guess compares a number with the published quota. If the account's list has no quota for a type and none is

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -245,7 +246,11 @@ func (b Book) Monthly(spec blueprint.Spec) (month Amount) {
 // +20.10 a month compared to now".
 func (b Bill) Sentence() string {
 	total := b.After()
-	text := fmt.Sprintf("price: %s euros a month, %s an hour", total.Month.Euros(2), total.Hour.Euros(5))
+	hour := total.Hour.Euros(2)
+	if strings.HasPrefix(hour, "0.0") {
+		hour = total.Hour.Euros(3)
+	}
+	text := fmt.Sprintf("price: %s euros a month, %s an hour", total.Month.Euros(2), hour)
 	switch {
 	case b.Delta == nil:
 	case *b.Delta == Cost{}:
@@ -253,8 +258,12 @@ func (b Bill) Sentence() string {
 	default:
 		text += fmt.Sprintf(", %s a month compared to now", Signed(b.Delta.Month, 2))
 	}
-	if open := len(b.NotPriced()); open > 0 {
-		text += fmt.Sprintf("; %d not priced", open)
+	switch open := b.NotPriced(); {
+	case len(open) == 0:
+	case !slices.ContainsFunc(open, func(l Line) bool { return l.Kind != blueprint.KindImageObject }):
+		text += "; without the image file (some cents)"
+	default:
+		text += fmt.Sprintf("; %d not priced, see `bastide cost`", len(open))
 	}
 	return text
 }

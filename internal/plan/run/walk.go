@@ -197,7 +197,7 @@ func (w *Walk) step(ctx context.Context, e Executor, a plan.Action) {
 // verdict combines the failures into one error. If the user stopped the run, that is the error.
 func verdict(ctx context.Context, failures []error) error {
 	if errors.Is(context.Cause(ctx), context.Canceled) {
-		return &outcome.Error{Code: outcome.Interrupted, What: "interrupted before the end", Why: "the user stopped it",
+		return &outcome.Error{Code: outcome.Interrupted, What: "interrupted before the end", Why: "you pressed Ctrl-C, or it got a signal to stop",
 			Do: "run the command again: it continues", Err: context.Canceled}
 	}
 	var why *outcome.Error

@@ -1,0 +1,174 @@
+package ui
+
+import (
+	"slices"
+	"strings"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// line is an entry of the short plan. It can stand for several steps.
+type line struct {
+	op      plan.Op
+	kind    string
+	names   []string
+	what    string
+	details []string
+}
+
+// plain says that an action only creates something. No other action is ever part of another line.
+func plain(a plan.Action) bool {
+	return a.Op == plan.Create && (a.Disruption == plan.None || a.Disruption == "") && a.Reason == plan.Absent
+}
+
+// partOf lists the steps that go without saying when another one is created: by the name of a node, or for the estate.
+var partOf = map[blueprint.Kind]blueprint.Kind{
+	blueprint.KindVPC: blueprint.KindPrivateNetwork, blueprint.KindAddress: blueprint.KindPrivateNetwork,
+	blueprint.KindGatewayIP: blueprint.KindGateway, blueprint.KindGatewayNetwork: blueprint.KindGateway,
+	blueprint.KindSecurityRules: blueprint.KindSecurityGroup, blueprint.KindImageObject: blueprint.KindSnapshot,
+	blueprint.KindLBAttachment: blueprint.KindLoadBalancer, blueprint.KindLBBackend: blueprint.KindLoadBalancer,
+	blueprint.KindLBFrontend:  blueprint.KindLoadBalancer,
+	blueprint.KindEtcdMembers: blueprint.KindEtcdBootstrap, blueprint.KindKubernetesNodes: blueprint.KindEtcdBootstrap,
+}
+
+// shorten has one line for a new node, and one for steps that read alike.
+func shorten(actions []plan.Action) (lines []line) {
+	created := map[blueprint.Kind]bool{}
+	for _, a := range actions {
+		created[a.Step.Kind] = created[a.Step.Kind] || plain(a)
+	}
+	names, groups := grouped(actions)
+	fresh := map[string]bool{}
+	first := map[string]int{}
+	for _, name := range names {
+		if l, is := newNode(groups[name]); is {
+			fresh[l.names[0]] = true
+			lines = append(lines, l)
+			continue
+		}
+		for _, a := range groups[name] {
+			if plain(a) && a.Step.Node == "" && len(a.Detail) == 0 && created[partOf[a.Step.Kind]] || onlyAwaits(a, fresh) {
+				continue
+			}
+			l := lineOf(a)
+			key := strings.Join(slices.Concat([]string{string(l.op), l.kind, l.what}, l.details), "\n")
+			if at, seen := first[key]; seen && (a.Op == plan.Update || plain(a)) {
+				lines[at].names = append(lines[at].names, l.names...)
+				continue
+			}
+			first[key] = len(lines)
+			lines = append(lines, l)
+		}
+	}
+	return lines
+}
+
+// newNode is the line of a node that gets a new server and new disks. One that starts from an old disk is not new.
+func newNode(steps []plan.Action) (line, bool) {
+	l := line{op: plan.Create, kind: "node", names: []string{steps[0].Step.Node}}
+	of := map[blueprint.Kind][]plan.Action{}
+	for _, a := range steps {
+		if !plain(a) {
+			return line{}, false
+		}
+		of[a.Step.Kind], l.details = append(of[a.Step.Kind], a), append(l.details, a.Detail...)
+	}
+	var words []string
+	add := func(kind blueprint.Kind, format, attribute string) {
+		for _, a := range of[kind] {
+			if v := wanted(a, attribute); v != "" {
+				words = append(words, strings.Replace(format, "_", v, 1))
+			}
+		}
+	}
+	add(blueprint.KindServer, "_", "type")
+	add(blueprint.KindMetalServer, "_", "type")
+	add(blueprint.KindMetalServer, "billed _", "billing")
+	add(blueprint.KindVolume, "_", "size")
+	add(blueprint.KindMetalDisk, "disk _", "disk")
+	add(blueprint.KindServer, "_", "zone")
+	add(blueprint.KindMetalServer, "_", "zone")
+	add(blueprint.KindAddress, "_", "address")
+	if len(of[blueprint.KindPublicIP]) > 0 {
+		words = append(words, "public address")
+	}
+	l.what = strings.Join(words, ", ")
+	disks, whole := len(of[blueprint.KindVolume]), len(of[blueprint.KindMetalServer]) > 0
+	for _, a := range of[blueprint.KindServer] {
+		server, _ := a.Step.Spec.(blueprint.Server)
+		whole = disks > 0 && disks >= len(server.Volumes)
+	}
+	return l, whole
+}
+
+func wanted(a plan.Action, attribute string) string {
+	for _, c := range a.Changes {
+		if c.Attribute == attribute {
+			return c.Want
+		}
+	}
+	return ""
+}
+
+// onlyAwaits says that a step only waits until the new nodes are ready.
+func onlyAwaits(a plan.Action, fresh map[string]bool) bool {
+	if a.Step.Kind != blueprint.KindKubernetesNodes || a.Op != plan.Update || a.Disruption != plan.None || len(a.Changes) != 1 ||
+		a.Changes[0].Attribute != "ready" || len(a.Detail) > 0 || !strings.HasPrefix(a.Reason, plan.Differs) {
+		return false
+	}
+	gone, more := without(a.Changes[0].Have, a.Changes[0].Want), without(a.Changes[0].Want, a.Changes[0].Have)
+	return len(gone) == 0 && !slices.ContainsFunc(more, func(node string) bool { return !fresh[node] })
+}
+
+// without are the words of a list that another one lacks.
+func without(list, other string) []string {
+	has := strings.Fields(other)
+	return slices.DeleteFunc(strings.Fields(list), func(word string) bool { return slices.Contains(has, word) })
+}
+
+// telling are the attributes that a reader wants to know of a new resource. Other kinds show all.
+var telling = map[blueprint.Kind][]string{
+	blueprint.KindSSHKey: {}, blueprint.KindPlacementGroup: {}, blueprint.KindAddOn: {}, blueprint.KindPower: {},
+	blueprint.KindEtcdBootstrap: {"snapshot"}, blueprint.KindGateway: {"type", "bastion ranges"},
+	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},
+}
+
+func lineOf(a plan.Action) line {
+	l := line{op: a.Op, kind: string(a.Step.Kind), names: []string{a.Step.Name}}
+	l.what, l.details = brief(a)
+	switch {
+	case plain(a) && a.Step.Kind == blueprint.KindSnapshot, plain(a) && a.Step.Kind == blueprint.KindImageObject: // their names have a hash
+		l.kind, l.names, l.what = "image", []string{"Talos " + wanted(a, "talos")}, wanted(a, "zone")
+	case plain(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
+		l.what = "starts the cluster"
+	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":
+		l.what = strings.TrimSpace(disruption(a) + "  " + l.what)
+	}
+	return l
+}
+
+// widestName limits the column of names. Longer lists push the rest of their line to the right.
+const widestName = 26
+
+// shortPlan prints the lines in columns.
+func (t *text) shortPlan(all []line) string {
+	kinds, names := 0, 0
+	for _, l := range all {
+		kinds = max(kinds, len(l.kind))
+		if n := len(strings.Join(l.names, ", ")); n <= widestName && l.what != "" {
+			names = max(names, n)
+		}
+	}
+	var b strings.Builder
+	for _, l := range all {
+		head := "  " + t.mark(l.op) + " " + pad(l.kind, kinds) + "  " + pad(strings.Join(l.names, ", "), names) + "  " + l.what
+		b.WriteString(t.shade(l.op, t.wrap(strings.TrimRight(head, " "), kinds+6)) + "\n")
+		for _, d := range l.details {
+			b.WriteString(t.paint.faint(t.wrap("      "+d, 8)) + "\n")
+		}
+	}
+	return b.String()
+}
+
+func pad(s string, width int) string { return s + strings.Repeat(" ", max(0, width-widthOf(s))) }

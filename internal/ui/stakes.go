@@ -1,0 +1,192 @@
+package ui
+
+import (
+	"slices"
+	"strings"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// The headings of the summary, in their order. The worst is next to the question.
+const (
+	briefly  = "interrupts:"
+	restarts = "restarts:"
+	moves    = "drains:"
+	reboots  = "reboots:"
+	deletes  = "deletes:"
+	loses    = "loses:"
+)
+
+// stake is one kind of harm, with all that it hits.
+type stake struct {
+	heading, what string
+	names         []string
+}
+
+type stakes []stake
+
+func (s *stakes) add(heading, what, name string) {
+	i := slices.IndexFunc(*s, func(has stake) bool { return has.heading == heading && has.what == what })
+	if i < 0 {
+		i, *s = len(*s), append(*s, stake{heading: heading, what: what})
+	}
+	if at := &(*s)[i]; name != "" && !slices.Contains(at.names, name) {
+		at.names = append(at.names, name)
+	}
+}
+
+const allData = "all data on the disks of"
+
+// stakesOf sums up what a plan disrupts, deletes and loses.
+func stakesOf(p plan.Plan) (s stakes) {
+	losing := p.Losing()
+	for _, node := range losing {
+		s.add(loses, allData, node)
+	}
+	others := 0
+	for _, a := range p.Actions {
+		switch {
+		case a.Op == plan.Create, a.Op == plan.Update:
+			s.disrupted(a)
+		case a.Op != plan.Delete:
+			continue
+		case !s.deleted(a):
+			others++
+		}
+		for _, d := range a.Detail {
+			s.lost(a, d)
+		}
+	}
+	if others > 0 {
+		s.add(deletes, Plural(others, "more resource", "more resources"), "")
+	}
+	return s
+}
+
+func (s *stakes) disrupted(a plan.Action) {
+	kind, node := a.Step.Kind, a.Step.Node
+	switch {
+	case a.Disruption == plan.None, a.Disruption == "":
+	case a.Disruption == plan.Brief && node != "":
+		s.add(briefly, "for some seconds, connections to", node)
+	case a.Disruption == plan.Brief:
+		s.add(briefly, "for some seconds, connections through", string(kind)+" "+a.Step.Name)
+	case a.Disruption == plan.Restart && node != "":
+		s.add(restarts, "programs on", node)
+	case a.Disruption == plan.Restart && kind == blueprint.KindAddOn:
+		s.add(restarts, "pods of", a.Step.Name)
+	case a.Disruption == plan.Restart && kind == blueprint.KindManifests:
+		s.add(restarts, "pods of", "Talos's manifests")
+	case a.Disruption == plan.Restart && (kind == blueprint.KindKubernetes || kind == blueprint.KindForm):
+		s.add(restarts, "the programs of Kubernetes", "")
+	case a.Disruption == plan.Restart:
+		s.add(restarts, "", string(kind)+" "+a.Step.Name)
+	case node != "": // a node that stays is drained only for a reboot
+		s.add(reboots, "", node)
+	case a.Disruption == plan.Drain:
+		s.add(moves, "the nodes that the step "+string(kind)+" names", "")
+	default:
+		s.add(reboots, "the nodes that the step "+string(kind)+" names", "")
+	}
+}
+
+// deleted names nodes, add-ons and what has data. It reports false for the rest.
+func (s *stakes) deleted(a plan.Action) bool {
+	switch kind := a.Step.Kind; {
+	case kind == blueprint.KindRemovedNode, kind == blueprint.KindServer:
+		s.add(deletes, "", "node "+a.Step.Name)
+	case kind == blueprint.KindMetalServer:
+		s.add(deletes, "", "node "+a.Step.Name)
+		s.add(loses, allData, a.Step.Name)
+	case kind == blueprint.KindAddOn:
+		s.add(deletes, "", "add-on "+a.Step.Name)
+	case kind == blueprint.KindVolume:
+		s.add(loses, "all data on the volumes", a.Step.Name)
+	case kind.Facts().Data != "":
+		s.add(loses, "the data in", string(kind)+" "+a.Step.Name)
+	default:
+		return false
+	}
+	return true
+}
+
+// losses are the beginnings of details that name a loss on a node, and their summaries.
+var losses = [][2]string{
+	{"lost: all data in the partitions", "all data in the partitions of"},
+	{"lost: the data in the user volumes", "user volumes of"},
+	{"lost: the data in the local PersistentVolumes", "local PersistentVolumes on"},
+	{"lost: the data in hostPath", "hostPath volumes on"},
+	{"lost: the data in emptyDir", "emptyDir volumes on"},
+	{"lost: the data in ephemeral", "ephemeral volumes on"},
+	{"lost with their logs", "pods without a controller on"},
+	{"lost, because the file does not set it", "what was set by hand on"},
+	{"not known, so this list is not complete", "perhaps more, which could not be read, on"},
+	{"interrupted before their work is done", "the work of unfinished pods on"},
+}
+
+// lost reads a line of details. It repeats a loss that it does not know.
+func (s *stakes) lost(a plan.Action, detail string) {
+	i := slices.IndexFunc(losses, func(l [2]string) bool { return strings.HasPrefix(detail, l[0]) })
+	object, deleted := strings.CutSuffix(detail, ": is deleted")
+	switch {
+	case i >= 0:
+		s.add(loses, losses[i][1], a.Step.Name)
+	case deleted && a.Op != plan.Delete:
+		s.add(deletes, "", object)
+	case strings.HasPrefix(detail, "lost"):
+		s.add(loses, strings.TrimLeft(detail[len("lost"):], ":, "), "")
+	case strings.Contains(detail, " is deleted on "):
+		s.add(loses, strings.Replace(detail, " is deleted on ", " on ", 1), "")
+	}
+}
+
+// stakes is the end of a plan. It says so if nothing is at stake, unless a step could not be read.
+func (t *text) stakes(p plan.Plan) string {
+	unknown := len(p.Having(plan.Unknown)) > 0
+	if p.Empty() || !unknown && len(p.Having(plan.Refuse)) > 0 {
+		return ""
+	}
+	all := stakesOf(p)
+	if len(all) == 0 && !unknown && !t.o.Partial {
+		return "nothing reboots or restarts, and nothing is lost\n"
+	}
+	var b strings.Builder
+	for _, heading := range []string{briefly, restarts, moves, reboots, deletes, loses} {
+		var parts []string
+		for _, s := range all {
+			if s.heading == heading {
+				parts = append(parts, strings.TrimSpace(s.what+" "+strings.Join(s.names, ", ")))
+			}
+		}
+		shade := t.paint.yellow
+		if heading == deletes || heading == loses {
+			shade = t.paint.red
+		}
+		if len(parts) > 0 {
+			b.WriteString(shade(t.wrap(pad(heading, len(briefly))+" "+strings.Join(parts, "; "), len(briefly)+1)) + "\n")
+		}
+	}
+	return b.String()
+}
+
+func (t *text) Stakes(p plan.Plan) {
+	text := t.stakes(p)
+	t.result(text)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.atStake, t.buried = text, false
+}
+
+func (t *text) Recap() {
+	t.mu.Lock()
+	text, buried := t.atStake, t.buried
+	t.atStake = ""
+	t.mu.Unlock()
+	if text != "" && buried {
+		t.print(t.err, text)
+	}
+}
+
+// Stakes prints nothing: the plan's document has them.
+func (*jsonPrinter) Stakes(plan.Plan) {}
