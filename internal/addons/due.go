@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/addons/chart"
+	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -167,9 +168,16 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 	return p, err
 }
 
-// release is a digest of what a chart has rendered. It has a key, or it would confirm guessed passwords.
-func (a addOn) release() (string, error) {
-	digest := hmac.New(sha256.New, a.key)
+// digester gives a digest only when it is needed: few add-ons have hooks.
+type digester func() (string, error)
+
+// digest sums up what a chart has rendered. It has a key, or it would confirm guessed passwords.
+func (a addOn) digest(f profile.Facts) (string, error) {
+	var key []byte
+	if f.Derived != nil {
+		key = []byte(f.Derived("releases of charts").Reveal())
+	}
+	digest := hmac.New(sha256.New, key)
 	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
 		if o.GetKind() == "Namespace" { // it goes to the first chart that names it
 			continue

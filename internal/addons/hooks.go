@@ -192,6 +192,7 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 			return nil
 		}
 		cause := secretsOf(r.everything()...).From(hookTrouble(ctx, r.api, have))
+		cause += r.podSecurityAdvice(have, cause)
 		if failed {
 			failure = outcome.Fail(what, cause, logs+"; correct the cause, then run `bastide up` again, which runs the hook again")
 			return nil

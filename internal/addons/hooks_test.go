@@ -10,10 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/tier"
+	"bastide/internal/vault"
 )
 
 // The tests share a server, which takes seconds to start.
@@ -24,7 +26,7 @@ func TestRollouts(t *testing.T) {
 		name string
 		test func(*bench)
 	}{
-		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a kill skips no hook", hooksAfterKills},
+		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a random hook", randomHook}, {"a kill skips no hook", hooksAfterKills},
 		{"hooks of a release that exists", hooksOfOthers}, {"hooks after a hand-over", hooksOfArgoCD},
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
@@ -90,6 +92,16 @@ func hooksRun(b *bench) {
 	b.drop("shop")
 	b.says(b.plan(), "the pre-delete hook Job elsewhere/erase does not run")
 	b.did(b.up(), "jobs", "delete jobs/welcome", "delete jobs/a-seed")
+}
+
+// The cluster does not keep the certificate of a hook that is deleted. That is no change of the chart.
+func randomHook(b *bench) {
+	b.facts = func(context.Context, plan.Known) (profile.Facts, error) {
+		return profile.Facts{Derived: func(purpose string) vault.Secret { return vault.NewSecret("a secret for " + purpose) }}, nil
+	}
+	b.chart("shop", "random-hook", configMap("settings", "1"), hook(`{apiVersion: v1, kind: Secret, metadata: {name: ca}, stringData: {ca: {{ (genCA "ca" 9).Cert | quote }} }}`,
+		"pre-install,pre-upgrade", 0, "hook-succeeded"))
+	b.did(b.up(), "secrets", "create secrets/ca", "delete secrets/ca")
 }
 
 func hookFails(b *bench) {

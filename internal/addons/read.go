@@ -26,7 +26,7 @@ type addOn struct {
 	name    string
 	objects []*kube.Object
 	hooks   []chart.Hook   // of a chart, in Helm's order; they are not among the objects
-	key     []byte         // for the digest of what a chart has rendered
+	release digester       // digest of a chart as it was rendered, before its random values are drawn
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
 	leftOut []string       // hooks of a chart that are not applied
@@ -115,9 +115,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	}
 	for i, a := range out {
 		out[i].objects = withHookNamespaces(a)
-		if f.Derived != nil && len(a.hooks) > 0 {
-			out[i].key = []byte(f.Derived("releases of charts").Reveal())
-		}
+		out[i].release = func() (string, error) { return a.digest(f) }
 	}
 	return out, errors.Join(failed, err)
 }
