@@ -95,6 +95,9 @@ type rollout struct {
 // run can be stopped anywhere: the inventory names an object before it is created, and
 // until it is deleted. It names the hooks that are due before the first change.
 func (r *rollout) run(ctx context.Context) error {
+	if err := r.readable(); err != nil {
+		return err
+	}
 	if err := r.begin(ctx); err != nil {
 		return err
 	}

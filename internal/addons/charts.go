@@ -2,6 +2,7 @@ package addons
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,6 +20,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
+	"bastide/internal/secretref"
 )
 
 // renderCharts adds the charts of the estate. A chart sees the kinds that the add-ons above
@@ -153,6 +155,12 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 			if text, err = os.ReadFile(e.Path(file)); err != nil {
 				return nil, outcome.Refuse("cannot read "+file, err.Error(), "correct addons.charts")
 			}
+		}
+		name := cmp.Or(file, secretref.ValuesOf(c.Name))
+		if text, err = secretref.Fill(e, secretref.Values, name, text); err != nil {
+			return nil, err
+		}
+		if file != "" {
 			if text, err = input.Plain(input.Whole(text)); err != nil {
 				return nil, outcome.Refuse(file+" does not have values for a chart", err.Error(), input.Hint(err))
 			}

@@ -24,6 +24,7 @@ const widest = 60
 func compare(have, want *kube.Object) []string {
 	var lines []string
 	secret := want.GetKind() == "Secret" // its annotations can repeat its data
+	rules := rulesOf(have, want)
 	var walk func(path string, keys []string, have, want any)
 	walk = func(path string, keys []string, have, want any) {
 		if slices.Contains(served, path) {
@@ -50,7 +51,7 @@ func compare(have, want *kube.Object) []string {
 		if text(have) == text(want) {
 			return
 		}
-		switch a, b := text(harmless.Value(keys, have, nil)), text(harmless.Value(keys, want, nil)); {
+		switch a, b := text(rules.Value(keys, have, nil)), text(rules.Value(keys, want, nil)); {
 		case secret:
 			lines = append(lines, path+": (secret) -> (another secret)")
 		case a == b:

@@ -61,6 +61,12 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if why := cmp.Or(l.needed(name), all[i].secretHook()); why != "" && !back {
 		return nil, outcome.Refuse("bastide has to keep "+name, why, "hand over other add-ons")
 	}
+	if err := all[i].forGit(); err != nil && !back {
+		return nil, err
+	}
+	if err := all[i].readable(); err != nil && back {
+		return nil, err
+	}
 	api, err := l.API()
 	if err != nil {
 		return nil, err

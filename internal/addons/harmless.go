@@ -55,7 +55,7 @@ func rootOf(o *kube.Object) []string {
 
 // shown is an object with only its harmless values.
 func shown(o *kube.Object, found *mask.Secrets) *kube.Object {
-	fields, _ := harmless.Value(rootOf(o), o.Object, found).(map[string]any) // a map gives a map
+	fields, _ := rulesOf(o).Value(rootOf(o), o.Object, found).(map[string]any) // a map gives a map
 	return &kube.Object{Object: fields}
 }
 

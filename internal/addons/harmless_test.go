@@ -36,7 +36,7 @@ func TestManifestsShowNoSecret(t *testing.T) {
 		{"{apiVersion: v1, kind: SecretList, items: [{metadata: {name: a}, stringData: {a: CANARY}}]}", "", WithoutSecrets},
 		{"{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: SecretList, items: [{metadata: {name: a}, stringData: {a: CANARY}}]}]}", "", WithoutSecrets},
 		{"kind: Secret\nstringData:\n  a: *CANARY\n", "begins with * in quotes", Masked},
-		{"kind: Secret\nstringData:\n  a: {{ CANARY }}\n", "this is a template", Masked},
+		{"kind: Secret\nstringData:\n  a: {{ CANARY }}\n", "is a template", Masked},
 		{"kind: Secret\nstringData:\n  a: !!int CANARY\n", "no such key or value", Masked},
 		{"kind: Secret\n--- CANARY\n", "no metadata.name", Masked},
 		{"{apiVersion: v1, kind: ConfigMap, metadata: {name: a, annotations: {b: CANARY}}, data: {name: CANARY}}", "name: a\n", Masked},

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
+	"bastide/internal/secretref"
 )
 
 // addOn is one add-on of the file.
@@ -32,12 +33,13 @@ type addOn struct {
 	leftOut []string       // hooks of a chart that are not applied
 	random  *random        // of a chart that makes secrets; see drawn
 	missing error          // why there are no objects: they are not downloaded, or have a mistake
+	filled  filled
 }
 
 // Check refuses an estate whose add-ons are not Kubernetes objects. It returns warnings. It
 // needs no network: charts that are not downloaded get a warning.
 func Check(e *estate.Estate) ([]string, error) {
-	all, err := readPresent(e, profile.Facts{})
+	all, err := readFilled(e, profile.Facts{})
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +67,7 @@ func warnings(all []addOn) []string {
 
 // read reads the manifests that the estate names, and renders its charts.
 func read(e *estate.Estate, f profile.Facts) ([]addOn, error) {
-	all, err := readPresent(e, f)
+	all, err := readFilled(e, f)
 	for _, a := range all {
 		err = cmp.Or(err, a.missing) // without its objects, they would be deleted
 	}
@@ -131,6 +133,8 @@ func (a *addOn) read(e *estate.Estate, f profile.Facts, file string, first owner
 		path = e.Path(file)
 		if text, err = os.ReadFile(path); err != nil {
 			err = outcome.Refuse("cannot read "+file, err.Error(), "correct addons.manifests")
+		} else { // a download is not the user's text
+			text, err = secretref.Fill(e, secretref.Manifest, file, text)
 		}
 	}
 	if err != nil {

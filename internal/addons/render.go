@@ -37,7 +37,10 @@ func Render(e *estate.Estate, f profile.Facts, name string, form Form, mask stri
 	if form == Explained {
 		return explain(e, name)
 	}
-	all, err := readPresent(e, f)
+	all, err := readFilled(e, f)
+	if err != nil && form == WithSecrets { // with the chart's own words
+		all, err = readPresent(e, f)
+	}
 	if other := (*mistake)(nil); err != nil && (name == "" || !errors.As(err, &other) || other.addOn == name) {
 		return nil, err
 	}
@@ -48,6 +51,9 @@ func Render(e *estate.Estate, f profile.Facts, name string, form Form, mask stri
 		}
 		if a.missing != nil {
 			return nil, a.missing
+		}
+		if err := a.forGit(); err != nil && form == WithoutSecrets {
+			return nil, err
 		}
 		text, err := a.text(form, mask, supplied(e, a.name))
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -41,7 +42,12 @@ always gives the same output. Scaleway is not asked: the gateway's public addres
 			if err != nil {
 				return outcome.Refuse("--gateway-address "+gateway+" is not an address", err.Error(), "give an IPv4 address")
 			}
-			return a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
+			return a.with(session.Config{}, func(ctx context.Context, s operation.Env) error {
+				if secret {
+					if err := render.ReadPatchSecrets(ctx, s.Session); err != nil {
+						return err
+					}
+				}
 				rendered, err := render.Machines(s.Session, address, secret)
 				if err != nil {
 					return err
@@ -140,8 +146,18 @@ func (a *app) validateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			suspect, err := render.CheckSecrets(e)
+			for _, p := range suspect {
+				a.ui.Warn(p.Error())
+			}
+			if err != nil {
+				return err
+			}
 			warnings, err := render.Check(e)
 			if err != nil {
+				if advice := render.StandInAdvice(e, err); advice != "" {
+					a.ui.Notice(advice)
+				}
 				return err
 			}
 			for _, w := range warnings {
@@ -151,7 +167,7 @@ func (a *app) validateCommand() *cobra.Command {
 				a.ui.Warn(p.Error())
 			}
 			a.ui.Result("validated", fmt.Sprintf("%s is valid: %d nodes", e.Name, len(e.Nodes())),
-				validated{e.Name, len(e.Nodes()), append(estate.Problems{}, append(e.Warnings(), e.Placeholders()...)...)})
+				validated{e.Name, len(e.Nodes()), append(estate.Problems{}, slices.Concat(e.Warnings(), e.Placeholders(), suspect)...)})
 			return nil
 		},
 	})

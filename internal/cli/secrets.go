@@ -25,10 +25,10 @@ func init() { add("recover", (*app).secretsCommand) }
 func (a *app) secretsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "secrets",
-		Short: "Create, import, restore, identify and replace the cluster's encrypted secrets",
+		Short: "Manage the cluster's encrypted secrets, and those that your files refer to",
 	}
 	cmd.AddCommand(a.secretsNewCommand(), a.secretsImportCommand(), a.secretsFingerprintCommand(), a.secretsRestoreCommand(),
-		a.secretsRekeyCommand(), a.secretsRotateCommand())
+		a.secretsRekeyCommand(), a.secretsRotateCommand(), a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
 	return cmd
 }
 
@@ -63,15 +63,12 @@ func (a *app) secretsRekeyCommand() *cobra.Command {
 	return a.reports(env(&cobra.Command{
 		Use:   "rekey ENV",
 		Short: "Encrypt the secrets bundle again, after you changed secrets.recipients",
-		Long: `Encrypt the secrets bundle again, so that every key in secrets.recipients can open it.
+		Long: `Encrypt the secrets bundle and values.age again, so that every key in secrets.recipients can open them.
 The secrets stay the same. A key that you removed still opens older copies, such as
 those in git.`,
 		Example: "  bastide secrets rekey envs/staging",
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
-			b, err := s.Bundle()
-			if err == nil {
-				err = s.Vault().Rekey(b)
-			}
+			b, err := secrets.Rekey(s.Session)
 			return a.showFingerprint(s, b, "encrypted", err)
 		}),
 	}))

@@ -199,6 +199,9 @@ func (s *source) refuseMissing(f field, t reflect.Type, path string) {
 func (s *source) decodeMap(n *yaml.Node, v reflect.Value, path string, f form) {
 	v.Set(reflect.MakeMap(v.Type()))
 	s.entries(n, path, func(key string, at mark, value *yaml.Node) {
+		if v.Type().Elem() == reflect.TypeFor[SecretValue]() && s.holdsSecret(value, keyed(path, key)) {
+			return
+		}
 		if t := v.Type().Elem(); leftOut(value, t, f) && t.Kind() == reflect.Struct { // the key alone names something
 			value = &yaml.Node{Kind: yaml.MappingNode, Line: value.Line, Column: value.Column}
 		} else if leftOut(value, t, f) {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"go.yaml.in/yaml/v4"
 )
 
 // SecretName is the form of the name in ${NAME}.
@@ -19,6 +21,16 @@ func (s Secrets) InSecretManager() bool {
 func (e Estate) Reading(read func(name string) (value string, known bool)) *Estate {
 	e.Secrets.Read = read
 	return &e
+}
+
+// holdsSecret refuses a value in the place of a declaration. It does not quote it: that is probably the secret.
+func (s *source) holdsSecret(n *yaml.Node, path string) bool {
+	if n.Kind == yaml.MappingNode || isNull(n) {
+		return false
+	}
+	s.refuseAt(mark{n.Line, n.Column}, path, "has a value", "the file only declares secrets, because everyone can read it",
+		"write {} here, and store the value with `bastide secrets set ENV NAME`")
+	return true
 }
 
 func (s *source) validateSecretValues(values map[string]SecretValue) {

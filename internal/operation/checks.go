@@ -25,7 +25,7 @@ import (
 
 // Obstacles lists all that stands in the way of a plan. It only reads.
 func (s Env) Obstacles(ctx context.Context, v *session.Survey, p plan.Plan) preflight.List {
-	return preflight.Run(ctx, s.preflightInput(v, p))
+	return append(preflight.Run(ctx, s.preflightInput(v, p)), v.SecretProblems(p, true)...)
 }
 
 // Preflight refuses a plan with all that stands in its way, before anything is bought or deleted.
@@ -33,7 +33,7 @@ func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 	in := s.preflightInput(v.Survey, p)
 	withoutImage := in
 	withoutImage.Image = nil // Ask looks closer, but it registers the image at the Factory
-	found := preflight.Run(ctx, withoutImage)
+	found := append(preflight.Run(ctx, withoutImage), v.SecretProblems(p, false)...)
 	s.Warn(found.Warnings(false))
 	if found.Err() != nil {
 		err := append(found, preflight.Image(ctx, in)...).Err()

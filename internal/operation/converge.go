@@ -147,6 +147,9 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	p, leaving := c.Propose(c.Title+" "+v.Estate.Name, v, part), len(v.Estate.Leaving) > 0
 	p.OtherWork, p.Covers = len(v.Copies.Lacking()) > 0, leaving
 	p.More = leaving && !c.left // then firewalls forget nodes
+	if v.RenewsSecret(part) {
+		p.More, p.Covers = true, true
+	}
 	p.Check = func(ctx context.Context) error {
 		if err := errors.Join(c.mayBegin(ctx, v.Planned), c.Permit(v.Planned)); err != nil {
 			return err

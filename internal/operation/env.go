@@ -49,8 +49,8 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 // Show prints a plan with its price. It hardly waits for the catalogue, because the price table is good enough.
 func (s Env) Show(v *Survey) {
 	s.User.ShowPlan(v.Estate, v.Planned, new(price.Make(v.Graph, &v.Live, s.Prices(time.Second))))
-	for _, place := range v.Copies.Lacking() {
-		s.Notice(place + " has no current copy of the secrets bundle; up creates one first")
+	for _, lack := range v.Copies.Lacking() {
+		s.Notice(lack + "; up creates one first")
 	}
 }
 

@@ -49,6 +49,8 @@ type Stage struct {
 	bundle   vault.File        // the throwaway secrets
 	sshKey   string            // private SSH key file
 	prepared sim.Prepared      // what exists in the region at the start
+
+	secrets map[string]*storedSecret // in Secret Manager, by path and name
 }
 
 // marker is a file that marks the folder of a rehearsal.
@@ -102,6 +104,9 @@ func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
 		return nil, err
 	}
 	if err := s.makeBundle(e, now); err != nil {
+		return nil, err
+	}
+	if err := s.makeValues(e); err != nil {
 		return nil, err
 	}
 	return s, s.writeSeed(e, public)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -88,7 +89,7 @@ func (h *Lock) Note(e run.Event) {
 	h.journal.Add(entry)
 }
 
-// masked removes the bundle's secrets from an error's text.
+// masked removes the bundle's secrets, and those that the files refer to, from an error's text.
 func (s *Session) masked(err error) error {
 	bundle := s.bundle.Load()
 	if err == nil || bundle == nil {
@@ -98,7 +99,9 @@ func (s *Session) masked(err error) error {
 	for _, secret := range bundle.Secrets() {
 		text = strings.ReplaceAll(text, secret.Reveal(), vault.Mask)
 	}
-	return errors.New(text)
+	var filled mask.Secrets
+	filled.Add(s.knownValues()...)
+	return errors.New(filled.From(text))
 }
 
 // check fails if this run does not hold the lock.

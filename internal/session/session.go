@@ -66,6 +66,8 @@ type Session struct {
 
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
 
+	values values
+
 	opening sync.Mutex
 	cloud   *scaleway.Cloud
 	store   *store.Store

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/secretref"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
@@ -68,6 +69,9 @@ type Survey struct {
 	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
 	Stage        vault.Stage // of replacing the certificate authorities
 
+	uses   secretref.Uses // of secrets, by the files
+	unread []Unread       // those of them without a value
+
 	reached chan struct{} // closed after the first connection to a node
 }
 
@@ -110,6 +114,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.surveyValues(ctx, v)
 	if err = s.openCluster(ctx, v); err != nil {
 		return v, err
 	}
@@ -126,6 +131,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	}
 	if err == nil {
 		err = s.observe(ctx, v, blueprint.LayerAddOns, v.AddOns)
+		v.Layers[blueprint.LayerAddOns] = s.leaving(v, v.AddOns)
 	}
 	if err == nil && s.hasDefaults(v) {
 		s.plugIn.flannel = false

@@ -47,6 +47,13 @@ func Replica(objects *objects.Storage, bucket, own, address string) *Shelf {
 		prefix: own + "/" + copiesPrefix, foreign: true}
 }
 
+// Values is the shelf beside it, for the file of the secrets that patches, values and manifests refer to.
+func (s *Shelf) Values() *Shelf {
+	beside := *s
+	beside.prefix += "values/"
+	return &beside
+}
+
 var copyName = regexp.MustCompile(`^([0-9]{6})-([0-9a-f]{64})\.age$`)
 
 // List is what is on the shelf, the newest last: one call. Without the estate's
@@ -155,7 +162,8 @@ func (s *Shelf) Clear(ctx context.Context) error {
 		return s.objects.Failed(what, err)
 	}
 	for _, o := range all {
-		if _, ok := s.parse(o); !ok {
+		_, values := s.Values().parse(o)
+		if _, bundle := s.parse(o); !bundle && !values {
 			continue
 		}
 		if err := s.erase(ctx, o.Key, o.VersionID); err != nil && !objects.Is(err, "NoSuchVersion", "NoSuchKey") {

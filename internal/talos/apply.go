@@ -188,6 +188,9 @@ func (m *machineStep) maintained(ctx context.Context, s *session) error {
 // tells whether it arrived: the node then leaves maintenance soon. If not, the same bytes are
 // sent again.
 func (m *machineStep) send(ctx context.Context, s *session) error {
+	if err := m.config.Sendable(); err != nil {
+		return err
+	}
 	m.c.note(m.node.Name, "sending the configuration")
 	call, cancel := context.WithTimeout(ctx, m.c.limits.Send)
 	defer cancel()

@@ -250,7 +250,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			live.Steps[id] = o
 			continue
 		}
-		change, err := config.Compare(s.holding.active, text)
+		change, err := config.Compare(s.holding.active, text, wanted.Filled(s.holding.active)...)
 		if o.Detail = change.Lines; err != nil {
 			o.Detail = []string{"cannot show the difference: " + c.clean(err).Error()}
 		}

@@ -101,6 +101,9 @@ func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (m
 		if m.talos, err = s.version(ctx); err != nil {
 			return again(err)
 		}
+		if err := m.config.Sendable(); err != nil {
+			return err
+		}
 		if m.text, err = m.config.TextFor(m.talos, have.active); err != nil {
 			return err
 		}

@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -29,7 +31,7 @@ type Redactor struct {
 }
 
 // Redact creates a redactor. It finds secrets as they are, line by line, in base64 and escaped as
-// in JSON.
+// in JSON, Go and addresses.
 func Redact(secrets []string) *Redactor {
 	r := &Redactor{secrets: map[string]bool{}, replacer: strings.NewReplacer()}
 	r.Add(secrets...)
@@ -69,6 +71,8 @@ func forms(secret string) []string {
 			continue
 		}
 		out = append(out, p, base64.StdEncoding.EncodeToString([]byte(p)), base64.RawURLEncoding.EncodeToString([]byte(p)))
+		quoted := strconv.Quote(p)
+		out = append(append(out, quoted[1:len(quoted)-1], url.QueryEscape(p), url.PathEscape(p)), withinBase64(p)...)
 		if escaped, err := json.Marshal(p); err == nil {
 			out = append(out, strings.Trim(string(escaped), `"`))
 		}
@@ -76,6 +80,17 @@ func forms(secret string) []string {
 	// A file in base64 usually includes its last newline.
 	if len(strings.TrimSpace(secret)) >= shortest {
 		out = append(out, base64.StdEncoding.EncodeToString([]byte(secret)))
+	}
+	return out
+}
+
+// withinBase64 is what a secret becomes inside a longer text in base64, such as user:password, at each of the
+// three positions. The characters at both ends also depend on its neighbours.
+func withinBase64(secret string) []string {
+	var out []string
+	for before := range 3 {
+		text := base64.RawStdEncoding.EncodeToString(append(make([]byte, before), secret...))
+		out = append(out, text[(before*8+5)/6:(before+len(secret))*8/6])
 	}
 	return out
 }

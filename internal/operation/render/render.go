@@ -9,6 +9,7 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
+	"bastide/internal/secretref"
 	"bastide/internal/session"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
@@ -43,7 +44,7 @@ func Machines(s *session.Session, gateway netip.Addr, secrets bool) ([]Machine, 
 	if err != nil {
 		return nil, err
 	}
-	r, err := config.NewRenderer(s.Estate, bundle)
+	r, err := config.NewRenderer(s.Estate.Reading(s.Value), bundle)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +110,12 @@ func AddOns(ctx context.Context, s *session.Session, name string, form addons.Fo
 		}
 		f.Derived, f.Certificate = s.Derived, s.Certificate
 	}
-	out, err := addons.Render(s.Estate, f, name, form, vault.Mask)
+	if form == addons.WithSecrets {
+		if err := s.NeedValues(ctx, secretref.UsesOf(s.Estate).OfAddOn(name).Names()); err != nil {
+			return nil, err
+		}
+	}
+	out, err := addons.Render(s.Estate.Reading(s.Value), f, name, form, vault.Mask)
 	if err != nil && unread != nil { // it says more
 		return nil, unread
 	}

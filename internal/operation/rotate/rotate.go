@@ -109,6 +109,11 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey) (vault.Sta
 	if err := s.BeforeChange(ctx); err != nil { // another run may have taken the lock
 		return have.Stage(), err
 	}
+	if have.Stage() == vault.Settled { // the bundle gets the recipients of today too
+		if _, err := s.Vault().Values().Rekey(have); err != nil {
+			return have.Stage(), err
+		}
+	}
 	aside, err := s.Vault().Advance(have, next)
 	if err != nil {
 		return have.Stage(), err

@@ -20,7 +20,6 @@ import (
 // them, and a plan would fail if a store is down that it does not change.
 type Copies struct {
 	session *session.Session
-	sealed  []byte
 	shelf   []shelved
 }
 
@@ -29,15 +28,17 @@ type shelved struct {
 	*store.Shelf
 	standing store.Standing
 	number   int // of the current copy, or of the next one
+	what     string
+	sealed   []byte
 }
 
-// Lacking names the stores that have no copy of the current bundle.
+// Lacking says which store has no current copy of which file.
 func (c *Copies) Lacking() []string {
 	var out []string
 	if c != nil {
 		for _, s := range c.shelf {
 			if s.standing == store.Lacking {
-				out = append(out, s.Title)
+				out = append(out, s.Title+" has no current copy of "+s.what)
 			}
 		}
 	}
@@ -63,7 +64,7 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Copies{session: s, sealed: sealed}
+	c := &Copies{session: s}
 	for i, shelf := range shelves {
 		standing, number := store.Stand(lists[i], sealed)
 		if standing == store.Behind {
@@ -73,9 +74,11 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 				fmt.Sprintf("get the newer one with bastide secrets restore %s --replace; or, if yours is right, run bastide secrets rekey %[1]s",
 					s.Path()))
 		}
-		c.shelf = append(c.shelf, shelved{shelf, standing, number})
+		c.shelf = append(c.shelf, shelved{shelf, standing, number, "the secrets bundle", sealed})
 	}
-	return c, nil
+	values, err := listValues(ctx, s, shelves)
+	c.shelf = append(c.shelf, values...)
+	return c, err
 }
 
 // CheckReplica refuses a replica that makes no sense, such as the estate's own store. It makes no
@@ -102,10 +105,10 @@ func (c *Copies) Keep(ctx context.Context) error {
 		if err := c.session.BeforeChange(ctx); err != nil {
 			return err
 		}
-		if err := shelf.Keep(ctx, shelf.number, c.sealed); err != nil {
+		if err := shelf.Keep(ctx, shelf.number, shelf.sealed); err != nil {
 			return err
 		}
-		c.session.Notice(fmt.Sprintf("copied the secrets bundle to %s, as number %d", shelf.Title, shelf.number))
+		c.session.Notice(fmt.Sprintf("copied %s to %s, as number %d", shelf.what, shelf.Title, shelf.number))
 	}
 	return nil
 }

@@ -54,6 +54,9 @@ func Restore(ctx context.Context, s *session.Session, from string, replace bool)
 		return Restored{}, otherSource(s, err, from, at)
 	}
 	aside, err := s.Vault().Restore(sealed, replace)
+	if err == nil {
+		err = restoreValues(ctx, s, shelves[at])
+	}
 	return Restored{Path: path, From: shelves[at].Title, Digest: vault.Digest(sealed), Aside: aside}, err
 }
 

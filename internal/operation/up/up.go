@@ -71,6 +71,9 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := v.MissingSecrets(); err != nil {
+		return nil, err
+	}
 	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
 	if have := v.Inventory.Expires; u.TTL > 0 && !have.Equal(u.expires) {
 		if begun(v) && have.IsZero() {

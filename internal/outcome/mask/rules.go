@@ -22,6 +22,7 @@ type Rules []rule
 type rule struct {
 	place  [][]string // for each key, its alternatives
 	fields []string
+	hides  string // instead of both; see Except
 }
 
 // Allow makes rules of a table from places to the names of the harmless fields there.
@@ -57,7 +58,7 @@ func within(path []string, place [][]string) bool {
 func (r Rules) has(path []string, name string) bool {
 	return slices.ContainsFunc(r, func(r rule) bool {
 		return within(path[:len(path)-1], r.place) && slices.Contains(r.fields, name)
-	})
+	}) && !r.excepts(path)
 }
 
 var (

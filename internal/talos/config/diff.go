@@ -31,7 +31,7 @@ func Digest(text []byte) (string, error) {
 // DigestOf is the digest of what the node holds: that of this configuration if both say the same.
 // Most nodes hold the same bytes, which it does not parse.
 func (c Rendered) DigestOf(text []byte) (string, error) {
-	if bytes.Equal(text, c.bytes) {
+	if bytes.Equal(text, c.bytes) || c.heldBy(text) {
 		return c.Digest, nil
 	}
 	p, err := configloader.NewFromBytes(text)
@@ -105,8 +105,8 @@ type Change struct {
 }
 
 // Compare says what it would change to apply want to a node that has have. The result contains no
-// secret, but says if one differs.
-func Compare(have, want []byte) (Change, error) {
+// secret, but says if one differs. filled are the secrets of patches, which may be in any field.
+func Compare(have, want []byte, filled ...string) (Change, error) {
 	old, err := configloader.NewFromBytes(have)
 	if err != nil {
 		return Change{}, fmt.Errorf("read the node's configuration: %w", err)
@@ -131,7 +131,7 @@ func Compare(have, want []byte) (Change, error) {
 			return Change{}, err
 		}
 	}
-	text, err := differences(old, wanted)
+	text, err := differences(old, wanted, filled)
 	if err != nil {
 		return Change{}, err
 	}

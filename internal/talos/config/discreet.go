@@ -13,7 +13,11 @@ import (
 
 // secretsOf reads the hidden values of patches when a message first needs them.
 func secretsOf(f files) func() mask.Secrets {
-	return sync.OnceValue(func() mask.Secrets { return SecretsIn(slices.Collect(maps.Values(f.patches))...) })
+	return sync.OnceValue(func() mask.Secrets {
+		found := SecretsIn(slices.Collect(maps.Values(f.patches))...)
+		found.Add(f.filled.values...)
+		return found
+	})
 }
 
 // Discreet removes the hidden values of the patches from a message. Talos quotes values that it refuses.
@@ -29,6 +33,7 @@ func (r *Renderer) Discreet(message string) string {
 func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
 	out, err := r.node(n, a)
 	if err == nil {
+		out.filled = filled{r.files.filled.values, r.files.filled.unread.OfNode(r.estate, n)}
 		for i, w := range out.Warnings {
 			out.Warnings[i] = r.Discreet(w)
 		}

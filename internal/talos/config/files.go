@@ -10,6 +10,7 @@ import (
 	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
+	"bastide/internal/secretref"
 )
 
 const maxPatch = 1 << 20
@@ -17,6 +18,7 @@ const maxPatch = 1 << 20
 // files are the contents of the files that the estate names.
 type files struct {
 	patches     map[string][]byte // by path as written in the estate
+	filled      filled            // into them
 	auditPolicy map[string]any
 	admission   []admissionPlugin
 }
@@ -27,9 +29,12 @@ type admissionPlugin struct {
 }
 
 func readFiles(e *estate.Estate) (files, error) {
-	f := files{patches: map[string][]byte{}}
+	f := files{patches: map[string][]byte{}, filled: filledIn(e)}
 	for _, path := range patchPaths(e.Talos.Patches) {
 		text, err := readFile(e, path)
+		if err == nil {
+			text, err = secretref.Fill(e, secretref.Patch, path, text)
+		}
 		if err != nil {
 			return files{}, err
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
 	"github.com/siderolabs/talos/pkg/machinery/textdiff"
+	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/outcome/mask"
 	"bastide/internal/vault"
@@ -105,9 +106,8 @@ func maskIdentity(c *v1alpha1.Config) {
 }
 
 // differences is a unified diff without hidden values. It marks those that change.
-func differences(old, wanted config.Provider) (string, error) {
-	var texts [2]string
-	before := map[string][]string{}
+func differences(old, wanted config.Provider, filled []string) (string, error) {
+	var both [2][]*yaml.Node
 	for i, p := range []config.Provider{old, wanted} {
 		ordered, err := canonical(p)
 		if err != nil {
@@ -117,15 +117,20 @@ func differences(old, wanted config.Provider) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		docs := documentsOf(text)
-		for _, f := range hide(harmlessEncoded, docs) {
+		both[i] = documentsOf(text)
+	}
+	var texts [2]string
+	before, rules := map[string][]string{}, hiding(harmlessEncoded, filled, slices.Concat(both[:]...))
+	for i, docs := range both {
+		for _, f := range hide(rules, docs) {
 			if was, there := before[f.Place]; i == 0 {
 				before[f.Place] = append(was, f.Was)
 			} else if there && !slices.Contains(was, f.Was) {
 				f.Node.Value += mask.Changed
 			}
 		}
-		if text, err = mask.Encode(docs); err != nil {
+		text, err := mask.Encode(docs)
+		if err != nil {
 			return "", err
 		}
 		texts[i] = string(text)

@@ -142,6 +142,7 @@ type Rendered struct {
 	Digest   string
 	Warnings []string // what is allowed but probably not meant
 	frozen   bool     // a node that has another one keeps that
+	filled   filled
 	provider config.Provider
 	older    view
 	bytes    []byte

@@ -1,0 +1,262 @@
+package addons
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/secretref"
+)
+
+// A chart can make anything of a secret: a digest, a part, another case. So an add-on with references is read
+// a second time with other values, and each field that differs counts as secret.
+
+// secretFields is the annotation that lists these fields. The object in the cluster has it too, so its old
+// value stays hidden when the file no longer has the reference.
+const secretFields = "bastide/secret-fields"
+
+// filled is what references have done to an add-on.
+type filled struct {
+	unread []string             // secrets that got a stand-in; such an add-on is never applied
+	twins  map[ref]*kube.Object // the same objects with other values
+}
+
+// readFilled is readPresent, with the secret fields marked and with errors that quote no secret.
+func readFilled(e *estate.Estate, f profile.Facts) ([]addOn, error) {
+	if len(e.Secrets.Values) == 0 {
+		return readPresent(e, f)
+	}
+	uses := secretref.UsesOf(e).OfAddOn("")
+	unread := uses.Unread(e) // before the reading: a secret may become known, but not the reverse
+	all, err := readPresent(e, f)
+	if len(uses) == 0 {
+		return all, err
+	}
+	others, _ := readPresent(uses.Other(e), f)
+	for i := range all {
+		a := &all[i]
+		own := uses.OfAddOn(a.name)
+		if len(own) == 0 {
+			continue
+		}
+		twin := addOn{missing: errors.ErrUnsupported}
+		if j := slices.IndexFunc(others, func(o addOn) bool { return o.name == a.name }); j >= 0 {
+			twin = others[j]
+		}
+		a.filled.unread = unread.OfAddOn(a.name).Names()
+		a.markSecrets(twin, own.Values(e))
+		a.explainSecrets(twin, own.Names(), own.Values(e))
+	}
+	return all, err
+}
+
+func (a *addOn) markSecrets(twin addOn, values []string) {
+	a.filled.twins = map[ref]*kube.Object{}
+	for _, o := range twin.objects {
+		a.filled.twins[refOf(o)] = o
+	}
+	var known mask.Secrets
+	known.Add(values...)
+	a.objects, a.hooks, a.notes = slices.Clone(a.objects), slices.Clone(a.hooks), slices.Clone(a.notes) // renderings are shared
+	for i, note := range a.notes {
+		a.notes[i] = known.From(note)
+	}
+	for i, o := range a.objects {
+		a.notes = append(a.notes, unencoded(o, values)...)
+		a.objects[i] = withSecretFields(o, a.filled.twins[refOf(o)])
+	}
+	for i, h := range a.hooks {
+		var other *kube.Object
+		if i < len(twin.hooks) {
+			other = twin.hooks[i].Object
+		}
+		a.hooks[i].Object = withSecretFields(h.Object, other)
+	}
+}
+
+// withSecretFields annotates an object that differs from its twin. A Secret needs no mark.
+func withSecretFields(o, twin *kube.Object) *kube.Object {
+	if twin == nil {
+		twin = refOf(o).object()
+	}
+	fields := slices.DeleteFunc(differing("", o.Object, twin.Object), func(f string) bool { return f == "metadata.name" || f == "metadata.namespace" })
+	if len(fields) == 0 || o.GetKind() == "Secret" {
+		return o
+	}
+	slices.Sort(fields)
+	o = o.DeepCopy()
+	annotations := map[string]string{secretFields: strings.Join(slices.Compact(fields), ",")}
+	maps.Copy(annotations, o.GetAnnotations())
+	o.SetAnnotations(annotations)
+	return o
+}
+
+// differing lists the fields that differ, without the positions in lists.
+func differing(path string, one, other any) []string {
+	if reflect.DeepEqual(one, other) {
+		return nil
+	}
+	var out []string
+	fields, isMap := one.(map[string]any)
+	otherFields, areMaps := other.(map[string]any)
+	items, isList := one.([]any)
+	otherItems, areLists := other.([]any)
+	switch {
+	case isMap && areMaps:
+		for key, value := range fields {
+			if _, has := otherFields[key]; !has && strings.Contains(path, ".") {
+				return []string{path} // the key may be made of the secret too
+			}
+			out = append(out, differing(strings.TrimPrefix(path+"."+key, "."), value, otherFields[key])...)
+		}
+	case isList && areLists:
+		for i, item := range items {
+			out = append(out, differing(path, item, at(otherItems, i))...)
+		}
+	default:
+		out = []string{path}
+	}
+	return out
+}
+
+// rulesOf are the harmless fields of some versions of an object, which may be nil.
+func rulesOf(versions ...*kube.Object) mask.Rules {
+	rules := harmless
+	for _, o := range versions {
+		if o == nil || o.GetAnnotations()[secretFields] == "" {
+			continue
+		}
+		for field := range strings.SplitSeq(o.GetAnnotations()[secretFields], ",") {
+			rules = rules.Except(rootOf(o)[0] + "." + field)
+		}
+	}
+	return rules
+}
+
+// unencoded warns of a password in the data of a Secret that happens to be base64, such as "password".
+func unencoded(o *kube.Object, values []string) []string {
+	var out []string
+	data, _, _ := unstructured.NestedStringMap(o.Object, "data")
+	for _, key := range slices.Sorted(maps.Keys(data)) {
+		if o.GetKind() != "Secret" || !slices.Contains(values, data[key]) || strings.ContainsAny(data[key], "+/=") {
+			continue
+		}
+		if plain, _ := base64.StdEncoding.DecodeString(data[key]); !utf8.Valid(plain) {
+			out = append(out, fmt.Sprintf("%s gets bytes that are not text in data.%s; unless the secret is in base64, write stringData in place of data", refOf(o), key))
+		}
+	}
+	return out
+}
+
+// explainSecrets changes the add-on's mistake in place.
+func (a *addOn) explainSecrets(twin addOn, names, values []string) {
+	told, is := errors.AsType[*outcome.Error](a.missing)
+	if _, wrong := errors.AsType[*mistake](a.missing); !is || !wrong {
+		return
+	}
+	var known mask.Secrets
+	known.Add(values...)
+	told.Why = known.From(told.Why)
+	switch {
+	case len(values) > 0 && a.files == nil && twin.missing == nil: // a template can quote them in any form
+		told.Why = "it does not take the values of " + strings.Join(names, ", ") + ", and its words could show them"
+		told.Do = "correct the secrets; to see its words, run `bastide render addons ENV " + shell.Word(a.name) + " --show-secrets`"
+	case len(values) < len(names) && a.files == nil:
+		told.Do += "; if it refuses the stand-in for " + strings.Join(names, " or ") + ", give that an example in secrets.values"
+	}
+}
+
+// readable refuses an add-on that has a stand-in.
+func (a addOn) readable() error {
+	if len(a.filled.unread) == 0 {
+		return nil
+	}
+	return outcome.Refuse("the add-on "+a.name+" was not changed", "it needs secrets that this run has not read: "+strings.Join(a.filled.unread, ", "),
+		"run `bastide plan`, which says how to get them")
+}
+
+// forGit refuses an add-on that has a secret outside of its Secrets: git would get the value or a stand-in.
+func (a addOn) forGit() error {
+	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
+		if fields := o.GetAnnotations()[secretFields]; fields != "" && !a.private(o) {
+			return outcome.Refuse("the add-on "+a.name+" cannot go into git", fmt.Sprintf("%s has a secret, or something made of one, in %s", refOf(o), fields),
+				"write ${NAME} only into a Secret of addons.manifests, and give the object or the chart that Secret's name")
+		}
+	}
+	return nil
+}
+
+// keepPresent replaces stand-ins with what the cluster has in these fields, so that all else can be compared.
+// If it cannot, the add-on differs, and is not applied either.
+func (l *Layer) keepPresent(ctx context.Context, all []addOn, known plan.Known) {
+	nodes, _ := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name))
+	if !nodes.Settled || !slices.ContainsFunc(all, func(a addOn) bool { return len(a.filled.unread) > 0 }) {
+		return
+	}
+	api, err := l.patient()
+	if err != nil {
+		return
+	}
+	defer api.Close()
+	for _, a := range all {
+		for i, o := range a.objects {
+			if len(a.filled.unread) == 0 || reflect.DeepEqual(o, a.filled.twins[refOf(o)]) {
+				continue
+			}
+			if have, err := api.Find(ctx, o); err == nil {
+				a.objects[i] = a.filled.keep(o, have)
+			}
+		}
+	}
+}
+
+// keep is keepPresent for one object. have is nil if the cluster lacks it.
+func (f filled) keep(o, have *kube.Object) *kube.Object {
+	twin := f.twins[refOf(o)]
+	if len(f.unread) == 0 || twin == nil || have == nil {
+		return o
+	}
+	fields, _ := present(o.DeepCopy().Object, twin.Object, have.Object).(map[string]any) // a map gives a map
+	return &kube.Object{Object: fields}
+}
+
+// present gives want with the values of have where its twin differs.
+func present(want, twin, have any) any {
+	if twin == nil || have == nil || reflect.DeepEqual(want, twin) {
+		return want
+	}
+	switch want := want.(type) {
+	case map[string]any:
+		twin, _ := twin.(map[string]any)
+		have, _ := have.(map[string]any)
+		for key, value := range want {
+			want[key] = present(value, twin[key], have[key])
+		}
+		return want
+	case []any:
+		twin, _ := twin.([]any)
+		have, _ := have.([]any)
+		for i, item := range want {
+			want[i] = present(item, at(twin, i), at(have, i))
+		}
+		return want
+	}
+	return have
+}

@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/session"
+	"bastide/internal/ui"
+)
+
+// ofValues needs no patch and no manifest, so a mistake in them cannot keep a secret from being set.
+var ofValues = session.Config{Need: estate.Layout, Quiet: true}
+
+// storedValue is the JSON output of secrets set and secrets remove.
+type storedValue struct {
+	Name    string `json:"name"`
+	Path    string `json:"path"`
+	Changed bool   `json:"changed"`
+}
+
+func (a *app) secretsSetCommand() *cobra.Command {
+	var in secrets.Input
+	cmd := &cobra.Command{
+		Use:   "set ENV NAME",
+		Short: "Store a secret that patches, chart values and manifests refer to as ${NAME}",
+		Long: `Store a secret in values.age, encrypted to secrets.recipients. The value comes from
+standard input, a file or a hidden prompt. A value of one line loses its line end.
+Declare NAME in secrets.values, commit both files, and run "bastide up".`,
+		Example: `  bastide secrets set envs/staging REGISTRY_TOKEN
+  pass show registry | bastide secrets set envs/staging REGISTRY_TOKEN
+  bastide secrets set envs/staging TLS_KEY --from-file tls.key`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 2 {
+				return errors.New("a value is never an argument, which other users could see; pipe it in, or use --from-file")
+			}
+			return cobra.ExactArgs(2)(cmd, args)
+		},
+		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+			in.Prompt, in.Piped = s.Config().Ask, a.In
+			name, path := a.args[1], s.Vault().Values().Path()
+			changed, err := secrets.Set(s.Session, name, in)
+			if text := name + " has this value already"; err == nil {
+				if changed {
+					text = "stored " + name + " in " + path
+				}
+				a.ui.Result("secret-value", text, storedValue{name, path, changed})
+			}
+			return err
+		}),
+	}
+	cmd.Flags().StringVar(&in.File, "from-file", "", "read the value from this file")
+	return cmd
+}
+
+func (a *app) secretsRemoveCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "remove ENV NAME",
+		Aliases: []string{"delete"},
+		Short:   "Remove a secret that no file refers to any more",
+		Example: "  bastide secrets remove envs/staging REGISTRY_TOKEN",
+		Args:    cobra.ExactArgs(2),
+		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+			name, path := a.args[1], s.Vault().Values().Path()
+			err := secrets.Remove(s.Session, name)
+			if err == nil {
+				a.ui.Result("secret-value", "removed "+name+" from "+path, storedValue{name, path, true})
+			}
+			return err
+		}),
+	}
+}
+
+func (a *app) secretsShowCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "show ENV NAME",
+		Short:   "Print the value of one secret that files refer to",
+		Example: "  bastide secrets show envs/staging REGISTRY_TOKEN",
+		Args:    cobra.ExactArgs(2),
+		RunE: a.with(ofValues, func(ctx context.Context, s operation.Env) error {
+			value, err := secrets.Show(ctx, s.Session, a.args[1])
+			if err != nil {
+				return err
+			}
+			if a.output != "json" && !strings.HasSuffix(value, "\n") {
+				value += "\n"
+			}
+			return a.ui.Reveal("secret", a.args[1], value)
+		}),
+	}
+}
+
+func (a *app) secretsListCommand() *cobra.Command {
+	return env(&cobra.Command{
+		Use:     "list ENV",
+		Short:   "List the secrets that files refer to, without their values",
+		Example: "  bastide secrets list envs/staging",
+		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+			all, err := secrets.List(s.Session)
+			if err != nil {
+				return err
+			}
+			t := ui.Table{Kind: "secret-values", Columns: []string{"NAME", "SOURCE", "STATE", "USED BY"}, Empty: "no secret is declared or stored"}
+			for _, l := range all {
+				t.Rows = append(t.Rows, []string{l.Name, l.Source, l.State, l.UsedBy})
+			}
+			a.ui.Table(t)
+			return nil
+		}),
+	})
+}

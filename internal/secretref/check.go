@@ -1,0 +1,180 @@
+package secretref
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/estate"
+)
+
+// Check reads the patches, values and manifests of an estate. It warns of what would reach the cluster as
+// it is written, although it is probably not meant so. The error has all that Fill refuses. Neither quotes a value.
+func Check(e *estate.Estate) (warnings estate.Problems, err error) {
+	used, seen := map[string]bool{}, map[string]bool{}
+	for _, s := range sources(e) {
+		if seen[s.file] {
+			continue
+		}
+		seen[s.file] = true
+		f := filler{secrets: e.Secrets, file: s.file}
+		if _, no := f.text(s.kind, s.data); no != nil {
+			err = errors.Join(err, no)
+			continue
+		}
+		for _, u := range f.uses {
+			used[u.Name] = true
+		}
+		warnings = append(warnings, suspicions(e.Secrets, s)...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.Secrets.Values)) {
+		if !used[name] && err == nil {
+			warnings = append(warnings, estate.Problem{Path: "secrets.values." + name, What: "is not used",
+				Why: "no patch, chart value or manifest has ${" + name + "}", Hint: "write it where the secret belongs, or remove it here"})
+		}
+	}
+	return warnings, err
+}
+
+// suspicion is a kind of warning. A file gets each once, with all its places.
+type suspicion struct{ what, why, hint string }
+
+var (
+	inTheClear = suspicion{"has a password in the clear", "everyone who can read the file has it",
+		"store it with `bastide secrets set ENV NAME`, write ${NAME} here, and declare `NAME: {}` in secrets.values"}
+	undeclared = suspicion{"has a variable that bastide does not fill in", "it becomes the value as it is written",
+		"for a secret, declare its name in secrets.values; otherwise write the value itself"}
+	withoutBraces = suspicion{"names a secret without braces", "it becomes the value as it is written", "write ${NAME}"}
+	elsewhere     = suspicion{"refers to a secret of another tool", "bastide asks neither 1Password nor a vault, so the address becomes the value",
+		"pipe the secret into `bastide secrets set ENV NAME`, write ${NAME} here, and declare `NAME: {}` in secrets.values"}
+	template = suspicion{"looks like a template", "bastide renders none, so its marks become values or are ignored as comments",
+		"name the file that your tool renders from it; " + declare}
+)
+
+// mostPlaces is how many places a warning names.
+const mostPlaces = 5
+
+func suspicions(secrets estate.Secrets, s source) estate.Problems {
+	text := textOf(s.kind, s.data)
+	documents, _ := parse(text) // its reader names mistakes
+	first, places := map[suspicion]*yaml.Node{}, map[suspicion][]string{}
+	note := func(kind suspicion, n *yaml.Node, place string) {
+		if first[kind] == nil {
+			first[kind] = n
+		}
+		if !slices.Contains(places[kind], place) {
+			places[kind] = append(places[kind], place)
+		}
+	}
+	var look func(Kind, []*yaml.Node)
+	look = func(kind Kind, documents []*yaml.Node) {
+		walk(documents, func(v scalar) {
+			if kind != Patch || !v.isManifest() {
+				suspect(secrets, kind, v, note)
+			} else if inner, err := v.documents(); err == nil {
+				look(Manifest, inner)
+			}
+		})
+	}
+	look(s.kind, documents)
+	if at := commentedStatement.FindIndex(text); at != nil && s.kind == Patch {
+		note(template, &yaml.Node{Line: 1 + bytes.Count(text[:at[0]], []byte("\n")), Column: 1}, "a comment")
+	}
+	var out estate.Problems
+	for _, kind := range []suspicion{inTheClear, undeclared, withoutBraces, elsewhere, template} {
+		n, all := first[kind], places[kind]
+		if n == nil {
+			continue
+		}
+		if len(all) > mostPlaces {
+			all = append(all[:mostPlaces], fmt.Sprintf("%d more", len(all)-mostPlaces))
+		}
+		p := estate.Problem{File: s.file, Line: n.Line, Column: n.Column, What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
+		if strings.HasPrefix(s.file, ownValues) {
+			p.File, p.Line, p.Column, p.Path = "", 0, 0, s.file
+		}
+		out = append(out, p)
+	}
+	return out
+}
+
+var (
+	commentedStatement = regexp.MustCompile(`(?m)^[ \t]*#[ \t]*(` + statement.String() + `)[ \t]*$`)
+	otherTool          = regexp.MustCompile(`(^|[=\s])(op://|ref\+\w+://)|<path:[^>]+#[^>]+>`)
+	bareVariable       = regexp.MustCompile(`(?:^|=)\$([A-Za-z_]\w*)$`)
+	terraform          = regexp.MustCompile(`\$\{\s*(var|local|each|module|data)\.[\w.]+\s*\}`)
+	helm               = regexp.MustCompile(`\{\{.*\.(Values|Release|Chart)\.`)
+	jinja              = regexp.MustCompile(`^\{\{\s*[A-Za-z_][\w.]*\s*(\|[^}]*)?\}\}$`)
+)
+
+// suspect looks at one key or value.
+func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *yaml.Node, string)) {
+	if s.kind() == "CustomResourceDefinition" || s.kind() == "SopsSecret" {
+		return
+	}
+	if !s.isKey && isPassword(kind, s) {
+		note(inTheClear, s.Node, s.place())
+	}
+	if otherTool.MatchString(s.Value) && !s.isProgram() {
+		note(elsewhere, s.Node, s.place())
+	}
+	if m := bareVariable.FindStringSubmatch(s.Value); m != nil {
+		if _, declared := secrets.Values[m[1]]; declared && !s.isProgram() {
+			note(withoutBraces, s.Node, "$"+m[1])
+		}
+	}
+	for line := range strings.Lines(s.Value) {
+		if !strings.Contains(line, "${") || s.isProgram() && (kind != Patch || s.under("pod", "pods") || strings.HasPrefix(s.Value, "#!")) {
+			continue
+		}
+		for _, m := range variable.FindAllStringSubmatch(line, -1) {
+			if _, declared := secrets.Values[m[2]]; !declared && m[1] == "" && !strings.HasPrefix(m[2], "__") && !terraform.MatchString(m[0]) {
+				note(undeclared, s.Node, "${"+m[2]+"}")
+			}
+		}
+	}
+	if isTemplate(kind, s) {
+		note(template, s.Node, s.place())
+	}
+}
+
+// place names a value by its keys.
+func (s scalar) place() string {
+	if s.isKey {
+		return "a key"
+	}
+	return strings.Join(s.keys[max(0, len(s.keys)-3):], ".")
+}
+
+// isProgram says whether a text is for a program that has variables and templates of its own: a command, a
+// script, or a whole file such as a dashboard.
+func (s scalar) isProgram() bool {
+	return s.under("command", "args", "script") || strings.Contains(strings.TrimSpace(s.Value), "\n") || strings.HasSuffix(s.key(), ".json")
+}
+
+// isTemplate knows that Prometheus, Argo CD and many charts have {{ }} in their values on purpose.
+func isTemplate(kind Kind, s scalar) bool {
+	switch {
+	case !strings.Contains(s.Value, "{") || s.isProgram():
+		return false
+	case terraform.MatchString(s.Value):
+		return true
+	case kind == Patch:
+		return strings.Contains(s.Value, "{{") || statement.MatchString(s.Value)
+	case kind == Values:
+		return jinja.MatchString(s.Value) && secretKey(s.key())
+	}
+	// Only kinds of Kubernetes itself are known to have no templates.
+	group, _, grouped := strings.Cut(s.field("apiVersion"), "/")
+	if grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind) || s.under("annotations") {
+		return false
+	}
+	return s.kind() != "ConfigMap" && (helm.MatchString(s.Value) || jinja.MatchString(s.Value)) ||
+		strings.Contains(s.Value, "{{") && (s.names(kind) || s.key() == "image")
+}

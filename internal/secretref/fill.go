@@ -1,0 +1,179 @@
+// Package secretref fills declared secrets into patches, chart values and manifests. It also names what such
+// files have in their place: passwords in the clear, variables, templates and SOPS.
+//
+// Only a name in secrets.values is a reference, so ${HOME} in a script stays. A secret without a value gets a
+// stand-in, which is good for checks and must never reach a cluster: see Uses.Unread.
+package secretref
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+	kubernetes "sigs.k8s.io/yaml"
+
+	"bastide/internal/estate"
+	"bastide/internal/input"
+	"bastide/internal/outcome"
+)
+
+// Kind is what a file is for.
+type Kind int
+
+// The kinds of files.
+const (
+	Patch Kind = iota
+	Values
+	Manifest
+)
+
+// variable is ${NAME} with its escape, and what a shell allows after the name.
+var variable = regexp.MustCompile(`(\$?)\$\{([A-Za-z_]\w*)([^\w{}][^{}\n]*)?\}`)
+
+// fallback is a default, as Flux writes it. It never counts, because a secret without a value is an error.
+var fallback = regexp.MustCompile(`^(:?[-=].*)?$`)
+
+// Fill gives the text of a file with the secrets in it, each value on its line. It returns the same bytes if the
+// file has no reference. It refuses a file of SOPS, and one that is no YAML because it is a template.
+func Fill(e *estate.Estate, kind Kind, file string, data []byte) ([]byte, error) {
+	return (&filler{secrets: e.Secrets, file: file}).text(kind, data)
+}
+
+// filler fills one file.
+type filler struct {
+	secrets estate.Secrets
+	file    string
+	uses    []Use
+}
+
+func (f *filler) text(kind Kind, data []byte) ([]byte, error) {
+	text := textOf(kind, data)
+	refers := f.refers(string(text))
+	if !refers && !bytes.Contains(text, []byte(sopsValue)) && templateLine(text) == 0 {
+		return data, nil
+	}
+	documents, err := parse(text)
+	if no := cmp.Or(refuseSOPS(f.file, documents), refuseTemplate(f.file, text, documents, err)); no != nil {
+		return nil, no
+	}
+	if !refers {
+		return data, nil // its reader names other mistakes
+	}
+	if err != nil {
+		return nil, outcome.Refuse(f.file+" cannot be read", err.Error(), input.Hint(err))
+	}
+	if changed, err := f.documents(kind, documents); err != nil || !changed {
+		return data, err
+	}
+	return input.Encode(documents), nil
+}
+
+// refers says whether a text names a declared secret.
+func (f *filler) refers(text string) bool {
+	return len(f.secrets.Values) > 0 && slices.ContainsFunc(variable.FindAllStringSubmatch(text, -1), func(m []string) bool {
+		_, declared := f.secrets.Values[m[2]]
+		return declared
+	})
+}
+
+func (f *filler) documents(kind Kind, documents []*yaml.Node) (changed bool, err error) {
+	walk(documents, func(s scalar) {
+		if err != nil || !f.refers(s.Value) {
+			return
+		}
+		var text string
+		if text, err = f.scalar(kind, s); err == nil {
+			s.Value, s.Tag, s.Style, changed = text, "!!str", yaml.DoubleQuotedStyle, true
+		}
+	})
+	return changed, err
+}
+
+func (f *filler) scalar(kind Kind, s scalar) (text string, err error) {
+	if kind == Patch && s.isManifest() {
+		return f.manifest(s)
+	}
+	inJSON := strings.ContainsAny(s.Value[:1], "{[") && json.Valid([]byte(s.Value)) // such as .dockerconfigjson
+	before := len(f.uses)
+	text = variable.ReplaceAllStringFunc(s.Value, func(found string) string {
+		m := variable.FindStringSubmatch(found)
+		declared, is := f.secrets.Values[m[2]]
+		switch {
+		case !is:
+			return found
+		case m[1] != "":
+			return found[1:]
+		case !fallback.MatchString(m[3]):
+			err = outcome.Refuse(f.at(s)+" changes the secret "+m[2], "bastide fills in whole values only",
+				"write ${"+m[2]+"}, and declare a second secret for another form of it")
+		case s.isKey || s.names(kind):
+			err = outcome.Refuse(f.at(s)+" has the secret "+m[2]+" in a key or a name", "plans show keys, kinds and names", "write that text itself")
+		}
+		use := Use{Name: m[2], StandIn: cmp.Or(declared.Example, standIn(m[2], shapeOf(kind, s, found)))}
+		f.uses = append(f.uses, use)
+		value := use.StandIn
+		if read, known := valueOf(f.secrets, use.Name); known {
+			value = read
+		}
+		if inJSON {
+			quoted, _ := json.Marshal(value) // it is text
+			return string(quoted[1 : len(quoted)-1])
+		}
+		return value
+	})
+	if _, wrong := base64.StdEncoding.DecodeString(text); err == nil && wrong != nil && kind == Manifest && s.isSecretData() && len(f.uses) > before {
+		err = outcome.Refuse(f.at(s)+": the secret "+f.uses[before].Name+" is not base64", "the data of a Secret has to be",
+			"write stringData in place of data: Kubernetes then encodes it")
+	}
+	return text, err
+}
+
+// manifest fills the objects of an inline manifest, so that a value cannot break their YAML either.
+func (f *filler) manifest(s scalar) (string, error) {
+	documents, err := s.documents()
+	if err != nil {
+		return "", outcome.Refuse(f.at(s)+" has an inline manifest that cannot be read", err.Error(), input.Hint(err))
+	}
+	if changed, err := f.documents(Manifest, documents); err != nil || !changed {
+		return s.Value, err
+	}
+	texts := make([]string, len(documents))
+	for i, d := range documents {
+		value, unread := input.JSON(d)
+		text, err := kubernetes.Marshal(value) // Talos would take flow style for JSON
+		if errors.Join(unread, err) != nil {
+			return "", outcome.Refuse(f.at(s)+" has an inline manifest that Kubernetes cannot read", "", "correct it")
+		}
+		texts[i] = string(text)
+	}
+	return strings.Join(texts, "---\n"), nil
+}
+
+func (f *filler) at(s scalar) string { return at(f.file, s.Line) }
+
+// at is a place in a file. Values of the estate file have a name with spaces, and no lines.
+func at(file string, line int) string {
+	if strings.HasPrefix(file, ownValues) {
+		return file
+	}
+	return fmt.Sprintf("%s:%d", file, line)
+}
+
+const ownValues = "the values of "
+
+// ValuesOf is the name that Fill takes for values that are in the estate file.
+func ValuesOf(addOn string) string { return ownValues + addOn }
+
+func valueOf(s estate.Secrets, name string) (value string, known bool) {
+	if s.Read == nil {
+		return "", false
+	}
+	return s.Read(name)
+}

@@ -1,0 +1,133 @@
+package secretref
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/input"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+)
+
+// sopsValue begins each value that SOPS has encrypted.
+const sopsValue = "ENC[AES256_GCM,"
+
+// refuseSOPS refuses values that would be taken for their own ciphertext.
+func refuseSOPS(file string, documents []*yaml.Node) error {
+	var first *scalar
+	walk(documents, func(s scalar) {
+		// The operator of SopsSecret decrypts it in the cluster.
+		if s.isKey || !strings.HasPrefix(s.Value, sopsValue) || s.kind() == "SopsSecret" {
+			return
+		}
+		if first == nil || !secretKey(first.key()) && secretKey(s.key()) {
+			first = &s
+		}
+	})
+	if first == nil {
+		return nil
+	}
+	word, path := shell.Path(file), `["KEY"]`
+	if strings.HasPrefix(file, ownValues) {
+		word = "FILE"
+	}
+	if found, is := sopsPath(documents[0], first.Node); is {
+		path = found
+	}
+	return outcome.Refuse(at(file, first.Line)+" is encrypted with SOPS", "bastide does not decrypt it, and would use the encrypted text as the value",
+		fmt.Sprintf("in the environment's folder, store each secret with `sops decrypt --extract %s %s | bastide secrets set . NAME`, "+
+			"and declare it as `NAME: {}` in secrets.values; then run `sops decrypt --in-place %[2]s`, and write ${NAME} in its place before you commit",
+			shell.Word(path), word))
+}
+
+// sopsPath is how sops --extract names a value. It looks only into the first document.
+func sopsPath(from, to *yaml.Node) (string, bool) {
+	for i, n := range from.Content {
+		path, found := sopsPath(n, to)
+		switch {
+		case !found:
+		case from.Kind == yaml.MappingNode && i > 0:
+			return "[" + strconv.Quote(from.Content[i-1].Value) + "]" + path, true
+		case from.Kind == yaml.SequenceNode:
+			return fmt.Sprintf("[%d]%s", i, path), true
+		default:
+			return path, true
+		}
+	}
+	return "", from == to
+}
+
+var (
+	// expression and statement are those of Go, Jinja and Terraform.
+	expression = regexp.MustCompile(`\{\{.*?\}\}|\$\{[^}\n]*\}`)
+	statement  = regexp.MustCompile(`\{%.*?%\}|%\{~?\s*(if|else|endif|for|endfor)\b[^}]*\}|\{\{-?\s*(if|else|end|range|with|define)\b.*?\}\}`)
+	mark       = regexp.MustCompile(`\{\{|\{%|%\{|\$\{`)
+)
+
+// templateLine is the first line in which a template could break the YAML; 0 if there is none.
+func templateLine(text []byte) int {
+	number := 0
+	for line := range bytes.Lines(text) {
+		if number++; bytes.IndexByte(line, '{') < 0 || bytes.HasPrefix(bytes.TrimSpace(line), []byte("#")) {
+			continue
+		}
+		at := mark.FindIndex(line)
+		if at == nil {
+			continue
+		}
+		before := bytes.TrimSpace(line[:at[0]])
+		if line[at[0]] == '$' && len(before) > 0 && !bytes.ContainsAny(before, "[{") {
+			continue // YAML takes it
+		}
+		if len(before) == 0 || bytes.ContainsAny(before[len(before)-1:], ":-[,") || statement.Match(line) || bytes.ContainsAny(before, "[{") {
+			return number
+		}
+	}
+	return 0
+}
+
+// refuseTemplate refuses a text that is no YAML only because it is a template, or in which YAML reads
+// {{ name }} as a mapping. unread is the parser's error.
+func refuseTemplate(file string, text []byte, documents []*yaml.Node, unread error) error {
+	line := mappingAsKey(documents)
+	if unread != nil {
+		if line = templateLine(text); line > 0 && !readsWithoutTemplate(text) {
+			line = 0
+		}
+	}
+	if line == 0 {
+		return nil
+	}
+	return outcome.Refuse(at(file, line)+" is a template", "bastide renders none: not those of Helm, Jinja or Terraform",
+		"name the file that your tool renders from it, or write the values themselves; "+declare)
+}
+
+const declare = "for a secret, write ${NAME} and declare NAME in secrets.values"
+
+func mappingAsKey(nodes []*yaml.Node) int {
+	for _, n := range nodes {
+		if n.Kind == yaml.MappingNode && n.Style&yaml.FlowStyle != 0 && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode {
+			return n.Line
+		}
+		if line := mappingAsKey(n.Content); line > 0 {
+			return line
+		}
+	}
+	return 0
+}
+
+func readsWithoutTemplate(text []byte) bool {
+	var plain []byte
+	for line := range bytes.Lines(text) {
+		if line = statement.ReplaceAll(line, nil); len(bytes.TrimSpace(expression.ReplaceAll(line, nil))) > 0 {
+			plain = append(plain, expression.ReplaceAll(line, []byte("x"))...)
+		}
+	}
+	_, err := input.Options{RepeatedKeys: true, ManyKeys: true}.Documents(plain) // both branches of an if are left
+	return err == nil
+}

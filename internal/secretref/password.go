@@ -1,0 +1,60 @@
+package secretref
+
+import (
+	"encoding/base64"
+	"regexp"
+	"slices"
+	"strings"
+
+	"bastide/internal/outcome/mask"
+)
+
+var (
+	// A key that only ends in secret or key mostly names a Secret, or a key in it.
+	passwordKey = regexp.MustCompile(`(password|passwd|passphrase|token|authorization|(client|api|app|cookie|jwt|shared|webhook)secret|` +
+		`(api|auth|private|preshared|license|secretaccess|encryption)key|secretkey)$`)
+	aboutKey    = regexp.MustCompile(`^(existing|use|enable|disable|create|generate|require|mount|automount|auto|allow|skip|show)`)
+	namesOne    = regexp.MustCompile(`(?i)(ref|selector|existingSecret|secretKeys|valueFrom|envFrom|labels)$`)
+	assignment  = regexp.MustCompile(`^-{0,2}([\w.-]+)=(.+)$`)
+	login       = regexp.MustCompile(`://[^\s/:@]*:([^\s/@]+)@`)
+	keyBlock    = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----\s+[A-Za-z0-9+/]{20}`)
+	placeholder = regexp.MustCompile(`\$[{(]|^\$\w+(:[\w.-]+)?$|\{\{|^<.*>$|op://|^ref\+|^\$2[aby]\$|^/\w.*/|^file:|^env:`)
+	notLetters  = strings.NewReplacer("_", "", "-", "", ".", "")
+)
+
+// secretKey says whether a key is for a secret itself, and not for its name or a setting about it.
+func secretKey(key string) bool {
+	key = strings.ToLower(notLetters.Replace(key))
+	return passwordKey.MatchString(key) && (!aboutKey.MatchString(key) || key == "authorization")
+}
+
+// isPassword says whether a value is very likely a secret in the clear.
+func isPassword(kind Kind, s scalar) bool {
+	key, value := s.key(), s.Value
+	if tag := s.ShortTag(); tag != "!!str" && tag != "!!int" {
+		return false
+	}
+	if s.isSecretData() {
+		if plain, err := base64.StdEncoding.DecodeString(value); err == nil {
+			value = string(plain)
+		}
+	}
+	if m := login.FindStringSubmatch(value); keyBlock.MatchString(value) || m != nil && literal(m[1]) && !s.isProgram() {
+		return true
+	}
+	if m := assignment.FindStringSubmatch(value); m != nil && secretKey(m[1]) {
+		return literal(m[2])
+	}
+	if key == "value" { // a variable of a container
+		key = mask.Lookup(s.parent, "name")
+	}
+	// ExternalSecret and many charts name a key of a Secret so.
+	named := key == "secretKey" && kind != Patch && s.kind() != "Secret" && !strings.ContainsAny(value, "0123456789")
+	return secretKey(key) && literal(value) && !named && !slices.ContainsFunc(s.keys, namesOne.MatchString) && s.kind() != "SealedSecret"
+}
+
+// literal says whether a text is a value, and not a switch or a way to get one.
+func literal(value string) bool {
+	return len(value) >= 4 && !placeholder.MatchString(value) &&
+		!slices.Contains([]string{"true", "false", "none", "null", "enabled", "disabled", "auto", "required", "optional"}, strings.ToLower(value))
+}

@@ -1,0 +1,167 @@
+package secretref
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/input"
+)
+
+// Use is one reference to a secret.
+type Use struct {
+	Name    string
+	StandIn string // what it gets if the value is not known
+	Patch   string // the file, if it is a patch
+	AddOn   string // otherwise
+}
+
+// Uses are references.
+type Uses []Use
+
+// UsesOf finds the references of an estate, as far as its files can be read.
+func UsesOf(e *estate.Estate) Uses { return usesIn(e, sources) }
+
+// InPatches is UsesOf for the patches alone.
+func InPatches(e *estate.Estate) Uses { return usesIn(e, patches) }
+
+func usesIn(e *estate.Estate, list func(*estate.Estate) []source) Uses {
+	if len(e.Secrets.Values) == 0 {
+		return nil
+	}
+	var out Uses
+	for _, s := range list(e) {
+		f := filler{secrets: estate.Secrets{Values: e.Secrets.Values}}
+		_, _ = f.text(s.kind, s.data) // the reader of the file refuses it
+		for _, u := range f.uses {
+			if u.AddOn = s.addOn; s.kind == Patch {
+				u.Patch = s.file
+			}
+			out = append(out, u)
+		}
+	}
+	return out
+}
+
+func (all Uses) where(keep func(Use) bool) Uses {
+	return slices.DeleteFunc(slices.Clone(all), func(u Use) bool { return !keep(u) })
+}
+
+// Of are the uses of one secret.
+func (all Uses) Of(name string) Uses { return all.where(func(u Use) bool { return u.Name == name }) }
+
+// OfAddOn are those in an add-on, or in any if the name is empty.
+func (all Uses) OfAddOn(name string) Uses {
+	return all.where(func(u Use) bool { return u.AddOn != "" && (name == "" || u.AddOn == name) })
+}
+
+// OfNode are those in the patches of a node.
+func (all Uses) OfNode(e *estate.Estate, n estate.Node) Uses {
+	p := e.Talos.Patches
+	role := p.Workers
+	if n.Role == estate.RoleControlPlane {
+		role = p.ControlPlane
+	}
+	files := slices.Concat(p.All, role, p.Pools[n.Pool], p.Nodes[n.Name])
+	return all.where(func(u Use) bool { return slices.Contains(files, u.Patch) })
+}
+
+// Unread are those that get a stand-in. What has one must not be sent to a cluster.
+func (all Uses) Unread(e *estate.Estate) Uses {
+	return all.where(func(u Use) bool {
+		_, known := valueOf(e.Secrets, u.Name)
+		return !known
+	})
+}
+
+// Names are those of the secrets, sorted.
+func (all Uses) Names() []string {
+	var out []string
+	for _, u := range all {
+		out = append(out, u.Name)
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// Values are those that are known. They are secret.
+func (all Uses) Values(e *estate.Estate) []string {
+	var out []string
+	for _, name := range all.Names() {
+		if value, known := valueOf(e.Secrets, name); known {
+			out = append(out, value)
+		}
+	}
+	return out
+}
+
+// StandIn is one value for all uses of a secret: that of a field which demands a form, if there is one.
+func (all Uses) StandIn(name string) string {
+	plain := standIn(name, word)
+	for _, u := range all.Of(name) {
+		if u.StandIn != plain {
+			return u.StandIn
+		}
+	}
+	return plain
+}
+
+// Other is the estate with other harmless values. What it renders differently depends on a secret.
+func (all Uses) Other(e *estate.Estate) *estate.Estate {
+	return e.Reading(func(name string) (string, bool) { return another(all.StandIn(name)), true })
+}
+
+// source is a text of the user in which secrets can be.
+type source struct {
+	kind  Kind
+	file  string
+	addOn string
+	data  []byte
+}
+
+// largest is more than the reader of any file takes.
+const largest = 16 << 20
+
+func read(e *estate.Estate, kind Kind, addOn string, files []string) []source {
+	var out []source
+	for _, file := range files {
+		if estate.IsAddress(file) {
+			continue // a download is not the user's text
+		}
+		if data, err := input.ReadFile(e.Path(file), largest); err == nil {
+			out = append(out, source{kind, file, addOn, data})
+		}
+	}
+	return out
+}
+
+func patches(e *estate.Estate) []source {
+	p := e.Talos.Patches
+	files := slices.Concat(p.All, p.ControlPlane, p.Workers,
+		slices.Concat(slices.Collect(maps.Values(p.Pools))...), slices.Concat(slices.Collect(maps.Values(p.Nodes))...))
+	slices.Sort(files)
+	return read(e, Patch, "", slices.Compact(files))
+}
+
+func sources(e *estate.Estate) []source {
+	out, a := patches(e), e.Addons
+	for _, m := range a.Manifests {
+		out = append(out, read(e, Manifest, m.Name, m.Files)...)
+	}
+	chart := func(on bool, name string, files []string, values map[string]any) {
+		if text, err := json.Marshal(values); on && err == nil {
+			out = append(append(out, read(e, Values, name, files)...), source{Values, ValuesOf(name), name, text})
+		}
+	}
+	chart(a.Cilium.On(), estate.CiliumName, a.Cilium.ValuesFiles, a.Cilium.Values)
+	chart(a.MetricsServer.On(), estate.MetricsServerName, a.MetricsServer.ValuesFiles, a.MetricsServer.Values)
+	chart(a.CertManager.On(), estate.CertManagerName, a.CertManager.ValuesFiles, a.CertManager.Values)
+	if g := e.GitOps; g != nil {
+		chart(true, estate.ArgoCDName, g.ValuesFiles, g.Values)
+	}
+	for _, c := range a.Charts {
+		chart(true, c.Name, c.ValuesFiles, c.Values)
+	}
+	return out
+}

@@ -1,0 +1,44 @@
+package secretref
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"strings"
+	"unicode/utf8"
+
+	"bastide/internal/input"
+)
+
+// Value is the secret in what a user has stored or piped. One line loses its line end, which echo and editors
+// add; several lines stay as they are. With a key, data is a JSON object. The error quotes nothing.
+func Value(data []byte, key string) (string, error) {
+	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) { // as PowerShell writes
+		if text, err := input.Text(data); err == nil {
+			data = text
+		}
+	}
+	if data = bytes.TrimPrefix(data, []byte("\ufeff")); !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
+		return "", errors.New("it is not text; encode it with base64, for the data of a Secret")
+	}
+	value := string(data)
+	if line := strings.TrimRight(value, "\r\n"); !strings.Contains(line, "\n") {
+		value = line
+	}
+	if key != "" {
+		var fields map[string]json.RawMessage
+		if json.Unmarshal(data, &fields) != nil {
+			return "", errors.New("it is not a JSON object, so it has no key " + key)
+		}
+		if value = ""; fields[key] == nil {
+			return "", errors.New("it has no key " + key)
+		}
+		if json.Unmarshal(fields[key], &value) != nil {
+			value = string(fields[key]) // such as the number of a port
+		}
+	}
+	if value == "" {
+		return "", errors.New("it is empty")
+	}
+	return value, nil
+}

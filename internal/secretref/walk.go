@@ -1,0 +1,134 @@
+package secretref
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/input"
+	"bastide/internal/outcome/mask"
+)
+
+// textOf is a file in UTF-8, as its reader sees it.
+func textOf(kind Kind, data []byte) []byte {
+	if kind != Patch {
+		return input.Whole(data)
+	}
+	if text, err := input.Text(data); err == nil {
+		return text
+	}
+	return data // a comment in an old encoding; parse takes that
+}
+
+var simpleVariable = regexp.MustCompile(`\$\{\w+(:?[-=][\w./-]*)?\}`)
+
+// parse reads a text whose variables may be where YAML allows no braces, as in [KEY=${NAME}].
+func parse(text []byte) ([]*yaml.Node, error) {
+	word := "Zvariable"
+	for bytes.Contains(text, []byte(word)) {
+		word += "Z"
+	}
+	var back []string
+	text = simpleVariable.ReplaceAllFunc(text, func(found []byte) []byte {
+		back = append(back, word+strconv.Itoa(len(back))+"z", string(found))
+		return []byte(back[len(back)-2])
+	})
+	documents, err := input.Options{ManyKeys: true}.Documents(text)
+	restore := strings.NewReplacer(back...)
+	walk(documents, func(s scalar) {
+		if strings.Contains(s.Value, word) {
+			s.Value = restore.Replace(s.Value)
+		}
+	})
+	return documents, err
+}
+
+// scalar is a key or a value, and its place.
+type scalar struct {
+	*yaml.Node
+	object *yaml.Node // the nearest mapping around it that has a kind; else the document
+	parent *yaml.Node // the nearest mapping
+	keys   []string   // from object down; lists do not count
+	isKey  bool
+}
+
+func walk(documents []*yaml.Node, visit func(scalar)) {
+	var below func(n *yaml.Node, s scalar)
+	below = func(n *yaml.Node, s scalar) {
+		switch s.Node = n; n.Kind {
+		case yaml.ScalarNode:
+			visit(s)
+		case yaml.MappingNode:
+			if s.parent = n; s.object == nil || mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "" {
+				s.object, s.keys = n, nil
+			}
+			for pair := range slices.Chunk(n.Content, 2) {
+				key, value := s, s
+				key.isKey = true
+				below(pair[0], key)
+				value.keys = append(slices.Clip(s.keys), pair[0].Value)
+				below(pair[1], value)
+			}
+		default:
+			for _, item := range n.Content {
+				below(item, s)
+			}
+		}
+	}
+	for _, d := range documents {
+		below(d, scalar{})
+	}
+}
+
+// field is a text of the object, such as its kind.
+func (s scalar) field(key string) string {
+	if s.object == nil {
+		return ""
+	}
+	return mask.Lookup(s.object, key)
+}
+
+func (s scalar) kind() string { return s.field("kind") }
+
+// key is the last one above a value.
+func (s scalar) key() string {
+	if len(s.keys) == 0 {
+		return ""
+	}
+	return s.keys[len(s.keys)-1]
+}
+
+func (s scalar) path() string { return strings.Join(s.keys, ".") }
+
+func (s scalar) under(keys ...string) bool {
+	return slices.ContainsFunc(s.keys, func(key string) bool { return slices.Contains(keys, key) })
+}
+
+// names says whether a value identifies its object.
+func (s scalar) names(kind Kind) bool {
+	path := s.path()
+	if strings.HasSuffix(s.kind(), "List") {
+		path = strings.TrimPrefix(path, "items.")
+	}
+	return s.kind() != "" && s.field("apiVersion") != "" &&
+		(slices.Contains([]string{"apiVersion", "kind", "metadata.name", "metadata.namespace"}, path) || kind == Patch && path == "name")
+}
+
+func (s scalar) isSecretData() bool {
+	return s.kind() == "Secret" && strings.HasPrefix(s.path(), "data.") || s.kind() == "SecretList" && strings.HasPrefix(s.path(), "items.data.")
+}
+
+// isManifest says whether a value of a patch is a text with Kubernetes objects.
+func (s scalar) isManifest() bool {
+	return !s.isKey && (s.kind() == "KubeInlineManifestConfig" && s.path() == "manifest" || s.path() == "cluster.inlineManifests.contents") &&
+		strings.Contains(s.Value, "kind")
+}
+
+// documents are those of an inline manifest, with the lines of the file.
+func (s scalar) documents() ([]*yaml.Node, error) {
+	return parse(input.Whole([]byte(strings.Repeat("\n", s.Line) + s.Value)))
+}

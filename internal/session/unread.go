@@ -1,0 +1,102 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/run"
+	"bastide/internal/secretref"
+)
+
+// A secret without a value stops only the steps that would send it. Nodes and add-ons keep the value that
+// they have, so status, a plan with a key that only lists secrets, and most repairs work without it.
+
+// surveyValues reads the secrets that the files refer to.
+func (s *Session) surveyValues(ctx context.Context, v *Survey) {
+	v.uses = secretref.UsesOf(v.Estate)
+	s.renewPasswords(ctx, v.Estate)
+	for _, u := range s.ReadValues(ctx, v.uses.Names()) {
+		if u.Missing && v.comesLater(u.Name) {
+			continue
+		}
+		v.unread = append(v.unread, u)
+		if v.Inventory.HasServers() && !s.config.Quiet {
+			s.Warn([]string{"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why + "\n  do:    " + u.Do})
+		}
+	}
+	for _, u := range v.uses {
+		step, is := v.Graph.Step(blueprint.ID(blueprint.KindAddOn, u.AddOn))
+		if first := passwordStep(v.Estate, u.Name); is && first != "" && !slices.Contains(step.Needs, first) {
+			step.Needs = append(slices.Clone(step.Needs), first)
+			v.Graph.Replace(step)
+		}
+	}
+}
+
+// comesLater says whether the run makes a secret before it is needed. Nodes are rendered too early for that.
+func (v *Survey) comesLater(name string) bool {
+	return passwordStep(v.Estate, name) != "" && len(v.uses.Of(name)) == len(v.uses.Of(name).OfAddOn(""))
+}
+
+// RenewsSecret says whether a plan may change a password that the files refer to. Only the next plan has it.
+func (v *Survey) RenewsSecret(p plan.Plan) bool {
+	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool {
+		return slices.ContainsFunc(v.uses, func(u secretref.Use) bool { return passwordStep(v.Estate, u.Name) == a.Step.ID })
+	})
+}
+
+// MissingSecrets names all secrets that were not set.
+func (v *Survey) MissingSecrets() error {
+	var all []error
+	for _, u := range v.unread {
+		if u.Missing {
+			all = append(all, u.Error)
+		}
+	}
+	return errors.Join(all...)
+}
+
+// SecretProblems are the secrets without a value that a plan would send; with missing, also all that were not set.
+func (v *Survey) SecretProblems(p plan.Plan, missing bool) []plan.Problem {
+	var out []plan.Problem
+	for _, u := range v.unread {
+		uses := v.uses.Of(u.Name)
+		if missing && u.Missing || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return v.sends(a, uses) }) {
+			out = append(out, plan.Problem{Check: "secret-value", Blocks: true, Local: !u.Missing, What: u.What, Why: u.Why, Do: u.Do, Err: u.Error})
+		}
+	}
+	return out
+}
+
+// sends says whether an action brings one of some uses into the cluster.
+func (v *Survey) sends(a plan.Action, uses secretref.Uses) bool {
+	if a.Op != plan.Create && a.Op != plan.Update {
+		return false
+	}
+	switch a.Step.Kind {
+	case blueprint.KindAddOn: // after a restore, it is as the snapshot has it
+		return v.Request.Recovery == nil && len(uses.OfAddOn(a.Step.Name)) > 0
+	case blueprint.KindMachine, blueprint.KindKubernetes, blueprint.KindForm:
+		return slices.ContainsFunc(v.Estate.Nodes(), func(n estate.Node) bool {
+			return (a.Step.Kind != blueprint.KindMachine || a.Step.Node == n.Name) && len(uses.OfNode(v.Estate, n)) > 0
+		})
+	}
+	return false
+}
+
+// leaving makes a layer pass over the add-ons that it cannot apply, and that sends lets through.
+func (s *Session) leaving(v *Survey, addOns run.Executor) run.Func {
+	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
+		uses := v.uses.OfAddOn(a.Step.Name)
+		i := slices.IndexFunc(v.unread, func(u Unread) bool { return len(uses.Of(u.Name)) > 0 })
+		if i < 0 || v.sends(a, uses) || a.Op == plan.Delete {
+			return addOns.Apply(ctx, a, known)
+		}
+		s.Warn([]string{"the add-on " + a.Step.Name + " stays as it is, because " + v.unread[i].What + "; run `bastide up " + s.Path() + "` when that is solved"})
+		return plan.Observed{Step: a.Step.ID, Status: "left as it is", Settled: true, Spec: a.Step.Spec}, nil
+	}
+}

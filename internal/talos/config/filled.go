@@ -1,0 +1,107 @@
+package config
+
+import (
+	"cmp"
+	"encoding/base64"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/mask"
+	"bastide/internal/secretref"
+)
+
+// filled is what the references of patches were replaced with.
+type filled struct {
+	values []string       // secret
+	unread secretref.Uses // they got stand-ins
+}
+
+// filledIn has to run before the patches are read: a secret that is unknown here may become known, but not the reverse.
+func filledIn(e *estate.Estate) filled {
+	uses := secretref.InPatches(e)
+	return filled{uses.Values(e), uses.Unread(e)}
+}
+
+// Sendable refuses a configuration that has a stand-in for a secret.
+func (c Rendered) Sendable() error {
+	if len(c.filled.unread) == 0 {
+		return nil
+	}
+	return outcome.Refuse(c.Node+" was not configured", "its patches need secrets that this run has not read: "+strings.Join(c.filled.unread.Names(), ", "),
+		"run `bastide plan`, which says how to get them")
+}
+
+func fieldsOf(docs []*yaml.Node) []mask.Field {
+	var out []mask.Field
+	for _, d := range docs {
+		out = append(out, mask.Fields(cmp.Or(mask.Lookup(d, "kind"), mainKind), d)...)
+	}
+	return out
+}
+
+// present puts the node's own values into the fields that have a stand-in, so that all else can be compared.
+// It also returns these values.
+func (c Rendered) present(want, have []byte) (text []byte, taken []string) {
+	if len(c.filled.unread) == 0 {
+		return want, nil
+	}
+	var standIns []string
+	for _, u := range c.filled.unread {
+		standIns = append(standIns, u.StandIn)
+		if plain, err := base64.StdEncoding.DecodeString(u.StandIn); err == nil { // a document of Talos 1.14 has it decoded
+			standIns = append(standIns, string(plain))
+		}
+	}
+	there := map[string]string{}
+	for _, f := range fieldsOf(documentsOf(have)) {
+		there[f.Place] = f.Was
+	}
+	docs := documentsOf(want)
+	for _, f := range fieldsOf(docs) {
+		if value, has := there[f.Place]; has && contains(f.Was, standIns) {
+			f.Node.Value, f.Node.Style, taken = value, yaml.DoubleQuotedStyle, append(taken, value)
+		}
+	}
+	if text, err := mask.Encode(docs); err == nil {
+		return text, taken
+	}
+	return want, nil // then the node differs
+}
+
+func contains(text string, secrets []string) bool {
+	return slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(strings.ToLower(text), strings.ToLower(s)) })
+}
+
+// heldBy says whether a node differs from the configuration only where that has stand-ins.
+func (c Rendered) heldBy(have []byte) bool {
+	if len(c.filled.unread) == 0 {
+		return false
+	}
+	want, err := c.keepIn(c.bytes, have)
+	if err != nil {
+		return false
+	}
+	wanted, err := Digest(want)
+	held, unread := Digest(have)
+	return err == nil && unread == nil && wanted == held
+}
+
+// Filled are the secrets in the configuration of a node that has another one now, for Compare.
+func (c Rendered) Filled(have []byte) []string {
+	_, taken := c.present(c.bytes, have)
+	return slices.Concat(c.filled.values, taken)
+}
+
+// hiding also hides the fields that have a secret. The same field of the node has its old value.
+func hiding(rules mask.Rules, secrets []string, docs []*yaml.Node) mask.Rules {
+	for _, f := range fieldsOf(docs) {
+		if contains(f.Was, secrets) {
+			rules = rules.Except(f.Path())
+		}
+	}
+	return rules
+}
