@@ -111,7 +111,7 @@ func (c *Cloud) keySecret(ctx context.Context, program, name string) (*secret.Se
 		return nil, c.noKey(program, name, "", "there is no secret "+name+" in Secret Manager")
 	case len(all) > 1:
 		return nil, outcome.Refuse("cannot tell which API key is for the add-on "+program,
-			fmt.Sprintf("%d secrets in Secret Manager have the name %s", len(all), name), "delete the others")
+			fmt.Sprintf("%d secrets in Secret Manager have the name %s", len(all), name), "rename the others")
 	}
 	return all[0], nil
 }

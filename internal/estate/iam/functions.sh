@@ -107,7 +107,7 @@ pick() {
   ID=
   while read -r FOUND CALLED; do
     [ "$CALLED" = "$1" ] || continue
-    [ -z "$ID" ] || fail "both $ID and $FOUND have the name $1; delete one of them"
+    [ -z "$ID" ] || fail "both $ID and $FOUND have the name $1; rename one of them"
     ID=$FOUND
   done <<END
 $ALL
