@@ -17,7 +17,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
-	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 )
 
@@ -188,7 +188,7 @@ func (h *hostKeys) write(text string) error {
 
 // read returns the lines with a key, and the whole file.
 func (h *hostKeys) read() ([]knownKey, []byte, error) {
-	text, err := estate.ReadFile(h.file, maxKeyFile)
+	text, err := input.ReadFile(h.file, maxKeyFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
 	}

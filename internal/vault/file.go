@@ -13,7 +13,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 )
 
@@ -86,12 +86,12 @@ type Keys struct {
 
 // Sealed is the encrypted bundle.
 func (f File) Sealed() ([]byte, error) {
-	sealed, err := estate.ReadFile(f.Path, maxSealed)
+	sealed, err := input.ReadFile(f.Path, maxSealed)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, outcome.Refuse("found no secrets bundle at "+f.Path, "it is the cluster's identity, so bastide creates it only when you ask",
 			"for a new cluster, run `bastide secrets new ENV`; for an existing one, run `bastide secrets restore ENV`, or copy your backup back")
 	}
-	if errors.As(err, new(*estate.TooLargeError)) {
+	if errors.As(err, new(*input.TooLargeError)) {
 		return nil, outcome.Refuse("the secrets bundle "+f.Path+" cannot be used", "", restore).Because(err)
 	}
 	if err != nil {

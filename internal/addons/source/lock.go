@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 )
 
@@ -51,7 +52,7 @@ func (l *lock) all() []entry { return slices.Concat(l.Charts, l.Manifests) }
 
 func readLock(dir string) (*lock, error) {
 	file := filepath.Join(dir, LockFile)
-	text, err := estate.ReadFile(file, 1<<20)
+	text, err := input.ReadFile(file, 1<<20)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &lock{}, nil
 	}
@@ -67,6 +68,10 @@ func readLock(dir string) (*lock, error) {
 }
 
 func parseLock(text []byte) (*lock, error) {
+	text, err := input.Plain(text)
+	if err != nil {
+		return nil, err
+	}
 	var l lock
 	if err := yaml.Load(text, &l, yaml.WithKnownFields()); err != nil {
 		return nil, err

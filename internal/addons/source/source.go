@@ -20,6 +20,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 )
@@ -122,7 +123,7 @@ func (c Chart) read(dir string) ([]byte, error) {
 	if err := c.agrees(pinned.Digest); err != nil {
 		return nil, err
 	}
-	archive, err := estate.ReadFile(pinned.key().file(dir), largest)
+	archive, err := input.ReadFile(pinned.key().file(dir), largest)
 	if err != nil || digestOf(archive) != pinned.Digest { // a damaged archive is downloaded again
 		return nil, missing(CacheDir)
 	}
