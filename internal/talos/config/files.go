@@ -114,8 +114,14 @@ func readObject(e *estate.Estate, path, apiVersion, kind string) (map[string]any
 		return nil, outcome.Refuse(at(path, docs[1].Line)+" starts a second document", "Kubernetes reads only the first one",
 			"keep one document in the file")
 	}
-	if len(docs) == 1 && docs[0].Decode(&object) != nil {
-		return nil, outcome.Refuse(path+" is not a YAML object", "", "correct the file") // the library's error repeats what stands there
+	if len(docs) == 1 {
+		value, err := input.JSON(docs[0])
+		if err != nil {
+			return nil, unreadable(path, err)
+		}
+		if object, _ = value.(map[string]any); object == nil {
+			return nil, outcome.Refuse(path+" is not a YAML object", "", "correct the file")
+		}
 	}
 	switch {
 	case len(object) == 0:
