@@ -131,6 +131,15 @@ func TestLinesAreThoseOfTheFile(t *testing.T) {
 	}
 }
 
+func TestJSONHasTheTypesOfYAML(t *testing.T) {
+	const text = `{"a": [1, -1.5, 2e3, true, null, "1", {}]}`
+	asJSON, err := Documents([]byte(text))
+	asYAML, other := Documents([]byte("# no JSON\n" + text))
+	if err != nil || other != nil || !same(asJSON[0].Content[0], asYAML[0].Content[0]) {
+		t.Errorf("they differ: %v, %v", err, other)
+	}
+}
+
 func TestAliasesShareNoNode(t *testing.T) {
 	documents, err := Documents([]byte("a: &a [one]\nb: *a\n"))
 	if err != nil {

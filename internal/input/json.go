@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -77,9 +78,14 @@ func (r *jsonReader) node(depth int) (*yaml.Node, error) {
 			n.Content = append(n.Content, child)
 		}
 		_, err = r.tokens.Token()
+	case bool:
+		n.Tag, n.Value = "!!bool", strconv.FormatBool(t)
+	case json.Number:
+		if n.Tag, n.Value = "!!int", t.String(); strings.ContainsAny(n.Value, ".eE") {
+			n.Tag = "!!float"
+		}
 	default:
-		n.Value = string(r.text[r.at:r.tokens.InputOffset()])
-		n.Tag = n.ShortTag()
+		n.Tag, n.Value = "!!null", "null"
 	}
 	return n, err
 }
