@@ -132,6 +132,9 @@ func syntaxError(text []byte, err error) *Error {
 			e.Line, e.Column = line, column // the parser thinks of a line break after the last line
 		}
 	}
+	if slip := slipNear(text, e.Line); slip != nil {
+		return slip
+	}
 	switch {
 	case at.Message == tooDeep:
 		e.What, e.Hint = tooDeep, flatten

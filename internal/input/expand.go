@@ -50,6 +50,9 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 	if n.Kind == yaml.ScalarNode && n.Tag == "!" { // this tag says what quotes say
 		n.Tag, n.Style = "!!str", yaml.DoubleQuotedStyle
 	}
+	if n.Style == 0 && strings.Contains(n.Value, "\u00a0") && falseSpace.MatchString(n.Value) {
+		return size{}, errorAt(n, notASpace, typeASpace)
+	}
 	total := size{values: 1, bytes: len(n.Value)}
 	for _, child := range n.Content {
 		s, err := x.expand(child, depth+1)

@@ -179,20 +179,23 @@ var pastLimits = map[string]string{
 
 func TestRefusals(t *testing.T) {
 	all := map[string]string{
-		"line 4, column 1: the key kind is written twice, the first time on line 2": "---\nkind: a\nname: one\nkind: a\nname: CANARY\n",
-		"line 1, column 10: the key a is written twice":                             `{"a": 1, "a": 2}`,
-		"line 2, column 1: a key is written twice":                                  "CANARY9: 1\nCANARY9: 2\n",
-		"the key b is written twice":                                                "b: yes\nb: 'yes'\n",
-		"two keys of a mapping are the same":                                        "on: 1\nyes: CANARY\n",
-		"line 2, column 4: it is not valid YAML: an alias has no anchor":            "a: 1\nb: *CANARY\n",
-		"an alias is inside the value":                                              "a: &a [*a]\n",
-		"the merge key << has a value that is not a mapping":                        "<<: CANARY\n",
-		"line 2, column 7: it is not UTF-8":                                         "a: 1\nb: caf\xe9 CANARY\n",
-		"it begins as UTF-16":                                                       saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), two) + "d: CANARY\n\n",
-		"line 2, column 1: a line is indented with a character":                     "a:\n\u00a0\u00a0b: CANARY\n",
-		"line 1, column 5: a key is a list or a mapping":                            "a: {{ CANARY }}\n",
-		"JSON has no such key or value":                                             "a: !!int CANARY\n",
-		"line 4, column 1: it is not valid YAML":                                    "a: 1\n---\nb:\n\tc: CANARY\n",
+		"line 4, column 1: the key kind is written twice, the first time on line 2":   "---\nkind: a\nname: one\nkind: a\nname: CANARY\n",
+		"line 1, column 10: the key a is written twice":                               `{"a": 1, "a": 2}`,
+		"line 2, column 1: a key is written twice":                                    "CANARY9: 1\nCANARY9: 2\n",
+		"the key b is written twice":                                                  "b: yes\nb: 'yes'\n",
+		"two keys of a mapping are the same":                                          "on: 1\nyes: CANARY\n",
+		"line 2, column 4: it is not valid YAML: an alias has no anchor":              "a: 1\nb: *CANARY\n",
+		"an alias is inside the value":                                                "a: &a [*a]\n",
+		"the merge key << has a value that is not a mapping":                          "<<: CANARY\n",
+		"line 2, column 7: it is not UTF-8":                                           "a: 1\nb: caf\xe9 CANARY\n",
+		"it begins as UTF-16":                                                         saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), two) + "d: CANARY\n\n",
+		"line 2, column 1: a line is indented with a character":                       "a:\n\u00a0\u00a0b: CANARY\n",
+		"line 1, column 5: a key is a list or a mapping":                              "a: {{ CANARY }}\n",
+		"JSON has no such key or value":                                               "a: !!int CANARY\n",
+		"line 1, column 1: it is not valid YAML: it has a fence of Markdown":          "```yaml\na: CANARY\n```\n",
+		"line 2, column 1: it is not valid YAML: a character only looks like a space": "a: 1\nb:\u00a0CANARY\nc: 1\n",
+		"line 2, column 3: a character only looks like a space":                       "a:\n  b:\u00a0CANARY\n",
+		"line 4, column 1: it is not valid YAML: a line is indented with a tab":       "a: 1\n---\nb:\n\tc: CANARY\n",
 	}
 	for want, text := range pastLimits {
 		all[want] = text
