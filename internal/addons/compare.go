@@ -15,6 +15,7 @@ import (
 // served are the fields that the API server sets by itself.
 var served = []string{
 	"status", "metadata.managedFields", "metadata.resourceVersion", "metadata.generation", "metadata.uid", "metadata.creationTimestamp",
+	"metadata.annotations." + putBack, // or bastide
 }
 
 // widest is how much of a value a plan shows.

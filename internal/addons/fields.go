@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	autoscaling "k8s.io/api/autoscaling/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/kube"
 )
@@ -25,6 +26,10 @@ var (
 // horizontalScaler sets the replicas for each HorizontalPodAutoscaler, also for those of KEDA.
 const horizontalScaler = "kube-controller-manager"
 
+// putBack is the annotation that lists the fields which bastide has taken back from programs that it does not
+// know. A program that changes such a field again is a controller.
+const putBack = "bastide/put-back"
+
 // offer is an object as it is applied: without the fields that controllers have taken. left warns of those
 // for which the file has a value that counts.
 func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube.Object, left []string, _ error) {
@@ -37,8 +42,9 @@ func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube
 		return nil, nil, err
 	}
 	var theirs []kube.Taken
+	fought := slices.Collect(strings.Lines(have.GetAnnotations()[putBack]))
 	for _, t := range taken {
-		program := !tool.MatchString(t.Manager)
+		program, fight := !tool.MatchString(t.Manager), t.Manager+" "+t.Field+"\n"
 		scaled := false
 		if t.Field == ".spec.replicas" {
 			if scaled, err = autoscaled(ctx, api, have); err != nil {
@@ -49,17 +55,24 @@ func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube
 		case scaled, program && (t.Blank || filledIn.MatchString(t.Field)):
 		case t.Subresource == "scale" && t.Manager == horizontalScaler: // its autoscaler is gone
 			continue
-		case program && appliedBefore(have) && (controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret"):
+		case program && appliedBefore(have) && (controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret" ||
+			isWebhook(o.GetKind()) || slices.Contains(fought, fight)):
 			left = append(left, fmt.Sprintf("the controller %s has changed %s of %s, so the file's value is not applied", t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
 		default:
+			if program && appliedBefore(have) {
+				fought = append(fought, fight)
+			}
 			continue
 		}
 		theirs = append(theirs, t)
 	}
-	if len(theirs) > 0 {
+	if len(theirs)+len(fought) > 0 {
 		o = kube.Without(o, theirs)
 	}
-	return o, left, nil
+	if len(fought) > 0 {
+		err = unstructured.SetNestedField(o.Object, strings.Join(fought, ""), "metadata", "annotations", putBack)
+	}
+	return o, left, err
 }
 
 // autoscaled says whether a HorizontalPodAutoscaler sets the replicas of an object.

@@ -140,7 +140,7 @@ func (g *Gift) missing(ctx context.Context, api *kube.Client, o, have *kube.Obje
 	g.held = g.held || !ours.Empty()
 	var out []string
 	ours.Difference(theirs).Leaves().Iterate(func(p fieldpath.Path) {
-		if field := strings.TrimPrefix(p.String(), "."); field != "metadata.annotations."+managed {
+		if field := strings.TrimPrefix(p.String(), "."); field != "metadata.annotations."+managed && field != "metadata.annotations."+putBack {
 			out = append(out, name+" "+field)
 		}
 	})

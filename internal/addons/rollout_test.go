@@ -192,6 +192,16 @@ func controllersFields(b *bench) {
 	b.says(text(b.find(role).Object["rules"]), "pods")
 	b.says(text(b.find(kind).Object["spec"]), `"strategy":"Webhook"`)
 
+	// A program of another name may be a person's, until it insists.
+	const image = `{"spec":{"template":{"spec":{"containers":[{"name":"c","image":"newer"}]}}}}`
+	b.edit("updater", web, image)
+	b.says(b.plan(), "image", "!"+putBack)
+	b.up()
+	b.says(text(b.find(web).Object["spec"]), `"image":"c"`)
+	b.edit("updater", web, image)
+	b.finish(web)
+	b.did(b.up(), "")
+
 	b.chart("app", "fields", objects...)
 	b.up() // without the autoscaler, the file counts again
 	b.says(text(b.find(web).Object["spec"]), `"replicas":1`)
