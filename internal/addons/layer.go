@@ -100,6 +100,22 @@ func complete(g *blueprint.Graph, all []addOn) {
 	}
 }
 
+// refusalFor finds among joined mistakes that of one add-on.
+func refusalFor(err error, name string) (found *outcome.Error) {
+	var all interface{ Unwrap() []error }
+	if of := (*mistake)(nil); errors.As(err, &of) && of.addOn == name && errors.As(of, &found) && found.Code == outcome.Refused {
+		return found
+	}
+	if errors.As(err, &all) {
+		for _, one := range all.Unwrap() {
+			if found := refusalFor(one, name); found != nil {
+				return found
+			}
+		}
+	}
+	return nil
+}
+
 // spoilt is what up cannot do because a file or chart of the add-ons has a mistake, or cannot
 // be downloaded. All else can be read.
 func spoilt(g *blueprint.Graph, err error) plan.Live {
@@ -109,8 +125,10 @@ func spoilt(g *blueprint.Graph, err error) plan.Live {
 	var of *mistake
 	named := errors.As(err, &of)
 	for _, s := range g.Steps {
-		switch {
+		switch own := refusalFor(err, s.Name); {
 		case s.Kind != blueprint.KindAddOn:
+		case own != nil:
+			out.Steps[s.ID] = plan.Observed{Step: s.ID, Broken: own.What + ": " + own.Why, Remedy: own.Do, Spec: s.Spec}
 		case refused && named && s.Name != of.addOn:
 			out.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "not compared, because of the mistake in " + of.addOn, Spec: s.Spec}
 		case refused:

@@ -94,6 +94,9 @@ func TestNamespacesOfCharts(t *testing.T) {
 func TestAllChartsTellTheirMistakes(t *testing.T) {
 	_, err := Check(estateOfCharts(t, "shop", "", `{{ fail "first" }}`, `{{ fail "second" }}`))
 	if err == nil || !strings.Contains(err.Error(), "first") || !strings.Contains(err.Error(), "second") {
-		t.Errorf("got %v", err)
+		t.Fatalf("got %v", err)
+	}
+	if own := refusalFor(err, "other"); own == nil || !strings.Contains(own.Why, "second") || refusalFor(err, "third") != nil {
+		t.Errorf("the plan says of the second chart: %v", own)
 	}
 }

@@ -64,6 +64,9 @@ func TestNobodyIsLockedOutWhileAuthoritiesAreReplaced(t *testing.T) {
 		if next, err = Parse(text, now); err != nil { // as another machine reads it
 			t.Fatalf("%s: %v", next.Stage(), err)
 		}
+		if next.Derived("a chart") != first.Derived("a chart") {
+			t.Errorf("%s changes the passwords of charts", next.Stage())
+		}
 		admin, servers, err := next.TalosClient(now, time.Hour)
 		if err != nil {
 			t.Fatal(err)

@@ -50,6 +50,7 @@ func Fill(c *helm.Chart, release Release, random *Random, s Secrets) (*Rendered,
 				s.keep(call.Spots, p)
 			}
 		}
+		s.keep(random.Times, p)
 		return r.result(p), nil
 	}
 }

@@ -259,3 +259,11 @@ func TestBlanksInTheClusterAreNotKept(t *testing.T) {
 		t.Errorf("got %v", got.Objects)
 	}
 }
+
+func TestASecretKeepsItsTime(t *testing.T) {
+	file := "templates/a.yaml" + secret("db", "key", "now | toString | sha256sum", "since", "now | toString")
+	live := byHelm(t, "", file)
+	if got := filled(t, "seed", live, "", file); !reflect.DeepEqual(got.Objects, live.Objects) {
+		t.Errorf("Helm installed %v, and it becomes %v", live.Objects, got.Objects)
+	}
+}

@@ -3,6 +3,7 @@
 package chart
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -68,6 +69,11 @@ func TestCommonChartsAsHelm(t *testing.T) {
 					continue
 				}
 				drawn := differences(o, again[name])
+				for _, at := range cmp.Or(blank.Random, &Random{}).Times { // helm can run twice in a second
+					if at.Object == name {
+						drawn = append(drawn, at.Field)
+					}
+				}
 				random += len(drawn)
 				if other := slices.DeleteFunc(differences(o, got[name]), func(path string) bool { return slices.Contains(drawn, path) }); len(other) > 0 {
 					t.Errorf("%v differs in %q", name, other)

@@ -66,3 +66,13 @@ func TestHooksOfAnUpgrade(t *testing.T) {
 		t.Errorf("the hook is %v, and the Secret %v", migrate, got.Objects)
 	}
 }
+
+func TestAChartThatRefusesAnUpgrade(t *testing.T) {
+	refusal := "templates/a.yaml\n" + `{{ if .Release.IsUpgrade }}{{ fail "no" }}{{ end }}`
+	for want, file := range []string{refusal, refusal + hook("Pod", "migrate", "pre-upgrade", "")} {
+		got, err := Render(chartWith(t, file), withValues(t, ""))
+		if err != nil || len(got.Warnings) != want || len(At(got.Hooks, PreUpgrade)) != want {
+			t.Errorf("got %v, %v", got, err)
+		}
+	}
+}

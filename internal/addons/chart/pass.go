@@ -153,12 +153,12 @@ func (p *pass) lookup(_, kind, namespace, name string) (map[string]any, error) {
 	return map[string]any{}, nil
 }
 
-var moment = regexp.MustCompile(`IsUpgrade|IsInstall`)
+var moment, upgradeHook = regexp.MustCompile(`IsUpgrade|IsInstall`), regexp.MustCompile(`(pre|post)-upgrade`)
 
-// asksForMoment says whether a template can tell an upgrade from an installation.
-func asksForMoment(c *helm.Chart) bool {
-	return slices.ContainsFunc(c.Templates, func(f *common.File) bool { return moment.Match(f.Data) }) ||
-		slices.ContainsFunc(c.Dependencies(), asksForMoment)
+// mentions says whether a template of a chart or its dependencies has some words.
+func mentions(c *helm.Chart, words *regexp.Regexp) bool {
+	return slices.ContainsFunc(c.Templates, func(f *common.File) bool { return words.Match(f.Data) }) ||
+		slices.ContainsFunc(c.Dependencies(), func(d *helm.Chart) bool { return mentions(d, words) })
 }
 
 // hooks are those of the rendering for an installation or an upgrade.

@@ -24,8 +24,7 @@ func released(t *testing.T, name string) *helm.Chart {
 	return loaded
 }
 
-// Charts that many use render with the values that bastide's errors recommend. Render refuses
-// what is not the same twice.
+// Charts that many use render without a warning.
 func TestRealCharts(t *testing.T) {
 	for name, c := range map[string]struct {
 		values string

@@ -1,15 +1,14 @@
 // Package chart renders Helm charts with Helm's own library. It needs no cluster and no
-// network, and the same input gives the same objects on every day and machine.
+// network, and the same input gives the same objects on every day and machine. Random values are
+// blanks until Fill gives them.
 package chart
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"helm.sh/helm/v4/pkg/chart/common"
 	helm "helm.sh/helm/v4/pkg/chart/v2"
@@ -54,43 +53,24 @@ func Render(c *helm.Chart, release Release) (*Rendered, error) {
 	if err := cmp.Or(refused, err); err != nil {
 		return nil, err
 	}
-	if asksForMoment(c) {
+	if mentions(c, moment) {
 		both := *blank
-		if r.add(&both, d, true) != nil {
-			warnings = append(warnings, "the chart cannot be rendered for an upgrade without a cluster, so an upgrade runs the hooks that `helm template` shows")
-		} else if r.upgrades = both.upgradeDiffers(); r.upgrades {
+		err := r.add(&both, d, true)
+		if r.upgrades = err == nil && both.upgradeDiffers(); r.upgrades {
 			blank = &both
+		} else if err != nil && mentions(c, upgradeHook) {
+			warnings = append(warnings, "the chart cannot be rendered for an upgrade without a cluster, so an upgrade runs the hooks that `helm template` shows")
 		}
 	}
 	out := r.result(blank)
-	if d.timed {
-		warnings = append(warnings, r.dated(blank)...)
-	}
 	out.Warnings = warnings
-	out.Random, err = r.trace(blank)
+	if out.Random, err = r.trace(blank); err == nil && d.timed {
+		r.dated(blank, out)
+	}
 	return out, err
 }
 
 func blanks(int) luck { return luck{} }
-
-// dated warns of values that are made of the time, which stands still. Names and annotations do no harm.
-func (r *renderer) dated(blank *pass) []string {
-	d := newDice(blanks)
-	d.clock = clock.AddDate(31, 9, 25).Add(13*time.Hour + 41*time.Minute + 53*time.Second)
-	later, err := r.run(d)
-	var changed []site
-	if err == nil {
-		changed, err = compare(blank, later)
-	}
-	what := "the chart"
-	if i := slices.IndexFunc(changed, func(s site) bool { return !strings.Contains(s.path, "metadata.") }); i >= 0 {
-		o := blank.documents[changed[i].document]
-		what = fmt.Sprintf("%s of %s %s", changed[i].path, o.GetKind(), o.GetName())
-	} else if err == nil {
-		return nil
-	}
-	return []string{what + " depends on the time, which for a chart is always " + clock.Format(time.DateOnly) + "; if that matters, set it in the values"}
-}
 
 // prepare decides which dependencies the chart has, and what it may know of the cluster.
 func (release Release) prepare(c *helm.Chart) (*renderer, error) {

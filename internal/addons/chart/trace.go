@@ -16,6 +16,7 @@ import (
 type Random struct {
 	Calls    []Call // in the order of the rendering
 	Objects  []Name // they depend on a secret value
+	Times    []Spot // fields of Secrets that are made of the time
 	Upgrades bool   // the rendering for an upgrade has calls too
 }
 

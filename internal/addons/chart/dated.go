@@ -1,0 +1,53 @@
+package chart
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// dated finds the values that are made of the time, which stands still. Names and annotations do no harm, and
+// all others get a warning. A field of a Secret keeps what the cluster has, because it can be a key.
+func (r *renderer) dated(blank *pass, out *Rendered) {
+	warn := func(what string) {
+		out.Warnings = append(out.Warnings, what+" depends on the time, which for a chart is always "+clock.Format(time.DateOnly)+
+			"; if that matters, set it in the values")
+	}
+	d := newDice(blanks)
+	d.clock = clock.AddDate(31, 9, 25).Add(13*time.Hour + 41*time.Minute + 53*time.Second)
+	later, err := r.run(d)
+	var changed []site
+	if err == nil {
+		changed, err = compare(blank, later)
+	}
+	if err != nil {
+		warn("the chart")
+	}
+	for _, s := range changed {
+		if strings.Contains(s.path, "metadata.") {
+			continue
+		}
+		name := nameOf(blank.documents[s.document].Object)
+		if !blank.documents[s.document].upgrade {
+			warn(fmt.Sprintf("%s of %s %s", s.path, name.Kind, name.Name))
+		}
+		if at := spans(s.other, s.text); name.Kind == "Secret" && len(at) > 0 && at[0].from == 0 && !strings.Contains(s.text, "\n") {
+			out.Random = cmp.Or(out.Random, &Random{Calls: blank.calls(), Upgrades: r.upgrades})
+			out.Random.Times = append(out.Random.Times, Spot{Object: name, Field: s.path, Before: []string{`\A`}})
+			if !slices.Contains(out.Random.Objects, name) {
+				out.Random.Objects = append(out.Random.Objects, name)
+			}
+		}
+	}
+}
+
+// calls are those of a pass, all of which stay blanks.
+func (p *pass) calls() []Call {
+	var out []Call
+	for _, d := range p.draws {
+		out = append(out, Call{Function: d.function})
+	}
+	return out
+}
