@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
@@ -53,6 +54,8 @@ func completeArgument(cmd *cobra.Command, args []string, _ string) ([]string, co
 		values = nodeNames(cmd, args)
 	case word == "NAME" && cmd.Name() == "iam":
 		values = inFile(args, keyNames)
+	case word == "NAME" && cmd.Parent().Name() == "secrets":
+		values = inFile(args, func(e *estate.Estate) []string { return slices.Sorted(maps.Keys(e.Secrets.Values)) })
 	case word == "NAME":
 		values = inFile(args, stepNames(blueprint.KindAddOn))
 	case !strings.HasSuffix(word, "ID"):

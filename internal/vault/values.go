@@ -28,8 +28,8 @@ func (f File) Values() Values {
 // Path is where it is.
 func (v Values) Path() string { return v.file.Path }
 
-// stored is the file's content.
-type stored struct {
+// valuesText is the file's content.
+type valuesText struct {
 	Format int               `json:"format"`
 	Values map[string]string `json:"values"`
 }
@@ -66,7 +66,7 @@ func (v Values) Load(bundle func() (*Bundle, error)) (map[string]Secret, error) 
 	} else if err != nil {
 		return nil, outcome.Refuse("could not decrypt "+v.Path(), "", back).Because(err)
 	}
-	var s stored
+	var s valuesText
 	if err := json.Unmarshal(plain, &s); err != nil || s.Format < valuesFormat { // the error could quote a value
 		return nil, outcome.Refuse(v.Path()+" cannot be used", "`bastide secrets set` did not write it", back)
 	}
@@ -127,7 +127,7 @@ func (v Values) Create(values map[string]Secret) error {
 }
 
 func (v Values) seal(values map[string]Secret) ([]byte, error) {
-	s := stored{valuesFormat, map[string]string{}}
+	s := valuesText{valuesFormat, map[string]string{}}
 	for name, value := range values {
 		s.Values[name] = value.Reveal()
 	}
