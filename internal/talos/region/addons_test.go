@@ -94,6 +94,8 @@ func TestAddOnsAreALayer(t *testing.T) {
 			},
 		}
 	})
+	t.Run("the same as a dry run", func(t *testing.T) { sameAsDryRun(t, w, transport) })
+	t.Run("few calls", func(t *testing.T) { fewCalls(t, w, transport) })
 	t.Run("an unfinished destroy", func(t *testing.T) { unfinishedDestroy(t, w, transport) })
 }
 
