@@ -102,7 +102,7 @@ func (s *scene) inTurns(ctx context.Context, c config, turns ...turn) error {
 }
 
 // traced is a line of --debug.
-var traced = regexp.MustCompile(`(?m)^(\d{4}-\S+Z) (\w+) (.*) -> .* \(([\d.]+m?s)\)$`)
+var traced = regexp.MustCompile(`(?m)debug: (\d{4}-\S+Z) (\w+) (.*) -> .* \(([\d.]+m?s)\)$`)
 
 // sampler runs a command. The region does not see the calls of Kubernetes, so they are counted from --debug.
 func (s *scene) sampler(ctx context.Context, args ...string) func() (sample, error) {

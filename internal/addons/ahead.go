@@ -49,7 +49,7 @@ func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (whole bool) {
 	if err != nil {
 		return false
 	}
-	all, err := readPresent(l.Estate, f)
+	all, err := readFilled(l.Estate, f)
 	return err == nil && !slices.ContainsFunc(all, func(a addOn) bool { return a.missing != nil })
 }
 

@@ -60,11 +60,7 @@ func definedScopes(all []addOn) scopes {
 // cannot be asked for stays as it is: its objects cannot be read or deleted either.
 func identify(ctx context.Context, api *kube.Client, all []addOn, known inventories) []addOn {
 	kinds := map[ref]bool{}
-	ask := func(r ref) {
-		if r.Namespace != "" {
-			kinds[ref{APIVersion: r.APIVersion, Kind: r.Kind}] = true
-		}
-	}
+	ask := func(r ref) { kinds[ref{APIVersion: r.APIVersion, Kind: r.Kind}] = true } // reading the objects needs all of them
 	for _, a := range all {
 		for _, o := range a.everything() {
 			ask(refOf(o))

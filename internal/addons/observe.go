@@ -144,7 +144,7 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 				all[i], err = watch(ctx, api, o)
 				return err
 			}
-			all[i], err = look(ctx, api, o)
+			all[i], err = glance(ctx, api, a.cache, o)
 			all[i].listed = listed.Has(refOf(o))
 			return err
 		})
@@ -172,6 +172,11 @@ func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	if err != nil || have == nil {
 		return seen{}, err
 	}
+	return judge(ctx, api, o, have)
+}
+
+// judge compares an object with the one in the cluster.
+func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, error) {
 	offered, left, err := offer(ctx, api, o, have)
 	if err != nil {
 		return seen{}, err

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"bastide/internal/addons/cache"
 	"bastide/internal/addons/chart"
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
@@ -26,8 +27,9 @@ import (
 type addOn struct {
 	name    string
 	objects []*kube.Object
-	hooks   []chart.Hook   // of a chart, in Helm's order; they are not among the objects
-	release digester       // digest of a chart as it was rendered, before its random values are drawn
+	hooks   []chart.Hook // of a chart, in Helm's order; they are not among the objects
+	release digester     // digest of a chart as it was rendered, before its random values are drawn
+	cache   *cache.Cache
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
 	leftOut []string       // hooks of a chart that are not applied
@@ -115,7 +117,9 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	if wrong := twice(out); wrong != nil && err == nil {
 		err = wrong
 	}
+	kept := cacheOf(e, f)
 	for i, a := range out {
+		out[i].cache = kept
 		out[i].objects = withHookNamespaces(a)
 		out[i].release = func() (string, error) { return a.digest(f) }
 	}

@@ -57,7 +57,7 @@ func New(server string, transport http.RoundTripper, limit time.Duration) (*Clie
 // AtOnce is how many calls a client has under way; more wait for their turn. Dry runs load a small API
 // server much more than reads do.
 const (
-	AtOnce      = 64
+	AtOnce      = 96 // an API server takes 100 on one connection
 	triesAtOnce = 16
 )
 
@@ -80,9 +80,13 @@ func (c *Client) Close() { c.rest.Client.CloseIdleConnections() }
 // Get reads an object. It asks again when a connection breaks: the load balancer may not
 // know yet that a server is down, and leads the next connection to another.
 func (c *Client) Get(ctx context.Context, uri string, into any) error {
+	return c.get(ctx, uri, "application/json, */*", into)
+}
+
+func (c *Client) get(ctx context.Context, uri, accept string, into any) error {
 	var err error
 	for range 3 {
-		err = c.send(ctx, c.rest.Get().RequestURI(uri), nil, into)
+		err = c.send(ctx, c.rest.Get().RequestURI(uri).SetHeader("Accept", accept), nil, into)
 		if err == nil || Answer(err) != nil || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			return err
 		}

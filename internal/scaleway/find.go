@@ -103,6 +103,7 @@ func (c *Cloud) findGateways(ctx context.Context, f *found) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
+	tellBastion(ctx, f.gateways)
 	f.attached, err = c.listGatewayNetworks(ctx, ids)
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -62,10 +61,10 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	}
 	config := door.Config{
 		Gateway: netip.AddrPortFrom(address, port), GatewayID: gateway.CloudID, Network: s.Estate.Network.CIDR.Prefix,
-		KnownHosts: filepath.Join(s.Estate.Dir, ".bastide", "known_hosts"), Signers: s.sshKeys.Signers, Notice: s.config.Notice,
+		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice,
 		Fresh: !reflect.DeepEqual(gateway, v.Live.Steps[gateway.Step]), // the run created or changed it
 	}
-	opened, err := openDoor(ctx, config)
+	opened, err := s.enter(ctx, config)
 	switch {
 	case !errors.Is(err, door.ErrNotAccepted):
 	case v.registersKey():

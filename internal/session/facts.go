@@ -66,6 +66,9 @@ func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known)
 
 // Key reads the API key of a program in the cluster, once.
 func (s *Session) Key(ctx context.Context, program, secret string) (scaleway.Key, error) {
+	turn, _ := s.reading.LoadOrStore(program, &sync.Mutex{})
+	turn.(*sync.Mutex).Lock()
+	defer turn.(*sync.Mutex).Unlock()
 	if key, ok := s.keys.Load(program); ok {
 		return key.(scaleway.Key), nil
 	}

@@ -64,6 +64,7 @@ type Session struct {
 	noticed sync.Map             // the texts of noticeOnce
 	warned  sync.Map             // texts that Warn has printed
 
+	reading sync.Map     // a lock for each of keys, while it is read
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
 
 	values values
@@ -77,6 +78,7 @@ type Session struct {
 	porter  *scaleway.Cloud // opened Talos's API for this run; see Admit
 	port    *door.Shared    // says who else needs that
 	opened  *door.Door
+	knock   *knock // before it is
 	sshKeys *door.Keys
 }
 

@@ -104,7 +104,9 @@ func (v *Survey) Now() plan.Known {
 // lock it may make the bastion read its keys again. It fails if there are servers and no secrets bundle.
 // If a node belongs to another cluster, it returns the survey and its WrongCluster.
 func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
-	v, err := s.SurveyCloud(ctx, r)
+	first, unused := s.headStart(ctx)
+	defer unused()
+	v, err := s.SurveyCloud(first, r)
 	if err != nil {
 		return nil, err
 	}

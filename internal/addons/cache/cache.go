@@ -27,7 +27,7 @@ import (
 // Limits of a folder. Beyond them, the files go that were not used for the longest time.
 const (
 	maxBytes = 64 << 20
-	maxFiles = 256
+	maxFiles = 1024
 )
 
 const ignore = ".gitignore"

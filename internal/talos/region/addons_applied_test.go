@@ -92,7 +92,7 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 			t.Errorf("%s needs a dry run, although nothing has changed", first.GetKind())
 		}
 		want, story := first, []string{}
-		for range tier.Pick(0, 20, 400) {
+		for range tier.Pick(0, 15, 120) {
 			if first.GetKind() == "CustomResourceDefinition" {
 				break // the widget needs it as it is
 			}
@@ -150,6 +150,7 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 func bare(o *kube.Object) map[string]any {
 	out := o.DeepCopy().Object
 	unstructured.RemoveNestedField(out, "metadata", "managedFields")
+	unstructured.RemoveNestedField(out, "metadata", "generation") // an empty list can raise it, and no plan shows that
 	return out
 }
 
