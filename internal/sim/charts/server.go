@@ -212,6 +212,7 @@ func (s *Server) registry(w http.ResponseWriter, r *http.Request, host, path str
 	for _, a := range append(s.archives(), s.standIns()...) {
 		for _, blob := range [][]byte{a.text, a.config()} {
 			if digestOf(blob) == digest {
+				w.Header().Set("Content-Length", fmt.Sprint(len(blob)))
 				_, _ = w.Write(blob)
 				return
 			}
