@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -26,7 +27,8 @@ func TestRollouts(t *testing.T) {
 		name string
 		test func(*bench)
 	}{
-		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a random hook", randomHook}, {"a kill skips no hook", hooksAfterKills},
+		{"hooks run as with Helm", hooksRun}, {"a hook fails", hookFails}, {"a random hook", randomHook},
+		{"hooks and unread secrets", hooksWithoutSecrets}, {"a kill skips no hook", hooksAfterKills},
 		{"hooks of a release that exists", hooksOfOthers}, {"hooks after a hand-over", hooksOfArgoCD},
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
@@ -102,6 +104,21 @@ func randomHook(b *bench) {
 	b.chart("shop", "random-hook", configMap("settings", "1"), hook(`{apiVersion: v1, kind: Secret, metadata: {name: ca}, stringData: {ca: {{ (genCA "ca" 9).Cert | quote }} }}`,
 		"pre-install,pre-upgrade", 0, "hook-succeeded"))
 	b.did(b.up(), "secrets", "create secrets/ca", "delete secrets/ca")
+}
+
+// A plan with a key that may not read secrets has another rendering, and the same objects.
+func hooksWithoutSecrets(b *bench) {
+	b.facts = func(context.Context, plan.Known) (profile.Facts, error) { return profile.Facts{}, nil }
+	b.chart("shop", "unread", "{apiVersion: v1, kind: Secret, metadata: {name: pin}, stringData: {pin: {{ .Values.pin | quote }} }}", hook(job("migrate"), "pre-upgrade", 0, ""))
+	b.write("values.yaml", "pin: ${PIN}\n")
+	b.estate.Addons.Charts[0].ValuesFiles = []string{"values.yaml"}
+	b.estate.Secrets.Values = map[string]estate.SecretValue{"PIN": {}}
+	b.estate.Secrets.Read = func(string) (string, bool) { return "first-pin", true }
+	b.up()
+	b.estate.Secrets.Read = func(string) (string, bool) { return "", false }
+	b.says(b.plan(), "!hook")
+	b.estate.Secrets.Read = func(string) (string, bool) { return "second-pin", true }
+	b.says(b.plan(), "pre-upgrade hook")
 }
 
 func hookFails(b *bench) {

@@ -19,6 +19,9 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		if len(a.hooks) == 0 || out.Unreachable[id] != "" || !exists {
 			continue // the step of a new add-on names its hooks itself
 		}
+		if len(a.filled.unread) > 0 && len(o.Detail) == 0 && known[a.name].hooks.Due == "" {
+			continue // its digest has stand-ins for secrets, so only the objects tell of a change
+		}
 		lines, err := l.hookLines(ctx, api, a, known[a.name])
 		if err != nil {
 			delete(out.Steps, id)
