@@ -160,7 +160,7 @@ func (a *app) validateCommand() *cobra.Command {
 				}
 				return err
 			}
-			for _, w := range warnings {
+			for _, w := range append(warnings, render.PatchNotes(e)...) {
 				a.ui.Warn(w)
 			}
 			for _, p := range e.Placeholders() {

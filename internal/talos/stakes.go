@@ -115,6 +115,9 @@ func (c *Cluster) holdingsOf(ctx context.Context, api *kube.Client, seen Seen, n
 		if h.noDisks = err; err == nil {
 			h.disks, h.noDisks = config.StorageOf(text)
 		}
+		if f == rewritten && slices.ContainsFunc(c.nodes, func(n estate.Node) bool { return n.Name == name && n.Metal != nil }) {
+			h.disks = h.disks.OnSystemDisk()
+		}
 	}
 	if wanted, asked := c.renderer.Last(name); asked {
 		h.wanted = wanted.Labelling()

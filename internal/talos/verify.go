@@ -132,7 +132,7 @@ func (v *verifier) all(ctx context.Context, off bool) {
 	}
 	defer s.close()
 	asks := []func(*verifier, context.Context, *session){(*verifier).version, (*verifier).schematic, (*verifier).configuration,
-		(*verifier).ephemeral, (*verifier).nodeIP, (*verifier).discovery}
+		(*verifier).ephemeral, (*verifier).userVolumes, (*verifier).nodeIP, (*verifier).discovery}
 	parts := slices.Repeat([]verifier{{c: v.c, node: v.node, gateway: v.gateway}}, len(asks))
 	each(len(asks), len(asks), func(i int) { asks[i](&parts[i], ctx, s) })
 	for _, part := range parts {

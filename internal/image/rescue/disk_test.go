@@ -107,6 +107,8 @@ func TestDecide(t *testing.T) {
 		"data":                        {data, data, "", one, again, "A", "A", "A"},
 		"consent for the other disk":  {data, data, "", one, Wish{Erase: []string{"B"}}, "A", "A B", "A"},
 		"one RAID":                    {md0, md0, "", one, Wish{Erase: []string{"A"}}, "A", "A B", "B"},
+		"a user volume stays":         {talos, `"children":[{"partlabel":"u-data"}]`, "", one, again, "A", "A", ""},
+		"Talos over a user volume":    {talos, `"children":[{"partlabel":"u-data"}]`, "", one, Wish{Again: true, Position: 2}, "B", "A B", "B"},
 		"two RAIDs":                   {md0, md1, "", one, Wish{}, "A", "A", "A"},
 		"another Talos":               {empty, talos, "", one, Wish{}, "A", "A B", "B"},
 		"another Talos may go":        {empty, talos, "", one, again, "A", "A B", ""},

@@ -152,6 +152,7 @@ func (n *node) start() error {
 	if err := n.provision(cfg); err != nil {
 		return n.stuck("EPHEMERAL", err)
 	}
+	n.provisionUserVolumes(cfg)
 	if err := n.spend(n.ctx, criTime); err != nil {
 		return err
 	}

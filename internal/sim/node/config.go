@@ -32,6 +32,7 @@ func (n *node) setConfig(cfg config.Provider, persist bool) {
 	first, started := cfg.CompleteForBoot() && !n.configuredLocked(), n.criUp
 	n.mu.Unlock()
 	if started {
+		n.provisionUserVolumes(cfg)
 		n.publishKubelet()
 		if n.isControlPlane() {
 			n.publishComponents()

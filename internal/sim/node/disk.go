@@ -270,7 +270,8 @@ func (d *disk) wipe(label string) error {
 	case "":
 		labels := slices.Collect(maps.Keys(d.Dedicated))
 		d.table = table{}
-		return errors.Join(os.RemoveAll(filepath.Dir(d.stateFile())), os.RemoveAll(d.ephemeralDir()), d.wipeDedicated(labels...))
+		return errors.Join(os.RemoveAll(filepath.Dir(d.stateFile())), os.RemoveAll(d.ephemeralDir()),
+			os.RemoveAll(filepath.Join(d.dir, userVolumesFile)), d.wipeDedicated(labels...))
 	}
 	if dedicable(label) {
 		return d.wipeDedicated(label)

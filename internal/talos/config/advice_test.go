@@ -188,3 +188,22 @@ func TestAVolumeOnAnotherDiskOfElasticMetal(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAWrongEndpointIsBlamedOnItsPatch(t *testing.T) {
+	_, err := patchedWith(t, talostest.Estate(t), "v1.13.5", control, nested("cluster.controlPlane.endpoint", "'https://192.0.2.1:6443'"), olderMachine)
+	if err == nil || len(parts(err)) != 1 || !strings.HasPrefix(err.Error(), "1.yaml:1: cluster.controlPlane.endpoint is not") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestANewInstallationKeepsVolumesOnOtherDisks(t *testing.T) {
+	volume := func(name, match, more string) string {
+		return "---\n" + patchOf("UserVolumeConfig", "name: "+name+"\nprovisioning: {minSize: 1GB, diskSelector: {match: '"+match+"'}}\n"+more)
+	}
+	s, err := StorageOf([]byte(volume("other", "!system_disk && disk.size > 1u", "") + volume("any", "disk.size > 1u", "") +
+		volume("locked", "!system_disk", "encryption: {provider: luks2, keys: [{slot: 0, nodeID: {}, lockToState: true}]}") +
+		"---\n" + patchOf("UserVolumeConfig", "name: folder\nvolumeType: directory")))
+	if s = s.OnSystemDisk(); err != nil || strings.Join(s.Partitions, " ") != "any locked" || strings.Join(s.External, " ") != "other" {
+		t.Errorf("got %+v, %v", s, err)
+	}
+}

@@ -86,7 +86,7 @@ func moving(node *yaml.Node, above string) bool {
 	}
 	for pair := range slices.Chunk(node.Content, 2) {
 		here := join(above, pair[0].Value)
-		if pair[0].Value == "$patch" || newPlace(here) != "" && !stays(here) || deeper(here) && moving(pair[1], here) {
+		if newPlace(here) != "" && !stays(here) || deeper(here) && moving(pair[1], here) {
 			return true
 		}
 	}

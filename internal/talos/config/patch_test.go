@@ -86,6 +86,7 @@ func TestRefusedPatches(t *testing.T) {
 		{"kubespan", "staging-cp-1", "apiVersion: v1alpha1\nkind: KubeSpanConfig\nenabled: true\n", []string{"KubeSpanConfig.enabled is on", "discovery"}},
 		{"deletes what is not there", "staging-cp-1", "machine:\n  network:\n    interfaces:\n      - interface: eth1\n        $patch: delete\n", []string{"deletes a key that the configuration does not have"}},
 		{"deletes a document of no kind", "staging-cp-1", "apiVersion: v1alpha1\nkind: Nothing\n$patch: delete\n", []string{"p.yaml:2: there is no configuration document of kind Nothing"}},
+		{"a no-break space", "staging-cp-1", "machine:\n  sysctls:\n    a:\u00a0b\n", []string{"p.yaml:3 cannot be read", "no-break space"}},
 		{"talhelper's deletion", "staging-cp-1", "cluster:\n  apiServer:\n    admissionControl:\n      $$patch: delete\n", []string{"p.yaml:4: $$patch is talhelper's way to write $patch"}},
 		{"talhelper's deletion among free keys", "staging-cp-1", "machine: {sysctls: {$$patch: delete}}\n", []string{"talhelper"}},
 		{"a mistake behind a merge key", "staging-cp-1", "machine:\n  sysctls: &a {a: b}\n  sysfs:\n    <<: *a\n\n  certSANs: yes\n", []string{"p.yaml:6 is not a patch", "machine.certSANs has a value of the wrong kind; Talos expects a list"}},

@@ -43,7 +43,7 @@ func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 		}
 		do := "limit EPHEMERAL with provisioning.maxSize, or give the node a second volume with ephemeral: in the environment file and select system_disk here"
 		if r.node.Metal != nil {
-			if err == nil && !onlySystemDisk(string(match)) {
+			if err == nil && !needs(string(match), systemDisk) {
 				continue
 			}
 			do = "limit EPHEMERAL with provisioning.maxSize, or select another disk with `match: '!system_disk'`"
@@ -54,10 +54,8 @@ func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 	return nil
 }
 
-// onlySystemDisk says whether a selector asks for the system disk, alone or with more conditions.
-func onlySystemDisk(match string) bool {
-	return !strings.Contains(match, "||") && slices.ContainsFunc(strings.Split(match, "&&"), func(term string) bool {
-		term = strings.Trim(term, " \n()")
-		return term == systemDisk || term == systemDisk+" == true"
-	})
+// needs says whether a disk selector is a condition, alone or with further ones.
+func needs(match, condition string) bool {
+	return !strings.Contains(match, "||") && !strings.Contains(match, "!(") && slices.ContainsFunc(strings.Split(match, "&&"),
+		func(term string) bool { return strings.Trim(term, " \n()") == condition })
 }

@@ -149,6 +149,11 @@ func merge(p config.Provider, patch []documents.Document) (config.Provider, erro
 	if err != nil {
 		return nil, err
 	}
+	p = p.Clone()
+	if main := p.RawV1Alpha1(); main != nil && main.ClusterConfig != nil && main.ClusterConfig.Endpoint() != nil {
+		own := *main.ClusterConfig.Endpoint() // clones share it, and the library changes it in place
+		main.ClusterConfig.ControlPlane.Endpoint.URL = &own
+	}
 	return configpatcher.StrategicMerge(p, configpatcher.NewStrategicMergePatch(c))
 }
 

@@ -1,0 +1,96 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/siderolabs/talos/pkg/machinery/cel/celenv"
+	"github.com/siderolabs/talos/pkg/machinery/config"
+	kinds "github.com/siderolabs/talos/pkg/machinery/config/config"
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"github.com/siderolabs/talos/pkg/machinery/resources/block"
+)
+
+// User volumes take room on a disk and have a status, but no content. Talos finds one by its label on any
+// disk, also after its own disk was written again. A volume that fails does not stop the node.
+
+// userVolumesFile has their sizes by label, in the folder of a disk.
+const userVolumesFile = "user-volumes.json"
+
+// partitioning lets one change of a configuration at a time create them.
+var partitioning sync.Mutex
+
+// provisionUserVolumes finds or creates those that are no folders. They come after EPHEMERAL.
+func (n *node) provisionUserVolumes(cfg config.Provider) {
+	partitioning.Lock()
+	defer partitioning.Unlock()
+	for _, v := range cfg.UserVolumeConfigs() {
+		r := block.NewVolumeStatus(block.NamespaceName, constants.UserVolumePrefix+v.Name())
+		s := r.TypedSpec()
+		s.Type, s.Phase = v.Type().ValueOr(block.VolumeTypePartition), block.VolumePhaseReady
+		if s.Type != block.VolumeTypeDirectory {
+			d, size, err := n.disks.userVolume(r.Metadata().ID(), v.Provisioning())
+			if err != nil {
+				s.Phase, s.ErrorMessage = block.VolumePhaseFailed, err.Error()
+			} else {
+				s.ParentLocation, s.Filesystem = d.dev, block.FilesystemTypeXFS
+				s.SetSize(uint64(size))
+			}
+		}
+		n.put(r)
+	}
+}
+
+// userVolume returns the disk with a user volume, and its size.
+func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*disk, int64, error) {
+	sizes := make([]map[string]int64, len(ds))
+	for i, d := range ds {
+		sizes[i] = map[string]int64{}
+		raw, err := os.ReadFile(filepath.Join(d.dir, userVolumesFile))
+		if err == nil {
+			err = json.Unmarshal(raw, &sizes[i])
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, 0, err
+		}
+		if size, there := sizes[i][label]; there {
+			return d, size, nil
+		}
+	}
+	selector := how.DiskSelector().ValueOrZero()
+	for i, d := range ds {
+		matches, err := selector.EvalBool(celenv.DiskLocator(), map[string]any{"disk": d.locator(), "system_disk": d.boot})
+		if err != nil {
+			return nil, 0, fmt.Errorf("error evaluating disk locator: %w", err)
+		}
+		size := d.room(sizes[i])
+		if !matches || size < int64(how.MinSize().ValueOr(uint64(mib))) {
+			continue
+		}
+		if most, limited := how.MaxSize().Get(); limited && most > 0 {
+			size = min(size, int64(most))
+		}
+		sizes[i][label] = size
+		raw, err := json.Marshal(sizes[i])
+		if err != nil {
+			return nil, 0, err
+		}
+		return d, size, replaceFile(filepath.Join(d.dir, userVolumesFile), raw)
+	}
+	return nil, 0, errors.New("no disks matched for volume")
+}
+
+// room is what the partitions of a disk leave.
+func (d *disk) room(userVolumes map[string]int64) int64 {
+	bare := disk{table: table{Dedicated: d.Dedicated}, vol: d.vol, boot: d.boot}
+	size := bare.free() - d.EphemeralSize
+	for _, taken := range userVolumes {
+		size -= taken
+	}
+	return size
+}
