@@ -6,6 +6,7 @@ import (
 
 	"bastide/internal/addons/profile"
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 )
 
@@ -75,5 +76,12 @@ func TestAPasswordThatHappensToBeBase64(t *testing.T) {
 		if notes := onlyAddOn(t, referringTo(t, value, secret)).notes; strings.Contains(strings.Join(notes, ""), "write stringData") != warned {
 			t.Error(value, notes)
 		}
+	}
+}
+
+func TestNamesInTheStatusStayInMessages(t *testing.T) {
+	have := &kube.Object{Object: map[string]any{"kind": "Deployment", "status": map[string]any{"message": `ReplicaSet "web-5d4f7c9b8" is progressing`}}}
+	if got := secretsOf(have).From("pod web-5d4f7c9b8-w7lwj"); got != "pod web-5d4f7c9b8-w7lwj" {
+		t.Error(got)
 	}
 }

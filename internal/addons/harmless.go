@@ -2,6 +2,7 @@ package addons
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"slices"
 
@@ -71,6 +72,8 @@ func secretsOf(objects ...*kube.Object) mask.Secrets {
 	var found mask.Secrets
 	for _, o := range objects {
 		if o != nil {
+			o = &kube.Object{Object: maps.Clone(o.Object)}
+			delete(o.Object, "status") // the cluster wrote it, with names that messages need
 			shown(o, &found)
 		}
 	}

@@ -170,6 +170,9 @@ func isTemplate(kind Kind, s scalar) bool {
 	case kind == Values:
 		return jinja.MatchString(s.Value) && secretKey(s.key())
 	}
+	if s.nested { // as in a policy that generates objects
+		return false
+	}
 	// Only kinds of Kubernetes itself are known to have no templates.
 	group, _, grouped := strings.Cut(s.field("apiVersion"), "/")
 	if grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind) || s.under("annotations") {

@@ -148,6 +148,8 @@ func TestCheckNamesWhatIsProbablyNotMeant(t *testing.T) {
 		{Manifest, pod + "command: [sh, -c, 'echo ${HOME}']\n    args: ['--password=$(PASSWORD)']\n", ""},
 		{Manifest, "apiVersion: v1\nkind: ConfigMap\ndata:\n  run.sh: |\n    cd ${HOME}\n    ls\n  d.json: '{\"a\": \"${DS}\"}'\n  legend: '{{pod}}'\n", ""},
 		{Manifest, "apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nspec: {summary: '{{ $labels.pod }} is down'}\n", ""},
+		{Values, "client_secret: $__file{/etc/a}\ntoken: secret:a:token\napiKeySecretKey: S3_KEY\n", ""},
+		{Manifest, "apiVersion: kyverno.io/v1\nkind: ClusterPolicy\ngenerate: {apiVersion: v1, kind: Secret, namespace: '{{request.name}}'}\n", ""},
 		{Manifest, "apiVersion: argoproj.io/v1alpha1\nkind: ApplicationSet\nspec: {template: {metadata: {name: '{{cluster}}'}}}\n", ""},
 	} {
 		e := declaring("v")

@@ -18,7 +18,8 @@ var (
 	assignment  = regexp.MustCompile(`^-{0,2}([\w.-]+)=(.+)$`)
 	login       = regexp.MustCompile(`://[^\s/:@]*:([^\s/@]+)@`)
 	keyBlock    = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----\s+[A-Za-z0-9+/]{20}`)
-	placeholder = regexp.MustCompile(`\$[{(]|^\$\w+(:[\w.-]+)?$|\{\{|^<.*>$|op://|^ref\+|^\$2[aby]\$|^/\w.*/|^file:|^env:`)
+	placeholder = regexp.MustCompile(`\$\w*[{(]|^\$\w+(:[\w.-]+)?$|\{\{|^<.*>$|op://|^ref\+|^\$2[aby]\$|^/\w.*/|^(file|env|secret):`)
+	nameOfKey   = regexp.MustCompile(`^(\D+|[A-Z0-9]+(_[A-Z0-9]+)+)$`)
 	notLetters  = strings.NewReplacer("_", "", "-", "", ".", "")
 )
 
@@ -49,7 +50,7 @@ func isPassword(kind Kind, s scalar) bool {
 		key = mask.Lookup(s.parent, "name")
 	}
 	// ExternalSecret and many charts name a key of a Secret so.
-	named := key == "secretKey" && kind != Patch && s.kind() != "Secret" && !strings.ContainsAny(value, "0123456789")
+	named := strings.HasSuffix(strings.ToLower(key), "secretkey") && kind != Patch && s.kind() != "Secret" && nameOfKey.MatchString(value)
 	return secretKey(key) && literal(value) && !named && !slices.ContainsFunc(s.keys, namesOne.MatchString) && s.kind() != "SealedSecret"
 }
 

@@ -51,6 +51,7 @@ func parse(text []byte) ([]*yaml.Node, error) {
 type scalar struct {
 	*yaml.Node
 	object *yaml.Node // the nearest mapping around it that has a kind; else the document
+	nested bool       // that mapping is inside another
 	parent *yaml.Node // the nearest mapping
 	keys   []string   // from object down; lists do not count
 	isKey  bool
@@ -64,7 +65,7 @@ func walk(documents []*yaml.Node, visit func(scalar)) {
 			visit(s)
 		case yaml.MappingNode:
 			if s.parent = n; s.object == nil || mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "" {
-				s.object, s.keys = n, nil
+				s.object, s.nested, s.keys = n, s.object != nil, nil
 			}
 			for pair := range slices.Chunk(n.Content, 2) {
 				key, value := s, s

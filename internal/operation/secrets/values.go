@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"maps"
@@ -36,7 +37,11 @@ func (in Input) read(name string) ([]byte, error) {
 		defer func() { _ = f.Close() }()
 		from = f
 	case in.Prompt != nil:
-		return in.Prompt("value of " + name + " (one line; for more, use --from-file)")
+		line, err := in.Prompt("value of " + name + " (one line)")
+		if bytes.HasPrefix(line, []byte("-----BEGIN ")) {
+			return nil, outcome.Refuse(name+" was not set", "the prompt takes one line, and this is the first of several", "name its file with --from-file")
+		}
+		return line, err
 	}
 	return io.ReadAll(io.LimitReader(from, largestValue+1))
 }

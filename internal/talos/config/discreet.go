@@ -57,6 +57,9 @@ func (r *Renderer) discreetly(err error) error {
 	}
 	clean := *told // the nodes of a pool share it
 	clean.Why = r.Discreet(mask.Decoding(told.Why))
+	var filled mask.Secrets // advice can repeat a part of a patch
+	filled.Add(r.files.filled.values...)
+	clean.What, clean.Do = filled.From(told.What), filled.From(told.Do)
 	return &clean
 }
 
