@@ -98,7 +98,11 @@ func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
 	var served []talos.Check
 	var wg sync.WaitGroup
 	wg.Go(func() { served = s.Served(ctx, v) })
-	checks := v.Cluster.Verify(ctx, gateway)
+	verify := v.Cluster.Verify
+	if v.Known == nil && !s.Wrote() {
+		verify = v.Cluster.VerifyUnchanged
+	}
+	checks := verify(ctx, gateway)
 	wg.Wait()
 	return append(checks, served...)
 }

@@ -73,6 +73,9 @@ func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
+// anyDeployment stands for the objects of Talos's manifests that have images.
+var anyDeployment = &kube.Object{Object: map[string]any{"apiVersion": "apps/v1", "kind": "Deployment"}}
+
 // observeManifests adds the step that renews manifests, if any are due.
 func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
 	if len(seen.known) == 0 || c.recovery != nil {
@@ -89,6 +92,7 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 	coming := c.willBeDue(*live, g, seen)
 	if whole := upgrading(g); len(coming) == 0 {
 		comparing.Go(func() { behind, kept, uncompared = c.behindManifests(ctx, api, whole) })
+		comparing.Go(func() { _, _ = api.URI(ctx, anyDeployment) }) // the comparison will need its group, and gets the error itself
 	}
 	noted, unread := readDue(ctx, api)
 	comparing.Wait()

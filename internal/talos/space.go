@@ -180,11 +180,6 @@ func (c *Cluster) SpaceWarnings(ctx context.Context, h EtcdHealth) []Trouble {
 	return []Trouble{{"etcd's database on " + n.Node, fmt.Sprintf("it has %s; at the quota, Kubernetes takes no more writes", n.Space()), c.moreSpace(h, tight, ample)}}
 }
 
-// ObservedSpace is SpaceWarnings of what Observe has seen.
-func (c *Cluster) ObservedSpace(ctx context.Context) []Trouble {
-	return c.SpaceWarnings(ctx, c.observed.health)
-}
-
 // FullEtcd finds an etcd that takes no writes, or will soon take none.
 func (c *Cluster) FullEtcd(ctx context.Context) ([]Trouble, error) {
 	h := c.EtcdHealth(ctx)

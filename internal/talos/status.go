@@ -55,6 +55,11 @@ func (c *Cluster) Nodes(ctx context.Context, off ...string) []NodeStatus {
 func (c *Cluster) nodeStatus(ctx context.Context, n estate.Node) NodeStatus {
 	s := sight{node: n}
 	c.look(ctx, &s)
+	return c.statusOf(s)
+}
+
+func (c *Cluster) statusOf(s sight) NodeStatus {
+	n := s.node
 	out := NodeStatus{Name: n.Name, Role: n.Role, Address: c.at().Nodes[n.Name], State: s.contact.state, Problem: s.contact.why}
 	switch s.contact.state {
 	case Foreign:

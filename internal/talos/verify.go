@@ -38,7 +38,7 @@ func (c Check) Own() bool { return !c.elsewhere }
 func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string) []Check {
 	var checks []Check
 	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		seen := c.verify(ctx, gateway, off)
+		seen := c.verify(ctx, gateway, off, nil)
 		if ctx.Err() != nil && checks != nil {
 			return nil
 		}
@@ -51,14 +51,19 @@ func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string)
 	return checks
 }
 
-func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string) []Check {
+// verify checks once. It asks etcd and Kubernetes unless their answers are given.
+func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, seen *Seen) []Check {
 	verifiers := make([]*verifier, len(c.nodes))
 	var kube []KubernetesNode
 	var kubeErr error
 	var health EtcdHealth
 	var others sync.WaitGroup
-	others.Go(func() { kube, kubeErr = c.KubernetesNodes(ctx) })
-	others.Go(func() { health = c.EtcdHealth(ctx, off...) })
+	if seen != nil {
+		kube, health = seen.known, seen.health
+	} else {
+		others.Go(func() { kube, kubeErr = c.KubernetesNodes(ctx) })
+		others.Go(func() { health = c.EtcdHealth(ctx, off...) })
+	}
 	each(len(c.nodes), atOnce, func(i int) {
 		verifiers[i] = &verifier{c: c, node: c.nodes[i], gateway: gateway}
 		verifiers[i].all(ctx, slices.Contains(off, c.nodes[i].Name))

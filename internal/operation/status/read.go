@@ -108,9 +108,16 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 	var tight []talos.Trouble
 	var served []talos.Check
 	var unchecked error
-	wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
-	wg.Go(func() { st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...)) })
-	wg.Go(func() { tight = v.Cluster.ObservedSpace(ctx) })
+	var well bool
+	if st.Nodes, st.Etcd, st.Kubernetes, well = v.Cluster.Recall(); !well {
+		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
+	}
+	wg.Go(func() {
+		if !well {
+			st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
+		}
+		tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
+	})
 	wg.Go(func() {
 		var uses []addons.Use
 		var version string
@@ -120,7 +127,10 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 		defer cancel()
 		others.Go(func() { uses, noUses = Uses(ctx, v.Cluster) })
 		others.Go(func() { version, noVersion = v.Cluster.KubernetesVersion(ctx) })
-		if st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx); st.APIErr != nil {
+		if !well {
+			st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx)
+		}
+		if st.APIErr != nil {
 			cancel()
 		}
 		if others.Wait(); st.APIErr == nil {
@@ -133,7 +143,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 			st.Deleted, unchecked = Deleted(ctx, v, uses, st.Env)
 		}
 	})
-	wg.Go(func() { st.Checks = v.Cluster.Verify(ctx, v.Inventory.GatewayIP(), st.Off...) })
+	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
 	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
 	wg.Wait()
 	st.Checks = append(st.Checks, served...)

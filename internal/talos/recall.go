@@ -1,0 +1,44 @@
+package talos
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+
+	"bastide/internal/estate"
+)
+
+// A command that has changed nothing since Observe need not ask the same again. It does if anything was amiss,
+// because that may have passed.
+
+// calm says that all nodes and Kubernetes answered Observe, and that all members of etcd vote.
+func (c *Cluster) calm() bool {
+	seen := c.observed
+	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.alarms()) == 0 &&
+		!slices.ContainsFunc(seen.known, func(n KubernetesNode) bool { return !n.Ready }) &&
+		!slices.ContainsFunc(seen.sights, func(s sight) bool {
+			return s.contact.state != Ours || s.err != nil || !s.stage.ready || s.node.Role == estate.RoleControlPlane && !seen.health.votes(s.node.Name)
+		})
+}
+
+// Recall gives what Nodes, EtcdHealth and KubernetesNodes would have given during Observe, if all was well then.
+func (c *Cluster) Recall() (nodes []NodeStatus, etcd *EtcdHealth, known []KubernetesNode, well bool) {
+	if !c.calm() {
+		return nil, nil, nil, false
+	}
+	for _, s := range c.observed.sights {
+		nodes = append(nodes, c.statusOf(s))
+	}
+	return nodes, new(c.observed.health), slices.Clone(c.observed.known), true
+}
+
+// VerifyUnchanged is Verify for a cluster that nothing has changed since Observe.
+func (c *Cluster) VerifyUnchanged(ctx context.Context, gateway netip.Addr, off ...string) []Check {
+	if c.calm() {
+		checks := c.verify(ctx, gateway, off, &c.observed)
+		if !slices.ContainsFunc(checks, func(k Check) bool { return k.passing && !k.OK }) {
+			return checks
+		}
+	}
+	return c.Verify(ctx, gateway, off...)
+}
