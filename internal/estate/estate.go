@@ -52,7 +52,7 @@ func unreadable(file string, err error) Problems {
 	if errors.Is(err, fs.ErrNotExist) {
 		p.What, p.Why = "there is no estate file here", "bastide has no current environment"
 	}
-	if errors.As(err, new(*TooLargeError)) {
+	if errors.As(err, new(*input.TooLargeError)) {
 		p.Line, p.Column = 1, 1
 		p.What, p.Why = fmt.Sprintf("is larger than %d KiB", maxFileSize>>10), "an estate file is a few hundred lines"
 		p.Hint = "keep other data in separate files and name them here"
@@ -125,8 +125,3 @@ func lookalike(root *yaml.Node, wanted string) string {
 	}
 	return ""
 }
-
-// ReadFile is input.ReadFile.
-func ReadFile(path string, limit int64) ([]byte, error) { return input.ReadFile(path, limit) }
-
-type TooLargeError = input.TooLargeError

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"sync"
 	"strings"
+	"sync"
 
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"

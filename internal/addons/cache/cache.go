@@ -21,7 +21,7 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/estate"
+	"bastide/internal/input"
 )
 
 // Limits of a folder. Beyond them, the files go that were not used for the longest time.
@@ -104,7 +104,7 @@ func Get[T any](c *Cache, input string, compute func() (T, error)) (T, error) {
 
 func (c *Cache) read(name string) ([]byte, error) {
 	file := filepath.Join(c.dir, name)
-	sealed, err := estate.ReadFile(file, maxBytes)
+	sealed, err := input.ReadFile(file, maxBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/outcome"
 	"bastide/internal/vault"
 )
@@ -85,7 +86,7 @@ func openFolder(dir string) (*folder, error) {
 // readIdentity takes the age key of an earlier run, or one that the user put there.
 func (f *folder) readIdentity() error {
 	path := f.path(vault.IdentityName)
-	text, _ := estate.ReadFile(path, maxFile)
+	text, _ := input.ReadFile(path, maxFile)
 	if f.recipient = vault.PublicKeyIn(text); f.recipient == "" {
 		return outcome.Refuse(path+" cannot be used", "it has no readable age key that needs neither a passphrase nor a plug-in", "move it away, or name another folder")
 	}
@@ -135,7 +136,7 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 
 // ignore adds to the end of a .gitignore, where rules win over earlier ones.
 func ignore(path string) error {
-	have, err := estate.ReadFile(path, maxFile)
+	have, err := input.ReadFile(path, maxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return vault.Create(path, []byte(ignored), 0o644)
 	}
@@ -173,7 +174,7 @@ func writeSSHKey(path string) error {
 // writePublicKey derives a .pub file from the private key next to it.
 func writePublicKey(path string) error {
 	private := strings.TrimSuffix(path, ".pub")
-	text, err := estate.ReadFile(private, maxFile)
+	text, err := input.ReadFile(private, maxFile)
 	if err != nil {
 		return err
 	}

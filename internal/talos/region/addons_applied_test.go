@@ -266,7 +266,9 @@ func fewCalls(t *testing.T, w *world, transport http.RoundTripper) {
 	observe := func() (detail string, calls []string) {
 		seen.calls = nil
 		detail = strings.Join(must(layer.Observe(ctx, w.graph, live))(t).Steps[id].Detail, "\n")
-		return detail, slices.DeleteFunc(seen.calls, func(call string) bool { return strings.HasPrefix(call, "GET ") && !strings.Contains(call, "kube-public") })
+		return detail, slices.DeleteFunc(seen.calls, func(call string) bool {
+			return strings.HasPrefix(call, "GET ") && !strings.Contains(call, "kube-public")
+		})
 	}
 	if detail, calls := observe(); detail != "" || !slices.Equal(calls, []string{"GET /api/v1/namespaces/kube-public/configmaps?limit=80"}) {
 		t.Errorf("it finds %q with %q", detail, calls)
@@ -291,7 +293,9 @@ func fewCalls(t *testing.T, w *world, transport http.RoundTripper) {
 			t.Errorf("it does not find %q, only\n%s", want, detail)
 		}
 	}
-	writes := slices.ContainsFunc(calls, func(call string) bool { return !strings.HasPrefix(call, "GET ") && !strings.Contains(call, "dryRun=All") })
+	writes := slices.ContainsFunc(calls, func(call string) bool {
+		return !strings.HasPrefix(call, "GET ") && !strings.Contains(call, "dryRun=All")
+	})
 	if all := strings.Join(calls, "\n"); writes || strings.Contains(all+detail, "many-4") || strings.Contains(all, "many-5") {
 		t.Errorf("it finds\n%s\nwith\n%s", detail, all)
 	}
