@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"bastide/internal/addons/chart"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
@@ -173,22 +174,38 @@ func isFoundation(o *kube.Object) bool {
 }
 
 // prepareFor does what comes before the other objects: the inventory, namespaces and kinds, and hooks.
+// A program that runs before an upgrade may forbid it, so the old definitions stay until it has succeeded.
 func (r *rollout) prepareFor(ctx context.Context) error {
-	own := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return !isFoundation(o) })
-	theirs := r.supplies.foundations(r.addOn, r.known)
+	due := r.has.hooks.Due
+	guarded := due == upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.rest(r.addOn, due.before())), runsOnce)
+	var own, later []*kube.Object
+	for _, o := range r.objects {
+		if _, is := defines(o); is && guarded {
+			later = append(later, o)
+		} else if isFoundation(o) {
+			own = append(own, o)
+		}
+	}
+	theirs, err := r.borrowed(ctx)
+	if err != nil {
+		return err
+	}
 	if err := r.save(ctx); err != nil {
 		return err
 	}
-	if err := r.supply(ctx, theirs); err != nil {
+	if err := r.supply(ctx, slices.Concat(theirs, later)); err != nil {
 		return err
 	}
 	if err := each(ctx, own, r.put); err != nil {
 		return err
 	}
-	if err := r.await(ctx, slices.Concat(theirs, own)); err != nil || len(r.hooks) == 0 {
+	if err := r.await(ctx, slices.Concat(theirs, own, later)); err != nil || len(r.hooks) == 0 {
 		return err
 	}
-	return r.runHooks(ctx, r.has.hooks.Due.before())
+	if err := r.runHooks(ctx, due.before()); err != nil {
+		return err
+	}
+	return r.apply(ctx, later)
 }
 
 // apply applies a wave, and waits until all of it is ready.

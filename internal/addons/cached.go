@@ -74,7 +74,15 @@ func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r
 		if now, err := contentOf(e, c); err != nil || now != content {
 			return nil, outcome.CannotTell("the chart "+r.Name+" changed while it was read", "", "run the command again").Because(err)
 		}
-		return done, check("the chart "+r.Name, slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks)))
+		all := slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks))
+		err = check("the chart "+r.Name, all)
+		for _, o := range all { // before rollouts share them
+			encode(o)
+		}
+		for _, o := range done.Objects {
+			lasting(o)
+		}
+		return done, err
 	}, "chart", content, r)
 }
 

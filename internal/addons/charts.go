@@ -37,9 +37,6 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 		if err == nil {
 			err = first.add("the chart "+c.Name, a.objects)
 		}
-		for _, h := range a.hooks {
-			encode(h.Object)
-		}
 		if err != nil { // the others do not depend on it
 			a = addOn{name: c.Name, missing: &mistake{c.Name, err}}
 			failed = append(failed, a.missing)

@@ -90,10 +90,11 @@ func (a addOn) hooksAt(events ...chart.Event) []*kube.Object {
 	return out
 }
 
-// usedHooks are the objects of the hooks that bastide runs.
-func (a addOn) usedHooks() []*kube.Object {
-	return a.hooksAt(chart.PreInstall, chart.PostInstall, chart.PreUpgrade, chart.PostUpgrade)
-}
+// usedEvents are those whose hooks bastide runs.
+var usedEvents = []chart.Event{chart.PreInstall, chart.PostInstall, chart.PreUpgrade, chart.PostUpgrade}
+
+// usedHooks are the objects of these hooks.
+func (a addOn) usedHooks() []*kube.Object { return a.hooksAt(usedEvents...) }
 
 // withHookNamespaces gives a chart's Namespace what the chart has written for it in a hook, such as a level of
 // Pod Security.

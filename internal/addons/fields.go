@@ -53,6 +53,8 @@ func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube
 		}
 		switch {
 		case scaled, program && (t.Blank || filledIn.MatchString(t.Field)):
+		case t.Blank && (o.GetKind() == "Secret" && strings.HasPrefix(t.Field, ".data") || filledIn.MatchString(t.Field)): // hooks run kubectl too
+			left = append(left, fmt.Sprintf("%s has filled in %s of %s, which the file leaves empty, so that value stays", t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
 		case t.Subresource == "scale" && t.Manager == horizontalScaler: // its autoscaler is gone
 			continue
 		case program && appliedBefore(have) && (controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret" ||

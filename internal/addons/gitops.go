@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	release "helm.sh/helm/v4/pkg/release/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
@@ -140,7 +141,9 @@ func (g *Gift) missing(ctx context.Context, api *kube.Client, o, have *kube.Obje
 	g.held = g.held || !ours.Empty()
 	var out []string
 	ours.Difference(theirs).Leaves().Iterate(func(p fieldpath.Path) {
-		if field := strings.TrimPrefix(p.String(), "."); field != "metadata.annotations."+managed && field != "metadata.annotations."+putBack {
+		field := strings.TrimPrefix(p.String(), ".")
+		key, _ := strings.CutPrefix(field, "metadata.annotations.")
+		if key != managed && key != putBack && !strings.HasPrefix(key, release.HookAnnotation) { // see forArgoCD
 			out = append(out, name+" "+field)
 		}
 	})

@@ -142,7 +142,7 @@ func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have 
 		if err != nil || have == nil {
 			return err
 		}
-		if !isHook(have) && !isManaged(have) || !runsOnce(have) && stays(have) != "" || !spent(have) {
+		if !isHook(have) && !isManaged(have) || holdsData(have) || !spent(have) {
 			return nil
 		}
 		err = r.clear(ctx, have)

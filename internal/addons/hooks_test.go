@@ -32,6 +32,8 @@ func TestRollouts(t *testing.T) {
 		{"hooks of a release that exists", hooksOfOthers}, {"hooks after a hand-over", hooksOfArgoCD},
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
+		{"a hook guards definitions", hookGuardsDefinitions}, {"a borrowed definition", borrowedDefinition}, {"a key of a hook", keyOfHook},
+		{"a Namespace that is a hook", namespaceHookInGit},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(s.bench(t)) })
 	}

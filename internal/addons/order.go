@@ -155,6 +155,29 @@ func (s supplies) foundations(a addOn, known inventories) []*kube.Object {
 	return out
 }
 
+// borrowed are the foundations as their own add-ons would apply them: with random values, and never with a stand-in.
+func (r *rollout) borrowed(ctx context.Context) (out []*kube.Object, _ error) {
+	wanted := r.supplies.foundations(r.addOn, r.known)
+	for _, a := range r.all {
+		blank, drawn := a.everything(), a
+		if i := slices.IndexFunc(blank, func(o *kube.Object) bool { return slices.Contains(wanted, o) && a.isRandom(o) }); i >= 0 {
+			err := r.insist(ctx, blank[i], "was not read", forAnswer, func(ctx context.Context) (err error) {
+				drawn, err = a.drawn(ctx, r.api)
+				return err
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+		for i, o := range drawn.everything() {
+			if slices.Contains(wanted, blank[i]) && (a.readable() == nil || o.GetAnnotations()[secretFields] == "") {
+				out = append(out, o)
+			}
+		}
+	}
+	return out, nil
+}
+
 // supply creates the objects that do not exist, and leaves the others as they are.
 func (r *rollout) supply(ctx context.Context, objects []*kube.Object) error {
 	return each(ctx, objects, func(ctx context.Context, o *kube.Object) error {

@@ -52,6 +52,8 @@ func fate(ctx context.Context, api *kube.Client, all []addOn, r ref) (have *kube
 	}
 	if spared = stays(have); spared == "" && !isManaged(have) {
 		spared = "bastide did not create it"
+	} else if spared == "" && outlasts(have) {
+		spared = "it is a hook that can hold data, which Helm leaves too"
 	}
 	return have, spared, nil
 }

@@ -135,10 +135,11 @@ func (a addOn) inForm(form Form) (addOn, error) {
 			return a, err
 		}
 	}
-	a.objects = slices.Concat(a.objects, chart.ObjectsOf(slices.DeleteFunc(slices.Clone(a.hooks), func(h chart.Hook) bool { return h.Upgrade })))
 	if form != WithoutSecrets {
+		a.objects = slices.Concat(a.objects, chart.ObjectsOf(slices.DeleteFunc(slices.Clone(a.hooks), func(h chart.Hook) bool { return h.Upgrade })))
 		return a, nil
 	}
+	a = a.forArgoCD()
 	for _, o := range a.objects {
 		if a.isRandom(o) && o.GetKind() != "Secret" {
 			a.leftOut = append(slices.Clip(a.leftOut), refOf(o).String()+" is left out: it depends on a secret that the chart makes")

@@ -22,7 +22,7 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		if len(a.filled.unread) > 0 && len(o.Detail) == 0 && known[a.name].hooks.Due == "" {
 			continue // its digest has stand-ins for secrets, so only the objects tell of a change
 		}
-		lines, err := l.hookLines(ctx, api, a, known[a.name])
+		lines, stale, err := l.hookLines(ctx, api, a, known[a.name])
 		if err != nil {
 			delete(out.Steps, id)
 			out.Unreachable[id] = err.Error()
@@ -31,7 +31,7 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		spec, _ := o.Spec.(blueprint.AddOn)
 		spec.Hooks = len(lines)
 		o.Spec, o.Detail = spec, slices.Concat(lines, o.Detail)
-		out.Steps[id] = o
+		out.Steps[id], out.Warnings = o, append(out.Warnings, stale...)
 	}
 	var refusal *outcome.Error
 	if wrong := twice(all); wrong != nil && errors.As(wrong, &refusal) {
@@ -40,27 +40,26 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 	}
 }
 
-// hookLines say what up does about the hooks of an add-on.
-func (l *Layer) hookLines(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]string, error) {
+// hookLines say what up does about the hooks of an add-on, and what it leaves as it is.
+func (l *Layer) hookLines(ctx context.Context, api *kube.Client, a addOn, has inventory) (out, stale []string, _ error) {
 	if !has.given {
 		p, err := l.due(ctx, api, a, has)
 		lines := p.lines(a)
 		if len(lines) == 0 && p.Due != "" && has.hooks.Due != "" { // or the next change would be taken for this one
 			lines = []string{"finishes the " + string(p.Due) + " that a run has begun"}
 		}
-		return lines, err
+		return lines, staleHooks(ctx, api, a, p), err
 	}
-	var out []string
 	for _, o := range a.hookSecrets() {
 		s, err := look(ctx, api, o)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if !s.exists || len(s.changes) > 0 {
 			out = append(out, refOf(o).String()+": is applied for the hooks that Argo CD runs")
 		}
 	}
-	return out, nil
+	return out, nil, nil
 }
 
 // hookSecrets stay with bastide after a hand-over, as all Secrets do.

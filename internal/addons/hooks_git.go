@@ -1,0 +1,53 @@
+package addons
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	release "helm.sh/helm/v4/pkg/release/v1"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/kube"
+)
+
+// Argo CD reads Helm's hooks in its own way. It runs delete hooks when the Application is deleted, even
+// without a cascade. It runs the others at each sync, and first deletes what they have left.
+
+// forArgoCD is an add-on with the hooks among its objects, as git may have them.
+func (a addOn) forArgoCD() addOn {
+	objects, ordinary := slices.Clone(a.objects), keysOf(refsOf(a.objects))
+	for _, h := range a.hooks {
+		if h.Upgrade || holdsData(h.Object) && ordinary[refOf(h.Object).key()] {
+			continue
+		}
+		annotations := h.Object.GetAnnotations()
+		all := strings.Split(annotations[release.HookAnnotation], ",")
+		used := slices.DeleteFunc(slices.Clone(all), func(word string) bool {
+			return !slices.Contains(usedEvents, chart.Event(strings.ToLower(strings.TrimSpace(word))))
+		})
+		if len(used) == 0 {
+			a.leftOut = append(slices.Clip(a.leftOut), refOf(h.Object).String()+" is left out: Helm applies it only at "+strings.Join(all, ","))
+			continue
+		}
+		o := h.Object.DeepCopy()
+		annotations[release.HookAnnotation] = strings.Join(used, ",")
+		o.SetAnnotations(annotations)
+		objects = append(objects, o)
+	}
+	for i, o := range objects {
+		if isHook(o) && holdsData(o) {
+			annotations := o.GetAnnotations()
+			maps.DeleteFunc(annotations, func(key, _ string) bool { return strings.HasPrefix(key, release.HookAnnotation) })
+			if objects[i] = o.DeepCopy(); len(annotations) == 0 {
+				annotations = nil
+			}
+			objects[i].SetAnnotations(annotations)
+		}
+	}
+	a.objects = objects
+	return a
+}
+
+// holdsData says that a hook is never deleted to run again.
+func holdsData(hook *kube.Object) bool { return !runsOnce(hook) && stays(hook) != "" }

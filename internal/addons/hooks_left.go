@@ -1,0 +1,64 @@
+package addons
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	release "helm.sh/helm/v4/pkg/release/v1"
+
+	"bastide/internal/addons/chart"
+	"bastide/internal/kube"
+)
+
+// Helm does not keep track of hooks. So a chart makes a hook of a Secret that has to outlast upgrades and the release.
+
+// outlasts says that an object is a hook that may hold data, and that Helm leaves in the cluster.
+func outlasts(o *kube.Object) bool {
+	return isHook(o) && (o.GetKind() == "Secret" || refOf(o).custom()) && !temporary(o)
+}
+
+func temporary(hook *kube.Object) bool {
+	return strings.Contains(strings.ToLower(hook.GetAnnotations()[release.HookDeleteAnnotation]), string(chart.Succeeded))
+}
+
+// staleHooks warns of Secrets and ConfigMaps that an installation has left, and that up does not put right.
+func staleHooks(ctx context.Context, api *kube.Client, a addOn, p progress) []string {
+	if len(a.filled.unread) > 0 {
+		return nil
+	}
+	applied := keysOf(refsOf(slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.rest(a, p.Due.before()), p.rest(a, p.Due.after()))))))
+	hooks := slices.DeleteFunc(a.hooksAt(chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
+		return o.GetKind() != "Secret" && o.GetKind() != "ConfigMap" || temporary(o) || applied[refOf(o).key()]
+	})
+	notes := make([]string, len(hooks))
+	var group sync.WaitGroup
+	for i, o := range hooks {
+		group.Go(func() {
+			have, err := api.Find(ctx, o)
+			state := " does not exist"
+			if err != nil || have != nil && sameData(o, have) { // it is only a warning
+				return
+			} else if have != nil {
+				state = " differs from the chart"
+			}
+			notes[i] = refOf(o).String() + state + "; it is a hook, which up applies only at " + o.GetAnnotations()[release.HookAnnotation] +
+				", so correct it with kubectl if a program needs it"
+		})
+	}
+	group.Wait()
+	a.notes = slices.DeleteFunc(notes, func(note string) bool { return note == "" })
+	return warnings([]addOn{a})
+}
+
+// sameData compares the values that an object does not leave empty.
+func sameData(o, have *kube.Object) bool {
+	data, _ := o.Object["data"].(map[string]any)
+	for key, value := range data {
+		if text, _ := value.(string); text != "" && text != textAt(have, "data", key) {
+			return false
+		}
+	}
+	return true
+}
