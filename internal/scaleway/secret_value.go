@@ -28,6 +28,9 @@ type SecretValue struct {
 // ErrSecretDenied says that a secret exists, and that the API key may not read it.
 var ErrSecretDenied = errors.New("your API key may not read it")
 
+// ErrSecretOnce says that reading a secret would use it up.
+var ErrSecretOnce = errors.New("its versions expire when they are read, and every plan reads it")
+
 // SecretValue reads the newest enabled version of a secret, by its path and name.
 func (c *Cloud) SecretValue(ctx context.Context, place string) (SecretValue, error) {
 	folder, name := path.Dir(path.Join("/", place)), path.Base(place)
@@ -41,6 +44,9 @@ func (c *Cloud) SecretValue(ctx context.Context, place string) (SecretValue, err
 	i := slices.IndexFunc(all, func(s *secret.Secret) bool { return s.Name == name && path.Join("/", s.Path) == folder })
 	if i < 0 {
 		return SecretValue{Missing: "it does not exist", Store: store("$(" + c.createSecret(folder, name) + ")")}, nil
+	}
+	if p := all[i].EphemeralPolicy; p != nil && p.ExpiresOnceAccessed != nil && *p.ExpiresOnceAccessed {
+		return SecretValue{}, ErrSecretOnce
 	}
 	out := SecretValue{Store: store(shell.Word(all[i].ID))}
 	r, err := c.secrets.AccessSecretVersion(&secret.AccessSecretVersionRequest{Region: c.Region, SecretID: all[i].ID, Revision: "latest_enabled"},

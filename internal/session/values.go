@@ -142,6 +142,9 @@ func fromSecretManager(name string, from estate.SecretValue, read func() (scalew
 		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(),
 			"use the key from `bastide iam ENV bastide`, or give yours SecretManagerReadOnly and SecretManagerSecretAccess")
 		return vault.Secret{}, u
+	case errors.Is(err, scaleway.ErrSecretOnce):
+		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(), "store it in a secret without that policy, and name that one in secrets.values")
+		return vault.Secret{}, u
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), fmt.Sprintf(
 			"run the command again; if you cannot wait, write `%s: {}` in secrets.values, and run `bastide secrets set ENV %s`", name, shell.Word(name)))
