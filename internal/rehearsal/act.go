@@ -141,7 +141,7 @@ func addExtension(path string) error {
 	talos := value(file.Content[0], "talos", yaml.MappingNode)
 	extensions := value(talos, "extensions", yaml.SequenceNode)
 	for _, name := range []string{"siderolabs/util-linux-tools", "siderolabs/gvisor"} {
-		if !slices.ContainsFunc(extensions.Content, func(n *yaml.Node) bool { return n.Value == name }) {
+		if !slices.ContainsFunc(extensions.Content, func(n *yaml.Node) bool { return strings.EqualFold(n.Value, name) }) {
 			extensions.Content = append(extensions.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: name})
 			break
 		}
@@ -155,9 +155,16 @@ func addExtension(path string) error {
 // value is the value of a key in a mapping. It is added if there is none.
 func value(in *yaml.Node, key string, kind yaml.Kind) *yaml.Node {
 	for i := 0; i+1 < len(in.Content); i += 2 {
-		if in.Content[i].Value == key {
-			return in.Content[i+1]
+		if in.Content[i].Value != key {
+			continue
 		}
+		switch v := in.Content[i+1]; {
+		case v.ShortTag() == "!!null":
+			in.Content[i+1] = &yaml.Node{Kind: kind}
+		case v.Kind == yaml.ScalarNode && kind == yaml.SequenceNode: // one value for a list
+			in.Content[i+1] = &yaml.Node{Kind: kind, Content: []*yaml.Node{v}}
+		}
+		return in.Content[i+1]
 	}
 	v := &yaml.Node{Kind: kind}
 	in.Content = append(in.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key}, v)
