@@ -6,6 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"bastide/internal/input"
 	"bastide/internal/outcome/mask"
 )
 
@@ -118,14 +119,27 @@ func hide(rules mask.Rules, docs []*yaml.Node) []mask.Field {
 func SecretsIn(texts ...[]byte) mask.Secrets {
 	var found mask.Secrets
 	for _, text := range texts {
-		found.Learn(hide(harmless, documentsOf(text)))
+		docs, _ := patchDocuments(text)
+		found.Learn(hide(harmless, docs))
 	}
 	return found
 }
 
+// patchDocuments reads a patch. Of one that is refused, it gives what comes before the mistake.
+func patchDocuments(text []byte) ([]*yaml.Node, error) {
+	docs, err := input.Documents(text)
+	if err != nil {
+		return mask.Documents(text)
+	}
+	for i, d := range docs {
+		docs[i] = d.Content[0]
+	}
+	return docs, nil
+}
+
 // MaskedPatch is a patch without its comments, and with only harmless values.
 func MaskedPatch(text []byte) ([]byte, error) {
-	docs, err := mask.Documents(text)
+	docs, err := patchDocuments(text)
 	if err != nil {
 		return nil, err
 	}
