@@ -91,6 +91,9 @@ func load(e *estate.Estate, c estate.Chart) (*helm.Chart, error) {
 	if c.Path == "" {
 		return source.Load(e, source.Of(c))
 	}
+	if err := checkDefaults(e, c.Path); err != nil {
+		return nil, err
+	}
 	loaded, err := loader.Load(e.Path(c.Path))
 	if err != nil {
 		return nil, outcome.Refuse(c.Path+" is not a Helm chart", mask.Decoding(err.Error()), "correct addons.charts")
@@ -158,7 +161,7 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 			return nil, err
 		}
 		if file != "" {
-			if text, err = input.Plain(input.Whole(text)); err != nil {
+			if text, err = plainValues(text); err != nil {
 				return nil, outcome.Refuse(file+" does not have values for a chart", err.Error(), input.Hint(err))
 			}
 		}

@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"bytes"
 	"errors"
 	"maps"
 	"os"
@@ -10,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/estate"
+	"bastide/internal/input"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
@@ -114,9 +116,9 @@ func Secrets(e *estate.Estate) mask.Secrets {
 	}
 	for _, c := range e.Addons.Charts {
 		for _, file := range c.ValuesFiles {
-			if f, err := os.Open(e.Path(file)); err == nil {
-				values, _ := loader.LoadValues(f)
-				_ = f.Close()
+			text, _ := input.ReadFile(e.Path(file), largestValues)
+			if text, err := (input.Options{RepeatedKeys: true, Kubernetes: true}).Plain(input.Whole(text)); err == nil {
+				values, _ := loader.LoadValues(bytes.NewReader(text))
 				mask.Rules{}.Value([]string{"values"}, values, &found)
 			}
 		}

@@ -32,6 +32,7 @@ func (s *source) compose(data []byte, o input.Options) *yaml.Node {
 	if !s.acceptText(data, first) {
 		return nil
 	}
+	o.FewAliases = true // each value can become a problem with a long path
 	docs, err := o.Documents(data)
 	if wrong := new(input.Error); errors.As(err, &wrong) {
 		s.refuseAt(mark{first + max(wrong.Line, 1), max(wrong.Column, 1)}, "", strings.TrimPrefix(wrong.What, "it "),

@@ -255,6 +255,7 @@ func (s *source) decodeString(n *yaml.Node, v reflect.Value, path string, f form
 		return
 	}
 	text := n.Value
+	s.noteVariables(text, path)
 	if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 || IsInlineSSHKey(text) {
 		text = strings.TrimSpace(text) // a block ends with a line break, and so does a key that was copied from its file
 	}

@@ -191,6 +191,9 @@ func (s *source) plainValue(n *yaml.Node, path string, f form) any {
 	var value any
 	switch n.ShortTag() {
 	case "!!str", "!!timestamp":
+		if !f.helm {
+			s.noteVariables(n.Value, path)
+		}
 		return n.Value
 	case "!!int", "!!float", "!!bool":
 		if err := n.Decode(&value); err == nil && isPlain(value) {

@@ -183,7 +183,7 @@ func (e *Estate) contents(v reflect.Value) (out []string) {
 		names = []string{v.String()}
 	}
 	for _, name := range names {
-		digest, files := sha256.New(), e.filesOf(name)
+		digest, files := sha256.New(), e.FilesOf(name)
 		for _, file := range files {
 			data, _ := input.ReadFile(e.Path(file), maxManifest) // Load has read it
 			if text, err := input.Text(data); err == nil {

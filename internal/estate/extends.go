@@ -132,7 +132,7 @@ func movePaths(n *yaml.Node, field, dir string) {
 	for i, child := range n.Content {
 		if n.Kind == yaml.SequenceNode {
 			movePaths(child, field, dir)
-		} else if i%2 == 1 {
+		} else if i%2 == 1 && n.Content[i-1].Value != removal {
 			movePaths(child, strings.TrimPrefix(field+"."+n.Content[i-1].Value, "."), dir)
 		}
 	}

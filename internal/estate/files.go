@@ -37,7 +37,7 @@ func (e *Estate) RelativeFiles() []string {
 	var out []string
 	for _, f := range e.namedFiles() {
 		if f.chart {
-			out = append(out, e.filesOf(f.file)...)
+			out = append(out, e.FilesOf(f.file)...)
 		} else {
 			out = append(out, f.file)
 		}
@@ -50,8 +50,8 @@ func (e *Estate) RelativeFiles() []string {
 	return out
 }
 
-// filesOf lists the files of a folder, as relative paths. A file is its own list.
-func (e *Estate) filesOf(name string) []string {
+// FilesOf lists the files of a folder, as relative paths. A file is its own list.
+func (e *Estate) FilesOf(name string) []string {
 	var out []string
 	_ = filepath.WalkDir(e.Path(name), func(path string, entry fs.DirEntry, err error) error {
 		if below, relative := filepath.Rel(e.Path(name), path); err == nil && relative == nil && !entry.IsDir() {

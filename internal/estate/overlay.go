@@ -22,6 +22,10 @@ func (s *source) overlay(base, over *yaml.Node, t reflect.Type, path string) *ya
 	switch {
 	case scalar:
 		return over
+	case t == reflect.TypeFor[SecretValue]() && base.Kind == yaml.MappingNode && (isNull(over) || over.Kind == yaml.MappingNode && len(over.Content) == 0):
+		own := *base // it says that the value is in the environment's own file
+		deleteKeys(&own, func(key string) bool { return key == "secretManager" || key == "key" })
+		return &own
 	case over.ShortTag() == "!!null" && slices.Contains([]reflect.Kind{reflect.Struct, reflect.Map, reflect.Slice}, t.Kind()):
 		return base // all below the key is commented out
 	case hasNames(t):

@@ -33,7 +33,24 @@ func (s *source) holdsSecret(n *yaml.Node, path string) bool {
 	return true
 }
 
+// unfilled is a ${NAME} in a field of the estate file.
+type unfilled struct{ path, name string }
+
+var variable = regexp.MustCompile(`\$\{(\w+)\}`)
+
+func (s *source) noteVariables(text, path string) {
+	for _, m := range variable.FindAllStringSubmatch(text, -1) {
+		s.unfilled = append(s.unfilled, unfilled{path, m[1]})
+	}
+}
+
 func (s *source) validateSecretValues(values map[string]SecretValue) {
+	for _, u := range s.unfilled {
+		if _, declared := values[u.name]; declared {
+			s.refuse(u.path, "refers to the secret "+u.name, "only patches, chart values and manifests get secrets; here the text would stay as it is",
+				"move the setting into a patch, or write the value itself")
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		v, path := values[name], keyed("secrets.values", name)
 		if !SecretName.MatchString(name) {

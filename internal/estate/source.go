@@ -20,6 +20,7 @@ type source struct {
 	refused  map[string]bool
 	problems Problems
 	bare     []bare         // what was taken as text, though quotes lack
+	unfilled []unfilled     // variables in fields that take no secret
 	repeated map[string]int // how often a part of YAML that is not read was used
 	addons   Addons         // as written, without defaults
 }

@@ -44,7 +44,7 @@ func (e *Estate) OwnValues(name string) map[string]any {
 
 // readValues merges the documents of a values file as Helm does. An empty file has no values.
 func (s *source) readValues(f namedFile, data []byte) map[string]any {
-	docs, err := input.Documents(input.Whole(data))
+	docs, err := input.Options{Kubernetes: true}.Documents(input.Whole(data))
 	values := map[string]any{}
 	for _, doc := range docs {
 		var value any

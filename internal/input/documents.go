@@ -12,12 +12,16 @@ import (
 	"go.yaml.in/yaml/v4/plugin/limit"
 )
 
-// Options say which checks are left to the caller.
+// Options say how one kind of file differs.
 type Options struct {
 	// RepeatedKeys stay in their mappings.
 	RepeatedKeys bool
 	// ManyKeys lifts the limit of a mapping's keys. JSON needs none; Node.Decode does.
 	ManyKeys bool
+	// Kubernetes lets a merge key replace the keys above it, as Helm and kubectl do. In YAML, own keys always win.
+	Kubernetes bool
+	// FewAliases lowers the limit of the values that aliases add.
+	FewAliases bool
 }
 
 // Documents gives the documents of a YAML or JSON text that are not empty, with the lines of the file.
@@ -28,6 +32,18 @@ func Documents(data []byte) ([]*yaml.Node, error) { return Options{}.Documents(d
 func (o Options) Documents(data []byte) ([]*yaml.Node, error) {
 	f, err := o.read(data)
 	return f.documents, err
+}
+
+// CheckAliases refuses only a text whose aliases add too much. It is for a file that another library judges.
+func CheckAliases(data []byte) error {
+	if !bytes.Contains(data, []byte("*")) {
+		return nil
+	}
+	_, err := Options{RepeatedKeys: true, ManyKeys: true}.read(data)
+	if e := new(Error); errors.As(err, &e) && e.Hint == fewerAliases {
+		return err
+	}
+	return nil
 }
 
 // file is a text that was read.

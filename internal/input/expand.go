@@ -15,12 +15,15 @@ const (
 	mostDepth       = 100     // lists and mappings inside one another
 	mostKeys        = 4096    // of one mapping
 	mostAliasValues = 200_000 // that the aliases of a file add
+	fewAliasValues  = 10_000
 	mostAliasBytes  = 8 << 20
 )
 
 const (
 	tooDeep = "it is nested more than 100 levels deep"
 	flatten = "flatten it"
+
+	fewerAliases = "use fewer aliases, or split the file"
 )
 
 // size is that of a node after expansion.
@@ -50,11 +53,12 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 	if n.Kind == yaml.ScalarNode && n.Tag == "!" { // this tag says what quotes say
 		n.Tag, n.Style = "!!str", yaml.DoubleQuotedStyle
 	}
-	if n.Style == 0 && strings.Contains(n.Value, "\u00a0") && falseSpace.MatchString(n.Value) {
-		return size{}, errorAt(n, notASpace, typeASpace)
-	}
 	total := size{values: 1, bytes: len(n.Value)}
-	for _, child := range n.Content {
+	for i, child := range n.Content {
+		afterKey := n.Kind == yaml.MappingNode && i%2 == 1 && n.Content[i-1].Line == child.Line // no key or item begins there
+		if child.Style == 0 && !afterKey && strings.Contains(child.Value, "\u00a0") && falseSpace.MatchString(child.Value) {
+			return size{}, errorAt(child, notASpace, typeASpace)
+		}
 		s, err := x.expand(child, depth+1)
 		if err != nil {
 			return size{}, err
@@ -75,16 +79,19 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 func (x *expansion) alias(n *yaml.Node, depth int) (size, error) {
 	s, complete := x.anchors[n.Alias]
 	x.added.values, x.added.bytes, x.changed = x.added.values+s.values, x.added.bytes+s.bytes, true
-	const hint = "use fewer aliases, or split the file"
+	most := mostAliasValues
+	if x.FewAliases {
+		most = fewAliasValues
+	}
 	switch {
 	case !complete:
 		return s, errorAt(n, "an alias is inside the value that it stands for", "move it out of that value")
 	case depth+s.depth > mostDepth+1:
 		return s, errorAt(n, tooDeep, flatten)
-	case x.added.values > mostAliasValues:
-		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d values", mostAliasValues), hint)
+	case x.added.values > most:
+		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d values", most), fewerAliases)
 	case x.added.bytes > mostAliasBytes:
-		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d MiB", mostAliasBytes>>20), hint)
+		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d MiB", mostAliasBytes>>20), fewerAliases)
 	}
 	*n = *clone(n.Alias)
 	return s, nil
@@ -105,7 +112,8 @@ func isMerge(key *yaml.Node) bool {
 
 // mapping checks the keys of a mapping whose values are expanded, and resolves its merge keys.
 func (x *expansion) mapping(n *yaml.Node) error {
-	var sources []*yaml.Node // the first that has a key wins
+	var sources []*yaml.Node // the last that has a key wins
+	var above []int          // for each source, how much of own is above it
 	own := n.Content[:0]
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
@@ -123,9 +131,14 @@ func (x *expansion) mapping(n *yaml.Node) error {
 		if slices.ContainsFunc(merged, func(m *yaml.Node) bool { return m.Kind != yaml.MappingNode }) {
 			return errorAt(key, "the merge key << has a value that is not a mapping", "give it the alias of a mapping, or a list of such aliases")
 		}
-		sources, x.changed = slices.Concat(merged, sources), true
+		for _, m := range slices.Backward(merged) {
+			sources, above = append(sources, m), append(above, len(own))
+		}
+		x.changed = true
 	}
-	n.Content = own
+	if n.Content = own; x.Kubernetes && len(sources) > 0 {
+		n.Content = notReplaced(own, sources, above)
+	}
 	if !x.RepeatedKeys {
 		if err := x.once(n); err != nil {
 			return err
@@ -138,6 +151,23 @@ func (x *expansion) mapping(n *yaml.Node) error {
 	return nil
 }
 
+// notReplaced leaves out the keys that a merge key below them has too.
+func notReplaced(own, sources []*yaml.Node, above []int) []*yaml.Node {
+	until := map[string]int{}
+	for i, source := range sources {
+		for pair := range slices.Chunk(source.Content, 2) {
+			until[pair[0].Value] = above[i]
+		}
+	}
+	var kept []*yaml.Node
+	for i := 0; i < len(own); i += 2 {
+		if i >= until[own[i].Value] {
+			kept = append(kept, own[i], own[i+1])
+		}
+	}
+	return kept
+}
+
 // merge adds to a mapping the keys of others that it lacks.
 func merge(n *yaml.Node, sources []*yaml.Node) {
 	if len(sources) == 0 {
@@ -147,7 +177,7 @@ func merge(n *yaml.Node, sources []*yaml.Node) {
 	for i := 0; i < len(n.Content); i += 2 {
 		has[n.Content[i].Value] = true
 	}
-	for _, source := range sources {
+	for _, source := range slices.Backward(sources) {
 		for pair := range slices.Chunk(source.Content, 2) {
 			if key := pair[0]; key.Kind != yaml.ScalarNode || !has[key.Value] {
 				has[key.Value] = true

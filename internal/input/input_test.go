@@ -254,3 +254,9 @@ func values(documents []*yaml.Node) []any {
 	}
 	return out
 }
+
+func TestANoBreakSpaceInsideAValueIsText(t *testing.T) {
+	if got, err := asJSON([]byte("description: Note:\u00a0old\n")); err != nil || got != "{\"description\":\"Note:\u00a0old\"}" {
+		t.Error(got, err)
+	}
+}

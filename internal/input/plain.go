@@ -11,8 +11,11 @@ import (
 
 // Plain checks a text as Documents does, and gives it in a form that every parser of YAML reads alike:
 // without aliases, merge keys and empty documents. Values stay on their lines.
-func Plain(data []byte) ([]byte, error) {
-	f, err := Options{}.read(data)
+func Plain(data []byte) ([]byte, error) { return Options{}.Plain(data) }
+
+// Plain is the function of that name, with these options.
+func (o Options) Plain(data []byte) ([]byte, error) {
+	f, err := o.read(data)
 	if err != nil || f.ordinary {
 		return f.text, err
 	}

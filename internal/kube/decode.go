@@ -27,6 +27,7 @@ type Manifest struct {
 func Read(text []byte) (Manifest, error) { return read(text, input.Options{ManyKeys: true}) }
 
 func read(text []byte, o input.Options) (Manifest, error) {
+	o.Kubernetes = true
 	documents, err := o.Documents(input.Whole(text))
 	if err != nil {
 		return Manifest{}, err

@@ -62,7 +62,7 @@ const mostPlaces = 5
 
 func suspicions(secrets estate.Secrets, s source) estate.Problems {
 	text := textOf(s.kind, s.data)
-	documents, _ := parse(text) // its reader names mistakes
+	documents, _ := parse(s.kind, text) // its reader names mistakes
 	first, places := map[suspicion]*yaml.Node{}, map[suspicion][]string{}
 	note := func(kind suspicion, n *yaml.Node, place string) {
 		if first[kind] == nil {

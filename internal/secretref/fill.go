@@ -59,7 +59,7 @@ func (f *filler) text(kind Kind, data []byte) ([]byte, error) {
 	if !refers && !bytes.Contains(text, []byte(sopsValue)) && templateLine(text) == 0 {
 		return data, nil
 	}
-	documents, err := parse(text)
+	documents, err := parse(kind, text)
 	if no := cmp.Or(refuseSOPS(f.file, documents), refuseTemplate(f.file, text, documents, err)); no != nil {
 		return nil, no
 	}

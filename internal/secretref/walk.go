@@ -27,7 +27,7 @@ func textOf(kind Kind, data []byte) []byte {
 var simpleVariable = regexp.MustCompile(`\$\{\w+(:?[-=][\w./-]*)?\}`)
 
 // parse reads a text whose variables may be where YAML allows no braces, as in [KEY=${NAME}].
-func parse(text []byte) ([]*yaml.Node, error) {
+func parse(kind Kind, text []byte) ([]*yaml.Node, error) {
 	word := "Zvariable"
 	for bytes.Contains(text, []byte(word)) {
 		word += "Z"
@@ -37,7 +37,7 @@ func parse(text []byte) ([]*yaml.Node, error) {
 		back = append(back, word+strconv.Itoa(len(back))+"z", string(found))
 		return []byte(back[len(back)-2])
 	})
-	documents, err := input.Options{ManyKeys: true}.Documents(text)
+	documents, err := input.Options{ManyKeys: true, Kubernetes: kind != Patch}.Documents(text)
 	restore := strings.NewReplacer(back...)
 	walk(documents, func(s scalar) {
 		if strings.Contains(s.Value, word) {
@@ -131,5 +131,5 @@ func (s scalar) isManifest() bool {
 
 // documents are those of an inline manifest, with the lines of the file.
 func (s scalar) documents() ([]*yaml.Node, error) {
-	return parse(input.Whole([]byte(strings.Repeat("\n", s.Line) + s.Value)))
+	return parse(Manifest, input.Whole([]byte(strings.Repeat("\n", s.Line)+s.Value)))
 }
