@@ -150,7 +150,7 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 	case p.Due == upgrade && p.Release == now: // the file went back before the upgrade had changed an object
 	case p.Due != "":
 		next = p.Due
-	case len(has.objects) == 0:
+	case len(has.objects) == 0, p.Namespace == "" && a.moved(has):
 		next, err = a.arrival(ctx, api)
 	case p.Release == "":
 		next, err = a.differs(ctx, api, has)
@@ -210,6 +210,16 @@ func (l *Layer) namespaceOf(ctx context.Context, api *kube.Client, a addOn) (str
 }
 
 func namespaceRef(name string) ref { return ref{APIVersion: "v1", Kind: "Namespace", Name: name} }
+
+// moved says that an add-on had objects in namespaces, and now has all of them in others.
+func (a addOn) moved(has inventory) bool {
+	had := map[string]bool{}
+	for _, r := range has.objects {
+		had[r.Namespace] = true
+	}
+	delete(had, "")
+	return len(had) > 0 && !slices.ContainsFunc(a.everything(), func(o *kube.Object) bool { return had[o.GetNamespace()] })
+}
 
 // helmManager is the name under which Helm sets fields.
 const helmManager = "helm"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/addons/profile"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -84,4 +85,34 @@ func namespaceHookInGit(b *bench) {
 	if missing := must(l.Gift(b.t.Context(), live, "shop", false))(b.t).Missing; len(missing) > 0 {
 		b.t.Errorf("the hand-over lacks %q", missing)
 	}
+}
+
+// Flux's hook moves objects out of a version that the new definition lacks.
+func hookMigratesVersions(b *bench) {
+	release := func(versions ...string) {
+		text := strings.Replace(definition("Repo", "Cluster"), "name: v1, served: true, storage: true", strings.Join(versions, ", schema: {openAPIV3Schema: {type: object}}}, {"), 1)
+		b.chart("flux", "migrate", text, hook(job("migrate"), "pre-upgrade", 0, ""))
+	}
+	release("name: v1beta1, served: true, storage: true")
+	b.up()
+	release("name: v1beta1, served: true, storage: false", "name: v1, served: true, storage: true")
+	b.up()
+	release("name: v1, served: true, storage: true")
+	b.says(b.plan(), "update flux", "repos.example.org is applied without a comparison, after the pre-upgrade hook")
+	b.after = func(change string) {
+		if change == "create jobs/migrate" {
+			b.edit("flux", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/repos.example.org/status", `{"status":{"storedVersions":["v1"]}}`)
+		}
+	}
+	b.up()
+}
+
+// The first release of bastide did not note in which namespace a chart was installed.
+func movedWithoutRecord(b *bench) {
+	objects := []string{configMap("settings", "1"), hook("{apiVersion: v1, kind: ServiceAccount, metadata: {name: runner}}", "pre-install", 0, "")}
+	b.chart("mover", "before", objects...)
+	b.up()
+	b.edit(kube.Manager, "/api/v1/namespaces/kube-system/configmaps/bastide-addon-mover", `{"data":{"hooks":null}}`)
+	b.chart("mover", "after", objects...)
+	b.did(b.up(), "create serviceaccounts", "create serviceaccounts/runner")
 }

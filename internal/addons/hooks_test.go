@@ -33,7 +33,7 @@ func TestRollouts(t *testing.T) {
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
 		{"a hook guards definitions", hookGuardsDefinitions}, {"a borrowed definition", borrowedDefinition}, {"a key of a hook", keyOfHook},
-		{"a Namespace that is a hook", namespaceHookInGit},
+		{"a Namespace that is a hook", namespaceHookInGit}, {"a hook migrates versions", hookMigratesVersions}, {"a move without a record", movedWithoutRecord},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(s.bench(t)) })
 	}

@@ -95,6 +95,7 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 	})
 	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
 	group.Wait()
+	afterMigrations(all, sights)
 	afterDefinitions(all, sights)
 	for i, a := range all {
 		seen, err := sights[i], errs[i]

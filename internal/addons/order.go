@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"bastide/internal/addons/chart"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -288,6 +289,20 @@ func (r *rollout) persist(ctx context.Context, o *kube.Object, failure string, c
 		})
 		if !hope || ctx.Err() != nil || time.Now().After(end) {
 			return err
+		}
+	}
+}
+
+// afterMigrations takes back the refusal of a definition that loses a stored version, if a hook may migrate that first.
+func afterMigrations(all []addOn, sights [][]seen) {
+	for i, a := range all {
+		if !slices.ContainsFunc(a.hooksAt(chart.PreUpgrade), runsOnce) {
+			continue
+		}
+		for j, s := range sights[i] {
+			if _, is := defines(a.objects[j]); is && apierrors.IsInvalid(s.refused) && strings.Contains(kube.Why(s.refused), "status.storedVersions") {
+				sights[i][j].refused, sights[i][j].changes = nil, []string{"is applied without a comparison, after the pre-upgrade hook: it loses a stored version"}
+			}
 		}
 	}
 }
