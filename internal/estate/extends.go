@@ -99,6 +99,10 @@ func (s *source) readBase(named *yaml.Node) *yaml.Node {
 	if err != nil {
 		return refuse("cannot be reached from "+s.files[0], err.Error(), "name the environment by its whole path")
 	}
+	if dir == "." && valueAt(base, "name") != nil && file == FileOf(filepath.Dir(file)) {
+		return refuse(quoted(name)+" is an environment in the same folder", "both would use its secrets.age, so each one's credentials would open the other cluster",
+			"move this file to a folder of its own, as "+FileName)
+	}
 	movePaths(base, "", filepath.ToSlash(dir))
 	return base
 }

@@ -61,3 +61,10 @@ func TestAliasesAddLittleToAnEstateFile(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEnvironmentDoesNotShareTheFolderOfItsBase(t *testing.T) {
+	dir := twoLevels(t, extending, "prod/staging.yaml", "apiVersion: bastide/v1\nkind: Estate\nname: staging\nextends: estate.yaml\n")
+	if _, err := Load(filepath.Join(dir, "prod", "staging.yaml")); err == nil || !strings.Contains(err.Error(), "secrets.age") {
+		t.Error(err)
+	}
+}
