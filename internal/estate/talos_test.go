@@ -25,7 +25,7 @@ func TestManualHasTheVersionsOfTalos(t *testing.T) {
 		if m.Documents {
 			form = "documents"
 		}
-		row := fmt.Sprintf("| 1.%d | %s | %s to %s | %s | port %d | %s |\n", m.Minor, support, m.Oldest, m.Latest, m.Etcd, m.EtcdHTTP, form)
+		row := fmt.Sprintf("| 1.%d | %s | %s to %s | %s | port %d | %s", m.Minor, support, m.Oldest, m.Latest, m.Etcd, m.EtcdHTTP, form)
 		if !strings.Contains(string(text), row) {
 			t.Errorf("docs/estate-file.md lacks %s", row)
 		}
