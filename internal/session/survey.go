@@ -31,6 +31,7 @@ import (
 // Request is what an operation adds to a survey. All of it is optional.
 type Request struct {
 	Created  bool            // also read what the cluster created at Scaleway, for which bastide has no step
+	Checks   bool            // also read what the checks of the nodes need
 	Image    bool            // read the image even if nothing needs it
 	Replace  []string        // nodes that are created again, so they get the file's zone and type
 	Expires  time.Time       // a new deadline

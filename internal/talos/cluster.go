@@ -79,6 +79,8 @@ type Options struct {
 	Recovery *Recovery // optional: the snapshot with which etcd starts
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
 	Rotation Rotation
+	// Checks lets Observe read what VerifyUnchanged needs, which saves a second visit of each node.
+	Checks bool
 	// Quorum receives each answer of etcd, from several goroutines; optional.
 	Quorum func(quorum.Reading)
 }
@@ -100,6 +102,7 @@ type Cluster struct {
 	rotation Rotation
 	quorum   func(quorum.Reading)
 	recovery *Recovery
+	checks   bool
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
 	cloud    plan.Live     // as it was last read; see Place
 	observed Seen          // by the last Observe
@@ -139,6 +142,7 @@ func New(o Options) (*Cluster, error) {
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
 		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
+		checks: o.Checks,
 	}
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {

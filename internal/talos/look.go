@@ -25,8 +25,9 @@ type sight struct {
 	holding holding // what they mean
 	stage   stage
 	runs    runs
-	err     error // why it could not be read although it is ours
-	looks   int   // how often it was looked at
+	checked *checked // nil unless Options.Checks asked for it
+	err     error    // why it could not be read although it is ours
+	looks   int      // how often it was looked at
 }
 
 // Seen is what nodes, etcd and Kubernetes answered.
@@ -225,8 +226,15 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 	if s.node.Role == estate.RoleControlPlane {
 		all.Go(func() { server = session.apiServer(ctx, s.node) })
 	}
+	if s.checked = nil; c.checks && s.node.Metal == nil { // the checks of Elastic Metal depend on its configuration
+		s.checked = &checked{}
+		session.readBeyondSight(ctx, s.checked)
+	}
 	if all.Wait(); s.err == nil {
 		s.err = cmp.Or(stageErr, runsErr)
+	}
+	if got := s.checked; got != nil {
+		got.version, got.schematic, got.texts = answerOf(s.runs.talos, s.err), answerOf(s.runs.schematic, s.err), answerOf(s.texts, s.err)
 	}
 	s.texts, s.stage = s.texts.settled(), s.stage.unless(server)
 }

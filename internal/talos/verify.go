@@ -51,7 +51,7 @@ func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string)
 	return checks
 }
 
-// verify checks once. It asks etcd and Kubernetes unless their answers are given.
+// verify checks once. It asks nodes, etcd and Kubernetes unless their answers are given.
 func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, seen *Seen) []Check {
 	verifiers := make([]*verifier, len(c.nodes))
 	var kube []KubernetesNode
@@ -66,7 +66,11 @@ func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, 
 	}
 	each(len(c.nodes), atOnce, func(i int) {
 		verifiers[i] = &verifier{c: c, node: c.nodes[i], gateway: gateway}
-		verifiers[i].all(ctx, slices.Contains(off, c.nodes[i].Name))
+		var before *sight
+		if seen != nil {
+			before = &seen.sights[i]
+		}
+		verifiers[i].all(ctx, slices.Contains(off, c.nodes[i].Name), before)
 	})
 	others.Wait()
 	var checks []Check
@@ -116,32 +120,48 @@ func (v *verifier) unread(name, want string, err error) *Check {
 	return c
 }
 
-func (v *verifier) all(ctx context.Context, off bool) {
+// all checks a node. It asks the node, unless an earlier look has all answers.
+func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 	if off {
 		v.add("cluster", false, v.c.bundle.Fingerprint(), machineOff, "switch it on with `bastide up`").elsewhere = true
 		return
 	}
-	seen, s, err := v.c.visit(ctx, v.node)
-	same := v.add("cluster", seen.state == Ours, v.c.bundle.Fingerprint(), identity(seen), "use the secrets bundle of this cluster")
-	if same.elsewhere, same.passing = true, seen.state != Foreign; !same.OK {
+	if before != nil && before.checked != nil {
+		if v.identity(before.contact) {
+			v.judge(before.checked)
+		}
 		return
 	}
-	if !v.c.estate.Public() {
-		named := seen.leaf.VerifyHostname(v.gateway.String())
-		// A worker serves its old certificate until a control plane node has signed the next.
-		v.add("certificate holds the gateway's address", named == nil, v.gateway.String(), certificateNames(seen), v.unsigned()).passing = true
+	seen, s, err := v.c.visit(ctx, v.node)
+	if !v.identity(seen) {
+		return
 	}
 	if err != nil {
 		v.unread("Talos API", "answers", err)
 		return
 	}
 	defer s.close()
-	asks := []func(*verifier, context.Context, *session){(*verifier).version, (*verifier).schematic, (*verifier).configuration,
-		(*verifier).ephemeral, (*verifier).userVolumes, (*verifier).nodeIP, (*verifier).discovery}
-	parts := slices.Repeat([]verifier{{c: v.c, node: v.node, gateway: v.gateway}}, len(asks))
-	each(len(asks), len(asks), func(i int) { asks[i](&parts[i], ctx, s) })
-	for _, part := range parts {
-		v.checks = append(v.checks, part.checks...)
+	v.judge(s.readChecked(ctx))
+	v.userVolumes(ctx, s)
+}
+
+// identity checks a node's certificate, and says whether the node is ours.
+func (v *verifier) identity(seen contact) bool {
+	same := v.add("cluster", seen.state == Ours, v.c.bundle.Fingerprint(), identity(seen), "use the secrets bundle of this cluster")
+	if same.elsewhere, same.passing = true, seen.state != Foreign; !same.OK {
+		return false
+	}
+	if !v.c.estate.Public() {
+		named := seen.leaf.VerifyHostname(v.gateway.String())
+		// A worker serves its old certificate until a control plane node has signed the next.
+		v.add("certificate holds the gateway's address", named == nil, v.gateway.String(), certificateNames(seen), v.unsigned()).passing = true
+	}
+	return true
+}
+
+func (v *verifier) judge(got *checked) {
+	for _, check := range []func(*checked){v.version, v.schematic, v.configuration, v.ephemeral, v.nodeIP, v.discovery} {
+		check(got)
 	}
 }
 

@@ -9,18 +9,13 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/talos/config"
 
-	"github.com/cosi-project/runtime/pkg/resource"
-	"github.com/cosi-project/runtime/pkg/safe"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
-	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
-	"github.com/siderolabs/talos/pkg/machinery/resources/cluster"
-	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 )
 
-func (v *verifier) version(ctx context.Context, s *session) {
+func (v *verifier) version(got *checked) {
 	want := v.c.estate.Talos.Version
-	have, err := s.version(ctx)
+	have, err := got.version.value, got.version.err
 	if err != nil {
 		v.unread(talosCheck, want, err)
 		return
@@ -30,8 +25,8 @@ func (v *verifier) version(ctx context.Context, s *session) {
 
 // schematic compares the extensions of the running image, by the mark that the Image Factory
 // leaves.
-func (v *verifier) schematic(ctx context.Context, s *session) {
-	have, err := s.schematic(ctx)
+func (v *verifier) schematic(got *checked) {
+	have, err := got.schematic.value, got.schematic.err
 	want := v.c.wantedSchematic(v.node, have)
 	if err != nil {
 		v.unread(schematicCheck, want, err)
@@ -60,18 +55,22 @@ func (s *session) schematic(ctx context.Context) (string, error) {
 	return have.schematic, err
 }
 
-func (v *verifier) configuration(ctx context.Context, s *session) {
+func (v *verifier) configuration(got *checked) {
 	image, addresses := config.Installer(v.c.estate.Talos), v.c.at()
 	addresses.Gateway = v.gateway
 	wanted, unknown := v.c.renderer.Node(v.node, addresses) // as while there is no gateway
-	have, err := s.configuration(ctx, wanted)
+	if got.texts.err != nil {
+		v.unread("installer image", image, got.texts.err)
+		return
+	}
+	have, err := got.texts.value.holding(wanted)
 	if err != nil {
-		v.unread("installer image", image, err)
+		v.unread("installer image", image, v.c.clean(err))
 		return
 	}
 	p, err := configloader.NewFromBytes(have.active)
 	if err != nil {
-		v.unread("installer image", image, s.clean(err))
+		v.unread("installer image", image, v.c.clean(err))
 		return
 	}
 	runs := p.Machine().Install().Image()
@@ -89,13 +88,13 @@ func (v *verifier) configuration(ctx context.Context, s *session) {
 // ephemeral: the right disk, and enough of it. Field report 17: without its extended partition
 // table, an image leaves a gigabyte. A disk that has just grown is used at the next reboot
 // (growth).
-func (v *verifier) ephemeral(ctx context.Context, s *session) {
+func (v *verifier) ephemeral(got *checked) {
 	where := "the system disk"
 	if v.node.Ephemeral != nil {
 		where = "the second volume"
 	}
 	want := fmt.Sprintf("at least %d MiB on %s", config.MinEphemeral>>20, where)
-	volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
+	volume, err := got.ephemeral.value, got.ephemeral.err
 	if err != nil {
 		v.unread("EPHEMERAL volume", want, err)
 		return
@@ -110,7 +109,7 @@ func (v *verifier) ephemeral(ctx context.Context, s *session) {
 		have += ": " + spec.ErrorMessage
 	}
 	ok := spec.Phase == block.VolumePhaseReady && spec.Size >= config.MinEphemeral
-	if system, err := s.systemDisk(ctx); err == nil && system != "" {
+	if system := got.systemDisk.value; got.systemDisk.err == nil && system != "" {
 		onSystem := spec.ParentLocation == system
 		ok = ok && onSystem == (v.node.Ephemeral == nil)
 	}
@@ -118,29 +117,17 @@ func (v *verifier) ephemeral(ctx context.Context, s *session) {
 	v.add("EPHEMERAL volume", ok, want, have, fix)
 }
 
-// systemDisk is the device path of the boot disk.
-func (s *session) systemDisk(ctx context.Context) (string, error) {
-	disk, err := resourceOf[*block.SystemDisk](ctx, s, block.SystemDiskID)
-	if err != nil {
-		return "", err
-	}
-	return disk.TypedSpec().DevPath, nil
-}
-
-func (v *verifier) nodeIP(ctx context.Context, s *session) {
+func (v *verifier) nodeIP(got *checked) {
 	cidr := v.c.estate.NodeRange()
 	want := v.c.at().Nodes[v.node.Name].String()
-	ips, err := read(ctx, s, func(ctx context.Context) (*k8s.NodeIP, error) {
-		return safe.StateGet[*k8s.NodeIP](ctx, s.cosi, resource.NewMetadata(k8s.NamespaceName, k8s.NodeIPType, k8s.KubeletID,
-			resource.VersionUndefined))
-	})
+	ips, err := got.kubeletIPs.value, got.kubeletIPs.err
 	if err != nil {
 		v.unread("kubelet address", want, err)
 		return
 	}
 	var have []string
-	inside := len(ips.TypedSpec().Addresses) > 0
-	for _, ip := range ips.TypedSpec().Addresses {
+	inside := len(ips) > 0
+	for _, ip := range ips {
 		have = append(have, ip.String())
 		inside = inside && cidr.Contains(ip)
 	}
@@ -149,12 +136,12 @@ func (v *verifier) nodeIP(ctx context.Context, s *session) {
 }
 
 // discovery: with discovery off, a node knows no other.
-func (v *verifier) discovery(ctx context.Context, s *session) {
-	members, err := resourcesOf[*cluster.Member](ctx, s)
+func (v *verifier) discovery(got *checked) {
+	members, err := got.members.value, got.members.err
 	if err != nil {
 		v.unread("discovery is off", "no member", err)
 		return
 	}
-	v.add("discovery is off", members.Len() == 0, "no member", fmt.Sprintf("%d members", members.Len()),
+	v.add("discovery is off", members == 0, "no member", fmt.Sprintf("%d members", members),
 		"run `bastide up`: cluster.discovery.enabled must be false")
 }

@@ -60,7 +60,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		all, unlisted = s.Snapshots(early)
 		snapshots = Snapshots(early, s.Session, all, unlisted)
 	})
-	v, err := s.Survey(ctx, session.Request{Created: true})
+	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}

@@ -67,7 +67,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return written
 	})
-	v, err := u.Look(ctx, session.Request{Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	v, err := u.Look(ctx, session.Request{Checks: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
 	if err != nil {
 		return nil, err
 	}
