@@ -16,6 +16,8 @@ import (
 var (
 	//go:embed types.go
 	typesSource string
+	//go:embed types_addons.go
+	addonsSource string
 	//go:embed types_services.go
 	servicesSource string
 	//go:embed types_backup.go
@@ -31,7 +33,7 @@ var (
 // The generator is our own, because the keys, defaults and requirements are in tags that
 // the decoder reads too. A library would need them twice.
 func Schema() ([]byte, error) {
-	g := generator{docs: fieldDocs(typesSource, servicesSource, backupSource, healthSource), definitions: map[string]any{}}
+	g := generator{docs: fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource), definitions: map[string]any{}}
 	root := g.object(reflect.TypeFor[Estate]())
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["$id"] = "urn:bastide:estate:v1" // a name, and no address: nothing is to be fetched

@@ -100,7 +100,7 @@ func (s *Session) masked(err error) error {
 		text = strings.ReplaceAll(text, secret.Reveal(), vault.Mask)
 	}
 	var filled mask.Secrets
-	filled.Add(s.knownValues()...)
+	filled.Add(s.Values.Known()...)
 	return errors.New(filled.From(text))
 }
 

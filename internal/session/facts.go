@@ -21,7 +21,7 @@ import (
 // facts are what the profiles need of Scaleway. A key that this run cannot read is left out.
 func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known) (profile.Facts, error) {
 	f := profile.Facts{Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(e, known).Nodes}
-	s.renewPasswords(ctx, e)
+	s.renewPasswords(ctx)
 	f.Public = profile.PublicAddresses(e, known)
 	if o, ok := known.Get(blueprint.ID(blueprint.KindPrivateNetwork, e.Name)); ok {
 		f.Network = o.CloudID

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/session/values"
 	"bastide/internal/store"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/vault"
@@ -52,6 +53,7 @@ var KeyVariables = []string{vault.IdentityVariable, door.IdentityVariable}
 
 // Session is an open environment. It is safe for concurrent use.
 type Session struct {
+	Values *values.Reader // the secrets that the files refer to
 	Estate *estate.Estate // the parsed file, which never changes; see Survey.Estate
 	Clock  api.Clock      // of this machine, by the answers of the API
 
@@ -66,8 +68,6 @@ type Session struct {
 
 	reading sync.Map     // a lock for each of keys, while it is read
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
-
-	values values
 
 	opening sync.Mutex
 	cloud   *scaleway.Cloud
@@ -97,14 +97,18 @@ func Open(c Config) (*Session, error) {
 		}
 	}
 	c.Ask = inTurn(c.Ask)
-	return &Session{Estate: e, config: c}, nil
+	return New(e, c), nil
 }
 
 // Config is what the session was opened with.
 func (s *Session) Config() Config { return s.config }
 
 // New opens an estate that has no file.
-func New(e *estate.Estate, c Config) *Session { return &Session{Estate: e, config: c} }
+func New(e *estate.Estate, c Config) *Session {
+	s := &Session{Estate: e, config: c}
+	s.Values = &values.Reader{Source: s, Estate: e, Learn: s.learn}
+	return s
+}
 
 // Close closes the door, if it is open.
 func (s *Session) Close() error {

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/secretref"
+	"bastide/internal/session/values"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
@@ -70,8 +71,8 @@ type Survey struct {
 	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
 	Stage        vault.Stage // of replacing the certificate authorities
 
-	uses   secretref.Uses // of secrets, by the files
-	unread []Unread       // those of them without a value
+	uses   secretref.Uses  // of secrets, by the files
+	unread []values.Unread // those of them without a value
 
 	reached chan struct{} // closed after the first connection to a node
 }

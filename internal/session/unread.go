@@ -10,6 +10,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/secretref"
+	"bastide/internal/session/values"
 )
 
 // A secret without a value stops only the steps that would send it. Nodes and add-ons keep the value that
@@ -18,8 +19,8 @@ import (
 // surveyValues reads the secrets that the files refer to.
 func (s *Session) surveyValues(ctx context.Context, v *Survey) {
 	v.uses = secretref.UsesOf(v.Estate)
-	s.renewPasswords(ctx, v.Estate)
-	for _, u := range s.ReadValues(ctx, v.uses.Names()) {
+	s.renewPasswords(ctx)
+	for _, u := range s.Values.Read(ctx, v.uses.Names()) {
 		if u.Missing && v.comesLater(u.Name) {
 			continue
 		}
@@ -30,22 +31,29 @@ func (s *Session) surveyValues(ctx context.Context, v *Survey) {
 	}
 	for _, u := range v.uses {
 		step, is := v.Graph.Step(blueprint.ID(blueprint.KindAddOn, u.AddOn))
-		if first := passwordStep(v.Estate, u.Name); is && first != "" && !slices.Contains(step.Needs, first) {
+		if first := values.PasswordStep(v.Estate, u.Name); is && first != "" && !slices.Contains(step.Needs, first) {
 			step.Needs = append(slices.Clone(step.Needs), first)
 			v.Graph.Replace(step)
 		}
 	}
 }
 
+// renewPasswords reads the database's passwords again, if this run may have made them.
+func (s *Session) renewPasswords(ctx context.Context) {
+	if s.Wrote() {
+		s.Values.RenewPasswords(ctx)
+	}
+}
+
 // comesLater says whether the run makes a secret before it is needed. Nodes are rendered too early for that.
 func (v *Survey) comesLater(name string) bool {
-	return passwordStep(v.Estate, name) != "" && len(v.uses.Of(name)) == len(v.uses.Of(name).OfAddOn(""))
+	return values.PasswordStep(v.Estate, name) != "" && len(v.uses.Of(name)) == len(v.uses.Of(name).OfAddOn(""))
 }
 
 // RenewsSecret says whether a plan may change a password that the files refer to. Only the next plan has it.
 func (v *Survey) RenewsSecret(p plan.Plan) bool {
 	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool {
-		return slices.ContainsFunc(v.uses, func(u secretref.Use) bool { return passwordStep(v.Estate, u.Name) == a.Step.ID })
+		return slices.ContainsFunc(v.uses, func(u secretref.Use) bool { return values.PasswordStep(v.Estate, u.Name) == a.Step.ID })
 	})
 }
 
@@ -92,7 +100,7 @@ func (v *Survey) sends(a plan.Action, uses secretref.Uses) bool {
 func (s *Session) leaving(v *Survey, addOns run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		uses := v.uses.OfAddOn(a.Step.Name)
-		i := slices.IndexFunc(v.unread, func(u Unread) bool { return len(uses.Of(u.Name)) > 0 })
+		i := slices.IndexFunc(v.unread, func(u values.Unread) bool { return len(uses.Of(u.Name)) > 0 })
 		if i < 0 || v.sends(a, uses) || a.Op == plan.Delete {
 			return addOns.Apply(ctx, a, known)
 		}

@@ -54,7 +54,7 @@ func readOwner(ctx context.Context, s *session.Session, name string, back bool) 
 	if !v.Inventory.HasServers() {
 		return nil, outcome.Refuse(s.Estate.Name+" has no cluster", "", "run `bastide up` first")
 	}
-	s.ReadValues(ctx, secretref.UsesOf(v.Estate).OfAddOn(name).Names()) // Gift refuses if it needs one that is unread
+	s.Values.Read(ctx, secretref.UsesOf(v.Estate).OfAddOn(name).Names()) // Gift refuses if it needs one that is unread
 	if err := s.Connect(ctx, v); err != nil {
 		return nil, err
 	}

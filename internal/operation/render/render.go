@@ -44,7 +44,7 @@ func Machines(s *session.Session, gateway netip.Addr, secrets bool) ([]Machine, 
 	if err != nil {
 		return nil, err
 	}
-	r, err := config.NewRenderer(s.Estate.Reading(s.Value), bundle)
+	r, err := config.NewRenderer(s.Estate.Reading(s.Values.Value), bundle)
 	if err != nil {
 		return nil, err
 	}
@@ -111,11 +111,11 @@ func AddOns(ctx context.Context, s *session.Session, name string, form addons.Fo
 		f.Derived, f.Certificate = s.Derived, s.Certificate
 	}
 	if form == addons.WithSecrets {
-		if err := s.NeedValues(ctx, secretref.UsesOf(s.Estate).OfAddOn(name).Names()); err != nil {
+		if err := s.Values.Need(ctx, secretref.UsesOf(s.Estate).OfAddOn(name).Names()); err != nil {
 			return nil, err
 		}
 	}
-	out, err := addons.Render(s.Estate.Reading(s.Value), f, name, form, vault.Mask)
+	out, err := addons.Render(s.Estate.Reading(s.Values.Value), f, name, form, vault.Mask)
 	if err != nil && unread != nil { // it says more
 		return nil, unread
 	}

@@ -11,7 +11,7 @@ import (
 
 // ReadPatchSecrets makes Machines fill in the secrets that patches refer to, in place of stand-ins.
 func ReadPatchSecrets(ctx context.Context, s *session.Session) error {
-	return s.NeedValues(ctx, secretref.InPatches(s.Estate).Names())
+	return s.Values.Need(ctx, secretref.InPatches(s.Estate).Names())
 }
 
 // CheckSecrets names passwords in the clear, variables, templates and files of SOPS. It comes before Check,

@@ -121,8 +121,8 @@ func Show(ctx context.Context, s *session.Session, name string) (string, error) 
 	if err := checkName(name); err != nil {
 		return "", err
 	}
-	err := s.NeedValues(ctx, []string{name})
-	value, _ := s.Value(name)
+	err := s.Values.Need(ctx, []string{name})
+	value, _ := s.Values.Value(name)
 	return value, err
 }
 

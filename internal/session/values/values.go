@@ -1,4 +1,5 @@
-package session
+// Package values reads the secrets that the files of an estate refer to, from values.age and Secret Manager.
+package values
 
 import (
 	"context"
@@ -15,13 +16,26 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
 	"bastide/internal/secretref"
 	"bastide/internal/vault"
 )
 
-// values are the secrets that the files refer to. A run reads each once, so it applies what it has shown.
-// A value that is known never becomes unknown again.
-type values struct {
+// Source is the environment that has the secrets.
+type Source interface {
+	Path() string // quoted for a command
+	Vault() vault.File
+	Bundle() (*vault.Bundle, error)
+	Cloud(context.Context, ...api.Decorator) (*scaleway.Cloud, error)
+}
+
+// Reader reads each secret once, so a run applies what it has shown. A value that is known never becomes
+// unknown again.
+type Reader struct {
+	Source
+	Estate *estate.Estate
+	Learn  func(vault.Secret) // gets each value, to mask it
+
 	mu      sync.Mutex
 	known   map[string]vault.Secret
 	unknown map[string]Unread
@@ -35,36 +49,36 @@ type Unread struct {
 }
 
 // Value gives a secret that this run has read.
-func (s *Session) Value(name string) (string, bool) {
-	s.values.mu.Lock()
-	defer s.values.mu.Unlock()
-	value, known := s.values.known[name]
+func (r *Reader) Value(name string) (string, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	value, known := r.known[name]
 	return value.Reveal(), known
 }
 
-// ReadValues reads the secrets that it has not tried yet, and returns those of them all that have no value.
-func (s *Session) ReadValues(ctx context.Context, names []string) []Unread {
-	s.values.mu.Lock()
+// Read reads the secrets that it has not tried yet, and returns those of them all that have no value.
+func (r *Reader) Read(ctx context.Context, names []string) []Unread {
+	r.mu.Lock()
 	untried := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return !s.values.known[name].Empty() || s.values.unknown[name].Error != nil
+		return !r.known[name].Empty() || r.unknown[name].Error != nil
 	})
-	s.values.mu.Unlock()
-	s.fetchValues(ctx, untried)
-	s.values.mu.Lock()
-	defer s.values.mu.Unlock()
+	r.mu.Unlock()
+	r.fetch(ctx, untried)
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	var out []Unread
 	for _, name := range names {
-		if s.values.known[name].Empty() {
-			out = append(out, s.values.unknown[name])
+		if r.known[name].Empty() {
+			out = append(out, r.unknown[name])
 		}
 	}
 	return out
 }
 
-// NeedValues is ReadValues for a command that cannot do without one.
-func (s *Session) NeedValues(ctx context.Context, names []string) error {
+// Need is Read for a command that cannot do without one.
+func (r *Reader) Need(ctx context.Context, names []string) error {
 	var all []error
-	for _, u := range s.ReadValues(ctx, names) {
+	for _, u := range r.Read(ctx, names) {
 		all = append(all, u.Error)
 	}
 	return errors.Join(all...)
@@ -73,27 +87,27 @@ func (s *Session) NeedValues(ctx context.Context, names []string) error {
 // forSecretManager is how long a command waits for Secret Manager. Most can do without it.
 const forSecretManager = 30 * time.Second
 
-func (s *Session) fetchValues(ctx context.Context, names []string) {
-	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return s.Vault().Values().Load(s.Bundle) })
+func (r *Reader) fetch(ctx context.Context, names []string) {
+	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
 	places := map[string]func() (scaleway.SecretValue, error){}
 	var all sync.WaitGroup
 	for _, name := range names {
-		from := s.Estate.Secrets.Values[name]
+		from := r.Estate.Secrets.Values[name]
 		if from.SecretManager == "" {
-			all.Go(func() { s.keepValue(s.fromFile(name, file)) })
+			all.Go(func() { r.keep(r.fromFile(name, file)) })
 			continue
 		}
 		if places[from.SecretManager] == nil { // a user and a password are of one version
-			places[from.SecretManager] = sync.OnceValues(func() (scaleway.SecretValue, error) { return s.askSecretManager(ctx, from.SecretManager) })
+			places[from.SecretManager] = sync.OnceValues(func() (scaleway.SecretValue, error) { return r.askSecretManager(ctx, from.SecretManager) })
 		}
 		read := places[from.SecretManager]
-		all.Go(func() { s.keepValue(fromSecretManager(name, from, read)) })
+		all.Go(func() { r.keep(fromSecretManager(name, from, read)) })
 	}
 	all.Wait()
 }
 
-func (s *Session) askSecretManager(ctx context.Context, place string) (scaleway.SecretValue, error) {
-	cloud, err := s.Cloud(ctx)
+func (r *Reader) askSecretManager(ctx context.Context, place string) (scaleway.SecretValue, error) {
+	cloud, err := r.Cloud(ctx)
 	if err != nil {
 		return scaleway.SecretValue{}, err
 	}
@@ -102,21 +116,21 @@ func (s *Session) askSecretManager(ctx context.Context, place string) (scaleway.
 	return cloud.SecretValue(ctx, place)
 }
 
-func (s *Session) keepValue(value vault.Secret, u Unread) {
-	s.values.mu.Lock()
-	defer s.values.mu.Unlock()
-	if s.values.known == nil {
-		s.values.known, s.values.unknown = map[string]vault.Secret{}, map[string]Unread{}
+func (r *Reader) keep(value vault.Secret, u Unread) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.known == nil {
+		r.known, r.unknown = map[string]vault.Secret{}, map[string]Unread{}
 	}
 	if u.Error != nil {
-		s.values.unknown[u.Name] = u
+		r.unknown[u.Name] = u
 		return
 	}
-	s.learn(value)
-	s.values.known[u.Name] = value
+	r.Learn(value)
+	r.known[u.Name] = value
 }
 
-func (s *Session) fromFile(name string, load func() (map[string]vault.Secret, error)) (vault.Secret, Unread) {
+func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, error)) (vault.Secret, Unread) {
 	u := Unread{Name: name}
 	all, err := load()
 	switch told, is := errors.AsType[*outcome.Error](err); {
@@ -125,11 +139,11 @@ func (s *Session) fromFile(name string, load func() (map[string]vault.Secret, er
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", "", "run the command again").Because(err)
 	case all[name].Empty():
-		do := "run `bastide secrets set " + s.Path() + " " + shell.Word(name) + "`"
-		if len(all) == 0 && s.Estate.KeepsCopies() {
-			do += "; if you lost the file, run `bastide secrets restore " + s.Path() + "`"
+		do := "run `bastide secrets set " + r.Path() + " " + shell.Word(name) + "`"
+		if len(all) == 0 && r.Estate.KeepsCopies() {
+			do += "; if you lost the file, run `bastide secrets restore " + r.Path() + "`"
 		}
-		u.Missing, u.Error = true, outcome.Refuse("the secret "+name+" is not set", s.Vault().Values().Path()+" does not have it", do)
+		u.Missing, u.Error = true, outcome.Refuse("the secret "+name+" is not set", r.Vault().Values().Path()+" does not have it", do)
 	}
 	return all[name], u
 }
@@ -164,8 +178,8 @@ func fromSecretManager(name string, from estate.SecretValue, read func() (scalew
 	return vault.NewSecret(value), u
 }
 
-// passwordStep is the step that makes a secret, if that is the password of a user of the estate's database.
-func passwordStep(e *estate.Estate, name string) string {
+// PasswordStep is the step that makes a secret, if that is the password of a user of the estate's database.
+func PasswordStep(e *estate.Estate, name string) string {
 	folder, user := path.Split(path.Join("/", e.Secrets.Values[name].SecretManager))
 	if p := e.Services.Postgres; p == nil || strings.TrimSuffix(folder, "/") != blueprint.PasswordsPath(e.Name) ||
 		!slices.ContainsFunc(p.Users, func(u estate.DatabaseUser) bool { return u.Name == user }) {
@@ -174,23 +188,23 @@ func passwordStep(e *estate.Estate, name string) string {
 	return blueprint.ID(blueprint.KindPostgresUser, user)
 }
 
-// renewPasswords reads the database's passwords again, which this run may have made.
-func (s *Session) renewPasswords(ctx context.Context, e *estate.Estate) {
+// RenewPasswords reads the database's passwords again, after a run may have made them.
+func (r *Reader) RenewPasswords(ctx context.Context) {
 	var names []string
-	for name := range e.Secrets.Values {
-		if s.Wrote() && passwordStep(e, name) != "" {
+	for name := range r.Estate.Secrets.Values {
+		if PasswordStep(r.Estate, name) != "" {
 			names = append(names, name)
 		}
 	}
-	s.fetchValues(ctx, names)
+	r.fetch(ctx, names)
 }
 
-// knownValues are those that were read.
-func (s *Session) knownValues() []string {
-	s.values.mu.Lock()
-	defer s.values.mu.Unlock()
+// Known are those that were read.
+func (r *Reader) Known() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	var out []string
-	for _, value := range s.values.known {
+	for _, value := range r.known {
 		out = append(out, value.Reveal())
 	}
 	return out
