@@ -126,7 +126,7 @@ func printPlans(w io.Writer, results []planResult) {
 	}
 	fmt.Fprintf(w, "\nplan of a live estate, %s added to every call of\n", added)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "nodes\tAPIs\tcalls\tRPCs\tchain\tlinks\twall\twall/chain\tCPU\tpeak memory\tup took\t\n")
+	_, _ = fmt.Fprint(t, "nodes\tAPIs\tcalls\tRPCs\tchain\tlinks\twall\twall/chain\tCPU\tpeak memory\tup took\t\n")
 	for _, r := range results {
 		for _, p := range r.rounds {
 			fmt.Fprintf(t, "%d\t%s\t%d\t%d\t%.2f s\t%d\t%.2f s\t%.2f\t%.2f s\t%d MB\t", r.nodes, p.what, p.calls, p.rpcs, p.chain.Seconds(), p.deep, p.wall.Seconds(), p.ratio(), p.cpu.Seconds(), p.peak>>20)

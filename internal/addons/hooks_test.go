@@ -155,7 +155,7 @@ func refusalOf(t *testing.T, err error) outcome.Error {
 func hooksAfterKills(b *bench) {
 	for kills := 1; ; kills += tier.Pick(4, 4, 1) {
 		hit := false
-		b = b.server.bench(b.t)
+		b = b.bench(b.t)
 		namespace := fmt.Sprint("kill-", kills)
 		for version, want := range [][]string{{"migrate", "a-seed", "welcome"}, {"migrate", "flush"}} {
 			b.chart("shop", namespace, shop(fmt.Sprint(version))...)
