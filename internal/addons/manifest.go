@@ -27,8 +27,14 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 		}
 		return nil, outcome.Refuse(file+" is not a Kubernetes manifest", err.Error(), do)
 	}
+	lines := map[ref]int{}
 	for i, o := range m.Objects {
 		place := fmt.Sprintf("%s:%d", file, m.Lines[i])
+		if first, twice := lines[refOf(o).key()]; twice {
+			return nil, outcome.Refuse(fmt.Sprintf("%s: %s is there twice", place, refOf(o)), fmt.Sprintf("the first begins on line %d, and only one can count", first),
+				"remove or rename one of the two")
+		}
+		lines[refOf(o).key()] = m.Lines[i]
 		// An object that was saved from a cluster has these. Another cluster would refuse them.
 		for _, field := range []string{"uid", "resourceVersion", "managedFields", "generation", "selfLink"} {
 			unstructured.RemoveNestedField(o.Object, "metadata", field)
@@ -69,6 +75,9 @@ func unserved(o *kube.Object, kubernetes string) (why, do string) {
 	slices.Sort(kinds)
 	if near := estate.Nearest(kind.Kind, kinds); near != "" && near != kind.Kind {
 		return kind.GroupVersion().String() + " has no kind " + kind.Kind, "write kind: " + near
+	}
+	if kind.GroupVersion().String() == "v1" && !slices.Contains(kinds, kind.Kind) {
+		return "v1 has no kind " + kind.Kind, "correct the kind, or write its group into apiVersion"
 	}
 	return "", ""
 }

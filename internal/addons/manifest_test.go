@@ -68,12 +68,14 @@ func TestManifestMistakes(t *testing.T) {
 		return namedMap("one") + "---\n{apiVersion: '" + version + "', kind: " + kind + ", metadata: {name: a}}"
 	}
 	for text, want := range map[string]string{
-		namedMap("one") + namedMap("two"):                                "line 5, column 1: the key apiVersion is written twice, the first time on line 1",
-		namedMap("one") + "---\n" + namedMap("two") + "\tdata: CANARY":   "line 10",
-		namedMap("one") + "---\n" + namedMap("two") + "dat: {a: CANARY}": "m.yaml:6: Kubernetes would refuse ConfigMap two",
-		namedMap("one") + "---\nKind: Secret\nstringData: {a: CANARY}":   "line 6, column 1: an object has no kind",
-		"- CANARY":            "this is not an object",
-		"resources: [a.yaml]": "kubectl kustomize",
+		namedMap("one") + namedMap("two"):                                    "line 5, column 1: the key apiVersion is written twice, the first time on line 1",
+		namedMap("one") + "---\n" + namedMap("two") + "\tdata: CANARY":       "line 10",
+		namedMap("one") + "---\n" + namedMap("two") + "dat: {a: CANARY}":     "m.yaml:6: Kubernetes would refuse ConfigMap two",
+		namedMap("one") + "---\nKind: Secret\nstringData: {a: CANARY}":       "line 6, column 1: an object has no kind",
+		namedMap("one") + "---\n" + namedMap("one"):                          "m.yaml:6: ConfigMap one is there twice; the first begins on line 1",
+		object("v1", "Certificate"):                                          "write its group into apiVersion",
+		"- CANARY":                                                           "this is not an object",
+		"resources: [a.yaml]":                                                "kubectl kustomize",
 		"{apiVersion: kustomize.config.k8s.io/v1beta1, kind: Kustomization}": "kubectl kustomize",
 		object("kustomize.toolkit.fluxcd.io/v1", "Kustomization"):            "",
 		object("v1", "Deployment"):                                           "Deployment is in apps/v1",

@@ -33,5 +33,8 @@ func misfit(o *kube.Object) error {
 		}
 		return errors.New(strings.Join(all, "; "))
 	}
-	return err
+	if err != nil {
+		return inPlainWords(o, err)
+	}
+	return nil
 }

@@ -217,3 +217,12 @@ func TestThePartialSchemaTakesPartsOfFiles(t *testing.T) {
 		t.Error("it has to take a base, and to refuse an unknown key")
 	}
 }
+
+func TestAnEmptyValuesFileGetsAWarning(t *testing.T) {
+	for text, warns := range map[string]bool{"": true, "\n": true, "# none yet\n": false} {
+		e := loadedFrom(t, twoLevels(t, extending+"addons: {charts: [{name: shop, valuesFiles: [v.yaml]}]}", "prod/v.yaml", text), "prod")
+		if got := e.Warnings().Error(); strings.Contains(got, "v.yaml is empty") != warns {
+			t.Errorf("%q: %s", text, got)
+		}
+	}
+}

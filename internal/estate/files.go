@@ -112,6 +112,10 @@ func (s *source) readNamed(e *Estate, f namedFile) ([]byte, bool) {
 	case !f.values && !f.chart && isBlank(data), f.chart && len(data) == 0:
 		what, why, hint = brief(f.file)+" is empty", "it would change nothing", "fill the file, or remove it from here"
 	default:
+		if f.values && strings.TrimSpace(string(data)) == "" { // Helm takes it, but it is what a failed command leaves
+			e.passedOver = append(e.passedOver, Problem{Path: f.path, What: brief(f.file) + " is empty", Why: "the chart gets its defaults",
+				Hint: "fill the file; if it is meant to be empty, write a comment into it"})
+		}
 		return data, true
 	}
 	s.refuse(f.path, what, why, hint)

@@ -64,7 +64,7 @@ func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
 	items, isList := field.([]any)
 	switch {
 	case isKustomization(o):
-		return refuse("this is a kustomization, and bastide does not run Kustomize", "run `kubectl kustomize FOLDER > objects.yaml`, and name that file")
+		return refuse("this is a kustomization, and bastide does not run Kustomize", "run `kubectl kustomize` in its folder, save the output in a new file, and name that file in its place")
 	case o.GetKind() == "":
 		return refuse("an object has no kind", "add kind, in small letters")
 	case has && (isList || field == nil) && (strings.HasSuffix(o.GetKind(), "List") && o.GetName() == "" || areObjects(items)):

@@ -32,6 +32,7 @@ func fillEnvironment(s, environment string) string {
 		return s
 	}
 	s = inside.ReplaceAllString(s, "`bastide door ENV -- $1 ")
+	s = strings.ReplaceAll(s, "`bastide door ENV -- kubectl kustomize", "`kubectl kustomize") // it asks no cluster
 	s = unnamed.ReplaceAllString(s, "`bastide $1 ENV`")
 	return toFill.ReplaceAllStringFunc(s, func(command string) string {
 		return strings.TrimSuffix(command, "ENV") + environment

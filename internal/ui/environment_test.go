@@ -26,6 +26,9 @@ func TestMessagesNameTheEnvironment(t *testing.T) {
 		p.Notice("then run `bastide up` again")
 		p.Notice("then run `bastide upgrade` again")
 		p.Notice("run `talosctl -n 172.16.0.4 dmesg` or `kubectl get nodes`")
+		if p.Notice("run `kubectl kustomize apps`"); !strings.Contains(err.String(), "run `kubectl kustomize apps`") {
+			t.Errorf("Kustomize needs no door: %s", err.String())
+		}
 		want := "run `bastide secrets import " + env + " FILE` or bastide up " + env
 		if !strings.Contains(err.String(), want+"\n") || !strings.Contains(err.String(), "bastide image prune "+env) || !strings.Contains(err.String(), "`bastide up "+env+"` again") || !strings.Contains(err.String(), "`bastide upgrade "+env+"` again") || !strings.Contains(err.String(), "ENV is a word") {
 			t.Errorf("JSON %v: %s", inJSON, err.String())
