@@ -36,8 +36,9 @@ func (e *Estate) Warnings() Problems {
 	if e.Public() && !e.Addons.Cilium.On() {
 		warn("addons.cilium", "is off", "what pods send to other nodes crosses the internet, and nothing encrypts it", "switch it on, or install a network plug-in that encrypts")
 	}
-	if e.nodeCount() == e.ControlPlane.Count {
-		warn("pools", "there is no worker", "control plane nodes do not run your applications", "add a pool, or allow it in a patch")
+	if e.nodeCount() == e.ControlPlane.Count && !e.controlPlaneSchedules() {
+		warn("pools", "there is no worker", "control plane nodes do not run your applications",
+			"add a pool, or a file with `cluster: {allowSchedulingOnControlPlanes: true}` to talos.patches.controlPlane")
 	}
 	e.Admin.openWarning(warn)
 	e.offerWarnings(warn)

@@ -165,13 +165,7 @@ func isHead(doc, key *yaml.Node) bool {
 
 // probe loads a document that has one value, under a path.
 func probe(doc *yaml.Node, path []step, value *yaml.Node) error {
-	for _, s := range slices.Backward(path) {
-		if s.key == nil {
-			value = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{value}}
-		} else {
-			value = &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{s.key, value}}
-		}
-	}
+	value = under(path, value)
 	alone := &yaml.Node{Kind: yaml.MappingNode, Content: slices.Clone(value.Content)}
 	for _, pair := range pairsOf(doc) {
 		if there, _ := find(alone, pair[0].Value); there == nil && isHead(doc, pair[0]) {
@@ -183,6 +177,18 @@ func probe(doc *yaml.Node, path []step, value *yaml.Node) error {
 	}
 	_, err := configloader.NewFromBytes(input.Encode([]*yaml.Node{alone}), configloader.WithAllowPatchDelete())
 	return err
+}
+
+// under puts a value under a path.
+func under(path []step, value *yaml.Node) *yaml.Node {
+	for _, s := range slices.Backward(path) {
+		if s.key == nil {
+			value = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{value}}
+		} else {
+			value = &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{s.key, value}}
+		}
+	}
+	return value
 }
 
 // wantedType finds the type in the loader's error about a value.

@@ -120,6 +120,7 @@ func SecretsIn(texts ...[]byte) mask.Secrets {
 	var found mask.Secrets
 	for _, text := range texts {
 		docs, _ := patchDocuments(text)
+		dropCopies(docs)
 		found.Learn(hide(harmless, docs))
 	}
 	return found

@@ -63,6 +63,15 @@ func pairsOf(node *yaml.Node) [][]*yaml.Node {
 
 // lineOf finds the line of a key in a patch, or of the nearest key above it. depth counts the keys that are there.
 func lineOf(docs []*yaml.Node, path string) (line, depth int) {
+	_, key, depth := locate(docs, path)
+	if key == nil {
+		return 0, 0
+	}
+	return key.Line, depth
+}
+
+// locate finds that key and its document. If only the kind is there, the document stands for the key.
+func locate(docs []*yaml.Node, path string) (in, found *yaml.Node, depth int) {
 	for _, doc := range docs {
 		node, keys := doc, strings.Split(path, ".")
 		if kind, _ := scalar(doc, "kind"); kind != "" {
@@ -70,8 +79,8 @@ func lineOf(docs []*yaml.Node, path string) (line, depth int) {
 				continue
 			}
 			keys = keys[1:]
-			if line == 0 {
-				line = doc.Line
+			if in == nil {
+				in, found = doc, doc
 			}
 		}
 		for i, key := range keys {
@@ -81,10 +90,10 @@ func lineOf(docs []*yaml.Node, path string) (line, depth int) {
 				break
 			}
 			if i+1 > depth {
-				line, depth = name.Line, i+1
+				in, found, depth = doc, name, i+1
 			}
 			node = value
 		}
 	}
-	return line, depth
+	return in, found, depth
 }

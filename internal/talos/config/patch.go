@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,7 +28,8 @@ type draft struct {
 	older    view
 	warnings []string // of Talos
 	invalid  error    // why Talos would refuse it, which a later patch may correct
-	since    string   // the patch that made it invalid
+
+	blamed map[string]func() culprit // by line of invalid
 
 	texts map[string][]byte // the documents that all nodes of a pool share, encoded
 }
@@ -46,7 +46,8 @@ func (r rules) draft(p config.Provider, where string, docs []*yaml.Node) (d draf
 	if breach := r.check(d); breach != nil {
 		return d, r.refuse(breach, where, docs)
 	}
-	d.warnings, d.invalid = r.judge(d.Provider)
+	d.warnings, d.invalid = r.judge(withoutOlderHostname(d.Provider))
+	d.warnings = r.usable(d.warnings, d.Provider)
 	return d, nil
 }
 
@@ -117,38 +118,36 @@ func identify(args *meta.Args, providerID string) {
 }
 
 // patch applies patches in order. It checks the rules after each, to name the file that breaks
-// one. It leaves such a file out and goes on, to name them all.
+// one. It leaves out what it refuses and goes on, to name all mistakes.
 func (r *Renderer) patch(d draft, paths []string, rules rules) (draft, error) {
 	var refusals []error
 	for _, path := range paths {
-		next, err := r.patchWith(d, path, rules)
-		switch {
-		case err == nil:
-			d = next
-		case len(refusals) == 0 || !errors.Is(err, configloader.ErrLookupFailed): // the key may be of a file that was left out
-			refusals = append(refusals, err)
+		var wrong []error
+		d, wrong = r.patchWith(d, path, rules)
+		for _, err := range wrong {
+			if len(refusals) == 0 || !errors.Is(err, configloader.ErrLookupFailed) { // the key may have been left out
+				refusals = append(refusals, err)
+			}
 		}
+	}
+	if len(refusals) > 0 {
+		refusals = append(refusals, d.complaints(rules.node.Name, true)...)
 	}
 	return d, errors.Join(refusals...)
 }
 
-func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, error) {
-	loaded, docs, err := r.read(path)
-	if loaded == nil {
-		return d, err
+// merged is a configuration with one more patch.
+func (r rules) merged(d draft, patch config.Provider, s source) (draft, error) {
+	if breach := accepts(patch); breach != nil {
+		return d, r.refuse(breach, s.path, s.rest)
 	}
-	if breach := accepts(loaded); breach != nil {
-		return d, rules.refuse(breach, path, docs)
-	}
-	merged, err := rules.apply(d.Provider, loaded, docs)
+	p, err := r.apply(d.Provider, patch, s.rest)
 	if err != nil {
-		return d, rules.unapplied(path, docs, err)
+		return d, r.unapplied(s.path, s.rest, err)
 	}
-	since := d.since
-	if d, err = rules.draft(withoutDoubles(merged), path, docs); err == nil && d.invalid != nil {
-		d.since = cmp.Or(since, path)
-	}
-	return d, err
+	next, err := r.draft(withoutDoubles(p), s.path, s.rest)
+	next.blamed = r.blame(d, linesOf(next.invalid), s)
+	return next, err
 }
 
 // withoutDoubles removes duplicates from lists that are sets: merging appends, and a duplicate
@@ -158,7 +157,38 @@ func withoutDoubles(p config.Provider) config.Provider {
 	for _, set := range sets(p.Documents()) {
 		*set = unique(*set)
 	}
+	for _, d := range p.Documents() {
+		switch doc := d.(type) {
+		case *k8s.KubeAdmissionControlConfigV1Alpha1:
+			uniqueExemptions(doc.MetaName, doc.PluginConfig)
+		case *v1alpha1.Config:
+			if k := doc.ClusterConfig; k != nil && k.APIServerConfig != nil {
+				for _, plugin := range k.APIServerConfig.AdmissionControlConfig {
+					if plugin != nil {
+						uniqueExemptions(plugin.PluginName, plugin.PluginConfiguration)
+					}
+				}
+			}
+		}
+	}
 	return p
+}
+
+// uniqueExemptions keeps each exemption from Pod Security once. Patches repeat kube-system, and the API server
+// does not start with it twice.
+func uniqueExemptions(plugin string, c meta.Unstructured) {
+	exemptions, _ := c.Object["exemptions"].(map[string]any)
+	for key, value := range exemptions {
+		if items, is := value.([]any); is && plugin == "PodSecurity" {
+			seen := map[string]bool{}
+			exemptions[key] = slices.DeleteFunc(items, func(item any) bool {
+				name, isName := item.(string)
+				double := seen[name]
+				seen[name] = true
+				return isName && double
+			})
+		}
+	}
 }
 
 // unique keeps the first of equal strings.
@@ -242,22 +272,27 @@ func (r rules) unapplied(path string, docs []*yaml.Node, err error) error {
 	if m := deleted.FindStringSubmatch(err.Error()); m != nil && errors.Is(err, configloader.ErrLookupFailed) {
 		key := strings.TrimPrefix(m[2]+"."+m[1], mainKind+".")
 		line, _ := lineOf(docs, key)
-		return outcome.Refuse(at(path, line)+" does not apply to "+r.node.Name,
+		return keyed{outcome.Refuse(at(path, line)+" does not apply to "+r.node.Name,
 			"it deletes a key that the configuration does not have: "+strings.ReplaceAll(key, ".[", "["),
-			"remove that part, or move it to the patches of the nodes that have it").Because(err)
+			"remove that part, or move it to the patches of the nodes that have it").Because(err), key, "is missing"}
 	}
 	return outcome.Refuse(path+" does not apply to "+r.node.Name, withoutTypes(err), "correct the patch").Because(err)
 }
 
-func flat(err error) error {
-	var lines []string
+func flat(err error) error { return errors.New(strings.Join(linesOf(err), "; ")) }
+
+// linesOf are the single complaints in an error of Talos.
+func linesOf(err error) (lines []string) {
+	if err == nil {
+		return nil
+	}
 	for line := range strings.Lines(strings.ReplaceAll(err.Error(), "v1alpha1.Config: ", "")) {
 		line = strings.TrimSpace(strings.TrimLeft(strings.TrimSpace(line), "*"))
 		if line != "" && !strings.HasSuffix(line, "occurred:") && !strings.HasSuffix(line, "errors occurred:") {
 			lines = append(lines, line)
 		}
 	}
-	return fmt.Errorf("%s", strings.Join(lines, "; "))
+	return lines
 }
 
 func at(path string, line int) string {

@@ -91,7 +91,7 @@ func TestRefusedPatches(t *testing.T) {
 		{"talhelper's deletion among free keys", "staging-cp-1", "machine: {sysctls: {$$patch: delete}}\n", []string{"talhelper"}},
 		{"a mistake behind a merge key", "staging-cp-1", "machine:\n  sysctls: &a {a: b}\n  sysfs:\n    <<: *a\n\n  certSANs: yes\n", []string{"p.yaml:6 is not a patch", "machine.certSANs has a value of the wrong kind; Talos expects a list"}},
 		{"a range that is too wide", "staging-cp-1", "machine: {kubelet: {nodeIP: {validSubnets: [172.0.0.0/8]}}}\n", []string{"also has public addresses"}},
-		{"value that is not valid", "staging-cp-1", "machine: {nodeLabels: {'-x': 'y'}}\n", []string{"p.yaml makes the machine configuration of staging-cp-1 invalid", "-x"}},
+		{"value that is not valid", "staging-cp-1", "machine: {nodeLabels: {'-x': 'y'}}\n", []string{"p.yaml:1: machine.nodeLabels.-x makes the machine configuration of staging-cp-1 invalid", "-x"}},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -206,7 +206,7 @@ func TestAnInvalidConfigurationNamesThePatch(t *testing.T) {
 	e := talostest.Estate(t)
 	fine := "machine: {sysctls: {a: b}}\n"
 	e.Talos.Patches.All = []string{talostest.Write(t, e, "a.yaml", fine), talostest.Write(t, e, "b.yaml", "machine: {nodeLabels: {'-x': 'y'}}\n"), talostest.Write(t, e, "c.yaml", fine)}
-	if _, err := render(t, e, "staging-system-1"); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "b.yaml makes the machine configuration of staging-system-1 invalid") {
+	if _, err := render(t, e, "staging-system-1"); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "b.yaml:1: machine.nodeLabels.-x makes the machine configuration of staging-system-1 invalid") {
 		t.Errorf("got %v", err)
 	}
 	// What a later patch puts right is valid.

@@ -175,7 +175,13 @@ func NewRenderer(e *estate.Estate, bundle *vault.Bundle) (*Renderer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f), installer: Installer(e.Talos)}, nil
+	r := &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f), installer: Installer(e.Talos)}
+	for _, path := range patchPaths(e.Talos.Patches) {
+		if err := r.oversize(path, r.parsed(path)); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
 }
 
 // StandIn is an address that nobody has (RFC 5737), for rendering before Scaleway has assigned one.
@@ -236,14 +242,10 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	if d, err = rules.installable(d); err != nil {
 		return Rendered{}, err
 	}
-	switch {
-	case d.invalid != nil && d.since != "":
-		return Rendered{}, outcome.Refuse(d.since+" makes the machine configuration of "+n.Name+" invalid", "",
-			"correct the patch").Because(flat(d.invalid))
-	case d.invalid != nil:
-		return Rendered{}, outcome.Refuse("the machine configuration of "+n.Name+" is not valid", "",
-			"correct the fields or patches that lead to it").Because(flat(d.invalid))
+	if d.invalid != nil {
+		return Rendered{}, together(d.complaints(n.Name, false))
 	}
+	d.Provider, d.older.Provider = withoutOlderHostname(d.Provider), withoutOlderHostname(d.older.Provider)
 	out := Rendered{Node: n.Name, Role: n.Role, Warnings: append(rules.warn(d.older), d.warnings...), provider: d.Provider, older: d.older, frozen: n.Frozen}
 	if out.bytes, err = d.text(); err != nil {
 		return Rendered{}, err

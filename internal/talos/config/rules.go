@@ -49,7 +49,7 @@ func (r rules) refuse(b *breach, where string, docs []*yaml.Node) error {
 			b.path, line = place, there
 		}
 	}
-	return b.refusal(at(where, line), r.node.Name)
+	return keyed{b.refusal(at(where, line), r.node.Name), b.path, b.have}
 }
 
 func (b *breach) refusal(where, node string) error {
