@@ -74,3 +74,10 @@ func TestLog(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestLogHidesIdentitiesOfAgePlugIns(t *testing.T) {
+	got := Log("age-plugin-fido2-hmac cannot read AGE-PLUGIN-FIDO2-HMAC-1QQPQZRFR7ZZ2WCV or AGE-PLUGIN-SE-1QJPQZSP3SGQNCVYP75XQ.")
+	if want := "age-plugin-fido2-hmac cannot read ****** or ******."; got != want {
+		t.Error(got)
+	}
+}

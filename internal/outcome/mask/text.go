@@ -73,7 +73,7 @@ func Decoding(message string) string {
 
 var (
 	labelled = regexp.MustCompile(`(?i)((?:password|passwd|passphrase|secret|token|(?:api|access|auth|secret|private)[-_]?key)\\?"?(?:=|\\?":\s*)\\?"?|\b(?:Bearer|Authorization: Basic) )[^\s"\\,&]{6,}`)
-	keyBlock = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----|AGE-SECRET-KEY-[A-Z0-9-]{20,}`)
+	keyBlock = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----|AGE-SECRET-KEY-[A-Z0-9-]{20,}|AGE-PLUGIN-[A-Z0-9+._-]+-1[A-Z0-9]+`)
 )
 
 // Log hides what looks like a credential in text that another program wrote.
