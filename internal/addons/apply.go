@@ -270,9 +270,9 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 		return nil
 	}
 	if cause := reason.Of(ctx, r.api, have); cause != "" {
-		text += "; " + secretsOf(o, have).From(cause) + r.podSecurityAdvice(o, cause)
+		text += "; " + r.hidden(o, have).From(cause) + r.podSecurityAdvice(o, cause)
 	}
-	return errors.New(text)
+	return r.waiting(ctx, text)
 }
 
 // each does something with several objects at the same time, beginning in their order.
@@ -304,6 +304,9 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 		}
 		return false, nil
 	})
+	if errors.Is(last, errNoStorage) && !errors.Is(ctx.Err(), context.Canceled) {
+		return outcome.Fail("the add-on "+r.name+": "+failure, last.Error(), afterStorage).Because(context.Cause(ctx))
+	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) && told != "" {
 		return fmt.Errorf("%s: %w", told, ctx.Err())
 	}

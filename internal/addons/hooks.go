@@ -191,15 +191,15 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		if done && !failed {
 			return nil
 		}
-		cause := secretsOf(r.everything()...).From(hookTrouble(ctx, r.api, have))
+		cause := r.hidden(r.everything()...).From(hookTrouble(ctx, r.api, have))
 		cause += r.podSecurityAdvice(have, cause)
 		if failed {
 			failure = outcome.Fail(what, cause, logs+"; correct the cause, then run `bastide up` again, which runs the hook again")
 			return nil
 		}
-		return errors.New(cause)
+		return r.waiting(ctx, cause)
 	})
-	if late := (*outcome.Error)(nil); errors.As(err, &late) {
+	if late := (*outcome.Error)(nil); errors.As(err, &late) && late.Do != afterStorage {
 		late.Do = logs + "; `bastide up` waits for it again, or starts it again if the add-on has changed"
 	}
 	if err != nil {

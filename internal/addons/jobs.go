@@ -42,7 +42,7 @@ func (r *rollout) clear(ctx context.Context, have *kube.Object) error {
 	if err == nil {
 		text := "the old one has to be deleted first"
 		if cause := reason.Of(ctx, r.api, have); cause != "" {
-			text += "; " + secretsOf(have).From(cause)
+			text += "; " + r.hidden(have).From(cause)
 		}
 		err = errors.New(text)
 	}

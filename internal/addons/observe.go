@@ -39,6 +39,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	all, out, unread := r.all, r.out, cmp.Or(unread, r.unread)
 	complete(g, all)
 	if !exists && unread == "" {
+		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
 		return out, nil
 	}
 	for _, a := range all {
@@ -131,6 +132,9 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 		}
 	}
 	l.review(ctx, api, all, known, out)
+	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
+		troubles = append(troubles, unserved...)
+	}
 	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
 }
 

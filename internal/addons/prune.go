@@ -83,7 +83,7 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 		case spared != "":
 			o.Detail = append(o.Detail, r.String()+": stays, because "+spared)
 		default:
-			o.Detail, o.Cost = append(o.Detail, r.String()+": is deleted"), plan.Restart
+			o.Detail, o.Cost = append(o.Detail, r.distinct()+": is deleted"), plan.Restart
 		}
 	}
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {

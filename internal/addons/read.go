@@ -56,7 +56,7 @@ func Check(e *estate.Estate) ([]string, error) {
 			all[i].notes = []string{what + " not checked: " + a.missing.Error()}
 		}
 	}
-	return warnings(all), nil
+	return append(warnings(all), claimWarnings(e, all)...), nil
 }
 
 func warnings(all []addOn) []string {

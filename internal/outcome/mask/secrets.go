@@ -16,6 +16,7 @@ import (
 // value has none.
 type Secrets struct {
 	texts map[string]bool // false if it is removed only between quotes
+	names map[string]bool // see Spare
 }
 
 // Learn adds the fields that Node has hidden.
@@ -96,6 +97,9 @@ func (s Secrets) From(message string) string {
 	longest := func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }
 	var pairs []string
 	for _, text := range slices.SortedFunc(maps.Keys(s.texts), longest) {
+		if s.names[text] {
+			continue
+		}
 		quoted := strconv.Quote(text)
 		if s.texts[text] {
 			pairs = append(pairs, text, Hidden, quoted[1:len(quoted)-1], Hidden)
@@ -103,5 +107,5 @@ func (s Secrets) From(message string) string {
 			pairs = append(pairs, quoted, `"`+Hidden+`"`, "'"+text+"'", "'"+Hidden+"'")
 		}
 	}
-	return Logins(strings.NewReplacer(pairs...).Replace(message))
+	return Logins(s.replace(message, pairs))
 }

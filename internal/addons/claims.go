@@ -1,0 +1,108 @@
+package addons
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+)
+
+// claims says that an object asks for a new volume, itself or through a controller.
+func claims(o *kube.Object) bool {
+	if o.GetKind() == "PersistentVolumeClaim" {
+		return textAt(o, "spec", "volumeName") == ""
+	}
+	return o.GetKind() != "CustomResourceDefinition" && hasClaimTemplate(o.Object["spec"])
+}
+
+func hasClaimTemplate(value any) bool {
+	switch value := value.(type) {
+	case []any:
+		return slices.ContainsFunc(value, hasClaimTemplate)
+	case map[string]any:
+		list, _ := value["volumeClaimTemplates"].([]any)
+		if one, _ := value["volumeClaimTemplate"].(map[string]any); len(list)+len(one) > 0 {
+			return true
+		}
+		for _, inner := range value {
+			if hasClaimTemplate(inner) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+var classInText = regexp.MustCompile(`(?m)^\s*kind: StorageClass\s*$`)
+
+// provides says that an object can give a claim its volume. Longhorn creates its class from a ConfigMap.
+func provides(o *kube.Object) bool {
+	if data, _ := o.Object["data"].(map[string]any); o.GetKind() == "ConfigMap" {
+		for _, value := range data {
+			if text, _ := value.(string); classInText.MatchString(text) {
+				return true
+			}
+		}
+	}
+	return o.GetKind() == "StorageClass" || o.GetKind() == "PersistentVolume"
+}
+
+// mayBringStorage is also true if an add-on of the user's could not be read.
+func mayBringStorage(e *estate.Estate, all []addOn) bool {
+	return e.Addons.Storage.On() || slices.ContainsFunc(all, func(a addOn) bool {
+		return a.missing != nil && supplied(e, a.name) || slices.ContainsFunc(a.everything(), provides)
+	})
+}
+
+func storageAdvice(e *estate.Estate) string {
+	if e.Public() { // Scaleway's driver needs a private estate
+		return "add a storage driver or PersistentVolumes to addons.charts or addons.manifests"
+	}
+	return "set `addons.storage.enabled: true`, or add another storage driver to addons.charts"
+}
+
+// claimWarnings names the add-ons whose claims nothing in the file serves. The cluster may have a class all the same.
+func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
+	if mayBringStorage(e, all) {
+		return nil
+	}
+	for _, a := range all {
+		objects := a.everything()
+		if i := slices.IndexFunc(objects, claims); i >= 0 {
+			out = append(out, "the add-on "+a.name+": "+refOf(objects[i]).String()+" needs a volume, and no add-on brings a StorageClass or a PersistentVolume; "+
+				"unless the cluster has one, "+storageAdvice(e))
+		}
+	}
+	return out
+}
+
+// lacksStorage says that a cluster is known to have neither a StorageClass nor a PersistentVolume.
+func lacksStorage(ctx context.Context, api *kube.Client) bool {
+	for _, path := range []string{"/apis/storage.k8s.io/v1/storageclasses", "/api/v1/persistentvolumes"} {
+		if found, err := kube.List[metav1.PartialObjectMetadata](ctx, api, path, url.Values{}); err != nil || len(found) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// errNoStorage is the cause of a wait that more time does not end.
+var errNoStorage = errors.New("the cluster has no StorageClass")
+
+const afterStorage = "give the cluster a StorageClass, then run `bastide up` again; more time alone does not help"
+
+// waiting is the reason of a wait. It adds the cause of a claim that neither the cluster nor this run will serve.
+func (r *rollout) waiting(ctx context.Context, reason string) error {
+	if strings.Contains(reason, "unbound immediate PersistentVolumeClaims") && !mayBringStorage(r.Estate, r.all) && lacksStorage(ctx, r.api) {
+		return fmt.Errorf("%s; %w: %s", reason, errNoStorage, storageAdvice(r.Estate))
+	}
+	return errors.New(reason)
+}

@@ -1,0 +1,59 @@
+package addons
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome/mask"
+)
+
+// mostReplicas limits the names of a StatefulSet's pods.
+const mostReplicas = 100
+
+// namesOf are the names by which kubectl finds an object, its pods and their containers. Charts repeat them
+// in arguments and variables, which are hidden.
+func namesOf(o *kube.Object) []string {
+	names := []string{o.GetName(), o.GetNamespace()}
+	if pod, has := podOf(o); has {
+		for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+			names = append(names, c.Name)
+		}
+	}
+	if o.GetKind() == "StatefulSet" {
+		replicas, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
+		for i := range min(max(replicas, 1), mostReplicas) {
+			names = append(names, fmt.Sprintf("%s-%d", o.GetName(), i))
+		}
+	}
+	return names
+}
+
+// distinct is String, with the group if Kubernetes has a kind of the same name, as for Knative's Service.
+func (r ref) distinct() string {
+	if r.custom() {
+		for known := range scheme.Scheme.AllKnownTypes() {
+			if known.Kind == r.Kind {
+				r.Kind = r.groupKind().String()
+				break
+			}
+		}
+	}
+	return r.String()
+}
+
+// hidden is secretsOf for the messages of a rollout, which also name its other objects and the estate's nodes.
+func (r *rollout) hidden(objects ...*kube.Object) mask.Secrets {
+	found := secretsOf(objects...)
+	found.Spare(r.name, r.Estate.Name)
+	for _, o := range r.everything() {
+		found.Spare(o.GetName(), o.GetNamespace())
+	}
+	for _, n := range r.Estate.Nodes() {
+		found.Spare(n.Name)
+	}
+	return found
+}
