@@ -13,6 +13,8 @@ import (
 
 // brief is the reason and the details of an action, without what only a program needs.
 func brief(a plan.Action) (why string, lines []string) {
+	taken := having(a, isTaken)
+	a.Detail = folded(a)
 	switch {
 	case plain(a):
 		return newValues(a), a.Detail
@@ -26,7 +28,7 @@ func brief(a plan.Action) (why string, lines []string) {
 	rest := a
 	rest.Changes = nil
 	for _, c := range a.Changes {
-		if text, known := inWords(a, c); known {
+		if text, known := inWords(a, c, taken); known {
 			said = append(said, text)
 		} else {
 			rest.Changes = append(rest.Changes, c)
@@ -56,7 +58,8 @@ func newValues(a plan.Action) string {
 var counts = regexp.MustCompile(`^(configuration: sha256:|objects: \d)`)
 
 // inWords says a change whose values would tell a reader nothing. The text is empty if the details say it.
-func inWords(a plan.Action, c plan.Change) (text string, known bool) {
+// taken counts the objects that exist already and join an add-on.
+func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) {
 	var have, differ, want int
 	_, _ = fmt.Sscanf(c.Have, "%d, %d to change", &have, &differ)
 	_, _ = fmt.Sscanf(c.Want, "%d", &want)
@@ -74,7 +77,11 @@ func inWords(a plan.Action, c plan.Change) (text string, known bool) {
 		return "its configuration changes", true
 	case "add-on objects":
 		of := " of " + Plural(have, "object", "objects")
-		return join(some(differ, of[1:]+" changes", of[1:]+" change"), some(want-have, "object is new", "objects are new")), true
+		text = join(some(differ, of[1:]+" changes", of[1:]+" change"), some(want-have-taken, "object is new", "objects are new"))
+		if taken > 0 {
+			text = join(text, "takes over "+Plural(taken, "object", "objects"))
+		}
+		return text, true
 	case "add-on objects to delete":
 		return some(have, "object leaves", "objects leave"), true
 	case "add-on hooks to run":

@@ -48,7 +48,7 @@ func busyPlan() plan.Plan {
 		updated(blueprint.KindLBBackend, "shop-api", plan.Brief, plan.Change{Attribute: "servers", Have: "172.16.0.4", Want: "172.16.0.4 172.16.0.5"}),
 		updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"},
 			`ConfigMap web/a data.b: "{\"size\":\"1\"}" -> "{\"size\":\"2\",\"c\":\...`, `ConfigMap web/a data.c: none -> "one\ntwo\n"`,
-			`Deployment web/web spec.replicas: 1 -> 2`, "Service web/old: is deleted"),
+			`Deployment web/web spec.template.spec.priority: 1 -> 2`, "Service web/old: is deleted"),
 		plan.Action{Step: step(blueprint.KindRemovedNode, "shop-db-1", "shop-db-1", gone), Op: plan.Delete, Disruption: plan.Drain,
 			Reason: "it is not in the file any more", Detail: []string{"deleted with all its data: shop-db-1 (20GB)"}})
 	return p

@@ -49,12 +49,12 @@ func stakesOf(p plan.Plan) (s stakes) {
 		switch {
 		case a.Op == plan.Create, a.Op == plan.Update:
 			s.disrupted(a)
-		case a.Op != plan.Delete:
+		case a.Op != plan.Delete, deletesNothing(a):
 			continue
 		case !s.deleted(a):
 			others++
 		}
-		for _, d := range a.Detail {
+		for _, d := range folded(a) {
 			s.lost(a, d)
 		}
 	}
@@ -67,7 +67,7 @@ func stakesOf(p plan.Plan) (s stakes) {
 func (s *stakes) disrupted(a plan.Action) {
 	kind, node := a.Step.Kind, a.Step.Node
 	switch {
-	case a.Disruption == plan.None, a.Disruption == "":
+	case a.Disruption == plan.None, a.Disruption == "", onlyRemoves(a):
 	case a.Disruption == plan.Brief && node != "":
 		s.add(briefly, "for some seconds, connections to", node)
 	case a.Disruption == plan.Brief:
@@ -128,7 +128,10 @@ var losses = [][2]string{
 // lost reads a line of details. It repeats a loss that it does not know.
 func (s *stakes) lost(a plan.Action, detail string) {
 	i := slices.IndexFunc(losses, func(l [2]string) bool { return strings.HasPrefix(detail, l[0]) })
-	object, deleted := strings.CutSuffix(detail, ": is deleted")
+	object, deleted := strings.CutSuffix(detail, ": "+isDeleted)
+	if n, _, many := strings.Cut(detail, areDeleted); many {
+		object, deleted = n+" objects of "+a.Step.Name, true
+	}
 	switch {
 	case i >= 0:
 		s.add(loses, losses[i][1], a.Step.Name)

@@ -73,7 +73,9 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 	}
 	b.WriteString(t.pending(p.Pending))
 	n := count(p)
-	if p.Empty() {
+	if p.Empty() && len(obstaclesOf(p)) > 0 {
+		say(fmt.Sprintf("%s: no step changes, but up would refuse to run", p.Estate))
+	} else if p.Empty() {
 		say(fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, Plural(n.Keep, "step", "steps")))
 	} else {
 		for _, note := range p.Notes {
@@ -130,6 +132,8 @@ func disruption(a plan.Action) string {
 		return "not done"
 	case a.Disruption == plan.None:
 		return "no disruption"
+	case onlyRemoves(a):
+		return "removal"
 	}
 	return string(a.Disruption)
 }
@@ -137,6 +141,9 @@ func disruption(a plan.Action) string {
 // reason says why a step changes. For a new resource it adds its values, except its name and
 // references to other steps.
 func reason(a plan.Action) string {
+	if deletesNothing(a) {
+		return a.Reason + "; no object is deleted"
+	}
 	if a.Op != plan.Create {
 		return a.Reason
 	}

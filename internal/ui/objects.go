@@ -1,0 +1,132 @@
+package ui
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// What the details of an add-on say of a whole object.
+const (
+	isDeleted = "is deleted"
+	isMissing = "does not exist"
+	isTaken   = "exists, and becomes part of the add-on"
+	staysFor  = "stays, because "
+)
+
+var objectLine = regexp.MustCompile(`^([A-Z]\S*) \S+: (` + isDeleted + `|` + isMissing + `|` + isTaken + `|` + staysFor + `.*)$`)
+
+// fateOf reads a detail. Both are empty if it is about something else.
+func fateOf(detail string) (kind, fate string) {
+	if m := objectLine.FindStringSubmatch(detail); m != nil {
+		return m[1], m[2]
+	}
+	return "", ""
+}
+
+func having(a plan.Action, fate string) (n int) {
+	for _, d := range a.Detail {
+		if _, has := fateOf(d); has == fate {
+			n++
+		}
+	}
+	return n
+}
+
+// ordinaryKinds come with Kubernetes, and the file has all that is in them. Secrets and custom resources can
+// hold or own data, so they are named.
+var ordinaryKinds = strings.Fields(`APIService ClusterRole ClusterRoleBinding ConfigMap CronJob CSIDriver CustomResourceDefinition DaemonSet
+	Deployment Endpoints EndpointSlice FlowSchema HorizontalPodAutoscaler Ingress IngressClass Job Lease LimitRange MutatingAdmissionPolicy
+	MutatingAdmissionPolicyBinding MutatingWebhookConfiguration NetworkPolicy Pod PodDisruptionBudget PriorityClass PriorityLevelConfiguration
+	ReplicaSet ResourceQuota Role RoleBinding RuntimeClass Service ServiceAccount StatefulSet StorageClass ValidatingAdmissionPolicy
+	ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration`)
+
+// mostNamed is how many objects of one fate keep their own lines.
+const mostNamed = 3
+
+// foldKey is the same for details that one line can stand for; empty for one that keeps its own.
+func foldKey(detail string) string {
+	switch kind, fate := fateOf(detail); {
+	case strings.HasPrefix(fate, staysFor):
+		return kind + " " + fate
+	case fate == isTaken, slices.Contains(ordinaryKinds, kind):
+		return fate
+	}
+	return ""
+}
+
+// folded counts the objects of an add-on that have the same fate.
+func folded(a plan.Action) (out []string) {
+	if a.Step.Kind != blueprint.KindAddOn {
+		return a.Detail
+	}
+	kinds := map[string][]string{}
+	for _, d := range a.Detail {
+		kind, _ := fateOf(d)
+		key := foldKey(d)
+		kinds[key] = append(kinds[key], kind)
+	}
+	said := map[string]bool{}
+	for _, d := range a.Detail {
+		switch key := foldKey(d); {
+		case key == "" || len(kinds[key]) <= mostNamed:
+			out = append(out, d)
+		case !said[key]:
+			_, fate := fateOf(d)
+			out, said[key] = append(out, foldedLine(fate, kinds[key])), true
+		}
+	}
+	return out
+}
+
+const areDeleted = " objects are deleted: "
+
+func foldedLine(fate string, kinds []string) string {
+	if why, stays := strings.CutPrefix(fate, staysFor); stays {
+		return tally(kinds) + " stay, each because " + why
+	}
+	many := map[string]string{isDeleted: areDeleted, isMissing: " objects do not exist: ", isTaken: " objects exist, and become part of the add-on: "}
+	return fmt.Sprint(len(kinds), many[fate], tally(kinds))
+}
+
+// tally counts kinds, in the order in which they first occur.
+func tally(kinds []string) string {
+	var order []string
+	counts := map[string]int{}
+	for _, kind := range kinds {
+		if counts[kind]++; counts[kind] == 1 {
+			order = append(order, kind)
+		}
+	}
+	for i, kind := range order {
+		order[i] = Plural(counts[kind], kind, pluralOf(kind))
+	}
+	return strings.Join(order, ", ")
+}
+
+func pluralOf(kind string) string {
+	switch {
+	case strings.HasSuffix(kind, "ss"):
+		return kind + "es"
+	case strings.HasSuffix(kind, "s"):
+		return kind
+	case strings.HasSuffix(kind, "y") && !strings.HasSuffix(kind, "ay") && !strings.HasSuffix(kind, "ey"):
+		return strings.TrimSuffix(kind, "y") + "ies"
+	}
+	return kind + "s"
+}
+
+// onlyRemoves says that an add-on disrupts by what it deletes, and replaces no pods. JSON calls that a restart too.
+func onlyRemoves(a plan.Action) bool {
+	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && having(a, isDeleted) > 0 &&
+		!slices.ContainsFunc(a.Detail, func(d string) bool { return strings.Contains(d, " spec.template.") })
+}
+
+// deletesNothing says that an add-on leaves the file, and its objects stay or belong to another one.
+func deletesNothing(a plan.Action) bool {
+	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None && having(a, isDeleted) == 0
+}
