@@ -25,7 +25,7 @@ func (s *Session) surveyValues(ctx context.Context, v *Survey) {
 			continue
 		}
 		v.unread = append(v.unread, u)
-		if v.Inventory.HasServers() && !s.config.Quiet {
+		if v.Inventory.HasServers() && !s.config.Quiet && (!u.Missing || !v.Request.Strict) {
 			s.Warn([]string{"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why + "\n  do:    " + u.Do})
 		}
 	}

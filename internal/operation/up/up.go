@@ -67,7 +67,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return written
 	})
-	v, err := u.Look(ctx, session.Request{Checks: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (u *up) resume() string {
 
 // Plan shows what up would do, and ends with the error with which up would.
 func Plan(ctx context.Context, e operation.Env) (plan.Plan, error) {
-	v, err := e.Look(ctx, session.Request{})
+	v, err := e.Look(ctx, session.Request{Strict: true})
 	if err != nil {
 		return plan.Plan{}, err
 	}
