@@ -124,7 +124,7 @@ func unfinishedDestroy(t *testing.T, w *world, transport http.RoundTripper) {
 			t.Fatal(err)
 		}
 		return api.Post(t.Context(), "/api/v1/namespaces/default/services?dryRun=All", map[string]any{"apiVersion": "v1", "kind": "Service",
-			"metadata": map[string]any{"name": "web"}, "spec": map[string]any{"type": kind, "ports": []any{map[string]any{"port": 80}}}})
+			"metadata": map[string]any{"name": "balanced"}, "spec": map[string]any{"type": kind, "ports": []any{map[string]any{"port": 80}}}})
 	}
 	until := func(refused bool) {
 		for t.Context().Err() == nil { // an API server needs a moment for a new policy
