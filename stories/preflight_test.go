@@ -199,7 +199,7 @@ func (n *newcomer) follow(problems []plan.Problem, sets *[]string) {
 			n.permit(*sets...)
 		case p.Check == "quota":
 			n.advice(p, "ask Scaleway's support for more")
-			n.account(`{"quotas": {"` + regexp.MustCompile(`only \d+ (\S+)`).FindStringSubmatch(p.What)[1] + `": 10}}`)
+			n.account(`{"quotas": {"` + regexp.MustCompile(`your quota for (\S+)`).FindStringSubmatch(p.What)[1] + `": 10}}`)
 		case p.Check == "stored-key" && tier.Cluster: // which has scw
 			n.must(n.advice(p, "`(bastide iam demo [a-z-]+)") + " | sh")
 		case p.Check == "stored-key":
