@@ -69,7 +69,7 @@ func storageAdvice(e *estate.Estate) string {
 	return "set `addons.storage.enabled: true`, or add another storage driver to addons.charts"
 }
 
-// claimWarnings names the add-ons whose claims nothing in the file serves. The cluster may have a class all the same.
+// claimWarnings names the add-ons whose claims nothing in the file serves. The cluster may still have a class.
 func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
 	if mayBringStorage(e, all) {
 		return nil

@@ -50,7 +50,7 @@ func (s *sheet) lift() {
 	s.liftLists()
 	s.dropIdle()
 	flags := s.cutOlderFlags()
-	anew := s.control && s.docs[k8s.KubeAPIServerConfig] == nil
+	newServer := s.control && s.docs[k8s.KubeAPIServerConfig] == nil
 	for _, m := range slices.Concat(moves, resolverMoves) {
 		if slices.ContainsFunc(features, func(f move) bool { return f.kind == m.kind && s.main.get(f.old+".enabled") != true }) {
 			continue // a later patch may switch it on
@@ -68,7 +68,7 @@ func (s *sheet) lift() {
 		}
 	}
 	s.liftFeatures()
-	if anew {
+	if newServer {
 		s.restoreAccess()
 	}
 	for _, kind := range optional {
