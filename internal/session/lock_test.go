@@ -15,7 +15,7 @@ func TestJournalHasNoSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Session{}
+	s := New(nil, Config{})
 	s.Use(b)
 	secrets := b.Secrets()
 	if len(secrets) < 5 {
