@@ -27,7 +27,7 @@ func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release
 	return &random{places, func(live map[chart.Name]*kube.Object) (*chart.Rendered, error) {
 		if f.Derived == nil {
 			return nil, outcome.Refuse("the chart "+c.Name+" makes random values", "they come from the secrets bundle, which is not open",
-				"put secrets.age beside the file")
+				"put secrets.age into the folder of the estate file")
 		}
 		loaded, err := load(e, c) // a rendering changes the chart
 		if err != nil {

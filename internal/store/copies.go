@@ -47,7 +47,7 @@ func Replica(objects *objects.Storage, bucket, own, address string) *Shelf {
 		prefix: own + "/" + copiesPrefix, foreign: true}
 }
 
-// Values is the shelf beside it, for the file of the secrets that patches, values and manifests refer to.
+// Values holds the copies of values.age, in the same store.
 func (s *Shelf) Values() *Shelf {
 	beside := *s
 	beside.prefix += "values/"

@@ -19,7 +19,7 @@ const ValuesName = "values.age"
 // Values is that file. It has the recipients of the bundle, and the bundle's identity opens it.
 type Values struct{ file File }
 
-// Values is the one beside the bundle.
+// Values is values.age in the bundle's folder.
 func (f File) Values() Values {
 	f.Path = filepath.Join(filepath.Dir(f.Path), ValuesName)
 	return Values{f}

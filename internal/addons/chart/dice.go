@@ -24,7 +24,7 @@ import (
 type dice struct {
 	luck  func(call int) luck
 	clock time.Time
-	now   time.Time // the real time, to see that a certificate expires
+	now   time.Time // the actual time, for the expiry of certificates
 	timed bool      // a template has read the clock
 	draws []draw
 	// authorities are those that were drawn, by their certificate.

@@ -21,7 +21,7 @@ import (
 	"bastide/internal/vault"
 )
 
-// Each folder in BASTIDE_TEST_COMMON_CHARTS is a chart with its dependencies; NAME.yaml beside it has values.
+// Each folder in BASTIDE_TEST_COMMON_CHARTS is a chart with its dependencies; its values are in NAME.yaml.
 // A field may differ only if it differs between two runs of helm.
 func TestCommonChartsAsHelm(t *testing.T) {
 	folder := os.Getenv("BASTIDE_TEST_COMMON_CHARTS")

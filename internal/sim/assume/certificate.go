@@ -78,7 +78,7 @@ func (w *Webhook) certificate(ctx context.Context, c *kube.Client) (tls.Certific
 	return issue(template, nil)
 }
 
-// injected says whether cert-manager, or a pod beside the webhook, would write the caBundle.
+// injected says whether cert-manager, or a pod in the webhook's namespace, would write the caBundle.
 func (w *Webhook) injected(ctx context.Context, c *kube.Client, by caller) (bool, error) {
 	if notes := by.meta.Annotations; notes["cert-manager.io/inject-ca-from"] != "" || notes["cert-manager.io/inject-ca-from-secret"] != "" {
 		return true, nil

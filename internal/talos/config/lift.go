@@ -198,7 +198,7 @@ func goodNames(manifests []any) bool {
 	})
 }
 
-// liftAuthorities adds cluster.acceptedCAs to the document. Beside it, Talos ignores that key.
+// liftAuthorities adds cluster.acceptedCAs to the document. Talos ignores that key if the document exists.
 func (s *sheet) liftAuthorities() *breach {
 	const old = "cluster.acceptedCAs"
 	for _, item := range itemsOf(s.main.cut(old)) {

@@ -17,7 +17,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// A patch for Talos 1.13 is not converted itself: its lists and deletions depend on what is there. Instead,
+// bastide does not convert a patch for Talos 1.13, because its lists and deletions depend on the configuration. Instead,
 // the configuration goes to the older form (lower), Talos's library merges the patch, and the result goes
 // back into documents (lift). What no document can hold keeps its section in the older form (settle).
 
