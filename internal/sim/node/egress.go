@@ -22,15 +22,18 @@ import (
 // noContainers is the error of kubectl logs, exec and port-forward.
 const noContainers = "the simulated region runs no containers, so there are no logs and nothing to exec, attach or forward to"
 
+// egressSocket is in the API server's working folder. All nodes use one name: API servers write it into the status of an
+// aggregated API, and would overwrite each other's text without end.
+const egressSocket = "egress.sock"
+
 // refuseContainers answers the API server's calls to kubelets and pods. Without it, the
 // API server would connect to their addresses on this machine's own network. The returned
 // flag configures it.
 func (n *node) refuseContainers() (flag string, end func(), err error) {
-	name := "@bastide-" + n.hw.ServerID + "-" + n.bootID // not a file: those have short names only
 	conf, err := json.Marshal(map[string]any{
 		"apiVersion": "apiserver.k8s.io/v1beta1", "kind": "EgressSelectorConfiguration",
 		"egressSelections": []any{map[string]any{"name": "cluster", "connection": map[string]any{
-			"proxyProtocol": "HTTPConnect", "transport": map[string]any{"uds": map[string]any{"udsName": name}},
+			"proxyProtocol": "HTTPConnect", "transport": map[string]any{"uds": map[string]any{"udsName": egressSocket}},
 		}}},
 	})
 	if err != nil {
@@ -39,8 +42,13 @@ func (n *node) refuseContainers() (flag string, end func(), err error) {
 	if err := os.WriteFile(n.runFile("egress.json"), conf, 0o600); err != nil {
 		return "", nil, err
 	}
-	l, err := net.Listen("unix", name)
+	dir, err := os.Open(n.runDir)
 	if err != nil {
+		return "", nil, err
+	}
+	l, err := net.Listen("unix", fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), egressSocket)) // the whole path can be too long
+	if err != nil {
+		_ = dir.Close()
 		return "", nil, fmt.Errorf("the API server's way to kubelets: %w", err)
 	}
 	go func() {
@@ -52,7 +60,7 @@ func (n *node) refuseContainers() (flag string, end func(), err error) {
 			go n.refuseContainer(c)
 		}
 	}()
-	return "--egress-selector-config-file=" + n.runFile("egress.json"), func() { _ = l.Close() }, nil
+	return "--egress-selector-config-file=" + n.runFile("egress.json"), func() { _, _ = l.Close(), dir.Close() }, nil
 }
 
 // refuseContainer answers one call. A firewall on the way, or a node that is down, comes first.
