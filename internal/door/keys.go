@@ -155,6 +155,15 @@ func (k *Keys) Signers() ([]ssh.Signer, error) {
 	return out, nil
 }
 
+// Silent says that there are keys, and that none needs a passphrase or a touch.
+func (k *Keys) Silent() bool {
+	all, err := k.Signers()
+	return err == nil && !slices.ContainsFunc(all, func(s ssh.Signer) bool {
+		_, locked := s.(*lockedKey)
+		return locked || onHardware(s.PublicKey())
+	})
+}
+
 // agentSigners connects to the agent again, because it may have been locked or restarted.
 func (k *Keys) agentSigners() ([]ssh.Signer, error) {
 	if k.socket == "" {

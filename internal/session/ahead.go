@@ -16,9 +16,15 @@ func (s *Session) begin(ctx context.Context, v *Survey) (stop func()) {
 	return v.AddOns.Begin(ctx, v.Live, v.reached)
 }
 
-// noting closes reached after the first connection. So the add-ons never open the door themselves.
-func noting(dial talos.Dialer, reached chan<- struct{}) talos.Dialer {
-	note := sync.OnceFunc(func() { close(reached) })
+// reach lets the add-ons begin. They never open the door themselves.
+func (v *Survey) reach() {
+	if v.arrive != nil {
+		v.arrive()
+	}
+}
+
+// noting calls note after each connection.
+func noting(dial talos.Dialer, note func()) talos.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err == nil {

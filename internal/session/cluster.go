@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
@@ -38,7 +39,8 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	}
 	v.Stage = bundle.Stage()
 	v.reached = make(chan struct{})
-	v.Cluster, err = s.clusterBy(noting(s.Dialer(ctx, v), v.reached), v, bundle)
+	v.arrive = sync.OnceFunc(func() { close(v.reached) })
+	v.Cluster, err = s.clusterBy(noting(s.Dialer(ctx, v), v.arrive), v, bundle)
 	return err
 }
 

@@ -38,6 +38,7 @@ func (s *Session) Dialer(life context.Context, v *Survey) talos.Dialer {
 		if err != nil {
 			return nil, err
 		}
+		v.reach()
 		return d.DialContext(ctx, network, address)
 	}
 }

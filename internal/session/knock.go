@@ -15,11 +15,13 @@ import (
 )
 
 // knock is a door that began to open while Scaleway was read: SSH needs five round trips before it asks for a key.
-// It gets none, and so asks the user nothing, until Door has made its checks.
+// Keys that need a passphrase or a touch wait until Door has made its checks.
 type knock struct {
 	config  door.Config
 	began   time.Time
+	keys    *door.Keys // nil if there are none
 	signers chan func() ([]ssh.Signer, error)
+	used    bool          // by enter
 	done    chan struct{} // closed when the following are set
 	opened  *door.Door
 	err     error
@@ -37,6 +39,7 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 	life, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	var once sync.Once
+	var k *knock
 	seen := func(gateway string, at netip.AddrPort) {
 		once.Do(func() {
 			if e := s.meant(); e.FlannelAddons == nil {
@@ -44,7 +47,7 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 					running.Go(func() { _, _ = s.Key(life, program, name) }) // the add-ons ask again, and get the error
 				}
 			}
-			if k := s.newKnock(gateway, at); k != nil {
+			if k = s.newKnock(gateway, at); k != nil {
 				running.Go(func() { k.open(life) })
 			}
 		})
@@ -54,7 +57,9 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 		running.Wait()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.knock = nil // without a key, it has opened nothing
+		if s.knock = nil; k != nil && !k.used && k.opened != nil {
+			_ = k.opened.Close()
+		}
 	}
 }
 
@@ -69,12 +74,19 @@ func (s *Session) newKnock(gateway string, at netip.AddrPort) *knock {
 	}
 	s.knock = &knock{began: time.Now(), signers: make(chan func() ([]ssh.Signer, error), 1), done: make(chan struct{}),
 		config: door.Config{Gateway: at, GatewayID: gateway, Network: s.Estate.Network.CIDR.Prefix, KnownHosts: s.knownHosts(), Notice: s.config.Notice}}
+	if s.Getenv(door.IdentityVariable) == "" || s.config.Ask == nil { // to read that key can take its passphrase
+		_ = s.findKeys() // Door gets the error itself
+	}
+	s.knock.keys = s.sshKeys
 	return s.knock
 }
 
 func (k *knock) open(life context.Context) {
 	defer close(k.done)
 	given := sync.OnceValue(func() func() ([]ssh.Signer, error) {
+		if k.keys != nil && k.keys.Silent() {
+			return k.keys.Signers
+		}
 		select {
 		case signers := <-k.signers:
 			return signers
@@ -94,6 +106,7 @@ func (s *Session) enter(ctx context.Context, config door.Config) (*door.Door, er
 	if k == nil || config.Fresh || k.config.Gateway != config.Gateway || k.config.GatewayID != config.GatewayID || time.Since(k.began) > knockFor {
 		return openDoor(ctx, config)
 	}
+	k.used = true
 	k.signers <- config.Signers
 	<-k.done // it ends with the survey, as ctx does
 	return k.opened, k.err

@@ -75,7 +75,8 @@ type Survey struct {
 	uses   secretref.Uses  // of secrets, by the files
 	unread []values.Unread // those of them without a value
 
-	reached chan struct{} // closed after the first connection to a node
+	reached chan struct{} // closed when the door is open, or after the first connection to a node
+	arrive  func()        // closes it
 }
 
 // Plan compares the two.
