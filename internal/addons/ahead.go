@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -35,7 +36,7 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	a := &ahead{func() { cancel(); running.Wait() }, make(chan struct{}), make(chan *reading, 1)}
-	prepared := sync.OnceValue(func() bool { return l.prepare(ctx, cloud) })
+	prepared := sync.OnceValues(func() ([]addOn, bool) { return l.prepare(ctx, cloud) })
 	running.Go(func() { prepared() })
 	running.Go(func() { a.done <- l.readAhead(ctx, cloud, reached, a.answered, prepared) })
 	l.ahead = a
@@ -44,16 +45,16 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 
 // prepare reads the keys and renders the charts, which the process keeps. It downloads nothing, and says
 // whether nothing is missing. Errors are left to the reading.
-func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (whole bool) {
+func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (all []addOn, whole bool) {
 	f, err := l.Facts(ctx, cloud)
 	if err != nil {
-		return false
+		return nil, false
 	}
-	all, err := readFilled(l.Estate, f)
-	return err == nil && !slices.ContainsFunc(all, func(a addOn) bool { return a.missing != nil })
+	all, err = readFilled(l.Estate, f)
+	return all, err == nil && !slices.ContainsFunc(all, func(a addOn) bool { return a.missing != nil })
 }
 
-func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan struct{}, answered chan<- struct{}, prepared func() bool) *reading {
+func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan struct{}, answered chan<- struct{}, prepared func() ([]addOn, bool)) *reading {
 	select {
 	case <-reached:
 	case <-ctx.Done():
@@ -64,19 +65,32 @@ func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan s
 		return nil
 	}
 	defer api.Close()
-	known, err := readInventories(ctx, api)
-	if err != nil {
+	first, stop := kube.OnConnection(ctx, func(ctx context.Context) {
+		all, _ := prepared()
+		askScopes(ctx, api, kindsOf(all, nil)) // the client keeps the answers
+	})
+	defer stop()
+	nodes := blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name)
+	running := plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: cloud.Unreachable}
+	running.Steps[nodes] = plan.Observed{Step: nodes, Settled: true}
+	var known inventories
+	var asking sync.WaitGroup
+	asking.Go(func() {
+		if known, err = readInventories(first, api); err == nil {
+			close(answered)
+		}
+	})
+	if _, whole := prepared(); !whole { // it would download and pin charts
+		if asking.Wait(); err != nil || l.Estate.FlannelAddons != nil {
+			return nil // the nodes have to tell first whether the file means these add-ons
+		}
+	}
+	r := l.readFile(ctx, running)
+	if asking.Wait(); err != nil {
 		return nil
 	}
-	close(answered)
-	if !prepared() && l.Estate.FlannelAddons != nil {
-		return nil // the nodes have to tell first whether the file means these add-ons, or it would pin their charts
-	}
-	nodes := blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name)
-	cloud.Steps[nodes] = plan.Observed{Step: nodes, Settled: true}
-	r := l.readFile(ctx, cloud)
 	if r.mistake == nil {
-		l.observeWith(ctx, api, known, r.all, cloud, &r.out)
+		l.observeWith(ctx, api, known, r.all, running, &r.out)
 	}
 	return &r
 }

@@ -18,15 +18,20 @@ func TestDefinitionsAreReadOnce(t *testing.T) {
 		"metadata": {"name": "a", "uid": "u", "resourceVersion": "%d"}, "status": {"conditions": [{"type": "Established", "status": "True"}]}}`
 	var live, file string
 	var version, whole int
+	var listed bool
 	api, err := kube.New("https://cluster", calls(func(r *http.Request) (*http.Response, error) {
 		body := fmt.Sprintf(definition, live, version)
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/v1"):
 			body = `{"resources": [{"name": "customresourcedefinitions", "kind": "CustomResourceDefinition"}]}`
+		case strings.Contains(r.Header.Get("Accept"), "PartialObjectMetadataList"):
+			body = `{"items": [` + body + `]}`
 		case r.Method == http.MethodPatch:
 			body = fmt.Sprintf(definition, file, version)
 		case !strings.Contains(r.Header.Get("Accept"), "PartialObjectMetadata"):
 			whole++
+		case listed:
+			t.Error("it asks for the version of a definition that it has listed")
 		}
 		return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body))}, nil
 	}), time.Hour)
@@ -42,6 +47,10 @@ func TestDefinitionsAreReadOnce(t *testing.T) {
 		live, file, version, whole = step.live, step.file, step.version, 0
 		o := ref{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition", Name: "a"}.object()
 		o.Object["spec"] = map[string]any{"group": file}
+		api.Expect(t.Context(), nil)
+		if listed = i%2 == 1; listed {
+			api.Expect(t.Context(), []*kube.Object{o})
+		}
 		s, err := glance(t.Context(), api, cache.Open(dir, "key"), o)
 		if err != nil || !s.exists || (len(s.changes) > 0) != (live != file) || whole != step.whole {
 			t.Errorf("plan %d reads it %d times, and finds %+v, %v", i+1, whole, s, err)

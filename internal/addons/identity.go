@@ -3,6 +3,7 @@ package addons
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -56,22 +57,26 @@ func definedScopes(all []addOn) scopes {
 	return out
 }
 
-// identify gives objects and inventories the scope that their kinds have in the cluster. A kind that
-// cannot be asked for stays as it is: its objects cannot be read or deleted either.
-func identify(ctx context.Context, api *kube.Client, all []addOn, known inventories) []addOn {
+// kindsOf lists the kinds of the file's objects, and of those in the inventories.
+func kindsOf(all []addOn, known inventories) map[ref]bool {
 	kinds := map[ref]bool{}
-	ask := func(r ref) { kinds[ref{APIVersion: r.APIVersion, Kind: r.Kind}] = true } // reading the objects needs all of them
+	add := func(r ref) { kinds[ref{APIVersion: r.APIVersion, Kind: r.Kind}] = true }
 	for _, a := range all {
 		for _, o := range a.everything() {
-			ask(refOf(o))
+			add(refOf(o))
 		}
 	}
 	for _, has := range known {
 		for _, r := range has.objects {
-			ask(r)
+			add(r)
 		}
 	}
-	s := definedScopes(all)
+	return kinds
+}
+
+// askScopes leaves out the kinds that cannot be asked for.
+func askScopes(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes {
+	s := scopes{}
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for kind := range kinds {
@@ -84,6 +89,14 @@ func identify(ctx context.Context, api *kube.Client, all []addOn, known inventor
 		})
 	}
 	asked.Wait()
+	return s
+}
+
+// identify gives objects and inventories the scope that their kinds have in the cluster. A kind that
+// cannot be asked for stays as it is: its objects cannot be read or deleted either.
+func identify(ctx context.Context, api *kube.Client, all []addOn, known inventories) []addOn {
+	s := definedScopes(all)
+	maps.Copy(s, askScopes(ctx, api, kindsOf(all, known)))
 	for _, has := range known {
 		for i, r := range has.objects {
 			has.objects[i] = s.ref(r)

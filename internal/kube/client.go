@@ -41,6 +41,7 @@ type Client struct {
 
 	asking       singleflight.Group       // for the kinds of a group
 	lists        map[place]func() listing // see Expect
+	definitions  func() map[string]string // also
 	calls, tries chan struct{}            // those under way
 }
 

@@ -34,9 +34,13 @@ const worthListing = 32
 // then gives these as they were at that time. The lists end with ctx. No other call may run meanwhile.
 func (c *Client) Expect(ctx context.Context, wanted []*Object) {
 	near := map[place][]*Object{}
+	c.definitions = nil
 	for _, o := range wanted {
+		if o.GetKind() == definition && c.definitions == nil {
+			c.definitions = sync.OnceValue(func() map[string]string { return c.definitionVersions(ctx) })
+		}
 		// The Secrets of others are not bastide's to read, and their definitions have megabytes.
-		if p := placeOf(o); p.kind != "Secret" && p.kind != "CustomResourceDefinition" {
+		if p := placeOf(o); p.kind != "Secret" && p.kind != definition {
 			p.name = ""
 			near[p] = append(near[p], o)
 		}
