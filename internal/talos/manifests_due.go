@@ -76,27 +76,63 @@ func union(a, b []string) []string {
 // anyDeployment stands for the objects of Talos's manifests that have images.
 var anyDeployment = &kube.Object{Object: map[string]any{"apiVersion": "apps/v1", "kind": "Deployment"}}
 
+// manifestState is what the cluster says of its manifests.
+type manifestState struct {
+	noted, behind, kept []string
+	unread              error
+}
+
+// readManifests reads which manifests are noted as due. With compare, it also finds objects that are behind.
+func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m manifestState) {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return manifestState{unread: err}
+	}
+	defer api.Close()
+	var uncompared error
+	var comparing sync.WaitGroup
+	first := ctx
+	if compare {
+		var stop func()
+		comparing.Go(func() { m.behind, m.kept, uncompared = c.behindManifests(ctx, api, whole) })
+		first, stop = kube.OnConnection(ctx, func(ctx context.Context) { _, _ = api.URI(ctx, anyDeployment) }) // the comparison needs its group
+		defer stop()
+	}
+	m.noted, err = readDue(first, api)
+	comparing.Wait()
+	m.unread = cmp.Or(err, uncompared)
+	return m
+}
+
+// manifestsAhead reads the manifests while the nodes are asked. The function that it returns waits for that.
+// It gives false if there is no whole reading.
+func (c *Cluster) manifestsAhead(ctx context.Context, g *blueprint.Graph, cloud plan.Live) func() (manifestState, bool) {
+	if c.recovery != nil || upgrading(g) || !c.powered(cloud, c.source()) {
+		return func() (manifestState, bool) { return manifestState{}, false }
+	}
+	read := make(chan manifestState, 1)
+	go func() { read <- c.readManifests(ctx, true, false) }()
+	return func() (manifestState, bool) {
+		m := <-read
+		return m, m.unread == nil
+	}
+}
+
 // observeManifests adds the step that renews manifests, if any are due.
-func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen) {
+func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen, ahead func() (manifestState, bool)) {
 	if len(seen.known) == 0 || c.recovery != nil {
 		return
 	}
-	api, err := c.Kubernetes()
-	if err != nil {
-		return
-	}
-	defer api.Close()
-	var behind, kept []string
-	var uncompared error
-	var comparing sync.WaitGroup
 	coming := c.willBeDue(*live, g, seen)
-	if whole := upgrading(g); len(coming) == 0 {
-		comparing.Go(func() { behind, kept, uncompared = c.behindManifests(ctx, api, whole) })
-		comparing.Go(func() { _, _ = api.URI(ctx, anyDeployment) }) // the comparison will need its group, and gets the error itself
+	m, whole := manifestState{}, false
+	if len(coming) == 0 && !slices.ContainsFunc(seen.sights, func(s sight) bool { return s.looks > 1 }) {
+		m, whole = ahead()
 	}
-	noted, unread := readDue(ctx, api)
-	comparing.Wait()
-	c.due, unread = union(noted, coming), cmp.Or(unread, uncompared)
+	if !whole {
+		m = c.readManifests(ctx, len(coming) == 0, upgrading(g))
+	}
+	behind, kept, unread := m.behind, m.kept, m.unread
+	c.due = union(m.noted, coming)
 	switch {
 	case len(c.due) > 0:
 		behind = []string{"manifests: " + strings.Join(c.due, ", ")}

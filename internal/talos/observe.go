@@ -32,6 +32,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	defer cancel()
 	looked := make(chan Seen, 1)
 	go func() { looked <- c.Look(ctx, cloud) }()
+	manifests := c.manifestsAhead(ctx, g, cloud)
 	warnings, err := c.complete(g, cloud)
 	if err != nil {
 		return plan.Live{Warnings: warnings}, err
@@ -45,7 +46,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	}
 	live.Pending = append(c.pending(g, seen, c.path), c.otherVolumes(seen)...)
 	c.observeForm(&live, g, seen)
-	c.observeManifests(ctx, &live, g, seen)
+	c.observeManifests(ctx, &live, g, seen, manifests)
 	c.observeStakes(ctx, &live, g, cloud, seen)
 	if c.Installers, err = c.installers(g, seen); err != nil {
 		return live, err

@@ -65,7 +65,7 @@ func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, 
 		others.Go(func() { health = c.EtcdHealth(ctx, off...) })
 	}
 	each(len(c.nodes), atOnce, func(i int) {
-		verifiers[i] = &verifier{c: c, node: c.nodes[i], gateway: gateway}
+		verifiers[i] = &verifier{c: c, node: c.nodes[i], gateway: gateway, unchanged: seen != nil}
 		var before *sight
 		if seen != nil {
 			before = &seen.sights[i]
@@ -100,10 +100,11 @@ func Failed(checks []Check) []Check {
 }
 
 type verifier struct {
-	c       *Cluster
-	node    estate.Node
-	gateway netip.Addr
-	checks  []Check
+	c         *Cluster
+	node      estate.Node
+	gateway   netip.Addr
+	unchanged bool // since Observe
+	checks    []Check
 }
 
 func (v *verifier) add(name string, ok bool, want, have, fix string) *Check {

@@ -9,7 +9,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/talos/config"
 
-	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 )
 
@@ -55,10 +54,19 @@ func (s *session) schematic(ctx context.Context) (string, error) {
 	return have.schematic, err
 }
 
-func (v *verifier) configuration(got *checked) {
-	image, addresses := config.Installer(v.c.estate.Talos), v.c.at()
+// wanted is the node's configuration. If nothing has changed since Observe, it is rendered already.
+func (v *verifier) wanted() (config.Rendered, error) {
+	addresses := v.c.at()
+	if last, rendered := v.c.renderer.Last(v.node.Name); rendered && v.unchanged && addresses.Gateway == v.gateway {
+		return last, nil
+	}
 	addresses.Gateway = v.gateway
-	wanted, unknown := v.c.renderer.Node(v.node, addresses) // as while there is no gateway
+	return v.c.renderer.Node(v.node, addresses)
+}
+
+func (v *verifier) configuration(got *checked) {
+	image := config.Installer(v.c.estate.Talos)
+	wanted, unknown := v.wanted() // as while there is no gateway
 	if got.texts.err != nil {
 		v.unread("installer image", image, got.texts.err)
 		return
@@ -68,12 +76,11 @@ func (v *verifier) configuration(got *checked) {
 		v.unread("installer image", image, v.c.clean(err))
 		return
 	}
-	p, err := configloader.NewFromBytes(have.active)
+	runs, err := wanted.InstallerIn(have.active)
 	if err != nil {
 		v.unread("installer image", image, v.c.clean(err))
 		return
 	}
-	runs := p.Machine().Install().Image()
 	v.add("installer image", runs == image, image, runs, "run `bastide up`").elsewhere = true
 	staged := map[bool]string{true: "a staged change", false: "nothing staged"}[have.staged]
 	if have.tried {
