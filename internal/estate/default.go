@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"reflect"
-	"slices"
 	"strconv"
 )
 
@@ -17,7 +16,7 @@ func Default(e *Estate) {
 		}
 	}
 	fill(reflect.ValueOf(e).Elem())
-	e.Addons.switchOn(slices.Contains(e.Talos.Extensions, GVisorExtension), !e.Public())
+	e.Addons.switchOn(e.AnyPoolHas(GVisorExtension), !e.Public())
 }
 
 // switchOn sets the profiles of which the file says nothing. private says that the nodes have a

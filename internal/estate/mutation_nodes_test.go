@@ -82,6 +82,9 @@ var nodeMutations = []mutation{
 	{"frozen", "[staging-cp-9]", "frozen[0]"},
 	{"frozen", "[staging-cp-1, staging-cp-1]", "frozen[1]"},
 	{"frozen", "true", ""},
+	{"pools[1].extensions", "[]", "-"},
+	{"pools[1].extensions", "[gvisor]", "pools[1].extensions[0]"},
+	{"pools[1].extensions", "[siderolabs/zfs]", ""}, // the file has talos.snapshot
 	{"pools[1].canary", "true", "-"},
 	{"pools[1].canary", "first", ""},
 	{"pools[1].type", "PLAY2", ""},

@@ -32,6 +32,8 @@ type Node struct {
 	Labels    map[string]string
 	Taints    []Taint
 
+	Extensions []string // those that its pool adds to talos.extensions
+
 	MaxUnavailable int  // of its pool; 0 for control plane nodes
 	Canary         bool // its pool is upgraded first
 	Frozen         bool // bastide leaves it alone
@@ -52,7 +54,7 @@ func (e *Estate) worker(p Pool, i int) Node {
 	return e.placed(p.Zones, Node{
 		Name: e.NodeName(p.Name, i), Role: RoleWorker, Pool: p.Name, Index: i,
 		Type: p.Type, Disk: p.Disk, Ephemeral: p.Ephemeral, Metal: p.Metal,
-		Labels: p.Labels, Taints: p.Taints, MaxUnavailable: p.MaxUnavailable, Canary: p.Canary, Extra: i > p.Count,
+		Labels: p.Labels, Taints: p.Taints, Extensions: p.Extensions, MaxUnavailable: p.MaxUnavailable, Canary: p.Canary, Extra: i > p.Count,
 	})
 }
 

@@ -24,6 +24,7 @@ var constraints = map[string]map[string]any{
 	"Replica.Bucket":         {"pattern": bucketName.String()},
 	"Talos.Version":          {"pattern": talosVersion.String()},
 	"Talos.Extensions":       {"uniqueItems": true, "items": map[string]any{"type": "string", "pattern": extensionName.String()}},
+	"Pool.Extensions":        {"uniqueItems": true, "items": map[string]any{"type": "string", "pattern": extensionName.String()}},
 	"Talos.KernelArgs":       {"uniqueItems": true, "items": map[string]any{"type": "string", "pattern": kernelArgument.String()}},
 	"Image.Source":           {"enum": imageSources},
 	"Kubernetes.Version":     {"pattern": kubernetesVersion.String()},

@@ -59,6 +59,7 @@ var forms = map[string]form{
 
 	"ControlPlane.Zones": lower,
 	"Pool.Zones":         lower,
+	"Pool.Extensions":    fitting(extensionName, strings.ToLower),
 	"ControlPlane.Type":  fitting(instanceType, strings.ToUpper),
 	"Pool.Type":          fitting(instanceType, strings.ToUpper),
 	"Gateway.Type":       fitting(gatewayType, strings.ToUpper),

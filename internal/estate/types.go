@@ -256,6 +256,9 @@ type Pool struct {
 	Taints    []Taint           `yaml:"taints"`    // node taints
 	Names     []string          `yaml:"names"`     // names of its first nodes, for a cluster that bastide did not create
 
+	// Extensions are system extensions for the nodes of this pool, after those of talos.extensions. The pool then has its own image.
+	Extensions []string `yaml:"extensions"`
+
 	MaxCount       int  `yaml:"maxCount"`                          // bastide autoscale may add nodes until the pool has this many
 	MaxUnavailable int  `yaml:"maxUnavailable" estate:"default=1"` // how many of its nodes may reboot at the same time, for changes and upgrades
 	Canary         bool `yaml:"canary"`                            // upgrade Talos here first, and go on only if these nodes still work some minutes later

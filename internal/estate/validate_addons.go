@@ -33,9 +33,9 @@ func (s *source) validateAddons(e *Estate) {
 	if e.GitOps != nil {
 		first[ArgoCDName] = "the add-on of gitops"
 	}
-	if a.Sandbox.On() && !slices.Contains(e.Talos.Extensions, GVisorExtension) {
+	if a.Sandbox.On() && !e.AnyPoolHas(GVisorExtension) {
 		s.refuse("addons.sandbox.enabled", "needs gVisor, which the nodes do not have", "pods that ask for it would never start",
-			"add "+GVisorExtension+" to talos.extensions")
+			"add "+GVisorExtension+" to talos.extensions, or to the extensions of a pool")
 	}
 	if a.Gateway.On() && !a.Cilium.On() {
 		s.refuse("addons.gateway.enabled", "needs Cilium, which is off", "nothing would serve the Gateways",

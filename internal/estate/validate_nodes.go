@@ -65,6 +65,7 @@ func (s *source) validatePools(e *Estate) {
 		}
 		s.validateLabels(path+".labels", p.Labels, true)
 		s.validateTaints(path+".taints", p.Taints)
+		s.validatePoolExtensions(path+".extensions", e, p)
 	}
 	s.validateNodeNames(e)
 }

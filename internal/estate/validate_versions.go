@@ -37,7 +37,7 @@ func (s *source) validateTalos(t *Talos) {
 		s.refuse("talos.version", quoted(t.Version)+" is not a Talos version", whyOneRelease,
 			"write all three numbers, such as "+newestTalos().Newest)
 	}
-	s.validateExtensions(t.Extensions)
+	s.validateExtensions("talos.extensions", t.Extensions)
 	s.validateKernelArgs(t.KernelArgs)
 	s.oneOf("talos.image.source", t.Image.Source, imageSources, "bastide reads only these forms")
 }
@@ -66,7 +66,7 @@ func (s *source) validateKernelArgs(args []string) {
 	s.noRepeat("talos.kernelArgs", args)
 }
 
-func (s *source) validateExtensions(names []string) {
+func (s *source) validateExtensions(path string, names []string) {
 	for i, name := range names {
 		if extensionName.MatchString(name) {
 			continue
@@ -78,10 +78,10 @@ func (s *source) validateExtensions(names []string) {
 		if strings.ContainsAny(name, ":@") {
 			hint = "leave out tag and digest: the extension's version follows from that of Talos"
 		}
-		s.refuse(indexed("talos.extensions", i), quoted(name)+" is not the name of a system extension",
+		s.refuse(indexed(path, i), quoted(name)+" is not the name of a system extension",
 			"the schematic names extensions as vendor/name", hint)
 	}
-	s.noRepeat("talos.extensions", names)
+	s.noRepeat(path, names)
 }
 
 // validateVersions checks with the machinery library that this Talos runs this Kubernetes.

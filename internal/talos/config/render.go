@@ -160,14 +160,13 @@ func (c Rendered) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(c.String()
 // Renderer renders the configurations of one estate. It has read all files, so the result depends
 // only on the addresses.
 type Renderer struct {
-	estate    *estate.Estate
-	nodes     []estate.Node
-	bundle    *vault.Bundle
-	files     files
-	secrets   func() mask.Secrets
-	installer string   // the image that every node is upgraded from
-	last      sync.Map // Rendered, by node
-	pools     sync.Map // what each pool shares, by its name and the addresses in it
+	estate  *estate.Estate
+	nodes   []estate.Node
+	bundle  *vault.Bundle
+	files   files
+	secrets func() mask.Secrets
+	last    sync.Map // Rendered, by node
+	pools   sync.Map // what each pool shares, by its name and the addresses in it
 }
 
 func NewRenderer(e *estate.Estate, bundle *vault.Bundle) (*Renderer, error) {
@@ -175,7 +174,7 @@ func NewRenderer(e *estate.Estate, bundle *vault.Bundle) (*Renderer, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f), installer: Installer(e.Talos)}
+	r := &Renderer{estate: e, nodes: e.Nodes(), bundle: bundle, files: f, secrets: secretsOf(f)}
 	for _, path := range patchPaths(e.Talos.Patches) {
 		if err := r.oversize(path, r.parsed(path)); err != nil {
 			return nil, err
@@ -333,7 +332,7 @@ func (r *Renderer) base(n estate.Node, a Addresses) (config.Provider, error) {
 	in, err := generate.NewInput(r.estate.Name, a.Endpoint(), r.estate.Kubernetes.Version,
 		generate.WithVersionContract(contract),
 		generate.WithSecretsBundle(r.bundle.Machine()),
-		generate.WithInstallImage(r.installer),
+		generate.WithInstallImage(Installer(r.estate.Talos.Of(n))),
 		generate.WithAdditionalSubjectAltNames(r.sans(n.Role, a)),
 		generate.WithClusterDiscovery(false),
 		generate.WithKubePrismPort(KubePrismPort),

@@ -6,7 +6,7 @@ import (
 	"bastide/internal/estate"
 )
 
-// Installer is the installer with the file's extensions and kernel arguments, which every configuration names.
+// Installer is the installer with the extensions and kernel arguments of t, as a configuration names it.
 func Installer(t estate.Talos) string { return installerAt(publicFactory, t) }
 
 func installerAt(registry string, t estate.Talos) string {

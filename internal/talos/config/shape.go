@@ -75,7 +75,7 @@ func (r *Renderer) shapeMachine(m *v1alpha1.MachineConfig, n estate.Node) {
 	m.MachineKubelet.KubeletExtraArgs = r.kubeletArgs()
 	m.MachineKubelet.KubeletExtraConfig = meta.Unstructured{Object: k.ExtraConfig}
 	mark(n, &m.MachineNodeLabels, &m.MachineNodeTaints)
-	if r.estate.Addons.Sandbox.On() {
+	if r.runsGVisor(n) {
 		m.MachineSysctls = gvisorNeeds
 	}
 	if r.estate.Backup != nil && n.Role == estate.RoleControlPlane {
@@ -94,6 +94,10 @@ var (
 // gvisorNeeds allows user namespaces, which Talos switches off.
 var gvisorNeeds = map[string]string{"user.max_user_namespaces": "11255"}
 
+func (r *Renderer) runsGVisor(n estate.Node) bool {
+	return r.estate.Addons.Sandbox.On() && r.estate.Has(n.Pool, estate.GVisorExtension)
+}
+
 // mark adds a node's labels and taints to those that Talos sets.
 func mark(n estate.Node, labels, taints *map[string]string) {
 	for _, set := range []*map[string]string{labels, taints} {
@@ -104,6 +108,9 @@ func mark(n estate.Node, labels, taints *map[string]string) {
 	maps.Copy(*labels, n.Labels)
 	if n.Metal != nil {
 		(*labels)[cilium.PoolLabel] = n.Pool
+	}
+	for _, name := range n.Extensions {
+		(*labels)[estate.ExtensionLabel(name)] = "true"
 	}
 	for _, t := range n.Taints {
 		(*taints)[t.Key] = Taint(t)

@@ -25,7 +25,7 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 	for _, d := range docs {
 		switch doc := d.(type) {
 		case *v1alpha1.Config:
-			doc.MachineConfig.MachineInstall = r.install()
+			doc.MachineConfig.MachineInstall = r.install(n)
 			r.shapeEtcd(doc.ClusterConfig.EtcdConfig)
 			r.shapeCloud(doc.ClusterConfig)
 		case *k8s.KubeNodeConfigV1Alpha1:
@@ -52,7 +52,7 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 			doc.Config = meta.Unstructured{Object: r.encryption()}
 		}
 	}
-	if r.estate.Addons.Sandbox.On() {
+	if r.runsGVisor(n) {
 		settings := runtime.NewSysctlConfigV1Alpha1()
 		settings.Params = gvisorNeeds
 		docs = append(docs, settings)
@@ -73,9 +73,9 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 
 // install names the image for upgrades. The new document for it is only for machines without
 // Talos. Without this key, an upgrade by Talos 1.14.0 can lose the image's kernel arguments.
-func (r *Renderer) install() *v1alpha1.InstallConfig {
+func (r *Renderer) install(n estate.Node) *v1alpha1.InstallConfig {
 	no, yes := false, true
-	return &v1alpha1.InstallConfig{InstallImage: r.installer, InstallWipe: &no, InstallGrubUseUKICmdline: &yes}
+	return &v1alpha1.InstallConfig{InstallImage: Installer(r.estate.Talos.Of(n)), InstallWipe: &no, InstallGrubUseUKICmdline: &yes}
 }
 
 func (r *Renderer) shapeNode(doc *k8s.KubeNodeConfigV1Alpha1, n estate.Node) {
