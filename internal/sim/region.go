@@ -21,6 +21,7 @@ import (
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/cloudcontroller"
 	"bastide/internal/sim/container"
+	"bastide/internal/sim/dns"
 	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/factory"
 	"bastide/internal/sim/fault"
@@ -70,6 +71,7 @@ type Region struct {
 	factory *factory.Server
 	clock   clock.Clock
 	host    *host.Host
+	names   *dns.Server
 	parts   []io.Closer
 	served  chan error
 }
@@ -116,6 +118,8 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.names = nameServers(c, packets, calls, block)
+	r.parts = append(r.parts, r.names)
 	farm, err := r.machines(o, c, packets, calls)
 	if err != nil {
 		return nil, err

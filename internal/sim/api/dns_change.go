@@ -76,8 +76,7 @@ func updateDNSRecords(c *call) (any, error) {
 	if !exists {
 		add(c.world, c.Zones, z)
 	}
-	z.Records = records
-	c.unsettle(z)
+	c.unsettle(z, records)
 	if in.All.or(true) {
 		touched = records
 	}
@@ -183,7 +182,6 @@ func clearDNSRecords(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	z.Records = onlyNS(z.Records)
-	c.unsettle(z)
+	c.unsettle(z, onlyNS(z.Records))
 	return doc{}, nil
 }

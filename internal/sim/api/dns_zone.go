@@ -14,6 +14,7 @@ type dnsZone struct {
 	Subdomain string // empty for the root itself
 	Status    string // active, pending
 	Records   []*dnsRecord
+	Before    []*dnsRecord // what the name servers have while it is pending
 }
 
 // dnsSettles is how long a zone stays pending after a change.
@@ -213,9 +214,12 @@ func listNameservers(c *call) (any, error) {
 	return doc{"ns": servers}, nil
 }
 
-// unsettle makes a zone pending for a while. A later change extends it.
-func (c *call) unsettle(z *dnsZone) {
-	z.Status = "pending"
+// unsettle gives a zone its records, and makes it pending for a while. A later change extends that.
+func (c *call) unsettle(z *dnsZone, records []*dnsRecord) {
+	if z.Status != "pending" {
+		z.Before = z.Records
+	}
+	z.Status, z.Records = "pending", records
 	change(c.world, c.Zones, z)
 	at := z.Updated
 	c.after(dnsSettles, func(w *world) {
