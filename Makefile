@@ -16,7 +16,7 @@ export CGO_ENABLED := 0
 
 # What simulated control plane nodes run, and what real nodes run.
 KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
-NODE := machined machined-1.14 etcd coredns kube-proxy kubelet
+NODE := machined machined-1.14 etcd coredns pebble kube-proxy kubelet
 
 MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:

@@ -12,7 +12,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns golangci-lint cyclonedx-gomod)
+programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble golangci-lint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
 # Pure Go, as these projects release them: no C compiler needed, runs on any Linux.
 export CGO_ENABLED=0 GOWORK=off
@@ -65,6 +65,10 @@ recipe() {
 	coredns)
 		module=coredns package=github.com/coredns/coredns
 		cost='about 2 minutes'
+		;;
+	pebble)
+		module=pebble package=github.com/letsencrypt/pebble/v2/cmd/pebble
+		cost='some seconds'
 		;;
 	golangci-lint)
 		module=golangci-lint package=github.com/golangci/golangci-lint/v2/cmd/golangci-lint

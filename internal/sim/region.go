@@ -160,7 +160,7 @@ type farm interface {
 
 func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faults *calls) (farm, error) {
 	if len(o.Real) > 0 {
-		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Cloud: r.Access.URL, Log: o.Log})
+		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
 	}
 	return node.New(node.Options{
 		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,

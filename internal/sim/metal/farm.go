@@ -160,6 +160,7 @@ func (f *Farm) Close() error {
 		all.Go(m.off)
 	}
 	all.Wait()
+	f.outside.acme.close()
 	for _, l := range lans {
 		l.close()
 	}

@@ -33,6 +33,7 @@ func (o Options) images() map[string]image {
 		links["/usr/bin/"+name] = "/usr/bin/bastide"
 		out[name] = image{entry: []string{"/usr/bin/" + name}, files: map[string]string{"/usr/bin/bastide": o.Self}, links: links, alike: true}
 	}
+	maps.Copy(out, o.workloads())
 	if file := o.Programs["coredns"]; file != "" {
 		out["coredns"] = image{entry: []string{"/coredns"}, files: map[string]string{"/coredns": file}}
 	}

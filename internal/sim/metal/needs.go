@@ -119,5 +119,10 @@ func Find(find func(name string) (string, error)) (map[string]string, error) {
 	if file, err := find("coredns"); err == nil { // a cluster is well without it
 		out["coredns"] = file
 	}
+	for _, name := range EdgePrograms {
+		if file, err := find(name); err == nil {
+			out[name] = file
+		}
+	}
 	return out, lacks(missing)
 }

@@ -7,6 +7,7 @@ package metal
 import (
 	"log/slog"
 
+	"bastide/internal/sim/dns"
 	"bastide/internal/sim/fabric"
 )
 
@@ -24,6 +25,7 @@ type Options struct {
 	Self string
 	// Programs are the paths of the nodes' programs, by name.
 	Programs map[string]string
-	Cloud    string // address of Scaleway's API
+	Cloud    string      // address of Scaleway's API
+	Names    *dns.Server // of the account's zones; nil for none
 	Log      *slog.Logger
 }

@@ -17,17 +17,18 @@ import (
 	"net/url"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
-
+	"bastide/internal/sim/dns"
 	"bastide/internal/sim/pod"
 )
 
-// outside is the nodes' internet: name servers that resolve every name to one address, where the
-// region answers as a container registry or as Scaleway's API. It has a certificate for each name,
+// outside is the nodes' internet: name servers that resolve every foreign name to one address, where the
+// region answers as a container registry, as Scaleway's API or as Let's Encrypt. It has a certificate for each name,
 // and the nodes trust its authority.
 type outside struct {
 	registry *registry
 	cloud    http.Handler
+	acme     *letsEncrypt
+	names    *dns.Server
 	ca       tls.Certificate
 }
 
@@ -41,22 +42,30 @@ func newOutside(opt Options) (*outside, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outside{cloud: httputil.NewSingleHostReverseProxy(cloud), ca: *ca}
+	o := &outside{cloud: httputil.NewSingleHostReverseProxy(cloud), ca: *ca, names: opt.Names}
+	o.acme = newLetsEncrypt(o, opt)
 	o.registry = newRegistry(opt.images(), o.authority())
 	return o, nil
 }
 
 func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Host == pod.Cloud {
+	switch {
+	case r.Host == pod.Cloud:
 		o.cloud.ServeHTTP(w, r)
-		return
+	case isLetsEncrypt(r.Host):
+		o.acme.ServeHTTP(w, r)
+	default:
+		o.registry.ServeHTTP(w, r)
 	}
-	o.registry.ServeHTTP(w, r)
 }
 
 // authority is the certificate that nodes trust.
 func (o *outside) authority() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: o.ca.Certificate[0]})
+}
+
+func (o *outside) certificate(name string) (*tls.Certificate, error) {
+	return issue(&x509.Certificate{DNSNames: []string{name}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, &o.ca)
 }
 
 func issue(t *x509.Certificate, by *tls.Certificate) (*tls.Certificate, error) {
@@ -86,10 +95,10 @@ func (o *outside) serve(l *lan) error {
 				return err
 			}
 			l.also(questions)
-			go answer(questions)
+			go o.answer(questions)
 		}
 		images, err := tls.Listen("tcp", internet[0]+":443", &tls.Config{GetCertificate: func(h *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return issue(&x509.Certificate{DNSNames: []string{h.ServerName}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, &o.ca)
+			return o.certificate(h.ServerName)
 		}})
 		if err != nil {
 			return err
@@ -98,29 +107,4 @@ func (o *outside) serve(l *lan) error {
 		go func() { _ = (&http.Server{Handler: o, ReadHeaderTimeout: 10 * time.Second}).Serve(images) }()
 		return nil
 	})
-}
-
-// answer is a name server that resolves every name to the region.
-func answer(c net.PacketConn) {
-	buf := make([]byte, 1500)
-	for {
-		n, from, err := c.ReadFrom(buf)
-		if err != nil {
-			return
-		}
-		var m dnsmessage.Message
-		if m.Unpack(buf[:n]) != nil || len(m.Questions) != 1 {
-			continue
-		}
-		q := m.Questions[0]
-		m.Header = dnsmessage.Header{ID: m.ID, Response: true, RecursionDesired: true, RecursionAvailable: true}
-		m.Additionals = nil
-		if q.Type == dnsmessage.TypeA {
-			m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: q.Class, TTL: 60},
-				Body: &dnsmessage.AResource{A: [4]byte(net.ParseIP(internet[0]).To4())}}}
-		}
-		if out, err := m.Pack(); err == nil {
-			_, _ = c.WriteTo(out, from)
-		}
-	}
 }

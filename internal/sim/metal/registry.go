@@ -44,6 +44,7 @@ type image struct {
 	entry []string
 	files map[string]string
 	links map[string]string // to files
+	user  string            // by number; empty for root
 	tag   string            // the only one; empty for every release
 	alike bool              // it does not know its tag, so that other images have the same layer
 }
@@ -105,7 +106,7 @@ func (g *registry) image(name, tag string) string {
 	if err != nil {
 		return ""
 	}
-	config := encode(object{"architecture": "amd64", "os": "linux", "config": object{"Entrypoint": it.entry, "WorkingDir": "/"},
+	config := encode(object{"architecture": "amd64", "os": "linux", "config": object{"Entrypoint": it.entry, "User": it.user, "WorkingDir": "/"},
 		"rootfs": object{"type": "layers", "diff_ids": []string{layer.sum}}})
 	digest := g.put(encode(object{"schemaVersion": 2, "mediaType": manifestType,
 		"config": object{"mediaType": "application/vnd.oci.image.config.v1+json", "digest": g.put(config), "size": len(config)},
