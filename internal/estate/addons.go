@@ -100,7 +100,7 @@ func is(enabled *bool) bool { return enabled != nil && *enabled }
 func (e *Estate) Profiles() []Profile {
 	a := e.Addons
 	cilium := Profile{Name: CiliumName, First: true}
-	if a.Gateway.On() {
+	if e.CiliumGateways() {
 		cilium.Needs = GatewayName // its operator looks for the kinds only when it starts
 	}
 	var out []Profile

@@ -15,6 +15,7 @@ func Default(e *Estate) {
 			p.Metal = &Metal{}
 		}
 	}
+	e.switchOnForHosts()
 	fill(reflect.ValueOf(e).Elem())
 	e.Addons.switchOn(e.AnyPoolHas(GVisorExtension), !e.Public())
 }

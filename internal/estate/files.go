@@ -73,6 +73,8 @@ func (s *source) checkFiles(e *Estate) {
 		case !ok:
 		case f.judge != nil:
 			s.checkObject(f, data)
+		case f.authorities:
+			e.Edge.ACME.Authorities = s.readAuthorities(f, data)
 		case f.builtIn != "":
 			e.addFileValues(f.builtIn, s.readValues(f, data))
 		}

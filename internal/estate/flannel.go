@@ -4,13 +4,16 @@ package estate
 // add-ons were on by default, when its cluster got flannel. It is nil if the file chooses a network
 // plug-in, or needs Cilium. It is also nil for a public estate: those always had the defaults.
 func (e *Estate) flannelAddons(written Addons) *Addons {
-	if written.Defaults != nil || written.Cilium.Enabled != nil || e.Addons.Gateway.On() || e.Public() {
+	if written.Defaults != nil || written.Cilium.Enabled != nil || e.CiliumGateways() || e.Public() {
 		return nil
 	}
 	a := e.Addons
 	a.Defaults, a.Cilium.Enabled = new(false), nil
 	a.CloudController.Enabled, a.Storage.Enabled = written.CloudController.Enabled, written.Storage.Enabled
 	a.KubeletCertificates.Enabled, a.Sandbox.Enabled = written.KubeletCertificates.Enabled, written.Sandbox.Enabled
+	if e.Edge.Serves() {
+		a.CloudController.Enabled = e.Addons.CloudController.Enabled
+	}
 	a.switchOn(false, true)
 	return &a
 }

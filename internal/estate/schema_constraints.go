@@ -101,6 +101,13 @@ var constraints = map[string]map[string]any{
 	"DatabaseUser.PasswordVersion": {"minimum": 1, "maximum": maxPasswordVersion},
 	"DatabaseUser.Privileges":      {"additionalProperties": map[string]any{"enum": permissions}},
 
+	"Edge.Hosts":         {"maxItems": mostHosts},
+	"Edge.Proxy":         {"enum": proxies},
+	"EdgeHost.Service":   {"pattern": backendText.String()},
+	"EdgeHost.Namespace": {"pattern": namespaceName.String()},
+	"ACME.Server":        {"pattern": acmeServer.String()},
+	"Traefik.Version":    {"pattern": traefikVersion.String()},
+
 	"Network.EdgeAddress":          {"enum": edgeAddresses},
 	"Bucket.Name":                  {"pattern": bucketName.String()},
 	"Bucket.Versioning":            {"enum": versionings},

@@ -56,6 +56,7 @@ var forms = map[string]form{
 	"DNS.Zone":          domain,
 	"DNS.API":           domain,
 	"DNS.Edge":          domain,
+	"EdgeHost.Name":     domain,
 
 	"ControlPlane.Zones": lower,
 	"Pool.Zones":         lower,
@@ -76,6 +77,7 @@ var forms = map[string]form{
 	"GatewayAPI.Version":    version(chartVersion, "v"),
 	"MetricsServer.Version": version(chartVersion, ""),
 	"CertManager.Version":   version(chartVersion, "v"),
+	"Traefik.Version":       version(traefikVersion, "v"),
 	"GitOps.Version":        version(chartVersion, ""),
 	"Chart.Version":         {spell: spellChartVersion, written: anyV},
 

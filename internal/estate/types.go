@@ -3,10 +3,7 @@
 // connection and reads nothing but the file that it is given.
 package estate
 
-import (
-	"net/netip"
-	"slices"
-)
+import "net/netip"
 
 // APIVersion and Kind are the only ones that this build reads.
 const (
@@ -212,17 +209,6 @@ type Admin struct {
 	// PublicKeys are the SSH keys as one line each, type and key without
 	// comment, gathered by Load from SSHKeys.
 	PublicKeys []string `yaml:"-"`
-}
-
-// Edge opens ports 80 and 443 of a public estate's nodes to everybody.
-type Edge struct {
-	Pools          []string `yaml:"pools"`          // names of the pools whose nodes serve them
-	OnControlPlane bool     `yaml:"onControlPlane"` // control plane nodes serve them too
-}
-
-// On says whether the nodes of a pool (or ControlPlanePool) are open to everybody.
-func (g Edge) On(pool string) bool {
-	return slices.Contains(g.Pools, pool) || pool == ControlPlanePool && g.OnControlPlane
 }
 
 // API is the Kubernetes API's load balancer and names.

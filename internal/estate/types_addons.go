@@ -29,8 +29,11 @@ type Cilium struct {
 
 // GatewayAPI is the kinds Gateway, HTTPRoute and others, which Cilium serves.
 type GatewayAPI struct {
-	Enabled *bool  `yaml:"enabled" estate:"default=false"`  // needs Cilium
+	Enabled *bool  `yaml:"enabled" estate:"default=false"`  // needs Cilium; edge.hosts switches it on
 	Version string `yaml:"version" estate:"default=v1.6.3"` // of the kinds; Cilium's documentation says which one it supports
+
+	// KindsOnly says that only edge.hosts asks for the kinds, for Traefik. Cilium then serves no Gateways.
+	KindsOnly bool `yaml:"-"`
 }
 
 // CloudController is Scaleway's program that tells Kubernetes the zone and type of each node,

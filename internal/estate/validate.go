@@ -28,6 +28,7 @@ func (s *source) validate(e *Estate) {
 	s.validateEdge(e)
 	s.validatePostgres(e.Services.Postgres)
 	s.validateServices(e)
+	s.validateHosts(e)
 	s.validateAddons(e)
 	s.validateGitOps(e.GitOps)
 	s.validateBackup(e.Backup)

@@ -37,7 +37,7 @@ func (s *source) validateAddons(e *Estate) {
 		s.refuse("addons.sandbox.enabled", "needs gVisor, which the nodes do not have", "pods that ask for it would never start",
 			"add "+GVisorExtension+" to talos.extensions, or to the extensions of a pool")
 	}
-	if a.Gateway.On() && !a.Cilium.On() {
+	if e.CiliumGateways() && !a.Cilium.On() && !s.silenced("edge.proxy") {
 		s.refuse("addons.gateway.enabled", "needs Cilium, which is off", "nothing would serve the Gateways",
 			"set addons.cilium.enabled to true; for another program, list the kinds in addons.manifests")
 	}

@@ -21,10 +21,9 @@ func (s *source) validateEdge(e *Estate) {
 		if e.Admin.TalosAPI != TalosAPIAlways {
 			s.refuse("admin.talosApi", "is "+quoted(e.Admin.TalosAPI), why, "remove it")
 		}
-		if len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane {
-			s.refuse("edge", "opens ports of nodes", why, "remove it, and use a load balancer (network.edgeAddress)")
+		if !e.Edge.Serves() && (len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane) {
+			s.refuse("edge", "opens ports of nodes", why, "remove it, or name edge.hosts: they get a load balancer")
 		}
-		return
 	}
 	s.oneOf("admin.talosApi", e.Admin.TalosAPI, talosAPIs, "Talos's API is open to admin.cidrs always, or only while bastide works on the nodes")
 	var names []string
@@ -33,7 +32,7 @@ func (s *source) validateEdge(e *Estate) {
 	}
 	for i, name := range e.Edge.Pools {
 		if !slices.Contains(names, name) && !s.silenced("pools") {
-			s.refuse(indexed("edge.pools", i), fmt.Sprintf("%s is not a pool", quoted(name)), "its nodes would stay closed",
+			s.refuse(indexed("edge.pools", i), fmt.Sprintf("%s is not a pool", quoted(name)), "the edge would lack its nodes",
 				suggest(name, names, "write one of the pools' names"))
 		}
 	}

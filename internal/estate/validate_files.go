@@ -17,6 +17,8 @@ type namedFile struct {
 	limit int64                                 // bytes; 0 is maxNamedFile
 	chart bool                                  // it can be a folder with a Helm chart
 
+	authorities bool // it has certificates in PEM
+
 	patch   bool
 	values  bool   // it can be empty, as for Helm
 	builtIn string // the built-in add-on that gets these values
@@ -87,6 +89,9 @@ func (e *Estate) singleFiles() []namedFile {
 		if c.Path != "" {
 			files = append(files, namedFile{path: indexed("addons.charts", i) + ".path", file: c.Path, limit: maxManifest, chart: true})
 		}
+	}
+	if bundle := e.Edge.ACME.CABundle; bundle != "" {
+		files = append(files, namedFile{path: "edge.acme.caBundle", file: bundle, authorities: true})
 	}
 	return append(files, e.otherFiles()...)
 }

@@ -41,7 +41,7 @@ func Settings(e *estate.Estate) []estate.Setting {
 		out = append(out, estate.Set(HostFirewall, true, "no security group filters what reaches servers of Elastic Metal"))
 	}
 	out = append(out, portSettings(e)...)
-	if e.Addons.Gateway.On() {
+	if e.CiliumGateways() {
 		out = append(out, estate.Set("gatewayAPI.enabled", true, "addons.gateway is on"))
 	}
 	return append(out, hubbleSettings(e.OwnValues(estate.CiliumName))...)

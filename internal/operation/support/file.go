@@ -26,7 +26,7 @@ var harmless = mask.Allow(map[string]string{
 	"file.kubernetes":          "version",
 	"file.kubernetes.*":        "auditPolicy name configuration quota issuer username groups prefix",
 	"file.admin":               "cidrs door talosApi",
-	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names",
+	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service namespace proxy version server caBundle",
 
 	"file.kubernetes.*." + mask.ProgramPlaces + ".**": "*",
 

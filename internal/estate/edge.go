@@ -1,0 +1,88 @@
+package estate
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+// The names of the edge in the cluster.
+const (
+	EdgeName      = "edge" // of the add-on, its Gateway and its proxy
+	EdgeNamespace = "bastide-edge"
+	EdgeLabel     = "bastide/edge" // "true" on the nodes that run the proxy
+)
+
+// The proxies of the edge.
+const (
+	ProxyTraefik = "traefik"
+	ProxyCilium  = "cilium"
+)
+
+// On says whether the nodes of a pool (or ControlPlanePool) are in the edge. In a public estate, they are open to everybody.
+func (g Edge) On(pool string) bool {
+	return slices.Contains(g.Pools, pool) || pool == ControlPlanePool && g.OnControlPlane
+}
+
+// Serves says whether the estate serves hosts, and so has the add-on edge.
+func (g Edge) Serves() bool { return len(g.Hosts) > 0 }
+
+// ProxyPods finds the pods of the proxy. A node of the edge serves while it has one that is ready.
+func (g Edge) ProxyPods() (namespace, selector string) {
+	if g.Proxy == ProxyCilium {
+		return "kube-system", "k8s-app=cilium-envoy"
+	}
+	return EdgeNamespace, "app.kubernetes.io/name=traefik"
+}
+
+// CiliumGateways says whether Cilium serves Gateways.
+func (e *Estate) CiliumGateways() bool { return e.Addons.Gateway.On() && !e.Addons.Gateway.KindsOnly }
+
+// Backend is the Service of a host.
+type Backend struct {
+	Namespace, Name string
+	Port            int
+}
+
+var backendText = regexp.MustCompile(`^([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)/([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?):([1-9][0-9]{0,4})$`)
+
+// Backend reads the field service. ok is false if it is empty or wrong.
+func (h EdgeHost) Backend() (b Backend, ok bool) {
+	parts := backendText.FindStringSubmatch(h.Service)
+	if parts == nil {
+		return Backend{}, false
+	}
+	port, err := strconv.ParseUint(parts[3], 10, 16)
+	return Backend{parts[1], parts[2], int(port)}, err == nil
+}
+
+// RouteNamespace is the only namespace whose routes may take the host. If it is empty, all but tenants' may.
+func (h EdgeHost) RouteNamespace() string {
+	if b, ok := h.Backend(); ok {
+		return b.Namespace
+	}
+	return h.Namespace
+}
+
+// switchOnForHosts sets what edge.hosts needs, where the file says nothing.
+func (e *Estate) switchOnForHosts() {
+	if !e.Edge.Serves() {
+		return
+	}
+	a := &e.Addons
+	if a.Gateway.Enabled == nil {
+		a.Gateway.Enabled, a.Gateway.KindsOnly = new(true), e.Edge.Proxy != ProxyCilium
+	}
+	if a.CertManager.Enabled == nil {
+		a.CertManager.Enabled = new(true)
+	}
+	if e.Public() {
+		return
+	}
+	if a.CloudController.Enabled == nil {
+		a.CloudController.Enabled = new(true)
+	}
+	if e.Network.EdgeAddress == "" {
+		e.Network.EdgeAddress = "reserved"
+	}
+}
