@@ -1,11 +1,13 @@
 package stories
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/sim"
+	"bastide/internal/sim/metal"
 )
 
 // commands are what scripts can say besides running programs.
@@ -158,7 +161,7 @@ func shut(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	address := net.JoinHostPort(strings.TrimSpace(ts.ReadFile(args[0])), "61000")
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		c, err := net.Dial("tcp", address)
+		c, err := dialPublic(context.Background(), ts.Getenv(sim.NetworkVariable), address)
 		if err != nil {
 			return
 		}
@@ -169,6 +172,14 @@ func shut(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	ts.Fatalf("the bastion at %s stays open", address)
+}
+
+// dialPublic connects to a public address of a region as the admin. network is empty with simulated nodes.
+func dialPublic(ctx context.Context, network, address string) (net.Conn, error) {
+	if network == "" {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}
+	return metal.Dial(ctx, network, netip.Addr{}, netip.MustParseAddrPort(address))
 }
 
 // recipient makes the holder of an age identity the only recipient of an

@@ -115,6 +115,10 @@ func outliveTerminal(ctx context.Context) (context.Context, context.CancelFunc) 
 
 // Process runs the command of this process, with its arguments, streams and signals. It returns the exit code.
 func Process() int {
+	if err := enterRegion(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return int(outcome.Refused)
+	}
 	// The first signal asks for a clean stop. The second one kills the process.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -59,6 +60,19 @@ func child(ctx context.Context, s Streams, args []string) (outcome.Code, bool) {
 		return outcome.Failed, true
 	}
 	return outcome.Done, true
+}
+
+// enterRegion moves this process into the network of a region with real nodes. Outside it, a command would
+// send packets for the region's public addresses to the internet.
+func enterRegion(args []string) error {
+	network := os.Getenv(sim.NetworkVariable)
+	if network == "" || len(args) > 0 && (args[0] == "sim" || args[0] == "rehearse" || strings.HasPrefix(args[0], "sim-")) {
+		return nil
+	}
+	if err := metal.Enter(network); err != nil {
+		return fmt.Errorf("cannot enter the network of the simulated region: %w\nRun the command as root. If the region has ended, run `unset %s`", err, sim.NetworkVariable)
+	}
+	return nil
 }
 
 func init() { add("start", (*app).simCommand) }

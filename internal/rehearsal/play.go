@@ -229,7 +229,7 @@ func clean(environ []string) []string {
 		name, _, _ := strings.Cut(kv, "=")
 		switch {
 		case strings.HasPrefix(name, "SCW_"), strings.HasPrefix(name, "BASTIDE_REPLICA_"), name == "SSH_AUTH_SOCK",
-			name == "KUBECONFIG", name == "TALOSCONFIG":
+			name == sim.NetworkVariable, name == "KUBECONFIG", name == "TALOSCONFIG":
 		default:
 			out = append(out, kv)
 		}

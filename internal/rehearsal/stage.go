@@ -279,7 +279,7 @@ func (s *Stage) writeSeed(e *estate.Estate, public string) error {
 		Project: e.Scaleway.Project, Zones: e.NodeZones(), Snapshot: e.Talos.Snapshot,
 		TalosVersion: e.Talos.Version, Extensions: e.Talos.Extensions, KernelArgs: e.Talos.KernelArgs, Arch: e.Nodes()[0].Arch(), SSHKey: public,
 		Quotas:   map[string]int{"*": 1000}, // quotas are the account's, not the file's
-		Verified: e.Network.AllowMail,
+		Verified: e.Network.AllowMail, Admin: adminAddress(e),
 	}
 	if e.DNS != nil {
 		s.prepared.Domains = []string{strings.ToLower(strings.TrimSuffix(e.DNS.Zone, "."))}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"bastide/internal/sim/fabric"
 )
 
 // Access is how clients reach a running region. It is saved in the region's folder for
@@ -25,6 +27,8 @@ type Access struct {
 	Project   string `json:"project"`
 	Region    string `json:"region"`
 	Zone      string `json:"zone"`
+	// Network is the network namespace with the public addresses, if the nodes are real.
+	Network string `json:"network,omitempty"`
 	// Elsewhere is the store of another provider and its secret key, if there is one.
 	Elsewhere       string `json:"elsewhere,omitempty"`
 	ElsewhereSecret string `json:"elsewhereSecret,omitempty"`
@@ -82,6 +86,9 @@ func (a Access) Environ() []string {
 		"SCW_DEFAULT_ZONE=" + a.Zone,
 		"SCW_DISABLE_CHECK_VERSION=true", // scw asks GitHub for its newest release otherwise
 	}
+	if a.Network != "" {
+		out = append(out, NetworkVariable+"="+a.Network)
+	}
 	if a.Elsewhere != "" {
 		out = append(out, "BASTIDE_REPLICA_ENDPOINT="+a.Elsewhere, "BASTIDE_REPLICA_ACCESS_KEY="+elsewhereKey, "BASTIDE_REPLICA_SECRET_KEY="+a.ElsewhereSecret)
 	}
@@ -94,6 +101,9 @@ func (a Access) Environ() []string {
 func (a Access) Shell() []string {
 	// Other hosts that a shell needs: those of tofu init and git.
 	direct := "localhost,127.0.0.1,127.0.0.0/8,registry.opentofu.org,registry.terraform.io,releases.hashicorp.com,github.com,githubusercontent.com"
+	if a.Network != "" {
+		direct += "," + fabric.Routed.String()
+	}
 	return append(a.Environ(),
 		"HTTPS_PROXY="+a.Proxy, "https_proxy="+a.Proxy, "NO_PROXY="+direct, "no_proxy="+direct,
 		"SSL_CERT_FILE="+a.Roots, "CURL_CA_BUNDLE="+a.Roots, "REQUESTS_CA_BUNDLE="+a.Roots,

@@ -20,7 +20,7 @@ func nameServers(c clock.Clock, packets *fabric.Fabric, calls *calls, block uint
 	return dns.New(dns.Options{Clock: c,
 		Zone: func(name string) ([]dns.Record, bool) { return calls.region.Published(name) },
 		Dial: func(ctx context.Context, to netip.Addr, port int) (net.Conn, error) {
-			if own.Contains(to) {
+			if own.Contains(to) || fabric.Routed.Contains(to) {
 				return packets.DialPublic(ctx, stranger, to, port)
 			}
 			return packets.Dial(ctx, fabric.Public, stranger, to, port)

@@ -3,6 +3,8 @@ package sim
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"net/netip"
 
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/factory"
@@ -23,6 +25,8 @@ type Prepared struct {
 	// Images are further snapshots with the same disk, which bastide imported earlier.
 	Images []PreparedImage `json:"images,omitempty"`
 	SSHKey string          `json:"sshKey"`
+	// Admin is that of api.Seed.
+	Admin netip.Addr `json:"admin,omitzero"`
 	// Domains are the account's; without a list, every domain is.
 	Domains []string `json:"domains,omitempty"`
 	// RegistryTaken are names of other customers.
@@ -72,6 +76,9 @@ func ParseSeed(text []byte) (api.Seed, *Elsewhere, error) {
 
 func (p Prepared) seed() (api.Seed, error) {
 	s := api.Seed{Projects: []api.SeedProject{{ID: p.Project}}}
+	if a := p.Admin; a.IsValid() && (!a.Is4() || a.IsLoopback() || a.IsMulticast() || a.IsUnspecified()) {
+		return s, fmt.Errorf("admin: %s is no IPv4 address of a host on the internet", a)
+	}
 	id, err := factory.SchematicID(p.Extensions, p.KernelArgs)
 	if err != nil {
 		return s, err
@@ -97,7 +104,7 @@ func (p Prepared) seed() (api.Seed, error) {
 		s.Domains = append(s.Domains, api.SeedDomain{Project: p.Project, Domain: d})
 	}
 	s.RegistryTaken, s.Quotas, s.Verified = p.RegistryTaken, p.Quotas, p.Verified
-	s.Clock = p.Clock
+	s.Clock, s.Admin = p.Clock, p.Admin
 	if p.Permissions != nil {
 		s.Permissions = &api.Credential{Deny: p.Permissions.Deny, PermissionSets: p.Permissions.Only}
 	}

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"time"
@@ -72,6 +73,8 @@ type Region struct {
 	clock   clock.Clock
 	host    *host.Host
 	names   *dns.Server
+	real    *metal.Farm // nil with simulated nodes
+	ports   []string    // loopback addresses and ports of its services
 	parts   []io.Closer
 	served  chan error
 }
@@ -87,7 +90,7 @@ func Start(o Options) (*Region, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Region{Access: o.Access, served: make(chan error, 1)}
+	r := &Region{Access: o.Access, ports: []string{listener.Addr().String()}, served: make(chan error, 1)}
 	r.Access.URL, r.Access.PID = "http://"+listener.Addr().String(), os.Getpid()
 	handler, err := r.build(o)
 	if err == nil {
@@ -97,7 +100,7 @@ func Start(o Options) (*Region, error) {
 		err = r.serveHTTPS(o, handler, r.store)
 	}
 	if err == nil {
-		err = errors.Join(handler.Seed(o.Seed), handler.LoadFaults(o.Faults))
+		err = errors.Join(r.share(), handler.Seed(o.Seed), handler.LoadFaults(o.Faults))
 	}
 	if err == nil {
 		err = r.Access.write(o.Dir)
@@ -128,10 +131,11 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	balancers := balancer.New(c, packets, o.Log)
 	balancers.OtherChecker = func() bool { return calls.disproves(fault.HealthChecks) }
 	databases := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find(), Log: o.Log})
-	elastic := baremetal.Options{Dir: o.Dir, Log: o.Log}
-	if len(o.Real) == 0 { // real nodes have private networks only
-		elastic.Nodes = farm
+	var routed netip.Prefix
+	if r.real, _ = farm.(*metal.Farm); r.real != nil {
+		routed = fabric.Routed
 	}
+	elastic := baremetal.Options{Dir: o.Dir, Nodes: farm, Fabric: packets, Log: o.Log}
 	elastic.Volumes, _ = farm.(hardware.Volumes) // real nodes have no disks
 	metals := baremetal.New(elastic)
 	r.Access.RescueSSH = baremetal.SSHPort()
@@ -142,7 +146,7 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	}
 	handler := api.New(api.Options{
 		PublicBlock: block, Clock: c, Machines: farm, Metals: metals, Trouble: farm, Balancers: balancers, Gateways: gateways, Databases: databases, Log: o.Log, Host: r.host,
-		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked,
+		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked, PublicRange: routed,
 		Objects: func(region, bucket, key string) (api.Object, error) {
 			return diskImage(r.store, region, bucket, key) // the store is there before the first call is
 		},
@@ -160,7 +164,7 @@ type farm interface {
 
 func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faults *calls) (farm, error) {
 	if len(o.Real) > 0 {
-		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
+		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Admin: o.Seed.Admin, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
 	}
 	return node.New(node.Options{
 		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,

@@ -46,8 +46,8 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if err := CanSimulate(e.HasMetal()); err != nil {
 		return err
 	}
-	if a.Nodes == "real" && (e.Public() || e.HasMetal()) {
-		return outcome.Refuse("real nodes have no public addresses", "in the region these are loopback addresses of this machine, and nodes of "+e.Name+" need one",
+	if a.Nodes == "real" && !e.Public() && e.HasMetal() {
+		return outcome.Refuse("real nodes have no VLANs", "servers of Elastic Metal need one to join the private network of "+e.Name,
 			"remove --nodes real")
 	}
 	if err := a.CanRun(e); err != nil {

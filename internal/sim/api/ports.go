@@ -14,7 +14,7 @@ type reacher interface {
 func (r *Region) portsPage(w http.ResponseWriter, req *http.Request) {
 	farm, is := r.opts.Machines.(reacher)
 	if !is {
-		http.Error(w, "only simulated nodes have public addresses", http.StatusNotImplemented)
+		http.Error(w, "only simulated nodes list their ports", http.StatusNotImplemented)
 		return
 	}
 	found, err := farm.Reachable(req.Context())

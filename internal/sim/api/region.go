@@ -14,6 +14,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -59,6 +60,8 @@ type Options struct {
 	// PublicBlock is the start of the region's public addresses in 127.51.0.0/16, in units
 	// of 1024 addresses, so that regions on one machine do not share any.
 	PublicBlock uint8
+	// PublicRange is a /16 that replaces 127.51.0.0/16, for real nodes.
+	PublicRange netip.Prefix
 	// Today selects the database engines on sale; zero means all known ones.
 	Today time.Time
 	// Lag is how long IPAM takes to show changes of other products, in the region's time;

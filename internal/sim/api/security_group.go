@@ -210,7 +210,7 @@ func (w *world) filter(s *server) *hardware.SecurityGroup {
 	}
 	out := &hardware.SecurityGroup{Drop: g.Inbound == "drop"}
 	for _, r := range g.Rules {
-		if r.Direction != "inbound" || r.Protocol != "TCP" && r.Protocol != "ANY" {
+		if r.Direction != "inbound" {
 			continue
 		}
 		rule := hardware.SecurityRule{Drop: r.Action == "drop", From: r.Range, Last: 65535}
@@ -220,7 +220,11 @@ func (w *world) filter(s *server) *hardware.SecurityGroup {
 		if r.To != nil {
 			rule.Last = *r.To
 		}
-		out.Rules = append(out.Rules, rule)
+		for protocol, rules := range map[string]*[]hardware.SecurityRule{"TCP": &out.Rules, "UDP": &out.UDP, "ICMP": &out.ICMP} {
+			if r.Protocol == protocol || r.Protocol == "ANY" {
+				*rules = append(*rules, rule)
+			}
+		}
 	}
 	return out
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,8 @@ type Seed struct {
 	Quotas map[string]int `json:"quotas,omitempty"`
 	// Verified says that the account has a verified identity, so that it may send mail.
 	Verified bool `json:"verified,omitempty"`
+	// Admin is the address from which real nodes see the admin's commands. It counts only at the region's start.
+	Admin netip.Addr `json:"-"`
 	// Permissions limits every key without limits of its own.
 	Permissions *Credential `json:"permissions,omitempty"`
 }

@@ -202,7 +202,11 @@ func (w *world) publicIPv4() netip.Addr {
 		if w.NextPublic&0xff == 0 || w.NextPublic&0xff == 0xff {
 			return w.publicIPv4()
 		}
-		return netip.AddrFrom4([4]byte{127, 51, byte(w.NextPublic >> 8), byte(w.NextPublic)})
+		first := [4]byte{127, 51}
+		if r := w.region.opts.PublicRange; r.IsValid() {
+			first = r.Addr().As4()
+		}
+		return netip.AddrFrom4([4]byte{first[0], first[1], byte(w.NextPublic >> 8), byte(w.NextPublic)})
 	}
 	a := w.FreedPublic[0]
 	w.FreedPublic = w.FreedPublic[1:]

@@ -257,8 +257,5 @@ func (s *Set) listen(at place) (net.Listener, error) {
 	if at.network != "" {
 		return s.fabric.Listen(at.network, at.addr, at.port)
 	}
-	if !at.addr.IsLoopback() {
-		return nil, fmt.Errorf("%s is not an address of this host", at.addr)
-	}
-	return net.Listen("tcp", netip.AddrPortFrom(at.addr, uint16(at.port)).String())
+	return s.fabric.ListenPublic(netip.AddrPortFrom(at.addr, uint16(at.port)))
 }

@@ -98,7 +98,11 @@ const RefusedMessage = "load balancer found no server for a connection"
 // pass forwards a connection to a healthy server. It resets the connection if there is
 // none or the client is not allowed.
 func (f *frontend) pass(c net.Conn, conf hardware.Frontend, p *pool) {
-	if p == nil || !admitted(conf, f.from) {
+	from := f.from
+	if at, err := netip.ParseAddrPort(c.RemoteAddr().String()); err == nil && !at.Addr().IsLoopback() {
+		from = at.Addr() // with real nodes, clients have addresses of their own
+	}
+	if p == nil || !admitted(conf, from) {
 		fabric.Reset(c)
 		return
 	}

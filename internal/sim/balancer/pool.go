@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/hardware"
 )
 
@@ -136,6 +137,9 @@ func (p *pool) reach(ctx context.Context, from, to netip.Addr, port int) (net.Co
 	if to.IsLoopback() {
 		var d net.Dialer
 		return d.DialContext(ctx, "tcp", netip.AddrPortFrom(to, uint16(port)).String())
+	}
+	if p.set.fabric.IsPublic(to) {
+		return p.set.fabric.DialPublic(ctx, fabric.Stranger, to, port)
 	}
 	leg, ok := closest(p.legs, to)
 	if !ok {

@@ -1,6 +1,6 @@
 // Package baremetal runs the region's servers of Elastic Metal: their disks, which are
 // sparse files, and the rescue system, which is a real SSH server. A disk with the bytes of
-// a Talos image boots a simulated node.
+// a Talos image boots a node.
 package baremetal
 
 import (
@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/hardware"
 )
 
@@ -21,6 +22,8 @@ type Options struct {
 	Log   *slog.Logger      // nil is silent
 	// Volumes has the disks of Instances that boot a rescue system; with nil they are empty.
 	Volumes hardware.Volumes
+	// Fabric has the public addresses of rescue systems; nil has only loopback addresses.
+	Fabric *fabric.Fabric
 }
 
 // Machines is all servers of Elastic Metal in a region.
@@ -39,6 +42,9 @@ var _ hardware.Metals = (*Machines)(nil)
 func New(o Options) *Machines {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if o.Fabric == nil {
+		o.Fabric = fabric.New()
 	}
 	return &Machines{options: o, running: map[string]*rescue{}, volumes: map[string][]string{}}
 }
@@ -69,7 +75,7 @@ func (s *Machines) PowerOn(m hardware.Metal) {
 		s.bootDisk(m, log)
 		return
 	}
-	system, err := boot(m, s.folder(m.ServerID), s.options.Volumes, log)
+	system, err := boot(m, s.folder(m.ServerID), s.options.Volumes, s.options.Fabric, log)
 	if err != nil {
 		log.Error("the rescue system does not start", "err", err)
 		return

@@ -11,11 +11,11 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"sync"
 
 	"golang.org/x/crypto/ssh"
 
+	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/hardware"
 )
 
@@ -50,7 +50,7 @@ type rescue struct {
 }
 
 // boot starts a rescue system with a new host key.
-func boot(m hardware.Metal, folder string, volumes hardware.Volumes, log *slog.Logger) (*rescue, error) {
+func boot(m hardware.Metal, folder string, volumes hardware.Volumes, network *fabric.Fabric, log *slog.Logger) (*rescue, error) {
 	r := &rescue{machine: m, folder: folder, volumes: volumes, log: log, open: map[net.Conn]struct{}{}, lacks: slices.Clone(m.Rescue.Lacks)}
 	err := errors.Join(r.assemble(), r.plugVolumes())
 	if err != nil {
@@ -59,7 +59,7 @@ func boot(m hardware.Metal, folder string, volumes hardware.Volumes, log *slog.L
 	if r.server, err = r.withNewKey(); err != nil {
 		return nil, err
 	}
-	if r.listener, err = listen(m.PublicIPs); err != nil {
+	if r.listener, err = listen(network, m.PublicIPs); err != nil {
 		return nil, err
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -83,12 +83,12 @@ func (r *rescue) withNewKey() (*ssh.ServerConfig, error) {
 }
 
 // listen opens the port on the first address that is one of this machine.
-func listen(addresses []netip.Addr) (net.Listener, error) {
+func listen(network *fabric.Fabric, addresses []netip.Addr) (net.Listener, error) {
 	for _, a := range addresses {
-		if !a.IsLoopback() {
+		if !network.IsPublic(a) {
 			continue
 		}
-		return net.Listen("tcp", net.JoinHostPort(a.String(), strconv.Itoa(SSHPort())))
+		return network.ListenPublic(netip.AddrPortFrom(a, uint16(SSHPort())))
 	}
 	return nil, errors.New("the server has no address on this machine")
 }

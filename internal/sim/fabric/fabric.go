@@ -2,7 +2,7 @@
 // 172.16.0.11 in private networks. These do not exist on this machine, so each (network,
 // address, port) leads to a real loopback socket. All connections inside the region use
 // Dial, which applies partitions, dead hosts and firewalls. Public addresses exist on this
-// machine, and everything that comes to them goes through Dial too.
+// machine, and everything that comes to them goes through Dial too. With real nodes they exist in a Router.
 package fabric
 
 import (
@@ -27,6 +27,7 @@ type Fabric struct {
 	real      map[host]Real               // hosts that are reached by packets
 	processes map[int]netip.Addr          // of hosts with a public address, by process number
 	changed   func(network string)
+	router    Router // nil without real nodes
 }
 
 // Real connects to a host that exists on the machine, in a network namespace, from

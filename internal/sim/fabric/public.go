@@ -33,7 +33,7 @@ func Covers(r netip.Prefix, from netip.Addr) bool {
 		return r.Contains(from)
 	}
 	within := func(other netip.Prefix) bool { return other.Contains(r.Addr()) && r.Bits() >= other.Bits() }
-	return r.IsValid() && !r.Addr().IsLoopback() && !r.Addr().IsPrivate() && !within(shared) && !within(elsewhere)
+	return r.IsValid() && !r.Addr().IsLoopback() && !r.Addr().IsPrivate() && !within(shared) && !within(Routed) && !within(elsewhere)
 }
 
 // synPatience is how long a client tries to connect to an address that does not answer, as
@@ -82,6 +82,12 @@ func (f *Fabric) admit(c *net.TCPConn, to endpoint) {
 // address. What no simulated host has, such as the address of a load balancer, is a socket of
 // this machine.
 func (f *Fabric) DialPublic(ctx context.Context, from, to netip.Addr, port int) (net.Conn, error) {
+	if !f.IsPublic(to) {
+		return nil, notPublic(to)
+	}
+	if f.routes(to) {
+		return f.router.Dial(ctx, from, netip.AddrPortFrom(to, uint16(port)))
+	}
 	f.mu.Lock()
 	_, known := f.hosts[host{Public, to}]
 	f.mu.Unlock()

@@ -50,11 +50,13 @@ type NIC struct {
 	VLAN int
 }
 
-// SecurityGroup is what a security group lets into its machines by TCP: the first rule that
+// SecurityGroup is what a security group lets into its machines: the first rule that
 // is about a connection decides. It is never changed, only replaced.
 type SecurityGroup struct {
-	Drop  bool // what no rule is about
-	Rules []SecurityRule
+	Drop  bool           // what no rule is about
+	Rules []SecurityRule // for TCP
+	// Only real nodes send these protocols.
+	UDP, ICMP []SecurityRule
 }
 
 // SecurityRule is about the connections from a range to some ports.

@@ -174,7 +174,11 @@ func (l *letsEncrypt) serve(ns *namespace, at string, handle func(net.Conn)) err
 // forward leads a connection to the public address that Pebble has called.
 func (l *letsEncrypt) forward(c net.Conn) {
 	to := netip.MustParseAddrPort(c.LocalAddr().String())
-	up, err := l.opt.Fabric.Dial(l.ctx, fabric.Public, validator, to.Addr(), int(to.Port()))
+	if !fabric.Routed.Contains(to.Addr()) {
+		_ = c.Close()
+		return
+	}
+	up, err := l.opt.Fabric.DialPublic(l.ctx, validator, to.Addr(), int(to.Port()))
 	if err != nil {
 		_ = c.Close()
 		return

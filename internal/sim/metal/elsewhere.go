@@ -3,8 +3,11 @@
 package metal
 
 import (
+	"context"
 	"errors"
 	"io"
+	"net"
+	"net/netip"
 
 	"bastide/internal/sim/hardware"
 )
@@ -20,6 +23,20 @@ type Farm struct {
 
 // New fails.
 func New(Options) (*Farm, error) { return nil, errLinux }
+
+// Network is empty.
+func (*Farm) Network() string { return "" }
+
+// Share fails.
+func (*Farm) Share(string) error { return errLinux }
+
+// Dial fails.
+func Dial(context.Context, string, netip.Addr, netip.AddrPort) (net.Conn, error) {
+	return nil, errLinux
+}
+
+// Enter fails.
+func Enter(string) error { return errLinux }
 
 // Boot fails.
 func Boot() error { return errLinux }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
@@ -18,6 +19,7 @@ import (
 type Farm struct {
 	opt     Options
 	outside *outside
+	public  *public
 
 	mu       sync.Mutex
 	machines map[string]*machine // by server id
@@ -35,6 +37,9 @@ func New(opt Options) (*Farm, error) {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
+	if !opt.Admin.IsValid() {
+		opt.Admin = netip.AddrFrom4([4]byte{198, 51, 100, 7})
+	}
 	f := &Farm{opt: opt, machines: map[string]*machine{}, lans: map[string]*lan{}}
 	if err := errors.Join(sweepGroups(), os.RemoveAll(filepath.Join(opt.Dir, "run")), os.MkdirAll(filepath.Join(opt.Dir, "volumes"), 0o700)); err != nil {
 		return nil, err
@@ -51,6 +56,14 @@ func New(opt Options) (*Farm, error) {
 			return nil, fmt.Errorf("making the root file system of Talos %s: %w", version, err)
 		}
 	}
+	if f.public, err = newPublic(opt); err != nil {
+		return nil, fmt.Errorf("making the public network: %w", err)
+	}
+	if err := f.outside.serve(f.public.lan); err != nil {
+		f.public.close()
+		return nil, err
+	}
+	opt.Fabric.Route(f.public)
 	opt.Fabric.OnChange(f.sync)
 	return f, nil
 }
@@ -134,10 +147,7 @@ func (f *Farm) Remove(id string) {
 	delete(f.machines, id)
 }
 
-// Filter implements hardware.Machines: real nodes have no public addresses.
-func (f *Farm) Filter(string, *hardware.SecurityGroup) {}
-
-// Join implements hardware.Machines. Real nodes are Instances.
+// Join implements hardware.Machines. Real nodes have no VLANs.
 func (f *Farm) Join(string, []hardware.NIC) {}
 
 // DeleteVolume implements hardware.Machines.
@@ -164,6 +174,7 @@ func (f *Farm) Close() error {
 	for _, l := range lans {
 		l.close()
 	}
+	f.public.close()
 	return nil
 }
 

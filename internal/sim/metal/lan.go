@@ -138,16 +138,11 @@ func (l *lan) lead(listener net.Listener, to netip.AddrPort) {
 
 // dialer connects simulated hosts to a real one.
 func (l *lan) dialer(to netip.Addr) fabric.Real {
-	return func(ctx context.Context, from netip.Addr, port int) (c net.Conn, err error) {
+	return func(ctx context.Context, from netip.Addr, port int) (net.Conn, error) {
 		l.mu.Lock()
 		l.own(from, false)
 		l.mu.Unlock()
-		err = l.ns.inside(func() error {
-			d := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}}
-			c, err = d.DialContext(ctx, "tcp", netip.AddrPortFrom(to, uint16(port)).String())
-			return err
-		})
-		return c, err
+		return l.ns.dial(ctx, from, netip.AddrPortFrom(to, uint16(port)))
 	}
 }
 

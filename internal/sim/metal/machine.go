@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+
 	"bastide/internal/sim/bound"
 	"bastide/internal/sim/hardware"
 )
@@ -95,8 +97,8 @@ func (f *Farm) boots(hw hardware.Machine) error {
 	if hw.Volumes[0].Image.Arch != hw.Arch {
 		return errors.New("the Talos on its first volume is for another processor")
 	}
-	if !slices.ContainsFunc(hw.NICs, func(n hardware.NIC) bool { return n.Address.IsValid() }) {
-		return errors.New("it is in no private network, and real nodes have no public addresses")
+	if len(routed(hw)) == 0 && !slices.ContainsFunc(hw.NICs, func(n hardware.NIC) bool { return n.Address.IsValid() }) {
+		return errors.New("it is in no private network, and has no public address")
 	}
 	return Runs(f.opt.Programs, f.installed(hw.Volumes[0]).Version)
 }
@@ -130,20 +132,10 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 		return false, err
 	}
 	defer ns.close()
-	for i, nic := range hw.NICs {
-		if !nic.Address.IsValid() {
-			continue
-		}
-		l, err := f.lan(nic.NetworkID)
-		if err != nil {
-			return false, err
-		}
-		if err := l.plug(ns, fmt.Sprintf("eth%d", i), nic.MAC, nic.Address, nic.Gateway); err != nil {
-			return false, err
-		}
-		defer l.unplug(nic.Address.Addr())
-		f.opt.Fabric.Attach(nic.NetworkID, nic.Address.Addr(), l.dialer(nic.Address.Addr()))
-		defer f.opt.Fabric.HostDown(nic.NetworkID, nic.Address.Addr())
+	unplug, err := m.plug(ns, hw)
+	defer unplug()
+	if err != nil {
+		return false, err
 	}
 	image := f.installed(hw.Volumes[0])
 	b := boot{Hostname: hw.Hostname, Root: f.root(image.Version), Layers: image.Layers(), Memory: filepath.Join(f.opt.Dir, "run", hw.ServerID), Disk: f.disk(hw.Volumes[0].ID)}
@@ -151,11 +143,23 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 		return false, err
 	}
 	defer os.RemoveAll(b.Memory)
+	if err := b.embed(image.Embedded()); err != nil {
+		return false, err
+	}
 	if b.Groups, err = makeGroups(hw.ServerID); err != nil {
 		return false, err
 	}
 	defer removeGroups(b.Groups)
 	return b.run(f.opt.Self, ns, console, stop)
+}
+
+// embed adds the image's first configuration to the root file system of this boot.
+func (b boot) embed(config string) error {
+	if config == "" {
+		return nil
+	}
+	dir := filepath.Join(b.Memory, "upper", constants.EmbeddedConfigDirectory)
+	return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, constants.ConfigFilename), []byte(config), 0o600))
 }
 
 // run starts the firmware in its own namespaces. It waits for its end, or cuts its power.

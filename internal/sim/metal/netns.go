@@ -3,7 +3,10 @@
 package metal
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"runtime"
@@ -74,4 +77,32 @@ func (n *namespace) ip(lines ...string) error {
 		}
 	}
 	return nil
+}
+
+// dial connects from an address of the namespace, or from the one that its routes choose.
+func (n *namespace) dial(ctx context.Context, from netip.Addr, to netip.AddrPort) (c net.Conn, err error) {
+	err = n.inside(func() error {
+		d := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}}
+		c, err = d.DialContext(ctx, "tcp", to.String())
+		return err
+	})
+	return c, err
+}
+
+// forward makes the namespace a router.
+func (n *namespace) forward() error {
+	return n.inside(func() error { return os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o600) })
+}
+
+// table replaces a table of nftables in one step.
+func (n *namespace) table(nft, name string, chains ...string) error {
+	text := fmt.Sprintf("table ip %[1]s\ndelete table ip %[1]s\ntable ip %[1]s {\n%[2]s\n}\n", name, strings.Join(chains, "\n"))
+	return n.inside(func() error {
+		cmd := exec.Command(nft, "-f", "-")
+		cmd.Stdin = strings.NewReader(text)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("nft: %w: %s", err, strings.TrimSpace(string(out)))
+		}
+		return nil
+	})
 }

@@ -1,4 +1,4 @@
-// Package metal runs the region's Instances as real Talos nodes: Talos's own machined in
+// Package metal runs the region's servers as real Talos nodes: Talos's own machined in
 // its own namespaces, as Talos runs in a container. The region's private networks are
 // bridges, on which its load balancers, gateways and databases answer. What a container
 // lacks (disks, a boot loader, time sync, upgrades) is missing here too.
@@ -6,6 +6,7 @@ package metal
 
 import (
 	"log/slog"
+	"net/netip"
 
 	"bastide/internal/sim/dns"
 	"bastide/internal/sim/fabric"
@@ -28,4 +29,6 @@ type Options struct {
 	Cloud    string      // address of Scaleway's API
 	Names    *dns.Server // of the account's zones; nil for none
 	Log      *slog.Logger
+	// Admin is the source of the admin's packets to public nodes; by default 198.51.100.7.
+	Admin netip.Addr
 }

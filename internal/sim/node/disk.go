@@ -11,8 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"go.yaml.in/yaml/v4"
-
 	"bastide/internal/sim/hardware"
 )
 
@@ -48,15 +46,7 @@ func (i installed) platform() string {
 }
 
 // embedded is the configuration that the schematic adds to the image. It may be incomplete.
-func (i installed) embedded() string {
-	var schematic struct {
-		Customization struct {
-			Config string `yaml:"embeddedMachineConfiguration"`
-		}
-	}
-	_ = yaml.Unmarshal([]byte(i.Text), &schematic) // the Factory wrote it
-	return schematic.Customization.Config
-}
+func (i installed) embedded() string { return hardware.TalosImage{Text: i.Text}.Embedded() }
 
 // table is the content of a disk. It is in disk.json in the volume's folder, next to
 // the folders of its file systems, state and ephemeral.

@@ -50,7 +50,7 @@ func agent(ctx context.Context, log io.Writer) error {
 		ended <- fmt.Errorf("kube-proxy ended: %w", proxy.Run())
 	}()
 	go func() {
-		ended <- follow(ctx, log, func(pods string) error {
+		ended <- follow(ctx, log, ciliumPort, func(pods string) error {
 			err := writeCNI(pods)
 			ready.Store(err == nil)
 			return err

@@ -1,5 +1,5 @@
 // Package podnetwork connects the pods of real nodes instead of flannel, whose modules are
-// not all available. Between nodes of one private network routes are enough. Talos's
+// not all available. Between nodes of one private network routes are enough; public nodes use VXLAN. Talos's
 // manifests stay unchanged; only the programs in the image are these.
 package podnetwork
 
@@ -8,9 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
-	"os/exec"
-	"strings"
 	"time"
 
 	core "k8s.io/api/core/v1"
@@ -25,11 +24,11 @@ const subnetFile = "/run/flannel/subnet.env"
 
 // Daemon is flannel. It keeps a route to the pods of every other node until the context ends.
 func Daemon(ctx context.Context, log io.Writer) error {
-	return follow(ctx, log, func(pods string) error { return os.WriteFile(subnetFile, []byte(pods+"\n"), 0o644) })
+	return follow(ctx, log, flannelPort, func(pods string) error { return os.WriteFile(subnetFile, []byte(pods+"\n"), 0o644) })
 }
 
 // follow keeps the routes, and passes on the range of the node's own pods.
-func follow(ctx context.Context, log io.Writer, own func(pods string) error) error {
+func follow(ctx context.Context, log io.Writer, port int, own func(pods string) error) error {
 	name, err := os.Hostname()
 	if err != nil {
 		return err
@@ -42,8 +41,9 @@ func follow(ctx context.Context, log io.Writer, own func(pods string) error) err
 	if err != nil {
 		return err
 	}
+	ways := &ways{port: port, tunnels: map[string]string{}}
 	for last := ""; ; {
-		if err := once(ctx, client, name, own); err != nil && err.Error() != last {
+		if err := once(ctx, client, name, ways, own); err != nil && err.Error() != last {
 			last = err.Error()
 			fmt.Fprintln(log, last)
 		}
@@ -55,21 +55,31 @@ func follow(ctx context.Context, log io.Writer, own func(pods string) error) err
 	}
 }
 
-func once(ctx context.Context, client *kube.Client, name string, own func(string) error) error {
+func once(ctx context.Context, client *kube.Client, name string, w *ways, own func(string) error) error {
 	nodes, err := client.Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
+	var self member
+	var others []member
 	for _, n := range nodes.Items {
-		switch address := internal(n); {
-		case n.Spec.PodCIDR == "" || address == "":
+		address, badAddress := netip.ParseAddr(internal(n))
+		pods, badPods := netip.ParsePrefix(n.Spec.PodCIDR)
+		switch m := (member{n.Name, address, pods}); {
+		case badAddress != nil || badPods != nil: // it has not got them yet
 		case n.Name == name:
-			err = errors.Join(err, own(n.Spec.PodCIDR))
+			self = m
 		default:
-			out, failed := exec.CommandContext(ctx, "ip", "route", "replace", n.Spec.PodCIDR, "via", address).CombinedOutput()
-			if failed != nil {
-				err = errors.Join(err, fmt.Errorf("the route to the pods of %s: %w: %s", n.Name, failed, strings.TrimSpace(string(out))))
-			}
+			others = append(others, m)
+		}
+	}
+	if self.name == "" {
+		return nil
+	}
+	err = errors.Join(w.masquerade(ctx, self, others), own(self.pods.String()))
+	for _, m := range others {
+		if failed := w.route(ctx, self, m); failed != nil {
+			err = errors.Join(err, fmt.Errorf("the route to the pods of %s: %w", m.name, failed))
 		}
 	}
 	return err

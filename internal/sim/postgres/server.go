@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -105,7 +104,7 @@ func (s *server) listenAt(p place) (net.Listener, error) {
 	case s.room.opt.Programs == "":
 		return nil, nil
 	case p.network == "":
-		return net.Listen("tcp", net.JoinHostPort(p.address.String(), strconv.Itoa(p.port)))
+		return s.room.opt.Fabric.ListenPublic(netip.AddrPortFrom(p.address, uint16(p.port)))
 	}
 	return s.room.opt.Fabric.Listen(p.network, p.address, p.port)
 }

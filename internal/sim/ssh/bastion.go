@@ -56,7 +56,7 @@ func (b *bastion) listen(port int) error {
 	if port < 1 || port > 65535 {
 		return fmt.Errorf("%d is no TCP port", port)
 	}
-	l, err := net.Listen("tcp", netip.AddrPortFrom(b.address, uint16(port)).String())
+	l, err := b.gateway.fabric.ListenPublic(netip.AddrPortFrom(b.address, uint16(port)))
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func (g *gateway) apply(conf hardware.Gateway) {
 
 func (g *gateway) openBastion(conf hardware.Gateway) {
 	on := conf.BastionEnabled && conf.PublicIP.IsValid()
-	if on && !conf.PublicIP.IsLoopback() {
+	if on && !g.fabric.IsPublic(conf.PublicIP) {
 		g.log.Error("bastion stays off: its public address is not of this host", "address", conf.PublicIP)
 		on = false
 	}

@@ -1,0 +1,90 @@
+package podnetwork
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"os/exec"
+	"strings"
+)
+
+// The UDP ports of VXLAN, in Talos's flannel and in Cilium.
+const (
+	flannelPort = 4789
+	ciliumPort  = 8472
+)
+
+// member is a node with the addresses of its pods.
+type member struct {
+	name    string
+	address netip.Addr
+	pods    netip.Prefix
+}
+
+// ways are the routes and rules that lead out of a node's pods.
+type ways struct {
+	port    int
+	tunnels map[string]string // the pods behind each device
+	rules   string
+}
+
+// route leads to the pods of another node.
+func (w *ways) route(ctx context.Context, self, to member) error {
+	if to.address.IsPrivate() {
+		return ip(ctx, "route replace %s via %s", to.pods, to.address)
+	}
+	// Each pair of nodes has a tunnel, whose number both ends get from their addresses.
+	a, b := self.address.As4(), to.address.As4()
+	number := int(a[1]^b[1])<<16 | int(a[2]^b[2])<<8 | int(a[3]^b[3])
+	device := fmt.Sprintf("vxlan%d", number)
+	if w.tunnels[device] == to.pods.String() {
+		return nil
+	}
+	_ = ip(ctx, "link del %s", device) // an earlier container may have left it
+	for _, line := range []string{
+		fmt.Sprintf("link add %s mtu 1450 up type vxlan id %d local %s remote %s dstport %d nolearning", device, number, self.address, to.address, w.port),
+		fmt.Sprintf("addr add %s/32 dev %s", self.pods.Addr(), device),
+		fmt.Sprintf("route replace %s via %s dev %s onlink", to.pods, to.pods.Addr(), device),
+	} {
+		if err := ip(ctx, "%s", line); err != nil {
+			return err
+		}
+	}
+	w.tunnels[device] = to.pods.String()
+	return nil
+}
+
+// masquerade gives the node's address to what its pods send to anything but pods.
+func (w *ways) masquerade(ctx context.Context, self member, others []member) error {
+	pods := []string{self.pods.String()}
+	for _, m := range others {
+		pods = append(pods, m.pods.String())
+	}
+	rules := fmt.Sprintf(`table ip pods
+delete table ip pods
+table ip pods {
+	chain out { type nat hook postrouting priority 101; ip saddr %s ip daddr != { %s } masquerade; }
+}
+`, self.pods, strings.Join(pods, ", "))
+	if rules == w.rules {
+		return nil
+	}
+	cmd := exec.CommandContext(ctx, "/usr/sbin/nft", "-f", "-")
+	cmd.Stdin = strings.NewReader(rules)
+	if err := run(cmd); err != nil {
+		return err
+	}
+	w.rules = rules
+	return nil
+}
+
+func ip(ctx context.Context, format string, values ...any) error {
+	return run(exec.CommandContext(ctx, "ip", strings.Fields(fmt.Sprintf(format, values...))...))
+}
+
+func run(cmd *exec.Cmd) error {
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", cmd, err, strings.TrimSpace(string(out)))
+	}
+	return nil
+}
