@@ -17,6 +17,9 @@ func Default(e *Estate) {
 	}
 	e.switchOnForHosts()
 	fill(reflect.ValueOf(e).Elem())
+	if e.Tenants != nil && e.Addons.Sandbox.Enabled == nil {
+		e.Addons.Sandbox.Enabled = new(true)
+	}
 	e.Addons.switchOn(e.AnyPoolHas(GVisorExtension), !e.Public())
 }
 

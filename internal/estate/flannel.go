@@ -4,7 +4,7 @@ package estate
 // add-ons were on by default, when its cluster got flannel. It is nil if the file chooses a network
 // plug-in, or needs Cilium. It is also nil for a public estate: those always had the defaults.
 func (e *Estate) flannelAddons(written Addons) *Addons {
-	if written.Defaults != nil || written.Cilium.Enabled != nil || e.CiliumGateways() || e.Public() {
+	if written.Defaults != nil || written.Cilium.Enabled != nil || e.CiliumGateways() || e.Public() || e.Tenants != nil {
 		return nil
 	}
 	a := e.Addons

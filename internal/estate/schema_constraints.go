@@ -85,6 +85,13 @@ var constraints = map[string]map[string]any{
 	"Taint.Effect":                  {"enum": taintEffects},
 	"AdmissionPlugin.Configuration": {"minLength": 1},
 
+	"Tenants.Pools":   {"minItems": 1, "uniqueItems": true},
+	"Tenants.Runtime": {"enum": runtimes},
+	"Tenant.Name":     {"pattern": namespaceName.String()},
+	"Allow.To":        {"enum": allowTargets},
+	"Allow.Namespace": {"pattern": namespaceName.String()},
+	"Allow.Protocol":  {"enum": allowProtocols},
+
 	"HealthCheck.APIVersion": {"pattern": groupVersion.String()},
 	"HealthCheck.Kind":       {"pattern": kindName.String()},
 	"HealthCheck.Namespace":  {"pattern": namespaceName.String()},

@@ -35,6 +35,9 @@ type Estate struct {
 	DNS          *DNS         `yaml:"dns"`    // records in a zone that exists at Scaleway
 	Backup       *Backup      `yaml:"backup"` // snapshots of etcd, which the cluster takes regularly
 
+	// Tenants confines the pods of namespaces that run strangers' code.
+	Tenants *Tenants `yaml:"tenants"`
+
 	// HealthChecks have to hold before a node is drained, and before an upgrade.
 	HealthChecks []HealthCheck `yaml:"healthChecks"`
 

@@ -29,6 +29,7 @@ func (s *source) validate(e *Estate) {
 	s.validatePostgres(e.Services.Postgres)
 	s.validateServices(e)
 	s.validateHosts(e)
+	s.validateTenants(e)
 	s.validateAddons(e)
 	s.validateGitOps(e.GitOps)
 	s.validateBackup(e.Backup)

@@ -1,0 +1,139 @@
+package estate
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// maxAllowedPorts keeps Cilium's tables small: each port splits a range of denied ones.
+const maxAllowedPorts = 16
+
+// LinkLocal has Scaleway's metadata service, and the DNS server of each node.
+var LinkLocal = netip.MustParsePrefix("169.254.0.0/16")
+
+// The namespaces of Kubernetes and of bastide's add-ons. None can be a tenant's.
+var (
+	SystemNamespaces = []string{"default", "cert-manager", "cilium-secrets", ArgoCDName, "bastide-edge"}
+	SystemPrefix     = "kube-"
+)
+
+func (s *source) validateTenants(e *Estate) {
+	t := e.Tenants
+	if t == nil {
+		return
+	}
+	if !e.Addons.Cilium.On() {
+		s.refuse("tenants", "needs Cilium, which is off", "flannel enforces no policy, so their pods would reach everything",
+			"set addons.cilium.enabled to true; a cluster that runs flannel cannot change, so create a new one")
+	}
+	if !e.Addons.Sandbox.On() {
+		s.refuse("addons.sandbox.enabled", "is false", "the pods of tenants need its RuntimeClasses", "remove the line")
+	}
+	s.oneOf("tenants.runtime", t.Runtime, runtimes, "bastide knows these two sandboxes")
+	s.validateTenantPools(e)
+	s.validateWays(e, "tenants", Tenant{Allow: t.Allow, AllowFrom: t.AllowFrom})
+	sameNames(s, "tenants.namespaces", t.Namespaces, func(n Tenant) string { return n.Name }, "a namespace has one set of rules", "join the two")
+	for i, n := range t.Namespaces {
+		path := indexed("tenants.namespaces", i)
+		if n.Name != "" && s.validNamespace(path+".name", n.Name) && (slices.Contains(SystemNamespaces, n.Name) || strings.HasPrefix(n.Name, SystemPrefix)) {
+			s.refuse(path+".name", quoted(n.Name)+" is a namespace of the system", "its programs do not work in a sandbox, and a tenant must not have their rights",
+				"choose another name")
+		}
+		s.validateWays(e, path, n)
+	}
+}
+
+func (s *source) validateTenantPools(e *Estate) {
+	t := e.Tenants
+	s.noRepeat("tenants.pools", t.Pools)
+	if s.silenced("pools") {
+		return
+	}
+	var names []string
+	for i, p := range e.Pools {
+		names = append(names, p.Name)
+		if _, has := p.Labels[TenantNodeLabel]; has {
+			s.refuse(keyed(indexed("pools", i)+".labels", TenantNodeLabel), "is a reserved label", "bastide sets it on the nodes of tenants.pools", "remove it")
+		}
+	}
+	extension, known := runtimeExtensions[t.Runtime]
+	for i, name := range t.Pools {
+		path, at := indexed("tenants.pools", i), slices.Index(names, name)
+		switch {
+		case at < 0:
+			s.refuse(path, quoted(name)+" is not a pool", "tenants run on workers of the file", suggest(name, names, "write one of the pools' names"))
+		case known && !e.Has(name, extension):
+			s.refuse(path, fmt.Sprintf("the pool %s has no %s", quoted(name), extension), "the pods of tenants would never start there",
+				"add extensions: ["+extension+"] to the pool")
+		case t.Runtime == RuntimeKata && e.Pools[at].Labels[KVMLabel] != "yes":
+			s.refuse(path, fmt.Sprintf("the pool %s has no label %s", quoted(name), KVMLabel), "Kata needs /dev/kvm, and its pods wait for a node with that label",
+				`if the pool's type has /dev/kvm, add labels: {`+KVMLabel+`: "yes"} to the pool`)
+		}
+	}
+}
+
+func (s *source) validNamespace(path, name string) bool {
+	if namespaceName.MatchString(name) {
+		return true
+	}
+	s.refuse(path, quoted(name)+" cannot be a namespace", "Kubernetes refuses the name", "write at most 63 lower-case letters, digits and dashes")
+	return false
+}
+
+// validateWays checks what is opened for all tenants, or for one.
+func (s *source) validateWays(e *Estate, path string, t Tenant) {
+	s.noRepeat(path+".allowFrom", t.AllowFrom)
+	for i, name := range t.AllowFrom {
+		if here := indexed(path+".allowFrom", i); s.validNamespace(here, name) && slices.Contains(e.Tenants.Names(), name) {
+			s.refuse(here, quoted(name)+" is a tenant", "only its own allow lets its pods out", "remove it, and give that tenant allow: [{namespace: NAME}]")
+		}
+	}
+	for i, a := range t.Allow {
+		s.validateAllow(e, indexed(path+".allow", i), a)
+	}
+}
+
+func (s *source) validateAllow(e *Estate, path string, a Allow) {
+	named := 0
+	for _, has := range []bool{a.To != "", a.Namespace != "", a.CIDR.IsValid()} {
+		if has {
+			named++
+		}
+	}
+	if named != 1 {
+		if !s.silenced(path+".to") && !s.silenced(path+".namespace") && !s.silenced(path+".cidr") {
+			s.refuse(path, fmt.Sprintf("names %d destinations", named), "a rule has one", "write one of to, namespace and cidr, such as {to: database}")
+		}
+		return
+	}
+	s.oneOf(path+".to", a.To, allowTargets, "it names a part of the estate")
+	switch {
+	case a.To == ToDatabase && e.Services.Postgres == nil:
+		s.refuse(path+".to", "names a database that the file does not have", "there is no address to open", "add services.postgres, or remove the rule")
+	case a.To != "" && len(a.Ports) > 0:
+		s.refuse(path+".ports", "does not go with to", "bastide knows those ports", "remove ports")
+	case a.Namespace != "" && s.validNamespace(path+".namespace", a.Namespace) && a.Namespace == "kube-system":
+		s.refuse(path+".namespace", "is kube-system", "its pods run the cluster; tenants reach its DNS without a rule", "move the program that tenants need to another namespace")
+	case a.CIDR.IsValid() && !a.CIDR.Addr().Is4():
+		s.refuse(path+".cidr", "is not an IPv4 range", "pods have only IPv4 addresses", "write a range such as 10.1.0.0/24")
+	case a.CIDR.IsValid() && InRange(a.CIDR.Prefix, LinkLocal):
+		s.refuse(path+".cidr", "is link-local", "the metadata service is there, and stays closed to tenants", "remove the rule")
+	case a.CIDR.IsValid() && (InRange(a.CIDR.Prefix, e.Network.Pods.Prefix) || InRange(a.CIDR.Prefix, e.Network.Services.Prefix)):
+		s.refuse(path+".cidr", "has addresses of pods or Services", "Cilium knows those by their labels, so a range opens none", "write namespace: NAME instead")
+	}
+	s.oneOf(path+".protocol", a.Protocol, allowProtocols, "it is the protocol of the ports")
+	if a.Protocol != "" && len(a.Ports) == 0 && !s.silenced(path+".ports") {
+		s.refuse(path+".protocol", "needs ports", "a rule without ports opens all protocols", "add ports, or remove protocol")
+	}
+	if len(a.Ports) > maxAllowedPorts {
+		s.refuse(path+".ports", fmt.Sprintf("has %d ports", len(a.Ports)), fmt.Sprintf("a rule has at most %d", maxAllowedPorts), "remove ports to open all")
+	}
+	for i, port := range a.Ports {
+		s.between(indexed(path+".ports", i), port, 1, 65535, "it is not the number of a port", "write 1 to 65535")
+	}
+}
+
+// InRange says whether all addresses of a range are in another one.
+func InRange(r, outer netip.Prefix) bool { return outer.Bits() <= r.Bits() && outer.Contains(r.Addr()) }
