@@ -102,7 +102,7 @@ func identify(ctx context.Context, api *kube.Client, all []addOn, known inventor
 			has.objects[i] = s.ref(r)
 		}
 	}
-	return s.apply(all)
+	return withoutEarlyMutation(ctx, api, s.apply(all))
 }
 
 func (s scopes) ref(r ref) ref {

@@ -74,6 +74,11 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 		steps[id] = o
 		return nil
 	}
+	freed, err := unconfined(ctx, api, old)
+	if err != nil {
+		return err
+	}
+	o.Detail = append(o.Detail, freed...)
 	for _, r := range old {
 		have, spared, err := fate(ctx, api, all, r)
 		switch {

@@ -114,6 +114,7 @@ func (e *Estate) Profiles() []Profile {
 		{a.Storage.On(), Profile{Name: StorageName}},
 		{a.KubeletCertificates.On(), Profile{Name: KubeletCertificatesName, First: true}}, // Talos asks kubelets whether the API server runs
 		{a.Sandbox.On(), Profile{Name: SandboxName}},
+		{e.Tenants != nil, Profile{Name: TenantsName, Needs: SandboxName}},
 		{a.Cilium.On() && e.HasMetal(), Profile{Name: HostFirewallName}}, // it names addresses that Scaleway assigns
 		{a.MetricsServer.On(), Profile{Name: MetricsServerName}},
 		{a.CertManager.On(), Profile{Name: CertManagerName}},

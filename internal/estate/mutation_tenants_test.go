@@ -22,6 +22,7 @@ var tenantMutations = []mutation{
 	{"tenants", "{pools: [system], allow: [{to: kubernetes}, {to: database}, {namespace: a, ports: [53], protocol: udp}, {cidr: 10.1.0.0/24}]}", "-"},
 	{"tenants", "{pools: [system], allow: [{}]}", "tenants.allow[0]"},
 	{"tenants", "{pools: [system], allow: [{to: database, namespace: a}]}", "tenants.allow[0]"},
+	{"tenants", "{pools: [system], allow: [{to: edge}]}", "tenants.allow[0].to"},
 	{"tenants", "{pools: [system], allow: [{to: nodes}]}", "tenants.allow[0].to"},
 	{"tenants", "{pools: [system], allow: [{to: database, ports: [1]}]}", "tenants.allow[0].ports"},
 	{"tenants", "{pools: [system], allow: [{namespace: kube-system}]}", "tenants.allow[0].namespace"},

@@ -15,7 +15,7 @@ var LinkLocal = netip.MustParsePrefix("169.254.0.0/16")
 
 // The namespaces of Kubernetes and of bastide's add-ons. None can be a tenant's.
 var (
-	SystemNamespaces = []string{"default", "cert-manager", "cilium-secrets", ArgoCDName, "bastide-edge"}
+	SystemNamespaces = []string{"default", "cert-manager", "cilium-secrets", ArgoCDName, EdgeNamespace}
 	SystemPrefix     = "kube-"
 )
 
@@ -112,6 +112,8 @@ func (s *source) validateAllow(e *Estate, path string, a Allow) {
 	switch {
 	case a.To == ToDatabase && e.Services.Postgres == nil:
 		s.refuse(path+".to", "names a database that the file does not have", "there is no address to open", "add services.postgres, or remove the rule")
+	case a.To == ToEdge && (!e.Edge.Serves() || e.Edge.Proxy == ProxyCilium):
+		s.refuse(path+".to", "needs edge.hosts with the proxy traefik", "bastide knows only where that proxy listens", "add edge.hosts, or remove the rule")
 	case a.To != "" && len(a.Ports) > 0:
 		s.refuse(path+".ports", "does not go with to", "bastide knows those ports", "remove ports")
 	case a.Namespace != "" && s.validNamespace(path+".namespace", a.Namespace) && a.Namespace == "kube-system":

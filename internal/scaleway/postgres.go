@@ -3,6 +3,8 @@ package scaleway
 import (
 	"context"
 	"fmt"
+	"math"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -68,7 +70,18 @@ func (c *Cloud) applyPostgres(ctx context.Context, j job, want blueprint.Postgre
 	if i, err = c.changePostgres(ctx, j, i, want, network); err != nil {
 		return plan.Observed{}, err
 	}
+	want.Address = addressOfPostgres(i, network)
 	return j.done(i.ID, "", string(i.Status), want), nil
+}
+
+// addressOfPostgres is that of the instance's endpoint in a private network, if it has one.
+func addressOfPostgres(i *rdb.Instance, network string) netip.AddrPort {
+	inside, _ := within(i, network)
+	if inside == nil || inside.IP == nil || inside.Port > math.MaxUint16 {
+		return netip.AddrPort{}
+	}
+	at, _ := netip.AddrFromSlice(*inside.IP)
+	return netip.AddrPortFrom(at.Unmap(), uint16(inside.Port))
 }
 
 func (c *Cloud) createPostgres(

@@ -162,7 +162,7 @@ func (r *reader) instance(i *postgresFound) {
 	it.Spec = blueprint.Postgres{Name: i.Name, Network: r.refs.step(network), Engine: i.Engine, Type: i.NodeType,
 		HighAvailability: highlyAvailable(i.Instance),
 		Size:             estate.Size(sizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance), Backup: backupOf(i.Instance),
-		Settings: settingsOf(i.Instance), PublicEndpoints: outside}
+		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside}
 	r.add(it)
 	if i.closed && step != "" {
 		r.inv.closed = string(i.Status)

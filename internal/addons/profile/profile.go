@@ -3,6 +3,7 @@ package profile
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
@@ -10,13 +11,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"slices"
 	"text/template"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -37,6 +38,7 @@ type Facts struct {
 	Servers   []Server              // of the nodes
 	Addresses map[string]netip.Addr // by node
 	Public    map[string]netip.Addr // of the servers of Elastic Metal, by node
+	Database  netip.AddrPort        // of PostgreSQL
 	Keys      map[string]Key        // by the name of the profile that uses it
 	NoKeys    map[string]string     // why there is none, by the same name
 	// SnapshotKey is the public key that encrypts snapshots of etcd; empty without a secrets bundle.
@@ -98,7 +100,7 @@ type values struct {
 	GitOps                                    *estate.GitOps
 	SecretsKey                                *estate.SecretsKey
 	Admin, Signature, Redis                   string // passwords of Argo CD
-	Kata                                      bool   // the nodes have its extension
+	GVisor, Kata                              extension
 	Metal                                     bool   // some nodes are no Instances
 	Bucket, SnapshotKey, Schedule             string // of snapshots of etcd
 }
@@ -118,6 +120,9 @@ func schedule(every time.Duration) string {
 
 // Objects gives the objects of a profile, or nothing for one that has a chart.
 func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
+	if name == estate.TenantsName && e.Tenants != nil {
+		return tenant.Objects(e, cmp.Or(f.Database, netip.AddrPortFrom(Nobody, 5432))) // a new database changes the plan, too
+	}
 	t := manifests.Lookup(name + ".yaml")
 	if t == nil || name == estate.SecretsKeyName && e.Addons.SecretsKey == nil { // a chart can have that name
 		return nil, nil
@@ -125,7 +130,8 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	v := values{
 		Name: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, Zone: e.Scaleway.Zones[0], Network: f.Network,
 		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps, SecretsKey: e.Addons.SecretsKey,
-		Kata: slices.Contains(e.Talos.Extensions, "siderolabs/kata-containers"), Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,
+		GVisor: extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
+		Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,
 	}
 	if f.Derived != nil && name == estate.ArgoCDName {
 		v.Admin = vault.Bcrypt(f.Derived(AdminPassword(e)))

@@ -138,7 +138,7 @@ func Check(e *estate.Estate, hostPolicies bool) (warnings []string, err error) {
 			return nil, outcome.Refuse(c.place(null)+null+" is null", "that removes the default too, and Cilium does not work without "+key, remove)
 		}
 	}
-	for _, r := range append(slices.Clone(rules), routingRules(e)...) {
+	for _, r := range slices.Concat(rules, routingRules(e), tenantRules(e)) {
 		if !r.broken(c) {
 			continue
 		}

@@ -43,6 +43,10 @@ func (b *builder) profiles(first bool, needs string) (steps []string) {
 		switch p.Name {
 		case estate.HostFirewallName: // the other firewalls are tried first, and undone if they shut the user out
 			all = slices.Concat(all, b.api, b.machines)
+		case estate.TenantsName: // its policies name the database's address
+			if b.e.Tenants.AnyAllows(estate.ToDatabase) {
+				all = append(all, ID(KindPostgres, PostgresName(b.e.Name)))
+			}
 		case estate.BackupName: // Talos allows it in the nodes' configuration
 			all = slices.Concat(all, b.machines)
 		}
@@ -60,8 +64,12 @@ func (b *builder) addOns(nodes string) {
 	for _, c := range b.e.Addons.Charts {
 		names = append(names, c.Name)
 	}
+	needs := []string{nodes}
+	if b.e.Tenants != nil { // an add-on may bring a tenant's pods
+		needs = append(needs, ID(KindAddOn, estate.TenantsName))
+	}
 	for _, name := range names {
-		all = append(all, b.g.add(Step{Kind: KindAddOn, Name: name, Needs: []string{nodes}, Spec: AddOn{}}))
+		all = append(all, b.g.add(Step{Kind: KindAddOn, Name: name, Needs: slices.Clone(needs), Spec: AddOn{}}))
 	}
 	if b.e.GitOps != nil { // what it finds in git may need the other add-ons
 		b.g.add(Step{Kind: KindAddOn, Name: estate.ArgoCDName, Needs: all, Spec: AddOn{}})

@@ -24,6 +24,8 @@ type Postgres struct {
 	PublicEndpoints  int // number of endpoints outside the private network; none are wanted
 	// FirstUser is only used at creation, because Scaleway creates no instance without a user.
 	FirstUser string
+	// Address is where it listens, once it exists. Scaleway chooses it.
+	Address netip.AddrPort
 }
 
 // BackupSchedule is how often Scaleway backs up a database, and how long it keeps backups.

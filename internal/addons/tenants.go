@@ -1,0 +1,105 @@
+package addons
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
+	"bastide/internal/kube"
+)
+
+// ListTenants names the namespaces with the label of tenants.
+func ListTenants(ctx context.Context, api *kube.Client) ([]string, error) {
+	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	var out []string
+	for _, n := range all {
+		out = append(out, n.Name)
+	}
+	return out, err
+}
+
+// TenantPods lists the pods of some namespaces that have not ended.
+func TenantPods(ctx context.Context, api *kube.Client, namespaces []string) ([]core.Pod, error) {
+	all, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", url.Values{"fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}})
+	return slices.DeleteFunc(all, func(p core.Pod) bool { return !slices.Contains(namespaces, p.Namespace) }), err
+}
+
+// podPolicy is the policy that keeps tenants in the sandbox.
+var podPolicy = ref{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingAdmissionPolicy", Name: tenant.PodPolicy}
+
+// unconfined says which tenants have pods, if their policies are among the objects that leave.
+func unconfined(ctx context.Context, api *kube.Client, leaving []ref) ([]string, error) {
+	if !slices.Contains(leaving, podPolicy) {
+		return nil, nil
+	}
+	namespaces, err := ListTenants(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	pods, err := TenantPods(ctx, api, namespaces)
+	if err != nil || len(pods) == 0 {
+		return nil, err
+	}
+	counts := map[string]int{}
+	for _, p := range pods {
+		counts[p.Namespace]++
+	}
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		names = append(names, fmt.Sprintf("%s (%d)", name, counts[name]))
+	}
+	return []string{"tenants still have pods: " + strings.Join(names, ", ") + "; these then reach everything, and new ones start outside the sandbox; " +
+		"delete those namespaces first, or keep tenants in the file"}, nil
+}
+
+// withoutEarlyMutation leaves out the mutation of tenants' pods while the cluster lacks its kind: upgrade applies
+// add-ons before it brings the file's Kubernetes. Pods that do not name the sandbox are refused until the next up.
+func withoutEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) []addOn {
+	mutates := func(o *kube.Object) bool {
+		return o.GetName() == tenant.PodPolicy && strings.HasPrefix(o.GetKind(), "MutatingAdmissionPolicy")
+	}
+	for i, a := range all {
+		j := slices.IndexFunc(a.objects, mutates)
+		if j < 0 {
+			continue
+		}
+		var none *kube.NoKindError
+		if _, err := api.URI(ctx, a.objects[j]); errors.As(err, &none) {
+			all[i].objects = slices.DeleteFunc(slices.Clone(a.objects), mutates)
+		}
+	}
+	return all
+}
+
+// awaitAdmission waits until the API server refuses a workload that asks for its node. It loads a new policy about a
+// second late, and the next add-on may bring a tenant's pods.
+func (r *rollout) awaitAdmission(ctx context.Context) error {
+	t := r.Estate.Tenants
+	if r.name != estate.TenantsName || t == nil || len(t.Namespaces) == 0 {
+		return nil
+	}
+	probe, err := kube.Decode([]byte(`{apiVersion: batch/v1, kind: Job, metadata: {name: bastide-probe},
+  spec: {template: {spec: {hostPID: true, restartPolicy: Never, containers: [{name: probe, image: none}]}}}}`))
+	if err != nil {
+		return err
+	}
+	probe[0].SetNamespace(t.Namespaces[0].Name)
+	return r.insist(ctx, podPolicy.object(), "is not in force", forAnswer, func(ctx context.Context) error {
+		_, err := r.api.Apply(ctx, probe[0], kube.Applying{Try: true})
+		switch {
+		case err == nil:
+			return errors.New("the API server still admits what it forbids")
+		case kube.Refused(err): // also by another policy, or because the namespace is being deleted
+			return nil
+		}
+		return err
+	})
+}

@@ -1,0 +1,52 @@
+package tenant
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/netip"
+
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	security "k8s.io/pod-security-admission/api"
+
+	"bastide/internal/estate"
+)
+
+// prefix begins the names of the policies.
+const prefix = "bastide-tenants"
+
+// Objects are those of the add-on. Without the database's address, no rule opens it.
+func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstructured, error) {
+	var all []any
+	for _, name := range e.Tenants.Names() {
+		all = append(all, core.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: name,
+			Labels: map[string]string{estate.TenantLabel: name, security.EnforceLevelLabel: string(security.LevelBaseline)}}})
+	}
+	for _, g := range append([]guard{podGuard(e)}, otherGuards(e)...) {
+		all = append(all, g.policy(), g.binding())
+	}
+	if Mutates(e) {
+		all = append(all, mutation(e), mutationBinding())
+	}
+	for _, p := range networkPolicies(e, database) {
+		all = append(all, p)
+	}
+	var out []*unstructured.Unstructured
+	for _, typed := range all {
+		o := &unstructured.Unstructured{}
+		text, err := json.Marshal(typed)
+		if err == nil {
+			err = o.UnmarshalJSON(text)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("write the policies for tenants: %w", err)
+		}
+		delete(o.Object, "status")
+		if o.GetKind() == "Namespace" {
+			delete(o.Object, "spec")
+		}
+		out = append(out, o)
+	}
+	return out, nil
+}
