@@ -253,6 +253,11 @@ func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 	r.starting.Add(1)
 	defer r.starting.Add(-1)
 	return each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
+		if r.RollProxy != nil && isProxySet(o) {
+			if err := r.RollProxy(ctx, func(text string) { r.Step(r.step, text) }); err != nil {
+				return err
+			}
+		}
 		return r.insist(ctx, o, "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, o) })
 	})
 }

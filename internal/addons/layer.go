@@ -27,6 +27,8 @@ type Layer struct {
 	Step   func(step, text string) // gets what a step waits for
 	// Facts are what profiles need and the file does not have; nil means nothing.
 	Facts func(context.Context, plan.Known) (profile.Facts, error)
+	// RollProxy replaces the outdated pods of the edge's DaemonSet, which Kubernetes leaves alone; optional.
+	RollProxy func(ctx context.Context, say func(text string)) error
 
 	ahead    *ahead       // see Begin
 	starting atomic.Int32 // how many rollouts wait for their programs

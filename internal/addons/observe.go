@@ -186,7 +186,7 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 	if err != nil {
 		return seen{}, err
 	}
-	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: lacks(have), left: left}
+	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: cmp.Or(lacks(have), unrolled(have)), left: left}
 	if applied.Already(have, offered) {
 		return s, nil
 	}
@@ -204,7 +204,7 @@ func watch(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) 
 	if err != nil || have == nil {
 		return seen{exists: true, listed: true, waits: "Argo CD has deleted it"}, err
 	}
-	return seen{exists: true, listed: true, waits: lacks(have)}, nil
+	return seen{exists: true, listed: true, waits: cmp.Or(lacks(have), unrolled(have))}, nil
 }
 
 func imageOf(o *kube.Object) string {

@@ -1,6 +1,7 @@
 package estate
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"reflect"
@@ -232,6 +233,9 @@ func (e *Estate) exclusive() []owned {
 			if record.thing != "" {
 				out = append(out, owned{record.path, "the record " + record.thing + " in " + d.Zone})
 			}
+		}
+		for _, h := range e.Edge.Hosts {
+			out = append(out, owned{"edge.hosts", "the record " + cmp.Or(strings.TrimSuffix(strings.TrimSuffix(h.Name, canonicalName(d.Zone)), "."), "@") + " in " + d.Zone})
 		}
 	}
 	return out

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"sync"
@@ -100,6 +101,9 @@ func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
 	case k == blueprint.KindMachine:
 		layer = s.joining(v.Survey, layer)
 	}
+	if v.Cluster != nil {
+		layer = s.guardEdge(v.Survey, layer)
+	}
 	return s.Locked(layer)
 }
 
@@ -186,8 +190,13 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 			}
 		}
 		if machine {
-			if err := v.Cluster.DrainIfPossible(ctx, node.Node, say); err != nil {
+			away, err := v.Cluster.LeaveEdge(ctx, node.Node, say)
+			if err != nil {
 				return plan.Observed{}, err
+			}
+			defer away.End()
+			if err := v.Cluster.DrainIfPossible(ctx, node.Node, say); err != nil {
+				return plan.Observed{}, errors.Join(err, away.Undo(ctx))
 			}
 			node.Parts = slices.DeleteFunc(slices.Clone(node.Parts), func(p blueprint.RemovedPart) bool {
 				return p.Kind == blueprint.KindPublicIP || p.Kind == blueprint.KindAddress && node.Votes()

@@ -1,6 +1,10 @@
 package plan
 
-import "bastide/internal/plan/blueprint"
+import (
+	"net"
+
+	"bastide/internal/plan/blueprint"
+)
 
 // Details are what Scaleway says of a resource beyond its spec. bastide does not compare them, but
 // another program that takes the resource over does.
@@ -17,4 +21,12 @@ type Details struct {
 	Records      map[string]string // of a name in DNS: values by ID
 	Encrypted    bool              // a database's volume
 	InitSettings map[string]string // with which a database was created
+
+	Checks map[string]RecordCheck // of a name in DNS: health checks by ID
+}
+
+// RecordCheck is the health check of a DNS record.
+type RecordCheck struct {
+	IPs                        []net.IP
+	URL, Text, Agent, Strategy string
 }

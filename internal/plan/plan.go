@@ -86,7 +86,8 @@ func Make(g *blueprint.Graph, live Live) Plan {
 		roll(p.Actions, kind)
 		p.Notes = append(p.Notes, order(p.Actions, kind)...)
 	}
-	p.Actions = append(p.Actions, removedAddOns(g, live)...)
+	p.Actions = slices.Concat(p.Actions, removedHosts(g, live), removedAddOns(g, live))
+	p.orderEdge(live)
 	served := p.changesOfServers(g, live)
 	others := slices.DeleteFunc(p.changed(), func(id string) bool { return slices.Contains(served, id) })
 	p.Actions = append(p.Actions, removals(g, live, others)...)

@@ -114,9 +114,12 @@ func (d details) services(f *found) {
 }
 
 func (d details) records(set recordSet) {
-	values := map[string]string{}
+	values, checks := map[string]string{}, map[string]plan.RecordCheck{}
 	for _, r := range set.own {
 		values[r.ID] = r.Data
+		if c := r.HTTPServiceConfig; c != nil {
+			checks[r.ID] = plan.RecordCheck{IPs: c.IPs, URL: c.URL, Text: orZero(c.MustContain), Agent: orZero(c.UserAgent), Strategy: string(c.Strategy)}
+		}
 	}
-	d[set.own[0].ID] = plan.Details{Records: values}
+	d[set.own[0].ID] = plan.Details{Records: values, Checks: checks}
 }

@@ -1,12 +1,14 @@
 package scaleway
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
@@ -146,9 +148,9 @@ func value(r *domain.Record) string {
 // spec is what a set of the estate's own records says. TTLs that differ count as
 // one that the file cannot ask for.
 func (s recordSet) spec(zone string) blueprint.DNSRecord {
-	spec := blueprint.DNSRecord{Zone: zone, Type: string(s.own[0].Type), TTL: int(s.own[0].TTL)}
+	spec := blueprint.DNSRecord{Zone: zone, Type: string(s.own[0].Type), TTL: int(s.own[0].TTL), Host: isHost(s.own[0])}
 	for _, r := range s.own {
-		spec.Values = append(spec.Values, value(r))
+		spec.Values, spec.Check = append(spec.Values, valuesOf(r)...), cmp.Or(spec.Check, checkText(r))
 		if r.Type != s.own[0].Type {
 			spec.Type = "several"
 		}
@@ -172,7 +174,11 @@ func (c *Cloud) otherRecord(r *domain.Record, name string) string {
 			}
 		}
 	}
-	return fmt.Sprintf("%s; delete it, choose another name in dns, or hand it over with the comment %s", recordStrange(r, name), c.comment())
+	field := "dns"
+	if slices.ContainsFunc(c.estate.Edge.Hosts, func(h estate.EdgeHost) bool { return h.Name == name }) {
+		field = "edge.hosts"
+	}
+	return fmt.Sprintf("%s; delete it, choose another name in %s, or hand it over with the comment %s", recordStrange(r, name), field, c.comment())
 }
 
 // records claims records by their comment and their name.
@@ -187,6 +193,7 @@ func (r *reader) records() {
 		}
 	}
 	r.zoneMissing()
+	r.hostsInTheWay()
 }
 
 func (r *reader) record(z *zone, name string) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/outcome"
@@ -76,7 +75,7 @@ func (c *Cloud) correctRecord(ctx context.Context, name, zone string, want bluep
 			return set, outcome.Fail(fmt.Sprintf("could not set the DNS record %s", name), recordStrange(set.other, name),
 				"remove it, or choose another name in dns; then run the command again")
 		}
-		relative := strings.TrimSuffix(strings.TrimSuffix(name, zone), ".")
+		relative := relativeName(name, zone)
 		changes := c.recordChanges(set.own, relative, want)
 		if len(changes) == 0 {
 			return set, nil
@@ -115,19 +114,18 @@ func (c *Cloud) correctRecord(ctx context.Context, name, zone string, want bluep
 // ones. Each names a record by its ID: naming them by their fields would take
 // those of others along.
 func (c *Cloud) recordChanges(own []*domain.Record, relative string, want blueprint.DNSRecord) []*domain.RecordChange {
-	missing := slices.Clone(want.Values)
+	missing := c.wanted(relative, want)
 	var wrong []*domain.Record
 	for _, r := range own {
-		if i := slices.Index(missing, value(r)); i >= 0 && string(r.Type) == want.Type && int(r.TTL) == want.TTL {
+		if i := slices.IndexFunc(missing, func(w *domain.Record) bool { return sameRecord(r, w) }); i >= 0 {
 			missing = slices.Delete(missing, i, i+1)
 			continue
 		}
 		wrong = append(wrong, r)
 	}
-	var changes []*domain.RecordChange
-	for _, v := range missing {
-		record := []*domain.Record{{Name: relative, Type: domain.RecordType(want.Type), Data: v, TTL: uint32(want.TTL),
-			Comment: scw.StringPtr(c.comment())}}
+	var changes, deletions []*domain.RecordChange
+	for _, r := range missing {
+		record := []*domain.Record{r}
 		if len(wrong) > 0 {
 			changes = append(changes, &domain.RecordChange{Set: &domain.RecordChangeSet{ID: &wrong[0].ID, Records: record}})
 			wrong = wrong[1:]
@@ -136,9 +134,9 @@ func (c *Cloud) recordChanges(own []*domain.Record, relative string, want bluepr
 		changes = append(changes, &domain.RecordChange{Add: &domain.RecordChangeAdd{Records: record}})
 	}
 	for _, r := range wrong {
-		changes = append(changes, &domain.RecordChange{Delete: &domain.RecordChangeDelete{ID: &r.ID}})
+		deletions = append(deletions, &domain.RecordChange{Delete: &domain.RecordChangeDelete{ID: &r.ID}})
 	}
-	return changes
+	return append(deletions, changes...) // one of them may have the data that another record gets
 }
 
 // changeZone makes changes in a zone that exists. A zone that does not would

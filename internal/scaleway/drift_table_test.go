@@ -196,6 +196,10 @@ var handChanges = []handChange{
 	}},
 	{step: "dns-record/edge.example.org", attribute: "ttl", have: "600", want: "300", by: dnsRecord(func(r *domain.Record) { r.TTL = 600 })},
 	{step: "dns-record/edge.example.org", attribute: "values", have: "192.0.2.1", want: "127.51.", by: dnsRecord(func(r *domain.Record) { r.Data = "192.0.2.1" })},
+	{step: "dns-record/edge.example.org", attribute: "host", have: "true", want: "false", by: dnsRecord(func(r *domain.Record) { *r.Comment += " bastide:host" })},
+	{step: "dns-record/edge.example.org", attribute: "health check", have: "with other settings", want: "", by: dnsRecord(func(r *domain.Record) {
+		r.HTTPServiceConfig = &domain.RecordHTTPServiceConfig{URL: "http://edge.example.org/.well-known/bastide/ping"}
+	})},
 	{step: "dns-record/edge.example.org", attribute: "type", have: "AAAA", want: "A", refused: true, by: dnsRecord(func(r *domain.Record) { r.Type, r.Data = domain.RecordTypeAAAA, "2001:db8::1" })},
 	{step: "bucket/staging-app", attribute: "access", have: "public: a policy opens it to everybody", want: "private", by: func(w *world, _ *scw.Client, id string) {
 		w.did(w.minio().PutBucketPolicy(w.Context(), id, `{"Version":"2023-04-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"`+id+`/*"}]}`))

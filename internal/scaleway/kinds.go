@@ -168,6 +168,9 @@ func verdict[S ~string](status S, done ...S) api.Verdict {
 // Create, Update and Wait are therefore the same work, and repeating it is
 // safe. It returns when the thing is settled.
 func (c *Cloud) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
+	if r, is := a.Step.Spec.(blueprint.DNSRecord); is && a.Op == plan.Delete {
+		return c.removeHost(ctx, a.Step, r)
+	}
 	j := job{a.Step, known}
 	c = c.at(j)
 	o, err := c.apply(ctx, j)

@@ -153,7 +153,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 			return s.facts(ctx, v.Estate, known)
 		}}
 	if v.Cluster != nil {
-		l.API = v.Cluster.Kubernetes
+		l.API, l.RollProxy = v.Cluster.Kubernetes, v.Cluster.RollProxy
 	}
 	return l
 }

@@ -79,6 +79,8 @@ type Options struct {
 	Recovery *Recovery // optional: the snapshot with which etcd starts
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
 	Rotation Rotation
+	// Edge is used around each reboot. Without it, visitors keep coming to the node.
+	Edge Edge
 	// Checks lets Observe read what VerifyUnchanged needs, which saves a second visit of each node.
 	Checks bool
 	// Quorum receives each answer of etcd, from several goroutines; optional.
@@ -110,6 +112,7 @@ type Cluster struct {
 	kept     []string      // see Kept
 
 	roll        roll
+	edge        edge
 	running     running
 	emptied     sync.Map // names of nodes that this run cordoned, and uncordons itself
 	moves       moves
@@ -142,7 +145,7 @@ func New(o Options) (*Cluster, error) {
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
 		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
-		checks: o.Checks,
+		checks: o.Checks, edge: edge{Edge: o.Edge, records: o.Graph.EdgeRecords()},
 	}
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {

@@ -39,6 +39,10 @@ type relabelling struct {
 func (c *Cluster) relabelling(k KubernetesNode) relabelling {
 	r := relabelling{node: k.item, owned: map[string]any{}}
 	n, asked := c.node(k.Name)
+	back := map[string]any{}
+	if c.strandedOutside(k) {
+		back[core.LabelNodeExcludeBalancers], r.labels = nil, back
+	}
 	rendered, known := c.renderer.Last(k.Name)
 	if !asked || !known || n.Role != estate.RoleWorker || n.Frozen {
 		return r
@@ -51,6 +55,8 @@ func (c *Cluster) relabelling(k KubernetesNode) relabelling {
 		}
 	}
 	r.labels = r.compare("label", constants.AnnotationOwnedLabels, k.item.Labels, want.Labels)
+	maps.Copy(back, r.labels)
+	r.labels = back
 	r.taints = r.compare("taint", constants.AnnotationOwnedTaints, taints, want.Taints)
 	return r
 }

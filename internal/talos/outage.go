@@ -33,11 +33,35 @@ type outage struct {
 }
 
 func (o outage) run(ctx context.Context) error {
-	c := o.c
 	before, err := o.ask(ctx)
 	if err != nil {
 		return err
 	}
+	if o.mode != config.WithReboot {
+		return o.disturb(ctx, before)
+	}
+	away, err := o.c.LeaveEdge(ctx, o.node.Name, o.say)
+	if err != nil {
+		return err
+	}
+	defer away.End()
+	changed, change := false, o.change
+	o.change = func() error {
+		err := change()
+		changed = err == nil
+		return err
+	}
+	switch err = o.disturb(ctx, before); {
+	case err == nil:
+		return away.Return(ctx)
+	case changed: // Kubernetes may not have noticed yet that it is gone
+		return err
+	}
+	return errors.Join(err, away.Undo(ctx))
+}
+
+func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
+	c := o.c
 	pods := &vacation{}
 	if o.mode == config.WithReboot {
 		defer c.moves.back(o.node.Name)

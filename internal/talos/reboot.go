@@ -2,6 +2,7 @@ package talos
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
@@ -85,10 +86,18 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 	case !repairs:
 		return c.Stop(ctx, name, say, func() error { return s.reboot(ctx, name, say) })
 	}
-	if err := s.reboot(ctx, name, say); err != nil {
+	away, err := c.LeaveEdge(ctx, name, say)
+	if err != nil {
 		return err
 	}
-	return c.votesAgain(ctx, n, boot, h)
+	defer away.End()
+	if err := s.reboot(ctx, name, say); err != nil {
+		return errors.Join(err, away.Undo(ctx))
+	}
+	if err := c.votesAgain(ctx, n, boot, h); err != nil {
+		return err
+	}
+	return away.Undo(ctx) // etcd may still take no writes, and then no pod becomes ready
 }
 
 func (s *session) reboot(ctx context.Context, name string, say func(text string)) error {

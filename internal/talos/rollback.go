@@ -26,6 +26,9 @@ func (c *Cluster) RollBack(ctx context.Context, r Rollback, say func(text string
 	if r.Booted { // an earlier run ended before it was back
 		b.boot = ""
 		err = c.waitRecovered(ctx, comeback{node: r.node, before: c.EtcdHealth(ctx), arrived: b.arrived, failed: lost})
+		if err == nil {
+			err = c.resumeEdge(ctx, name, say)
+		}
 	} else {
 		err = outage{c: c, node: r.node, mode: config.WithReboot, repairs: true, say: say, arrived: b.arrived, lost: lost,
 			may:    func(ctx context.Context) error { return c.mayRollBack(ctx, r.node) },

@@ -77,7 +77,7 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	if alone, remedy := abandoned(h.pods); alone != "" && h.evicts {
 		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
 	}
-	r.Detail = append(r.Detail, h.losses()...)
+	r.Detail = slices.Concat(r.Detail, h.losses(), c.edgeLines(r.node.Name))
 	return nil
 }
 

@@ -62,8 +62,14 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	each(len(actions), atOnce, func(i int) {
 		held[i] = c.holdingsOf(ctx, api, seen, actions[i].Step.Node, fateOf(actions[i], cloud.Renewed))
 	})
+	var gone []string // for longer than their turn
 	for i, a := range actions {
-		stake := plan.Stake{Detail: append(held[i].losses(), live.Stakes[a.Step.ID].Detail...)}
+		if held[i].fate >= rewritten {
+			gone = append(gone, a.Step.Node)
+		}
+	}
+	for i, a := range actions {
+		stake := plan.Stake{Detail: slices.Concat(held[i].losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail)}
 		if a.Drains() && held[i].evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = abandoned(held[i].pods)
 		}
@@ -91,7 +97,7 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f fate, refusal st
 	if !slices.ContainsFunc(c.observed.known, KubernetesNode.cordonedHere) { // a check may need the end of that cordon
 		err = c.healthy(ctx, refusal)
 	}
-	return append(h.losses(), c.healthLines()...), err
+	return slices.Concat(h.losses(), c.edgeLines(n.Name), c.healthLines()), err
 }
 
 var errNoAPI = errors.New("the Kubernetes API does not answer")

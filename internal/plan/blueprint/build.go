@@ -51,6 +51,7 @@ func Build(e *estate.Estate, booked map[string]netip.Addr, sshKeys []string) (*G
 		b.node(n)
 	}
 	b.cluster()
+	b.edgeRecords()
 	b.g.takeTurns(e)
 	return b.g, nil
 }

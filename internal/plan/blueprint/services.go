@@ -2,7 +2,6 @@ package blueprint
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -26,12 +25,11 @@ func (b *builder) services() {
 		b.g.add(Step{Kind: KindSecret, Name: v.Name, Spec: Secret{Name: name, Path: path.Clean(dir), Type: v.Type, Tags: v.Tags,
 			Protected: v.Protected}})
 	}
-	var edge string
 	if b.e.Network.EdgeAddress == "reserved" {
-		edge = b.g.add(Step{Kind: KindEdgeIP, Name: b.name("edge"), Spec: EdgeIP{Zone: b.zone}})
+		b.g.add(Step{Kind: KindEdgeIP, Name: b.name("edge"), Spec: EdgeIP{Zone: b.zone}})
 	}
-	if d := b.e.DNS; d != nil {
-		b.records(d, edge)
+	if d := b.e.DNS; d != nil && d.API != "" {
+		b.record(RecordName(d.API, d.Zone), DNSRecord{Zone: canonicalName(d.Zone), Type: "A", TTL: d.TTL, Targets: b.apiAddresses()})
 	}
 }
 
@@ -141,32 +139,23 @@ func CORSText(r estate.CORSRule) string {
 		sorted(r.ExposeHeaders), r.MaxAgeSeconds)
 }
 
-func (b *builder) records(d *estate.DNS, edge string) {
-	zone, targets := canonicalName(d.Zone), map[string][]string{}
-	if d.API != "" {
-		targets[RecordName(d.API, zone)] = b.apiAddresses()
+// record adds a name with the addresses of its targets.
+func (b *builder) record(name string, spec DNSRecord, needs ...string) {
+	if len(spec.Targets) == 0 {
+		return // the edge has no nodes now
 	}
-	if d.Edge != "" {
-		targets[RecordName(d.Edge, zone)] = b.edgeAddresses(edge)
-	}
-	for _, name := range slices.Sorted(maps.Keys(targets)) {
-		spec := DNSRecord{Zone: zone, Type: "A", TTL: d.TTL, Targets: targets[name]}
-		if len(spec.Targets) == 0 {
-			continue // the edge has no nodes now
+	for _, id := range spec.Targets {
+		a, known := b.addresses[id]
+		if !known {
+			a, known = b.booked[id]
 		}
-		for _, id := range spec.Targets {
-			a, known := b.addresses[id]
-			if !known {
-				a, known = b.booked[id]
-			}
-			if !known {
-				spec.Values = nil // all or none
-				break
-			}
-			spec.Values = append(spec.Values, a.String())
+		if !known {
+			spec.Values = nil // all or none
+			break
 		}
-		b.g.add(Step{Kind: KindDNSRecord, Name: name, Needs: spec.Targets, Spec: spec})
+		spec.Values = append(spec.Values, a.String())
 	}
+	b.g.add(Step{Kind: KindDNSRecord, Name: name, Needs: slices.Concat(spec.Targets, needs), Spec: spec})
 }
 
 // apiAddresses are the steps with the addresses of the Kubernetes API.

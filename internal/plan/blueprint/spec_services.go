@@ -111,6 +111,9 @@ type DNSRecord struct {
 	// Targets are the steps whose addresses it has.
 	Targets []string
 	Values  []string
+	Nodes   []string // of the edge, if the targets are their addresses; not compared
+	Check   string   // the URL by which Scaleway checks each address; empty for plain records
+	Host    bool     // it is one of edge.hosts
 }
 
 func (Postgres) Kind() Kind         { return KindPostgres }
@@ -186,7 +189,8 @@ func (s DNSRecord) Attributes() []Attribute {
 	if len(s.Values) == 0 {
 		values.Unknown = "the address of " + strings.Join(s.Targets, " and ") + " is not known yet"
 	}
-	return []Attribute{fixed("zone", s.Zone), fixed("type", s.Type), inPlace("ttl", fmt.Sprint(s.TTL)), values}
+	return []Attribute{fixed("zone", s.Zone), fixed("type", s.Type), inPlace("ttl", fmt.Sprint(s.TTL)), values,
+		routine("health check", s.Check), routine("host", fmt.Sprint(s.Host))}
 }
 
 func version(n int) string {

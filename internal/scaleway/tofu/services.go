@@ -114,7 +114,16 @@ func (x *exporter) records(r Resource, s blueprint.DNSRecord) {
 		if a, err := netip.ParseAddr(r.Records[id]); err == nil {
 			data, label = x.address(a), label+"_"+x.labels[x.holders[a]]
 		}
-		x.declare(r, resource, x.label(resource, label), s.Zone+"/"+id).
+		b := x.declare(r, resource, x.label(resource, label), s.Zone+"/"+id).
 			set("dns_zone", s.Zone).set("name", name).set("type", s.Type).set("data", data).some("ttl", s.TTL)
+		if check, has := r.Checks[id]; has {
+			var ips []expr
+			for _, ip := range check.IPs {
+				a, _ := netip.AddrFromSlice(ip)
+				ips = append(ips, x.address(a.Unmap()))
+			}
+			b.open("http_service").set("ips", ips).set("url", check.URL).set("must_contain", check.Text).some("user_agent", check.Agent).
+				set("strategy", check.Strategy)
+		}
 	}
 }

@@ -1,0 +1,25 @@
+package estate
+
+// EdgeCheckPath is where the proxy tells Scaleway's name servers that its node serves, on port 80 and for any
+// host. It answers with EdgeCheckText.
+const (
+	EdgeCheckPath = "/.well-known/bastide/ping"
+	EdgeCheckText = "OK"
+)
+
+// EdgeTTL is the time to live of the records that lead to the edge, in seconds. Clients keep the address of a
+// lost node for that long, so hosts at the addresses of nodes get the shortest one.
+func (e *Estate) EdgeTTL() int {
+	if e.Public() && e.Edge.Serves() {
+		return shortestTTL
+	}
+	return e.DNS.TTL
+}
+
+// atOnce is how many nodes of a pool may reboot together. An edge that has records keeps one.
+func (e *Estate) atOnce(p Pool) int {
+	if e.Edge.On(p.Name) && e.DNS != nil && (e.DNS.Edge != "" || e.Edge.Serves()) {
+		return min(p.MaxUnavailable, max(1, p.Count-1))
+	}
+	return p.MaxUnavailable
+}

@@ -1,0 +1,38 @@
+package operation
+
+import (
+	"context"
+	"net/netip"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/run"
+	"bastide/internal/session"
+)
+
+// guardEdge keeps the edge's records to nodes that serve: a record waits for its new nodes, and a node leaves it
+// before it gets a new system.
+func (s Env) guardEdge(v *session.Survey, layer run.Executor) run.Func {
+	return func(ctx context.Context, a plan.Action, known plan.Known) (seen plan.Observed, err error) {
+		say := func(text string) { s.Say(a.Step.ID, text) }
+		switch {
+		case len(a.Step.EdgeNodes()) > 0:
+			at := blueprint.PublicAddresses(v.Estate, func(step string) netip.Addr {
+				o, _ := known.Get(step)
+				return blueprint.AddressIn(o.Spec)
+			})
+			err = v.Cluster.ChangeRecord(ctx, a.Step, at, say, func() error {
+				seen, err = layer.Apply(ctx, a, known)
+				return err
+			})
+			return seen, err
+		case a.Installs() && v.Cluster.Listed(a.Step.Node):
+			away, err := v.Cluster.LeaveEdge(ctx, a.Step.Node, say)
+			if err != nil {
+				return seen, err
+			}
+			defer away.End()
+		}
+		return layer.Apply(ctx, a, known)
+	}
+}

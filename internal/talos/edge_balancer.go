@@ -1,0 +1,166 @@
+package talos
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"time"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// In a private estate the cloud controller owns the edge's load balancer, and would undo a change at Scaleway.
+// So a node leaves by Kubernetes's label for that. Its value says that bastide set it, and so the next up
+// removes it after a kill.
+const leftBalancers = "bastide"
+
+// forBalancer is how long the cloud controller may take. After that, the health checks have to do.
+const forBalancer = 2 * time.Minute
+
+func (c *Cluster) balancesEdge() bool {
+	return c.edge.Edge != nil && !c.estate.Public() && c.estate.Edge.Serves()
+}
+
+// balanced says whether load balancers use the node, or would without an interrupted run.
+func (n KubernetesNode) balanced() bool {
+	_, excluded := n.item.Labels[core.LabelNodeExcludeBalancers]
+	return !excluded || n.leftBalancers()
+}
+
+func (n KubernetesNode) leftBalancers() bool {
+	return n.item.Labels[core.LabelNodeExcludeBalancers] == leftBalancers
+}
+
+func (n KubernetesNode) address() (at netip.Addr) {
+	if len(n.InternalIPs) > 0 {
+		at, _ = netip.ParseAddr(n.InternalIPs[0])
+	}
+	return at
+}
+
+// exclude sets the label, or removes it for nil.
+func exclude(ctx context.Context, api *kube.Client, node string, value *string) error {
+	return api.Patch(ctx, "/api/v1/nodes/"+node, map[string]any{"metadata": map[string]any{"labels": map[string]*string{core.LabelNodeExcludeBalancers: value}}})
+}
+
+func (a *Absence) leaveBalancer(ctx context.Context) error {
+	c := a.c
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	k, there, err := readNode(ctx, api, a.node)
+	if err != nil || !there || !k.balanced() {
+		return ctx.Err() // without the API, this change may be the repair
+	}
+	return c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
+		c.edge.turn.Lock()
+		defer c.edge.turn.Unlock()
+		servers, err := c.edge.Balanced(ctx)
+		if err != nil {
+			return outcome.CannotTell(a.node+" is left alone: the edge's load balancer could not be read", "", c.again()).Because(err)
+		}
+		_, in := servers[k.address()]
+		others := false
+		for at, passes := range servers {
+			others = others || passes && at != k.address()
+		}
+		switch {
+		case !in && !k.leftBalancers():
+			return errStop
+		case in && !others && slices.ContainsFunc(c.observed.known, func(n KubernetesNode) bool { return c.edge.isAway(n.Name) }):
+			a.say("waiting until another node is back behind the edge's load balancer")
+			return nil
+		case in && !others:
+			a.say("it stays behind the edge's load balancer: no other node passes the health check")
+		case exclude(ctx, api, a.node, new(leftBalancers)) != nil: // as with a full etcd
+			a.say("it cannot leave the edge's load balancer: Kubernetes takes no label")
+		default:
+			a.say("leaving the edge's load balancer")
+			err = a.awaitBalancer(ctx, func(_, has bool) bool { return !has }, k)
+		}
+		if a.begin(); err != nil {
+			return err
+		}
+		return errStop
+	}, func(after time.Duration) error {
+		return outcome.Fail(a.node+" is left alone: no other node is behind the edge's load balancer after "+after.String(), "", c.again())
+	})
+}
+
+func (a *Absence) enterBalancer(ctx context.Context) error {
+	api, err := a.c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	k, there, err := readNode(ctx, api, a.node)
+	if err == nil && (!there || !k.balanced()) {
+		return nil
+	}
+	if err == nil && k.leftBalancers() {
+		err = exclude(ctx, api, a.node, nil)
+	}
+	if err != nil {
+		return outcome.Fail(a.node+" is not back behind the edge's load balancer", "", "run `bastide up "+a.c.path+"`").Because(err)
+	}
+	a.say("returning to the edge's load balancer")
+	proxy, err := a.spread(ctx, api, k)
+	if err != nil {
+		return err
+	}
+	return a.awaitBalancer(ctx, func(passes, has bool) bool { return has && (passes || !proxy) }, k)
+}
+
+// spread gives a node a pod of the proxy back, if its drain has put all of them on one other node. Kubernetes would
+// leave them there, and the edge would not survive that node. It says whether the node has a pod then.
+func (a *Absence) spread(ctx context.Context, api *kube.Client, k KubernetesNode) (has bool, err error) {
+	c := a.c
+	pods, unread := c.proxyPods(ctx, api)
+	pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return !servingPod(p) })
+	here := func(p core.Pod) bool { return p.Spec.NodeName == k.Name && servingPod(p) }
+	apart := func(p core.Pod) bool { return p.Spec.NodeName != pods[0].Spec.NodeName && servingPod(p) }
+	chosen := k.item.Labels[estate.EdgeLabel] != "" || len(c.estate.Edge.Pools) == 0 && !c.estate.Edge.OnControlPlane
+	if has = slices.ContainsFunc(pods, here); has || unread != nil || len(pods) < 2 || slices.ContainsFunc(pods, apart) || !chosen || !k.Schedulable {
+		return has, ctx.Err()
+	}
+	if evict(ctx, api, pod{Pod: pods[0]}) != nil { // its budget knows of a reason
+		return false, ctx.Err()
+	}
+	a.say("moving a pod of the proxy back from " + pods[0].Spec.NodeName)
+	err = c.until(ctx, forBalancer, func(ctx context.Context) error {
+		now, _ := c.proxyPods(ctx, api) // the next look may read them
+		now = slices.DeleteFunc(now, func(p core.Pod) bool { return !servingPod(p) })
+		if has = slices.ContainsFunc(now, here); len(now) >= len(pods) {
+			return errStop
+		}
+		return nil
+	}, func(time.Duration) error { return nil })
+	return has, err
+}
+
+// awaitBalancer waits until the load balancer has followed a change of a node. A cloud controller that does not
+// work holds nothing up, because a change of a node may be its repair.
+func (a *Absence) awaitBalancer(ctx context.Context, done func(passes, has bool) bool, k KubernetesNode) error {
+	return a.c.until(ctx, forBalancer, func(ctx context.Context) error {
+		servers, err := a.c.edge.Balanced(ctx)
+		if passes, has := servers[k.address()]; err == nil && done(passes, has) {
+			return errStop
+		}
+		return nil
+	}, func(after time.Duration) error {
+		a.say("the edge's load balancer has not followed after " + after.String() + "; its health checks decide now")
+		return nil
+	})
+}
+
+// strandedOutside says that an interrupted run took a node out of the load balancers.
+func (c *Cluster) strandedOutside(k KubernetesNode) bool {
+	_, asked := c.node(k.Name)
+	return asked && k.leftBalancers() && !c.edge.isAway(k.Name)
+}
