@@ -41,6 +41,8 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"tries":     tries,
 	"happened":  happened,
 	"remedy":    remedy,
+	"resolves":  resolves,
+	"served":    served,
 	"rights":    rights,
 	"provider":  provider,
 	"leave":     leave,

@@ -25,7 +25,11 @@ func TestDisasters(t *testing.T) {
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			report := filepath.Join(t.TempDir(), "report.html")
-			cmd := exec.Command(bastide, "rehearse", "testdata/estates/three", "--offline", "--fault", name, "--report", report, "--dir", filepath.Join(t.TempDir(), "stage"))
+			env := "testdata/estates/three"
+			if name == rehearsal.LoseEdge {
+				env = "testdata/estates/failover"
+			}
+			cmd := exec.Command(bastide, "rehearse", env, "--offline", "--speed", "20", "--fault", name, "--report", report, "--dir", filepath.Join(t.TempDir(), "stage"))
 			out, err := cmd.CombinedOutput()
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)

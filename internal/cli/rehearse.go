@@ -60,8 +60,8 @@ estate uses no stand-ins.`,
 			if a.debug {
 				f.Debug = a.logCall
 			}
-			if drill && !cmd.Flags().Changed("speed") {
-				f.Speed = 1 // so that the recovery time is true
+			if (drill || f.Fault == rehearsal.LoseEdge) && !cmd.Flags().Changed("speed") {
+				f.Speed = 1 // so that the measured times are true
 			}
 			err := a.rehearse(cmd.Context(), &f, drill)
 			if errors.Is(err, rehearse.ErrFailed) {

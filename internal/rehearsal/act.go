@@ -29,6 +29,14 @@ func (p *Play) Prepare(ctx context.Context, e *estate.Estate, a Act) (args, envi
 	for i := range e.ControlPlane.Count {
 		pairs = append(pairs, fmt.Sprintf("$%d", i+1), e.NodeName(estate.ControlPlanePool, i+1))
 	}
+	if a.LoseEdge {
+		if err := p.loseEdge(ctx, e); err != nil {
+			return nil, nil, err
+		}
+	}
+	if p.EdgeLoss != nil {
+		pairs = append(pairs, "$EDGE", p.EdgeLoss.Node)
+	}
 	fill := strings.NewReplacer(pairs...)
 	if a.Write {
 		if err := p.writeData(ctx); err != nil {

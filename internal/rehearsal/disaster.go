@@ -15,6 +15,8 @@ type Disaster struct {
 	Story string // what happens, as a sentence
 	Nodes int    // control plane nodes that it needs
 	Acts  []Act
+
+	Refuse func(*estate.Estate) error // optional: says why an estate cannot play it
 }
 
 // Act is one command, and what happens before it.
@@ -32,6 +34,8 @@ type Act struct {
 	Args   []string // of bastide; $ENV is the environment
 	Want   outcome.Code
 	Says   string // text that its messages have; optional
+
+	LoseEdge bool // first, a node of the edge loses power under load; later acts know it as $EDGE
 }
 
 var (
@@ -68,7 +72,7 @@ http:
 		{Title: "status says that the quorum is lost", Write: true, Delete: []int{2, 3}, Args: status, Want: outcome.Failed},
 		{Title: "up starts new servers from the disks", Args: up},
 		{Title: "what was written after the snapshot is still there", Find: true, Args: status}}},
-	restartedSurvivor, bucketDownInRestore,
+	restartedSurvivor, bucketDownInRestore, loseEdge,
 	{Name: "volume-swap", Story: "a node restarts, and its disks have other names", Acts: []Act{create,
 		{Title: "up finds the node as it was", Args: up, Faults: `
 events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},
@@ -117,6 +121,9 @@ func DisasterNamed(name string, e *estate.Estate) (Disaster, error) {
 	if n := e.ControlPlane.Count; n < d.Nodes {
 		return d, outcome.Refuse(fmt.Sprintf("%s cannot rehearse %s", e.Name, name), fmt.Sprintf("it has %d control plane node, and this takes %d", n, d.Nodes),
 			fmt.Sprintf("write controlPlane.count: %d, or choose another fault", d.Nodes))
+	}
+	if d.Refuse != nil {
+		return d, d.Refuse(e)
 	}
 	return d, nil
 }

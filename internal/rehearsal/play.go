@@ -33,6 +33,8 @@ type Play struct {
 	region  *exec.Cmd
 	exited  chan error
 	gone    chan struct{} // closed when the region has ended
+
+	EdgeLoss *EdgeLoss // what lose-edge has measured
 }
 
 // Event is a line that a command prints with --output json while it runs.

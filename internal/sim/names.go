@@ -2,16 +2,16 @@ package sim
 
 import (
 	"context"
+	"encoding/json"
 	"net"
+	"net/http"
 	"net/netip"
 
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/dns"
 	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/visitors"
 )
-
-// stranger is where health checks of records and visitors of the edge come from.
-var stranger = netip.MustParseAddr("192.0.2.80")
 
 // nameServers answer for the region's zones. A record can name any address, so their health checks use this
 // machine's sockets only for the region's own block.
@@ -21,8 +21,19 @@ func nameServers(c clock.Clock, packets *fabric.Fabric, calls *calls, block uint
 		Zone: func(name string) ([]dns.Record, bool) { return calls.region.Published(name) },
 		Dial: func(ctx context.Context, to netip.Addr, port int) (net.Conn, error) {
 			if own.Contains(to) || fabric.Routed.Contains(to) {
-				return packets.DialPublic(ctx, stranger, to, port)
+				return packets.DialPublic(ctx, fabric.Stranger, to, port)
 			}
-			return packets.Dial(ctx, fabric.Public, stranger, to, port)
+			return packets.Dial(ctx, fabric.Public, fabric.Stranger, to, port)
 		}})
+}
+
+// namePages show what DNS answers, and what clients of a name see.
+func (r *Region) namePages() map[string]http.Handler {
+	crowd := &visitors.Crowd{Names: r.names}
+	r.parts = append(r.parts, crowd)
+	return map[string]http.Handler{"GET /sim/visitors": crowd, "POST /sim/visitors": crowd, "DELETE /sim/visitors": crowd,
+		"GET /sim/dns": http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			_ = json.NewEncoder(w).Encode(r.names.Resolve(req.URL.Query().Get("name"), "A"))
+		})}
 }

@@ -115,6 +115,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if d != nil {
 		d.report(r, &v, a.Speed)
 	}
+	r.reportEdge(&v)
 	if v.NotRehearsed = standIns; len(standIns) > 0 {
 		v.Sentence += ", with " + standInsFor(standIns)
 	}

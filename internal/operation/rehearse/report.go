@@ -52,6 +52,9 @@ func (r *rehearser) reportAct(ctx context.Context, act rehearsal.Act, at time.Ti
 	for _, i := range act.Lose {
 		what = append(what, r.file.Nodes()[i-1].Name+" is deleted with its disks")
 	}
+	if act.LoseEdge && r.play.EdgeLoss != nil {
+		what = append(what, r.play.EdgeLoss.Node+" loses power")
+	}
 	if act.Kill > 0 {
 		what = append(what, fmt.Sprintf("bastide is killed each time it has finished %d steps", act.Kill))
 	}

@@ -32,6 +32,9 @@ func (r *Region) pageRoutes() {
 		r.opts.Unchecked.ServeHTTP(w, req)
 	})
 	r.mux.HandleFunc("GET /sim/ports", r.portsPage)
+	for pattern, page := range r.opts.Pages {
+		r.mux.Handle(pattern, page)
+	}
 	r.mux.HandleFunc("POST /sim/reset", func(w http.ResponseWriter, _ *http.Request) {
 		r.Reset()
 		w.WriteHeader(http.StatusNoContent)

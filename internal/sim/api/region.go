@@ -73,6 +73,8 @@ type Options struct {
 	Host *host.Host
 	// Unchecked answers GET /sim/unchecked; may be nil.
 	Unchecked http.Handler
+	// Pages are further pages under /sim/, by their patterns.
+	Pages map[string]http.Handler
 }
 
 // Region is the simulated region. It is an http.Handler for both the Scaleway

@@ -72,11 +72,18 @@ func (c *controller) backend(ctx context.Context, s *core.Service, b *lb.LB, por
 		return c.lbs.SetBackendServers(&lb.ZonedAPISetBackendServersRequest{Zone: b.Zone, BackendID: all[i].ID, ServerIP: targets}, scw.WithContext(ctx))
 	}
 	server, connect, check, retries, redispatches := serverTimeout, connectTimeout, checkPeriod, int32(3), int32(0)
+	tunnel := connect
+	if wish, err := time.ParseDuration(s.Annotations[annotation+"timeout-connect"]); err == nil {
+		connect = wish
+	}
+	if s.Annotations[annotation+"redispatch-attempt-count"] == "1" {
+		redispatches = 1
+	}
 	return c.lbs.CreateBackend(&lb.ZonedAPICreateBackendRequest{
 		Zone: b.Zone, LBID: b.ID, Name: portName(s, port, port.NodePort), ForwardProtocol: lb.ProtocolTCP, ForwardPort: port.NodePort,
 		ForwardPortAlgorithm: lb.ForwardPortAlgorithmRoundrobin, StickySessions: lb.StickySessionsTypeNone, ServerIP: targets,
 		HealthCheck:   &lb.HealthCheck{Port: port.NodePort, CheckDelay: &check, CheckTimeout: &check, CheckMaxRetries: checkRetries, TCPConfig: &lb.HealthCheckTCPConfig{}},
-		TimeoutServer: &server, TimeoutConnect: &connect, TimeoutTunnel: &connect, OnMarkedDownAction: lb.OnMarkedDownActionOnMarkedDownActionNone,
+		TimeoutServer: &server, TimeoutConnect: &connect, TimeoutTunnel: &tunnel, OnMarkedDownAction: lb.OnMarkedDownActionOnMarkedDownActionNone,
 		ProxyProtocol: proxyProtocol(s), MaxRetries: &retries, RedispatchAttemptCount: &redispatches,
 	}, scw.WithContext(ctx))
 }

@@ -27,7 +27,8 @@ type Fabric struct {
 	real      map[host]Real               // hosts that are reached by packets
 	processes map[int]netip.Addr          // of hosts with a public address, by process number
 	changed   func(network string)
-	router    Router // nil without real nodes
+	router    Router   // nil without real nodes
+	moved     sync.Map // see listenHere
 }
 
 // Real connects to a host that exists on the machine, in a network namespace, from

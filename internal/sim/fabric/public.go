@@ -43,7 +43,7 @@ const synPatience = 127 * time.Second
 // publish opens a port of a public address for this machine's programs. The lock must be
 // held.
 func (f *Fabric) publish(e endpoint) error {
-	l, err := net.Listen("tcp", netip.AddrPortFrom(e.addr, uint16(e.port)).String())
+	l, err := f.listenHere(netip.AddrPortFrom(e.addr, uint16(e.port)))
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,23 @@ func (f *Fabric) DialPublic(ctx context.Context, from, to netip.Addr, port int) 
 	if from.IsLoopback() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))
 	}
-	return d.DialContext(ctx, "tcp", netip.AddrPortFrom(to, uint16(port)).String())
+	at := netip.AddrPortFrom(to, uint16(port))
+	if other, moved := f.moved.Load(at); moved {
+		return d.DialContext(ctx, "tcp", other.(string))
+	}
+	return d.DialContext(ctx, "tcp", at.String())
+}
+
+// listenHere opens a port of a public address on this machine. Only root gets ports such as 80. Other users get
+// another one, which only DialPublic knows.
+func (f *Fabric) listenHere(at netip.AddrPort) (net.Listener, error) {
+	l, err := net.Listen("tcp", at.String())
+	if errors.Is(err, syscall.EACCES) {
+		if l, err = net.Listen("tcp", netip.AddrPortFrom(at.Addr(), 0).String()); err == nil {
+			f.moved.Store(at, l.Addr().String())
+		}
+	}
+	return l, err
 }
 
 // caller is the source of a connection: the address that it is bound to, or that of the

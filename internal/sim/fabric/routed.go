@@ -34,7 +34,7 @@ func (f *Fabric) ListenPublic(at netip.AddrPort) (net.Listener, error) {
 	case f.routes(at.Addr()):
 		return f.router.Listen(at)
 	case at.Addr().IsLoopback():
-		return net.Listen("tcp", at.String())
+		return f.listenHere(at)
 	}
 	return nil, notPublic(at.Addr())
 }

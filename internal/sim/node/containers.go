@@ -65,6 +65,9 @@ func (k *kubelet) startContainers(ctx context.Context, c *kube.Client, p *core.P
 	for _, s := range start {
 		k.node.spawn(s)
 	}
+	if isProxy(p) {
+		k.standIn(life, p)
+	}
 	if p.Labels["k8s-app"] == "kube-dns" {
 		k.setDNS(p.UID)
 	}

@@ -87,6 +87,9 @@ type Farm struct {
 
 	etcdScale atomic.Int64 // see scaleEtcd
 
+	proxies     sync.Map // the node of each pod of the edge's proxy that runs, by UID
+	portKeepers sync.Map // clusters whose node ports are served
+
 	mu        sync.Mutex
 	machines  map[string]*instance            // by server id
 	pending   map[string][]hardware.NodeEvent // by machine name, for the next boot
