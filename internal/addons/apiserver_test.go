@@ -63,7 +63,7 @@ func succeed(t *testing.T, err error) {
 	}
 }
 
-func startServer(t *testing.T) server {
+func startServer(t *testing.T, flags ...string) server {
 	dir := t.TempDir()
 	config := embed.NewConfig()
 	config.Dir, config.LogLevel, config.UnsafeNoFsync = filepath.Join(dir, "etcd"), "fatal", true
@@ -83,7 +83,7 @@ func startServer(t *testing.T) server {
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", fmt.Sprint("--secure-port=", port), "--endpoint-reconciler-type=none",
 		"--service-account-key-file=key", "--service-account-signing-key-file=key", "--service-account-issuer=test",
 		"--disable-admission-plugins=ServiceAccount", "--enable-garbage-collector=false", "--enable-priority-and-fairness=false")
-	cmd.Dir, cmd.Stderr = dir, &log
+	cmd.Args, cmd.Dir, cmd.Stderr = append(cmd.Args, flags...), dir, &log
 	succeed(t, cmd.Start())
 	ended := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(ended) }()

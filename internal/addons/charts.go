@@ -53,6 +53,9 @@ func renderCharts(e *estate.Estate, f profile.Facts, all []addOn, first owners) 
 	if err := checkProfiles(e, all); err != nil {
 		return all, &mistake{estate.CiliumName, err}
 	}
+	if err := checkEdge(e); err != nil {
+		return all, &mistake{estate.CertManagerName, err}
+	}
 	return all, checkControllers(all)
 }
 

@@ -220,6 +220,9 @@ func imageOf(o *kube.Object) string {
 // lacks says why an object is not ready; it is empty for one that is. Services and claims
 // may have nobody yet who provides for them.
 func lacks(o *kube.Object) string {
+	if text, own := edgeLacks(o); own {
+		return text
+	}
 	if o.GetKind() == "Service" || o.GetKind() == "PersistentVolumeClaim" {
 		return ""
 	}

@@ -41,6 +41,7 @@ func chartedProfiles(e *estate.Estate) []charted {
 			estate.Set("crds.enabled", true, "the chart leaves its CustomResourceDefinitions out by default"),
 			estate.Set("startupapicheck.enabled", false, "it is a Job that only checks the installation, as up does"),
 		}
+		settings = append(settings, edgeSettings(e)...)
 		out = append(out, charted{estate.Chart{Name: estate.CertManagerName, Repository: "oci://quay.io/jetstack/charts/cert-manager",
 			Version: c.Version, Namespace: "cert-manager", Values: estate.Values(settings, e.OwnValues(estate.CertManagerName))}, settings})
 	}

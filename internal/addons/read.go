@@ -115,6 +115,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	}
 	out, err := renderCharts(e, f, out, first)
 	houseSecretsKey(e, out, first)
+	houseRoutes(e, out)
 	out = definedScopes(out).apply(out)
 	if wrong := twice(out); wrong != nil && err == nil {
 		err = wrong

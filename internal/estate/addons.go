@@ -103,6 +103,10 @@ func (e *Estate) Profiles() []Profile {
 	if e.CiliumGateways() {
 		cilium.Needs = GatewayName // its operator looks for the kinds only when it starts
 	}
+	certManager := Profile{Name: CertManagerName}
+	if e.Edge.Serves() {
+		certManager.Needs = GatewayName // it does not start without the kinds
+	}
 	var out []Profile
 	for _, p := range []struct {
 		on bool
@@ -117,7 +121,9 @@ func (e *Estate) Profiles() []Profile {
 		{e.Tenants != nil, Profile{Name: TenantsName, Needs: SandboxName}},
 		{a.Cilium.On() && e.HasMetal(), Profile{Name: HostFirewallName}}, // it names addresses that Scaleway assigns
 		{a.MetricsServer.On(), Profile{Name: MetricsServerName}},
-		{a.CertManager.On(), Profile{Name: CertManagerName}},
+		{a.CertManager.On(), certManager},
+		{e.Edge.Serves(), Profile{Name: EdgeName, Needs: GatewayName}},
+		{e.Edge.Serves(), Profile{Name: EdgeCertificatesName, Needs: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
 		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
 	} {

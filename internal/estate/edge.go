@@ -1,16 +1,19 @@
 package estate
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // The names of the edge in the cluster.
 const (
-	EdgeName      = "edge" // of the add-on, its Gateway and its proxy
-	EdgeNamespace = "bastide-edge"
-	EdgeLabel     = "bastide/edge" // "true" on the nodes that run the proxy
+	EdgeName             = "edge"              // of the add-on, its Gateway and its proxy
+	EdgeCertificatesName = "edge-certificates" // of the add-on with the issuer and the certificates
+	EdgeNamespace        = "bastide-edge"
+	EdgeLabel            = "bastide/edge" // "true" on the nodes that run the proxy
 )
 
 // The proxies of the edge.
@@ -26,6 +29,17 @@ func (g Edge) On(pool string) bool {
 
 // Serves says whether the estate serves hosts, and so has the add-on edge.
 func (g Edge) Serves() bool { return len(g.Hosts) > 0 }
+
+// labelled are the labels of a node with that of the edge. Estates without hosts keep their nodes as they are.
+func (g Edge) labelled(n Node) map[string]string {
+	if !g.Serves() || !g.On(n.Pool) {
+		return n.Labels
+	}
+	labels := map[string]string{}
+	maps.Copy(labels, n.Labels)
+	labels[EdgeLabel] = "true"
+	return labels
+}
 
 // ProxyPods finds the pods of the proxy. A node of the edge serves while it has one that is ready.
 func (g Edge) ProxyPods() (namespace, selector string) {
@@ -84,5 +98,24 @@ func (e *Estate) switchOnForHosts() {
 	}
 	if e.Network.EdgeAddress == "" {
 		e.Network.EdgeAddress = "reserved"
+	}
+}
+
+// warnings are about Traefik before 3.7.6. It names a backend NAMESPACE-SERVICE, so routes of two namespaces can mean
+// the same one.
+func (g Edge) warnings(warn func(path, what, why, hint string)) {
+	patch, old := strings.CutPrefix(g.Traefik.Version, "v3.7.")
+	if n, err := strconv.Atoi(patch); g.Proxy != ProxyTraefik || !old || err != nil || n >= 6 {
+		return
+	}
+	for i, h := range g.Hosts {
+		own := h.RouteNamespace()
+		for _, other := range append([]EdgeHost{{Namespace: EdgeNamespace}}, g.Hosts...) {
+			if theirs := other.RouteNamespace(); own != "" && strings.HasPrefix(theirs, own+"-") {
+				warn(indexed("edge.hosts", i), "has the namespace "+own+", which begins the name "+theirs,
+					"Traefik "+g.Traefik.Version+" can send the requests for one to a Service of the other", "set edge.traefik.version to v3.7.6 or later")
+				break
+			}
+		}
 	}
 }

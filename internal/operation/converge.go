@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/addons/edge"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
@@ -230,6 +231,7 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
 	if cluster := c.Last.Cluster; cluster != nil {
 		r.Skipped = slices.Concat(c.kept, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
+		r.Pending = append(r.Pending, edge.Lines(edge.Read(ctx, cluster.Kubernetes, c.Last.Estate, c.Target.Path()))...)
 	}
 	for _, name := range c.unchecked {
 		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")

@@ -41,6 +41,8 @@ type Facts struct {
 	Database  netip.AddrPort        // of PostgreSQL
 	Keys      map[string]Key        // by the name of the profile that uses it
 	NoKeys    map[string]string     // why there is none, by the same name
+	// EdgeAddress is the ID of the address for the edge's load balancer.
+	EdgeAddress string
 	// SnapshotKey is the public key that encrypts snapshots of etcd; empty without a secrets bundle.
 	SnapshotKey string
 	// Derived and Certificate give passwords and certificates from the secrets bundle; nil without
@@ -94,6 +96,7 @@ type values struct {
 	Name, Project, Region, Zone, Network, Tag string
 	AccessKey, SecretKey, KeyDigest           string
 	Public                                    publicPorts
+	Edge                                      edgeValues
 	Replicas                                  int
 	Prefix                                    string // of load balancers
 	Servers                                   []Server
@@ -141,6 +144,9 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	var own []*kube.Object
 	if name == estate.HostFirewallName {
 		own, v.Public = hostPolicies(e, f.Addresses), publicPortsOf(e, f.Public)
+	}
+	if name == estate.EdgeName || name == estate.EdgeCertificatesName {
+		v.Edge = edgeValuesOf(e, f)
 	}
 	if e.Backup != nil {
 		v.Bucket, v.SnapshotKey, v.Schedule = e.BucketName(), f.SnapshotKey, schedule(e.Backup.Etcd.Period())

@@ -114,11 +114,6 @@ var rules = []rule{
 	{"kubeProxyReplacement", func(c chart) bool {
 		return strings.HasPrefix(c.estate.Addons.Cilium.Version, "1.19.") && c.on("kubeProxyReplacement")
 	}, "some users of Cilium 1.19 lost their nodes' own traffic with it (cilium/cilium#46010)", ""},
-	{"gatewayAPI.enabled", func(c chart) bool {
-		return c.on("gatewayAPI.enabled") && !c.estate.Addons.CloudController.On() && !c.on("gatewayAPI.hostNetwork.enabled")
-	}, "a Gateway gets its address from a load balancer, and only addons.cloudController creates one", ""},
-	{"gatewayAPI.hostNetwork.enabled", func(c chart) bool { return c.on("gatewayAPI.hostNetwork.enabled") },
-		"the nodes' firewall does not know the ports of your Gateways: open them with a patch", ""},
 }
 
 // Check refuses values that would break the cluster, and warns about others. hostPolicies says
@@ -138,7 +133,7 @@ func Check(e *estate.Estate, hostPolicies bool) (warnings []string, err error) {
 			return nil, outcome.Refuse(c.place(null)+null+" is null", "that removes the default too, and Cilium does not work without "+key, remove)
 		}
 	}
-	for _, r := range slices.Concat(rules, routingRules(e), tenantRules(e)) {
+	for _, r := range slices.Concat(rules, gatewayRules(e), routingRules(e), tenantRules(e)) {
 		if !r.broken(c) {
 			continue
 		}

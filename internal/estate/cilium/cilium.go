@@ -41,9 +41,7 @@ func Settings(e *estate.Estate) []estate.Setting {
 		out = append(out, estate.Set(HostFirewall, true, "no security group filters what reaches servers of Elastic Metal"))
 	}
 	out = append(out, portSettings(e)...)
-	if e.CiliumGateways() {
-		out = append(out, estate.Set("gatewayAPI.enabled", true, "addons.gateway is on"))
-	}
+	out = append(out, gatewaySettings(e)...)
 	return append(out, hubbleSettings(e.OwnValues(estate.CiliumName))...)
 }
 
@@ -95,8 +93,5 @@ func Openings(e *estate.Estate) []Opening {
 	if on(v, "hubble.relay.enabled") {
 		out = append(out, Opening{Name: "hubble", Protocol: "tcp", First: 4244, Last: 4244, Pods: true})
 	}
-	if on(v, "prometheus.enabled") { // of the agent, the operator and Envoy
-		out = append(out, Opening{Name: "metrics", Protocol: "tcp", First: 9962, Last: 9964, Pods: true})
-	}
-	return out
+	return append(out, metrics(v)...)
 }

@@ -55,6 +55,7 @@ const (
 	controlPlane              // control plane nodes
 	admins                    // the ranges of admin.cidrs
 	balancer                  // the load balancer of a private estate
+	pods                      // the range of network.pods
 	world                     // everybody
 )
 
@@ -99,7 +100,7 @@ func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix
 	if !e.Public() {
 		inside := []netip.Prefix{e.Network.CIDR.Masked()}
 		return map[party][]netip.Prefix{
-			nodes: inside, controlPlane: voters, admins: inside, balancer: {inside[0], balancerChecks},
+			nodes: inside, controlPlane: voters, admins: inside, balancer: {inside[0], balancerChecks}, pods: {e.Network.Pods.Masked()},
 		}
 	}
 	all := each(at, func(string) bool { return true })

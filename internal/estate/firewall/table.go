@@ -57,8 +57,11 @@ func table(e *estate.Estate, pool string) []row {
 	}
 	// To find the largest packet that passes, and to see whether a node is there.
 	rows = append(rows, row{"ping", icmp, 0, 0, []party{admins, nodes}, false})
-	if e.Edge.On(pool) {
+	switch {
+	case e.Public() && e.Edge.On(pool):
 		rows = append(rows, row{"http", tcp, 80, 80, []party{world}, false}, row{"https", tcp, 443, 443, []party{world}, false})
+	case !e.Public() && e.CiliumGateways(): // Cilium hands what a pod sends to a Gateway's address to the proxy of the pod's own node
+		rows = append(rows, row{"gateway-http", tcp, 80, 80, []party{pods}, true}, row{"gateway-https", tcp, 443, 443, []party{pods}, true})
 	}
 	return rows
 }

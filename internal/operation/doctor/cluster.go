@@ -36,7 +36,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		s.Notice("could not check Kubernetes, because etcd has no leader")
 		return first, nil, scaleway.Used{Unasked: true}
 	}
-	last = checkKubernetes(ctx, s, v)
+	last = append(checkKubernetes(ctx, s, v), checkEdge(ctx, s, v)...)
 	uses, err := status.Uses(ctx, v.Cluster)
 	if err != nil {
 		s.Notice("could not ask the cluster which load balancers and volumes it uses: " + err.Error())

@@ -180,7 +180,7 @@ func shutServices(s *session.Session, shut []talos.ShutService, agents ports.Age
 	switch {
 	case s.Estate.Public():
 		f.Why = "node ports are closed in a public estate"
-		f.Fix = "give them the type ClusterIP; to serve the internet, run a proxy with the host ports 80 and 443 on a pool of edge.pools"
+		f.Fix = "give them the type ClusterIP; to serve the internet, name them in edge.hosts"
 	case agents.Serve:
 		f.Why = "Cilium serves node ports at no address of the private network"
 		f.Fix = "remove nodePort.addresses from addons.cilium.values, and run " + shell.Command("bastide", "up", s.Config().Path)

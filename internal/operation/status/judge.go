@@ -63,6 +63,7 @@ func Judge(name string, st *Status) ui.Status {
 	for _, p := range st.Deleted {
 		j.add(&problem{p, rankRest})
 	}
+	j.edge()
 	j.expiries(now)
 	if late := backupOf(st.Backup, st.Env, now, &j.out); late != nil {
 		j.add(late)

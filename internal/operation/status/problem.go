@@ -35,6 +35,8 @@ const (
 	causeBackupLate   = "backup-late"
 	causeBackupUnread = "backup-unread"
 
+	causeHostUnserved = "host-unserved"
+
 	causeBalancerDeleted = "load-balancer-deleted"
 	causeVolumeDeleted   = "volume-deleted"
 	causeSnapshotDeleted = "snapshot-deleted"

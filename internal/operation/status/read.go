@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/edge"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
@@ -34,10 +35,11 @@ type Status struct {
 	Etcd         *talos.EtcdHealth
 	Endpoint     string
 	Kubernetes   []talos.KubernetesNode
-	Version      string        // of Kubernetes
-	APIErr       error         // why the Kubernetes API did not answer
-	Checks       []talos.Check // the same as at the end of up
-	Deleted      []ui.Problem  // objects in Kubernetes whose resources are gone
+	Version      string         // of Kubernetes
+	APIErr       error          // why the Kubernetes API did not answer
+	Checks       []talos.Check  // the same as at the end of up
+	Deleted      []ui.Problem   // objects in Kubernetes whose resources are gone
+	Edge         []edge.Trouble // hosts that are not served
 	Pending      []string
 	Expiries     []Expiry
 	Backup       *Backup // nil if there is nothing to say
@@ -107,7 +109,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 	var wg sync.WaitGroup
 	var tight []talos.Trouble
 	var served []talos.Check
-	var unchecked error
+	var unchecked, noEdge error
 	var well bool
 	if st.Nodes, st.Etcd, st.Kubernetes, well = v.Cluster.Recall(); !well {
 		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
@@ -126,6 +128,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		others.Go(func() { uses, noUses = Uses(ctx, v.Cluster) })
+		others.Go(func() { st.Edge, noEdge = edge.Read(ctx, v.Cluster.Kubernetes, v.Estate, st.Env) })
 		others.Go(func() { version, noVersion = v.Cluster.KubernetesVersion(ctx) })
 		if !well {
 			st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx)
@@ -149,6 +152,9 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 	st.Checks = append(st.Checks, served...)
 	for _, t := range tight {
 		st.Pending = append(st.Pending, t.String())
+	}
+	if st.APIErr == nil {
+		st.Pending = append(st.Pending, edge.Lines(nil, noEdge)...)
 	}
 	if unchecked != nil {
 		st.Pending = append(st.Pending, "could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))

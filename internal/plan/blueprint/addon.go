@@ -47,6 +47,8 @@ func (b *builder) profiles(first bool, needs string) (steps []string) {
 			if b.e.Tenants.AnyAllows(estate.ToDatabase) {
 				all = append(all, ID(KindPostgres, PostgresName(b.e.Name)))
 			}
+		case estate.EdgeName, estate.EdgeCertificatesName:
+			all = slices.Concat(all, b.edgeNeeds(p.Name))
 		case estate.BackupName: // Talos allows it in the nodes' configuration
 			all = slices.Concat(all, b.machines)
 		}

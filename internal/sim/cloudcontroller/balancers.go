@@ -51,7 +51,7 @@ func (c *controller) balance(ctx context.Context, s *core.Service) ([]core.LoadB
 	if err := c.forward(ctx, s, b); err != nil {
 		return nil, err
 	}
-	return c.ingress(ctx, b, private)
+	return c.ingress(ctx, b, private, ipMode(s))
 }
 
 // balancer finds the load balancer of a Service, by the annotation or by its name.
@@ -153,10 +153,18 @@ func (c *controller) attach(ctx context.Context, s *core.Service, b *lb.LB) erro
 	return err
 }
 
-// ingress is where clients reach a load balancer.
-func (c *controller) ingress(ctx context.Context, b *lb.LB, private bool) ([]core.LoadBalancerIngress, error) {
-	var all []core.LoadBalancerIngress
+// ipMode says whether pods may bypass the load balancer.
+func ipMode(s *core.Service) core.LoadBalancerIPMode {
 	mode := core.LoadBalancerIPModeVIP
+	if proxyProtocol(s) != lb.ProxyProtocolProxyProtocolNone {
+		mode = core.LoadBalancerIPModeProxy
+	}
+	return cmp.Or(core.LoadBalancerIPMode(s.Annotations[annotation+"ip-mode"]), mode)
+}
+
+// ingress is where clients reach a load balancer.
+func (c *controller) ingress(ctx context.Context, b *lb.LB, private bool, mode core.LoadBalancerIPMode) ([]core.LoadBalancerIngress, error) {
+	var all []core.LoadBalancerIngress
 	for _, ip := range b.IP {
 		all = append(all, core.LoadBalancerIngress{IP: ip.IPAddress, IPMode: &mode})
 	}

@@ -1,0 +1,79 @@
+package addons
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	apps "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+)
+
+// houseRoutes gives the add-on edge the namespaces of its routes, unless the cluster or another add-on has them.
+func houseRoutes(e *estate.Estate, all []addOn) {
+	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.EdgeName })
+	for _, h := range e.Edge.Hosts {
+		b, ok := h.Backend()
+		if has, _ := namespaceIn(all, b.Namespace); ok && i >= 0 && has == nil && !slices.Contains(builtInNamespaces, b.Namespace) {
+			all[i].objects = append([]*kube.Object{ref{APIVersion: "v1", Kind: "Namespace", Name: b.Namespace}.object()}, all[i].objects...)
+		}
+	}
+}
+
+// edgeLacks is lacks for objects of the edge that have their own rule.
+func edgeLacks(o *kube.Object) (text string, own bool) {
+	switch r := refOf(o); {
+	case r.groupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for
+		return "", r.Namespace == estate.EdgeNamespace || r.Kind == "ClusterIssuer" && r.Name == estate.EdgeNamespace
+	case r == ref{"apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName}: // a later step replaces outdated pods
+		var set apps.DaemonSet
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &set); err != nil {
+			return err.Error(), true
+		}
+		s := set.Status
+		switch {
+		case s.ObservedGeneration < set.Generation:
+			return "its controller has not seen the change", true
+		case s.DesiredNumberScheduled == 0:
+			return "no node has the label " + estate.EdgeLabel, true
+		case s.DesiredNumberScheduled-s.NumberReady > s.CurrentNumberScheduled-s.UpdatedNumberScheduled: // a change may be the repair of an old pod
+			return fmt.Sprintf("Ready: %d/%d", s.NumberReady, s.DesiredNumberScheduled), true
+		}
+		return "", true
+	}
+	return "", false
+}
+
+// gatewaySupport is the value that lets cert-manager answer challenges through a Gateway.
+func gatewaySupport(e *estate.Estate) string {
+	var major, minor int
+	if _, err := fmt.Sscanf(strings.TrimPrefix(e.Addons.CertManager.Version, "v"), "%d.%d", &major, &minor); err == nil && major == 1 && minor < 21 {
+		return "config.enableGatewayAPI"
+	}
+	return "config.gatewayAPI.enabled"
+}
+
+// edgeSettings are the values of cert-manager that edge.hosts needs.
+func edgeSettings(e *estate.Estate) []estate.Setting {
+	if !e.Edge.Serves() {
+		return nil
+	}
+	return []estate.Setting{
+		estate.Set("config.apiVersion", "controller.config.cert-manager.io/v1alpha1", "older charts want it with any other key of config"),
+		estate.Set("config.kind", "ControllerConfiguration", "for the same reason"),
+		estate.Set(gatewaySupport(e), true, "the challenges of edge.hosts are answered through the Gateway"),
+	}
+}
+
+// checkEdge refuses values of cert-manager with which no host would get a certificate.
+func checkEdge(e *estate.Estate) error {
+	key := gatewaySupport(e)
+	if e.Edge.Serves() && fmt.Sprint(estate.ValueAt(estate.Values(edgeSettings(e), e.OwnValues(estate.CertManagerName)), key)) != "true" {
+		return outcome.Refuse("the values of addons.certManager switch "+key+" off", "cert-manager could not answer the challenges of edge.hosts", "remove the value")
+	}
+	return nil
+}

@@ -1,0 +1,165 @@
+package edge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
+)
+
+// object has the fields of cert-manager's kinds that tell why a certificate is missing.
+type object struct {
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     struct {
+		DNSName  string   `json:"dnsName"`  // of a Challenge
+		DNSNames []string `json:"dnsNames"` // of an Order
+	} `json:"spec"`
+	Status struct {
+		Conditions []metav1.Condition `json:"conditions"`
+		NotAfter   *metav1.Time       `json:"notAfter"`
+		State      string             `json:"state"`
+		Reason     string             `json:"reason"`
+	} `json:"status"`
+}
+
+func (o object) condition(name string) metav1.Condition {
+	if c := meta.FindStatusCondition(o.Status.Conditions, name); c != nil {
+		return *c
+	}
+	return metav1.Condition{}
+}
+
+// failed says that an Order or a Challenge has ended badly.
+func (o object) failed() bool {
+	return slices.Contains([]string{"invalid", "errored", "expired"}, o.Status.State)
+}
+
+// orders are the objects of cert-manager for the edge.
+type orders struct {
+	issuers, certificates, orders, challenges []object
+
+	env string
+	now time.Time
+}
+
+// patience is how long an order may wait, mostly for DNS, before it counts as failed.
+const patience = time.Hour
+
+func named(all []object, name string) (object, bool) {
+	if i := slices.IndexFunc(all, func(o object) bool { return o.Metadata.Name == name }); i >= 0 {
+		return all[i], true
+	}
+	return object{}, false
+}
+
+// newest is the last Order or Challenge for a host, unless it has succeeded.
+func newest(all []object, host string) (found object) {
+	for _, o := range all {
+		if (o.Spec.DNSName == host || slices.Contains(o.Spec.DNSNames, host)) && !o.Metadata.CreationTimestamp.Before(&found.Metadata.CreationTimestamp) {
+			found = o
+		}
+	}
+	if found.Status.State == "valid" {
+		return object{}
+	}
+	return found
+}
+
+// troubles has the hosts without a certificate, and those whose renewal fails. The plan names a missing Certificate.
+func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
+	var out []Trouble
+	for _, h := range hosts {
+		c, exists := named(o.certificates, h.Name)
+		issuing, ready := c.condition("Issuing"), c.condition("Ready").Status == metav1.ConditionTrue
+		end := c.Status.NotAfter
+		expired := end != nil && end.Time.Before(o.now)
+		if !exists || ready && !expired && issuing.Status == "" {
+			continue
+		}
+		t := o.cause(h.Name, issuing)
+		switch t.Subject = h.Name; {
+		case expired:
+			t.What, t.Failed = "the certificate of "+h.Name+" expired on "+end.Format(time.DateOnly), true
+		case ready && !t.Failed: // a renewal is under way
+			continue
+		case ready && end != nil:
+			t.What = "the certificate of " + h.Name + " was not renewed, and expires on " + end.Format(time.DateOnly)
+		default:
+			t.What = h.Name + " has no certificate yet"
+		}
+		out = append(out, t)
+	}
+	return out
+}
+
+// cause takes the most exact reason that cert-manager gives.
+func (o orders) cause(host string, issuing metav1.Condition) Trouble {
+	issuer, _ := named(o.issuers, estate.EdgeNamespace)
+	if account := issuer.condition("Ready"); account.Status == metav1.ConditionFalse {
+		return Trouble{Why: "there is no account at the certificate authority: " + oneLine(account.Message), Failed: true,
+			Fix: cmp.Or(advice(account.Message, accountAdvice), "check edge.acme.server") + "; after a change, run `bastide up " + o.env + "`"}
+	}
+	challenge, order := newest(o.challenges, host), newest(o.orders, host)
+	ended := issuing.Status == metav1.ConditionFalse || challenge.failed() || order.failed()
+	t := Trouble{Why: oneLine(cmp.Or(challenge.Status.Reason, order.Status.Reason)), Failed: ended}
+	if t.Why == "" && ended {
+		t.Why = cmp.Or(oneLine(issuing.Message), "the order has failed")
+	}
+	if issuing.Status == metav1.ConditionTrue && o.now.Sub(issuing.LastTransitionTime.Time) > patience {
+		t.Failed = true
+	}
+	t.Fix = strings.ReplaceAll(advice(t.Why, orderAdvice), "HOST", shell.Word(host))
+	switch {
+	case issuing.Status == "" && t.Why == "":
+		t.Why, t.Fix = "cert-manager has not begun the order", "`bastide status "+o.env+"` shows how far it is"
+	case t.Why == "" && !t.Failed:
+		t.Why, t.Fix = "the order is under way", "`bastide status "+o.env+"` shows how far it is"
+	case t.Fix == "":
+		t.Why = cmp.Or(t.Why, "the order does not advance")
+		t.Fix = "`kubectl describe certificate,order,challenge --namespace " + estate.EdgeNamespace + "` says more"
+	}
+	if ended {
+		t.Fix += "; cert-manager tries again within 32 hours, or at once after `kubectl delete certificate --namespace " + estate.EdgeNamespace + " " +
+			shell.Word(host) + "` and `bastide up " + o.env + "`"
+	}
+	return t
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// remedy is the advice for a reason that has one of some words. They are from RFC 8555, cert-manager and Go.
+type remedy struct {
+	words []string
+	do    string
+}
+
+var accountAdvice = []remedy{
+	{[]string{"invalidContact", "invalidEmail", "unsupportedContact"}, "correct or remove edge.acme.email"},
+	{[]string{"unknown authority"}, "name the server's authority in edge.acme.caBundle"},
+}
+
+var orderAdvice = []remedy{
+	{[]string{"rateLimited"}, "wait until the time that it names: more orders prolong the limit"},
+	{[]string{"acme:error:caa", "CAA record"}, "allow the certificate authority in the zone's CAA records"},
+	{[]string{"rejectedIdentifier"}, "choose a name in a public domain of your own"},
+	{[]string{"no such host", "acme:error:dns", "DNS problem", "server misbehaving"},
+		"DNS may need an hour; if `dig HOST` gives no address then, set Scaleway's name servers at your registrar"},
+	{[]string{"wrong status code", "did not get expected response", "acme:error:unauthorized", "acme:error:incorrectResponse"},
+		"if that lasts, another server answers: check that `dig HOST` gives only the edge's addresses"},
+	{[]string{"failed to perform self check", "acme:error:connection"}, "port 80 has to answer: try `curl --head HOST`, and check that `dig HOST` gives the edge's addresses"},
+}
+
+func advice(reason string, all []remedy) string {
+	for _, r := range all {
+		if slices.ContainsFunc(r.words, func(word string) bool { return strings.Contains(reason, word) }) {
+			return r.do
+		}
+	}
+	return ""
+}

@@ -1,0 +1,31 @@
+{{- with .Edge -}}
+apiVersion: cert-manager.io/v1
+kind: ClusterIssuer
+metadata: {name: bastide-edge}
+spec:
+  acme:
+    server: {{json .ACME.Server}}
+{{- with .ACME.Email}}
+    email: {{json .}}
+{{- end}}
+{{- with .Authorities}}
+    caBundle: {{json .}}
+{{- end}}
+    privateKeySecretRef: {name: bastide-edge-account}
+    solvers:
+      - http01:
+          gatewayHTTPRoute:
+            serviceType: ClusterIP # the default opens a node port
+            parentRefs: [{group: gateway.networking.k8s.io, kind: Gateway, namespace: bastide-edge, name: edge, sectionName: http}]
+{{- range .Hosts}}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: {name: {{json .Name}}, namespace: bastide-edge}
+spec:
+  secretName: {{json .Name}}
+  dnsNames: [{{json .Name}}]
+  privateKey: {algorithm: ECDSA, rotationPolicy: Always}
+  issuerRef: {group: cert-manager.io, kind: ClusterIssuer, name: bastide-edge}
+{{- end}}
+{{- end}}

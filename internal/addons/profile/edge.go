@@ -1,0 +1,116 @@
+package profile
+
+import (
+	"cmp"
+	"encoding/base64"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// edgeValues are what the manifests of the edge can use.
+type edgeValues struct {
+	estate.Edge
+	Public, Cilium bool
+	Chosen         bool // only nodes with estate.EdgeLabel run the proxy
+	Apart          bool // it stays off the nodes of tenants, because it can read all Secrets
+	Class          string
+	Routes         []edgeRoute
+	Taints         []estate.Taint // of the edge's nodes
+	Args           []string       // of Traefik
+	Balancer       map[string]string
+	Authorities    string // in base64
+}
+
+// edgeRoute leads a host to its Service.
+type edgeRoute struct {
+	Host string
+	estate.Backend
+}
+
+// EdgeAddressID is the ID of the edge's reserved address, or "".
+func EdgeAddressID(e *estate.Estate, known plan.Known) string {
+	o, _ := known.Get(blueprint.EdgeAddressStep(e))
+	return o.CloudID
+}
+
+func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
+	g := e.Edge
+	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() || len(g.Pools) > 0,
+		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
+		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
+	if v.Cilium {
+		v.Class = "cilium"
+	}
+	for _, h := range g.Hosts {
+		if b, ok := h.Backend(); ok {
+			v.Routes = append(v.Routes, edgeRoute{h.Name, b})
+		}
+	}
+	if g.OnControlPlane {
+		v.Taints = []estate.Taint{{Key: "node-role.kubernetes.io/control-plane", Effect: "NoSchedule"}}
+	}
+	for _, p := range e.Pools {
+		if e.Tenants != nil && !v.Chosen && p.Count > 0 && len(p.Taints) == 0 && !slices.Contains(e.Tenants.Pools, p.Name) {
+			v.Apart = true
+		}
+		for _, t := range p.Taints {
+			if t.Value = ""; g.On(p.Name) && !slices.Contains(v.Taints, t) {
+				v.Taints = append(v.Taints, t)
+			}
+		}
+	}
+	return v
+}
+
+// traefikArgs are those of bastide, then those of the file. Traefik joins the values of a repeated list, so an
+// argument of the file takes the place of bastide's.
+func traefikArgs(e *estate.Estate) []string {
+	args := []string{
+		"--global.checknewversion=false",
+		"--log.level=INFO",
+		"--ping.manualrouting=true",
+		"--providers.kubernetesgateway=true",
+		"--providers.kubernetesgateway.labelselector=app.kubernetes.io/part-of=" + estate.EdgeNamespace,
+		"--providers.kubernetesgateway.crossprovidernamespaces=" + estate.EdgeNamespace, // no other route reaches Traefik's own services
+	}
+	for _, entry := range [][2]string{{"http", "80"}, {"https", "443"}} {
+		point := "--entrypoints." + entry[0]
+		args = append(args, point+".address=:"+entry[1], point+".transport.lifecycle.gracetimeout=20s")
+		if !e.Public() { // pods have other addresses, so Traefik believes no header that they send to it
+			args = append(args, point+".proxyprotocol.trustedips="+e.Network.CIDR.Masked().String())
+		}
+	}
+	name := func(arg string) string {
+		before, _, _ := strings.Cut(arg, "=")
+		return strings.ToLower(before)
+	}
+	for _, own := range e.Edge.Traefik.Args {
+		args = slices.DeleteFunc(args, func(arg string) bool { return name(arg) == name(own) })
+	}
+	for _, own := range e.Edge.Traefik.Args {
+		args = append(args, strings.ReplaceAll(own, "$", "$$")) // Kubernetes would expand $(NAME)
+	}
+	return args
+}
+
+// balancerAnnotations ask Scaleway's cloud controller for the edge's load balancer.
+func balancerAnnotations(e *estate.Estate, f Facts) map[string]string {
+	const prefix = "service.beta.kubernetes.io/scw-loadbalancer-"
+	out := map[string]string{
+		prefix + "ip-ids":                   cmp.Or(f.EdgeAddress, "known-when-it-exists"),
+		prefix + "zone":                     e.Scaleway.Zones[0],
+		prefix + "ip-mode":                  "Proxy", // pods take the same way as other clients
+		prefix + "timeout-connect":          "2s",    // the default of 10m holds a client at a node that is gone
+		prefix + "timeout-server":           "10m",
+		prefix + "redispatch-attempt-count": "1",
+	}
+	if e.Edge.Proxy != estate.ProxyCilium { // Cilium could only demand the header from all clients of all Gateways
+		out[prefix+"proxy-protocol-v2"] = "true"
+		out[prefix+"health-check-from-service"] = "true" // a node fails it as soon as its proxy begins to stop
+	}
+	return out
+}

@@ -1,0 +1,22 @@
+package blueprint
+
+import "bastide/internal/estate"
+
+// EdgeAddressStep is the ID of the step that reserves the edge's address in a private estate.
+func EdgeAddressStep(e *estate.Estate) string { return ID(KindEdgeIP, e.Name+"-edge") }
+
+// edgeNeeds are the steps before an add-on of the edge.
+func (b *builder) edgeNeeds(addOn string) (needs []string) {
+	if addOn == estate.EdgeName {
+		if !b.e.Public() {
+			needs = append(needs, EdgeAddressStep(b.e))
+		}
+		return append(needs, b.machines...) // their configurations have the edge's label
+	}
+	for _, s := range b.g.Steps {
+		if s.Kind == KindDNSRecord { // an earlier order would make resolvers remember that the name does not exist
+			needs = append(needs, s.ID)
+		}
+	}
+	return append(needs, ID(KindAddOn, estate.EdgeName))
+}
