@@ -20,9 +20,17 @@ import (
 
 // One Instance has the control plane, behind a security group. One server of Elastic Metal filters by itself.
 func TestPublicOnRealNodes(t *testing.T) {
+	for _, version := range []string{"v1.13.5", "v1.14.1"} {
+		t.Run(version, func(t *testing.T) { publicOnRealNodes(t, version) })
+	}
+}
+
+func publicOnRealNodes(t *testing.T, version string) {
 	needRealNodes(t)
+	program.Need(t, metal.Programs(version)[0])
 	p, e := performWith(t, changed(t, "testdata/estates/public", func(text []byte) []byte {
 		text = bytes.Replace(text, []byte("198.51.100.7/32"), []byte("203.0.113.8/29"), 1) // not the region's default
+		text = bytes.ReplaceAll(text, []byte("v1.13.5"), []byte(version))
 		return bytes.Replace(text, []byte("name: web, type: PLAY2-MICRO"), []byte("name: edge, type: EM-A116X-SSD, metal: {disk: {position: 1}}"), 1)
 	}), "real")
 	r := &real{p, t, 2}

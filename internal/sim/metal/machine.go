@@ -143,7 +143,7 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 		return false, err
 	}
 	defer os.RemoveAll(b.Memory)
-	if err := b.embed(image.Embedded()); err != nil {
+	if err := b.embed(image); err != nil {
 		return false, err
 	}
 	if b.Groups, err = makeGroups(hw.ServerID); err != nil {
@@ -154,9 +154,13 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 }
 
 // embed adds the image's first configuration to the root file system of this boot.
-func (b boot) embed(config string) error {
+func (b boot) embed(image hardware.TalosImage) error {
+	config := image.Embedded()
 	if config == "" {
 		return nil
+	}
+	if minor(image.Version) != "v1.13" { // in a container, later versions refuse any configuration without host DNS
+		config += "\n---\n{apiVersion: v1alpha1, kind: ResolverConfig, hostDNS: {enabled: true, forwardKubeDNSToHost: true}}\n"
 	}
 	dir := filepath.Join(b.Memory, "upper", constants.EmbeddedConfigDirectory)
 	return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, constants.ConfigFilename), []byte(config), 0o600))
