@@ -150,7 +150,7 @@ func TestImageListAsJSON(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if tables == 0 || !strings.Contains(string(out), e.Disk("").SchematicID()) {
+	if tables == 0 || !strings.Contains(string(out), e.Disks()[0].SchematicID()) {
 		t.Errorf("%d documents: %s", tables, out)
 	}
 	play(t, p, 0, wipe(p, e)...)

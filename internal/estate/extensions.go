@@ -1,6 +1,7 @@
 package estate
 
 import (
+	"maps"
 	"path"
 	"slices"
 
@@ -19,6 +20,9 @@ func (t Talos) Of(n Node) Talos {
 	}
 	return t
 }
+
+// Lacks says whether a node has extensions that t does not have.
+func (t Talos) Lacks(n Node) bool { return len(t.Of(n).Extensions) > len(t.Extensions) }
 
 // ExtensionsOf lists all extensions that the nodes of a pool, or of ControlPlanePool, have.
 func (e *Estate) ExtensionsOf(pool string) []string {
@@ -55,6 +59,19 @@ func (e *Estate) AnyPoolHas(extension string) bool {
 // has the extension's version, which a selector cannot know.
 func ExtensionLabel(extension string) string { return "extensions.bastide/" + path.Base(extension) }
 
+// withExtensionLabels adds those of a pool's own extensions to its labels.
+func withExtensionLabels(labels map[string]string, extensions []string) map[string]string {
+	if len(extensions) == 0 {
+		return labels
+	}
+	out := map[string]string{}
+	maps.Copy(out, labels)
+	for _, name := range extensions {
+		out[ExtensionLabel(name)] = "true"
+	}
+	return out
+}
+
 // NodesWith selects the nodes that have an extension. It is nil if all have it.
 func (e *Estate) NodesWith(extension string) map[string]string {
 	if slices.Contains(e.Talos.Extensions, extension) {
@@ -72,8 +89,7 @@ func (s *source) validatePoolExtensions(path string, e *Estate, p *Pool) {
 				"write it as the image factory lists it, such as siderolabs/gvisor")
 		}
 	}
-	own := len(e.Talos.Of(Node{Extensions: p.Extensions}).Extensions) > len(e.Talos.Extensions)
-	if own && len(s.problems) == before && e.Talos.Snapshot != "" && !IsMetal(p.Type) {
+	if e.Talos.Lacks(Node{Extensions: p.Extensions}) && len(s.problems) == before && e.Talos.Snapshot != "" && !IsMetal(p.Type) {
 		s.refuse(path, "does not go with talos.snapshot", "all Instances boot that one disk, and this pool needs its own",
 			"remove talos.snapshot, and bastide builds an image for each; nodes that exist keep their disks")
 	}

@@ -32,13 +32,3 @@ func parameterOf(arg string) string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(arg, "-"), "=")
 	return name
 }
-
-// Disk is what the disk image for new Instances with a processor contains.
-func (e *Estate) Disk(arch string) Talos {
-	t, nodes := e.Talos, e.PossibleNodes()
-	if i := slices.IndexFunc(nodes, func(n Node) bool { return n.Metal == nil && n.Arch() == arch }); i >= 0 && !e.PlainDisk {
-		t = t.For(nodes[i])
-	}
-	t.Arch = arch
-	return t
-}

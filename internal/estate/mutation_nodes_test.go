@@ -51,6 +51,8 @@ var nodeMutations = []mutation{
 	{"controlPlane.labels.tier", "1", "-"},
 	{"controlPlane.labels.tier", "a b", ""},
 	{"controlPlane.type", "EM-A116X-SSD", ""},
+	{"talos.firstBootFirewall", "false", "-"},
+	{"talos.firstBootFirewall", "true", ""}, // the file has talos.snapshot
 	// pools
 	{"pools", "{}", ""},
 	{"pools", "null", ""},

@@ -54,7 +54,8 @@ func (e *Estate) worker(p Pool, i int) Node {
 	return e.placed(p.Zones, Node{
 		Name: e.NodeName(p.Name, i), Role: RoleWorker, Pool: p.Name, Index: i,
 		Type: p.Type, Disk: p.Disk, Ephemeral: p.Ephemeral, Metal: p.Metal,
-		Labels: e.withTenantLabel(p), Taints: p.Taints, Extensions: p.Extensions, MaxUnavailable: e.atOnce(p), Canary: p.Canary, Extra: i > p.Count,
+		Labels: withExtensionLabels(e.withTenantLabel(p), p.Extensions), Taints: p.Taints, Extensions: p.Extensions,
+		MaxUnavailable: e.atOnce(p), Canary: p.Canary, Extra: i > p.Count,
 	})
 }
 

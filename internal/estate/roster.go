@@ -14,6 +14,7 @@ type Roster struct {
 	Types     map[string]string // their Instance types
 	Extras    []string          // the names of the nodes that the autoscaler added
 	PlainDisk bool              // new nodes go on using a disk image that has only the file's kernel arguments
+	Door      netip.Addr        // the address that the gateway has or gets in the private network; see DoorAddress
 	Registry  string            // the host from which nodes pull installers; empty for the public Image Factory
 	Expires   time.Time         // the new deadline of a throw-away estate; zero for all others
 }

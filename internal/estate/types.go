@@ -110,9 +110,10 @@ type Talos struct {
 	// DiskEncryption encrypts the disks of new nodes. A node keeps what it has, because Talos encrypts
 	// a disk only when it first uses it.
 	DiskEncryption bool `yaml:"diskEncryption"`
+	// FirstBootFirewall lets only the bastion configure a new Instance of a private estate. It is on by default if the file has tenants.
+	FirstBootFirewall *bool `yaml:"firstBootFirewall"`
 
-	// FirstConfig is what an image does until the node is configured. Only images for Elastic Metal
-	// have it.
+	// FirstConfig is what an image does until the node is configured: a firewall, or nothing.
 	FirstConfig string `yaml:"-"`
 	// Arch is the processor of one of the images: empty for amd64, or ARM.
 	Arch string `yaml:"-"`

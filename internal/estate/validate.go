@@ -24,6 +24,7 @@ func (s *source) validate(e *Estate) {
 	s.validateControlPlane(e)
 	s.validatePools(e)
 	s.validateArches(e)
+	s.validateFirstBoot(e)
 	s.validateFrozen(e)
 	s.validateEdge(e)
 	s.validatePostgres(e.Services.Postgres)

@@ -40,6 +40,7 @@ func (e *Estate) Warnings() Problems {
 		warn("pools", "there is no worker", "control plane nodes do not run your applications",
 			"add a pool, or a file with `cluster: {allowSchedulingOnControlPlanes: true}` to talos.patches.controlPlane")
 	}
+	e.firstBootWarning(warn)
 	e.Admin.openWarning(warn)
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)

@@ -182,8 +182,8 @@ func same(t *testing.T, what string, have []string, want ...string) {
 func (g *gallery) fetched(form string) string {
 	g.t.Helper()
 	s := g.open()
-	id := s.Estate.Disk("").SchematicID()
-	res, err := http.Post(g.vars["BASTIDE_FACTORY_URL"]+"/schematics", "application/yaml", bytes.NewReader(s.Estate.Disk("").Schematic()))
+	id := s.Estate.Disks()[0].SchematicID()
+	res, err := http.Post(g.vars["BASTIDE_FACTORY_URL"]+"/schematics", "application/yaml", bytes.NewReader(s.Estate.Disks()[0].Schematic()))
 	if err != nil {
 		g.t.Fatal(err)
 	}

@@ -17,6 +17,8 @@ type Disaster struct {
 	Acts  []Act
 
 	Refuse func(*estate.Estate) error // optional: says why an estate cannot play it
+	// Guarded are the acts of an estate whose images have the firewall for the first boot, if they differ.
+	Guarded []Act
 }
 
 // Act is one command, and what happens before it.
@@ -80,7 +82,9 @@ events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},
 		{Title: "up gives it no secrets", Args: up, Want: outcome.Failed, Says: "belongs to another cluster", Faults: `
 events: [{node: $1, event: foreign-certificate}, {node: $1, event: reboot, on: {rpc: Version, node: $1}}]`},
 		{Title: "up continues once the right node is back", Args: up, Faults: `
-events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1, event: reboot}]`}, well}},
+events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1, event: reboot}]`}, well}, Guarded: []Act{
+		{Title: "the node's firewall turns a pod of the private network away, and admits the bastion", Args: up, Faults: `
+events: [{node: $1, event: pod-hijack}]`}, well}},
 	{Name: "upgrade-rollback", Story: "a node cannot boot the system to which it was upgraded", Acts: []Act{create,
 		{Title: "upgrade stops after one node", Edit: true, Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Failed, Says: "went back to its old system", Faults: `
 events: [{node: $1, event: boot-old-version, on: {rpc: Reboot, node: $1}}]`},
@@ -118,6 +122,9 @@ func DisasterNamed(name string, e *estate.Estate) (Disaster, error) {
 			"choose one, or write your own script and pass it with --faults")
 	}
 	d := Disasters[i]
+	if d.Guarded != nil && e.GuardsFirstBoot() {
+		d.Acts = d.Guarded
+	}
 	if n := e.ControlPlane.Count; n < d.Nodes {
 		return d, outcome.Refuse(fmt.Sprintf("%s cannot rehearse %s", e.Name, name), fmt.Sprintf("it has %d control plane node, and this takes %d", n, d.Nodes),
 			fmt.Sprintf("write controlPlane.count: %d, or choose another fault", d.Nodes))

@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +24,7 @@ func TestDisasters(t *testing.T) {
 		if _, err := DisasterNamed(d.Name, one); (outcome.CodeOf(err) == outcome.Refused) != (d.Nodes > 1) {
 			t.Errorf("%s with one control plane node: %v", d.Name, err)
 		}
-		for _, a := range d.Acts {
+		for _, a := range slices.Concat(d.Acts, d.Guarded) {
 			script := strings.NewReplacer("$1", "a", "$2", "b", "$3", "c").Replace(a.Faults)
 			if _, err := fault.Parse([]byte(script)); err != nil {
 				t.Errorf("%s: %v", d.Name, err)

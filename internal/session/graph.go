@@ -39,7 +39,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 			e.Extras = append(e.Extras, n.Name)
 		}
 	}
-	e.Leaving = inv.Leaving(e)
+	e.Leaving, e.Door = inv.Leaving(e), blueprint.DoorOf(e, inv.Booked())
 	if err := checkProcessors(e); err != nil {
 		return nil, err
 	}

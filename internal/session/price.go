@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"bastide/internal/plan/blueprint"
@@ -16,9 +17,8 @@ const forCatalogue = 10 * time.Second
 // quote is a request for prices that runs next to other work.
 type quote struct {
 	answer chan answer
-	file   chan int64  // size of the image file in bytes, 0 if there is none; nil if not asked
-	key    string      // of the image file
-	book   *price.Book // set after the first call of Prices
+	files  chan map[string]int64 // sizes of the image files in bytes by key, 0 if there is none; nil if not asked
+	book   *price.Book           // set after the first call of Prices
 }
 
 type answer struct {
@@ -54,16 +54,26 @@ func (s *Session) askImageSize(ctx context.Context, q *quote) {
 	if err != nil || !s.Estate.Talos.MakesImage() {
 		return
 	}
-	q.key = blueprint.ImageKey(blueprint.ImageName(s.Estate.Talos.Version, s.Estate.Disk("").SchematicID()))
-	q.file = make(chan int64, 1)
+	disks := s.Estate.Disks()
+	q.files = make(chan map[string]int64, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, forCatalogue)
 		defer cancel()
-		size, err := bucket.ImageSize(ctx, q.key)
-		if err != nil {
-			size = 0
+		var all sync.WaitGroup
+		var mu sync.Mutex
+		sizes := map[string]int64{}
+		for _, disk := range disks {
+			all.Go(func() {
+				key := blueprint.ImageKey(blueprint.ImageOf(disk))
+				if size, err := bucket.ImageSize(ctx, key); err == nil {
+					mu.Lock()
+					defer mu.Unlock()
+					sizes[key] = size
+				}
+			})
 		}
-		q.file <- size
+		all.Wait()
+		q.files <- sizes
 	}()
 }
 
@@ -91,12 +101,11 @@ func (q *quote) wait(patience time.Duration) price.Book {
 	case <-over.Done():
 		book.Note = alone + "it has not answered yet"
 	}
-	if q.file == nil {
+	if q.files == nil {
 		return book
 	}
 	select { // the same time limit
-	case size := <-q.file:
-		book.Files = map[string]int64{q.key: size}
+	case book.Files = <-q.files:
 	case <-over.Done():
 	}
 	return book

@@ -276,6 +276,9 @@ func (m *machineStep) expired(after time.Duration) error {
 	if m.c.estate.Public() && strings.HasPrefix(m.last, string(Unreachable)) {
 		do = "make sure that admin.cidrs has your public address, then run `bastide up` again"
 	}
+	if m.c.estate.GuardsFirstBoot() && strings.HasPrefix(m.last, string(Unreachable)) {
+		do += fmt.Sprintf("; if it waits for a configuration there, talos.firstBootFirewall keeps the bastion out: it admits only %s", m.c.estate.DoorAddress())
+	}
 	if m.node.Metal != nil && (m.last == "" || strings.HasPrefix(m.last, string(Refusing)) || strings.HasPrefix(m.last, string(Unreachable))) {
 		do = m.silentMetal()
 	}

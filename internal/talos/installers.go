@@ -23,7 +23,6 @@ func (i Installers) All() bool { return i.AsWanted > 0 && len(i.Others) == 0 }
 // wanted.
 func (c *Cluster) installers(g *blueprint.Graph, seen Seen) (Installers, error) {
 	var out Installers
-	image := config.Installer(c.estate.Talos)
 	for _, s := range seen.sights {
 		if s.contact.state != Ours || s.err != nil {
 			continue
@@ -36,7 +35,7 @@ func (c *Cluster) installers(g *blueprint.Graph, seen Seen) (Installers, error) 
 		if err != nil {
 			return out, fmt.Errorf("read the configuration of %s: %w", s.node.Name, c.clean(err))
 		}
-		if m := p.Machine(); m != nil && m.Install().Image() == image {
+		if m := p.Machine(); m != nil && m.Install().Image() == config.Installer(c.estate.Talos.Of(s.node)) {
 			out.AsWanted++
 		} else {
 			out.Others = append(out.Others, s.node.Name)

@@ -23,6 +23,7 @@ import (
 type runs struct {
 	talos     string // version
 	schematic string // empty where the image does not say
+	whole     string // the schematic with the firewall for the first boot, as the image is named
 	boot      string // changes with every boot
 	ephemeral uint64 // size of the volume for /var, in bytes; 0 while there is none
 	plain     bool   // that volume is not encrypted
@@ -93,7 +94,7 @@ func (c *Cluster) outdated(n estate.Node, r runs) bool {
 // wantedSchematic is the schematic that a node has to run. The kernel arguments that bastide adds for its hardware are
 // no reason for an upgrade, so the file's own is as good. mark is the one that it runs.
 func (c *Cluster) wantedSchematic(n estate.Node, mark string) string {
-	if own := c.estate.Talos.SchematicID(); schematicOf(mark, own) == own {
+	if own := c.estate.Talos.Of(n).SchematicID(); schematicOf(mark, own) == own {
 		return own
 	}
 	return c.estate.Talos.For(n).SchematicID()

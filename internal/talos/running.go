@@ -27,8 +27,12 @@ func (c *Cluster) Running(ctx context.Context) []Running {
 			return
 		}
 		defer s.close()
+		var image runs
 		if out[i].Talos, err = s.version(ctx); err == nil {
-			out[i].Schematic, err = s.schematic(ctx)
+			err = s.contents(ctx, &image)
+		}
+		if out[i].Schematic = image.schematic; c.nodes[i].Metal == nil { // the estate keeps images only for Instances
+			out[i].Schematic = image.whole
 		}
 		if err != nil {
 			out[i].Unread = err.Error()

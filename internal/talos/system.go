@@ -72,7 +72,7 @@ func (s *session) contents(ctx context.Context, into *runs) error {
 	for e := range list.All() {
 		switch m := e.TypedSpec().Metadata; m.Name {
 		case "schematic":
-			into.schematic, text = estate.WithoutFirstConfig(m.Version, m.ExtraInfo), m.ExtraInfo
+			into.schematic, into.whole, text = estate.WithoutFirstConfig(m.Version, m.ExtraInfo), m.Version, m.ExtraInfo
 		case "modules.dep": // Talos makes it for the others
 		default:
 			into.extensions = append(into.extensions, m.Name)

@@ -65,7 +65,7 @@ func (v *verifier) wanted() (config.Rendered, error) {
 }
 
 func (v *verifier) configuration(got *checked) {
-	image := config.Installer(v.c.estate.Talos)
+	image := config.Installer(v.c.estate.Talos.Of(v.node))
 	wanted, unknown := v.wanted() // as while there is no gateway
 	if got.texts.err != nil {
 		v.unread("installer image", image, got.texts.err)

@@ -1,6 +1,7 @@
 package factory
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,9 +12,9 @@ import (
 	"bastide/internal/outcome"
 )
 
-// Check asks the Factory for the file's version and its extensions. Without this, a wrong
+// Check asks the Factory for the file's version and all its extensions. Without this, a wrong
 // name fails only when the image is built, without a suggestion.
-func (f *Factory) Check(ctx context.Context, t estate.Talos) error {
+func (f *Factory) Check(ctx context.Context, t estate.Talos, pools ...estate.Pool) error {
 	what := fmt.Sprintf("could not check whether Talos %s exists with these extensions", t.Version)
 	text, err := f.call(ctx, http.MethodGet, "/version/"+t.Version+"/extensions/official", nil)
 	if missing(err) {
@@ -33,13 +34,20 @@ func (f *Factory) Check(ctx context.Context, t estate.Talos) error {
 	for _, e := range have {
 		names, known[e.Name] = append(names, e.Name), true
 	}
-	for i, name := range t.Extensions {
-		if !known[name] {
-			return outcome.Refuse(fmt.Sprintf("talos.extensions[%d]: %s is not an extension of Talos %s", i, name, t.Version),
-				fmt.Sprintf("the Image Factory %s lists %d for that version, without this one", f.base, len(names)), suggest(name, names))
+	check := func(path string, wanted []string) error {
+		for i, name := range wanted {
+			if !known[name] {
+				return outcome.Refuse(fmt.Sprintf("%s.extensions[%d]: %s is not an extension of Talos %s", path, i, name, t.Version),
+					fmt.Sprintf("the Image Factory %s lists %d for that version, without this one", f.base, len(names)), suggest(name, names))
+			}
 		}
+		return nil
 	}
-	return nil
+	err = check("talos", t.Extensions)
+	for i, p := range pools {
+		err = cmp.Or(err, check(fmt.Sprintf("pools[%d]", i), p.Extensions))
+	}
+	return err
 }
 
 // noVersion refuses a version that the Factory does not have.

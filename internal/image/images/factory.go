@@ -34,7 +34,7 @@ const (
 func (i *Layer) QuestionOf(p plan.Plan, proven bool, installers talos.Installers) Question {
 	given := !i.Estate.Talos.MakesImage()
 	switch {
-	case Made(p):
+	case Made(p), i.newToPool(p, installers):
 		return MustAnswer
 	case !writesMachines(p), installers.All():
 		return NoQuestion
@@ -48,6 +48,24 @@ func (i *Layer) QuestionOf(p plan.Plan, proven bool, installers talos.Installers
 		return WhetherRefused
 	}
 	return MustAnswer
+}
+
+// newToPool reports whether a plan gives the extensions of a pool to a node that boots no image of the estate with them:
+// one that runs, or a server of Elastic Metal. Images of other pools do not prove that they exist.
+func (i *Layer) newToPool(p plan.Plan, installers talos.Installers) bool {
+	return writesMachines(p) && slices.ContainsFunc(i.Estate.Nodes(), func(n estate.Node) bool {
+		ordered := func(a plan.Action) bool { return a.Step.ID == blueprint.ID(blueprint.KindMetalServer, n.Name) }
+		return i.Estate.Talos.Lacks(n) && (slices.Contains(installers.Others, n.Name) || slices.ContainsFunc(p.Having(plan.Create), ordered))
+	})
+}
+
+// installers are the systems that configurations name: the file's, and that of each pool.
+func (i *Layer) installers() []estate.Talos {
+	all := []estate.Talos{i.Estate.Talos}
+	for _, p := range i.Estate.Pools {
+		all = append(all, i.Estate.Talos.Of(estate.Node{Extensions: p.Extensions}))
+	}
+	return all
 }
 
 // Made reports whether a plan builds the image.
@@ -113,7 +131,7 @@ func (i *Layer) askBriefly(ctx context.Context, unanswered string) error {
 	}
 	brief, cancel := context.WithTimeout(ctx, foresight)
 	defer cancel()
-	err = f.Check(brief, i.Estate.Talos)
+	err = f.Check(brief, i.Estate.Talos, i.Estate.Pools...)
 	if err == nil || outcome.CodeOf(err) == outcome.Refused || ctx.Err() != nil {
 		return err
 	}
@@ -131,7 +149,7 @@ func (i *Layer) Register(ctx context.Context, more ...estate.Talos) {
 	if err == nil {
 		brief, cancel := context.WithTimeout(ctx, foresight)
 		defer cancel()
-		err = register(brief, f, append(more, i.Estate.Talos)...)
+		err = register(brief, f, append(more, i.installers()...)...)
 	}
 	if err != nil && ctx.Err() == nil {
 		i.Factory.Notice("nodes may be unable to download their installer: " + err.Error())
@@ -159,8 +177,8 @@ func (i *Layer) CanBeMade(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := f.Check(ctx, i.Estate.Talos); err != nil {
+	if err := f.Check(ctx, i.Estate.Talos, i.Estate.Pools...); err != nil {
 		return err
 	}
-	return f.Register(ctx, i.Estate.Talos)
+	return register(ctx, f, i.installers()...)
 }

@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"bastide/internal/estate"
@@ -106,11 +107,15 @@ func (i *Layer) make(ctx context.Context, step blueprint.Step, want blueprint.Im
 		if err != nil {
 			return nil, err
 		}
-		talos := i.Estate.Disk(want.Arch)
-		if err := register(ctx, f, i.Estate.Talos, talos); err != nil {
+		disks := i.Estate.Disks()
+		at := slices.IndexFunc(disks, func(t estate.Talos) bool { return t.Arch == want.Arch && t.SchematicID() == want.Schematic })
+		if at < 0 {
+			return nil, fmt.Errorf("the file does not describe the image %s", want.Key)
+		}
+		if err := register(ctx, f, append(i.installers(), disks[at])...); err != nil {
 			return nil, err
 		}
-		from = f.Image(talos)
+		from = f.Image(disks[at])
 	}
 	name := fetch.Shown(from)
 	what := fmt.Sprintf("could not build the image %s from %s", want.Key, name)

@@ -19,7 +19,7 @@ type List struct {
 	Objects   []PinnedObject
 	Nodes     []talos.Running // what they run; nil if they were not asked
 	NotAsked  string          // why nodes were not asked
-	wanted    []wanted        // by the file: one for each processor; none if bastide builds none
+	wanted    []wanted        // by the file: one for each disk image; none if bastide builds none
 	unmade    map[string]bool // nodes of the file that have no server yet
 }
 
@@ -49,9 +49,9 @@ const byFile = "the file"
 // not listed, because they have those estates' tags.
 func Pin(e *estate.Estate, inv *scaleway.Inventory, objects []store.StoredImage) *List {
 	out := &List{}
-	for _, arch := range e.Arches() {
+	for _, disk := range e.Disks() {
 		if e.Talos.MakesImage() {
-			name := blueprint.ImageFor(arch, e.Talos.Version, e.Disk(arch).SchematicID())
+			name := blueprint.ImageOf(disk)
 			out.wanted = append(out.wanted, wanted{blueprint.ID(blueprint.KindSnapshot, name+"-"+e.Name), blueprint.ID(blueprint.KindImageObject, name),
 				blueprint.ImageKey(name)})
 		}

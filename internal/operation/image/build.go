@@ -2,9 +2,11 @@
 package image
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"bastide/internal/image/images"
 	"bastide/internal/operation"
@@ -124,14 +126,15 @@ func planBuild(ctx context.Context, s *session.Session) (*Build, error) {
 	return b, nil
 }
 
-// skipFile does not upload the image file again if its snapshot exists.
+// skipFile does not upload an image file again if its snapshots exist.
 func (b *Build) skipFile() {
-	made := !slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool {
-		return a.Step.Kind == blueprint.KindSnapshot && a.Op != plan.Keep && a.Op != plan.Wait
-	})
-	for i, a := range b.Plan.Actions {
-		if made && a.Step.Kind == blueprint.KindImageObject {
-			b.Plan.Actions[i] = plan.Action{Step: a.Step, Op: plan.Keep, Disruption: plan.None}
+	for i, object := range b.Plan.Actions {
+		needed := slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool {
+			s, is := a.Step.Spec.(blueprint.Snapshot)
+			return is && s.Object == object.Step.ID && a.Op != plan.Keep && a.Op != plan.Wait
+		})
+		if !needed && object.Step.Kind == blueprint.KindImageObject {
+			b.Plan.Actions[i] = plan.Action{Step: object.Step, Op: plan.Keep, Disruption: plan.None}
 		}
 	}
 }
@@ -146,6 +149,14 @@ func checkSource(ctx context.Context, s *session.Session, b *Build, from string)
 	if from != "" && len(s.Estate.Arches()) > 1 {
 		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name, "the estate has Instances with x86_64 and with arm64, and a disk is for one of them",
 			"build the images without --from")
+	}
+	if from != "" && len(s.Estate.Disks()) > 1 {
+		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name, "a pool has its own extensions, so the estate needs several images",
+			"build the images without --from")
+	}
+	if from != "" && s.Estate.GuardsFirstBoot() {
+		s.Notice("bastide cannot add the firewall for the first boot to " + from + "; new nodes have it only if that disk is of the schematic " +
+			b.survey.Estate.Disks()[0].SchematicID())
 	}
 	switch {
 	case from == "" && !images.Made(b.Plan):
@@ -163,21 +174,41 @@ func checkSource(ctx context.Context, s *session.Session, b *Build, from string)
 		"use the existing one, or add --replace to rebuild it if nothing uses it")
 }
 
-// Made describes the image in one sentence: its file, its snapshot and their digest.
+// Made describes each image in one sentence: its file, a snapshot and their digest.
 func (b *Build) Made() string {
-	file, snapshot, digest := "its file, which is no longer needed", "", b.Digest
-	for _, a := range b.Plan.Actions {
-		o, there := b.survey.Now().Get(a.Step.ID)
-		switch want := a.Step.Spec.(type) {
-		case blueprint.ImageObject:
-			if there && o.CloudID != "" {
-				file, digest = want.Key, o.Digest
+	var lines []string
+	for _, object := range b.Plan.Actions {
+		want, is := object.Step.Spec.(blueprint.ImageObject)
+		if !is {
+			continue
+		}
+		o, there := b.survey.Now().Get(object.Step.ID)
+		file, snapshot, digest := "its file, which is no longer needed", "", o.Digest
+		if there && o.CloudID != "" {
+			file = want.Key
+		}
+		for _, a := range b.Plan.Actions {
+			if s, is := a.Step.Spec.(blueprint.Snapshot); is && s.Object == object.Step.ID {
+				made, _ := b.survey.Now().Get(a.Step.ID)
+				snapshot, digest = fmt.Sprintf("the snapshot %s (%s)", s.Name, made.CloudID), cmp.Or(digest, b.digestOf(a.Step.ID))
 			}
-		case blueprint.Snapshot:
-			snapshot = fmt.Sprintf("the snapshot %s (%s)", want.Name, o.CloudID)
+		}
+		lines = append(lines, fmt.Sprintf("the image exists: %s, from %s, digest %s", snapshot, file, short(digest)))
+	}
+	if len(lines) == 1 {
+		return lines[0] + b.madeFrom()
+	}
+	return strings.Join(lines, "\n")
+}
+
+// digestOf is what the tags of a snapshot say of its content.
+func (b *Build) digestOf(step string) string {
+	for _, i := range b.survey.Inventory.Images() {
+		if i.Step == step && !i.Second {
+			return i.Digest
 		}
 	}
-	return fmt.Sprintf("the image exists: %s, from %s, digest %s%s", snapshot, file, short(digest), b.madeFrom())
+	return ""
 }
 
 // madeFrom returns text such as ", from disk.raw.zst". It is empty if the source is unknown.

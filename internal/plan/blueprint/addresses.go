@@ -56,6 +56,12 @@ func Assign(e *estate.Estate, booked map[string]netip.Addr) (map[string]netip.Ad
 	return out, nil
 }
 
+// DoorOf is the address that Assign gives to the gateway. It is invalid if there is none.
+func DoorOf(e *estate.Estate, booked map[string]netip.Addr) netip.Addr {
+	all, _ := Assign(e, booked) // Build reports the error
+	return all[addressID(GatewayName(e.Name))]
+}
+
 // AddressOf returns the address of a node, of the gateway or of the load balancer. It is invalid if
 // Scaleway has not assigned it yet.
 func AddressOf(g *Graph, name string) netip.Addr {

@@ -1,6 +1,10 @@
 package blueprint
 
-import "bastide/internal/estate"
+import (
+	"strings"
+
+	"bastide/internal/estate"
+)
 
 // ImageObject is the nodes' disk image, as a qcow2 file in the estate's bucket. Scaleway imports
 // it.
@@ -56,6 +60,9 @@ func ImageFor(arch, talos, schematic string) string {
 	return ImageName(talos, schematic) + "-" + arch
 }
 
+// ImageOf is the name of a disk image.
+func ImageOf(disk estate.Talos) string { return ImageFor(disk.Arch, disk.Version, disk.SchematicID()) }
+
 // ImageName is the name of an image with this version and schematic.
 func ImageName(talos, schematic string) string {
 	return "talos-" + talos + "-" + schematic[:min(shortID, len(schematic))]
@@ -72,32 +79,34 @@ func (b *builder) image() {
 	if !t.MakesImage() {
 		return
 	}
-	for _, arch := range b.e.Arches() {
-		id := b.e.Disk(arch).SchematicID()
-		name := ImageFor(arch, t.Version, id)
+	nodes := b.e.PossibleNodes()
+	for _, disk := range b.e.Disks() {
+		id, name := disk.SchematicID(), ImageOf(disk)
 		object := b.g.add(Step{Kind: KindImageObject, Name: name, Spec: ImageObject{
-			Bucket: b.e.BucketName(), Key: ImageKey(name), Talos: t.Version, Schematic: id, Source: t.Image.Source, Arch: arch,
+			Bucket: b.e.BucketName(), Key: ImageKey(name), Talos: t.Version, Schematic: id, Source: t.Image.Source, Arch: disk.Arch,
 		}})
-		for _, n := range b.e.PossibleNodes() {
-			if n.Metal != nil || n.Arch() != arch || b.snapshots[boots(n)] != "" {
+		for _, n := range nodes {
+			if n.Metal != nil || b.snapshots[b.boots(n)] != "" || !b.e.DiskOf(n).SameDisk(disk) {
 				continue
 			}
 			label := b.in(n.Zone, name+"-"+b.e.Name)
-			b.snapshots[boots(n)] = b.g.add(Step{Kind: KindSnapshot, Name: label, Needs: []string{object}, Spec: Snapshot{
+			b.snapshots[b.boots(n)] = b.g.add(Step{Kind: KindSnapshot, Name: label, Needs: []string{object}, Spec: Snapshot{
 				Name: label, Zone: n.Zone, Object: object, Talos: t.Version, Schematic: id,
 			}})
 		}
 	}
 }
 
-// boots says which snapshot a node boots from: the one of its zone and processor.
-func boots(n estate.Node) string { return n.Zone + " " + n.Arch() }
+// boots says which snapshot a node boots from: the one of its zone, processor and extensions.
+func (b *builder) boots(n estate.Node) string {
+	return n.Zone + " " + n.Arch() + " " + strings.Join(b.e.Talos.Of(n).Extensions, " ")
+}
 
 // rootVolume is the volume that a node boots from.
 func (b *builder) rootVolume(n estate.Node) Step {
 	s := Step{Kind: KindVolume, Name: n.Name, Node: n.Name,
-		Spec: Volume{Name: n.Name, Zone: n.Zone, Size: n.Disk.Size, IOPS: n.Disk.IOPS, Snapshot: b.e.Talos.Snapshot, Image: b.snapshots[boots(n)]}}
-	if from := b.snapshots[boots(n)]; from != "" {
+		Spec: Volume{Name: n.Name, Zone: n.Zone, Size: n.Disk.Size, IOPS: n.Disk.IOPS, Snapshot: b.e.Talos.Snapshot, Image: b.snapshots[b.boots(n)]}}
+	if from := b.snapshots[b.boots(n)]; from != "" {
 		s.Needs = []string{from}
 	}
 	return s

@@ -18,6 +18,7 @@ func (n *node) maintain() error {
 	if err != nil {
 		return err
 	}
+	n.tryHijack()
 	n.spawn(func() {
 		if n.spend(n.ctx, timeSyncTime) == nil {
 			api.cert.renew()

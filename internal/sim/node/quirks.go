@@ -11,6 +11,7 @@ type quirks struct {
 	LostAtJoin      bool          // power fails between the member's addition and its start, once
 	StuckPreparing  bool          // etcd never leaves Preparing, until healed
 	SmallEphemeral  int64         // EPHEMERAL is made this small, in bytes
+	PodHijack       bool          // a pod of the private network configures the machine, if its firewall admits that
 	ForeignCert     bool          // the API answers with a certificate of another cluster, until healed
 	CertChanges     bool          // the maintenance certificate is new at each contact, until healed
 	GatewayMetadata bool          // the metadata service answers through the gateway, until it is switched off

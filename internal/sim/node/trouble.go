@@ -81,6 +81,8 @@ func troubles() map[string]trouble {
 		}),
 		// The Talos API answers with a certificate of another authority.
 		"foreign-certificate": quirk(func(q *quirks, e hardware.NodeEvent) error { q.ForeignCert = !off(e); return nil }),
+		// A pod on another node of the private network tries to configure the machine in maintenance mode.
+		"pod-hijack": quirk(func(q *quirks, e hardware.NodeEvent) error { q.PodHijack = !off(e); return nil }),
 		// In maintenance every connection sees another certificate.
 		"maintenance-cert-change": quirk(func(q *quirks, e hardware.NodeEvent) error { q.CertChanges = !off(e); return nil }),
 		// A machine without a public address reaches the metadata service through the

@@ -15,10 +15,10 @@ func installerAt(registry string, t estate.Talos) string {
 
 const publicFactory = "factory.talos.dev"
 
-// ImageFor is the file's Talos with what a node's hardware needs. For Elastic Metal that includes a firewall for
+// ImageFor is the Talos of a node's pool with what its hardware needs, and with its firewall for
 // the time without a configuration.
 func ImageFor(e *estate.Estate, n estate.Node) (t estate.Talos, err error) {
-	if t = e.Talos.For(n); n.Metal != nil {
+	if t = e.ImageOf(n); n.Metal != nil {
 		t.FirstConfig, err = First(e)
 	}
 	return t, err

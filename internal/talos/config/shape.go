@@ -109,9 +109,6 @@ func mark(n estate.Node, labels, taints *map[string]string) {
 	if n.Metal != nil {
 		(*labels)[cilium.PoolLabel] = n.Pool
 	}
-	for _, name := range n.Extensions {
-		(*labels)[estate.ExtensionLabel(name)] = "true"
-	}
 	for _, t := range n.Taints {
 		(*taints)[t.Key] = Taint(t)
 	}

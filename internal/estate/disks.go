@@ -1,0 +1,96 @@
+package estate
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+)
+
+// DiskOf is what the disk image of a new Instance contains.
+func (e *Estate) DiskOf(n Node) Talos {
+	t := e.ImageOf(n)
+	if e.PlainDisk && t.FirstConfig == "" && !e.Talos.Lacks(n) {
+		t = e.Talos
+	}
+	t.Arch = n.Arch()
+	return t
+}
+
+// Disks are the different disk images of the Instances, in the order of the nodes. That of the control plane is the first.
+func (e *Estate) Disks() []Talos {
+	var out []Talos
+	for _, n := range e.PossibleNodes() {
+		if n.Metal != nil {
+			continue
+		}
+		if t := e.DiskOf(n); !slices.ContainsFunc(out, t.SameDisk) {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// SameDisk says whether two disk images of one estate are the same.
+func (t Talos) SameDisk(other Talos) bool {
+	return t.Arch == other.Arch && slices.Equal(t.Extensions, other.Extensions)
+}
+
+// ImageOf is the system to which a node is installed or upgraded. Elastic Metal gets its first configuration elsewhere.
+func (e *Estate) ImageOf(n Node) Talos {
+	t := e.Talos.For(n)
+	if n.Metal == nil && e.GuardsFirstBoot() {
+		t.FirstConfig = FirstBootFirewall(e.DoorAddress())
+	}
+	return t
+}
+
+// GuardsFirstBoot says whether the images of Instances have a firewall. In a public estate, security groups do that work.
+func (e *Estate) GuardsFirstBoot() bool {
+	return e.wantsFirstBootFirewall() && !e.Public() && e.Talos.Snapshot == ""
+}
+
+func (e *Estate) wantsFirstBootFirewall() bool {
+	return is(e.Talos.FirstBootFirewall) || e.Talos.FirstBootFirewall == nil && e.Tenants != nil
+}
+
+// DoorAddress is the gateway's address in the private network, from which the bastion connects. bastide chooses it,
+// so it is known before the gateway exists: a new estate gives it the first one that Scaleway assigns.
+func (e *Estate) DoorAddress() netip.Addr {
+	if e.Door.IsValid() {
+		return e.Door
+	}
+	return e.Network.CIDR.Masked().Addr().Next().Next()
+}
+
+// FirstBootFirewall admits one address to Talos's API. It cannot admit the whole private network, because pods have
+// their nodes' addresses there. Talos enforces these documents in maintenance mode, and the node's own configuration
+// replaces them. They are part of the schematic, so any other byte gives a new image.
+func FirstBootFirewall(door netip.Addr) string {
+	return fmt.Sprintf(`apiVersion: v1alpha1
+kind: NetworkDefaultActionConfig
+ingress: block
+---
+apiVersion: v1alpha1
+kind: NetworkRuleConfig
+name: bastide-apid
+portSelector: {ports: [%d], protocol: tcp}
+ingress: [{subnet: %s/32}]
+`, constants.ApidPort, door)
+}
+
+// firstBootWarning is for tenants, who imply the firewall, in an estate whose image cannot have it.
+func (e *Estate) firstBootWarning(warn func(path, what, why, hint string)) {
+	if e.wantsFirstBootFirewall() && !e.Public() && !e.GuardsFirstBoot() {
+		warn("talos.snapshot", "has no firewall for the first boot", "only Cilium's policies keep tenants from configuring a new node",
+			"remove it, and bastide builds an image with one; or write `firstBootFirewall: false` under talos")
+	}
+}
+
+func (s *source) validateFirstBoot(e *Estate) {
+	if is(e.Talos.FirstBootFirewall) && e.Talos.Snapshot != "" && !e.Public() {
+		s.refuse("talos.firstBootFirewall", "does not go with talos.snapshot", "the firewall is part of the image that bastide builds",
+			"remove one of the two; nodes that exist keep their disks")
+	}
+}
