@@ -40,6 +40,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"calls":     calls,
 	"tries":     tries,
 	"happened":  happened,
+	"receiver":  receiver,
 	"remedy":    remedy,
 	"resolves":  resolves,
 	"served":    served,

@@ -128,7 +128,7 @@ func (s *source) ownName(root, base *yaml.Node) {
 }
 
 // pathFields are the fields that name files, without the indexes of lists.
-var pathFields = regexp.MustCompile(`^(talos\.patches\..*|kubernetes\.(apiServer\.auditPolicy|admission\.configuration)|admin\.sshKeys|edge\.acme\.caBundle|` +
+var pathFields = regexp.MustCompile(`^(talos\.patches\..*|kubernetes\.(apiServer\.(auditPolicy|auditWebhook\.caBundle)|admission\.configuration)|admin\.sshKeys|edge\.acme\.caBundle|` +
 	`addons\.(manifests\.files|charts\.path)|(addons\.\w+|gitops)\.valuesFiles)$`)
 
 // movePaths puts dir before the relative paths below a field.

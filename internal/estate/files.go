@@ -79,6 +79,7 @@ func (s *source) checkFiles(e *Estate) {
 			e.addFileValues(f.builtIn, s.readValues(f, data))
 		}
 	}
+	s.checkAuditAuthority(e)
 	e.Admin.PublicKeys = nil
 	for i, entry := range e.Admin.SSHKeys {
 		line, ok := s.sshKeyLine(e, namedFile{path: indexed("admin.sshKeys", i), file: entry})

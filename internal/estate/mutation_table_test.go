@@ -6,7 +6,7 @@ import "slices"
 // the path itself if empty, none for "-".
 type mutation struct{ at, value, refused string }
 
-var mutations = slices.Concat(formMutations, cloudMutations, talosMutations, kubernetesMutations, networkMutations, nodeMutations, postgresMutations, servicesMutations,
+var mutations = slices.Concat(formMutations, cloudMutations, talosMutations, kubernetesMutations, networkMutations, nodeMutations, secrecyMutations, postgresMutations, servicesMutations,
 	addonsMutations, tenantMutations, healthCheckMutations)
 
 // formMutations are rows of the table for the form of the file, its words and keys,

@@ -10,10 +10,10 @@ import (
 
 const controlPlaneTaint = "node-role.kubernetes.io/control-plane"
 
-// controlPlaneSchedules says whether the patches let a control plane node run applications.
+// controlPlaneSchedules says whether the file or its patches let a control plane node run applications.
 func (e *Estate) controlPlaneSchedules() bool {
 	p := e.Talos.Patches
-	shared := e.schedulesAfter(false, slices.Concat(p.All, p.ControlPlane))
+	shared := e.schedulesAfter(e.ControlPlane.Workloads, slices.Concat(p.All, p.ControlPlane))
 	return slices.ContainsFunc(e.Nodes(), func(n Node) bool {
 		return n.Role == RoleControlPlane && e.schedulesAfter(shared, slices.Concat(p.Pools[n.Pool], p.Nodes[n.Name]))
 	})

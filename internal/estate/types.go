@@ -143,6 +143,8 @@ type Kubernetes struct {
 	Kubelet   Kubelet           `yaml:"kubelet"`
 	Admission []AdmissionPlugin `yaml:"admission"` // configuration of admission plug-ins
 	OIDC      *OIDC             `yaml:"oidc"`      // users of an identity provider, for kubectl
+
+	Encryption *Encryption `yaml:"encryption"` // of more resources than Secrets in etcd; it needs Talos 1.14
 }
 
 // OIDC lets the users of an OpenID Connect provider log in to Kubernetes. They have no rights
@@ -159,6 +161,21 @@ type OIDC struct {
 type APIServer struct {
 	ExtraArgs   map[string]string `yaml:"extraArgs"`   // kube-apiserver flags, without dashes; those that Talos or bastide decide are refused
 	AuditPolicy string            `yaml:"auditPolicy"` // file with an audit.k8s.io/v1 Policy; empty keeps the default of Talos
+
+	AuditWebhook *AuditWebhook `yaml:"auditWebhook"` // a receiver of the audit log
+}
+
+// AuditWebhook sends the API server's audit log to a receiver too. Events get lost while that is down.
+type AuditWebhook struct {
+	URL      string `yaml:"url" estate:"required,example=https://audit.example.org/events"` // gets lists of events by POST
+	Token    string `yaml:"token"`                                                          // bearer token, as ${NAME} of secrets.values
+	CABundle string `yaml:"caBundle"`                                                       // PEM file with the authority of the receiver's certificate; by default the public ones
+}
+
+// Encryption says what the API server encrypts in etcd besides Secrets, with the key of the secrets bundle. A cluster
+// that has this section can read every resource encrypted or plain, so the list can change in both directions.
+type Encryption struct {
+	Resources []string `yaml:"resources"` // in the plural and with their group, such as configmaps or certificates.cert-manager.io
 }
 
 // AdmissionPlugin is one admission plug-in and the file with its configuration.
@@ -229,6 +246,8 @@ type ControlPlane struct {
 	Disk      Disk              `yaml:"disk"`
 	Ephemeral *Disk             `yaml:"ephemeral"` // a second volume for EPHEMERAL, where wanted
 	Labels    map[string]string `yaml:"labels"`    // node labels
+
+	Workloads bool `yaml:"workloads"` // its nodes also run applications, and load balancers lead to them
 
 	Names []string `yaml:"names"` // names of the first nodes, for a cluster that bastide did not create
 }

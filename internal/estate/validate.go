@@ -18,6 +18,8 @@ func (s *source) validate(e *Estate) {
 	s.validateTalos(&e.Talos)
 	s.validateVersions(e)
 	s.validateKubernetes(&e.Kubernetes)
+	s.validateEncryption(e)
+	s.validateAuditWebhook(e)
 	s.validateNetwork(e)
 	s.validateAdmin(&e.Admin)
 	s.validateAPI(&e.API)

@@ -96,11 +96,14 @@ func (e *Estate) singleFiles() []namedFile {
 	return append(files, e.otherFiles()...)
 }
 
-// otherFiles lists the audit policy and the admission configurations.
+// otherFiles lists the files for the audit log and the admission configurations.
 func (e *Estate) otherFiles() []namedFile {
 	var files []namedFile
 	if policy := e.Kubernetes.APIServer.AuditPolicy; policy != "" {
 		files = append(files, namedFile{path: "kubernetes.apiServer.auditPolicy", file: policy, judge: component.AuditPolicy})
+	}
+	if w := e.Kubernetes.APIServer.AuditWebhook; w != nil && w.CABundle != "" {
+		files = append(files, namedFile{path: AuditPatchName + ".caBundle", file: w.CABundle})
 	}
 	for i, a := range e.Kubernetes.Admission {
 		if a.Configuration != "" {

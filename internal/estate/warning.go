@@ -38,7 +38,7 @@ func (e *Estate) Warnings() Problems {
 	}
 	if e.nodeCount() == e.ControlPlane.Count && !e.controlPlaneSchedules() {
 		warn("pools", "there is no worker", "control plane nodes do not run your applications",
-			"add a pool, or a file with `cluster: {allowSchedulingOnControlPlanes: true}` to talos.patches.controlPlane")
+			"add a pool, or write `workloads: true` under controlPlane")
 	}
 	e.firstBootWarning(warn)
 	e.Admin.openWarning(warn)

@@ -87,10 +87,14 @@ func addressOfPostgres(i *rdb.Instance, network string) netip.AddrPort {
 func (c *Cloud) createPostgres(
 	ctx context.Context, j job, want blueprint.Postgres, network string, password vault.Secret,
 ) (*rdb.Instance, error) {
+	var encryption *rdb.EncryptionAtRest
+	if want.Encrypted {
+		encryption = &rdb.EncryptionAtRest{Enabled: true}
+	}
 	i, err := c.databases.CreateInstance(&rdb.CreateInstanceRequest{Region: c.Region, ProjectID: &c.Project, Name: want.Name,
 		Tags: c.tags(j.step), Engine: want.Engine, NodeType: want.Type, IsHaCluster: want.HighAvailability, DisableBackup: want.Backup.Disabled,
 		UserName: want.FirstUser, Password: password.Reveal(), VolumeType: volumeType(want.IOPS), VolumeSize: scw.Size(want.Size),
-		InitEndpoints: []*rdb.EndpointSpec{privateEndpoint(network)}}, scw.WithContext(ctx))
+		Encryption: encryption, InitEndpoints: []*rdb.EndpointSpec{privateEndpoint(network)}}, scw.WithContext(ctx))
 	return i, withhold(err, password)
 }
 

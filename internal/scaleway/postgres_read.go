@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -162,7 +163,12 @@ func (r *reader) instance(i *postgresFound) {
 	it.Spec = blueprint.Postgres{Name: i.Name, Network: r.refs.step(network), Engine: i.Engine, Type: i.NodeType,
 		HighAvailability: highlyAvailable(i.Instance),
 		Size:             estate.Size(sizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance), Backup: backupOf(i.Instance),
-		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside}
+		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside, Encrypted: orZero(i.Encryption).Enabled}
+	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
+		it.todo = fmt.Sprintf("the database %s is not encrypted, because it is older than services.postgres.encrypted. Scaleway can copy it to an "+
+			"encrypted volume; that takes about an hour for 100 GB, ends with some seconds of downtime, and cannot be undone: "+
+			"scw rdb instance upgrade %s enable-encryption=true region=%s", i.Name, shell.Word(i.ID), shell.Word(string(i.Region)))
+	}
 	r.add(it)
 	if i.closed && step != "" {
 		r.inv.closed = string(i.Status)

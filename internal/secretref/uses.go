@@ -61,7 +61,7 @@ func (all Uses) OfNode(e *estate.Estate, n estate.Node) Uses {
 	p := e.Talos.Patches
 	role := p.Workers
 	if n.Role == estate.RoleControlPlane {
-		role = p.ControlPlane
+		role = append([]string{estate.AuditPatchName}, p.ControlPlane...)
 	}
 	files := slices.Concat(p.All, role, p.Pools[n.Pool], p.Nodes[n.Name])
 	return all.where(func(u Use) bool { return slices.Contains(files, u.Patch) })
@@ -141,7 +141,11 @@ func patches(e *estate.Estate) []source {
 	files := slices.Concat(p.All, p.ControlPlane, p.Workers,
 		slices.Concat(slices.Collect(maps.Values(p.Pools))...), slices.Concat(slices.Collect(maps.Values(p.Nodes))...))
 	slices.Sort(files)
-	return read(e, Patch, "", slices.Compact(files))
+	out := read(e, Patch, "", slices.Compact(files))
+	if text, err := e.AuditPatch(); err == nil && text != nil {
+		out = append(out, source{kind: Patch, file: estate.AuditPatchName, data: text})
+	}
+	return out
 }
 
 func sources(e *estate.Estate) []source {

@@ -82,6 +82,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 		c.observeMachine(&live, g, s, seen.health, seen.known)
 	}
 	c.explainChanges(&live, g, seen.sights, seen.health)
+	c.observeAtRest(&live, g, seen)
 	c.leaveOut(&live, g, cloud, seen)
 	c.observeRejected(&live, g)
 	c.observeOldEtcd(&live, seen)

@@ -11,7 +11,7 @@ import (
 )
 
 // Restorable refuses a snapshot of a newer etcd than a control plane node has, or will have: that would not
-// start, and the nodes would have lost their data by then.
+// start, and the nodes would have lost their data by then. It also refuses one that they could not decrypt.
 func (c *Cluster) Restorable() error {
 	for _, s := range c.observed.sights {
 		if s.node.Role != estate.RoleControlPlane {
@@ -19,7 +19,7 @@ func (c *Cluster) Restorable() error {
 		}
 		wanted, _ := c.renderer.Last(s.node.Name)
 		talos := cmp.Or(s.runs.talos, c.estate.Talos.Version)
-		if err := c.reads(s.node.Name, talos, config.EtcdImage(wanted.Bytes())); err != nil {
+		if err := cmp.Or(c.reads(s.node.Name, talos, config.EtcdImage(wanted.Bytes())), c.decrypts(wanted)); err != nil {
 			return err
 		}
 	}

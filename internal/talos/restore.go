@@ -24,9 +24,10 @@ import (
 
 // Recovery is a snapshot of etcd with which the cluster starts.
 type Recovery struct {
-	Snapshot string           // its ID
-	Etcd     string           // the version of etcd that wrote it, such as 3.6.0; empty if it does not say
-	Database func() io.Reader // the file with the mark, each time from its start
+	Snapshot  string           // its ID
+	Etcd      string           // the version of etcd that wrote it, such as 3.6.0; empty if it does not say
+	Encrypted []string         // the resources in it that are encrypted, besides Secrets
+	Database  func() io.Reader // the file with the mark, each time from its start
 }
 
 // The mark is a ConfigMap in the data itself. So a restored cluster says from its first moment

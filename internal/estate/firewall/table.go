@@ -42,11 +42,10 @@ func table(e *estate.Estate, pool string) []row {
 		{"kubelet", tcp, constants.KubeletPort, constants.KubeletPort, []party{nodes}, true},
 	}
 	rows = append(rows, plugIn(e)...)
-	if pool != estate.ControlPlanePool {
-		if e.Addons.CloudController.On() { // its load balancers lead to the ports of Services
-			rows = append(rows, row{"node-ports", tcp, firstNodePort, lastNodePort, []party{balancer}, false})
-		}
-	} else {
+	if e.Addons.CloudController.On() && (pool != estate.ControlPlanePool || e.ControlPlane.Workloads) { // its load balancers lead to the ports of Services
+		rows = append(rows, row{"node-ports", tcp, firstNodePort, lastNodePort, []party{balancer}, false})
+	}
+	if pool == estate.ControlPlanePool {
 		rows = append(rows,
 			// Each node gets the certificate of its Talos API here.
 			row{"trustd", tcp, constants.TrustdPort, constants.TrustdPort, []party{nodes, balancer}, false},

@@ -94,6 +94,19 @@ func TestQuestionOf(t *testing.T) {
 	}
 }
 
+// The image of the control plane says nothing of a pool's extensions.
+func TestExtensionsOfAPoolNeedAnAnswer(t *testing.T) {
+	l := &Layer{Estate: &estate.Estate{Name: "x", Scaleway: estate.Scaleway{Zones: []string{"fr-par-1"}}, Talos: estate.Talos{Version: "v1.13.5"},
+		Pools: []estate.Pool{{Name: "box", Count: 1, Extensions: []string{estate.KataExtension}}}}}
+	update, order := planOf(plan.Update, blueprint.KindMachine), planOf(plan.Create, blueprint.KindMetalServer, blueprint.KindMachine)
+	order.Actions[0].Step.ID = blueprint.ID(blueprint.KindMetalServer, "x-box-1")
+	got := [...]Question{l.QuestionOf(update, true, talos.Installers{Others: []string{"x-box-1"}}),
+		l.QuestionOf(order, true, talos.Installers{AsWanted: 1}), l.QuestionOf(update, true, talos.Installers{AsWanted: 2})}
+	if got != [...]Question{MustAnswer, MustAnswer, NoQuestion} {
+		t.Errorf("for a running node, a new server of Elastic Metal, and no new installer: %q", got)
+	}
+}
+
 // If an extension is misspelt, or the version does not exist, plan and up refuse and name it. up
 // also stops if the Factory does not answer.
 func TestRunningEstateAsksTheFactory(t *testing.T) {

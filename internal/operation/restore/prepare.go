@@ -24,7 +24,7 @@ func (c cluster) Prepare(d *Data) error {
 		return outcome.Refuse("the snapshot "+d.ID+" is not of "+e.Name, "its cluster had the nodes "+strings.Join(members, ", "),
 			"choose another snapshot, or the environment that it is of")
 	}
-	etcd, err := c.checkKeys(d)
+	origin, err := c.checkKeys(d)
 	if err != nil {
 		return err
 	}
@@ -39,32 +39,33 @@ func (c cluster) Prepare(d *Data) error {
 	if err := snapshot.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
-	d.recovery = talos.Recovery{Snapshot: d.ID, Etcd: etcd, Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
+	d.recovery = talos.Recovery{Snapshot: d.ID, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
+		Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
 	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
 	return nil
 }
 
-// checkKeys refuses a snapshot whose Secrets the cluster could not read, and returns the version of its etcd.
-func (c cluster) checkKeys(d *Data) (etcd string, err error) {
+// checkKeys refuses a snapshot whose Secrets the cluster could not read, and returns what made it.
+func (c cluster) checkKeys(d *Data) (origin snapshot.Origin, err error) {
 	bundle, err := c.Bundle()
 	if err != nil {
-		return "", err
+		return origin, err
 	}
 	keys := bundle.Machine().Secrets
 	box, first := base64.StdEncoding.DecodeString(keys.SecretboxEncryptionSecret)
 	cbc, second := base64.StdEncoding.DecodeString(keys.AESCBCEncryptionSecret)
 	token, _, _ := strings.Cut(keys.BootstrapToken, ".")
-	origin, err := snapshot.OriginOf(d.file, snapshot.Keys{Secretbox: box, AESCBC: cbc, Token: token})
+	origin, err = snapshot.OriginOf(d.file, snapshot.Keys{Secretbox: box, AESCBC: cbc, Token: token})
 	switch err := errors.Join(first, second, err); {
 	case err != nil:
-		return "", fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+		return origin, fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	case origin.Foreign:
-		return "", outcome.Refuse("the snapshot "+d.ID+" is not of this cluster", "the key in "+c.Vault().Path+" opens none of its Secrets, so it is of another cluster with the same name",
+		return origin, outcome.Refuse("the snapshot "+d.ID+" is not of this cluster", "the key in "+c.Vault().Path+" opens none of its Secrets, so it is of another cluster with the same name",
 			"choose another snapshot, or restore this one into a new estate with the secrets.age of its own cluster; nothing was changed")
 	case !origin.Own:
 		d.note = "It has no Secret that shows whether it is of this cluster"
 	case len(origin.Locked) > 0:
 		d.note = "The cluster's key does not open these Secrets of it: " + strings.Join(origin.Locked, ", ")
 	}
-	return origin.Etcd, nil
+	return origin, nil
 }

@@ -24,13 +24,13 @@ var harmless = mask.Allow(map[string]string{
 	"file.talos.image":         "source",
 	"file.talos.patches.**":    "*",
 	"file.kubernetes":          "version",
-	"file.kubernetes.*":        "auditPolicy name configuration quota issuer username groups prefix",
+	"file.kubernetes.*":        "auditPolicy resources name configuration quota issuer username groups prefix",
 	"file.admin":               "cidrs door talosApi",
 	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service namespace proxy version server caBundle",
 
 	"file.kubernetes.*." + mask.ProgramPlaces + ".**": "*",
 
-	"file.controlPlane|pools.**":     "# name names zones type size billing minSize transport model path serial wwn key value effect",
+	"file.controlPlane|pools.**":     "# name names zones extensions type size billing minSize transport model path serial wwn key value effect",
 	"file.controlPlane|pools.labels": "*",
 
 	"file.addons.*":     "version name files path repository chart digest namespace valuesFiles",

@@ -149,6 +149,7 @@ func reach(ctx context.Context, s *session.Session, v *session.Survey) (*talos.C
 	err := s.Connect(ctx, v)
 	if err != nil {
 		bare := *v.Estate
+		bare.Kubernetes.APIServer.AuditWebhook = nil
 		bare.Talos.Patches, bare.Kubernetes.APIServer.AuditPolicy, bare.Kubernetes.Admission = estate.Patches{}, "", nil
 		v.Estate = &bare
 		err = s.Connect(ctx, v)

@@ -22,6 +22,8 @@ type Postgres struct {
 	Backup           BackupSchedule
 	Settings         map[string]string
 	PublicEndpoints  int // number of endpoints outside the private network; none are wanted
+	// Encrypted is only used at creation: for an instance that exists, the change takes hours and cannot be undone.
+	Encrypted bool
 	// FirstUser is only used at creation, because Scaleway creates no instance without a user.
 	FirstUser string
 	// Address is where it listens, once it exists. Scaleway chooses it.

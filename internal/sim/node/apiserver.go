@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/siderolabs/crypto/x509"
+	"github.com/siderolabs/talos/pkg/machinery/config/config"
 	k8sres "github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 
 	"bastide/internal/sim/assume"
@@ -25,7 +26,8 @@ import (
 // apiserver runs the real kube-apiserver of a control plane node, once the node's etcd
 // member is healthy. A learner is not.
 type apiserver struct {
-	node *node
+	node      *node
+	userFiles []config.File // machine.files at the time of the boot
 
 	mu     sync.Mutex
 	client *kube.Client // see admin
@@ -36,6 +38,7 @@ func (a *apiserver) ready() bool { return a.node.pod(k8sres.APIServerID).ready }
 
 func (a *apiserver) run() {
 	n := a.node
+	a.userFiles, _ = n.config().Machine().Files() // it never fails
 	for !n.etcdHealthy() {
 		if n.pause(n.ctx, time.Second) != nil {
 			return
@@ -162,6 +165,9 @@ func (a *apiserver) flags() ([]string, error) {
 	if err := set.merge(extra); err != nil {
 		return nil, err
 	}
+	if len(extra[auditWebhookFlag]) > 0 {
+		set.values[auditWebhookFlag] = []string{n.runFile(auditWebhookFile)}
+	}
 	// The simulator decides where it listens.
 	set.values["bind-address"] = []string{n.loopback.String()}
 	return set.flags(), os.MkdirAll(audit, 0o700)
@@ -226,5 +232,5 @@ func (a *apiserver) writeFiles() error {
 			return err
 		}
 	}
-	return nil
+	return a.writeAuditWebhook(cfg)
 }

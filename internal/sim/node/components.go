@@ -36,7 +36,7 @@ func (n *node) publishComponents() {
 	files.TypedSpec().Ready, files.TypedSpec().Version = true, digest(cfg.K8sAuditPolicyConfig().Configuration(), admission(cfg), authorizers(cfg), authentication(cfg))
 	n.put(files)
 	secrets := k8sres.NewSecretsStatus(k8sres.ControlPlaneNamespaceName, k8sres.StaticPodSecretsStaticPodID)
-	secrets.TypedSpec().Ready, secrets.TypedSpec().Version = true, digest(cfg.K8sAPIServerConfig().CertSANs(), cfg.K8sAPIServerCAConfig().AcceptedCAs(), endpoint)
+	secrets.TypedSpec().Ready, secrets.TypedSpec().Version = true, digest(cfg.K8sAPIServerConfig().CertSANs(), cfg.K8sAPIServerCAConfig().AcceptedCAs(), endpoint, encryption(cfg))
 	n.put(secrets)
 	if n.etcdHealthy() { // Talos starts and changes the pods only while etcd is well
 		n.wantPods(files.TypedSpec().Version, secrets.TypedSpec().Version)

@@ -42,6 +42,9 @@ func readFiles(e *estate.Estate) (files, error) {
 			return files{}, err
 		}
 	}
+	if err := f.addAuditPatch(e); err != nil {
+		return files{}, err
+	}
 	if path := e.Kubernetes.APIServer.AuditPolicy; path != "" {
 		policy, err := readObject(e, path, "audit.k8s.io/v1", "Policy")
 		if err != nil {
@@ -65,6 +68,17 @@ func (f files) addPatch(path string, text []byte) error {
 	}
 	f.patches[path] = text
 	return nil
+}
+
+func (f files) addAuditPatch(e *estate.Estate) error {
+	text, err := e.AuditPatch()
+	if err != nil {
+		return outcome.Refuse("could not read the caBundle of "+estate.AuditPatchName, "", "correct the path or the file").Because(err)
+	}
+	if text != nil {
+		f.patches[estate.AuditPatchName], err = secretref.Fill(e, secretref.Patch, estate.AuditPatchName, text)
+	}
+	return err
 }
 
 func unreadable(path string, err error) error {

@@ -252,7 +252,11 @@ func reread(p config.Provider) (config.Provider, []byte, error) {
 // patchesOf lists the patches that a node shares with its pool, in their order.
 func (r *Renderer) patchesOf(n estate.Node) []string {
 	patches := r.estate.Talos.Patches
-	out := append([]string{}, patches.All...)
+	var out []string
+	if n.Role == estate.RoleControlPlane && r.estate.Kubernetes.APIServer.AuditWebhook != nil {
+		out = append(out, estate.AuditPatchName)
+	}
+	out = append(out, patches.All...)
 	if n.Role == estate.RoleControlPlane {
 		out = append(out, patches.ControlPlane...)
 	} else {

@@ -336,7 +336,7 @@ func (r *Renderer) base(n estate.Node, a Addresses) (config.Provider, error) {
 		generate.WithAdditionalSubjectAltNames(r.sans(n.Role, a)),
 		generate.WithClusterDiscovery(false),
 		generate.WithKubePrismPort(KubePrismPort),
-		generate.WithAllowSchedulingOnControlPlanes(false),
+		generate.WithAllowSchedulingOnControlPlanes(r.estate.ControlPlane.Workloads),
 	)
 	if err != nil {
 		return nil, err

@@ -50,5 +50,5 @@ func (r rules) whole(p config.Provider) *breach {
 				"remove it; use KubeAuthenticationConfig for anonymous access"}
 		}
 	}
-	return nil
+	return r.atRest(p)
 }

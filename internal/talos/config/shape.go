@@ -74,7 +74,7 @@ func (r *Renderer) shapeMachine(m *v1alpha1.MachineConfig, n estate.Node) {
 	m.MachineKubelet.KubeletNodeIP = &v1alpha1.KubeletNodeIPConfig{KubeletNodeIPValidSubnets: []string{r.estate.NodeRange().String()}}
 	m.MachineKubelet.KubeletExtraArgs = r.kubeletArgs()
 	m.MachineKubelet.KubeletExtraConfig = meta.Unstructured{Object: k.ExtraConfig}
-	mark(n, &m.MachineNodeLabels, &m.MachineNodeTaints)
+	r.mark(n, &m.MachineNodeLabels, &m.MachineNodeTaints)
 	if r.runsGVisor(n) {
 		m.MachineSysctls = gvisorNeeds
 	}
@@ -99,11 +99,14 @@ func (r *Renderer) runsGVisor(n estate.Node) bool {
 }
 
 // mark adds a node's labels and taints to those that Talos sets.
-func mark(n estate.Node, labels, taints *map[string]string) {
+func (r *Renderer) mark(n estate.Node, labels, taints *map[string]string) {
 	for _, set := range []*map[string]string{labels, taints} {
 		if *set == nil {
 			*set = map[string]string{}
 		}
+	}
+	if r.estate.ControlPlane.Workloads {
+		delete(*labels, constants.LabelExcludeFromExternalLB)
 	}
 	maps.Copy(*labels, n.Labels)
 	if n.Metal != nil {
@@ -130,7 +133,7 @@ func (r *Renderer) shapeCluster(c *v1alpha1.ClusterConfig, n estate.Node) {
 	if n.Role != estate.RoleControlPlane {
 		return
 	}
-	scheduling := false
+	scheduling := r.estate.ControlPlane.Workloads
 	c.AllowSchedulingOnControlPlanes = &scheduling
 	if r.estate.Addons.Cilium.On() {
 		c.ClusterNetwork.CNI = &v1alpha1.CNIConfig{CNIName: constants.NoneCNI}

@@ -80,22 +80,7 @@ func (r *Renderer) install(n estate.Node) *v1alpha1.InstallConfig {
 
 func (r *Renderer) shapeNode(doc *k8s.KubeNodeConfigV1Alpha1, n estate.Node) {
 	doc.NodeIPConfig.NodeIPValidSubnets = []string{r.estate.NodeRange().String()}
-	mark(n, &doc.LabelsConfig, &doc.TaintsConfig)
-}
-
-// encryption encrypts Secrets in etcd as earlier versions of Talos do, so that an upgraded
-// cluster can read its data.
-func (r *Renderer) encryption() map[string]any {
-	s := r.bundle.Machine().Secrets
-	var providers []any
-	for i, secret := range []string{s.SecretboxEncryptionSecret, s.AESCBCEncryptionSecret} {
-		if secret != "" {
-			keys := []any{map[string]any{"name": ciphers[i].key, "secret": secret}}
-			providers = append(providers, map[string]any{ciphers[i].cipher: map[string]any{"keys": keys}})
-		}
-	}
-	providers = append(providers, map[string]any{"identity": map[string]any{}})
-	return map[string]any{"resources": []any{map[string]any{"resources": []any{"secrets"}, "providers": providers}}}
+	r.mark(n, &doc.LabelsConfig, &doc.TaintsConfig)
 }
 
 func setAdmissionDocument(docs []documents.Document, plugin admissionPlugin) []documents.Document {

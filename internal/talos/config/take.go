@@ -82,35 +82,6 @@ func (t tree) authority(doc tree, path string) {
 	}
 }
 
-// ciphers encrypt Secrets in etcd. key is the name of the key in the API server's configuration.
-var ciphers = []struct{ cipher, key, old string }{
-	{"secretbox", "key2", "cluster.secretboxEncryptionSecret"}, {"aescbc", "key1", "cluster.aescbcEncryptionSecret"},
-}
-
-// encryption moves the key if the configuration around it is what earlier versions make of it.
-func (t tree) encryption(doc tree) {
-	resources, _ := doc.in("config")["resources"].([]any)
-	if len(resources) != 1 {
-		return
-	}
-	resource, _ := resources[0].(tree)
-	providers, _ := resource["providers"].([]any)
-	for _, p := range providers {
-		provider, _ := p.(tree)
-		for _, c := range ciphers {
-			part, _ := provider[c.cipher].(tree)
-			keys, _ := part["keys"].([]any)
-			if len(keys) != 1 {
-				continue
-			}
-			if key, _ := keys[0].(tree); key["name"] == c.key {
-				t.set(c.old, key["secret"])
-				delete(doc, "config")
-			}
-		}
-	}
-}
-
 func (t tree) flannel(doc tree) {
 	t.set("cluster.network.cni.name", constants.FlannelCNI)
 	for _, key := range []string{"extraArgs", "kubeNetworkPoliciesEnabled"} {

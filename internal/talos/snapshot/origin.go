@@ -29,17 +29,22 @@ type Origin struct {
 	// Locked are the Secrets that Talos encrypted and the keys do not open, as namespace/name, sorted.
 	// While one exists, the API server cannot list Secrets.
 	Locked []string
+	// Encrypted are the other resources with encrypted objects, by their folder in etcd, sorted.
+	Encrypted []string
 }
 
 // OriginOf tries keys on the Secrets of an inspected snapshot. Secrets in plain text or with the keys of a patch say
 // nothing. If all are such, the name of the bootstrap token decides, which Talos keeps in a Secret.
 func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
-	locked, tokens := map[string]bool{}, map[string]bool{}
+	locked, tokens, others := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	err = view(f, func(tx *bolt.Tx) error {
 		o.Etcd = string(tx.Bucket(schema.Meta.Name()).Get(schema.MetaStorageVersionName))
 		return history(tx, func(_ []byte, pair *mvccpb.KeyValue) {
 			name, is := strings.CutPrefix(string(pair.Key), "/registry/secrets/")
 			if !is {
+				if delete(others, name); bytes.HasPrefix(pair.Value, []byte("k8s:enc:")) {
+					others[name] = true
+				}
 				return
 			}
 			if id, is := strings.CutPrefix(name, "kube-system/bootstrap-token-"); is {
@@ -53,6 +58,12 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 			}
 		})
 	})
+	for key := range others {
+		folder, _, _ := strings.Cut(strings.TrimPrefix(key, "/registry/"), "/")
+		o.Encrypted = append(o.Encrypted, folder)
+	}
+	slices.Sort(o.Encrypted)
+	o.Encrypted = slices.Compact(o.Encrypted)
 	if !o.Own && !o.Foreign && keys.Token != "" {
 		o.Own, o.Foreign = tokens[keys.Token], len(tokens) > 0
 	}

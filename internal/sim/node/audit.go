@@ -1,0 +1,68 @@
+package node
+
+import (
+	"fmt"
+	"net/netip"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/siderolabs/talos/pkg/machinery/config/config"
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"k8s.io/client-go/tools/clientcmd"
+)
+
+const (
+	auditWebhookFlag = "audit-webhook-config-file"
+	auditWebhookFile = "audit-webhook.yaml"
+)
+
+// writeAuditWebhook gives the API server the file that its flag names, if its container has it: Talos wrote it at this
+// boot, and into a folder that the pod mounts. A receiver outside this machine is down, so that it gets no events of a rehearsal.
+func (a *apiserver) writeAuditWebhook(cfg config.Config) error {
+	target := a.node.runFile(auditWebhookFile)
+	if err := os.RemoveAll(target); err != nil {
+		return err
+	}
+	named := cfg.K8sAPIServerConfig().ExtraArgs()[auditWebhookFlag]
+	if len(named) == 0 {
+		return nil
+	}
+	i := slices.IndexFunc(a.userFiles, func(f config.File) bool { return f.Path() == hostPath(cfg, named[0]) })
+	if i < 0 {
+		return nil // the API server says that it is missing
+	}
+	kubeconfig, err := clientcmd.Load([]byte(a.userFiles[i].Content()))
+	if err != nil {
+		return fmt.Errorf("%s: %w", named[0], err)
+	}
+	for _, c := range kubeconfig.Clusters {
+		if c.ProxyURL = ""; !onLoopback(c.Server) {
+			c.Server = "https://" + netip.AddrPortFrom(a.node.loopback, 1).String()
+		}
+	}
+	return clientcmd.WriteToFile(*kubeconfig, target)
+}
+
+// hostPath is where a file of the API server's container is on the node; empty if it is in no mounted folder of /var.
+func hostPath(cfg config.Config, inside string) string {
+	if strings.HasPrefix(inside, constants.KubernetesAuditLogDir+"/") {
+		return inside
+	}
+	for _, v := range cfg.K8sAPIServerConfig().ExtraVolumes() {
+		if rest, is := strings.CutPrefix(inside, v.MountPath()); is {
+			return v.HostPath() + rest
+		}
+	}
+	return ""
+}
+
+func onLoopback(server string) bool {
+	at, err := url.Parse(server)
+	if err != nil {
+		return false
+	}
+	address, err := netip.ParseAddr(at.Hostname())
+	return err == nil && address.IsLoopback()
+}

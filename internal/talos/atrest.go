@@ -1,0 +1,73 @@
+package talos
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/config"
+)
+
+// keepEncryption is the least that a file needs to read what kubernetes.encryption has ever encrypted.
+const keepEncryption = "`encryption: {}` under kubernetes"
+
+// observeAtRest refuses a change after which an API server could not decrypt what is in etcd.
+func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) {
+	for _, s := range seen.sights {
+		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
+		wanted, rendered := c.renderer.Last(s.node.Name)
+		if s.node.Role != estate.RoleControlPlane || s.contact.state != Ours || s.err != nil || !rendered || wanted.Digest == s.holding.digest {
+			continue
+		}
+		o, observed := live.Steps[id]
+		if _, planned := g.Step(id); !planned || !observed || o.Broken != "" {
+			continue
+		}
+		have, err := config.AtRestOf(s.holding.active)
+		want, unread := config.AtRestOf(wanted.Bytes())
+		if err != nil || unread != nil {
+			o.Broken, o.Remedy = "bastide cannot tell what its API server encrypts in etcd", "correct its KubeEtcdEncryptionConfig with talosctl"
+		} else {
+			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
+			judgeAtRest(&o, have, want, servers, c.path)
+		}
+		live.Steps[id] = o
+	}
+}
+
+// judgeAtRest compares the encryption of one of some API servers with the file's.
+func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int, env string) {
+	switch key, resources := have.Loses(want); {
+	case key != "":
+		o.Broken = "its API server has the key " + key + " for etcd, and the file has not: data and snapshots with that key would be unreadable"
+		o.Remedy = "keep the patch that has the key; without one, move the applications to a new cluster"
+	case resources:
+		o.Broken = "its API server can decrypt more than Secrets, and the file ends that: data and snapshots would be unreadable"
+		o.Remedy = "write " + keepEncryption + ", which encrypts only Secrets and reads everything"
+	case servers > 1 && !have.Reads(want.Writes...):
+		o.Broken = "its API server cannot decrypt " + strings.Join(want.Writes, ", ") + " yet, which the first one to change would encrypt"
+		o.Remedy = "first write " + keepEncryption + " and run `bastide up " + env + "`, then list the resources"
+	default:
+		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool { return slices.Contains(have.Writes, name) }); len(added) > 0 {
+			o.Detail = append(o.Detail, "objects that exist stay plain until they are written; after up, run: kubectl get "+
+				strings.Join(added, ",")+" -A -o json | kubectl replace -f -")
+		}
+	}
+}
+
+// decrypts refuses a snapshot with encrypted resources that a configuration could not read.
+func (c *Cluster) decrypts(wanted config.Rendered) error {
+	if len(c.recovery.Encrypted) == 0 {
+		return nil
+	}
+	want, err := config.AtRestOf(wanted.Bytes())
+	if err != nil || !want.OnlySecrets() {
+		return err
+	}
+	return outcome.Refuse(fmt.Sprintf("the snapshot %s has encrypted %s", c.recovery.Snapshot, strings.Join(c.recovery.Encrypted, ", ")),
+		"with this file, the API server decrypts only Secrets", "write "+keepEncryption+", and run the command again; nothing was changed")
+}
