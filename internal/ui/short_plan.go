@@ -140,6 +140,9 @@ func lineOf(a plan.Action) line {
 	switch {
 	case plain(a) && a.Step.Kind == blueprint.KindSnapshot, plain(a) && a.Step.Kind == blueprint.KindImageObject: // their names have a hash
 		l.kind, l.names, l.what = "image", []string{"Talos " + wanted(a, "talos")}, wanted(a, "zone")
+		if s, is := a.Step.Spec.(blueprint.Snapshot); is && s.Adds != "" {
+			l.names[0] += " with " + s.Adds
+		}
 	case plain(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
 		l.what = "starts the cluster"
 	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":

@@ -25,6 +25,7 @@ type Snapshot struct {
 	Talos     string
 	Schematic string
 	Size      estate.Size // of the disk; 0 if it is not known yet, and never compared
+	Adds      string      // the extensions that it has besides talos.extensions, for people; never compared
 }
 
 // Tags that say what is in a snapshot. Its name is only a label for people.
@@ -91,7 +92,7 @@ func (b *builder) image() {
 			}
 			label := b.in(n.Zone, name+"-"+b.e.Name)
 			b.snapshots[b.boots(n)] = b.g.add(Step{Kind: KindSnapshot, Name: label, Needs: []string{object}, Spec: Snapshot{
-				Name: label, Zone: n.Zone, Object: object, Talos: t.Version, Schematic: id,
+				Name: label, Zone: n.Zone, Object: object, Talos: t.Version, Schematic: id, Adds: strings.Join(disk.Extensions[len(t.Extensions):], " and "),
 			}})
 		}
 	}
