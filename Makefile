@@ -17,6 +17,7 @@ export CGO_ENABLED := 0
 # What simulated control plane nodes run, and what real nodes run.
 KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
 NODE := machined machined-1.14 etcd coredns pebble kube-proxy kubelet
+CILIUM := cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
 
 MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:
@@ -119,8 +120,12 @@ nodes: ## programs of real Talos nodes: Talos itself, etcd, Kubernetes, containe
 	@tools/build.sh $(KUBERNETES) $(NODE) "$(TOOLS)"
 	-@tools/debian.sh "$(TOOLS)"
 
+cilium: nodes ## the real Cilium and gVisor for real nodes
+	@tools/needs.sh cilium
+	@tools/build.sh $(CILIUM) containerd-shim-runsc-v1 "$(TOOLS)"
+
 # Only root can run real nodes. For others their tests say so and skip.
-ROOT_NODES := $(if $(filter 0,$(shell id -u)),nodes)
+ROOT_NODES := $(if $(filter 0,$(shell id -u)),nodes $(if $(BASTIDE_TEST_CHARTS),cilium))
 
 packages: tools $(ROOT_NODES) ## the tests near the code, with whole tables and random seeds
 	$(SOAK) -p 1 -parallel 8 -run '$(RUN)' $(PACKAGES)

@@ -70,7 +70,7 @@ var house = map[string]room{
 	"plan/preflight": {[]string{"plan/blueprint", "door", "estate", "estate/iam", "outcome", "plan", "scaleway"},
 		"it only reads, and asks no node; the session gives it what is on this machine"},
 	"autoscaler": {[]string{"estate"}, "it speaks the cluster autoscaler's protocol; the command gives it the functions that change nodes"},
-	"rehearsal": {[]string{"secretref", "addons/source", "plan/blueprint", "estate/iam", "outcome", "estate", "vault", "door", "sim"},
+	"rehearsal": {[]string{"secretref", "addons/source", "plan/blueprint", "estate/iam", "estate/cilium", "outcome", "estate", "vault", "door", "sim", "sim/metal"},
 		"it runs this program as a user would and must not reach into it; it copies the cache of charts"},
 	"session": {[]string{"secretref", "plan/preflight", "addons", "outcome", "estate", "plan/blueprint", "plan", "plan/price", "plan/run", "talos/quorum", "vault", "door",
 		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},

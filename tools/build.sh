@@ -12,7 +12,9 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble golangci-lint cyclonedx-gomod)
+programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
+	cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
+	containerd-shim-runsc-v1 golangci-lint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
 # Pure Go, as these projects release them: no C compiler needed, runs on any Linux.
 export CGO_ENABLED=0 GOWORK=off
@@ -70,6 +72,23 @@ recipe() {
 		module=pebble package=github.com/letsencrypt/pebble/v2/cmd/pebble
 		cost='some seconds'
 		;;
+	cilium-agent | cilium-operator-generic | cilium-dbg | cilium-cni | cilium-health-responder | cilium-sysctlfix)
+		module=cilium package=github.com/cilium/cilium
+		case $1 in
+		cilium-agent) package+=/daemon ;;
+		cilium-operator-generic) package+=/operator tags=ipam_provider_operator ;;
+		cilium-dbg) package+=/cilium-dbg ;;
+		cilium-cni) package+=/plugins/cilium-cni ;;
+		cilium-health-responder) package+=/cilium-health/responder ;;
+		cilium-sysctlfix) package+=/tools/sysctlfix ;;
+		esac
+		stamps=" -X 'github.com/cilium/cilium/pkg/version.ciliumVersion=1.20.5 unknown 1970-01-01T00:00:00Z'"
+		cost='about 4 minutes (the others after the agent: under a minute)'
+		;;
+	containerd-shim-runsc-v1)
+		module=gvisor package=gvisor.dev/gvisor/shim
+		cost='about 1 minute'
+		;;
 	golangci-lint)
 		module=golangci-lint package=github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 		cost='about 1 minute'
@@ -101,6 +120,15 @@ tame() {
 	cp go.mod go.sum "$1"
 	go mod edit -replace "$talos=$1/talos" "$1/go.mod"
 	flags+=("-modfile=$1/go.mod")
+}
+
+# datapath FOLDER copies the agent's C sources, which it compiles when it runs.
+datapath() {
+	local from
+	from=$(go list -m -f '{{.Dir}}' github.com/cilium/cilium)/bpf
+	rm -rf "$1"
+	mkdir "$1"
+	cp -r --no-preserve=mode "$from"/*.[ch] "$from/include" "$from/lib" "$1"
 }
 
 # fingerprint prints what a binary is made from. Two equal prints mean equal binaries.
@@ -141,6 +169,9 @@ build() (
 			"Its pins are in tools/$module/go.mod; a first build must reach a Go module proxy." >&2
 		return 1
 	}
+	if [[ $name == cilium-agent ]]; then
+		cd "$here/$module" && datapath "$out/cilium-bpf"
+	fi
 	echo "$print" >"$scratch/stamp"
 	# Rename replaces the file in one step and leaves a running copy alone. Binary before stamp:
 	# cut between the two, the next call builds again.

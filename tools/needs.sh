@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that this machine has what a target of make needs, before that target starts.
 #
-#   tools/needs.sh build|rehearse|test|soak
+#   tools/needs.sh build|rehearse|test|soak|cilium
 #   tools/needs.sh history COMMIT
 #
 # On Debian and Ubuntu, root installs what is missing. Everywhere else the script names it and fails.
@@ -66,6 +66,7 @@ build) need_go ;;
 rehearse) need_linux; need_go; need_programs "${base[@]}" ;;
 test) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" ;;
 soak) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" "${soak[@]}" ;;
+cilium) need_linux; need_go; need_programs clang-19=clang-19 xtables-nft-multi=iptables ipset=ipset ;;
 history) need_commit "$2" ;;
-*) fail "usage: tools/needs.sh build|rehearse|test|soak, or history COMMIT" ;;
+*) fail "usage: tools/needs.sh build|rehearse|test|soak|cilium, or history COMMIT" ;;
 esac

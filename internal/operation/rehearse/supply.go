@@ -41,7 +41,10 @@ func CanSimulate(metal bool) error {
 // It returns what stand-ins will replace.
 func (a *Options) equip(ctx context.Context, stage *rehearsal.Stage, e *estate.Estate) ([]ui.NotRehearsed, error) {
 	standIns, err := a.offerCharts(ctx, stage, e)
-	if err == nil && a.Nodes != "real" {
+	if err == nil && a.Nodes == "real" {
+		return a.realCilium(stage, e, standIns)
+	}
+	if err == nil {
 		_, err = Kubernetes(a.UI, a.Offline).Folder(ctx, "v"+strings.TrimPrefix(e.Kubernetes.Version, "v"))
 	}
 	return standIns, err

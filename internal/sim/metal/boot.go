@@ -52,6 +52,9 @@ func Boot() error {
 	if err := unix.Unshare(unix.CLONE_NEWCGROUP); err != nil { // its groups are the root of what it sees
 		return err
 	}
+	if err := errors.Join(ownsGroups(b.Groups, filepath.Join(b.Memory, "groups")), forbidModules()); err != nil {
+		return err
+	}
 	if err := b.mount(); err != nil {
 		return fmt.Errorf("putting the machine's file system together: %w", err)
 	}
@@ -99,7 +102,7 @@ func (b boot) mount() error {
 	m.root = root
 	if m.err == nil {
 		m.err = errors.Join(os.WriteFile(root+"/etc/hostname", []byte(b.Hostname+"\n"), 0o644),
-			(&extensions.Config{Layers: b.Layers}).Write(root+constants.ExtensionsRuntimeConfigFile))
+			(&extensions.Config{Layers: b.Layers}).Write(root+constants.ExtensionsRuntimeConfigFile), addGVisor(root, b.Layers))
 	}
 	m.do("proc", "/proc", "proc", 0, "")
 	// A node sets kernel parameters. Those outside its namespaces are the host's.
@@ -114,6 +117,9 @@ func (b boot) mount() error {
 	m.tmpfs("/sys/kernel")
 	m.mkdir(root + "/sys/kernel/mm")
 	m.bind("/sys/kernel/mm", "/sys/kernel/mm")
+	if _, err := os.Stat("/sys/fs/bpf"); err == nil {
+		m.do("bpf", "/sys/fs/bpf", "bpf", 0, "") // each mount is a new file system
+	}
 	m.groups(b.Groups)
 	m.devices()
 	for _, d := range []string{"/run", "/system", "/tmp"} {
@@ -165,6 +171,9 @@ func (m *mounting) groups(all []group) {
 	}
 	m.tmpfs(groupRoot)
 	for _, g := range all {
+		if g.unified() {
+			continue
+		}
 		name, isName := strings.CutPrefix(g.Controller, "name=")
 		data := g.Controller
 		if isName {

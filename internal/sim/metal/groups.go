@@ -20,8 +20,13 @@ const groupRoot = "/sys/fs/cgroup"
 // all, without a name.
 type group struct{ Controller, Dir string }
 
-// ownGroups returns the control groups of this process: one for each controller, or one
-// without a name for all.
+func (g group) unified() bool { return g.Controller == "" }
+
+// unifiedRoot is where a host with control groups v1 has those of v2, without controllers.
+const unifiedRoot = groupRoot + "/unified"
+
+// ownGroups returns the control groups of this process: one for each controller of v1, and
+// one without a name for v2.
 func ownGroups() ([]group, error) {
 	raw, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -30,10 +35,14 @@ func ownGroups() ([]group, error) {
 	var out []group
 	for line := range strings.Lines(string(raw)) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
-		if len(parts) != 3 || parts[1] == "" && v1() {
-			continue // the unified hierarchy of a host of both kinds has no controllers
+		if len(parts) != 3 {
+			continue
 		}
-		out = append(out, group{Controller: parts[1], Dir: filepath.Join(groupRoot, strings.TrimPrefix(parts[1], "name="), parts[2])})
+		root := filepath.Join(groupRoot, strings.TrimPrefix(parts[1], "name="))
+		if parts[1] == "" && v1() {
+			root = unifiedRoot
+		}
+		out = append(out, group{Controller: parts[1], Dir: filepath.Join(root, parts[2])})
 	}
 	return out, nil
 }
@@ -44,6 +53,9 @@ const groupPrefix = "bastide-"
 
 // makeGroups creates a machine's groups below those of this process.
 func makeGroups(machine string) ([]group, error) {
+	if _, err := os.Stat(unifiedRoot + "/cgroup.controllers"); err != nil && v1() {
+		return nil, fmt.Errorf("a node needs its own control group of version 2: mount the file system cgroup2 at %s", unifiedRoot)
+	}
 	out, err := ownGroups()
 	if err != nil {
 		return nil, err

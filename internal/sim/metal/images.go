@@ -28,6 +28,7 @@ func (o Options) images() map[string]image {
 		"/opt/bin/flanneld": o.Self, "/usr/bin/cp": o.Programs["cp"], "/usr/sbin/ip": o.Programs["ip"], "/usr/sbin/nft": o.Programs["nft"]}}
 	out["pause"] = image{entry: []string{"/usr/bin/sleep", "infinity"}, files: map[string]string{"/usr/bin/sleep": o.Programs["sleep"]}}
 	out["cilium"], out["operator-generic"] = o.cilium(), o.cilium()
+	maps.Copy(out, o.realCilium())
 	links := map[string]string{}
 	for _, name := range pod.Names() {
 		links["/usr/bin/"+name] = "/usr/bin/bastide"

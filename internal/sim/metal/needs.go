@@ -124,5 +124,6 @@ func Find(find func(name string) (string, error)) (map[string]string, error) {
 			out[name] = file
 		}
 	}
+	findOptional(find, out)
 	return out, lacks(missing)
 }

@@ -45,6 +45,7 @@ type image struct {
 	files map[string]string
 	links map[string]string // to files
 	user  string            // by number; empty for root
+	texts map[string]string // files with their content
 	tag   string            // the only one; empty for every release
 	alike bool              // it does not know its tag, so that other images have the same layer
 }
@@ -120,7 +121,7 @@ func (g *registry) layer(it image, tag string) (packed, error) {
 	if it.alike {
 		tag = ""
 	}
-	key := fmt.Sprint(it.files, it.links, tag)
+	key := fmt.Sprint(it.files, it.links, it.texts, tag)
 	if has, ok := g.packed[key]; ok {
 		return has, nil
 	}
@@ -171,6 +172,9 @@ func (i image) pack(tag string, authority []byte) (blob []byte, sum string, err 
 			l.copy(library, library)
 		}
 		l.copy(from, to)
+	}
+	for name, text := range i.texts {
+		l.add(strings.TrimPrefix(name, "/"), []byte(text))
 	}
 	for name, to := range i.links {
 		l.link(name, to)

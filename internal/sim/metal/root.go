@@ -22,6 +22,8 @@ var programs = map[string]string{
 	"cni/bridge": "usr/lib/cni/bridge", "cni/host-local": "usr/lib/cni/host-local", "cni/loopback": "usr/lib/cni/loopback", "cni/portmap": "usr/lib/cni/portmap",
 }
 
+const criSettings = "etc/cri/containerd.toml"
+
 // files are those that Talos needs in addition to its programs. Talos's settings for
 // containerd have the newest syntax; these mean the same in an older one.
 var files = map[string]string{
@@ -29,7 +31,7 @@ var files = map[string]string{
 	"etc/containerd/config.toml": `version = 2
 disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt", "io.containerd.internal.v1.tracing", "io.containerd.tracing.processor.v1.otlp"]
 `,
-	"etc/cri/containerd.toml": `version = 2
+	criSettings: `version = 2
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "registry.k8s.io/pause:3.10.1"
 restrict_oom_score_adj = true
@@ -37,6 +39,8 @@ restrict_oom_score_adj = true
 config_path = "/etc/cri/conf.d/hosts"
 [plugins."io.containerd.grpc.v1.cri".cni]
 bin_dir = "/usr/lib/cni"
+[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+runtime_type = "io.containerd.runc.v2"
 `,
 	"etc/cri/conf.d/00-base.part": "version = 3\n",
 	"etc/resolv.conf":             "nameserver 1.1.1.1\n",
@@ -91,11 +95,26 @@ func buildRoot(root, machined string, opt Options, authority []byte) error {
 			}
 		}
 	}
-	return nil
+	for _, name := range GVisorPrograms {
+		if file := opt.Programs[name]; file != "" {
+			err = errors.Join(err, copyFile(file, filepath.Join(root, "usr/bin", name)))
+		}
+	}
+	more, links := opt.ciliumRoot()
+	for to, from := range more {
+		err = errors.Join(err, copyFile(from, filepath.Join(root, to)))
+	}
+	for link, to := range links {
+		err = errors.Join(err, os.Symlink(to, filepath.Join(root, link)))
+	}
+	return err
 }
 
 // linked are a program's shared libraries. A static one has none.
 func linked(program string) []string {
+	if ext := filepath.Ext(program); ext == ".c" || ext == ".h" {
+		return nil
+	}
 	out, _ := exec.Command("ldd", program).Output() // it fails for a static program
 	return slices.DeleteFunc(strings.Fields(string(out)), func(word string) bool { return !strings.HasPrefix(word, "/") })
 }

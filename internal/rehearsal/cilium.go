@@ -1,0 +1,61 @@
+package rehearsal
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
+	"bastide/internal/sim/metal"
+	"bastide/internal/sim/program"
+)
+
+// RealCilium changes the copy of the file so that real nodes run Cilium's real chart. They run the real
+// agent and operator if this machine has them; otherwise lack says why they run stand-ins.
+func (s *Stage) RealCilium(e *estate.Estate, getenv func(string) string) (lack string, err error) {
+	version := strings.TrimPrefix(e.Addons.Cilium.Version, "v")
+	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(getenv, name) }) // the region names what nodes lack
+	agent, operator := metal.CiliumImage, metal.CiliumOperatorImage
+	if err := metal.RunsCilium(programs, version); err != nil {
+		agent, operator, lack = "quay.io/cilium/cilium", "quay.io/cilium/operator-generic", err.Error()
+	}
+	// The chart names images by digests that the region cannot have.
+	settings := []estate.Setting{{Key: "image.override", Value: agent + ":v" + version}, {Key: "operator.image.override", Value: operator + ":v" + version},
+		{Key: "envoy.enabled", Value: false}}
+	for _, key := range []string{"securityContext.capabilities.ciliumAgent", "securityContext.capabilities.cleanCiliumState"} {
+		if all, is := cilium.Value(e, key).([]any); is && !metal.RaisesLimits() {
+			settings = append(settings, estate.Setting{Key: key, Value: slices.DeleteFunc(slices.Clone(all), func(c any) bool { return c == "SYS_RESOURCE" })})
+		}
+	}
+	return lack, s.setCiliumValues(settings)
+}
+
+func (s *Stage) setCiliumValues(settings []estate.Setting) error {
+	path := filepath.Join(s.Env, estate.FileName)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	var file yaml.Node
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		return err
+	}
+	for _, setting := range settings {
+		at := file.Content[0]
+		for key := range strings.SplitSeq("addons.cilium.values."+setting.Key, ".") {
+			at = value(at, key, yaml.MappingNode)
+		}
+		if err := at.Encode(setting.Value); err != nil {
+			return fmt.Errorf("setting %s: %w", setting.Key, err)
+		}
+	}
+	if text, err = yaml.Marshal(&file); err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o600)
+}
