@@ -37,6 +37,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		return first, nil, scaleway.Used{Unasked: true}
 	}
 	last = append(checkKubernetes(ctx, s, v), checkEdge(ctx, s, v)...)
+	last = append(last, checkTenants(ctx, s, v))
 	uses, err := status.Uses(ctx, v.Cluster)
 	if err != nil {
 		s.Notice("could not ask the cluster which load balancers and volumes it uses: " + err.Error())
