@@ -72,3 +72,13 @@ func TestOwnHostPoliciesCutNobodyOff(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestPoliciesForTenantsAreNotForNodes(t *testing.T) {
+	objects, err := profile.Objects(&estate.Estate{Tenants: &estate.Tenants{Namespaces: []estate.Tenant{{Name: "acme"}}}}, estate.TenantsName, profile.Facts{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found, err := hostPolicies([]addOn{{objects: objects}}); err != nil || len(found) > 0 {
+		t.Errorf("got %v, %v", found, err)
+	}
+}

@@ -102,7 +102,8 @@ func identify(ctx context.Context, api *kube.Client, all []addOn, known inventor
 			has.objects[i] = s.ref(r)
 		}
 	}
-	return withoutEarlyMutation(ctx, api, s.apply(all))
+	dropEarlyMutation(ctx, api, all)
+	return s.apply(all)
 }
 
 func (s scopes) ref(r ref) ref {

@@ -60,9 +60,9 @@ func unconfined(ctx context.Context, api *kube.Client, leaving []ref) ([]string,
 		"delete those namespaces first, or keep tenants in the file"}, nil
 }
 
-// withoutEarlyMutation leaves out the mutation of tenants' pods while the cluster lacks its kind: upgrade applies
+// dropEarlyMutation takes the mutation of tenants' pods out of the add-ons while the cluster lacks its kind: upgrade applies
 // add-ons before it brings the file's Kubernetes. Pods that do not name the sandbox are refused until the next up.
-func withoutEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) []addOn {
+func dropEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) {
 	mutates := func(o *kube.Object) bool {
 		return o.GetName() == tenant.PodPolicy && strings.HasPrefix(o.GetKind(), "MutatingAdmissionPolicy")
 	}
@@ -76,7 +76,6 @@ func withoutEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) []
 			all[i].objects = slices.DeleteFunc(slices.Clone(a.objects), mutates)
 		}
 	}
-	return all
 }
 
 // awaitAdmission waits until the API server refuses a workload that asks for its node. It loads a new policy about a
