@@ -30,7 +30,7 @@ func (a *app) initCommand() *cobra.Command {
 		Use:   "init DIR",
 		Args:  cobra.ExactArgs(1),
 		Short: "Write a new environment: its file, its keys and its secrets",
-		Long: `Ask eight questions at most, and write a new environment: a commented estate.yaml, its
+		Long: `Ask ten questions at most, and write a new environment: a commented estate.yaml, its
 schema for your editor, an age key, the secrets bundle and a .gitignore. A flag answers
 its question. init replaces no file, and changes nothing at Scaleway.
 
@@ -39,7 +39,8 @@ It also works without one: placeholders for the project and for your address are
 for rehearsals.`,
 		Example: `  bastide init envs/staging
   bastide init demo --yes
-  bastide init poc --yes --from public --zone nl-ams-1 --admin 198.51.100.7`,
+  bastide init poc --yes --from public --zone nl-ams-1 --admin 198.51.100.7
+  bastide init shop --yes --host app.example.org --tenant acme`,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.initialize(cmd, args[0], yes) },
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask; take the default where no flag answers")

@@ -2,6 +2,7 @@ package wizard
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"text/template"
 
 	"go.yaml.in/yaml/v4"
+	"golang.org/x/net/publicsuffix"
 
 	"bastide/internal/estate"
 	"bastide/internal/input"
@@ -26,6 +28,7 @@ const kubernetes = "1.36.3"
 const (
 	later  = "later" // leave a placeholder
 	newKey = "new"   // create an SSH key
+	none   = "none"  // no host, or no tenant
 )
 
 // cilium is the version of its chart in a new file.
@@ -37,6 +40,7 @@ type answers struct {
 	ControlPlanes, ControlPlaneType string
 	Workers, WorkerType             string
 	Admin, SSHKey                   string
+	Host, DNSZone, Tenant           string
 	Recipient, Talos, Kubernetes    string
 	Cilium                          string
 }
@@ -45,7 +49,7 @@ type answers struct {
 func defaults(dir, recipient string) answers {
 	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO", Admin: later, SSHKey: newKey,
-		Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest, Kubernetes: kubernetes, Cilium: cilium}
+		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest, Kubernetes: kubernetes, Cilium: cilium}
 }
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
@@ -65,16 +69,29 @@ func nameOf(dir string) string {
 // respell writes the answers as the estate keeps them, so that any spelling gives the same file.
 func (a *answers) respell() {
 	for answer, field := range map[*string]string{&a.Mode: "Network.Mode", &a.Project: "Scaleway.Project", &a.Zone: "Scaleway.Zones",
-		&a.ControlPlaneType: "ControlPlane.Type", &a.WorkerType: "Pool.Type"} {
+		&a.ControlPlaneType: "ControlPlane.Type", &a.WorkerType: "Pool.Type", &a.Host: "DNS.Zone", &a.DNSZone: "DNS.Zone"} {
 		*answer = estate.Spell(field, *answer)
 	}
 	a.ControlPlanes, a.Workers, a.SSHKey = strings.TrimSpace(a.ControlPlanes), strings.TrimSpace(a.Workers), strings.TrimSpace(a.SSHKey)
+	a.Tenant = strings.TrimSpace(a.Tenant)
 }
 
 func (a answers) Region() string { return strings.TrimRight(a.Zone, "-0123456789") }
 
 // MetalWorkers says whether the workers are servers of Elastic Metal.
 func (a answers) MetalWorkers() bool { return estate.IsMetal(a.WorkerType) }
+
+// Serves says whether the estate gets an edge.
+func (a answers) Serves() bool { return a.Host != none }
+
+// HasTenant says whether the estate gets a tenant, and a pool for it.
+func (a answers) HasTenant() bool { return a.Tenant != none }
+
+// ZoneOfHost is by default the domain that its owner has registered.
+func (a answers) ZoneOfHost() string {
+	registered, _ := publicsuffix.EffectiveTLDPlusOne(a.Host) // the file's rules say what is wrong with a host
+	return cmp.Or(a.DNSZone, registered, a.Host)
+}
 
 // Ranges are the admin's addresses. A single address becomes a range of one.
 func (a answers) Ranges() []string {

@@ -38,3 +38,19 @@ func TestWorkersOnElasticMetalGetADisk(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEdgeAndATenant(t *testing.T) {
+	for _, mode := range []string{"private", "public"} {
+		for host, zone := range map[string]string{"a.b.example.org": "example.org", "example.org": "example.org", "app.example.co.uk": "example.co.uk"} {
+			a := defaults("demo", "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8")
+			a.Mode, a.Host, a.Tenant = mode, host, "123"
+			_, e, err := a.file()
+			if err != nil {
+				t.Fatalf("%s, %s: %v", mode, host, err)
+			}
+			if e.DNS.Zone != zone || e.Edge.Hosts[0].Name != host || e.Tenants.Names()[0] != "123" || e.Has("web", "siderolabs/gvisor") {
+				t.Errorf("%s, %s: %+v, %+v, %+v", mode, host, e.DNS, e.Edge, e.Tenants)
+			}
+		}
+	}
+}

@@ -67,6 +67,17 @@ var Settings = []Setting{
 	{Flag: "ssh-key", Usage: "public SSH key, its file, or new (default: yours in ~/.ssh, or a new one)",
 		field: func(a *answers) *string { return &a.SSHKey }, offer: (*wizard).sshKeys,
 		title: "Which public SSH key?", why: "bastide logs in with it at the gateway, and to install servers of Elastic Metal."},
+	{Flag: "dns-zone", Usage: "DNS zone of --host at Scaleway (default: its registered domain)", field: func(a *answers) *string { return &a.DNSZone }},
+	{Flag: "host", Usage: "name that the edge serves with HTTPS, such as app.example.org (default none)",
+		field: func(a *answers) *string { return &a.Host }, offer: offerNone("no edge; you can add one later"),
+		title: "Which host should the edge serve?", why: "A name such as app.example.org gets a DNS record and a certificate. Its zone has to be at Scaleway."},
+	{Flag: "tenant", Usage: "namespace of a first tenant, whose pods run in gVisor on one more worker (default none)",
+		field: func(a *answers) *string { return &a.Tenant }, offer: offerNone("the cluster runs only your own code"),
+		title: "Which namespace runs strangers' code?", why: "Its pods run in gVisor on one more worker, and reach only each other and the internet."},
+}
+
+func offerNone(note string) func(*wizard, context.Context) []ui.Choice {
+	return func(*wizard, context.Context) []ui.Choice { return []ui.Choice{{Value: none, Note: note}} }
 }
 
 // Result is a new environment.
@@ -142,6 +153,9 @@ func (w *wizard) ask(ctx context.Context, s Setting, title string) error {
 }
 
 func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
+	if w.DNSZone != "" && !w.Serves() {
+		return nil, outcome.Refuse("--dns-zone has no use", "the estate has no host", "add --host with a name in that zone")
+	}
 	text, e, err := w.file()
 	if err != nil {
 		return nil, err
