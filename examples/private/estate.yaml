@@ -20,7 +20,6 @@ secrets:
 talos:
   version: v1.14.1
   diskEncryption: true
-  extensions: [siderolabs/gvisor, siderolabs/kata-containers] # baked into the image, which up makes where no snapshot is named
   patches:
     all: [patches/common.yaml]
 
@@ -51,6 +50,7 @@ pools:
     type: PLAY2-MICRO
     disk: {size: 40GB}
     labels: {role: system}
+    extensions: [siderolabs/gvisor, siderolabs/kata-containers] # in this pool's image, and not on the control plane
 
 services: # all optional; nothing of them is open to the world
   postgres: # reachable from the private network only
@@ -74,3 +74,8 @@ addons: # docs/add-ons.md; Cilium, load balancers, volumes, gVisor and kubelets'
   gateway: {enabled: true} # Gateways instead of Ingresses
   metricsServer: {enabled: true} # for kubectl top
   certManager: {enabled: true} # certificates for workloads
+
+tenants: # docs/tenants.md; their pods run in gVisor, and reach only each other, DNS and the internet
+  pools: [system]
+  namespaces:
+    - name: acme
