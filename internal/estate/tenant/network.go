@@ -107,7 +107,7 @@ func (s *ciliumSpec) toPods(e *estate.Estate, t estate.Tenant) {
 func (s *ciliumSpec) toNodes(e *estate.Estate, t estate.Tenant) {
 	var web, api opening
 	if t.Allows(estate.ToEdge) && e.Public() {
-		web = tcpPorts(80, 443)
+		web = proxyPorts
 	}
 	if t.Allows(estate.ToKubernetes) {
 		api = tcpPorts(constants.DefaultControlPlanePort)

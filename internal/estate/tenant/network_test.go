@@ -72,7 +72,7 @@ var flowTables = []struct {
 	{"internet for one", false, "tenants: {pools: [a], internet: false, namespaces: [{name: acme, internet: true}, {name: beta}]}",
 		"acme>8.8.8.8:443", "beta>8.8.8.8:443 hand>8.8.8.8:443 beta>203.0.113.9:80"},
 	{"a private edge", false, "tenants: {pools: [a], namespaces: [{name: acme, allow: [{to: edge}]}]}" + edge,
-		"bastide-edge>acme:80 bastide-edge>hand:80 acme>bastide-edge:8443", "remote-node>acme:80 ingress>acme:80 acme>bastide-edge:8082 hand>bastide-edge:8443"},
+		"bastide-edge>acme:80 bastide-edge>hand:80 acme>bastide-edge:443", "remote-node>acme:80 ingress>acme:80 acme>bastide-edge:8089 hand>bastide-edge:443"},
 	{"Cilium's edge", false, twoTenants + "}\nedge: {proxy: cilium, hosts: [{name: app.example.org}]}", "ingress>acme:80 ingress>hand:80", "bastide-edge>acme:80"},
 	{"a public edge", true, "tenants: {pools: [a], namespaces: [{name: acme, allow: [{to: edge}]}]}" + edge,
 		"remote-node>acme:80 remote-node>hand:80 host>acme:80 acme>remote-node:443 acme>host:80 acme>203.0.113.9:443",

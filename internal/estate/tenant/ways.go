@@ -117,8 +117,8 @@ func doors(e *estate.Estate) []port {
 	return tcpPorts(constants.ApidPort, constants.TrustdPort).ports
 }
 
-// proxyPorts are those of the edge's pods in a private estate.
-var proxyPorts = tcpPorts(8000, 8443)
+// proxyPorts are those of the edge's pods, and of its nodes in a public estate.
+var proxyPorts = tcpPorts(80, 443)
 
 // namespaces are the other namespaces that the file opens to a tenant.
 func namespaces(e *estate.Estate, t estate.Tenant) map[string]opening {
