@@ -39,6 +39,7 @@ type Client struct {
 	limit time.Duration // of one request
 	kinds sync.Map      // the resources of each group that was asked for
 
+	transport    http.RoundTripper        // for exec
 	asking       singleflight.Group       // for the kinds of a group
 	lists        map[place]func() listing // see Expect
 	definitions  func() map[string]string // also
@@ -52,7 +53,7 @@ func New(server string, transport http.RoundTripper, limit time.Duration) (*Clie
 	config := rest.Config{Host: server, QPS: -1, WarningHandler: rest.NoWarnings{}}
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	c, err := rest.UnversionedRESTClientForConfigAndClient(&config, &http.Client{Transport: trace.HTTP("kubernetes", transport)})
-	return &Client{rest: c, limit: limit, calls: make(chan struct{}, AtOnce), tries: make(chan struct{}, triesAtOnce)}, err
+	return &Client{rest: c, limit: limit, transport: transport, calls: make(chan struct{}, AtOnce), tries: make(chan struct{}, triesAtOnce)}, err
 }
 
 // AtOnce is how many calls a client has under way; more wait for their turn. Dry runs load a small API
@@ -143,6 +144,15 @@ func (c *Client) PatchAs(ctx context.Context, manager, uri string, change any) e
 // Post creates an object.
 func (c *Client) Post(ctx context.Context, uri string, object any) error {
 	return c.send(ctx, c.rest.Post().RequestURI(uri).SetHeader("Content-Type", "application/json"), object, nil)
+}
+
+// Create creates an object and reads what came of it. With try, the server stores nothing.
+func (c *Client) Create(ctx context.Context, uri string, try bool, object, into any) error {
+	r := c.rest.Post().RequestURI(uri).SetHeader("Content-Type", "application/json")
+	if try {
+		r = r.Param("dryRun", metav1.DryRunAll)
+	}
+	return c.send(ctx, r, object, into)
 }
 
 // Could asks whether another user may create an object, without creating it.
