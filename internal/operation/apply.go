@@ -147,16 +147,39 @@ func (s Env) joining(v *session.Survey, cluster run.Executor) run.Func {
 	}
 }
 
-// Announce updates the storage driver's list of servers, if the cluster runs and bastide manages the driver.
+// Announce updates the lists of servers and of kubelets, if the cluster runs and bastide manages their add-ons.
 func (s Env) Announce(ctx context.Context, v *session.Survey) error {
-	driver, installed := v.Live.Steps[blueprint.ID(blueprint.KindAddOn, estate.StorageName)]
-	runs := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)].Settled && v.Request.Recovery == nil
-	if !installed || !runs || driver.Owner != "" {
+	if !v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)].Settled || v.Request.Recovery != nil {
 		return nil
 	}
 	announcing.Lock()
 	defer announcing.Unlock()
-	return v.AddOns.AnnounceServers(ctx, v.Now())
+	if manages(v.Live, estate.KubeletCertificatesName) {
+		if err := v.AddOns.AnnounceKubelets(ctx, v.Now()); err != nil {
+			return err
+		}
+	}
+	if manages(v.Live, estate.StorageName) {
+		return v.AddOns.AnnounceServers(ctx, v.Now())
+	}
+	return nil
+}
+
+// manages says whether an add-on is installed, and not Argo CD's.
+func manages(known plan.Known, addOn string) bool {
+	o, installed := known.Get(blueprint.ID(blueprint.KindAddOn, addOn))
+	return installed && o.Owner == ""
+}
+
+// announceLate corrects the list of kubelets after a run. Its add-on does not wait for the addresses of all nodes,
+// because the control plane needs it first, and Elastic Metal may come much later.
+func announceLate(ctx context.Context, v *session.Survey, p plan.Plan) error {
+	step := blueprint.ID(blueprint.KindAddOn, estate.KubeletCertificatesName)
+	applied := slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Step.ID == step && a.Op != plan.Keep && a.Op != plan.Delete })
+	if !applied || v.Live.Steps[step].Owner != "" {
+		return nil
+	}
+	return v.AddOns.AnnounceKubelets(ctx, v.Now())
 }
 
 // stopping moves a node's pods away before its server stops to be changed, and waits until it is back.

@@ -177,6 +177,9 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 		return err
 	}
 	c.kept, c.unchecked = append(c.kept, v.Cluster.Kept()...), append(c.unchecked, talos.Skipped(p, c.Skip)...)
+	if err := announceLate(ctx, v.Survey, p); err != nil {
+		return err
+	}
 	if err := v.AddOns.Settle(ctx, v.Known); err != nil {
 		return err
 	}

@@ -55,3 +55,21 @@ func PublicAddresses(e *estate.Estate, known plan.Known) map[string]netip.Addr {
 	}
 	return out
 }
+
+// NodeAddresses are those by which the nodes reach each other, by node. A node without one yet is left out.
+func NodeAddresses(e *estate.Estate, known plan.Known) map[string]netip.Addr {
+	out := map[string]netip.Addr{}
+	for _, n := range e.Nodes() {
+		kind := blueprint.KindAddress
+		if e.Public() {
+			if kind = blueprint.KindPublicIP; n.Metal != nil {
+				kind = blueprint.KindMetalServer
+			}
+		}
+		o, _ := known.Get(blueprint.ID(kind, n.Name))
+		if at := blueprint.AddressIn(o.Spec); at.IsValid() {
+			out[n.Name] = at
+		}
+	}
+	return out
+}

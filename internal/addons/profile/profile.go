@@ -39,6 +39,7 @@ type Facts struct {
 	Addresses map[string]netip.Addr // by node
 	Public    map[string]netip.Addr // of the servers of Elastic Metal, by node
 	Database  netip.AddrPort        // of PostgreSQL
+	Own       map[string]netip.Addr // by which each node reaches the others, also in a private estate
 	Keys      map[string]Key        // by the name of the profile that uses it
 	NoKeys    map[string]string     // why there is none, by the same name
 	// EdgeAddress is the ID of the address for the edge's load balancer.
@@ -100,6 +101,8 @@ type values struct {
 	Replicas                                  int
 	Prefix                                    string // of load balancers
 	Servers                                   []Server
+	Kubelets                                  []kubelet
+	Bytes                                     string // see byteTable
 	GitOps                                    *estate.GitOps
 	SecretsKey                                *estate.SecretsKey
 	Admin, Signature, Redis                   string // passwords of Argo CD
@@ -147,6 +150,9 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	}
 	if name == estate.EdgeName || name == estate.EdgeCertificatesName {
 		v.Edge = edgeValuesOf(e, f)
+	}
+	if name == estate.KubeletCertificatesName {
+		v.Kubelets, v.Bytes = kubeletsOf(e, f), byteTable()
 	}
 	if e.Backup != nil {
 		v.Bucket, v.SnapshotKey, v.Schedule = e.BucketName(), f.SnapshotKey, schedule(e.Backup.Etcd.Period())

@@ -10,7 +10,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"slices"
 	"sync"
@@ -276,7 +275,10 @@ func (k *kubelet) serve(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		names := stdx509.CertificateRequest{DNSNames: []string{n.hostname()}, IPAddresses: []net.IP{n.nodeIP().AsSlice()}}
+		names, err := k.ownNames(ctx, c)
+		if err != nil {
+			return err
+		}
 		pair, err := k.request(ctx, c, certs.KubeletServingSignerName, names, certs.UsageServerAuth)
 		if err != nil {
 			return err

@@ -2,8 +2,12 @@ package pod
 
 import (
 	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	certs "k8s.io/api/certificates/v1"
@@ -27,8 +31,8 @@ func approve(ctx context.Context, p container.Process) error {
 	return context.Cause(ctx)
 }
 
-// Approve approves each kubelet's request for a serving certificate. The real program also compares
-// the names in it with those of the node.
+// Approve approves kubelets' requests for serving certificates. Like the real program, it looks at no
+// name or address in them, and denies nothing.
 func Approve(ctx context.Context, p container.Process) error {
 	api, err := kube.New(p.Kubernetes)
 	if err != nil {
@@ -53,18 +57,33 @@ func approveAll(ctx context.Context, api *kube.Client) error {
 	if err != nil {
 		return err
 	}
+	var failed error
 	for _, r := range all.Items {
-		decided := slices.ContainsFunc(r.Status.Conditions, func(c certs.CertificateSigningRequestCondition) bool {
-			return c.Type == certs.CertificateApproved || c.Type == certs.CertificateDenied
-		})
-		if decided || r.Spec.SignerName != certs.KubeletServingSignerName {
+		if len(r.Status.Conditions) > 0 || r.Spec.SignerName != certs.KubeletServingSignerName || !conforms(r.Spec) {
 			continue
 		}
 		r.Status.Conditions = append(r.Status.Conditions, certs.CertificateSigningRequestCondition{
 			Type: certs.CertificateApproved, Status: core.ConditionTrue, Reason: "AutoApproved", Message: "it is a kubelet of this cluster"})
-		if _, err := api.SigningRequests().Approve(ctx, &r); err != nil {
-			return err
-		}
+		_, err := api.SigningRequests().Approve(ctx, &r)
+		failed = errors.Join(failed, err) // a refused approval delays no other
 	}
-	return nil
+	return failed
+}
+
+// conforms has the conditions of version 0.11.0.
+func conforms(r certs.CertificateSigningRequestSpec) bool {
+	block, _ := pem.Decode(r.Request)
+	if block == nil || block.Type != "CERTIFICATE REQUEST" {
+		return false
+	}
+	asked, err := x509.ParseCertificateRequest(block.Bytes)
+	if err != nil {
+		return false
+	}
+	otherUsage := slices.ContainsFunc(r.Usages, func(u certs.KeyUsage) bool {
+		return u != certs.UsageDigitalSignature && u != certs.UsageServerAuth && u != certs.UsageKeyEncipherment
+	})
+	return !otherUsage && slices.Equal(asked.Subject.Organization, []string{"system:nodes"}) &&
+		strings.HasPrefix(r.Username, "system:node:") && asked.Subject.CommonName == r.Username &&
+		len(asked.EmailAddresses)+len(asked.URIs) == 0 && len(asked.DNSNames)+len(asked.IPAddresses) > 0
 }
