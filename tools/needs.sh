@@ -58,7 +58,7 @@ need_programs() {
 }
 
 base=(flock=util-linux sha256sum=coreutils)
-cluster=(gcc=gcc,libc6-dev git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
+cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
 soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq age=age chromium=chromium)
 
 case ${1:-} in

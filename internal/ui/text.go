@@ -100,7 +100,10 @@ func (t *text) Verdict(v Verdict) {
 		b.WriteString(t.tint(columns(rows, "  "), func(i int) bool { return v.Checks[i].Passed }))
 	}
 	for _, n := range v.NotRehearsed {
-		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + " of the add-on " + n.AddOn + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
+		if n.AddOn != "" {
+			n.What += " of the add-on " + n.AddOn
+		}
+		b.WriteString(t.paint.yellow("not rehearsed: ") + n.What + "\n  why: " + n.Why + "\n  do:  " + n.Do + "\n")
 	}
 	for _, n := range v.NotChecked {
 		b.WriteString(t.wrap(t.paint.yellow("not checked: ")+n.What+": "+n.Why, 2) + "\n")

@@ -165,7 +165,7 @@ type NotChecked struct {
 	Why  string `json:"why"`
 }
 
-// NotRehearsed is a chart or manifest that a rehearsal could not get.
+// NotRehearsed is a chart or manifest that a rehearsal could not get, or a check of verify that could not run there.
 type NotRehearsed struct {
 	AddOn string `json:"addOn"`
 	What  string `json:"what"`

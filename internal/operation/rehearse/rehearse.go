@@ -119,6 +119,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if v.NotRehearsed = standIns; len(standIns) > 0 {
 		v.Sentence += ", with " + standInsFor(standIns)
 	}
+	v.NotRehearsed = append(v.NotRehearsed, r.unverified...)
 	if err := p.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
 		v.Sentence += "; what only containers can do was not checked"
 	}

@@ -19,12 +19,15 @@ import (
 // failure.
 type rehearser struct {
 	*Options
-	file     *estate.Estate
-	play     *rehearsal.Play
-	bars     []ui.Bar
-	checks   []ui.Check
-	played   []report.Fault
-	failed   bool
+	file   *estate.Estate
+	play   *rehearsal.Play
+	bars   []ui.Bar
+	checks []ui.Check
+	played []report.Fault
+	failed bool
+
+	unverified []ui.NotRehearsed // checks of verify that could not run
+
 	disaster string // that is rehearsed; empty for the whole life
 }
 
@@ -36,6 +39,7 @@ func (r *rehearser) runAll(ctx context.Context) {
 	})
 	r.run(ctx, "plan is empty", outcome.Done, "plan", env, "--exit-code")
 	r.run(ctx, "status", outcome.Done, "status", env)
+	r.verify(ctx)
 	if r.Keep {
 		return
 	}

@@ -1,0 +1,66 @@
+package rehearse
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"bastide/internal/outcome"
+	"bastide/internal/rehearsal"
+	"bastide/internal/ui"
+)
+
+// verify runs bastide verify. A failed check fails the rehearsal. One that could not run is listed.
+func (r *rehearser) verify(ctx context.Context) {
+	if r.failed {
+		return
+	}
+	args := []string{"verify", r.play.Stage.Env}
+	from, recorded := r.play.Elapsed(), r.record("verify", args)
+	var found *ui.Verdict
+	toPage := r.play.Record
+	r.play.Record = func(document []byte) {
+		var d struct {
+			Type string
+			ui.Verdict
+		}
+		if json.Unmarshal(document, &d) == nil && d.Type == "verdict" {
+			found = &d.Verdict
+		}
+		if toPage != nil {
+			toPage(document)
+		}
+	}
+	code, words, err := r.play.Run(ctx, func(rehearsal.Event) {}, args...)
+	r.play.Record = toPage
+	passed, detail := false, fmt.Sprintf("exit code %d: %s", code, r.cause(words))
+	if err != nil {
+		detail = err.Error()
+	} else if found != nil {
+		passed, detail, r.unverified = verified(code, *found, r.Nodes != "real")
+	}
+	recorded(passed, words)
+	r.bars = append(r.bars, ui.Bar{Label: "verify", From: from, To: r.play.Elapsed(), Failed: !passed})
+	r.check("no check of verify fails", func() (bool, string) { return passed, detail })
+}
+
+// verified judges the verdict of verify.
+func verified(code outcome.Code, v ui.Verdict, simulated bool) (passed bool, detail string, unverified []ui.NotRehearsed) {
+	lines := []string{v.Sentence}
+	for _, c := range v.Checks {
+		if !c.Passed {
+			lines = append(lines, c.Name+": "+c.Detail)
+		}
+	}
+	const do = "run bastide verify on the real estate"
+	var names []string
+	for _, n := range v.NotChecked {
+		names = append(names, n.What)
+		unverified = append(unverified, ui.NotRehearsed{What: "verify's check " + n.What, Why: n.Why, Do: do})
+	}
+	if simulated && len(names) > 0 {
+		unverified = []ui.NotRehearsed{{What: "verify's checks " + strings.Join(names, ", "), Why: "simulated nodes run no containers", Do: do}}
+	}
+	return len(lines) == 1 && (code == outcome.Done || code == outcome.Unknown), strings.Join(lines, "; "), unverified
+}

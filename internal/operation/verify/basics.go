@@ -1,0 +1,113 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"bastide/internal/kube/reason"
+)
+
+// firstPod runs a pod that needs nothing.
+func (r *run) firstPod(ctx context.Context) (result, error) {
+	got, err := r.ask(ctx, r.pod("pod", kernelScript))
+	if err != nil {
+		return unstarted("pod", err), err
+	}
+	return pass("pod", "it ran on %s", got.Spec.NodeName), nil
+}
+
+// dns asks from an ordinary pod, and from a tenant's: a sandbox finds Services in another way.
+func (r *run) dns(ctx context.Context) []result {
+	out := one(r.resolves(ctx, "dns", r.pod))
+	if !hasTenants(r.Estate) {
+		return out
+	}
+	const name = "dns of a tenant"
+	namespace, err := r.tenantA()
+	if err != nil {
+		return append(out, unable(name, err))
+	}
+	return append(out, r.resolves(ctx, name, r.tenantPods(namespace, 0)))
+}
+
+// resolves asks for the Service that each cluster has.
+func (r *run) resolves(ctx context.Context, name string, build builder) result {
+	var api core.Service
+	if err := r.api.Get(ctx, in("default", "services/kubernetes"), &api); err != nil {
+		return unable(name, err)
+	}
+	got, err := r.ask(ctx, build("dns", lookupScript, "kubernetes.default"))
+	if err != nil {
+		return unable(name, err)
+	}
+	if answer := got.addresses(0); !slices.Equal(answer, []string{api.Spec.ClusterIP}) {
+		return fail(name, "a pod on %s got %s for kubernetes.default, and that Service has %s; look at CoreDNS in kube-system",
+			got.Spec.NodeName, listed(answer), api.Spec.ClusterIP)
+	}
+	return pass(name, "kubernetes.default is %s", api.Spec.ClusterIP)
+}
+
+// addresses are those that lookupScript has found for a name, by its position.
+func (p report) addresses(i int) []string { return strings.Fields(p.says[strconv.Itoa(i)]) }
+
+func listed(addresses []string) string {
+	if len(addresses) == 0 {
+		return "no address"
+	}
+	return strings.Join(addresses, ", ")
+}
+
+// service gets a page through a Service, from a pod on another node.
+func (r *run) service(ctx context.Context) []result {
+	const name = "service"
+	s, err := r.server()
+	if err != nil {
+		return one(unable(name, err))
+	}
+	if !slices.ContainsFunc(r.nodes, func(n core.Node) bool { return n.Name != s.Spec.NodeName && takesPods(n) }) {
+		return one(unable(name, errors.New("only "+s.Spec.NodeName+" is ready for pods; see bastide status "+r.path)))
+	}
+	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name}, Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
+		Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}
+	if err := r.api.Create(ctx, in(s.Namespace, "services"), false, service, &service); err != nil {
+		return one(unable(name, err))
+	}
+	at := fmt.Sprintf("%s:%d", service.Spec.ClusterIP, r.ports.server)
+	got, err := r.ask(ctx, place(r.pod(name, fetchScript, at), core.NodeSelectorOpNotIn, s.Spec.NodeName))
+	switch {
+	case err != nil:
+		return one(unable(name, err))
+	case got.says["page"] == s.word:
+		return one(pass(name, "a pod on %s reached one on %s", got.Spec.NodeName, s.Spec.NodeName))
+	}
+	if err := r.stillServes(ctx, s); err != nil {
+		return one(unable(name, err))
+	}
+	return one(fail(name, "a pod on %s did not get the page of one on %s at %s; it got %q", got.Spec.NodeName, s.Spec.NodeName, at, got.says["page"]))
+}
+
+// stillServes fails if a server has ended, for example by a drain.
+func (r *run) stillServes(ctx context.Context, s server) error {
+	var now core.Pod
+	if err := r.api.Get(ctx, in(s.Namespace, "pods/"+s.Name), &now); err != nil {
+		return err
+	}
+	if !reason.Ready(now) {
+		return errors.New("the pod that had to answer has ended on " + s.Spec.NodeName)
+	}
+	return nil
+}
+
+func takesPods(n core.Node) bool {
+	return !n.Spec.Unschedulable && slices.ContainsFunc(n.Status.Conditions, func(c core.NodeCondition) bool {
+		return c.Type == core.NodeReady && c.Status == core.ConditionTrue
+	})
+}

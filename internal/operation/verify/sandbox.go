@@ -1,0 +1,41 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+)
+
+// sandbox compares the kernel that a sandboxed pod sees with that of its node.
+func (r *run) sandbox(ctx context.Context) []result {
+	const name = "sandbox"
+	p := r.pod(name, kernelScript)
+	p.Spec.RuntimeClassName = new(estate.RuntimeGVisor)
+	if hasTenants(r.Estate) {
+		namespace, err := r.tenantA()
+		if err != nil {
+			return one(unable(name, err))
+		}
+		p = r.tenantPods(namespace, 0)(name, kernelScript)
+	}
+	got, err := r.ask(ctx, p)
+	if err != nil {
+		return one(unstarted(name, err))
+	}
+	var node core.Node
+	if err := r.api.Get(ctx, "/api/v1/nodes/"+got.Spec.NodeName, &node); err != nil {
+		return one(unable(name, err))
+	}
+	inside, outside := got.says["kernel"], node.Status.NodeInfo.KernelVersion
+	switch {
+	case slices.Contains([]string{inside, outside}, ""):
+		return one(unable(name, errors.New("the pod or "+node.Name+" does not name its kernel")))
+	case inside == outside:
+		return one(fail(name, "a pod of the class %s has the kernel of %s, %s; see the handler of that RuntimeClass", *p.Spec.RuntimeClassName, node.Name, inside))
+	}
+	return one(pass(name, "a pod of the class %s has the kernel %s, and %s has %s", *p.Spec.RuntimeClassName, inside, node.Name, outside))
+}

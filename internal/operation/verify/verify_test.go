@@ -1,0 +1,178 @@
+//go:build cluster || soak
+
+package verify
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	core "k8s.io/api/core/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/estate"
+)
+
+func (b *bench) wants(text string, patterns ...string) {
+	b.t.Helper()
+	for _, p := range patterns {
+		if pattern, not := strings.CutPrefix(p, "!"); regexp.MustCompile("(?m)"+pattern).MatchString(text) == not {
+			b.t.Errorf("want %q in\n%s", p, text)
+		}
+	}
+}
+
+func TestASoundClusterPasses(t *testing.T) {
+	b := newBench(t)
+	text := b.verdict(b.newRun())
+	b.wants(text, "!^(failed|unable)", "^passed pod:", "^passed dns:", "^passed dns of a tenant:", "^passed service: a pod on test-cp-1 reached one on test-w-1",
+		"^passed volume:", "^passed edge: example.com from here: .*status 404", "^passed edge: example.com from a pod: .*status 404",
+		"^passed edge: example.com in DNS", "^passed sandbox: .*4.4.0.*"+nodeKernel)
+	for _, who := range []string{"a new tenant", "tenant acme"} { // admission and seven ways
+		if n := strings.Count(text, "passed "+who+": "); n != 8 {
+			t.Errorf("%s has %d results:\n%s", who, n, text)
+		}
+	}
+	if left := b.left(); len(left) > 0 {
+		t.Errorf("left: %v", left)
+	}
+	for _, p := range b.created {
+		if words := strings.Join(p.Spec.Containers[0].Command, " "); p.Spec.ActiveDeadlineSeconds == nil || strings.Contains(words, "169.254") || strings.Contains(words, "$$") {
+			t.Errorf("the pod %s has the deadline %v, and runs %s", p.Name, p.Spec.ActiveDeadlineSeconds, words)
+		}
+	}
+}
+
+func TestEachCheckCanFail(t *testing.T) {
+	all := func(do func(*core.Pod)) func(*bench) {
+		return func(b *bench) { b.tamper = func(p *core.Pod) bool { do(p); return true } }
+	}
+	for name, c := range map[string]struct {
+		checks string
+		harm   func(*bench)
+		want   []string
+	}{
+		"no container runs": {"", all(func(p *core.Pod) { finish(p, "") }), []string{"!^(passed|failed)", "^unable pod: the pod ended without a result", "^unable edge:", "^unable tenants:"}},
+		"an invented result": {"pod", all(func(p *core.Pod) { finish(p, "begin "+p.Spec.Containers[0].Env[0].Value+"\nkernel 1\nend \n") }),
+			[]string{"^unable pod: .*not of this run"}},
+		"no image": {"pod edge", all(func(p *core.Pod) {
+			p.Status.ContainerStatuses = []core.ContainerStatus{{State: core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: "ImagePullBackOff"}}}}
+		}), []string{"^unable pod: .*--image", "^passed edge: example.com from here", "^unable edge: example.com from a pod", "^unable edge: example.com in DNS"}},
+		"an image without nc": {"pod", func(b *bench) { b.prelude = `command() { [ "$2" != nc ]; }` + "\n" }, []string{"^unable pod: the image lacks nc"}},
+		"no name":             {"dns", func(b *bench) { clear(b.records) }, []string{"^failed dns: .*got no address", "^failed dns of a tenant"}},
+		"a dead Service":      {"service", func(b *bench) { b.deadService = true }, []string{"^failed service: .*refused"}},
+		"a read-only volume":  {"volume", func(b *bench) { b.prelude = "cat() { :; }\n" }, []string{"^failed volume:"}},
+		"a volume that stays": {"volume", func(b *bench) { b.keepsVolume = true }, []string{"^passed volume", "^failed clean-up: .*has not deleted the volume ID"}},
+		"no driver":           {"volume", func(b *bench) { delete(b.objects, "/apis/storage.k8s.io/v1/csinodes/test-w-1") }, []string{"^unable volume: .*no node"}},
+		"an unknown authority": {"edge", func(b *bench) { b.estate.Edge.ACME.Authorities = "" },
+			[]string{"^failed .* from here: .*unknown authority", "^failed .* from a pod: .*unknown authority", "^passed .* in DNS"}},
+		"another host's certificate": {"edge", func(b *bench) { b.estate.Edge.Hosts[0].Name = "app.example.test" },
+			[]string{"^failed .* from here: .*not app.example.test", "^failed .* from a pod: .*not app.example.test", "^failed .* in DNS: .*no address"}},
+		"a stranger in DNS": {"edge", func(b *bench) { b.records[host+"."] += " " + b.network + unused }, []string{"^passed .* from a pod", `^failed .* in DNS: .*\.8,`}},
+		"a dead edge":       {"edge", func(b *bench) { _ = b.listeners[edgeAddress].Close() }, []string{"^failed .* from here: .*refused", "^failed .* from a pod: .*no answer"}},
+		"no exec":           {"edge tenants", func(b *bench) { b.noExec = true }, []string{"!^failed", "^unable .* from a pod: .*no kubelet", "^unable tenant acme: .*Cilium.*no kubelet"}},
+		"the node's kernel": {"sandbox", func(b *bench) { b.sandbox = nodeKernel }, []string{"^failed sandbox: .*has the kernel of test-w-1"}},
+		"no admission":      {"tenants", func(b *bench) { b.admits = true }, []string{"^failed tenant acme: admission: .*outside the sandbox, the host's network.*a load balancer"}},
+		"an open database":  {"tenants", func(b *bench) { b.opens = []string{b.network + databaseAddress} }, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
+		"an open node":      {"tenants", func(b *bench) { b.opens = []string{b.network + workerAddress} }, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
+		"an allowed database": {"tenants", func(b *bench) {
+			b.opens, b.estate.Tenants.Allow = []string{b.network + databaseAddress}, []estate.Allow{{To: estate.ToDatabase}}
+		}, []string{"!^(failed|unable)", `!\.5:`}},
+		"a database that is down": {"tenants", func(b *bench) { _ = b.listeners[databaseAddress].Close() },
+			[]string{`^unable tenant acme: .*\.5:\d+ does not answer an ordinary pod either`, `!^passed .*\.5:`, "!^failed"}},
+		"a sandbox without a network": {"tenants", func(b *bench) { b.offline = true },
+			[]string{"^unable tenant acme: .*its own namespace either", "!^passed .*ordinary pod", "!^passed .*answers only"}},
+		"only the label": {"tenants", func(b *bench) { b.estate.Tenants.Namespaces = nil }, []string{"!^(failed|unable)", "^passed a new tenant: .*answers only its own namespace"}},
+		"open metadata": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"Key": {"Prefixlen": 40, "TrafficDirection": 1}}]` },
+			[]string{"^failed tenant acme: .*would pass a packet to 169.254.42.42:80"}},
+		"Cilium only audits":    {"tenants", func(b *bench) { b.cilium["get"] = strings.Replace(b.cilium["get"], "both", "audit-both", 1) }, []string{"^failed .*only audits"}},
+		"another form of table": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"key2": {}}]` }, []string{"^unable .*does not understand", "!^passed .*Cilium"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			c.harm(b)
+			b.wants(b.verdict(b.newRun(strings.Fields(c.checks)...)), c.want...)
+			if left := b.left(); len(left) > 0 && !b.keepsVolume {
+				t.Errorf("left: %v", left)
+			}
+		})
+	}
+}
+
+func TestAPodThatDoesNotStartFails(t *testing.T) {
+	b := newBench(t)
+	b.tamper = func(p *core.Pod) bool {
+		p.Status = core.PodStatus{Phase: core.PodPending, Conditions: []core.PodCondition{
+			{Type: core.PodScheduled, Status: core.ConditionFalse, Reason: core.PodReasonUnschedulable, Message: "no node has room"}}}
+		return true
+	}
+	r := b.newRun("pod", "dns")
+	r.Wait = time.Second
+	b.wants(b.verdict(r), "^failed pod: after 1s, .*no node has room", "^unable dns:")
+}
+
+// hold keeps the pods with a word in their names from starting, and tells of each.
+func (b *bench) hold(word string) <-chan struct{} {
+	held := make(chan struct{}, 16)
+	b.tamper = func(p *core.Pod) bool {
+		if !strings.Contains(p.Name, word) {
+			return false
+		}
+		held <- struct{}{}
+		return true
+	}
+	return held
+}
+
+func TestARunOutlivesAnotherAndCleansUpAfterCtrlC(t *testing.T) {
+	b := newBench(t)
+	held := b.hold("reach")
+	ctx, interrupt := context.WithCancel(t.Context())
+	first := b.newRun("volume", "tenants")
+	var running sync.WaitGroup
+	running.Go(func() {
+		if _, err := first.verify(ctx, must(first.choose(b.estate))); !errors.Is(err, context.Canceled) {
+			t.Errorf("after Ctrl-C: %v", err)
+		}
+	})
+	<-held
+	<-held
+	b.wants(b.verdict(b.newRun("pod", "volume")), "!^(failed|unable)")
+	b.wants(strings.Join(b.left(), "\n"), "/acme/pods/bastide-verify-.*-reach", "^pvc-")
+	interrupt()
+	running.Wait()
+	if left := b.left(); len(left) > 0 {
+		t.Errorf("left: %v", left)
+	}
+}
+
+func TestTheNextRunRemovesWhatAKilledOneLeft(t *testing.T) {
+	b := newBench(t)
+	killed := b.newRun()
+	killed.id = "killed"
+	if err := killed.open(t.Context(), killed.namespace(), map[string]string{}); err != nil {
+		t.Fatal(err)
+	}
+	killed.check(t.Context(), must(killed.choose(b.estate))[:1])
+	killed.nodes = []core.Node{{ObjectMeta: meta.ObjectMeta{Name: "test-w-1"}}}
+	killed.volume(t.Context())
+	must(killed.serve(t.Context(), killed.tenantPods("acme", 0)))
+	theirs := meta.ObjectMeta{Name: "shop", Labels: map[string]string{runLabel: "killed"}}
+	b.mu.Lock()
+	b.put(namespaces+"/shop", core.Namespace{ObjectMeta: theirs})
+	b.put(in("acme", "pods/shop"), core.Pod{ObjectMeta: theirs})
+	b.mu.Unlock()
+	b.wants(strings.Join(b.left(), "\n"), "/acme/pods/", "^pvc-")
+
+	next := b.newRun("pod")
+	next.pace.dead = 100 * time.Millisecond
+	b.wants(b.verdict(next), "!^(failed|unable)")
+	b.wants(strings.Join(b.notices, "\n"), "removing bastide-verify-killed, which a killed run has left")
+	if left := b.left(); len(left) > 0 || b.objects[namespaces+"/shop"] == nil || b.objects[in("acme", "pods/shop")] == nil {
+		t.Errorf("left: %v; or it has deleted what has only its label", left)
+	}
+}
