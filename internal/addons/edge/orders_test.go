@@ -1,0 +1,82 @@
+package edge
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"bastide/internal/estate"
+)
+
+// The states and reasons have the form that cert-manager 1.21 gives them.
+func TestCausesOfOrders(t *testing.T) {
+	const (
+		issuing = `{conditions: [{type: Ready, status: "False"}, {type: Issuing, status: "True", lastTransitionTime: "2026-06-01T11:50:00Z"}]}`
+		stuck   = `{conditions: [{type: Issuing, status: "True", lastTransitionTime: "2026-06-01T10:00:00Z"}]}`
+		gaveUp  = `{type: Issuing, status: "False", reason: Failed, message: "The certificate request has failed to complete and will be retried"}`
+		failed  = `{conditions: [` + gaveUp + `]}`
+		valid   = `notAfter: "2026-06-20T00:00:00Z", conditions: [{type: Ready, status: "True"}`
+		noName  = `{state: pending, reason: "Waiting for HTTP-01 challenge propagation: failed to perform self check GET request: lookup a.example.org: no such host"}`
+	)
+	for _, c := range []struct {
+		name, issuer, certificate, order, challenge string
+		failed                                      bool
+		says                                        []string
+	}{
+		{name: "issued", certificate: `{` + valid + `]}`, order: `{state: valid}`},
+		{name: "being renewed", certificate: `{` + valid + `, {type: Issuing, status: "True", lastTransitionTime: "2026-06-01T11:59:00Z"}]}`, challenge: noName},
+		{name: "not begun", certificate: `{}`, says: []string{"has no certificate yet", "has not begun", "bastide status prod"}},
+		{name: "begun", certificate: issuing, order: `{state: pending}`, says: []string{"under way"}},
+		{name: "no DNS yet", certificate: issuing, challenge: noName, says: []string{"no such host", "`dig a.example.org`", "registrar"}},
+		{name: "no DNS for hours", certificate: stuck, challenge: noName, failed: true, says: []string{"registrar"}},
+		{name: "stuck without a reason", certificate: stuck, failed: true, says: []string{"does not advance", "kubectl describe"}},
+		{name: "closed port", certificate: failed, order: `{state: invalid}`, failed: true,
+			challenge: `{state: invalid, reason: "acme: authorization error: 400 urn:ietf:params:acme:error:connection: Timeout during connect"}`,
+			says:      []string{"Timeout during connect", "port 80", "kubectl delete certificate --namespace bastide-edge a.example.org"}},
+		{name: "limit", certificate: failed, order: `{state: errored, reason: "Failed to create Order: 429 urn:ietf:params:acme:error:rateLimited: too many"}`,
+			failed: true, says: []string{"too many", "wait until"}},
+		{name: "only the certificate knows", certificate: failed, failed: true, says: []string{"failed to complete"}},
+		{name: "wrong contact", certificate: issuing, failed: true, says: []string{"no account", "edge.acme.email"},
+			issuer: `{conditions: [{type: Ready, status: "False", message: "Failed to register ACME account: 400 urn:ietf:params:acme:error:invalidContact"}]}`},
+		{name: "failed renewal", certificate: `{` + valid + `, ` + gaveUp + `]}`, failed: true, says: []string{"was not renewed, and expires on 2026-06-20"}},
+		{name: "expired", certificate: `{notAfter: "2026-05-01T00:00:00Z", conditions: [{type: Ready, status: "True"}]}`, failed: true, says: []string{"expired on 2026-05-01"}},
+	} {
+		parse := func(name, status string) (all []object) {
+			text := `[{metadata: {name: ` + name + `, creationTimestamp: "2026-06-01T11:00:00Z"}, spec: {dnsName: a.example.org}, status: ` + status + `},` +
+				`{metadata: {name: older, creationTimestamp: "2026-01-01T00:00:00Z"}, spec: {dnsName: a.example.org}, status: {state: invalid, reason: old}},` +
+				`{metadata: {name: other, creationTimestamp: "2026-06-01T11:30:00Z"}, spec: {dnsName: b.example.org}, status: {state: invalid, reason: other}}]`
+			if err := yaml.Unmarshal([]byte(text), &all); err != nil {
+				t.Fatal(err)
+			}
+			if status == "" {
+				return all[2:]
+			}
+			return all
+		}
+		o := orders{parse("bastide-edge", c.issuer), parse("a.example.org", c.certificate), parse("x", c.order), parse("x", c.challenge),
+			"prod", time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)}
+		got := o.troubles([]estate.EdgeHost{{Name: "a.example.org"}})
+		if len(got) != min(1, len(c.says)) || len(got) == 1 && got[0].Failed != c.failed {
+			t.Errorf("%s: %#v", c.name, got)
+			continue
+		}
+		for _, words := range c.says {
+			if !strings.Contains(got[0].String(), words) {
+				t.Errorf("%s: want %q in: %s", c.name, words, got[0])
+			}
+		}
+	}
+}
+
+func TestHostsThatLeadNowhere(t *testing.T) {
+	site := core.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: "site"}, Spec: core.ServiceSpec{Ports: []core.ServicePort{{Port: 80}}}}
+	got := Lines(backends([]estate.EdgeHost{{Name: "a", Service: "web/site:80"}, {Name: "b", Service: "web/site:8080"}, {Name: "c", Service: "shop/site:80"}, {Name: "d"}},
+		[]core.Service{site}), nil)
+	if len(got) != 2 || !strings.Contains(got[0], "web/site has no port 8080") || !strings.Contains(got[1], "no Service shop/site") {
+		t.Errorf("%q", got)
+	}
+}
