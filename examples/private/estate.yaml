@@ -71,9 +71,16 @@ services: # all optional; nothing of them is open to the world
 addons: # docs/add-ons.md; Cilium, load balancers, volumes, gVisor and kubelets' certificates are on by default
   cilium:
     values: {hubble: {enabled: true, relay: {enabled: true}}} # see which pods talk to each other
-  gateway: {enabled: true} # Gateways instead of Ingresses
   metricsServer: {enabled: true} # for kubectl top
-  certManager: {enabled: true} # certificates for workloads
+  manifests:
+    - {name: site, files: [manifests/site.yaml]}
+
+dns: # a zone that you have at Scaleway
+  zone: example.org
+
+edge: # docs/https.md; each host gets a DNS record and a certificate, behind one load balancer
+  hosts:
+    - {name: app.staging.example.org, service: web/site:80}
 
 tenants: # docs/tenants.md; their pods run in gVisor, and reach only each other, DNS and the internet
   pools: [system]

@@ -39,6 +39,8 @@ dns: # in a zone that you have at Scaleway
 
 edge: # ports 80 and 443 are open to everybody there, and nowhere else
   pools: [edge]
+  hosts: # docs/https.md; each gets a DNS record and a certificate
+    - {name: app.example.org, service: web/site:80}
 
 controlPlane:
   count: 3
@@ -51,3 +53,7 @@ pools:
     type: EM-A116X-SSD
     metal:
       disk: {position: 1} # this type has two equal disks; this is the one at the first port
+
+addons:
+  manifests:
+    - {name: site, files: [manifests/site.yaml]}

@@ -31,6 +31,7 @@ func withAllCharts(t *testing.T) *estate.Estate {
 	if err != nil {
 		t.Fatal(err)
 	}
+	e.Addons.Manifests, e.Addons.Gateway.KindsOnly = nil, false
 	e.GitOps = &estate.GitOps{Repository: "https://example.org/platform", Path: ".", Revision: "HEAD", Version: "10.8.0"}
 	return e
 }
