@@ -10,6 +10,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync/atomic"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"bastide/internal/sim/container"
+	"bastide/internal/sim/pod"
 )
 
 // CiliumPrograms are the programs that Cilium's chart starts. The region plays them on real
@@ -29,11 +35,28 @@ const (
 func Cilium(ctx context.Context, program string, log io.Writer) error {
 	switch program {
 	case "cilium-operator-generic":
+		go operate(ctx, log)
 		return health(ctx, operatorHealth, func() bool { return true })
 	case "cilium-agent":
 		return agent(ctx, log)
 	}
 	return nil // it prepares a node for eBPF, or cleans up
+}
+
+// operate creates the kind of Cilium's policies. It tries until the API server answers.
+func operate(ctx context.Context, log io.Writer) {
+	for {
+		config, err := rest.InClusterConfig()
+		if err == nil {
+			err = pod.OperateCilium(ctx, container.Process{Kubernetes: config})
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(2 * time.Second):
+			_, _ = fmt.Fprintln(log, err)
+		}
+	}
 }
 
 // agent connects pods by routes, and Services by kube-proxy.
