@@ -27,8 +27,16 @@ func (s *metalServer) enable(id string, expires *time.Time) error {
 	if slices.ContainsFunc(s.Options, func(o metalServerOption) bool { return o.ID == id }) {
 		return conflict("option is already enabled")
 	}
+	if r["kind"] == "public_bandwidth" && slices.ContainsFunc(s.Options, isBandwidth) { // a guess: the provider removes options first
+		return conflict("another option for public bandwidth is enabled")
+	}
 	s.Options = append(s.Options, metalServerOption{ID: id, Status: "enabling", Expires: expires})
 	return nil
+}
+
+func isBandwidth(o metalServerOption) bool {
+	r, _ := findRow(metalCatalogue().options, "id", o.ID)
+	return r["kind"] == "public_bandwidth"
 }
 
 // optionsSettle ends what happens to a server's options. Each enabled one is also a tag of

@@ -11,7 +11,7 @@ import (
 type metalServer struct {
 	record
 	Zone, Offer, Description string
-	Status                   string // ordered, delivering, ready, stopping, stopped, starting, deleting
+	Status                   string // ordered, delivering, ready, stopping, stopped, starting, migrating, deleting
 	Boot                     string // normal, rescue
 	Protected                bool
 	UserData                 *string // in base64
@@ -59,6 +59,7 @@ func (r *Region) metalRoutes() {
 	r.route("POST "+base+"/servers/{id}/start", http.StatusOK, onMetal(startMetalServer))
 	r.route("POST "+base+"/servers/{id}/stop", http.StatusOK, onMetal(stopMetalServer))
 	r.route("POST "+base+"/servers/{id}/reboot", http.StatusOK, onMetal(rebootMetalServer))
+	r.route("POST "+base+"/servers/{id}/migrate-offer-monthly", http.StatusOK, onMetal(migrateMetalServer))
 	r.route("POST "+base+"/servers/{id}/options/{option}", http.StatusOK, onMetal(addMetalOption))
 	r.route("DELETE "+base+"/servers/{id}/options/{option}", http.StatusOK, onMetal(deleteMetalOption))
 	r.metalNetworkRoutes("/baremetal/v3/zones/{zone}")
@@ -261,7 +262,7 @@ func deleteMetalServer(c *call, s *metalServer) error {
 	if s.Protected {
 		return precondition("protected_resource", "cannot delete a protected server")
 	}
-	if s.Status == "deleting" {
+	if s.Status == "deleting" || c.outlasts(s) {
 		return nil
 	}
 	s.Turn++

@@ -19,11 +19,17 @@ type Metal struct {
 	UUID string `yaml:"uuid" json:"uuid,omitempty"`
 	// UsedDisks delivers disks with a file system.
 	UsedDisks bool `yaml:"usedDisks" json:"usedDisks,omitempty"`
+	// Cancelled keeps a cancelled server with monthly billing until its month ends: unchanged, or deleting.
+	// Empty deletes it at once.
+	Cancelled string `yaml:"cancelled" json:"cancelled,omitempty"`
 }
 
 func (m Metal) check() error {
 	if m.Uninstalled != "" && m.Uninstalled != "refused" && m.Uninstalled != "shut" {
 		return fmt.Errorf("uninstalled is %q, neither refused nor shut", m.Uninstalled)
+	}
+	if m.Cancelled != "" && m.Cancelled != "unchanged" && m.Cancelled != "deleting" {
+		return fmt.Errorf("cancelled is %q, neither unchanged nor deleting", m.Cancelled)
 	}
 	if m.BootDisk < 0 {
 		return fmt.Errorf("bootDisk is %d, and ports are counted from 1", m.BootDisk)

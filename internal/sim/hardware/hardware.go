@@ -74,6 +74,8 @@ type Volume struct {
 	Image *TalosImage
 	// Device is Linux's name for it; empty names disks in their order, vda first.
 	Device string
+	// Full says that other data takes all of it: a file system, or partitions.
+	Full bool
 }
 
 // TalosImage describes the Talos disk image behind a snapshot.

@@ -40,6 +40,9 @@ func (n *node) provisionUserVolumes(cfg config.Provider) {
 			} else {
 				s.ParentLocation, s.Filesystem = d.dev, block.FilesystemTypeXFS
 				s.SetSize(uint64(size))
+				if e := v.Encryption(); e != nil {
+					s.EncryptionProvider = e.Provider()
+				}
 			}
 		}
 		n.put(r)
@@ -69,7 +72,7 @@ func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*d
 			return nil, 0, fmt.Errorf("error evaluating disk locator: %w", err)
 		}
 		size := d.room(sizes[i])
-		if !matches || size < int64(how.MinSize().ValueOr(uint64(mib))) {
+		if !matches || d.vol.Full || size < int64(how.MinSize().ValueOr(uint64(mib))) {
 			continue
 		}
 		if most, limited := how.MaxSize().Get(); limited && most > 0 {
