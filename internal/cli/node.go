@@ -85,14 +85,16 @@ func (a *app) nodeReplaceCommand() *cobra.Command {
 		Long: `Move a node's pods away, delete its server with all disks, and do what up does, which
 creates it again. A control plane node first leaves the load balancer and etcd, and only
 if the others are healthy. This also replaces a node that is broken or gone. If several
-nodes are down, name all of them.`,
+nodes are down, name all of them. A server of Elastic Metal is cancelled, and the new
+one has another public address.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide node replace envs/staging staging-web-2",
 	}
 	drain := drainFlag(cmd)
+	again := cmd.Flags().Bool("again", false, "also replace a server of Elastic Metal that has not joined the cluster yet")
 	var skip []string
 	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute}, func(ctx context.Context, s operation.Env) error {
-		return a.verdict(node.Replace(ctx, s, a.args[1:], *drain, skip))
+		return a.verdict(node.Replace(ctx, s, a.args[1:], *drain, skip, *again))
 	})
 	skips(cmd, &skip, operation.DrainChecks())
 	return a.converges(cmd)

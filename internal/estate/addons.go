@@ -120,6 +120,7 @@ func (e *Estate) Profiles() []Profile {
 		{a.Sandbox.On(), Profile{Name: SandboxName}},
 		{e.Tenants != nil, Profile{Name: TenantsName, Needs: SandboxName}},
 		{a.Cilium.On() && e.HasMetal(), Profile{Name: HostFirewallName}}, // it names addresses that Scaleway assigns
+		{e.HasLocalVolumes(), Profile{Name: LocalVolumesName}},
 		{a.MetricsServer.On(), Profile{Name: MetricsServerName}},
 		{a.CertManager.On(), certManager},
 		{e.Edge.Serves(), Profile{Name: EdgeName, Needs: GatewayName}},

@@ -44,8 +44,6 @@ func (s *source) validateNodeNames(e *Estate) {
 		for i, name := range names {
 			here := indexed(path, i)
 			switch {
-			case e.Public():
-				s.refuse(here, "does not fit a public estate", "names are for imported nodes, and only private estates can be imported", "remove it")
 			case !dnsLabel.MatchString(name) || len(name) > 63:
 				s.refuse(here, quoted(name)+" cannot be a node's name", "it is a host name of at most 63 characters", labelHint)
 			case taken[name] || strings.HasSuffix(name, "-ephemeral") || e.nodesNamed(name) > 1 && !slices.Contains(names[i+1:], name):

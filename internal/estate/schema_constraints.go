@@ -79,6 +79,8 @@ var constraints = map[string]map[string]any{
 	"Pool.MaxUnavailable":           {"minimum": 1, "maximum": maxNodes},
 	"Pool.Type":                     typesOf(RoleWorker),
 	"Metal.Billing":                 {"enum": billings},
+	"Metal.Bandwidth":               {"pattern": bandwidth.String()},
+	"LocalVolume.Name":              {"pattern": dnsLabel.String(), "maxLength": longestVolumeName},
 	"MetalDisk.Transport":           {"enum": transports},
 	"MetalDisk.Position":            {"minimum": 0, "maximum": mostMetalDisks},
 	"MetalDisk.Path":                {"pattern": diskPath.String()},

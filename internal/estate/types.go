@@ -249,7 +249,7 @@ type ControlPlane struct {
 
 	Workloads bool `yaml:"workloads"` // its nodes also run applications, and load balancers lead to them
 
-	Names []string `yaml:"names"` // names of the first nodes, for a cluster that bastide did not create
+	Names []string `yaml:"names"` // host names of the first nodes; a node cannot change its name
 }
 
 // Pool is a group of worker nodes that are alike.
@@ -263,7 +263,7 @@ type Pool struct {
 	Metal     *Metal            `yaml:"metal"`     // only for types of Elastic Metal
 	Labels    map[string]string `yaml:"labels"`    // node labels; workers cannot set those of kubernetes.io on themselves
 	Taints    []Taint           `yaml:"taints"`    // node taints
-	Names     []string          `yaml:"names"`     // names of its first nodes, for a cluster that bastide did not create
+	Names     []string          `yaml:"names"`     // host names of its first nodes, such as edge-01; a node cannot change its name
 
 	// Extensions are system extensions for the nodes of this pool, after those of talos.extensions. The pool then has its own image.
 	Extensions []string `yaml:"extensions"`
@@ -278,6 +278,16 @@ type Metal struct {
 	Disk        MetalDisk `yaml:"disk"`
 	Billing     string    `yaml:"billing" estate:"default=hourly"` // hourly or monthly
 	Unencrypted bool      `yaml:"unencrypted"`                     // new nodes of this pool ignore talos.diskEncryption; for mainboards whose UUID cannot be a key
+
+	Bandwidth string        `yaml:"bandwidth"` // paid option for more public bandwidth, such as 1Gbps
+	Volumes   []LocalVolume `yaml:"volumes"`   // partitions on the other disks of each server; each is a PersistentVolume
+}
+
+// LocalVolume is a partition on a disk of Elastic Metal that does not have Talos.
+type LocalVolume struct {
+	Name      string `yaml:"name" estate:"required,example=data"`  // its PersistentVolume is called NODE.NAME
+	Size      Size   `yaml:"size" estate:"required,example=200GB"` // it cannot change later
+	Namespace string `yaml:"namespace"`                            // only claims of this namespace get it; without it, all but those of tenants
 }
 
 // MetalDisk says which disk of the server gets Talos. Exactly one has to match.

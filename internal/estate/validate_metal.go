@@ -26,6 +26,7 @@ const mostMetalDisks = 64
 var (
 	metalType  = regexp.MustCompile(`^EM-[A-Z0-9]+(-[A-Z0-9]+)*$`)
 	diskPath   = regexp.MustCompile(`^/dev/(sd[a-z]{1,2}|nvme[0-9]{1,2}n[0-9]{1,2})$`)
+	bandwidth  = regexp.MustCompile(`^[1-9][0-9]{0,3}[GM]bps$`)
 	billings   = []string{"hourly", "monthly"}
 	transports = []string{"sata", "sas", "nvme"}
 )
@@ -54,6 +55,10 @@ func (s *source) validateMetal(path string, p *Pool) {
 		return
 	}
 	disk := p.Metal.Disk
+	if b := p.Metal.Bandwidth; b != "" && !bandwidth.MatchString(b) {
+		s.refuse(path+".metal.bandwidth", quoted(b)+" is not a bandwidth", "it names an option of Scaleway", "write it like 1Gbps")
+	}
+	s.validateLocalVolumes(path+".metal.volumes", p.Metal.Volumes)
 	s.oneOf(path+".metal.billing", p.Metal.Billing, billings, "Scaleway bills Elastic Metal by the hour or by the month")
 	s.oneOf(path+".metal.disk.transport", disk.Transport, transports, "it is how the disk is connected, as lsblk shows it")
 	if disk.Path != "" && !diskPath.MatchString(disk.Path) {

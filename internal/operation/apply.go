@@ -63,7 +63,7 @@ func RegisterInstallers(ctx context.Context, v *Survey) error {
 
 // root creates the resource with the deadline before all others.
 func (s Env) root(ctx context.Context, v *session.Survey, p plan.Plan) (plan.Plan, error) {
-	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Op == plan.Create && scaleway.IsRoot(v.Estate.Name, a.Step.ID) })
+	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Op == plan.Create && scaleway.IsRoot(v.Estate, a.Step.ID) })
 	if v.Estate.Expires.IsZero() || i < 0 {
 		return p, nil
 	}

@@ -19,13 +19,13 @@ import (
 // deadline. If the tag is lost, the estate stays.
 
 // IsRoot reports whether a step's resource carries the deadline.
-func IsRoot(name, step string) bool {
-	return step == blueprint.ID(blueprint.KindVPC, name) || step == blueprint.ID(blueprint.KindPublicIP, name+"-cp-1")
+func IsRoot(e *estate.Estate, step string) bool {
+	return step == blueprint.ID(blueprint.KindVPC, e.Name) || step == blueprint.ID(blueprint.KindPublicIP, e.NodeName(estate.ControlPlanePool, 1))
 }
 
 // deadline is the tag of a root, if the estate has a deadline.
 func deadline(e *estate.Estate, step string) []string {
-	if e.Expires.IsZero() || !IsRoot(e.Name, step) {
+	if e.Expires.IsZero() || !IsRoot(e, step) {
 		return nil
 	}
 	return []string{blueprint.TagExpires + e.Expires.UTC().Format(time.RFC3339)}
@@ -40,7 +40,7 @@ func (r *reader) expiry() {
 	for _, ip := range r.f.publicIPs {
 		roots = append(roots, ip.Tags)
 	}
-	roots = slices.DeleteFunc(roots, func(tags []string) bool { return !r.marked(tags) || !IsRoot(r.estate.Name, stepOf(tags)) })
+	roots = slices.DeleteFunc(roots, func(tags []string) bool { return !r.marked(tags) || !IsRoot(r.estate, stepOf(tags)) })
 	for _, tags := range roots {
 		at, err := time.Parse(time.RFC3339, tagged(tags, blueprint.TagExpires))
 		if err != nil {
@@ -58,7 +58,7 @@ func (c *Cloud) Extend(ctx context.Context) error {
 	renewed := func(tags []string) ([]string, bool) {
 		step := stepOf(tags)
 		tags = slices.DeleteFunc(slices.Clone(tags), func(t string) bool { return strings.HasPrefix(t, blueprint.TagExpires) })
-		return append(tags, deadline(c.estate, step)...), c.marked(tags) && IsRoot(c.estate.Name, step)
+		return append(tags, deadline(c.estate, step)...), c.marked(tags) && IsRoot(c.estate, step)
 	}
 	vpcs, err := c.listVPCs(ctx, c.markTags())
 	if err != nil {

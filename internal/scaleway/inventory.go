@@ -57,6 +57,7 @@ type Item struct {
 	shared   bool          // of a load balancer: a public address of it has a step of its own
 	releases bool          // of a load balancer: its public addresses go with it
 	left     leftover      // of what is on a database instance and the file does not name
+	offers   metalOffers   // of a server of Elastic Metal
 }
 
 // useless says that a thing never came to be, and stands for no step.

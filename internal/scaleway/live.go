@@ -117,9 +117,7 @@ func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 		spec.Object = step.Spec.(blueprint.Snapshot).Object // the file that it came from may be gone
 		o.Spec = spec
 	case blueprint.MetalServer:
-		want := step.Spec.(blueprint.MetalServer)
-		spec.Disk, spec.Billing = want.Disk, cmp.Or(spec.Billing, want.Billing)
-		o.Spec = spec
+		it.offers.compare(&o, spec, step.Spec.(blueprint.MetalServer))
 	case blueprint.MetalDisk:
 		want := step.Spec.(blueprint.MetalDisk)
 		if spec.Note.Serves(want.Rule) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -25,6 +26,7 @@ import (
 type metalFound struct {
 	*baremetal.Server
 	billing string
+	offers  metalOffers
 }
 
 // listMetal lists servers that have all of the tags.
@@ -46,23 +48,16 @@ func (c *Cloud) findMetal(ctx context.Context, f *found) error {
 	if err != nil {
 		return err
 	}
-	billing := map[string]string{}
+	known := map[string]metalOffers{}
 	for _, s := range all {
-		if _, known := billing[s.OfferID]; !known && c.marked(s.Tags) {
-			o, err := c.metal.GetOffer(&baremetal.GetOfferRequest{Zone: c.Zone, OfferID: s.OfferID}, scw.WithContext(ctx))
-			if err == nil && o.ID != s.OfferID {
-				err = errors.New("the answer is about no offer")
-			}
-			if err != nil && !api.NotFound(err) { // it may not be sold any more
+		if _, read := known[s.OfferID]; !read && c.marked(s.Tags) {
+			if known[s.OfferID], err = c.offersOf(ctx, s); err != nil {
 				return c.CannotTell("the offer of "+s.Name+" could not be read", err)
 			}
-			if billing[s.OfferID] = ""; err == nil {
-				billing[s.OfferID] = string(o.SubscriptionPeriod)
-			}
 		}
-		f.metal = append(f.metal, &metalFound{s, billing[s.OfferID]})
+		f.metal = append(f.metal, &metalFound{s, known[s.OfferID].billing(), known[s.OfferID]})
 	}
-	if len(billing) > 0 && !c.estate.Public() {
+	if len(known) > 0 && !c.estate.Public() {
 		f.metalNetworks, err = c.listMetalNetworks(ctx, nil)
 	}
 	return err
@@ -71,7 +66,12 @@ func (c *Cloud) findMetal(ctx context.Context, f *found) error {
 // applyMetalServer orders the server without an operating system, and waits until Scaleway has
 // delivered it and it has an address.
 func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.MetalServer) (plan.Observed, error) {
-	claim := claimed(c, j.step, stepTag(j.step), c.listMetal, func(s *baremetal.Server) []string { return s.Tags })
+	claim := claimed(c, j.step, stepTag(j.step), c.listMetal, func(s *baremetal.Server) []string {
+		if s.Status == baremetal.ServerStatusDeleting { // it was replaced
+			return nil
+		}
+		return s.Tags
+	})
 	if s, found, err := claim(ctx); err != nil {
 		return plan.Observed{}, err
 	} else if found && s.Status == baremetal.ServerStatusOutOfStock { // an earlier order that failed
@@ -105,6 +105,14 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 		if s, err = c.enableNetworks(ctx, s); err != nil {
 			return plan.Observed{}, err
 		}
+	}
+	if !fresh {
+		if s, err = c.billMonthly(ctx, s, want); err != nil {
+			return plan.Observed{}, err
+		}
+	}
+	if s, err = c.setBandwidth(ctx, s, want.Bandwidth); err != nil {
+		return plan.Observed{}, err
 	}
 	want.Address = metalAddress(s)
 	return j.done(s.ID, want.Zone, string(s.Status), want), nil
@@ -164,12 +172,12 @@ func (r *reader) metalServers() {
 		}
 		v := metalVerdict(s.Server)
 		if v.Failed != "" {
-			v.Failed += "; to go on without it, lower the pool's count"
+			v.Failed += "; to get another server, run bastide node replace ENV " + shell.Word(nodeOf(stepOf(s.Tags))) + "; to go on without it, lower the pool's count"
 		}
 		private, enabled := joins(s.Server)
-		it := Item{Name: s.Name, CloudID: s.ID, Zone: string(s.Zone), Status: v.Status, Settled: v.Done && enabled, Broken: v.Failed,
+		it := Item{Name: s.Name, CloudID: s.ID, Zone: string(s.Zone), Status: v.Status, Settled: v.Done && enabled, Broken: v.Failed, offers: s.offers,
 			Spec: blueprint.MetalServer{Name: s.Name, Zone: string(s.Zone), Type: s.OfferName, Billing: s.billing, Address: metalAddress(s.Server),
-				Protected: s.Protected, Private: private}}
+				Protected: s.Protected, Private: private, Bandwidth: bandwidthOf(s.Server), OwnsBandwidth: slices.Contains(s.Tags, blueprint.TagBandwidth)}}
 		tags := s.Tags
 		if s.Status == baremetal.ServerStatusOutOfStock { // it stands for no step
 			it.failed, tags = "Scaleway could not deliver it: up cancels it and orders again when it needs it", r.markTags()
@@ -207,13 +215,17 @@ func (c *Cloud) removeMetal(ctx context.Context, it Item) error {
 }
 
 func (c *Cloud) cancelMetal(ctx context.Context, it Item) error {
-	return gone(ctx, c, it, forServer, c.readMetal(it.CloudID), func() error {
+	cancel := func() error {
 		_, err := c.metal.DeleteServer(&baremetal.DeleteServerRequest{Zone: cmp.Or(scw.Zone(it.Zone), c.Zone), ServerID: it.CloudID}, scw.WithContext(ctx))
 		if api.StatusOf(err) == http.StatusBadRequest && strings.Contains(err.Error(), "not delivered") {
 			return &scw.TransientStateError{Resource: "server", ResourceID: it.CloudID, CurrentState: "delivering"}
 		}
 		return err
-	})
+	}
+	if s, _ := it.Spec.(blueprint.MetalServer); s.Billing == blueprint.Monthly {
+		return c.cancelMonthly(ctx, it, cancel)
+	}
+	return gone(ctx, c, it, forServer, c.readMetal(it.CloudID), cancel)
 }
 
 var metalHandler = handler{

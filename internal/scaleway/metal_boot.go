@@ -58,12 +58,16 @@ func diskNote(s *baremetal.Server) blueprint.DiskNote {
 
 // NoteDisk changes these tags. The server has others too.
 func (c *Cloud) NoteDisk(ctx context.Context, id string, note blueprint.DiskNote) error {
+	return c.retagMetal(ctx, id, note.Into)
+}
+
+func (c *Cloud) retagMetal(ctx context.Context, id string, change func(tags []string) []string) error {
 	return c.Steady(ctx, forServer, func(ctx context.Context) error {
 		s, err := c.readMetal(id)(ctx)
 		if err != nil {
 			return err
 		}
-		tags := note.Into(s.Tags)
+		tags := change(s.Tags)
 		return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: id, Tags: &tags}, scw.WithContext(ctx)))
 	})
 }
@@ -100,10 +104,7 @@ func (c *Cloud) Rescue(ctx context.Context, id string, public []string) (bluepri
 	}
 	s, err := c.afterInstallation(ctx, id)
 	if err == nil && s.BootType == rescue {
-		_, err = c.bringMetal(ctx, s, "stop", func(s *baremetal.Server) bool { return s.Status == baremetal.ServerStatusStopped },
-			func(ctx context.Context, _ *baremetal.Server) error {
-				return errOf(c.metal.StopServer(&baremetal.StopServerRequest{Zone: c.Zone, ServerID: id}, scw.WithContext(ctx)))
-			})
+		_, err = c.stopMetal(ctx, s)
 	}
 	if err == nil {
 		s, err = c.boots(ctx, s, rescue, keys)
@@ -115,6 +116,13 @@ func (c *Cloud) Rescue(ctx context.Context, id string, public []string) (bluepri
 		return blueprint.RescueLogin{}, err
 	}
 	return loginOf(s), nil
+}
+
+func (c *Cloud) stopMetal(ctx context.Context, s *baremetal.Server) (*baremetal.Server, error) {
+	return c.bringMetal(ctx, s, "stop", func(s *baremetal.Server) bool { return s.Status == baremetal.ServerStatusStopped },
+		func(ctx context.Context, s *baremetal.Server) error {
+			return errOf(c.metal.StopServer(&baremetal.StopServerRequest{Zone: c.Zone, ServerID: s.ID}, scw.WithContext(ctx)))
+		})
 }
 
 // RescueLogin reads the login again: Scaleway may tell the password only when the system runs.

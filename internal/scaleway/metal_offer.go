@@ -1,6 +1,7 @@
 package scaleway
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -55,6 +56,9 @@ func (c *Cloud) offer(ctx context.Context, want blueprint.MetalServer) (*baremet
 	if want.Private && networkOption(o) == nil {
 		return nil, noNetworks(what, o.Name)
 	}
+	if why, do := lacking(o, want); why != "" {
+		return nil, outcome.Refuse(what, why, do)
+	}
 	return o, fitting(what, o, want.Disk)
 }
 
@@ -91,11 +95,64 @@ func fitting(what string, o *baremetal.Offer, rule estate.MetalDisk) error {
 	return nil
 }
 
+// lacking says why an offer cannot have a server's bandwidth or its local volumes, and what to do.
+func lacking(o *baremetal.Offer, want blueprint.MetalServer) (why, do string) {
+	if want.Bandwidth != "" && bandwidthOption(o, want.Bandwidth) == nil {
+		var offered []string
+		for _, option := range bandwidthOptions(o) {
+			offered = append(offered, speed(option.PublicBandwidth.BandwidthInBps))
+		}
+		do = "remove metal.bandwidth of the pool for the " + speed(o.Bandwidth) + " that are included"
+		if len(offered) > 0 {
+			do += ", or write one of these: " + strings.Join(offered, ", ")
+		}
+		return o.Name + " has no option for " + want.Bandwidth, do
+	}
+	if v, room := misfit(o, want.Volumes); v != "" {
+		return fmt.Sprintf("%s has no room for the local volume %s: without the disk for Talos, it has %s", o.Name, v, room),
+			"write smaller or fewer metal.volumes in the pool, or choose another type"
+	}
+	return "", ""
+}
+
+// misfit names a volume for which no disk has room, and the disks. Talos is taken to have the smallest, so only
+// what cannot fit is refused.
+func misfit(o *baremetal.Offer, volumes []estate.LocalVolume) (name, room string) {
+	var sizes []estate.Size
+	for _, d := range o.Disks {
+		if d != nil {
+			sizes = append(sizes, estate.Size(d.Capacity))
+		}
+	}
+	slices.Sort(sizes)
+	var free, largest estate.Size
+	var disks []string
+	for _, size := range sizes[min(1, len(sizes)):] {
+		free, largest, disks = free+size, size, append(disks, fmt.Sprintf("%dGB", size/estate.GB))
+	}
+	for _, v := range volumes {
+		if free -= v.Size; free < 0 || v.Size > largest {
+			return v.Name, cmp.Or(strings.Join(disks, ", "), "no disk")
+		}
+	}
+	return "", ""
+}
+
+func unitOf(option *baremetal.OfferOptionOffer) price.Unit {
+	if option.SubscriptionPeriod == baremetal.OfferSubscriptionPeriodMonthly {
+		return price.Month
+	}
+	return price.Hour
+}
+
 // metalPrices are those of what the file's billing of Elastic Metal offers.
+// A server that the file bills by the month may still be billed by the hour.
 func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, error) {
 	out := map[price.Item]price.Price{}
 	for _, billing := range []string{"hourly", "monthly"} {
-		if !slices.ContainsFunc(c.estate.Pools, func(p estate.Pool) bool { return p.Count > 0 && p.Metal != nil && p.Metal.Billing == billing }) {
+		if !slices.ContainsFunc(c.estate.Pools, func(p estate.Pool) bool {
+			return p.Count > 0 && p.Metal != nil && (p.Metal.Billing == billing || billing == blueprint.Hourly)
+		}) {
 			continue
 		}
 		all, err := c.offers(ctx, billing)
@@ -109,11 +166,10 @@ func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, er
 				}
 			}
 			if option := networkOption(o); option != nil {
-				unit := price.Hour
-				if option.SubscriptionPeriod == baremetal.OfferSubscriptionPeriodMonthly {
-					unit = price.Month
-				}
-				add(price.MetalNetwork(o.Name), unit, option.Price)
+				add(price.MetalNetwork(o.Name), unitOf(option), option.Price)
+			}
+			for _, option := range bandwidthOptions(o) {
+				add(price.MetalBandwidth(o.Name, speed(option.PublicBandwidth.BandwidthInBps)), unitOf(option), option.Price)
 			}
 			if billing == "hourly" {
 				add(price.Metal(o.Name), price.Hour, o.PricePerHour)

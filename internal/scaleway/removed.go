@@ -110,7 +110,9 @@ func (inv *Inventory) Unnamed() []string {
 	booked := inv.Booked()
 	for _, it := range inv.Items {
 		name := nodeOf(it.Step)
-		if it.Kind != blueprint.KindServer || !booked[blueprint.ID(blueprint.KindAddress, name)].IsValid() {
+		addressed := cmp.Or(booked[blueprint.ID(blueprint.KindAddress, name)], booked[blueprint.ID(blueprint.KindPublicIP, name)]).IsValid()
+		isNode := it.Kind == blueprint.KindServer && addressed || it.Kind == blueprint.KindMetalServer && name != "" && !it.Second
+		if !isNode {
 			continue
 		}
 		if _, _, known := inv.file.ParseName(name); !known {
@@ -151,7 +153,8 @@ func (inv *Inventory) ofAnother(it Item, node string) bool {
 	}
 	return slices.ContainsFunc(ties, func(step string) bool {
 		other := nodeOf(step)
-		return other != "" && other != node && other != node+"-ephemeral" && strings.HasPrefix(other, inv.estate+"-")
+		_, _, named := inv.file.ParseName(other)
+		return other != "" && other != node && other != node+"-ephemeral" && (named || strings.HasPrefix(other, inv.estate+"-"))
 	})
 }
 

@@ -24,7 +24,7 @@ func (c *Cluster) plainDisks(seen Seen, env string) []string {
 	}{{false, "bastide node replace " + env + " NODE"}, {true, "bastide up " + env + " --reinstall NODE"}} {
 		var names []string
 		for _, s := range seen.sights {
-			if s.runs.plain && c.estate.Encrypts(s.node) && (s.node.Metal != nil) == kind.metal {
+			if s.runs.plain && c.estate.Encrypts(s.node) && (s.node.Metal != nil && len(s.node.LocalVolumes()) == 0) == kind.metal { // --reinstall keeps local volumes
 				names = append(names, s.node.Name)
 			}
 		}

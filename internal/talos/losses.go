@@ -25,6 +25,8 @@ type holdings struct {
 	disks   config.Storage
 
 	noNode, noPods, noVolumes, noDisks error
+
+	refusal, remedy string // why its local volumes would not outlast a new installation
 }
 
 // losses says, in lines and by name, what the node's fate takes away.

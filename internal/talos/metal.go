@@ -2,6 +2,7 @@ package talos
 
 import (
 	"fmt"
+	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
@@ -28,6 +29,12 @@ func (m *machineStep) silentMetal() string {
 	}
 	next := m.disk.Position%max(m.disk.Of, 1) + 1 // the first, if the tags have no position
 	return fmt.Sprintf("%sif Talos has never answered, the firmware may boot another disk, so %s --disk-position %d", reach, m.writeAgain(), next)
+}
+
+// Joined says whether Kubernetes has a node of that name. sure is false if Kubernetes did not answer.
+func (c *Cluster) Joined(node string) (joined, sure bool) {
+	known := c.observed.known
+	return slices.ContainsFunc(known, func(k KubernetesNode) bool { return k.Name == node }), len(known) > 0
 }
 
 // outside says whether a node on Elastic Metal is out of the private network. Scaleway may have given it another

@@ -85,6 +85,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 	c.observeAtRest(&live, g, seen)
 	c.leaveOut(&live, g, cloud, seen)
 	c.observeRejected(&live, g)
+	c.observeLocalVolumes(&live, g, seen)
 	c.observeOldEtcd(&live, seen)
 	c.observeImages(ctx, &live, g, seen)
 	c.observeReleases(&live, g)

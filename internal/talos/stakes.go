@@ -69,7 +69,8 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		}
 	}
 	for i, a := range actions {
-		stake := plan.Stake{Detail: slices.Concat(held[i].losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail)}
+		stake := plan.Stake{Detail: slices.Concat(held[i].losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
+			Refusal: held[i].refusal, Remedy: held[i].remedy}
 		if a.Drains() && held[i].evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = abandoned(held[i].pods)
 		}
@@ -121,8 +122,12 @@ func (c *Cluster) holdingsOf(ctx context.Context, api *kube.Client, seen Seen, n
 		if h.noDisks = err; err == nil {
 			h.disks, h.noDisks = config.StorageOf(text)
 		}
-		if f == rewritten && slices.ContainsFunc(c.nodes, func(n estate.Node) bool { return n.Name == name && n.Metal != nil }) {
+		if i := slices.IndexFunc(c.nodes, func(n estate.Node) bool { return n.Name == name && n.Metal != nil }); f == rewritten && i >= 0 {
 			h.disks = h.disks.OnSystemDisk()
+			for _, v := range c.nodes[i].LocalVolumes() { // also if the node does not answer
+				h.disks.External = append(h.disks.External, v.UserVolume())
+			}
+			h.refusal, h.remedy = c.unlikeLocalVolumes(name, text, true)
 		}
 	}
 	if wanted, asked := c.renderer.Last(name); asked {

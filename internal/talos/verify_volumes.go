@@ -6,6 +6,9 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 )
 
 // userVolumes checks those on Elastic Metal. Only the server knows its disks, and a node runs without a
@@ -27,7 +30,17 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 		if spec.Phase == block.VolumePhaseReady {
 			have = fmt.Sprintf("%d MiB on %s, %s", spec.Size>>20, spec.ParentLocation, spec.Phase)
 		}
-		v.add(check, spec.Phase == block.VolumePhaseReady, want, have,
-			"correct its diskSelector or minSize: Talos takes only an empty disk, or free room on one with a GPT").passing = spec.ErrorMessage == ""
+		ok, fix := spec.Phase == block.VolumePhaseReady, "correct its diskSelector or minSize: Talos takes only an empty disk, or free room on one with a GPT"
+		for _, local := range v.node.LocalVolumes() {
+			if local.UserVolume() != name {
+				continue
+			}
+			fix = fmt.Sprintf("Talos takes only an empty disk, or free room on one with a GPT; this writes the system disk again, and names the other disks with data: "+
+				"`bastide up %s --reinstall %s`; to lose that data, add --erase-disk with a disk's ID", v.c.path, shell.Word(v.node.Name))
+			if ok && estate.Size(spec.Size) < local.Size-local.Size/100 { // partitions are aligned
+				ok, want, fix = false, local.Size.String(), "the disk has an older partition of that name: write its size, or give the volume another name"
+			}
+		}
+		v.add(check, ok, want, have, fix).passing = spec.ErrorMessage == "" && spec.Phase != block.VolumePhaseReady
 	}
 }

@@ -40,6 +40,32 @@ func (c *Cluster) observeRejected(live *plan.Live, g *blueprint.Graph) {
 	}
 }
 
+// observeLocalVolumes refuses another size of a local volume.
+func (c *Cluster) observeLocalVolumes(live *plan.Live, g *blueprint.Graph, seen Seen) {
+	for _, s := range seen.sights {
+		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
+		if why, do := c.unlikeLocalVolumes(s.node.Name, s.texts.active, false); planned && why != "" {
+			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: why, Remedy: do}
+		}
+	}
+}
+
+// unlikeLocalVolumes says why the partitions of a node with a configuration cannot be the file's local volumes. A
+// running node keeps their encryption. A new installation gets the file's, and would not open them.
+func (c *Cluster) unlikeLocalVolumes(node string, active []byte, reinstalled bool) (why, do string) {
+	wanted, _ := c.renderer.Last(node)
+	resized, reencrypted := wanted.OtherLocalVolumes(active)
+	replace := fmt.Sprintf(", or get a new server, which loses all data on the disks: bastide node replace %s %s", c.path, shell.Word(node))
+	switch {
+	case len(resized) > 0:
+		return "a local volume cannot change its size: " + strings.Join(resized, ", "), "write the old size again and add another volume" + replace
+	case len(reencrypted) > 0 && reinstalled:
+		return "a new installation would not open the local volumes " + strings.Join(reencrypted, ", ") + ", because their encryption is not the file's",
+			"write talos.diskEncryption and metal.unencrypted as they were" + replace
+	}
+	return "", ""
+}
+
 // What Talos takes of a disk for itself is less than this.
 const (
 	ofSystemDisk   = 5e9

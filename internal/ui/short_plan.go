@@ -85,6 +85,7 @@ func newNode(steps []plan.Action) (line, bool) {
 	add(blueprint.KindServer, "_", "type")
 	add(blueprint.KindMetalServer, "_", "type")
 	add(blueprint.KindMetalServer, "billed _", "billing")
+	add(blueprint.KindMetalServer, "_", "bandwidth option")
 	add(blueprint.KindVolume, "_", "size")
 	add(blueprint.KindMetalDisk, "disk _", "disk")
 	add(blueprint.KindServer, "_", "zone")

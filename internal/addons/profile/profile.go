@@ -98,6 +98,7 @@ type values struct {
 	AccessKey, SecretKey, KeyDigest           string
 	Public                                    publicPorts
 	Edge                                      edgeValues
+	Local                                     localVolumes
 	Replicas                                  int
 	Prefix                                    string // of load balancers
 	Servers                                   []Server
@@ -153,6 +154,11 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	}
 	if name == estate.KubeletCertificatesName {
 		v.Kubelets, v.Bytes = kubeletsOf(e, f), byteTable()
+	}
+	if name == estate.LocalVolumesName {
+		if v.Local = localVolumesOf(e); !e.HasLocalVolumes() { // a chart can have that name
+			return nil, nil
+		}
 	}
 	if e.Backup != nil {
 		v.Bucket, v.SnapshotKey, v.Schedule = e.BucketName(), f.SnapshotKey, schedule(e.Backup.Etcd.Period())

@@ -25,26 +25,37 @@ import (
 type replace struct {
 	*operation.Converger
 	nodes []string // that are still to be removed
+	again bool     // also servers of Elastic Metal that have not joined yet
 }
 
 // Replace deletes nodes with their disks, and then does what up does, which creates them again.
-func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Duration, skip []string) (operation.Result, error) {
+func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Duration, skip []string, again bool) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "up")
-	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes)))}
+	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes))), again}
 	c.Skip = skip
 	c.Resume = func() string {
 		command := "bastide up " + e.Path()
 		if len(r.nodes) > 0 {
 			command = e.Command() + " " + shell.Command(r.nodes...)
+			if again {
+				command += " --again"
+			}
 		}
 		return command + operation.DrainFlag(drain) + shell.ListFlag("--skip-check", skip)
 	}
-	look := func(ctx context.Context) (*operation.Survey, error) {
+	survey := func(ctx context.Context) (*operation.Survey, error) {
 		return c.Look(ctx, session.Request{Replace: r.nodes, Limits: talos.Limits{Drain: drain}, Amend: r.addRemovals,
 			Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
 				server, parts := inv.Node(n.Name)
 				return server != "" || parts && slices.Contains(nodes, n.Name)
 			}})
+	}
+	look := func(ctx context.Context) (*operation.Survey, error) {
+		v, err := survey(ctx)
+		if err == nil && r.skipDone(v.Survey, e.Notice) {
+			return survey(ctx)
+		}
+		return v, err
 	}
 	if err == nil {
 		err = operation.Run(ctx, e, e.User, look, c.RepairAccess, r.removeNodes, c.StartMachines, c.Converge)
@@ -58,11 +69,11 @@ func (r *replace) addRemovals(v *session.Survey) error {
 		return err
 	}
 	for _, node := range r.nodes {
-		if _, ok := v.Graph.Step(blueprint.ID(blueprint.KindServer, node)); !ok {
-			return outcome.Refuse("cannot replace "+node, "the file has no such Instance",
-				"see the nodes with bastide status "+r.Target.Path()+"; on Elastic Metal, bastide up --reinstall writes the disk again")
+		server, ok := v.Graph.ServerOf(node)
+		if !ok {
+			return outcome.Refuse("cannot replace "+node, "the file has no such node", "see the nodes with bastide status "+r.Target.Path())
 		}
-		if n := v.Inventory.Whole(node); len(n.Parts) > 0 {
+		if n := v.Inventory.Whole(node); len(n.Parts) > 0 || server.Kind == blueprint.KindMetalServer { // Kubernetes may still have its node
 			if n.Votes() && n.Runs() && v.Estate.ControlPlane.Count == 1 {
 				return talos.OnlyMember(node, r.Target.Path())
 			}
@@ -74,12 +85,15 @@ func (r *replace) addRemovals(v *session.Survey) error {
 }
 
 // removeNodes comes first. Creating them is part of the next plan.
-func (r *replace) removeNodes(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	removal := v.Planned.Only(func(a plan.Action) bool {
 		return a.Step.Kind == blueprint.KindRemovedNode && slices.Contains(r.nodes, a.Step.Node)
 	})
 	if removal.Empty() {
 		return nil, nil
+	}
+	if err := describeOrders(ctx, v.Survey, removal); err != nil {
+		return nil, err
 	}
 	return &operation.Proposal{Title: "remove a node of " + removal.Estate, Plan: removal, More: true, Resume: r.Resume(),
 		Question: operation.Question(removal), Covers: true,

@@ -87,7 +87,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 // begun says whether the estate exists, at least in part.
 func begun(v *operation.Survey) bool {
 	return v.Inventory.HasServers() ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool { return scaleway.IsRoot(v.Estate.Name, step) })
+		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool { return scaleway.IsRoot(v.Estate, step) })
 }
 
 // checkApproval refuses another plan than the approved one. The last plan that it checks is the first one

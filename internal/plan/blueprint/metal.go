@@ -1,6 +1,7 @@
 package blueprint
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -21,7 +22,22 @@ type MetalServer struct {
 	Private bool
 	// Disk is the rule for the disk that gets Talos. It is not compared: see MetalDisk.
 	Disk estate.MetalDisk
+	// Volumes have to fit its other disks. They are not compared.
+	Volumes []estate.LocalVolume
+	// Bandwidth is the paid option for more public bandwidth; empty for none.
+	Bandwidth string
+	// OwnsBandwidth says that the file decides that option. Otherwise a person does.
+	OwnsBandwidth bool
 }
+
+// How Elastic Metal is billed.
+const (
+	Hourly  = "hourly"
+	Monthly = "monthly"
+)
+
+// TagBandwidth is on a server whose option for bandwidth comes from the file, and so goes with the field.
+const TagBandwidth = "bastide:bandwidth"
 
 // MetalDisk is the disk of a server of Elastic Metal that boots Talos. bastide writes it once. Later
 // versions of Talos are upgrades of the running node.
@@ -36,7 +52,7 @@ type MetalDisk struct {
 func (b *builder) metalServer(n estate.Node, needs ...string) string {
 	return b.g.add(Step{Kind: KindMetalServer, Name: n.Name, Node: n.Name, Needs: needs,
 		Spec: MetalServer{Name: n.Name, Zone: n.Zone, Type: n.Type, Billing: n.Metal.Billing, Address: b.booked[publicStep(n)], Disk: n.Metal.Disk,
-			Private: !b.e.Public()}})
+			Private: !b.e.Public(), Volumes: n.Metal.Volumes, Bandwidth: n.Metal.Bandwidth, OwnsBandwidth: n.Metal.Bandwidth != ""}})
 }
 
 // metalDisk adds its disk.
@@ -70,10 +86,21 @@ func RuleText(r estate.MetalDisk) string {
 }
 
 func (s MetalServer) Attributes() []Attribute {
-	all := []Attribute{routine("name", s.Name), fixed("zone", s.Zone), fixed("type", s.Type), fixed("billing", s.Billing),
-		assigned("address", s.Address)}
+	all := []Attribute{routine("name", s.Name), fixed("zone", s.Zone), fixed("type", s.Type), inPlace("billing", s.Billing),
+		assigned("address", s.Address), s.bandwidth()}
 	if s.Private { // a public estate does not care
 		all = append(all, inPlace("private network option", "on"))
 	}
 	return all
+}
+
+func (s MetalServer) bandwidth() Attribute {
+	const name = "bandwidth option"
+	switch {
+	case s.OwnsBandwidth:
+		return inPlace(name, cmp.Or(s.Bandwidth, "removed"))
+	case s.Bandwidth != "":
+		return inPlace(name, s.Bandwidth+", set by hand")
+	}
+	return routine(name, "none")
 }

@@ -106,8 +106,12 @@ func (in Input) readAccount(ctx context.Context, all demands, grows bool) (a Acc
 	}
 	err = api.All(ctx, reads...)
 	for _, action := range in.Plan.Actions { // a server that is replaced, or gets another type, gives its place back
-		if old := in.Live.Steps[action.Step.ID].CloudID; action.Op == plan.Create || changesType(action) {
-			a.Held = slices.DeleteFunc(a.Held, func(h scaleway.Held) bool { return h.ID == old })
+		old := in.Live.Steps[action.Step.ID]
+		if s, _ := old.Spec.(blueprint.MetalServer); s.Billing == blueprint.Monthly || action.Step.Kind == blueprint.KindMetalDisk {
+			continue // a monthly server may stay until its month ends, and a disk has the ID of its server
+		}
+		if action.Op == plan.Create || changesType(action) {
+			a.Held = slices.DeleteFunc(a.Held, func(h scaleway.Held) bool { return h.ID == old.CloudID })
 		}
 	}
 	return a, err

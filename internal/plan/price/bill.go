@@ -258,6 +258,9 @@ func (b Bill) Sentence() string {
 	default:
 		text += fmt.Sprintf(", %s a month compared to now", Signed(b.Delta.Month, 2))
 	}
+	if b.Delta != nil && b.Delta.Once > 0 {
+		text += fmt.Sprintf(", and a fee of %s once", b.Delta.Once.Euros(2))
+	}
 	switch open := b.NotPriced(); {
 	case len(open) == 0:
 	case !slices.ContainsFunc(open, func(l Line) bool { return l.Kind != blueprint.KindImageObject }):

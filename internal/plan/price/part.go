@@ -88,6 +88,9 @@ func MetalSetup(kind string) Item   { return Item("metal-setup/" + kind) }
 // MetalNetwork is its option for private networks.
 func MetalNetwork(kind string) Item { return Item("metal-network/" + kind) }
 
+// MetalBandwidth is one of its options for more public bandwidth.
+func MetalBandwidth(kind, speed string) Item { return Item("metal-bandwidth/" + kind + "/" + speed) }
+
 func metal(s blueprint.MetalServer) []Part {
 	parts := []Part{{What: s.Type + " by the hour", Item: Metal(s.Type), Count: 1}}
 	if s.Billing == "monthly" {
@@ -96,6 +99,9 @@ func metal(s blueprint.MetalServer) []Part {
 	}
 	if s.Private {
 		parts = append(parts, Part{Role: "network", What: "option for private networks", Item: MetalNetwork(s.Type), Count: 1})
+	}
+	if s.Bandwidth != "" {
+		parts = append(parts, Part{Role: "bandwidth", What: "option for " + s.Bandwidth, Item: MetalBandwidth(s.Type, s.Bandwidth), Count: 1})
 	}
 	return parts
 }

@@ -52,6 +52,11 @@ func (r *Renderer) shape(docs []documents.Document, contract *config.VersionCont
 	if r.estate.Encrypts(n) {
 		docs = append(docs, encrypt(volume))
 	}
+	local, err := r.localVolumes(n)
+	if err != nil {
+		return nil, err
+	}
+	docs = append(docs, local...)
 	return append(docs, r.firewall(n, a)...), nil
 }
 
@@ -111,6 +116,9 @@ func (r *Renderer) mark(n estate.Node, labels, taints *map[string]string) {
 	maps.Copy(*labels, n.Labels)
 	if n.Metal != nil {
 		(*labels)[cilium.PoolLabel] = n.Pool
+	}
+	for _, v := range n.LocalVolumes() {
+		(*labels)[v.Label()] = "true"
 	}
 	for _, t := range n.Taints {
 		(*taints)[t.Key] = Taint(t)

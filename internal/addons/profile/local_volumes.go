@@ -1,0 +1,33 @@
+package profile
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"bastide/internal/estate"
+)
+
+// localVolumes are static PersistentVolumes, one for each partition. So no program and no privileged pod
+// creates them, and a pod can neither leave its volume nor fill another one.
+type localVolumes struct {
+	Classes []string
+	Volumes []localVolume
+}
+
+type localVolume struct {
+	estate.LocalVolume
+	Node, Capacity string
+}
+
+func localVolumesOf(e *estate.Estate) (out localVolumes) {
+	for _, n := range e.Nodes() {
+		for _, v := range n.LocalVolumes() {
+			out.Volumes = append(out.Volumes, localVolume{v, n.Name, resource.NewQuantity(int64(v.Size), resource.DecimalSI).String()})
+			if !slices.Contains(out.Classes, v.Class()) {
+				out.Classes = append(out.Classes, v.Class())
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,134 @@
+package scaleway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
+
+	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// speed writes bits a second as the file does.
+func speed(bps uint64) string {
+	if bps%1e9 == 0 {
+		return fmt.Sprintf("%dGbps", bps/1e9)
+	}
+	return fmt.Sprintf("%dMbps", bps/1e6)
+}
+
+// bandwidthOptions are those of an offer, the slowest first.
+func bandwidthOptions(o *baremetal.Offer) []*baremetal.OfferOptionOffer {
+	all := slices.DeleteFunc(slices.Clone(o.Options), func(p *baremetal.OfferOptionOffer) bool { return p == nil || p.PublicBandwidth == nil })
+	slices.SortFunc(all, func(a, b *baremetal.OfferOptionOffer) int {
+		return cmp.Compare(a.PublicBandwidth.BandwidthInBps, b.PublicBandwidth.BandwidthInBps)
+	})
+	return all
+}
+
+// bandwidthOption is nil if the offer has none of that speed.
+func bandwidthOption(o *baremetal.Offer, want string) *baremetal.OfferOptionOffer {
+	for _, option := range bandwidthOptions(o) {
+		if speed(option.PublicBandwidth.BandwidthInBps) == want {
+			return option
+		}
+	}
+	return nil
+}
+
+// bandwidthOf is the option that a server has, or is about to; empty for none.
+func bandwidthOf(s *baremetal.Server) string {
+	for _, o := range s.Options {
+		if o != nil && o.PublicBandwidth != nil && (o.Status == baremetal.ServerOptionOptionStatusOptionStatusEnable ||
+			o.Status == baremetal.ServerOptionOptionStatusOptionStatusEnabling) {
+			return speed(o.PublicBandwidth.BandwidthInBps)
+		}
+	}
+	return ""
+}
+
+// setBandwidth gives a server the file's option, or removes one that the file had. The tag comes before the
+// option and goes after it, so a killed run leaves none that looks like a person's.
+func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want string) (_ *baremetal.Server, err error) {
+	owned := slices.Contains(s.Tags, blueprint.TagBandwidth)
+	if want == "" && !owned {
+		return s, nil
+	}
+	var option *baremetal.OfferOptionOffer
+	if want != "" && want != bandwidthOf(s) { // before the old one goes
+		if option, err = c.offeredBandwidth(ctx, s, want); err != nil {
+			return nil, err
+		}
+	}
+	untagged := func(tags []string) []string {
+		return slices.DeleteFunc(tags, func(t string) bool { return t == blueprint.TagBandwidth })
+	}
+	if !owned {
+		if err := c.retagMetal(ctx, s.ID, func(tags []string) []string { return append(untagged(tags), blueprint.TagBandwidth) }); err != nil {
+			return nil, err
+		}
+	}
+	for _, o := range s.Options {
+		if o != nil && o.PublicBandwidth != nil && (option != nil || speed(o.PublicBandwidth.BandwidthInBps) != want) {
+			if s, err = c.removeOption(ctx, s, o); err != nil {
+				return nil, err
+			}
+		}
+	}
+	switch {
+	case want == "":
+		return s, c.retagMetal(ctx, s.ID, untagged)
+	case option == nil:
+		return s, nil
+	}
+	return c.bringMetal(ctx, s, "get its option for "+want, func(s *baremetal.Server) bool {
+		return optionStatus(s, option.ID) == baremetal.ServerOptionOptionStatusOptionStatusEnable
+	}, func(ctx context.Context, s *baremetal.Server) error {
+		switch optionStatus(s, option.ID) { //nolint:exhaustive // in the other states it is on its way
+		case "":
+			return errOf(c.metal.AddOptionServer(&baremetal.AddOptionServerRequest{Zone: c.Zone, ServerID: s.ID, OptionID: option.ID}, scw.WithContext(ctx)))
+		case baremetal.ServerOptionOptionStatusOptionStatusError:
+			return outcome.Fail(s.Name+" did not get its option for "+want, "Scaleway reports an error", "run the command again: it orders the option once more")
+		}
+		return nil
+	})
+}
+
+func (c *Cloud) offeredBandwidth(ctx context.Context, s *baremetal.Server, want string) (*baremetal.OfferOptionOffer, error) {
+	o, err := c.readOffer(ctx, s.OfferID)
+	if err != nil {
+		return nil, err
+	}
+	what := "cannot change the bandwidth of " + s.Name
+	if o == nil {
+		return nil, outcome.Fail(what, "Scaleway does not list its offer any more", "write the old metal.bandwidth again")
+	}
+	if why, do := lacking(o, blueprint.MetalServer{Bandwidth: want}); why != "" {
+		return nil, outcome.Fail(what, why, do)
+	}
+	return bandwidthOption(o, want), nil
+}
+
+func (c *Cloud) removeOption(ctx context.Context, s *baremetal.Server, o *baremetal.ServerOption) (*baremetal.Server, error) {
+	return c.bringMetal(ctx, s, "lose its option "+o.Name, func(s *baremetal.Server) bool { return optionStatus(s, o.ID) == "" },
+		func(ctx context.Context, s *baremetal.Server) error {
+			if optionStatus(s, o.ID) == baremetal.ServerOptionOptionStatusOptionStatusDisabling {
+				return nil
+			}
+			return errOf(c.metal.DeleteOptionServer(&baremetal.DeleteOptionServerRequest{Zone: c.Zone, ServerID: s.ID, OptionID: o.ID}, scw.WithContext(ctx)))
+		})
+}
+
+// optionStatus is empty if the server does not have the option.
+func optionStatus(s *baremetal.Server, id string) baremetal.ServerOptionOptionStatus {
+	for _, o := range s.Options {
+		if o != nil && o.ID == id {
+			return cmp.Or(o.Status, baremetal.ServerOptionOptionStatusOptionStatusUnknown)
+		}
+	}
+	return ""
+}

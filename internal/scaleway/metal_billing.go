@@ -1,0 +1,152 @@
+package scaleway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/price"
+	"bastide/internal/scaleway/api"
+
+	"github.com/scaleway/scaleway-sdk-go/api/baremetal/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+)
+
+// metalOffers are the offers of one server. Each is nil if Scaleway does not sell it any more.
+type metalOffers struct {
+	now     *baremetal.Offer
+	monthly *baremetal.Offer // that an hourly server can change to; read only if the file may ask for it
+}
+
+func (m metalOffers) billing() string {
+	if m.now == nil {
+		return ""
+	}
+	return string(m.now.SubscriptionPeriod)
+}
+
+// readOffer returns nil for an offer that is not sold any more.
+func (c *Cloud) readOffer(ctx context.Context, id string) (*baremetal.Offer, error) {
+	o, err := c.metal.GetOffer(&baremetal.GetOfferRequest{Zone: c.Zone, OfferID: id}, scw.WithContext(ctx))
+	switch {
+	case api.NotFound(err):
+		return nil, nil
+	case err == nil && o.ID != id:
+		return nil, errors.New("the answer is about no offer")
+	}
+	return o, err
+}
+
+func (c *Cloud) offersOf(ctx context.Context, s *baremetal.Server) (m metalOffers, err error) {
+	if m.now, err = c.readOffer(ctx, s.OfferID); m.billing() != blueprint.Hourly || orZero(m.now.MonthlyOfferID) == "" {
+		return m, err
+	}
+	if slices.ContainsFunc(c.estate.Pools, func(p estate.Pool) bool {
+		return p.Type == s.OfferName && p.Metal != nil && p.Metal.Billing == blueprint.Monthly
+	}) {
+		m.monthly, err = c.readOffer(ctx, *m.now.MonthlyOfferID)
+	}
+	return m, err
+}
+
+// compare completes what was observed of a server: what a change costs, or why Scaleway cannot make it.
+func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer) {
+	have.Disk, have.Volumes, have.Billing = want.Disk, want.Volumes, cmp.Or(have.Billing, want.Billing)
+	if !have.OwnsBandwidth && !want.OwnsBandwidth {
+		have.Bandwidth = "" // a person's option stays
+	}
+	o.Spec = have
+	replace := "get a new server, which loses all data on the disks: bastide node replace ENV " + shell.Word(want.Name)
+	offer := m.now
+	switch {
+	case o.Broken != "":
+		return
+	case have.Type != want.Type:
+		o.Broken, o.Remedy = fmt.Sprintf("its type is %s, the file says %s, and it cannot change", have.Type, want.Type), "write the old type again, or "+replace
+		return
+	case have.Billing == want.Billing:
+	case have.Billing == blueprint.Monthly:
+		o.Broken, o.Remedy = "it is billed by the month, and Scaleway cannot change that to hourly", "write billing: monthly again, or "+replace
+		return
+	case m.monthly == nil:
+		o.Broken, o.Remedy = "Scaleway does not offer "+have.Type+" with monthly billing", "write billing: hourly again"
+		return
+	default:
+		offer = m.monthly
+		o.Detail = []string{fmt.Sprintf("monthly billing: %s, instead of %s", Terms(offer), Terms(m.now)),
+			"there is no way back to hourly billing; the server keeps running"}
+	}
+	if want.Bandwidth == have.Bandwidth {
+		want.Bandwidth = "" // it may keep an option that is not sold any more
+	}
+	if offer != nil {
+		o.Broken, o.Remedy = lacking(offer, want)
+	}
+}
+
+// Terms says what a server of an offer costs, without options.
+func Terms(o *baremetal.Offer) string {
+	text := func(money *scw.Money, times price.Amount) string {
+		if amount, ok := euros(money); ok {
+			return (amount * times).Euros(2) + " euros"
+		}
+		return "an unknown amount"
+	}
+	if o.SubscriptionPeriod == baremetal.OfferSubscriptionPeriodMonthly {
+		return fmt.Sprintf("%s a month and a fee of %s that is due at once", text(o.PricePerMonth, 1), text(o.Fee, 1))
+	}
+	return text(o.PricePerHour, price.HoursAMonth) + " a month by the hour"
+}
+
+// billMonthly changes a server's billing to monthly, if the file asks for that.
+func (c *Cloud) billMonthly(ctx context.Context, s *baremetal.Server, want blueprint.MetalServer) (*baremetal.Server, error) {
+	if want.Billing != blueprint.Monthly {
+		return s, nil
+	}
+	hourly, err := c.readOffer(ctx, s.OfferID)
+	if hourly == nil || hourly.SubscriptionPeriod != baremetal.OfferSubscriptionPeriodHourly {
+		return s, err
+	}
+	return c.bringMetal(ctx, s, "change to monthly billing", func(s *baremetal.Server) bool {
+		return s.OfferID != hourly.ID && s.Status == baremetal.ServerStatusReady
+	}, func(ctx context.Context, s *baremetal.Server) error {
+		return errOf(c.metal.MigrateServerToMonthlyOffer(&baremetal.MigrateServerToMonthlyOfferRequest{Zone: c.Zone, ServerID: s.ID}, scw.WithContext(ctx)))
+	})
+}
+
+// cancelMonthly cancels a server that Scaleway may keep until the end of its month. So it is stopped first, or its
+// Talos would join again. Then it loses its name and the estate's tags, which a new server may need.
+func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error) error {
+	s, err := c.readMetal(it.CloudID)(ctx)
+	if err == nil && s.Status == baremetal.ServerStatusReady && !s.Protected {
+		if _, err = c.stopMetal(ctx, s); errors.Is(err, errNotDone) { // broken hardware has to go too
+			err = nil
+		}
+	}
+	if err == nil {
+		err = c.freed(ctx, cancel)
+	}
+	if err != nil {
+		return err
+	}
+	err = c.Steady(ctx, forServer, func(ctx context.Context) error {
+		s, err := c.readMetal(it.CloudID)(ctx)
+		if err != nil || s.Status == baremetal.ServerStatusDeleting {
+			return err
+		}
+		tags := slices.DeleteFunc(s.Tags, func(t string) bool { return strings.HasPrefix(t, "bastide:") })
+		return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID, Name: new(s.Name + ".cancelled"), Tags: &tags},
+			scw.WithContext(ctx)))
+	})
+	if api.NotFound(err) {
+		return nil
+	}
+	return err
+}

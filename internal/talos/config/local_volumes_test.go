@@ -1,0 +1,45 @@
+package config
+
+import (
+	"fmt"
+	"testing"
+
+	"bastide/internal/estate"
+	"bastide/internal/talos/talostest"
+)
+
+func TestLocalVolumes(t *testing.T) {
+	for version, kubernetes := range versions {
+		render := func(size estate.Size, encrypted bool) Rendered {
+			e, a := publicEstate(t)
+			e.Talos.Version, e.Kubernetes.Version, e.Talos.DiskEncryption = version, kubernetes, encrypted
+			e.Pools[len(e.Pools)-1].Metal.Volumes = []estate.LocalVolume{{Name: "data", Size: size}}
+			r, err := NewRenderer(e, talostest.Bundle(t))
+			if err != nil {
+				t.Fatal(err)
+			}
+			c, err := r.Node(talostest.Node(e, "staging-edge-1"), a)
+			if err != nil {
+				t.Fatalf("%s: %v", version, err)
+			}
+			return c
+		}
+		plain, encrypted := render(200*estate.GB, false), render(200*estate.GB, true)
+		v := encrypted.provider.UserVolumeConfigs()[0]
+		if v.Encryption() == nil || v.Provisioning().MinSize().ValueOrZero() != 200e9 || v.Provisioning().MaxSize().ValueOrZero() != 200e9 {
+			t.Errorf("%s: %+v", version, v)
+		}
+		if encrypted.Labelling().Labels["volumes.bastide/data"] != "true" {
+			t.Errorf("%s: its PersistentVolume finds no node: %v", version, encrypted.Labelling())
+		}
+		if s, err := StorageOf(encrypted.bytes); err != nil || fmt.Sprint(s.Partitions, s.OnSystemDisk().External) != "[bastide-data] [bastide-data]" {
+			t.Errorf("%s: a new installation would not keep it: %+v, %v", version, s, err)
+		}
+		if kept, _, err := keepDisks(encrypted.provider, plain.provider); err != nil || kept.UserVolumeConfigs()[0].Encryption() != nil {
+			t.Errorf("%s: a plain volume would not be mounted any more: %v", version, err)
+		}
+		if other := fmt.Sprint(render(300*estate.GB, true).OtherLocalVolumes(plain.bytes)); other != "[data has 200GB] [data]" {
+			t.Errorf("%s: %s", version, other)
+		}
+	}
+}
