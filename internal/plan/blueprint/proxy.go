@@ -13,6 +13,7 @@ func (b *builder) edgeNeeds(addOn string) (needs []string) {
 		}
 		return append(needs, b.machines...) // their configurations have the edge's label
 	}
+	b.edgeRecords()
 	for _, s := range b.g.Steps {
 		if s.Kind == KindDNSRecord { // an earlier order would make resolvers remember that the name does not exist
 			needs = append(needs, s.ID)
