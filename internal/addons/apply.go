@@ -104,6 +104,9 @@ func (r *rollout) run(ctx context.Context) error {
 	}
 	old, now := r.known.left(r.name, r.all), refsOf(r.everything())
 	if r.has.given {
+		if err := r.rollProxy(ctx, r.objects...); err != nil { // Argo CD cannot take a node out of DNS
+			return err
+		}
 		r.objects, r.hooks = slices.Concat(r.secrets(r.objects), r.hookSecrets()), nil
 	}
 	var secret, others, custom []*kube.Object
@@ -253,10 +256,8 @@ func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 	r.starting.Add(1)
 	defer r.starting.Add(-1)
 	return each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
-		if r.RollProxy != nil && isProxySet(o) {
-			if err := r.RollProxy(ctx, func(text string) { r.Step(r.step, text) }); err != nil {
-				return err
-			}
+		if err := r.rollProxy(ctx, o); err != nil {
+			return err
 		}
 		return r.insist(ctx, o, "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, o) })
 	})

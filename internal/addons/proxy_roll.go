@@ -1,6 +1,9 @@
 package addons
 
 import (
+	"context"
+	"slices"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/estate"
@@ -10,6 +13,14 @@ import (
 // isProxySet says whether an object is the DaemonSet whose pods Layer.RollProxy replaces.
 func isProxySet(o *kube.Object) bool {
 	return o.GetKind() == "DaemonSet" && o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName
+}
+
+// rollProxy replaces its outdated pods, if it is one of some objects.
+func (r *rollout) rollProxy(ctx context.Context, objects ...*kube.Object) error {
+	if r.RollProxy == nil || !slices.ContainsFunc(objects, isProxySet) {
+		return nil
+	}
+	return r.RollProxy(ctx, func(text string) { r.Step(r.step, text) })
 }
 
 // unrolled says what an interrupted run has left to do there.
