@@ -232,9 +232,9 @@ func (w *world) plan(ctx context.Context, c *scaleway.Cloud) (*scaleway.Inventor
 	live := inv.Live(g)
 	p := plan.Make(g, live)
 	var cloudy []plan.Action
+	others := func(id string) bool { s, _ := g.Step(id); return s.Kind.Cluster() || s.Kind == blueprint.KindAddOn }
 	for _, a := range p.Actions {
-		if !a.Step.Kind.Cluster() {
-			others := func(id string) bool { s, _ := g.Step(id); return s.Kind.Cluster() }
+		if !others(a.Step.ID) {
 			a.Step.Needs, a.After = slices.DeleteFunc(a.Step.Needs, others), slices.DeleteFunc(slices.Clone(a.After), others)
 			cloudy = append(cloudy, a)
 		}
