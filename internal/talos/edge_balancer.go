@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	core "k8s.io/api/core/v1"
@@ -120,28 +121,37 @@ func (a *Absence) enterBalancer(ctx context.Context) error {
 // spread gives a node a pod of the proxy back, if its drain has put all of them on one other node. Kubernetes would
 // leave them there, and the edge would not survive that node. It says whether the node has a pod then.
 func (a *Absence) spread(ctx context.Context, api *kube.Client, k KubernetesNode) (has bool, err error) {
-	c := a.c
-	pods, unread := c.proxyPods(ctx, api)
-	pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return !servingPod(p) })
-	here := func(p core.Pod) bool { return p.Spec.NodeName == k.Name && servingPod(p) }
-	apart := func(p core.Pod) bool { return p.Spec.NodeName != pods[0].Spec.NodeName && servingPod(p) }
-	chosen := k.item.Labels[estate.EdgeLabel] != "" || len(c.estate.Edge.Pools) == 0 && !c.estate.Edge.OnControlPlane
-	if has = slices.ContainsFunc(pods, here); has || unread != nil || len(pods) < 2 || slices.ContainsFunc(pods, apart) || !chosen || !k.Schedulable {
-		return has, ctx.Err()
+	e, evictions := a.c.estate.Edge, 0
+	if chosen := k.item.Labels[estate.EdgeLabel] != "" || len(e.Pools) == 0 && !e.OnControlPlane; !chosen || !k.Schedulable || !k.Ready {
+		return false, nil
 	}
-	if evict(ctx, api, pod{Pod: pods[0]}) != nil { // its budget knows of a reason
-		return false, ctx.Err()
-	}
-	a.say("moving a pod of the proxy back from " + pods[0].Spec.NodeName)
-	err = c.until(ctx, forBalancer, func(ctx context.Context) error {
-		now, _ := c.proxyPods(ctx, api) // the next look may read them
-		now = slices.DeleteFunc(now, func(p core.Pod) bool { return !servingPod(p) })
-		if has = slices.ContainsFunc(now, here); len(now) >= len(pods) {
+	err = a.c.until(ctx, forBalancer, func(ctx context.Context) error {
+		pods, unread := a.c.proxyPods(ctx, api)
+		pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return p.DeletionTimestamp != nil || pod{p}.finished() })
+		has = slices.ContainsFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName == k.Name && servingPod(p) })
+		now, _, unseen := readNode(ctx, api, k.Name)
+		switch {
+		case has, unread == nil && len(pods) == 0:
 			return errStop
+		case unread != nil, unseen != nil, len(pods) < 2, slices.ContainsFunc(pods, func(p core.Pod) bool { return !servingPod(p) }):
+		case evictions == mostEvictions, slices.ContainsFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName != pods[0].Spec.NodeName }):
+			return errStop
+		case slices.ContainsFunc(now.item.Spec.Taints, passing): // the scheduler would choose the other node again
+		case evict(ctx, api, pod{pods[0]}) == nil:
+			evictions++
+			a.say("moving a pod of the proxy back from " + pods[0].Spec.NodeName)
 		}
 		return nil
 	}, func(time.Duration) error { return nil })
 	return has, err
+}
+
+// mostEvictions ends the attempts for a node that has no room.
+const mostEvictions = 2
+
+// passing says whether Kubernetes or Cilium removes a taint when it notices that the node works.
+func passing(t core.Taint) bool {
+	return strings.HasPrefix(t.Key, "node.kubernetes.io/") || strings.HasPrefix(t.Key, "node.cilium.io/")
 }
 
 // awaitBalancer waits until the load balancer has followed a change of a node. A cloud controller that does not
