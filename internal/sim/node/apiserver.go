@@ -81,7 +81,7 @@ func (a *apiserver) once(ctx context.Context, version string, restarts int) erro
 		return err
 	}
 	defer end()
-	flags := n.podFlags(k8sres.APIServerID)
+	flags := a.withAuditWebhook(n.podFlags(k8sres.APIServerID))
 	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID))), "SSL_CERT_FILE=" + n.runFile("webhooks.crt")}
 	for k, v := range n.config().K8sAPIServerConfig().Env() {
 		env = append(env, k+"="+v)
@@ -164,9 +164,6 @@ func (a *apiserver) flags() ([]string, error) {
 	}
 	if err := set.merge(extra); err != nil {
 		return nil, err
-	}
-	if len(extra[auditWebhookFlag]) > 0 {
-		set.values[auditWebhookFlag] = []string{n.runFile(auditWebhookFile)}
 	}
 	// The simulator decides where it listens.
 	set.values["bind-address"] = []string{n.loopback.String()}

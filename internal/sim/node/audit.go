@@ -45,6 +45,15 @@ func (a *apiserver) writeAuditWebhook(cfg config.Config) error {
 	return clientcmd.WriteToFile(*kubeconfig, target)
 }
 
+// withAuditWebhook points the flag at that file. The static pod keeps the path in the container, as on a real node.
+func (a *apiserver) withAuditWebhook(flags []string) []string {
+	const prefix = "--" + auditWebhookFlag + "="
+	if i := slices.IndexFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, prefix) }); i >= 0 {
+		flags[i] = prefix + a.node.runFile(auditWebhookFile)
+	}
+	return flags
+}
+
 // hostPath is where a file of the API server's container is on the node; empty if it is in no mounted folder of /var.
 func hostPath(cfg config.Config, inside string) string {
 	if strings.HasPrefix(inside, constants.KubernetesAuditLogDir+"/") {
