@@ -122,7 +122,7 @@ nodes: ## programs of real Talos nodes: Talos itself, etcd, Kubernetes, containe
 
 cilium: nodes ## the real Cilium and gVisor for real nodes
 	@tools/needs.sh cilium
-	@tools/build.sh $(CILIUM) containerd-shim-runsc-v1 "$(TOOLS)"
+	@tools/build.sh $(CILIUM) runsc containerd-shim-runsc-v1 "$(TOOLS)"
 
 # Only root can run real nodes. For others their tests say so and skip.
 ROOT_NODES := $(if $(filter 0,$(shell id -u)),nodes $(if $(BASTIDE_TEST_CHARTS),cilium))

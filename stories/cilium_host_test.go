@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -134,21 +135,25 @@ func (s kernelState) attached(name string, target int, hook uint32) {
 	}
 }
 
-// confined fails if Cilium has changed this machine. The same readings must find its programs in each node.
+// confined fails if Cilium has changed this machine. The same readings first have to find its programs in each node.
 func (r *real) confined(before kernelState) {
 	r.t.Helper()
-	before.unchanged(r.t)
 	for name, dir := range r.processes() {
 		own, err := os.ReadFile(dir + "/cgroup")
 		succeeds(r.t, err)
 		_, group, _ := strings.Cut("\n"+string(own), "\n0::")
-		groups, devices := kernelState{}, kernelState{}
-		groups.groups(r.t, groupsV2()+regexp.MustCompile(`.*/bastide-[^/\n]*`).FindString(group), "")
-		succeeds(r.t, inNetwork(dir+"/ns/net", devices.devices))
-		if len(groups) == 0 || !strings.Contains(fmt.Sprint(devices), "programs of device eth") && !strings.Contains(devices["tc qdisc"], "clsact") {
-			r.t.Errorf("the test does not find Cilium's programs in %s, so it would miss them on this machine: %v, %v", name, groups, devices)
+		group = groupsV2() + regexp.MustCompile(`.*/bastide-[^/\n]*`).FindString(group)
+		r.t.Logf("waiting for the programs of %s", name) // an agent is ready before it has attached all
+		for ; ; <-time.After(time.Second) {
+			groups, devices := kernelState{}, kernelState{}
+			groups.groups(r.t, group, "")
+			succeeds(r.t, inNetwork(dir+"/ns/net", devices.devices))
+			if len(groups) > 0 && (strings.Contains(fmt.Sprint(devices), "programs of device eth") || strings.Contains(devices["tc qdisc"], "clsact")) {
+				break
+			}
 		}
 	}
+	before.unchanged(r.t)
 }
 
 // processes are the folders in /proc of the nodes' first processes, by host name.

@@ -3,6 +3,7 @@
 package stories
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"net/netip"
@@ -44,7 +45,7 @@ func (r *real) portsOfElasticMetal() {
 	r.kubectl("wait", "--namespace=kube-system", "--for=condition=Ready", "pod/ports", "--timeout=20m")
 	r.awaitPage(netip.AddrPortFrom(address, 80))
 	for _, at := range []netip.AddrPort{nodePort, hostPort} {
-		if said := r.strangerReads(at); said != "" {
+		if said := r.reads(fabric.Stranger, at); said != "" {
 			r.t.Errorf("a stranger reads at %s:\n%s", at, said)
 		}
 	}
@@ -56,21 +57,22 @@ func (r *real) portsOfElasticMetal() {
 }
 
 func (r *real) awaitPage(at netip.AddrPort) {
-	for !strings.Contains(r.strangerReads(at), "page of") {
+	for !strings.Contains(r.reads(fabric.Stranger, at), "200 OK") {
 		<-time.After(time.Second)
 	}
 }
 
-// strangerReads asks for a page. It returns nothing only if no connection comes about.
-func (r *real) strangerReads(at netip.AddrPort) string {
+// reads asks for a page, and returns the first line. It calls from the region's internet; the zero address is
+// the admin's. It returns nothing only if no connection comes about.
+func (r *real) reads(from netip.Addr, at netip.AddrPort) string {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 4*time.Second) // the kernel answers at once, however busy the node is
 	defer cancel()
-	c, err := metal.Dial(ctx, r.Access.Network, fabric.Stranger, at)
+	c, err := metal.Dial(ctx, r.Access.Network, from, at)
 	if err != nil {
 		return ""
 	}
 	defer func() { _ = c.Close() }()
-	_, _ = io.WriteString(c, "GET / HTTP/1.0\r\n\r\n") // a failure shows as a missing page
-	page, _ := io.ReadAll(c)
-	return "connected\n" + string(page)
+	_, _ = io.WriteString(c, "GET / HTTP/1.0\r\n\r\n") // a failure shows as a missing answer
+	line, _ := bufio.NewReader(c).ReadString('\n')
+	return "connected: " + line
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -56,6 +57,11 @@ const firstKnock = 20000
 // of the report's table, and to a port that no row has. Exactly those must arrive that a row allows.
 func (r *real) tryTable(e *estate.Estate, others ...sender) {
 	rows, nodes := firewall.Openings(e), r.senders(e)
+	for i, row := range rows {
+		if row.Ports == "icmp" && !e.Public() { // the note below the table
+			rows[i].From = []string{firewall.Everybody}
+		}
+	}
 	var pools []string
 	for i, n := range e.Nodes() {
 		if slices.Contains(pools, n.Pool) {
@@ -63,6 +69,10 @@ func (r *real) tryTable(e *estate.Estate, others ...sender) {
 		}
 		pools = append(pools, n.Pool)
 		from := slices.Concat(nodes[:i], nodes[i+1:], others)
+		if n.Role == estate.RoleControlPlane { // one stands for all: a packet with its own address comes from outside
+			succeeds(r.t, inNetwork(nodes[i].network, func() error { return os.WriteFile("/proc/sys/net/ipv4/conf/all/accept_local", []byte("1"), 0o600) }))
+			from = append(from, sender{"another control plane node", "", nodes[i].address, nodes[i].parties})
+		}
 		for j := range from {
 			if from[j].network == "" {
 				from[j].network = from[0].network

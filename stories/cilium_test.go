@@ -13,7 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
+	"github.com/scaleway/scaleway-sdk-go/api/vpcgw/v2"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+
 	"bastide/internal/estate"
+	"bastide/internal/sim/fabric"
 	"bastide/internal/sim/metal"
 	"bastide/internal/sim/program"
 	"bastide/internal/tier"
@@ -53,6 +58,7 @@ func TestTheRealCiliumInAPrivateEstate(t *testing.T) {
 	r, e := withRealCilium(t, "testdata/cilium/private", metal.GVisorPrograms...)
 	r.part("pods and Services", func(r *real) { r.podsTalk(e) })
 	r.part("who may talk to whom", func(r *real) { r.privateTable(e) })
+	r.part("tenants", func(r *real) { r.tenants(e) })
 }
 
 func TestTheRealCiliumInAPublicEstate(t *testing.T) {
@@ -69,6 +75,44 @@ func (r *real) part(name string, play func(*real)) {
 func (r *real) privateTable(e *estate.Estate) {
 	r.tryTable(e, sender{name: "a health check", address: netip.MustParseAddr("100.64.0.1"), parties: []string{"load balancers"}},
 		sender{name: "another private network", address: netip.MustParseAddr("172.31.0.9")})
+
+	// The page adds two rows to those of the nodes.
+	gateways, err := vpcgw.NewAPI(r.client()).ListGateways(&vpcgw.ListGatewaysRequest{})
+	succeeds(r.t, err)
+	g := gateways.Gateways[0]
+	bastion := netip.AddrPortFrom(netip.MustParseAddr(g.IPv4.Address.String()), uint16(g.BastionPort))
+	for from, want := range map[netip.Addr]bool{{}: true, fabric.Stranger: false} {
+		if said := r.reads(from, bastion); strings.Contains(said, "SSH-2.0") != want {
+			r.t.Errorf("the bastion answers %s with %q, want SSH: %t", from, said, want)
+		}
+	}
+	database := r.database()
+	for _, n := range r.senders(e) {
+		c, err := metal.Dial(r.t.Context(), n.network, n.address, database)
+		succeeds(r.t, err)
+		succeeds(r.t, c.Close())
+	}
+	if said := r.reads(fabric.Stranger, database); said != "" {
+		r.t.Errorf("the database answers a stranger: %q", said)
+	}
+}
+
+func (r *real) client() *scw.Client {
+	client, err := scw.NewClient(scw.WithAPIURL(r.Access.URL), scw.WithAuth(r.Access.AccessKey, r.Access.SecretKey),
+		scw.WithDefaultZone(scw.Zone(r.Access.Zone)), scw.WithDefaultRegion(scw.RegionFrPar))
+	succeeds(r.t, err)
+	return client
+}
+
+// database is its only endpoint.
+func (r *real) database() netip.AddrPort {
+	all, err := rdb.NewAPI(r.client()).ListInstances(&rdb.ListInstancesRequest{})
+	succeeds(r.t, err)
+	endpoints := all.Instances[0].Endpoints
+	if len(endpoints) != 1 || endpoints[0].PrivateNetwork == nil {
+		r.t.Fatalf("the database has the endpoints %+v, want a private one", endpoints)
+	}
+	return netip.AddrPortFrom(netip.MustParseAddr(endpoints[0].IP.String()), uint16(endpoints[0].Port))
 }
 
 // webServers answer with the name of their node, and at /cgi-bin/from with the address of the client.

@@ -14,7 +14,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
 	cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
-	containerd-shim-runsc-v1 golangci-lint cyclonedx-gomod)
+	runsc containerd-shim-runsc-v1 golangci-lint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
 # Pure Go, as these projects release them: no C compiler needed, runs on any Linux.
 export CGO_ENABLED=0 GOWORK=off
@@ -85,6 +85,10 @@ recipe() {
 		stamps=" -X 'github.com/cilium/cilium/pkg/version.ciliumVersion=1.20.5 unknown 1970-01-01T00:00:00Z'"
 		cost='about 4 minutes (the others after the agent: under a minute)'
 		;;
+	runsc)
+		module=gvisor package=gvisor.dev/gvisor/runsc
+		cost='about 1 minute'
+		;;
 	containerd-shim-runsc-v1)
 		module=gvisor package=gvisor.dev/gvisor/shim
 		cost='about 1 minute'
@@ -122,6 +126,18 @@ tame() {
 	flags+=("-modfile=$1/go.mod")
 }
 
+# tame_shim SCRATCH has go build a copy of gVisor whose shim asks for no negative oom_score_adj, as tame does.
+tame_shim() {
+	local gvisor=gvisor.dev/gvisor service=$1/gvisor/pkg/shim/v1/service.go
+	go mod download "$gvisor"
+	cp -r --no-preserve=mode "$(go list -m -f '{{.Dir}}' "$gvisor")" "$1/gvisor"
+	sed -i 's/oomScoreMaxKillable = -999$/oomScoreMaxKillable = 0/' "$service"
+	grep -q 'oomScoreMaxKillable = 0' "$service"
+	cp go.mod go.sum "$1"
+	go mod edit -replace "$gvisor=$1/gvisor" "$1/go.mod"
+	flags+=("-modfile=$1/go.mod")
+}
+
 # datapath FOLDER copies the agent's C sources, which it compiles when it runs.
 datapath() {
 	local from
@@ -139,6 +155,7 @@ fingerprint() {
 		go version
 		go env GOOS GOARCH CGO_ENABLED
 		[[ $module != machined* ]] || declare -f tame
+		[[ $package != */shim ]] || declare -f tame_shim
 		[[ $package != ./* ]] || cat "$here/$module/$package"/*.go "$here/$module/$package"/*/*.go
 	} | sha256sum | cut -d' ' -f1
 }
@@ -162,6 +179,8 @@ build() (
 	trap 'rm -rf "$scratch"' EXIT
 	if [[ $name == machined* ]]; then
 		cd "$here/$module" && tame "$scratch"
+	elif [[ $package == */shim ]]; then
+		cd "$here/$module" && tame_shim "$scratch"
 	fi
 	(cd "$here/$module" && go build "${flags[@]}" -tags "$tags" -ldflags "-s -w$stamps" \
 		-o "$scratch/$name" "$package") || {

@@ -32,13 +32,5 @@ if ! (cd "$out" && ls "${programs[@]}" >/dev/null 2>&1); then
 	mkdir -p "$out/cni"
 	install usr/lib/cni/{bridge,host-local,loopback,portmap} "$out/cni"
 fi
-# Only sandboxed pods need gVisor, and not every release has the package.
-if [[ ! -x $out/runsc ]] && command -v apt-get >/dev/null; then
-	(
-		scratch=$(mktemp -d)
-		trap 'rm -rf "$scratch"' EXIT
-		cd "$scratch" && apt-get -qq -o APT::Sandbox::User="$(id -un)" download runsc >&2 && dpkg -x runsc*.deb . && install usr/bin/runsc "$out"
-	) || echo "debian.sh: there is no runsc, so real nodes will start no pod in gVisor" >&2
-fi
 printf "$out/%s\n" "${programs[@]}"
 exit

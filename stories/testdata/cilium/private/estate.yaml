@@ -15,4 +15,18 @@ addons:
   defaults: false
   cilium: {enabled: true, version: 1.20.0}
   cloudController: {enabled: true}
-  sandbox: {enabled: true}
+services:
+  postgres: {type: DB-DEV-S, databases: [app], users: [{name: app}]}
+tenants:
+  pools: [worker]
+  runtime: gvisor
+  namespaces:
+    - {name: acme, internet: false}
+    - {name: other}
+    - name: trusted
+      allow:
+        - {to: database}
+        - {to: kubernetes}
+        - {namespace: default, ports: [8080]}
+        - {namespace: other}
+        - {cidr: 172.16.0.0/22, ports: [6443]}
