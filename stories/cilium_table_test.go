@@ -240,7 +240,9 @@ func (k knock) send(id int, to netip.Addr) error {
 			err = nil
 		}
 	} else if err == nil {
-		err = unix.Sendto(fd, data, 0, target)
+		if err = unix.Sendto(fd, data, 0, target); errors.Is(err, unix.EPERM) {
+			err = nil // a security group has dropped it, in the sender's own namespace
+		}
 	}
 	return errors.Join(err, unix.Close(fd))
 }

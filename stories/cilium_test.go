@@ -65,7 +65,7 @@ func TestTheRealCiliumInAPublicEstate(t *testing.T) {
 	r, e := withRealCilium(t, "testdata/cilium/public")
 	r.part("pods and Services", func(r *real) { r.podsTalk(e) })
 	r.part("who may talk to whom", func(r *real) { r.publicTable(e) })
-	r.part("ports of Elastic Metal", (*real).portsOfElasticMetal)
+	r.part("ports of Elastic Metal", (*real).portsOfElasticMetal) // last: it takes port 80, and changes the values
 }
 
 func (r *real) part(name string, play func(*real)) {
