@@ -58,11 +58,12 @@ func named(all []object, name string) (object, bool) {
 	return object{}, false
 }
 
-// newest is the last Order or Challenge for a host, unless it has succeeded.
-func newest(all []object, host string) (found object) {
+// newest is the last Order or Challenge of a Certificate, unless it has succeeded. Those of a deleted Certificate stay a while.
+func newest(all []object, certificate object) (found object) {
+	host, since := certificate.Metadata.Name, certificate.Metadata.CreationTimestamp
 	for _, o := range all {
-		if (o.Spec.DNSName == host || slices.Contains(o.Spec.DNSNames, host)) && !o.Metadata.CreationTimestamp.Before(&found.Metadata.CreationTimestamp) {
-			found = o
+		if at := o.Metadata.CreationTimestamp; (o.Spec.DNSName == host || slices.Contains(o.Spec.DNSNames, host)) && !at.Before(&since) {
+			found, since = o, at
 		}
 	}
 	if found.Status.State == "valid" {
@@ -82,7 +83,7 @@ func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
 		if !exists || ready && !expired && issuing.Status == "" {
 			continue
 		}
-		t := o.cause(h.Name, issuing)
+		t := o.cause(c)
 		switch t.Subject = h.Name; {
 		case expired:
 			t.What, t.Failed = "the certificate of "+h.Name+" expired on "+end.Format(time.DateOnly), true
@@ -99,13 +100,14 @@ func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
 }
 
 // cause takes the most exact reason that cert-manager gives.
-func (o orders) cause(host string, issuing metav1.Condition) Trouble {
+func (o orders) cause(certificate object) Trouble {
+	host, issuing := certificate.Metadata.Name, certificate.condition("Issuing")
 	issuer, _ := named(o.issuers, estate.EdgeNamespace)
 	if account := issuer.condition("Ready"); account.Status == metav1.ConditionFalse {
 		return Trouble{Why: "there is no account at the certificate authority: " + oneLine(account.Message), Failed: true,
 			Fix: cmp.Or(advice(account.Message, accountAdvice), "check edge.acme.server") + "; after a change, run `bastide up " + o.env + "`"}
 	}
-	challenge, order := newest(o.challenges, host), newest(o.orders, host)
+	challenge, order := newest(o.challenges, certificate), newest(o.orders, certificate)
 	ended := issuing.Status == metav1.ConditionFalse || challenge.failed() || order.failed()
 	t := Trouble{Why: oneLine(cmp.Or(challenge.Status.Reason, order.Status.Reason)), Failed: ended}
 	if t.Why == "" && ended {

@@ -53,7 +53,7 @@ func TestCausesOfOrders(t *testing.T) {
 				t.Fatal(err)
 			}
 			if status == "" {
-				return all[2:]
+				return all[1:] // the older one is of a deleted Certificate
 			}
 			return all
 		}
