@@ -71,7 +71,8 @@ func TestTenants(t *testing.T) {
 func (c tenancy) prepare() {
 	for _, kind := range [][4]string{{"cilium.io", "CiliumClusterwideNetworkPolicy", "ciliumclusterwidenetworkpolicies", "Cluster"},
 		{"cilium.io", "CiliumNetworkPolicy", "ciliumnetworkpolicies", "Namespaced"}, {"cilium.io", "CiliumEndpoint", "ciliumendpoints", "Namespaced"},
-		{"cert-manager.io", "Issuer", "issuers", "Namespaced"}, {"gateway.networking.k8s.io", "Gateway", "gateways", "Namespaced"}} {
+		{"cert-manager.io", "Issuer", "issuers", "Namespaced"}, {"gateway.networking.k8s.io", "Gateway", "gateways", "Namespaced"},
+		{"gateway.networking.k8s.io", "BackendTLSPolicy", "backendtlspolicies", "Namespaced"}} {
 		c.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", fmt.Sprintf(`{metadata: {name: %[3]s.%[1]s, annotations: {api-approved.kubernetes.io: unapproved}},
 			spec: {group: %[1]s, scope: %[4]s, names: {kind: %[2]s, plural: %[3]s},
 			versions: [{name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`, kind[0], kind[1], kind[2], kind[3]))

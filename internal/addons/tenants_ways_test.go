@@ -128,7 +128,8 @@ func ways() []way {
 			"podSelector: {matchLabels: {io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name: old}}}]}]"), between},
 	}
 	for _, kind := range [][4]string{{"cilium.io", "CiliumNetworkPolicy", "ciliumnetworkpolicies", "tenants.allow"}, {"cilium.io", "CiliumEndpoint", "ciliumendpoints", "tenants.allow"},
-		{"cert-manager.io", "Issuer", "issuers", "cert-manager would call"}, {"gateway.networking.k8s.io", "Gateway", "gateways", "no listener"}} {
+		{"cert-manager.io", "Issuer", "issuers", "cert-manager would call"}, {"gateway.networking.k8s.io", "Gateway", "gateways", "no listener"},
+		{"gateway.networking.k8s.io", "BackendTLSPolicy", "backendtlspolicies", "would read any file"}} {
 		uri, body := custom(kind[0], kind[1], kind[2])
 		out = append(out, way{uri, body, kind[3]})
 	}

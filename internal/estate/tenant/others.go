@@ -44,7 +44,7 @@ func kindGuard() guard {
 		resources: []admission.NamedRuleWithOperations{
 			writes("", "endpoints", "pods/ephemeralcontainers"), writes("discovery.k8s.io", "endpointslices"), writes("apps", "daemonsets"),
 			writes("cilium.io", "*"), writes("cert-manager.io", "*"), writes("acme.cert-manager.io", "*"),
-			writes("gateway.networking.k8s.io", "gateways", "listenersets"), writes("gateway.networking.x-k8s.io", "xlistenersets"),
+			writes("gateway.networking.k8s.io", "gateways", "listenersets", "backendtlspolicies"), writes("gateway.networking.x-k8s.io", "xlistenersets"),
 		},
 		only: "!(" + same + ")",
 		checks: []check{
@@ -56,6 +56,7 @@ func kindGuard() guard {
 				"a tenant does not configure Cilium; open ways with tenants.allow in the estate's file"},
 			{`!` + group + `.endsWith('cert-manager.io')`,
 				"cert-manager would call any address for a tenant, and order certificates for others' hosts; name the host in edge.hosts"},
+			{resource + ` != 'backendtlspolicies'`, "the edge's proxy would read any file that its certificate names; serve plain HTTP to the edge"},
 			{`!` + group + `.startsWith('gateway.networking.')`, "a tenant gets no listener of its own; name the host in edge.hosts, and write an HTTPRoute"},
 		},
 	}
