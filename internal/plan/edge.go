@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,12 @@ func (p *Plan) orderEdge(live Live) {
 		want, again := a.Step.Spec.(blueprint.DNSRecord), p.installs(nodes)
 		if len(again) > 0 && a.Op == Keep {
 			a.Op, a.Reason = Wait, "it gets the address of "+strings.Join(again, ", ")+" back when that serves"
+		}
+		if p.swapsEdge(live, have, want) {
+			a.Op, a.Reason, a.Remedy = Refuse, "the old nodes of the edge would stop before the new ones serve",
+				"first add the new nodes to the edge and run up; then take the old ones out"
+			p.Actions[i] = a
+			continue
 		}
 		leave := len(want.Values) > 0 && !within(have.Values, want.Values)
 		if leave {
@@ -51,6 +58,23 @@ func (p *Plan) orderEdge(live Live) {
 		}
 	}
 	p.noteProxy(live)
+}
+
+// swapsEdge says that a node leaves the edge and stays in the estate, while another one enters it.
+func (p *Plan) swapsEdge(live Live, have, want blueprint.DNSRecord) bool {
+	if len(want.Values) > 0 && within(want.Values, have.Values) {
+		return false
+	}
+	return slices.ContainsFunc(p.Actions, func(a Action) bool {
+		var address netip.Addr
+		switch spec := live.Steps[a.Step.ID].Spec.(type) {
+		case blueprint.PublicIP:
+			address = spec.Address
+		case blueprint.MetalServer:
+			address = spec.Address
+		}
+		return a.Op != Delete && !slices.Contains(want.Targets, a.Step.ID) && slices.Contains(have.Values, address.String())
+	})
 }
 
 // closesPorts are the kinds of steps that can end the service of a node which is no longer in the edge.

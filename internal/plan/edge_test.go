@@ -15,11 +15,16 @@ const edgeRecord = "dns-record/app.example.org"
 // edgeOf is the graph of a public edge with some nodes, and a cloud that has all of it.
 func edgeOf(t *testing.T, count int) (*blueprint.Graph, Live) {
 	t.Helper()
+	return edgeWith(t, func(e *estate.Estate) { e.Pools[0].Count = count })
+}
+
+func edgeWith(t *testing.T, change func(*estate.Estate)) (*blueprint.Graph, Live) {
+	t.Helper()
 	e, err := estate.Load("../../stories/testdata/estates/failover")
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.Pools[0].Count = count
+	change(e)
 	booked := map[string]netip.Addr{}
 	for i, n := range e.Nodes() {
 		booked["public-ip/"+n.Name] = netip.MustParseAddr(fmt.Sprintf("192.0.2.%d", i+1))
@@ -71,6 +76,31 @@ func TestOneNodeOfTheEdgeStays(t *testing.T) {
 		g, _ := edgeOf(t, count)
 		if s, _ := g.Step("machine/scene-web-1"); s.Turns.AtOnce != want {
 			t.Errorf("%d of %d nodes reboot at once, want %d", s.Turns.AtOnce, count, want)
+		}
+	}
+}
+
+func TestTheEdgeMovesInTwoRuns(t *testing.T) {
+	pools := func(edge ...string) (*blueprint.Graph, Live) {
+		g, live := edgeWith(t, func(e *estate.Estate) {
+			e.Pools = append(e.Pools, e.Pools[0])
+			e.Pools[1].Name, e.Edge.Pools = "other", edge
+		})
+		for i, node := range []string{"scene-cp-1", "scene-web-1", "scene-web-2", "scene-other-1", "scene-other-2"} {
+			id := "public-ip/" + node
+			live.Steps[id] = Observed{Step: id, Settled: true, Spec: blueprint.PublicIP{Zone: "fr-par-1", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}
+		}
+		return g, live
+	}
+	_, before := pools("web")
+	both, between := pools("web", "other")
+	after, _ := pools("other")
+	if a := actionOf(Make(after, before), edgeRecord); a.Op != Refuse {
+		t.Errorf("in one run: %s", a.Op)
+	}
+	for _, p := range []Plan{Make(both, before), Make(after, between)} {
+		if a := actionOf(p, edgeRecord); a.Op != Update {
+			t.Errorf("as advised: %s, %s", a.Op, a.Reason)
 		}
 	}
 }

@@ -239,6 +239,8 @@ func (a *Absence) tryLeaveDNS(ctx context.Context) (ttl time.Duration, waiting s
 			}
 			return 0, waiting, nil
 		}
+	} else if i := slices.IndexFunc(c.edge.nodes(), c.edge.isAway); i >= 0 {
+		return 0, c.edge.nodes()[i] + " is not back yet", nil
 	}
 	a.useless = own.ready && own.why != ""
 	a.begin()
