@@ -1,6 +1,8 @@
 package estate
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"maps"
 	"regexp"
 	"slices"
@@ -51,6 +53,16 @@ func (g Edge) ProxyPods() (namespace, selector string) {
 
 // CiliumGateways says whether Cilium serves Gateways.
 func (e *Estate) CiliumGateways() bool { return e.Addons.Gateway.On() && !e.Addons.Gateway.KindsOnly }
+
+// Issuer is the name of the edge's ClusterIssuer. Each server has its own, because cert-manager replaces a
+// certificate only if that name changes.
+func (a ACME) Issuer() string {
+	if a.Server == "https://acme-v02.api.letsencrypt.org/directory" {
+		return EdgeNamespace
+	}
+	sum := sha256.Sum256([]byte(a.Server))
+	return EdgeNamespace + "-" + hex.EncodeToString(sum[:4])
+}
 
 // Backend is the Service of a host.
 type Backend struct {

@@ -19,6 +19,9 @@ type object struct {
 	Spec     struct {
 		DNSName  string   `json:"dnsName"`  // of a Challenge
 		DNSNames []string `json:"dnsNames"` // of an Order
+		Issuer   struct {
+			Name string `json:"name"`
+		} `json:"issuerRef"`
 	} `json:"spec"`
 	Status struct {
 		Conditions []metav1.Condition `json:"conditions"`
@@ -102,7 +105,7 @@ func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
 // cause takes the most exact reason that cert-manager gives.
 func (o orders) cause(certificate object) Trouble {
 	host, issuing := certificate.Metadata.Name, certificate.condition("Issuing")
-	issuer, _ := named(o.issuers, estate.EdgeNamespace)
+	issuer, _ := named(o.issuers, cmp.Or(certificate.Spec.Issuer.Name, estate.EdgeNamespace))
 	if account := issuer.condition("Ready"); account.Status == metav1.ConditionFalse {
 		return Trouble{Why: "there is no account at the certificate authority: " + oneLine(account.Message), Failed: true,
 			Fix: cmp.Or(advice(account.Message, accountAdvice), "check edge.acme.server") + "; after a change, run `bastide up " + o.env + "`"}

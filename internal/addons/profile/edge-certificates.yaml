@@ -1,7 +1,7 @@
 {{- with .Edge -}}
 apiVersion: cert-manager.io/v1
 kind: ClusterIssuer
-metadata: {name: bastide-edge}
+metadata: {name: {{.ACME.Issuer}}}
 spec:
   acme:
     server: {{json .ACME.Server}}
@@ -17,6 +17,7 @@ spec:
           gatewayHTTPRoute:
             serviceType: ClusterIP # the default opens a node port
             parentRefs: [{group: gateway.networking.k8s.io, kind: Gateway, namespace: bastide-edge, name: edge, sectionName: http}]
+{{- $issuer := .ACME.Issuer}}
 {{- range .Hosts}}
 ---
 apiVersion: cert-manager.io/v1
@@ -26,6 +27,6 @@ spec:
   secretName: {{json .Name}}
   dnsNames: [{{json .Name}}]
   privateKey: {algorithm: ECDSA, rotationPolicy: Always}
-  issuerRef: {group: cert-manager.io, kind: ClusterIssuer, name: bastide-edge}
+  issuerRef: {group: cert-manager.io, kind: ClusterIssuer, name: {{$issuer}}}
 {{- end}}
 {{- end}}

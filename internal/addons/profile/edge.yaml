@@ -85,7 +85,7 @@ spec:
     - expression: request.resource.resource != "gateways"
       message: a tenant's Gateway could take any host of the edge; give the namespace a host in edge.hosts, and write an HTTPRoute
     - expression: >-
-        request.resource.resource == "gateways" || object.spec.issuerRef.name != "bastide-edge"
+        request.resource.resource == "gateways" || !object.spec.issuerRef.name.startsWith("bastide-edge")
       message: a tenant could get the certificate of any host from the edge's issuer; give the namespace a host in edge.hosts
 ---
 apiVersion: admissionregistration.k8s.io/v1
