@@ -29,6 +29,7 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim"
+	"bastide/internal/sim/metal"
 	"bastide/internal/vault"
 )
 
@@ -317,5 +318,9 @@ func (s *Stage) HasImage(e *estate.Estate) error {
 
 // Environ returns the variables for commands in the region.
 func (s *Stage) Environ(access sim.Access) []string {
-	return append(access.Environ(), vault.IdentityVariable+"="+s.identity, door.IdentityVariable+"="+s.sshKey)
+	out := append(access.Environ(), vault.IdentityVariable+"="+s.identity, door.IdentityVariable+"="+s.sshKey)
+	if access.Network != "" { // the edge of real nodes has its certificates from the region
+		out = append(out, "SSL_CERT_FILE="+filepath.Join(s.Region, metal.ACMERoot))
+	}
+	return out
 }

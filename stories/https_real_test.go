@@ -1,0 +1,109 @@
+//go:build linux && soak
+
+package stories
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/metal"
+	"bastide/internal/tier"
+)
+
+// Talos, Cilium, Traefik and cert-manager are the real programs, and Pebble plays Let's Encrypt.
+func TestHTTPSOnRealNodes(t *testing.T) {
+	for _, example := range []string{"private", "public"} {
+		t.Run(example, func(t *testing.T) {
+			needs := metal.EdgePrograms
+			if example == "private" {
+				needs = append(needs, metal.GVisorPrograms...)
+			}
+			r, e := withRealCilium(t, forRealNodes(t, "../examples/"+example), needs...)
+			host := e.Edge.Hosts[0].Name
+			r.waitForCertificate(host)
+			r.part("a stranger gets the page", func(r *real) {
+				r.says(r.visit("https://"+host+"/"), "hello")
+				r.says(r.visit("--head", "http://"+host+"/a?b"), "Location: https://"+host+"/a?b")
+			})
+			r.part("verify", func(r *real) { r.verifies(e) })
+			r.part("a new certificate replaces the old one", func(r *real) { r.renews(host) })
+			r.bastide(0, "plan", r.Stage.Env, "--exit-code")
+			r.bastide(0, "status", r.Stage.Env)
+			r.bastide(0, wipe(r.Play, e)...)
+			if left, err := r.Owned(t.Context()); err != nil || len(left) > 0 {
+				t.Errorf("left over: %v (%v)", left, err)
+			}
+		})
+	}
+}
+
+// forRealNodes is an example with one control plane node, with the charts at hand, and without the programs that
+// real nodes lack.
+func forRealNodes(t *testing.T, example string) string {
+	t.Helper()
+	_, cilium := tier.Chart(t, "cilium")
+	_, certManager := tier.Chart(t, "cert-manager")
+	return changed(t, example, func(text []byte) []byte {
+		text = regexp.MustCompile(`(?m)^(controlPlane:.*\n  count:) 3`).ReplaceAll(text, []byte("$1 1"))
+		text = regexp.MustCompile(`(?m)^  (cilium:\n.*|gateway: .*|metricsServer: .*|certManager: .*)\n`).ReplaceAll(text, nil)
+		addOns := regexp.MustCompile(`(?m)^addons:.*\n`)
+		return addOns.ReplaceAll(text, []byte("addons:\n  cilium: {version: "+cilium+"}\n  gateway: {version: "+tier.GatewayAPI(t)+"}\n  certManager: {version: "+certManager+"}\n"))
+	})
+}
+
+func (r *real) waitForCertificate(host string) {
+	r.t.Helper()
+	r.kubectl("wait", "--namespace", estate.EdgeNamespace, "--for=condition=Ready", "certificate/"+host, "--timeout=20m")
+}
+
+// visit runs curl as a stranger who asks the region's name servers and trusts only Pebble. It repeats the request
+// until the proxy has read its certificate.
+func (r *real) visit(args ...string) string {
+	r.t.Helper()
+	inside := func(argv ...string) ([]byte, error) {
+		return exec.CommandContext(r.t.Context(), "nsenter", append([]string{"--net=" + r.Access.Network}, argv...)...).CombinedOutput()
+	}
+	host := strings.Split(args[len(args)-1], "/")[2]
+	answer, err := inside("busybox", "nslookup", "-type=a", host, "1.1.1.1")
+	address := regexp.MustCompile(`Address: (198\.19\S+)`).FindSubmatch(answer)
+	if address == nil {
+		r.t.Fatalf("%s has no address (%v):\n%s", host, err, answer)
+	}
+	page, err := inside(append([]string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*", "--retry", "30", "--retry-delay", "2", "--retry-all-errors",
+		"--interface", fabric.Stranger.String(), "--resolve", "*:80:" + string(address[1]), "--resolve", "*:443:" + string(address[1]),
+		"--cacert", filepath.Join(r.Stage.Region, metal.ACMERoot)}, args...)...)
+	if err != nil {
+		r.t.Fatalf("curl %s: %v\n%s", args, err, page)
+	}
+	return string(page)
+}
+
+// verifies leaves out the check of volumes: none reaches a real node.
+func (r *real) verifies(e *estate.Estate) {
+	checks := "pod,dns,service,edge"
+	if e.Tenants != nil {
+		checks += ",sandbox,tenants"
+	}
+	r.t.Log(r.bastide(0, "verify", r.Stage.Env, "--check", checks))
+}
+
+func (r *real) renews(host string) {
+	serial := func() string {
+		return regexp.MustCompile(`Serial Number:\s*\S+`).FindString(r.visit("--write-out", "%{certs}", "https://"+host+"/"))
+	}
+	before := serial()
+	if before == "" {
+		r.t.Fatal("curl does not show the certificate")
+	}
+	r.kubectl("patch", "--namespace", estate.EdgeNamespace, "certificate/"+host, "--subresource=status", "--type=json",
+		`--patch=[{"op": "add", "path": "/status/conditions/-", "value": {"type": "Issuing", "status": "True", "reason": "ManuallyTriggered"}}]`) // as cmctl renew does
+	for serial() == before {
+		<-time.After(2 * time.Second)
+	}
+}
