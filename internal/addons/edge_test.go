@@ -42,11 +42,10 @@ func TestObjectsOfTheEdge(t *testing.T) {
 	for sections, words := range map[string][]string{
 		privateEdge: {"kind: Deployment", "kind: PodDisruptionBudget", "ip-ids: the-address", "loadbalancer-zone: fr-par-2", "proxy-protocol-v2",
 			"trustedips=172.16.0.0/22", "enforce: restricted", "kind: Namespace\nmetadata:\n  name: web\n", "!hostNetwork", "!nodeSelector", "!tolerations"},
-		privateEdge + "  pools: [web]\n":                                                          {`bastide/edge: "true"`, "key: edge"},
-		privateEdge + "  acme: {server: 'https://ca.example.org/'}\n":                             {"name: bastide-edge-"}, // another issuer, so new certificates
-		privateEdge + "  proxy: cilium\n":                                                         {"gatewayClassName: cilium", "ip-ids: the-address", "ip-mode: Proxy", "!proxy-protocol", "!traefik"},
-		publicEdge + "  onControlPlane: true\n":                                                   {"kind: DaemonSet", "hostNetwork: true", "key: edge", "key: node-role.kubernetes.io/control-plane", "!LoadBalancer", "!trustedips"},
-		publicEdge + "  proxy: cilium\n":                                                          {"gatewayClassName: cilium", "enforce: restricted", "!infrastructure"},
+		privateEdge + "  pools: [web]\n":        {`bastide/edge: "true"`, "key: edge"},
+		privateEdge + "  proxy: cilium\n":       {"gatewayClassName: cilium", "ip-ids: the-address", "ip-mode: Proxy", "!proxy-protocol", "!traefik"},
+		publicEdge + "  onControlPlane: true\n": {"kind: DaemonSet", "hostNetwork: true", "key: edge", "key: node-role.kubernetes.io/control-plane", "!LoadBalancer", "!trustedips"},
+		publicEdge + "  proxy: cilium\n":        {"gatewayClassName: cilium", "enforce: restricted", "!infrastructure"},
 		publicEdge + "  traefik: {version: 3.7.9, args: ['--Log.Level=$(A)', '--x={a: b} #c']}\n": {"traefik:v3.7.9", "--Log.Level=$$(A)", "'--x={a: b} #c'", "!--log.level"},
 	} {
 		e := edgeEstate(t, sections)
@@ -98,5 +97,21 @@ func TestWhatTheEdgeWaitsFor(t *testing.T) {
 		if got := lacks(objects[0]); got != want {
 			t.Errorf("%s\nlacks %q, want %q", text, got, want)
 		}
+	}
+}
+
+// cert-manager replaces a certificate only if the name of its issuer changes.
+func TestAnotherACMEServerIsAnotherIssuer(t *testing.T) {
+	seen := map[string]bool{}
+	for _, acme := range []string{"", "  acme: {server: 'https://a.example.org/'}\n", "  acme: {server: 'https://b.example.org/'}\n"} {
+		all, err := profile.Objects(edgeEstate(t, privateEdge+acme), estate.EdgeCertificatesName, profile.Facts{})
+		if err != nil || len(all) != 2 {
+			t.Fatal(all, err)
+		}
+		issuer := all[0].GetName()
+		if named := textAt(all[1], "spec", "issuerRef", "name"); named != issuer || seen[issuer] {
+			t.Errorf("with %q, the certificate names %s, and the issuer is %s after %v", acme, named, issuer, seen)
+		}
+		seen[issuer] = true
 	}
 }
