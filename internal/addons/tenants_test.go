@@ -173,7 +173,7 @@ func (c tenancy) refusesWays() {
 			c.t.Errorf("%s is refused without the label: %s", w.body, answer)
 		}
 		users := []string{"eve", ""}
-		if strings.Contains(w.uri, "binding") || strings.HasSuffix(w.uri, "/status") { // an admin may do the scheduler's and the kubelet's work
+		if strings.Contains(w.uri, "binding") || strings.HasSuffix(w.uri, "/status") || strings.HasSuffix(w.uri, "claims") { // an admin may do the work of Kubernetes
 			users = users[:1]
 		}
 		for _, user := range users {

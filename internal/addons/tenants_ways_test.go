@@ -112,6 +112,8 @@ func ways() []way {
 		{podsURI + "/there/status", podAddress, "only the kubelet"},
 		{podsURI + "/there/status", "{metadata: {annotations: {dev.gvisor.flag.network: host}}}", "no annotation changes"},
 		{"/apis/apps/v1/namespaces/NS/daemonsets", workloadsWith("")[0].body, "use a Deployment"},
+		{"/api/v1/namespaces/NS/persistentvolumeclaims", "{metadata: {name: x, annotations: {pv.kubernetes.io/bind-completed: 'yes'}}, " +
+			"spec: {volumeName: others, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}", "only Kubernetes binds"},
 		{servicesURI, serviceWith("type: NodePort"), "no node port"},
 		{servicesURI, serviceWith("type: LoadBalancer, allocateLoadBalancerNodePorts: false"), "no node port"},
 		{servicesURI, serviceWith("externalIPs: [10.0.0.9]"), "without externalIPs"},

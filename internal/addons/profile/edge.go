@@ -42,6 +42,7 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() || len(g.Pools) > 0,
 		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
 		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
+	v.Apart = e.Tenants != nil && !v.Chosen && e.ControlPlane.Workloads
 	if v.Cilium {
 		v.Class = "cilium"
 	}

@@ -15,7 +15,7 @@ import (
 
 // otherGuards judge all but pods and workloads.
 func otherGuards(e *estate.Estate) []guard {
-	return []guard{serviceGuard(), kindGuard(), nodeGuard(), networkPolicyGuard(e), namespaceGuard(), unlistedWarning(e)}
+	return []guard{serviceGuard(), claimGuard(), kindGuard(), nodeGuard(), networkPolicyGuard(e), namespaceGuard(), unlistedWarning(e)}
 }
 
 func serviceGuard() guard {
@@ -26,6 +26,15 @@ func serviceGuard() guard {
 			"a tenant gets no node port, load balancer or external address; write type: ClusterIP without externalIPs, and name the Service in edge.hosts"},
 		{noAnnotation("object", "oldObject", ciliumAnnotations), "a tenant does not configure Cilium; remove its annotations"},
 	}}
+}
+
+// claimGuard protects volumes of other classes. Kubernetes gives a claim with this annotation any free volume that it names.
+func claimGuard() guard {
+	const bound = `.metadata.?annotations[?'pv.kubernetes.io/bind-completed'].hasValue()`
+	return guard{name: prefix + "-claims", resources: []admission.NamedRuleWithOperations{writes("", "persistentvolumeclaims", "persistentvolumeclaims/status")},
+		checks: []check{{`!object` + bound + ` || oldObject != null && oldObject` + bound + ` && object.spec.?volumeName == oldObject.spec.?volumeName ||
+			authorizer.group('').resource('persistentvolumes').check('update').allowed()`,
+			"only Kubernetes binds a claim; remove the annotation pv.kubernetes.io/bind-completed"}}}
 }
 
 // endpointWriters are the controllers that write the addresses of a Service's pods.
