@@ -174,6 +174,9 @@ func (r *reader) metalServers() {
 		if v.Failed != "" {
 			v.Failed += "; to get another server, run bastide node replace ENV " + shell.Word(nodeOf(stepOf(s.Tags))) + "; to go on without it, lower the pool's count"
 		}
+		if slices.Contains(s.Tags, tagCancelling) {
+			v.Failed = "a run may have cancelled it, and then Scaleway deletes it when its month ends; run bastide node replace ENV " + shell.Word(nodeOf(stepOf(s.Tags)))
+		}
 		private, enabled := joins(s.Server)
 		it := Item{Name: s.Name, CloudID: s.ID, Zone: string(s.Zone), Status: v.Status, Settled: v.Done && enabled, Broken: v.Failed, offers: s.offers,
 			Spec: blueprint.MetalServer{Name: s.Name, Zone: string(s.Zone), Type: s.OfferName, Billing: s.billing, Address: metalAddress(s.Server),
@@ -222,7 +225,7 @@ func (c *Cloud) cancelMetal(ctx context.Context, it Item) error {
 		}
 		return err
 	}
-	if s, _ := it.Spec.(blueprint.MetalServer); s.Billing == blueprint.Monthly {
+	if s, is := it.Spec.(blueprint.MetalServer); is && s.Billing != blueprint.Hourly { // the billing of a retired offer is unknown
 		return c.cancelMonthly(ctx, it, cancel)
 	}
 	return gone(ctx, c, it, forServer, c.readMetal(it.CloudID), cancel)

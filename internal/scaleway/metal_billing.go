@@ -121,6 +121,9 @@ func (c *Cloud) billMonthly(ctx context.Context, s *baremetal.Server, want bluep
 	})
 }
 
+// tagCancelling keeps a server from being a node again after a killed run: nothing else shows that it is cancelled.
+const tagCancelling = "bastide:cancelling"
+
 // cancelMonthly cancels a server that Scaleway may keep until the end of its month. So it is stopped first, or its
 // Talos would join again. Then it loses its name and the estate's tags, which a new server may need.
 func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error) error {
@@ -129,6 +132,9 @@ func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error)
 		if _, err = c.stopMetal(ctx, s); errors.Is(err, errNotDone) { // broken hardware has to go too
 			err = nil
 		}
+	}
+	if err == nil && !s.Protected && s.Status != baremetal.ServerStatusDelivering && s.Status != baremetal.ServerStatusDeleting && !slices.Contains(s.Tags, tagCancelling) {
+		err = c.retagMetal(ctx, it.CloudID, func(tags []string) []string { return append(tags, tagCancelling) })
 	}
 	if err == nil {
 		err = c.freed(ctx, cancel)

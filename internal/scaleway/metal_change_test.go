@@ -198,3 +198,27 @@ func TestLostNamesInAPublicEstate(t *testing.T) {
 		t.Error(lost)
 	}
 }
+
+// A run fails after it has cancelled the server, and before it has taken its tags.
+func TestCancelledMetalIsNoNodeAgain(t *testing.T) {
+	t.Parallel()
+	e := metalEstate()
+	e.Pools[0].Metal.Billing = "monthly"
+	w := newWorld(t, e)
+	w.seed(api.Seed{Quotas: map[string]int{"EM-A116X-SSD": 2}})
+	w.mustUp()
+	old, inv := w.find(metalServer).CloudID, w.wantConverged()
+	kept := fault.Metal{Cancelled: "unchanged"}
+	w.did(w.region.LoadFaults(fault.Script{Metal: kept, HTTP: []fault.HTTPRule{{Method: "PATCH", Path: "/baremetal/v1/zones/*/servers/*", When: fault.When{Nth: 2}, Status: 400}}}))
+	if err := w.cloud().RemoveNode(t.Context(), inv, inv.Whole("staging-edge-1")); err == nil {
+		t.Fatal("the removal has not failed")
+	}
+	w.did(w.region.LoadFaults(fault.Script{Metal: kept}))
+	w.wantAction(metalServer, plan.Refuse, "may have cancelled it")
+	inv = w.whole(t.Context())
+	w.did(w.cloud().RemoveNode(t.Context(), inv, inv.Whole("staging-edge-1"))) // as node replace does
+	w.mustUp()
+	if w.find(metalServer).CloudID == old {
+		t.Error("the node still has the cancelled server")
+	}
+}
