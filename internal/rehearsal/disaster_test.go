@@ -21,7 +21,7 @@ func TestDisasters(t *testing.T) {
 		if !strings.Contains(string(docs), "| `"+d.Name+"` |") {
 			t.Errorf("docs/simulator.md lacks %s", d.Name)
 		}
-		if _, err := DisasterNamed(d.Name, one); (outcome.CodeOf(err) == outcome.Refused) != (d.Nodes > 1) {
+		if _, err := DisasterNamed(d.Name, one); (outcome.CodeOf(err) == outcome.Refused) != (d.Nodes > 1 || d.Refuse != nil) {
 			t.Errorf("%s with one control plane node: %v", d.Name, err)
 		}
 		for _, a := range slices.Concat(d.Acts, d.Guarded) {
@@ -33,5 +33,25 @@ func TestDisasters(t *testing.T) {
 	}
 	if _, err := DisasterNamed("fire", one); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "lose-quorum") {
 		t.Errorf("an unknown name: %v", err)
+	}
+}
+
+func TestLoseEdgeNeedsTwoNodesWithTheProxy(t *testing.T) {
+	for says, change := range map[string]func(*estate.Estate){
+		"":                     func(*estate.Estate) {},
+		"it has no edge.hosts": func(e *estate.Estate) { e.Edge.Hosts = nil },
+		"every request fails":  func(e *estate.Estate) { e.Pools[0].Count = 1 },
+		"Envoy does not run":   func(e *estate.Estate) { e.Edge.Proxy = estate.ProxyCilium },
+	} {
+		for _, name := range []string{"failover", "failover-private"} {
+			e, err := estate.Load("../../stories/testdata/estates/" + name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			change(e)
+			if _, err = DisasterNamed(LoseEdge, e); (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
+				t.Errorf("%s: %v, want %q", name, err, says)
+			}
+		}
 	}
 }
