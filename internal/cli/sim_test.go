@@ -40,9 +40,9 @@ func TestRealNodesAreCheckedFirst(t *testing.T) {
 			t.Error("the region's folder was created")
 		}
 	}
-	public := &estate.Estate{Name: "edge", Network: estate.Network{Mode: estate.ModePublic}}
-	if err := (&rehearse.Options{Nodes: "real"}).Run(t.Context(), public); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "nodes of edge need one") {
-		t.Errorf("a public estate on real nodes: %v", err)
+	private := &estate.Estate{Name: "edge", Pools: []estate.Pool{{Name: "big", Count: 1, Type: "EM-A116X-SSD", Metal: &estate.Metal{}}}}
+	if err := (&rehearse.Options{Nodes: "real"}).Run(t.Context(), private); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "no VLANs") {
+		t.Errorf("Elastic Metal in a private estate on real nodes: %v", err)
 	}
 	path := os.Getenv("PATH")
 	t.Setenv("PATH", "")

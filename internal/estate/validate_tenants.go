@@ -108,7 +108,10 @@ func (s *source) validateAllow(e *Estate, path string, a Allow) {
 		}
 		return
 	}
-	s.oneOf(path+".to", a.To, allowTargets, "it names a part of the estate")
+	offered := slices.DeleteFunc(slices.Clone(allowTargets), func(to string) bool { // the hint names what the file has
+		return to != a.To && (to == ToDatabase && e.Services.Postgres == nil || to == ToEdge && (!e.Edge.Serves() || e.Edge.Proxy == ProxyCilium))
+	})
+	s.oneOf(path+".to", a.To, offered, "it names a part of the estate")
 	switch {
 	case a.To == ToDatabase && e.Services.Postgres == nil:
 		s.refuse(path+".to", "names a database that the file does not have", "there is no address to open", "add services.postgres, or remove the rule")

@@ -123,7 +123,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if err := p.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
 		v.Sentence += "; what only containers can do was not checked"
 	}
-	if e.Edge.Serves() {
+	if e.Edge.Serves() && a.Nodes != "real" {
 		v.NotChecked = append(v.NotChecked, ui.NotChecked{What: "HTTPS for edge.hosts",
 			Why: "no certificate was issued and no request was served, because simulated nodes run neither cert-manager nor the proxy"})
 	}

@@ -169,7 +169,9 @@ func dropped(t *testing.T, f *Farm, from netip.Addr, to netip.AddrPort) {
 		}
 	}
 	cancel()
-	<-ended
+	if err := <-ended; err == nil {
+		t.Errorf("%s got an answer from %s", from, to)
+	}
 }
 
 func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
