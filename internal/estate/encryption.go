@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"bastide/internal/outcome/shell"
 )
 
 var resourceName = regexp.MustCompile(`^[a-z][a-z0-9-]*(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$`)
@@ -19,7 +21,7 @@ func (s *source) validateEncryption(e *Estate) {
 	}
 	if m, known := MinorOf(e.Talos.Version); known && !m.Documents {
 		s.refuse(path, "needs Talos 1.14", "earlier versions encrypt Secrets, and have no setting for it",
-			"remove it, upgrade with `bastide upgrade ENV --to "+newestTalos().Newest+"`, and then add it")
+			"remove it, upgrade with `bastide upgrade ENV --to "+shell.Word(newestTalos().Newest)+"`, and then add it")
 	}
 	names := e.Kubernetes.Encryption.Resources
 	for i, name := range names {

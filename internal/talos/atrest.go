@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -54,7 +55,7 @@ func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int, env st
 	default:
 		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool { return slices.Contains(have.Writes, name) }); len(added) > 0 {
 			o.Detail = append(o.Detail, "objects that exist stay plain until they are written; after up, run: kubectl get "+
-				strings.Join(added, ",")+" -A -o json | kubectl replace -f -")
+				shell.Word(strings.Join(added, ","))+" -A -o json | kubectl replace -f -")
 		}
 	}
 }

@@ -48,7 +48,7 @@ func Read(ctx context.Context, connect func() (*kube.Client, error), e *estate.E
 		return nil, err
 	}
 	defer api.Close()
-	o := orders{env: env, now: time.Now()}
+	o := orders{quotedEnv: env, now: time.Now()}
 	var services []core.Service
 	const in = "/v1/namespaces/" + estate.EdgeNamespace
 	group, together := errgroup.WithContext(ctx)
@@ -83,7 +83,7 @@ func balancers(ctx context.Context, api *kube.Client, services []core.Service) [
 			continue
 		}
 		t := Trouble{Subject: "the edge", What: "the edge has no load balancer yet", Why: "the cloud controller is creating it",
-			Fix: "`kubectl describe service --namespace " + estate.EdgeNamespace + " " + shell.Word(s.Name) + "` shows how far it is"}
+			Fix: "`kubectl describe service --namespace " + shell.Word(estate.EdgeNamespace) + " " + shell.Word(s.Name) + "` shows how far it is"}
 		if warning := reason.Warning(ctx, api, reason.About{Namespace: s.Namespace, UID: s.UID}); warning != "" {
 			t.Why, t.Failed = warning, time.Since(s.CreationTimestamp.Time) > forBalancer // it warns while a new one starts, too
 		}

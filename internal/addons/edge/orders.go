@@ -47,8 +47,8 @@ func (o object) failed() bool {
 type orders struct {
 	issuers, certificates, orders, challenges []object
 
-	env string
-	now time.Time
+	quotedEnv string
+	now       time.Time
 }
 
 // patience is how long an order may wait, mostly for DNS, before it counts as failed.
@@ -108,7 +108,7 @@ func (o orders) cause(certificate object) Trouble {
 	issuer, _ := named(o.issuers, cmp.Or(certificate.Spec.Issuer.Name, estate.EdgeNamespace))
 	if account := issuer.condition("Ready"); account.Status == metav1.ConditionFalse {
 		return Trouble{Why: "there is no account at the certificate authority: " + oneLine(account.Message), Failed: true,
-			Fix: cmp.Or(advice(account.Message, accountAdvice), "check edge.acme.server") + "; after a change, run `bastide up " + o.env + "`"}
+			Fix: cmp.Or(advice(account.Message, accountAdvice), "check edge.acme.server") + "; after a change, run `bastide up " + o.quotedEnv + "`"}
 	}
 	challenge, order := newest(o.challenges, certificate), newest(o.orders, certificate)
 	ended := issuing.Status == metav1.ConditionFalse || challenge.failed() || order.failed()
@@ -122,16 +122,16 @@ func (o orders) cause(certificate object) Trouble {
 	t.Fix = strings.ReplaceAll(advice(t.Why, orderAdvice), "HOST", shell.Word(host))
 	switch {
 	case issuing.Status == "" && t.Why == "":
-		t.Why, t.Fix = "cert-manager has not begun the order", "`bastide status "+o.env+"` shows how far it is"
+		t.Why, t.Fix = "cert-manager has not begun the order", "`bastide status "+o.quotedEnv+"` shows how far it is"
 	case t.Why == "" && !t.Failed:
-		t.Why, t.Fix = "the order is under way", "`bastide status "+o.env+"` shows how far it is"
+		t.Why, t.Fix = "the order is under way", "`bastide status "+o.quotedEnv+"` shows how far it is"
 	case t.Fix == "":
 		t.Why = cmp.Or(t.Why, "the order does not advance")
-		t.Fix = "`kubectl describe certificate,order,challenge --namespace " + estate.EdgeNamespace + "` says more"
+		t.Fix = "`kubectl describe certificate,order,challenge --namespace " + shell.Word(estate.EdgeNamespace) + "` says more"
 	}
 	if ended {
-		t.Fix += "; cert-manager tries again within 32 hours, or at once after `kubectl delete certificate --namespace " + estate.EdgeNamespace + " " +
-			shell.Word(host) + "` and `bastide up " + o.env + "`"
+		t.Fix += "; cert-manager tries again within 32 hours, or at once after `kubectl delete certificate --namespace " + shell.Word(estate.EdgeNamespace) + " " +
+			shell.Word(host) + "` and `bastide up " + o.quotedEnv + "`"
 	}
 	return t
 }

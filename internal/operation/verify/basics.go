@@ -73,7 +73,7 @@ func (r *run) service(ctx context.Context) []result {
 		return one(unable(name, err))
 	}
 	if !slices.ContainsFunc(r.nodes, func(n core.Node) bool { return n.Name != s.Spec.NodeName && takesPods(n) }) {
-		return one(unable(name, errors.New("only "+s.Spec.NodeName+" is ready for pods; see bastide status "+r.path)))
+		return one(unable(name, errors.New("only "+s.Spec.NodeName+" is ready for pods; see bastide status "+r.quotedEnv)))
 	}
 	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name}, Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
 		Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}

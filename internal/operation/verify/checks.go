@@ -80,14 +80,14 @@ type ports struct{ server, https, kubelet, api uint16 }
 // run is one verification.
 type run struct {
 	Options
-	Estate   *estate.Estate
-	at       output.Addresses
-	path     string // of the environment, for commands
-	api      *kube.Client
-	notice   func(string)
-	volumeAt func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
-	pace     pace
-	ports    ports
+	Estate    *estate.Estate
+	at        output.Addresses
+	quotedEnv string // for commands
+	api       *kube.Client
+	notice    func(string)
+	volumeAt  func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
+	pace      pace
+	ports     ports
 
 	id      string
 	nodes   []core.Node
@@ -99,7 +99,7 @@ type run struct {
 // verify runs the checks, and removes what it has created.
 func (r *run) verify(ctx context.Context, chosen []check) (results []result, err error) {
 	if r.nodes, err = kube.List[core.Node](ctx, r.api, "/api/v1/nodes", nil); err != nil {
-		return nil, outcome.CannotTell("no check could run", "", "see bastide status "+r.path).Because(err)
+		return nil, outcome.CannotTell("no check could run", "", "see bastide status "+r.quotedEnv).Because(err)
 	}
 	r.id = strings.ToLower(rand.Text()[:8])
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -108,7 +108,7 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 	defer end()
 	var unswept error
 	if err = r.open(ctx, r.namespace(), map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}); err != nil {
-		err = outcome.CannotTell("no check could run", "", "see bastide status "+r.path).Because(err)
+		err = outcome.CannotTell("no check could run", "", "see bastide status "+r.quotedEnv).Because(err)
 	} else {
 		r.notice("running pods in the namespace " + r.namespace())
 		beating.Go(func() { r.beat(life) })
@@ -127,7 +127,7 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 		}
 		return nil, context.Cause(ctx)
 	case left != nil || unswept != nil:
-		results = append(results, fail("clean-up", "%s; run bastide verify %s again", errors.Join(left, unswept), r.path))
+		results = append(results, fail("clean-up", "%s; run bastide verify %s again", errors.Join(left, unswept), r.quotedEnv))
 	}
 	return results, err
 }

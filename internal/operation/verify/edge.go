@@ -32,7 +32,7 @@ type unreachedError struct{ error }
 // edge asks each address of the edge for each host. It never connects to what DNS answers.
 func (r *run) edge(ctx context.Context) []result {
 	if len(r.at.Edge) == 0 {
-		return one(fail("edge", "it has no address; run bastide up %s", r.path))
+		return one(fail("edge", "it has no address; run bastide up %s", r.quotedEnv))
 	}
 	roots, err := x509.SystemCertPool()
 	if err != nil {
@@ -85,7 +85,7 @@ func (r *run) answers(ctx context.Context, name, host string, roots *x509.CertPo
 			return unable(name, err)
 		case errors.As(err, &invalid):
 			return fail(name, "%s has no valid certificate: %s; see bastide door %s -- kubectl --namespace %s describe certificate %s",
-				address, invalid.Err, r.path, estate.EdgeNamespace, host)
+				address, invalid.Err, r.quotedEnv, estate.EdgeNamespace, host)
 		case err != nil:
 			return fail(name, "%s does not answer: %s", address, err)
 		}

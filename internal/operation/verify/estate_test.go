@@ -153,7 +153,7 @@ func (b *bench) serveNames() {
 
 func (b *bench) newRun(names ...string) *run {
 	at := func(host string) netip.Addr { return netip.MustParseAddr(b.network + host) }
-	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, path: "env", api: b.api,
+	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, quotedEnv: "env", api: b.api,
 		at: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)}, Database: netip.AddrPortFrom(at(databaseAddress), b.port),
 			Nodes: map[string]netip.Addr{"test-cp-1": at(controlAddress), "test-w-1": at(workerAddress)}},
 		notice: func(text string) {

@@ -204,4 +204,4 @@ func (r *run) judgeWay(name string, got report, w way, before, after control) re
 	return pass(name, "closed: %s, which an ordinary pod reaches", listed(w.targets))
 }
 
-func (r *run) closeIt() string { return "bastide up " + r.path + " restores the policies" }
+func (r *run) closeIt() string { return "bastide up " + r.quotedEnv + " restores the policies" }

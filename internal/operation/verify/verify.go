@@ -60,7 +60,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 		return ui.Verdict{}, 0, err
 	}
 	defer api.Close()
-	r := &run{Options: o, Estate: v.Estate, at: output.AddressesOf(v), path: s.Path(), api: api, notice: s.Notice,
+	r := &run{Options: o, Estate: v.Estate, at: output.AddressesOf(v), quotedEnv: s.Path(), api: api, notice: s.Notice,
 		volumeAt: func(ctx context.Context, name string) (string, error) { return volumeAt(ctx, s, name) },
 		pace:     pace{look: time.Second, retry: time.Second, beat: 2 * time.Second, dead: 30 * time.Second, provision: time.Minute},
 		ports:    ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}

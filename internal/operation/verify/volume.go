@@ -78,7 +78,7 @@ func (r *run) withoutDriver(ctx context.Context) (without []string, _ error) {
 		}
 	}
 	if len(without) == len(r.nodes) {
-		return nil, errors.New("the storage driver has registered on no node; see bastide status " + r.path)
+		return nil, errors.New("the storage driver has registered on no node; see bastide status " + r.quotedEnv)
 	}
 	return without, nil
 }
@@ -113,7 +113,7 @@ func (r *run) removeVolume(ctx context.Context, claim *core.PersistentVolumeClai
 		return err != nil || left == ""
 	})
 	if err == nil && left != "" {
-		err = fmt.Errorf("the storage driver has not deleted the volume %s at Scaleway; bastide doctor %s says how to delete it", left, r.path)
+		err = fmt.Errorf("the storage driver has not deleted the volume %s at Scaleway; bastide doctor %s says how to delete it", left, r.quotedEnv)
 	}
 	return err
 }

@@ -36,7 +36,7 @@ func (r *run) ways(ctx context.Context, s, other *subject) (out []way) {
 		w := way{name: name}
 		add := func(what string, at netip.Addr, port uint16) {
 			if to := netip.AddrPortFrom(at, port); !at.IsValid() {
-				w.unknown = errors.New(what + " has no address; see bastide status " + r.path)
+				w.unknown = errors.New(what + " has no address; see bastide status " + r.quotedEnv)
 			} else if !slices.Contains(w.targets, to.String()) {
 				w.targets = append(w.targets, to.String())
 			}

@@ -22,7 +22,7 @@ var inCommand = regexp.MustCompile("(?:^ --[a-z]|(?:^|[\\s`(])(?:scw [a-z-]+ [a-
 // quotedAlready matches the operands that need no call of this package.
 var quotedAlready = regexp.MustCompile(`^(` + strings.Join([]string{
 	`shell\.\w+\(.*\)`,
-	`[\w.]*(\bc\.path|\bc\.env\(\)|\b(j|st)\.Env|\.config\.Path|\.Path\(\))|env`, // session.Open quotes the environment
+	`[\w.]*(\.quotedEnv|\bc\.path|\bc\.env\(\)|\b(j|st)\.Env|\.config\.Path|\.Path\(\))|env`, // session.Open quotes the environment
 	`[\w.]+\.at\(\)\.Nodes\[.*\]`, // an IP address
 	`quoted[A-Z]\w*(\(.*\))?`,     // made with this package nearby
 }, "|") + `)$`)
