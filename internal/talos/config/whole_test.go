@@ -89,7 +89,11 @@ func TestTheWarningOfNoWorkerFollowsThePatches(t *testing.T) {
 	for _, version := range bothVersions {
 		e := talostest.Estate(t)
 		e.Pools = nil
-		allow := toWrite(t, warning(e))
+		advised := *e
+		if advised.ControlPlane.Workloads = true; !strings.Contains(warning(e), "workloads: true") || warning(&advised) != "" {
+			t.Errorf("the warning is %q, and with the field %q", warning(e), warning(&advised))
+		}
+		allow := nested(schedulingKey, "true")
 		cases := [][]string{{allow}, {"machine: {}"}, {allow, nested(schedulingKey, "false")}, {nested(schedulingKey, "yes")}, {nested(mastersKey, "true")}}
 		if version == "v1.14.1" {
 			cases = append(cases, []string{patchOf("KubeNodeConfig", "taints: {node-role.kubernetes.io/control-plane: {$patch: delete}}")},
