@@ -203,7 +203,7 @@ func (c *cluster) start(at string, p *core.Pod) {
 		}
 		prelude += `nc() { case " ` + strings.Join(open, " ") + ` " in *" $3 "*) command nc "$@" ;; *) return 1 ;; esac; }` + "\n"
 	}
-	argv[2] = prelude + strings.NewReplacer(resultFile, dir+"/result", "/etc/resolv.conf", c.dir+"/resolv.conf", "/work", dir, "/volume", dir).Replace(argv[2])
+	argv[2] = prelude + strings.NewReplacer(resultFile, dir+"/result", "/etc/resolv.conf", c.dir+"/resolv.conf", "/scratch", dir, "/volume", dir).Replace(argv[2])
 	ctx, stop := context.WithCancel(context.Background())
 	c.stops[at] = stop
 	cmd := c.busybox(ctx, argv)

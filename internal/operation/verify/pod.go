@@ -67,7 +67,7 @@ func (r *run) plainPod(namespace, name, script string, args ...string) *core.Pod
 			Containers: []core.Container{{
 				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", framed(script), name}, args...), TerminationMessagePath: resultFile,
 				Env:          []core.EnvVar{{Name: "NONCE", Value: rand.Text()}, {Name: "PAUSE", Value: fmt.Sprint(r.pace.retry.Seconds())}},
-				VolumeMounts: []core.VolumeMount{{Name: "work", MountPath: "/work"}},
+				VolumeMounts: []core.VolumeMount{{Name: "work", MountPath: "/scratch"}},
 				Resources: core.ResourceRequirements{Requests: core.ResourceList{
 					core.ResourceCPU: resource.MustParse("5m"), core.ResourceMemory: resource.MustParse("8Mi")}},
 				SecurityContext: &core.SecurityContext{AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true),
@@ -199,7 +199,7 @@ func resultOf(p *core.Pod, nonce string) (map[string]string, error) {
 	return says, nil
 }
 
-// server is a pod that serves a word, which no other pod is told.
+// server is a pod that serves a word that no other pod knows.
 type server struct {
 	*core.Pod
 	word    string

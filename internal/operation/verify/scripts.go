@@ -22,7 +22,7 @@ echo "end $seal"
 const kernelScript = `echo "kernel $(uname -r)"`
 
 // serveScript serves the word $1 at port $2.
-const serveScript = `echo "$1" >/work/index.html && exec httpd -f -p "$2" -h /work`
+const serveScript = `echo "$1" >/scratch/index.html && exec httpd -f -p "$2" -h /scratch`
 
 // lookupScript prints the position of each name with its addresses. A name without a final dot is a Service's.
 const lookupScript = `server=$(awk '$1 == "nameserver" {print $2; exit}' /etc/resolv.conf)
@@ -51,9 +51,9 @@ done
 echo "page $page"`
 
 // volumeScript writes $1 to the volume and reads it.
-const volumeScript = `{ echo "$1" >/volume/word && sync /volume/word; } 2>/work/error
+const volumeScript = `{ echo "$1" >/volume/word && sync /volume/word; } 2>/scratch/error
 echo "word $(cat /volume/word)"
-echo "error $(cat /work/error)"`
+echo "error $(cat /scratch/error)"`
 
 // reachScript says of each ADDRESS:PORT whether it accepts a connection, and sends nothing on it. $1 has to be open:
 // it is tried before and after the others, because everything looks closed to a pod without a network.
