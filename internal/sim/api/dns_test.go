@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"bastide/internal/sim/api"
+	"bastide/internal/sim/clock"
 )
 
 const zonesPath = "/domain/v2beta1/dns-zones"
 
-func dnsRegion(t *testing.T) *region {
-	r := newRegion(t)
+func dnsRegion(t *testing.T, edit ...func(*api.Options)) *region {
+	r := newRegion(t, edit...)
 	if err := r.Seed(api.Seed{Domains: []api.SeedDomain{{Domain: "example.org"}}}); err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +147,9 @@ func TestAZoneComesSilently(t *testing.T) {
 		t.Errorf("effects %v", e)
 	}
 	list := zonesPath + "?dns_zones=staging.example.org"
-	if z := r.do("GET", list, nil); str(z, "dns_zones", 0, "status") != "pending" || str(z, "dns_zones", 0, "subdomain") != "staging" {
+	slow := dnsRegion(t, func(o *api.Options) { o.Clock = clock.New(0.01) }) // the other region's zone may have settled
+	slow.do("PATCH", path, in)
+	if z := slow.do("GET", list, nil); str(z, "dns_zones", 0, "status") != "pending" || str(z, "dns_zones", 0, "subdomain") != "staging" {
 		t.Errorf("%v", z)
 	}
 	r.until(list, func(_ int, b body) bool { return str(b, "dns_zones", 0, "status") == "active" })
