@@ -1,5 +1,18 @@
 // Package firewall has the one table of who may reach which port of which nodes. Security groups,
-// Talos's firewall and Cilium's policies for nodes follow from it.
+// Talos's firewall and Cilium's policies for nodes follow from it. It takes three filters, because
+// Scaleway's security groups filter neither private networks nor Elastic Metal.
+//
+// Cilium's policies name nodes by address and by role, because Cilium knows a node by address only
+// until it has joined. They name no outgoing traffic, because a policy shuts each direction that it
+// names. They are their own add-on, host-firewall, because they need all addresses, and Cilium has
+// to run before that.
+//
+// A change that could shut bastide out is tried. If bastide cannot connect again, it puts a security
+// group's old rules back; after a kill, up does. Elastic Metal has no such way in, so Talos undoes
+// the change after two minutes.
+//
+// Rules grow early and shrink late. A node is admitted before it boots. Its address is released only
+// after the firewalls have forgotten it, because Scaleway may give it to a stranger.
 package firewall
 
 import (

@@ -1,6 +1,10 @@
 // Package images is the layer of the nodes' disk images: it builds them, finds out what uses them,
 // and asks the Image Factory about them.
 //
+// Images are Talos for the platform metal, which asks nobody for its configuration. The platform
+// scaleway waits for the metadata service, and nocloud would read whatever Scaleway writes to the
+// cidata disk. The default source is raw.zst: it is the smallest, and has a checksum of the disk.
+//
 // An image is two steps, image-object and snapshot. Their names hold version and schematic, so
 // another version gives new steps and changes none. They count as done if every volume that needs
 // them exists, so a running estate needs neither an image nor the Factory.

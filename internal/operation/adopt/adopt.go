@@ -1,4 +1,8 @@
 // Package adopt is the command import: it takes over a cluster that OpenTofu or a person created.
+//
+// It only writes tags, and up makes all other changes. Its preview adds the future tags to Scaleway's
+// listings, so the usual code makes the plan. The private network gets bastide:importing first and
+// loses it last, because up would create the missing half of an estate again.
 package adopt
 
 import (

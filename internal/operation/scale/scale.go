@@ -1,4 +1,8 @@
 // Package scale adds and removes the nodes that the cluster autoscaler asks for.
+//
+// The autoscaler runs outside the cluster, where no admin of Kubernetes can read the secrets and the
+// key that new nodes need. The servers are the count, and each request is an operation with the lock.
+// So there is no queue that a kill could lose.
 package scale
 
 import (
