@@ -1,4 +1,15 @@
 // Package doctor finds leftovers and risky settings, each with its fix.
+//
+// # Add a check
+//
+//  1. Write a function that returns findings, each with what, why and the command that fixes it. Checks
+//     of Kubernetes are here, and those of the cloud in internal/scaleway/doctor_*.go.
+//  2. Add it to the table at the top of that file, with every listing that it reads. Otherwise doctor
+//     says that all is well even if it could not read a listing.
+//  3. In internal/scaleway/doctor_test.go, add what causes the problem to ailments. If other checks find
+//     it too, add them to consequences.
+//  4. Add a row to "Checks of doctor" in docs/reference.md.
+//  5. Run go test ./internal/scaleway -run TestDoctor.
 package doctor
 
 import (

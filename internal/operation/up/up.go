@@ -1,4 +1,18 @@
 // Package up creates an estate, or changes it to match the file.
+//
+// # Add a command
+//
+//  1. Give it a folder like this one, with its options and a function Run. If it changes the estate,
+//     write phases: each gets a survey and returns a proposal, or passes. operation.Run does the rest:
+//     plan, question, lock, second look, journal. Copy gitops. A command that ends like up takes its
+//     phases from a Converger; copy rotate.
+//  2. Add a file to internal/cli with its flags, its help and its printing. Its init puts it into a
+//     group. a.asks gives it --yes and --report. a.ui.Table and a.ui.Result print both text and JSON.
+//  3. Test the phases with surveys made by hand, as upgrade_test.go does.
+//  4. Add a script to stories/testdata/script. No test notices a missing one. If the command deletes
+//     data or changes keys, play it in a scene of the cluster tier too.
+//  5. Update the generated lists, as "Checks" in docs/contributing.md says. Then run go test
+//     ./internal/cli, and go test ./stories -run TestStories/NAME with the name of your script.
 package up
 
 import (

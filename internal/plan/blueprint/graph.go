@@ -1,6 +1,24 @@
 // Package blueprint turns an environment file into one graph of steps: the cloud resources and
 // cluster steps of the estate. Its result depends only on its input. The same graph is planned,
 // applied, compared, destroyed and drawn.
+//
+// # Add a kind of cloud resource
+//
+//  1. In kinds.go, add a constant and its row in kinds, at its place in the order of creation.
+//  2. In a new file here, write its spec with Kind and Attributes, and a method of builder that adds
+//     the step. Call that in Build.
+//  3. In a new file in internal/scaleway, write how to list, claim, apply and remove it, with its
+//     handler at the end. Add the handler to handlers (kinds.go) and the listing to found (inventory.go).
+//  4. If it costs money, add its price to Parts (internal/plan/price/part.go).
+//  5. In internal/scaleway/tofu/kinds.go, add its export, or the reason why it has none. make tofu
+//     asks the provider.
+//
+// These tests name what is missing, and where it goes:
+//
+//	go test ./internal/plan/blueprint ./internal/plan/price ./internal/scaleway/tofu
+//	go test ./internal/scaleway -run 'TestEvery(Kind|AttributeIsCovered)'
+//
+// To see it run, the simulated region (internal/sim/api) has to offer the product.
 package blueprint
 
 func ID(kind Kind, name string) string { return string(kind) + "/" + name }
