@@ -9,23 +9,23 @@ import (
 // by its name, which is that of the experiment of bastide probe.
 type Belief string
 
-// What the region does if a script disproves a belief is in docs/simulator.md.
+// The beliefs, each with what the region does if a script disproves it.
 const (
-	DNSComments   Belief = "dns-comments"
-	SecretNames   Belief = "secret-names"
-	BackupUpload  Belief = "backup-upload"
-	ImageImport   Belief = "image-import"
-	PublicBoot    Belief = "public-boot"
-	InstanceUUID  Belief = "instance-uuid"
-	Console       Belief = "console"
-	ARMBoot       Belief = "arm64-boot"
-	BastionRanges Belief = "bastion-ranges"
-	PrivateBoot   Belief = "private-boot"
-	OneLease      Belief = "one-lease"
-	HealthChecks  Belief = "health-checks"
-	MetalIOMMU    Belief = "metal-iommu"
-	MetalMAC      Belief = "metal-mac"
-	DatabaseUser  Belief = "database-user"
+	DNSComments   Belief = "dns-comments"   // drops the comments of records
+	SecretNames   Belief = "secret-names"   // frees the name of a deleted secret
+	BackupUpload  Belief = "backup-upload"  // denies parts of an upload to a key that cannot read
+	ImageImport   Belief = "image-import"   // fails each import
+	PublicBoot    Belief = "public-boot"    // an Instance with a public address never answers
+	InstanceUUID  Belief = "instance-uuid"  // Talos reports another UUID at each boot
+	Console       Belief = "console"        // Talos reports no serial console
+	ARMBoot       Belief = "arm64-boot"     // an Instance with arm64 never answers
+	BastionRanges Belief = "bastion-ranges" // refuses ranges while the bastion is off
+	PrivateBoot   Belief = "private-boot"   // an Instance without a public address never answers
+	OneLease      Belief = "one-lease"      // Talos reports a second default route
+	HealthChecks  Belief = "health-checks"  // sends them from 198.18.0.1
+	MetalIOMMU    Belief = "metal-iommu"    // Talos logs a fault of the IOMMU
+	MetalMAC      Belief = "metal-mac"      // Talos reports another MAC address than IPAM
+	DatabaseUser  Belief = "database-user"  // keeps the first user an admin
 )
 
 // Beliefs are all that a script can disprove.
