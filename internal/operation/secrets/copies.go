@@ -1,4 +1,9 @@
 // Package secrets keeps copies of the secrets bundle, checks them, and restores it from them.
+//
+// up copies the bundle only if the file has backup or store.replica: to put the cluster's identity into
+// a cloud is the user's decision. A copy is never overwritten, so a mistake loses neither version. If a
+// copy cannot be written, up stops before it creates anything, because a warning would be forgotten. The
+// replica has another key, so that a stolen one cannot delete both copies.
 package secrets
 
 import (
