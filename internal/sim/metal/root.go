@@ -4,6 +4,7 @@ package metal
 
 import (
 	"debug/buildinfo"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -110,13 +111,28 @@ func buildRoot(root, machined string, opt Options, authority []byte) error {
 	return err
 }
 
-// linked are a program's shared libraries. A static one has none.
+// linked are a program's shared libraries and its loader. ldd names no loader for a program without libraries.
 func linked(program string) []string {
 	if ext := filepath.Ext(program); ext == ".c" || ext == ".h" {
 		return nil
 	}
 	out, _ := exec.Command("ldd", program).Output() // it fails for a static program
-	return slices.DeleteFunc(strings.Fields(string(out)), func(word string) bool { return !strings.HasPrefix(word, "/") })
+	return slices.DeleteFunc(append(strings.Fields(string(out)), loader(program)), func(word string) bool { return !strings.HasPrefix(word, "/") })
+}
+
+// loader is the ELF interpreter that a program asks for, if it does.
+func loader(program string) string {
+	file, err := elf.Open(program)
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	section := file.Section(".interp")
+	if section == nil {
+		return ""
+	}
+	path, _ := section.Data() // an unreadable program fails when it starts
+	return strings.TrimRight(string(path), "\x00")
 }
 
 // copyFile links a file, or copies it from another file system.
