@@ -53,9 +53,11 @@ func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env stri
 	}
 	policies, err := kube.List[networking.NetworkPolicy](ctx, api, "/apis/networking.k8s.io/v1/networkpolicies", nil)
 	for _, p := range policies {
-		if tenant.Opens(e, p) {
-			add(ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}, "it opens a way between tenants that the file does not list",
-				"list the namespace in tenants.namespaces, or delete the policy")
+		switch policy := (ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}); {
+		case tenant.HasRanges(p):
+			add(policy, "its ranges open nothing, and fill Cilium's tables for all tenants", "name the ranges in tenants.allow, and delete the policy")
+		case tenant.Opens(e, p):
+			add(policy, "it opens a way between tenants that the file does not list", "list the namespace in tenants.namespaces, or delete the policy")
 		}
 	}
 	return out, err

@@ -282,6 +282,7 @@ func (c tenancy) findsLoose() {
 	c.pod("old", "", named("early", podWith("", "")))
 	c.create("/api/v1/namespaces/old/services", serviceWith("type: NodePort"))
 	c.create("/apis/networking.k8s.io/v1/namespaces/old/networkpolicies", policyWith("ingress: [{}]"))
+	c.create("/apis/networking.k8s.io/v1/namespaces/old/networkpolicies", named("ranges", policyWith("egress: [{to: [{ipBlock: {cidr: 10.0.0.0/8}}]}]")))
 	workload := workloadsWith("hostPID: true")[0]
 	c.create(strings.Replace(workload.uri, "NS", "old", 1), workload.body)
 	c.label("old")
@@ -295,7 +296,7 @@ func (c tenancy) findsLoose() {
 	c.admit("eve", http.MethodPatch, "/apis/apps/v1/namespaces/old/deployments/x", "{spec: {replicas: 0}}")
 
 	found := c.loose()
-	c.says(fmt.Sprint(found), "Pod old/early it runs on its node's own kernel delete it, and create it again", "Service old/x", "NetworkPolicy old/x", "!plain/")
+	c.says(fmt.Sprint(found), "Pod old/early it runs on its node's own kernel delete it, and create it again", "Service old/x", "NetworkPolicy old/x", "NetworkPolicy old/ranges", "!plain/")
 	c.follow(found)
 	c.pod("old", "", named("early", podWith("", "")))
 	c.create("/api/v1/namespaces/old/services", serviceWith(""))

@@ -122,6 +122,8 @@ func ways() []way {
 		{servicesURI + "/there", "{metadata: {annotations: {service.cilium.io/global: 'true'}}}", "does not configure Cilium"},
 		{"/api/v1/namespaces/NS/endpoints", endpoints, "give the Service a selector"},
 		{"/apis/discovery.k8s.io/v1/namespaces/NS/endpointslices", endpointSlice, "give the Service a selector"},
+		{policiesURI, policyWith("ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]"), "remove the ipBlock"},
+		{policiesURI, policyWith("egress: [{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.1/32]}}]}]"), "remove the ipBlock"},
 		{policiesURI, policyWith("ingress: [{}]"), between},
 		{policiesURI, policyWith("egress: [{ports: [{port: 80}]}]"), between},
 		{policiesURI, policyWith("egress: [{to: [{namespaceSelector: {}}]}]"), between},

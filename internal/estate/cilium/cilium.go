@@ -42,6 +42,7 @@ func Settings(e *estate.Estate) []estate.Setting {
 	}
 	out = append(out, portSettings(e)...)
 	out = append(out, gatewaySettings(e)...)
+	out = append(out, tenantSettings(e)...)
 	return append(out, hubbleSettings(e.OwnValues(estate.CiliumName))...)
 }
 

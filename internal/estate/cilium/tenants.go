@@ -11,7 +11,17 @@ import (
 
 // policyFlags are the agent's flags that decide whether a policy holds, and for whom.
 var policyFlags = []string{"enable-policy", "policy-audit-mode", "policy-cidr-match-mode", "enable-cilium-clusterwide-network-policy",
-	"enable-source-ip-verification", "enable-k8s-networkpolicy", "label-prefix-file", "labels"}
+	"enable-source-ip-verification", "enable-k8s-networkpolicy", "label-prefix-file", "labels", "enable-endpoint-lockdown-on-policy-overflow"}
+
+// lockdown matters because a denial takes one entry of a pod's policy map for each identity, and a wide allowance one for all.
+const lockdown = "endpointLockdownOnMapOverflow"
+
+func tenantSettings(e *estate.Estate) []estate.Setting {
+	if e.Tenants == nil {
+		return nil
+	}
+	return []estate.Setting{estate.Set(lockdown, true, "otherwise a tenant's pod with too many rules loses some of its denials")}
+}
 
 // tenantRules are the values with which the policies for tenants would not hold.
 func tenantRules(e *estate.Estate) []rule {
@@ -26,6 +36,7 @@ func tenantRules(e *estate.Estate) []rule {
 		{"policyAuditMode", func(c chart) bool { return !c.is("policyAuditMode", "<nil>", "false") }, open, remove},
 		{"policyCIDRMatchMode", func(c chart) bool { return !c.is("policyCIDRMatchMode", "<nil>", "", "[]") },
 			"the ranges in the policies for tenants would also match nodes or pods", remove},
+		{lockdown, func(c chart) bool { return !c.on(lockdown) }, "a tenant could fill its pods' table of rules, and lose its denials", remove},
 		{"k8sNetworkPolicy.enabled", func(c chart) bool { return c.is("k8sNetworkPolicy.enabled", "false") },
 			"the pods of a tenant that the file does not list need a NetworkPolicy to reach each other", ""},
 		{"labels", func(c chart) bool { return dropsNamespace(fmt.Sprint(at(c.values, "labels"))) },

@@ -15,6 +15,8 @@ func TestValuesThatFreeTenants(t *testing.T) {
 		{m{"policyEnforcementMode": "Never"}, "policyEnforcementMode is Never"},
 		{m{"policyEnforcementMode": "always", "policyAuditMode": false, "policyCIDRMatchMode": nil}, ""},
 		{m{"policyAuditMode": true}, "policyAuditMode is true"},
+		{m{lockdown: false}, lockdown + " is false"},
+		{m{lockdown: nil}, lockdown},
 		{m{"policyCIDRMatchMode": []any{"pods"}}, "policyCIDRMatchMode"},
 		{m{"labels": `k8s:!io\.cilium\.k8s\.namespace\.labels`}, "labels is"},
 		{m{"labels": `app !.*tenant`}, "labels is"},

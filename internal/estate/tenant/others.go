@@ -15,7 +15,7 @@ import (
 
 // otherGuards judge all but pods and workloads.
 func otherGuards(e *estate.Estate) []guard {
-	return []guard{serviceGuard(), claimGuard(), kindGuard(), nodeGuard(), networkPolicyGuard(e), namespaceGuard(), unlistedWarning(e)}
+	return []guard{serviceGuard(), claimGuard(), kindGuard(), nodeGuard(), networkPolicyGuard(e), rangeGuard(), namespaceGuard(), unlistedWarning(e)}
 }
 
 func serviceGuard() guard {
@@ -107,6 +107,36 @@ func networkPolicyGuard(e *estate.Estate) guard {
 		only: `!(request.namespace in ` + list(e.Tenants.Names()...) + `) && (oldObject == null || object.spec != oldObject.spec)`,
 		checks: []check{{near("ingress", "from") + " && " + near("egress", "to"),
 			"this would open a way between tenants; give each rule a podSelector without a namespaceSelector, or list the namespace in tenants.namespaces"}}}
+}
+
+// anywhere are the ranges for which Cilium needs no identity.
+var anywhere = []string{"0.0.0.0/0", "::/0"}
+
+// rangeGuard protects the other tenants. Each range of any policy becomes an identity, and takes entries in the
+// policy maps of all tenants' pods.
+func rangeGuard() guard {
+	none := func(direction, peers string) string {
+		return fmt.Sprintf(`object.spec.?%s.orValue([]).all(rule, rule.?%s.orValue([]).all(peer,
+			!has(peer.ipBlock) || peer.ipBlock.cidr in %s && peer.ipBlock.?except.orValue([]).size() == 0))`, direction, peers, list(anywhere...))
+	}
+	return guard{name: prefix + "-ranges", resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
+		only: `oldObject == null || object.spec != oldObject.spec`,
+		checks: []check{{none("ingress", "from") + " && " + none("egress", "to"),
+			"a range opens nothing for a tenant, and fills Cilium's tables for all; remove the ipBlock, and name the range in tenants.allow"}}}
+}
+
+// HasRanges says whether a NetworkPolicy has a range that admission refuses to tenants.
+func HasRanges(p networking.NetworkPolicy) bool {
+	var peers []networking.NetworkPolicyPeer
+	for _, r := range p.Spec.Ingress {
+		peers = append(peers, r.From...)
+	}
+	for _, r := range p.Spec.Egress {
+		peers = append(peers, r.To...)
+	}
+	return slices.ContainsFunc(peers, func(peer networking.NetworkPolicyPeer) bool {
+		return peer.IPBlock != nil && (!slices.Contains(anywhere, peer.IPBlock.CIDR) || len(peer.IPBlock.Except) > 0)
+	})
 }
 
 // Opens says whether a NetworkPolicy in a tenant's namespace can open a way to another tenant. Admission refuses those.
