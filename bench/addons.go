@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -65,9 +66,17 @@ func useVersionsOf(folder, file string) error {
 		before, after, _ := strings.Cut(filepath.Base(pattern), "*")
 		version := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[len(found)-1]), before), after)
 		text = regexp.MustCompile(`(?m)^  `+field+`: \{enabled`).ReplaceAll(text, []byte("  "+field+": {version: "+version+", enabled"))
-		text = regexp.MustCompile(`(?m)^  `+field+`:$`).ReplaceAll(text, []byte("$0\n    version: "+version))
+		text = regexp.MustCompile(`(?m)^  `+field+`:$`).ReplaceAll(withAddOn(text, field), []byte("$0\n    version: "+version))
 	}
 	return os.WriteFile(file, text, 0o600)
+}
+
+// withAddOn gives a file's addons an empty field, unless they have it.
+func withAddOn(text []byte, field string) []byte {
+	if bytes.Contains(text, []byte("\n  "+field+":")) {
+		return text
+	}
+	return regexp.MustCompile(`(?m)^addons:.*\n`).ReplaceAll(text, []byte("${0}  "+field+":\n"))
 }
 
 // kinds are what fills an estate up. No controller has work with them.
@@ -83,7 +92,7 @@ var kinds = []string{
 // withObjects adds a manifest, so that the add-ons have so many objects, and measures a command.
 func (s *scene) withObjects(ctx context.Context, c config, total int, command func() (sample, error)) (median sample, err error) {
 	fmt.Fprintf(os.Stderr, "bench: applying %d objects\n", total)
-	const namespaces, entry = 20, "addons:\n  manifests: [{name: filling, files: [filling.yaml]}]\n"
+	const namespaces, entry = 20, "$0\n    - {name: filling, files: [filling.yaml]}"
 	if s.shipped == 0 {
 		rendered, err := s.bastide(ctx, "render", "addons", s.Stage.Env)
 		if err != nil {
@@ -95,7 +104,7 @@ func (s *scene) withObjects(ctx context.Context, c config, total int, command fu
 		if err != nil {
 			return median, err
 		}
-		if err := os.WriteFile(file, regexp.MustCompile(`(?m)^addons:.*\n`).ReplaceAll(text, []byte(entry)), 0o600); err != nil {
+		if err := os.WriteFile(file, regexp.MustCompile(`(?m)^  manifests:$`).ReplaceAll(withAddOn(text, "manifests"), []byte(entry)), 0o600); err != nil {
 			return median, err
 		}
 	}
