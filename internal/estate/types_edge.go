@@ -29,6 +29,6 @@ type ACME struct {
 
 // Traefik is the default proxy of the edge.
 type Traefik struct {
-	Version string   `yaml:"version" estate:"default=v3.7.1"` // tag of docker.io/library/traefik
+	Version string   `yaml:"version" estate:"default=v3.7.9"` // tag of docker.io/library/traefik
 	Args    []string `yaml:"args"`                            // more arguments, such as --accesslog=true; they win over those that bastide sets
 }
