@@ -46,7 +46,7 @@ func TestObjectsOfTheEdge(t *testing.T) {
 		privateEdge + "  proxy: cilium\n":       {"gatewayClassName: cilium", "ip-ids: the-address", "ip-mode: Proxy", "!proxy-protocol", "!traefik"},
 		publicEdge + "  onControlPlane: true\n": {"kind: DaemonSet", "hostNetwork: true", "key: edge", "key: node-role.kubernetes.io/control-plane", "!LoadBalancer", "!trustedips"},
 		publicEdge + "  proxy: cilium\n":        {"gatewayClassName: cilium", "enforce: restricted", "!infrastructure"},
-		publicEdge + "  traefik: {version: 3.7.9, args: ['--Log.Level=$(A)', '--x={a: b} #c']}\n": {"traefik:v3.7.9", "--Log.Level=$$(A)", "'--x={a: b} #c'", "!--log.level"},
+		publicEdge + "  traefik: {version: 3.7.8, args: ['--Log.Level=$(A)', '--x={a: b} #c']}\n": {"traefik:v3.7.8", "--Log.Level=$$(A)", "'--x={a: b} #c'", "!--log.level"},
 	} {
 		e := edgeEstate(t, sections)
 		all, err := Render(e, profile.Facts{EdgeAddress: "the-address"}, estate.EdgeName, Masked, "")
@@ -113,5 +113,30 @@ func TestAnotherACMEServerIsAnotherIssuer(t *testing.T) {
 			t.Errorf("with %q, the certificate names %s, and the issuer is %s after %v", acme, named, issuer, seen)
 		}
 		seen[issuer] = true
+	}
+}
+
+func TestProxyAvoidsTenants(t *testing.T) {
+	for _, c := range []struct {
+		sections          string
+		workloads         bool
+		requires, prefers bool
+	}{{privateEdge, false, false, true}, {privateEdge, true, true, false}, {privateEdge + "  pools: [web]\n", true, false, true}, {publicEdge, true, false, false}} {
+		e := edgeEstate(t, c.sections)
+		e.Tenants, e.ControlPlane.Workloads = &estate.Tenants{Pools: []string{"web"}}, c.workloads
+		all, err := profile.Objects(e, estate.EdgeName, profile.Facts{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		pod, _ := podOf(all[slices.IndexFunc(all, func(o *kube.Object) bool { return o.GetKind() == "Deployment" || o.GetKind() == "DaemonSet" })])
+		var requires, prefers bool
+		if a := pod.Spec.Affinity; a != nil {
+			const term = "Key:" + estate.TenantNodeLabel + ",Operator:DoesNotExist"
+			requires = strings.Contains(a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.String(), term)
+			prefers = !requires && strings.Contains(a.String(), term)
+		}
+		if requires != c.requires || prefers != c.prefers || len(pod.Spec.NodeSelector) != len(e.Edge.Pools) {
+			t.Errorf("%+v: %v, %v", c, pod.Spec.Affinity, pod.Spec.NodeSelector)
+		}
 	}
 }

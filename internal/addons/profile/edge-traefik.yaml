@@ -58,10 +58,15 @@ spec:
       terminationGracePeriodSeconds: 40
 {{- if .Chosen}}
       nodeSelector: {bastide/edge: "true"}
-{{- else if .Apart}}
+{{- end}}
+{{- if .Apart}}
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: bastide/tenants, operator: DoesNotExist}]}]}
+{{- else if .Avoids}}
+      affinity:
+        nodeAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [{key: bastide/tenants, operator: DoesNotExist}]}}]
 {{- end}}
 {{- with .Taints}}
       tolerations:

@@ -17,6 +17,7 @@ type edgeValues struct {
 	Public, Cilium bool
 	Chosen         bool // only nodes with estate.EdgeLabel run the proxy
 	Apart          bool // it stays off the nodes of tenants, because it can read all Secrets
+	Avoids         bool // otherwise it takes them last
 	Class          string
 	Routes         []edgeRoute
 	Taints         []estate.Taint // of the edge's nodes
@@ -42,7 +43,7 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() || len(g.Pools) > 0,
 		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
 		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
-	v.Apart = e.Tenants != nil && !v.Chosen && e.ControlPlane.Workloads
+	v.Apart, v.Avoids = e.ProxyApart(), e.Tenants != nil && !v.Public
 	if v.Cilium {
 		v.Class = "cilium"
 	}
@@ -55,9 +56,6 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 		v.Taints = []estate.Taint{{Key: "node-role.kubernetes.io/control-plane", Effect: "NoSchedule"}}
 	}
 	for _, p := range e.Pools {
-		if e.Tenants != nil && !v.Chosen && p.Count > 0 && len(p.Taints) == 0 && !slices.Contains(e.Tenants.Pools, p.Name) {
-			v.Apart = true
-		}
 		for _, t := range p.Taints {
 			if t.Value = ""; g.On(p.Name) && !slices.Contains(v.Taints, t) {
 				v.Taints = append(v.Taints, t)

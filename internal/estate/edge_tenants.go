@@ -1,0 +1,52 @@
+package estate
+
+import (
+	"slices"
+	"strings"
+)
+
+// ProxyApart says whether Kubernetes has to place the proxy on nodes without tenants. Traefik lists the Secrets of each
+// namespace that it serves. A Role in each would be less, but Traefik serves no host while one of them is gone.
+func (e *Estate) ProxyApart() bool {
+	if e.Tenants == nil || e.Public() || len(e.Edge.Pools) > 0 {
+		return false
+	}
+	return e.ControlPlane.Workloads || slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.Taints) == 0 })
+}
+
+// poolsWithoutTenants are those that always have nodes.
+func (e *Estate) poolsWithoutTenants() []Pool {
+	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool { return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name) })
+}
+
+// proxyWarning is for a Traefik that shares nodes with tenants without need.
+func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
+	g := e.Edge
+	if e.Tenants == nil || !g.Serves() || g.Proxy != ProxyTraefik || e.ProxyApart() {
+		return
+	}
+	anywhere := !e.Public() && len(g.Pools) == 0
+	i := slices.IndexFunc(e.Pools, func(p Pool) bool {
+		repels := slices.ContainsFunc(p.Taints, func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
+		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || anywhere && !repels)
+	})
+	if i < 0 {
+		return
+	}
+	others := e.poolsWithoutTenants()
+	rest := slices.DeleteFunc(slices.Clone(g.Pools), func(name string) bool { return slices.Contains(e.Tenants.Pools, name) })
+	var hint string
+	switch {
+	case len(rest) > 0:
+		hint = "write `pools: [" + strings.Join(rest, ", ") + "]` under edge"
+	case len(others) > 0:
+		hint = "write `pools: [" + others[0].Name + "]` under edge"
+	case g.OnControlPlane || e.ControlPlane.Workloads && !e.Public():
+		hint = "remove edge.pools, and it runs on the control plane"
+	case e.ControlPlane.Workloads:
+		hint = "remove edge.pools, and write `onControlPlane: true` under edge"
+	default:
+		return
+	}
+	warn("edge.pools", "lets Traefik run in the tenants' pool "+e.Pools[i].Name, "it can read all Secrets, and so can a pod that escapes its sandbox there", hint)
+}

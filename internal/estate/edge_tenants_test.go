@@ -1,0 +1,60 @@
+package estate
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestProxyAmongTenants(t *testing.T) {
+	const (
+		private = "private"
+		box     = "{name: box, count: 2, type: PLAY2-MICRO, extensions: [siderolabs/gvisor]"
+		web     = "{name: web, count: 1, type: PLAY2-MICRO"
+		taint   = ", taints: [{key: a, effect: NoSchedule}]"
+		alone   = "[" + box + "}]"
+		both    = "[" + box + "}, " + web + "}]"
+	)
+	toWeb, removed := []string{"edge.pools", "[web]"}, []string{"edge.pools", "(removed)"}
+	for _, c := range []struct {
+		mode, pools string
+		changes     []string
+		apart       bool
+		hint        string
+		advised     []string
+	}{
+		{mode: private, pools: alone},
+		{mode: private, pools: "[" + box + "}, {name: web, count: 0, type: PLAY2-MICRO}]"},
+		{mode: private, pools: both, apart: true},
+		{mode: private, pools: alone, changes: []string{"controlPlane.workloads", "true"}, apart: true},
+		{mode: private, pools: "[" + box + taint + "}, " + web + taint + "}]"},
+		{private, "[" + box + "}, " + web + taint + "}]", nil, false, "`pools: [web]`", toWeb},
+		{private, both, []string{"edge.pools", "[box, web]"}, false, "`pools: [web]`", toWeb},
+		{private, alone, []string{"edge.pools", "[box]", "controlPlane.workloads", "true"}, false, "remove edge.pools, and it runs", removed},
+		{mode: ModePublic, pools: alone, changes: []string{"edge.pools", "[box]"}},
+		{mode: ModePublic, pools: both, changes: []string{"edge.pools", "[box]", "edge.proxy", "cilium"}},
+		{ModePublic, both, []string{"edge.pools", "[box]"}, false, "`pools: [web]`", toWeb},
+		{ModePublic, alone, []string{"edge.pools", "[box]", "edge.onControlPlane", "true"}, false, "remove edge.pools, and it runs", removed},
+		{ModePublic, alone, []string{"edge.pools", "[box]", "controlPlane.workloads", "true"}, false, "`onControlPlane: true`",
+			[]string{"edge.pools", "(removed)", "edge.onControlPlane", "true"}},
+	} {
+		judge := func(more ...string) (apart bool, hint string) {
+			e, err := Parse(FileName, withHosts(t, c.mode, slices.Concat([]string{"pools", c.pools, "tenants", "{pools: [box]}"}, c.changes, more)...))
+			if err != nil {
+				t.Fatalf("%+v: %v", c, err)
+			}
+			for _, w := range e.Warnings() {
+				if strings.Contains(w.What, "the tenants' pool box") {
+					hint = w.Hint
+				}
+			}
+			return e.ProxyApart(), hint
+		}
+		if apart, hint := judge(); apart != c.apart || (hint == "") != (c.hint == "") || !strings.Contains(hint, c.hint) {
+			t.Errorf("%+v: apart %t, hint %q", c, apart, hint)
+		}
+		if _, hint := judge(c.advised...); hint != "" {
+			t.Errorf("%+v: after the advice: %s", c, hint)
+		}
+	}
+}
