@@ -127,7 +127,8 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	if err != nil {
 		return nil, err
 	}
-	gateways := ssh.New(ssh.Options{Fabric: packets, Log: o.Log, RoundTrip: calls.roundTrip})
+	gateways := ssh.New(ssh.Options{Fabric: packets, Log: o.Log, RoundTrip: calls.roundTrip,
+		OtherSource: func() bool { return calls.disproves(fault.BastionSource) }})
 	balancers := balancer.New(c, packets, o.Log)
 	balancers.OtherChecker = func() bool { return calls.disproves(fault.HealthChecks) }
 	databases := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find(), Log: o.Log})

@@ -70,6 +70,8 @@ var Experiments = []Experiment{
 		"Services of the type LoadBalancer stay pending; run the commands that `bastide iam ENV` prints"},
 	{"health-checks", Private, "health checks come from the private network or from 100.64.0.0/10", healthChecks, private,
 		"the nodes' firewall shuts out the load balancer of the Kubernetes API; use network.mode: public"},
+	{"bastion-source", Private, "the bastion connects from the gateway's private address", bastionSource, (*estate.Estate).GuardsFirstBoot,
+		"no new node answers; write talos.firstBootFirewall: false"},
 
 	{"metal-rescue", Metal, "a new server boots a rescue system in which bastide can write a disk", metalRescue, (*estate.Estate).HasMetal,
 		"up fails after it has ordered the server; use Instances"},

@@ -18,7 +18,8 @@ import (
 type machine struct {
 	talos.Unconfigured
 	talos.Hardware
-	server string // its ID
+	server  string // its ID
+	filters bool   // it has taken a firewall
 }
 
 // booted creates the Instance of a set, once, and waits until Talos answers.

@@ -31,7 +31,8 @@ type lab struct {
 	signer ssh.Signer
 
 	private, x86, arm *bench
-	machines          map[Set]*machine // each is filled by one task
+	machines          map[Set]*machine         // each is filled by one task
+	ended             map[string]chan struct{} // by the name of an experiment
 
 	mu    sync.Mutex
 	known map[string]plan.Observed
@@ -110,6 +111,14 @@ func (l *lab) once(name string, task func() error) error {
 	do := l.tasks[name]
 	l.mu.Unlock()
 	return do()
+}
+
+// after waits until other experiments of this run have ended.
+func (l *lab) after(ctx context.Context, names ...string) {
+	for _, name := range names {
+		say(ctx, "waiting for "+name)
+		<-l.ended[name]
+	}
 }
 
 // need creates a step's resource, and what that needs, unless this run has done so.

@@ -131,6 +131,7 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
+	m.filters = true
 	backend, frontend := b.named(blueprint.KindLBBackend, "api"), b.named(blueprint.KindLBFrontend, "api")
 	to := backend.Spec.(blueprint.LBBackend)
 	to.Port, to.Servers = talos.APIPort, []netip.Addr{m.Address}
@@ -156,4 +157,30 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, err
 	}
 	return wrong("the check failed behind a firewall that admits only these ranges, while Talos answered through the bastion")
+}
+
+// bastionSource gives the machine the firewall of a first boot. That can shut the probe out for good, so the other
+// experiments with this machine end first.
+func bastionSource(ctx context.Context, l *lab) (answer, error) {
+	m, err := l.booted(ctx, Private)
+	if err != nil {
+		return answer{}, err
+	}
+	l.after(ctx, "private-boot", "one-lease", "health-checks")
+	gateway, _ := l.Get(l.private.named(blueprint.KindAddress, "gateway").ID)
+	firewall := estate.FirstBootFirewall(blueprint.AddressIn(gateway.Spec))
+	if err = l.until(ctx, l.Limits.Shut, func() error { return m.Apply(ctx, firewall) }); err == nil {
+		m.filters = true
+		err = api.Sleep(ctx, l.Limits.Late) // Talos answers before it has loaded the rules
+	}
+	if err == nil {
+		_, err = l.read(ctx, m, l.Limits.Shut)
+	}
+	switch {
+	case m.filters && errors.Is(err, talos.ErrSilent): // the firewall of healthChecks admits the gateway too
+		return wrong("Talos answered without a firewall, and not behind one that admits the gateway's address")
+	case err != nil:
+		return answer{}, err
+	}
+	return holds("Talos answered behind a firewall that admits only the gateway's address")
 }

@@ -40,13 +40,15 @@ type Limits struct {
 	Boot   time.Duration // until Talos answers
 	Metal  time.Duration // the same on Elastic Metal
 	Health time.Duration // until a health check passes
-	Late   time.Duration // how long a second lease or a fault of a disk is waited for
+	Shut   time.Duration // until a firewall is believed to keep the bastion out
+	Late   time.Duration // how long a second lease, a firewall or a fault of a disk is waited for
 	Pause  time.Duration // between two tries
 }
 
 func (l Limits) orDefaults(sets []Set) Limits {
 	return Limits{Life: cmp.Or(l.Life, life(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute), Metal: cmp.Or(l.Metal, 25*time.Minute),
-		Health: cmp.Or(l.Health, 2*time.Minute), Late: cmp.Or(l.Late, 20*time.Second), Pause: cmp.Or(l.Pause, 2*time.Second)}
+		Health: cmp.Or(l.Health, 2*time.Minute), Shut: cmp.Or(l.Shut, time.Minute),
+		Late: cmp.Or(l.Late, 20*time.Second), Pause: cmp.Or(l.Pause, 2*time.Second)}
 }
 
 // Run deletes what an earlier probe left, runs the experiments, and deletes what they created. The report is
@@ -131,11 +133,16 @@ func (l *lab) askAll(user, held context.Context, deadline time.Time) []Result {
 	tell, end := l.Account("probe "+l.file.Name, len(chosen))
 	defer end()
 	results := make([]Result, len(chosen))
+	l.ended = map[string]chan struct{}{}
+	for _, x := range chosen {
+		l.ended[x.Name] = make(chan struct{})
+	}
 	var wg sync.WaitGroup
 	for i, x := range chosen {
 		step, begun := blueprint.Step{ID: x.Name}, time.Now()
 		tell(run.Event{Step: step, Phase: run.Started, At: begun})
 		wg.Go(func() {
+			defer close(l.ended[x.Name])
 			a, err := x.ask(context.WithValue(ctx, sayer{}, func(text string) { l.Note(x.Name, text) }), l)
 			if err != nil && ctx.Err() != nil && !errors.As(err, new(cannot)) {
 				err = context.Cause(ctx)

@@ -72,6 +72,7 @@ http: [{method: PUT, path: "/instance/**/rules", nth: 2, status: 403, body: {typ
 		[]string{"instance-uuid", "console", "one-lease", "health-checks"}, false},
 	{[]probe.Set{probe.Instance, probe.ARM, probe.Private}, `disprove: [public-boot, arm64-boot, private-boot]`,
 		[]string{"public-boot", "arm64-boot", "private-boot"}, true},
+	{[]probe.Set{probe.Private}, `disprove: [bastion-source]`, []string{"bastion-source"}, false},
 	{[]probe.Set{probe.Metal}, `{disprove: [metal-iommu, metal-mac], metal: {uuid: 00000000-0000-0000-0000-000000000000}}`,
 		[]string{"metal-iommu", "metal-mac", "metal-uuid"}, false},
 	{[]probe.Set{probe.Metal, probe.Private}, `{disprove: [image-import], metal: {bootDisk: 2}}`, []string{"metal-boot"}, true},
@@ -93,8 +94,15 @@ func TestEveryBeliefIsDisproved(t *testing.T) {
 			if slices.Contains(d.wrong, "health-checks") {
 				o.Limits.Health = time.Nanosecond
 			}
+			shuts := slices.Contains(d.wrong, "bastion-source")
+			if shuts {
+				o.Limits.Shut = time.Nanosecond
+			}
 			r := a.probe(o)
 			answers(t, r, probe.Wrong, d.wrong, "")
+			if shuts { // these use the same machine
+				answers(t, r, probe.Holds, []string{"private-boot", "one-lease", "health-checks"}, "")
+			}
 			for _, x := range r.Results {
 				if x.Name == "dns-comments" && x.Blocks != (x.Answer == probe.Wrong) || x.Name == "secret-names" && x.Blocks {
 					t.Errorf("%+v", x)

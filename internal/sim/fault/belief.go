@@ -23,6 +23,7 @@ const (
 	PrivateBoot   Belief = "private-boot"   // an Instance without a public address never answers
 	OneLease      Belief = "one-lease"      // Talos reports a second default route
 	HealthChecks  Belief = "health-checks"  // sends them from 198.18.0.1
+	BastionSource Belief = "bastion-source" // connects from another private address
 	MetalIOMMU    Belief = "metal-iommu"    // Talos logs a fault of the IOMMU
 	MetalMAC      Belief = "metal-mac"      // Talos reports another MAC address than IPAM
 	DatabaseUser  Belief = "database-user"  // keeps the first user an admin
@@ -30,7 +31,7 @@ const (
 
 // Beliefs are all that a script can disprove.
 var Beliefs = []Belief{DNSComments, SecretNames, BackupUpload, ImageImport, PublicBoot, InstanceUUID, Console, ARMBoot,
-	BastionRanges, PrivateBoot, OneLease, HealthChecks, MetalIOMMU, MetalMAC, DatabaseUser}
+	BastionRanges, PrivateBoot, OneLease, HealthChecks, BastionSource, MetalIOMMU, MetalMAC, DatabaseUser}
 
 func checkBeliefs(names []Belief) error {
 	for _, b := range names {

@@ -64,7 +64,11 @@ func (b *bastion) connect(ctx context.Context, asked xssh.NewChannel) (net.Conn,
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialLimit)
 	defer cancel()
-	conn, err := b.gateway.fabric.Dial(ctx, leg.NetworkID, leg.Address, to, int(want.Port))
+	from := leg.Address
+	if other := b.gateway.other; other != nil && other() {
+		from = from.Prev()
+	}
+	conn, err := b.gateway.fabric.Dial(ctx, leg.NetworkID, from, to, int(want.Port))
 	if err != nil {
 		return nil, xssh.ConnectionFailed, failureText(err)
 	}

@@ -21,6 +21,7 @@ type gateway struct {
 	client  netip.Addr // see Options.ClientAddress
 	hostKey xssh.Signer
 	trip    func() time.Duration // see Options.RoundTrip
+	other   func() bool          // see Options.OtherSource
 
 	rules   atomic.Pointer[rules]
 	bastion *bastion // nil while off
@@ -34,7 +35,7 @@ type rules struct {
 }
 
 func newGateway(o Options, id string, hostKey xssh.Signer) *gateway {
-	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey, trip: o.RoundTrip}
+	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey, trip: o.RoundTrip, other: o.OtherSource}
 	g.rules.Store(&rules{})
 	return g
 }

@@ -28,6 +28,8 @@ type Options struct {
 	ClientAddress netip.Addr
 	// RoundTrip is how far away a new client is, in real time; nil is near.
 	RoundTrip func() time.Duration
+	// OtherSource says whether a bastion connects from the address before its gateway's; nil is no.
+	OtherSource func() bool
 }
 
 // Gateways is all public gateways of a region.
