@@ -222,3 +222,34 @@ func TestCancelledMetalIsNoNodeAgain(t *testing.T) {
 		t.Error("the node still has the cancelled server")
 	}
 }
+
+// Only its offer tells that a server is billed by the month. Without it, bastide has to expect that.
+func TestMetalOfARetiredOffer(t *testing.T) {
+	t.Parallel()
+	for _, billing := range []string{blueprint.Monthly, blueprint.Hourly} {
+		t.Run(billing, func(t *testing.T) {
+			t.Parallel()
+			e := metalEstate()
+			e.Pools[0].Metal.Billing = billing
+			w := newWorld(t, e)
+			w.mustUp()
+			old := w.metal(w.find(metalServer).CloudID)
+			w.did(w.region.LoadFaults(fault.Script{Metal: fault.Metal{Cancelled: "unchanged"},
+				HTTP: []fault.HTTPRule{{Method: "GET", Path: "/baremetal/v1/zones/*/offers/" + old.OfferID, Status: 404,
+					Body: map[string]string{"type": "not_found", "resource": "offer", "resource_id": old.OfferID}}}}))
+			inv := w.wantConverged()
+			if s, _ := w.find(metalServer).Spec.(blueprint.MetalServer); s.Name == "" || s.Billing != "" {
+				t.Fatalf("the offer was read: %+v", s)
+			}
+			w.did(w.cloud().RemoveNode(t.Context(), inv, inv.Whole("staging-edge-1")))
+			if left := w.whole(t.Context()).Whole("staging-edge-1").Parts; len(left) > 0 {
+				t.Errorf("the node still has %v", left)
+			}
+			if billing == blueprint.Monthly {
+				if s := w.metal(old.ID); s.Status != baremetal.ServerStatusStopped || s.Name != "staging-edge-1.cancelled" {
+					t.Errorf("%s is %s", s.Name, s.Status)
+				}
+			}
+		})
+	}
+}
