@@ -60,6 +60,7 @@ func TestTenants(t *testing.T) {
 		{"ways to the host", tenancy.refusesWays}, {"ordinary objects", tenancy.admitsOrdinary}, {"the label", tenancy.keepsLabel},
 		{"objects from before the label", tenancy.findsLoose}, {"a cluster behind its file", tenancy.waitsForUpgrade},
 		{"without mutation", tenancy.saysWhatToWrite}, {"removal", tenancy.namesPodsInPlan},
+		{"local volumes", tenancy.guardsLocalVolumes},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			c.t, c.killed = t, t.Context()

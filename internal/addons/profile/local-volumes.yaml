@@ -32,7 +32,7 @@ kind: ValidatingAdmissionPolicy
 metadata: {name: bastide-local-volumes}
 spec:
   matchConstraints:
-    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [persistentvolumeclaims]}]
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [persistentvolumeclaims, persistentvolumeclaims/status]}]
   variables:
     # Kubernetes prefers the old annotation to the field.
     - name: class
@@ -50,6 +50,13 @@ spec:
     - expression: >-
         variables.unchanged || !variables.class.startsWith("bastide-local.") || variables.class == "bastide-local." + request.namespace
       message: the local volumes of this class are for another namespace
+    # Kubernetes gives a claim with this annotation any free volume that it names, whatever the class.
+    - expression: >-
+        !object.metadata.?annotations[?"pv.kubernetes.io/bind-completed"].hasValue() ||
+        oldObject != null && oldObject.metadata.?annotations[?"pv.kubernetes.io/bind-completed"].hasValue() &&
+        object.spec.?volumeName == oldObject.spec.?volumeName ||
+        authorizer.group("").resource("persistentvolumes").check("update").allowed()
+      message: only Kubernetes binds a claim; remove the annotation pv.kubernetes.io/bind-completed
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
