@@ -1,0 +1,97 @@
+package talos
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
+	health := seen.health
+	bootstrap, members := c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers)
+	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true, Spec: blueprint.EtcdBootstrap{Done: true}}
+	if health.Divided != "" {
+		live.Steps[members] = plan.Observed{Step: members, Status: "divided", Broken: "there are " + health.Divided,
+			Remedy: c.keepOne(health), Spec: blueprint.EtcdMembers{}}
+		return
+	}
+	if health.Leaderless() {
+		c.observeNoQuorum(live, c.diagnose(health))
+		return
+	}
+	live.Strays = append(live.Strays, c.strangers(health)...)
+	for _, n := range c.controlPlaneNodes() {
+		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; why != "" && health.unlisted() {
+			live.Unreachable[members] = n.Name + ": " + why
+			return
+		}
+	}
+	voters := slices.DeleteFunc(health.Voters(), func(name string) bool { _, stays := c.node(name); return !stays })
+	o := plan.Observed{Step: members, Status: "healthy", Settled: true, Spec: blueprint.EtcdMembers{Voters: voters}}
+	if missing := c.missing(health, voters); len(missing) > 0 || health.Split != "" {
+		o.Settled, o.Status = false, "not healthy: "+strings.ReplaceAll(health.Describe(), "\n", "; ")
+	}
+	live.Steps[members] = o
+}
+
+// observeNoEtcd is for when no node reports an etcd cluster. If a control plane node cannot be
+// read or is off, etcd and Kubernetes may still exist there: their steps are unknown.
+func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) {
+	steps := []string{c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers), c.stepOf(blueprint.KindKubernetesNodes)}
+	for _, n := range c.controlPlaneNodes() {
+		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; why != "" {
+			for _, id := range steps {
+				live.Unreachable[id] = n.Name + " could not be asked: " + why
+			}
+			return
+		}
+	}
+	var hidden []string
+	for _, s := range seen.sights {
+		switch n := seen.health.of(s.node.Name); {
+		case s.off && s.node.Role == estate.RoleControlPlane:
+			hidden = append(hidden, s.node.Name+" is off")
+		case n.stale:
+			hidden = append(hidden, fmt.Sprintf("etcd on %s has data, but does not run: %s", n.Node, n.Service))
+		}
+	}
+	if len(hidden) == 0 {
+		return
+	}
+	for _, id := range steps {
+		if step, ok := g.Step(id); ok { // as wanted, so that applying looks again
+			live.Steps[id] = plan.Observed{Step: id, Status: "not known: " + strings.Join(hidden, "; "), Spec: step.Spec}
+		}
+	}
+	if d := c.diagnose(seen.health); d.UpRefuses() {
+		c.observeNoQuorum(live, d)
+	}
+}
+
+func (c *Cluster) observeKubernetes(live *plan.Live, known []KubernetesNode, sights []sight) {
+	known = slices.Clone(known)
+	for i := range known {
+		for _, s := range sights {
+			if s.node.Name == known[i].Name && known[i].Ready {
+				known[i].unlessReady(s)
+			}
+		}
+	}
+	id := c.stepOf(blueprint.KindKubernetesNodes)
+	ready := c.readyNames(known)
+	o := plan.Observed{Step: id, Status: "ready", Settled: true,
+		Spec: blueprint.KubernetesNodes{Ready: ready, Cordoned: c.leftCordoned(known)}}
+	if len(known) == 0 {
+		o.Status, o.Settled = "unknown, because the Kubernetes API does not answer", false
+		o.Why = "the Kubernetes API does not answer"
+	}
+	if left := c.leftCordoned(known); len(left) > 0 {
+		o.Why = "an interrupted run left " + strings.Join(left, ", ") + " cordoned; up uncordons it"
+	}
+	c.observeLabels(&o, known)
+	live.Steps[id] = o
+}

@@ -1,0 +1,164 @@
+package talos
+
+import (
+	"cmp"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/config"
+)
+
+func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, health EtcdHealth, known []KubernetesNode) {
+	id := blueprint.ID(blueprint.KindMachine, s.node.Name)
+	if _, ok := g.Step(id); !ok {
+		return
+	}
+	waiting := func(status string) {
+		live.Steps[id] = plan.Observed{Step: id, Status: status, Spec: c.wanted(g, id)}
+	}
+	if s.off {
+		waiting("off; bastide can read it when it runs")
+		return
+	}
+	if s.outside && c.joined(s.node, health, known) {
+		c.left.Store(s.node.Name, true)
+		waiting("not in the private network; bastide can read it when it is")
+		return
+	}
+	if !s.powered {
+		return
+	}
+	switch s.contact.state {
+	case Maintenance:
+		return // absent: it has no configuration
+	case Foreign:
+		live.Unreachable[id] = "it belongs to another cluster, " + s.contact.fingerprint
+	case Ours:
+		switch {
+		case s.err != nil:
+			live.Unreachable[id] = s.err.Error()
+		case s.texts.tried:
+			broken, remedy := c.otherMinor(s)
+			live.Steps[id] = plan.Observed{Step: id, Status: onlyTries, Broken: broken, Remedy: remedy,
+				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest}}
+		case s.holding.staged:
+			live.Steps[id] = plan.Observed{Step: id, Status: "a change waits for a reboot",
+				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest}}
+		default:
+			broken, remedy := c.otherMinor(s)
+			live.Steps[id] = plan.Observed{Step: id, Status: s.stage.String(), Settled: true,
+				Spec:   blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest},
+				Broken: broken, Remedy: remedy}
+		}
+	default:
+		joined := c.joined(s.node, health, known)
+		switch {
+		case health.unlisted() && s.node.Role == estate.RoleControlPlane:
+			// etcd runs without listing members, as without quorum: this node may be a voter.
+			live.Unreachable[id] = "etcd's members cannot be listed and its Talos API does not answer: " + s.contact.why
+		case joined:
+			live.Unreachable[id] = "it is part of the cluster and its Talos API does not answer: " + s.contact.why
+			if s.node.Metal != nil && !c.estate.Public() {
+				live.Unreachable[id] += "; if it was out of the private network, " + c.lostVLAN(s.node)
+			}
+		case s.contact.state == Refusing && s.node.Role == estate.RoleWorker:
+			// It is booting, or configured and waiting for the cluster: both look the same.
+			waiting("not answering yet; a worker answers when it has joined")
+		case c.recovery != nil && s.node.Role == estate.RoleWorker: // etcd must come back without it
+			waiting("not answering: " + s.contact.why)
+		case health.Bootstrapped():
+			waiting("not answering yet and not part of the cluster")
+		default:
+			live.Unreachable[id] = s.contact.why
+		}
+	}
+}
+
+// explainChanges shows how nodes differ from the file, and what the change costs. It refuses
+// changes that a running cluster cannot make.
+func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []sight, etcd EtcdHealth) {
+	for _, s := range sights {
+		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
+		o, seen := live.Steps[id]
+		step, planned := g.Step(id)
+		wanted, rendered := c.renderer.Last(s.node.Name)
+		if !seen || !planned || !rendered || s.contact.state != Ours {
+			continue
+		}
+		want := step.Spec.(blueprint.Machine).Digest
+		if want == s.holding.digest {
+			continue
+		}
+		if want == "" {
+			o.Cost = foreseen(s, wanted)
+			live.Steps[id] = o
+			continue
+		}
+		wanted, err := c.meanwhile(wanted)
+		var text []byte
+		if err == nil {
+			text, err = wanted.TextFor(s.runs.talos, s.holding.active)
+		}
+		if err != nil {
+			o.Broken, o.Remedy = err.Error(), c.upgradeFirst(s)
+			live.Steps[id] = o
+			continue
+		}
+		change, err := config.Compare(s.holding.active, text, wanted.Filled(s.holding.active)...)
+		if o.Detail = change.Lines; err != nil {
+			o.Detail = []string{"cannot show the difference: " + c.clean(err).Error()}
+		}
+		for _, k := range change.Conflicts {
+			undoes := k.TakesBack() && (anyAsWanted(g, sights) || etcd.blank())
+			if etcd.Bootstrapped() && (k.Upgrade() || s.node.Role == estate.RoleControlPlane && !undoes) {
+				o.Broken, o.Remedy = k.Reason(), k.Remedy(c.path)
+				break
+			}
+		}
+		if o.Cost = cmp.Or(costs[change.Mode], plan.Restart); change.Idle {
+			o.Detail = append(o.Detail, "no restart: it takes effect at the node's next upgrade")
+		}
+		if change.Firewall {
+			o.Cost = plan.Brief
+		}
+		live.Steps[id] = o
+	}
+}
+
+// foreseen is the cost of a change that depends on addresses which are not known yet: wanted has
+// stand-ins for them. It is empty if only the whole configuration would tell.
+func foreseen(s sight, wanted config.Rendered) plan.Disruption {
+	text, err := wanted.TextFor(s.runs.talos, s.holding.active)
+	if err != nil {
+		return ""
+	}
+	if change, err := config.Compare(s.holding.active, text); err != nil || !change.Firewall {
+		return ""
+	}
+	return plan.Brief
+}
+
+func anyAsWanted(g *blueprint.Graph, sights []sight) bool {
+	return slices.ContainsFunc(sights, func(s sight) bool {
+		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
+		return planned && s.node.Role == estate.RoleControlPlane && s.contact.state == Ours && step.Spec.(blueprint.Machine).Digest == s.holding.digest
+	})
+}
+
+// wanted stands in for what cannot be read yet: applying looks again.
+func (c *Cluster) wanted(g *blueprint.Graph, id string) blueprint.Spec {
+	step, _ := g.Step(id)
+	m := step.Spec.(blueprint.Machine)
+	m.Pending = ""
+	return m
+}
+
+// joined says whether a node is part of the running cluster.
+func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []KubernetesNode) bool {
+	if _, member := health.Members.On(n.Name); member {
+		return true
+	}
+	return slices.ContainsFunc(known, func(k KubernetesNode) bool { return k.Name == n.Name })
+}
