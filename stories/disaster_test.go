@@ -34,6 +34,9 @@ func TestDisasters(t *testing.T) {
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)
 			}
+			if verified := strings.Contains(string(out), "no check of verify fails"); verified == (name == "disk-full") {
+				t.Errorf("verify ran: %t\n%s", verified, out)
+			}
 			if page, err := os.ReadFile(report); !strings.Contains(string(page), "The disaster: ") || !strings.Contains(string(page), "What followed") {
 				t.Errorf("the report shows no fault: %v", err)
 			}

@@ -15,6 +15,7 @@ type Disaster struct {
 	Story string // what happens, as a sentence
 	Nodes int    // control plane nodes that it needs
 	Acts  []Act
+	Down  bool // the estate does not work after the last act, so verify does not follow
 
 	Refuse func(*estate.Estate) error // optional: says why an estate cannot play it
 	// Guarded are the acts of an estate whose images have the firewall for the first boot, if they differ.
@@ -98,7 +99,7 @@ events: [{node: $2, event: etcd-stuck-learner, params: {for: 150s}}, {node: $3, 
 events: [{node: $2, event: partition}]`},
 		{Title: "the node is back without any change", Args: up, Faults: `
 events: [{node: $2, event: heal}]`}, well}},
-	{Name: "disk-full", Story: "a node has hardly any room for data", Acts: []Act{
+	{Name: "disk-full", Story: "a node has hardly any room for data", Down: true, Acts: []Act{
 		{Title: "up says so before applications run there", Args: up, Want: outcome.Failed, Faults: `
 events: [{node: $1, event: small-ephemeral, params: {bytes: 1258291200}}]`}}},
 	{Name: "expired-admin", Story: "the admin's talosconfig has expired", Acts: []Act{create,

@@ -193,6 +193,9 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 		}
 		r.reportAct(ctx, act, at)
 	}
+	if r.play.Further = nil; !d.Down {
+		r.verify(ctx)
+	}
 }
 
 func (r *rehearser) runKilled(ctx context.Context, act rehearsal.Act, args []string) {
