@@ -45,6 +45,7 @@ func (e *Estate) Warnings() Problems {
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)
 	e.proxyWarning(warn)
+	e.taintWarnings(warn)
 	for i, r := range e.Admin.CIDRs {
 		if r.IsValid() && r.Bits() < wideAdmin && r.Bits() >= widestAdmin {
 			warn(indexed("admin.cidrs", i), fmt.Sprintf("%s admits %d addresses", r, 1<<(32-r.Bits())),

@@ -19,6 +19,25 @@ func (e *Estate) poolsWithoutTenants() []Pool {
 	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool { return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name) })
 }
 
+// repels says whether a pool's taints keep ordinary pods away.
+func (p Pool) repels() bool {
+	return slices.ContainsFunc(p.Taints, func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
+}
+
+// taintWarnings are for pools of tenants that take other pods too, although those have somewhere else to go.
+func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
+	if e.Tenants == nil || !e.ControlPlane.Workloads && !slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.repels() }) {
+		return
+	}
+	for i, p := range e.Pools {
+		if slices.Contains(e.Tenants.Pools, p.Name) && !p.repels() {
+			warn(indexed("pools", i), "runs your own pods next to those of tenants",
+				"add-ons such as cert-manager and the storage driver can read all Secrets, and so can a pod that escapes its sandbox there",
+				"give the pool `taints: [{key: dedicated, value: tenants, effect: NoSchedule}]`")
+		}
+	}
+}
+
 // proxyWarning is for a Traefik that shares nodes with tenants without need.
 func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	g := e.Edge
@@ -27,8 +46,7 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	}
 	anywhere := !e.Public() && len(g.Pools) == 0
 	i := slices.IndexFunc(e.Pools, func(p Pool) bool {
-		repels := slices.ContainsFunc(p.Taints, func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
-		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || anywhere && !repels)
+		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || anywhere && !p.repels())
 	})
 	if i < 0 {
 		return

@@ -58,3 +58,28 @@ func TestProxyAmongTenants(t *testing.T) {
 		}
 	}
 }
+
+func TestTenantsPoolWithoutATaint(t *testing.T) {
+	const box, web = "{name: box, count: 1, type: PLAY2-MICRO, extensions: [siderolabs/gvisor]", "{name: web, count: 1, type: PLAY2-MICRO"
+	advice := func(pools string) string {
+		e, err := Parse(FileName, withHosts(t, "private", "pools", pools, "tenants", "{pools: [box]}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, w := range e.Warnings() {
+			if strings.Contains(w.What, "next to those of tenants") {
+				return strings.Split(w.Hint, "`")[1]
+			}
+		}
+		return ""
+	}
+	taint := advice("[" + box + "}, " + web + "}]")
+	if taint == "" {
+		t.Fatal("no warning")
+	}
+	for _, pools := range []string{"[" + box + ", " + taint + "}, " + web + "}]", "[" + box + "}]", "[" + box + "}, " + web + ", " + taint + "}]"} {
+		if advice(pools) != "" {
+			t.Errorf("a warning for %s", pools)
+		}
+	}
+}
