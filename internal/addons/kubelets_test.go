@@ -78,11 +78,14 @@ func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 	succeed(t, asNode.Create(t.Context(), signingRequests, false, servingRequest(t, "test-w-1", "kubernetes"), &early))
 	succeed(t, asNode.Create(t.Context(), signingRequests, false, servingRequest(t, "test-w-1", "test-w-1 172.16.0.4"), &right))
 
-	b.up()
-	until(func() bool {
-		err := ask("nobody", servingRequest(t, "nobody", "nobody"))
-		return err != nil && !strings.Contains(err.Error(), "failed to configure") && !strings.Contains(err.Error(), "not ready")
-	})
+	install := func() {
+		b.up()
+		until(func() bool {
+			err := ask("nobody", servingRequest(t, "nobody", "nobody"))
+			return err != nil && !strings.Contains(err.Error(), "failed to configure") && !strings.Contains(err.Error(), "not ready")
+		})
+	}
+	install()
 	for _, c := range [][2]string{
 		{"test-w-1", "test-w-1 172.16.0.4"}, {"test-w-1", "172.16.0.4"}, {"test-w-10", "test-w-10 172.16.0.40"}, {long, long + " 172.16.0.8"},
 		{"edge-01", "edge-01 172.16.0.7"}, {"edge-01", "edge-01 172.16.0.7 203.0.113.9"}, {"edge-01", "edge-01 203.0.113.9 172.16.0.7"},
@@ -136,6 +139,11 @@ func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 		t.Errorf("approving and denying a wrong request, and approving a right one: %v", got)
 	}
 
+	// The policy follows the list, also after its binding was gone.
+	succeed(t, b.api.Delete(t.Context(), "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/bastide-kubelet-certificates"))
+	until(func() bool { return ask("nobody", servingRequest(t, "nobody", "nobody")) == nil })
+	install()
+
 	// A node gets its address, as from the autoscaler.
 	next := servingRequest(t, "test-w-2", "test-w-2 172.16.0.5")
 	if ask("test-w-2", next) == nil {
@@ -147,7 +155,7 @@ func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 	until(func() bool { return ask("test-w-2", next) == nil })
 
 	// The advice of the refusal works, and up leaves it.
-	b.edit("kubectl", "/api/v1/namespaces/kube-system/configmaps/"+profile.KubeletList, `{"data":{"test-w-1_more":"w1.example.org 10.1.2.3"}}`)
+	b.edit("kubectl", "/api/v1/namespaces/kube-system/serviceaccounts/"+profile.KubeletList, `{"metadata":{"annotations":{"test-w-1_more":"w1.example.org 10.1.2.3"}}}`)
 	until(func() bool {
 		return ask("test-w-1", servingRequest(t, "test-w-1", own+" w1.example.org 10.1.2.3")) == nil
 	})

@@ -5,12 +5,17 @@
 {{- end -}}
 {{- define "byte in hex"}}"%x".format([256 + {{.}}]).substring(1){{end -}}
 {{- define "text in hex"}}{{.}}.split("").map(c, {{template "byte in hex" "variables.ascii.indexOf(c)"}}).join(){{end -}}
+# The list is no ConfigMap: once no policy uses those as parameters, an API server stops watching them until it restarts.
+# It always watches ServiceAccounts.
 apiVersion: v1
-kind: ConfigMap
-metadata: {name: kubelet-addresses, namespace: kube-system}
-data:
+kind: ServiceAccount
+automountServiceAccountToken: false
+metadata:
+  name: kubelet-addresses
+  namespace: kube-system
+  annotations:
 {{- range .Kubelets}}
-  {{json .Node}}: {{json .Names}}
+    {{json .Node}}: {{json .Names}}
 {{- end}}
 ---
 # The approver looks at no name or address, so this policy does. CEL cannot parse a request. The policy decodes it, and
@@ -19,7 +24,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: bastide-kubelet-certificates}
 spec:
-  paramKind: {apiVersion: v1, kind: ConfigMap}
+  paramKind: {apiVersion: v1, kind: ServiceAccount}
   matchConstraints:
     resourceRules:
       - {apiGroups: [certificates.k8s.io], apiVersions: [v1], operations: [CREATE], resources: [certificatesigningrequests]}
@@ -36,7 +41,7 @@ spec:
       expression: 'variables.user.startsWith("system:node:") ? variables.user.substring(12) : ""'
     - name: allowed
       expression: >-
-        [variables.node, variables.node + "_more"].map(k, has(params.data) && k in params.data ? params.data[k] : "").join(" ")
+        [variables.node, variables.node + "_more"].map(k, params.metadata.?annotations[?k].orValue("")).join(" ")
         .split(" ").filter(w, w.matches("^[a-z0-9.-]{1,127}$"))
     - name: base64
       expression: '"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"'
@@ -73,14 +78,14 @@ spec:
         "a0L30L06092a864886f70d01090e31L30L30L0603551d1104L30L".replace("L", "([0-7].|81..)") + "(" + variables.names + ")+")
   validations:
     - expression: variables.node != "" && variables.allowed.size() > 0
-      message: only the estate's nodes get a serving certificate; the ConfigMap kube-system/kubelet-addresses lists them, and bastide up updates it
+      message: only the estate's nodes get a serving certificate; the annotations of the ServiceAccount kube-system/kubelet-addresses list them, and bastide up updates them
     # Nothing else is signed.
     - expression: >-
         variables.signed != "" &&
         variables.head.endsWith((variables.signed.size() < 512 ? "3081%x" : "30820%x").format([variables.signed.size() / 2]))
       messageExpression: >-
         "the certificate of " + variables.node + " may name only " + variables.allowed.join(", ") +
-        "; to allow more, list it under " + variables.node + "_more in the ConfigMap kube-system/kubelet-addresses"
+        "; to allow more, run: kubectl annotate -n kube-system serviceaccount kubelet-addresses --overwrite " + variables.node + "_more='NAME ADDRESS'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

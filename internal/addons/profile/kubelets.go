@@ -7,7 +7,7 @@ import (
 	"bastide/internal/estate"
 )
 
-// KubeletList is the ConfigMap that says what the certificate of each kubelet may name.
+// KubeletList is the ServiceAccount whose annotations say what the certificate of each kubelet may name.
 const KubeletList = "kubelet-addresses"
 
 // kubelet is an entry of it.
