@@ -58,7 +58,8 @@ func TestRemovalsComeLast(t *testing.T) {
 	}
 	p = Make(g, leaving(Live{Steps: map[string]Observed{}}, blueprint.RemovedNode{Node: "staging-web-2", Pool: "web", Index: 2,
 		Parts: []blueprint.RemovedPart{{Kind: blueprint.KindMetalServer, Name: "staging-web-2", Spec: blueprint.MetalServer{}}}}))
-	if last = action(t, p, "removed-node/staging-web-2"); !strings.Contains(strings.Join(last.Detail, ""), "with all its data: all disks of staging-web-2") {
+	if last = action(t, p, "removed-node/staging-web-2"); !strings.Contains(strings.Join(last.Detail, ""), "with all its data: all disks of staging-web-2") ||
+		!strings.Contains(last.Detail[1], "its billing is unknown") {
 		t.Errorf("%+v", last)
 	}
 	if got := p.Losing(); !slices.Equal(got, []string{"staging-web-2"}) {
