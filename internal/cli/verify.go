@@ -49,6 +49,6 @@ not run.`,
 	completes(cmd, "check", verify.Checks()...)
 	cmd.Flags().StringVar(&o.Image, "image", verify.Image, "image of the pods, with BusyBox")
 	completes(cmd, "image")
-	cmd.Flags().DurationVar(&o.Wait, "wait", 5*time.Minute, "how long to wait for each pod")
+	cmd.Flags().DurationVar(&o.Wait, "wait", 5*time.Minute, "how long to wait for each pod, and for new certificates")
 	return a.reports(cmd)
 }

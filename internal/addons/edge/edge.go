@@ -75,6 +75,12 @@ func Read(ctx context.Context, connect func() (*kube.Client, error), e *estate.E
 	return slices.Concat(balancers(ctx, api, services), o.troubles(e.Edge.Hosts), backends(e.Edge.Hosts, services)), nil
 }
 
+// Ordering says whether cert-manager is working on a certificate that a host lacks.
+func Ordering(ctx context.Context, api *kube.Client) (bool, error) {
+	all, err := kube.List[object](ctx, api, "/apis/cert-manager.io/v1/namespaces/"+estate.EdgeNamespace+"/certificates", nil)
+	return slices.ContainsFunc(all, func(c object) bool { return young(c, time.Now()) }), err
+}
+
 // balancers finds a load balancer of the edge that the cloud controller has not created.
 func balancers(ctx context.Context, api *kube.Client, services []core.Service) []Trouble {
 	var out []Trouble

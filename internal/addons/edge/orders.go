@@ -102,6 +102,13 @@ func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
 	return out
 }
 
+// young says whether a host waits for its first certificate, and not for long.
+func young(certificate object, now time.Time) bool {
+	issuing := certificate.condition("Issuing")
+	return certificate.condition("Ready").Status != metav1.ConditionTrue && issuing.Status == metav1.ConditionTrue &&
+		now.Sub(issuing.LastTransitionTime.Time) <= patience
+}
+
 // cause takes the most exact reason that cert-manager gives.
 func (o orders) cause(certificate object) Trouble {
 	host, issuing := certificate.Metadata.Name, certificate.condition("Issuing")
@@ -121,14 +128,15 @@ func (o orders) cause(certificate object) Trouble {
 	}
 	t.Fix = strings.ReplaceAll(advice(t.Why, orderAdvice), "HOST", shell.Word(host))
 	switch {
-	case issuing.Status == "" && t.Why == "":
-		t.Why, t.Fix = "cert-manager has not begun the order", "`bastide status "+o.quotedEnv+"` shows how far it is"
-	case t.Why == "" && !t.Failed:
-		t.Why, t.Fix = "the order is under way", "`bastide status "+o.quotedEnv+"` shows how far it is"
-	case t.Fix == "":
-		t.Why = cmp.Or(t.Why, "the order does not advance")
-		t.Fix = "`kubectl describe certificate,order,challenge --namespace " + shell.Word(estate.EdgeNamespace) + "` says more"
+	case t.Why != "":
+	case issuing.Status == "":
+		t.Why = "cert-manager has not begun the order"
+	case !t.Failed:
+		t.Why = "the order is under way"
+	default:
+		t.Why = "the order does not advance"
 	}
+	t.Fix = cmp.Or(t.Fix, "`kubectl describe certificate,order,challenge --namespace "+shell.Word(estate.EdgeNamespace)+"` says more")
 	if ended {
 		t.Fix += "; cert-manager tries again within 32 hours, or at once after `kubectl delete certificate --namespace " + shell.Word(estate.EdgeNamespace) + " " +
 			shell.Word(host) + "` and `bastide up " + o.quotedEnv + "`"

@@ -29,7 +29,7 @@ func TestCausesOfOrders(t *testing.T) {
 	}{
 		{name: "issued", certificate: `{` + valid + `]}`, order: `{state: valid}`},
 		{name: "being renewed", certificate: `{` + valid + `, {type: Issuing, status: "True", lastTransitionTime: "2026-06-01T11:59:00Z"}]}`, challenge: noName},
-		{name: "not begun", certificate: `{}`, says: []string{"has no certificate yet", "has not begun", "bastide status prod"}},
+		{name: "not begun", certificate: `{}`, says: []string{"has no certificate yet", "has not begun", "kubectl describe"}},
 		{name: "begun", certificate: issuing, order: `{state: pending}`, says: []string{"under way"}},
 		{name: "no DNS yet", certificate: issuing, challenge: noName, says: []string{"no such host", "`dig a.example.org`", "registrar"}},
 		{name: "no DNS for hours", certificate: stuck, challenge: noName, failed: true, says: []string{"registrar"}},

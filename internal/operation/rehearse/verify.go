@@ -42,7 +42,7 @@ func (r *rehearser) verify(ctx context.Context) {
 	}
 	recorded(passed, words)
 	r.bars = append(r.bars, ui.Bar{Label: "verify", From: from, To: r.play.Elapsed(), Failed: !passed})
-	r.check("no check of verify fails", func() (bool, string) { return passed, detail })
+	r.check("verify finds no fault", func() (bool, string) { return passed, detail })
 }
 
 // verified judges the verdict of verify.

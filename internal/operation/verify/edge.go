@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"bastide/internal/addons/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 )
@@ -39,6 +40,7 @@ func (r *run) edge(ctx context.Context) []result {
 		return one(unable("edge", err))
 	}
 	roots.AppendCertsFromPEM([]byte(r.Estate.Edge.ACME.Authorities))
+	r.awaitOrders(ctx)
 	hosts := r.Estate.Edge.Hosts
 	out := make([]result, 3*len(hosts))
 	var asking errgroup.Group
@@ -60,6 +62,30 @@ func (r *run) edge(ctx context.Context) []result {
 	}
 	_ = asking.Wait() // the results have the errors
 	return out
+}
+
+// awaitOrders gives new certificates as much time as a pod has, because up waits for none. The requests decide the result.
+func (r *run) awaitOrders(ctx context.Context) {
+	ctx, end := context.WithTimeout(ctx, r.Wait)
+	defer end()
+	pause := func(d time.Duration) {
+		select {
+		case <-ctx.Done():
+		case <-time.After(d):
+		}
+	}
+	ordering := func() bool {
+		yes, _ := edge.Ordering(ctx, r.api) // without an answer, there is nothing to wait for
+		return yes
+	}
+	if !ordering() {
+		return
+	}
+	r.notice("waiting for the edge's certificates")
+	for ordering() {
+		pause(r.pace.look)
+	}
+	pause(5 * r.pace.look) // Traefik loads changes every 2 s
 }
 
 // page is what the edge has answered.

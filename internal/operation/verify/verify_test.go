@@ -176,3 +176,26 @@ func TestTheNextRunRemovesWhatAKilledOneLeft(t *testing.T) {
 		t.Errorf("left: %v; or it has deleted what has only its label", left)
 	}
 }
+
+func TestTheEdgeGetsTimeForAYoungOrder(t *testing.T) {
+	b := newBench(t)
+	order := func(issuing meta.ConditionStatus) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.put("/apis/cert-manager.io/v1/namespaces/bastide-edge/certificates/"+host,
+			map[string]map[string][]meta.Condition{"status": {"conditions": {{Type: "Issuing", Status: issuing, LastTransitionTime: meta.Now()}}}})
+	}
+	for issuing, want := range map[meta.ConditionStatus]bool{meta.ConditionTrue: true, meta.ConditionFalse: false} {
+		order(issuing)
+		r, waited := b.newRun("edge"), false
+		r.notice = func(text string) {
+			if strings.Contains(text, "waiting for the edge's certificates") {
+				waited = true
+				order(meta.ConditionFalse)
+			}
+		}
+		if b.wants(b.verdict(r), "^passed edge: example.com from here"); waited != want {
+			t.Errorf("with Issuing %s, it waited: %t", issuing, waited)
+		}
+	}
+}
