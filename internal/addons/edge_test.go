@@ -40,9 +40,9 @@ const (
 
 func TestObjectsOfTheEdge(t *testing.T) {
 	for sections, words := range map[string][]string{
-		privateEdge: {"kind: Deployment", "kind: PodDisruptionBudget", "ip-ids: the-address", "loadbalancer-zone: fr-par-2", "proxy-protocol-v2",
+		privateEdge: {"kind: Deployment", "!PodDisruptionBudget", "ip-ids: the-address", "loadbalancer-zone: fr-par-2", "proxy-protocol-v2",
 			"trustedips=172.16.0.0/22", "enforce: restricted", "kind: Namespace\nmetadata:\n  name: web\n", "!hostNetwork", "!nodeSelector", "!tolerations"},
-		privateEdge + "  pools: [web]\n":        {`bastide/edge: "true"`, "key: edge"},
+		privateEdge + "  pools: [web]\n":        {`bastide/edge: "true"`, "key: edge", "kind: PodDisruptionBudget"},
 		privateEdge + "  proxy: cilium\n":       {"gatewayClassName: cilium", "ip-ids: the-address", "ip-mode: Proxy", "!proxy-protocol", "!traefik"},
 		publicEdge + "  onControlPlane: true\n": {"kind: DaemonSet", "hostNetwork: true", "key: edge", "key: node-role.kubernetes.io/control-plane", "!LoadBalancer", "!trustedips"},
 		publicEdge + "  proxy: cilium\n":        {"gatewayClassName: cilium", "enforce: restricted", "!infrastructure"},

@@ -14,6 +14,20 @@ func (e *Estate) ProxyApart() bool {
 	return e.ControlPlane.Workloads || slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.Taints) == 0 })
 }
 
+// ProxyNodes counts the nodes that are always there for the proxy of a private estate.
+func (e *Estate) ProxyNodes() (n int) {
+	chosen := len(e.Edge.Pools) > 0
+	if chosen && e.Edge.OnControlPlane || !chosen && e.ControlPlane.Workloads {
+		n = e.ControlPlane.Count
+	}
+	for _, p := range e.Pools {
+		if e.Edge.On(p.Name) || !chosen && !p.repels() && (!e.ProxyApart() || !slices.Contains(e.Tenants.Pools, p.Name)) {
+			n += p.Count
+		}
+	}
+	return n
+}
+
 // poolsWithoutTenants are those that always have nodes.
 func (e *Estate) poolsWithoutTenants() []Pool {
 	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool { return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name) })

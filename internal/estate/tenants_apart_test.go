@@ -83,3 +83,22 @@ func TestTenantsPoolWithoutATaint(t *testing.T) {
 		}
 	}
 }
+
+func TestProxyNodes(t *testing.T) {
+	const pools = "[{name: box, count: 2, type: PLAY2-MICRO, extensions: [siderolabs/gvisor]}, {name: web, count: 1, type: PLAY2-MICRO}," +
+		" {name: far, count: 4, type: PLAY2-MICRO, taints: [{key: a, effect: NoSchedule}]}]"
+	for want, changes := range map[int][]string{
+		3: nil,
+		1: {"tenants", "{pools: [box]}"},
+		4: {"edge.pools", "[far]"},
+		6: {"controlPlane.count", "3", "controlPlane.workloads", "true"},
+	} {
+		e, err := Parse(FileName, withHosts(t, "private", append([]string{"pools", pools}, changes...)...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := e.ProxyNodes(); got != want {
+			t.Errorf("%v: %d nodes, want %d", changes, got, want)
+		}
+	}
+}

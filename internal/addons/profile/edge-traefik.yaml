@@ -121,6 +121,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]{{if .Public}}, add: [NET_BIND_SERVICE]{{end}}}
 {{- if not .Public}}
+{{- if .Budget}}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -129,6 +130,7 @@ spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {app.kubernetes.io/name: traefik}}
+{{- end}}
 ---
 apiVersion: v1
 kind: Service

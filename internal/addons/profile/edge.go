@@ -18,6 +18,7 @@ type edgeValues struct {
 	Chosen         bool // only nodes with estate.EdgeLabel run the proxy
 	Apart          bool // it stays off the nodes of tenants, because it can read all Secrets
 	Avoids         bool // otherwise it takes them last
+	Budget         bool // on a single node, a budget would stop each drain
 	Class          string
 	Routes         []edgeRoute
 	Taints         []estate.Taint // of the edge's nodes
@@ -43,7 +44,7 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() || len(g.Pools) > 0,
 		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
 		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
-	v.Apart, v.Avoids = e.ProxyApart(), e.Tenants != nil && !v.Public
+	v.Apart, v.Avoids, v.Budget = e.ProxyApart(), e.Tenants != nil && !v.Public, e.ProxyNodes() > 1
 	if v.Cilium {
 		v.Class = "cilium"
 	}
