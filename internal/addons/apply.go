@@ -150,7 +150,9 @@ func (r *rollout) begin(ctx context.Context) error {
 		if r.known, err = readInventories(ctx, r.api); err != nil { // the API server of a new cluster may still be starting
 			return err
 		}
-		r.all = identify(ctx, r.api, r.all, r.known)
+		if r.all, err = r.inCluster(ctx, r.api, r.all, r.known); err != nil {
+			return err
+		}
 		r.has, r.supplies = r.known[r.name], suppliesOf(r.Estate, r.all)
 		i := slices.IndexFunc(r.all, func(a addOn) bool { return a.name == r.name })
 		if i < 0 { // if it comes back, parts of it may be gone

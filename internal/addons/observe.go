@@ -72,7 +72,7 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 
 // observeWith reads all add-ons at the same time.
 func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known inventories, all []addOn, live plan.Live, out *plan.Live) {
-	all = identify(ctx, api, all, known)
+	all, _ = l.inCluster(ctx, api, all, known) // the plan may then drop a tenant's label, but up asks again
 	var objects []*kube.Object
 	for _, a := range all {
 		objects = append(objects, a.objects...)

@@ -8,8 +8,10 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
 	core "k8s.io/api/core/v1"
+	security "k8s.io/pod-security-admission/api"
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
@@ -18,12 +20,49 @@ import (
 
 // ListTenants names the namespaces with the label of tenants.
 func ListTenants(ctx context.Context, api *kube.Client) ([]string, error) {
-	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	all, err := tenantNamespaces(ctx, api)
 	var out []string
 	for _, n := range all {
 		out = append(out, n.Name)
 	}
 	return out, err
+}
+
+func tenantNamespaces(ctx context.Context, api *kube.Client) ([]core.Namespace, error) {
+	return kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+}
+
+// keepTenants gives the Namespaces of add-ons the labels that they have as tenants. All add-ons apply as one manager, so
+// the namespace of a route or a chart would lose them when its tenant leaves the file.
+func keepTenants(all []addOn, tenants []core.Namespace) []addOn {
+	all = slices.Clone(all)
+	for _, n := range tenants {
+		a, i := namespaceIn(all, n.Name)
+		if a == nil || a.name == estate.TenantsName {
+			continue
+		}
+		labels := map[string]string{estate.TenantLabel: n.Labels[estate.TenantLabel]}
+		if level, has := n.Labels[security.EnforceLevelLabel]; has {
+			labels[security.EnforceLevelLabel] = level
+		}
+		maps.Copy(labels, a.objects[i].GetLabels())
+		a.objects = slices.Clone(a.objects) // runs share what a chart has rendered
+		a.objects[i] = a.objects[i].DeepCopy()
+		a.objects[i].SetLabels(labels)
+	}
+	return all
+}
+
+// inCluster is identify and keepTenants in one round of calls. With an error, only the tenants' labels are missing.
+func (l *Layer) inCluster(ctx context.Context, api *kube.Client, all []addOn, known inventories) (_ []addOn, err error) {
+	var tenants []core.Namespace
+	var asked sync.WaitGroup
+	if l.Estate.Tenants != nil {
+		asked.Go(func() { tenants, err = tenantNamespaces(ctx, api) })
+	}
+	all = identify(ctx, api, all, known)
+	asked.Wait()
+	return keepTenants(all, tenants), err
 }
 
 // TenantPods lists the pods of some namespaces that have not ended.

@@ -59,7 +59,7 @@ func TestTenants(t *testing.T) {
 	}{
 		{"ways to the host", tenancy.refusesWays}, {"ordinary objects", tenancy.admitsOrdinary}, {"the label", tenancy.keepsLabel},
 		{"objects from before the label", tenancy.findsLoose}, {"a cluster behind its file", tenancy.waitsForUpgrade},
-		{"without mutation", tenancy.saysWhatToWrite}, {"removal", tenancy.namesPodsInPlan},
+		{"without mutation", tenancy.saysWhatToWrite}, {"a tenant that leaves the file", tenancy.staysConfined}, {"removal", tenancy.namesPodsInPlan},
 		{"local volumes", tenancy.guardsLocalVolumes},
 	} {
 		t.Run(step.name, func(t *testing.T) {
@@ -342,6 +342,22 @@ func (c tenancy) saysWhatToWrite() {
 		advice = strings.TrimSuffix(advice, "}")
 		c.create(uri, append(workloadsWith(advice), way{body: podWith(advice, "")})[i].body)
 	}
+}
+
+// staysConfined hands a tenant's namespace to another add-on, as a route or a chart would.
+func (c tenancy) staysConfined() {
+	listed := c.estate.Tenants.Namespaces
+	c.estate.Tenants.Namespaces = nil
+	c.manifest("shop", "{apiVersion: v1, kind: Namespace, metadata: {name: acme}}")
+	c.says(c.plan(), "!bastide/tenant:")
+	c.up()
+	c.says(fmt.Sprint(c.find("/api/v1/namespaces/acme").GetLabels()), "bastide/tenant:acme", "enforce:baseline")
+	if text := c.plan(); text != "" {
+		c.t.Errorf("the next plan is\n%s", text)
+	}
+	c.drop("shop")
+	c.estate.Tenants.Namespaces = listed
+	c.up()
 }
 
 func (c tenancy) namesPodsInPlan() {
