@@ -5,6 +5,13 @@ import "bastide/internal/estate"
 // EdgeAddressStep is the ID of the step that reserves the edge's address in a private estate.
 func EdgeAddressStep(e *estate.Estate) string { return ID(KindEdgeIP, e.Name+"-edge") }
 
+// BalancesEdge says whether the cluster creates a load balancer for the edge.
+func (g *Graph) BalancesEdge() bool {
+	_, reserved := g.Step(ID(KindEdgeIP, g.Estate+"-edge"))
+	_, serves := g.Step(ID(KindAddOn, estate.EdgeName))
+	return reserved && serves
+}
+
 // edgeNeeds are the steps before an add-on of the edge.
 func (b *builder) edgeNeeds(addOn string) (needs []string) {
 	if addOn == estate.EdgeName {
