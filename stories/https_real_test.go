@@ -3,6 +3,8 @@
 package stories
 
 import (
+	"errors"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -62,26 +64,42 @@ func (r *real) waitForCertificate(host string) {
 	r.kubectl("wait", "--namespace", estate.EdgeNamespace, "--for=condition=Ready", "certificate/"+host, "--timeout=20m")
 }
 
-// visit runs curl as a stranger who asks the region's name servers and trusts only Pebble. It repeats the request
-// until the proxy has read its certificate.
+// visit asks for a page as a stranger. It repeats the request until the proxy has read its certificate.
 func (r *real) visit(args ...string) string {
 	r.t.Helper()
-	inside := func(argv ...string) ([]byte, error) {
-		return exec.CommandContext(r.t.Context(), "nsenter", append([]string{"--net=" + r.Access.Network}, argv...)...).CombinedOutput()
-	}
-	host := strings.Split(args[len(args)-1], "/")[2]
-	answer, err := inside("busybox", "nslookup", "-type=a", host, "1.1.1.1")
-	address := regexp.MustCompile(`Address: (198\.19\S+)`).FindSubmatch(answer)
-	if address == nil {
-		r.t.Fatalf("%s has no address (%v):\n%s", host, err, answer)
-	}
-	page, err := inside(append([]string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*", "--retry", "30", "--retry-delay", "2", "--retry-all-errors",
-		"--interface", fabric.Stranger.String(), "--resolve", "*:80:" + string(address[1]), "--resolve", "*:443:" + string(address[1]),
-		"--cacert", filepath.Join(r.Stage.Region, metal.ACMERoot)}, args...)...)
+	addresses, err := r.lookUp(strings.Split(args[len(args)-1], "/")[2])
+	succeeds(r.t, err)
+	page, err := r.curl(addresses[0], append([]string{"--retry", "30", "--retry-delay", "2", "--retry-all-errors"}, args...)...)
+	succeeds(r.t, err)
+	return page
+}
+
+// inRegion runs a program in the region's network.
+func (r *real) inRegion(argv ...string) (string, error) {
+	out, err := exec.CommandContext(r.t.Context(), "nsenter", append([]string{"--net=" + r.Access.Network}, argv...)...).CombinedOutput()
 	if err != nil {
-		r.t.Fatalf("curl %s: %v\n%s", args, err, page)
+		err = fmt.Errorf("%s: %w: %s", argv[0], err, out)
 	}
-	return string(page)
+	return string(out), err
+}
+
+// lookUp asks the region's name servers.
+func (r *real) lookUp(host string) (addresses []string, _ error) {
+	answer, err := r.inRegion("busybox", "nslookup", "-type=a", host, "1.1.1.1")
+	for _, found := range regexp.MustCompile(`Address: (198\.19\S+)`).FindAllStringSubmatch(answer, -1) {
+		addresses = append(addresses, found[1])
+	}
+	if len(addresses) == 0 {
+		return nil, errors.Join(fmt.Errorf("%s has no address:\n%s", host, answer), err)
+	}
+	return addresses, nil
+}
+
+// curl calls one address, and trusts only Pebble.
+func (r *real) curl(address string, args ...string) (string, error) {
+	return r.inRegion(append([]string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*",
+		"--interface", fabric.Stranger.String(), "--resolve", "*:80:" + address, "--resolve", "*:443:" + address,
+		"--cacert", filepath.Join(r.Stage.Region, metal.ACMERoot)}, args...)...)
 }
 
 // verifies leaves out the check of volumes: none reaches a real node.
