@@ -84,13 +84,14 @@ cluster-tools: build
 
 # Many tests wait for a simulated region, so more of them run at a time than there are cores. But Kubernetes's
 # programs end when they get too little processor time, so the stories, with most clusters, run alone.
+# GOGC saves processor time at the cost of memory, also in those programs.
 # The time-out only ends a test that hangs, with its stacks.
 GOTEST := go test -count=1
-CLUSTER := $(GOTEST) -tags cluster -parallel 4 -timeout 60m
+CLUSTER := GOGC=400 $(GOTEST) -tags cluster -parallel 4 -timeout 60m
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 
 unit: cluster-tools ## the tests near the code
-	$(CLUSTER) $(PACKAGES)
+	$(CLUSTER) -p 3 $(PACKAGES)
 
 # The race detector makes a test up to ten times as long. So it watches the binary and its region through
 # one life of an estate. The soak tier gives it every package too.
@@ -153,7 +154,7 @@ torture: tools ## kill commands at every change in turn, before and after it
 	$(SOAK) -parallel 3 -run Killed ./internal/scaleway ./internal/talos/region ./stories
 
 disasters: tools ## every fault that rehearse --fault knows, and every scene
-	$(SOAK) -parallel 2 -run '^(TestDisasters|TestScenes)$$' ./stories
+	$(SOAK) -parallel 2 -run '^Test(Disasters|Scenes|LongScenes)$$' ./stories
 
 first: build $(if $(filter real,$(NODES)),nodes) ## first configurations of 120 simulated nodes; NODES=real: of 52 real ones
 	$(SOAK) -run '^TestFirstConfigurations$(if $(filter real,$(NODES)),OfRealNodes)$$' ./internal/talos/region

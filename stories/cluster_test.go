@@ -3,7 +3,10 @@
 package stories
 
 import (
+	"sync"
 	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/tier"
 )
@@ -18,4 +21,28 @@ func TestScenes(t *testing.T) {
 	if tier.Soak {
 		runScripts(t, soakScenes)
 	}
+}
+
+// TestLongScenes starts scenes of some minutes at once. Parallel subtests would start after all other tests, and
+// then run alone.
+func TestLongScenes(t *testing.T) {
+	t.Parallel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	testscript.RunT(atOnce{t, &running}, scriptsIn(longScenes))
+}
+
+// atOnce is a test whose scripts do not wait for their turn.
+type atOnce struct {
+	*testing.T
+	running *sync.WaitGroup
+}
+
+func (atOnce) Parallel()     {}
+func (atOnce) Verbose() bool { return testing.Verbose() }
+
+func (a atOnce) Run(name string, script func(testscript.T)) {
+	a.running.Go(func() {
+		a.T.Run(name, func(t *testing.T) { script(atOnce{t, a.running}) })
+	})
 }

@@ -14,18 +14,18 @@ import (
 	"bastide/internal/tier"
 )
 
-// TestDisasters rehearses disasters as a user does. The cluster tier plays the one that costs the most data.
+// TestDisasters rehearses disasters as a user does. The cluster tier plays a short one: its scene resume-restore loses a quorum.
 func TestDisasters(t *testing.T) {
 	t.Parallel()
 	nodetest.Kubernetes(t)
-	names := []string{"lose-quorum"}
+	names, plain := []string{"expired-admin"}, "testdata/estates/one"
 	if tier.Soak {
-		names = rehearsal.DisasterNames()
+		names, plain = rehearsal.DisasterNames(), "testdata/estates/three"
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			report := filepath.Join(t.TempDir(), "report.html")
-			env := "testdata/estates/three"
+			env := plain
 			if name == rehearsal.LoseEdge {
 				env = "testdata/estates/failover"
 			}
@@ -34,7 +34,7 @@ func TestDisasters(t *testing.T) {
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)
 			}
-			if verified := strings.Contains(string(out), "no check of verify fails"); verified == (name == "disk-full") {
+			if verified := strings.Contains(string(out), "verify finds no fault"); verified == (name == "disk-full") {
 				t.Errorf("verify ran: %t\n%s", verified, out)
 			}
 			if page, err := os.ReadFile(report); !strings.Contains(string(page), "The disaster: ") || !strings.Contains(string(page), "What followed") {

@@ -63,18 +63,23 @@ func TestStories(t *testing.T) {
 const (
 	quickScripts  = "testdata/script"
 	clusterScenes = "testdata/scenes/cluster"
+	longScenes    = "testdata/scenes/long" // of the cluster tier too
 	soakScenes    = "testdata/scenes/soak"
 	tofuScenes    = "testdata/tofu" // of the soak tier too
 )
 
 func runScripts(t *testing.T, folders ...string) {
 	for _, dir := range folders {
-		testscript.Run(t, testscript.Params{Dir: dir, Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true})
+		testscript.Run(t, scriptsIn(dir))
 	}
 }
 
+func scriptsIn(dir string) testscript.Params {
+	return testscript.Params{Dir: dir, Setup: setup, UpdateScripts: *update, Cmds: commands, Condition: condition, RequireExplicitExec: true}
+}
+
 func TestEveryScriptIsInATier(t *testing.T) {
-	folders := []string{quickScripts, clusterScenes, soakScenes, tofuScenes}
+	folders := []string{quickScripts, clusterScenes, longScenes, soakScenes, tofuScenes}
 	succeeds(t, filepath.WalkDir("testdata", func(file string, _ fs.DirEntry, err error) error {
 		if filepath.Ext(file) == ".txtar" && !slices.Contains(folders, filepath.Dir(file)) {
 			t.Errorf("no test plays %s: move it into one of %v", file, folders)
@@ -144,6 +149,7 @@ func setup(env *testscript.Env) error {
 	env.Setenv("ESTATES", estates)
 	env.Setenv("NODES", nodes())
 	env.Setenv("BASTIDE_TOOLS", tools)
+	env.Setenv("GOGC", os.Getenv("GOGC"))
 	env.Setenv("NO_COLOR", "1")
 	env.Setenv("LANG", "C.UTF-8")
 	return nil
