@@ -140,6 +140,8 @@ type edgeState struct {
 	coming bool // it serves, or probably will soon
 }
 
+const ciliumAgents = "/api/v1/namespaces/kube-system/pods"
+
 // edgeStates reads all nodes. Unless strict, Ready is enough while the cluster has no proxy of bastide yet.
 func (c *Cluster) edgeStates(ctx context.Context, strict bool) (func(node string) edgeState, error) {
 	api, err := c.Kubernetes()
@@ -148,9 +150,12 @@ func (c *Cluster) edgeStates(ctx context.Context, strict bool) (func(node string
 	}
 	defer api.Close()
 	nodes, err := c.KubernetesNodes(ctx)
-	var pods []core.Pod
+	var pods, agents []core.Pod
 	if err == nil && c.estate.Edge.Serves() {
 		pods, err = c.proxyPods(ctx, api)
+	}
+	if err == nil && c.estate.Edge.Serves() && c.estate.Addons.Cilium.On() {
+		agents, err = kube.List[core.Pod](ctx, api, ciliumAgents, url.Values{"labelSelector": {"k8s-app=cilium"}})
 	}
 	if err != nil {
 		return nil, err
@@ -163,6 +168,10 @@ func (c *Cluster) edgeStates(ctx context.Context, strict bool) (func(node string
 			if s.why = "it has no ready pod of the proxy"; len(own) > 0 {
 				s.why = and(s.why, reason.OfPods(ctx, api, own))
 			}
+		}
+		// After a reboot, the node is Ready and the proxy answers before they reach any pod.
+		if s.why == "" && slices.ContainsFunc(agents, func(p core.Pod) bool { return p.Spec.NodeName == k.Name && !servingPod(p) }) {
+			s.why = "its agent of Cilium is not ready"
 		}
 		all[k.Name] = s
 	}
@@ -285,20 +294,23 @@ func (a *Absence) enterDNS(ctx context.Context, wait bool) error {
 	return nil
 }
 
-// awaitService waits until nodes serve.
+// awaitService waits until nodes have served for a moment. Pods look ready until a new kubelet has reported them.
 func (c *Cluster) awaitService(ctx context.Context, nodes []string, strict bool, say func(text string)) error {
-	var why string
+	why, failed := "it has not served for long", time.Now()
 	return c.until(ctx, c.limits.Drain, func(ctx context.Context) error {
 		of, err := c.edgeStates(ctx, strict)
 		if err != nil {
-			why = "Kubernetes API: " + err.Error()
+			why, failed = "Kubernetes API: "+err.Error(), time.Now()
 			return nil
 		}
 		i := slices.IndexFunc(nodes, func(node string) bool { return of(node).why != "" })
-		if i < 0 {
+		switch {
+		case len(nodes) == 0, i < 0 && time.Since(failed) >= c.limits.Steady:
 			return errStop
+		case i < 0:
+			return nil
 		}
-		why = nodes[i] + ": " + of(nodes[i]).why
+		why, failed = nodes[i]+": "+of(nodes[i]).why, time.Now()
 		say("waiting until it serves the edge; " + why)
 		return nil
 	}, func(after time.Duration) error {

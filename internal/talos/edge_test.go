@@ -93,7 +93,7 @@ func (e *publicEdge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // cluster is a new run of bastide that makes its own clients of the API.
 func (e *publicEdge) cluster(patience time.Duration) *Cluster {
 	c, _ := e.run(patience, e.names...)
-	c.bundle, c.limits.Ready, c.addresses.Nodes = talostest.Bundle(e.t), patience, e.at
+	c.bundle, c.limits.Ready, c.limits.Steady, c.addresses.Nodes = talostest.Bundle(e.t), patience, 0, e.at
 	c.estate.Network.Mode, c.estate.Edge.Hosts = estate.ModePublic, []estate.EdgeHost{{Name: "app.example.org"}}
 	record := blueprint.DNSRecord{Nodes: e.names}
 	for _, name := range e.names {
@@ -155,6 +155,26 @@ func TestFailedReadLetsNoSecondNodeLeave(t *testing.T) {
 	}
 	e.answers[nodes] = refusal // the change of the second node may repair the API
 	if _, err := c.LeaveEdge(t.Context(), "web-2", e.say); err != nil || fmt.Sprint(e.listed) != "[192.0.2.1]" {
+		t.Errorf("error %v, in DNS %v", err, e.listed)
+	}
+}
+
+func TestANodeReturnsToDNSOnlyWithItsCilium(t *testing.T) {
+	e := newPublicEdge(t, "web-1", "web-2")
+	agent := readyPod("cilium", "DaemonSet", "web-1")
+	resume := func(patience time.Duration) error {
+		e.answers[ciliumAgents] = asJSON(t, core.PodList{Items: []core.Pod{agent}})
+		c := e.cluster(patience)
+		c.estate.Addons.Cilium.Enabled = new(true)
+		return c.resumeEdge(t.Context(), "web-1", e.say)
+	}
+	ready := agent.Status.Conditions
+	agent.Status.Conditions, e.listed = nil, e.listed[1:]
+	if wantWords(t, fmt.Sprint(resume(instant)), "its agent of Cilium is not ready"); len(e.listed) != 1 {
+		t.Errorf("in DNS: %v", e.listed)
+	}
+	agent.Status.Conditions = ready
+	if err := resume(endless); err != nil || len(e.listed) != 2 {
 		t.Errorf("error %v, in DNS %v", err, e.listed)
 	}
 }
