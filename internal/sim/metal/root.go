@@ -126,7 +126,7 @@ func loader(program string) string {
 	if err != nil {
 		return ""
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	section := file.Section(".interp")
 	if section == nil {
 		return ""
