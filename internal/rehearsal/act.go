@@ -25,6 +25,7 @@ import (
 // Prepare does what happens before the command of an act, and returns the command's arguments and
 // variables.
 func (p *Play) Prepare(ctx context.Context, e *estate.Estate, a Act) (args, environ []string, err error) {
+	time.Sleep(a.Pause)
 	pairs := []string{"$ENV", p.Stage.Env, "$DIR", p.Stage.Dir, "$NAME", e.Name}
 	for i := range e.ControlPlane.Count {
 		pairs = append(pairs, fmt.Sprintf("$%d", i+1), e.NodeName(estate.ControlPlanePool, i+1))

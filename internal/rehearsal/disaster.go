@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -38,7 +39,8 @@ type Act struct {
 	Want   outcome.Code
 	Says   string // text that its messages have; optional
 
-	LoseEdge bool // first, a node of the edge loses power under load; later acts know it as $EDGE
+	Pause    time.Duration // passes first
+	LoseEdge bool          // first, a node of the edge loses power under load; later acts know it as $EDGE
 }
 
 var (
@@ -104,7 +106,7 @@ events: [{node: $2, event: heal}]`}, well}},
 events: [{node: $1, event: small-ephemeral, params: {bytes: 1258291200}}]`}}},
 	{Name: "expired-admin", Story: "the admin's talosconfig has expired", Acts: []Act{create,
 		{Title: "an admin writes a talosconfig for one second", Args: []string{"talosconfig", "$ENV", "--valid", "1s", "--out", "$DIR/admin"}},
-		{Title: "status says that it expired, and still reaches the nodes", Env: []string{"TALOSCONFIG=$DIR/admin"}, Args: status, Want: outcome.Failed},
+		{Title: "status says that it expired, and still reaches the nodes", Pause: time.Second, Env: []string{"TALOSCONFIG=$DIR/admin"}, Args: status, Want: outcome.Failed},
 		{Title: "the secrets bundle makes another one", Args: []string{"talosconfig", "$ENV", "--out", "$DIR/admin"}},
 		{Title: "status finds nothing wrong", Env: []string{"TALOSCONFIG=$DIR/admin"}, Args: status}}},
 	{Name: "leaked-admin", Story: "a stranger has a copy of the admin's talosconfig and kubeconfig", Acts: []Act{create,
