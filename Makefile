@@ -95,14 +95,16 @@ unit: cluster-tools ## the tests near the code
 
 # The race detector makes a test up to ten times as long. So it watches the binary and its region through
 # one life of an estate. The soak tier gives it every package too.
+RACED := ^TestLifeOfANewEstate$$
+
 race: cluster-tools ## one life of an estate, under the race detector
-	CGO_ENABLED=1 BASTIDE= $(CLUSTER) -race -run '^TestLifeOfANewEstate$$' ./stories
+	CGO_ENABLED=1 BASTIDE= $(CLUSTER) -race -run '$(RACED)' ./stories
 
 stories: cluster-tools ## scripts of the real binary; NODES=real plays those that can be on real Talos nodes
 ifeq ($(NODES),real)
 	@$(MAKE) real life
 else
-	$(CLUSTER) ./stories
+	$(CLUSTER) -skip '$(RACED)' ./stories
 endif
 
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
