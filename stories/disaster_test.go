@@ -14,7 +14,7 @@ import (
 	"bastide/internal/tier"
 )
 
-// TestDisasters rehearses disasters as a user does. The cluster tier plays a short one: its scene resume-restore loses a quorum.
+// TestDisasters rehearses disasters as a user does. The cluster tier plays a short one.
 func TestDisasters(t *testing.T) {
 	t.Parallel()
 	nodetest.Kubernetes(t)
