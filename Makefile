@@ -91,7 +91,7 @@ CLUSTER := GOGC=400 $(GOTEST) -tags cluster -parallel 4 -timeout 60m
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 
 unit: cluster-tools ## the tests near the code
-	$(CLUSTER) -p 3 $(PACKAGES)
+	$(CLUSTER) $(PACKAGES)
 
 # The race detector makes a test up to ten times as long. So it watches the binary and its region through
 # one life of an estate. The soak tier gives it every package too.
