@@ -137,7 +137,7 @@ scenes: tools $(ROOT_NODES) ## all scripts, disasters and kills of the real bina
 	$(SOAK) -parallel 3 -run '$(RUN)' ./stories
 
 real: tools nodes ## the scenes on real Talos nodes
-	NODES=real $(SOAK) -parallel 1 -run '^TestScenes$$' ./stories
+	NODES=real $(SOAK) -parallel 1 -run '^Test(Long)?Scenes$$' ./stories
 
 races: cluster-tools ## the first two tiers' tests near the code, under the race detector
 	CGO_ENABLED=1 $(CLUSTER) -race $(PACKAGES)
