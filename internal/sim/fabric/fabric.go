@@ -29,6 +29,7 @@ type Fabric struct {
 	changed   func(network string)
 	router    Router   // nil without real nodes
 	moved     sync.Map // see listenHere
+	bound     sync.Map // see bind
 }
 
 // Real connects to a host that exists on the machine, in a network namespace, from

@@ -108,13 +108,29 @@ func (f *Fabric) DialPublic(ctx context.Context, from, to netip.Addr, port int) 
 // listenHere opens a port of a public address on this machine. Only root gets ports such as 80. Other users get
 // another one, which only DialPublic knows.
 func (f *Fabric) listenHere(at netip.AddrPort) (net.Listener, error) {
-	l, err := net.Listen("tcp", at.String())
+	l, err := f.bind(at)
 	if errors.Is(err, syscall.EACCES) {
 		if l, err = net.Listen("tcp", netip.AddrPortFrom(at.Addr(), 0).String()); err == nil {
 			f.moved.Store(at, l.Addr().String())
 		}
 	}
 	return l, err
+}
+
+// bind waits for a port that the fabric had before a reboot. A process that is just starting has a copy of each
+// socket, until it runs its program.
+func (f *Fabric) bind(at netip.AddrPort) (net.Listener, error) {
+	_, had := f.bound.Load(at.String())
+	for tries := 1; ; tries++ {
+		l, err := net.Listen("tcp", at.String())
+		if err == nil {
+			f.bound.Store(l.Addr().String(), true)
+		}
+		if !had || !errors.Is(err, syscall.EADDRINUSE) || tries == 500 {
+			return l, err
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 // caller is the source of a connection: the address that it is bound to, or that of the
