@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"bastide/internal/addons/edge"
@@ -231,10 +232,16 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	if failure != nil {
 		return Result{}, failure
 	}
+	unserved := sync.OnceValue(func() []string {
+		return edge.Lines(edge.Read(ctx, c.Last.Cluster.Kubernetes, c.Last.Estate, c.Target.Path()))
+	})
+	if c.Last.Cluster != nil && !c.Last.Locked { // nothing restarts, so it need not wait for the checks
+		go unserved()
+	}
 	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
 	if cluster := c.Last.Cluster; cluster != nil {
 		r.Skipped = slices.Concat(c.kept, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
-		r.Pending = append(r.Pending, edge.Lines(edge.Read(ctx, cluster.Kubernetes, c.Last.Estate, c.Target.Path()))...)
+		r.Pending = append(r.Pending, unserved()...)
 	}
 	for _, name := range c.unchecked {
 		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")

@@ -39,7 +39,11 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	}
 	v.Stage = bundle.Stage()
 	v.reached = make(chan struct{})
-	v.arrive = sync.OnceFunc(func() { close(v.reached) })
+	v.arrive = sync.OnceFunc(func() {
+		if close(v.reached); v.Request.Reached != nil {
+			v.Request.Reached(v)
+		}
+	})
 	v.Cluster, err = s.clusterBy(noting(s.Dialer(ctx, v), v.arrive), v, bundle)
 	return err
 }

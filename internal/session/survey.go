@@ -33,6 +33,7 @@ import (
 type Request struct {
 	Created  bool            // also read what the cluster created at Scaleway, for which bastide has no step
 	Checks   bool            // also read what the checks of the nodes need
+	Reached  func(*Survey)   // is called when the way to the nodes is open, and must not wait; optional
 	Strict   bool            // the caller refuses secrets that are not set, so they need no warning
 	Image    bool            // read the image even if nothing needs it
 	Replace  []string        // nodes that are created again, so they get the file's zone and type

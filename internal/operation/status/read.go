@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/addons"
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
@@ -56,13 +55,15 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	var snapshots diagnosis.Snapshots
 	var bucket sync.WaitGroup // it needs no survey
 	early, cancel := context.WithCancel(ctx)
+	ahead := &objectsAhead{env: s.Path()}
+	defer ahead.running.Wait()
 	defer bucket.Wait()
 	defer cancel()
 	bucket.Go(func() {
 		all, unlisted = s.Snapshots(early)
 		snapshots = Snapshots(early, s.Session, all, unlisted)
 	})
-	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true})
+	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Reached: func(v *session.Survey) { ahead.begin(early, v) }})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		}
 	})
 	if asks {
-		st.ask(ctx, s)
+		st.ask(ctx, s, ahead)
 	}
 	wg.Wait()
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -104,7 +105,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 }
 
 // ask asks the nodes, etcd, Kubernetes and the load balancer at the same time.
-func (st *Status) ask(ctx context.Context, s operation.Env) {
+func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead) {
 	v := st.Survey
 	var wg sync.WaitGroup
 	var tight []talos.Trouble
@@ -121,29 +122,26 @@ func (st *Status) ask(ctx context.Context, s operation.Env) {
 		tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
 	})
 	wg.Go(func() {
-		var uses []addons.Use
-		var version string
-		var noUses, noVersion error
+		var o objects
 		var others sync.WaitGroup
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		others.Go(func() { uses, noUses = Uses(ctx, v.Cluster) })
-		others.Go(func() { st.Edge, noEdge = edge.Read(ctx, v.Cluster.Kubernetes, v.Estate, st.Env) })
-		others.Go(func() { version, noVersion = v.Cluster.KubernetesVersion(ctx) })
+		others.Go(func() { o = ahead.get(ctx, v) })
 		if !well {
 			st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx)
 		}
 		if st.APIErr != nil {
 			cancel()
 		}
-		if others.Wait(); st.APIErr == nil {
-			st.Version, st.APIErr = version, noVersion
+		others.Wait()
+		if st.Edge, noEdge = o.edge, o.noEdge; st.APIErr == nil {
+			st.Version, st.APIErr = o.version, o.noVersion
 		}
 		if st.APIErr != nil {
 			return
 		}
-		if unchecked = noUses; unchecked == nil {
-			st.Deleted, unchecked = Deleted(ctx, v, uses, st.Env)
+		if unchecked = o.noUses; unchecked == nil {
+			st.Deleted, unchecked = Deleted(ctx, v, o.uses, st.Env)
 		}
 	})
 	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })

@@ -1,0 +1,58 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"sync"
+
+	"bastide/internal/addons"
+	"bastide/internal/addons/edge"
+	"bastide/internal/session"
+)
+
+// objects is what status reads from Kubernetes besides its nodes.
+type objects struct {
+	uses                      []addons.Use
+	edge                      []edge.Trouble
+	version                   string
+	noUses, noEdge, noVersion error
+}
+
+func readObjects(ctx context.Context, v *session.Survey, env string) (o objects) {
+	var all sync.WaitGroup
+	all.Go(func() { o.uses, o.noUses = Uses(ctx, v.Cluster) })
+	all.Go(func() { o.edge, o.noEdge = edge.Read(ctx, v.Cluster.Kubernetes, v.Estate, env) })
+	all.Go(func() { o.version, o.noVersion = v.Cluster.KubernetesVersion(ctx) })
+	all.Wait()
+	return o
+}
+
+// objectsAhead reads the objects while the survey still asks the nodes.
+type objectsAhead struct {
+	env     string
+	running sync.WaitGroup
+	once    sync.Once
+	read    chan objects // gets the first reading; nil if none began
+}
+
+// begin starts the reading, and returns at once.
+func (a *objectsAhead) begin(ctx context.Context, v *session.Survey) {
+	a.once.Do(func() {
+		a.read = make(chan objects, 1)
+		a.running.Go(func() { a.read <- readObjects(ctx, v, a.env) })
+	})
+}
+
+// get returns that reading. If it failed or never began, get reads now.
+func (a *objectsAhead) get(ctx context.Context, v *session.Survey) objects {
+	if a.once.Do(func() {}); a.read != nil {
+		select {
+		case o := <-a.read:
+			if cmp.Or(o.noUses, o.noEdge, o.noVersion) == nil {
+				return o
+			}
+		case <-ctx.Done():
+		}
+	}
+	return readObjects(ctx, v, a.env)
+}
