@@ -90,8 +90,9 @@ GOTEST := go test -count=1
 CLUSTER := GOGC=400 $(GOTEST) -tags cluster -parallel 4 -timeout 60m
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
 
+# The slowest packages come first, so that none runs alone at the end.
 unit: cluster-tools ## the tests near the code
-	$(CLUSTER) $(PACKAGES)
+	$(CLUSTER) -p 3 ./internal/talos/region ./internal/scaleway ./internal/talos $(PACKAGES)
 
 # The race detector makes a test up to ten times as long. So it watches the binary and its region through
 # one life of an estate. The soak tier gives it every package too.
