@@ -128,7 +128,7 @@ func (s *source) ownName(root, base *yaml.Node) {
 }
 
 // pathFields are the fields that name files, without the indexes of lists.
-var pathFields = regexp.MustCompile(`^(talos\.patches\..*|kubernetes\.(apiServer\.(auditPolicy|auditWebhook\.caBundle)|admission\.configuration)|admin\.sshKeys|edge\.acme\.caBundle|` +
+var pathFields = regexp.MustCompile(`^(talos\.patches\..*|kubernetes\.(apiServer\.(auditPolicy|auditWebhook\.caBundle)|admission\.configuration)|admin\.sshKeys|people\.sshKey|edge\.acme\.caBundle|` +
 	`addons\.(manifests\.files|charts\.path)|(addons\.\w+|gitops)\.valuesFiles)$`)
 
 // movePaths puts dir before the relative paths below a field.
@@ -142,7 +142,7 @@ func movePaths(n *yaml.Node, field, dir string) {
 	}
 	name := n.Value
 	if dir == "." || n.Kind != yaml.ScalarNode || name == "" || n.ShortTag() == "!!null" || !pathFields.MatchString(field) ||
-		filepath.IsAbs(name) || strings.HasPrefix(name, "~") || IsAddress(name) || field == "admin.sshKeys" && IsInlineSSHKey(name) {
+		filepath.IsAbs(name) || strings.HasPrefix(name, "~") || IsAddress(name) || strings.Contains(field, ".sshKey") && IsInlineSSHKey(name) {
 		return
 	}
 	n.Value, n.Tag = path.Join(dir, name), "!!str"

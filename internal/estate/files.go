@@ -42,7 +42,7 @@ func (e *Estate) RelativeFiles() []string {
 			out = append(out, f.file)
 		}
 	}
-	for _, entry := range e.Admin.SSHKeys {
+	for _, entry := range e.SSHKeys() {
 		if !IsInlineSSHKey(entry) && !filepath.IsAbs(entry) && !strings.HasPrefix(entry, "~/") {
 			out = append(out, entry)
 		}
@@ -87,6 +87,7 @@ func (s *source) checkFiles(e *Estate) {
 			e.Admin.PublicKeys = append(e.Admin.PublicKeys, line)
 		}
 	}
+	s.readPeopleKeys(e)
 }
 
 // readNamed reads a named file. It records errors.

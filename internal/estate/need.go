@@ -17,7 +17,7 @@ const (
 	// and policies.
 	Layout
 	// Place is the estate's name, project, region and bucket: enough to find what has
-	// its tags, and to lock it. If they are readable, it also has the recipients (for
+	// its tags, and to lock it. If they are readable, it also has the recipients and people (for
 	// the journal), the DNS zone (which may be in another project) and the names of
 	// the application's buckets (because a list of buckets can be incomplete). The mode of
 	// the network says which products a private estate cannot have.
@@ -52,7 +52,7 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 	}
 	if need == Place && e != nil {
 		e = &Estate{APIVersion: e.APIVersion, Kind: e.Kind, Name: e.Name, Dir: e.Dir, File: e.File, Scaleway: e.Scaleway,
-			Store: e.Store, Secrets: e.Secrets, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()}, Network: Network{Mode: e.Network.Mode}}
+			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()}, Network: Network{Mode: e.Network.Mode}}
 		if len(s.problems) > 0 {
 			e.Network.Mode = "" // it may be misspelled: look for everything
 		}
@@ -86,7 +86,7 @@ func (n Need) standsOn(path string, inText bool) bool {
 	}
 	switch n {
 	case Layout:
-		return inText || top == "admin" || strings.HasPrefix(path, "addons.cilium.") // its values open ports
+		return inText || top == "admin" || top == "people" || strings.HasPrefix(path, "addons.cilium.") // its values open ports
 	case Place:
 		return top == "" || slices.Contains([]string{"apiVersion", "kind", "name", "scaleway", "store"}, top) || path == "dns.zone"
 	}

@@ -34,32 +34,45 @@ func (s *source) validateRecipients(recipients []string) {
 	var kinds []bool // whether they are post-quantum
 	for i, text := range recipients {
 		path := indexed("secrets.recipients", i)
-		if strings.Contains(text, "AGE-PLUGIN-") {
-			s.refuse(path, "is the identity of an age plug-in", "it decrypts, and does not belong in a file that you commit",
-				"write the age1... line that the plug-in prints as the recipient")
+		if !s.validateAgeKey(path, text) || !kindKnown(text) {
 			continue
-		}
-		parsed, err := ParseRecipient(text, nil)
-		if err != nil {
-			hint := "write the age1... line that age-keygen printed as the public key"
-			if strings.HasPrefix(text, "ssh-") {
-				hint = "an SSH key cannot be used here; make a key with age-keygen and write its age1... line"
-			}
-			if text != "" {
-				s.refuse(path, quoted(text)+" is not an age public key", "the secrets bundle could not be encrypted to it", hint)
-			}
-			continue
-		}
-		if _, is := parsed.(*plugin.Recipient); is {
-			continue // only the plug-in knows its kind
 		}
 		if kinds = append(kinds, PostQuantum(text)); kinds[0] != PostQuantum(text) {
-			s.refuse(path, "mixes post-quantum and classic keys",
-				"age does not encrypt a file to both, because the weaker key would decide its security",
-				"use keys of one kind for all recipients")
+			s.refuseMixed(path)
 		}
 	}
 	s.noRepeat("secrets.recipients", recipients)
+}
+
+func (s *source) refuseMixed(path string) {
+	s.refuse(path, "mixes post-quantum and classic keys",
+		"age does not encrypt a file to both, because the weaker key would decide its security",
+		"use keys of one kind for all recipients")
+}
+
+// validateAgeKey says whether a text is one age public key.
+func (s *source) validateAgeKey(path, text string) bool {
+	if strings.Contains(text, "AGE-PLUGIN-") {
+		s.refuse(path, "is the identity of an age plug-in", "it decrypts, and does not belong in a file that you commit",
+			"write the age1... line that the plug-in prints as the recipient")
+		return false
+	}
+	_, err := ParseRecipient(text, nil)
+	if err != nil && text != "" {
+		hint := "write the age1... line that age-keygen printed as the public key"
+		if strings.HasPrefix(text, "ssh-") {
+			hint = "an SSH key cannot be used here; make a key with age-keygen and write its age1... line"
+		}
+		s.refuse(path, quoted(text)+" is not an age public key", "secrets could not be encrypted to it", hint)
+	}
+	return err == nil
+}
+
+// kindKnown says whether PostQuantum can judge a key. Only a plug-in knows the kind of its keys.
+func kindKnown(text string) bool {
+	parsed, err := ParseRecipient(text, nil)
+	_, ofPlugIn := parsed.(*plugin.Recipient)
+	return err == nil && !ofPlugIn
 }
 
 // PostQuantum says whether a recipient is one of age's own post-quantum kinds.

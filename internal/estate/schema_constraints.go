@@ -16,7 +16,7 @@ var constraints = map[string]map[string]any{
 	"Scaleway.Region":   {"enum": usableRegions()},
 	"Scaleway.Zones": {"minItems": 1, "maxItems": 1,
 		"items": map[string]any{"type": "string", "enum": usableZones(regions...)}},
-	"Secrets.Recipients":     {"minItems": 1, "uniqueItems": true},
+	"Secrets.Recipients":     {"uniqueItems": true},
 	"Secrets.Values":         {"propertyNames": map[string]any{"pattern": SecretName.String()}},
 	"Store.Bucket":           {"pattern": bucketName.String()},
 	"Replica.Endpoint":       {"pattern": replicaAddress.String()},
@@ -65,7 +65,7 @@ var constraints = map[string]map[string]any{
 	"Admin.TalosAPI":                {"enum": talosAPIs},
 	"Estate.Frozen":                 {"uniqueItems": true},
 	"Edge.Pools":                    {"uniqueItems": true},
-	"Admin.SSHKeys":                 {"minItems": 1, "uniqueItems": true},
+	"Admin.SSHKeys":                 {"uniqueItems": true},
 	"API.LoadBalancer":              offer(loadBalancerTypes, loadBalancerType),
 	"API.Names":                     {"uniqueItems": true},
 	"ControlPlane.Count":            {"enum": []int{1, 3, 5, 7}},
@@ -89,6 +89,13 @@ var constraints = map[string]map[string]any{
 	"Taint.Key":                     {"pattern": labelKey},
 	"Taint.Effect":                  {"enum": taintEffects},
 	"AdmissionPlugin.Configuration": {"minLength": 1},
+
+	"Estate": {"if": map[string]any{"required": []string{"people"}, "properties": map[string]any{"people": map[string]any{"not": map[string]any{"type": "null"},
+		"contains": map[string]any{"required": []string{"role"}, "properties": map[string]any{"role": map[string]any{"pattern": caseless("^" + PersonAdmin + "$")}}}}}},
+		"else": map[string]any{"required": []string{"secrets"}, "properties": map[string]any{"secrets": needs("recipients"), "admin": needs("sshKeys")}}},
+	"Person.Name":   {"pattern": personName.String(), "maxLength": maxPersonName, "not": map[string]any{"enum": reservedPeople}},
+	"Person.Role":   {"enum": personRoles},
+	"Person.Groups": {"uniqueItems": true, "items": map[string]any{"type": "string", "pattern": groupName.String()}},
 
 	"Tenants.Pools":   {"minItems": 1, "uniqueItems": true},
 	"Tenants.Runtime": {"enum": runtimes},
@@ -147,6 +154,12 @@ const (
 	labelKey   = `^([a-z0-9]([a-z0-9.-]*[a-z0-9])?/)?` + labelWord + `$`
 	labelValue = `^(` + labelWord + `)?$`
 )
+
+// needs is the schema of a section that must have a list with at least one item.
+func needs(key string) map[string]any {
+	return map[string]any{"type": "object", "required": []string{key},
+		"properties": map[string]any{key: map[string]any{"minItems": 1, "not": map[string]any{"type": "null"}}}}
+}
 
 func labels() map[string]any {
 	return map[string]any{"propertyNames": map[string]any{"pattern": labelKey},

@@ -58,6 +58,8 @@ var forms = map[string]form{
 	"DNS.Edge":          domain,
 	"EdgeHost.Name":     domain,
 
+	"Person.AgeKey": {spell: strings.TrimSpace},
+
 	"ControlPlane.Zones": lower,
 	"Pool.Zones":         lower,
 	"Pool.Extensions":    fitting(extensionName, strings.ToLower),

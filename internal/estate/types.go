@@ -35,6 +35,9 @@ type Estate struct {
 	DNS          *DNS         `yaml:"dns"`    // records in a zone that exists at Scaleway
 	Backup       *Backup      `yaml:"backup"` // snapshots of etcd, which the cluster takes regularly
 
+	// People are the members of the team, each with their own keys and rights.
+	People []Person `yaml:"people"`
+
 	// Tenants confines the pods of namespaces that run strangers' code.
 	Tenants *Tenants `yaml:"tenants"`
 
@@ -68,7 +71,7 @@ type Scaleway struct {
 
 // Secrets names who can decrypt the machine secrets bundle, and the secrets that files refer to.
 type Secrets struct {
-	Recipients []string `yaml:"recipients" estate:"required,example=[age1...]"` // age public keys (age1...)
+	Recipients []string `yaml:"recipients" estate:"example=[age1...]"` // age public keys (age1...); needed unless people has an admin
 
 	// Values are the secrets that patches, chart values and manifests refer to as ${NAME}, by name.
 	Values map[string]SecretValue `yaml:"values"`
@@ -217,9 +220,9 @@ type Gateway struct {
 
 // Admin says who may come in, and how.
 type Admin struct {
-	CIDRs   []Prefix `yaml:"cidrs" estate:"required,example=[198.51.100.7/32]"`         // public IPv4 ranges that may reach the bastion, or the nodes of a public estate
-	Door    string   `yaml:"door" estate:"default=bastion"`                             // bastion
-	SSHKeys []string `yaml:"sshKeys" estate:"required,example=[~/.ssh/id_ed25519.pub]"` // public keys: a file (~ allowed) or the key itself
+	CIDRs   []Prefix `yaml:"cidrs" estate:"required,example=[198.51.100.7/32]"` // public IPv4 ranges that may reach the bastion, or the nodes of a public estate
+	Door    string   `yaml:"door" estate:"default=bastion"`                     // bastion
+	SSHKeys []string `yaml:"sshKeys" estate:"example=[~/.ssh/id_ed25519.pub]"`  // public keys: a file (~ allowed) or the key itself; needed unless an admin of people has one
 
 	// OpenToTheWorld allows ranges such as 0.0.0.0/0 in cidrs. Each run then says so.
 	OpenToTheWorld bool `yaml:"openToTheWorld"`
@@ -227,8 +230,8 @@ type Admin struct {
 	// onDemand while bastide works on them.
 	TalosAPI string `yaml:"talosApi" estate:"default=always"`
 
-	// PublicKeys are the SSH keys as one line each, type and key without
-	// comment, gathered by Load from SSHKeys.
+	// PublicKeys are the admins' SSH keys as one line each, type and key without
+	// comment, gathered by Load from SSHKeys and from people.
 	PublicKeys []string `yaml:"-"`
 }
 

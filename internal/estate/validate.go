@@ -22,6 +22,7 @@ func (s *source) validate(e *Estate) {
 	s.validateAuditWebhook(e)
 	s.validateNetwork(e)
 	s.validateAdmin(&e.Admin)
+	s.validatePeople(e)
 	s.validateAPI(&e.API)
 	s.validateControlPlane(e)
 	s.validatePools(e)

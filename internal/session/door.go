@@ -102,7 +102,7 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 // findKeys finds the user's SSH keys, once. The caller holds mu.
 func (s *Session) findKeys() (err error) {
 	if s.sshKeys == nil {
-		src := door.KeySource{Getenv: s.Getenv, Home: s.Getenv("HOME"), Dir: s.Estate.Dir, Allowed: s.Estate.Admin.SSHKeys}
+		src := door.KeySource{Getenv: s.Getenv, Home: s.Getenv("HOME"), Dir: s.Estate.Dir, Allowed: s.Estate.SSHKeys()}
 		if s.config.Ask != nil {
 			src.Passphrase = func(file string) ([]byte, error) { return s.config.Ask("passphrase of " + file) }
 		}

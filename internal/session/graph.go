@@ -16,7 +16,7 @@ import (
 func Draft(e *estate.Estate) (*blueprint.Graph, error) { return build(e, nil) }
 
 func build(e *estate.Estate, booked map[string]netip.Addr) (*blueprint.Graph, error) {
-	g, err := blueprint.Build(e, booked, e.Admin.PublicKeys)
+	g, err := blueprint.Build(e, booked, e.ProjectKeys())
 	if err != nil {
 		return nil, outcome.Refuse("cannot plan the estate", err.Error(), "change the file").Because(err)
 	}

@@ -58,6 +58,7 @@ type Session struct {
 	Clock  api.Clock      // of this machine, by the answers of the API
 
 	config  Config
+	user    func() *vault.User
 	plugIn  plugIn
 	bundle  atomic.Pointer[vault.Bundle]
 	lock    atomic.Pointer[Lock] // nil while this run does not hold it
@@ -106,6 +107,7 @@ func (s *Session) Config() Config { return s.config }
 // New opens an estate that has no file.
 func New(e *estate.Estate, c Config) *Session {
 	s := &Session{Estate: e, config: c}
+	s.user = sync.OnceValue(s.newUser)
 	s.Values = &values.Reader{Source: s, Estate: e, Learn: s.learn}
 	return s
 }
@@ -128,7 +130,7 @@ func (s *Session) Close() error {
 
 // Vault is the environment's encrypted secrets bundle.
 func (s *Session) Vault() vault.File {
-	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Secrets.Recipients, Notice: s.noticeOnce}
+	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Recipients(), Notice: s.noticeOnce}
 }
 
 // Bundle decrypts the secrets bundle.
@@ -136,14 +138,7 @@ func (s *Session) Bundle() (*vault.Bundle, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if s.bundle.Load() == nil {
-		keys := vault.Keys{IdentityFile: s.Getenv(vault.IdentityVariable), Notice: s.config.Notice}
-		if s.config.Ask != nil {
-			keys.Prompt = func(label string) (vault.Secret, error) {
-				text, err := s.config.Ask(label)
-				return vault.NewSecret(string(text)), err
-			}
-		}
-		b, err := s.Vault().Load(keys, time.Now())
+		b, err := s.user().Bundle(time.Now())
 		if err != nil {
 			return nil, err
 		}
@@ -161,6 +156,7 @@ func (s *Session) noticeOnce(text string) {
 
 // Use makes a bundle the session's.
 func (s *Session) Use(b *vault.Bundle) {
+	b.Follows(s.bundle.Load())
 	s.bundle.Store(b)
 	for _, secret := range b.Secrets() {
 		s.learn(secret)

@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -33,7 +34,7 @@ func (b *Bundle) TalosClient(now time.Time, lifetime time.Duration) (tls.Certifi
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
-	return b.client(b.machine.Certs.OS, b.rotation.OS, pkix.Name{Organization: []string{string(role.Admin)}}, private, now, lifetime)
+	return b.client(b.machine.Certs.OS, b.rotation.OS, pkix.Name{CommonName: b.person, Organization: []string{string(role.Admin)}}, private, now, lifetime)
 }
 
 // KubernetesClient returns the admin's client certificate for the Kubernetes API and the
@@ -43,7 +44,7 @@ func (b *Bundle) KubernetesClient(now time.Time, lifetime time.Duration) (tls.Ce
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
-	return b.client(b.machine.Certs.K8s, b.rotation.K8s, pkix.Name{CommonName: "admin", Organization: []string{"system:masters"}}, private, now, lifetime)
+	return b.client(b.machine.Certs.K8s, b.rotation.K8s, pkix.Name{CommonName: b.user(), Organization: []string{"system:masters"}}, private, now, lifetime)
 }
 
 // Talosconfig is talosctl's configuration as YAML. It is secret. Endpoints are control
@@ -53,8 +54,12 @@ func (b *Bundle) Talosconfig(cluster string, endpoints, nodes []string, now time
 	if err != nil {
 		return nil, err
 	}
+	return pair{crt, key, base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))}.talosconfig(cluster, endpoints, nodes)
+}
+
+func (p pair) talosconfig(cluster string, endpoints, nodes []string) ([]byte, error) {
 	type m = map[string]any
-	entry := m{"endpoints": endpoints, "ca": base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS)), "crt": crt, "key": key}
+	entry := m{"endpoints": endpoints, "ca": p.Authorities, "crt": p.Certificate, "key": p.Key}
 	if len(nodes) > 0 {
 		entry["nodes"] = nodes
 	}
@@ -68,14 +73,25 @@ func (b *Bundle) Kubeconfig(cluster, server string, now time.Time, lifetime time
 	if err != nil {
 		return nil, err
 	}
-	user := "admin@" + cluster
+	return pair{crt, key, base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))}.kubeconfig(cluster, server, b.user(), nil)
+}
+
+// user is the admin's name in Kubernetes.
+func (b *Bundle) user() string { return cmp.Or(b.person, "admin") }
+
+// kubeconfig asks for groups by impersonation: unlike a group in the certificate, that right can be taken away.
+func (p pair) kubeconfig(cluster, server, name string, groups []string) ([]byte, error) {
+	user := name + "@" + cluster
 	type m = map[string]any
+	login := m{"client-certificate-data": p.Certificate, "client-key-data": p.Key}
+	if len(groups) > 0 {
+		login["as"], login["as-groups"] = name, groups
+	}
 	return yaml.Marshal(m{
 		"apiVersion": "v1", "kind": "Config", "current-context": user,
-		"clusters": []m{{"name": cluster, "cluster": m{"server": server,
-			"certificate-authority-data": base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))}}},
+		"clusters": []m{{"name": cluster, "cluster": m{"server": server, "certificate-authority-data": p.Authorities}}},
 		"contexts": []m{{"name": user, "context": m{"cluster": cluster, "namespace": "default", "user": user}}},
-		"users":    []m{{"name": user, "user": m{"client-certificate-data": crt, "client-key-data": key}}},
+		"users":    []m{{"name": user, "user": login}},
 	})
 }
 

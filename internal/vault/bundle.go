@@ -35,6 +35,7 @@ type Bundle struct {
 	machine    *secrets.Bundle
 	rotation   rotation
 	identities []age.Identity // that decrypted it
+	person     string         // their owner's name in people
 }
 
 // BundleOptions are empty, except in tests: an RSA key takes a second, so most ask for another kind.

@@ -82,6 +82,8 @@ type Keys struct {
 	// Prompt asks the user for a secret; nil without a terminal.
 	Prompt func(label string) (Secret, error)
 	Notice func(string) // gets what plug-ins say; optional
+
+	read *[]age.Identity // collects the identities that were read; optional
 }
 
 // Sealed is the encrypted bundle.

@@ -18,7 +18,10 @@ const maxWorkFactor = 20
 
 // identities reads the age identity, which can have a passphrase, or asks for one if none
 // is given.
-func (k Keys) identities() ([]age.Identity, error) {
+func (k Keys) identities() (found []age.Identity, _ error) {
+	if k.read != nil {
+		defer func() { *k.read = append(*k.read, found...) }()
+	}
 	if k.IdentityFile == "" {
 		return k.asked()
 	}

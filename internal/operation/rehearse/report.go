@@ -22,7 +22,7 @@ func (a *Options) reportStage(e *estate.Estate, speed float64, story string) {
 		return
 	}
 	a.ToPage.Result("rehearsal", "", report.Rehearsal{Speed: speed, Story: story})
-	if g, err := blueprint.Build(e, nil, e.Admin.PublicKeys); err == nil { // otherwise up says why
+	if g, err := blueprint.Build(e, nil, e.ProjectKeys()); err == nil { // otherwise up says why
 		a.ToPage.Result("map", "", picture.MapOf(e, plan.Make(g, plan.Live{}).Steps()))
 		a.ToPage.Cost(price.Make(g, &plan.Live{}, price.Table()))
 	}

@@ -123,7 +123,7 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		create(sshKeyFile+".pub", "its public half", writePublicKey)
 	}
 	create(vault.FileName, "the cluster's secrets, encrypted; commit it", func(path string) error {
-		_, err := vault.File{Path: path, Recipients: e.Secrets.Recipients}.New(e.Talos.Version, time.Now())
+		_, err := vault.File{Path: path, Recipients: e.Recipients()}.New(e.Talos.Version, time.Now())
 		return err
 	})
 	create(schemaFile, "for your editor", writeSchema)

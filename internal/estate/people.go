@@ -1,0 +1,66 @@
+package estate
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+)
+
+// The roles of people.
+const (
+	PersonReader   = "reader"
+	PersonOperator = "operator"
+	PersonAdmin    = "admin"
+)
+
+var personRoles = []string{PersonReader, PersonOperator, PersonAdmin}
+
+// Admin says whether the person opens the secrets bundle.
+func (p Person) Admin() bool { return p.Role == PersonAdmin }
+
+// Group is the only group in the person's certificate for Kubernetes. A certificate cannot be revoked, but the
+// bindings of its group can. The group depends on the age key, so a later namesake revives no old certificate.
+func (p Person) Group() string {
+	sum := sha256.Sum256([]byte(strings.TrimSpace(p.AgeKey)))
+	return "bastide:person:" + p.Name + ":" + hex.EncodeToString(sum[:10])
+}
+
+// Members are the people who are not admins. They get credentials instead of the secrets bundle.
+func (e *Estate) Members() []Person {
+	return slices.DeleteFunc(slices.Clone(e.People), Person.Admin)
+}
+
+// Recipients are the age keys that open the secrets bundle: secrets.recipients, and those of the admins.
+func (e *Estate) Recipients() []string {
+	out := slices.Clone(e.Secrets.Recipients)
+	for _, p := range e.People {
+		if p.Admin() && p.AgeKey != "" && !slices.Contains(out, p.AgeKey) {
+			out = append(out, p.AgeKey)
+		}
+	}
+	return out
+}
+
+// SSHKeys are the entries of admin.sshKeys and of all people: files, or the keys themselves.
+func (e *Estate) SSHKeys() []string {
+	out := slices.Clone(e.Admin.SSHKeys)
+	for _, p := range e.People {
+		if p.SSHKey != "" && !slices.Contains(out, p.SSHKey) {
+			out = append(out, p.SSHKey)
+		}
+	}
+	return out
+}
+
+// ProjectKeys are the SSH keys to register in the project. A public estate has no bastion, so only its admins need
+// theirs there, for rescue systems.
+func (e *Estate) ProjectKeys() []string {
+	out := slices.Clone(e.Admin.PublicKeys)
+	for _, p := range e.People {
+		if !e.Public() && p.PublicKey != "" && !slices.Contains(out, p.PublicKey) {
+			out = append(out, p.PublicKey)
+		}
+	}
+	return out
+}

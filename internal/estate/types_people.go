@@ -1,0 +1,13 @@
+package estate
+
+// Person is one member of the team, or a program such as CI, with credentials of their own.
+type Person struct {
+	Name   string   `yaml:"name" estate:"required,example=ada"`       // in their certificates, and so in the audit log
+	SSHKey string   `yaml:"sshKey"`                                   // public key that opens the bastion: a file, or the key itself
+	AgeKey string   `yaml:"ageKey" estate:"required,example=age1..."` // age public key to which their credentials are encrypted
+	Role   string   `yaml:"role"`                                     // reader, operator or admin; only an admin opens the secrets bundle
+	Groups []string `yaml:"groups"`                                   // instead of a role: Kubernetes groups, to which you bind roles yourself
+
+	// PublicKey is SSHKey as one line, type and key without comment, read by Load.
+	PublicKey string `yaml:"-"`
+}

@@ -1,0 +1,175 @@
+package vault
+
+import (
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/siderolabs/talos/pkg/machinery/role"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+)
+
+// Client gives credentials for both APIs. A bundle signs new ones. Credentials have one pair, and ignore the lifetime.
+type Client interface {
+	TalosClient(now time.Time, lifetime time.Duration) (tls.Certificate, *x509.CertPool, error)
+	KubernetesClient(now time.Time, lifetime time.Duration) (tls.Certificate, *x509.CertPool, error)
+	Talosconfig(cluster string, endpoints, nodes []string, now time.Time, lifetime time.Duration) ([]byte, error)
+	Kubeconfig(cluster, server string, now time.Time, lifetime time.Duration) ([]byte, error)
+}
+
+var _, _ Client = (*Bundle)(nil), (*Credentials)(nil)
+
+// CredentialsLifetime is how long a person's certificates are valid. Talos cannot revoke one, so it is short.
+const CredentialsLifetime = 90 * 24 * time.Hour
+
+// Credentials are what a person has instead of the bundle. They print without their keys.
+type Credentials struct {
+	Name    string
+	Role    string   // reader or operator; empty with Groups
+	Groups  []string // that the kubeconfig impersonates
+	Expires time.Time
+	Access  Access
+
+	talos, kubernetes pair
+}
+
+// Access is what the door needs without Scaleway's API.
+type Access struct {
+	Bastion   netip.AddrPort `json:"bastion,omitzero"` // not valid in a public estate
+	GatewayID string         `json:"gatewayId,omitempty"`
+	HostKey   string         `json:"hostKey,omitempty"` // of the bastion, as in authorized_keys
+	API       string         `json:"api"`               // such as https://172.16.0.3:6443
+	Nodes     []NodeAddress  `json:"nodes"`
+}
+
+// NodeAddress says where a node's Talos API is.
+type NodeAddress struct {
+	Name         string     `json:"name"`
+	Address      netip.Addr `json:"address"`
+	ControlPlane bool       `json:"controlPlane,omitempty"`
+}
+
+// pair is a client certificate with its key, and the authorities of the servers. All are base64 of PEM.
+type pair struct {
+	Certificate string `json:"certificate"`
+	Key         string `json:"key"`
+	Authorities string `json:"authorities"`
+}
+
+// Issue signs the credentials of a person who is no admin. They carry no right in Kubernetes: bindings of
+// the person's own group give those.
+func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credentials, error) {
+	_, talosKey, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	kubernetesKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	c := &Credentials{Name: p.Name, Role: p.Role, Groups: p.Groups, Access: access}
+	c.talos.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))
+	c.kubernetes.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))
+	if c.talos.Certificate, c.talos.Key, err = encodePair(b.client(b.machine.Certs.OS, b.rotation.OS,
+		pkix.Name{CommonName: p.Name, Organization: []string{string(role.Reader)}}, talosKey, now, CredentialsLifetime)); err != nil {
+		return nil, err
+	}
+	if c.kubernetes.Certificate, c.kubernetes.Key, err = encodePair(b.client(b.machine.Certs.K8s, b.rotation.K8s,
+		pkix.Name{CommonName: p.Name, Organization: []string{p.Group()}}, kubernetesKey, now, CredentialsLifetime)); err != nil {
+		return nil, err
+	}
+	return c, c.check()
+}
+
+// check reads both pairs, and sets Expires.
+func (c *Credentials) check() error {
+	for _, p := range []pair{c.talos, c.kubernetes} {
+		cert, _, err := p.client()
+		if err != nil {
+			return err
+		}
+		if c.Expires.IsZero() || cert.Leaf.NotAfter.Before(c.Expires) {
+			c.Expires = cert.Leaf.NotAfter
+		}
+	}
+	return nil
+}
+
+func (p pair) client() (tls.Certificate, *x509.CertPool, error) {
+	crt, err1 := base64.StdEncoding.DecodeString(p.Certificate)
+	key, err2 := base64.StdEncoding.DecodeString(p.Key)
+	authorities, err3 := base64.StdEncoding.DecodeString(p.Authorities)
+	block, _ := pem.Decode(crt)
+	pool := x509.NewCertPool()
+	if errors.Join(err1, err2, err3) != nil || block == nil || !pool.AppendCertsFromPEM(authorities) {
+		return tls.Certificate{}, nil, errors.New("a certificate is damaged")
+	}
+	leaf, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		return tls.Certificate{}, nil, err
+	}
+	private, err := signer(key)
+	if err != nil {
+		return tls.Certificate{}, nil, fmt.Errorf("a key %w", err)
+	}
+	return tls.Certificate{Certificate: [][]byte{block.Bytes}, PrivateKey: private, Leaf: leaf}, pool, nil
+}
+
+func (c *Credentials) valid(now time.Time) error {
+	if now.Before(c.Expires) {
+		return nil
+	}
+	return outcome.Refuse("the credentials of "+c.Name+" cannot be used", "they expired on "+c.Expires.UTC().Format(time.DateOnly), askAdmin(c.Name))
+}
+
+// TalosClient returns the person's certificate for the Talos API, which has the role os:reader.
+func (c *Credentials) TalosClient(now time.Time, _ time.Duration) (tls.Certificate, *x509.CertPool, error) {
+	if err := c.valid(now); err != nil {
+		return tls.Certificate{}, nil, err
+	}
+	return c.talos.client()
+}
+
+// KubernetesClient returns the person's certificate for the Kubernetes API. It does not impersonate Groups.
+func (c *Credentials) KubernetesClient(now time.Time, _ time.Duration) (tls.Certificate, *x509.CertPool, error) {
+	if err := c.valid(now); err != nil {
+		return tls.Certificate{}, nil, err
+	}
+	return c.kubernetes.client()
+}
+
+// Talosconfig is talosctl's configuration as YAML. It is secret.
+func (c *Credentials) Talosconfig(cluster string, endpoints, nodes []string, now time.Time, _ time.Duration) ([]byte, error) {
+	if err := c.valid(now); err != nil {
+		return nil, err
+	}
+	return c.talos.talosconfig(cluster, endpoints, nodes)
+}
+
+// Kubeconfig is kubectl's configuration as YAML. It is secret.
+func (c *Credentials) Kubeconfig(cluster, server string, now time.Time, _ time.Duration) ([]byte, error) {
+	if err := c.valid(now); err != nil {
+		return nil, err
+	}
+	return c.kubernetes.kubeconfig(cluster, server, c.Name, c.Groups)
+}
+
+// Secrets are the private keys, to mask them in output.
+func (c *Credentials) Secrets() []Secret {
+	return []Secret{NewSecret(c.talos.Key), NewSecret(c.kubernetes.Key)}
+}
+
+// Format keeps the keys out of all output.
+func (c Credentials) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("credentials of " + c.Name)) }
