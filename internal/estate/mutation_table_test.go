@@ -7,7 +7,7 @@ import "slices"
 type mutation struct{ at, value, refused string }
 
 var mutations = slices.Concat(formMutations, cloudMutations, talosMutations, kubernetesMutations, networkMutations, nodeMutations, secrecyMutations, postgresMutations, servicesMutations,
-	addonsMutations, tenantMutations, peopleMutations, healthCheckMutations)
+	addonsMutations, tenantMutations, peopleMutations, healthCheckMutations, maintenanceMutations)
 
 // formMutations are rows of the table for the form of the file, its words and keys,
 // and the estate's name.

@@ -26,6 +26,8 @@ var (
 	healthSource string
 	//go:embed types_edge.go
 	edgeSource string
+	//go:embed types_maintenance.go
+	maintenanceSource string
 	//go:embed types_people.go
 	peopleSource string
 )
@@ -37,7 +39,7 @@ var (
 // The generator is our own, because the keys, defaults and requirements are in tags that
 // the decoder reads too. A library would need them twice.
 func Schema() ([]byte, error) {
-	g := generator{docs: fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, peopleSource), definitions: map[string]any{}}
+	g := generator{docs: fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource, peopleSource), definitions: map[string]any{}}
 	root := g.object(reflect.TypeFor[Estate]())
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["$id"] = "urn:bastide:estate:v1" // a name, and no address: nothing is to be fetched

@@ -108,6 +108,11 @@ var constraints = map[string]map[string]any{
 	"HealthCheck.Kind":       {"pattern": kindName.String()},
 	"HealthCheck.Namespace":  {"pattern": namespaceName.String()},
 
+	"Window.Days":     {"minItems": 1, "uniqueItems": true, "items": map[string]any{"type": "string", "enum": weekdays}},
+	"Window.Start":    {"pattern": timeOfDay.String()},
+	"Window.Hours":    {"minimum": 1, "maximum": longestWindow},
+	"Window.TimeZone": {"pattern": zoneName.String()},
+
 	"Postgres.Engine":              offer(postgresEngines, postgresEngine),
 	"Postgres.Type":                {"pattern": databaseType.String()},
 	"Postgres.Settings":            {"propertyNames": map[string]any{"pattern": settingName.String()}},

@@ -157,7 +157,7 @@ func TestSchemaIsNoStricterThanTheDecoder(t *testing.T) {
 
 // Each constraint is on a field that exists, each field has a description.
 func TestSchemaCoversTheTypes(t *testing.T) {
-	docs := fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, peopleSource)
+	docs := fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource, peopleSource)
 	fields := map[string]bool{}
 	collect(reflect.TypeFor[Estate](), fields, func(name, typeName string) {
 		if docs[name] == "" && docs[typeName] == "" {

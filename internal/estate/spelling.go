@@ -87,6 +87,11 @@ var forms = map[string]form{
 	"HealthCheck.Timeout": duration,
 	"Bucket.Versioning":   {spell: spellSwitch, written: func(p string) string { return caseless(p) + "|" + writtenTruth }, truths: anyTruth},
 
+	"Repair.RebootAfter":  duration,
+	"Repair.ReplaceAfter": duration,
+	"Window.Days":         {spell: spellWeekday, written: writtenWeekday},
+	"Maintenance.Repair":  {blank: "it could mean reboots after the default time, or none", fill: "write repair: {} for reboots, or remove the line"},
+
 	"APIServer.ExtraArgs": flagValues,
 	"Etcd.ExtraArgs":      flagValues,
 	"Kubelet.ExtraArgs":   flagValues,

@@ -44,6 +44,9 @@ type Estate struct {
 	// HealthChecks have to hold before a node is drained, and before an upgrade.
 	HealthChecks []HealthCheck `yaml:"healthChecks"`
 
+	// Maintenance says what bastide maintain may do; without it, that command only reports.
+	Maintenance Maintenance `yaml:"maintenance"`
+
 	// Frozen are names of nodes that bastide leaves alone: it does not configure, reboot, upgrade or remove them.
 	Frozen []string `yaml:"frozen"`
 

@@ -38,6 +38,7 @@ func (s *source) validate(e *Estate) {
 	s.validateGitOps(e.GitOps)
 	s.validateBackup(e.Backup)
 	s.validateHealthChecks(e.HealthChecks)
+	s.validateMaintenance(e.Maintenance)
 	s.refuseBare()
 	s.validateRoom(e)
 	s.validatePatches(e)

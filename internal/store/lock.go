@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -127,8 +128,11 @@ func (s *Store) Acquire(ctx context.Context, r Request) (*Held, error) {
 		}
 	}
 	return nil, outcome.Refuse(s.o.Estate+" was not locked", "other runs keep taking the lock first",
-		"check who else works on it, then run the command again")
+		"check who else works on it, then run the command again").Because(ErrBusy)
 }
+
+// ErrBusy is the cause of an error that says that another run holds the lock.
+var ErrBusy = errors.New("another run holds the lock")
 
 // Busy is the refusal that Acquire would give now, because another run holds the
 // lock; nil when there is none, or that cannot be told.
@@ -170,7 +174,7 @@ func (s *Store) write(ctx context.Context, l Lock, when condition) (object, erro
 
 func (s *Store) taken(there *State, r Request) error {
 	return outcome.Refuse(s.o.Estate+" is locked", there.String(),
-		fmt.Sprintf("wait for it to end; if you are sure that it is dead, remove the lock with %s %s", r.Unlock, there.ID))
+		fmt.Sprintf("wait for it to end; if you are sure that it is dead, remove the lock with %s %s", r.Unlock, there.ID)).Because(ErrBusy)
 }
 
 // String says who holds a lock, and for how long.

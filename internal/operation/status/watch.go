@@ -67,6 +67,9 @@ func same(a, b ui.Problem) bool {
 // seesAll says that a problem which a status does not list is solved, and not hidden by a worse one.
 func seesAll(s ui.Status) bool { return s.Healthy || s.Kubernetes != nil && s.Kubernetes.Reachable }
 
+// SeesAll is seesAll for other watchers.
+func (r Reading) SeesAll() bool { return seesAll(r.Status) }
+
 func concerns(s ui.Status, subject string) bool {
 	return slices.ContainsFunc(s.Causes, func(p ui.Problem) bool {
 		return p.Subject == subject || slices.ContainsFunc(p.Consequences, func(c ui.Consequence) bool { return c.Subject == subject })

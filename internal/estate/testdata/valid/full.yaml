@@ -187,3 +187,12 @@ healthChecks:
     name: rook-ceph
     expr: status.ceph.health == "HEALTH_OK"
     timeout: 30m
+maintenance:
+  snapshots: true
+  defragment: true
+  repair: {rebootAfter: 15m, replaceAfter: 30m, deleteLocalData: false}
+  window: {days: [sat], start: "03:00", hours: 3, timeZone: Europe/Paris}
+  alerts:
+    alertmanager: https://alerts.example.org
+    webhook: $ALERT_WEBHOOK
+    heartbeat: https://beat.example.org/staging

@@ -1,0 +1,54 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/status"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/session"
+	"bastide/internal/ui"
+)
+
+// Keeper does the rounds of one run. It opens the environment for each, so it always has the newest file and secrets.
+type Keeper struct {
+	Options
+	Config session.Config
+	User   operation.User
+	Every  time.Duration // 0 for a single round
+
+	last *estate.Estate // the last file that loaded
+}
+
+// Round does one round, and announces its result.
+func (k *Keeper) Round(ctx context.Context) round.Result {
+	c := k.Config
+	c.Writes, c.Quiet = !k.DryRun, k.last != nil
+	var result round.Result
+	s, err := session.Open(c)
+	if err != nil {
+		result = k.broken(err)
+	} else {
+		defer func() { _ = s.Close() }()
+		k.last = s.Estate
+		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.Options)
+	}
+	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
+		k.announce(ctx, s, k.last, result)
+	}
+	return result
+}
+
+// broken is the result of a round whose file cannot be used.
+func (k *Keeper) broken(err error) round.Result {
+	name, env := "", shell.Path(k.Config.Path)
+	if k.last != nil {
+		name = k.last.Name
+	}
+	p := round.Advise(problemOf(causeFileBroken, "the file", "nothing was checked", env, err), "correct the file; `bastide validate "+env+"` shows each mistake")
+	return round.Result{Estate: name, At: time.Now(), Problems: []ui.Problem{p}, Status: status.Unread(name, err).Status, Err: err}
+}

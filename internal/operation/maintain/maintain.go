@@ -1,0 +1,97 @@
+// Package maintain looks after an estate between commands. A round reads it once, and gives that reading to each
+// task. A task reports what it finds, and changes what the section maintenance of the file allows.
+//
+// To add a task, write a function for [round.Task], and list it in tasks.go. It makes each change in [round.Round.Act].
+package maintain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/status"
+	"bastide/internal/outcome"
+	"bastide/internal/ui"
+)
+
+// The causes that maintain adds to those of status. They are in the JSON and in alerts, so they never change.
+const (
+	causeTaskFailed = "task-failed"
+	causeFileBroken = "file-broken"
+)
+
+// Options are the flags of maintain.
+type Options struct {
+	DryRun bool
+}
+
+// Round does one round. What fails is a problem of its result.
+func Round(ctx context.Context, s operation.Env, o Options) round.Result {
+	s.User = unattended{s.User}
+	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun}
+	return play(ctx, r, read, tasks)
+}
+
+// read gives a round its reading.
+func read(ctx context.Context, r *round.Round) error {
+	st, err := status.Read(ctx, r.Env)
+	if err != nil {
+		return err
+	}
+	_, closed := r.Bundle()
+	r.Status, r.Seen, r.Now, r.Admin = st, status.Judge(r.Estate.Name, st), time.Now(), closed == nil
+	return nil
+}
+
+// play runs the tasks, and reads again after each that changed something.
+func play(ctx context.Context, r *round.Round, read func(context.Context, *round.Round) error, tasks []round.Task) round.Result {
+	err := read(ctx, r)
+	for _, task := range tasks {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			break
+		}
+		r.Task = task.Name
+		if failure := task.Run(ctx, r); failure != nil {
+			r.Report(problemOf(causeTaskFailed, "the task "+task.Name, "the task "+task.Name+" failed", r.Path(), failure))
+		}
+		if r.Stale {
+			r.Stale, err = false, read(ctx, r)
+		}
+	}
+	seen := status.Reading{Status: r.Seen}
+	if err != nil {
+		seen = status.Unread(r.Estate.Name, err)
+	} else {
+		err = cmp.Or(r.Status.Survey.WrongCluster, r.Status.Survey.NoAccess)
+	}
+	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems), News: r.News,
+		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Err: err}
+}
+
+// problemOf makes a problem of an error, with its advice.
+func problemOf(cause, subject, text, env string, err error) ui.Problem {
+	why, advice := err.Error(), ""
+	if told, is := errors.AsType[*outcome.Error](err); is && told.Error() == why {
+		why, advice = strings.TrimSuffix(told.What+": "+told.Why, ": "), strings.ReplaceAll(told.Do, " ENV", " "+env)
+	}
+	oneLine := strings.NewReplacer("\n", "; ")
+	p := round.Advise(ui.Problem{Cause: cause, Subject: subject, Text: text + ": " + oneLine.Replace(why)}, oneLine.Replace(advice))
+	p.Command = cmp.Or(p.Command, "bastide maintain "+env)
+	return p
+}
+
+// unattended is the user of a round. The file has said yes, and only a person can accept a loss.
+type unattended struct{ operation.User }
+
+func (unattended) Confirm(context.Context, string) error { return nil }
+
+func (unattended) ConfirmLoss(_ context.Context, loss, _ string) error {
+	return outcome.Refuse("nothing was done", loss, "only a person can accept that")
+}
+
+func (unattended) Resume(string) {}

@@ -1,0 +1,121 @@
+// Package round is what the tasks of maintain share: one reading of the estate, the way to change it, and the
+// list of what they found.
+package round
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/status"
+	"bastide/internal/store"
+	"bastide/internal/ui"
+)
+
+// Task looks after one thing. Its error becomes a problem of the round, and stops no other task.
+type Task struct {
+	Name string
+	Run  func(context.Context, *Round) error
+}
+
+// Round is what a task gets.
+type Round struct {
+	operation.Env
+	Status *status.Status
+	Seen   ui.Status // the verdict on Status
+	May    estate.Maintenance
+	Now    time.Time // of the reading
+	DryRun bool
+	Admin  bool // the secrets bundle opens
+
+	Task     string // the one that runs
+	Stale    bool   // a task may have changed the estate since the reading
+	Problems []ui.Problem
+	News     []ui.Problem
+	Work     []Work
+}
+
+// State is what became of a piece of work. The values are in the JSON, so they never change.
+type State string
+
+// The states of work.
+const (
+	Done       State = "done"
+	Failed     State = "failed"
+	Planned    State = "planned"     // with --dry-run
+	NeedsAdmin State = "needs-admin" // the user has no secrets bundle
+	Busy       State = "busy"        // another run holds the lock
+	Noted      State = "note"        // a task says why it does nothing
+)
+
+// Work is what a task did, or left.
+type Work struct {
+	Task  string `json:"task"`
+	What  string `json:"what"`
+	State State  `json:"state"`
+}
+
+// Result is the end of a round.
+type Result struct {
+	Estate   string       `json:"estate"`
+	At       time.Time    `json:"at"`
+	Problems []ui.Problem `json:"problems"` // those of the last reading, then those of the tasks
+	News     []ui.Problem `json:"news"`
+	SawAll   bool         `json:"sawAll"` // a problem that is not listed is solved, and not hidden by a worse one
+	Work     []Work       `json:"work"`
+	Status   ui.Status    `json:"-"`
+	Err      error        `json:"-"` // why the estate, or its nodes, could not be read
+}
+
+// ErrNothing tells Act that a second look found nothing to do.
+var ErrNothing = errors.New("nothing is left to do")
+
+// Report adds a problem that status does not have.
+func (r *Round) Report(p ui.Problem) { r.Problems = append(r.Problems, p) }
+
+// Tell adds news, which is no problem.
+func (r *Round) Tell(p ui.Problem) { r.News = append(r.News, p) }
+
+// Note adds a line to the output.
+func (r *Round) Note(sentence string) { r.note(sentence, Noted) }
+
+func (r *Round) note(what string, s State) { r.Work = append(r.Work, Work{r.Task, what, s}) }
+
+// Act makes a change, such as "reboot staging-system-1". It leaves it in a dry run, without an admin's key, and
+// while another run holds the lock. None of those is an error.
+func (r *Round) Act(ctx context.Context, what string, do func(context.Context) error) (done bool, err error) {
+	switch {
+	case !r.Admin:
+		r.note(what, NeedsAdmin)
+		return false, nil
+	case r.DryRun:
+		r.note(what, Planned)
+		return false, nil
+	}
+	switch err = do(ctx); {
+	case errors.Is(err, store.ErrBusy):
+		r.note(what, Busy)
+		return false, nil
+	case errors.Is(err, ErrNothing):
+		r.Stale = true // it differs from the reading
+		return false, nil
+	case err != nil:
+		r.note(what, Failed)
+	default:
+		r.note(what, Done)
+	}
+	r.Stale = true
+	return err == nil, err
+}
+
+// Advise gives a problem a sentence of advice. Its command is the first that the sentence quotes.
+func Advise(p ui.Problem, sentence string) ui.Problem {
+	p.Advice = sentence
+	if parts := strings.Split(sentence, "`"); len(parts) > 2 && strings.Contains(parts[1], " ") {
+		p.Command = parts[1]
+	}
+	return p
+}

@@ -1,0 +1,63 @@
+package round
+
+import (
+	"fmt"
+	"strings"
+
+	"bastide/internal/outcome"
+)
+
+func (w Work) String() string {
+	switch w.State {
+	case Done, Failed:
+		return string(w.State) + ": " + w.What
+	case Planned:
+		return "would " + w.What
+	case NeedsAdmin:
+		return "needs an admin: " + w.What
+	case Busy:
+		return "left, because another run holds the lock: " + w.What
+	case Noted:
+	}
+	return w.What
+}
+
+// String has a line for each piece of work, news and problem, and then the verdict.
+func (r Result) String() string {
+	var lines []string
+	for _, w := range r.Work {
+		lines = append(lines, w.String())
+	}
+	for _, p := range r.News {
+		lines = append(lines, "news: "+p.String())
+	}
+	for _, p := range r.Problems {
+		lines = append(lines, "problem: "+p.String())
+	}
+	return strings.Join(append(lines, r.Verdict()), "\n")
+}
+
+// Verdict counts the problems.
+func (r Result) Verdict() string {
+	switch len(r.Problems) {
+	case 0:
+		return r.Estate + " is healthy"
+	case 1:
+		return r.Estate + " has 1 problem"
+	}
+	return fmt.Sprintf("%s has %d problems", r.Estate, len(r.Problems))
+}
+
+// Code is the exit code of a single round. Those of a refusal and of an unknown state promise that nothing was changed.
+func (r Result) Code() outcome.Code {
+	err := r.Err
+	for _, w := range r.Work {
+		if w.State == Done || w.State == Failed {
+			err = outcome.Begun(err)
+		}
+	}
+	if err == nil && len(r.Problems) > 0 {
+		return outcome.Failed
+	}
+	return outcome.CodeOf(err)
+}

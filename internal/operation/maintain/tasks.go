@@ -1,0 +1,13 @@
+package maintain
+
+import "bastide/internal/operation/maintain/round"
+
+// tasks run in this order. A full etcd refuses what the others need, and an upgrade needs a healthy estate.
+var tasks = []round.Task{
+	// defragment
+	// repair
+	// snapshots
+	// upgrade
+	// expiries
+	// releases
+}
