@@ -55,6 +55,9 @@ can delete the rest later.`,
 
 func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) error {
 	name := s.Estate.Name
+	if err := destroy.Permitted(s.Estate); err != nil {
+		return err
+	}
 	if a.typed == "" && len(o.Data) > 0 && !a.questions().Interactive() {
 		return outcome.Refuse("nothing was done", "bastide deletes data only if you type the estate's name, and there is no terminal",
 			"check what would be deleted, then add --confirm with the estate's name")

@@ -143,7 +143,7 @@ func (s *source) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 		}
 		near := Nearest(key, keys)
 		meant = append(meant, near)
-		s.refuseAt(at, keyed(path, brief(key)), "is not a key that "+placeName(path)+" has", "an unknown key would be ignored silently",
+		s.refuseAt(at, keyed(path, brief(key)), unknownKey+placeName(path)+" has", "an unknown key would be ignored silently",
 			suggest(key, keys, "known here: "+strings.Join(keys, ", ")))
 	})
 	for _, near := range meant {

@@ -52,7 +52,9 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 	}
 	if need == Place && e != nil {
 		e = &Estate{APIVersion: e.APIVersion, Kind: e.Kind, Name: e.Name, Dir: e.Dir, File: e.File, Scaleway: e.Scaleway,
-			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()}, Network: Network{Mode: e.Network.Mode}}
+			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()}, Network: Network{Mode: e.Network.Mode},
+			Protected: e.Protected}
+		e.ProtectionUnread, ignored = aboutProtection(ignored)
 		if len(s.problems) > 0 {
 			e.Network.Mode = "" // it may be misspelled: look for everything
 		}
@@ -88,6 +90,9 @@ func (n Need) standsOn(path string, inText bool) bool {
 	case Layout:
 		return inText || top == "admin" || top == "people" || strings.HasPrefix(path, "addons.cilium.") // its values open ports
 	case Place:
+		if strings.HasPrefix(path, "store.exclude") { // only up needs it
+			return false
+		}
 		return top == "" || slices.Contains([]string{"apiVersion", "kind", "name", "scaleway", "store"}, top) || path == "dns.zone"
 	}
 	return true

@@ -50,6 +50,11 @@ type Estate struct {
 	// Frozen are names of nodes that bastide leaves alone: it does not configure, reboot, upgrade or remove them.
 	Frozen []string `yaml:"frozen"`
 
+	// Protected makes destroy refuse. After an up with true, only false ends that, and a file without the field does not.
+	Protected *bool `yaml:"protected"`
+	// ProtectionUnread are the mistakes that may have been meant as Protected; only a Place has them.
+	ProtectionUnread Problems `yaml:"-"`
+
 	// Dir is the directory of the file; relative paths in it start there.
 	Dir string `yaml:"-"`
 	// File is the path that it was read from.
@@ -95,6 +100,9 @@ type SecretValue struct {
 type Store struct {
 	Bucket  string   `yaml:"bucket"`  // name of the bucket; one is derived from project and name where none is given
 	Replica *Replica `yaml:"replica"` // a second, off-site store for copies of the secrets bundle and of snapshots
+
+	// Exclude are applications of IAM, by name or ID, that a bucket policy keeps out of the bucket. An empty list removes that policy.
+	Exclude []string `yaml:"exclude"`
 }
 
 // Replica is an S3 store in another failure domain than the estate's own. What

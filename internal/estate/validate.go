@@ -15,6 +15,7 @@ func (s *source) validate(e *Estate) {
 	s.validateSecretValues(e.Secrets.Values)
 	s.validateBucketName("store.bucket", e.Store.Bucket, "")
 	s.validateReplica(e)
+	s.validateExclude(e)
 	s.validateTalos(&e.Talos)
 	s.validateVersions(e)
 	s.validateKubernetes(&e.Kubernetes)

@@ -128,6 +128,9 @@ func bastide(e *estate.Estate) Application {
 	a.For = "bastide up, destroy and all other commands"
 	a.Keep = "SCW_ACCESS_KEY and SCW_SECRET_KEY where you run bastide up"
 	a.Organization = []Grant{{Set: "OrganizationReadOnly", Why: "to read quotas before a purchase"}, {Set: "ProjectReadOnly", Why: "to find the organization for that"}}
+	if len(e.Store.Exclude) > 0 {
+		a.Organization = append(a.Organization, Grant{Set: "IAMReadOnly", Why: "to list who else may use the estate's bucket, for store.exclude"})
+	}
 	for _, p := range products(e) {
 		a.Grants = append(a.Grants, Grant{Set: p.full, Why: p.why})
 	}
@@ -209,7 +212,7 @@ func backup(e *estate.Estate) Application {
 func application(e *estate.Estate) Application {
 	a := named(e, "objects")
 	a.For, a.Keep = "the application: objects in its buckets", "a secret of the application"
-	const whole = "IAM cannot limit it to one bucket, so it covers the estate's bucket too; a bucket policy can limit it"
+	const whole = "IAM cannot limit it to one bucket, so it covers the estate's bucket too; store.exclude keeps it out"
 	a.Grants = []Grant{{"ObjectStorageObjectsRead", "to read objects", whole},
 		{"ObjectStorageObjectsWrite", "to write them", whole}, {"ObjectStorageObjectsDelete", "to delete them", whole}}
 	return a

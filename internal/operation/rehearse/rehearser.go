@@ -45,6 +45,15 @@ func (r *rehearser) runAll(ctx context.Context) {
 	}
 	// The region is temporary, so nothing in it is worth keeping.
 	r.unprotect(ctx)
+	if r.file.IsProtected() {
+		r.run(ctx, "destroy refuses", outcome.Refused, "destroy", env, "--yes")
+		r.check("the copy says protected: false", func() (bool, string) {
+			if err := r.play.Stage.Unprotect(); err != nil {
+				return false, err.Error()
+			}
+			return true, "your file stays as it is"
+		})
+	}
 	r.run(ctx, "destroy", outcome.Done, "destroy", env, "--delete-data", strings.Join(blueprint.DataClasses, ","), "--confirm", r.file.Name)
 	r.check("nothing is left in the region", func() (bool, string) {
 		owned, err := r.play.Owned(ctx)

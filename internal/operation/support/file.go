@@ -19,7 +19,7 @@ import (
 var harmless = mask.Allow(map[string]string{
 	"file":                     "apiVersion kind name frozen",
 	"file.scaleway":            "project region zones",
-	"file.store.**":            "bucket endpoint region",
+	"file.store.**":            "bucket endpoint region exclude",
 	"file.talos":               "version extensions snapshot kernelArgs=",
 	"file.talos.image":         "source",
 	"file.talos.patches.**":    "*",

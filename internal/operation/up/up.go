@@ -58,6 +58,10 @@ type up struct {
 
 // Run makes the estate match its file, and checks the running nodes.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
+	if o.TTL > 0 && e.Estate.IsProtected() {
+		return operation.Result{}, outcome.Refuse(e.Estate.Name+" gets no deadline", "the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
+			"run the command without --ttl, or write protected: false")
+	}
 	c, err := operation.NewConverger(e, "up")
 	if err == nil {
 		err = Converge(ctx, c, o)

@@ -1,0 +1,35 @@
+package rehearsal
+
+import (
+	"os"
+	"path/filepath"
+
+	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/estate"
+)
+
+// Unprotect writes protected: false into the copy of the file.
+func (s *Stage) Unprotect() error {
+	return s.edit(func(root *yaml.Node) {
+		*value(root, "protected", yaml.ScalarNode) = yaml.Node{Kind: yaml.ScalarNode, Value: "false"}
+	})
+}
+
+// edit changes the copy of the file.
+func (s *Stage) edit(change func(root *yaml.Node)) error {
+	path := filepath.Join(s.Env, estate.FileName)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	var file yaml.Node
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		return err
+	}
+	change(file.Content[0])
+	if text, err = yaml.Marshal(&file); err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o600)
+}
