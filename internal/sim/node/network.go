@@ -208,11 +208,14 @@ func (n *node) dialAddr(ctx context.Context, to netip.Addr, port int) (net.Conn,
 	return nil, &net.OpError{Op: "dial", Net: "tcp", Err: fmt.Errorf("%s: %w", to, syscall.ENETUNREACH)}
 }
 
-// lookup resolves a name as the node's host DNS does: first the configuration's static
-// hosts, then the region's names.
+// lookup resolves a name as the node does: first its own name and the configuration's static
+// hosts, which are in /etc/hosts, then the region's names. It knows no other node.
 func (n *node) lookup(host string) ([]netip.Addr, error) {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{a}, nil
+	}
+	if own := n.addresses(); len(own) > 0 && strings.EqualFold(host, n.hostname()) {
+		return own[:1], nil
 	}
 	if cfg := n.config(); cfg != nil {
 		var found []netip.Addr
