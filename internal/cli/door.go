@@ -22,30 +22,48 @@ import (
 func init() { add("access", (*app).doorCommand, (*app).kubeconfigCommand, (*app).talosconfigCommand) }
 
 func (a *app) doorCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "door ENV -- COMMAND [ARGS...]",
-		Short: "Run a command with access to the nodes",
+	var stay bool
+	var port uint16
+	cmd := &cobra.Command{
+		Use:   "door ENV [-- COMMAND [ARGS...]]",
+		Short: "Run a command or a shell with access to the nodes, or keep a port open",
 		Long: `Run a command with access to the nodes: in a private estate through the gateway's SSH
-bastion, in a public one directly. door sets KUBECONFIG and TALOSCONFIG for this
-command, and HTTPS_PROXY if there is a bastion, so that kubectl and talosctl work
-unchanged. Access ends with the command.
+bastion, in a public one directly. door sets KUBECONFIG, TALOSCONFIG and BASTIDE_ESTATE
+for this command, and HTTPS_PROXY if there is a bastion, so that kubectl and talosctl
+work unchanged. Access ends with the command, and the exit code is the command's own.
+
+Without a command, door runs your shell, with the estate's name in its prompt.
+
+With --stay, door serves both APIs at a fixed port of 127.0.0.1 until you stop it. It
+writes a kubeconfig and a talosconfig to ENV/.bastide/door, for k9s, an IDE or another
+terminal. They open only this door, and stay the same for the next one.
+
+talosctl -n takes a node's name in the shell, with --stay, and on door's command line.
 
 door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names, or
-~/.cache/bastide/bin, where make tools puts kubectl and talosctl.
-
-The exit code is the command's own.`,
+~/.cache/bastide/bin, where make tools puts kubectl and talosctl.`,
 		Example: `  bastide door envs/staging -- kubectl get nodes -o wide
-  bastide door envs/staging -- talosctl dashboard
-  bastide door envs/staging -- bash`,
-		Args: cobra.MinimumNArgs(2),
+  bastide door envs/staging -- talosctl -n staging-cp-1 dashboard
+  bastide door envs/staging
+  bastide door envs/staging --stay`,
+		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if cmd.ArgsLenAtDash() != 1 {
+			config, chosen := session.Config{Need: estate.Door, Quiet: true}, cmd.Flags().Changed("port")
+			switch dash := cmd.ArgsLenAtDash(); {
+			case dash == 0 || len(args) > 1 && dash != 1:
 				return errNoDashes
+			case chosen && port == 0:
+				return outcome.Refuse("--port 0 is not possible", "the door's files need a fixed port", "give one from 1024 to 65535, or omit --port")
+			case (stay || chosen) && len(args) > 1:
+				return outcome.Refuse("a door with a fixed port runs no command", "it stays open for other programs",
+					"omit --stay and --port, or the command")
+			case stay || chosen:
+				return a.with(config, func(ctx context.Context, s operation.Env) error { return a.stay(ctx, s, port) })(cmd, args)
 			}
 			if err := addTools(); err != nil {
 				return err
 			}
-			return a.with(session.Config{Need: estate.Layout, Quiet: true}, func(ctx context.Context, s operation.Env) error {
+			return a.with(config, func(ctx context.Context, s operation.Env) error {
 				code, err := access.Enter(ctx, s.Session, args[1:], a.In, a.Out, a.Err)
 				if err != nil {
 					return err
@@ -57,6 +75,19 @@ The exit code is the command's own.`,
 			})(cmd, args)
 		},
 	}
+	cmd.Flags().BoolVar(&stay, "stay", false, "keep the door open at a fixed port, until you stop it")
+	cmd.Flags().Uint16Var(&port, "port", 0, "stay at this port (default: one from 20000 to 29999, by the estate's project and name)")
+	return cmd
+}
+
+// stay keeps a door open, and says how to use it.
+func (a *app) stay(ctx context.Context, s operation.Env, port uint16) error {
+	ctx, stop := outliveTerminal(ctx) // to close Talos's API again
+	defer stop()
+	return access.Stay(ctx, s.Session, port, func(open access.Open) {
+		a.ui.Notice("the door to " + s.Estate.Name + " is open at " + open.Address + " until you press Ctrl-C; in another terminal, run:")
+		a.ui.Result("door", strings.TrimSpace(shell.Exports([]string{"KUBECONFIG=" + open.Kubeconfig, "TALOSCONFIG=" + open.Talosconfig})), open)
+	})
 }
 
 var errNoDashes = outcome.Refuse("-- is missing before the command", "the environment and bastide's options come before --, and the command with its own after it",
@@ -85,12 +116,13 @@ func (a *app) credentialCommand(name, program string,
 	var out string
 	cmd := env(&cobra.Command{
 		Use:   name + " ENV",
-		Short: "Write an admin's " + name + ", which is secret",
-		Long: `Write an admin's ` + name + `, which is secret, to a file or to standard output.
-It comes from the secrets bundle, so no node has to answer. In a private estate its
-addresses are private: use it inside the network, or run ` + program + ` with bastide door.`,
+		Short: "Write your " + name + ", which is secret",
+		Long: `Write your ` + name + `, which is secret, to a file or to standard output.
+It comes from the secrets bundle, or from your file in ENV/people, so no node has to
+answer. In a private estate its addresses are private: use it inside the network, or
+run ` + program + ` with bastide door.`,
 		Example: "  " + shell.Command("bastide", name, "envs/staging", "--out", name),
-		RunE: a.with(session.Config{Need: estate.Layout, Quiet: true}, func(ctx context.Context, s operation.Env) error {
+		RunE: a.with(session.Config{Need: estate.Door, Quiet: true}, func(ctx context.Context, s operation.Env) error {
 			text, err := get(ctx, s.Session, life)
 			if err != nil {
 				return err

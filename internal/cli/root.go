@@ -177,7 +177,7 @@ Exit codes:
 	flags.BoolVar(&a.noColor, "no-color", false, "turn off colours; NO_COLOR does the same")
 	flags.DurationVar(&a.timeout, "timeout", 0, "stop after this time, such as 30m (default: each step has its own limit)")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if cmd.Name() == "door" {
+		if cmd.Name() == "door" && cmd.Flags().NArg() > 1 {
 			return errNoDashes
 		}
 		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")

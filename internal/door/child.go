@@ -27,6 +27,7 @@ const kubeconfigFile = "kubeconfig"
 type Child struct {
 	Estate string // names the private directory
 	Argv   []string
+	Shell  bool     // Argv is UserShell, whose prompt gets the estate's name
 	Env    []string // the parent's environment
 	Stdin  io.Reader
 	Stdout io.Writer
@@ -121,9 +122,14 @@ func (c Child) command(program string, l *runDir, proxy *Proxy) (*exec.Cmd, erro
 	}
 	cmd := exec.Command(program, c.Argv[1:]...) // not CommandContext, which would kill at once
 	cmd.Args[0] = c.Argv[0]
-	cmd.Env = configured(c.Env, kubeconfig, talosconfig)
+	cmd.Env = append(without(configured(c.Env, kubeconfig, talosconfig), EstateVariable), EstateVariable+"="+c.Estate)
 	if proxy != nil {
 		cmd.Env = throughProxy(cmd.Env, proxy.door.cfg.Network, proxy.URL())
+	}
+	if c.Shell {
+		if err := startShell(cmd, l, proxy != nil); err != nil {
+			return nil, err
+		}
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
 	cmd.WaitDelay = grace // for a grandchild that keeps the output open

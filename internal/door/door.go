@@ -34,6 +34,8 @@ type Config struct {
 	Network   netip.Prefix   // the estate's private network; nothing outside it is dialled
 	// KnownHosts is the file with host keys, ENV/.bastide/known_hosts.
 	KnownHosts string
+	// Issued is set if the address comes from a person's credentials, and not from Scaleway.
+	Issued *Issued
 	// Signers returns the keys to offer, in order. Each connection calls it, because an
 	// agent may have been unlocked or changed.
 	Signers func() ([]ssh.Signer, error)
@@ -107,6 +109,8 @@ func openError(cfg Config, err error) error {
 	switch {
 	case errors.As(err, &told):
 		return err
+	case cfg.Issued != nil && !errors.Is(err, context.Canceled):
+		return cfg.Issued.explain(what, err)
 	case errors.Is(err, ErrNotAccepted):
 		return outcome.Refuse(what, "it accepted none of your SSH keys",
 			"set BASTIDE_SSH_IDENTITY to the private half of a key in admin.sshKeys, or add it to the SSH agent").Because(err)

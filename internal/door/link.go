@@ -71,13 +71,13 @@ func connect(ctx context.Context, cfg Config, hosts *hostKeys) (*link, error) {
 }
 
 func handshake(w *wire, cfg Config, hosts *hostKeys) (*ssh.Client, error) {
-	algorithms, err := hosts.algorithms(cfg.Gateway)
+	algorithms, check, err := trust(cfg, hosts)
 	if err != nil {
 		return nil, err
 	}
 	config := &ssh.ClientConfig{
 		User:              User,
-		HostKeyCallback:   func(_ string, _ net.Addr, key ssh.PublicKey) error { return hosts.check(cfg.Gateway, key) },
+		HostKeyCallback:   func(_ string, _ net.Addr, key ssh.PublicKey) error { return check(key) },
 		HostKeyAlgorithms: algorithms,
 		ClientVersion:     "SSH-2.0-bastide",
 	}

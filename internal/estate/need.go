@@ -25,6 +25,9 @@ const (
 	// Running is Everything for a command that configures no node, so it takes any version of Talos and
 	// Kubernetes. Layout and Place do too.
 	Running
+	// Door is Layout. In a file with people who are no admins, it does without the files of admin.sshKeys, which can be in
+	// an admin's home directory.
+	Door
 )
 
 // LoadFor is Load for a part of the file. It also returns the problems of the other parts.
@@ -44,6 +47,9 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 	}
 	var wrong, ignored Problems
 	for i, p := range s.problems {
+		if need == Door && i >= inText && len(e.Members()) > 0 && strings.HasPrefix(p.Path, "admin.sshKeys[") {
+			continue
+		}
 		if e == nil || need.standsOn(p.Path, i < inText) && (need == Everything || !p.unsupported) {
 			wrong = append(wrong, p)
 		} else {
@@ -87,7 +93,7 @@ func (n Need) standsOn(path string, inText bool) bool {
 		top = path[:i]
 	}
 	switch n {
-	case Layout:
+	case Layout, Door:
 		return inText || top == "admin" || top == "people" || strings.HasPrefix(path, "addons.cilium.") // its values open ports
 	case Place:
 		if strings.HasPrefix(path, "store.exclude") { // only up needs it

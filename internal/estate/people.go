@@ -64,3 +64,13 @@ func (e *Estate) ProjectKeys() []string {
 	}
 	return out
 }
+
+// SSHKeyOf is the entry of one person, if they have one.
+func (e *Estate) SSHKeyOf(name string) []string {
+	for _, p := range e.People {
+		if p.Name == name && p.SSHKey != "" {
+			return []string{p.SSHKey}
+		}
+	}
+	return nil
+}

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
+	"bastide/internal/vault"
 )
 
 // Dialer connects to nodes. The first connection opens the door, because a first up creates the
@@ -43,15 +44,23 @@ func (s *Session) Dialer(life context.Context, v *Survey) talos.Dialer {
 	}
 }
 
-// Door opens the way into the private network, once.
+// Door opens the way into the private network, once. A user without the bundle needs no survey: their credentials
+// name the bastion.
 func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.opened != nil {
 		return s.opened, nil
 	}
-	if v.Shut != nil && v.Known == nil {
+	if v != nil && v.Shut != nil && v.Known == nil {
 		return nil, v.Shut
+	}
+	if c, _ := s.Credentials(); c != nil { // a key that opens nothing has failed before
+		opened, err := s.issuedDoor(ctx, c)
+		if s.opened = opened; v != nil {
+			v.Shut = err
+		}
+		return opened, err
 	}
 	if err := s.CheckAccess(v); err != nil {
 		return nil, err
@@ -99,10 +108,21 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	return opened, nil
 }
 
+func (s *Session) issuedDoor(ctx context.Context, c *vault.Credentials) (*door.Door, error) {
+	if err := s.findKeys(); err != nil {
+		return nil, err
+	}
+	return openDoor(ctx, door.Config{Gateway: c.Access.Bastion, GatewayID: c.Access.GatewayID, Network: s.Estate.Network.CIDR.Prefix,
+		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew(s.Path())}})
+}
+
 // findKeys finds the user's SSH keys, once. The caller holds mu.
 func (s *Session) findKeys() (err error) {
 	if s.sshKeys == nil {
 		src := door.KeySource{Getenv: s.Getenv, Home: s.Getenv("HOME"), Dir: s.Estate.Dir, Allowed: s.Estate.SSHKeys()}
+		if c, _ := s.Credentials(); c != nil { // an admin's key may be in a home directory
+			src.Allowed = s.Estate.SSHKeyOf(c.Name)
+		}
 		if s.config.Ask != nil {
 			src.Passphrase = func(file string) ([]byte, error) { return s.config.Ask("passphrase of " + file) }
 		}

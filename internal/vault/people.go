@@ -41,8 +41,11 @@ type credentialsText struct {
 
 const credentialsFormat = 1
 
-func askAdmin(name string) string {
-	return "pull the newest " + PeopleFolder + "/" + name + ".age from git; if there is none, ask an admin to run `bastide up ENV` and to commit it"
+func askAdmin(name string) string { return (&Credentials{Name: name}).Renew("ENV") }
+
+// Renew says how to get newer credentials. env is the environment, as a word of a command.
+func (c *Credentials) Renew(env string) string {
+	return "pull the newest " + PeopleFolder + "/" + c.Name + ".age from git; if there is none, ask an admin to run `bastide up " + env + "` and to commit it"
 }
 
 // Write encrypts credentials to an age key, and replaces the person's file in one step.

@@ -1,4 +1,4 @@
-// Package access gives the admin credentials, and runs programs behind the door.
+// Package access gives the user credentials, runs programs behind the door, and keeps a door open.
 package access
 
 import (
@@ -7,16 +7,14 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
-	"slices"
+	"strings"
 	"time"
 
 	"bastide/internal/door"
-	"bastide/internal/estate"
+	"bastide/internal/door/relay"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
-	"bastide/internal/talos/config"
-	"bastide/internal/vault"
 )
 
 // CredentialLife is how long exported credentials are valid.
@@ -26,53 +24,50 @@ const CredentialLife = 365 * 24 * time.Hour
 // any sitting.
 const doorLife = 24 * time.Hour
 
-// apiServer is the address of the Kubernetes API for programs on this machine. In a public estate it is
-// the DNS record, if there is one, or else a control plane node.
-func apiServer(ctx context.Context, v *session.Survey, a config.Addresses) string {
-	if v.Estate.Public() && v.Estate.APIName() == "" {
-		return anyServer(ctx, v, a)
-	}
-	return a.Endpoint()
-}
-
-// anyServer is the API server of the first control plane node that answers, or else of the first.
-func anyServer(ctx context.Context, v *session.Survey, a config.Addresses) string {
-	all := ports(v, a, blueprint.APIPort)
-	i := max(0, slices.IndexFunc(all, func(p netip.AddrPort) bool {
-		ctx, cancel := context.WithTimeout(ctx, session.DirectTimeout)
-		defer cancel()
-		return session.Answers(ctx, p)
-	}))
-	return "https://" + all[i].String()
-}
-
-// Kubeconfig returns the admin's kubeconfig, which is secret.
+// Kubeconfig returns the user's kubeconfig, which is secret.
 func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
-	bundle, v, addresses, err := locate(ctx, s)
+	t, err := locate(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	return bundle.Kubeconfig(s.Estate.Name, apiServer(ctx, v, addresses), time.Now(), life)
+	t.tellExpiry(life)
+	return t.client.Kubeconfig(s.Estate.Name, t.apiServer(ctx), time.Now(), life)
 }
 
-// Talosconfig returns the admin's talosconfig, which is secret. Its endpoints are the control plane
+// Talosconfig returns the user's talosconfig, which is secret. Its endpoints are the control plane
 // nodes. In a private estate only machines in the private network can reach them.
 func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
-	bundle, v, addresses, err := locate(ctx, s)
+	t, err := locate(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	if s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand {
+	switch t.tellExpiry(life); {
+	case t.onDemand() && t.member != nil:
+		s.Notice(closedToMembers)
+	case t.onDemand():
 		s.Notice("admin.talosApi is onDemand, so Talos's API is open only while bastide runs; use bastide door " + s.Path() + " -- talosctl")
 	}
-	nodes := hosts(v, addresses)
-	return bundle.Talosconfig(s.Estate.Name, nodes, nodes, time.Now(), life)
+	return t.client.Talosconfig(s.Estate.Name, t.hosts(), t.hosts(), time.Now(), life)
+}
+
+// tellExpiry says that a member cannot choose the lifetime.
+func (t *target) tellExpiry(asked time.Duration) {
+	if t.member != nil && asked != CredentialLife {
+		t.Notice("--valid is for admins; your certificate is valid until " + t.member.Expires.UTC().Format(time.DateOnly))
+	}
 }
 
 // Enter runs a command behind the door with temporary credentials and returns its exit code. The
-// command handles signals itself.
+// command handles signals itself. Without a command it runs the user's shell.
 func Enter(ctx context.Context, s *session.Session, argv []string, in, out, errs *os.File) (int, error) {
-	return enter(ctx, context.WithoutCancel(ctx), s, door.Child{Argv: argv, Stdin: in, Stdout: out, Stderr: errs})
+	child := door.Child{Argv: argv, Shell: len(argv) == 0, Stdin: in, Stdout: out, Stderr: errs}
+	if child.Shell {
+		if child.Argv = door.UserShell(s.Getenv, in, out); child.Argv == nil {
+			return 0, outcome.Refuse("door cannot open a shell", "its input or its output is not a terminal",
+				"name a command, as in `bastide door "+s.Path()+" -- kubectl get nodes`, or keep a port open with `bastide door "+s.Path()+" --stay`")
+		}
+	}
+	return enter(ctx, context.WithoutCancel(ctx), s, child)
 }
 
 // Supervise runs a service behind the door. It stops the service and returns nil when ctx ends, or when the
@@ -89,7 +84,7 @@ func Supervise(ctx context.Context, s *session.Session, program string, log *os.
 
 // enter runs a child until it ends, or until life does.
 func enter(ctx, life context.Context, s *session.Session, child door.Child) (int, error) {
-	bundle, v, addresses, err := locate(ctx, s)
+	t, err := locate(ctx, s)
 	if err != nil {
 		return 0, err
 	}
@@ -101,54 +96,72 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		return 0, err
 	}
 	// Behind the door, talosctl has one endpoint; see door.ProxyConfig.Spread.
-	server, nodes := addresses.Endpoint(), hosts(v, addresses)
-	endpoints := []string{addresses.API.String()}
+	server, endpoints := t.endpoint, []string{t.balancer.String()}
 	if s.Estate.Public() { // a DNS record may not be known here yet
-		server, endpoints = anyServer(ctx, v, addresses), nodes
+		server, endpoints = t.anyServer(ctx), t.hosts()
 	}
 	child.Estate, child.Env = s.Estate.Name, os.Environ()
-	if child.Kubeconfig, err = bundle.Kubeconfig(s.Estate.Name, server, time.Now(), doorLife); err != nil {
+	if child.Kubeconfig, err = t.client.Kubeconfig(s.Estate.Name, server, time.Now(), doorLife); err != nil {
 		return 0, err
 	}
-	if child.Talosconfig, err = bundle.Talosconfig(s.Estate.Name, endpoints, nodes, time.Now(), doorLife); err != nil {
+	if child.Talosconfig, err = t.client.Talosconfig(s.Estate.Name, endpoints, t.hosts(), time.Now(), doorLife); err != nil {
 		return 0, err
 	}
-	if s.Estate.Public() {
-		if err := s.Admit(ctx); err != nil {
+	if err := t.open(ctx); err != nil {
+		return 0, err
+	}
+	if err := t.admit(ctx); err != nil {
+		return 0, err
+	}
+	line := strings.Join(child.Argv, " ")
+	if t.member != nil && t.onDemand() && (child.Shell || strings.Contains(line, "talosctl")) {
+		s.Notice(closedToMembers)
+	}
+	if child.Shell || t.namedIn(line) {
+		stop, err := t.knowNames(&child)
+		if err != nil {
 			return 0, err
 		}
+		defer stop()
+	}
+	if child.Shell {
+		s.Notice("kubectl and talosctl reach " + s.Estate.Name + " in this shell, for a day; exit closes the door")
+	}
+	if t.door == nil {
 		return child.Run(life)
 	}
-	opened, err := s.Door(ctx, v)
-	if err != nil {
-		return 0, err
-	}
 	child.Proxy = door.ProxyConfig{
-		Spread:   map[string][]netip.AddrPort{netip.AddrPortFrom(addresses.API, blueprint.TalosPort).String(): ports(v, addresses, blueprint.TalosPort)},
+		Spread:   map[string][]netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.TalosPort).String(): t.ports(blueprint.TalosPort)},
 		Upstream: http.ProxyFromEnvironment,
 	}
-	return opened.Run(life, child)
+	return t.door.Run(life, child)
 }
 
-func locate(ctx context.Context, s *session.Session) (*vault.Bundle, *session.Survey, config.Addresses, error) {
-	v, addresses, err := s.Locate(ctx)
+// namedIn reports whether a command line has the name of a node. Other commands keep a talosconfig with the cluster's
+// own endpoint, so a script can copy it, or derive one from it, for a later door.
+func (t *target) namedIn(line string) bool {
+	for name := range t.nodes {
+		if strings.Contains(line, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// knowNames sends the child's talosctl through a relay, which knows the nodes' names.
+func (t *target) knowNames(child *door.Child) (stop func(), err error) {
+	keys, err := relay.NewKeys(t.Estate.Name, time.Now())
 	if err != nil {
-		return nil, nil, addresses, err
+		return nil, err
 	}
-	bundle, err := s.Bundle()
-	return bundle, v, addresses, err
-}
-
-func hosts(v *session.Survey, a config.Addresses) (out []string) {
-	for _, address := range v.ControlPlaneAddresses(a) {
-		out = append(out, address.String())
+	l, err := relay.Listen(0)
+	if err != nil {
+		return nil, err
 	}
-	return out
-}
-
-func ports(v *session.Survey, a config.Addresses, port uint16) (out []netip.AddrPort) {
-	for _, address := range v.ControlPlaneAddresses(a) {
-		out = append(out, netip.AddrPortFrom(address, port))
+	var client []byte
+	if child.Talosconfig, client, err = keys.Through(child.Talosconfig, l.Addr().String()); err != nil {
+		_ = l.Close()
+		return nil, err
 	}
-	return out
+	return t.relay(nil).Serve(l, keys, client), nil
 }

@@ -1,0 +1,47 @@
+package door
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/outcome"
+)
+
+// Issued is what an admin's run of up saw of the bastion. It can be out of date.
+type Issued struct {
+	HostKey string // as in authorized_keys; if it is empty, Config.KnownHosts decides
+	Renew   string // how to get newer credentials
+}
+
+// trust returns the types of host keys to ask for, and the check of the key that comes.
+func trust(cfg Config, hosts *hostKeys) (algorithms []string, check func(ssh.PublicKey) error, err error) {
+	if cfg.Issued == nil || cfg.Issued.HostKey == "" {
+		algorithms, err = hosts.algorithms(cfg.Gateway)
+		return algorithms, func(key ssh.PublicKey) error { return hosts.check(cfg.Gateway, key) }, err
+	}
+	want, _, _, _, err := ssh.ParseAuthorizedKey([]byte(cfg.Issued.HostKey))
+	if err != nil {
+		return nil, nil, outcome.Refuse("your credentials cannot be used", "the bastion's host key in them is damaged", cfg.Issued.Renew)
+	}
+	return algorithmsOf(want), func(key ssh.PublicKey) error {
+		if bytes.Equal(key.Marshal(), want.Marshal()) {
+			return nil
+		}
+		return outcome.Refuse(fmt.Sprintf("the bastion at %s is not the one in your credentials", cfg.Gateway),
+			fmt.Sprintf("its host key is %s, and they have %s; the gateway may have been replaced", ssh.FingerprintSHA256(key), ssh.FingerprintSHA256(want)),
+			cfg.Issued.Renew)
+	}, nil
+}
+
+// explain is openError for a person who cannot look at the gateway.
+func (i *Issued) explain(what string, err error) error {
+	if errors.Is(err, ErrNotAccepted) {
+		return outcome.Refuse(what, "it accepted none of your SSH keys", "set "+IdentityVariable+
+			" to the private half of your sshKey in people, or add it to the SSH agent; if the key is new, ask an admin to run `bastide up`").Because(err)
+	}
+	return outcome.CannotTell(what, "it does not admit your address, or the estate has another gateway by now",
+		"check that your public address is in admin.cidrs; if it is, "+i.Renew).Because(err)
+}

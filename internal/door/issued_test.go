@@ -1,0 +1,49 @@
+package door
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+)
+
+func TestDoorFromCredentials(t *testing.T) {
+	own := newKey(t)
+	b := startBastion(t, own)
+	first := config(t, b, own)
+	open(t, first)
+	known, _, err := (&hostKeys{file: first.KnownHosts}).read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	issued := func(host ssh.PublicKey, key ssh.Signer) Config {
+		cfg := config(t, b, key)
+		cfg.Issued = &Issued{HostKey: string(ssh.MarshalAuthorizedKey(host)), Renew: "pull"}
+		return cfg
+	}
+	cfg := issued(known[0].key, own)
+	open(t, cfg)
+	if _, err := os.Stat(cfg.KnownHosts); err == nil {
+		t.Error("the credentials have the host key, but the first contact was recorded")
+	}
+
+	refused := func(cfg Config, words ...string) {
+		t.Helper()
+		_, err := Open(t.Context(), cfg)
+		for _, want := range words {
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+		}
+	}
+	refused(issued(newKey(t).PublicKey(), own), "is not the one in your credentials", "; pull")
+	refused(issued(known[0].key, newKey(t)), "accepted none of your SSH keys", "your sshKey in people")
+	cfg.Issued = &Issued{HostKey: "damaged", Renew: "pull"}
+	refused(cfg, "is damaged; pull")
+	cfg = issued(known[0].key, own)
+	cfg.Patience = 50 * time.Millisecond
+	b.stop()
+	refused(cfg, "another gateway", "admin.cidrs; if it is, pull")
+}

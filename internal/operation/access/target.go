@@ -1,0 +1,169 @@
+package access
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"bastide/internal/door"
+	"bastide/internal/door/relay"
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+	"bastide/internal/vault"
+)
+
+// target is where a cluster is, and who calls it. An admin learns that from Scaleway, others from their credentials.
+type target struct {
+	*session.Session
+	client vault.Client
+	member *vault.Credentials // nil for an admin
+	survey *session.Survey    // nil for a member
+	door   *door.Door         // nil before open, and in a public estate
+
+	endpoint     string     // of Kubernetes
+	balancer     netip.Addr // in a private estate
+	controlPlane []netip.Addr
+	nodes        map[string]netip.Addr
+}
+
+func locate(ctx context.Context, s *session.Session) (*target, error) {
+	c, err := s.Credentials()
+	if err != nil {
+		return nil, err
+	}
+	if c != nil {
+		return issuedTo(s, c)
+	}
+	v, a, err := s.Locate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	bundle, err := s.Bundle()
+	return &target{Session: s, client: bundle, survey: v, endpoint: a.Endpoint(), balancer: a.API, controlPlane: v.ControlPlaneAddresses(a), nodes: a.Nodes}, err
+}
+
+func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
+	t := &target{Session: s, client: c, member: c, endpoint: c.Access.API, nodes: map[string]netip.Addr{}}
+	for _, n := range c.Access.Nodes {
+		if t.nodes[n.Name] = n.Address; n.ControlPlane && n.Address.IsValid() {
+			t.controlPlane = append(t.controlPlane, n.Address)
+		}
+	}
+	if u, err := url.Parse(c.Access.API); err == nil {
+		t.balancer, _ = netip.ParseAddr(u.Hostname()) // a public estate has a name
+	}
+	if len(t.controlPlane) == 0 || !s.Estate.Public() && !(c.Access.Bastion.IsValid() && s.Estate.Network.CIDR.Contains(t.balancer)) {
+		return nil, outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew(s.Path()))
+	}
+	_, _, err := c.KubernetesClient(time.Now(), doorLife) // fails if they have expired
+	return t, err
+}
+
+// open opens the door of a private estate. It refuses a member's credentials if the cluster does, because kubectl would
+// only speak of an unknown authority.
+func (t *target) open(ctx context.Context) (err error) {
+	if !t.Estate.Public() {
+		if t.door, err = t.Door(ctx, t.survey); err != nil {
+			return err
+		}
+	}
+	if t.member == nil {
+		return nil
+	}
+	r := t.relay(nil)
+	if t.Estate.Public() { // no bastion has shown that the addresses are right
+		r.Kubernetes.Failed = func(string) {
+			t.Notice("no control plane node answers; check that your public address is in admin.cidrs; if it is, " + r.Kubernetes.Renew)
+		}
+	}
+	var talos error
+	var checking sync.WaitGroup
+	if !t.onDemand() {
+		checking.Go(func() { talos = r.Talos.Check(ctx) })
+	}
+	err = r.Kubernetes.Check(ctx)
+	if checking.Wait(); err != nil {
+		return err
+	}
+	return talos
+}
+
+func (t *target) onDemand() bool { return t.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand }
+
+// admit opens Talos's API, if it is closed at rest. A member has no key of Scaleway for that.
+func (t *target) admit(ctx context.Context) error {
+	if t.member != nil {
+		return nil
+	}
+	return t.Admit(ctx)
+}
+
+// closedToMembers is what a member has to know about admin.talosApi.
+const closedToMembers = "admin.talosApi is onDemand, so talosctl works only while an admin has opened Talos's API, such as with bastide door"
+
+// relay leads to both APIs. The certificates that it presents never leave this process, so they may last as long as a
+// connection can.
+func (t *target) relay(failed func(string)) *relay.Relay {
+	dial, servers := new(net.Dialer).DialContext, t.ports(blueprint.APIPort)
+	if t.door != nil {
+		dial, servers = t.door.DialContext, []netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.APIPort)}
+	}
+	renew := "pull the newest " + vault.FileName + " from git"
+	if t.member != nil {
+		renew = t.member.Renew(t.Path())
+	}
+	return &relay.Relay{Nodes: t.nodes,
+		Kubernetes: &relay.API{Name: "Kubernetes", Servers: servers, Dial: dial, Renew: renew, Failed: failed,
+			Login: func(context.Context) (tls.Certificate, *x509.CertPool, error) {
+				return t.client.KubernetesClient(time.Now(), CredentialLife)
+			}},
+		Talos: &relay.API{Name: "Talos", GRPC: true, Servers: t.ports(blueprint.TalosPort), Dial: dial, Renew: renew, Failed: failed,
+			Login: func(ctx context.Context) (tls.Certificate, *x509.CertPool, error) {
+				if err := t.admit(ctx); err != nil {
+					return tls.Certificate{}, nil, err
+				}
+				return t.client.TalosClient(time.Now(), CredentialLife)
+			}}}
+}
+
+// apiServer is the address of the Kubernetes API for programs on this machine. In a public estate it is
+// the DNS record, if there is one, or else a control plane node.
+func (t *target) apiServer(ctx context.Context) string {
+	if t.Estate.Public() && t.Estate.APIName() == "" {
+		return t.anyServer(ctx)
+	}
+	return t.endpoint
+}
+
+// anyServer is the API server of the first control plane node that answers, or else of the first.
+func (t *target) anyServer(ctx context.Context) string {
+	all := t.ports(blueprint.APIPort)
+	i := max(0, slices.IndexFunc(all, func(p netip.AddrPort) bool {
+		ctx, cancel := context.WithTimeout(ctx, session.DirectTimeout)
+		defer cancel()
+		return session.Answers(ctx, p)
+	}))
+	return "https://" + all[i].String()
+}
+
+func (t *target) hosts() (out []string) {
+	for _, address := range t.controlPlane {
+		out = append(out, address.String())
+	}
+	return out
+}
+
+func (t *target) ports(port uint16) (out []netip.AddrPort) {
+	for _, address := range t.controlPlane {
+		out = append(out, netip.AddrPortFrom(address, port))
+	}
+	return out
+}
