@@ -40,7 +40,7 @@ has() {
 
 # need_programs PROGRAM=PACKAGE,PACKAGE...
 need_programs() {
-	local pair list programs=() packages=()
+	local pair list package programs=() packages=() services=()
 	for pair in "$@"; do
 		if ! has "${pair%=*}"; then
 			IFS=, read -ra list <<<"${pair#*=}"
@@ -48,18 +48,25 @@ need_programs() {
 		fi
 	done
 	[[ ${#programs[@]} -gt 0 ]] || return 0
+	# Debian would start these on all addresses, and tests need only their programs.
+	for package in "${packages[@]}"; do
+		if [[ $package == prometheus* ]] && command -v systemctl >/dev/null; then
+			services+=("$package.service")
+		fi
+	done
 	if [[ $(id -u) != 0 ]] || ! command -v apt-get >/dev/null; then
 		fail "This machine lacks ${programs[*]}, and nothing was started. On Debian or Ubuntu, run:
-  sudo apt-get update && sudo apt-get install --no-install-recommends ${packages[*]}"
+  ${services[*]:+sudo systemctl mask ${services[*]} && }sudo apt-get update && sudo apt-get install --no-install-recommends ${packages[*]}"
 	fi
 	echo "installing ${packages[*]}" >&2
+	[[ ${#services[@]} == 0 ]] || systemctl mask --quiet "${services[@]}"
 	apt-get update -qq
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}"
 }
 
 base=(flock=util-linux sha256sum=coreutils)
 cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
-soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq age=age chromium=chromium)
+soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq age=age chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus)
 
 case ${1:-} in
 build) need_go ;;

@@ -32,6 +32,7 @@ Exit codes: 0 if no problem is left, 1 if one is, 3 if the file or a credential 
 		RunE: func(cmd *cobra.Command, args []string) error { return m.run(cmd.Context(), args[0]) },
 	})
 	cmd.Flags().BoolVar(&m.keeper.DryRun, "dry-run", false, "show what a round would do; change nothing, and send no alert")
+	m.testAlertFlag(cmd)
 	return a.reports(cmd)
 }
 
@@ -39,12 +40,16 @@ Exit codes: 0 if no problem is left, 1 if one is, 3 if the file or a credential 
 type maintainer struct {
 	*app
 	keeper maintain.Keeper
+	test   string // the severity of --test-alert
 }
 
 func (m *maintainer) run(ctx context.Context, path string) error {
 	c := session.Config{Need: estate.Running, Patience: noWait, Note: func(string, string) {}, Charts: func(string) {}}
 	m.keeper.Config, m.keeper.User = m.configure(path, c), m.app
-	m.keeper.Config.Ask = nil
+	m.keeper.Config.Ask, m.keeper.Mask = nil, m.redactor.String
+	if m.test != "" {
+		return m.testAlert(ctx)
+	}
 	r := m.keeper.Round(ctx)
 	if r.Estate == "" || ctx.Err() != nil && r.Err != nil {
 		return r.Err

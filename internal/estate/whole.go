@@ -61,9 +61,21 @@ func (w Whole) forPrint(n *yaml.Node, origins bool) *yaml.Node {
 		out.Content = append(out.Content, w.forPrint(child, origins && !isKey))
 	}
 	if origins && len(n.Content) == 0 {
-		out.LineComment = fmt.Sprintf("# %s:%d", w.Files[n.Line/linesPerFile], n.Line%linesPerFile)
+		out.LineComment = "# " + w.placeOf(n)
 	}
 	return out
+}
+
+// Place is the file and the line that set a field, such as envs/base.yaml:12. It is empty if none does.
+func (w Whole) Place(keys ...string) string {
+	if n := valueAt(w.Root, keys...); n != nil {
+		return w.placeOf(n)
+	}
+	return ""
+}
+
+func (w Whole) placeOf(n *yaml.Node) string {
+	return fmt.Sprintf("%s:%d", w.Files[n.Line/linesPerFile], n.Line%linesPerFile)
 }
 
 // PatchFiles lists all patches, as paths that start at the estate file.

@@ -149,7 +149,7 @@ func (s *Stage) copyEnvironment(e *estate.Estate) error {
 	if err != nil {
 		return err
 	}
-	text, err := whole.Standalone() // a rehearsal edits its copy
+	text, err := withoutReceivers(whole) // a rehearsal edits its copy
 	if err == nil {
 		err = writeFile(filepath.Join(s.Env, estate.FileName), text)
 	}

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"bastide/internal/sim/fabric"
+	"bastide/internal/sim/factory"
 )
 
 // Access is how clients reach a running region. It is saved in the region's folder for
@@ -75,6 +76,7 @@ func (a Access) Environ() []string {
 		"SCW_API_URL=" + a.URL,
 		"SCW_S3_ENDPOINT=" + a.S3,
 		FactoryVariable + "=" + a.Factory,
+		"BASTIDE_KUBERNETES_RELEASES_URL=" + a.Factory + factory.KubernetesPath,
 		ChartsVariable + "=" + a.Charts,
 		RescueVariable + "=" + strconv.Itoa(a.RescueSSH),
 		"SCW_S3_USE_PATH_STYLE=true",

@@ -7,7 +7,7 @@
 // What everybody who can read the bucket may know is in the clear: the lock, with
 // who runs what where since when, so that it can be read by anybody who has to
 // decide whether it may go; and the proof that the store enforces conditions,
-// which says nothing. Everything else is encrypted to the file's recipients.
+// which says nothing; and the names of open alerts. Everything else is encrypted to the file's recipients.
 package store
 
 import (

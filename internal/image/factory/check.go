@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"bastide/internal/estate"
@@ -53,13 +54,9 @@ func (f *Factory) Check(ctx context.Context, t estate.Talos, pools ...estate.Poo
 // noVersion refuses a version that the Factory does not have.
 func (f *Factory) noVersion(ctx context.Context, version string) error {
 	what := fmt.Sprintf("talos.version: there is no image of Talos %s", version)
-	text, err := f.call(ctx, http.MethodGet, "/versions", nil)
+	have, err := f.list(ctx, "/versions")
 	if err != nil {
 		return f.explain(what, err)
-	}
-	var have []string
-	if err := json.Unmarshal(text, &have); err != nil {
-		return f.explain(what, errNonsense)
 	}
 	minor := version[:max(0, strings.LastIndexByte(version, '.'))+1]
 	var same []string
@@ -71,6 +68,9 @@ func (f *Factory) noVersion(ctx context.Context, version string) error {
 		if strings.HasPrefix(v, minor) {
 			same = append(same, v)
 		}
+	}
+	if slices.ContainsFunc(same, func(v string) bool { return !prerelease(v) }) {
+		same = slices.DeleteFunc(same, prerelease)
 	}
 	do := "choose a version that it has"
 	if len(same) > 0 {

@@ -1,13 +1,153 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
 
+	"bastide/internal/alert"
 	"bastide/internal/estate"
+	"bastide/internal/operation/maintain/news"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome"
 	"bastide/internal/session"
+	"bastide/internal/ui"
 )
 
-// announce sends the result of a round to the receivers that the file names. s is nil if the file is broken, and e
-// is then the last one that loaded.
-func (k *Keeper) announce(context.Context, *session.Session, *estate.Estate, round.Result) {}
+// causeUndelivered is in the output, the exit code and the metrics. It is no alert itself.
+const causeUndelivered = "alert-undelivered"
+
+// announcer is what a Keeper needs for alerts and news.
+type announcer struct {
+	sender   alert.Sender
+	early    sync.WaitGroup // uses the sender
+	noticed  []string       // in the last round
+	releases news.Source
+}
+
+// options are those of one round. It announces its reading before its first change, which can take long and can
+// solve the problem before the round ends. The change does not wait for the receivers.
+func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
+	var once sync.Once
+	o := k.Options
+	o.news, o.announce = &k.releases, func(seen ui.Status) {
+		once.Do(func() {
+			to, _ := receivers(s) // the end of the round reports what fails
+			to = slices.DeleteFunc(to, func(r alert.Receiver) bool { return r.Kind == alert.Heartbeat })
+			k.early.Go(func() { k.send(ctx, s, to, round.Result{Problems: seen.Causes}, nil) })
+		})
+	}
+	return o
+}
+
+// announce sends the result of a round to the receivers that the file names, and adds a problem for each that
+// failed. s is nil if the file is broken, and e is then the last one that loaded.
+func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Estate, result *round.Result) {
+	k.early.Wait()
+	if s == nil {
+		c := k.Config
+		c.Writes = true
+		s = session.New(e, c)
+	}
+	// A round that ran out of time is worth an alert. Each call has its own limit.
+	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.Canceled) {
+			cancel()
+		}
+	})()
+	to, unusable := receivers(s)
+	var notes []string
+	for _, d := range append(unusable, k.send(sending, s, to, *result, func(a alert.Alert) bool { return sees(*result, a) })...) {
+		if notes = append(notes, d.Notes...); d.Err != nil {
+			p := ui.Problem{Cause: causeUndelivered, Subject: field(d.Kind), Text: field(d.Kind) + " failed: " + d.Err.Error()}
+			result.Problems = append(result.Problems, round.Advise(p, "the next round tries again; `bastide maintain "+s.Path()+" --test-alert warning` tries now"))
+		}
+	}
+	for _, note := range notes {
+		if !slices.Contains(k.noticed, note) {
+			s.Notice(note)
+		}
+	}
+	k.noticed = notes
+}
+
+func (k *Keeper) send(ctx context.Context, s *session.Session, to []alert.Receiver, result round.Result, sees func(alert.Alert) bool) []alert.Delivery {
+	if len(to) == 0 {
+		return nil
+	}
+	memories := []alert.Memory{alert.Folder(filepath.Join(s.Estate.Dir, ".bastide", "alerts"))}
+	if bucket, err := s.Store(); err == nil { // the round has reported it
+		memories = append(memories, bucket)
+	}
+	r := k.about(s.Estate)
+	r.Alerts, r.Sees = alertsOf(result, k.Mask), sees
+	return k.sender.Send(ctx, r, to, memories...)
+}
+
+func (k *Keeper) about(e *estate.Estate) alert.Round {
+	k.sender.UserAgent, k.sender.Every = k.Config.UserAgent, k.Every
+	return alert.Round{Estate: e.Name, Project: e.Scaleway.Project, At: time.Now()}
+}
+
+func field(kind string) string { return "maintenance.alerts." + kind }
+
+// receivers reads the addresses of the file, and masks them in all output.
+func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.Delivery) {
+	add := func(kind string, a estate.Address) {
+		url := string(a)
+		if name, is := a.Variable(); is {
+			url = strings.TrimSpace(s.Getenv(name)) // secrets often end with a line break
+			if url == "" {
+				unusable = append(unusable, alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s is not set", name)})
+				return
+			}
+			if err := estate.CheckAddress(url); err != nil {
+				unusable = append(unusable, alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s has no URL: %w", name, err)})
+				return
+			}
+		}
+		if url == "" {
+			return
+		}
+		if learn := s.Config().Learnt; learn != nil {
+			learn(url)
+		}
+		usable = append(usable, alert.Receiver{Kind: kind, URL: url})
+	}
+	alerts := s.Estate.Maintenance.Alerts
+	add(alert.Alertmanager, alerts.Alertmanager)
+	add(alert.Webhook, alerts.Webhook)
+	add(alert.Heartbeat, alerts.Heartbeat)
+	return usable, unusable
+}
+
+// TestAlert sends an alert about nothing, and returns the receivers that took it. It needs only the file.
+func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []string, err error) {
+	if !slices.Contains(alert.Severities, alert.Severity(severity)) {
+		return nil, outcome.Refuse(fmt.Sprintf("--test-alert %q is not a severity", severity), "", "give info, warning or critical")
+	}
+	s, err := session.Open(k.Config)
+	if err != nil {
+		return nil, err
+	}
+	to, unusable := receivers(s)
+	if len(to)+len(unusable) == 0 {
+		return nil, outcome.Refuse("there is no receiver to test", "the file has no maintenance.alerts", "add one, such as `maintenance: {alerts: {webhook: $ALERTS_URL}}`")
+	}
+	for _, d := range append(unusable, k.sender.Test(ctx, k.about(s.Estate), alert.Severity(severity), to)...) {
+		if d.Err == nil {
+			reached = append(reached, d.Kind)
+		} else {
+			err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "check its URL, and that this machine can reach it"))
+		}
+	}
+	return reached, cmp.Or(ctx.Err(), err)
+}

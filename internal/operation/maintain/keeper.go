@@ -19,9 +19,11 @@ type Keeper struct {
 	Options
 	Config session.Config
 	User   operation.User
-	Every  time.Duration // 0 for a single round
+	Every  time.Duration       // 0 for a single round
+	Mask   func(string) string // takes secrets out of the texts of alerts
 
 	last *estate.Estate // the last file that loaded
+	announcer
 }
 
 // Round does one round, and announces its result.
@@ -29,16 +31,17 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 	c := k.Config
 	c.Writes, c.Quiet = !k.DryRun, k.last != nil
 	var result round.Result
+	defer k.early.Wait()
 	s, err := session.Open(c)
 	if err != nil {
 		result = k.broken(err)
 	} else {
 		defer func() { _ = s.Close() }()
 		k.last = s.Estate
-		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.Options)
+		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
 	}
 	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
-		k.announce(ctx, s, k.last, result)
+		k.announce(ctx, s, k.last, &result)
 	}
 	return result
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/maintain/news"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
@@ -28,13 +29,16 @@ const (
 // Options are the flags of maintain.
 type Options struct {
 	DryRun bool
+
+	news     *news.Source    // a Keeper's lasts for many rounds
+	announce func(ui.Status) // see round.Round
 }
 
 // Round does one round. What fails is a problem of its result.
 func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 	s.User = unattended{s.User}
-	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun}
-	return play(ctx, r, read, tasks)
+	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun, Announce: o.announce}
+	return play(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
 }
 
 // read gives a round its reading.
@@ -58,6 +62,7 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		r.Task = task.Name
 		if failure := task.Run(ctx, r); failure != nil {
 			r.Report(problemOf(causeTaskFailed, "the task "+task.Name, "the task "+task.Name+" failed", r.Path(), failure))
+			r.Unsure()
 		}
 		if r.Stale {
 			r.Stale, err = false, read(ctx, r)
@@ -70,7 +75,7 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		err = cmp.Or(r.Status.Survey.WrongCluster, r.Status.Survey.NoAccess)
 	}
 	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems), News: r.News,
-		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Err: err}
+		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Err: err}
 }
 
 // problemOf makes a problem of an error, with its advice.

@@ -9,5 +9,4 @@ var tasks = []round.Task{
 	// snapshots
 	// upgrade
 	// expiries
-	// releases
 }

@@ -25,7 +25,9 @@ func masked(keys []string, text string, number bool) string {
 	free := keys[0] != "secrets" && slices.ContainsFunc(keys, func(key string) bool {
 		return slices.Contains([]string{"values", "extraArgs", "extraConfig", "settings", "kernelArgs"}, key)
 	})
-	switch {
+	switch _, variable := estate.Address(text).Variable(); {
+	case keys[0] == "maintenance" && slices.Contains(keys, "alerts") && !variable && text != "":
+		return mask.Hidden // any part of a receiver's URL can be its secret
 	case !free || reference.MatchString(text):
 		return mask.Addresses(text)
 	case number && harmless.Value(path, int64(0), nil) != mask.Hidden:

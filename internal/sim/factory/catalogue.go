@@ -15,13 +15,21 @@ import (
 // newest is the last patch of each minor version at the Factory, from 1.10 on.
 var newest = []struct{ minor, patch int }{{10, 9}, {11, 6}, {12, 9}, {13, 9}, {14, 1}}
 
-// broken are versions that the Factory marks as broken: none is known.
-var broken = []string{}
+// broken are versions that the Factory marks as broken: none is known. It sends an empty list as null.
+var broken []string
 
-// versions lists what images can be made of, oldest first.
+// kubernetes is the last patch of each minor version of Kubernetes.
+var kubernetes = []string{"v1.30.14", "v1.31.14", "v1.32.13", "v1.33.13", "v1.34.13", "v1.35.12", "v1.36.8", "v1.37.1"}
+
+// versions lists what images can be made of, oldest first. Only the newest minor version has its pre-releases.
 func versions() []string {
 	var all []string
 	for _, n := range newest {
+		if n == newest[len(newest)-1] {
+			for _, pre := range []string{"alpha.0", "beta.0", "rc.1"} {
+				all = append(all, fmt.Sprintf("v1.%d.0-%s", n.minor, pre))
+			}
+		}
 		for p := range n.patch + 1 {
 			all = append(all, fmt.Sprintf("v1.%d.%d", n.minor, p))
 		}

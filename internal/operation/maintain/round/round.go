@@ -36,6 +36,9 @@ type Round struct {
 	Problems []ui.Problem
 	News     []ui.Problem
 	Work     []Work
+
+	Origins  Origins
+	Announce func(ui.Status) // gets the reading on which a change is about to be made; optional
 }
 
 // State is what became of a piece of work. The values are in the JSON, so they never change.
@@ -67,6 +70,7 @@ type Result struct {
 	SawAll   bool         `json:"sawAll"` // a problem that is not listed is solved, and not hidden by a worse one
 	Work     []Work       `json:"work"`
 	Status   ui.Status    `json:"-"`
+	Origins  Origins      `json:"-"`
 	Err      error        `json:"-"` // why the estate, or its nodes, could not be read
 }
 
@@ -74,10 +78,16 @@ type Result struct {
 var ErrNothing = errors.New("nothing is left to do")
 
 // Report adds a problem that status does not have.
-func (r *Round) Report(p ui.Problem) { r.Problems = append(r.Problems, p) }
+func (r *Round) Report(p ui.Problem) {
+	r.Problems = append(r.Problems, p)
+	r.Origins.add(p.Cause, r.Task)
+}
 
 // Tell adds news, which is no problem.
-func (r *Round) Tell(p ui.Problem) { r.News = append(r.News, p) }
+func (r *Round) Tell(p ui.Problem) {
+	r.News = append(r.News, p)
+	r.Origins.add(p.Cause, r.Task)
+}
 
 // Note adds a line to the output.
 func (r *Round) Note(sentence string) { r.note(sentence, Noted) }
@@ -94,6 +104,9 @@ func (r *Round) Act(ctx context.Context, what string, do func(context.Context) e
 	case r.DryRun:
 		r.note(what, Planned)
 		return false, nil
+	}
+	if r.Announce != nil {
+		r.Announce(r.Seen)
 	}
 	switch err = do(ctx); {
 	case errors.Is(err, store.ErrBusy):

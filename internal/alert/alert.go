@@ -1,0 +1,122 @@
+// Package alert tells a person when a problem begins, and when it ends.
+//
+// A round lists what is wrong now, and a receiver needs the difference to what it was told before. Alertmanager
+// can be asked for that. A webhook cannot, so a small record remembers it; see Memory. What a receiver did not
+// accept is still a difference in the next round, which sends it again.
+//
+// An address can be a secret, down to its host. No error or trace of this package has a part of one, or the text
+// of an answer, which could repeat it.
+package alert
+
+import (
+	"slices"
+	"time"
+)
+
+// Severity says how soon a person should look.
+type Severity string
+
+const (
+	Info     Severity = "info"     // nothing is broken
+	Warning  Severity = "warning"  // the estate works
+	Critical Severity = "critical" // it does not, or data is at stake
+)
+
+// Severities are all of them, the mildest first.
+var Severities = []Severity{Info, Warning, Critical}
+
+// Identity is the part of an alert that stays the same while it is open.
+type Identity struct {
+	Name     string   `json:"name"`
+	Subject  string   `json:"subject"`
+	Severity Severity `json:"severity"`
+}
+
+// Alert is one problem.
+type Alert struct {
+	Identity
+	Cause, Summary, Advice, Command string
+
+	Task  string   // what found it, if it was not the status
+	Hides []string // the subjects of its consequences
+	since time.Time
+}
+
+// Round is what one round found.
+type Round struct {
+	Estate, Project string
+	At              time.Time
+	Alerts          []Alert
+	// Sees says whether the round would have found an open alert again. nil sees none.
+	Sees func(Alert) bool
+}
+
+// compare sorts alerts by what became of them since some were open. Those that last have their newest text.
+func (r Round) compare(open []Alert) (began, lasting, ended []Alert) {
+	for _, a := range r.Alerts {
+		if find(open, a.Identity) < 0 && find(began, a.Identity) < 0 {
+			began = append(began, a)
+		}
+	}
+	for _, was := range open {
+		switch i := find(r.Alerts, was.Identity); {
+		case i >= 0:
+			now := r.Alerts[i]
+			now.since = was.since
+			lasting = append(lasting, now)
+		case r.Sees == nil || !r.Sees(was) || slices.ContainsFunc(r.Alerts, was.hiddenBy):
+			lasting = append(lasting, was)
+		default:
+			ended = append(ended, was)
+		}
+	}
+	return began, lasting, ended
+}
+
+func (a Alert) hiddenBy(other Alert) bool {
+	milder := slices.Index(Severities, other.Severity) < slices.Index(Severities, a.Severity)
+	return other.Subject == a.Subject && !milder || slices.Contains(other.Hides, a.Subject)
+}
+
+func find(all []Alert, id Identity) int {
+	return slices.IndexFunc(all, func(a Alert) bool { return a.Identity == id })
+}
+
+// The label source tells these alerts from those of Prometheus. A test has its own, so that no round ends it.
+const (
+	sourceRound = "bastide"
+	sourceTest  = "bastide-test"
+)
+
+// Item is an alert as Alertmanager's API and its webhooks have it.
+type Item struct {
+	Status      string            `json:"status,omitempty"` // firing or resolved; only in a Message
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	StartsAt    time.Time         `json:"startsAt"`
+	EndsAt      time.Time         `json:"endsAt"`
+	Fingerprint string            `json:"fingerprint,omitempty"` // only in a Message
+}
+
+func (r Round) labels(source string) map[string]string {
+	return map[string]string{"source": source, "estate": r.Estate, "project": r.Project}
+}
+
+func (r Round) item(source string, a Alert, ends time.Time) Item {
+	it := Item{Labels: r.labels(source), Annotations: map[string]string{}, StartsAt: a.since.UTC(), EndsAt: ends.UTC()}
+	it.Labels["alertname"], it.Labels["subject"], it.Labels["severity"] = a.Name, a.Subject, string(a.Severity)
+	for name, text := range map[string]string{"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task} {
+		if text != "" {
+			it.Annotations[name] = text
+		}
+	}
+	return it
+}
+
+func startingAt(t time.Time, all []Alert) []Alert {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].since = t
+	}
+	return all
+}

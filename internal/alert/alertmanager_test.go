@@ -1,0 +1,94 @@
+//go:build soak
+
+package alert_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"bastide/internal/alert"
+	"bastide/internal/alert/alerttest"
+)
+
+func manager(url string) []alert.Receiver {
+	return []alert.Receiver{{Kind: alert.Alertmanager, URL: url}}
+}
+
+func delivered(t *testing.T, d []alert.Delivery) {
+	t.Helper()
+	if d[0].Err != nil {
+		t.Fatal(d[0].Err)
+	}
+}
+
+type listed struct {
+	Labels           map[string]string
+	StartsAt, EndsAt time.Time
+}
+
+func openAt(t *testing.T, url string) (open []listed) {
+	t.Helper()
+	res, err := http.Get(url + "/api/v2/alerts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = res.Body.Close() }()
+	if err := json.NewDecoder(res.Body).Decode(&open); err != nil {
+		t.Fatal(err)
+	}
+	return open
+}
+
+// Each round is a new process, on a machine whose clock is wrong in another way.
+func TestAlertmanagerTellsOfEachProblemTwice(t *testing.T) {
+	t.Parallel()
+	am := alerttest.Alertmanager(t)
+	rounds, heard := night()
+	open := 0
+	for i, r := range rounds {
+		r.At = r.At.Add(time.Duration(i%3-1) * time.Hour)
+		delivered(t, new(alert.Sender).Send(t.Context(), r, manager(am.URL+[]string{"", "/", "/api/v2/alerts"}[i%3])))
+		for _, line := range heard[i] {
+			open += map[byte]int{'f': 1, 'r': -1}[line[0]]
+		}
+		all := openAt(t, am.URL)
+		if len(all) != open {
+			t.Fatalf("round %d left %v, want %d", i, all, open)
+		}
+		for _, a := range all {
+			if time.Until(a.EndsAt) < 25*time.Hour || a.StartsAt.After(time.Now()) {
+				t.Errorf("round %d: %v does not last from now until tomorrow's round", i, a)
+			}
+		}
+		am.Await(heard[i]...)
+	}
+	hears(t, am, slices.Concat(heard...)...)
+	if a := am.Messages()[0].Alerts[0]; a.Annotations["command"] != "bastide up x" || a.Labels["severity"] != "warning" {
+		t.Errorf("%+v", a)
+	}
+}
+
+func TestRoundEndsOnlyItsOwnAlerts(t *testing.T) {
+	t.Parallel()
+	am := alerttest.Alertmanager(t)
+	other, namesake := found(node), found(node)
+	other.Estate, namesake.Project = "production", "q"
+	delivered(t, new(alert.Sender).Send(t.Context(), other, manager(am.URL)))
+	delivered(t, new(alert.Sender).Send(t.Context(), namesake, manager(am.URL)))
+	delivered(t, new(alert.Sender).Test(t.Context(), found(), alert.Critical, manager(am.URL)))
+	delivered(t, new(alert.Sender).Send(t.Context(), found(), manager(am.URL)))
+	if open := openAt(t, am.URL); len(open) != 3 {
+		t.Errorf("open: %v", open)
+	}
+}
+
+func TestRestartedAlertmanagerGetsHiddenAlertsBack(t *testing.T) {
+	t.Parallel()
+	before, after, sender := alerttest.Alertmanager(t), alerttest.Alertmanager(t), &alert.Sender{}
+	delivered(t, sender.Send(t.Context(), found(node), manager(before.URL)))
+	delivered(t, sender.Send(t.Context(), found(unread), manager(after.URL)))
+	after.Await("firing node-down w-1", "firing status-unread reading")
+}

@@ -1,0 +1,103 @@
+package alert
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Message is what a webhook gets: the body of Alertmanager's own webhooks, with a text for chats.
+type Message struct {
+	Text string `json:"text"`
+
+	Version           string            `json:"version"`
+	Receiver          string            `json:"receiver"`
+	Status            string            `json:"status"`
+	GroupKey          string            `json:"groupKey"`
+	GroupLabels       map[string]string `json:"groupLabels"`
+	CommonLabels      map[string]string `json:"commonLabels"`
+	CommonAnnotations map[string]string `json:"commonAnnotations"`
+	Alerts            []Item            `json:"alerts"`
+}
+
+const (
+	firing   = "firing"
+	resolved = "resolved"
+)
+
+// toWebhook sends one message for all that began, and one for all that ended. It records them afterwards, so a
+// kill in between repeats a message, and loses none.
+func (s *Sender) toWebhook(ctx context.Context, to receiver, r Round, memories []Memory) (notes []string, err error) {
+	// Another webhook has been told nothing. A new password is not another webhook.
+	name := digest(r.Project, r.Estate, to.url.Host, to.url.RequestURI()) + ".json"
+	if s.recordName != name {
+		s.recordName, s.record = name, nil
+	}
+	copies := s.recall(ctx, name, memories)
+	began, _, ended := r.compare(s.record.open())
+	if len(began) > 0 {
+		began = startingAt(r.At, began)
+		if err = post(ctx, to, r.message(sourceRound, firing, began)); err == nil {
+			s.record.set(began, true, r.At)
+		}
+	}
+	if len(ended) > 0 && err == nil {
+		if err = post(ctx, to, r.message(sourceRound, resolved, ended)); err == nil {
+			s.record.set(ended, false, r.At)
+		}
+	}
+	return s.remember(ctx, name, copies, r.At), err
+}
+
+func digest(parts ...string) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(parts, "\n"))))
+}
+
+// Chats refuse or cut long texts. The list in a message is always whole.
+const maxLines, maxLine = 8, 480
+
+func (r Round) message(source, status string, all []Alert) Message {
+	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.Project + "/" + r.Estate, GroupLabels: r.labels(source)}
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b Alert) int {
+		return slices.Index(Severities, b.Severity) - slices.Index(Severities, a.Severity)
+	})
+	var lines []string
+	for i, a := range all {
+		it := r.item(source, a, time.Time{})
+		it.Status, it.Fingerprint = status, digest(r.Project, r.Estate, a.Name, a.Subject, string(a.Severity))
+		line := fmt.Sprintf("[%s] %s: %s", a.Severity, r.Estate, strings.TrimSuffix(cut(a.Summary)+"; "+a.Advice, "; "))
+		if status == resolved {
+			it.EndsAt = r.At.UTC()
+			it.Annotations["summary"] = fmt.Sprintf("%s (%s)", a.Subject, cmp.Or(a.Cause, a.Name))
+			line = fmt.Sprintf("[resolved] %s: %s", r.Estate, it.Annotations["summary"])
+		}
+		if i == 0 {
+			m.CommonLabels, m.CommonAnnotations = maps.Clone(it.Labels), maps.Clone(it.Annotations)
+		}
+		maps.DeleteFunc(m.CommonLabels, func(name, value string) bool { return it.Labels[name] != value })
+		maps.DeleteFunc(m.CommonAnnotations, func(name, value string) bool { return it.Annotations[name] != value })
+		m.Alerts, lines = append(m.Alerts, it), append(lines, line)
+	}
+	if len(lines) > maxLines {
+		lines = append(lines[:maxLines], fmt.Sprintf("and %d more", len(lines)-maxLines))
+	}
+	m.Text = mention.ReplaceAllString(strings.Join(lines, "\n"), "$1$3 $2$4")
+	return m
+}
+
+// mention finds what makes a chat call people. Texts can come from objects in the cluster.
+var mention = regexp.MustCompile(`(<)([!@#])|(@)((?i:all|channel|everyone|here)\b)`)
+
+func cut(text string) string {
+	if r := []rune(text); len(r) > maxLine {
+		return string(r[:maxLine]) + "…"
+	}
+	return text
+}

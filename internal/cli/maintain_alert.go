@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+func (m *maintainer) testAlertFlag(cmd *cobra.Command) {
+	const name = "test-alert"
+	cmd.Flags().StringVar(&m.test, name, "", "do no round; send an alert of this severity to each receiver: info, warning or critical")
+	completes(cmd, name, "info", "warning", "critical")
+	cmd.MarkFlagsMutuallyExclusive(name, "dry-run")
+}
+
+func (m *maintainer) testAlert(ctx context.Context) error {
+	reached, err := m.keeper.TestAlert(ctx, m.test)
+	if len(reached) > 0 {
+		m.ui.Result("testAlert", "the test reached: "+strings.Join(reached, ", "), struct {
+			Reached []string `json:"reached"`
+		}{reached})
+	}
+	return err
+}

@@ -1,0 +1,43 @@
+package rehearsal
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"bastide/internal/estate"
+)
+
+func TestCopyHasNoReceivers(t *testing.T) {
+	base, err := os.ReadFile("../estate/testdata/valid/minimal.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const alerts = "alerts: {webhook: 'https://chat.example.org/x', heartbeat: $BEAT}"
+	for text, snapshots := range map[string]bool{
+		string(base) + "maintenance: {" + alerts + "}\n":                                                         false,
+		"apiVersion: bastide/v1\nkind: Estate\nextends: base.yaml\nname: mine\nmaintenance: {snapshots: true}\n": true,
+	} {
+		dir := t.TempDir()
+		for name, text := range map[string]string{"base.yaml": string(base) + "maintenance: {" + alerts + "}\n", estate.FileName: text} {
+			if err := writeFile(filepath.Join(dir, name), []byte(text)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		e, err := estate.Load(dir)
+		if err != nil || e.Maintenance.Alerts.Heartbeat == "" {
+			t.Fatal(err)
+		}
+		s, err := Build(e, filepath.Join(dir, "stage"), time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e, err = estate.Load(s.Env); err != nil {
+			t.Fatal(err)
+		}
+		if e.Maintenance != (estate.Maintenance{Snapshots: snapshots}) {
+			t.Errorf("%+v", e.Maintenance)
+		}
+	}
+}

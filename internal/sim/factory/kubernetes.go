@@ -1,0 +1,23 @@
+package factory
+
+import (
+	"io"
+	"net/http"
+	"strings"
+)
+
+// KubernetesPath stands for https://dl.k8s.io/release. The real Factory knows nothing of Kubernetes; this only
+// shares its port.
+const KubernetesPath = "/kubernetes/release"
+
+// getKubernetes serves stable.txt and stable-1.N.txt, each of which has one version.
+func getKubernetes(w http.ResponseWriter, r *http.Request) {
+	for i, version := range kubernetes {
+		minor := version[1:strings.LastIndexByte(version, '.')]
+		if marker := r.PathValue("marker"); marker == "stable-"+minor+".txt" || marker == "stable.txt" && i == len(kubernetes)-1 {
+			_, _ = io.WriteString(w, version)
+			return
+		}
+	}
+	http.NotFound(w, r)
+}

@@ -1,0 +1,43 @@
+package store
+
+import (
+	"context"
+	"errors"
+
+	"bastide/internal/scaleway/objects"
+)
+
+// alertsPrefix has a record for each webhook, of the alerts that it was told. A reader needs it, so it is not encrypted.
+const alertsPrefix = "alerts/"
+
+// AlertRecord reads one. It is nil if there is none.
+func (s *Store) AlertRecord(ctx context.Context, name string) ([]byte, error) {
+	o, _, err := s.read(ctx, alertsPrefix+name)
+	if err != nil && !objects.Is(err, "NoSuchKey", "NoSuchBucket") {
+		return nil, s.objects.CannotTell("could not read "+alertsPrefix+" in the bucket "+s.Name, err)
+	}
+	return o.body, nil
+}
+
+// KeepAlertRecord writes one, without the lock: an alert cannot wait for another run. It creates no bucket.
+func (s *Store) KeepAlertRecord(ctx context.Context, name string, text []byte) error {
+	if exists, err := s.Exists(ctx); err != nil {
+		return err
+	} else if !exists {
+		return errors.New("the estate has no bucket")
+	}
+	o, err := s.put(ctx, alertsPrefix+name, text, "application/json")
+	if err != nil {
+		return s.objects.Failed("could not write "+alertsPrefix+" to the bucket "+s.Name, err)
+	}
+	// Versions after its own are those of another round. The next write tries again what fails here.
+	all, _ := s.versions(ctx, alertsPrefix+name)
+	older := false
+	for _, v := range all {
+		if older {
+			_ = s.erase(ctx, v.Key, v.VersionID)
+		}
+		older = older || v.VersionID == o.version
+	}
+	return nil
+}
