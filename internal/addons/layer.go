@@ -29,6 +29,8 @@ type Layer struct {
 	Facts func(context.Context, plan.Known) (profile.Facts, error)
 	// RollProxy replaces the outdated pods of the edge's DaemonSet, which Kubernetes leaves alone; optional.
 	RollProxy func(ctx context.Context, say func(text string)) error
+	// Reader says that the user has no secrets bundle, and that API is a reader's.
+	Reader bool
 
 	ahead    *ahead       // see Begin
 	starting atomic.Int32 // how many rollouts wait for their programs
@@ -47,6 +49,9 @@ func (l *Layer) read(ctx context.Context, known plan.Known) ([]addOn, error) {
 	f, err := l.Facts(ctx, known)
 	if err != nil {
 		return nil, err
+	}
+	if l.Reader {
+		return l.readAsReader(ctx, f, known)
 	}
 	_, cluster := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name))
 	for name := range l.Estate.KeySecrets() {

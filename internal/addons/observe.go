@@ -145,6 +145,10 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 	listed := sets.New(has.objects...)
 	for i, o := range a.objects {
 		group.Go(func() (err error) {
+			if api.Reader() {
+				all[i], err = a.peek(ctx, api, o, listed.Has(refOf(o)), has.given)
+				return err
+			}
 			if has.given && !a.private(o) {
 				all[i], err = watch(ctx, api, o)
 				return err
@@ -167,6 +171,8 @@ type seen struct {
 	left    []string // fields that are left to controllers
 	refused error    // by the API server, if it was applied
 	waits   string   // what it lacks to be ready
+
+	uncompared bool // a reader cannot tell whether applying it would change it
 }
 
 func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
@@ -189,6 +195,9 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: cmp.Or(lacks(have), unrolled(have)), left: left}
 	if applied.Already(have, offered) {
 		return s, nil
+	}
+	if api.Reader() {
+		return foreseen(s, have, offered), nil
 	}
 	want, err := api.Apply(ctx, offered, kube.Applying{Try: true, Force: overrides(have)})
 	if err != nil {
@@ -266,6 +275,9 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			o.Detail = append(o.Detail, name+": exists, and becomes part of the add-on")
 		default:
 			spec.Objects++
+		}
+		if s.uncompared {
+			o.Uncompared = append(o.Uncompared, name)
 		}
 		if s.waits != "" && o.Settled {
 			o.Settled, o.Status = false, "not ready: "+name+": "+s.waits

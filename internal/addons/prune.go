@@ -82,6 +82,9 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 	for _, r := range old {
 		have, spared, err := fate(ctx, api, all, r)
 		switch {
+		case api.Hidden(err) && !kept(r): // only its annotations could save it
+			o.Detail, o.Cost = append(o.Detail, r.distinct()+": is deleted"), plan.Restart
+			o.Uncompared = append(o.Uncompared, r.String())
 		case err != nil:
 			return err
 		case have == nil:

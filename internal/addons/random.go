@@ -62,7 +62,7 @@ func (a addOn) secretHook() string {
 
 // drawn is the add-on with its random values: those that the cluster has, or else derived ones.
 func (a addOn) drawn(ctx context.Context, api *kube.Client) (addOn, error) {
-	if a.random == nil {
+	if a.random == nil || api.Reader() {
 		return a, nil
 	}
 	var wanted []*kube.Object

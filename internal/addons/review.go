@@ -19,6 +19,10 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		if len(a.hooks) == 0 || out.Unreachable[id] != "" || !exists {
 			continue // the step of a new add-on names its hooks itself
 		}
+		if api.Reader() {
+			reviewAsReader(a, known[a.name], out)
+			continue
+		}
 		if len(a.filled.unread) > 0 && len(o.Detail) == 0 && known[a.name].hooks.Due == "" {
 			continue // its digest has stand-ins for secrets, so only the objects tell of a change
 		}

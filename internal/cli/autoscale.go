@@ -57,6 +57,9 @@ func (c scaler) run(ctx context.Context, flags []string) error {
 	}
 	for ctx.Err() == nil {
 		err := c.in(ctx, c.path, session.Config{Quiet: true}, func(ctx context.Context, s operation.Env) error {
+			if err := s.RequireAdmin(); err != nil {
+				return err
+			}
 			return access.Supervise(ctx, s.Session, autoscaler.Program, c.Err, func(dir, kubeconfig string) ([]string, func(), error) {
 				_, _ = c.scale(ctx, scale.Request{Title: "finish an interrupted change"}) // if that fails, the autoscaler removes the node later
 				own, stop, err := autoscaler.Serve(c, dir)

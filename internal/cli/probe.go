@@ -43,6 +43,9 @@ Exit codes: 0 unless the file relies on a belief that is wrong or a resource may
 left, then 1. An unknown answer does not change the exit code.`,
 		Example: "  bastide probe envs/staging\n  bastide probe envs/staging --paid instance,private",
 		RunE: a.with(session.Config{Need: estate.Layout}, func(ctx context.Context, s operation.Env) error {
+			if err := s.RequireAdmin(); err != nil {
+				return err
+			}
 			sets, err := probe.ParseSets(paid)
 			if err != nil {
 				return err

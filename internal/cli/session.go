@@ -91,6 +91,11 @@ func (a *app) in(ctx context.Context, path string, c session.Config, f func(cont
 		return outcome.Refuse("nothing was done", fmt.Sprintf("--confirm says %s, the estate is %s", a.typed, s.Estate.Name),
 			"check that you named the right environment")
 	}
+	if c.Writes {
+		if err := s.RequireAdmin(); err != nil {
+			return err
+		}
+	}
 	if err = f(ctx, operation.Env{Session: s, User: a}); s.Wrote() {
 		err = outcome.Begun(err)
 	}

@@ -41,7 +41,7 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 				return outcome.Refuse(fmt.Sprintf("--try cannot be %s", o.Try), "", fmt.Sprintf("use a time between %s and %s, such as 2m", leastTry, mostTry))
 			}
 			if cmd.Flags().Changed("approved") && o.Approved == "" {
-				return outcome.Refuse("nothing was done", "--approved is empty", "give it the ID from `bastide plan ENV --output markdown`")
+				return outcome.Refuse("nothing was done", "--approved is empty", "give it the ID from an admin's `bastide plan ENV --output markdown`; a reader's plan has none")
 			}
 			if cmd.Flags().Changed("disk-position") && (o.DiskPosition < 1 || len(o.Reinstall) == 0) {
 				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall", "write for example --reinstall NODE --disk-position 2")
@@ -73,6 +73,7 @@ const (
 
 func (a *app) planCommand() *cobra.Command {
 	var exitCode bool
+	var base string
 	cmd := env(&cobra.Command{
 		Use:   "plan ENV",
 		Short: "Show what up would do, why, and what each step disrupts",
@@ -81,13 +82,15 @@ node has one line, and --verbose shows each step with all values. If up
 would refuse, plan shows only what is refused; JSON has every step. If up could not
 start, plan has the same exit code as up: 3 if you need to correct something first, 4
 if something could not be read. What only this machine or API key lacks for up, such as
-an SSH key, is a warning. --output markdown prints a comment for a pull request.`,
+an SSH key, is a warning. --output markdown prints a comment for a pull request.
+
+With a reader's credentials, plan names what it could not compare, and has no ID.`,
 		Example: `  bastide plan envs/staging
   bastide plan envs/staging --exit-code --output json
   bastide plan envs/staging --output markdown --report plan.html`,
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 			debug.SetGCPercent(gcPercent)
-			p, err := up.Plan(ctx, s)
+			p, err := up.Plan(ctx, s, base)
 			if err == nil && exitCode && !p.Empty() {
 				return exit(outcome.Changes)
 			}
@@ -95,6 +98,7 @@ an SSH key, is a warning. --output markdown prints a comment for a pull request.
 		}),
 	})
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
+	cmd.Flags().StringVar(&base, "base", "", "for a reader: a copy of ENV before the change, to show how machine configurations change")
 	return a.reports(a.plans(cmd))
 }
 

@@ -35,6 +35,9 @@ not run.`,
   bastide verify envs/staging --check edge,tenants --report verify.html
   bastide verify envs/staging --image rg.fr-par.scw.cloud/mirror/busybox:1.37.0`,
 		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
+			if err := s.RequireAdmin(); err != nil {
+				return err
+			}
 			verdict, code, err := verify.Run(ctx, s.Session, o)
 			if err != nil {
 				return err

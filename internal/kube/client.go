@@ -39,6 +39,7 @@ type Client struct {
 	limit time.Duration // of one request
 	kinds sync.Map      // the resources of each group that was asked for
 
+	reader       bool                     // see AsReader
 	transport    http.RoundTripper        // for exec
 	asking       singleflight.Group       // for the kinds of a group
 	lists        map[place]func() listing // see Expect

@@ -84,6 +84,9 @@ var errLeft = errors.New("the caller stopped waiting")
 
 // Find reads an object; nil if it, or its kind, does not exist.
 func (c *Client) Find(ctx context.Context, o *Object) (*Object, error) {
+	if err := c.unasked(o); err != nil {
+		return nil, err
+	}
 	uri, err := c.URI(ctx, o)
 	if none := (*NoKindError)(nil); errors.As(err, &none) {
 		return nil, nil

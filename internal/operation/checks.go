@@ -56,6 +56,9 @@ func (s Env) preflightInput(v *session.Survey, p plan.Plan) preflight.Input {
 		Ahead: s.Clock.Ahead(), Undecided: v.Undecided, Bundle: s.hasBundle, Key: s.Key,
 		Replica: func() error { return secrets.CheckReplica(s.Session) },
 		Image:   func(ctx context.Context) error { return v.Images.Foresee(ctx, factoryQuestion(v, p)) }}
+	if v.Reader != nil { // up runs elsewhere, with other keys
+		in.Bundle, in.Replica = nil, nil
+	}
 	if v.Inventory != nil {
 		in.First, in.SSHKeys = !v.Inventory.HasServers() && v.Request.Recovery == nil, s.offeredKeys
 	}

@@ -9,8 +9,11 @@ import (
 )
 
 // ID identifies what a plan changes, where, from which values to which, and what that disrupts. It
-// is empty for a plan that up cannot carry out.
+// is empty for a plan that up cannot carry out, and for a partial one: nobody can approve what it does not show.
 func (p Plan) ID() string {
+	if p.Partial() {
+		return ""
+	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %q\n", p.Estate, p.Place)
 	for _, a := range p.Actions {

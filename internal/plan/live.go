@@ -28,6 +28,8 @@ type Observed struct {
 	Cost   Disruption
 	Detail []string
 	Why    string // why it has to change, where the names of its attributes do not say it
+	// Uncompared are the parts that a reader could not compare.
+	Uncompared []string
 }
 
 // Stray has the estate's tags although no step explains it: the file no longer has it, or two

@@ -51,6 +51,7 @@ type Action struct {
 	Detail     []string // the difference in lines, where Changes cannot show it
 	Lane       Lane     // what is carried out one at a time
 	After      []string // steps of this plan that come first, though the thing itself needs them not
+	Uncompared []string // parts that a reader could not compare, so up may change them too
 }
 
 // Plan is what up would do, in order.
@@ -224,7 +225,7 @@ func leave(a Action) Action {
 	if !a.Step.Turns.Frozen || a.Op == Create || firewall || kept || a.Op == Unknown && a.Step.Turns.Role == estate.RoleControlPlane {
 		return a
 	}
-	return Action{Step: a.Step, Op: Keep, Disruption: None}
+	return Action{Step: a.Step, Op: Keep, Disruption: None, Uncompared: a.Uncompared}
 }
 
 func decide(s blueprint.Step, live Live) Action {
@@ -250,7 +251,7 @@ func decide(s blueprint.Step, live Live) Action {
 		}
 		return a
 	}
-	if o.Broken != "" {
+	if a.Uncompared = o.Uncompared; o.Broken != "" {
 		a.Op, a.Reason, a.Remedy = Refuse, o.Broken, o.Remedy
 		return a
 	}

@@ -6,21 +6,23 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/session/member"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 )
 
-// openCluster gives a survey its cluster layer, if there is a secrets bundle.
+// openCluster gives a survey its cluster layer, if there is a secrets bundle or the user has credentials.
 func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	there, err := s.Vault().Exists()
 	if err != nil {
 		return err
 	}
-	if !there {
+	if !there && v.Reader == nil {
 		if v.Inventory.HasServers() {
 			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
 				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
@@ -28,7 +30,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		}
 		return nil
 	}
-	bundle, err := s.Bundle()
+	bundle, err := s.bundleOf(v)
 	if err != nil {
 		return err
 	}
@@ -48,6 +50,22 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 	return err
 }
 
+// bundleOf is the secrets bundle, or a stand-in for a reader.
+func (s *Session) bundleOf(v *Survey) (*vault.Bundle, error) {
+	if v.Reader != nil {
+		return member.StandIn(s.Estate, v.Reader, time.Now())
+	}
+	return s.Bundle()
+}
+
+// RequireAdmin refuses a user whose age key opens a person's credentials, and not the bundle.
+func (s *Session) RequireAdmin() error {
+	if c, _ := s.Credentials(); c != nil { // a command that needs a key says itself what is wrong with it
+		return c.NeedsAdmin("nothing was done", "only an admin may change "+s.Estate.Name, s.Estate.People)
+	}
+	return nil
+}
+
 func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 	if v.Cluster == nil {
 		return nil
@@ -60,12 +78,17 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 	return err
 }
 
-// Connect gives a survey of the cloud its cluster. It asks no node.
+// Connect gives a survey of the cloud its cluster. It asks no node. With v.Reader it needs no bundle.
 func (s *Session) Connect(ctx context.Context, v *Survey) error {
 	if err := s.CheckAccess(v); err != nil {
 		return err
 	}
-	bundle, err := s.Bundle()
+	return s.Attach(ctx, v)
+}
+
+// Attach is Connect, also if there is no way to the nodes.
+func (s *Session) Attach(ctx context.Context, v *Survey) error {
+	bundle, err := s.bundleOf(v)
 	if err != nil {
 		return err
 	}
@@ -86,6 +109,11 @@ func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) 
 		Path: s.Path(), Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
 		Checks: v.Request.Checks, Edge: v.Cloud}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
+	if v.Reader != nil {
+		if o.Reader = (&talos.Reader{Identity: v.Reader}); v.Base != nil {
+			o.Reader.Base, o.Reader.BaseGraph = v.Base.Estate, v.Base.Graph
+		}
+	}
 	if !s.Estate.Public() { // which has a load balancer
 		o.Rotation = v.Cloud.Rotate
 	}

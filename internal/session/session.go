@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/session/quote"
 	"bastide/internal/session/values"
 	"bastide/internal/store"
 	"bastide/internal/talos/quorum"
@@ -73,7 +74,7 @@ type Session struct {
 	opening sync.Mutex
 	cloud   *scaleway.Cloud
 	store   *store.Store
-	quote   *quote // nil before AskPrices
+	quote   *quote.Quote // nil before AskPrices
 
 	mu      sync.Mutex
 	porter  *scaleway.Cloud // opened Talos's API for this run; see Admit

@@ -66,6 +66,9 @@ type Survey struct {
 	Cluster *talos.Cluster                   // nil if there is no secrets bundle
 	Layers  map[blueprint.Layer]run.Executor // those that have observed
 
+	Reader *vault.Credentials // of a user who is no admin; Cluster and AddOns then only observe
+	Base   *Survey            // around an earlier file, with which a reader compares machine configurations; optional
+
 	NoAccess     error       // why the nodes could not be asked, if settings at Scaleway are the reason
 	Shut         error       // why the door did not open; a run tries again
 	WrongCluster error       // a node belongs to another cluster
@@ -115,6 +118,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
 	if err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory)); r.Amend != nil {
 		err = errors.Join(err, r.Amend(v))
 	}
@@ -149,7 +153,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 
 // addOns is the layer of add-ons. Without a cluster it only reads the file.
 func (s *Session) addOns(v *Survey) *addons.Layer {
-	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say,
+	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say, Reader: v.Reader != nil,
 		Facts: func(ctx context.Context, known plan.Known) (profile.Facts, error) {
 			return s.facts(ctx, v.Estate, known)
 		}}

@@ -21,6 +21,9 @@ import (
 // Apply carries out one cluster step. It looks first, so a run can repeat it after a kill at any
 // point.
 func (c *Cluster) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
+	if c.reader != nil { // a node in maintenance would take the stand-in's configuration
+		return plan.Observed{}, fmt.Errorf("%s: %w", a.Step.ID, errReader)
+	}
 	switch a.Step.Kind {
 	case blueprint.KindMachine:
 		seen, err := c.applyMachine(ctx, a, known)

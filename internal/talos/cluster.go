@@ -66,7 +66,8 @@ func Defaults() Limits {
 
 type Options struct {
 	Estate *estate.Estate
-	Bundle *vault.Bundle
+	Bundle *vault.Bundle    // with Reader, a stand-in
+	Reader *Reader          // nil for an admin
 	Graph  *blueprint.Graph // the estate's; its addresses are the nodes'
 	Dial   Dialer           // the way in; it may be slow and may fail
 	Limits Limits           // zero fields take their defaults
@@ -96,6 +97,7 @@ type Cluster struct {
 	path     string // how the user calls the environment
 	command  string // what the user ran
 	bundle   *vault.Bundle
+	reader   *Reader
 	renderer *config.Renderer
 	dial     Dialer
 	limits   Limits
@@ -142,7 +144,7 @@ func New(o Options) (*Cluster, error) {
 		return nil, errors.New("talos: a way in and a graph are required")
 	}
 	c := &Cluster{
-		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, renderer: renderer,
+		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
 		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
 		checks: o.Checks, edge: edge{Edge: o.Edge, records: o.Graph.EdgeRecords()},

@@ -153,7 +153,7 @@ func (c *Cluster) judge(leaf *x509.Certificate, asked bool) contact {
 	case !asked:
 		return contact{state: Foreign, fingerprint: "a service that is not Talos", leaf: leaf}
 	case c.signed(leaf):
-		return contact{state: Ours, fingerprint: c.bundle.Fingerprint(), leaf: leaf}
+		return contact{state: Ours, fingerprint: c.user().Fingerprint(), leaf: leaf}
 	}
 	return contact{state: Foreign, fingerprint: vault.FingerprintOfKey(leaf.AuthorityKeyId), leaf: leaf}
 }
@@ -174,7 +174,7 @@ func (c *Cluster) vouched(s tls.ConnectionState, address netip.Addr) bool {
 
 // signed says whether an authority of this bundle signed the certificate. An expired one is still
 // ours.
-func (c *Cluster) signed(leaf *x509.Certificate) bool { return c.bundle.Signed(leaf) }
+func (c *Cluster) signed(leaf *x509.Certificate) bool { return c.user().Signed(leaf) }
 
 // missed adds the usual reason for silence if firewalls are between.
 func (c *Cluster) missed(ctx context.Context, err error) contact {
@@ -210,7 +210,7 @@ func (c *Cluster) credentials() (tls.Certificate, *x509.CertPool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.pool == nil {
-		cert, pool, err := c.bundle.TalosClient(time.Now(), sessionLifetime)
+		cert, pool, err := c.user().TalosClient(time.Now(), sessionLifetime)
 		if err != nil {
 			return tls.Certificate{}, nil, err
 		}

@@ -28,6 +28,9 @@ func (r *fakeResources) Get(ctx context.Context, in *cosiv1alpha1.GetRequest) (*
 }
 
 func (r *fakeResources) List(in *cosiv1alpha1.ListRequest, stream cosiv1alpha1.State_ListServer) error {
+	if err := r.node.authorize(stream.Context(), in.GetType()); err != nil {
+		return err
+	}
 	made, err := r.made(stream.Context())
 	if err != nil {
 		return err

@@ -78,6 +78,9 @@ func (n *fakeNode) serve(t *testing.T) {
 	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(&tls.Config{NextProtos: []string{"h2"}, GetConfigForClient: n.tls})),
 		grpc.UnaryInterceptor(func(ctx context.Context, in any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 			method := info.FullMethod[strings.LastIndex(info.FullMethod, "/")+1:]
+			if err := n.authorize(ctx, method); err != nil {
+				return nil, err
+			}
 			if n.before != nil {
 				if err := n.before(n, method); err != nil {
 					return nil, err

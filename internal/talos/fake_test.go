@@ -245,6 +245,9 @@ func (n *fakeNode) SystemStat(context.Context, *emptypb.Empty) (*machine.SystemS
 }
 
 func (n *fakeNode) Read(in *machine.ReadRequest, stream machine.MachineService_ReadServer) error {
+	if err := n.authorize(stream.Context(), "Read"); err != nil {
+		return err
+	}
 	if in.Path == memberDatabase {
 		return n.sendDatabase(stream)
 	}

@@ -3,6 +3,8 @@ package talos
 import (
 	"context"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
 )
@@ -10,6 +12,9 @@ import (
 // HasFlannel says whether the cluster runs flannel. told is false if no node showed its configuration.
 // Control plane nodes come first among the nodes, so a worker counts only if none of them answers.
 func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, told bool) {
+	if c.reader != nil {
+		return c.runsFlannel(ctx)
+	}
 	sights := c.observed.sights
 	if sights == nil { // Observe failed early, perhaps on a patch that fits only flannel
 		sights = c.lookAt(ctx, cloud)
@@ -23,4 +28,18 @@ func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, tol
 		}
 	}
 	return false, false
+}
+
+// runsFlannel asks Kubernetes, because a reader gets no configuration.
+func (c *Cluster) runsFlannel(ctx context.Context) (flannel, told bool) {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return false, false
+	}
+	defer api.Close()
+	if c.observed.sights != nil && len(c.observed.known) == 0 { // it would only time out again
+		return false, false
+	}
+	err = api.Get(ctx, "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-flannel", nil)
+	return err == nil, err == nil || apierrors.IsNotFound(err)
 }

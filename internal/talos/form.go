@@ -23,7 +23,7 @@ func upgrading(g *blueprint.Graph) bool {
 // inOlderForm are the nodes that have to change their form, now or after their upgrade.
 func (c *Cluster) inOlderForm(seen Seen) []sight {
 	return slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool {
-		return !c.estate.Talos.Documents() || s.node.Frozen || s.contact.state != Ours || s.err != nil || !config.OlderForm(s.texts.active)
+		return c.reader != nil || !c.estate.Talos.Documents() || s.node.Frozen || s.contact.state != Ours || s.err != nil || !config.OlderForm(s.texts.active)
 	})
 }
 

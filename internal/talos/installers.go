@@ -27,7 +27,11 @@ func (c *Cluster) installers(g *blueprint.Graph, seen Seen) (Installers, error) 
 		if s.contact.state != Ours || s.err != nil {
 			continue
 		}
-		if step, ok := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name)); ok && step.Spec.(blueprint.Machine).Digest == s.holding.digest {
+		if c.reader != nil && c.outdated(s.node, s.runs) { // up may have written the installer already
+			out.Others = append(out.Others, s.node.Name)
+			continue
+		}
+		if step, ok := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name)); c.reader != nil || ok && step.Spec.(blueprint.Machine).Digest == s.holding.digest {
 			out.AsWanted++
 			continue
 		}

@@ -44,15 +44,19 @@ const uninitialized = "node.cloudprovider.kubernetes.io/uninitialized"
 func (c *Cluster) Kubernetes() (*kube.Client, error) { return c.kubernetesAt(c.at().Endpoint()) }
 
 func (c *Cluster) kubernetesAt(server string) (*kube.Client, error) {
-	cert, pool, err := c.bundle.KubernetesClient(time.Now(), sessionLifetime)
+	cert, pool, err := c.user().KubernetesClient(time.Now(), sessionLifetime)
 	if err != nil {
 		return nil, err
 	}
-	return kube.New(server, &http.Transport{
+	api, err := kube.New(server, &http.Transport{
 		DialContext:       c.dial,
 		TLSClientConfig:   &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12},
 		ForceAttemptHTTP2: true,
 	}, c.limits.Call)
+	if c.reader != nil {
+		api.AsReader()
+	}
+	return api, err
 }
 
 func (c *Cluster) KubernetesNodes(ctx context.Context) ([]KubernetesNode, error) {

@@ -220,7 +220,9 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 	var stageErr, runsErr error
 	var server ailment
 	var all sync.WaitGroup
-	all.Go(func() { s.texts, s.err = session.configurations(ctx) })
+	if !session.reader {
+		all.Go(func() { s.texts, s.err = session.configurations(ctx) })
+	}
 	all.Go(func() { s.stage, stageErr = session.stage(ctx) })
 	all.Go(func() { s.runs, runsErr = session.runs(ctx) })
 	if s.node.Role == estate.RoleControlPlane {

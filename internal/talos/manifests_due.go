@@ -92,7 +92,7 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 	var uncompared error
 	var comparing sync.WaitGroup
 	first := ctx
-	if compare {
+	if compare && c.reader == nil { // it needs the configuration, and dry runs
 		var stop func()
 		comparing.Go(func() { m.behind, m.kept, uncompared = c.behindManifests(ctx, api, whole) })
 		first, stop = kube.OnConnection(ctx, func(ctx context.Context) { _, _ = api.URI(ctx, anyDeployment) }) // the comparison needs its group

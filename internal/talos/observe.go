@@ -36,7 +36,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 		return plan.Live{Warnings: warnings}, err
 	}
 	seen := <-looked
-	c.observed = seen
+	c.observed, warnings = seen, append(warnings, c.presume(seen)...)
 	live, err := c.interpret(ctx, g, cloud, seen)
 	live.Warnings = warnings
 	if err != nil {
@@ -46,6 +46,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	c.observeForm(&live, g, seen)
 	c.observeManifests(ctx, &live, g, seen, manifests)
 	c.observeStakes(ctx, &live, g, cloud, seen)
+	c.markUncompared(&live, g)
 	if c.Installers, err = c.installers(g, seen); err != nil {
 		return live, err
 	}
@@ -148,11 +149,15 @@ func unread(sights []sight) error {
 
 func (c *Cluster) stranger(n estate.Node, seen contact) error {
 	do := "check that you named the right environment and have its newest secrets bundle: replacing the certificate authorities changes it; nothing was changed"
+	if c.reader != nil {
+		return outcome.Refuse(n.Name+" belongs to another cluster", fmt.Sprintf("its certificate is from %s, and your credentials from %s", seen.fingerprint, c.user().Fingerprint()),
+			"check that you named the right environment, and pull its newest folder people from git: replacing the certificate authorities changes that").Because(ErrStranger)
+	}
 	if n.Metal != nil {
 		do += fmt.Sprintf("; if a stranger configured this server, write its disk again: bastide up %s --reinstall %s", c.path, shell.Word(n.Name))
 	}
 	return outcome.Refuse(fmt.Sprintf("%s belongs to another cluster", n.Name),
-		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.fingerprint, c.bundle.Fingerprint()), do).Because(ErrStranger)
+		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.fingerprint, c.user().Fingerprint()), do).Because(ErrStranger)
 }
 
 func (c *Cluster) stepOf(kind blueprint.Kind) string {

@@ -38,7 +38,9 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 	all.Go(func() { out.talos, first = s.version(ctx) })
 	var image runs
 	all.Go(func() { second = s.contents(ctx, &image) })
-	all.Go(func() { out.boot, third = s.bootID(ctx) })
+	if !s.reader {
+		all.Go(func() { out.boot, third = s.bootID(ctx) })
+	}
 	all.Go(func() {
 		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
 		if err == nil && volume.TypedSpec().Phase == block.VolumePhaseReady {

@@ -49,6 +49,9 @@ func (s *session) configuration(ctx context.Context, wanted config.Rendered) (ho
 // configurations lists both in one request and does not parse them: that takes longer than the
 // request, and most are as bastide sent them.
 func (s *session) configurations(ctx context.Context) (texts, error) {
+	if s.reader {
+		return texts{}, errReader
+	}
 	list, err := read(ctx, s, func(ctx context.Context) (resource.List, error) {
 		return s.cosi.List(ctx, resource.NewMetadata(configres.NamespaceName, configres.MachineConfigType, "", resource.VersionUndefined),
 			state.WithListUnmarshalOptions(state.WithSkipProtobufUnmarshal()))

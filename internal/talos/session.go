@@ -42,6 +42,7 @@ type session struct {
 	limits  Limits
 	clean   func(error) error
 	first   *tls.Conn // what visit opened, if it did
+	reader  bool      // Talos shows it neither configurations nor files
 }
 
 // visit finds out what a node is and, if it is ours, opens a session on the same connection: most
@@ -60,7 +61,7 @@ func (c *Cluster) visit(ctx context.Context, n estate.Node) (contact, *session, 
 // recognised.
 func (c *Cluster) greet(ctx context.Context, n estate.Node) (contact, *session, error) {
 	if s, err := c.detour(n); s != nil || err != nil {
-		return contact{state: Ours, fingerprint: c.bundle.Fingerprint()}, s, err
+		return contact{state: Ours, fingerprint: c.user().Fingerprint()}, s, err
 	}
 	at := c.at()
 	address := at.Nodes[n.Name]
@@ -120,6 +121,7 @@ func (c *Cluster) connect(address netip.Addr, config *tls.Config, first *tls.Con
 	return &session{
 		conn: conn, machine: machine.NewMachineServiceClient(conn),
 		cosi: state.WrapCore(cosiclient.NewAdapter(cosiv1alpha1.NewStateClient(conn))), limits: c.limits, clean: c.clean, first: first,
+		reader: c.reader != nil,
 	}, nil
 }
 

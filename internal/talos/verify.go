@@ -124,7 +124,7 @@ func (v *verifier) unread(name, want string, err error) *Check {
 // all checks a node. It asks the node, unless an earlier look has all answers.
 func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 	if off {
-		v.add("cluster", false, v.c.bundle.Fingerprint(), machineOff, "switch it on with `bastide up`").elsewhere = true
+		v.add("cluster", false, v.c.user().Fingerprint(), machineOff, "switch it on with `bastide up`").elsewhere = true
 		return
 	}
 	if before != nil && before.checked != nil {
@@ -148,7 +148,7 @@ func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 
 // identity checks a node's certificate, and says whether the node is ours.
 func (v *verifier) identity(seen contact) bool {
-	same := v.add("cluster", seen.state == Ours, v.c.bundle.Fingerprint(), identity(seen), "use the secrets bundle of this cluster")
+	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen), "use the secrets bundle of this cluster")
 	if same.elsewhere, same.passing = true, seen.state != Foreign; !same.OK {
 		return false
 	}

@@ -65,6 +65,9 @@ func (v *verifier) wanted() (config.Rendered, error) {
 }
 
 func (v *verifier) configuration(got *checked) {
+	if v.c.reader != nil {
+		return
+	}
 	image := config.Installer(v.c.estate.Talos.Of(v.node))
 	wanted, unknown := v.wanted() // as while there is no gateway
 	if got.texts.err != nil {

@@ -29,7 +29,9 @@ type PlanDocument struct {
 	Notes   []string         `json:"notes,omitempty"`   // easily overlooked facts about the plan
 	Price   *PriceDocument   `json:"price,omitempty"`   // only if it was asked for
 	Losing  []string         `json:"losing,omitempty"`  // nodes whose data is deleted
-	ID      string           `json:"id,omitempty"`      // for up --approved; empty if up cannot carry the plan out
+	ID      string           `json:"id,omitempty"`      // for up --approved; empty if up cannot carry the plan out, or with notCompared
+
+	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not compare
 
 	Preconditions []plan.Problem `json:"preconditions,omitempty"` // those that are not met; only from plan
 }
@@ -45,6 +47,8 @@ type ActionDocument struct {
 	Needs      []string        `json:"needs"`
 	Changes    []plan.Change   `json:"changes"`
 	Detail     []string        `json:"detail,omitempty"` // the difference, line by line; secrets are masked
+
+	NotCompared []string `json:"notCompared,omitempty"` // parts that a reader could not compare
 }
 
 // StrayDocument is a resource with the estate's tags that the file does not explain.
@@ -138,14 +142,15 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocum
 
 func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
-		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(), Preconditions: p.Problems}
+		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(), Preconditions: p.Problems,
+		NotCompared: p.Uncompared()}
 	for _, a := range p.Actions {
 		if a.Disruption == "" {
 			a.Disruption = plan.None // a refused step disrupts nothing
 		}
 		d.Actions = append(d.Actions, ActionDocument{Step: a.Step.ID, Kind: string(a.Step.Kind), Name: a.Step.Name, Node: a.Step.Node,
-			Op: a.Op, Reason: a.Reason, Disruption: a.Disruption, Needs: append([]string{}, a.Step.Needs...),
-			Changes: append([]plan.Change{}, a.Changes...), Detail: a.Detail})
+			Op: a.Shown(), Reason: a.Reason, Disruption: a.Disruption, Needs: append([]string{}, a.Step.Needs...),
+			Changes: append([]plan.Change{}, a.Changes...), Detail: a.Detail, NotCompared: a.Uncompared})
 	}
 	for _, s := range p.Strays {
 		d.Strays = append(d.Strays, StrayDocument{string(s.Kind), s.Step, s.CloudID, s.Name, s.Why})

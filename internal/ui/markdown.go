@@ -28,7 +28,9 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 	d := planDocument(p, bill)
 	var b strings.Builder
 	summary := d.Summary.String()
-	if p.Empty() {
+	if p.Empty() && p.Partial() {
+		summary = noVisibleChange
+	} else if p.Empty() {
 		summary = "nothing to do"
 	}
 	obstacles := obstaclesOf(p)
@@ -37,6 +39,9 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 	}
 	fmt.Fprintf(&b, "<!-- bastide plan %s -->\n### Plan for `%s`: %s\n\n", d.ID, cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
 	b.WriteString(fenced(m.lines("-", obstacles...), roomForObstacles))
+	if p.Partial() {
+		b.WriteString("**`up` may do more, so this plan has no ID:**\n\n" + fenced(m.lines("!", NotComparedNote(d.NotCompared)), roomForObstacles))
+	}
 	rows := d.rows(brief)
 	if m.o.Verbose {
 		rows = d.Rows()

@@ -23,7 +23,7 @@ func (d PlanDocument) Rows() []Row {
 func (d PlanDocument) rows(words func(plan.Action) (why string, details []string)) (rows []Row) {
 	var actions []plan.Action
 	for _, a := range d.Actions {
-		if a.Op != plan.Keep {
+		if a.Op != plan.Keep && a.Op != plan.NotCompared {
 			actions = append(actions, plan.Action{Step: blueprint.Step{Kind: blueprint.Kind(a.Kind), Name: a.Name}, Op: a.Op,
 				Reason: a.Reason, Disruption: a.Disruption, Changes: a.Changes, Detail: a.Detail})
 		}
@@ -69,7 +69,7 @@ func (d PlanDocument) Remarks() (out []string) {
 	for _, line := range d.Pending {
 		out = append(out, "for you to complete: "+line)
 	}
-	if d.Summary.Keep < len(d.Actions) {
+	if d.Summary.Keep+d.Summary.NotCompared < len(d.Actions) {
 		out = append(out, slices.DeleteFunc(slices.Clone(d.Notes), constant)...)
 	}
 	if d.Price != nil {

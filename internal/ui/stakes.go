@@ -151,7 +151,7 @@ func (t *text) stakes(p plan.Plan) string {
 		return ""
 	}
 	all := stakesOf(p)
-	if len(all) == 0 && !unknown && !t.o.Partial {
+	if len(all) == 0 && !unknown && !t.o.Partial && !p.Partial() {
 		return "nothing reboots or restarts, and nothing is lost\n"
 	}
 	var b strings.Builder

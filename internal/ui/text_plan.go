@@ -72,9 +72,12 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 		b.WriteString(t.wrap(columns(rows, "  "), 4) + "\n")
 	}
 	b.WriteString(t.pending(p.Pending))
+	b.WriteString(t.uncompared(p))
 	n := count(p)
 	if p.Empty() && len(obstaclesOf(p)) > 0 {
 		say(fmt.Sprintf("%s: no step changes, but up would refuse to run", p.Estate))
+	} else if p.Empty() && p.Partial() {
+		say(fmt.Sprintf("%s: %s (%s)", p.Estate, noVisibleChange, Plural(n.Keep, "step", "steps")))
 	} else if p.Empty() {
 		say(fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, Plural(n.Keep, "step", "steps")))
 	} else {
@@ -241,12 +244,16 @@ type PlanSummary struct {
 	Unknown int `json:"unknown"`
 	Keep    int `json:"keep"`
 	Strays  int `json:"strays"`
+
+	NotCompared int `json:"notCompared,omitempty"` // steps without a change that a reader can see
 }
 
 func count(p plan.Plan) PlanSummary {
-	n := func(op plan.Op) int { return len(p.Having(op)) }
+	n := func(op plan.Op) int {
+		return len(slices.DeleteFunc(slices.Clone(p.Actions), func(a plan.Action) bool { return a.Shown() != op }))
+	}
 	return PlanSummary{Create: n(plan.Create), Update: n(plan.Update), Wait: n(plan.Wait), Delete: n(plan.Delete),
-		Refuse: n(plan.Refuse), Unknown: n(plan.Unknown), Keep: n(plan.Keep), Strays: len(p.Strays)}
+		Refuse: n(plan.Refuse), Unknown: n(plan.Unknown), Keep: n(plan.Keep), Strays: len(p.Strays), NotCompared: n(plan.NotCompared)}
 }
 
 // String is the last line of a plan. It leaves out rare operations that do not occur.
@@ -259,5 +266,5 @@ func (n PlanSummary) String() string {
 	}
 	return join(fmt.Sprintf("%d to create, %d to update", n.Create, n.Update), some(n.Delete, "to delete"), some(n.Wait, "to wait for"),
 		some(n.Refuse, "refused"), some(n.Unknown, "could not be read"), fmt.Sprintf("%d up to date", n.Keep),
-		some(n.Strays, "not in the file"))
+		some(n.NotCompared, "not compared"), some(n.Strays, "not in the file"))
 }

@@ -22,7 +22,7 @@ func (t *text) Status(s Status) {
 	}
 	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)
 	if s.Verbose {
-		t.result(paragraphs(head, t.allRows(s), t.pending(s.Pending)))
+		t.result(paragraphs(head, t.allRows(s), t.unseen(s), t.pending(s.Pending)))
 		return
 	}
 	var unwell []NodeItem
@@ -31,13 +31,13 @@ func (t *text) Status(s Status) {
 			unwell = append(unwell, n)
 		}
 	}
-	out := paragraphs(head, t.nodeTable(unwell, false)+summary(s), t.pending(s.Pending))
+	out := paragraphs(head, t.nodeTable(unwell, false)+summary(s)+t.unseen(s), t.pending(s.Pending))
 	if s.Healthy || t.lines(out) <= screenLines {
 		t.result(out)
 		return
 	}
-	if out = paragraphs(head, summary(s), t.pending(s.Pending)); t.lines(out) > screenLines && len(s.Pending) > 0 {
-		out = paragraphs(head, summary(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
+	if out = paragraphs(head, summary(s)+t.unseen(s), t.pending(s.Pending)); t.lines(out) > screenLines && len(s.Pending) > 0 {
+		out = paragraphs(head, summary(s)+t.unseen(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
 	}
 	t.result(out)
 }

@@ -18,6 +18,8 @@ type Status struct {
 	Causes     []Problem   `json:"causes"`             // the same as values, worst first
 	Pending    []string    `json:"pending,omitempty"`  // what the user still has to do; it does not make the estate unhealthy
 	Verbose    bool        `json:"-"`                  // the text has the consequences, and all rows
+
+	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 }
 
 // Problem is one thing that is wrong with an estate, with all that follows from it.

@@ -43,6 +43,7 @@ type Credentials struct {
 	Access  Access
 
 	talos, kubernetes pair
+	othersExpire      time.Time // the authorities of etcd and the aggregator
 }
 
 // Access is what the door needs without Scaleway's API.
@@ -80,6 +81,7 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 		return nil, err
 	}
 	c := &Credentials{Name: p.Name, Role: p.Role, Groups: p.Groups, Access: access}
+	_, c.othersExpire = b.Expires()
 	c.talos.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))
 	c.kubernetes.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))
 	if c.talos.Certificate, c.talos.Key, err = encodePair(b.client(b.machine.Certs.OS, b.rotation.OS,

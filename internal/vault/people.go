@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"filippo.io/age"
 
@@ -37,6 +38,8 @@ type credentialsText struct {
 	Access     Access   `json:"access"`
 	Talos      pair     `json:"talos"`
 	Kubernetes pair     `json:"kubernetes"`
+
+	OthersExpire time.Time `json:"otherAuthoritiesExpire,omitzero"`
 }
 
 const credentialsFormat = 1
@@ -50,7 +53,7 @@ func (c *Credentials) Renew(env string) string {
 
 // Write encrypts credentials to an age key, and replaces the person's file in one step.
 func (p People) Write(c *Credentials, ageKey string) error {
-	plain, err := json.Marshal(credentialsText{credentialsFormat, c.Name, c.Role, c.Groups, c.Access, c.talos, c.kubernetes})
+	plain, err := json.Marshal(credentialsText{credentialsFormat, c.Name, c.Role, c.Groups, c.Access, c.talos, c.kubernetes, c.othersExpire})
 	if err != nil {
 		return err
 	}
@@ -103,7 +106,7 @@ func parseCredentials(path, name string, plain []byte) (*Credentials, error) {
 	if t.Format > credentialsFormat {
 		return nil, outcome.Refuse(path+" cannot be used", "a later version of bastide wrote it", "use that version")
 	}
-	c := &Credentials{Name: t.Name, Role: t.Role, Groups: t.Groups, Access: t.Access, talos: t.Talos, kubernetes: t.Kubernetes}
+	c := &Credentials{Name: t.Name, Role: t.Role, Groups: t.Groups, Access: t.Access, talos: t.Talos, kubernetes: t.Kubernetes, othersExpire: t.OthersExpire}
 	if err := c.check(); err != nil {
 		return nil, outcome.Refuse(path+" cannot be used", "", askAdmin(name)).Because(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"filippo.io/age"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome"
 )
 
 // User finds out what the user's age key opens: the bundle, or one person's credentials. It reads the key once, so
@@ -31,8 +30,7 @@ type User struct {
 func (u *User) Bundle(now time.Time) (*Bundle, error) {
 	b, c, err := u.Open(now)
 	if c != nil {
-		return nil, outcome.Refuse("this command needs the secrets bundle",
-			"only an admin can open it, and "+c.Name+" has "+cmp.Or(roleText(c.Role), "only groups"), "ask an admin to run it")
+		return nil, c.NeedsAdmin("this command needs the secrets bundle", "only an admin can open it", u.People)
 	}
 	return b, err
 }

@@ -18,6 +18,7 @@ import (
 // checkCluster returns the check of the control plane, the other checks of the cluster, and what it uses at Scaleway.
 // Without the secrets bundle or a way to the nodes, it prints a notice and skips them.
 func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (first, last []scaleway.Check, used scaleway.Used) {
+	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
 	if !v.Inventory.HasServers() {
 		return checkRemains(ctx, s, v), nil, used
 	}
@@ -54,11 +55,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
 	state := diagnosis.State{Env: s.Path()}
 	if slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool { return it.Kind == blueprint.KindVolume }) {
-		bundle, err := s.Bundle()
-		if err == nil {
-			v.Cluster, err = s.NewCluster(ctx, v, bundle)
-		}
-		if err != nil {
+		if err := s.Attach(ctx, v); err != nil {
 			s.Notice("could not check the control plane: " + err.Error())
 			return nil
 		}

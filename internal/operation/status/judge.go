@@ -47,6 +47,7 @@ func Judge(name string, st *Status) ui.Status {
 		return j.out
 	}
 	j.actions = slices.DeleteFunc(st.Survey.Plan().Actions, func(a plan.Action) bool { return a.Op == plan.Keep })
+	j.out.NotCompared = unseen(st.Survey)
 	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)
 	if st.Survey.Stage != vault.Settled {
 		j.out.Pending = append(j.out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets rotate-ca "+st.Env+"`")

@@ -205,10 +205,12 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 	})
 	access, at := v.Cloud.OwnKey(ctx)
 	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide --new-key`")
-	if bundle, err := s.Bundle(); err == nil {
-		replaced, kept := bundle.Expires()
+	addAuthorities := func(replaced, kept time.Time) {
 		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")
 		add("the certificate authority of etcd", kept, 365*day, "this version of bastide cannot renew it")
+	}
+	if bundle, err := s.Bundle(); err == nil {
+		addAuthorities(bundle.Expires())
 		for _, kind := range []string{"kubeconfig", "talosconfig"} {
 			for _, file := range filepath.SplitList(s.Getenv(strings.ToUpper(kind))) {
 				if text, err := os.ReadFile(file); err == nil {
@@ -216,6 +218,10 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 				}
 			}
 		}
+	}
+	if c := v.Reader; c != nil {
+		addAuthorities(c.AuthoritiesExpire())
+		add("the credentials of "+c.Name, c.Expires, 30*day, "ask an admin to run `bastide up "+env+"` and to commit "+s.Vault().People().Path(c.Name))
 	}
 	slices.SortFunc(out, func(a, b Expiry) int { return a.At.Compare(b.At) })
 	return out

@@ -43,6 +43,8 @@ func addOnsOf(st *Status) []ui.AddOn {
 		}
 		a := ui.AddOn{Name: action.Step.Name, State: live.Status, Owner: cmp.Or(live.Owner, "bastide"), OK: action.Op == plan.Keep}
 		switch {
+		case a.OK && len(action.Uncompared) > 0:
+			a.State += "; not compared: " + ui.Plural(len(action.Uncompared), "part", "parts")
 		case a.OK:
 		case missedAPI(st.Survey):
 			a.State = "it could not be read"
@@ -50,6 +52,18 @@ func addOnsOf(st *Status) []ui.AddOn {
 			a.State = action.Reason
 		}
 		out = append(out, a)
+	}
+	return out
+}
+
+// unseen is what a reader could not compare.
+func unseen(v *session.Survey) []string {
+	if v.Reader == nil {
+		return nil
+	}
+	out := v.Plan().Uncompared()
+	if len(v.Estate.KeySecrets()) > 0 {
+		out = append(out, "when the API keys of add-ons expire")
 	}
 	return out
 }

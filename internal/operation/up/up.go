@@ -177,9 +177,10 @@ func (u *up) resume() string {
 	return command + shell.ListFlag("--erase-disk", u.EraseDisks)
 }
 
-// Plan shows what up would do, and ends with the error with which up would.
-func Plan(ctx context.Context, e operation.Env) (plan.Plan, error) {
-	v, err := e.Look(ctx, session.Request{Strict: true})
+// Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
+// version of the environment, for a reader; it is optional.
+func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
+	v, err := e.Look(ctx, session.Request{Strict: true, Amend: withBase(e.Session, base)})
 	if err != nil {
 		return plan.Plan{}, err
 	}

@@ -63,7 +63,7 @@ func File(g *blueprint.Graph) *Picture {
 func Plan(made plan.Plan) *Picture {
 	p := begin(made.Estate, "plan")
 	for _, a := range made.Actions {
-		n := node(a.Step, State(a.Op))
+		n := node(a.Step, State(a.Shown()))
 		n.Note = a.Reason
 		if a.Disruption != plan.None {
 			n.Disruption = a.Disruption
@@ -183,7 +183,7 @@ func (s State) mark() string {
 		return "✓"
 	case Failed, Unhealthy:
 		return "✗"
-	case "":
+	case "", plan.NotCompared:
 		return ""
 	}
 	return plan.Op(s).Mark()

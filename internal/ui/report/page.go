@@ -90,12 +90,16 @@ func (p page) Headline() headline {
 		h.Sentence = c.Verdict.Sentence
 	case p.Status != nil && !p.Status.Healthy:
 		return headline{"bad", "Not healthy", p.Status.Estate + " has " + ui.Plural(len(c.Problems), "problem", "problems")}
+	case p.Status != nil && len(p.Status.NotCompared) > 0:
+		h = headline{"good", "Healthy", ui.NotComparedNote(p.Status.NotCompared)}
 	case p.Status != nil:
 		h = headline{"good", "Healthy", p.Status.Estate + " matches the file, and all checks passed"}
 	case len(c.Steps) > 0: // the plan is what was done
 		h.Sentence = ui.Plural(len(c.Steps), "step", "steps") + " done"
 	case len(c.Plans) > 0 && len(c.Plans[0].Rows()) > 0:
 		h = headline{"info", "Changes", c.Plans[0].Summary.String()}
+	case len(c.Plans) > 0 && len(c.Plans[0].NotCompared) > 0:
+		h = headline{"info", "No visible change", ui.NotComparedNote(c.Plans[0].NotCompared)}
 	case len(c.Plans) > 0:
 		h = headline{"good", "Up to date", "up has nothing to do"}
 	}

@@ -186,7 +186,7 @@ func (r *Report) plan(c *command, d ui.PlanDocument) {
 		r.Price = d.Price
 	}
 	// A command that a rehearsal kills again and again shows the rest of its plan each time.
-	if c == r.Own || len(c.Plans) == 0 && d.Summary.Keep < len(d.Actions) {
+	if c == r.Own || len(c.Plans) == 0 && d.Summary.Keep+d.Summary.NotCompared < len(d.Actions) {
 		c.Plans = append(c.Plans, d)
 	}
 }

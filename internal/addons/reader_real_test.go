@@ -1,0 +1,89 @@
+//go:build soak
+
+package addons
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bastide/internal/addons/profile"
+	"bastide/internal/kube"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/vault"
+)
+
+// asReader is the plan of a user who may only read, and neither Secrets nor LimitRanges.
+func (b *bench) asReader() map[string]plan.Action {
+	b.t.Helper()
+	role := calls(func(r *http.Request) (*http.Response, error) {
+		if r.Method != http.MethodGet || strings.Contains(r.URL.Path, "/secrets") {
+			b.t.Errorf("a reader sent %s %s", r.Method, r.URL)
+		}
+		if strings.Contains(r.URL.Path, "/limitranges") {
+			return &http.Response{StatusCode: http.StatusForbidden, Body: io.NopCloser(strings.NewReader(""))}, nil
+		}
+		return b.transport.RoundTrip(r)
+	})
+	l := &Layer{Estate: b.estate, Reader: true, API: func() (*kube.Client, error) {
+		api, err := kube.New(b.address, role, time.Hour)
+		api.AsReader()
+		return api, err
+	}}
+	nodes := blueprint.ID(blueprint.KindKubernetesNodes, b.estate.Name)
+	g := must(blueprint.Build(b.whole(), nil, nil))(b.t)
+	live := plan.Live{Steps: map[string]plan.Observed{nodes: {Step: nodes, Settled: true, Spec: blueprint.KubernetesNodes{}}}}
+	live.Merge(must(l.Observe(b.t.Context(), g, live))(b.t))
+	return addOnsIn(plan.Make(g, live))
+}
+
+func addOnsIn(p plan.Plan) map[string]plan.Action {
+	out := map[string]plan.Action{}
+	for _, a := range p.Actions {
+		if a.Step.Kind == blueprint.KindAddOn {
+			out[a.Step.Name] = a
+		}
+	}
+	return out
+}
+
+// The dry runs of a real API server are the witness for what a reader foresees.
+func TestAReaderSeesWhatAnAdminSeesOrSaysSo(t *testing.T) {
+	b := startServer(t).bench(t)
+	web := `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {team: a}}, spec: {replicas: 1, selector: {matchLabels: {app: web}},
+  template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: "web:1", args: [a, b], env: [{name: A, value: b}, {name: B, value: c}],
+  ports: [{containerPort: 80}], resources: {limits: {cpu: "0.5"}}}]}}}}`
+	secret := `{apiVersion: v1, kind: Secret, metadata: {name: password}, stringData: {a: one}}`
+	b.manifest("web", web)
+	limits := `{apiVersion: v1, kind: LimitRange, metadata: {name: limits}, spec: {limits: []}}`
+	b.manifest("hidden", secret, limits)
+	b.chart("random", "default", `{apiVersion: v1, kind: Secret, metadata: {name: drawn}, stringData: {a: {{ randAlphaNum 12 | quote }} }}`)
+	b.facts = func(context.Context, plan.Known) (profile.Facts, error) {
+		return profile.Facts{Derived: vault.NewSecret}, nil
+	}
+	b.up()
+	got := b.asReader()
+	if got["web"].Shown() != plan.Keep || got["hidden"].Shown() != plan.NotCompared || len(got["hidden"].Uncompared) != 2 || got["random"].Shown() != plan.NotCompared {
+		t.Fatalf("after up, a reader sees %+v", got)
+	}
+	for _, edit := range [][2]string{{"web:1", "web:2"}, {"replicas: 1", "replicas: 2"}, {"team: a", "owner: b"}, {"[a, b]", "[a]"}, {`"0.5"`, `"1"`},
+		{", {name: B, value: c}", ""}, {"value: b}", "value: d}"}, {"value: c}", "value: c}, {name: C, value: e}"}} {
+		b.manifest("web", strings.Replace(web, edit[0], edit[1], 1))
+		_, p, _ := b.survey(t.Context())
+		admin, reader := addOnsIn(p)["web"], b.asReader()["web"]
+		if admin.Op != plan.Update || reader.Op != plan.Update || reader.Disruption != admin.Disruption || !slices.Equal(reader.Detail, admin.Detail) {
+			t.Errorf("%q: an admin sees %s %q, a reader %s %q", edit, admin.Op, admin.Detail, reader.Op, reader.Detail)
+		}
+	}
+	b.manifest("web", web)
+	b.edit("kubectl-edit", "/apis/apps/v1/namespaces/default/deployments/web", `{"metadata": {"labels": {"team": "by-hand"}}}`)
+	b.manifest("hidden", strings.Replace(secret, "name: password", "name: renamed", 1), limits)
+	got = b.asReader()
+	b.says(strings.Join(got["web"].Detail, "\n"), "metadata.labels.team")
+	b.says(strings.Join(got["hidden"].Detail, "\n"), "renamed: does not exist", "password: is deleted")
+}

@@ -1,0 +1,129 @@
+package talos
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"slices"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/config"
+)
+
+// Talos shows the role os:reader neither a machine configuration nor a file. So a reader renders with a stand-in
+// for the secrets bundle, which checks the patches and gives labels, quotas and images. It then takes each node to
+// have that configuration, except for the differences that it can know of. The step says that it was not compared.
+
+// Identity is who asks the nodes and Kubernetes: the secrets bundle, or a reader's credentials.
+type Identity interface {
+	TalosClient(now time.Time, lifetime time.Duration) (tls.Certificate, *x509.CertPool, error)
+	KubernetesClient(now time.Time, lifetime time.Duration) (tls.Certificate, *x509.CertPool, error)
+	Fingerprint() string
+	Signed(leaf *x509.Certificate) bool
+}
+
+// Reader is a user without the secrets bundle.
+type Reader struct {
+	Identity
+	// Base is an earlier version of the file, which the nodes are taken to have; optional.
+	Base      *estate.Estate
+	BaseGraph *blueprint.Graph
+}
+
+var errReader = errors.New("that needs an admin")
+
+func (c *Cluster) user() Identity {
+	if c.reader != nil {
+		return c.reader
+	}
+	return c.bundle
+}
+
+// baseRenderer has the configurations of the earlier file. It is nil without one, and with a warning if they have a mistake.
+func (c *Cluster) baseRenderer() (_ *config.Renderer, warnings []string) {
+	if c.reader.Base == nil {
+		return nil, nil
+	}
+	r, err := config.NewRenderer(c.reader.Base, c.bundle)
+	if err == nil {
+		at := config.AddressesOf(c.reader.BaseGraph, c.reader.Base, c.at().Gateway).Now(c.reader.Base, c.lastCloud())
+		_, err = r.Assumed(at)
+	}
+	if err != nil {
+		return nil, []string{"--base is left out, because its machine configurations cannot be rendered: " + c.clean(err).Error()}
+	}
+	return r, nil
+}
+
+// presume gives each node that answered the configuration that it has, as far as a reader can know.
+func (c *Cluster) presume(seen Seen) (warnings []string) {
+	if c.reader == nil {
+		return nil
+	}
+	base, warnings := c.baseRenderer()
+	for i := range seen.sights {
+		s := &seen.sights[i]
+		file := c.estate
+		has, rendered := c.renderer.Last(s.node.Name)
+		if s.contact.state != Ours || s.err != nil || !rendered {
+			continue
+		}
+		if base != nil {
+			if before, was := base.Last(s.node.Name); was {
+				has, file = before, c.reader.Base
+			}
+		}
+		images := has.Images()
+		k := slices.IndexFunc(seen.known, func(k KubernetesNode) bool { return k.Name == s.node.Name && k.Ready && k.KubeletVersion != "" })
+		if version := "v" + file.Kubernetes.Version; k >= 0 && seen.known[k].KubeletVersion != version && config.VersionOf(images[config.Kubelet]) == version {
+			images[config.Kubelet] = config.At(images[config.Kubelet], seen.known[k].KubeletVersion) // unless a patch names the image
+		}
+		has, s.err = has.With(images)
+		s.texts = texts{active: has.Bytes(), persisted: has.Bytes()}
+	}
+	return warnings
+}
+
+// What a reader's plan shows instead of digests: those of a stand-in would mean nothing.
+const (
+	asInFile = "as in the file"
+	another  = "another"
+)
+
+// markUncompared ends a reader's Observe.
+func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
+	if c.reader == nil {
+		return
+	}
+	for _, n := range c.nodes {
+		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, n.Name))
+		want, _ := step.Spec.(blueprint.Machine)
+		if !planned {
+			continue
+		}
+		if o, observed := live.Steps[step.ID]; observed {
+			have, _ := o.Spec.(blueprint.Machine)
+			if have.Digest != "" && have.Digest == want.Digest {
+				have.Digest = asInFile
+			} else if have.Digest != "" {
+				have.Digest = another
+			}
+			if have.Digest == another && want.Digest != "" {
+				o.Why = "its kubelet has another version"
+				if c.reader.Base != nil {
+					o.Why = "differs from --base, or from the version of its kubelet"
+				}
+			}
+			o.Spec, o.Uncompared = have, []string{"the configuration that it has"}
+			live.Steps[step.ID] = o
+		}
+		if want.Digest != "" {
+			want.Digest = asInFile
+			step.Spec = want
+			g.Replace(step)
+		}
+	}
+}
