@@ -17,7 +17,8 @@ func (r *Region) serveObjects(o Options, region *api.Region) error {
 		if access != o.Access.AccessKey {
 			secret, project, known = region.KeyMade(access)
 		}
-		return s3.Key{Secret: secret, Project: project, May: func(need s3.Right, in string) (bool, string) {
+		principal, owner := region.Bearer(access)
+		return s3.Key{Secret: secret, Project: project, Principal: principal, Member: !owner, May: func(need s3.Right, in string) (bool, string) {
 			return region.ObjectRight(secret, in, string(need.Thing), string(need.Action))
 		}}, known
 	}

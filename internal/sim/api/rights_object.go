@@ -1,6 +1,7 @@
 package api
 
 import (
+	"net/http"
 	"strings"
 
 	"bastide/internal/sim/fault"
@@ -18,6 +19,21 @@ func (r *Region) KeyMade(accessKey string) (secretKey, project string, ok bool) 
 		return "", "", false
 	}
 	return k.Secret, k.DefaultHome, true
+}
+
+// Bearer is the user or application of an access key, as a bucket policy names it.
+func (r *Region) Bearer(accessKey string) (principal string, owner bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	c := &call{world: r.world, req: new(http.Request)}
+	k, made := r.world.APIKeys.get(accessKey)
+	if !made {
+		k = c.theirKey(accessKey)
+	}
+	if k.Application != "" {
+		return "application_id:" + k.Application, false
+	}
+	return "user_id:" + k.User, k.User == c.defaultProject()
 }
 
 // ObjectRight says whether a secret key has the right to an action on buckets, objects or

@@ -64,6 +64,10 @@ func (c *call) content(action, acl string) (*bucket, *version, error) {
 func (c *call) may(b *bucket, key string, n need) error {
 	who, owner := c.proof.caller, c.proof.caller.project == b.owner
 	verdict := b.policy.judge(who, n.action, b.name, key)
+	// As documented, a policy shuts out all whom it does not name, except the organization's owner.
+	if verdict != allowed && who.member && b.policy.allowsOnly() {
+		return accessDenied("Access Denied.")
+	}
 	// The owner can always change the policy. Nobody could undo one that denies everything
 	// otherwise.
 	if verdict == denied && !(owner && strings.HasSuffix(n.action, "BucketPolicy")) {

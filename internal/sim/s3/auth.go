@@ -18,6 +18,10 @@ type Key struct {
 	Project string
 	// Projects may be chosen with SCW...@project-id; nil means any.
 	Projects []string
+	// Principal is the key's bearer as a policy names it, such as application_id:UUID.
+	Principal string
+	// Member says that the bearer is not the organization's owner, so a policy has to name it.
+	Member bool
 	// May says whether the key has a right in the call's project; nil has every right. It
 	// is called once for each right that a call needs. The rule is the one of the fault
 	// script that took the right away, if any.
@@ -26,8 +30,10 @@ type Key struct {
 
 // caller is the signer of a request; the zero value is anonymous.
 type caller struct {
-	project string
-	rights  func(need Right, project string) (ok bool, rule string)
+	project   string
+	principal string
+	member    bool
+	rights    func(need Right, project string) (ok bool, rule string)
 }
 
 func (c caller) anonymous() bool { return c.project == "" }
@@ -180,7 +186,7 @@ func (s *Server) verify(r *http.Request, c credential, signed []string, stamp, p
 	if !sameSignature(hex.EncodeToString(mac(k, text)), signature) {
 		return proof{}, signatureDoesNotMatch()
 	}
-	return proof{caller: caller{project, key.May}, key: k, seed: signature, stamp: stamp, scope: scope, payload: payload, region: c.region}, nil
+	return proof{caller: caller{project, key.Principal, key.Member, key.May}, key: k, seed: signature, stamp: stamp, scope: scope, payload: payload, region: c.region}, nil
 }
 
 func signatureDoesNotMatch() *refusal {

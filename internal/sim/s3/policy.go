@@ -18,7 +18,7 @@ type policy struct {
 type statement struct {
 	deny               bool
 	everyone           bool
-	projects           []string
+	named              []string // such as project_id:UUID
 	actions, resources []string
 	conditional        bool
 }
@@ -42,7 +42,7 @@ func (p *policy) judge(who caller, action, bucket, key string) verdict {
 		resource += "/" + key
 	}
 	for _, s := range p.statements {
-		if s.conditional || !(s.everyone || slices.Contains(s.projects, who.project)) {
+		if s.conditional || !(s.everyone || slices.Contains(s.named, "project_id:"+who.project) || slices.Contains(s.named, who.principal)) {
 			continue
 		}
 		if !matchesAny(s.actions, action, true) || !matchesAny(s.resources, resource, false) {
@@ -55,6 +55,9 @@ func (p *policy) judge(who caller, action, bucket, key string) verdict {
 	}
 	return out
 }
+
+// allowsOnly says that the policy's version denies what no statement allows, also within the bucket's project.
+func (p *policy) allowsOnly() bool { return p != nil && p.document["Version"] == "2023-04-17" }
 
 func matchesAny(patterns []string, s string, fold bool) bool {
 	for _, p := range patterns {
@@ -122,7 +125,7 @@ func parseStatement(item any, bucket string) (statement, error) {
 		return s, malformedPolicy("Effect must be Allow or Deny")
 	}
 	_, s.conditional = m["Condition"]
-	s.everyone, s.projects, ok = principals(m["Principal"])
+	s.everyone, s.named, ok = principals(m["Principal"])
 	if !ok {
 		return s, malformedPolicy("Invalid principal in policy")
 	}
@@ -151,9 +154,8 @@ func parseStatement(item any, bucket string) (statement, error) {
 	return s, nil
 }
 
-// principals are "*", {"SCW": "*"} or {"SCW": ["project_id:UUID", ...]}. Users and
-// applications match nobody, because the store knows only projects.
-func principals(v any) (everyone bool, projects []string, ok bool) {
+// principals are "*", {"SCW": "*"} or {"SCW": ["project_id:UUID", "user_id:UUID", "application_id:UUID"]}.
+func principals(v any) (everyone bool, named []string, ok bool) {
 	if v == "*" {
 		return true, nil, true
 	}
@@ -163,17 +165,17 @@ func principals(v any) (everyone bool, projects []string, ok bool) {
 	}
 	list, ok := words(m["SCW"])
 	for _, p := range list {
-		kind, id, _ := strings.Cut(p, ":")
+		kind, _, _ := strings.Cut(p, ":")
 		switch {
 		case p == "*":
 			everyone = true
-		case kind == "project_id":
-			projects = append(projects, id)
-		case kind != "user_id" && kind != "application_id":
+		case kind == "project_id", kind == "user_id", kind == "application_id":
+			named = append(named, p)
+		default:
 			return false, nil, false
 		}
 	}
-	return everyone, projects, ok
+	return everyone, named, ok
 }
 
 // words is a string or a list of strings.
