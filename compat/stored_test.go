@@ -17,6 +17,7 @@ import (
 	"filippo.io/age/armor"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/history"
 	"bastide/internal/store"
 	"bastide/internal/vault"
 )
@@ -62,7 +63,7 @@ func TestStoredSecretsOpen(t *testing.T) {
 	got.includes(t, "secrets")
 }
 
-// No command reads a journal. People do, with age, so today's entries must have the same form.
+// People also read journals with age, so today's entries must have the same form.
 func TestStoredJournalOpens(t *testing.T) {
 	identities, err := age.ParseIdentities(bytes.NewReader(read(t, format1+"throwaway-identity.txt")))
 	check(t, err)
@@ -84,6 +85,12 @@ func TestStoredJournalOpens(t *testing.T) {
 	got := offers{}
 	got.leaves("journal", reflect.ValueOf(entries))
 	got.includes(t, "journal")
+	r, err := history.Parse(text)
+	check(t, err)
+	if r.Command != entries[0].Text || !r.Began.Equal(entries[0].At) || r.Ended == nil || r.Who() != "" ||
+		len(r.Steps) != 1 || r.Steps[0].ID != entries[1].Step || r.Steps[0].Result != entries[2].Phase {
+		t.Errorf("history reads %+v", r)
+	}
 }
 
 // includes fails unless all is there that the release's own code read from the same file.

@@ -33,6 +33,7 @@ type app struct {
 	getenv       func(string) string
 	ui           ui.Printer
 	command      string // shown to others, such as "bastide up"
+	line         string // the whole command line
 	args         []string
 	yes, verbose bool   // the flags of these names
 	typed        string // the estate's name, given with --confirm
@@ -60,6 +61,7 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 	}
 	a := &app{Streams: s, out: &sink{to: s.Out}, getenv: os.Getenv, cancel: func() {}}
 	a.redactKeys(args)
+	a.line = a.commandLine(args)
 	root := a.root()
 	root.SetArgs(args)
 	root.SetOut(a.out)

@@ -33,6 +33,7 @@ const (
 func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path, c.Command, c.UserAgent, c.LookupEnv = path, a.command+" "+shell.Path(path), "bastide/"+Version, os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
+	c.Line, c.Redact = a.line, a.redactor.String
 	note := func(node, text string) {
 		if p := a.progress.Load(); p != nil {
 			(*p).Note(blueprint.ID(blueprint.KindMachine, node), text)

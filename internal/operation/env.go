@@ -32,7 +32,10 @@ type Survey struct {
 }
 
 // Hold takes the estate's lock.
-func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) { return s.Lock(ctx) }
+func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) {
+	ctx, h, err := s.Lock(ctx)
+	return ctx, journaled{h, s.Session}, err
+}
 
 // Look reads the estate and compares it with the file. Meanwhile it asks for prices.
 func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {

@@ -165,6 +165,9 @@ func (p *Proposal) agree(ctx context.Context, u User, covered bool) error {
 
 // apply reports each step to the user and the journal.
 func (p *Proposal) apply(ctx context.Context, u User, h Lock) error {
+	if j, keeps := h.(journaled); keeps {
+		j.notePlan(ctx, p)
+	}
 	if p.Plan.Empty() {
 		return p.Apply(ctx, h.Note)
 	}

@@ -41,7 +41,7 @@ func (s *Session) OrBusy(ctx context.Context, err error) error {
 type Lock struct {
 	session *Session
 	held    *store.Held
-	journal *store.Journal
+	Journal *store.Journal
 }
 
 // Lock takes the estate's lock. The context that it returns ends if the lock is lost. Read the
@@ -51,12 +51,13 @@ func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
 	if err != nil {
 		return ctx, nil, err
 	}
+	first := store.Entry{Person: s.Person(), Line: s.Masked(s.config.Line)} // it may ask for a key, so not under the lock
 	held, err := kept.Acquire(ctx, s.lockRequest())
 	if err != nil {
 		return ctx, nil, err
 	}
 	ctx = held.Keep(ctx)
-	h := &Lock{session: s, held: held, journal: kept.Journal(ctx, held, s.config.Command)}
+	h := &Lock{session: s, held: held, Journal: kept.Journal(ctx, held, first)}
 	s.lock.Store(h)
 	return ctx, h, nil
 }
@@ -65,7 +66,7 @@ func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
 // destroy has deleted the bucket with both.
 func (h *Lock) Release(ctx context.Context, result error) {
 	if h.session.lock.CompareAndSwap(h, nil) {
-		h.journal.Close(ctx, h.session.masked(result))
+		h.Journal.Close(ctx, h.session.masked(result), outcome.CodeOf(result) == outcome.Interrupted)
 		h.held.Release(ctx)
 	}
 }
@@ -73,7 +74,7 @@ func (h *Lock) Release(ctx context.Context, result error) {
 // Retire releases the lock and deletes the estate's bucket. If the bucket holds more than locks and
 // journals, it stays unless all is true.
 func (h *Lock) Retire(ctx context.Context, all bool) (stays bool, err error) {
-	h.journal.Close(ctx, nil)
+	h.Journal.Close(ctx, nil, false)
 	stays, err = h.session.store.Retire(ctx, h.held, all)
 	h.held.Release(ctx)
 	h.session.lock.Store(nil)
@@ -86,22 +87,28 @@ func (h *Lock) Note(e run.Event) {
 	if err := h.session.masked(e.Err); err != nil {
 		entry.Error = err.Error()
 	}
-	h.journal.Add(entry)
+	h.Journal.Add(entry)
 }
 
-// masked removes the bundle's secrets, and those that the files refer to, from an error's text.
 func (s *Session) masked(err error) error {
-	bundle := s.bundle.Load()
-	if err == nil || bundle == nil {
-		return err
+	if err == nil {
+		return nil
 	}
-	text := err.Error()
-	for _, secret := range bundle.Secrets() {
-		text = strings.ReplaceAll(text, secret.Reveal(), vault.Mask)
+	return errors.New(s.Masked(err.Error()))
+}
+
+// Masked is a text for the journal: without the secrets that the run knows.
+func (s *Session) Masked(text string) string {
+	var known mask.Secrets
+	known.Add(s.Values.Known()...)
+	if s.config.Redact != nil {
+		text = s.config.Redact(text)
+	} else if bundle := s.bundle.Load(); bundle != nil {
+		for _, secret := range bundle.Secrets() {
+			text = strings.ReplaceAll(text, secret.Reveal(), vault.Mask)
+		}
 	}
-	var filled mask.Secrets
-	filled.Add(s.Values.Known()...)
-	return errors.New(filled.From(text))
+	return known.From(text)
 }
 
 // check fails if this run does not hold the lock.

@@ -31,6 +31,7 @@ type Config struct {
 	LookupEnv func(string) (string, bool)
 	UserAgent string
 	Command   string        // shown to others, such as "bastide up envs/staging"
+	Line      string        // the command with its flags, for the journal
 	Writes    bool          // without it, all calls fail that change something at Scaleway
 	Patience  time.Duration // how long to wait for nodes that do not answer; 0 is the cluster layer's short default
 	Quiet     bool          // no warnings about the file, for a command that opens it again and again
@@ -43,6 +44,7 @@ type Config struct {
 	Reading func(step, text string, r Reading) // gets the progress of a step that reads
 	Quorum  func(quorum.Reading)               // gets each answer of etcd, which is then also asked while steps run
 	Learnt  func(secrets ...string)            // gets secrets, to mask them in all output
+	Redact  func(string) string                // masks all that Learnt got
 	Ask     func(label string) ([]byte, error) // prompts for a secret
 }
 

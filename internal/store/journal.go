@@ -15,10 +15,36 @@ type Entry struct {
 	At     time.Time `json:"at"`
 	Step   string    `json:"step,omitempty"`
 	Op     string    `json:"op,omitempty"`
-	Phase  string    `json:"phase"` // started, finished, failed, skipped, begun, ended
+	Phase  string    `json:"phase"` // of a step: started, finished, failed, skipped; of the run: Begun, Planned, Ended
 	TookMS int64     `json:"tookMs,omitempty"`
 	Error  string    `json:"error,omitempty"`
-	Text   string    `json:"text,omitempty"` // the command, in the first line
+	Text   string    `json:"text,omitempty"` // the command, in the first line; the title of a plan
+
+	// The first line also has these. Older journals lack them.
+	Person  string `json:"person,omitempty"`  // the name in the file
+	User    string `json:"user,omitempty"`    // user@host
+	Version string `json:"version,omitempty"` // of bastide
+	Line    string `json:"line,omitempty"`    // the command with its flags
+
+	Plan        []PlannedStep `json:"plan,omitempty"`
+	Interrupted bool          `json:"interrupted,omitempty"` // in the last line: the user stopped the run
+}
+
+// The phases of a run as a whole.
+const (
+	Begun   = "begun"
+	Planned = "planned"
+	Ended   = "ended"
+)
+
+// PlannedStep is a step that a plan changes.
+type PlannedStep struct {
+	Step       string   `json:"step"`
+	Op         string   `json:"op"`
+	Node       string   `json:"node,omitempty"`
+	Disruption string   `json:"disruption,omitempty"`
+	Reason     string   `json:"reason,omitempty"`
+	Changes    []string `json:"changes,omitempty"` // lines, as the plan shows them
 }
 
 // Journal is the account of one run, kept as one object that is encrypted to the
@@ -29,6 +55,7 @@ type Journal struct {
 	key     string
 	stop    chan struct{}
 	stopped sync.WaitGroup
+	writing sync.Mutex // an older state must not overwrite a newer one
 
 	mu      sync.Mutex
 	lines   bytes.Buffer
@@ -40,11 +67,15 @@ type Journal struct {
 // every is how often a journal is written while a run goes on.
 const every = 30 * time.Second
 
-// Journal begins the account of a run under a lock.
-func (s *Store) Journal(ctx context.Context, h *Held, command string) *Journal {
+// Journal begins the account of a run under a lock. first has what the lock does not know of the run.
+func (s *Store) Journal(ctx context.Context, h *Held, first Entry) *Journal {
 	now := time.Now().UTC()
-	j := &Journal{s: s, key: fmt.Sprintf("%s%s-%s.jsonl.age", journalPrefix, now.Format("20060102T150405Z"), h.ID), stop: make(chan struct{})}
-	j.Add(Entry{At: now, Phase: "begun", Text: command})
+	j := &Journal{s: s, key: fmt.Sprintf("%s%s-%s.jsonl.age", journalPrefix, now.Format(journalTime), h.ID), stop: make(chan struct{})}
+	h.mu.Lock()
+	l := h.lock
+	h.mu.Unlock()
+	first.At, first.Phase, first.Text, first.Version, first.User = now, Begun, l.Command, l.Version, l.Holder.User+"@"+l.Holder.Host
+	j.Add(first)
 	beyond := context.WithoutCancel(ctx)
 	j.stopped.Go(func() { repeat(every, j.stop, func() { j.write(beyond) }) })
 	return j
@@ -62,12 +93,20 @@ func (j *Journal) Add(e Entry) {
 	}
 }
 
+// Plan notes a plan and writes the journal at once, so that a run that is killed has one too.
+func (j *Journal) Plan(ctx context.Context, title string, steps []PlannedStep) {
+	j.Add(Entry{At: time.Now(), Phase: Planned, Text: title, Plan: steps})
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), forRelease)
+	defer cancel()
+	j.write(ctx)
+}
+
 // Close ends the account with what came of the run, and writes it, also when the
 // context has ended.
-func (j *Journal) Close(ctx context.Context, result error) {
+func (j *Journal) Close(ctx context.Context, result error, interrupted bool) {
 	close(j.stop)
 	j.stopped.Wait()
-	end := Entry{At: time.Now(), Phase: "ended"}
+	end := Entry{At: time.Now(), Phase: Ended, Interrupted: interrupted}
 	if result != nil {
 		end.Error = result.Error()
 	}
@@ -78,6 +117,8 @@ func (j *Journal) Close(ctx context.Context, result error) {
 }
 
 func (j *Journal) write(ctx context.Context) {
+	j.writing.Lock()
+	defer j.writing.Unlock()
 	j.mu.Lock()
 	plain, changed, before := bytes.Clone(j.lines.Bytes()), j.changed, j.version
 	j.changed = false

@@ -19,12 +19,12 @@ func TestAJournalIsSealed(t *testing.T) {
 		return bytes.Repeat([]byte("sealed "), len(text)/7), nil
 	}
 	h := p.acquire(s)
-	j := s.Journal(t.Context(), h, "bastide up envs/staging")
+	j := s.Journal(t.Context(), h, Entry{})
 	for _, phase := range []string{"started", "finished"} {
 		j.Add(Entry{At: time.Now(), Step: "vpc/staging", Op: "create", Phase: phase, TookMS: 12})
 		j.write(t.Context())
 	}
-	j.Close(t.Context(), errors.New("something broke"))
+	j.Close(t.Context(), errors.New("something broke"), false)
 	var phases []string
 	for line := range strings.Lines(string(plain)) {
 		var e Entry
@@ -33,7 +33,7 @@ func TestAJournalIsSealed(t *testing.T) {
 		}
 		phases = append(phases, e.Phase+e.Error+e.Text)
 	}
-	if got := strings.Join(phases, ", "); got != "begunbastide up envs/staging, started, finished, endedsomething broke" {
+	if got := strings.Join(phases, ", "); got != "begun"+h.lock.Command+", started, finished, endedsomething broke" {
 		t.Errorf("the journal says %s", got)
 	}
 	o, err := s.get(t.Context(), j.key)
@@ -52,9 +52,9 @@ func TestALostJournal(t *testing.T) {
 	s := p.store(Terms{})
 	h := p.acquire(s)
 	p.faults(`{http: [{method: PUT, path: "/bastide-staging/journal/*", status: 403}]}`)
-	j := s.Journal(t.Context(), h, "bastide up envs/staging")
+	j := s.Journal(t.Context(), h, Entry{})
 	j.write(t.Context())
-	j.Close(t.Context(), nil)
+	j.Close(t.Context(), nil, false)
 	if n := strings.Count(p.heard(), "could not write the journal of this run"); n != 1 {
 		t.Errorf("said %d times: %s", n, p.heard())
 	}

@@ -278,6 +278,10 @@ func seal(plain []byte, to []age.Recipient) ([]byte, error) {
 var errNoMatch = errors.New("none of the identities can decrypt it")
 
 func unseal(sealed []byte, identities []age.Identity) ([]byte, error) {
+	return unsealAtMost(maxBundle+1, sealed, identities)
+}
+
+func unsealAtMost(most int64, sealed []byte, identities []age.Identity) ([]byte, error) {
 	var in io.Reader = bytes.NewReader(sealed)
 	if !encrypted(sealed) {
 		return nil, errors.New("it is not a file that age has encrypted")
@@ -293,7 +297,7 @@ func unseal(sealed []byte, identities []age.Identity) ([]byte, error) {
 		}
 		return nil, fmt.Errorf("it is damaged: %w", err)
 	}
-	plain, err := io.ReadAll(io.LimitReader(r, maxBundle+1))
+	plain, err := io.ReadAll(io.LimitReader(r, most))
 	if err != nil {
 		return nil, fmt.Errorf("it is damaged: %w", err)
 	}

@@ -1,4 +1,11 @@
 package vault
 
-// Unseal decrypts what File.Seal wrote, with the identity that opened the bundle.
-func (b *Bundle) Unseal(sealed []byte) ([]byte, error) { return unseal(sealed, b.identities) }
+import "errors"
+
+// Unseal decrypts what File.Seal wrote, with the identity that opened the bundle. A journal can be larger than a bundle.
+func (b *Bundle) Unseal(sealed []byte) ([]byte, error) {
+	return unsealAtMost(int64(len(sealed)), sealed, b.identities)
+}
+
+// ForOthers says that Unseal failed because the text is encrypted to other recipients.
+func ForOthers(err error) bool { return errors.Is(err, errNoMatch) }
