@@ -38,7 +38,11 @@ complete, the exit code is 4.
 destroy keeps your data, and what the data needs, unless you name its class with
 --delete-data: ` + strings.Join(blueprint.DataClasses, ", ") + `.
 Then type the estate's name, or give it with --confirm if there is no terminal. You
-can delete the rest later.`,
+can delete the rest later.
+
+protected: true in the file makes destroy refuse. Before it deletes anything, it writes
+an encrypted snapshot of etcd to ENV, and to store.replica if that stays. If the cluster
+gives none, destroy says so and goes on, unless the file says protected: false.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide destroy envs/staging\n" +
 			"  bastide destroy envs/demo --expired --yes\n" +
@@ -47,6 +51,7 @@ can delete the rest later.`,
 			func(ctx context.Context, s operation.Env) error { return a.destroy(ctx, s, o) }),
 	})
 	cmd.Flags().BoolVar(&o.Expired, "expired", false, "delete it only if it was created with up --ttl and that time is over")
+	cmd.Flags().BoolVar(&o.NoSnapshot, "no-last-snapshot", false, "do not take a last snapshot of etcd")
 	cmd.Flags().StringSliceVar(&o.Data, "delete-data", nil, "classes of data to delete as well, such as postgres,buckets")
 	completes(cmd, "delete-data", blueprint.DataClasses...)
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
@@ -70,11 +75,16 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 			return a.sweepProbe(ctx, s, true)
 		}
 	}
+	var last *destroy.LastSnapshot
+	o.Unattended, o.Saved = a.yes || a.typed != "", func(saved destroy.LastSnapshot) { last = &saved }
 	d, err := destroy.Run(ctx, s, o)
 	if left := d.Left(); len(left) > 0 {
 		a.ui.Table(leftTable(name, left))
 	} else if d.After != nil {
 		a.ui.Table(inventoryTable(name, d.After.Items))
+	}
+	if last != nil {
+		a.showLastSnapshot(*last)
 	}
 	if err == nil {
 		err = a.sweepProbe(ctx, s, o.Expired)
@@ -83,6 +93,15 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 		return err
 	}
 	return a.reportDeleted(name, d)
+}
+
+func (a *app) showLastSnapshot(last destroy.LastSnapshot) {
+	where := last.File
+	if last.Replica != "" {
+		where += " and in the replica " + last.Replica
+	}
+	a.ui.Result("last-snapshot", fmt.Sprintf("the last snapshot of etcd (revision %d) is in %s; keep secrets.age too\nbring the cluster back with: %s",
+		last.Revision, strings.TrimPrefix(where, " and in "), last.Restore), last)
 }
 
 // showKept lists what stays, why, and how to delete it.

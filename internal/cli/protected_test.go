@@ -26,3 +26,37 @@ func TestProtectedFileRefusesDestroy(t *testing.T) {
 	}
 	s.want(outcome.Done, "has no resources at Scaleway", "destroy", s.Env, "--yes")
 }
+
+// up notes the protection in the bucket, so a checkout from before the field cannot destroy the estate, nor end it.
+func TestOldCheckoutCannotDestroy(t *testing.T) {
+	s := newStage(t)
+	s.faults(stop)
+	s.edit("kind: Estate\n", "kind: Estate\nprotected: true\n")
+	s.want(outcome.Failed, "up marks the estate's bucket as protected", "up", s.Env, "--yes")
+	s.edit("protected: true\n", "")
+	s.want(outcome.Failed, "", "up", s.Env, "--yes")
+	s.want(outcome.Refused, "lacks the field, so it may be out of date", "destroy", s.Env, "--delete-data", "store", "--confirm", s.estate.Name)
+
+	s.edit("kind: Estate\n", "kind: Estate\nprotected: false\n")
+	s.want(outcome.Done, "its secrets bundle in the replica", "destroy", s.Env, "--yes")
+	s.want(outcome.Failed, "up ends the protection", "up", s.Env, "--yes")
+	s.edit("protected: false\n", "")
+	s.want(outcome.Done, "has no resources at Scaleway", "destroy", s.Env, "--delete-data", "store,buckets", "--confirm", s.estate.Name)
+}
+
+// A cluster that gives no snapshot stops only the destroy of an estate that was protected.
+func TestDestroyWithoutLastSnapshot(t *testing.T) {
+	s := newStage(t)
+	server := func() {
+		s.create("/instance/v1/zones/fr-par-1/servers", `{"name": "%[1]s-cp-1", "project": "$P", "commercial_type": "PLAY2-NANO", "dynamic_ip_required": false,
+			"volumes": {"0": {"volume_type": "sbs_volume", "size": 10000000000}}, "tags": ["bastide:estate=%[1]s", "bastide:step=server/%[1]s-cp-1"]}`, s.estate.Name)
+	}
+	server()
+	s.want(outcome.Done, "no last snapshot of etcd was taken: no control plane node runs", "destroy", s.Env, "--yes")
+	server()
+	if err := s.Unprotect(); err != nil {
+		t.Fatal(err)
+	}
+	s.want(outcome.Refused, "add --no-last-snapshot", "destroy", s.Env, "--yes")
+	s.want(outcome.Done, "-cp-1", "destroy", s.Env, "--yes", "--no-last-snapshot")
+}

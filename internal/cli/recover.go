@@ -171,7 +171,7 @@ data, another restore begins from the start.`,
 	}))
 	cmd.Flags().StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
 	cmd.Flags().StringVar(&o.At, "at", "", "restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
-	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that talosctl etcd snapshot wrote")
+	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that destroy or talosctl etcd snapshot wrote")
 	cmd.Flags().BoolVar(&o.NoDigest, "no-digest", false, "with --file: it is a copy from a member's disk, so it lacks etcd's digest")
 	cmd.Flags().StringSliceVar(&o.Lost, "lost", nil, "control plane node to go on without: its server is deleted, and its disks are set aside")
 	completesFrom(cmd, "lost", nodeNames)

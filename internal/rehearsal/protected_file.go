@@ -33,3 +33,13 @@ func (s *Stage) edit(change func(root *yaml.Node)) error {
 	}
 	return os.WriteFile(path, text, 0o600)
 }
+
+// dropExclude empties store.exclude in the copy: the region does not have the account's applications.
+func (s *Stage) dropExclude(e *estate.Estate) error {
+	if len(e.Store.Exclude) == 0 {
+		return nil
+	}
+	return s.edit(func(root *yaml.Node) {
+		*value(value(root, "store", yaml.MappingNode), "exclude", yaml.SequenceNode) = yaml.Node{Kind: yaml.SequenceNode}
+	})
+}

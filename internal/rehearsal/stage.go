@@ -107,6 +107,9 @@ func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
 	if err := s.makeBundle(e, now); err != nil {
 		return nil, err
 	}
+	if err := s.dropExclude(e); err != nil {
+		return nil, err
+	}
 	if err := s.makeValues(e); err != nil {
 		return nil, err
 	}

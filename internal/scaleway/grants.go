@@ -50,13 +50,16 @@ func (c *Cloud) Grants(ctx context.Context, accessKey string) (Grants, error) {
 			return c.iam.ListRules(&iam.ListRulesRequest{PolicyID: policy.ID, Page: p.Number, PageSize: p.Size}, p.With)
 		}, func(r *iam.ListRulesResponse) ([]*iam.Rule, uint64) { return r.Rules, uint64(r.TotalCount) })
 	})
-	var out Grants
-	for _, r := range slices.Concat(rules...) {
-		if projects := orZero(r.ProjectIDs); len(projects) == 0 || slices.Contains(projects, c.Project) {
+	return grantsIn(c.Project, slices.Concat(rules...)), err
+}
+
+func grantsIn(project string, rules []*iam.Rule) (out Grants) {
+	for _, r := range rules {
+		if projects := orZero(r.ProjectIDs); len(projects) == 0 || slices.Contains(projects, project) {
 			out = append(out, orZero(r.PermissionSetNames)...)
 		}
 	}
-	return out, err
+	return out
 }
 
 // bearer reads an application or a user. The owner of an organization needs no policy.
@@ -71,9 +74,13 @@ func (c *Cloud) bearer(ctx context.Context, app, user string) (organization stri
 
 // policiesOf filters whole listings, because a filter of Scaleway may miss the groups of all users or applications.
 func (c *Cloud) policiesOf(ctx context.Context, organization, app, user string) ([]*iam.Policy, error) {
-	var groups []*iam.Group
-	var policies []*iam.Policy
-	err := api.All(ctx, func(ctx context.Context) (err error) {
+	groups, policies, err := c.groupsAndPolicies(ctx, organization)
+	bearers := withGroups(groups, app+user, app != "")
+	return slices.DeleteFunc(policies, func(p *iam.Policy) bool { return !slices.Contains(bearers, bearerOf(p)) }), err
+}
+
+func (c *Cloud) groupsAndPolicies(ctx context.Context, organization string) (groups []*iam.Group, policies []*iam.Policy, err error) {
+	err = api.All(ctx, func(ctx context.Context) (err error) {
 		groups, err = api.List(ctx, c.Caller, "groups of IAM", func(p api.Page) (*iam.ListGroupsResponse, error) {
 			return c.iam.ListGroups(&iam.ListGroupsRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size}, p.With)
 		}, func(r *iam.ListGroupsResponse) ([]*iam.Group, uint64) { return r.Groups, uint64(r.TotalCount) })
@@ -84,15 +91,22 @@ func (c *Cloud) policiesOf(ctx context.Context, organization, app, user string) 
 		}, func(r *iam.ListPoliciesResponse) ([]*iam.Policy, uint64) { return r.Policies, uint64(r.TotalCount) })
 		return err
 	})
-	bearers := []string{app + user}
+	return groups, policies, err
+}
+
+// withGroups is the ID of a user or an application, and those of its groups.
+func withGroups(groups []*iam.Group, id string, application bool) []string {
+	bearers := []string{id}
 	for _, g := range groups {
-		if app != "" && g.AllApplications || user != "" && g.AllUsers || slices.Contains(slices.Concat(g.ApplicationIDs, g.UserIDs), app+user) {
+		if application && g.AllApplications || !application && g.AllUsers || slices.Contains(slices.Concat(g.ApplicationIDs, g.UserIDs), id) {
 			bearers = append(bearers, g.ID)
 		}
 	}
-	return slices.DeleteFunc(policies, func(p *iam.Policy) bool {
-		return !slices.Contains(bearers, orZero(p.ApplicationID)+orZero(p.UserID)+orZero(p.GroupID))
-	}), err
+	return bearers
+}
+
+func bearerOf(p *iam.Policy) string {
+	return orZero(p.ApplicationID) + orZero(p.UserID) + orZero(p.GroupID)
 }
 
 // RegisteredKeys are the project's SSH keys that are enabled, without comments. The API key may not read them.

@@ -67,7 +67,7 @@ func (s *Store) unreadable(ctx context.Context, what string, refused error) erro
 		return s.objects.CannotTell(what, err)
 	}
 	if slices.ContainsFunc(all, func(b minio.BucketInfo) bool { return b.Name == s.Name }) {
-		return s.objects.CannotTell(what, refused)
+		return s.shutOut(what, refused)
 	}
 	return s.foreign("the key may not read it, and it is not in the project's list of buckets, so it belongs to another account or project",
 		"set store.bucket to another name; if the bucket is in this project, "+

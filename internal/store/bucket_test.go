@@ -162,8 +162,8 @@ func TestFieldReport59StoresWithoutChecksums(t *testing.T) {
 	if err := h.Err(); err != nil || h.lock.Renewed != 1 {
 		t.Errorf("renewed %d times: %v", h.lock.Renewed, err)
 	}
-	j := s.Journal(t.Context(), h, "bastide up envs/staging")
-	j.Close(t.Context(), nil)
+	j := s.Journal(t.Context(), h, Entry{})
+	j.Close(t.Context(), nil, false)
 	if p.heard() != "" {
 		t.Errorf("told: %s", p.heard())
 	}

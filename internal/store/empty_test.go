@@ -141,7 +141,7 @@ func TestTheBucketEndsWithTheEstate(t *testing.T) {
 	p := newPlace(t)
 	s := p.store(Terms{})
 	h := p.acquire(s)
-	s.Journal(t.Context(), h, "bastide destroy envs/staging").Close(t.Context(), nil)
+	s.Journal(t.Context(), h, Entry{}).Close(t.Context(), nil, false)
 	if _, err := s.put(t.Context(), "etcd/2026-11-30", []byte("a backup"), "application/age"); err != nil {
 		t.Fatal(err)
 	}

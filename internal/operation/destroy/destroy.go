@@ -2,6 +2,7 @@
 package destroy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,10 @@ type Options struct {
 	Data    []string // classes of data to delete too
 	Expired bool     // only an estate that is past its deadline
 	Show    func(Teardown)
+
+	NoSnapshot bool               // take no last snapshot
+	Unattended bool               // flags have answered the question, so nobody may be there to type a key
+	Saved      func(LastSnapshot) // optional; gets the last snapshot as soon as it is safe
 }
 
 // Item and Kept are rows of a teardown.
@@ -46,18 +51,36 @@ type Destroyer struct {
 
 // Run deletes the estate. It returns the last teardown, also after a failure.
 func Run(ctx context.Context, e operation.Env, o Options) (d Teardown, err error) {
+	if err := Permitted(e.Estate); err != nil {
+		return d, err
+	}
 	s, name := &Destroyer{Session: e.Session}, e.Estate.Name
 	defer s.leaveCluster()
 	look := func(ctx context.Context) (_ *Teardown, err error) {
 		if d, err = s.Teardown(ctx, o.Data); err == nil && o.Expired && stays(name, d.Before.Expires) != "" {
 			err = outcome.Refuse("nothing was done", "another run changed the deadline: "+stays(name, d.Before.Expires), "")
 		}
+		if err == nil && d.Stored {
+			err = s.permittedByBucket(ctx)
+		}
 		return &d, err
 	}
 	err = operation.Run(ctx, e, e.User, look, func(_ context.Context, d *Teardown) (*operation.Proposal, error) {
 		p := propose(d, e.Command())
 		p.Show = func() { o.Show(*d) }
-		p.Apply = func(ctx context.Context, report operation.Report) error { return s.Destroy(ctx, d, report) }
+		without := cmp.Or(p.Resume, e.Command()) + " --no-last-snapshot"
+		if o.NoSnapshot {
+			p.Resume = without
+		}
+		p.Apply = func(ctx context.Context, report operation.Report) error {
+			if err := s.lastSnapshot(ctx, d, o); err != nil {
+				return err
+			}
+			if s.needsSnapshot() { // what is left after a failure cannot give one
+				e.User.Resume(without)
+			}
+			return s.Destroy(ctx, d, report)
+		}
 		return p, nil
 	})
 	return d, err

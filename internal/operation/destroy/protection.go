@@ -1,6 +1,8 @@
 package destroy
 
 import (
+	"context"
+
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 )
@@ -14,6 +16,23 @@ func Permitted(e *estate.Estate) error {
 		return outcome.Refuse(e.Name+" is protected, so nothing was deleted", e.File+", or a file that it extends, says protected: true", unprotect(e))
 	}
 	return nil
+}
+
+// permittedByBucket refuses a file that says nothing, if up has protected the estate. Such a file is
+// probably an old checkout, which is the accident that the protection is for.
+func (s *Destroyer) permittedByBucket(ctx context.Context) error {
+	if s.Estate.Protected != nil {
+		return nil
+	}
+	bucket, err := s.Store()
+	if err != nil {
+		return err
+	}
+	if protected, err := bucket.Protected(ctx); err != nil || !protected {
+		return err
+	}
+	return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted",
+		"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date", unprotect(s.Estate))
 }
 
 func unprotect(e *estate.Estate) string {

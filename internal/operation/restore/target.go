@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -100,12 +99,12 @@ func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
 	return d, nil
 }
 
-// ReadFile takes a file that talosctl wrote, or a copy from a member's disk.
+// ReadFile takes a file that destroy or talosctl wrote, or a copy from a member's disk.
 func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 	var modified time.Time
 	do := "choose another one; nothing was changed"
 	f, facts, err := fill(func(to *os.File) (sign bool, err error) {
-		if modified, err = copyFile(to, path); err != nil {
+		if modified, err = c.copyFile(to, path); err != nil {
 			return false, err
 		}
 		signed, err := snapshot.Signed(to)
@@ -126,7 +125,7 @@ func (c cluster) ReadFile(path string, noDigest bool) (*Data, error) {
 	return d, err
 }
 
-func copyFile(to *os.File, path string) (modified time.Time, err error) {
+func (c cluster) copyFile(to *os.File, path string) (modified time.Time, err error) {
 	from, err := os.Open(path)
 	if err != nil {
 		return modified, err
@@ -136,8 +135,7 @@ func copyFile(to *os.File, path string) (modified time.Time, err error) {
 	if err != nil {
 		return modified, err
 	}
-	_, err = io.Copy(to, from)
-	return info.ModTime(), err
+	return info.ModTime(), backup.Unpack(c.Session, to, from)
 }
 
 // fill writes a database into a file in memory, and checks it. sign says that it comes without a digest.

@@ -27,6 +27,7 @@ import (
 
 	"bastide/internal/image/rescue"
 	"bastide/internal/operation"
+	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -53,7 +54,9 @@ type Options struct {
 type up struct {
 	Options
 	*operation.Converger
-	expires time.Time // the new deadline
+	expires time.Time        // the new deadline
+	session *session.Session // nil if the run leaves the guards of the bucket alone
+	guards  guard.Changes
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -64,14 +67,18 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	}
 	c, err := operation.NewConverger(e, "up")
 	if err == nil {
-		err = Converge(ctx, c, o)
+		err = (&up{Options: o, Converger: c, session: e.Session}).run(ctx)
 	}
 	return c.Finish(ctx, err)
 }
 
 // Converge runs the phases of up.
 func Converge(ctx context.Context, c *operation.Converger, o Options) error {
-	u := &up{Options: o, Converger: c}
+	return (&up{Options: o, Converger: c}).run(ctx)
+}
+
+func (u *up) run(ctx context.Context) error {
+	c, o := u.Converger, u.Options
 	if c.NewCluster, c.Skip, c.Permit, c.Resume = o.NewCluster, o.SkipChecks, u.permit, u.resume; o.TTL > 0 {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
@@ -85,10 +92,13 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return written
 	})
+	guards := guard.Ask(ctx, u.session)
 	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
-	if err != nil {
-		return nil, err
+	var refused error
+	if u.guards, refused = guards(); err != nil || refused != nil {
+		return nil, cmp.Or(refused, err)
 	}
+	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
 	if err := v.MissingSecrets(); err != nil {
 		return nil, err
 	}
@@ -122,9 +132,16 @@ func (u *up) checkApproval(_ context.Context, v *operation.Survey) (*operation.P
 	return nil, nil
 }
 
-// converge also moves the deadline.
+// converge also guards the bucket, and moves the deadline.
 func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
+	if u.guards.Due() {
+		if p.Plan.Empty() {
+			p.Question = "Change the estate's bucket as the notes say?"
+		}
+		p.OtherWork = true
+		p.After(u.guards.Apply)
+	}
 	if u.TTL == 0 || !begun(v) || v.Inventory.Expires.Equal(u.expires) {
 		return p, nil
 	}
@@ -180,10 +197,13 @@ func (u *up) resume() string {
 // Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
 // version of the environment, for a reader; it is optional.
 func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
+	guards := guard.Ask(ctx, e.Session)
 	v, err := e.Look(ctx, session.Request{Strict: true, Amend: withBase(e.Session, base)})
-	if err != nil {
-		return plan.Plan{}, err
+	changes, refused := guards()
+	if err != nil || refused != nil {
+		return plan.Plan{}, cmp.Or(refused, err)
 	}
+	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
 	found := e.Obstacles(ctx, v.Survey, v.Planned)
 	v.Planned.Problems, err = found, found.PlanErr()
 	e.Show(v)

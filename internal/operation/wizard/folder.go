@@ -34,6 +34,7 @@ const ignored = `# bastide: private keys, credentials and caches. secrets.age is
 /.secrets-*
 /kubeconfig
 /talosconfig
+/last-snapshot-*
 /.charts/
 `
 

@@ -1,0 +1,151 @@
+package cli_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+
+	"bastide/internal/estate/iam"
+	"bastide/internal/outcome"
+	"bastide/internal/scaleway/objects"
+	"bastide/internal/sim"
+)
+
+// bearer is a user or an application, as a field of IAM's requests.
+type bearer string
+
+func (s *stage) grant(who bearer, sets ...string) bearer {
+	s.Helper()
+	s.create("/iam/v1alpha1/policies", `{%s, "rules": [{"project_ids": ["$P"], "permission_set_names": ["%s"]}]}`, who, strings.Join(sets, `", "`))
+	return who
+}
+
+func (s *stage) application(name string, sets ...string) bearer {
+	s.Helper()
+	return s.grant(bearer(`"application_id": "`+s.create("/iam/v1alpha1/applications", `{"name": "%s"}`, name)+`"`), sets...)
+}
+
+// as gives the environment a new key of a bearer; without one, the owner's.
+func (s *stage) as(who bearer) {
+	s.Helper()
+	key := struct {
+		Access string `json:"access_key"`
+		Secret string `json:"secret_key"`
+	}{sim.AccessKey, s.region.Access.SecretKey}
+	if who != "" {
+		if err := json.Unmarshal([]byte(s.api("POST", "/iam/v1alpha1/api-keys", `{%s, "default_project_id": "$P"}`, who)), &key); err != nil {
+			s.Fatal(err)
+		}
+	}
+	s.Setenv("SCW_ACCESS_KEY", key.Access)
+	s.Setenv("SCW_SECRET_KEY", key.Secret)
+}
+
+// may says which of writing, reading and deleting a new key of a bearer can do in the estate's bucket.
+func (s *stage) may(who bearer) (can string) {
+	s.Helper()
+	s.as(who)
+	client, bucket := s.storage().Client, s.estate.BucketName()
+	_, write := client.Client.PutObject(s.Context(), bucket, "etcd/a", strings.NewReader("x"), 1, minio.PutObjectOptions{})
+	_, read := client.StatObject(s.Context(), bucket, "conditions.json", minio.StatObjectOptions{})
+	for i, err := range []error{write, read, client.RemoveObject(s.Context(), bucket, "etcd/a", minio.RemoveObjectOptions{})} {
+		if err == nil {
+			can += "wrd"[i : i+1]
+		} else if !objects.Is(err, "AccessDenied") {
+			s.Fatal(err)
+		}
+	}
+	return can
+}
+
+func (s *stage) policy() string {
+	s.Helper()
+	s.as("")
+	text, err := s.storage().Client.Client.GetBucketPolicy(s.Context(), s.estate.BucketName())
+	if err != nil {
+		s.Fatal(err)
+	}
+	return text
+}
+
+func (s *stage) setPolicy(text string) {
+	s.Helper()
+	s.as("")
+	if err := s.storage().Client.Client.SetBucketPolicy(s.Context(), s.estate.BucketName(), text); err != nil {
+		s.Fatal(err)
+	}
+}
+
+func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
+	s := newStage(t)
+	var rules string // up fails after it has changed the bucket, and IAM stays open to the test
+	for _, product := range []string{"vpc", "vpc-gw", "lb", "block", "instance", "ipam", "registry", "secret-manager"} {
+		rules += strings.Replace(stop, "/*/v*/", "/"+product+"/", 1)
+	}
+	s.faults(rules)
+	up := func(code outcome.Code, says string) string { return s.want(code, says, "up", s.Env, "--yes") }
+	own := append(iam.Needed(s.estate)[0].Sets(), "OrganizationReadOnly", "ProjectReadOnly", "DomainsDNSReadOnly")
+	app := s.application("shop", "ObjectStorageObjectsRead", "ObjectStorageObjectsWrite", "ObjectStorageObjectsDelete")
+	backup, ci := s.application("backup", "ObjectStorageObjectsWrite"), s.application("ci", iam.Needed(s.estate)[1].Sets()...)
+	deploy, stranger := s.application("deploy", own...), s.application("stranger", "InstancesFullAccess")
+	colleague := s.grant(`"user_id": "22222222-2222-4222-8222-222222222222"`, "AllProductsFullAccess")
+
+	s.edit("store: {", "store: {exclude: [shopp], ")
+	up(outcome.Refused, "shopp, which is no application of IAM")
+	s.edit("shopp", "shop, deploy")
+	s.as(deploy)
+	up(outcome.Refused, "lacks the permission set IAMReadOnly")
+	s.want(outcome.Done, "IAMReadOnly", "iam", s.Env)
+	readIAM := `{%s, "rules": [{"organization_id": "$P", "permission_set_names": ["IAMReadOnly"]}]}`
+	s.create("/iam/v1alpha1/policies", readIAM, deploy)
+	up(outcome.Refused, "deploy, whose API key this run uses")
+	s.edit("shop, deploy", "shop")
+	up(outcome.Failed, "keeps out shop and lets in owner@example.org, backup, ci, deploy, 22222222-")
+	for who, want := range map[bearer]string{app: "", stranger: "", backup: "w", ci: "r", deploy: "wrd", colleague: "wrd", "": "wrd"} {
+		if have := s.may(who); have != want {
+			t.Errorf("a later key of %s may %q, want %q", who, have, want)
+		}
+	}
+	s.as(deploy)
+	if text := s.want(outcome.Done, "", "plan", s.Env); strings.Contains(text, "policy of the estate's bucket") {
+		t.Errorf("the policy is written, and the plan says:\n%s", text)
+	}
+	s.as(ci)
+	s.want(outcome.Done, "store.exclude was not compared with IAM", "plan", s.Env)
+
+	// Both ways back for an admin who is newer than the policy.
+	s.as(s.application("new", own...))
+	s.want(outcome.Unknown, "let an admin with access run bastide up", "history", s.Env)
+	s.as(deploy)
+	up(outcome.Failed, "deploy, new, ")
+	newer := s.application("newer", own...)
+	s.create("/iam/v1alpha1/policies", readIAM, newer)
+	s.as(newer)
+	up(outcome.Unknown, "let the organization's owner delete the policy")
+	s.setPolicy("")
+	s.as(newer)
+	up(outcome.Failed, "keeps out shop")
+	if s.may(newer) != "wrd" || s.may(app) != "" {
+		t.Errorf("the policy is %s", s.policy())
+	}
+
+	// A policy that the user has written or extended stays.
+	ours := s.policy()
+	s.setPolicy(strings.Replace(ours, `"Statement":[`, `"Statement":[{"Effect":"Allow","Principal":{"SCW":"user_id:x"},"Action":"s3:ListBucket","Resource":"`+s.estate.BucketName()+`"},`, 1))
+	theirs := s.policy()
+	up(outcome.Refused, "has a policy that bastide did not write")
+	s.edit("[shop]", "[]")
+	if up(outcome.Failed, ""); s.policy() != theirs {
+		t.Errorf("the user's policy is now %s", s.policy())
+	}
+	s.setPolicy(ours)
+	if up(outcome.Failed, "up removes its policy"); s.may(app) != "wrd" {
+		t.Errorf("an empty list leaves the policy %s", s.policy())
+	}
+
+	s.setPolicy(ours)
+	s.as(deploy)
+	s.want(outcome.Done, "has no resources at Scaleway", "destroy", s.Env, "--delete-data", "store,buckets", "--confirm", s.estate.Name)
+}

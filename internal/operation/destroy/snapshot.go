@@ -1,0 +1,215 @@
+package destroy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation/backup"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/snapshot"
+)
+
+// LastSnapshot says where the cluster's data is after a destroy. It is not in the estate's bucket, which
+// would then have to stay, or would take it along.
+type LastSnapshot struct {
+	File     string `json:"file,omitempty"`
+	Replica  string `json:"replica,omitempty"` // the bucket there
+	Revision int64  `json:"revision"`
+	Restore  string `json:"restore"` // the command
+}
+
+// How long destroy waits for the first byte of a snapshot, for one node, and for the replica's first answer. A
+// snapshot that flows may take any time.
+const (
+	forSnapshot = 15 * time.Second
+	forNode     = 4 * time.Second
+	forReplica  = 15 * time.Second
+)
+
+// needsSnapshot says that destroy does not go on without one. A file with protected: false is of an estate
+// that mattered. Other files may be those of scripts that rely on destroy to finish.
+func (s *Destroyer) needsSnapshot() bool { return s.Estate.Protected != nil }
+
+// lastSnapshot saves the cluster's data, before the cluster deletes its Services and claims.
+func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) error {
+	if o.NoSnapshot || !d.Before.HasServers() {
+		return nil
+	}
+	last, err := s.saveData(ctx, d, o.Unattended && !s.needsSnapshot())
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil && s.needsSnapshot():
+		return outcome.Refuse("no last snapshot of etcd was taken, so nothing was deleted", reason(err),
+			"repair that and run the command again; to lose the cluster's data, or if an earlier run has saved it, add --no-last-snapshot")
+	case err != nil:
+		s.Notice("no last snapshot of etcd was taken: " + reason(err))
+	case o.Saved != nil:
+		o.Saved(last)
+	}
+	return nil
+}
+
+// reason is an error in one line and without its advice, which is for an estate that stays.
+func reason(err error) string {
+	text := err.Error()
+	if told, is := errors.AsType[*outcome.Error](err); is {
+		why := told.Why
+		if why == "" && told.Err != nil {
+			why = told.Err.Error()
+		}
+		text = strings.TrimSuffix(told.What+": "+why, ": ")
+	}
+	return strings.Join(strings.Fields(text), " ")
+}
+
+func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (last LastSnapshot, err error) {
+	ctx, cancel := context.WithCancelCause(ctx) // it also ends the wait for the door
+	defer cancel(nil)
+	whole, cluster, err := s.reach(ctx, d.Before, silent)
+	if whole != nil {
+		defer func() { _ = whole.Close() }() // the door would break with the gateway
+	}
+	if err != nil {
+		return last, err
+	}
+	database, err := snapshot.Scratch()
+	if err != nil {
+		return last, err
+	}
+	defer func() { _ = database.Close() }()
+	now := time.Now().UTC()
+	facts, err := s.fetch(ctx, cancel, cluster, database)
+	if err != nil {
+		return last, err
+	}
+	last.Revision = facts.Revision
+	var inReplica error
+	if d.Replica != "" {
+		last.Restore, inReplica = s.toReplica(ctx, whole, database, facts, now)
+		if inReplica == nil {
+			last.Replica = d.Replica
+		}
+	}
+	path := filepath.Join(s.Estate.Dir, "last-snapshot-"+now.Format("20060102T150405Z")+".snap.zst.age")
+	switch err := backup.WriteFile(whole, database, path); {
+	case err == nil:
+		last.File, last.Restore = path, "bastide restore "+s.Path()+" --file "+shell.Word(path)
+	case last.Replica == "":
+		return last, err
+	default:
+		s.Notice("the last snapshot is only in the replica: " + reason(err))
+	}
+	if inReplica != nil && ctx.Err() == nil {
+		s.Notice("the last snapshot has no copy in the replica: " + reason(inReplica))
+	}
+	return last, nil
+}
+
+// reach opens the whole file and the keys. It asks no node. silent forbids it to prompt for a key.
+func (s *Destroyer) reach(ctx context.Context, inv *scaleway.Inventory, silent bool) (*session.Session, *talos.Cluster, error) {
+	c := s.Config()
+	if c.Need, c.Writes = estate.Layout, false; silent {
+		c.Ask = nil
+	}
+	e, _, err := estate.LoadFor(c.Path, c.Need)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Role == estate.RoleControlPlane && runs(inv, n.Name) }) {
+		return nil, nil, errors.New("no control plane node runs")
+	}
+	// No node is configured, so a missing patch must not be in the way.
+	e.Talos.Patches, e.Kubernetes.Admission, e.Kubernetes.APIServer = estate.Patches{}, nil, estate.APIServer{}
+	c.Notice, c.Note = func(string) {}, func(_, _ string) {} // the first session has given the warnings
+	whole := session.New(e, c)
+	if _, err := whole.Cloud(ctx); err != nil {
+		return whole, nil, err
+	}
+	limits := talos.Limits{Patience: forNode}
+	if !s.needsSnapshot() {
+		limits.Contact = forNode
+	}
+	v, err := whole.Around(inv, session.Request{Limits: limits})
+	if err != nil {
+		return whole, nil, err
+	}
+	v.Live = inv.Live(v.Graph)
+	if err = whole.Connect(ctx, v); err == nil && !e.Public() {
+		_, _, _ = whole.Signers() // a passphrase takes its time; the door reports a missing key
+	}
+	return whole, v.Cluster, err
+}
+
+// runs says that a node's server is on.
+func runs(inv *scaleway.Inventory, node string) bool {
+	return slices.ContainsFunc(inv.Items, func(it scaleway.Item) bool {
+		return it.Step == blueprint.ID(blueprint.KindServer, node) && it.Status == "running"
+	})
+}
+
+// fetch gets a snapshot and checks it.
+func (s *Destroyer) fetch(ctx context.Context, cancel context.CancelCauseFunc, cluster *talos.Cluster, database *os.File) (snapshot.Facts, error) {
+	limit := forSnapshot
+	if s.needsSnapshot() {
+		limit *= 4
+	}
+	silent := fmt.Errorf("the cluster sent none within %s", limit)
+	waiting := time.AfterFunc(limit, func() { cancel(silent) })
+	defer waiting.Stop()
+	from, err := cluster.Snapshot(ctx, flowing{database, waiting})
+	if err != nil {
+		if errors.Is(context.Cause(ctx), silent) {
+			err = silent
+		}
+		return snapshot.Facts{}, err
+	}
+	facts, err := snapshot.Inspect(database)
+	switch {
+	case err != nil:
+	case facts.Index < from.Index:
+		err = errors.New("the snapshot that " + from.Node + " sent lacks its last changes")
+	case facts.Cluster == "":
+		err = errors.New("etcd has no data of Kubernetes")
+	}
+	return facts, err
+}
+
+// flowing stops a timer at the first byte.
+type flowing struct {
+	to      io.Writer
+	waiting *time.Timer
+}
+
+func (f flowing) Write(p []byte) (int, error) {
+	f.waiting.Stop()
+	return f.to.Write(p)
+}
+
+// toReplica copies the snapshot, and returns the command that restores that copy.
+func (s *Destroyer) toReplica(ctx context.Context, whole *session.Session, database *os.File, facts snapshot.Facts, taken time.Time) (string, error) {
+	replica, err := s.ReplicaStore()
+	if err != nil {
+		return "", err
+	}
+	asking, cancel := context.WithTimeout(ctx, forReplica)
+	defer cancel()
+	if _, err := replica.Snapshots(asking); err != nil {
+		return "", err
+	}
+	id, err := backup.WriteTo(ctx, whole, replica, database, facts, taken, "destroy")
+	return "bastide restore " + s.Path() + " --from replica --snapshot " + shell.Word(id), err
+}

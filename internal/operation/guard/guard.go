@@ -1,0 +1,87 @@
+// Package guard writes what guards the estate into its bucket: the tag for protected, and the policy for store.exclude.
+//
+// A file without the field changes neither, and costs no call. So an old checkout cannot end a protection.
+//
+// A policy at Scaleway cannot deny: it shuts out all whom it does not name. So the policy names each user and
+// application that IAM lets use object storage in the project, except the excluded ones. It names nobody else,
+// because a policy also admits keys of other projects. IAM still decides what each of them may do.
+package guard
+
+import (
+	"context"
+	"sync"
+
+	"bastide/internal/session"
+	"bastide/internal/store"
+)
+
+// Changes are what up has to change of the bucket.
+type Changes struct {
+	Notes []string // for the plan: each change, and what could not be compared
+
+	session *session.Session
+	steps   []func(context.Context) error
+}
+
+// Due says that there is something to apply.
+func (c Changes) Due() bool { return len(c.steps) > 0 }
+
+// Apply needs the lock, which creates the bucket.
+func (c Changes) Apply(ctx context.Context) error {
+	for _, step := range c.steps {
+		if err := c.session.BeforeChange(ctx); err != nil {
+			return err
+		}
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Ask compares the bucket with the file while the caller reads the estate. The function waits for the answer.
+func Ask(ctx context.Context, s *session.Session) func() (Changes, error) {
+	c := Changes{session: s}
+	var err error
+	var reading sync.WaitGroup
+	if s != nil && (s.Estate.Protected != nil || s.Estate.Store.Exclude != nil) {
+		reading.Go(func() { err = c.read(ctx) })
+	}
+	return func() (Changes, error) {
+		reading.Wait()
+		return c, err
+	}
+}
+
+func (c *Changes) read(ctx context.Context) error {
+	bucket, err := c.session.Store()
+	if err != nil {
+		return err
+	}
+	there, err := bucket.Exists(ctx)
+	if err == nil && c.session.Estate.Protected != nil {
+		err = c.compareTag(ctx, bucket)
+	}
+	if err == nil && c.session.Estate.Store.Exclude != nil {
+		err = c.comparePolicy(ctx, bucket, there)
+	}
+	return err
+}
+
+func (c *Changes) add(note string, step func(context.Context) error) {
+	c.Notes, c.steps = append(c.Notes, note), append(c.steps, step)
+}
+
+func (c *Changes) compareTag(ctx context.Context, bucket *store.Store) error {
+	have, err := bucket.Protected(ctx)
+	want := c.session.Estate.IsProtected()
+	if err != nil || have == want {
+		return err
+	}
+	note := "up ends the protection of " + c.session.Estate.Name
+	if want {
+		note = "up marks the estate's bucket as protected, so that destroy also refuses a file without that field"
+	}
+	c.add(note, func(ctx context.Context) error { return bucket.Protect(ctx, want) })
+	return nil
+}

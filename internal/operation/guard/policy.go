@@ -1,0 +1,168 @@
+package guard
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bastide/internal/outcome"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/store"
+)
+
+// policy is a bucket policy of the form that bastide writes.
+type policy struct {
+	Version   string
+	ID        string `json:"Id"`
+	Statement []statement
+}
+
+type statement struct {
+	Sid       string
+	Effect    string
+	Principal struct{ SCW words }
+	Action    words
+	Resource  words
+	Condition map[string]json.RawMessage `json:",omitempty"`
+}
+
+// words is a list, which Scaleway may give back as its only item.
+type words []string
+
+func (w *words) UnmarshalJSON(text []byte) error {
+	var one string
+	if json.Unmarshal(text, &one) == nil {
+		*w = words{one}
+		return nil
+	}
+	err := json.Unmarshal(text, (*[]string)(w))
+	slices.Sort(*w)
+	return err
+}
+
+const ownPolicy = "bastide-"
+
+// policyID has a digest of store.exclude, so that a key that cannot read IAM still sees whether that has changed.
+func policyID(exclude []string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", slices.Sorted(slices.Values(exclude))))
+	return fmt.Sprintf("%s%x", ownPolicy, sum[:8])
+}
+
+func newPolicy(bucket string, exclude []string, allowed []scaleway.Principal) policy {
+	s := statement{Sid: "bastide", Effect: "Allow", Action: words{"s3:*"}, Resource: words{bucket, bucket + "/*"}}
+	for _, p := range allowed {
+		kind := "user_id:"
+		if p.Application {
+			kind = "application_id:"
+		}
+		s.Principal.SCW = append(s.Principal.SCW, kind+p.ID)
+	}
+	slices.Sort(s.Principal.SCW)
+	return policy{Version: "2023-04-17", ID: policyID(exclude), Statement: []statement{s}}
+}
+
+// parse reads a policy, and says whether bastide wrote it. With another statement or a condition it is the user's.
+func parse(text string) (p policy, own bool) {
+	err := json.Unmarshal([]byte(text), &p)
+	return p, err == nil && strings.HasPrefix(p.ID, ownPolicy) && len(p.Statement) == 1 && p.Statement[0].Sid == "bastide" && len(p.Statement[0].Condition) == 0
+}
+
+func (p policy) text() string {
+	text, _ := json.Marshal(p) //nolint:errchkjson // it has only texts
+	return string(text)
+}
+
+const notCompared = "store.exclude was not compared with "
+
+func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there bool) (err error) {
+	var text string
+	if there {
+		text, err = bucket.Policy(ctx)
+	}
+	if errors.Is(err, store.ErrPolicyUnread) {
+		c.Notes = append(c.Notes, notCompared+"the policy of the estate's bucket, so it may have no effect: "+err.Error())
+		return nil
+	} else if err != nil {
+		return err
+	}
+	set := func(to string) func(context.Context) error {
+		return func(ctx context.Context) error { return bucket.SetPolicy(ctx, text, to) }
+	}
+	exclude := c.session.Estate.Store.Exclude
+	have, own := parse(text)
+	switch {
+	case len(exclude) == 0 && own:
+		c.add("up removes its policy from the estate's bucket, because store.exclude is empty", set(""))
+		return nil
+	case len(exclude) == 0:
+		return nil
+	case text != "" && !own:
+		return outcome.Refuse("the bucket "+bucket.Name+" has a policy that bastide did not write", "a bucket has only one, so store.exclude would replace it",
+			"remove store.exclude and keep the applications out with your policy, or delete that policy")
+	}
+	allowed, err := c.allowed(ctx)
+	switch {
+	case !errors.Is(err, errNoIAM):
+	case have.ID == policyID(exclude):
+		c.Notes = append(c.Notes, notCompared+"IAM, so the bucket's policy may lack new users and applications: "+err.Error())
+		return nil
+	case !c.session.Config().Writes:
+		c.Notes = append(c.Notes, "up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", "))
+		return nil
+	default:
+		return outcome.Refuse("cannot write the policy for store.exclude", "it has to name all others who use the bucket, and "+err.Error(),
+			"give the key's application that permission set; `bastide iam "+c.session.Path()+"` prints the commands")
+	}
+	if err != nil {
+		return err
+	}
+	if want := newPolicy(bucket.Name, exclude, allowed).text(); want != have.text() {
+		var names []string
+		for _, p := range allowed {
+			names = append(names, p.Name)
+		}
+		c.add("up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", ")+" and lets in "+strings.Join(names, ", "), set(want))
+	}
+	return nil
+}
+
+var errNoIAM = errors.New("the API key lacks the permission set IAMReadOnly")
+
+// allowed asks IAM who may use the bucket.
+func (c *Changes) allowed(ctx context.Context) ([]scaleway.Principal, error) {
+	cloud, err := c.session.Cloud(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := cloud.Principals(ctx)
+	if api.Forbidden(err) {
+		return nil, errNoIAM
+	} else if err != nil {
+		return nil, cloud.CannotTell("could not read who may use the estate's bucket", err)
+	}
+	for _, name := range c.session.Estate.Store.Exclude {
+		named := func(p scaleway.Principal) bool { return isApplication(p, name) }
+		switch {
+		case !slices.ContainsFunc(all, named):
+			return nil, outcome.Refuse("store.exclude names "+name+", which is no application of IAM", "a misspelt name would keep nobody out",
+				"correct or remove it; `bastide iam "+c.session.Path()+"` prints the commands that create "+c.session.Estate.Name+"-objects")
+		case slices.ContainsFunc(all, func(p scaleway.Principal) bool { return named(p) && p.Caller }):
+			return nil, outcome.Refuse("store.exclude names "+name+", whose API key this run uses", "the policy would shut it out",
+				"run the command with another application's key, or remove the name")
+		}
+	}
+	exclude := c.session.Estate.Store.Exclude
+	return slices.DeleteFunc(all, func(p scaleway.Principal) bool {
+		excluded := slices.ContainsFunc(exclude, func(name string) bool { return isApplication(p, name) })
+		return excluded || !p.Caller && !p.UsesObjects()
+	}), nil
+}
+
+func isApplication(p scaleway.Principal, name string) bool {
+	return p.Application && (p.Name == name || strings.EqualFold(p.ID, name))
+}
