@@ -11,7 +11,7 @@ import (
 	"bastide/internal/sim/fault"
 )
 
-const opened = `{"Version":"2023-04-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"staging-app/*"}]}`
+const opened = `{"Version":"2023-04-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":["staging-app","staging-app/*"]}]}`
 
 func oneBucket(t *testing.T) *world {
 	t.Helper()
