@@ -26,6 +26,7 @@ type sample struct {
 type sideBySide struct {
 	nodes                        int
 	plan, cold, status, up, tofu sample
+	maintain                     sample // a round with nothing to do
 	few, many                    sample // plan with more objects
 }
 
@@ -57,6 +58,7 @@ func measureSpeed(ctx context.Context, c config, nodes int, objects bool) (sideB
 		}},
 		{&r.plan, plan},
 		{&r.status, s.sampler(ctx, "status", s.Stage.Env)},
+		{&r.maintain, s.sampler(ctx, "maintain", s.Stage.Env)},
 		{&r.up, s.sampler(ctx, "up", s.Stage.Env, "--yes")},
 	}
 	if tofuPlan, err := s.openTofu(ctx); err != nil {
@@ -149,7 +151,7 @@ func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
 		for _, row := range []struct {
 			what string
 			sample
-		}{{"plan", r.plan}, {"plan, cold cache", r.cold}, {"status", r.status}, {"up, nothing to do", r.up},
+		}{{"plan", r.plan}, {"plan, cold cache", r.cold}, {"status", r.status}, {"maintain, nothing to do", r.maintain}, {"up, nothing to do", r.up},
 			{fmt.Sprintf("plan, %d objects", fewObjects), r.few}, {fmt.Sprintf("plan, %d objects", manyObjects), r.many}, {"tofu plan", r.tofu}} {
 			if row.wall() > 0 {
 				line("%d\t%s\t%.2f s\t%.2f s\t%.2f s\t%d MB\t%d\t%d\t%d\t%d", r.nodes, row.what, row.wall().Seconds(), row.chain.Seconds(), row.cpu.Seconds(),
@@ -169,6 +171,7 @@ func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
 		ratio("plan with a cold cache / tofu plan", r.cold.wall(), r.tofu.wall(), "")
 		ratio("plan / its slowest chain of calls", r.plan.wall(), r.plan.chain, "at most 1.5")
 		ratio("status / plan", r.status.wall(), r.plan.wall(), "at most 1.3")
+		ratio("maintain with nothing to do / status", r.maintain.wall(), r.status.wall(), "at most 1.3")
 		ratio("up with nothing to do / plan", r.up.wall(), r.plan.wall(), "at most 1.3")
 		ratio(fmt.Sprintf("plan with %d objects / with %d", manyObjects, fewObjects), r.many.wall(), r.few.wall(), "at most 5")
 		if r.many.peak > 0 {

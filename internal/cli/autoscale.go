@@ -32,16 +32,19 @@ cluster-autoscaler has to be in PATH. It gets the flags after --.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide autoscale envs/staging
   bastide autoscale envs/staging -- --scale-down-unneeded-time=30m`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
-				args = args[:dash]
-			}
-			return cobra.ExactArgs(1)(cmd, args)
-		},
+		Args: envAndFlags,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return scaler{a, args[0]}.run(cmd.Context(), args[1:])
 		},
 	})
+}
+
+// envAndFlags takes ENV, and flags for another program after --.
+func envAndFlags(cmd *cobra.Command, args []string) error {
+	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+		args = args[:dash]
+	}
+	return cobra.ExactArgs(1)(cmd, args)
 }
 
 // scaler does what the autoscaler asks for. It opens the environment for each request, so it always uses the
@@ -91,6 +94,16 @@ func (c scaler) check() error {
 	}
 	return nil
 }
+
+// supervised is the autoscaler of maintain.
+type supervised struct {
+	scaler scaler
+	flags  []string
+}
+
+func (s supervised) Check() error { return s.scaler.check() }
+
+func (s supervised) Run(ctx context.Context) error { return s.scaler.run(ctx, s.flags) }
 
 func (c scaler) Groups(ctx context.Context) (groups []autoscaler.Group, err error) {
 	err = c.in(ctx, c.path, session.Config{Quiet: true}, func(ctx context.Context, s operation.Env) error {

@@ -2,7 +2,11 @@ package cli
 
 import (
 	"context"
+	"fmt"
+	"strings"
+	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
@@ -16,22 +20,36 @@ import (
 func init() { add("maintain", (*app).maintainCommand) }
 
 func (a *app) maintainCommand() *cobra.Command {
-	m := &maintainer{app: a}
-	cmd := env(&cobra.Command{
-		Use:   "maintain ENV",
+	m := &maintainer{app: a, metrics: watch{app: a}}
+	cmd := &cobra.Command{
+		Use:   "maintain ENV [-- FLAGS...]",
+		Args:  envAndFlags,
 		Short: "Check the estate, do the upkeep that the file allows, and send alerts",
 		Long: `Read the estate as status does, do what the section maintenance of the file allows, and
 report the rest. maintain asks no question and keeps no state. It leaves its work while
 another run holds the lock.
 
-Exit codes: 0 if no problem is left, 1 if one is, 3 if the file or a credential is wrong,
-4 if the estate could not be read.`,
+With --every it runs until you stop it, reads the file again in each round, and prints
+what changes. If pools have a maxCount, it also does what autoscale does, with the flags
+after --.
+
+Exit codes of one round: 0 if no problem is left, 1 if one is, 3 if the file or a
+credential is wrong, 4 if the estate could not be read.`,
 		Annotations: map[string]string{streams: "yes"},
-		Example: `  bastide maintain envs/staging
-  bastide maintain envs/staging --dry-run`,
-		RunE: func(cmd *cobra.Command, args []string) error { return m.run(cmd.Context(), args[0]) },
-	})
+		Example: `  bastide maintain envs/staging --dry-run
+  bastide maintain envs/staging
+  bastide maintain envs/staging --every 5m --listen 127.0.0.1:9750`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := m.checkFlags(cmd.Flags().Changed("every"), args[1:]); err != nil {
+				return err
+			}
+			return m.run(cmd.Context(), args[0], args[1:])
+		},
+	}
 	cmd.Flags().BoolVar(&m.keeper.DryRun, "dry-run", false, "show what a round would do; change nothing, and send no alert")
+	cmd.Flags().DurationVar(&m.keeper.Every, "every", 0, "keep running, with this time between two rounds")
+	cmd.Flags().StringVar(&m.metrics.listen, "listen", "", "with --every: address and port for Prometheus; nothing listens without it")
+	cmd.Flags().BoolVar(&m.noAutoscaler, "no-autoscaler", false, "with --every: leave the autoscaler to bastide autoscale")
 	m.testAlertFlag(cmd)
 	return a.reports(cmd)
 }
@@ -39,19 +57,39 @@ Exit codes: 0 if no problem is left, 1 if one is, 3 if the file or a credential 
 // maintainer has the flags of its command.
 type maintainer struct {
 	*app
-	keeper maintain.Keeper
-	test   string // the severity of --test-alert
+	keeper       maintain.Keeper
+	metrics      watch
+	noAutoscaler bool
+	test         string // the severity of --test-alert
 }
 
-func (m *maintainer) run(ctx context.Context, path string) error {
+func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
+	switch {
+	case repeats && m.keeper.Every < time.Second:
+		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", m.keeper.Every), "each round asks all nodes", "give one second or more, such as 5m")
+	case !repeats && m.metrics.listen != "":
+		return outcome.Refuse("--listen needs --every", "one round ends before Prometheus asks", "add --every 5m, or use bastide status --metrics")
+	case len(scaling) > 0 && (!repeats || m.noAutoscaler):
+		return outcome.Refuse("the flags after -- have no use", "they are for the autoscaler, which runs only with --every and without --no-autoscaler", "remove them")
+	}
+	return nil
+}
+
+func (m *maintainer) run(ctx context.Context, path string, scaling []string) error {
 	c := session.Config{Need: estate.Running, Patience: noWait, Note: func(string, string) {}, Charts: func(string) {}}
 	m.keeper.Config, m.keeper.User = m.configure(path, c), m.app
 	m.keeper.Config.Ask, m.keeper.Mask = nil, m.redactor.String
 	if m.test != "" {
 		return m.testAlert(ctx)
 	}
+	if m.keeper.Every > 0 {
+		if !m.noAutoscaler {
+			m.keeper.Autoscaler = supervised{scaler{m.app, path}, scaling}
+		}
+		return m.repeat(ctx)
+	}
 	r := m.keeper.Round(ctx)
-	if r.Estate == "" || ctx.Err() != nil && r.Err != nil {
+	if r.Estate == "" || ctx.Err() != nil && r.Err != nil && len(r.Work) == 0 {
 		return r.Err
 	}
 	m.print(r, r.String())
@@ -59,6 +97,38 @@ func (m *maintainer) run(ctx context.Context, path string) error {
 		return exit(r.Code())
 	}
 	return nil
+}
+
+// repeat does rounds until the user stops it. Only a file that is wrong from the start ends it.
+func (m *maintainer) repeat(ctx context.Context) error {
+	if m.metrics.listen != "" {
+		stop, err := m.metrics.serve()
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+	defer m.keeper.Close()
+	for log := new(round.Log); ; {
+		r := m.keeper.Round(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if r.Estate == "" {
+			return r.Err
+		}
+		lines := log.Next(r)
+		m.metrics.last.Store(new(prometheus.Gatherer(prometheus.Gatherers{ui.Metrics(r.Status, log.Watch.Last.At),
+			ui.RoundMetrics(r.Estate, r.At, log.Success, len(r.Problems))})))
+		if now := r.At.Format(time.TimeOnly) + " "; len(lines) > 0 {
+			m.print(r, now+strings.Join(lines, "\n"+now))
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(m.keeper.Every):
+		}
+	}
 }
 
 func (m *maintainer) print(r round.Result, text string) {

@@ -127,6 +127,8 @@ func (a *app) etcdListCommand() *cobra.Command {
 				row := []string{v.ID, ui.Age(v.Taken), v.By, "-", "-", "never"}
 				if v.Good() {
 					row = append(row[:3], megabytes(v.Size), strconv.FormatInt(v.Revision, 10), ui.Age(*v.Checked)+" ago")
+				} else if v.Bad != "" {
+					row[5] = "bad"
 				}
 				t.Rows = append(t.Rows, row)
 			}

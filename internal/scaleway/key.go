@@ -58,11 +58,16 @@ func (c *Cloud) Key(ctx context.Context, program, name string) (Key, error) {
 // OwnKey reads when the user's own API key expires. It is zero if it never does, or if the key may
 // not read that.
 func (c *Cloud) OwnKey(ctx context.Context) (access string, expires time.Time) {
-	k, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: c.access}, scw.WithContext(ctx))
+	return c.access, c.KeyExpiry(ctx, c.access)
+}
+
+// KeyExpiry is the same for any API key.
+func (c *Cloud) KeyExpiry(ctx context.Context, access string) time.Time {
+	k, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: access}, scw.WithContext(ctx))
 	if err != nil || k.ExpiresAt == nil {
-		return c.access, time.Time{}
+		return time.Time{}
 	}
-	return c.access, *k.ExpiresAt
+	return *k.ExpiresAt
 }
 
 // keyIn finds a key in what a secret has. It is empty if there is none of the right form.

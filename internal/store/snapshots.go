@@ -36,6 +36,8 @@ type Snapshot struct {
 	Size     int64 // bytes of the database; like what follows, known once it was checked
 	Revision int64
 	Keys     int
+	// Bad is why it did not open at its last check; empty if it did, or had none.
+	Bad string
 }
 
 // Good says that the snapshot was read back from the bucket and opened.
@@ -45,6 +47,7 @@ func (s Snapshot) Good() bool { return s.Checked != nil }
 const (
 	TakenByCommand  = "requested"
 	TakenBySchedule = "scheduled"
+	TakenInstead    = "stand-in" // by maintain, because the cluster's job delivered none
 )
 
 // SnapshotPrefix is where snapshots are in the bucket.
@@ -91,6 +94,7 @@ type snapshotProof struct {
 	Size     int64     `json:"size"`
 	Revision int64     `json:"revision"`
 	Keys     int       `json:"keys"`
+	Bad      string    `json:"bad,omitempty"` // then Checked is zero
 }
 
 // Snapshots lists the snapshots, the newest last.
@@ -137,7 +141,10 @@ func (s *Store) readProof(ctx context.Context, snap *Snapshot) error {
 		return err
 	}
 	var p snapshotProof
-	if json.Unmarshal(o.body, &p) == nil && p.Key == snap.Key && p.ETag == snap.ETag && !p.Checked.IsZero() {
+	if json.Unmarshal(o.body, &p) != nil || p.Key != snap.Key || p.ETag != snap.ETag {
+		return nil
+	}
+	if snap.Bad = p.Bad; !p.Checked.IsZero() {
 		snap.Checked, snap.Size, snap.Revision, snap.Keys = &p.Checked, p.Size, p.Revision, p.Keys
 	}
 	return nil
@@ -152,6 +159,18 @@ func (s *Store) ProveSnapshot(ctx context.Context, snap Snapshot) error {
 	}
 	if _, err := s.put(ctx, proofOf(snap.Key), append(text, '\n'), "application/json"); err != nil {
 		return s.objects.Failed(fmt.Sprintf("could not write to the bucket %s that the snapshot %s is good", s.Name, snap.ID), err)
+	}
+	return nil
+}
+
+// RejectSnapshot writes down why a snapshot does not open, so that it is not downloaded again and again.
+func (s *Store) RejectSnapshot(ctx context.Context, snap Snapshot, why string) error {
+	text, err := json.MarshalIndent(snapshotProof{Key: snap.Key, ETag: snap.ETag, Bad: why}, "", "  ")
+	if err != nil {
+		return err
+	}
+	if _, err := s.put(ctx, proofOf(snap.Key), append(text, '\n'), "application/json"); err != nil {
+		return s.objects.Failed(fmt.Sprintf("could not write to the bucket %s that the snapshot %s is bad", s.Name, snap.ID), err)
 	}
 	return nil
 }

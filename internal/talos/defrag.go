@@ -23,7 +23,7 @@ type Defragmentation struct {
 // Defragmentable finds the members to defragment, or what stands in the way. It only reads.
 func (c *Cluster) Defragmentable(ctx context.Context) (Defragmentation, error) {
 	const what = "etcd is not defragmented"
-	h := c.withQuotas(ctx, c.EtcdHealth(ctx))
+	h := c.WithQuotas(ctx, c.EtcdHealth(ctx))
 	d := Defragmentation{Alarm: h.Raised(quorum.NoSpace), Health: h}
 	if ctx.Err() != nil {
 		return d, ctx.Err()
@@ -113,5 +113,5 @@ func (c *Cluster) Defragment(ctx context.Context, node string, say func(text str
 	if err != nil {
 		return quorum.Space{}, err
 	}
-	return c.withQuotas(ctx, after).of(node).Space(), nil
+	return c.WithQuotas(ctx, after).of(node).Space(), nil
 }

@@ -45,8 +45,8 @@ func (s *session) quota(ctx context.Context) int64 {
 	return quota
 }
 
-// withQuotas reads the quotas that EtcdHealth left out.
-func (c *Cluster) withQuotas(ctx context.Context, h EtcdHealth) EtcdHealth {
+// WithQuotas reads the quotas that EtcdHealth left out.
+func (c *Cluster) WithQuotas(ctx context.Context, h EtcdHealth) EtcdHealth {
 	h.Nodes = slices.Clone(h.Nodes)
 	each(len(h.Nodes), atOnce, func(i int) {
 		if n := &h.Nodes[i]; n.MemberID != 0 && n.Quota == 0 {
@@ -171,7 +171,7 @@ func (c *Cluster) SpaceWarnings(ctx context.Context, h EtcdHealth) []Trouble {
 	if h.Raised(quorum.NoSpace) {
 		return nil
 	}
-	h = c.withQuotas(ctx, h)
+	h = c.WithQuotas(ctx, h)
 	tight := h.measured(quorum.Space.Tight)
 	if len(tight) == 0 {
 		return nil

@@ -65,3 +65,17 @@ func one(yes bool) float64 {
 	}
 	return 0
 }
+
+// RoundMetrics describes the rounds of maintain. success is zero if none has succeeded.
+func RoundMetrics(estate string, last, success time.Time, problems int) prometheus.Gatherer {
+	r := prometheus.NewPedanticRegistry()
+	gauge := func(name, help string, value float64) {
+		g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "bastide_" + name, Help: help, ConstLabels: prometheus.Labels{"estate": estate}})
+		g.Set(value)
+		r.MustRegister(g)
+	}
+	gauge("maintain_round_time_seconds", "When the last round of bastide maintain ended.", seconds(last))
+	gauge("maintain_success_time_seconds", "When a round last read the estate and no task failed, or 0.", max(seconds(success), 0))
+	gauge("maintain_problems", "How many problems the last round left.", float64(problems))
+	return r
+}

@@ -41,10 +41,14 @@ func Redact(secrets []string) *Redactor {
 func (r *Redactor) Add(secrets ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	known := len(r.secrets)
 	for _, s := range secrets {
 		for _, form := range forms(s) {
 			r.secrets[form] = true
 		}
+	}
+	if len(r.secrets) == known { // each round of a long run adds the same ones
+		return
 	}
 	// If two begin at the same place, the longer one must win, or its end would show.
 	longest := func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }

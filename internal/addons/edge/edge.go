@@ -40,12 +40,18 @@ func Lines(all []Trouble, unread error) []string {
 
 // Read asks the cluster. env is the path of the environment, quoted for a command.
 func Read(ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate, env string) ([]Trouble, error) {
+	troubles, _, err := Look(ctx, connect, e, env)
+	return troubles, err
+}
+
+// Look is Read with the certificates that are valid.
+func Look(ctx context.Context, connect func() (*kube.Client, error), e *estate.Estate, env string) ([]Trouble, []Certificate, error) {
 	if !e.Edge.Serves() {
-		return nil, nil
+		return nil, nil, nil
 	}
 	api, err := connect()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer api.Close()
 	o := orders{quotedEnv: env, now: time.Now()}
@@ -70,9 +76,9 @@ func Read(ctx context.Context, connect func() (*kube.Client, error), e *estate.E
 		return err
 	})
 	if err := group.Wait(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return slices.Concat(balancers(ctx, api, services), o.troubles(e.Edge.Hosts), backends(e.Edge.Hosts, services)), nil
+	return slices.Concat(balancers(ctx, api, services), o.troubles(e.Edge.Hosts), backends(e.Edge.Hosts, services)), o.valid(e.Edge.Hosts), nil
 }
 
 // Ordering says whether cert-manager is working on a certificate that a host lacks.

@@ -26,6 +26,7 @@ type object struct {
 	Status struct {
 		Conditions []metav1.Condition `json:"conditions"`
 		NotAfter   *metav1.Time       `json:"notAfter"`
+		Renewal    *metav1.Time       `json:"renewalTime"`
 		State      string             `json:"state"`
 		Reason     string             `json:"reason"`
 	} `json:"status"`
@@ -98,6 +99,27 @@ func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
 			t.What = h.Name + " has no certificate yet"
 		}
 		out = append(out, t)
+	}
+	return out
+}
+
+// Certificate is that of a host.
+type Certificate struct {
+	Host            string
+	Renews, Expires time.Time
+}
+
+// usualRenewal is how long before its end cert-manager renews a certificate of 90 days.
+const usualRenewal = 30 * 24 * time.Hour
+
+// valid are the certificates that have not expired. The others are troubles.
+func (o orders) valid(hosts []estate.EdgeHost) (out []Certificate) {
+	for _, h := range hosts {
+		c, _ := named(o.certificates, h.Name)
+		if end := c.Status.NotAfter; end != nil && end.After(o.now) {
+			renews := cmp.Or(c.Status.Renewal, &metav1.Time{Time: end.Add(-usualRenewal)})
+			out = append(out, Certificate{h.Name, renews.Time, end.Time})
+		}
 	}
 	return out
 }

@@ -182,8 +182,13 @@ func Take(ctx context.Context, s *session.Session) (snap Snapshot, err error) {
 	if err != nil {
 		return snap, err
 	}
-	if there, err := b.store.Exists(ctx); err != nil || !there {
-		return snap, cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+b.store.Name+" does not exist",
+	return b.take(ctx, store.TakenByCommand, b.retain)
+}
+
+// take takes a snapshot, and gives it to then with its database.
+func (s *Bucket) take(ctx context.Context, by string, then func(context.Context, Snapshot, *os.File) error) (snap Snapshot, err error) {
+	if there, err := s.store.Exists(ctx); err != nil || !there {
+		return snap, cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+s.store.Name+" does not exist",
 			"run bastide up "+s.Path()+", which creates it"))
 	}
 	f, err := snapshot.Scratch()
@@ -192,13 +197,13 @@ func Take(ctx context.Context, s *session.Session) (snap Snapshot, err error) {
 	}
 	defer func() { _ = f.Close() }()
 	now := time.Now()
-	if err := fetchSnapshot(ctx, s, f); err != nil {
+	if err := fetchSnapshot(ctx, s.Session, f); err != nil {
 		return snap, err
 	}
-	if snap, err = b.Save(ctx, f, now, store.TakenByCommand); err != nil {
+	if snap, err = s.Save(ctx, f, now, by); err != nil {
 		return snap, err
 	}
-	return snap, b.retain(ctx, snap, f)
+	return snap, then(ctx, snap, f)
 }
 
 // fetchSnapshot gets a snapshot from a member and checks it.
@@ -244,6 +249,11 @@ func (s *Bucket) retain(ctx context.Context, snap Snapshot, f *os.File) error {
 	if err := s.pruneSnapshots(ctx, s.store); err != nil || s.replica || s.Estate.Store.Replica == nil {
 		return err
 	}
+	return s.replicate(ctx, snap, f)
+}
+
+// replicate copies a good snapshot to the replica, and prunes that.
+func (s *Bucket) replicate(ctx context.Context, snap Snapshot, f *os.File) error {
 	replica, err := s.ReplicaStore()
 	if err == nil {
 		err = replica.CopySnapshot(ctx, snap, func(to io.Writer) error { return s.packSnapshot(to, f) })
@@ -267,8 +277,7 @@ func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 	if err != nil {
 		return err
 	}
-	k := s.Estate.Backup.Etcd.Keep
-	old := store.Outdated(all, store.Keep{Last: k.Last, Daily: k.Daily, Weekly: k.Weekly})
+	old := Outdated(s.Estate, all)
 	for _, snap := range old {
 		if err := kept.RemoveSnapshot(ctx, snap); err != nil {
 			return err

@@ -4,6 +4,7 @@ package etcd
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
@@ -32,6 +33,14 @@ const kindDefrag blueprint.Kind = "etcd-defrag"
 
 // Defrag gives the free pages of all databases back.
 func Defrag(ctx context.Context, e operation.Env) (Defragmented, error) {
+	return DefragOnly(ctx, e, nil)
+}
+
+// Choice says whether a run is worth it, and for which members.
+type Choice func(talos.EtcdHealth) (nodes []string, worth bool)
+
+// DefragOnly is Defrag for the members that a function chooses at each look; nil chooses all.
+func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragmented, error) {
 	var done Defragmented
 	look := func(ctx context.Context) (*session.Survey, error) { return e.Survey(ctx, session.Request{}) }
 	err := operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
@@ -41,6 +50,13 @@ func Defrag(ctx context.Context, e operation.Env) (Defragmented, error) {
 		d, err := v.Cluster.Defragmentable(ctx)
 		if err != nil {
 			return nil, err
+		}
+		if choose != nil {
+			nodes, worth := choose(d.Health)
+			if !worth {
+				return nil, nil
+			}
+			d.Members = slices.DeleteFunc(d.Members, func(n talos.EtcdNode) bool { return !slices.Contains(nodes, n.Node) })
 		}
 		p, err := propose(v.Estate, v.Graph.Place, d)
 		if err != nil {
@@ -66,7 +82,8 @@ func propose(e *estate.Estate, place blueprint.Place, d talos.Defragmentation) (
 		p.Actions = append(p.Actions, a)
 	}
 	question := "Defragment etcd, one member at a time?"
-	if len(d.Members) == 1 {
+	alone := len(d.Members) == 1 && len(d.Health.Members) <= 1
+	if alone {
 		question = "Defragment etcd? The Kubernetes API pauses meanwhile."
 		p.Notes = append(p.Notes, "etcd has one member, so the Kubernetes API pauses until it is done; pods keep running")
 	}
@@ -75,7 +92,7 @@ func propose(e *estate.Estate, place blueprint.Place, d talos.Defragmentation) (
 			return nil, err
 		}
 		reason := "its member answers nothing while it rewrites its database"
-		if n.Leader && len(d.Members) > 1 {
+		if n.Leader && !alone {
 			reason += "; it is the leader, and hands that over first"
 		}
 		add(kindDefrag, n.Node, n.Node, plan.Brief, reason)

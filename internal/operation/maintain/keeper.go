@@ -1,8 +1,10 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"bastide/internal/estate"
@@ -22,6 +24,10 @@ type Keeper struct {
 	Every  time.Duration       // 0 for a single round
 	Mask   func(string) string // takes secrets out of the texts of alerts
 
+	Autoscaler Autoscaler // optional; Close stops it
+	scaling    *scaling   // nil if it does not run
+	said       *sync.Map  // the notices of the last round
+
 	last *estate.Estate // the last file that loaded
 	announcer
 }
@@ -30,6 +36,7 @@ type Keeper struct {
 func (k *Keeper) Round(ctx context.Context) round.Result {
 	c := k.Config
 	c.Writes, c.Quiet = !k.DryRun, k.last != nil
+	c.Notice = k.once(c.Notice)
 	var result round.Result
 	defer k.early.Wait()
 	s, err := session.Open(c)
@@ -39,11 +46,24 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 		defer func() { _ = s.Close() }()
 		k.last = s.Estate
 		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
+		k.drive(ctx, s, &result)
 	}
 	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
 		k.announce(ctx, s, k.last, &result)
 	}
 	return result
+}
+
+// once leaves out the notices that the round before had too.
+func (k *Keeper) once(notice func(string)) func(string) {
+	now, before := new(sync.Map), cmp.Or(k.said, new(sync.Map))
+	k.said = now
+	return func(text string) {
+		now.Store(text, true)
+		if _, said := before.Load(text); !said {
+			notice(text)
+		}
+	}
 }
 
 // broken is the result of a round whose file cannot be used.

@@ -17,13 +17,21 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
+	"bastide/internal/session"
 	"bastide/internal/ui"
 )
 
 // The causes that maintain adds to those of status. They are in the JSON and in alerts, so they never change.
 const (
-	causeTaskFailed = "task-failed"
-	causeFileBroken = "file-broken"
+	causeFileBroken   = "file-broken"
+	causeBadSnapshot  = "snapshot-bad"
+	causeUnchecked    = "snapshot-unchecked"
+	causeReplica      = "replica-behind"
+	causeSpace        = "etcd-space"
+	causeFragmented   = "etcd-fragmented"
+	causeUpgradeWaits = "upgrade-waiting"
+	causeExpiresSoon  = "expires-soon"
+	causeAutoscaler   = "autoscaler-stopped"
 )
 
 // Options are the flags of maintain.
@@ -41,17 +49,6 @@ func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 	return play(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
 }
 
-// read gives a round its reading.
-func read(ctx context.Context, r *round.Round) error {
-	st, err := status.Read(ctx, r.Env)
-	if err != nil {
-		return err
-	}
-	_, closed := r.Bundle()
-	r.Status, r.Seen, r.Now, r.Admin = st, status.Judge(r.Estate.Name, st), time.Now(), closed == nil
-	return nil
-}
-
 // play runs the tasks, and reads again after each that changed something.
 func play(ctx context.Context, r *round.Round, read func(context.Context, *round.Round) error, tasks []round.Task) round.Result {
 	err := read(ctx, r)
@@ -61,21 +58,41 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		}
 		r.Task = task.Name
 		if failure := task.Run(ctx, r); failure != nil {
-			r.Report(problemOf(causeTaskFailed, "the task "+task.Name, "the task "+task.Name+" failed", r.Path(), failure))
+			r.Report(problemOf(round.CauseTaskFailed, "the task "+task.Name, "the task "+task.Name+" failed", r.Path(), failure))
 			r.Unsure()
 		}
 		if r.Stale {
 			r.Stale, err = false, read(ctx, r)
 		}
 	}
-	seen := status.Reading{Status: r.Seen}
+	seen := status.Reading{Status: r.Seen, At: r.Now, Partial: r.Busy}
+	if r.Busy {
+		r.Task = ""
+		r.Note("another run holds the lock, so nodes and steps that are changing do not count as problems")
+	}
 	if err != nil {
 		seen = status.Unread(r.Estate.Name, err)
 	} else {
 		err = cmp.Or(r.Status.Survey.WrongCluster, r.Status.Survey.NoAccess)
 	}
 	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems), News: r.News,
-		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Err: err}
+		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err}
+}
+
+// patiently gives a change a session of its own, which waits for nodes. That of the round asks each only once.
+func patiently(r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		bundle, err := r.Bundle()
+		if err != nil {
+			return err
+		}
+		c := r.Config()
+		c.Patience = patience
+		s := session.New(r.Estate, c)
+		defer func() { _ = s.Close() }()
+		s.Use(bundle)
+		return do(ctx, operation.Env{Session: s, User: r.User})
+	}
 }
 
 // problemOf makes a problem of an error, with its advice.

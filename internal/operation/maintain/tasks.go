@@ -4,9 +4,10 @@ import "bastide/internal/operation/maintain/round"
 
 // tasks run in this order. A full etcd refuses what the others need, and an upgrade needs a healthy estate.
 var tasks = []round.Task{
-	// defragment
+	{Name: "defragment", Run: defragment},
+	{Name: "space", Run: space},
 	// repair
-	// snapshots
-	// upgrade
-	// expiries
+	{Name: "snapshots", Run: snapshots},
+	{Name: "upgrade", Run: upgradeInWindow},
+	{Name: "expiries", Run: expiries},
 }

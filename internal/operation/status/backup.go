@@ -18,6 +18,8 @@ type Backup struct {
 	Newest *store.Snapshot // nil if there is none
 	Good   *store.Snapshot // the newest that was read back and opened; nil if there is none
 	Unread error           // why the snapshots could not be listed
+
+	All []store.Snapshot // the newest last
 }
 
 // Late says that snapshots should have come and did not. One may fail, two may not.
@@ -26,7 +28,19 @@ func (b *Backup) Late(now time.Time) bool {
 	if b.Newest != nil {
 		last = b.Newest.Written
 	}
-	return b.Every > 0 && !last.IsZero() && now.Sub(last) > 2*b.Every
+	return b.Every > 0 && (!last.IsZero() && now.Sub(last) > 2*b.Every || b.stoodIn(now))
+}
+
+// stoodIn says that maintain takes the snapshots, and that the cluster's job is still late.
+func (b *Backup) stoodIn(now time.Time) bool {
+	last := map[string]time.Time{}
+	for _, s := range b.All {
+		if s.Written.After(last[s.By]) {
+			last[s.By] = s.Written
+		}
+	}
+	job := last[store.TakenBySchedule]
+	return last[store.TakenInstead].After(job) && now.Sub(job) > 2*b.Every
 }
 
 // Missing says that the file asks for no snapshots, and that there is none of the last days either.
@@ -44,7 +58,7 @@ func (b *Backup) Unproven(now time.Time) bool {
 
 // backupState takes the bucket's list; it is nil if the file asks for no snapshots and they could not be listed.
 func backupState(ctx context.Context, v *session.Survey, all []store.Snapshot, err error) *Backup {
-	b := &Backup{}
+	b := &Backup{All: all}
 	if v.Estate.Backup != nil {
 		b.Every = v.Estate.Backup.Etcd.Period()
 	}
@@ -91,6 +105,9 @@ func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 		out.Pending = append(out.Pending, "etcd has no backup of the last 7 days; take one with `bastide etcd snapshot ENV`, or add `backup: {}` to the file")
 	case shown.Late:
 		p := newProblem(rankRest, causeBackupLate, subjectBackup, fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
+		if b.stoodIn(now) {
+			p.Text = "the cluster's job for snapshots of etcd is late, so maintain has taken one: " + shown.Text
+		}
 		return p.run(door(env, "kubectl", "--namespace", "kube-system", "get", "jobs,pods", "--selector", "app=etcd-backup"),
 			"shows why; `bastide etcd snapshot "+env+"` takes one now")
 	case b.Unproven(now):

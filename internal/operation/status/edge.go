@@ -1,5 +1,27 @@
 package status
 
+import (
+	"slices"
+
+	"bastide/internal/addons/edge"
+	"bastide/internal/estate"
+)
+
+// edgeExpiries are due halfway between a renewal and the end. If cert-manager does not run, nothing else says so.
+func edgeExpiries(all []edge.Certificate, env string) (out []Expiry) {
+	for _, c := range all {
+		out = append(out, Expiry{"the certificate of " + c.Host, c.Expires, c.Expires.Sub(c.Renews) / 2, "cert-manager should have renewed it; run `" +
+			door(env, "kubectl", "describe", "certificate", "--namespace", estate.EdgeNamespace, c.Host) + "`, and check that cert-manager runs"})
+	}
+	return out
+}
+
+// AddExpiries keeps the order of the expiries.
+func (st *Status) AddExpiries(more ...Expiry) {
+	st.Expiries = append(st.Expiries, more...)
+	slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
+}
+
 // edge makes a failed order a problem. One that may yet succeed leaves the estate healthy.
 func (j *judge) edge() {
 	for _, t := range j.Edge {

@@ -14,6 +14,7 @@ import (
 type objects struct {
 	uses                      []addons.Use
 	edge                      []edge.Trouble
+	certificates              []edge.Certificate
 	version                   string
 	noUses, noEdge, noVersion error
 }
@@ -21,7 +22,7 @@ type objects struct {
 func readObjects(ctx context.Context, v *session.Survey, env string) (o objects) {
 	var all sync.WaitGroup
 	all.Go(func() { o.uses, o.noUses = Uses(ctx, v.Cluster) })
-	all.Go(func() { o.edge, o.noEdge = edge.Read(ctx, v.Cluster.Kubernetes, v.Estate, env) })
+	all.Go(func() { o.edge, o.certificates, o.noEdge = edge.Look(ctx, v.Cluster.Kubernetes, v.Estate, env) })
 	all.Go(func() { o.version, o.noVersion = v.Cluster.KubernetesVersion(ctx) })
 	all.Wait()
 	return o

@@ -42,6 +42,12 @@ const (
 	causeSnapshotDeleted = "snapshot-deleted"
 )
 
+// Passing says whether a run that changes the estate usually has problems of a cause for a while.
+func Passing(cause string) bool {
+	return slices.Contains([]string{causeNodeGone, causeNodeOff, causeNodeSilent, causeNodeUnfinished, causeNodeNotReady, causeMissing,
+		causeRefused, causeStepUnread, causeWaiting, causeDiffers, causeLeftover, causeUnsteady, causeCheck}, cause)
+}
+
 // Subjects that are neither a node nor a step.
 const (
 	subjectEstate       = "the estate"

@@ -34,14 +34,17 @@ type Status struct {
 	Etcd         *talos.EtcdHealth
 	Endpoint     string
 	Kubernetes   []talos.KubernetesNode
-	Version      string         // of Kubernetes
-	APIErr       error          // why the Kubernetes API did not answer
-	Checks       []talos.Check  // the same as at the end of up
-	Deleted      []ui.Problem   // objects in Kubernetes whose resources are gone
-	Edge         []edge.Trouble // hosts that are not served
+	Version      string          // of Kubernetes
+	APIErr       error           // why the Kubernetes API did not answer
+	Checks       []talos.Check   // the same as at the end of up
+	Deleted      []ui.Problem    // objects in Kubernetes whose resources are gone
+	Edge         []edge.Trouble  // hosts that are not served
+	Tight        []talos.Trouble // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
 	Backup       *Backup // nil if there is nothing to say
+
+	certificates []edge.Certificate
 }
 
 // Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
@@ -97,6 +100,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		st.ask(ctx, s, ahead)
 	}
 	wg.Wait()
+	st.AddExpiries(edgeExpiries(st.certificates, st.Env)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
 			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
@@ -108,7 +112,6 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead) {
 	v := st.Survey
 	var wg sync.WaitGroup
-	var tight []talos.Trouble
 	var served []talos.Check
 	var unchecked, noEdge error
 	var well bool
@@ -119,7 +122,8 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		if !well {
 			st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
 		}
-		tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
+		st.Etcd = new(v.Cluster.WithQuotas(ctx, *st.Etcd))
+		st.Tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
 	})
 	wg.Go(func() {
 		var o objects
@@ -134,7 +138,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 			cancel()
 		}
 		others.Wait()
-		if st.Edge, noEdge = o.edge, o.noEdge; st.APIErr == nil {
+		if st.Edge, st.certificates, noEdge = o.edge, o.certificates, o.noEdge; st.APIErr == nil {
 			st.Version, st.APIErr = o.version, o.noVersion
 		}
 		if st.APIErr != nil {
@@ -148,7 +152,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
 	wg.Wait()
 	st.Checks = append(st.Checks, served...)
-	for _, t := range tight {
+	for _, t := range st.Tight {
 		st.Pending = append(st.Pending, t.String())
 	}
 	if st.APIErr == nil {

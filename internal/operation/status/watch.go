@@ -12,6 +12,8 @@ import (
 type Reading struct {
 	ui.Status
 	At time.Time // zero if the status could not be read
+
+	Partial bool // some problems were left out
 }
 
 // Failed says that the status could not be read.
@@ -38,7 +40,7 @@ func (w *Watch) Next(r Reading) []string {
 	s := r.Status
 	var lines []string
 	w.open = slices.DeleteFunc(w.open, func(subject string) bool {
-		solved := seesAll(s) && !concerns(s, subject)
+		solved := r.SeesAll() && !concerns(s, subject)
 		if solved {
 			lines = append(lines, "solved: "+subject)
 		}
@@ -64,11 +66,10 @@ func same(a, b ui.Problem) bool {
 	return a.Cause == b.Cause && a.Subject == b.Subject && slices.Equal(a.Nodes, b.Nodes)
 }
 
-// seesAll says that a problem which a status does not list is solved, and not hidden by a worse one.
-func seesAll(s ui.Status) bool { return s.Healthy || s.Kubernetes != nil && s.Kubernetes.Reachable }
-
-// SeesAll is seesAll for other watchers.
-func (r Reading) SeesAll() bool { return seesAll(r.Status) }
+// SeesAll says that a problem which the reading does not list is solved, and not hidden by a worse one.
+func (r Reading) SeesAll() bool {
+	return !r.Partial && (r.Healthy || r.Kubernetes != nil && r.Kubernetes.Reachable)
+}
 
 func concerns(s ui.Status, subject string) bool {
 	return slices.ContainsFunc(s.Causes, func(p ui.Problem) bool {

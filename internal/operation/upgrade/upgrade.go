@@ -22,6 +22,8 @@ import (
 type Options struct {
 	Drain      time.Duration // how long the pods of a node may take to leave
 	SkipChecks []string
+
+	OnlyVersions bool // refuse if the file differs in anything else, or asks for an earlier version
 }
 
 // Checks are the names for SkipChecks.
@@ -56,6 +58,9 @@ func (u upgrade) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return nil
 	}})
+	if err == nil && u.OnlyVersions {
+		err = u.onlyVersions(v)
+	}
 	if err == nil && upgrades(v.Planned, upgradeKinds...) {
 		note := "upgrade first takes a snapshot of etcd, and keeps it in the estate's bucket"
 		if recent, err := u.recentSnapshot(ctx); err == nil && recent != "" {

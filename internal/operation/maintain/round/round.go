@@ -30,6 +30,9 @@ type Round struct {
 	Now    time.Time // of the reading
 	DryRun bool
 	Admin  bool // the secrets bundle opens
+	Busy   bool // another run holds the lock, so Seen lacks the problems that such a run has for a while
+	// InReplica gives the snapshots of the replica at the reading; nil if it is not read.
+	InReplica func() ([]store.Snapshot, error)
 
 	Task     string // the one that runs
 	Stale    bool   // a task may have changed the estate since the reading
@@ -71,8 +74,12 @@ type Result struct {
 	Work     []Work       `json:"work"`
 	Status   ui.Status    `json:"-"`
 	Origins  Origins      `json:"-"`
+	Read     bool         `json:"-"` // Status is a reading
 	Err      error        `json:"-"` // why the estate, or its nodes, could not be read
 }
+
+// CauseTaskFailed is the cause of a task's error.
+const CauseTaskFailed = "task-failed"
 
 // ErrNothing tells Act that a second look found nothing to do.
 var ErrNothing = errors.New("nothing is left to do")
@@ -100,6 +107,9 @@ func (r *Round) Act(ctx context.Context, what string, do func(context.Context) e
 	switch {
 	case !r.Admin:
 		r.note(what, NeedsAdmin)
+		return false, nil
+	case r.Busy:
+		r.note(what, Busy)
 		return false, nil
 	case r.DryRun:
 		r.note(what, Planned)

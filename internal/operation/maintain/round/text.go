@@ -41,6 +41,9 @@ func (r Result) String() string {
 func (r Result) Verdict() string {
 	switch len(r.Problems) {
 	case 0:
+		if !r.SawAll {
+			return r.Estate + " is being changed"
+		}
 		return r.Estate + " is healthy"
 	case 1:
 		return r.Estate + " has 1 problem"

@@ -1,0 +1,54 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"os"
+	"syscall"
+
+	"bastide/internal/estate"
+	"bastide/internal/store"
+)
+
+// These are the parts of Take and Check, for a caller that decides which of them are due.
+
+// Outdated are the snapshots that the file does not keep. Good ones always stay.
+func Outdated(e *estate.Estate, all []Snapshot) []Snapshot {
+	if e.Backup == nil {
+		return nil
+	}
+	k := e.Backup.Etcd.Keep
+	return store.Outdated(all, store.Keep{Last: k.Last, Daily: k.Daily, Weekly: k.Weekly})
+}
+
+// Judge opens a snapshot, and writes down whether it is good or bad. A bad one is no error.
+func (s *Bucket) Judge(ctx context.Context, snap Snapshot) error {
+	f, err := s.prove(ctx, &snap)
+	if err == nil {
+		return f.Close()
+	}
+	// An error of this machine, such as too little memory, says nothing of the snapshot.
+	if why, is := errors.AsType[damaged](err); is && !errors.As(why.error, new(syscall.Errno)) {
+		return s.store.RejectSnapshot(ctx, snap, why.Error())
+	}
+	return err
+}
+
+// StandIn takes a snapshot in place of the cluster's job.
+func (s *Bucket) StandIn(ctx context.Context) error {
+	_, err := s.take(ctx, store.TakenInstead, func(context.Context, Snapshot, *os.File) error { return nil })
+	return err
+}
+
+// Prune deletes the outdated snapshots.
+func (s *Bucket) Prune(ctx context.Context) error { return s.pruneSnapshots(ctx, s.store) }
+
+// Copy gives the replica a copy of a good snapshot.
+func (s *Bucket) Copy(ctx context.Context, snap Snapshot) error {
+	f, _, err := s.Download(ctx, snap)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }()
+	return s.replicate(ctx, snap, f)
+}

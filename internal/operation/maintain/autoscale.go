@@ -1,0 +1,64 @@
+package maintain
+
+import (
+	"context"
+
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/session"
+)
+
+// Autoscaler is what bastide autoscale does.
+type Autoscaler interface {
+	Check() error
+	Run(context.Context) error // until the context ends
+}
+
+// scaling is a run of the autoscaler.
+type scaling struct {
+	stop  context.CancelFunc
+	ended chan error
+}
+
+// drive runs the autoscaler while the file has pools for it. If it has ended, that is a problem of this round, and it
+// starts again.
+func (k *Keeper) drive(ctx context.Context, s *session.Session, result *round.Result) {
+	if k.Autoscaler == nil || k.DryRun || len(s.Estate.ExtraNodes()) == 0 {
+		k.Close()
+		return
+	}
+	if _, closed := s.Bundle(); closed != nil {
+		result.Work = append(result.Work, round.Work{Task: "autoscale", What: "run the autoscaler", State: round.NeedsAdmin})
+		return
+	}
+	var err error
+	if k.scaling != nil {
+		select {
+		case err = <-k.scaling.ended:
+			k.scaling.stop()
+			k.scaling = nil
+		default:
+			return
+		}
+	}
+	if unfit := k.Autoscaler.Check(); unfit != nil {
+		err = unfit
+	} else {
+		ctx, stop := context.WithCancel(ctx)
+		run := &scaling{stop, make(chan error, 1)}
+		k.scaling = run
+		go func() { run.ended <- k.Autoscaler.Run(ctx) }()
+	}
+	if err != nil {
+		result.Problems = append(result.Problems, problemOf(causeAutoscaler, "the autoscaler", "the autoscaler does not run", shell.Path(k.Config.Path), err))
+	}
+}
+
+// Close stops the autoscaler, and waits for it.
+func (k *Keeper) Close() {
+	if k.scaling != nil {
+		k.scaling.stop()
+		<-k.scaling.ended
+		k.scaling = nil
+	}
+}

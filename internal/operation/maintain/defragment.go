@@ -1,0 +1,84 @@
+package maintain
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/etcd"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/talos"
+	"bastide/internal/talos/quorum"
+	"bastide/internal/ui"
+)
+
+// leastGain is what a defragmentation has to free, unless the quota is near.
+const leastGain = 100 << 20
+
+// defragment gives free pages back if that pays, and clears the alarm NOSPACE if all members have room then.
+func defragment(ctx context.Context, r *round.Round) error {
+	if r.Status.Etcd == nil {
+		return nil
+	}
+	choose := worthDefragmenting(r.Estate, r.Now)
+	if _, worth := choose(*r.Status.Etcd); !worth {
+		return nil
+	}
+	alarm := r.Status.Etcd.Raised(quorum.NoSpace)
+	if !r.May.Defragment {
+		if !alarm && len(r.Status.Tight) == 0 { // those are problems
+			r.Tell(round.Advise(ui.Problem{Cause: causeFragmented, Subject: "etcd's free pages", Text: "more than half of a database of etcd is free pages"},
+				"run `bastide etcd defrag "+r.Path()+"`, or set maintenance.defragment in the file"))
+		}
+		return nil
+	}
+	what := "defragment etcd"
+	if alarm {
+		what += ", and clear the alarm NOSPACE"
+	}
+	_, err := r.Act(ctx, what, patiently(r, 5*time.Second, func(ctx context.Context, s operation.Env) error {
+		done, err := etcd.DefragOnly(ctx, s, choose)
+		if err == nil && len(done.Members) == 0 && !done.Disarmed {
+			return round.ErrNothing
+		}
+		return err
+	}))
+	return err
+}
+
+// worthDefragmenting chooses by the gain, which is gone afterwards. So no member is defragmented again and again.
+func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
+	return func(h talos.EtcdHealth) (nodes []string, worth bool) {
+		alarm := h.Raised(quorum.NoSpace)
+		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || !alarm && len(h.Voters()) < len(h.Nodes) {
+			return nil, false
+		}
+		// A single member pauses the API, so it waits for the window, or until it has to.
+		mayPause := len(h.Members) > 1 || e.Maintenance.Window != nil && e.Maintenance.Window.Open(now)
+		for _, n := range h.Nodes {
+			if n.Quota == 0 {
+				continue
+			}
+			s := n.Space()
+			gain := s.Size - s.InUse
+			pays := s.Tight() && gain >= s.Quota/10 || mayPause && gain >= max(leastGain, s.Size/2) || alarm && !s.Room() && s.Defragmented().Room()
+			switch {
+			case pays && !slices.Contains(e.Frozen, n.Node) && (!alarm || s.Defragmented().Room()):
+				nodes = append(nodes, n.Node)
+			case alarm && !s.Room(): // only a larger quota helps, as status says
+				return nil, false
+			}
+		}
+		return nodes, len(nodes) > 0 || alarm
+	}
+}
+
+// space reports the databases that are still near their quota.
+func space(_ context.Context, r *round.Round) error {
+	for _, t := range r.Status.Tight {
+		r.Report(round.Advise(ui.Problem{Cause: causeSpace, Subject: "etcd's database", Text: t.What + ": " + t.Why}, t.Fix))
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package maintain
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/status"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/ui"
+)
+
+// expiries reports what expires soon. status reports what has expired.
+func expiries(_ context.Context, r *round.Round) error {
+	for _, e := range r.Status.Expiries {
+		if e.Soon(r.Now) && !r.Now.After(e.At) {
+			r.Report(round.Advise(ui.Problem{Cause: causeExpiresSoon, Subject: e.What, Text: e.What + " expires on " + e.At.Format(time.DateOnly)}, e.Renew))
+		}
+	}
+	return nil
+}
+
+// undatedKeys asks IAM when those API keys of programs expire whose secrets do not say so. It leaves out what the
+// user may not read.
+func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry) {
+	cloud, err := r.Cloud(ctx)
+	if err != nil {
+		return nil
+	}
+	var all sync.WaitGroup
+	var adding sync.Mutex
+	for program, secret := range r.Estate.KeySecrets() {
+		if program == estate.ArgoCDName { // it opens a repository
+			continue
+		}
+		all.Go(func() {
+			key, err := r.Key(ctx, program, secret)
+			if err != nil || !key.Expires.IsZero() {
+				return
+			}
+			if at := cloud.KeyExpiry(ctx, key.Access.Reveal()); !at.IsZero() {
+				adding.Lock()
+				defer adding.Unlock()
+				out = append(out, status.Expiry{What: "API key of " + program, At: at, Early: 30 * 24 * time.Hour,
+					Renew: "run `bastide iam " + r.Path() + " " + shell.Word(program) + " | sh`, then `bastide up " + r.Path() + "`"})
+			}
+		})
+	}
+	all.Wait()
+	return out
+}
