@@ -80,3 +80,21 @@ func TestHostsThatLeadNowhere(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// Nothing else notices a cert-manager that does not run.
+func TestValidCertificatesHaveTheirDates(t *testing.T) {
+	o := orders{now: time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)}
+	if err := yaml.Unmarshal([]byte(`[
+		{metadata: {name: a}, status: {notAfter: "2026-06-05T00:00:00Z", renewalTime: "2026-06-03T00:00:00Z"}},
+		{metadata: {name: b}, status: {notAfter: "2026-07-01T00:00:00Z"}},
+		{metadata: {name: expired}, status: {notAfter: "2026-05-01T00:00:00Z"}}, {metadata: {name: ordered}}]`), &o.certificates); err != nil {
+		t.Fatal(err)
+	}
+	got := ""
+	for _, c := range o.valid([]estate.EdgeHost{{Name: "a"}, {Name: "b"}, {Name: "expired"}, {Name: "ordered"}, {Name: "missing"}}) {
+		got += c.Host + c.Renews.UTC().Format(" 01-02") + c.Expires.UTC().Format(" 01-02;")
+	}
+	if got != "a 06-03 06-05;b 06-01 07-01;" {
+		t.Error(got)
+	}
+}

@@ -70,7 +70,7 @@ func sees(result round.Result, open alert.Alert) bool {
 		return !has(causeFileBroken)
 	case causeNoAccess, causeWrongCluster:
 		return result.Err == nil
-	case causeTaskFailed:
+	case round.CauseTaskFailed:
 		return result.SawAll && !has(causeUnsteady)
 	}
 	return result.SawAll && !has(causeUnsteady) && !slices.Contains(result.Origins.Unsure, open.Task)

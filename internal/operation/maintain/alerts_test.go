@@ -14,7 +14,7 @@ import (
 
 func TestRoundsBecomeAlerts(t *testing.T) {
 	saw := func(causes ...string) round.Result {
-		r := round.Result{SawAll: true, Origins: round.Origins{Tasks: map[string]string{"snapshot-bad": "snapshots", "new-release": "releases", causeTaskFailed: "snapshots"}}}
+		r := round.Result{SawAll: true, Origins: round.Origins{Tasks: map[string]string{"snapshot-bad": "snapshots", "new-release": "releases", round.CauseTaskFailed: "snapshots"}}}
 		for _, c := range causes {
 			cause, subject, _ := strings.Cut(c, " ")
 			if p := (ui.Problem{Cause: cause, Subject: subject, Text: "hunter2"}); cause == "new-release" {

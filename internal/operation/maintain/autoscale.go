@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"bastide/internal/operation/maintain/round"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
 )
 
@@ -31,27 +30,30 @@ func (k *Keeper) drive(ctx context.Context, s *session.Session, result *round.Re
 		result.Work = append(result.Work, round.Work{Task: "autoscale", What: "run the autoscaler", State: round.NeedsAdmin})
 		return
 	}
-	var err error
+	if err := k.supervise(ctx); err != nil {
+		result.Problems = append(result.Problems, problemOf(causeAutoscaler, "the autoscaler", "the autoscaler does not run", s.Path(), err))
+	}
+}
+
+// supervise starts the autoscaler unless it runs. It returns why that failed, or why its last run ended.
+func (k *Keeper) supervise(ctx context.Context) (ended error) {
 	if k.scaling != nil {
 		select {
-		case err = <-k.scaling.ended:
+		case ended = <-k.scaling.ended:
 			k.scaling.stop()
 			k.scaling = nil
 		default:
-			return
+			return nil
 		}
 	}
-	if unfit := k.Autoscaler.Check(); unfit != nil {
-		err = unfit
-	} else {
-		ctx, stop := context.WithCancel(ctx)
-		run := &scaling{stop, make(chan error, 1)}
-		k.scaling = run
-		go func() { run.ended <- k.Autoscaler.Run(ctx) }()
+	if err := k.Autoscaler.Check(); err != nil {
+		return err
 	}
-	if err != nil {
-		result.Problems = append(result.Problems, problemOf(causeAutoscaler, "the autoscaler", "the autoscaler does not run", shell.Path(k.Config.Path), err))
-	}
+	ctx, stop := context.WithCancel(ctx)
+	run := &scaling{stop, make(chan error, 1)}
+	k.scaling = run
+	go func() { run.ended <- k.Autoscaler.Run(ctx) }()
+	return ended
 }
 
 // Close stops the autoscaler, and waits for it.

@@ -52,7 +52,8 @@ func defragment(ctx context.Context, r *round.Round) error {
 func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 	return func(h talos.EtcdHealth) (nodes []string, worth bool) {
 		alarm := h.Raised(quorum.NoSpace)
-		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || !alarm && len(h.Voters()) < len(h.Nodes) {
+		whole := len(h.Voters()) == len(h.Nodes) && !slices.ContainsFunc(h.Members, func(m quorum.Member) bool { return !m.Healthy })
+		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || !alarm && !whole {
 			return nil, false
 		}
 		// A single member pauses the API, so it waits for the window, or until it has to.
