@@ -28,6 +28,7 @@ archives:
     files:
       - {src: bin/manual/man1/*, dst: man1, info: &plain {owner: root, group: root, mode: 0644, mtime: "{{ .Env.DATE }}"}}
       - {src: bin/manual/completions/*, dst: completions, info: *plain}
+      - {src: examples/upkeep/*, dst: upkeep, info: *plain}
       - {src: LICENSE, info: *plain}
 
 nfpms:
@@ -48,6 +49,8 @@ nfpms:
       - {src: bin/manual/completions/bastide, dst: /usr/share/bash-completion/completions/bastide}
       - {src: bin/manual/completions/_bastide, dst: /usr/share/zsh/vendor-completions/_bastide}
       - {src: bin/manual/completions/bastide.fish, dst: /usr/share/fish/vendor_completions.d/bastide.fish}
+      - {src: examples/upkeep/bastide-maintain@.service, dst: /usr/lib/systemd/system/bastide-maintain@.service, file_info: {mode: 0644}}
+      - {src: examples/upkeep/rules.yml, dst: /usr/share/bastide/rules.yml, file_info: {mode: 0644}}
       - {src: LICENSE, dst: /usr/share/doc/bastide/copyright, file_info: {mode: 0644}}
 
 sboms:

@@ -41,6 +41,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"tries":     tries,
 	"happened":  happened,
 	"receiver":  receiver,
+	"webhook":   webhook,
 	"remedy":    remedy,
 	"resolves":  resolves,
 	"served":    served,

@@ -18,7 +18,7 @@ import (
 func TestWorkflowOfGitHubIsValid(t *testing.T) {
 	t.Parallel()
 	installed(t, "actionlint")
-	if out, err := exec.Command("actionlint", "../examples/ci/github.yml").CombinedOutput(); err != nil {
+	if out, err := exec.Command("actionlint", "../examples/ci/github.yml", "../examples/ci/github-maintain.yml").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -12,6 +12,7 @@ func (m *maintainer) testAlertFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&m.test, name, "", "do no round; send an alert of this severity to each receiver: info, warning or critical")
 	completes(cmd, name, "info", "warning", "critical")
 	cmd.MarkFlagsMutuallyExclusive(name, "dry-run")
+	cmd.MarkFlagsMutuallyExclusive(name, "every")
 }
 
 func (m *maintainer) testAlert(ctx context.Context) error {

@@ -27,7 +27,6 @@ const causeUndelivered = "alert-undelivered"
 type announcer struct {
 	sender   alert.Sender
 	early    sync.WaitGroup // uses the sender
-	noticed  []string       // in the last round
 	releases news.Source
 }
 
@@ -64,19 +63,13 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 		}
 	})()
 	to, unusable := receivers(s)
-	var notes []string
 	for _, d := range append(unusable, k.send(sending, s, to, *result, func(a alert.Alert) bool { return sees(*result, a) })...) {
-		if notes = append(notes, d.Notes...); d.Err != nil {
+		s.Notices(d.Notes)
+		if d.Err != nil {
 			p := ui.Problem{Cause: causeUndelivered, Subject: field(d.Kind), Text: field(d.Kind) + " failed: " + d.Err.Error()}
 			result.Problems = append(result.Problems, round.Advise(p, "the next round tries again; `bastide maintain "+s.Path()+" --test-alert warning` tries now"))
 		}
 	}
-	for _, note := range notes {
-		if !slices.Contains(k.noticed, note) {
-			s.Notice(note)
-		}
-	}
-	k.noticed = notes
 }
 
 func (k *Keeper) send(ctx context.Context, s *session.Session, to []alert.Receiver, result round.Result, sees func(alert.Alert) bool) []alert.Delivery {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/talos/config"
 	"bastide/internal/ui"
 )
 
@@ -154,6 +155,11 @@ func (t teller) set(p product, v version) ui.Problem {
 	if whole, err := estate.ReadWhole(t.e.File); err == nil {
 		place = cmp.Or(whole.Place(p.section, "version"), place)
 	}
+	line := fmt.Sprintf("set %s.version to %s at %s, ", p.section, p.spell(v), place)
+	if p.section == t.talos.section && !config.Upgrades(t.e.Talos.Version) {
+		command := "bastide plan " + t.env
+		return ui.Problem{Command: command, Advice: line + "and upgrade each node yourself, as `" + command + "` then says"}
+	}
 	command := "bastide upgrade " + t.env + " --to " + p.spell(v)
-	return ui.Problem{Command: command, Advice: fmt.Sprintf("set %s.version to %s at %s, or upgrade now with `%s`", p.section, p.spell(v), place, command)}
+	return ui.Problem{Command: command, Advice: line + "or upgrade now with `" + command + "`"}
 }

@@ -54,7 +54,8 @@ func TestNews(t *testing.T) {
 		{"v1.14.3", "1.37.11", "v1.14.1", false, ""}, // a mirror lags
 		{"v1.14.9", "1.37.9", "v1.14.10 v1.14.9", false, "new-release Talos v1.14.10 > v1.14.10; new-release Kubernetes 1.37.10 > 1.37.10"},
 		{"v1.14.0-rc.1", "1.37.10", "v1.14.0-rc.2 v1.14.0", false, "new-release Talos v1.14.0 > v1.14.0"},
-		{"v1.12.7", "1.35.9", "v1.12.7 v1.13.2 v1.14.1", false, "support-ended Talos 1.12 > v1.13.2"},
+		{"v1.12.7", "1.35.9", "v1.12.7 v1.13.2 v1.14.1", false, "support-ended Talos 1.12 > bastide plan x"}, // upgrade needs 1.13
+		{"v1.13.9", "1.35.9", "v1.13.9 v1.14.1 v1.15.0", false, "support-ended Talos 1.13 > v1.14.1"},
 		{"v1.12.7", "1.35.9", "v1.12.7 v1.14.1", false, "support-ended Talos 1.12 > the Image Factory has no release to which it can be upgraded"},
 		{"v1.14.1", "1.34.9", "v1.14.1", false, "support-ended Kubernetes 1.34 > 1.35.9"},
 		{"v1.14.1", "1.37.10", "v1.14.1 v1.15.0", false, "support-ended Talos 1.14 > install a newer bastide, because this one does not know Talos 1.15"},
@@ -76,7 +77,7 @@ func TestNews(t *testing.T) {
 // Whichever advice a user follows, by its command or at its line, each file is valid, and the last has no news.
 func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 	releases := Releases{Talos: strings.Fields("v1.12.0 v1.12.7 v1.13.9 v1.14.1"), Kubernetes: kubernetes}
-	line := regexp.MustCompile(`set \w+\.version to (\S+) at (.+):(\d+), or`)
+	line := regexp.MustCompile(`set \w+\.version to (\S+) at (.+):(\d+), `)
 	for _, start := range []string{"1.30.0", "1.35.0"} {
 		for choice := range 3 {
 			dir := environment(t, "v1.12.0", start)
@@ -99,7 +100,7 @@ func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 				}
 				text, err := os.ReadFile(m[2])
 				switch {
-				case choice == 1:
+				case choice == 1 && p.Command != "bastide plan x":
 					_, err = estate.SetVersion(dir, strings.TrimPrefix(p.Command, "bastide upgrade x --to "))
 				case err == nil && filepath.Base(m[2]) == file && fmt.Sprint(1+strings.Count(string(text[:strings.Index(string(text), old)]), "\n")) == m[3]:
 					err = os.WriteFile(m[2], []byte(strings.Replace(string(text), old, m[1], 1)), 0o600)
