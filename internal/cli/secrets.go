@@ -62,9 +62,9 @@ func (a *app) secretsImportCommand() *cobra.Command {
 func (a *app) secretsRekeyCommand() *cobra.Command {
 	return a.reports(env(&cobra.Command{
 		Use:   "rekey ENV",
-		Short: "Encrypt the secrets bundle again, after you changed secrets.recipients",
-		Long: `Encrypt the secrets bundle and values.age again, so that every key in secrets.recipients can open them.
-The secrets stay the same. A key that you removed still opens older copies, such as
+		Short: "Encrypt the secrets bundle again, after you changed the admins",
+		Long: `Encrypt the secrets bundle and values.age again, so that every admin and every key in secrets.recipients
+can open them. up does that too. The secrets stay the same. A key that you removed still opens older copies, such as
 those in git.`,
 		Example: "  bastide secrets rekey envs/staging",
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {

@@ -127,6 +127,7 @@ func (e *Estate) Profiles() []Profile {
 		{e.Edge.Serves(), Profile{Name: EdgeCertificatesName, Needs: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
 		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
+		{len(e.Members()) > 0, Profile{Name: PeopleName}},
 	} {
 		if p.on {
 			out = append(out, p.Profile)

@@ -18,6 +18,8 @@ var peopleMutations = []mutation{
 	{"people", ada("role: Operator, sshKey: keys/ada.pub"), "-"},
 	{"people", ada("role: admin"), "-"},
 	{"people", ada("groups: [developers, 'team:a']"), "-"},
+	{"people", ada("groups: [a], talos: false"), "-"},
+	{"people", ada("role: admin, talos: false"), "people[0].talos"},
 	{"people", ada("role: owner"), "people[0].role"},
 	{"people", ada("sshKey: keys/ada.pub"), "people[0].role"},
 	{"people", ada("role: reader, groups: [a]"), "people[0].groups"},

@@ -14,10 +14,16 @@ const (
 	PersonAdmin    = "admin"
 )
 
+// PeopleName is the add-on with the rights of people.
+const PeopleName = "people"
+
 var personRoles = []string{PersonReader, PersonOperator, PersonAdmin}
 
 // Admin says whether the person opens the secrets bundle.
 func (p Person) Admin() bool { return p.Role == PersonAdmin }
+
+// ReadsTalos says whether the person's certificate has the role os:reader.
+func (p Person) ReadsTalos() bool { return p.Talos == nil || *p.Talos }
 
 // Group is the only group in the person's certificate for Kubernetes. A certificate cannot be revoked, but the
 // bindings of its group can. The group depends on the age key, so a later namesake revives no old certificate.

@@ -89,6 +89,9 @@ func (s *source) validateRights(path string, p Person) {
 	case p.Role == "" && len(p.Groups) == 0 && !s.refused[path+".groups"]:
 		s.refuse(path+".role", "is missing", "a person needs a role or groups", "add role: reader, operator or admin; or groups: [NAME]")
 	}
+	if p.Admin() && !p.ReadsTalos() {
+		s.refuse(path+".talos", "is false for an admin", "the secrets bundle opens Talos too", "remove the line, or write another role")
+	}
 	for i, group := range p.Groups {
 		switch here := indexed(path+".groups", i); {
 		case !groupName.MatchString(group):

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation/secrets"
+	"bastide/internal/operation/team"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -52,6 +53,7 @@ type Converger struct {
 	kept   []string // objects of manifests that the run could not renew
 
 	unchecked []string // checks that the run did without
+	told      []string // what the user has to know about people
 }
 
 // NewConverger checks what needs no call.
@@ -149,7 +151,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	p, leaving := c.Propose(c.Title+" "+v.Estate.Name, v, part), len(v.Estate.Leaving) > 0
 	p.OtherWork, p.Covers = len(v.Copies.Lacking()) > 0, leaving
 	p.More = leaving && !c.left // then firewalls forget nodes
-	if v.RenewsSecret(part) {
+	if v.RenewsSecret(part) || v.Copies != nil && team.Rekeys(part) {
 		p.More, p.Covers = true, true
 	}
 	p.Check = func(ctx context.Context) error {
@@ -177,6 +179,7 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	if err != nil || v.Cluster == nil {
 		return err
 	}
+	c.told = append(c.told, v.Team.Afterwards(p)...)
 	c.kept, c.unchecked = append(c.kept, v.Cluster.Kept()...), append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	if err := announceLate(ctx, v.Survey, p); err != nil {
 		return err
@@ -249,7 +252,7 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	if r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped))); c.Upgrades {
 		r.Reached = talos.Reached(r.Checks)
 	}
-	for _, line := range r.Skipped {
+	for _, line := range slices.Concat(r.Skipped, c.told) {
 		if !slices.Contains(r.Pending, line) {
 			r.Pending = append(r.Pending, line)
 		}

@@ -88,6 +88,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 		p.Notes = append(p.Notes, order(p.Actions, kind)...)
 	}
 	p.Actions = slices.Concat(p.Actions, removedHosts(g, live), removedAddOns(g, live))
+	p.Actions = append(p.Actions, departures(g, live, p.Actions)...)
 	p.orderEdge(live)
 	served := p.changesOfServers(g, live)
 	others := slices.DeleteFunc(p.changed(), func(id string) bool { return slices.Contains(served, id) })

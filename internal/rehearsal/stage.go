@@ -220,14 +220,17 @@ func (s *Stage) makeBundle(e *estate.Estate, now time.Time) error {
 	}
 	text = []byte(complete.Replace(string(text)))
 	var identities strings.Builder
-	for _, theirs := range e.Secrets.Recipients {
-		identity, recipient, err := standIn(slices.ContainsFunc(e.Secrets.Recipients, estate.PostQuantum))
+	for _, theirs := range e.Recipients() {
+		identity, recipient, err := standIn(slices.ContainsFunc(e.Recipients(), estate.PostQuantum))
 		if err != nil {
 			return err
 		}
 		s.bundle.Recipients = append(s.bundle.Recipients, recipient)
 		identities.WriteString(identity + "\n")
-		text = bytes.Replace(text, []byte(theirs), []byte(recipient), 1)
+		text = bytes.ReplaceAll(text, []byte(theirs), []byte(recipient)) // an admin's key can be in secrets.recipients too
+	}
+	if text, err = s.standInPeople(e, text); err != nil {
+		return err
 	}
 	if err := errors.Join(os.WriteFile(file, text, 0o600), os.WriteFile(s.identity, []byte(identities.String()), 0o600)); err != nil {
 		return err

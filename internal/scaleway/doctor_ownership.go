@@ -69,6 +69,9 @@ func unexplained(p *Premises, g *blueprint.Graph) []Finding {
 			continue
 		}
 		fix := "if you do not need it: " + p.cloud.removal(it.Kind, it.CloudID, it.Zone)
+		if it.Kind == blueprint.KindSSHKey { // the bastion keeps a deleted key
+			fix += p.Inventory.thenRefresh()
+		}
 		if it.Kind == blueprint.KindVolume && it.on != "" && !p.Inventory.gone[it.on] {
 			fix += ", once the server " + it.on + " is gone or does not use it any more"
 		}

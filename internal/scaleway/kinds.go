@@ -171,6 +171,9 @@ func (c *Cloud) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 	if r, is := a.Step.Spec.(blueprint.DNSRecord); is && a.Op == plan.Delete {
 		return c.removeHost(ctx, a.Step, r)
 	}
+	if a.Step.Kind == blueprint.KindSSHKey && a.Op == plan.Delete {
+		return c.withdrawKey(ctx, a.Step, known)
+	}
 	j := job{a.Step, known}
 	c = c.at(j)
 	o, err := c.apply(ctx, j)

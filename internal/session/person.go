@@ -17,6 +17,9 @@ func (s *Session) newUser() *vault.User {
 	return u
 }
 
+// KnownHosts is the file of the bastion's host key.
+func (s *Session) KnownHosts() string { return s.knownHosts() }
+
 // Credentials are those that the user's age key opens. They are nil for a user who can open the bundle, and in a file
 // that has only admins.
 func (s *Session) Credentials() (*vault.Credentials, error) {

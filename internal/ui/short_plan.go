@@ -131,7 +131,7 @@ func without(list, other string) []string {
 // telling are the attributes that a reader wants to know of a new resource. Other kinds show all.
 var telling = map[blueprint.Kind][]string{
 	blueprint.KindSSHKey: {}, blueprint.KindPlacementGroup: {}, blueprint.KindAddOn: {}, blueprint.KindPower: {},
-	blueprint.KindEtcdBootstrap: {"snapshot"}, blueprint.KindGateway: {"type", "bastion ranges"},
+	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"}, blueprint.KindGateway: {"type", "bastion ranges"},
 	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},
 }
 

@@ -44,6 +44,7 @@ type Credentials struct {
 
 	talos, kubernetes pair
 	othersExpire      time.Time // the authorities of etcd and the aggregator
+	issued            Issued    // set by Issue
 }
 
 // Access is what the door needs without Scaleway's API.
@@ -80,19 +81,25 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 	if err != nil {
 		return nil, err
 	}
-	c := &Credentials{Name: p.Name, Role: p.Role, Groups: p.Groups, Access: access}
+	c := &Credentials{Name: p.Name, Role: p.Role, Groups: p.Groups, Access: access, issued: IssuedFor(p, access)}
 	_, c.othersExpire = b.Expires()
+	var roles []string // without one, Talos refuses every call
+	if p.ReadsTalos() {
+		roles = []string{string(role.Reader)}
+	}
 	c.talos.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))
 	c.kubernetes.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))
 	if c.talos.Certificate, c.talos.Key, err = encodePair(b.client(b.machine.Certs.OS, b.rotation.OS,
-		pkix.Name{CommonName: p.Name, Organization: []string{string(role.Reader)}}, talosKey, now, CredentialsLifetime)); err != nil {
+		pkix.Name{CommonName: p.Name, Organization: roles}, talosKey, now, CredentialsLifetime)); err != nil {
 		return nil, err
 	}
 	if c.kubernetes.Certificate, c.kubernetes.Key, err = encodePair(b.client(b.machine.Certs.K8s, b.rotation.K8s,
 		pkix.Name{CommonName: p.Name, Organization: []string{p.Group()}}, kubernetesKey, now, CredentialsLifetime)); err != nil {
 		return nil, err
 	}
-	return c, c.check()
+	err = c.check()
+	c.issued.Authorities, c.issued.Expires = b.Issuer(), c.Expires
+	return c, err
 }
 
 // check reads both pairs, and sets Expires.

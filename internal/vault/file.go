@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"bastide/internal/estate"
 	"bastide/internal/input"
 	"bastide/internal/outcome"
 )
@@ -31,6 +32,9 @@ type File struct {
 	Path       string       // usually ENV/secrets.age
 	Recipients []string     // age public keys that can decrypt it
 	Notice     func(string) // gets what plug-ins say, and which recipients were left out; optional
+
+	Team   []estate.Person // give names to recipients; optional
+	issued *Issued         // for the note of a person's file
 }
 
 // Exists says whether there is a bundle. An unreadable directory is an error, because it
@@ -154,7 +158,7 @@ func adviceOn(sealed []byte, err error) string {
 	case errors.As(err, new(passedError)):
 		return "install the plug-in and connect its key, or point " + IdentityVariable + " to the age key of another recipient"
 	case errors.Is(err, errNoMatch):
-		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients later, ask one of them to run `bastide secrets rekey ENV`"
+		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients or people later, ask an admin to run `bastide up ENV` or `bastide secrets rekey ENV`"
 	case !encrypted(sealed):
 		return restore + "; if it is an unencrypted bundle, move it away and run `bastide secrets import ENV FILE`"
 	}

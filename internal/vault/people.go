@@ -57,7 +57,7 @@ func (p People) Write(c *Credentials, ageKey string) error {
 	if err != nil {
 		return err
 	}
-	file := File{Path: p.Path(c.Name), Recipients: []string{ageKey}, Notice: p.bundle.Notice}
+	file := File{Path: p.Path(c.Name), Recipients: []string{ageKey}, Notice: p.bundle.Notice, issued: &c.issued}
 	sealed, err := file.Seal(plain)
 	if err != nil {
 		return outcome.Refuse("could not encrypt "+file.Path, "", SealAdvice(err)).Because(err)

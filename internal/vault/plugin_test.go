@@ -192,7 +192,7 @@ func TestTagRecipientNeedsNoPlugin(t *testing.T) {
 		t.Fatal(err)
 	}
 	var seen stanzaTypes
-	if _, err := unseal(sealed, []age.Identity{&seen}); !errors.Is(err, errNoMatch) || len(seen) != 1 || seen[0] != "p256tag" {
+	if _, err := unseal(sealed, []age.Identity{&seen}); !errors.Is(err, errNoMatch) || len(seen) != 2 || seen[0] != "p256tag" || seen[1] != noteType {
 		t.Errorf("%v, %q", err, seen)
 	}
 }

@@ -51,6 +51,9 @@ func (f File) Seal(plain []byte) ([]byte, error) {
 	if missing != nil {
 		return nil, missing
 	}
+	if to, err = f.noted(to); err != nil {
+		return nil, err
+	}
 	return seal(plain, to)
 }
 

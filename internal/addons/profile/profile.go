@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/rbac"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
 	"bastide/internal/plan/blueprint"
@@ -129,6 +130,9 @@ func schedule(every time.Duration) string {
 func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	if name == estate.TenantsName && e.Tenants != nil {
 		return tenant.Objects(e, cmp.Or(f.Database, netip.AddrPortFrom(Nobody, 5432))) // a new database changes the plan, too
+	}
+	if name == estate.PeopleName { // without members there are none, and a chart can have that name
+		return rbac.Objects(e)
 	}
 	t := manifests.Lookup(name + ".yaml")
 	if t == nil || name == estate.SecretsKeyName && e.Addons.SecretsKey == nil { // a chart can have that name

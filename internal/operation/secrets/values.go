@@ -174,6 +174,10 @@ func Rekey(s *session.Session) (*vault.Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
+	turnover, err := s.Vault().Turnover()
+	if err != nil {
+		return nil, err
+	}
 	exists, err := s.Vault().Values().Rekey(b)
 	if err != nil {
 		return nil, err
@@ -181,5 +185,9 @@ func Rekey(s *session.Session) (*vault.Bundle, error) {
 	if exists {
 		s.Notice("encrypted " + s.Vault().Values().Path() + " again too")
 	}
-	return b, s.Vault().Rekey(b)
+	if err := s.Vault().Rekey(b); err != nil {
+		return nil, err
+	}
+	s.Notices(StillKnown(turnover, s.Path()))
+	return b, nil
 }

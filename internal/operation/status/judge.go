@@ -52,6 +52,7 @@ func Judge(name string, st *Status) ui.Status {
 	if st.Survey.Stage != vault.Settled {
 		j.out.Pending = append(j.out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets rotate-ca "+st.Env+"`")
 	}
+	j.credentials()
 	now := time.Now()
 	j.findAccess()
 	d := j.diagnose()

@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation"
+	"bastide/internal/operation/team"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
@@ -70,6 +71,10 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
+	people, err := team.Observe(s.Session, v)
+	if err != nil {
+		return nil, err
+	}
 	st := &Status{Env: s.Path(), Survey: v, ControlPlane: v.Etcd}
 	st.ControlPlane.Env = st.Env
 	if v.Cluster != nil {
@@ -78,7 +83,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	var wg sync.WaitGroup
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
-			st.Expiries = expiries(ctx, s, v)
+			st.Expiries = append(expiries(ctx, s, v), peopleExpiries(people, s.Path())...)
+			slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
 			if at := v.Inventory.Expires; !at.IsZero() {
 				st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +
 					", `bastide destroy --expired` deletes it; keep it longer with `bastide up " + s.Path() + " --ttl 4h`"}}, st.Expiries...)

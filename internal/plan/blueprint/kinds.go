@@ -63,6 +63,9 @@ const (
 	KindForm            Kind = "config-form" // see Form
 	KindManifests       Kind = "manifests"   // see Manifests
 
+	KindCredentials Kind = "credentials" // see Credentials
+	KindRecipients  Kind = "recipients"  // see Recipients
+
 	// KindCleanup is the first step of destroy: the cluster deletes what it created at Scaleway.
 	KindCleanup Kind = "cleanup"
 
@@ -94,6 +97,7 @@ const (
 	LayerDisks   Layer = "disks"   // what is on the disks of Elastic Metal
 	LayerCluster Layer = "cluster" // Talos, etcd and Kubernetes
 	LayerAddOns  Layer = "add-ons" // what runs in the cluster besides Kubernetes itself
+	LayerTeam    Layer = "team"    // files of people in the environment's folder
 	LayerNodes   Layer = "nodes"   // whole nodes, in the cloud and in the cluster
 )
 
@@ -120,11 +124,12 @@ const (
 	groupCluster  = "cluster"
 	groupAddOns   = "add-ons"
 	groupServices = "services"
+	groupPeople   = "people"
 )
 
 // groups is the order of the headings.
 var groups = []string{groupNetwork, groupGateway, groupShared, groupBalancer, groupImage, groupNode, groupCluster, groupAddOns,
-	groupServices}
+	groupServices, groupPeople}
 
 // kinds has one row for each kind, in the order of creation. destroy deletes DNS records before
 // what they point to, and what the cluster created after its nodes: a running cloud controller
@@ -183,6 +188,8 @@ var kinds = []Facts{
 	{Kind: KindKubernetes, Layer: LayerCluster, Group: groupCluster, Free: true, Disruption: Restart},
 	{Kind: KindForm, Layer: LayerCluster, Group: groupCluster, Free: true, Disruption: Restart},
 	{Kind: KindManifests, Layer: LayerCluster, Group: groupCluster, Free: true, Disruption: Restart},
+	{Kind: KindRecipients, Layer: LayerTeam, Group: groupPeople, Free: true},
+	{Kind: KindCredentials, Layer: LayerTeam, Group: groupPeople, Free: true},
 	{Kind: KindCleanup, Layer: LayerAddOns, Free: true},
 	{Kind: KindRemovedNode, Layer: LayerNodes, Group: groupNode},
 }

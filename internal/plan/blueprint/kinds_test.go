@@ -66,7 +66,7 @@ func TestEveryKindHasOneRow(t *testing.T) {
 }
 
 func TestEveryRowIsComplete(t *testing.T) {
-	layers := []Layer{LayerCloud, LayerImages, LayerDisks, LayerCluster, LayerAddOns, LayerNodes}
+	layers := []Layer{LayerCloud, LayerImages, LayerDisks, LayerCluster, LayerAddOns, LayerTeam, LayerNodes}
 	for _, f := range Kinds() {
 		if !slices.Contains(layers, f.Layer) {
 			t.Errorf("the row of %s in kinds.go has no Layer: set it, for example to LayerCloud", f.Kind)

@@ -1,0 +1,136 @@
+// Package rbac gives the objects of Kubernetes that hold the rights of people.
+//
+// Each right is bound to a person's own group, so that it ends when the binding is deleted. Neither role reads a
+// Secret, starts a pod or runs a program in one: each of these leads to a node, and so to its configuration.
+package rbac
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	admission "k8s.io/api/admissionregistration/v1"
+	rbac "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/estate"
+)
+
+const (
+	reader   = "bastide:reader"
+	operator = "bastide:operator"
+	view     = "view" // of Kubernetes; charts add their own kinds to it
+	limits   = "bastide-operator"
+)
+
+func rule(verbs, groups, resources string) rbac.PolicyRule {
+	apiGroups := strings.Fields(groups)
+	if groups == "" {
+		apiGroups = []string{""}
+	}
+	return rbac.PolicyRule{Verbs: strings.Fields(verbs), APIGroups: apiGroups, Resources: strings.Fields(resources)}
+}
+
+const read = "get list watch"
+
+// reads has no wildcard in the core group: "get" on nodes/proxy or pods/exec runs programs.
+var reads = []rbac.PolicyRule{
+	rule(read, "", "configmaps endpoints events limitranges namespaces nodes persistentvolumeclaims persistentvolumes pods pods/log "+
+		"resourcequotas serviceaccounts services"),
+	rule(read, "admissionregistration.k8s.io apiextensions.k8s.io apiregistration.k8s.io apps autoscaling batch certificates.k8s.io "+
+		"coordination.k8s.io discovery.k8s.io events.k8s.io flowcontrol.apiserver.k8s.io metrics.k8s.io networking.k8s.io node.k8s.io policy "+
+		"rbac.authorization.k8s.io scheduling.k8s.io storage.k8s.io", "*"),
+	rule(read, "acme.cert-manager.io cert-manager.io cilium.io gateway.networking.k8s.io monitoring.coreos.com snapshot.storage.k8s.io traefik.io", "*"),
+	rule(read, "argoproj.io", "applications appprojects"),
+	{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
+}
+
+// operates is narrowed by the policy of limitsOf.
+var operates = []rbac.PolicyRule{
+	rule("delete deletecollection", "", "pods"),
+	rule("create", "", "pods/eviction"),
+	rule("create get", "", "pods/portforward"),
+	rule("patch update", "", "nodes"),
+	rule("patch update", "apps", "deployments/scale replicasets/scale statefulsets/scale"),
+	rule("delete", "batch", "jobs"),
+}
+
+// Objects are those of the add-on people.
+func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
+	var roles, bindings []runtime.Object
+	var operators []string
+	readers := false
+	for _, p := range e.Members() {
+		own := "bastide:person:" + p.Name
+		if len(p.Groups) > 0 {
+			user, groups := rule("impersonate", "", "users"), rule("impersonate", "", "groups")
+			user.ResourceNames, groups.ResourceNames = []string{p.Name}, p.Groups
+			roles, bindings = append(roles, role(own, user, groups)), append(bindings, binding(own+":groups", own, p))
+			continue
+		}
+		readers, bindings = true, append(bindings, binding(own+":view", view, p), binding(own+":reader", reader, p))
+		if p.Role == estate.PersonOperator {
+			operators, bindings = append(operators, strconv.Quote(p.Group())), append(bindings, binding(own+":operator", operator, p))
+		}
+	}
+	if readers {
+		roles = append(roles, role(reader, reads...))
+	}
+	if len(operators) > 0 {
+		roles = append(append(limitsOf(operators), roles...), role(operator, operates...))
+	}
+	var out []*unstructured.Unstructured
+	var failed error
+	for _, typed := range append(roles, bindings...) {
+		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
+		delete(fields, "status")
+		out, failed = append(out, &unstructured.Unstructured{Object: fields}), errors.Join(failed, err)
+	}
+	return out, failed
+}
+
+func role(name string, rules ...rbac.PolicyRule) *rbac.ClusterRole {
+	return &rbac.ClusterRole{TypeMeta: metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "ClusterRole"},
+		ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: rules}
+}
+
+func binding(name, role string, p estate.Person) *rbac.ClusterRoleBinding {
+	return &rbac.ClusterRoleBinding{TypeMeta: metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "ClusterRoleBinding"},
+		ObjectMeta: metav1.ObjectMeta{Name: name}, RoleRef: rbac.RoleRef{APIGroup: rbac.GroupName, Kind: "ClusterRole", Name: role},
+		Subjects: []rbac.Subject{{APIGroup: rbac.GroupName, Kind: rbac.GroupKind, Name: p.Group()}}}
+}
+
+// limitsOf says what RBAC cannot. Labels and taints keep tenants apart, so an operator only cordons a node. The
+// cluster's own programs have ports that ask for no password, so an operator forwards none of theirs.
+func limitsOf(groups []string) []runtime.Object {
+	var same []string
+	for _, field := range strings.Fields("metadata.?labels metadata.?annotations metadata.?finalizers metadata.?ownerReferences " +
+		"spec.?taints spec.?providerID spec.?podCIDR spec.?podCIDRs") {
+		same = append(same, fmt.Sprintf("object.%[1]s == oldObject.%[1]s", field))
+	}
+	on := func(op admission.OperationType, resource string) admission.NamedRuleWithOperations {
+		return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{Operations: []admission.OperationType{op},
+			Rule: admission.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}}}}
+	}
+	version, meta := admission.SchemeGroupVersion.String(), metav1.ObjectMeta{Name: limits}
+	return []runtime.Object{
+		&admission.ValidatingAdmissionPolicy{TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicy"}, ObjectMeta: meta,
+			Spec: admission.ValidatingAdmissionPolicySpec{
+				FailurePolicy: new(admission.Fail),
+				MatchConstraints: &admission.MatchResources{
+					ResourceRules: []admission.NamedRuleWithOperations{on(admission.Update, "nodes"), on(admission.Connect, "pods/portforward")}},
+				MatchConditions: []admission.MatchCondition{{Name: "operator",
+					Expression: "request.userInfo.?groups.orValue([]).exists(g, g in [" + strings.Join(groups, ", ") + "])"}},
+				Validations: []admission.Validation{
+					{Expression: "request.operation != 'UPDATE' || " + strings.Join(same, " && "),
+						Message: "an operator may only cordon and uncordon a node", Reason: new(metav1.StatusReasonForbidden)},
+					{Expression: "request.operation != 'CONNECT' || !request.namespace.matches('^(kube-.*|bastide-.*|argocd|cert-manager)$')",
+						Message: "an operator may not forward ports of the cluster's own programs", Reason: new(metav1.StatusReasonForbidden)},
+				}}},
+		&admission.ValidatingAdmissionPolicyBinding{TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicyBinding"}, ObjectMeta: meta,
+			Spec: admission.ValidatingAdmissionPolicyBindingSpec{PolicyName: limits, ValidationActions: []admission.ValidationAction{admission.Deny}}},
+	}
+}

@@ -1,0 +1,166 @@
+package team
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"bastide/internal/door"
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/config"
+	"bastide/internal/vault"
+)
+
+// RenewBefore is how long before their end credentials are issued again.
+const RenewBefore = vault.CredentialsLifetime / 3
+
+// Expiries says when the credentials of each person in the file expire, by name.
+func (t *Team) Expiries() map[string]time.Time {
+	out := map[string]time.Time{}
+	for _, p := range t.v.Estate.Members() {
+		if have, there := t.issued[p.Name]; there {
+			out[p.Name] = have.Expires
+		}
+	}
+	return out
+}
+
+// credentials adds a step for each person who is no admin, and finds the files of those who left.
+func (t *Team) credentials() (err error) {
+	if t.issued, err = t.s.Vault().People().List(); err != nil {
+		return err
+	}
+	if members := t.v.Estate.Members(); len(members) > 0 {
+		access, whole := t.access(t.v.Live)
+		for _, p := range members {
+			t.compare(p, access, whole)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.issued)) {
+		i := slices.IndexFunc(t.v.Estate.People, func(p estate.Person) bool { return p.Name == name })
+		if i >= 0 && !t.v.Estate.People[i].Admin() {
+			continue
+		}
+		id, have := blueprint.ID(blueprint.KindCredentials, name), t.issued[name]
+		if i < 0 { // otherwise the person is an admin now
+			t.afterwards[id] = append(t.foreignKey(name, have), t.stillValid(name, have)...)
+		}
+		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
+	}
+	return nil
+}
+
+func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
+	have, there := t.issued[p.Name]
+	want := vault.IssuedFor(p, access)
+	want.HostKey, want.Authorities, want.Expires = cmp.Or(want.HostKey, have.HostKey), have.Authorities, have.Expires
+	until := t.now.Add(vault.CredentialsLifetime)
+	if t.bundle != nil {
+		want.Authorities, until = t.bundle.Issuer(), t.bundle.IssuesUntil(t.now)
+	}
+	spec := specOf(want)
+	ends := have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
+	if ends {
+		spec.Valid = "for 90 days"
+	}
+	if !whole {
+		spec.Addresses, spec.Unknown = "", "Scaleway assigns them"
+	}
+	if err := (vault.File{Recipients: []string{p.AgeKey}}).Sealable(); err != nil && t.bundle != nil && spec != specOf(have) {
+		t.pending(p.Name + " gets no new credentials; " + vault.SealAdvice(err))
+		if !there {
+			return
+		}
+		spec = specOf(have)
+	}
+	id := t.v.Graph.AddFile(p.Name, spec, blueprint.ID(blueprint.KindKubernetesNodes, t.v.Estate.Name))
+	if !there {
+		return
+	}
+	if have.AgeKey != want.AgeKey || have.Talos && !want.Talos {
+		t.afterwards[id] = t.stillValid("the earlier file of "+p.Name, have)
+	}
+	o := plan.Observed{Step: id, Status: "issued", Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
+	if ends {
+		o.Why = "they expire on " + day(have.Expires)
+	}
+	t.seen[id] = o
+}
+
+func specOf(i vault.Issued) blueprint.Credentials {
+	talos := "none"
+	if i.Talos {
+		talos = "os:reader"
+	}
+	return blueprint.Credentials{Role: i.Role, Talos: talos, Keys: vault.ShortDigest(i.AgeKey, i.SSHKey), Addresses: vault.ShortDigest(i.Addresses, i.HostKey),
+		Authorities: i.Authorities, Valid: "until " + day(i.Expires)}
+}
+
+func day(at time.Time) string { return at.UTC().Format(time.DateOnly) }
+
+// stillValid says what old credentials give without any binding. Talos shows its readers the manifests that it
+// applies, and one of them has the token with which kubelets join.
+func (t *Team) stillValid(holder string, have vault.Issued) []string {
+	if !have.Talos {
+		return nil
+	}
+	way := "to a holder who still has a way into the private network"
+	if t.v.Estate.Public() {
+		way = "from any address of admin.cidrs"
+	}
+	line := holder + " could read the token with which kubelets join"
+	if have.Expires.After(t.now) {
+		line += ", and has a certificate that reads from Talos until " + day(have.Expires)
+	}
+	return []string{line + "; that is of use " + way + "; to end it, run `bastide secrets rotate " + t.s.Path() + "`"}
+}
+
+// access is the way to the nodes, and whether Scaleway has assigned all of it. It leaves out the nodes of the
+// autoscaler, which come and go without an admin.
+func (t *Team) access(known plan.Known) (a vault.Access, whole bool) {
+	e := t.v.Estate
+	at := config.AddressesOf(t.v.Graph, e, netip.Addr{}).Now(e, known)
+	a.API, whole = at.Endpoint(), true
+	for _, n := range e.Nodes() {
+		if !slices.Contains(e.Extras, n.Name) {
+			a.Nodes = append(a.Nodes, vault.NodeAddress{Name: n.Name, Address: at.Nodes[n.Name], ControlPlane: n.Role == estate.RoleControlPlane})
+			whole = whole && at.Nodes[n.Name].IsValid()
+		}
+	}
+	if e.Public() {
+		if i := slices.IndexFunc(a.Nodes, func(n vault.NodeAddress) bool { return n.ControlPlane }); e.APIName() == "" && i >= 0 {
+			a.API = "https://" + netip.AddrPortFrom(a.Nodes[i].Address, blueprint.APIPort).String()
+		}
+		return a, whole
+	}
+	gateway, there := known.Get(blueprint.ID(blueprint.KindGateway, blueprint.GatewayName(e.Name)))
+	a.Bastion, a.GatewayID = netip.AddrPortFrom(at.Gateway, blueprint.BastionPort), gateway.CloudID
+	if there {
+		a.HostKey = door.RecordedKey(t.s.KnownHosts(), a.GatewayID)
+	}
+	return a, whole && there && at.Gateway.IsValid()
+}
+
+func (t *Team) issue(name string, known plan.Known) error {
+	b, err := t.s.Bundle()
+	if err != nil {
+		return err
+	}
+	access, whole := t.access(known)
+	if !whole || !t.v.Estate.Public() && access.HostKey == "" {
+		return outcome.Fail("could not issue the credentials of "+name, "an address or the bastion's host key is not known",
+			"make sure that the environment's folder is writable, then run the command again")
+	}
+	people := t.v.Estate.People
+	p := people[slices.IndexFunc(people, func(p estate.Person) bool { return p.Name == name })]
+	c, err := b.Issue(p, access, time.Now())
+	if err != nil {
+		return err
+	}
+	return t.s.Vault().People().Write(c, p.AgeKey)
+}

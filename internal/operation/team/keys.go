@@ -1,0 +1,118 @@
+package team
+
+import (
+	"slices"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+	"bastide/internal/vault"
+)
+
+// left is the public key of a leftover that is an SSH key of the estate, and not in the file. It is empty for others.
+func (t *Team) left(s plan.Stray) string {
+	key, is := s.Spec.(blueprint.SSHKey)
+	if _, wanted := t.v.Graph.Step(s.Step); !is || wanted {
+		return ""
+	}
+	return key.PublicKey
+}
+
+// keys turns the SSH keys that left the file from leftovers into steps.
+func (t *Team) keys() {
+	if !slices.ContainsFunc(t.v.Live.Strays, func(s plan.Stray) bool { return t.left(s) != "" }) {
+		return
+	}
+	needed := t.lastKeys()
+	var strays []plan.Stray
+	for _, s := range t.v.Live.Strays {
+		_, twice := t.seen[s.Step]
+		switch key := t.left(s); {
+		case key == "" || twice:
+			strays = append(strays, s)
+		case slices.Contains(needed, key):
+			s.Why = "it is not in the file, but it is your only way in"
+			strays = append(strays, s)
+			t.pending("the SSH key " + s.Name + " still opens the bastion, because you have no other; an admin with a key of the file has to run `bastide up " + t.s.Path() + "`")
+		default:
+			t.afterwards[s.Step] = t.shared(s.Name)
+			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true, Spec: s.Spec,
+				Detail: slices.Concat(fingerprint(key), t.personal(), t.afterwards[s.Step])}
+		}
+	}
+	t.v.Live.Strays = strays
+}
+
+// lastKeys are the user's public keys if none of them would open the bastion after the plan.
+func (t *Team) lastKeys() (own []string) {
+	if t.v.Estate.Public() {
+		return nil
+	}
+	stay := t.v.Estate.ProjectKeys()
+	for _, k := range t.unknownKeys() {
+		stay = append(stay, k.PublicKey)
+	}
+	signers, _, _ := t.s.Signers() // a user without keys has none to lose
+	for _, s := range signers {
+		key := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(s.PublicKey())))
+		if slices.Contains(stay, key) {
+			return nil
+		}
+		own = append(own, key)
+	}
+	return own
+}
+
+// unknownKeys open the bastion, although the file does not have them and bastide did not register them for this estate.
+func (t *Team) unknownKeys() []scaleway.ProjectKey {
+	if t.v.Estate.Public() {
+		return nil
+	}
+	return slices.DeleteFunc(t.v.Inventory.ProjectKeys(), func(k scaleway.ProjectKey) bool {
+		return slices.Contains(t.v.Estate.ProjectKeys(), k.PublicKey) ||
+			slices.ContainsFunc(t.v.Inventory.Items, func(it scaleway.Item) bool { return it.CloudID == k.ID })
+	})
+}
+
+// foreignKey says if the SSH key of a person who left is one of those.
+func (t *Team) foreignKey(name string, have vault.Issued) (lines []string) {
+	for _, k := range t.unknownKeys() {
+		if vault.ShortDigest(k.PublicKey) == have.SSHKey {
+			lines = append(lines, "the SSH key of "+name+" still opens the bastion: the project has it as "+k.Name+
+				", which bastide did not register for this estate; if no other estate needs it: "+k.Removal)
+		}
+	}
+	return lines
+}
+
+// shared says what the deletion of a key means for other estates. All keys of a project open all its bastions.
+func (t *Team) shared(key string) []string {
+	others := slices.Compact(slices.Sorted(slices.Values(t.v.Inventory.Others)))
+	if len(others) == 0 {
+		return nil
+	}
+	return []string{"the project also has " + strings.Join(others, ", ") + ", whose bastion accepts " + key + " until it reads the keys again " +
+		"(scw vpc-gw gateway refresh-ssh-keys-v2); if that file has the key, its next up registers it again, for all bastions of the project"}
+}
+
+// personal warns of an entry that means another key on each machine.
+func (t *Team) personal() []string {
+	for _, entry := range t.v.Estate.Admin.SSHKeys {
+		if strings.HasPrefix(entry, "~") {
+			return []string{"if it is a colleague's " + entry + ", write the key itself into the file to keep it"}
+		}
+	}
+	return nil
+}
+
+// fingerprint lets the user recognise a key, as ssh-keygen -l prints it.
+func fingerprint(key string) []string {
+	public, _, _, _, err := ssh.ParseAuthorizedKey([]byte(key))
+	if err != nil {
+		return nil
+	}
+	return []string{ssh.FingerprintSHA256(public)}
+}

@@ -1,0 +1,53 @@
+package team
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"bastide/internal/operation/secrets"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/vault"
+)
+
+// recipients adds a step if the admins have changed. What this user cannot do stops no other work.
+func (t *Team) recipients() error {
+	file := t.s.Vault()
+	turnover, err := file.Turnover()
+	if err != nil || !turnover.Due() {
+		return err
+	}
+	const stays = "the secrets bundle is not encrypted to the admins of the file"
+	switch unsealable := file.Sealable(); {
+	case t.bundle == nil:
+	case !file.Keeps(t.bundle):
+		t.pending(stays + ", because your key is not among them; one of the others has to run `bastide up " + t.s.Path() + "`")
+		return nil
+	case unsealable != nil:
+		t.pending(stays + ": " + unsealable.Error() + "; " + vault.SealAdvice(unsealable))
+		return nil
+	}
+	id := t.v.Graph.AddFile(t.v.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
+	t.afterwards[id], t.adminLeft = secrets.StillKnown(turnover, t.s.Path()), len(turnover.Left) > 0
+	if others := t.unknownKeys(); t.adminLeft && len(others) > 0 {
+		for _, k := range others {
+			t.afterwards[id] = append(t.afterwards[id], "the project's SSH key "+k.Name+" is not in the file, and opens the bastion; if it is that admin's: "+k.Removal)
+		}
+	}
+	t.seen[id] = plan.Observed{Step: id, Settled: true, Why: "the secrets bundle is encrypted again, to the admins of the file",
+		Spec: blueprint.Recipients{Names: cmp.Or(strings.Join(turnover.Have, ", "), "not recorded")}, Detail: slices.Clone(t.afterwards[id])}
+	return nil
+}
+
+// rekey writes the values first, as `secrets rekey` does.
+func (t *Team) rekey() error {
+	b, err := t.s.Bundle()
+	if err == nil {
+		_, err = t.s.Vault().Values().Rekey(b)
+	}
+	if err != nil {
+		return err
+	}
+	return t.s.Vault().Rekey(b)
+}

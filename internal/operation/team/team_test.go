@@ -1,0 +1,182 @@
+package team
+
+import (
+	"crypto/ed25519"
+	"encoding/pem"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/door"
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/run"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/talos/talostest"
+	"bastide/internal/vault"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func check(err error) { must(0, err) }
+
+type keys struct{ age, identity, ssh, private string }
+
+func newKeys() keys {
+	id := must(age.GenerateX25519Identity())
+	public, private, err := ed25519.GenerateKey(nil)
+	check(err)
+	return keys{id.Recipient().String(), id.String(), strings.TrimSpace(string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(public))))),
+		string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(private, ""))))}
+}
+
+func (k keys) as(name, role string) string {
+	return fmt.Sprintf("{name: %s, role: %s, ageKey: %s, sshKey: %s}", name, role, k.age, k.ssh)
+}
+
+// place is a folder whose estate exists as the file says.
+type place struct {
+	*testing.T
+	dir     string
+	user    keys
+	gateway string
+	strays  []plan.Stray
+}
+
+const file = `apiVersion: bastide/v1
+kind: Estate
+name: shop
+scaleway: {project: 11111111-1111-4111-8111-111111111111, region: fr-par, zones: [fr-par-1]}
+talos: {version: v1.13.5}
+kubernetes: {version: 1.36.3}
+network: {cidr: 172.16.0.0/22}
+admin: {cidrs: [198.51.100.7/32]}
+controlPlane: {count: 1, type: PLAY2-NANO}
+people: [%s]
+`
+
+func newPlace(t *testing.T, user keys, people ...string) *place {
+	talostest.QuickKeys()
+	p := &place{T: t, dir: t.TempDir(), user: user, gateway: "one"}
+	s := p.open(people)
+	must(s.Vault().New("v1.13.5", time.Now().Add(-100*24*time.Hour)))
+	check(os.MkdirAll(filepath.Dir(s.KnownHosts()), 0o700))
+	check(os.WriteFile(s.KnownHosts(), []byte("gateway-one "+newKeys().ssh+"\ngateway-two "+newKeys().ssh+"\n"), 0o600))
+	return p
+}
+
+func (p *place) open(people []string) *session.Session {
+	check(os.WriteFile(filepath.Join(p.dir, estate.FileName), fmt.Appendf(nil, file, strings.Join(people, ", ")), 0o600))
+	vars := map[string]string{vault.IdentityVariable: p.user.identity, door.IdentityVariable: p.user.private}
+	return must(session.Open(session.Config{Path: p.dir, Notice: func(string) {}, LookupEnv: func(name string) (string, bool) { return vars[name], vars[name] != "" }}))
+}
+
+// look gives the changes for a file with these people.
+func (p *place) look(people ...string) (*Team, []plan.Action) {
+	s := p.open(people)
+	v := &session.Survey{Estate: s.Estate, Inventory: &scaleway.Inventory{}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
+		Live: plan.Live{Steps: map[string]plan.Observed{}, Strays: p.strays}}
+	for _, step := range v.Graph.Steps {
+		if ip, is := step.Spec.(blueprint.GatewayIP); is {
+			ip.Address = netip.MustParseAddr("203.0.113.1")
+			step.Spec = ip
+		}
+		v.Live.Steps[step.ID] = plan.Observed{Step: step.ID, CloudID: p.gateway, Settled: true, Spec: step.Spec}
+	}
+	team := must(Observe(s, v))
+	var changes []plan.Action
+	for _, a := range v.Plan().Actions {
+		if a.Op != plan.Keep && (a.Step.Kind.Facts().Layer == blueprint.LayerTeam || a.Step.Kind == blueprint.KindSSHKey) {
+			changes = append(changes, a)
+		}
+	}
+	return team, changes
+}
+
+// want checks the changes, and that the lines for the user have a text.
+func (p *place) want(steps, said string, people ...string) (*Team, []plan.Action) {
+	p.Helper()
+	team, changes := p.look(people...)
+	var got []string
+	for _, a := range changes {
+		got = append(got, string(a.Op)+" "+a.Step.ID)
+	}
+	lines := strings.Join(append(team.Afterwards(plan.Plan{Actions: changes}), team.v.Live.Pending...), "\n")
+	if strings.Join(got, ", ") != steps || !strings.Contains(lines, said) {
+		p.Fatalf("got %q and %q, want %q and %q", got, lines, steps, said)
+	}
+	return team, changes
+}
+
+// up also applies them, and checks that nothing is left.
+func (p *place) up(steps, said string, people ...string) {
+	p.Helper()
+	team, changes := p.want(steps, said, people...)
+	for _, a := range changes {
+		must(team.Apply(p.Context(), a, team.v.Live))
+	}
+	p.want("", "", people...)
+}
+
+func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
+	me, ada := newKeys(), newKeys()
+	admin := me.as("me", "admin")
+	p := newPlace(t, me, admin)
+	p.want("", "", admin)
+	p.up("create credentials/ada", "commit", admin, ada.as("ada", "reader"))
+	p.up("update credentials/ada", "", admin, ada.as("ada", "operator"))
+	p.gateway = "two"
+	p.up("update credentials/ada", "", admin, ada.as("ada", "operator"))
+	ada = newKeys()
+	people := []string{admin, ada.as("ada", "operator")}
+	p.up("update credentials/ada", "the earlier file of ada could read the token", people...)
+
+	for days, steps := range map[time.Duration]string{59: "", 61: "update credentials/ada"} {
+		team, _ := p.look(people...)
+		access, _ := team.access(team.v.Live)
+		check(team.s.Vault().People().Write(must(team.bundle.Issue(team.v.Estate.People[1], access, time.Now().Add(-days*24*time.Hour))), ada.age))
+		p.up(steps, "", people...)
+	}
+
+	p.user = ada // she sees the same plan, and the way in
+	team, _ := p.want("", "", people...)
+	if c := must(team.s.Credentials()); c.Access.GatewayID != "two" || c.Access.Bastion.String() != "203.0.113.1:61000" || team.s.Person() != "ada" {
+		t.Errorf("got %+v", c.Access)
+	}
+	p.user = me
+	check(os.WriteFile(filepath.Join(p.dir, vault.PeopleFolder, "notes.age"), []byte("not bastide's"), 0o600))
+	p.want("delete credentials/ada", "has a certificate that reads from Talos until", admin)
+}
+
+func TestAdminsChange(t *testing.T) {
+	me, ben := newKeys(), newKeys()
+	p := newPlace(t, me, me.as("me", "admin"))
+	p.up("update recipients/shop", "commit", me.as("me", "admin"), ben.as("ben", "admin"))
+	p.want("", "your key is not among them", ben.as("ben", "admin"))
+	p.user = ben
+	p.want("update recipients/shop", "the old key of me still opens", ben.as("ben", "admin"))
+	p.want("update recipients/shop, create credentials/me", "bastide secrets rotate ", me.as("me", "reader"), ben.as("ben", "admin"))
+}
+
+func TestNobodyLosesTheirLastSSHKey(t *testing.T) {
+	me, old := newKeys(), newKeys()
+	p := newPlace(t, me, me.as("me", "admin"))
+	p.strays = []plan.Stray{{Kind: blueprint.KindSSHKey, Step: "ssh-key/old", Name: "old", Spec: blueprint.SSHKey{PublicKey: old.ssh}}}
+	p.want("delete ssh-key/old", "", me.as("me", "admin"))
+	p.user.private = old.private
+	p.want("", "you have no other", me.as("me", "admin"))
+}

@@ -1,0 +1,96 @@
+package vault
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/input"
+	"bastide/internal/outcome"
+)
+
+// Issued says for what a person's credentials were issued. An admin cannot decrypt them, so it is in the clear.
+// All but the role and the date are digests.
+type Issued struct {
+	Role        string    `json:"role"` // or the groups
+	Talos       bool      `json:"talos"`
+	AgeKey      string    `json:"ageKey"`
+	SSHKey      string    `json:"sshKey"`
+	Addresses   string    `json:"addresses"`
+	HostKey     string    `json:"hostKey"` // empty if it is not known
+	Authorities string    `json:"authorities"`
+	Expires     time.Time `json:"expires"`
+}
+
+// IssuedFor describes credentials, without their authorities and their date.
+func IssuedFor(p estate.Person, a Access) Issued {
+	i := Issued{Role: p.Role, Talos: p.ReadsTalos(), AgeKey: ShortDigest(p.AgeKey), SSHKey: ShortDigest(p.PublicKey)}
+	if len(p.Groups) > 0 {
+		i.Role = "groups " + strings.Join(p.Groups, ", ")
+	}
+	if a.HostKey != "" {
+		i.HostKey, a.HostKey = ShortDigest(a.HostKey), ""
+	}
+	text, _ := json.Marshal(a) //nolint:errchkjson // addresses and texts always encode
+	i.Addresses = ShortDigest(string(text))
+	return i
+}
+
+// Issuer is the digest of the authorities that sign credentials now, and of those that credentials have to trust.
+func (b *Bundle) Issuer() string {
+	c := b.machine.Certs
+	// The order of the trusted ones changes in a rotation, and means nothing.
+	lines := strings.Fields(string(bytes.Join([][]byte{trusted(c.OS, b.rotation.OS), trusted(c.K8s, b.rotation.K8s)}, []byte("\n"))))
+	slices.Sort(lines)
+	return ShortDigest(append(lines, string(b.entry(c.OS, b.rotation.OS).Crt), string(b.entry(c.K8s, b.rotation.K8s).Crt))...)
+}
+
+// IssuesUntil is when credentials expire that are issued now.
+func (b *Bundle) IssuesUntil(now time.Time) time.Time {
+	c, until := b.machine.Certs, now.Add(CredentialsLifetime)
+	if end := earliest(b.entry(c.OS, b.rotation.OS), b.entry(c.K8s, b.rotation.K8s)); end.Before(until) {
+		return end
+	}
+	return until
+}
+
+// List gives the credentials in the folder, by name. It passes over files that bastide did not write.
+func (p People) List() (map[string]Issued, error) {
+	out := map[string]Issued{}
+	if info, err := os.Stat(p.dir()); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+		return out, nil
+	}
+	files, err := os.ReadDir(p.dir())
+	if err != nil {
+		return nil, outcome.CannotTell("could not read "+p.dir(), "", "check its permissions").Because(err)
+	}
+	for _, file := range files {
+		name, is := strings.CutSuffix(file.Name(), ".age")
+		if !is || file.IsDir() {
+			continue
+		}
+		sealed, err := input.ReadFile(p.Path(name), maxSealed)
+		if errors.Is(err, fs.ErrPermission) {
+			return nil, outcome.CannotTell("could not read "+p.Path(name), "", "check its permissions").Because(err)
+		}
+		if n := headerOf(sealed).note; n != nil && n.Issued != nil {
+			out[name] = *n.Issued
+		}
+	}
+	return out, nil
+}
+
+// Remove deletes a person's file, and the folder with the last one.
+func (p People) Remove(name string) error {
+	if err := os.Remove(p.Path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return outcome.Fail("could not delete "+p.Path(name), "", "make sure that its directory is writable").Because(err)
+	}
+	_ = os.Remove(p.dir()) // it fails while there are other files
+	return nil
+}
