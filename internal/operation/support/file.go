@@ -26,6 +26,7 @@ var harmless = mask.Allow(map[string]string{
 	"file.kubernetes":          "version",
 	"file.kubernetes.*":        "auditPolicy resources name configuration quota issuer username groups prefix",
 	"file.admin":               "cidrs door talosApi",
+	"file.people":              "name role groups",
 	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service namespace proxy version server caBundle",
 
 	"file.kubernetes.*." + mask.ProgramPlaces + ".**": "*",
