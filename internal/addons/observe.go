@@ -197,7 +197,7 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 		return s, nil
 	}
 	if api.Reader() {
-		return foreseen(s, have, offered), nil
+		return foreseen(s, have, offered).unlessRewritten(ctx, api, o)
 	}
 	want, err := api.Apply(ctx, offered, kube.Applying{Try: true, Force: overrides(have)})
 	if err != nil {

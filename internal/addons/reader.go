@@ -4,7 +4,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"path"
 	"reflect"
+	"slices"
+
+	admission "k8s.io/api/admissionregistration/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/addons/applied"
 	"bastide/internal/addons/profile"
@@ -87,6 +92,46 @@ func foreseen(s seen, have, offered *kube.Object) seen {
 	s.changes = compare(have, applied.Foresee(have, offered))
 	s.uncompared = len(s.changes) == 0
 	return s
+}
+
+// unlessRewritten takes back the foreseen changes of an object that a webhook or a policy may rewrite. Its values
+// can differ from the file's for good.
+func (s seen) unlessRewritten(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
+	if len(s.changes) == 0 {
+		return s, nil
+	}
+	uri, err := api.URI(ctx, o)
+	if err != nil {
+		return s, err
+	}
+	names := func(all []string, name string) bool {
+		return slices.Contains(all, name) || slices.Contains(all, "*") || slices.Contains(all, "*/*")
+	}
+	matches := func(r admission.Rule) bool {
+		return names(r.APIGroups, o.GroupVersionKind().Group) && names(r.Resources, path.Base(path.Dir(uri)))
+	}
+	type rewriter struct {
+		Webhooks []struct{ Rules []admission.Rule }
+		Spec     struct {
+			MatchConstraints struct{ ResourceRules []admission.Rule }
+		}
+	}
+	for _, kind := range []string{"mutatingwebhookconfigurations", "mutatingadmissionpolicies"} {
+		all, err := kube.List[rewriter](ctx, api, "/apis/admissionregistration.k8s.io/v1/"+kind, nil)
+		if err != nil && !apierrors.IsNotFound(err) { // earlier versions of Kubernetes have no such policies
+			return s, err
+		}
+		for _, r := range all {
+			rules := r.Spec.MatchConstraints.ResourceRules
+			for _, webhook := range r.Webhooks {
+				rules = append(rules, webhook.Rules...)
+			}
+			if slices.ContainsFunc(rules, matches) {
+				s.changes, s.uncompared = nil, true
+			}
+		}
+	}
+	return s, nil
 }
 
 // reviewAsReader says of hooks only that a run has begun them. Whether they are due is in a digest with a key.

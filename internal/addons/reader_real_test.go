@@ -86,4 +86,13 @@ func TestAReaderSeesWhatAnAdminSeesOrSaysSo(t *testing.T) {
 	got = b.asReader()
 	b.says(strings.Join(got["web"].Detail, "\n"), "metadata.labels.team")
 	b.says(strings.Join(got["hidden"].Detail, "\n"), "renamed: does not exist", "password: is deleted")
+
+	// A webhook may be why a value differs.
+	webhook := must(kube.Decode([]byte(`{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: rewrites},
+  webhooks: [{name: a.example.org, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: default, name: none}},
+    rules: [{apiGroups: [apps], apiVersions: ["*"], resources: [deployments], operations: [UPDATE]}]}]}`)))(t)
+	must(b.api.Apply(t.Context(), webhook[0], kube.Applying{}))(t)
+	if got := b.asReader()["web"]; got.Shown() != plan.NotCompared {
+		t.Errorf("with a webhook, a reader sees %s %q", got.Op, got.Detail)
+	}
 }

@@ -98,7 +98,7 @@ With a reader's credentials, plan names what it could not compare, and has no ID
 		}),
 	})
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
-	cmd.Flags().StringVar(&base, "base", "", "for a reader: a copy of ENV before the change, to show how machine configurations change")
+	cmd.Flags().StringVar(&base, "base", "", "for a reader: a copy of the environment before the change, to show how machine configurations change")
 	return a.reports(a.plans(cmd))
 }
 

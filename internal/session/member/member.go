@@ -21,8 +21,13 @@ func StandIn(e *estate.Estate, c *vault.Credentials, now time.Time) (*vault.Bund
 		return nil, outcome.Refuse(what, "admin.talosApi is onDemand, so each command has to change the security groups, and only an admin may",
 			"write admin.talosApi: always, and ask an admin to run `bastide up ENV`")
 	}
-	if _, _, err := c.TalosClient(now, 0); err != nil {
+	cert, _, err := c.TalosClient(now, 0)
+	if err != nil {
 		return nil, err
+	}
+	if len(cert.Leaf.Subject.Organization) == 0 { // its roles
+		return nil, outcome.Refuse(what, "their credentials are not for Talos, which alone tells of etcd and the nodes",
+			"remove `talos: false` from that person, and ask an admin to run `bastide up ENV`")
 	}
 	return vault.StandIn(e.Talos.Version, now)
 }
