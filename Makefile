@@ -183,6 +183,7 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	$(SOAK) -run '^TestSpeedOfAddOns$$' ./internal/talos/region
 	go test -run '^$$' -bench . -benchmem ./internal/plan
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
+	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./stories
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 
 bench-plan: cluster-tools ## only the table of plan with add-ons, beside status, up and, if it is there, OpenTofu

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/store"
+	"bastide/internal/talos"
 	"bastide/internal/ui"
 )
 
@@ -25,7 +26,9 @@ const kindSnapshots blueprint.Kind = "etcd-snapshots"
 
 // snapshots keeps the snapshots of etcd usable. The bucket has all that it remembers: a verdict next to each snapshot.
 func snapshots(ctx context.Context, r *round.Round) error {
-	if r.Status.Backup == nil || r.Status.Backup.Unread != nil { // status says why
+	// Only a node's answer proves the secrets bundle. With an outdated one, good snapshots would seem bad.
+	proven := slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+	if !proven || r.Status.Backup == nil || r.Status.Backup.Unread != nil { // status says why
 		r.Unsure()
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/store"
+	"bastide/internal/talos"
 )
 
 // stores is a bucket with its replica. A snapshot whose ID begins with x does not open.
@@ -110,6 +111,15 @@ func TestSnapshotsAreKeptOnce(t *testing.T) {
 		if got := c.play(t, idle, nil); got != c.second || idle.taken > 0 {
 			t.Errorf("%s, again: %q with %d locks, want %q", name, got, idle.taken, c.second)
 		}
+	}
+}
+
+func TestSnapshotsAreNotJudgedWithAnotherBundle(t *testing.T) {
+	r := roundOf(&estate.Estate{Maintenance: estate.Maintenance{Snapshots: true}})
+	r.Status.Nodes = []talos.NodeStatus{{State: talos.Foreign}}
+	r.Status.Backup = &status.Backup{All: new(stores).add("a", store.TakenBySchedule, 0, false).all}
+	if err := snapshots(t.Context(), r); err != nil || told(r) != "" || len(r.Origins.Unsure) != 1 {
+		t.Errorf("%q, %v", told(r), err)
 	}
 }
 
