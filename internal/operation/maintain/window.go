@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/talos"
+	"bastide/internal/talos/config"
 	"bastide/internal/ui"
 )
 
@@ -30,7 +31,10 @@ func withoutUpgrade(r *round.Round) []ui.Problem {
 	}
 	actions := r.Status.Survey.Plan().Actions
 	return slices.DeleteFunc(slices.Clone(r.Seen.Causes), func(p ui.Problem) bool {
-		return slices.ContainsFunc(actions, func(a plan.Action) bool { return a.Step.ID == p.Subject && upgrade.OfVersions(a) })
+		return slices.ContainsFunc(actions, func(a plan.Action) bool { return a.Step.ID == p.Subject && upgrade.OfVersions(a) }) ||
+			slices.ContainsFunc(r.Status.Checks, func(c talos.Check) bool {
+				return c.Node+": "+c.Name == p.Subject && c.Want == "v"+r.Estate.Kubernetes.Version && config.Earlier(c.Have, c.Want)
+			})
 	})
 }
 
