@@ -266,6 +266,9 @@ func (r *Region) trouble(e hardware.NodeEvent) error {
 		r.troubleMetal(e)
 		return nil
 	}
+	if e.Event == eventAge {
+		return r.ageObjects(e)
+	}
 	return r.opts.Trouble.Event(r.background, e)
 }
 

@@ -31,6 +31,10 @@ func (r *Region) checkTrouble(e hardware.NodeEvent) error {
 	if isImportEvent(e) {
 		return checkImportEvent(e)
 	}
+	if e.Event == eventAge {
+		_, err := eventDelay(e)
+		return err
+	}
 	if isMetalEvent(e) {
 		return checkMetalEvent(e)
 	}

@@ -9,9 +9,11 @@ import (
 )
 
 // EventRule is a node event. It happens at a call, or else when the script is loaded or that machine first boots.
-// Its node can also be a database or a snapshot. These are the events, with their params in brackets:
+// Its node can also be a database, a bucket or a snapshot. These are the events, with their params in brackets:
 //
 //   - power-loss, power-on, reboot: no clean stop; Scaleway's API shows no change (for).
+//   - hardware-fails: the machine stops, and no reboot starts it (off: true).
+//   - objects-age: the objects of a bucket get older (prefix, for).
 //   - partition, heal: no packets to other machines (from: [names]).
 //   - disk-order: other device names at the next boot.
 //   - boot-old-version: the other boot entry starts (version).

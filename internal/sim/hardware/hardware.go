@@ -293,6 +293,8 @@ type Store interface {
 	Reset()
 	// Buckets lists all buckets by name.
 	Buckets() []Bucket
+	// Age makes the objects of a bucket older whose keys have a prefix.
+	Age(bucket, prefix string, by time.Duration) error
 }
 
 // Bucket is a bucket and the amount of its content.

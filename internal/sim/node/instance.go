@@ -33,7 +33,7 @@ type instance struct {
 func (m *instance) powerOn(hw hardware.Machine) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.gone {
+	if m.gone || m.quirks.Dead {
 		return
 	}
 	if m.cancel != nil {

@@ -20,6 +20,7 @@ type quirks struct {
 	InstallerSays   string        // the installer fails with this, until healed
 	BrokenVersion   string        // the kubelet ends at each start on this version of Talos
 	OtherChassis    bool          // a server of a type EM-A11* writes to its disks whatever the IOMMU does
+	Dead            bool          // the machine does not start, until healed
 	SlowApply       time.Duration // an ApplyConfiguration takes this long (simulated)
 }
 

@@ -28,6 +28,18 @@ func troubles() map[string]trouble {
 			return nil
 		},
 		"power-on": func(f *Farm, m *instance, _ hardware.NodeEvent) error { f.switchOn(m); return nil },
+		// The machine stops, and no reboot starts it until the event comes again with `off: true`.
+		"hardware-fails": func(f *Farm, m *instance, e hardware.NodeEvent) error {
+			m.mu.Lock()
+			m.quirks.Dead = !off(e)
+			m.mu.Unlock()
+			if off(e) {
+				f.switchOn(m)
+			} else {
+				m.powerOff(errPoweredOff)
+			}
+			return nil
+		},
 		// The machine is reset.
 		"reboot": func(_ *Farm, m *instance, _ hardware.NodeEvent) error { m.reset(m.hardware()); return nil },
 		// No packet passes between the machine and others; `from` lists their names.
@@ -113,7 +125,7 @@ type trouble func(*Farm, *instance, hardware.NodeEvent) error
 
 // immediateTroubles are the events that need a machine that has run.
 var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true, "heal": true, "etcd-member-added": true,
-	"etcd-full": true}
+	"etcd-full": true, "hardware-fails": true}
 
 // Events lists the names of the node events.
 func Events() []string {
