@@ -1,0 +1,215 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	coordination "k8s.io/api/coordination/v1"
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/operation"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
+	"bastide/internal/vault"
+)
+
+// read adds the Leases and the records to a survey. It fails if Kubernetes cannot tell which nodes are Ready.
+func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error) {
+	w := World{Env: e.Path(), May: *e.Estate.Maintenance.Repair}
+	if err := cmp.Or(v.WrongCluster, v.Shut, e.Reachable(v)); err != nil {
+		return w, errors.New("bastide cannot reach the nodes")
+	}
+	if _, sure := v.Cluster.Joined(""); !sure {
+		return w, errors.New("the Kubernetes API does not answer")
+	}
+	api, err := v.Cluster.Kubernetes()
+	if err != nil {
+		return w, err
+	}
+	defer api.Close()
+	heard, err := leases(ctx, api)
+	if err != nil {
+		return w, err
+	}
+	records, err := readRecords(ctx, api)
+	if err != nil {
+		return w, err
+	}
+	p := v.Plan()
+	for _, of := range v.Estate.PossibleNodes() {
+		record := records[of.Name]
+		_, parts := v.Inventory.Node(of.Name)
+		if begun := !record.Replacement.At.IsZero() && !record.Replacement.Done; of.Extra && !slices.Contains(v.Estate.Extras, of.Name) && (!begun || !parts) {
+			continue
+		}
+		n := nodeOf(v, p, of)
+		n.Heard, n.Record = heard[n.Name], record
+		if n.ControlPlane && n.Kubelet == Ready && !n.Heard.IsZero() && (w.Now.IsZero() || n.Heard.Before(w.Now)) {
+			w.Now = n.Heard // the slowest of the clocks that may have timed an outage
+		}
+		w.Nodes = append(w.Nodes, n)
+	}
+	if w.Now.IsZero() {
+		return w, errors.New("no control plane node is Ready")
+	}
+	i := slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() || w.unfinished(n) })
+	if i < 0 {
+		return w, nil
+	}
+	if w.Blind = blind(v, p); w.Blind == "" {
+		for _, c := range talos.Failed(e.Served(ctx, v)) {
+			w.Blind = c.Node + ": " + c.Name + ": " + c.Have
+		}
+	}
+	if n := &w.Nodes[i]; w.May.Replace() > 0 && len(n.Parts) > 0 { // with a second such node, none is replaced
+		n.Data, err = v.Cluster.LocalData(ctx, n.Name)
+	}
+	return w, err
+}
+
+// leases says when each kubelet was last heard.
+func leases(ctx context.Context, api *kube.Client) (map[string]time.Time, error) {
+	all, err := kube.List[coordination.Lease](ctx, api, "/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
+	heard := map[string]time.Time{}
+	for _, l := range all {
+		if l.Spec.RenewTime != nil {
+			heard[l.Name] = l.Spec.RenewTime.Time
+		}
+	}
+	return heard, err
+}
+
+// ways are the resources between the nodes, and between them and this machine.
+var ways = []blueprint.Kind{blueprint.KindVPC, blueprint.KindPrivateNetwork, blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork,
+	blueprint.KindSecurityGroup, blueprint.KindSecurityRules,
+	blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend}
+
+// blind names what else could silence a node, or keep Kubernetes from noting that it is back.
+func blind(v *session.Survey, p plan.Plan) string {
+	if d := diagnosis.Of(v.Etcd); d.Cause != diagnosis.Healthy {
+		return d.What
+	}
+	if v.Stage != vault.Settled {
+		return "the secrets of the cluster are being replaced"
+	}
+	return first(p, func(a plan.Action) bool { return slices.Contains(ways, a.Step.Kind) })
+}
+
+// first describes the first of some steps that is not as the file says.
+func first(p plan.Plan, chosen func(plan.Action) bool) string {
+	for _, a := range p.Actions {
+		if a.Op != plan.Keep && chosen(a) {
+			return a.Step.ID + ": " + a.Reason
+		}
+	}
+	return ""
+}
+
+func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
+	seen := v.Cluster.Vitals(of.Name)
+	n := Node{Name: of.Name, Zone: of.Zone, ControlPlane: of.Role == estate.RoleControlPlane, Metal: of.Metal != nil, Frozen: of.Frozen,
+		Answers: seen.Answers, Emptied: seen.Emptied}
+	for _, part := range v.Inventory.Whole(n.Name).Parts {
+		n.Parts = append(n.Parts, part.CloudID)
+	}
+	server, product := serverOf(v, n.Name), "instance"
+	if n.Metal {
+		product = "baremetal"
+	}
+	handling := v.Inventory.Handling(server.CloudID)
+	n.Server, n.Power, n.Changed = server.CloudID, powerOf(v, n, server), handling.Changed
+	n.Restart = shell.Command("scw", product, "server", "reboot", server.CloudID, "zone="+server.Zone)
+	n.Unplugged = first(p, func(a plan.Action) bool {
+		return a.Step.Node == n.Name && slices.Contains([]blueprint.Kind{blueprint.KindPrivateNIC, blueprint.KindAddress, blueprint.KindPublicIP}, a.Step.Kind)
+	})
+	if seen.Node != nil {
+		n.UID = string(seen.Node.UID)
+		n.Kubelet, n.Since = kubeletOf(seen.Node)
+	}
+	switch {
+	case seen.Unwanted:
+		n.Handled = "the cluster autoscaler removes it"
+	case seen.Cordoner != "" && !seen.Emptied:
+		n.Handled = seen.Cordoner + " cordoned it"
+	case seen.Node != nil && slices.ContainsFunc(seen.Node.Spec.Taints, func(t core.Taint) bool { return t.Key == core.TaintNodeOutOfService }):
+		n.Handled = "it has the taint " + core.TaintNodeOutOfService
+	case handling.Rescue:
+		n.Handled = "its server boots a rescue system"
+	case handling.Protected && !n.Metal: // Elastic Metal is only rebooted, and its protection is against deletion
+		n.Handled = "its server is protected at Scaleway"
+	}
+	if !n.ControlPlane {
+		n.Differs = differs(v, p, of, n.works())
+	}
+	return n
+}
+
+// serverOf is empty for a node without a server.
+func serverOf(v *session.Survey, node string) plan.Observed {
+	step, _ := v.Graph.ServerOf(node)
+	return v.Live.Steps[step.ID]
+}
+
+func powerOf(v *session.Survey, n Node, server plan.Observed) Power {
+	power := v.Live.Steps[blueprint.ID(blueprint.KindPower, n.Name)]
+	state, _ := power.Spec.(blueprint.Power)
+	switch {
+	case server.CloudID == "":
+		return Gone
+	case n.Metal && server.Settled, !n.Metal && power.Settled && state.State == "running":
+		return Running
+	case n.Metal && server.Status == "stopped", !n.Metal && power.Settled:
+		return Off
+	}
+	return Changing
+}
+
+// neverReported is the reason that the controller manager gives if a kubelet registered its node, and nothing more.
+const neverReported = "NodeStatusNeverUpdated"
+
+func kubeletOf(node *core.Node) (Kubelet, time.Time) {
+	for _, c := range node.Status.Conditions {
+		if c.Type == core.NodeReady && c.Reason != neverReported && !c.LastTransitionTime.IsZero() {
+			states := map[core.ConditionStatus]Kubelet{core.ConditionTrue: Ready, core.ConditionFalse: NotReady, core.ConditionUnknown: Silent}
+			return states[c.Status], c.LastTransitionTime.Time
+		}
+	}
+	return Absent, time.Time{}
+}
+
+// settings are the kinds of steps that a new node gets from the file.
+var settings = []blueprint.Kind{blueprint.KindServer, blueprint.KindVolume, blueprint.KindMachine}
+
+// differs names something of the file that a new node would get, and that nobody has applied yet. The configuration of a dead
+// node cannot be read, so its pool and the control plane stand for it.
+func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string {
+	if of.MovesTo != "" || of.NextType != "" {
+		return "the file gives it " + strings.TrimSpace(of.MovesTo+" "+of.NextType)
+	}
+	alike := map[string]bool{}
+	for _, n := range v.Estate.Nodes() {
+		if n.Frozen || n.Pool != of.Pool && n.Role != estate.RoleControlPlane {
+			continue
+		}
+		if alike[n.Name] = true; v.Cluster.Vitals(n.Name).Outdated {
+			return n.Name + " does not run the file's Talos"
+		}
+	}
+	return first(p, func(a plan.Action) bool {
+		// A replacement takes the node's address out of the records of the edge, and puts it back.
+		if slices.Contains(a.Step.EdgeNodes(), of.Name) && !works && v.Cluster.Listed(of.Name) {
+			return a.Op == plan.Update
+		}
+		return (a.Op == plan.Update || a.Op == plan.Refuse) && alike[a.Step.Node] && slices.Contains(settings, a.Step.Kind)
+	})
+}

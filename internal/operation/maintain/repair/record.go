@@ -1,0 +1,58 @@
+package repair
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/talos"
+)
+
+// The ConfigMap has a Record in JSON for each node that was ever repaired.
+const (
+	configMaps = "/api/v1/namespaces/kube-system/configmaps"
+	recordName = "bastide-repairs"
+)
+
+func readRecords(ctx context.Context, api *kube.Client) (map[string]Record, error) {
+	var all core.ConfigMap
+	if err := api.Get(ctx, configMaps+"/"+recordName, &all); err != nil && !apierrors.IsNotFound(err) {
+		return nil, err
+	}
+	records := map[string]Record{}
+	for node, text := range all.Data {
+		var r Record
+		if err := json.Unmarshal([]byte(text), &r); err != nil {
+			return nil, fmt.Errorf("the key %s of the ConfigMap kube-system/%s is damaged, so remove it: %w", node, recordName, err)
+		}
+		records[node] = r
+	}
+	return records, nil
+}
+
+// write needs the lock.
+func (r Record) write(ctx context.Context, c *talos.Cluster, node string) error {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	change := core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: recordName}, Data: map[string]string{node: string(text)}}
+	if err = api.Patch(ctx, configMaps+"/"+recordName, change); apierrors.IsNotFound(err) {
+		err = api.Post(ctx, configMaps, change)
+	}
+	if err != nil {
+		return outcome.Fail("could not note the repair of "+node+" in the ConfigMap kube-system/"+recordName, "", "the next round tries again").Because(err)
+	}
+	return nil
+}

@@ -1,0 +1,187 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/node"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+)
+
+// Run takes at most one step of one repair. It makes no call for a healthy estate. While another run holds the lock, a
+// node may be down because of that run.
+func Run(ctx context.Context, r *round.Round) error {
+	if r.May.Repair == nil || r.Seen.Healthy || r.Busy || !r.Status.Survey.Inventory.HasServers() {
+		return nil
+	}
+	w, err := read(ctx, r.Env, r.Status.Survey)
+	if err != nil {
+		return unread(ctx, r, err)
+	}
+	d := Decide(w)
+	for _, text := range d.Notes {
+		r.Note(text)
+	}
+	for _, p := range d.Problems {
+		r.Report(p)
+	}
+	s := &step{Round: r, node: d.Node.Name}
+	switch d.Step {
+	case Nothing:
+	case Reboot:
+		_, err = r.Act(ctx, "reboot "+s.node, s.reboot)
+	case Remove, Create:
+		_, err = r.Act(ctx, "replace "+s.node, s.replace)
+	}
+	return err
+}
+
+// unread is a problem only if status has none that explains it.
+func unread(ctx context.Context, r *round.Round, err error) error {
+	st := r.Status
+	if st.APIErr == nil && len(st.Kubernetes) > 0 && st.ControlPlane.Works() {
+		return outcome.CannotTell("no node is repaired", "", "run `bastide status "+r.Path()+"`").Because(err)
+	}
+	r.Note("no node is repaired: " + err.Error())
+	return ctx.Err()
+}
+
+// step is one operation on one node.
+type step struct {
+	*round.Round
+	node  string
+	begun bool
+}
+
+// second decides again. A node that has come back, or anything else that has changed, ends the operation.
+func (s *step) second(ctx context.Context, v *session.Survey, steps ...Step) (World, Decision, error) {
+	w, err := read(ctx, s.Env, v)
+	if err != nil {
+		return w, Decision{}, outcome.CannotTell(s.node+" is not repaired", "", "the next round tries again").Because(err)
+	}
+	d := Decide(w)
+	if d.Node.Name == s.node && slices.Contains(steps, d.Step) {
+		return w, d, nil
+	}
+	for _, p := range d.Problems {
+		s.Report(p)
+	}
+	if s.begun {
+		return w, d, outcome.Fail(s.node+" was removed, and is not created again yet", "the estate has changed meanwhile", "run `bastide up "+s.Path()+"`")
+	}
+	return w, d, round.ErrNothing
+}
+
+func (s *step) reboot(ctx context.Context) error {
+	look := func(ctx context.Context) (*session.Survey, error) {
+		if s.Held() == nil {
+			return s.Status.Survey, nil
+		}
+		return s.Survey(ctx, session.Request{Limits: talos.Defaults()}) // with more patience than a round has
+	}
+	return operation.Run(ctx, s.Env, s.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
+		w, d, err := s.second(ctx, v, Reboot)
+		if err != nil {
+			return nil, err
+		}
+		power := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, s.node), Kind: blueprint.KindPower, Name: s.node, Node: s.node}
+		p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place, Actions: []plan.Action{{Step: power, Op: plan.Update, Disruption: plan.Reboot,
+			Reason: "it is dead since " + d.Node.Since.UTC().Format(time.RFC3339)}}}
+		return &operation.Proposal{Title: "reboot " + s.node, Plan: p, Apply: func(ctx context.Context, report operation.Report) error {
+			return s.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return s.restart(ctx, v, w, d.Node, power.ID) })
+		}}, nil
+	})
+}
+
+// forReturn is how long a round waits for a node after its reboot. Otherwise it would report each stage of the boot.
+const forReturn = 3 * time.Minute
+
+func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, id string) error {
+	begun, record := time.Now(), n.Record
+	record.Reboot = Attempt{Server: n.Server, Outage: n.Since, At: w.Now}
+	if err := record.write(ctx, v.Cluster, n.Name); err != nil { // a reboot that cannot be noted would come in each round
+		return err
+	}
+	s.Say(id, "rebooting its server")
+	if err := v.Cloud.Reboot(ctx, n.Name, serverOf(v, n.Name)); err != nil {
+		return err
+	}
+	record.Reboot.At, record.Reboot.Done = w.Now.Add(time.Since(begun)), true
+	if err := record.write(ctx, v.Cluster, n.Name); err != nil {
+		return err
+	}
+	s.Say(id, "waiting until it is Ready")
+	for end := time.Now().Add(min(forReturn, w.grace())); time.Now().Before(end); {
+		nodes, _ := v.Cluster.KubernetesNodes(ctx) // the next reading reports a failure
+		if slices.ContainsFunc(nodes, func(k talos.KubernetesNode) bool { return k.Name == n.Name && k.Ready }) {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(2 * time.Second):
+		}
+	}
+	return nil
+}
+
+func (s *step) replace(ctx context.Context) error {
+	renewal, err := node.Renew(s.Env, s.node)
+	if err != nil {
+		return err
+	}
+	err = operation.Run(ctx, s.Env, s.User, renewal.Look, func(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+		w, d, err := s.second(ctx, v.Survey, Remove, Create)
+		switch {
+		case err != nil:
+			return nil, err
+		case d.Step == Remove:
+			return renewal.Remove(v).After(func(ctx context.Context) error { return s.begin(ctx, v, w, d.Node) }), nil
+		}
+		return s.finish(v, d.Node, renewal.Create(v)), nil
+	})
+	if told, is := errors.AsType[*outcome.Error](err); is && told.Code == outcome.Refused && !s.begun && !errors.Is(err, store.ErrBusy) {
+		why := strings.ReplaceAll(strings.TrimSuffix(told.What+": "+told.Why, ": "), "\n", "; ")
+		s.Report(problem(s.node, causeObstacle, "is not replaced: "+why, told.Do))
+		return round.ErrNothing
+	}
+	return err
+}
+
+// begin notes what the replacement deletes, unless an earlier round has.
+func (s *step) begin(ctx context.Context, v *operation.Survey, w World, n Node) error {
+	if s.begun = true; w.unfinished(n) {
+		return nil
+	}
+	n.Record.Replacement = Attempt{Server: n.Server, Outage: n.Since, At: w.Now, UID: n.UID, Parts: n.Parts}
+	return n.Record.write(ctx, v.Cluster, n.Name)
+}
+
+// finish adds the end of the replacement to the creation of a node.
+func (s *step) finish(v *operation.Survey, n Node, p *operation.Proposal) *operation.Proposal {
+	create := p.Apply
+	p.Apply = func(ctx context.Context, report operation.Report) error {
+		s.begun = true
+		if n.old() && n.Power == Gone { // a kill came between the server and its Node
+			if err := v.Cluster.Forget(ctx, n.Name, true, func(string) {}); err != nil {
+				return err
+			}
+		}
+		if err := create(ctx, report); err != nil {
+			return err
+		}
+		n.Record.Replacement.Done = true
+		return n.Record.write(ctx, v.Cluster, n.Name)
+	}
+	return p
+}

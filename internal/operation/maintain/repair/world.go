@@ -1,0 +1,108 @@
+// Package repair reboots a dead worker, and replaces it if that does not help.
+//
+// A worker is dead if three witnesses agree: Kubernetes hears nothing of its kubelet, its Talos API does not answer, and
+// Scaleway says that its server runs. All other nodes have to work, one of them in its zone. That shows that the way to
+// the node is not what failed.
+//
+// Kubernetes knows since when: the controller manager sets the condition Ready to Unknown once in an outage, by its own
+// clock. So the present time is that of the control plane too, from its nodes' Leases. This machine's clock does not count.
+//
+// What was tried is in a ConfigMap, because a replacement deletes the server and the Node. A reboot counts only when it has
+// ended, and a replacement as soon as it begins. So a kill costs at most another reboot.
+package repair
+
+import (
+	"slices"
+	"time"
+
+	"bastide/internal/estate"
+)
+
+// World is all that a decision depends on.
+type World struct {
+	Env   string    // the environment, quoted for a command
+	Now   time.Time // by the clock of the control plane
+	May   estate.Repair
+	Blind string // why silence proves nothing now; empty if it does
+	Nodes []Node
+}
+
+// Node is what the witnesses say of one node.
+type Node struct {
+	Name, Zone                  string
+	ControlPlane, Metal, Frozen bool
+
+	Power     Power
+	Server    string    // its ID
+	Parts     []string  // the IDs of the server, its disks and its interface
+	Changed   time.Time // when the server last did
+	Restart   string    // the command that reboots the server
+	Unplugged string    // what is wrong with its place in the network
+
+	Answers bool // its Talos API does
+
+	Kubelet Kubelet
+	UID     string    // of the Kubernetes node
+	Since   time.Time // when Kubelet became what it is
+	Heard   time.Time // when its Lease was renewed, by the node's own clock
+	Emptied bool      // a run of bastide cordoned it
+
+	Handled string   // the sign that a person or another program works on it
+	Data    []string // that only its disks have
+	Differs string   // what a new node would get of the file that is not applied yet
+
+	Record Record
+}
+
+// Power is what Scaleway says of a server.
+type Power int
+
+// The states of a server.
+const (
+	Gone Power = iota
+	Off
+	Changing
+	Running
+)
+
+// Kubelet is what Kubernetes says of a node.
+type Kubelet int
+
+// The states of a kubelet.
+const (
+	Absent   Kubelet = iota // it has never reported
+	Silent                  // the condition Ready is Unknown
+	NotReady                // it says so itself
+	Ready
+)
+
+// Record is what was last tried for a node.
+type Record struct {
+	Reboot      Attempt `json:"reboot,omitzero"`
+	Replacement Attempt `json:"replacement,omitzero"`
+}
+
+// Attempt is a reboot or a replacement in one outage of one server.
+type Attempt struct {
+	Server string    `json:"server"`
+	Outage time.Time `json:"outage"`
+	At     time.Time `json:"at"`
+	Done   bool      `json:"done"`
+
+	// What a replacement deletes. It never deletes anything newer.
+	UID   string   `json:"uid,omitempty"`
+	Parts []string `json:"parts,omitempty"`
+}
+
+func (n Node) works() bool { return n.Power == Running && n.Answers && n.Kubelet == Ready }
+
+// in says whether an attempt was made in the node's present outage.
+func (a Attempt) in(n Node) bool { return a.Server == n.Server && a.Outage.Equal(n.Since) }
+
+// old says that Kubernetes still has the node that the last replacement set out to delete.
+func (n Node) old() bool { return n.UID != "" && n.UID == n.Record.Replacement.UID }
+
+// remains says that Scaleway still has some of that node, and nothing else in its place.
+func (n Node) remains() bool {
+	return len(n.Parts) > 0 && !slices.ContainsFunc(n.Parts, func(id string) bool { return !slices.Contains(n.Record.Replacement.Parts, id) })
+}
