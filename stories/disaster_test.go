@@ -23,6 +23,9 @@ func TestDisasters(t *testing.T) {
 		names, plain = rehearsal.DisasterNames(), "testdata/estates/three"
 	}
 	for _, name := range names {
+		if name == rehearsal.BadNight { // TestABadNight plays it
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			report := filepath.Join(t.TempDir(), "report.html")
 			env := plain

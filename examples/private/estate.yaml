@@ -82,6 +82,10 @@ edge: # docs/https.md; each host gets a DNS record and a certificate, behind one
   hosts:
     - {name: app.staging.example.org, service: web/site:80}
 
+maintenance: # docs/upkeep.md; what bastide maintain may do; try it with bastide rehearse examples/private --fault a-bad-night
+  defragment: true
+  repair: {rebootAfter: 15m, replaceAfter: 30m}
+
 tenants: # docs/tenants.md; their pods run in gVisor, and reach only each other, DNS and the internet
   pools: [system]
   namespaces:

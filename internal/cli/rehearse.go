@@ -75,6 +75,7 @@ estate uses no stand-ins.`,
 	flags.StringVar(&f.Fault, "fault", "", "disaster to rehearse")
 	completes(cmd, "fault", rehearsal.DisasterNames()...)
 	flags.StringVar(&f.Faults, "faults", "", "file with a fault script (see docs/simulator.md)")
+	flags.StringVar(&f.Alertmanager, "alertmanager", "", "also send the alerts of "+rehearsal.BadNight+" to an Alertmanager on this machine, such as http://127.0.0.1:9093")
 	flags.StringVar(&f.Nodes, "nodes", "simulated", nodesUsage)
 	completes(cmd, "nodes", "simulated", "real")
 	flags.Float64Var(&f.Speed, "speed", 20, "how much faster than the real region")

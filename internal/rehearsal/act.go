@@ -30,6 +30,11 @@ func (p *Play) Prepare(ctx context.Context, e *estate.Estate, a Act) (args, envi
 	for i := range e.ControlPlane.Count {
 		pairs = append(pairs, fmt.Sprintf("$%d", i+1), e.NodeName(estate.ControlPlanePool, i+1))
 	}
+	if a.Before != nil {
+		if err := a.Before(ctx, p); err != nil {
+			return nil, nil, err
+		}
+	}
 	if a.LoseEdge {
 		if err := p.loseEdge(ctx, e); err != nil {
 			return nil, nil, err

@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -39,8 +40,15 @@ func (p *Play) findData(ctx context.Context) error {
 	return nil
 }
 
-// callKubernetes makes one call through the door, which a shell holds open. So a rehearsal needs no kubectl.
+// callKubernetes makes one call.
 func (p *Play) callKubernetes(ctx context.Context, method, path, body string) error {
+	return p.throughDoor(ctx, func(kubeconfig, proxy string) error {
+		return callAs(ctx, kubeconfig, proxy, method, path, body, io.Discard)
+	})
+}
+
+// throughDoor makes calls while a shell holds the door open. So a rehearsal needs no kubectl.
+func (p *Play) throughDoor(ctx context.Context, calls func(kubeconfig, proxy string) error) error {
 	door := p.Command(ctx, "door", p.Stage.Env, "--", "sh", "-c", `echo "$KUBECONFIG"; echo "$HTTPS_PROXY"; read -r end; true`)
 	var said strings.Builder
 	door.Stderr = &said
@@ -60,7 +68,7 @@ func (p *Play) callKubernetes(ctx context.Context, method, path, body string) er
 		told = append(told, lines.Text())
 	}
 	if err = errors.New("the door did not open"); len(told) == 2 {
-		err = callAs(ctx, told[0], told[1], method, path, body)
+		err = calls(told[0], told[1])
 	}
 	_ = in.Close()
 	if failed := door.Wait(); failed != nil {
@@ -70,7 +78,7 @@ func (p *Play) callKubernetes(ctx context.Context, method, path, body string) er
 }
 
 // callAs calls Kubernetes with a kubeconfig of bastide. The nodes of a public estate are on this machine, and need no proxy.
-func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string) error {
+func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string, answer io.Writer) error {
 	text, err := os.ReadFile(kubeconfig)
 	if err != nil {
 		return err
@@ -98,7 +106,9 @@ func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string) e
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Content-Type", "application/json")
+	if req.Header.Set("Content-Type", "application/json"); method == http.MethodPatch {
+		req.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{admin}}}
 	if !strings.HasPrefix(req.URL.Host, "127.") {
 		transport.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(proxy) }
@@ -107,7 +117,8 @@ func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string) e
 	if err != nil {
 		return err
 	}
-	if err := resp.Body.Close(); err != nil || resp.StatusCode < http.StatusBadRequest {
+	_, err = io.Copy(answer, resp.Body)
+	if err := errors.Join(err, resp.Body.Close()); err != nil || resp.StatusCode < http.StatusBadRequest {
 		return err
 	}
 	return errors.New("the API server answers " + resp.Status)

@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ type Disaster struct {
 	Refuse func(*estate.Estate) error // optional: says why an estate cannot play it
 	// Guarded are the acts of an estate whose images have the firewall for the first boot, if they differ.
 	Guarded []Act
+	// ActsFor is in place of Acts, if they depend on what the file allows.
+	ActsFor func(*estate.Estate) []Act
 }
 
 // Act is one command, and what happens before it.
@@ -41,6 +44,11 @@ type Act struct {
 
 	Pause    time.Duration // passes first
 	LoseEdge bool          // first, a node of the edge loses power under load; later acts know it as $EDGE
+
+	Before   func(context.Context, *Play) error                  // optional; comes before the faults
+	Troubled bool                                                // the exit code 1 is as good as 0
+	Shows    string                                              // what Then checks
+	Then     func(context.Context, *Play) (seen string, _ error) // optional; comes after the command
 }
 
 var (
@@ -95,7 +103,7 @@ events: [{node: $1, event: boot-old-version, on: {rpc: Reboot, node: $1}}]`},
 	{Name: "slow-learner", Story: "etcd takes minutes to accept new members", Nodes: 3, Acts: []Act{
 		{Title: "up waits, and removes no member", Args: up, Faults: `
 events: [{node: $2, event: etcd-stuck-learner, params: {for: 150s}}, {node: $3, event: etcd-stuck-learner, params: {for: 150s}}]`}, well}},
-	etcdFull,
+	etcdFull, badNight,
 	{Name: "partition", Story: "no packet reaches a control plane node", Nodes: 3, Acts: []Act{create,
 		{Title: "status names the node", Args: status, Want: outcome.Failed, Faults: `
 events: [{node: $2, event: partition}]`},
@@ -133,7 +141,12 @@ func DisasterNamed(name string, e *estate.Estate) (Disaster, error) {
 			fmt.Sprintf("write controlPlane.count: %d, or choose another fault", d.Nodes))
 	}
 	if d.Refuse != nil {
-		return d, d.Refuse(e)
+		if err := d.Refuse(e); err != nil {
+			return d, err
+		}
+	}
+	if d.ActsFor != nil {
+		d.Acts = d.ActsFor(e)
 	}
 	return d, nil
 }

@@ -35,6 +35,9 @@ type Play struct {
 	gone    chan struct{} // closed when the region has ended
 
 	EdgeLoss *EdgeLoss // what lose-edge has measured
+
+	Alertmanager string // optional: also gets the alerts of a-bad-night
+	Inbox        *Inbox // has them; nil in other rehearsals
 }
 
 // Event is a line that a command prints with --output json while it runs.
@@ -98,6 +101,7 @@ func (p *Play) await(ctx context.Context) error {
 
 // Close stops the region.
 func (p *Play) Close() error {
+	p.Inbox.close()
 	if err := p.region.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}

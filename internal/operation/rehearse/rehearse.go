@@ -26,6 +26,7 @@ import (
 // Options are the flags of rehearse, and where it prints.
 type Options struct {
 	Dir, Faults, Fault, Nodes string
+	Alertmanager              string
 	Speed                     float64
 	Keep, Offline, RealCharts bool
 
@@ -51,6 +52,9 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 			"remove --nodes real")
 	}
 	if err := a.CanRun(e); err != nil {
+		return err
+	}
+	if err := a.checkAlertmanager(); err != nil {
 		return err
 	}
 	var trouble rehearsal.Disaster
@@ -97,7 +101,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	if err != nil {
 		return err
 	}
-	p.Debug = a.Debug
+	p.Debug, p.Alertmanager = a.Debug, a.Alertmanager
 	r := &rehearser{Options: a, file: e, play: p}
 	switch {
 	case d != nil:
@@ -116,6 +120,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 		d.report(r, &v, a.Speed)
 	}
 	r.reportEdge(&v)
+	r.reportAlerts()
 	if v.NotRehearsed = standIns; len(standIns) > 0 {
 		v.Sentence += ", with " + standInsFor(standIns)
 	}

@@ -26,6 +26,8 @@ type rehearser struct {
 	played []report.Fault
 	failed bool
 
+	troubled bool // the command that runs may leave problems
+
 	unverified []ui.NotRehearsed // checks of verify that could not run
 
 	disaster string // that is rehearsed; empty for the whole life
@@ -113,7 +115,7 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 	if progress != nil {
 		progress.End()
 	}
-	passed := err == nil && code == want
+	passed := err == nil && (code == want || r.troubled && code == outcome.Failed)
 	recorded(passed, words)
 	r.bars = append(r.bars, ui.Bar{Label: name, From: from, To: r.play.Elapsed(), Failed: !passed})
 	r.check(name, func() (bool, string) {
@@ -194,11 +196,20 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 			r.check(act.Title, func() (bool, string) { return false, err.Error() })
 			return
 		}
-		r.play.Further = environ
+		r.play.Further, r.troubled = environ, act.Troubled
 		if act.Kill > 0 {
 			r.runKilled(ctx, act, args)
 		} else if words := r.run(ctx, act.Title, act.Want, args...); !strings.Contains(words, act.Says) {
 			r.check("it says why", func() (bool, string) { return false, fmt.Sprintf("its messages lack %q: %s", act.Says, words) })
+		}
+		if r.troubled = false; act.Then != nil {
+			r.check(act.Shows, func() (bool, string) {
+				seen, err := act.Then(ctx, r.play)
+				if err != nil {
+					return false, err.Error()
+				}
+				return true, seen
+			})
 		}
 		r.reportAct(ctx, act, at)
 	}
