@@ -81,6 +81,14 @@ func backupState(ctx context.Context, v *session.Survey, all []store.Snapshot, e
 	return b
 }
 
+// ageOf is at least the age by the store's clock, which decides whether a snapshot is late.
+func ageOf(s *store.Snapshot) string {
+	if !s.Written.IsZero() && s.Written.Before(s.Taken) {
+		return ui.Age(s.Written)
+	}
+	return ui.Age(s.Taken)
+}
+
 // backupOf shows the snapshots of etcd, and returns their problem if they have one.
 func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 	if b == nil {
@@ -93,11 +101,11 @@ func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 		return newProblem(rankRest, causeBackupUnread, subjectBackup, "the snapshots of etcd could not be read: "+b.Unread.Error())
 	}
 	if b.Newest != nil {
-		shown.Newest, shown.Text = &b.Newest.Taken, "the newest is "+ui.Age(b.Newest.Taken)+" old"
+		shown.Newest, shown.Text = &b.Newest.Taken, "the newest is "+ageOf(b.Newest)+" old"
 	}
 	if b.Good != nil {
 		shown.Good = &b.Good.Taken
-		shown.Text += ", the newest that was checked " + ui.Age(b.Good.Taken)
+		shown.Text += ", the newest that was checked " + ageOf(b.Good)
 	}
 	switch {
 	case b.Missing(now):

@@ -35,7 +35,7 @@ func TestStatusOfSnapshots(t *testing.T) {
 		"snapshots come, and nobody looks":      {Backup{Newest: snap(2, -1)}, "", "etcd check ENV"},
 		"the last look was long ago":            {Backup{Newest: snap(2, -1), Good: snap(400, 200)}, "", "etcd check ENV"},
 		"the bucket could not be read":          {Backup{Unread: errors.New("403")}, "could not be read", ""},
-		"a clock that is wrong by ten years":    {Backup{Newest: &store.Snapshot{Taken: ago(-87600), Written: ago(13)}}, "late", ""},
+		"a clock that is wrong by ten years":    {Backup{Newest: &store.Snapshot{Taken: ago(-87600), Written: ago(13)}}, "late: the newest is 13h", ""},
 	} {
 		if !strings.HasPrefix(name, "no backup") {
 			c.backup.Every = 6 * time.Hour
