@@ -22,7 +22,7 @@ func TestWatchSaysWhatBeginsAndEnds(t *testing.T) {
 	read := func(change func(world)) Reading {
 		w := newWorld(t)
 		change(w)
-		return Reading{w.judge(), now}
+		return Reading{Status: w.judge(), At: now}
 	}
 	notReady := func(why string) Reading {
 		return read(func(w world) { w.Kubernetes[3].Ready, w.Kubernetes[3].Why = false, why })
