@@ -31,9 +31,7 @@ func (j *judge) credentials() {
 		if a.Step.Kind != blueprint.KindCredentials || a.Op == plan.Delete {
 			return false
 		}
-		if expires := len(a.Changes) == 1 && a.Changes[0].Attribute == "valid"; !expires {
-			j.out.Pending = append(j.out.Pending, a.Step.Name+" has no current credentials; "+issueAgain(j.Env, a.Step.Name))
-		}
+		j.out.Pending = append(j.out.Pending, a.Step.Name+" has no current credentials; "+issueAgain(j.Env, a.Step.Name))
 		return true
 	})
 }

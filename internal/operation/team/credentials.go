@@ -64,7 +64,7 @@ func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
 		want.Authorities, until = t.bundle.Issuer(), t.bundle.IssuesUntil(t.now)
 	}
 	spec := specOf(want)
-	ends := have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
+	ends := t.v.Request.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
 	if ends {
 		spec.Valid = "for 90 days"
 	}

@@ -55,6 +55,8 @@ type place struct {
 	user    keys
 	gateway string
 	strays  []plan.Stray
+
+	unattended bool
 }
 
 const file = `apiVersion: bastide/v1
@@ -88,7 +90,7 @@ func (p *place) open(people []string) *session.Session {
 // look gives the changes for a file with these people.
 func (p *place) look(people ...string) (*Team, []plan.Action) {
 	s := p.open(people)
-	v := &session.Survey{Estate: s.Estate, Inventory: &scaleway.Inventory{}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
+	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
 		Live: plan.Live{Steps: map[string]plan.Observed{}, Strays: p.strays}}
 	for _, step := range v.Graph.Steps {
 		if ip, is := step.Spec.(blueprint.GatewayIP); is {
@@ -149,6 +151,9 @@ func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
 		team, _ := p.look(people...)
 		access, _ := team.access(team.v.Live)
 		check(team.s.Vault().People().Write(must(team.bundle.Issue(team.v.Estate.People[1], access, time.Now().Add(-days*24*time.Hour))), ada.age))
+		p.unattended = true
+		p.want("", "", people...)
+		p.unattended = false
 		p.up(steps, "", people...)
 	}
 

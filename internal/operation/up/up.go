@@ -93,7 +93,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		return written
 	})
 	guards := guard.Ask(ctx, u.session)
-	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
 	var refused error
 	if u.guards, refused = guards(); err != nil || refused != nil {
 		return nil, cmp.Or(refused, err)
@@ -198,7 +198,7 @@ func (u *up) resume() string {
 // version of the environment, for a reader; it is optional.
 func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
 	guards := guard.Ask(ctx, e.Session)
-	v, err := e.Look(ctx, session.Request{Strict: true, Amend: withBase(e.Session, base)})
+	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, Amend: withBase(e.Session, base)})
 	changes, refused := guards()
 	if err != nil || refused != nil {
 		return plan.Plan{}, cmp.Or(refused, err)
