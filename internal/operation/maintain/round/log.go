@@ -36,6 +36,8 @@ func (l *Log) Next(r Result) (lines []string) {
 	if r.Err == nil && !slices.ContainsFunc(r.Problems, func(p ui.Problem) bool { return p.Cause == CauseTaskFailed }) {
 		l.Success = r.At
 	}
-	l.last = r
+	if r.Read { // otherwise no task has run
+		l.last = r
+	}
 	return append(lines, l.Watch.Next(seen)...)
 }
