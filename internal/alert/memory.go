@@ -43,6 +43,11 @@ func (r record) isOpen(id Identity) bool {
 	return i >= 0 && r[i].Open
 }
 
+func (r record) has(e entry) bool {
+	i := r.find(e.Identity)
+	return i >= 0 && r[i].Open == e.Open && r[i].At.Equal(e.At)
+}
+
 func (r record) open() (out []Alert) {
 	for _, e := range r {
 		if e.Open {
@@ -97,13 +102,17 @@ func (s *Sender) recall(ctx context.Context, name string, memories []Memory) []r
 	return copies
 }
 
-// remember writes the copies in which other alerts are open. It leaves those that it could not read.
+// remember writes the copies that lack the last message about an alert on which any copy is wrong. A copy that is
+// right can still be older than a wrong one, which a reader cannot correct. It leaves those that it could not read.
 func (s *Sender) remember(ctx context.Context, name string, copies []recalled, now time.Time) (notes []string) {
 	s.record = slices.DeleteFunc(s.record, func(e entry) bool {
 		return !e.Open && now.Sub(e.At) > endsKept && !slices.ContainsFunc(copies, func(c recalled) bool { return c.isOpen(e.Identity) })
 	})
+	disputed := func(e entry) bool {
+		return slices.ContainsFunc(copies, func(c recalled) bool { return e.Open != c.isOpen(e.Identity) })
+	}
 	for _, c := range copies {
-		if !slices.ContainsFunc(s.record, func(e entry) bool { return e.Open != c.isOpen(e.Identity) }) {
+		if !slices.ContainsFunc(s.record, func(e entry) bool { return disputed(e) && !c.has(e) }) {
 			continue
 		}
 		if c.err == nil {

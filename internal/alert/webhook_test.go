@@ -123,6 +123,29 @@ func TestOutageOfTheBucketLosesNoOpenAlert(t *testing.T) {
 	hears(t, to, "firing node-down w-1", "firing status-unread reading", "resolved status-unread reading", "resolved node-down w-1")
 }
 
+// A reader cannot correct the bucket, so its own copy has to outvote what an admin's run left there.
+func TestReaderOutvotesTheBucket(t *testing.T) {
+	to, b, folder := alerttest.Webhook(t), &bucket{}, alert.Folder(t.TempDir())
+	admin := func(r alert.Round) {
+		b.readOnly = false
+		new(alert.Sender).Send(t.Context(), r, hook(to.URL), b)
+	}
+	reader := func(alerts ...alert.Alert) {
+		b.readOnly = true
+		for range 3 {
+			new(alert.Sender).Send(t.Context(), found(alerts...), hook(to.URL), folder, b)
+		}
+	}
+	const began, ended = "firing node-down w-1", "resolved node-down w-1"
+	admin(found(node))
+	reader()
+	hears(t, to, began, ended)
+	reader(node)
+	admin(found())
+	reader(node)
+	hears(t, to, began, ended, began, ended, began)
+}
+
 func TestRecordSurvivesClocksAndDamage(t *testing.T) {
 	to, b := alerttest.Webhook(t), &bucket{}
 	send := func(r alert.Round, ahead time.Duration) {
