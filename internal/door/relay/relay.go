@@ -13,6 +13,7 @@ package relay
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -57,6 +58,8 @@ func Listen(port uint16) (net.Listener, error) {
 type Relay struct {
 	Kubernetes, Talos *API
 	Nodes             map[string]netip.Addr // by name
+
+	knockEvery time.Duration // 10 seconds by default, as talosctl pings
 }
 
 // Serve answers the one client that has this certificate (DER) and its key. stop closes the port and all connections.
@@ -114,8 +117,31 @@ type callerKey struct{}
 func (r *Relay) pass(w http.ResponseWriter, req *http.Request) {
 	own, _ := req.Context().Value(callerKey{}).(*caller) // Serve sets it
 	if req.ProtoMajor == 2 && strings.HasPrefix(req.Header.Get("Content-Type"), grpcType) {
+		go knock(req.Context(), own.talos, cmp.Or(r.knockEvery, 10*time.Second))
 		r.toTalos(own.talos).ServeHTTP(w, req)
 		return
 	}
 	r.toKubernetes(own.kubernetes).ServeHTTP(w, req)
+}
+
+// knock writes to a node until a call ends. A node that reboots can forget its connections without a word, and resets
+// them only when something arrives. talosctl 1.13 pings for that while it waits, but the relay answers those pings.
+//
+// apid hangs up on a client that pings often, so this is a request that gRPC refuses before any service sees it. A late
+// answer means nothing, because it can be behind a download.
+func knock(ctx context.Context, by http.RoundTripper, every time.Duration) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(every):
+		}
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://127.0.0.1/", nil) // API.connect chooses the server
+		if err != nil {
+			return
+		}
+		if answer, err := by.RoundTrip(req); err == nil {
+			_ = answer.Body.Close()
+		}
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -178,6 +179,71 @@ func TestTalos(t *testing.T) {
 	}
 	if _, err := c.Version(t.Context()); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "bastide door: Talos does not answer") {
 		t.Errorf("a node that is down gives %v", err)
+	}
+}
+
+// forgotten is a connection whose node can reboot without a word. It is reset by the next write.
+type forgotten struct {
+	net.Conn
+	rebooted *atomic.Bool
+}
+
+func (c forgotten) Write(p []byte) (int, error) {
+	if c.rebooted.Load() {
+		_ = c.Close()
+		return 0, syscall.ECONNRESET
+	}
+	return c.Conn.Write(p)
+}
+
+// knocks gets a value for each knock that the node has answered.
+type knocks struct {
+	http.RoundTripper
+	answered chan int
+}
+
+func (k knocks) RoundTrip(req *http.Request) (*http.Response, error) {
+	answer, err := k.RoundTripper.RoundTrip(req)
+	if err == nil {
+		select {
+		case k.answered <- answer.StatusCode:
+		default:
+		}
+	}
+	return answer, err
+}
+
+func TestQuietCallNoticesAReboot(t *testing.T) {
+	s := start(t, nil)
+	var rebooted atomic.Bool
+	dial := s.Talos.Dial
+	s.Talos.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := dial(ctx, network, address)
+		return forgotten{c, &rebooted}, err
+	}
+	s.knockEvery = time.Millisecond
+	events, err := s.talosctl(t).MachineClient.Events(t.Context(), &machineapi.EventsRequest{})
+	must(t, err)
+	_, err = events.Recv()
+	must(t, err)
+	rebooted.Store(true)
+	if _, err := events.Recv(); status.Code(err) != codes.Unavailable {
+		t.Errorf("got %v, want Unavailable", err)
+	}
+}
+
+// gRPC's server would hang up at the fourth ping.
+func TestKnocksKeepTheConnection(t *testing.T) {
+	s := start(t, nil)
+	by := knocks{s.Talos.transport(), make(chan int)}
+	go knock(t.Context(), by, time.Millisecond)
+	for range 10 {
+		if code := <-by.answered; code != http.StatusUnsupportedMediaType {
+			t.Errorf("a knock got %d", code)
+		}
+	}
+	if n := s.dials.Load(); n != 2 { // the first server is down
+		t.Errorf("%d dials", n)
 	}
 }
 
