@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -222,7 +220,7 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 	if bundle, err := s.Bundle(); err == nil {
 		addAuthorities(bundle.Expires())
 		for _, kind := range []string{"kubeconfig", "talosconfig"} {
-			for _, file := range filepath.SplitList(s.Getenv(strings.ToUpper(kind))) {
+			for _, file := range keptConfigs(s.Getenv, kind) {
 				if text, err := os.ReadFile(file); err == nil {
 					add(file, bundle.Expiry(text), 30*day, "run `bastide "+kind+" "+env+" --out "+shell.Word(file)+"`")
 				}
