@@ -227,9 +227,8 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 			}
 		}
 	}
-	if c := v.Reader; c != nil {
-		addAuthorities(c.AuthoritiesExpire())
-		add("the credentials of "+c.Name, c.Expires, 30*day, "ask an admin to run `bastide up "+env+"` and to commit "+s.Vault().People().Path(c.Name))
+	if v.Reader != nil {
+		addAuthorities(v.Reader.AuthoritiesExpire())
 	}
 	slices.SortFunc(out, func(a, b Expiry) int { return a.At.Compare(b.At) })
 	return out
