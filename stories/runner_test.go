@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/age"
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate/iam"
@@ -39,7 +40,7 @@ type runner struct {
 }
 
 func newRunner(t *testing.T) *runner {
-	installed(t, "bash", "curl", "jq", "sha256sum")
+	installed(t, "bash", "curl", "git", "jq", "sha256sum", "ssh-keygen")
 	p, e := performWith(t, "testdata/estates/one", "simulated")
 	r := &runner{t: t, play: p, checkout: t.TempDir(), comments: make(chan string, 9), secrets: map[string]variables{}}
 	succeeds(t, os.CopyFS(filepath.Join(r.checkout, "ci"), os.DirFS("../examples/ci")))
@@ -47,14 +48,33 @@ func newRunner(t *testing.T) *runner {
 	for _, a := range iam.Needed(e) {
 		key, err := p.NewKey(t.Context(), a)
 		succeeds(t, err)
-		r.secrets[variables{"scene-ci": "staging-plan", "scene-bastide": "staging"}[a.Name]] = variables{
+		r.secrets[variables{"scene-ci": "staging-review", "scene-bastide": "staging"}[a.Name]] = variables{
 			"SCW_ACCESS_KEY": key.AccessKey, "SCW_SECRET_KEY": *key.SecretKey, "COMMENT_TOKEN": "token",
 			"BASTIDE_AGE_IDENTITY": r.read(p.Stage.Dir, "age-identity.txt"),
 			"BASTIDE_SSH_IDENTITY": base64.StdEncoding.EncodeToString([]byte(r.read(p.Stage.Dir, "ssh_ed25519"))),
 		}
 	}
 	r.serve()
+	r.addReader()
 	return r
+}
+
+// addReader puts the person ci into the file, and their keys into the environment of the job plan.
+func (r *runner) addReader() {
+	identity, err := age.GenerateX25519Identity()
+	succeeds(r.t, err)
+	key := filepath.Join(r.t.TempDir(), "ci")
+	r.ends(true, "")(r.shell(`ssh-keygen -q -t ed25519 -N '' -f "$KEY"
+		echo "people: [{name: ci, role: reader, ageKey: $AGE, sshKey: $(cat "$KEY.pub")}]" >> envs/staging/estate.yaml
+		git init -q`, variables{"KEY": key, "AGE": identity.Recipient().String()}))
+	r.commit()
+	r.secrets["staging-plan"] = maps.Clone(r.secrets["staging-review"])
+	maps.Copy(r.secrets["staging-plan"], variables{"BASTIDE_AGE_IDENTITY": identity.String(),
+		"BASTIDE_SSH_IDENTITY": base64.StdEncoding.EncodeToString([]byte(r.read(key)))})
+}
+
+func (r *runner) commit() {
+	r.ends(true, "")(r.shell("git add envs/staging && git -c user.name=test -c user.email=test@example.org commit -qm change"))
 }
 
 func (r *runner) read(path ...string) string {
@@ -118,7 +138,7 @@ func (r *runner) github(name string) (log string, passed bool) {
 	succeeds(r.t, yaml.Unmarshal([]byte(r.read(r.checkout, "ci/github.yml")), &workflow))
 	job, dir := workflow.Jobs[name], r.t.TempDir()
 	known := variables{"vars.BASTIDE_RELEASE_URL": r.forge + "/release", "github.token": "token", "github.event.pull_request.number": "7",
-		"needs.plan.outputs.id": strings.TrimSpace(strings.TrimPrefix(r.outputs, "id="))}
+		"needs.review.outputs.id": strings.TrimSpace(strings.TrimPrefix(r.outputs, "id="))}
 	for name, value := range r.secrets[job.Environment] {
 		known["secrets."+name] = value
 	}
@@ -138,7 +158,7 @@ func (r *runner) github(name string) (log string, passed bool) {
 		out, ok := r.shell(step.Run, env)
 		log, passed = log+out, passed && ok
 	}
-	if name == "plan" && passed {
+	if name == "review" && passed {
 		r.outputs = r.read(dir, "output")
 	}
 	return log, passed
@@ -156,7 +176,8 @@ func (r *runner) gitlab(name string) (log string, passed bool) {
 	succeeds(r.t, yaml.Unmarshal([]byte(r.read(r.checkout, "ci/gitlab.yml")), &pipeline))
 	job := pipeline.Jobs[name]
 	env := []variables{pipeline.Variables, r.secrets[job.Environment.Name],
-		{"BASTIDE_RELEASE_URL": r.forge + "/release", "CI_API_V4_URL": r.forge, "CI_PROJECT_ID": "1", "CI_MERGE_REQUEST_IID": "7"}}
+		{"BASTIDE_RELEASE_URL": r.forge + "/release", "CI_API_V4_URL": r.forge, "CI_PROJECT_ID": "1", "CI_MERGE_REQUEST_IID": "7",
+			"CI_MERGE_REQUEST_DIFF_BASE_SHA": "HEAD^"}}
 	log, passed = r.shell(strings.Join(job.Script, "\n"), env...)
 	after, _ := r.shell(strings.Join(job.After, "\n"), env...)
 	return log + after, passed

@@ -33,19 +33,30 @@ func TestWorkflows(t *testing.T) {
 	r.ends(false, "FAILED")(r.shell("sh ci/bastide.sh version", variables{"BASTIDE_RELEASE_URL": r.forge + "/damaged"}))
 	r.ends(false, "--approved is empty")(r.github("apply"))
 
-	r.plans(r.github, true, "+ create server/scene-cp-1")
+	r.reviews(r.github, "+ create server/scene-cp-1")
 	r.ends(true, "scene is up")(r.github("apply"))
+
+	// A request shows the change of a machine configuration, and gives nothing to approve.
+	r.commit()
+	r.edit("kubernetes: {", "kubernetes: {etcd: {quota: 4GiB}, ")
+	r.plans(r.github, true, "quota-backend-bytes")
+	r.plans(r.gitlab, true, "! update machine/scene-cp-1 (reboot)")
+	r.ends(false, "a reader's plan has none")(r.gitlab("apply"))
+	r.edit("etcd: {quota: 4GiB}, ", "")
 
 	r.edit("198.51.100.7/32", "198.51.100.7/32, 198.51.100.8/32")
 	r.plans(r.gitlab, true, "! update gateway/scene-gateway (brief)")
-	r.ends(false, "lacks the permission")(r.shell("sh ci/bastide.sh up envs/staging --yes", r.secrets["staging-plan"], variables{"BASTIDE_RELEASE_URL": r.forge + "/release"}))
+	for environment, says := range map[string]string{"staging-plan": "only an admin may change", "staging-review": "lacks the permission"} {
+		r.ends(false, says)(r.shell("sh ci/bastide.sh up envs/staging --yes", r.secrets[environment], variables{"BASTIDE_RELEASE_URL": r.forge + "/release"}))
+	}
+	r.reviews(r.gitlab, "198.51.100.8/32")
 
 	// Another plan than the approved one changes nothing. A new plan can be approved.
 	r.edit("100.8/32", "100.9/32")
 	before := r.writes()
 	r.ends(false, "this is not the approved plan")(r.gitlab("apply"))
 	r.ends(false, "this is not the approved plan")(r.github("apply"))
-	r.plans(r.gitlab, true, "198.51.100.9/32")
+	r.reviews(r.gitlab, "198.51.100.9/32")
 	if after := r.writes(); after != before {
 		t.Errorf("%d calls changed something", after-before)
 	}
@@ -57,9 +68,10 @@ func TestWorkflows(t *testing.T) {
 		}
 	})
 	r.ends(false, "this is not the approved plan")(r.gitlab("apply"))
-	r.plans(r.gitlab, true, "198.51.100.10/32")
+	r.reviews(r.gitlab, "198.51.100.10/32")
 	r.ends(true, "scene is up")(r.gitlab("apply"))
-	r.plans(r.github, true, "nothing to do")
+	r.reviews(r.github, "nothing to do")
+	r.plans(r.github, true, "no change in what was compared")
 
 	r.edit("count: 1", "count: many")
 	r.ends(false, "envs/staging is not valid")(r.gitlab("rehearse"))
@@ -89,9 +101,19 @@ func (r *runner) plans(run func(string) (string, bool), well bool, says string) 
 	}
 }
 
+// reviews runs the job review and checks its plan.
+func (r *runner) reviews(run func(string) (string, bool), says string) {
+	r.t.Helper()
+	r.ends(true, "the report is in plan.html")(run("review"))
+	if plan := r.read(r.checkout, "plan.md"); !strings.Contains(plan, says) || strings.Contains(plan, "not compared") {
+		r.t.Fatalf("this is not a whole plan with %q:\n%s", says, plan)
+	}
+}
+
 func (r *runner) edit(old, with string) {
 	file := filepath.Join(r.checkout, "envs/staging/estate.yaml")
 	succeeds(r.t, os.WriteFile(file, []byte(strings.Replace(r.read(file), old, with, 1)), 0o600))
+	r.commit()
 }
 
 func (r *runner) writes() int {

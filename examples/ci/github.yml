@@ -24,14 +24,46 @@ jobs:
         if: always()
         with: {name: rehearsal, path: rehearsal.html, overwrite: true}
 
-  plan:
-    if: github.event_name == 'push' || github.event.pull_request.head.repo.full_name == github.repository
+  plan: # it runs the code of any branch, so its keys are those of a reader
+    if: github.event.pull_request.head.repo.full_name == github.repository
     runs-on: [self-hosted, linux] # its address is in admin.cidrs
     timeout-minutes: 20
-    environment: staging-plan # with the key that only reads
+    environment: staging-plan # with a reader's keys, and the API key that only reads
     permissions:
       contents: read
       pull-requests: write
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false, fetch-depth: 2} # the request merged, and the main branch
+      - run: rm -rf .base && mkdir .base && git archive HEAD^ | tar -x -C .base
+      - env:
+          SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
+          SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
+          BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+        run: sh ci/bastide.sh plan "$ESTATE" --base ".base/$ESTATE" --output markdown --report plan.html > plan.md
+      - name: Show the plan, or why it failed
+        if: always()
+        env:
+          TOKEN: ${{ github.token }}
+          REQUEST: ${{ github.event.pull_request.number }}
+        run: |
+          cat plan.md >> "$GITHUB_STEP_SUMMARY"
+          if [ -s plan.md ]; then
+            jq --raw-input --slurp '{body: .}' plan.md |
+              curl --fail --silent --show-error --output /dev/null --header "Authorization: Bearer $TOKEN" \
+                --header 'Content-Type: application/json' --data-binary @- \
+                "$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/issues/$REQUEST/comments"
+          fi
+      - uses: actions/upload-artifact@v5
+        if: always()
+        with: {name: plan, path: plan.html, overwrite: true}
+
+  review: # the whole plan, with the ID to approve
+    if: github.event_name == 'push'
+    runs-on: [self-hosted, linux]
+    timeout-minutes: 20
+    environment: staging-review # only for main, with an admin's keys, and the API key that only reads
     outputs:
       id: ${{ steps.plan.outputs.id }}
     steps:
@@ -46,26 +78,15 @@ jobs:
         run: |
           sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
           sed -n '1s/^<!-- bastide plan \([0-9a-f]*\) -->$/id=\1/p' plan.md >> "$GITHUB_OUTPUT"
-      - name: Show the plan, or why it failed
-        if: always()
-        env:
-          TOKEN: ${{ github.token }}
-          REQUEST: ${{ github.event.pull_request.number }}
-        run: |
-          cat plan.md >> "$GITHUB_STEP_SUMMARY"
-          if [ "$REQUEST" ] && [ -s plan.md ]; then
-            jq --raw-input --slurp '{body: .}' plan.md |
-              curl --fail --silent --show-error --output /dev/null --header "Authorization: Bearer $TOKEN" \
-                --header 'Content-Type: application/json' --data-binary @- \
-                "$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/issues/$REQUEST/comments"
-          fi
+      - if: always()
+        run: cat plan.md >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v5
         if: always()
         with: {name: plan, path: plan.html, overwrite: true}
 
   apply:
     if: github.event_name == 'push'
-    needs: [rehearse, plan]
+    needs: [rehearse, review]
     runs-on: [self-hosted, linux]
     environment: staging # with required reviewers, only for main, and with the key that writes
     concurrency: {group: bastide-staging, cancel-in-progress: false}
@@ -77,5 +98,5 @@ jobs:
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
           BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
-          PLAN_ID: ${{ needs.plan.outputs.id }}
+          PLAN_ID: ${{ needs.review.outputs.id }}
         run: exec sh ci/bastide.sh up "$ESTATE" --approved "$PLAN_ID"

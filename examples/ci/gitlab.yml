@@ -7,7 +7,7 @@ workflow:
 variables:
   ESTATE: envs/staging
 default:
-  image: buildpack-deps:stable-curl
+  image: buildpack-deps:stable-scm
 
 rehearse: # it needs no secret, so it also runs for forks
   stage: test
@@ -17,31 +17,44 @@ rehearse: # it needs no secret, so it also runs for forks
     - sh ci/bastide.sh rehearse "$ESTATE" --real-charts --report rehearsal.html
   artifacts: {when: always, expose_as: rehearsal, paths: [rehearsal.html]}
 
-plan:
+plan: # it runs the code of any branch, so its keys are those of a reader
   stage: test
   timeout: 20m
   tags: [bastide] # a runner whose address is in admin.cidrs
-  environment: {name: staging-plan, action: prepare} # with the key that only reads
+  environment: {name: staging-plan, action: prepare} # with a reader's keys, and the API key that only reads
+  variables: {GIT_DEPTH: 0}
   rules:
-    - if: $CI_MERGE_REQUEST_IID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID != $CI_MERGE_REQUEST_PROJECT_ID
-      when: never
-    - when: on_success
+    - if: $CI_MERGE_REQUEST_IID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID
   script:
-    - sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
+    - rm -rf .base && mkdir .base && git -c safe.directory="$PWD" archive "$CI_MERGE_REQUEST_DIFF_BASE_SHA" | tar -x -C .base
+    - sh ci/bastide.sh plan "$ESTATE" --base ".base/$ESTATE" --output markdown --report plan.html > plan.md
   after_script: # show the plan, or why it failed
     - cat plan.md
     - |
-      if [ "$CI_MERGE_REQUEST_IID" ] && [ "$COMMENT_TOKEN" ] && [ -s plan.md ]; then
+      if [ "$COMMENT_TOKEN" ] && [ -s plan.md ]; then
         curl --fail --silent --show-error --output /dev/null --header "Authorization: Bearer $COMMENT_TOKEN" \
           --data-urlencode body@plan.md "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
       fi
   artifacts: {when: always, access: developer, expose_as: plan, paths: [plan.html, plan.md]}
 
+review: # the whole plan, with the ID to approve
+  stage: test
+  timeout: 20m
+  tags: [bastide]
+  environment: {name: staging-review, action: prepare} # with an admin's keys, and the API key that only reads, in protected variables
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  script:
+    - sh ci/bastide.sh plan "$ESTATE" --output markdown --report plan.html > plan.md
+  after_script:
+    - cat plan.md
+  artifacts: {when: always, access: developer, paths: [plan.html, plan.md]}
+
 apply:
   stage: deploy
   timeout: 6h
   tags: [bastide]
-  needs: [rehearse, plan]
+  needs: [rehearse, review]
   environment: {name: staging} # with the key that writes, in protected variables
   resource_group: bastide-staging
   rules:
