@@ -68,6 +68,7 @@ type Session struct {
 	wrote   atomic.Bool          // something was changed, or may have been
 	keys    sync.Map             // API keys of programs in the cluster, by the add-on's name
 	noticed sync.Map             // the texts of noticeOnce
+	pools   sync.Map             // of connections to Scaleway, as the *func() that closes each
 	warned  sync.Map             // texts that Warn has printed
 
 	reading sync.Map     // a lock for each of keys, while it is read
@@ -115,11 +116,14 @@ func New(e *estate.Estate, c Config) *Session {
 	return s
 }
 
-// Close closes the door, if it is open.
+// Close closes the door, if it is open, and the connections to Scaleway.
 func (s *Session) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dismiss()
+	for closeIdle := range s.pools.Range {
+		(*closeIdle.(*func()))()
+	}
 	var err error
 	if s.opened != nil {
 		err = s.opened.Close()
@@ -188,7 +192,7 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 // API returns the options for all calls to Scaleway.
 func (s *Session) API() api.Options {
 	o := api.Options{Estate: s.Estate, UserAgent: s.config.UserAgent, LookupEnv: s.config.LookupEnv, Notice: s.config.Notice,
-		Learnt: s.config.Learnt}
+		Learnt: s.config.Learnt, Opened: func(closeIdle func()) { s.pools.Store(&closeIdle, true) }}
 	if !s.config.Writes {
 		o.Decorators = append(o.Decorators, api.ReadOnly())
 	}

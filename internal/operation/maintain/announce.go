@@ -53,6 +53,7 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 		c := k.Config
 		c.Writes = true
 		s = session.New(e, c)
+		defer func() { _ = s.Close() }()
 	}
 	// A round that ran out of time is worth an alert. Each call has its own limit.
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))

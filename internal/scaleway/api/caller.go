@@ -39,6 +39,8 @@ type Options struct {
 	// Learnt gets every password that is created or read, so that no output ever
 	// holds one; nil is allowed.
 	Learnt func(secrets ...string)
+
+	Opened func(closeIdle func()) // gets each pool of connections; optional
 }
 
 // Caller is who calls Scaleway, for which project, and how patiently. It is safe for
@@ -156,6 +158,9 @@ func (o Options) network(service string, insecure bool) http.RoundTripper {
 	base.MaxIdleConnsPerHost = 32
 	if insecure {
 		base.TLSClientConfig = &tls.Config{InsecureSkipVerify: true} // the user's explicit wish
+	}
+	if o.Opened != nil {
+		o.Opened(base.CloseIdleConnections)
 	}
 	network := trace.HTTP(service, base)
 	for i := len(o.Decorators) - 1; i >= 0; i-- {
