@@ -1,0 +1,1 @@
+machine: {sysctls: {net.core.somaxconn: "1024"}}
