@@ -1,8 +1,10 @@
 package talos
 
 import (
+	"context"
 	"slices"
 
+	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
 )
 
@@ -43,6 +45,29 @@ func (c *Cluster) Lag() (l Lag) {
 	slices.Sort(l.Others)
 	l.Unfinished = len(l.Others) == 0 && (len(c.due) > 0 || len(c.inOlderForm(c.observed)) > 0)
 	return l
+}
+
+// RolledBack names the nodes that had the file's Talos installed, and have booted their older system since. It asks
+// each node that is behind.
+func (c *Cluster) RolledBack(ctx context.Context) (nodes []string, err error) {
+	for _, seen := range c.observed.sights {
+		if seen.node.Frozen || seen.contact.state != Ours || seen.err != nil || seen.runs.talos == c.estate.Talos.Version {
+			continue
+		}
+		var e bootEntries
+		s, err := c.open(seen.node)
+		if err == nil {
+			e, _, err = s.bootEntries(ctx)
+			s.close()
+		}
+		if err != nil {
+			return nil, outcome.CannotTell("could not read whether "+seen.node.Name+" was rolled back", "", "run the command again").Because(err)
+		}
+		if e.New.Talos == c.estate.Talos.Version && seen.runs.system().is(e.Old) && e.Boot != seen.runs.boot {
+			nodes = append(nodes, seen.node.Name)
+		}
+	}
+	return nodes, nil
 }
 
 // lagOf says whether a node's programs of Kubernetes are behind the file or ahead of it, and whether its

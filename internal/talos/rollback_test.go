@@ -100,3 +100,20 @@ func TestWhatARollbackFindsFirst(t *testing.T) {
 		})
 	}
 }
+
+func TestARollbackIsNoPlainLag(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up()
+	s.upgraded("v1.13.6", "cp-1", "cp-2", "cp-3")
+	s.farm.with("staging-cp-2", func(n *fakeNode) { n.version = "v1.13.5" })
+	s.farm.with("staging-cp-3", func(n *fakeNode) { n.version, n.boot = "v1.13.5", 0 }) // it has not rebooted yet
+	for file, want := range map[string]string{"v1.13.6": "staging-cp-2", "v1.13.7": ""} {
+		s.estate.Talos.Version = file
+		if _, err := s.rerun().observe(); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.cluster.RolledBack(t.Context()); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("with %s in the file: %q, want %q: %v", file, got, want, err)
+		}
+	}
+}

@@ -56,6 +56,15 @@ func upgradeInWindow(ctx context.Context, r *round.Round) error {
 		what, name = "finish the last upgrade", "the rest of the last upgrade"
 	}
 	why := holdsUp(r, upgrade.Besides(r.Status.Survey))
+	if why == "" && r.Admin { // a rollback leaves the file as it is, and a round must not undo it
+		back, err := r.Status.Survey.Cluster.RolledBack(ctx)
+		if err != nil {
+			return err
+		}
+		if len(back) > 0 {
+			why = "needs a person, because " + strings.Join(back, ", ") + " went back to the older Talos"
+		}
+	}
 	if why == "" {
 		_, err := r.Act(ctx, what, patiently(r, 3*time.Minute, carryOut))
 		return err
