@@ -70,6 +70,10 @@ type pair struct {
 	Authorities string `json:"authorities"`
 }
 
+// noTalosRole is a role that Talos does not know, so it refuses every call. A certificate without any role would be
+// an admin's on Talos 1.13: apid then passes on the role that the caller names in its metadata.
+const noTalosRole = "bastide:none"
+
 // Issue signs the credentials of a person who is no admin. They carry no right in Kubernetes: bindings of
 // the person's own group give those.
 func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credentials, error) {
@@ -83,7 +87,7 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 	}
 	c := &Credentials{Name: p.Name, Role: p.Role, Groups: p.Groups, Access: access, issued: IssuedFor(p, access)}
 	_, c.othersExpire = b.Expires()
-	var roles []string // without one, Talos refuses every call
+	roles := []string{noTalosRole}
 	if p.ReadsTalos() {
 		roles = []string{string(role.Reader)}
 	}

@@ -62,7 +62,7 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 		{founder, "O=os:admin", "CN=admin,O=system:masters"},
 		{benKeys, "CN=ben,O=os:admin", "CN=ben,O=system:masters"},
 		{adaKeys, "CN=ada,O=os:reader", "CN=ada,O=" + ada.Group()},
-		{cleoKeys, "CN=cleo", "CN=cleo,O=" + cleo.Group()},
+		{cleoKeys, "CN=cleo,O=bastide:none", "CN=cleo,O=" + cleo.Group()}, // never without a role
 	} {
 		bundle, credentials, err := user(c.keys).Open(now)
 		if err != nil {

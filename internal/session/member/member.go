@@ -2,7 +2,10 @@
 package member
 
 import (
+	"slices"
 	"time"
+
+	"github.com/siderolabs/talos/pkg/machinery/role"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -25,7 +28,7 @@ func StandIn(e *estate.Estate, c *vault.Credentials, now time.Time) (*vault.Bund
 	if err != nil {
 		return nil, err
 	}
-	if len(cert.Leaf.Subject.Organization) == 0 { // its roles
+	if !slices.Contains(cert.Leaf.Subject.Organization, string(role.Reader)) {
 		return nil, outcome.Refuse(what, "their credentials are not for Talos, which alone tells of etcd and the nodes",
 			"remove `talos: false` from that person, and ask an admin to run `bastide up ENV`")
 	}
