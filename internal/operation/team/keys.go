@@ -37,6 +37,11 @@ func (t *Team) keys() {
 			s.Why = "it is not in the file, but it is your only way in"
 			strays = append(strays, s)
 			t.pending("the SSH key " + s.Name + " still opens the bastion, because you have no other; an admin with a key of the file has to run `bastide up " + t.s.Path() + "`")
+		case t.mayBeShared(s):
+			s.Why = "it is not in the file, but it may be a colleague's " + t.homeEntry()
+			strays = append(strays, s)
+			t.pending("the SSH key " + s.Name + " stays, because " + t.homeEntry() + " is another key on each machine; " +
+				"write the keys themselves into admin.sshKeys, and `bastide up " + t.s.Path() + "` deletes all others")
 		default:
 			t.afterwards[s.Step] = t.shared(s.Name)
 			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true, Spec: s.Spec,
@@ -98,14 +103,29 @@ func (t *Team) shared(key string) []string {
 		"(scw vpc-gw gateway refresh-ssh-keys-v2); if that file has the key, its next up registers it again, for all bastions of the project"}
 }
 
-// personal warns of an entry that means another key on each machine.
-func (t *Team) personal() []string {
+// homeEntry is an entry of admin.sshKeys that means another key on each machine; empty if there is none.
+func (t *Team) homeEntry() string {
 	for _, entry := range t.v.Estate.Admin.SSHKeys {
 		if strings.HasPrefix(entry, "~") {
-			return []string{"if it is a colleague's " + entry + ", write the key itself into the file to keep it"}
+			return entry
 		}
 	}
-	return nil
+	return ""
+}
+
+// mayBeShared says that a key which is not in the file here may be in it on a colleague's machine. In an estate
+// without people, admins share such an entry, and each up would delete the keys of all others.
+func (t *Team) mayBeShared(s plan.Stray) bool {
+	key, _ := s.Spec.(blueprint.SSHKey)
+	return t.homeEntry() != "" && !key.Disabled && len(t.v.Estate.People)+len(t.issued) == 0 && !t.adminLeft
+}
+
+// personal warns of such an entry.
+func (t *Team) personal() []string {
+	if t.homeEntry() == "" {
+		return nil
+	}
+	return []string{"if it is a colleague's " + t.homeEntry() + ", write the key itself into the file to keep it"}
 }
 
 // fingerprint lets the user recognise a key, as ssh-keygen -l prints it.

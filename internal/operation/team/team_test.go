@@ -57,6 +57,7 @@ type place struct {
 	strays  []plan.Stray
 
 	unattended bool
+	home       bool // the file has no people, and the user's SSH key as a path in the home directory
 }
 
 const file = `apiVersion: bastide/v1
@@ -90,6 +91,9 @@ func (p *place) open(people []string) *session.Session {
 // look gives the changes for a file with these people.
 func (p *place) look(people ...string) (*Team, []plan.Action) {
 	s := p.open(people)
+	if e := s.Estate; p.home {
+		e.Secrets.Recipients, e.Admin.SSHKeys, e.People = e.Recipients(), []string{"~/.ssh/id_ed25519.pub"}, nil
+	}
 	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
 		Live: plan.Live{Steps: map[string]plan.Observed{}, Strays: p.strays}}
 	for _, step := range v.Graph.Steps {
@@ -184,4 +188,14 @@ func TestNobodyLosesTheirLastSSHKey(t *testing.T) {
 	p.want("delete ssh-key/old", "", me.as("me", "admin"))
 	p.user.private = old.private
 	p.want("", "you have no other", me.as("me", "admin"))
+}
+
+func TestAPathInTheHomeDirectoryKeepsTheKeysOfColleagues(t *testing.T) {
+	me, colleague := newKeys(), newKeys()
+	p := newPlace(t, me, me.as("me", "admin"))
+	p.strays = []plan.Stray{{Kind: blueprint.KindSSHKey, Step: "ssh-key/theirs", Name: "theirs", Spec: blueprint.SSHKey{PublicKey: colleague.ssh}}}
+	p.home = true
+	p.want("", "write the keys themselves into admin.sshKeys", me.as("me", "admin"))
+	p.home = false
+	p.want("delete ssh-key/theirs", "", me.as("me", "admin"))
 }
