@@ -116,5 +116,5 @@ func (inv *Inventory) RegisteredKeys() (keys []string, known bool) {
 			keys = append(keys, bareKey(k.PublicKey))
 		}
 	}
-	return keys, !inv.keysUnreadable
+	return keys, !inv.KeysUnreadable
 }

@@ -89,7 +89,7 @@ type Inventory struct {
 	estate         string
 	file           *estate.Estate
 	keys           []*iam.SSHKey
-	keysUnreadable bool
+	KeysUnreadable bool
 	listings       *found
 	sharedVPC      string            // the VPC of an imported network, if it is not the estate's
 	snapshots      []*block.Snapshot // those that the file's snapshot name means

@@ -214,7 +214,7 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 
 // key finds a public key among all of the project's, the estate's or not.
 func (inv *Inventory) key(want blueprint.SSHKey) (id, status string) {
-	if inv.keysUnreadable {
+	if inv.KeysUnreadable {
 		return "", "assumed to exist"
 	}
 	for _, k := range inv.keys {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"bastide/internal/door"
@@ -48,7 +49,7 @@ func (t *Team) credentials() (err error) {
 		}
 		id, have := blueprint.ID(blueprint.KindCredentials, name), t.issued[name]
 		if i < 0 { // otherwise the person is an admin now
-			t.afterwards[id] = append(t.foreignKey(name, have), t.stillValid(name, have)...)
+			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), fromGroups(name, have), t.stillValid(name, have))
 		}
 		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
 	}
@@ -102,6 +103,14 @@ func specOf(i vault.Issued) blueprint.Credentials {
 }
 
 func day(at time.Time) string { return at.UTC().Format(time.DateOnly) }
+
+// fromGroups says what outlives the rights of a person's groups. bastide does not know what was bound to them.
+func fromGroups(name string, have vault.Issued) []string {
+	if !strings.HasPrefix(have.Role, "groups ") {
+		return nil
+	}
+	return []string{name + " had the " + have.Role + "; replace the Secrets that these may read, and the service accounts that they may use: their tokens stay valid"}
+}
 
 // stillValid says what old credentials give without any binding. Talos shows its readers the manifests that it
 // applies, and one of them has the token with which kubelets join.

@@ -93,6 +93,15 @@ func (t *Team) foreignKey(name string, have vault.Issued) (lines []string) {
 	return lines
 }
 
+// unseenKey says that the SSH key of a person who left stays, if this run cannot read the project's keys.
+func (t *Team) unseenKey(name string) []string {
+	if !t.v.Inventory.KeysUnreadable || t.v.Estate.Public() {
+		return nil
+	}
+	return []string{"an SSH key of " + name + " still opens the bastion, because your API key may not read the project's keys; " +
+		"run `bastide up " + t.s.Path() + "` with one that has SSHKeysFullAccess, and check `scw iam ssh-key list`"}
+}
+
 // shared says what the deletion of a key means for other estates. All keys of a project open all its bastions.
 func (t *Team) shared(key string) []string {
 	others := slices.Compact(slices.Sorted(slices.Values(t.v.Inventory.Others)))

@@ -30,6 +30,9 @@ func (t *Team) recipients() error {
 	}
 	id := t.v.Graph.AddFile(t.v.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
 	t.afterwards[id], t.adminLeft = secrets.StillKnown(turnover, t.s.Path()), len(turnover.Left) > 0
+	if t.adminLeft {
+		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)
+	}
 	if others := t.unknownKeys(); t.adminLeft && len(others) > 0 {
 		for _, k := range others {
 			t.afterwards[id] = append(t.afterwards[id], "the project's SSH key "+k.Name+" is not in the file, and opens the bastion; if it is that admin's: "+k.Removal)

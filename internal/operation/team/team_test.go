@@ -57,6 +57,7 @@ type place struct {
 	strays  []plan.Stray
 
 	unattended bool
+	blind      bool // the API key may not read SSH keys
 	home       bool // the file has no people, and the user's SSH key as a path in the home directory
 }
 
@@ -94,7 +95,7 @@ func (p *place) look(people ...string) (*Team, []plan.Action) {
 	if e := s.Estate; p.home {
 		e.Secrets.Recipients, e.Admin.SSHKeys, e.People = e.Recipients(), []string{"~/.ssh/id_ed25519.pub"}, nil
 	}
-	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
+	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{KeysUnreadable: p.blind}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
 		Live: plan.Live{Steps: map[string]plan.Observed{}, Strays: p.strays}}
 	for _, step := range v.Graph.Steps {
 		if ip, is := step.Spec.(blueprint.GatewayIP); is {
@@ -198,4 +199,16 @@ func TestAPathInTheHomeDirectoryKeepsTheKeysOfColleagues(t *testing.T) {
 	p.want("", "write the keys themselves into admin.sshKeys", me.as("me", "admin"))
 	p.home = false
 	p.want("delete ssh-key/theirs", "", me.as("me", "admin"))
+}
+
+func TestUpNamesWhatItCannotEnd(t *testing.T) {
+	me, ben, cleo := newKeys(), newKeys(), newKeys()
+	admin, second := me.as("me", "admin"), ben.as("ben", "admin")
+	third := fmt.Sprintf("{name: cleo, groups: [developers], talos: false, ageKey: %s, sshKey: %s}", cleo.age, cleo.ssh)
+	p := newPlace(t, me, admin, second)
+	p.up("create credentials/cleo", "", admin, second, third)
+	p.want("delete credentials/cleo", "cleo had the groups developers", admin, second)
+	p.blind = true
+	p.want("delete credentials/cleo", "an SSH key of cleo still opens the bastion", admin, second)
+	p.want("update recipients/shop", "an SSH key of ben still opens the bastion", admin, third)
 }
