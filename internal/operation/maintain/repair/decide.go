@@ -105,6 +105,8 @@ func (w World) unfinished(n Node) bool {
 
 func (d *decider) continues(n Node) {
 	switch {
+	case n.works() && (d.Blind != "" || slices.ContainsFunc(d.Nodes, func(other Node) bool { return !other.works() })):
+		// The rest can wait, and a node that works is no problem.
 	case !d.clear(n):
 	case n.remains():
 		if d.replaceable(n) {

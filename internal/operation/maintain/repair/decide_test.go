@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -125,6 +126,23 @@ func TestDecide(t *testing.T) {
 				t.Errorf("a refusal has no command: %+v", d.Problems)
 			}
 		})
+	}
+}
+
+// A replacement that a kill or up has ended stays in its record for a day.
+func TestAnUnfinishedRecordHidesNoOtherNodesData(t *testing.T) {
+	w := night(time.Hour)
+	rebootedAt(&w.Nodes[2], 15*time.Minute)
+	old := working("w-1", 0)
+	begunAt(&old, -time.Hour)
+	w.Nodes[1] = working("w-1", 1)
+	w.Nodes[1].Record = old.Record
+	err := w.addData(t.Context(), func(_ context.Context, node string) ([]string, error) { return []string{"a volume of " + node}, nil })
+	if err != nil || !w.unfinished(w.Nodes[1]) {
+		t.Fatalf("%+v: %v", w.Nodes[1], err)
+	}
+	if d := Decide(w); d.Step != Nothing || len(d.Problems) != 1 || !strings.HasSuffix(d.Problems[0].Text, "would delete a volume of w-2") {
+		t.Errorf("step %d of %q, and %+v", d.Step, d.Node.Name, d.Problems)
 	}
 }
 

@@ -62,8 +62,7 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 	if w.Now.IsZero() {
 		return w, errors.New("no control plane node is Ready")
 	}
-	i := slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() || w.unfinished(n) })
-	if i < 0 {
+	if !slices.ContainsFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() || w.unfinished(n) }) {
 		return w, nil
 	}
 	if w.Blind = blind(v, p); w.Blind == "" {
@@ -71,10 +70,17 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 			w.Blind = c.Node + ": " + c.Name + ": " + c.Have
 		}
 	}
-	if n := &w.Nodes[i]; w.May.Replace() > 0 && len(n.Parts) > 0 { // with a second such node, none is replaced
-		n.Data, err = v.Cluster.LocalData(ctx, n.Name)
-	}
+	err = w.addData(ctx, v.Cluster.LocalData)
 	return w, err
+}
+
+// addData reads the local data of the first worker that does not work. With a second one, none is replaced.
+func (w *World) addData(ctx context.Context, localData func(context.Context, string) ([]string, error)) (err error) {
+	i := slices.IndexFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() })
+	if i >= 0 && w.May.Replace() > 0 && len(w.Nodes[i].Parts) > 0 {
+		w.Nodes[i].Data, err = localData(ctx, w.Nodes[i].Name)
+	}
+	return err
 }
 
 // leases says when each kubelet was last heard.
