@@ -214,7 +214,10 @@ func (a *apiserver) writeFiles() error {
 	files := map[string][]byte{
 		"webhooks.crt": webhooks,
 		"ca.crt":       bundled(authority.AcceptedCAs()), "aggregator-ca.crt": bundled(aggregator.AcceptedCAs()),
-		"service-account.pub": key.GetPublicKeyPEM(), "service-account.key": key.GetPrivateKeyPEM(),
+		"service-account.key": key.GetPrivateKeyPEM(),
+	}
+	for _, accepted := range account.AcceptedKeys() {
+		files["service-account.pub"] = append(files["service-account.pub"], accepted.Key...)
 	}
 	for name, doc := range map[string]any{
 		"encryptionconfig.yaml": encryption(cfg), "admission-control-config.yaml": admission(cfg),
@@ -225,6 +228,9 @@ func (a *apiserver) writeFiles() error {
 		}
 	}
 	for name, data := range files {
+		if data, err = a.mountedOver(cfg, name, data); err != nil {
+			return err
+		}
 		if err := os.WriteFile(n.runFile(name), data, 0o600); err != nil {
 			return err
 		}

@@ -1,12 +1,32 @@
 package node
 
 import (
+	"fmt"
 	"maps"
+	"path"
+	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/config/config"
+	"github.com/siderolabs/talos/pkg/machinery/constants"
 )
 
 type object = map[string]any
+
+// mountedOver is what the API server reads in one of its secret files: a file of the node, if the pod mounts that in its
+// place. Talos writes such files only when it boots. For a missing one the runtime makes a folder, and cannot mount it.
+func (a *apiserver) mountedOver(cfg config.Config, name string, own []byte) ([]byte, error) {
+	for _, v := range cfg.K8sAPIServerConfig().ExtraVolumes() {
+		if v.MountPath() != path.Join(constants.KubernetesAPIServerSecretsDir, name) {
+			continue
+		}
+		i := slices.IndexFunc(a.userFiles, func(f config.File) bool { return f.Path() == v.HostPath() })
+		if i < 0 {
+			return nil, fmt.Errorf("error mounting %q to rootfs at %q: not a directory", v.HostPath(), v.MountPath())
+		}
+		return []byte(a.userFiles[i].Content()), nil
+	}
+	return own, nil
+}
 
 // encryption is the configuration of secrets in etcd: the configured ciphers first, and
 // plain text for older values.
