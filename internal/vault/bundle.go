@@ -44,13 +44,17 @@ var BundleOptions []secrets.Option
 // Generate creates a bundle for a Talos version such as v1.13.5. Its certificate
 // authorities are valid for ten years.
 func Generate(talosVersion string, now time.Time) (*Bundle, error) {
+	return generateWith(talosVersion, now, BundleOptions...)
+}
+
+func generateWith(talosVersion string, now time.Time, options ...secrets.Option) (*Bundle, error) {
 	contract, err := config.ParseContractFromVersion(talosVersion)
 	if err != nil {
 		return nil, fmt.Errorf("talos version %q: %w", talosVersion, err)
 	}
 	// The nodes' clocks may be behind, and an authority that is not valid yet would break
 	// the first boot.
-	made, err := secrets.NewBundle(secrets.NewFixedClock(now.Add(-time.Hour)), contract, BundleOptions...)
+	made, err := secrets.NewBundle(secrets.NewFixedClock(now.Add(-time.Hour)), contract, options...)
 	if err != nil {
 		return nil, fmt.Errorf("generate machine secrets: %w", err)
 	}

@@ -15,7 +15,7 @@ import (
 // to store it. It comes from the key that signs tokens of service accounts: who has that key is
 // an administrator anyway, and workers do not have it.
 func (b *Bundle) Derived(purpose string) Secret {
-	key, err := hkdf.Key(sha256.New, []byte(keyText(b.machine.Certs.K8sServiceAccount)), nil, "bastide: "+purpose, 16)
+	key, err := hkdf.Key(sha256.New, []byte(keyText(b.seed())), nil, "bastide: "+purpose, 16)
 	if err != nil {
 		panic(err) // only for a key of several kilobytes
 	}

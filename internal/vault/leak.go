@@ -22,13 +22,19 @@ func (b *Bundle) Secrets() []Secret {
 		}
 	}
 	for _, pair := range []*talosx509.PEMEncodedCertificateAndKey{m.Certs.Etcd, m.Certs.K8s, m.Certs.K8sAggregator, m.Certs.OS,
-		b.rotation.OS, b.rotation.K8s} {
+		b.rotation.OS, b.rotation.K8s, b.rotation.Aggregator, b.rotation.Etcd} {
 		if pair != nil {
 			texts = append(texts, forms(pair.Key)...)
 		}
 	}
 	if m.Certs.K8sServiceAccount != nil {
 		texts = append(texts, forms(m.Certs.K8sServiceAccount.Key)...)
+	}
+	if b.rotation.Account != nil {
+		texts = append(texts, forms(b.rotation.Account.Key)...)
+	}
+	for _, keys := range b.rotation.otherKeys() {
+		texts = append(texts, keys.Secretbox, keys.AESCBC)
 	}
 	var out []Secret
 	seen := map[string]bool{"": true}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
 	"go.yaml.in/yaml/v4"
 
 	talosx509 "github.com/siderolabs/crypto/x509"
@@ -33,19 +34,34 @@ const (
 var stages = []Stage{Settled, Accept, Issue, Renew, Finish}
 
 // rotation is the second document of a bundle while its authorities are replaced. It has those that do not sign now:
-// the next ones at first, then the old ones.
+// the next ones at first, then the old ones. After a whole rotation it stays, for what is retired.
 type rotation struct {
-	Stage Stage                                  `yaml:"stage"`
+	Stage Stage                                  `yaml:"stage,omitempty"`
 	OS    *talosx509.PEMEncodedCertificateAndKey `yaml:"os,omitempty"`
 	K8s   *talosx509.PEMEncodedCertificateAndKey `yaml:"k8s,omitempty"`
+
+	Whole      bool                                   `yaml:"whole,omitempty"`
+	Aggregator *talosx509.PEMEncodedCertificateAndKey `yaml:"aggregator,omitempty"`
+	Account    *talosx509.PEMEncodedKey               `yaml:"account,omitempty"`
+	Etcd       *talosx509.PEMEncodedCertificateAndKey `yaml:"etcd,omitempty"`
+	Data       *DataKeys                              `yaml:"data,omitempty"`
+	Retired    retired                                `yaml:"retired,omitempty"`
+}
+
+// order is that of the rotation's stages.
+func (r rotation) order() []Stage {
+	if r.Whole {
+		return wholeStages
+	}
+	return stages
 }
 
 func (r rotation) validate(now time.Time) error {
-	if i := slices.Index(stages, r.Stage); i < 1 {
+	if !slices.Contains(r.order(), r.Stage) || r.Stage == Settled && r.Retired.empty() {
 		return fmt.Errorf("rotation.stage is %q, which this version does not know", r.Stage)
 	}
-	if r.Stage == Finish {
-		return nil
+	if err := r.validateWhole(now); err != nil || r.Stage != Accept && r.Stage != Issue && r.Stage != Renew {
+		return err
 	}
 	if r.OS == nil || r.K8s == nil {
 		return errors.New("rotation lacks a certificate authority")
@@ -72,16 +88,23 @@ func (b *Bundle) Accepted(controlPlane bool) (os, k8s []byte) {
 
 // Advance is the bundle of the next stage.
 func (b *Bundle) Advance(talosVersion string, now time.Time) (*Bundle, error) {
-	machine, certs := *b.machine, *b.machine.Certs
-	machine.Certs = &certs
-	next := &Bundle{machine: &machine, rotation: b.rotation, identities: b.identities}
-	next.rotation.Stage = stages[(slices.Index(stages, b.rotation.Stage)+1)%len(stages)]
+	next, machine, certs, order := new(*b), *b.machine, *b.machine.Certs, b.rotation.order()
+	machine.Certs, machine.Secrets, machine.Cluster, machine.TrustdInfo = &certs, new(*machine.Secrets), new(*machine.Cluster), new(*machine.TrustdInfo)
+	next.machine, next.rotation.Stage = &machine, order[(slices.Index(order, b.rotation.Stage)+1)%len(order)]
+	options := BundleOptions
+	if !next.Whole() || next.Stage() != Accept { // it takes no key for tokens, and one of RSA costs seconds
+		options = []secrets.Option{secrets.WithECDSAServiceAccountKey()}
+	}
+	made, err := generateWith(talosVersion, now, options...)
+	if err != nil {
+		return nil, err
+	}
+	if next.Whole() {
+		next.enterWhole(made.machine)
+	}
 	switch next.rotation.Stage {
+	case Settled, Renew, AcceptData, IssueData, FinishData:
 	case Accept:
-		made, err := Generate(talosVersion, now)
-		if err != nil {
-			return nil, err
-		}
 		next.rotation.OS, next.rotation.K8s = made.machine.Certs.OS, made.machine.Certs.K8s
 	case Issue:
 		certs.OS, next.rotation.OS = next.rotation.OS, certs.OS
@@ -152,7 +175,7 @@ func (f File) Advance(from, to *Bundle) (aside string, err error) {
 }
 
 func (r rotation) encode() ([]byte, error) {
-	if r.Stage == Settled {
+	if r.Stage == Settled && r.Retired.empty() {
 		return nil, nil
 	}
 	text, err := yaml.Dump(r, yaml.WithV3Defaults())

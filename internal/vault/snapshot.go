@@ -14,8 +14,10 @@ import (
 // SnapshotKey is the age key with which the cluster encrypts etcd's snapshots. It comes from the key
 // that encrypts Secrets inside etcd: without that one a snapshot is worth little, and who has it can read
 // the snapshot's content anyway. So one public key stands for everybody who can decrypt the bundle.
-func (b *Bundle) SnapshotKey() (*age.X25519Identity, error) {
-	text, err := b.snapshotKey("age-secret-key-")
+func (b *Bundle) SnapshotKey() (*age.X25519Identity, error) { return b.DataKeys().plainKey() }
+
+func (k DataKeys) plainKey() (*age.X25519Identity, error) {
+	text, err := k.snapshotKey("age-secret-key-")
 	if err != nil {
 		return nil, err
 	}
@@ -23,16 +25,16 @@ func (b *Bundle) SnapshotKey() (*age.X25519Identity, error) {
 }
 
 // quantumKey is the same for recipients with post-quantum keys, which age does not mix with others.
-func (b *Bundle) quantumKey() (*age.HybridIdentity, error) {
-	text, err := b.snapshotKey("age-secret-key-pq-")
+func (k DataKeys) quantumKey() (*age.HybridIdentity, error) {
+	text, err := k.snapshotKey("age-secret-key-pq-")
 	if err != nil {
 		return nil, err
 	}
 	return age.ParseHybridIdentity(text)
 }
 
-func (b *Bundle) snapshotKey(kind string) (string, error) {
-	secret := cmp.Or(b.machine.Secrets.SecretboxEncryptionSecret, b.machine.Secrets.AESCBCEncryptionSecret)
+func (k DataKeys) snapshotKey(kind string) (string, error) {
+	secret := cmp.Or(k.Secretbox, k.AESCBC)
 	if secret == "" { // then everybody would know the key
 		return "", errors.New("the secrets bundle has no key that encrypts Secrets in etcd")
 	}
@@ -56,7 +58,7 @@ func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
 	}
 	var own age.Recipient
 	if quantum {
-		key, err := b.quantumKey()
+		key, err := b.DataKeys().quantumKey()
 		if err != nil {
 			return nil, err
 		}
@@ -71,17 +73,21 @@ func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
 	return age.Encrypt(to, append(recipients, own)...)
 }
 
-// DecryptSnapshot decrypts a snapshot of this bundle's cluster.
+// DecryptSnapshot decrypts a snapshot of this bundle's cluster, also one from before a rotation.
 func (b *Bundle) DecryptSnapshot(from io.Reader) (io.Reader, error) {
-	key, err := b.SnapshotKey()
-	if err != nil {
-		return nil, err
+	var identities []age.Identity
+	for _, keys := range append(b.RetiredKeys(), b.DataKeys()) {
+		key, err := keys.plainKey()
+		if err != nil {
+			return nil, err
+		}
+		quantum, err := keys.quantumKey()
+		if err != nil {
+			return nil, err
+		}
+		identities = append(identities, key, quantum)
 	}
-	quantum, err := b.quantumKey()
-	if err != nil {
-		return nil, err
-	}
-	plain, err := age.Decrypt(from, key, quantum)
+	plain, err := age.Decrypt(from, identities...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
 		return nil, ErrOtherBundle
 	}

@@ -11,6 +11,7 @@ func (b *Bundle) Twin(talosVersion string, now time.Time) (*Bundle, error) {
 	}
 	twin.machine.Secrets.SecretboxEncryptionSecret = b.machine.Secrets.SecretboxEncryptionSecret
 	twin.machine.Secrets.AESCBCEncryptionSecret = b.machine.Secrets.AESCBCEncryptionSecret
+	twin.rotation.Retired = b.rotation.Retired // for older snapshots
 	return twin, nil
 }
 
