@@ -1,14 +1,13 @@
 package restore
 
 import (
-	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
 
+	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
 	"bastide/internal/talos"
 	"bastide/internal/talos/snapshot"
@@ -24,7 +23,11 @@ func (c cluster) Prepare(d *Data) error {
 		return outcome.Refuse("the snapshot "+d.ID+" is not of "+e.Name, "its cluster had the nodes "+strings.Join(members, ", "),
 			"choose another snapshot, or the environment that it is of")
 	}
-	origin, err := c.checkKeys(d)
+	keys, err := backup.KeysOf(c.Session)
+	if err != nil {
+		return err
+	}
+	origin, err := c.checkKeys(d, keys)
 	if err != nil {
 		return err
 	}
@@ -36,7 +39,7 @@ func (c cluster) Prepare(d *Data) error {
 	}
 	now := time.Now()
 	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339), "restored": now.UTC().Format(time.RFC3339)}
-	if err := snapshot.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
+	if err := keys.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
 	d.recovery = talos.Recovery{Snapshot: d.ID, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
@@ -46,17 +49,8 @@ func (c cluster) Prepare(d *Data) error {
 }
 
 // checkKeys refuses a snapshot whose Secrets the cluster could not read, and returns what made it.
-func (c cluster) checkKeys(d *Data) (origin snapshot.Origin, err error) {
-	bundle, err := c.Bundle()
-	if err != nil {
-		return origin, err
-	}
-	keys := bundle.Machine().Secrets
-	box, first := base64.StdEncoding.DecodeString(keys.SecretboxEncryptionSecret)
-	cbc, second := base64.StdEncoding.DecodeString(keys.AESCBCEncryptionSecret)
-	token, _, _ := strings.Cut(keys.BootstrapToken, ".")
-	origin, err = snapshot.OriginOf(d.file, snapshot.Keys{Secretbox: box, AESCBC: cbc, Token: token})
-	switch err := errors.Join(first, second, err); {
+func (c cluster) checkKeys(d *Data, keys snapshot.Keys) (origin snapshot.Origin, err error) {
+	switch origin, err = snapshot.OriginOf(d.file, keys); {
 	case err != nil:
 		return origin, fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	case origin.Foreign:

@@ -26,12 +26,12 @@ var ciphers = []struct{ cipher, key, old string }{
 // With kubernetes.encryption, a last rule writes all other resources plain and also reads them encrypted. So a resource
 // can leave the list, and API servers with different lists can run together.
 func (r *Renderer) encryption() map[string]any {
-	s := r.bundle.Machine().Secrets
+	now, other := r.bundle.DataKeys(), r.bundle.OtherKeys()
 	var keyed []any
-	for i, secret := range []string{s.SecretboxEncryptionSecret, s.AESCBCEncryptionSecret} {
-		if secret != "" {
-			keys := []any{map[string]any{"name": ciphers[i].key, "secret": secret}}
-			keyed = append(keyed, map[string]any{ciphers[i].cipher: map[string]any{"keys": keys}})
+	for i, secret := range []string{now.Secretbox, now.AESCBC, other.Secretbox, other.AESCBC} { // the API server tries all keys of one name
+		if c := ciphers[i%len(ciphers)]; secret != "" {
+			keys := []any{map[string]any{"name": c.key, "secret": secret}}
+			keyed = append(keyed, map[string]any{c.cipher: map[string]any{"keys": keys}})
 		}
 	}
 	plain, names := []any{map[string]any{plainProvider: map[string]any{}}}, []any{secretsResource}
@@ -57,16 +57,18 @@ func (t tree) encryption(doc tree) {
 	}
 	rule, _ := all[0].(tree)
 	usual := len(all) == 1 && reflect.DeepEqual(rule["resources"], []any{secretsResource})
+	free := ciphers // earlier versions have each once, in this order
 	for i, p := range itemsOf(rule["providers"]) {
 		provider, _ := p.(tree)
 		_, known := provider[plainProvider]
 		known = known && i > 0
-		for _, c := range ciphers {
+		for j, c := range free {
 			part, _ := provider[c.cipher].(tree)
 			if keys := itemsOf(part["keys"]); len(keys) == 1 {
 				if key, _ := keys[0].(tree); key["name"] == c.key {
 					t.set(c.old, key["secret"])
-					known = true
+					known, free = true, free[j+1:]
+					break
 				}
 			}
 		}

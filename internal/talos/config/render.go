@@ -360,6 +360,9 @@ func (r *Renderer) base(n estate.Node, a Addresses) (config.Provider, error) {
 		out = append(out, d)
 	}
 	r.accept(out, n)
+	if err := r.overlap(out, n); err != nil {
+		return nil, err
+	}
 	out, err = r.shape(out, contract, n, a)
 	if err != nil {
 		return nil, err

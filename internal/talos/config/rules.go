@@ -116,6 +116,10 @@ func (r rules) identity(p config.Provider, c *v1alpha1.Config) *breach {
 		return &breach{"cluster", "has another " + strings.Join(d, " and "),
 			"secrets come from the bundle alone, or nodes could not join each other", "remove it"}
 	}
+	if b, own := r.renderer.bundle, c.ClusterConfig.ClusterAESCBCEncryptionSecret; b.Whole() && !slices.Contains([]string{"", b.DataKeys().AESCBC, b.OtherKeys().AESCBC}, own) {
+		return &breach{"cluster.aescbcEncryptionSecret", "is not of the secrets bundle", "a rotation could neither replace that key nor keep it",
+			"write all Secrets again with `kubectl get secrets -A -o json | kubectl replace -f -`, then remove it"}
+	}
 	return nil
 }
 

@@ -2,6 +2,8 @@ package config
 
 import (
 	"encoding/base64"
+	"fmt"
+	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 )
@@ -19,6 +21,11 @@ func (t tree) take(doc tree) {
 	case "KubeAPIServerCAConfig":
 		t.authority(doc, "cluster.ca")
 	case "KubeAggregatorCAConfig":
+		if issuing, has := doc["issuingCA"].(tree); has { // the older form has all certificates in one text
+			for _, crt := range itemsOf(doc.pull("acceptedCAs")) {
+				issuing["cert"] = fmt.Sprintf("%s\n%s", strings.TrimSpace(fmt.Sprint(issuing["cert"])), crt)
+			}
+		}
 		t.authority(doc, "cluster.aggregatorCA")
 	case "KubeServiceAccountConfig":
 		issuer := doc.in("issuer")

@@ -33,6 +33,11 @@ func nextRevision(snapshot int64, now time.Time) int64 { return max(snapshot+ahe
 // compacted: a program that asks for one has to list again. The old cluster's alarms are dropped.
 // So are old revisions and free pages, which would count against the quota and raise the alarm again.
 func Mark(f *os.File, namespace, name string, data map[string]string, now time.Time) error {
+	return Keys{}.Mark(f, namespace, name, data, now)
+}
+
+// Mark also encrypts with the present key what a retired one has encrypted, and drops what trusts retired secrets.
+func (k Keys) Mark(f *os.File, namespace, name string, data map[string]string, now time.Time) error {
 	facts, err := Inspect(f)
 	if err != nil {
 		return err
@@ -61,7 +66,7 @@ func Mark(f *os.File, namespace, name string, data map[string]string, now time.T
 			return err
 		}
 		err = db.Update(func(tx *bolt.Tx) error {
-			if err := copyPresent(tx, from); err != nil {
+			if err := copyPresent(tx, from, k); err != nil {
 				return err
 			}
 			return errors.Join(tx.Bucket(schema.Key.Name()).Put(revision, pair),
@@ -83,7 +88,7 @@ func Mark(f *os.File, namespace, name string, data map[string]string, now time.T
 
 // copyPresent copies a database without its alarms, and with only the present value of each key.
 // The members stay: Talos's recovery replaces them.
-func copyPresent(to, from *bolt.Tx) error {
+func copyPresent(to, from *bolt.Tx, k Keys) error {
 	keys, err := present(from)
 	if err != nil {
 		return err
@@ -100,10 +105,17 @@ func copyPresent(to, from *bolt.Tx) error {
 		b.FillPercent = 0.9 // as etcd fills it
 		all := !bytes.Equal(name, schema.Key.Name())
 		return old.ForEach(func(key, value []byte) error {
-			if all || kept[string(key)] {
+			if all {
 				return b.Put(key, value)
 			}
-			return nil
+			if !kept[string(key)] {
+				return nil
+			}
+			value, err := k.renew(value)
+			if value == nil || err != nil {
+				return err
+			}
+			return b.Put(key, value)
 		})
 	})
 }

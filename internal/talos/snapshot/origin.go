@@ -19,6 +19,9 @@ import (
 type Keys struct {
 	Secretbox, AESCBC []byte
 	Token             string // the ID of the bootstrap token, before its dot; optional
+
+	Retired       []Keys   // of the time before each rotation
+	RetiredTokens []string // IDs too
 }
 
 // Origin says what made a snapshot. One that is neither Own nor Foreign has nothing to tell it by.
@@ -51,7 +54,11 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 				tokens[id] = true
 			}
 			delete(locked, name)
-			if tried, opens := keys.try(pair.Value); opens {
+			tried, opens := keys.try(pair.Value)
+			if !opens {
+				_, opens = keys.openRetired(pair.Value)
+			}
+			if opens {
 				o.Own = true
 			} else if tried {
 				o.Foreign, locked[name] = true, true
@@ -65,7 +72,7 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 	slices.Sort(o.Encrypted)
 	o.Encrypted = slices.Compact(o.Encrypted)
 	if !o.Own && !o.Foreign && keys.Token != "" {
-		o.Own, o.Foreign = tokens[keys.Token], len(tokens) > 0
+		o.Own, o.Foreign = tokens[keys.Token] || slices.ContainsFunc(keys.RetiredTokens, func(id string) bool { return tokens[id] }), len(tokens) > 0
 	}
 	o.Foreign, o.Locked = o.Foreign && !o.Own, slices.Sorted(maps.Keys(locked))
 	return o, err
@@ -73,14 +80,14 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 
 // try opens a value as the API server does.
 func (k Keys) try(value []byte) (tried, opens bool) {
-	if box, is := bytes.CutPrefix(value, []byte("k8s:enc:secretbox:v1:key2:")); is {
+	if box, is := bytes.CutPrefix(value, []byte(boxPrefix)); is {
 		const nonce = 24
 		if len(k.Secretbox) == 32 && len(box) > nonce {
 			_, opens = secretbox.Open(nil, box[nonce:], (*[nonce]byte)(box), (*[32]byte)(k.Secretbox))
 		}
 		return true, opens
 	}
-	blocks, is := bytes.CutPrefix(value, []byte("k8s:enc:aescbc:v1:key1:"))
+	blocks, is := bytes.CutPrefix(value, []byte(cbcPrefix))
 	key, err := aes.NewCipher(k.AESCBC)
 	if !is || err != nil || len(blocks) < 2*aes.BlockSize {
 		return is, false

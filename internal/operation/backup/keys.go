@@ -1,0 +1,34 @@
+package backup
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+
+	"bastide/internal/session"
+	"bastide/internal/talos/snapshot"
+	"bastide/internal/vault"
+)
+
+// KeysOf gives the keys that open the Secrets in the estate's snapshots.
+func KeysOf(s *session.Session) (snapshot.Keys, error) {
+	bundle, err := s.Bundle()
+	if err != nil {
+		return snapshot.Keys{}, err
+	}
+	decode := func(k vault.DataKeys) snapshot.Keys {
+		box, first := base64.StdEncoding.DecodeString(k.Secretbox)
+		cbc, second := base64.StdEncoding.DecodeString(k.AESCBC)
+		err = errors.Join(err, first, second)
+		return snapshot.Keys{Secretbox: box, AESCBC: cbc}
+	}
+	keys := decode(bundle.DataKeys())
+	keys.Token, keys.RetiredTokens = bundle.TokenID(), bundle.RetiredTokens()
+	for _, old := range bundle.RetiredKeys() {
+		keys.Retired = append(keys.Retired, decode(old))
+	}
+	if err != nil {
+		return keys, fmt.Errorf("reading the keys for Secrets in %s: %w", s.Vault().Path, err)
+	}
+	return keys, nil
+}
