@@ -171,8 +171,8 @@ tofu: tools ## OpenTofu with the official provider; it needs tofu, and the provi
 judge: build nodes ## ask real and simulated nodes the same questions, and say how they differ
 	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
 
-life: tools nodes ## real Talos nodes: a whole life, up --try, rotate-ca, the form of 1.14, a public estate
-	$(SOAK) -run '^Test(Life|Try|Rotation|NewForm|Public)OnRealNodes$$' ./stories
+life: tools nodes ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate
+	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public)OnRealNodes$$' ./stories
 
 getting-started: tools ## rehearse what init writes, and run every command of docs/getting-started.md
 	$(SOAK) -run 'TestScenes/^(getting-started|download-upgrade)$$' ./stories

@@ -29,7 +29,10 @@ func clients() int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	access := credentials(os.Getenv("ENV"))
-	const maps = "/api/v1/namespaces/default/configmaps"
+	maps := "/api/v1/namespaces/default/configmaps"
+	if len(os.Args) > 1 { // another resource, such as secrets
+		maps = "/api/v1/namespaces/default/" + os.Args[1]
+	}
 	written := map[string]bool{}
 	var both sync.WaitGroup
 	both.Go(func() {

@@ -28,7 +28,8 @@ func (a *app) secretsCommand() *cobra.Command {
 		Short: "Manage the cluster's encrypted secrets, and those that your files refer to",
 	}
 	cmd.AddCommand(a.secretsNewCommand(), a.secretsImportCommand(), a.secretsFingerprintCommand(), a.secretsRestoreCommand(),
-		a.secretsRekeyCommand(), a.secretsRotateCommand(), a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
+		a.secretsRekeyCommand(), a.secretsRotateCommand(), a.secretsRotateAllCommand(),
+		a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
 	return cmd
 }
 

@@ -39,7 +39,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 			v.NoAccess = s.shutOut(ctx, v)
 		}
 	}
-	v.Stage = bundle.Stage()
+	v.Stage, v.Continues = bundle.Stage(), bundle.Continues()
 	v.reached = make(chan struct{})
 	v.arrive = sync.OnceFunc(func() {
 		if close(v.reached); v.Request.Reached != nil {

@@ -95,38 +95,53 @@ func (c *Cluster) TrustNext(ctx context.Context, say func(text string)) error {
 	}
 	for _, kind := range []string{"DaemonSet", "Deployment"} {
 		path := "/apis/apps/v1/namespaces/kube-system/" + strings.ToLower(kind) + "s"
-		all, err := kube.List[struct {
-			Metadata metav1.ObjectMeta `json:"metadata"`
-		}](ctx, api, path, nil)
+		all, err := kube.List[named](ctx, api, path, nil)
 		if err != nil {
 			return err
 		}
 		for _, item := range all {
-			note := map[string]any{authoritiesNote: vault.Digest(next)[:16]}
-			change := map[string]any{"spec": map[string]any{"template": map[string]any{"metadata": map[string]any{"annotations": note}}}}
-			if err := api.PatchAs(ctx, "bastide-restart", path+"/"+item.Metadata.Name, change); err != nil {
-				return err
-			}
-			say("restarting " + item.Metadata.Name + " in kube-system")
-			o := &kube.Object{}
-			o.SetGroupVersionKind(schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: kind})
-			o.SetNamespace("kube-system")
-			o.SetName(item.Metadata.Name)
-			if err := c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
-				last = item.Metadata.Name + " could not be read"
-				if have, err := api.Find(ctx, o); err == nil && have != nil {
-					if r, err := status.Compute(have); err == nil && r.Status == status.CurrentStatus {
-						return errStop
-					} else if err == nil {
-						last = item.Metadata.Name + ": " + and(r.Message, reason.Of(ctx, api, have))
-					}
-				}
-				say(last)
-				return nil
-			}, failed); err != nil {
+			if err := c.restart(ctx, api, workloadObject(kind, "kube-system", item.Metadata.Name), authoritiesNote, vault.Digest(next)[:16], say); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// named is an item of a list, without its content.
+type named struct {
+	Metadata metav1.ObjectMeta `json:"metadata"`
+}
+
+func workloadObject(kind, namespace, name string) *kube.Object {
+	o := &kube.Object{}
+	o.SetGroupVersionKind(schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: kind})
+	o.SetNamespace(namespace)
+	o.SetName(name)
+	return o
+}
+
+// restart gives the pods of a workload an annotation, and waits until all have it. So a second call restarts nothing.
+func (c *Cluster) restart(ctx context.Context, api *kube.Client, o *kube.Object, note, value string, say func(text string)) error {
+	name, namespace := o.GetName(), o.GetNamespace()
+	change := map[string]any{"spec": map[string]any{"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{note: value}}}}}
+	if err := api.PatchAs(ctx, "bastide-restart", "/apis/apps/v1/namespaces/"+namespace+"/"+strings.ToLower(o.GetKind())+"s/"+name, change); err != nil {
+		return err
+	}
+	say("restarting " + name + " in " + namespace)
+	var last string
+	return c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
+		last = name + " could not be read"
+		if have, err := api.Find(ctx, o); err == nil && have != nil {
+			if r, err := status.Compute(have); err == nil && r.Status == status.CurrentStatus {
+				return errStop
+			} else if err == nil {
+				last = name + ": " + and(r.Message, reason.Of(ctx, api, have))
+			}
+		}
+		say(last)
+		return nil
+	}, func(after time.Duration) error {
+		return outcome.Fail(fmt.Sprintf("a program in %s did not restart within %s", namespace, after), last, "repair it, then run the command again")
+	})
 }

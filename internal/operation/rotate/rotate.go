@@ -1,4 +1,4 @@
-// Package rotate replaces the certificate authorities of Talos and Kubernetes.
+// Package rotate replaces the certificate authorities of Talos and Kubernetes, or everything in the secrets bundle.
 package rotate
 
 import (
@@ -18,12 +18,19 @@ type rotate struct {
 	*operation.Converger
 	env  operation.Env
 	done bool
+
+	begun  bool     // a whole rotation has shown its plan
+	tokens []string // Secrets whose tokens it renewed
 }
 
 // Run does what up does. Whenever the nodes have one stage, it begins the next. done says that the last one is over.
 func Run(ctx context.Context, e operation.Env) (_ operation.Result, done bool, err error) {
 	c, err := operation.NewConverger(e, "rotate-ca")
 	r := &rotate{Converger: c, env: e}
+	if have, _ := e.Bundle(); err == nil && have.Whole() {
+		err = outcome.Refuse("all secrets of "+e.Estate.Name+" are being replaced", "that includes the certificate authorities",
+			"finish it with `bastide secrets rotate "+e.Path()+"`")
+	}
 	if err == nil {
 		err = operation.Run(ctx, e, e.User, r.look, c.RepairAccess, c.StartMachines, r.converge, r.nextStage)
 	}
@@ -66,15 +73,33 @@ func (r *rotate) nextStage(_ context.Context, v *operation.Survey) (*operation.P
 		Question: "Replace the certificate authorities of " + v.Estate.Name + "? Every kubeconfig and talosconfig stops working.",
 		Apply: func(ctx context.Context, _ operation.Report) error {
 			r.User.Notice(fmt.Sprintf("step %d of %d: %s", slices.Index(order, v.Stage)+1, len(order), words[v.Stage]))
-			stage, err := advance(ctx, r.env, v.Survey)
+			stage, err := advance(ctx, r.env, v.Survey, authorities(r.env, v.Survey))
 			r.done = err == nil && stage == vault.Settled
 			return err
 		}}, nil
 }
 
-// advance begins the next stage of replacing the certificate authorities, once every node has the present
-// one. It changes only the secrets bundle: the next plan changes the nodes.
-func advance(ctx context.Context, s operation.Env, v *session.Survey) (vault.Stage, error) {
+// step completes a stage in the cluster, and returns the bundle of the next one.
+type step func(ctx context.Context, have *vault.Bundle) (*vault.Bundle, error)
+
+// authorities is the step of rotate-ca.
+func authorities(s operation.Env, v *session.Survey) step {
+	return func(ctx context.Context, have *vault.Bundle) (_ *vault.Bundle, err error) {
+		if have.Stage() == vault.Settled {
+			err = v.Cluster.Restartable(ctx)
+		} else if have.Stage() == vault.Issue {
+			err = v.Cluster.TrustNext(ctx, s.Notice)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return have.Advance(s.Estate.Talos.Version, time.Now())
+	}
+}
+
+// advance begins the next stage, once every node has the present one. Of that it changes only the secrets bundle: the
+// next plan changes the nodes.
+func advance(ctx context.Context, s operation.Env, v *session.Survey, following step) (vault.Stage, error) {
 	have, err := s.Bundle()
 	if err != nil {
 		return "", err
@@ -84,17 +109,7 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey) (vault.Sta
 		return have.Stage(), outcome.Fail("the certificate authorities are not replaced while a node differs from the file",
 			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), c.Fix+", then run the command again")
 	}
-	if have.Stage() == vault.Settled {
-		if err := v.Cluster.Restartable(ctx); err != nil {
-			return have.Stage(), err
-		}
-	}
-	if have.Stage() == vault.Issue {
-		if err := v.Cluster.TrustNext(ctx, s.Notice); err != nil {
-			return have.Stage(), err
-		}
-	}
-	next, err := have.Advance(s.Estate.Talos.Version, time.Now())
+	next, err := following(ctx, have)
 	if err != nil {
 		return have.Stage(), err
 	}

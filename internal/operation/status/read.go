@@ -215,7 +215,7 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide --new-key`")
 	addAuthorities := func(replaced, kept time.Time) {
 		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")
-		add("the certificate authority of etcd", kept, 365*day, "this version of bastide cannot renew it")
+		add("the certificate authority of etcd", kept, 365*day, "run `bastide secrets rotate "+env+"`")
 	}
 	if bundle, err := s.Bundle(); err == nil {
 		addAuthorities(bundle.Expires())

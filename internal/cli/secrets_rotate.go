@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/rotate"
+	"bastide/internal/session"
+)
+
+func (a *app) secretsRotateAllCommand() *cobra.Command {
+	return a.converges(env(&cobra.Command{
+		Use:   "rotate ENV",
+		Short: "Replace everything in the secrets bundle, after an admin left",
+		Long: `Replace all certificate authorities, the key that signs tokens of service accounts, both join
+tokens, the key for Secrets and what is derived from them. Only the recipients that the file has
+now can open the new secrets. Nodes reboot, one after the other; the plan says how often.
+Older snapshots still restore. At the end the command names what you have to replace by hand.
+
+You can stop or kill the command at any moment: run it again and it continues.`,
+		Annotations: map[string]string{streams: "yes"},
+		Example:     "  bastide secrets rotate envs/staging",
+		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
+			r, byHand, err := rotate.Whole(ctx, s)
+			if err = a.verdict(r, err); byHand != nil {
+				a.ui.Notice("all secrets in " + s.Vault().Path + " are new. Commit the files in " + s.Path() + ", and write new credentials with `bastide kubeconfig " +
+					s.Path() + "` and `bastide talosconfig " + s.Path() + "`: the old ones do not work any more")
+				a.ui.Notice("restart your own pods that call the Kubernetes API: they may still have the old authority or an old token")
+				a.ui.Notice("replace these by hand, then run `bastide up " + s.Path() + "`:\n  " + strings.Join(byHand, "\n  "))
+			}
+			return err
+		}),
+	}))
+}

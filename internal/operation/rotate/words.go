@@ -1,0 +1,84 @@
+package rotate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/vault"
+)
+
+// forecast is the plan of a whole rotation, with all that it disturbs.
+func forecast(e *estate.Estate, have *vault.Bundle) string {
+	alone, older := e.ControlPlane.Count == 1, !e.Talos.Documents()
+	reboots := 3 // etcd reads whom it trusts when it starts, and Talos restarts it only with the node
+	if alone {
+		reboots--
+	}
+	if older {
+		reboots++ // for the file with both keys for tokens
+	}
+	head := "bastide replaces all authorities, keys and tokens in " + vault.FileName + ", with a snapshot before and after:"
+	if have.Whole() {
+		head = fmt.Sprintf("bastide continues to replace all secrets, at step %d of %d. In all steps together:", slices.Index(wholeOrder, have.Stage())+1, len(wholeOrder))
+	}
+	lines := []string{head, "only these keys open the new secrets: " + strings.Join(e.Recipients(), ", ")}
+	lines = append(lines, "until step 5 the old secrets still open the nodes, and show new ones: first end the person's SSH key and keys of Scaleway")
+	if alone {
+		lines = append(lines, fmt.Sprintf("outage: the only control plane node reboots %d times, and its API server restarts in between; Kubernetes does not answer meanwhile", reboots))
+	} else {
+		lines = append(lines, fmt.Sprintf("each control plane node reboots %d times, one after the other; the others go on serving", reboots))
+	}
+	if older {
+		lines = append(lines, "each worker is drained and reboots once, because Talos before 1.14 takes a new join token only then")
+	}
+	lines = append(lines, "kube-system and the add-ons restart",
+		"outage: from step 2 on, a pod that calls the Kubernetes API may fail until it restarts, because Talos gives pods only one authority")
+	return strings.Join(lines, "\n  ")
+}
+
+// leftToReplace names the secrets outside the bundle that an admin could read, each with what to do.
+func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []string {
+	out := []string{"the API keys of Scaleway that the person had or could read, and those of CI: `bastide iam " + env + " bastide --new-key` prints the commands; delete the old keys"}
+	add := func(names []string, text string) {
+		if len(names) > 0 {
+			out = append(out, fmt.Sprintf(text, strings.Join(names, ", ")))
+		}
+	}
+	keys := e.KeySecrets()
+	for _, program := range slices.Sorted(maps.Keys(keys)) {
+		if program == estate.ArgoCDName {
+			out = append(out, "the credentials of the git repository: write new ones into "+keys[program]+" in Secret Manager")
+		} else {
+			out = append(out, "the API key of "+program+": run `bastide iam "+env+" "+shell.Word(program)+" | sh`, and delete the old key")
+		}
+	}
+	if db := e.Services.Postgres; db != nil {
+		var users []string
+		for _, u := range db.Users {
+			users = append(users, u.Name)
+		}
+		add(users, "the passwords of the database users %s: raise their passwordVersion in the file")
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.Secrets.Values)) {
+		if at := e.Secrets.Values[name].SecretManager; at != "" {
+			out = append(out, "the value "+name+": write a new version of "+at+" in Secret Manager")
+		} else {
+			out = append(out, "the value "+name+": run `bastide secrets set "+env+" "+shell.Word(name)+"`")
+		}
+	}
+	var containers []string
+	for _, c := range e.Services.Secrets {
+		containers = append(containers, c.Name)
+	}
+	add(containers, "the secrets %s in Secret Manager")
+	if r := e.Store.Replica; r != nil {
+		out = append(out, "the key of the replica "+r.Bucket+", in BASTIDE_REPLICA_ACCESS_KEY and BASTIDE_REPLICA_SECRET_KEY")
+	}
+	add(charts, "the passwords and keys that the charts %s made: data may depend on them, so they stayed; delete their Secrets for new ones")
+	add(tokens, "copies of the tokens in the Secrets %s: the old tokens are refused")
+	return append(out, "what your own Secrets hold, the private keys of certificates too")
+}
