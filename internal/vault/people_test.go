@@ -135,7 +135,7 @@ func TestCredentialsFollowARotation(t *testing.T) {
 			t.Fatal(err)
 		}
 		own, pool, _ := c.TalosClient(now, 0)
-		if _, err := serves(t, b).Verify(x509.VerifyOptions{Roots: pool, CurrentTime: now}); err != nil {
+		if _, err := serves(t, b).Verify(x509.VerifyOptions{Roots: pool}); err != nil {
 			t.Errorf("at the stage %q, the credentials do not trust a node: %v", b.Stage(), err)
 		}
 		if !believes(t, b, true, parsed(t, own.Certificate[0]), x509.ExtKeyUsageClientAuth) {
