@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -146,7 +145,14 @@ func (l *leaver) rotate() string {
 // shutOut fails unless the data is there, new credentials work, and no old one does.
 func (l *leaver) shutOut() {
 	l.t.Helper()
-	l.issue(l.t.TempDir())
+	fresh := l.t.TempDir()
+	l.issue(fresh)
+	old, err := os.ReadFile(l.dir + "/talosconfig")
+	succeeds(l.t, err)
+	now, err := os.ReadFile(fresh + "/talosconfig")
+	succeeds(l.t, err)
+	ca := regexp.MustCompile(` ca: .*`) // the old one has to trust the node, or it would not even ask
+	succeeds(l.t, os.WriteFile(l.dir+"/talosconfig", ca.ReplaceAllLiteral(old, ca.Find(now)), 0o600))
 	l.says(l.ask(1, l.dir), "must be logged in")
 	for name, token := range l.tokens {
 		if said := l.as(token, 1); !strings.Contains(said, "Unauthorized") {
@@ -288,29 +294,26 @@ func (l *leaver) withReaderAndArgoCD() (renewed func()) {
 // killAgainAndAgain is chain for a command that makes the same calls in each stage.
 func (l *leaver) killAgainAndAgain(calls string) (kills int) {
 	const most = 300
-	nth, been, reached := 1, map[string]bool{}, ""
+	nth, been := 1, map[string]bool{}
 	for ; kills < most; kills++ {
 		k := kill{nth, []string{"before", "after"}[kills%2], calls}
 		if !strike(l.t, l.Play, k, "secrets", "rotate", l.Stage.Env, "--yes").killed {
 			return kills
 		}
-		b, at, configured := l.open(), lastKilled(l.t, l.Play), 0
+		b, at := l.open(), lastKilled(l.t, l.Play)
 		if l.t.Logf("%s, in the stage %q: %s", k, b.Stage(), at); b.Stage() == vault.Settled && len(b.RetiredKeys()) > 0 {
 			return kills + 1
 		}
-		for _, c := range changes(l.t, l.Play) {
-			if strings.HasSuffix(c.Path, "/ApplyConfiguration") && !strings.Contains(c.Fault, "before") {
-				configured++
-			}
-		}
-		switch now, where := fmt.Sprint(b.Stage(), configured), k.when+at; {
-		case now != reached && k.when == "after":
-			nth, been, reached = 1, map[string]bool{}, now
-		case k.when == "after" && been[where]:
+		where := string(b.Stage()) + " " + at
+		switch {
+		case k.when == "before":
+			continue
+		case been[where]: // each run repeats it, as it does a configuration for the next boot
 			nth++
 		default:
-			been[where] = true
+			nth = 1
 		}
+		been[where] = true
 	}
 	l.t.Fatalf("the rotation is not over after %d kills", most)
 	return kills
