@@ -20,7 +20,8 @@ tokens, the key for Secrets and what is derived from them. Only the recipients t
 now can open the new secrets. Nodes reboot, one after the other; the plan says how often.
 Older snapshots still restore. At the end the command names what you have to replace by hand.
 
-You can stop or kill the command at any moment: run it again and it continues.`,
+You can stop or kill the command: run it again and it continues. In step 5, do that within hours,
+or workers cannot renew their certificates.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide secrets rotate envs/staging",
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {

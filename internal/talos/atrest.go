@@ -34,7 +34,10 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 			o.Broken, o.Remedy = "bastide cannot tell what its API server encrypts in etcd", "correct its KubeEtcdEncryptionConfig with talosctl"
 		} else {
 			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
-			judgeAtRest(&o, have, want, servers, c.path)
+			if judgeAtRest(&o, have, want, servers, c.path); o.Broken == "" && have.Newer(want, c.bundle) {
+				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: the change would make them unreadable"
+				o.Remedy = "get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it"
+			}
 		}
 		live.Steps[id] = o
 	}

@@ -35,7 +35,8 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 	if older {
 		lines = append(lines, "each worker is drained and reboots once, because Talos before 1.14 takes a new join token only then")
 	}
-	lines = append(lines, "kube-system and the add-ons restart",
+	lines = append(lines, "if you stop in step 5, continue within hours: a worker with the old join token cannot renew its certificate")
+	lines = append(lines, "kube-system and the add-ons restart; upgrade hooks of charts run again",
 		"outage: from step 2 on, a pod that calls the Kubernetes API may fail until it restarts, because Talos gives pods only one authority")
 	return strings.Join(lines, "\n  ")
 }
@@ -79,6 +80,6 @@ func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []stri
 		out = append(out, "the key of the replica "+r.Bucket+", in BASTIDE_REPLICA_ACCESS_KEY and BASTIDE_REPLICA_SECRET_KEY")
 	}
 	add(charts, "the passwords and keys that the charts %s made: data may depend on them, so they stayed; delete their Secrets for new ones")
-	add(tokens, "copies of the tokens in the Secrets %s: the old tokens are refused")
+	add(tokens, "the tokens in the Secrets %s, which the old secrets could still read: create these Secrets under other names, and delete the old ones")
 	return append(out, "what your own Secrets hold, the private keys of certificates too")
 }

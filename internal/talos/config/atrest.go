@@ -9,6 +9,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/vault"
 )
 
 const (
@@ -121,14 +123,19 @@ type AtRest struct {
 	Writes []string
 	reads  []string // also Secrets
 	keys   []string // names of those that are not the secrets bundle's
+	// secrets are the keys themselves, all of them. A rotation changes them, but not their names.
+	secrets []string
 }
 
 // AtRestOf reads the configuration of a control plane node.
 func AtRestOf(text []byte) (AtRest, error) {
 	var a AtRest
 	p, err := configloader.NewFromBytes(text)
+	if err == nil && p.RawV1Alpha1() != nil && p.RawV1Alpha1().ClusterConfig != nil {
+		a.secrets = []string{p.Cluster().SecretboxEncryptionSecret(), p.Cluster().AESCBCEncryptionSecret()}
+	}
 	if err != nil || p.K8sEtcdEncryptionConfig() == nil {
-		return AtRest{reads: []string{secretsResource}}, err
+		return AtRest{reads: []string{secretsResource}, secrets: a.secrets}, err
 	}
 	all, err := encryptionRules(p.K8sEtcdEncryptionConfig().EtcdEncryptionConfig())
 	if err != nil {
@@ -147,7 +154,7 @@ func AtRestOf(text []byte) (AtRest, error) {
 					a.keys = append(a.keys, kind+" "+p.Name)
 				}
 				for _, key := range p.Keys {
-					a.keys = append(a.keys, kind+" "+key.Name)
+					a.keys, a.secrets = append(a.keys, kind+" "+key.Name), append(a.secrets, key.Secret)
 				}
 			}
 		}
@@ -167,6 +174,15 @@ func (a AtRest) Reads(resources ...string) bool {
 // OnlySecrets says that it can decrypt nothing else.
 func (a AtRest) OnlySecrets() bool {
 	return !slices.ContainsFunc(a.reads, func(name string) bool { return name != secretsResource })
+}
+
+// Newer says that a has a key which next drops, and of which the bundle knows nothing.
+func (a AtRest) Newer(next AtRest, b *vault.Bundle) bool {
+	known := append([]string{""}, next.secrets...)
+	for _, keys := range append(b.RetiredKeys(), b.DataKeys(), b.OtherKeys()) {
+		known = append(known, keys.Secretbox, keys.AESCBC)
+	}
+	return slices.ContainsFunc(a.secrets, func(secret string) bool { return !slices.Contains(known, secret) })
 }
 
 // Loses says what a can decrypt and next cannot: a key, or some resources.

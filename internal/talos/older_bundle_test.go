@@ -1,0 +1,45 @@
+package talos
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bastide/internal/vault"
+)
+
+// A bundle from the middle of a rotation opens the nodes, but lacks their key for Secrets.
+func TestAnOlderBundleDoesNotUndoTheKeyForSecrets(t *testing.T) {
+	t.Parallel()
+	s := newScene(t).up()
+	broken := func(b *vault.Bundle) string {
+		s.bundle = b
+		live, err := s.rerun().observe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return live.Steps[controlPlane[0]].Broken
+	}
+	var middle *vault.Bundle
+	next, err := s.bundle.Begin("v1.13.5", time.Now())
+	for ; err == nil; next, err = next.Advance("v1.13.5", time.Now()) {
+		if why := broken(next); why != "" {
+			t.Fatalf("the stage %q is refused: %s", next.Stage(), why)
+		}
+		if s.must(controlPlane...); next.Stage() == vault.Finish {
+			middle = next
+		}
+		if next.Stage() == vault.Settled {
+			break
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if why := broken(middle); !strings.Contains(why, "a key for Secrets that your secrets bundle lacks") {
+		t.Errorf("the older bundle gets %q", why)
+	}
+	if why := broken(next); why != "" {
+		t.Errorf("the newest bundle is refused: %s", why)
+	}
+}
