@@ -33,6 +33,9 @@ jobs:
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
           BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+          # Only with store.replica.
+          BASTIDE_REPLICA_ACCESS_KEY: ${{ secrets.BASTIDE_REPLICA_ACCESS_KEY }}
+          BASTIDE_REPLICA_SECRET_KEY: ${{ secrets.BASTIDE_REPLICA_SECRET_KEY }}
           # Those that the file names, as in maintenance: {alerts: {webhook: $WEBHOOK_URL}}.
           ALERTMANAGER_URL: ${{ secrets.ALERTMANAGER_URL }}
           WEBHOOK_URL: ${{ secrets.WEBHOOK_URL }}
