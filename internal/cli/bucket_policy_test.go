@@ -73,7 +73,7 @@ func (s *stage) policy() string {
 func (s *stage) setPolicy(text string) {
 	s.Helper()
 	s.as("")
-	if err := s.storage().Client.Client.SetBucketPolicy(s.Context(), s.estate.BucketName(), text); err != nil {
+	if err := s.storage().Client.SetBucketPolicy(s.Context(), s.estate.BucketName(), text); err != nil {
 		s.Fatal(err)
 	}
 }

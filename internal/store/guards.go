@@ -60,7 +60,7 @@ func (s *Store) Policy(ctx context.Context) (string, error) {
 // bucket afterwards, it puts the earlier policy back.
 func (s *Store) SetPolicy(ctx context.Context, before, text string) error {
 	what := "could not change the policy of the bucket " + s.Name
-	if err := s.objects.Client.Client.SetBucketPolicy(ctx, s.Name, text); err != nil {
+	if err := s.objects.Client.SetBucketPolicy(ctx, s.Name, text); err != nil {
 		return s.objects.Failed(what, err)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), forRelease)
@@ -70,7 +70,7 @@ func (s *Store) SetPolicy(ctx context.Context, before, text string) error {
 		return nil
 	}
 	const why = "it shut out this API key, although it names its bearer"
-	if err := s.objects.Client.Client.SetBucketPolicy(ctx, s.Name, before); err != nil {
+	if err := s.objects.Client.SetBucketPolicy(ctx, s.Name, before); err != nil {
 		return outcome.Fail(what, why+", and could not be undone", ownerDeletes+"; then remove store.exclude, and report this as a bug").Because(err)
 	}
 	return outcome.Fail(what, why+", so the earlier one is back", "remove store.exclude, and report this as a bug")

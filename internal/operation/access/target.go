@@ -60,7 +60,7 @@ func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 	if u, err := url.Parse(c.Access.API); err == nil {
 		t.balancer, _ = netip.ParseAddr(u.Hostname()) // a public estate has a name
 	}
-	if len(t.controlPlane) == 0 || !s.Estate.Public() && !(c.Access.Bastion.IsValid() && s.Estate.Network.CIDR.Contains(t.balancer)) {
+	if len(t.controlPlane) == 0 || !s.Estate.Public() && (!c.Access.Bastion.IsValid() || !s.Estate.Network.CIDR.Contains(t.balancer)) {
 		return nil, outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew(s.Path()))
 	}
 	_, _, err := c.KubernetesClient(time.Now(), doorLife) // fails if they have expired

@@ -60,7 +60,7 @@ func (k *Keeper) supervise(ctx context.Context) (ended error) {
 func (k *Keeper) Close() {
 	if k.scaling != nil {
 		k.scaling.stop()
-		<-k.scaling.ended
+		_ = <-k.scaling.ended
 		k.scaling = nil
 	}
 }
