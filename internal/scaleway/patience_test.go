@@ -94,8 +94,15 @@ func TestPostgresThatIsBusy(t *testing.T) {
 	t.Parallel()
 	w := newPostgresWorldAt(t, postgresEstate(), 100)
 	w.mustUp()
-	must(w.databases().RestartInstance(&rdb.RestartInstanceRequest{InstanceID: w.instanceID()}))(t)
-	if a := w.action("postgres/staging-postgres"); a.Op != plan.Wait {
+	var a plan.Action
+	for id, tries := w.instanceID(), 0; tries < 50; tries++ { // on a busy machine, the restart can end before the plan reads it
+		must(w.databases().RestartInstance(&rdb.RestartInstanceRequest{InstanceID: id}))(t)
+		a = w.action("postgres/staging-postgres")
+		if a.Op != plan.Keep || must(w.databases().GetInstance(&rdb.GetInstanceRequest{InstanceID: id}))(t).Status != rdb.InstanceStatusReady {
+			break
+		}
+	}
+	if a.Op != plan.Wait {
 		t.Errorf("a restarting instance: %s, %s", a.Op, a.Reason)
 	}
 	busy := fault.HTTPRule{Method: "GET", Path: "/rdb/**/users", Status: 409,
