@@ -71,9 +71,10 @@ type ProjectKey struct {
 
 // ProjectKeys are the enabled SSH keys of the project, also those that bastide did not register.
 func (inv *Inventory) ProjectKeys() (out []ProjectKey) {
+	quotedRefresh := inv.thenRefresh()
 	for _, k := range inv.keys {
 		if !k.Disabled {
-			out = append(out, ProjectKey{k.Name, k.ID, bareKey(k.PublicKey), "scw iam ssh-key delete " + shell.Word(k.ID) + inv.thenRefresh()})
+			out = append(out, ProjectKey{k.Name, k.ID, bareKey(k.PublicKey), "scw iam ssh-key delete " + shell.Word(k.ID) + quotedRefresh})
 		}
 	}
 	return out

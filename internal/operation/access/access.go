@@ -125,7 +125,7 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		defer stop()
 	}
 	if child.Shell {
-		s.Notice("kubectl and talosctl reach " + s.Estate.Name + " in this shell, for a day; exit closes the door")
+		s.Notice("this shell has credentials for kubectl and talosctl: they reach " + s.Estate.Name + " for a day; exit closes the door")
 	}
 	if t.door == nil {
 		return child.Run(life)

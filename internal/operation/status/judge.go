@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
@@ -50,7 +51,7 @@ func Judge(name string, st *Status) ui.Status {
 	j.out.NotCompared = unseen(st.Survey)
 	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)
 	if st.Survey.Stage != vault.Settled {
-		j.out.Pending = append(j.out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets "+cmp.Or(st.Survey.Continues, "rotate-ca")+" "+st.Env+"`")
+		j.out.Pending = append(j.out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets "+shell.Word(cmp.Or(st.Survey.Continues, "rotate-ca"))+" "+st.Env+"`")
 	}
 	j.credentials()
 	now := time.Now()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -30,7 +31,7 @@ func (j *judge) ofStep(a plan.Action) *problem {
 	default:
 		p.run("bastide plan "+j.Env, "shows what up would change").Cause = causeDiffers
 		if p.rank = rankFile; j.Survey.Stage != vault.Settled {
-			p.run("bastide secrets "+cmp.Or(j.Survey.Continues, "rotate-ca")+" "+j.Env, "finishes replacing the certificate authorities")
+			p.run("bastide secrets "+shell.Word(cmp.Or(j.Survey.Continues, "rotate-ca"))+" "+j.Env, "finishes replacing the certificate authorities")
 		}
 	}
 	return p

@@ -16,7 +16,7 @@ import (
 
 // inCommand matches a text that ends inside a command. Punctuation of a sentence ends a command.
 var inCommand = regexp.MustCompile("(?:^ --[a-z]|(?:^|[\\s`(])(?:scw [a-z-]+ [a-z-]+|kubectl|talosctl|tofu -|ssh-add|ssh-keygen|chmod|bastide (?:X|" +
-	"autoscale|cost|destroy|doctor|door|etcd|export|gitops|graph|iam|image|import|init|kubeconfig|node|plan|probe|rehearse|render|" +
+	"autoscale|cost|destroy|doctor|door|etcd|export|gitops|graph|history|iam|image|import|init|kubeconfig|maintain|node|plan|probe|rehearse|render|" +
 	"restore|secrets|sim|status|support|talosconfig|unlock|up|upgrade|validate|watch)\\b))(?:[^`,;:)\n]|[,:][^ \n])*$")
 
 // quotedAlready matches the operands that need no call of this package.

@@ -49,6 +49,7 @@ func mappings() map[blueprint.Kind]mapping {
 const (
 	inItsOwner = "it is a part of another resource"
 	inCluster  = "it is in the cluster, not at Scaleway"
+	inFolder   = "it is a file of the environment"
 	byCluster  = "the cluster created it and manages it"
 	ownBucket  = "bastide keeps its lock, images and snapshots of etcd there"
 )
@@ -78,4 +79,6 @@ var reasons = map[blueprint.Kind]string{
 	blueprint.KindManifests:        inCluster,
 	blueprint.KindCleanup:          inCluster,
 	blueprint.KindRemovedNode:      inCluster,
+	blueprint.KindCredentials:      inFolder,
+	blueprint.KindRecipients:       inFolder,
 }

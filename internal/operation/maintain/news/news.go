@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
 	"bastide/internal/ui"
 )
@@ -79,7 +80,7 @@ func (p product) spell(v version) string { return fmt.Sprintf("%s1.%d.%d", p.pre
 // teller has what the news are about.
 type teller struct {
 	e                 *estate.Estate
-	env               string
+	quotedEnv         string
 	talos, kubernetes product
 }
 
@@ -157,9 +158,9 @@ func (t teller) set(p product, v version) ui.Problem {
 	}
 	line := fmt.Sprintf("set %s.version to %s at %s, ", p.section, p.spell(v), place)
 	if p.section == t.talos.section && !config.Upgrades(t.e.Talos.Version) {
-		command := "bastide plan " + t.env
+		command := "bastide plan " + t.quotedEnv
 		return ui.Problem{Command: command, Advice: line + "and upgrade each node yourself, as `" + command + "` then says"}
 	}
-	command := "bastide upgrade " + t.env + " --to " + p.spell(v)
+	command := "bastide upgrade " + t.quotedEnv + " --to " + shell.Word(p.spell(v))
 	return ui.Problem{Command: command, Advice: line + "or upgrade now with `" + command + "`"}
 }

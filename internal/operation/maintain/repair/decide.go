@@ -114,7 +114,7 @@ func (d *decider) continues(n Node) {
 		}
 	case n.Differs != "":
 		d.refuse(n, causeDiffers, "is not created again: it would get what is not applied yet: "+n.Differs,
-			"run `bastide plan "+d.Env+"`, and apply that with `bastide up "+d.Env+"`")
+			"run `bastide plan "+d.quotedEnv+"`, and apply that with `bastide up "+d.quotedEnv+"`")
 	default:
 		d.Step, d.Node = Create, n
 	}
@@ -146,7 +146,7 @@ func (d *decider) clear(n Node) bool {
 
 // dead says that all witnesses agree.
 func (d *decider) dead(n Node) bool {
-	up := "run `bastide up " + d.Env + "`"
+	up := "run `bastide up " + d.quotedEnv + "`"
 	switch {
 	case n.Power == Gone:
 		return d.refuse(n, causeLeftAlone, "is not repaired: its server was deleted, perhaps on purpose", up+", which creates it again")
@@ -160,7 +160,7 @@ func (d *decider) dead(n Node) bool {
 	case n.Unplugged != "":
 		return d.refuse(n, causeBlind, "is not repaired, because the cause may be elsewhere: "+n.Unplugged, d.status())
 	case n.Answers:
-		return d.refuse(n, causeUnsure, "is not repaired: it is not Ready, but its Talos answers", "look at it, or run `bastide node reboot "+d.Env+" "+shell.Word(n.Name)+"`")
+		return d.refuse(n, causeUnsure, "is not repaired: it is not Ready, but its Talos answers", "look at it, or run `bastide node reboot "+d.quotedEnv+" "+shell.Word(n.Name)+"`")
 	case n.Kubelet != Silent:
 		return d.refuse(n, causeUnsure, "is not repaired: its Talos does not answer, but its kubelet reports", "look at it, or run `"+n.Restart+"`")
 	}
@@ -210,11 +210,11 @@ func (w World) grace() time.Duration {
 }
 
 func (w World) status() string {
-	return "run `bastide status " + w.Env + "`, and solve its first problem"
+	return "run `bastide status " + w.quotedEnv + "`, and solve its first problem"
 }
 
 func (w World) replace(n Node) string {
-	return "bastide node replace " + w.Env + " " + shell.Word(n.Name)
+	return "bastide node replace " + w.quotedEnv + " " + shell.Word(n.Name)
 }
 
 // byHand is the mildest command that can bring a node back.
@@ -222,7 +222,7 @@ func (w World) byHand(n Node) string {
 	if n.Power == Running {
 		return n.Restart
 	}
-	return "bastide status " + w.Env
+	return "bastide status " + w.quotedEnv
 }
 
 func (d *decider) note(n Node, text string) { d.Notes = append(d.Notes, n.Name+" "+text) }

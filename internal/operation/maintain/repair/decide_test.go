@@ -26,7 +26,7 @@ func working(name string, generation int) Node {
 func night(after time.Duration) World {
 	n := working("w-2", 0)
 	n.Answers, n.Kubelet, n.Since, n.Heard = false, Silent, midnight, midnight.Add(-time.Minute)
-	return World{Env: "envs/a", Now: midnight.Add(after), May: estate.Repair{RebootAfter: "15m", ReplaceAfter: "30m"},
+	return World{quotedEnv: "envs/a", Now: midnight.Add(after), May: estate.Repair{RebootAfter: "15m", ReplaceAfter: "30m"},
 		Nodes: []Node{working("cp-1", 0), working("w-1", 0), n}}
 }
 

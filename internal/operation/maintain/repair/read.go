@@ -25,7 +25,7 @@ import (
 
 // read adds the Leases and the records to a survey. It fails if Kubernetes cannot tell which nodes are Ready.
 func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error) {
-	w := World{Env: e.Path(), May: *e.Estate.Maintenance.Repair}
+	w := World{quotedEnv: e.Path(), May: *e.Estate.Maintenance.Repair}
 	if err := cmp.Or(v.WrongCluster, v.Shut, e.Reachable(v)); err != nil {
 		return w, errors.New("bastide cannot reach the nodes")
 	}

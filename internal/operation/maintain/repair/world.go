@@ -20,11 +20,11 @@ import (
 
 // World is all that a decision depends on.
 type World struct {
-	Env   string    // the environment, quoted for a command
-	Now   time.Time // by the clock of the control plane
-	May   estate.Repair
-	Blind string // why silence proves nothing now; empty if it does
-	Nodes []Node
+	quotedEnv string    // the environment
+	Now       time.Time // by the clock of the control plane
+	May       estate.Repair
+	Blind     string // why silence proves nothing now; empty if it does
+	Nodes     []Node
 }
 
 // Node is what the witnesses say of one node.
