@@ -54,7 +54,7 @@ func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []stri
 		if program == estate.ArgoCDName {
 			out = append(out, "the credentials of the git repository: write new ones into "+keys[program]+" in Secret Manager")
 		} else {
-			out = append(out, "the API key of "+program+": run `bastide iam "+env+" "+shell.Word(program)+" | sh`, and delete the old key")
+			out = append(out, "the API key of "+program+": run `bastide iam "+env+" "+shell.Word(program)+" --new-key | sh`; after up, delete the old key")
 		}
 	}
 	if db := e.Services.Postgres; db != nil {

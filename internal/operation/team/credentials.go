@@ -118,7 +118,7 @@ func (t *Team) stillValid(holder string, have vault.Issued) []string {
 	if !have.Talos {
 		return nil
 	}
-	way := "to a holder who still has a way into the private network"
+	way := "through a door that is still open, or another way into the private network"
 	if t.v.Estate.Public() {
 		way = "from any address of admin.cidrs"
 	}

@@ -60,15 +60,29 @@ func (t *Team) lastKeys() (own []string) {
 	for _, k := range t.unknownKeys() {
 		stay = append(stay, k.PublicKey)
 	}
-	signers, _, _ := t.s.Signers() // a user without keys has none to lose
-	for _, s := range signers {
-		key := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(s.PublicKey())))
-		if slices.Contains(stay, key) {
-			return nil
-		}
-		own = append(own, key)
+	if own = t.userKeys(); slices.ContainsFunc(own, func(key string) bool { return slices.Contains(stay, key) }) {
+		return nil
 	}
 	return own
+}
+
+// userKeys are the public halves of the user's SSH keys.
+func (t *Team) userKeys() (keys []string) {
+	signers, _, _ := t.s.Signers() // a user without keys has none to lose
+	for _, s := range signers {
+		keys = append(keys, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(s.PublicKey()))))
+	}
+	return keys
+}
+
+// suspectKeys names the keys that may belong to an admin who left. The user's own are not among them.
+func suspectKeys(unknown []scaleway.ProjectKey, own []string) (lines []string) {
+	for _, k := range unknown {
+		if !slices.Contains(own, k.PublicKey) {
+			lines = append(lines, "the project's SSH key "+k.Name+" is not in the file, and opens the bastion; if it is that admin's: "+k.Removal)
+		}
+	}
+	return lines
 }
 
 // unknownKeys open the bastion, although the file does not have them and bastide did not register them for this estate.

@@ -34,9 +34,7 @@ func (t *Team) recipients() error {
 		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)
 	}
 	if others := t.unknownKeys(); t.adminLeft && len(others) > 0 {
-		for _, k := range others {
-			t.afterwards[id] = append(t.afterwards[id], "the project's SSH key "+k.Name+" is not in the file, and opens the bastion; if it is that admin's: "+k.Removal)
-		}
+		t.afterwards[id] = append(t.afterwards[id], suspectKeys(others, t.userKeys())...)
 	}
 	t.seen[id] = plan.Observed{Step: id, Settled: true, Why: "the secrets bundle is encrypted again, to the admins of the file",
 		Spec: blueprint.Recipients{Names: cmp.Or(strings.Join(turnover.Have, ", "), "not recorded")}, Detail: slices.Clone(t.afterwards[id])}

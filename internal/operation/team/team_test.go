@@ -212,3 +212,10 @@ func TestUpNamesWhatItCannotEnd(t *testing.T) {
 	p.want("delete credentials/cleo", "an SSH key of cleo still opens the bastion", admin, second)
 	p.want("update recipients/shop", "an SSH key of ben still opens the bastion", admin, third)
 }
+
+func TestNobodyIsToldToDeleteTheirOwnKey(t *testing.T) {
+	lines := suspectKeys([]scaleway.ProjectKey{{Name: "mine", PublicKey: "a"}, {Name: "theirs", PublicKey: "b", Removal: "delete b"}}, []string{"a"})
+	if len(lines) != 1 || !strings.HasSuffix(lines[0], "delete b") {
+		t.Errorf("%q", lines)
+	}
+}
