@@ -94,6 +94,7 @@ type deadline struct {
 	set_   int // counts set calls, so that a timer that was replaced does nothing
 	passed bool
 	busy   int
+	closed bool // a later timer would keep the whole SSH connection in memory until it fires
 }
 
 func (d *deadline) set(t time.Time, end func()) {
@@ -105,7 +106,7 @@ func (d *deadline) set(t time.Time, end func()) {
 	d.set_++
 	mine, left := d.set_, time.Until(t)
 	d.passed = !t.IsZero() && left <= 0
-	if t.IsZero() {
+	if t.IsZero() || d.closed {
 		return
 	}
 	d.timer = time.AfterFunc(left, func() {
@@ -139,7 +140,7 @@ func (d *deadline) leave() {
 func (d *deadline) stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.timer != nil {
+	if d.closed = true; d.timer != nil {
 		d.timer.Stop()
 	}
 }
