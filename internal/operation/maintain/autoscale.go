@@ -60,7 +60,7 @@ func (k *Keeper) supervise(ctx context.Context) (ended error) {
 func (k *Keeper) Close() {
 	if k.scaling != nil {
 		k.scaling.stop()
-		_ = <-k.scaling.ended
+		<-k.scaling.ended //nolint:errcheck // it was told to end
 		k.scaling = nil
 	}
 }
