@@ -85,7 +85,9 @@ func credentials(env string) func() *rest.Config {
 		now, err := os.ReadFile(filepath.Join(env, "secrets.age"))
 		if err == nil && !bytes.Equal(now, bundle) {
 			var text []byte
-			if text, err = exec.Command("bastide", "kubeconfig", env).Output(); err == nil {
+			issue := exec.Command("bastide", "kubeconfig", env)
+			issue.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the interrupt that ends the clients must not reach it
+			if text, err = issue.Output(); err == nil {
 				access, err = clientcmd.RESTConfigFromKubeConfig(text)
 			}
 		}
