@@ -105,7 +105,7 @@ stories: cluster-tools ## scripts of the real binary; NODES=real plays those tha
 ifeq ($(NODES),real)
 	@$(MAKE) real life
 else
-	$(CLUSTER) -parallel 5 -skip '$(RACED)' ./stories
+	$(CLUSTER) -skip '$(RACED)' ./stories
 endif
 
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
