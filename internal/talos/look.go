@@ -72,8 +72,11 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	}
 	sights := c.lookAt(ctx, cloud)
 	etcd.Wait()
-	led := c.ControlPlane(cloud, health).Has(diagnosis.Voting)
-	if slices.ContainsFunc(sights, func(s sight) bool { return s.looks > 1 }) {
+	first := c.ControlPlane(cloud, health)
+	led, silent := first.Has(diagnosis.Voting), first.In(diagnosis.Silent)
+	if slices.ContainsFunc(sights, func(s sight) bool {
+		return s.looks > 1 || slices.Contains(silent, s.node.Name) && (s.contact.state == Ours || s.contact.state == Maintenance)
+	}) {
 		health = c.EtcdHealth(ctx, c.Off(cloud)...) // nodes came up meanwhile
 	}
 	if health.unlisted() && !health.Leaderless() { // it named a leader, and then got no answer from it
