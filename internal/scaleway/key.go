@@ -57,17 +57,21 @@ func (c *Cloud) Key(ctx context.Context, program, name string) (Key, error) {
 
 // OwnKey reads when the user's own API key expires. It is zero if it never does, or if the key may
 // not read that.
-func (c *Cloud) OwnKey(ctx context.Context) (access string, expires time.Time) {
-	return c.access, c.KeyExpiry(ctx, c.access)
+func (c *Cloud) OwnKey(ctx context.Context) (access string, expires time.Time, err error) {
+	expires, err = c.KeyExpiry(ctx, c.access)
+	return c.access, expires, err
 }
 
 // KeyExpiry is the same for any API key.
-func (c *Cloud) KeyExpiry(ctx context.Context, access string) time.Time {
+func (c *Cloud) KeyExpiry(ctx context.Context, access string) (time.Time, error) {
 	k, err := c.iam.GetAPIKey(&iam.GetAPIKeyRequest{AccessKey: access}, scw.WithContext(ctx))
-	if err != nil || k.ExpiresAt == nil {
-		return time.Time{}
+	switch {
+	case api.Forbidden(err), api.NotFound(err), err == nil && k.ExpiresAt == nil:
+		return time.Time{}, nil
+	case err != nil:
+		return time.Time{}, err
 	}
-	return *k.ExpiresAt
+	return *k.ExpiresAt, nil
 }
 
 // keyIn finds a key in what a secret has. It is empty if there is none of the right form.

@@ -1,6 +1,7 @@
 package maintain
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/alert/alerttest"
+	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/ui"
 )
@@ -57,6 +59,16 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 		}
 		if !slices.Equal(have, strings.FieldsFunc(strings.ReplaceAll(step.want, ", ", ","), func(r rune) bool { return r == ',' })) {
 			t.Fatalf("round %d: %q, want %s", i, have, step.want)
+		}
+	}
+}
+
+func TestAnAlertForAKeyStaysOpenWhileIAMFails(t *testing.T) {
+	for _, unread := range []bool{false, true} {
+		read := func(_ context.Context, r *round.Round) error { r.Status.KeysUnread = unread; return nil }
+		result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}})
+		if ends := sees(result, alert.Alert{Cause: causeExpiresSoon, Task: "expiries"}); ends == unread {
+			t.Errorf("IAM fails: %v, and the alert ends: %v", unread, ends)
 		}
 	}
 }

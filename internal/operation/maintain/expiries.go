@@ -14,6 +14,9 @@ import (
 
 // expiries reports what expires soon. status reports what has expired.
 func expiries(_ context.Context, r *round.Round) error {
+	if r.Status.KeysUnread {
+		r.Unsure()
+	}
 	for _, e := range r.Status.Expiries {
 		if e.Soon(r.Now) && !r.Now.After(e.At) {
 			r.Report(round.Advise(ui.Problem{Cause: causeExpiresSoon, Subject: e.What, Text: e.What + " expires on " + e.At.Format(time.DateOnly)}, e.Renew))
@@ -23,11 +26,11 @@ func expiries(_ context.Context, r *round.Round) error {
 }
 
 // undatedKeys asks IAM when those API keys of programs expire whose secrets do not say so. It leaves out what the
-// user may not read.
-func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry) {
+// user may not read. unread says that a call of IAM failed.
+func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unread bool) {
 	cloud, err := r.Cloud(ctx)
 	if err != nil {
-		return nil
+		return nil, true
 	}
 	var all sync.WaitGroup
 	var adding sync.Mutex
@@ -40,14 +43,15 @@ func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry) {
 			if err != nil || !key.Expires.IsZero() {
 				return
 			}
-			if at := cloud.KeyExpiry(ctx, key.Access.Reveal()); !at.IsZero() {
-				adding.Lock()
-				defer adding.Unlock()
+			at, err := cloud.KeyExpiry(ctx, key.Access.Reveal())
+			adding.Lock()
+			defer adding.Unlock()
+			if unread = unread || err != nil; !at.IsZero() {
 				out = append(out, status.Expiry{What: "API key of " + program, At: at, Early: 30 * 24 * time.Hour,
 					Renew: "run `bastide iam " + r.Path() + " " + shell.Word(program) + " | sh`, then `bastide up " + r.Path() + "`"})
 			}
 		})
 	}
 	all.Wait()
-	return out
+	return out, unread
 }

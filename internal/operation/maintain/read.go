@@ -29,11 +29,12 @@ func read(ctx context.Context, r *round.Round) error {
 		return err
 	}
 	var keys []status.Expiry
+	var keysUnread bool
 	others.Go(func() { r.Busy = busy(ctx, r) })
 	others.Go(func() {
 		_, closed := r.Bundle()
 		if r.Admin = closed == nil; r.Admin {
-			keys = undatedKeys(ctx, r)
+			keys, keysUnread = undatedKeys(ctx, r)
 		}
 	})
 	others.Go(func() { r.InReplica = listReplica(ctx, r) })
@@ -43,6 +44,7 @@ func read(ctx context.Context, r *round.Round) error {
 	}
 	others.Wait()
 	st.AddExpiries(keys...)
+	st.KeysUnread = st.KeysUnread || keysUnread
 	r.Status, r.Seen, r.Now = st, status.Judge(r.Estate.Name, st), time.Now()
 	r.Seen.Causes = withoutUpgrade(r)
 	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile

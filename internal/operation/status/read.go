@@ -41,6 +41,7 @@ type Status struct {
 	Tight        []talos.Trouble // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
+	KeysUnread   bool    // a call failed, so Expiries may lack an API key
 	Backup       *Backup // nil if there is nothing to say
 
 	certificates []edge.Certificate
@@ -81,7 +82,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	var wg sync.WaitGroup
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
-			st.Expiries = append(expiries(ctx, s, v), peopleExpiries(people, s.Path())...)
+			st.Expiries, st.KeysUnread = expiries(ctx, s, v)
+			st.Expiries = append(st.Expiries, peopleExpiries(people, s.Path())...)
 			slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
 			if at := v.Inventory.Expires; !at.IsZero() {
 				st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +
@@ -198,8 +200,7 @@ func (e Expiry) Soon(now time.Time) bool { return now.Add(e.Early).After(e.At) }
 // expiries lists the credentials of the estate that expire, the first one first: API keys, the
 // user's kubeconfig and talosconfig, and the cluster's certificate authorities. Talos renews all
 // other certificates by itself. The cluster has to be read before.
-func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry {
-	var out []Expiry
+func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Expiry, unread bool) {
 	add := func(what string, at time.Time, early time.Duration, renew string) {
 		if !at.IsZero() {
 			out = append(out, Expiry{what, at, early, renew})
@@ -211,7 +212,7 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 			"run `bastide iam "+env+" "+shell.Word(program)+" | sh`, then `bastide up "+env+"`")
 		return true
 	})
-	access, at := v.Cloud.OwnKey(ctx)
+	access, at, failed := v.Cloud.OwnKey(ctx)
 	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide --new-key`")
 	addAuthorities := func(replaced, kept time.Time) {
 		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")
@@ -231,5 +232,5 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) []Expiry 
 		addAuthorities(v.Reader.AuthoritiesExpire())
 	}
 	slices.SortFunc(out, func(a, b Expiry) int { return a.At.Compare(b.At) })
-	return out
+	return out, failed != nil
 }
