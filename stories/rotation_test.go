@@ -221,12 +221,14 @@ func TestKilledInWholeRotation(t *testing.T) {
 	}{
 		"one-1.14": {ofTheEstate + `|/secrets/`, "outage: the only control plane node reboots 2 times", []string{"count: 3", "count: 1", "network:", replica,
 			"v1.13.5", "v1.14.1", "kubernetes: {", "kubernetes: {encryption: {resources: [configmaps, services, deployments.apps]}, "}},
-		"three-1.13": {"~^/talos/", "each control plane node reboots 4 times", nil},
+		"three-1.13": {ofTheEstate, "each control plane node reboots 4 times", nil},
+		// The lock, the journal, snapshots, and copies of the bundle.
+		"buckets": {"~^/(bastide-|copies/)", "outage: the only control plane node reboots 3 times", []string{"count: 3", "count: 1", "network:", replica}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := newLeaver(t, "simulated", c.edits...)
-			l.snapshot = regexp.MustCompile(`\d{4}-?\d\d-?\d\dT\S+Z`).FindString(l.bastide(0, "etcd", "snapshot", l.Stage.Env))
+			l.snapshot = anyTime.FindString(l.bastide(0, "etcd", "snapshot", l.Stage.Env))
 			renewed := func() {}
 			if name == "one-1.14" {
 				l.edit("configmaps, ", "") // these stay encrypted, although the file does not say so any more
@@ -304,7 +306,7 @@ func (l *leaver) killAgainAndAgain(calls string) (kills int) {
 		if l.t.Logf("%s, in the stage %q: %s", k, b.Stage(), at); b.Stage() == vault.Settled && len(b.RetiredKeys()) > 0 {
 			return kills + 1
 		}
-		where := string(b.Stage()) + " " + at
+		where := string(b.Stage()) + " " + anyTime.ReplaceAllString(anyJournal.ReplaceAllString(at, "/journal/*"), "*")
 		switch {
 		case k.when == "before":
 			continue

@@ -121,13 +121,14 @@ var (
 	anyBucket  = regexp.MustCompile(`^/bastide-[a-z0-9-]+-[0-9a-f]{8}\b`)
 	anyJournal = regexp.MustCompile(`/journal/.*`)
 	anyCopy    = regexp.MustCompile(`/secrets/[0-9]{6}-[0-9a-f]{64}\.age$`)
+	anyTime    = regexp.MustCompile(`\d{4}-\d\d-\d\dT\S+Z`) // in the name of a snapshot
 )
 
 // operation is a call without the resource's name.
 func (l logged) operation() string {
 	path := anyNode.ReplaceAllString(anyID.ReplaceAllString(l.Path, "*"), "/talos/*")
 	path = anyCopy.ReplaceAllString(anyBucket.ReplaceAllString(path, "/bucket"), "/secrets/*")
-	return l.Method + " " + anyJournal.ReplaceAllString(path, "/journal/*")
+	return l.Method + " " + anyTime.ReplaceAllString(anyJournal.ReplaceAllString(path, "/journal/*"), "*")
 }
 
 // changes are the calls that change something, in the order of their arrival.
