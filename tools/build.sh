@@ -39,7 +39,7 @@ recipe() {
 		module=scw package=github.com/scaleway/scaleway-cli/v2/cmd/scw
 		# Build metadata (after "+") makes it no release in its own eyes: a release asks the internet
 		# for a newer version after each command and reports its panics. Tests must not.
-		stamps=" -X main.Version=2.40.0+bastide"
+		stamps=" -X main.Version=2.61.0+bastide"
 		cost='about 2 minutes'
 		;;
 	talosctl)

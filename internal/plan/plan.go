@@ -333,7 +333,7 @@ func replacing(s blueprint.Step, o Observed, c Change) string {
 		}
 	case blueprint.KindGateway, blueprint.KindGatewayNetwork, blueprint.KindGatewayIP:
 		if s.Kind == blueprint.KindGateway && c.Attribute == "type" {
-			return fmt.Sprintf(": change it with scw vpc-gw gateway upgrade-v2 %s type=%s zone=%s, which interrupts all traffic through it", shell.Word(o.CloudID), shell.Word(c.Want), shell.Word(o.Zone))
+			return fmt.Sprintf(": change it with scw vpc-gw gateway upgrade %s type=%s zone=%s, which interrupts all traffic through it", shell.Word(o.CloudID), shell.Word(c.Want), shell.Word(o.Zone))
 		}
 		return ": with another one every node loses its way out until it renews its lease or reboots"
 	}

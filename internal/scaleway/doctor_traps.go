@@ -62,7 +62,7 @@ func openPorts(p *Premises, _ *blueprint.Graph) []Finding {
 		if name, estates := ours[r.GatewayID]; estates {
 			out = append(out, Finding{fmt.Sprintf("port %d of the gateway %s (%s) in %s", r.PublicPort, name, r.ID, r.Zone),
 				fmt.Sprintf("it opens %s port %d to everybody: a port mapping has no source filter", r.PrivateIP, r.PrivatePort),
-				fmt.Sprintf("if you do not need it: scw vpc-gw pat-rule delete-v2 %s zone=%s", shell.Word(r.ID), shell.Word(r.Zone))})
+				fmt.Sprintf("if you do not need it: scw vpc-gw pat-rule delete %s zone=%s", shell.Word(r.ID), shell.Word(r.Zone))})
 		}
 	}
 	return out

@@ -97,7 +97,7 @@ func TestFieldReport67AnotherGatewayIsRefused(t *testing.T) {
 	w.mustUp()
 	w.estate.Network.Gateway.Type = "VPC-GW-M"
 	before := len(w.region.Requests(0))
-	wantError(t, w.up(t.Context(), w.cloud()), outcome.Refused, "scw vpc-gw gateway upgrade-v2 "+w.find("gateway/staging-gateway").CloudID)
+	wantError(t, w.up(t.Context(), w.cloud()), outcome.Refused, "scw vpc-gw gateway upgrade "+w.find("gateway/staging-gateway").CloudID)
 	if n, which := w.writes(before); n > 0 {
 		t.Errorf("wrote %v", which)
 	}

@@ -51,7 +51,7 @@ func (c *Cloud) thenRefresh(ctx context.Context) string {
 }
 
 func refreshCommand(gateway, zone string) string {
-	return fmt.Sprintf(" && scw vpc-gw gateway refresh-ssh-keys-v2 %s zone=%s", shell.Word(gateway), shell.Word(zone))
+	return fmt.Sprintf(" && scw vpc-gw gateway refresh-ssh-keys %s zone=%s", shell.Word(gateway), shell.Word(zone))
 }
 
 // RefreshBastions makes the estate's bastion read the project's SSH keys again.

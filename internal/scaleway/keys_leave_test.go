@@ -70,7 +70,7 @@ func wantRefreshAdvice(t *testing.T, w *world) {
 			fixes += f.Fix
 		}
 	}
-	if !strings.Contains(fixes, "scw iam ssh-key delete ") || !strings.Contains(fixes, " && scw vpc-gw gateway refresh-ssh-keys-v2 ") {
+	if !strings.Contains(fixes, "scw iam ssh-key delete ") || !strings.Contains(fixes, " && scw vpc-gw gateway refresh-ssh-keys ") {
 		t.Errorf("doctor advises %q", fixes)
 	}
 }

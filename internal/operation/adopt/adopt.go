@@ -101,7 +101,7 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 	if v != nil && errors.Is(v.Shut, door.ErrNotAccepted) { // the usual advice is up, which would create a second estate
 		gateway, zone, _ := v.Inventory.Gateway()
 		return i, outcome.Refuse("cannot reach the nodes", "the bastion accepted none of your SSH keys",
-			fmt.Sprintf("add your key to the project, run `scw vpc-gw gateway refresh-ssh-keys-v2 %s zone=%s`, and %s", shell.Word(gateway), shell.Word(zone), session.OwnKey))
+			fmt.Sprintf("add your key to the project, run `scw vpc-gw gateway refresh-ssh-keys %s zone=%s`, and %s", shell.Word(gateway), shell.Word(zone), session.OwnKey))
 	}
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return i, err

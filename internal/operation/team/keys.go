@@ -123,7 +123,7 @@ func (t *Team) shared(key string) []string {
 		return nil
 	}
 	return []string{"the project also has " + strings.Join(others, ", ") + ", whose bastion accepts " + key + " until it reads the keys again " +
-		"(scw vpc-gw gateway refresh-ssh-keys-v2); if that file has the key, its next up registers it again, for all bastions of the project"}
+		"(scw vpc-gw gateway refresh-ssh-keys); if that file has the key, its next up registers it again, for all bastions of the project"}
 }
 
 // homeEntry is an entry of admin.sshKeys that means another key on each machine; empty if there is none.
