@@ -121,11 +121,15 @@ func workloadObject(kind, namespace, name string) *kube.Object {
 	return o
 }
 
+func annotatePods(ctx context.Context, api *kube.Client, o *kube.Object, note, value string) error {
+	change := map[string]any{"spec": map[string]any{"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{note: value}}}}}
+	return api.PatchAs(ctx, "bastide-restart", "/apis/apps/v1/namespaces/"+o.GetNamespace()+"/"+strings.ToLower(o.GetKind())+"s/"+o.GetName(), change)
+}
+
 // restart gives the pods of a workload an annotation, and waits until all have it. So a second call restarts nothing.
 func (c *Cluster) restart(ctx context.Context, api *kube.Client, o *kube.Object, note, value string, say func(text string)) error {
 	name, namespace := o.GetName(), o.GetNamespace()
-	change := map[string]any{"spec": map[string]any{"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{note: value}}}}}
-	if err := api.PatchAs(ctx, "bastide-restart", "/apis/apps/v1/namespaces/"+namespace+"/"+strings.ToLower(o.GetKind())+"s/"+name, change); err != nil {
+	if err := annotatePods(ctx, api, o, note, value); err != nil {
 		return err
 	}
 	say("restarting " + name + " in " + namespace)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -122,7 +121,7 @@ func (c *Cluster) RenewTokenSecrets(ctx context.Context) error {
 }
 
 // RestartAddOns restarts the workloads that chosen accepts, once for each value of because. One that would not finish
-// a restart is left to the user.
+// a restart is left to the user. The proxy of a public edge restarts while its node is out of DNS.
 func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) bool, because []byte, say func(text string)) error {
 	const note = "bastide/secrets"
 	api, err := c.Kubernetes()
@@ -145,9 +144,17 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 			if !chosen(o) {
 				continue
 			}
-			if why := unrestartable(o); slices.Contains([]string{isPaused, onDelete}, why) {
+			switch why, value := unrestartable(o), vault.Digest(because)[:16]; {
+			case why == onDelete && o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName:
+				if err = annotatePods(ctx, api, o, note, value); err == nil {
+					err = c.RollProxy(ctx, say)
+				}
+			case why == isPaused || why == onDelete:
 				say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
-			} else if err := c.restart(ctx, api, o, note, vault.Digest(because)[:16], say); err != nil {
+			default:
+				err = c.restart(ctx, api, o, note, value, say)
+			}
+			if err != nil {
 				return err
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/addons"
+	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
@@ -62,8 +64,8 @@ var order = []vault.Stage{vault.Settled, vault.Accept, vault.Issue, vault.Renew,
 // words say what each stage does, by the stage that it follows.
 var words = map[vault.Stage]string{
 	vault.Settled: "all nodes accept new certificate authorities besides the present ones",
-	vault.Accept:  "the new certificate authorities sign all certificates; programs in kube-system restart before that",
-	vault.Issue:   "the workers forget the old certificate authorities",
+	vault.Accept:  "the new certificate authorities sign all certificates",
+	vault.Issue:   "kube-system and the add-ons restart, and the workers forget the old certificate authorities",
 	vault.Renew:   "the control plane forgets the old certificate authorities",
 	vault.Finish:  "bastide marks the rotation as finished",
 }
@@ -88,13 +90,23 @@ func authorities(s operation.Env, v *session.Survey) step {
 		if have.Stage() == vault.Settled {
 			err = v.Cluster.Restartable(ctx)
 		} else if have.Stage() == vault.Issue {
-			err = v.Cluster.TrustNext(ctx, s.Notice)
+			if err = v.Cluster.TrustNext(ctx, s.Notice); err == nil {
+				err = restartAddOns(ctx, s, v.Cluster, have)
+			}
 		}
 		if err != nil {
 			return nil, err
 		}
 		return have.Advance(s.Estate.Talos.Version, time.Now())
 	}
+}
+
+// restartAddOns gives the new authority to those that TrustNext leaves out. Traefik, for one, reads it only when it starts.
+func restartAddOns(ctx context.Context, s operation.Env, c *talos.Cluster, have *vault.Bundle) error {
+	installed := addons.Installed(s.Estate)
+	return c.RestartAddOns(ctx, func(o *kube.Object) bool {
+		return installed(o) && (o.GetNamespace() != "kube-system" || o.GetKind() == "StatefulSet")
+	}, have.Machine().Certs.K8s.Crt, s.Notice)
 }
 
 // advance begins the next stage, once every node has the present one. Of that it changes only the secrets bundle: the

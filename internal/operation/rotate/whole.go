@@ -113,12 +113,8 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 	case vault.Accept:
 		parts = append(parts, c.RetireTokens)
 	case vault.Issue:
-		installed := addons.Installed(s.Estate)
-		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Notice) }, c.RenewTokenSecrets, func(ctx context.Context) error {
-			return c.RestartAddOns(ctx, func(o *kube.Object) bool {
-				return installed(o) && (o.GetNamespace() != "kube-system" || o.GetKind() == "StatefulSet") // TrustNext has the others
-			}, have.Machine().Certs.K8s.Crt, s.Notice)
-		})
+		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Notice) }, c.RenewTokenSecrets, 
+			func(ctx context.Context) error { return restartAddOns(ctx, s, c, have) })
 	case vault.Renew:
 	case vault.Finish:
 		parts = append(parts, c.RetireAuthorities)
