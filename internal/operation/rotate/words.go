@@ -43,7 +43,8 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 
 // leftToReplace names the secrets outside the bundle that an admin could read, each with what to do.
 func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []string {
-	out := []string{"the API keys of Scaleway that the person had or could read, and those of CI: `bastide iam " + env + " bastide --new-key` prints the commands; delete the old keys"}
+	out := []string{"the API keys of Scaleway that the person had or could read: `bastide iam " + env + " bastide --new-key` and `bastide iam " + env +
+		" ci --new-key` print the commands; delete the old keys"}
 	add := func(names []string, text string) {
 		if len(names) > 0 {
 			out = append(out, fmt.Sprintf(text, strings.Join(names, ", ")))
