@@ -158,7 +158,7 @@ func adviceOn(sealed []byte, err error) string {
 	case errors.As(err, new(passedError)):
 		return "install the plug-in and connect its key, or point " + IdentityVariable + " to the age key of another recipient"
 	case errors.Is(err, errNoMatch):
-		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients or people later, ask an admin to run `bastide up ENV` or `bastide secrets rekey ENV`"
+		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients or people later, ask an admin to run `bastide secrets rekey ENV`"
 	case !encrypted(sealed):
 		return restore + "; if it is an unencrypted bundle, move it away and run `bastide secrets import ENV FILE`"
 	}

@@ -188,6 +188,7 @@ func Rekey(s *session.Session) (*vault.Bundle, error) {
 	if err := s.Vault().Rekey(b); err != nil {
 		return nil, err
 	}
+	turnover.Untold = turnover.Untold || len(turnover.Have) == 0 // one key may have taken the place of another
 	s.Notices(StillKnown(turnover, s.Path()))
 	return b, nil
 }

@@ -1,0 +1,34 @@
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/session"
+	"bastide/internal/vault"
+)
+
+// A stored bundle does not say who opens it, so one key may have taken the place of another.
+func TestRekeyOfAStoredBundleWarnsOnce(t *testing.T) {
+	env := filepath.Join(t.TempDir(), "env")
+	check(t, os.CopyFS(env, os.DirFS(format1+"env")))
+	e, err := estate.Load(env)
+	check(t, err)
+	for _, warns := range []bool{true, false} {
+		var said string
+		s := session.New(e, session.Config{Path: env, Notice: func(text string) { said += text },
+			LookupEnv: func(name string) (string, bool) {
+				value, is := map[string]string{vault.IdentityVariable: format1 + "throwaway-identity.txt"}[name]
+				return value, is
+			}})
+		_, err := secrets.Rekey(s)
+		check(t, err)
+		if strings.Contains(said, "bastide secrets rotate ") != warns {
+			t.Errorf("it should warn: %v, and says %q", warns, said)
+		}
+	}
+}
