@@ -21,13 +21,14 @@ const (
 	causeUnread       = "status-unread"
 	causeNoAccess     = "no-access"
 	causeWrongCluster = "wrong-cluster"
+	causeExpired      = "expired"
 	causeUnsteady     = "readings-differ" // something changed during the round, and the next one sees what
 )
 
 // A cause that is in neither list is a warning.
 var (
 	critical = []string{
-		"estate-gone", causeNoAccess, causeWrongCluster, "api-down", "expired", "host-unserved", "load-balancer-deleted", "volume-deleted",
+		"estate-gone", causeNoAccess, causeWrongCluster, "api-down", causeExpired, "host-unserved", "load-balancer-deleted", "volume-deleted",
 		string(diagnosis.Divided), string(diagnosis.Corrupt), string(diagnosis.Full), string(diagnosis.NodesDown), string(diagnosis.NodesSilent),
 		string(diagnosis.NoLeader), string(diagnosis.QuorumLost), string(diagnosis.DisksLocked), string(diagnosis.Interrupted), string(diagnosis.DataLost),
 	}
@@ -63,7 +64,8 @@ func sees(result round.Result, open alert.Alert) bool {
 	has := func(cause string) bool {
 		return slices.ContainsFunc(result.Problems, func(p ui.Problem) bool { return p.Cause == cause })
 	}
-	switch cmp.Or(open.Cause, open.Name) {
+	cause := cmp.Or(open.Cause, open.Name)
+	switch cause {
 	case causeFileBroken:
 		return true
 	case causeUnread:
@@ -73,5 +75,5 @@ func sees(result round.Result, open alert.Alert) bool {
 	case round.CauseTaskFailed:
 		return result.SawAll && !has(causeUnsteady)
 	}
-	return result.SawAll && !has(causeUnsteady) && !slices.Contains(result.Origins.Unsure, open.Task)
+	return result.SawAll && !has(causeUnsteady) && !slices.Contains(result.Origins.Unsure, open.Task) && !slices.Contains(result.Origins.Unchecked, cause)
 }

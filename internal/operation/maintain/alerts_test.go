@@ -11,6 +11,10 @@ import (
 	"bastide/internal/alert/alerttest"
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/status"
+	"bastide/internal/session"
+	"bastide/internal/talos"
+	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
 )
 
@@ -63,12 +67,23 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 	}
 }
 
-func TestAnAlertForAKeyStaysOpenWhileIAMFails(t *testing.T) {
-	for _, unread := range []bool{false, true} {
-		read := func(_ context.Context, r *round.Round) error { r.Status.KeysUnread = unread; return nil }
-		result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}})
-		if ends := sees(result, alert.Alert{Cause: causeExpiresSoon, Task: "expiries"}); ends == unread {
-			t.Errorf("IAM fails: %v, and the alert ends: %v", unread, ends)
+func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
+	full := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Alarms: []string{quorum.NoSpace}}}}
+	for _, c := range []struct {
+		open   alert.Alert
+		hiding status.Status
+	}{
+		{alert.Alert{Cause: causeExpiresSoon, Task: "expiries"}, status.Status{Unchecked: []string{causeExpired}}},
+		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []string{"volume-deleted"}}},
+		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{Etcd: full}},
+	} {
+		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []string{"host-unserved"}}} {
+			st.Survey = &session.Survey{}
+			read := func(_ context.Context, r *round.Round) error { r.Status = &st; return nil }
+			result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
+			if sees(result, c.open) != ends {
+				t.Errorf("%s should end: %v", c.open.Cause, ends)
+			}
 		}
 	}
 }

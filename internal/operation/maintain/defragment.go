@@ -78,6 +78,9 @@ func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 
 // space reports the databases that are still near their quota.
 func space(_ context.Context, r *round.Round) error {
+	if h := r.Status.Etcd; h != nil && h.Raised(quorum.NoSpace) { // a full one is not listed
+		r.Unsure()
+	}
 	for _, t := range r.Status.Tight {
 		r.Report(round.Advise(ui.Problem{Cause: causeSpace, Subject: "etcd's database", Text: t.What + ": " + t.Why}, t.Fix))
 	}

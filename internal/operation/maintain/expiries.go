@@ -2,6 +2,7 @@ package maintain
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 
 // expiries reports what expires soon. status reports what has expired.
 func expiries(_ context.Context, r *round.Round) error {
-	if r.Status.KeysUnread {
+	if slices.Contains(r.Status.Unchecked, causeExpired) {
 		r.Unsure()
 	}
 	for _, e := range r.Status.Expiries {

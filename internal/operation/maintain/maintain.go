@@ -74,6 +74,7 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		seen = status.Unread(r.Estate.Name, err)
 	} else {
 		err = cmp.Or(r.Status.Survey.WrongCluster, r.Status.Survey.NoAccess)
+		r.Origins.Unchecked = r.Status.Unchecked
 	}
 	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems), News: r.News,
 		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err}

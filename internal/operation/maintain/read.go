@@ -44,14 +44,17 @@ func read(ctx context.Context, r *round.Round) error {
 	}
 	others.Wait()
 	st.AddExpiries(keys...)
-	st.KeysUnread = st.KeysUnread || keysUnread
+	if keysUnread {
+		st.Unchecked = append(st.Unchecked, causeExpired)
+	}
 	r.Status, r.Seen, r.Now = st, status.Judge(r.Estate.Name, st), time.Now()
 	r.Seen.Causes = withoutUpgrade(r)
 	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile
 		r.Busy = r.Busy || busy(ctx, r)
 	}
 	if r.Busy {
-		r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p ui.Problem) bool { return status.Passing(p.Cause) })
+		single := r.Estate.ControlPlane.Count == 1
+		r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p ui.Problem) bool { return status.Passing(p.Cause, single) })
 	}
 	return nil
 }

@@ -131,6 +131,9 @@ func (j *judge) diagnose() diagnosis.Diagnosis {
 	}
 	j.control = j.add(newProblem(rankControlPlane, string(d.Cause), subjectControlPlane, d.What).of(d.Nodes...))
 	j.control.Command, j.control.Advice = d.Command, oneLine(d.Advice())
+	if d.Cause == diagnosis.MemberBroken && s.Full.Why != "" { // Kubernetes takes no writes, which is worse than that member
+		j.add(newProblem(rankControlPlane, string(diagnosis.Full), subjectControlPlane, s.Full.Why).advise("solve the first problem, then run status again"))
+	}
 	j.absent = when(d.Cause == diagnosis.NoCluster || d.Cause == diagnosis.DataLost, j.control)
 	if !s.Has(diagnosis.Voting) || d.Cause == diagnosis.Divided {
 		j.out.Alert = j.control.String()

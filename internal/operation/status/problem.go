@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/talos/diagnosis"
 	"bastide/internal/ui"
 )
 
@@ -42,10 +43,13 @@ const (
 	causeSnapshotDeleted = "snapshot-deleted"
 )
 
-// Passing says whether a run that changes the estate usually has problems of a cause for a while.
-func Passing(cause string) bool {
+// Passing says whether a run that changes the estate usually has problems of a cause for a while. A single control
+// plane node takes the cluster with it when it reboots.
+func Passing(cause string, single bool) bool {
 	return slices.Contains([]string{causeNodeGone, causeNodeOff, causeNodeSilent, causeNodeUnfinished, causeNodeNotReady, causeMissing,
-		causeRefused, causeStepUnread, causeWaiting, causeDiffers, causeLeftover, causeUnsteady, causeCheck}, cause)
+		causeRefused, causeStepUnread, causeWaiting, causeDiffers, causeLeftover, causeUnsteady, causeCheck,
+		string(diagnosis.MemberDown), string(diagnosis.MemberBroken)}, cause) ||
+		single && slices.Contains([]string{string(diagnosis.NodesDown), string(diagnosis.NodesSilent), string(diagnosis.NoLeader), causeAPIDown}, cause)
 }
 
 // Subjects that are neither a node nor a step.

@@ -41,8 +41,8 @@ type Status struct {
 	Tight        []talos.Trouble // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
-	KeysUnread   bool    // a call failed, so Expiries may lack an API key
-	Backup       *Backup // nil if there is nothing to say
+	Unchecked    []string // causes that a failed call may hide
+	Backup       *Backup  // nil if there is nothing to say
 
 	certificates []edge.Certificate
 }
@@ -80,9 +80,10 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		st.Off = v.Cluster.Off(v.Live)
 	}
 	var wg sync.WaitGroup
+	var keyUnread bool
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
-			st.Expiries, st.KeysUnread = expiries(ctx, s, v)
+			st.Expiries, keyUnread = expiries(ctx, s, v)
 			st.Expiries = append(st.Expiries, peopleExpiries(people, s.Path())...)
 			slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
 			if at := v.Inventory.Expires; !at.IsZero() {
@@ -106,6 +107,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		st.ask(ctx, s, ahead)
 	}
 	wg.Wait()
+	if keyUnread {
+		st.Unchecked = append(st.Unchecked, causeExpired)
+	}
 	st.AddExpiries(edgeExpiries(st.certificates, st.Env)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
@@ -164,7 +168,11 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	if st.APIErr == nil {
 		st.Pending = append(st.Pending, edge.Lines(nil, noEdge)...)
 	}
+	if noEdge != nil {
+		st.Unchecked = append(st.Unchecked, causeHostUnserved, causeExpired)
+	}
 	if unchecked != nil {
+		st.Unchecked = append(st.Unchecked, causeBalancerDeleted, causeVolumeDeleted, causeSnapshotDeleted)
 		st.Pending = append(st.Pending, "could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
 	}
 }

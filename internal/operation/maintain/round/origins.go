@@ -2,8 +2,9 @@ package round
 
 // Origins say which task found what, so that an alert stays open while its task cannot look.
 type Origins struct {
-	Tasks  map[string]string // by cause
-	Unsure []string          // tasks that may have missed a problem or news
+	Tasks     map[string]string // by cause
+	Unsure    []string          // tasks that may have missed a problem or news
+	Unchecked []string          // causes that the reading may have missed
 }
 
 func (o *Origins) add(cause, task string) {
