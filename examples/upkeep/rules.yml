@@ -28,7 +28,7 @@ groups:
   - name: bastide-estate
     rules:
       - alert: BastideProblems
-        expr: max by (estate) (bastide_maintain_problems) > 0 or max by (estate) (bastide_problems) > 0
+        expr: max by (estate) (bastide_maintain_problems or bastide_problems) > 0 # for maintain, an upgrade that waits is none
         for: 1h
         labels: {severity: warning}
         annotations:

@@ -12,6 +12,7 @@ tests:
       - {series: 'bastide_maintain_success_time_seconds{estate="bad"}', values: 0x120}
       - {series: 'bastide_maintain_problems{estate="good"}', values: 0x100 1x20}
       - {series: 'bastide_maintain_problems{estate="bad"}', values: 1x120}
+      - {series: 'bastide_problems{estate="good"}', values: 1x120} # an upgrade waits for its window
       - {series: 'bastide_problems{estate="bad"}', values: 2x120}
       - {series: 'bastide_node_healthy{estate="good",node="rebooting"}', values: 1x110 0x10}
       - {series: 'bastide_node_healthy{estate="bad",node="dead"}', values: 0x120}
@@ -35,6 +36,12 @@ tests:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 2h
         exp_samples: [{labels: "{}", value: 9}]
+  - interval: 1m # only watch runs
+    input_series: [{series: 'bastide_problems{estate="bad"}', values: 1x120}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing",alertname="BastideProblems"})
+        eval_time: 2h
+        exp_samples: [{labels: "{}", value: 1}]
   - interval: 1m # nothing is scraped
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
