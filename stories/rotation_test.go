@@ -222,8 +222,7 @@ func TestKilledInWholeRotation(t *testing.T) {
 		"one-1.14": {ofTheEstate + `|/secrets/`, "outage: the only control plane node reboots 2 times", []string{"count: 3", "count: 1", "network:", replica,
 			"v1.13.5", "v1.14.1", "kubernetes: {", "kubernetes: {encryption: {resources: [configmaps, services, deployments.apps]}, "}},
 		"three-1.13": {ofTheEstate, "each control plane node reboots 4 times", nil},
-		// The lock, the journal, snapshots, and copies of the bundle.
-		"buckets": {"~^/(bastide-|copies/)", "outage: the only control plane node reboots 3 times", []string{"count: 3", "count: 1", "network:", replica}},
+		"buckets":    {ofTheBuckets, "outage: the only control plane node reboots 3 times", []string{"count: 3", "count: 1", "network:", replica}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -293,10 +292,13 @@ func (l *leaver) withReaderAndArgoCD() (renewed func()) {
 	}
 }
 
+// ofTheBuckets are the calls for the lock, the journal, snapshots, and copies of the bundle. Each run repeats most of them.
+const ofTheBuckets = "~^/(bastide-|copies/)"
+
 // killAgainAndAgain is chain for a command that makes the same calls in each stage.
 func (l *leaver) killAgainAndAgain(calls string) (kills int) {
-	const most = 300
-	nth, been := 1, map[string]bool{}
+	const most = 500
+	nth, been, stage := 1, map[string]bool{}, vault.Settled
 	for ; kills < most; kills++ {
 		k := kill{nth, []string{"before", "after"}[kills%2], calls}
 		if !strike(l.t, l.Play, k, "secrets", "rotate", l.Stage.Env, "--yes").killed {
@@ -306,16 +308,16 @@ func (l *leaver) killAgainAndAgain(calls string) (kills int) {
 		if l.t.Logf("%s, in the stage %q: %s", k, b.Stage(), at); b.Stage() == vault.Settled && len(b.RetiredKeys()) > 0 {
 			return kills + 1
 		}
-		where := string(b.Stage()) + " " + anyTime.ReplaceAllString(anyJournal.ReplaceAllString(at, "/journal/*"), "*")
+		where := string(b.Stage()) + " " + at
 		switch {
 		case k.when == "before":
 			continue
-		case been[where]: // each run repeats it, as it does a configuration for the next boot
+		case calls == ofTheBuckets && b.Stage() == stage, been[where]: // each run repeats it, as it does a configuration for the next boot
 			nth++
 		default:
 			nth = 1
 		}
-		been[where] = true
+		been[where], stage = true, b.Stage()
 	}
 	l.t.Fatalf("the rotation is not over after %d kills", most)
 	return kills
