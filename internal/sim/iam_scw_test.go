@@ -51,8 +51,8 @@ func newTerminal(t *testing.T) *terminal {
 	}
 	proxy := httputil.NewSingleHostReverseProxy(region)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// After each command scw also asks when the caller's key expires, and needs no answer.
-		if !strings.HasSuffix(r.URL.Path, s.access.AccessKey) && s.calls.Add(1) == s.refuse.Load() {
+		// After each command scw also asks when the caller's key expires, and for /metadata. It needs neither answer.
+		if !strings.HasSuffix(r.URL.Path, s.access.AccessKey) && r.URL.Path != "/metadata" && s.calls.Add(1) == s.refuse.Load() {
 			http.Error(w, "refused", http.StatusForbidden)
 			return
 		}
