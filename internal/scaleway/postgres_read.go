@@ -166,8 +166,7 @@ func (r *reader) instance(i *postgresFound) {
 		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside, Encrypted: orZero(i.Encryption).Enabled}
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
 		it.todo = fmt.Sprintf("the database %s is not encrypted, because it is older than services.postgres.encrypted. Scaleway can copy it to an "+
-			"encrypted volume; that takes about an hour for 100 GB, ends with some seconds of downtime, and cannot be undone: "+
-			"scw rdb instance upgrade %s enable-encryption=true region=%s", i.Name, shell.Word(i.ID), shell.Word(string(i.Region)))
+			"encrypted volume; that takes about an hour for 100 GB, ends with some seconds of downtime, and cannot be undone: %s", i.Name, encryptCommand(i.Instance))
 	}
 	r.add(it)
 	if i.closed && step != "" {
@@ -301,4 +300,11 @@ func (c *Cloud) removePostgres(ctx context.Context, it Item) error {
 	return gone(ctx, c, it, forPostgres, c.readPostgres(it.CloudID), func() error {
 		return errOf(c.databases.DeleteInstance(&rdb.DeleteInstanceRequest{Region: c.Region, InstanceID: it.CloudID}, scw.WithContext(ctx)))
 	})
+}
+
+// encryptCommand calls the API itself: for enable-encryption alone, scw 2.61 says "Nothing to do!" and sends nothing.
+// The key goes through a pipe, so that no list of processes shows it.
+func encryptCommand(i *rdb.Instance) string {
+	return `echo "X-Auth-Token: ${SCW_SECRET_KEY:-$(scw config get secret-key)}" | curl --fail-with-body -H @- --json '{"enable_encryption":true}' ` +
+		`"${SCW_API_URL:-https://api.scaleway.com}"` + shell.Word("/rdb/v1/regions/"+string(i.Region)+"/instances/"+i.ID+"/upgrade")
 }
