@@ -113,7 +113,7 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 	case vault.Accept:
 		parts = append(parts, c.RetireTokens)
 	case vault.Issue:
-		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Notice) }, c.RenewTokenSecrets, 
+		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Notice) }, c.RenewTokenSecrets,
 			func(ctx context.Context) error { return restartAddOns(ctx, s, c, have) })
 	case vault.Renew:
 	case vault.Finish:
