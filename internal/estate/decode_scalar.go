@@ -14,6 +14,7 @@ import (
 // scalars are the types with a written form of their own.
 var scalars = map[reflect.Type]func(*source, *yaml.Node, reflect.Value, string){
 	reflect.TypeFor[Size]():   (*source).decodeSize,
+	reflect.TypeFor[CPU]():    (*source).decodeCPU,
 	reflect.TypeFor[Prefix](): (*source).decodePrefix,
 
 	reflect.TypeFor[Expression](): (*source).decodeExpression,

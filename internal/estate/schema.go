@@ -30,6 +30,8 @@ var (
 	maintenanceSource string
 	//go:embed types_people.go
 	peopleSource string
+	//go:embed types_tenants.go
+	tenantsSource string
 )
 
 // Schema is the JSON Schema (draft 2020-12) of the estate file, for editors and other
@@ -39,7 +41,9 @@ var (
 // The generator is our own, because the keys, defaults and requirements are in tags that
 // the decoder reads too. A library would need them twice.
 func Schema() ([]byte, error) {
-	g := generator{docs: fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource, peopleSource), definitions: map[string]any{}}
+	docs := fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource,
+		peopleSource, tenantsSource)
+	g := generator{docs: docs, definitions: map[string]any{}}
 	root := g.object(reflect.TypeFor[Estate]())
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["$id"] = "urn:bastide:estate:v1" // a name, and no address: nothing is to be fetched
@@ -119,6 +123,8 @@ func (g *generator) property(t reflect.Type) map[string]any {
 	switch t {
 	case reflect.TypeFor[Size]():
 		return map[string]any{"type": "string", "pattern": writtenSize.String()}
+	case reflect.TypeFor[CPU]():
+		return map[string]any{"type": []string{"string", "number"}, "pattern": writtenCPU.String(), "exclusiveMinimum": 0}
 	case reflect.TypeFor[Prefix]():
 		return map[string]any{"type": "string", "pattern": `^[0-9]{1,3}(\.[0-9]{1,3}){3}(/[0-9]{1,2})?$`}
 	}

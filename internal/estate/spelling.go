@@ -87,6 +87,8 @@ var forms = map[string]form{
 	"HealthCheck.Timeout": duration,
 	"Bucket.Versioning":   {spell: spellSwitch, written: func(p string) string { return caseless(p) + "|" + writtenTruth }, truths: anyTruth},
 
+	"Tenants.DrainTimeout": duration,
+
 	"Repair.RebootAfter":  duration,
 	"Repair.ReplaceAfter": duration,
 	"Window.Days":         {spell: spellWeekday, written: writtenWeekday},

@@ -126,6 +126,8 @@ type Talos struct {
 	DiskEncryption bool `yaml:"diskEncryption"`
 	// FirstBootFirewall lets only the bastion configure a new Instance of a private estate. It is on by default if the file has tenants.
 	FirstBootFirewall *bool `yaml:"firstBootFirewall"`
+	// WorkloadIsolation runs the kubelet and the pods in namespaces of their own, apart from Talos's services. It needs Talos 1.14.
+	WorkloadIsolation bool `yaml:"workloadIsolation"`
 
 	// FirstConfig is what an image does until the node is configured: a firewall, or nothing.
 	FirstConfig string `yaml:"-"`

@@ -110,30 +110,3 @@ type GitOps struct {
 
 	ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
 }
-
-// Tenants confines the pods of all namespaces with the label bastide/tenant.
-type Tenants struct {
-	Pools      []string `yaml:"pools" estate:"required,example=[sandbox]"` // names of the pools that run their pods
-	Runtime    string   `yaml:"runtime" estate:"default=gvisor"`           // the sandbox of pods that name none: gvisor or kata
-	Internet   *bool    `yaml:"internet" estate:"default=true"`            // whether their pods reach public addresses
-	Allow      []Allow  `yaml:"allow"`                                     // what else the pods of all tenants reach
-	AllowFrom  []string `yaml:"allowFrom"`                                 // namespaces whose pods reach those of all tenants
-	Namespaces []Tenant `yaml:"namespaces"`                                // up creates them with the label
-}
-
-// Tenant is the namespace of one tenant.
-type Tenant struct {
-	Name      string   `yaml:"name" estate:"required,example=acme"` // of the namespace
-	Internet  *bool    `yaml:"internet"`                            // wins over tenants.internet
-	Allow     []Allow  `yaml:"allow"`                               // what its pods reach on top of tenants.allow
-	AllowFrom []string `yaml:"allowFrom"`                           // namespaces whose pods reach its pods, on top of tenants.allowFrom
-}
-
-// Allow opens one destination to tenants. It has one of to, namespace and cidr.
-type Allow struct {
-	To        string `yaml:"to"`        // a part of the estate: database, kubernetes or edge
-	Namespace string `yaml:"namespace"` // the pods of this namespace
-	CIDR      Prefix `yaml:"cidr"`      // a range of IPv4 addresses; it never opens nodes or pods
-	Ports     []int  `yaml:"ports"`     // of the namespace or the range; all by default
-	Protocol  string `yaml:"protocol"`  // of the ports: tcp, which is the default, or udp
-}

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 // maxAllowedPorts keeps Cilium's tables small: each port splits a range of denied ones.
@@ -33,6 +34,7 @@ func (s *source) validateTenants(e *Estate) {
 	}
 	s.oneOf("tenants.runtime", t.Runtime, runtimes, "bastide knows these two sandboxes")
 	s.validateTenantPools(e)
+	s.validateDrainTimeout(t)
 	s.validateWays(e, "tenants", Tenant{Allow: t.Allow, AllowFrom: t.AllowFrom})
 	sameNames(s, "tenants.namespaces", t.Namespaces, func(n Tenant) string { return n.Name }, "a namespace has one set of rules", "join the two")
 	for i, n := range t.Namespaces {
@@ -71,6 +73,18 @@ func (s *source) validateTenantPools(e *Estate) {
 			s.refuse(path, fmt.Sprintf("the pool %s has no label %s", quoted(name), KVMLabel), "Kata needs /dev/kvm, and its pods wait for a node with that label",
 				`if the pool's type has /dev/kvm, add labels: {`+KVMLabel+`: "yes"} to the pool`)
 		}
+	}
+}
+
+// longestDrainTimeout keeps an upgrade of a few nodes within a night.
+const longestDrainTimeout = time.Hour
+
+func (s *source) validateDrainTimeout(t *Tenants) {
+	const path = "tenants.drainTimeout"
+	_, written := s.at[path]
+	if written && (t.Drain() < time.Second || t.Drain() > longestDrainTimeout) {
+		s.refuse(path, quoted(t.DrainTimeout)+" is not a time from 1s to 1h", "the drain of each node waits that long for the pods of tenants",
+			"write a number and s, m or h, such as 5m")
 	}
 }
 
