@@ -41,6 +41,9 @@ func (o offers) command(c *cobra.Command) {
 		if f.Shorthand != "" {
 			o.add("flag %s --%s: short -%s", path, f.Name, f.Shorthand)
 		}
+		for _, name := range checksOf(c, f.Name) {
+			o.add("flag %s --%s: can be %s", path, f.Name, name)
+		}
 		if c.PersistentFlags().Lookup(f.Name) != nil {
 			o.add("flag %s --%s: also for subcommands", path, f.Name)
 		}
@@ -48,6 +51,16 @@ func (o offers) command(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		o.command(sub)
 	}
+}
+
+// checksOf lists the checks that a flag can name, as the shell completes them.
+func checksOf(c *cobra.Command, flag string) []string {
+	complete, has := c.GetFlagCompletionFunc(flag)
+	if !has || flag != "check" && flag != "skip-check" {
+		return nil
+	}
+	names, _ := complete(c, nil, "")
+	return names
 }
 
 func (o offers) exitCodes(c *code) {

@@ -13,17 +13,29 @@ import (
 
 var update = flag.Bool("update", false, "add what is new to "+addedFile)
 
-// release is the commit whose offers and formats must keep working.
-const release = "56530c70"
+// release is a commit whose offers and formats must keep working.
+type release struct {
+	commit string
+	offers string // the list of what it offers beyond the releases before it; nothing writes it
+	digest string // of that list
+	stored string // the folder with what it stored, whose README says which test opens which file
+}
 
-const (
-	releasedFile   = "testdata/released.txt" // what the release offers; nothing writes it
-	releasedDigest = "9df12ebc46d918170b6dbd8b2980a2a9d006c03c5c36f4b41d3c80fa294178fb"
-	addedFile      = "testdata/added.txt" // what came later
-	updateCommand  = "go test ./compat -run TestOffers -update"
+var (
+	first = release{"56530c70", "testdata/released-56530c70.txt",
+		"9df12ebc46d918170b6dbd8b2980a2a9d006c03c5c36f4b41d3c80fa294178fb", "testdata/format1/"}
+	second = release{"b60df786", "testdata/released-b60df786.txt",
+		"09ecc4a3c661a53ad1bb9267393e1709bf61787ced19e29fc1c658b2cb431b37", "testdata/format2/"}
+
+	releases = []release{first, second}
 )
 
-// The schema of the release also named the region it-mil. No valid file could have it, so the list does not.
+const (
+	addedFile     = "testdata/added.txt" // what came after the last release
+	updateCommand = "go test ./compat -run TestOffers -update"
+)
+
+// The schema of the first release also named the region it-mil. No valid file could have it, so the list does not.
 
 // offers are facts that a user's script or file can rely on, one a line. A compatible change only adds lines.
 type offers map[string]bool
@@ -44,12 +56,17 @@ func TestOffersOnlyGrow(t *testing.T) {
 	today.fileFields(t)
 	today.fileDefaults()
 	today.routes(t)
+	today.names(t)
 
-	if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, releasedFile))); digest != releasedDigest {
-		t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", releasedFile, release)
+	files := []string{addedFile}
+	for _, r := range releases {
+		if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, r.offers))); digest != r.digest {
+			t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", r.offers, r.commit)
+		}
+		files = append(files, r.offers)
 	}
 	listed := offers{}
-	for _, file := range []string{releasedFile, addedFile} {
+	for _, file := range files {
 		lines := linesOf(t, file)
 		if gone := lines.without(today); len(gone) > 0 {
 			t.Errorf("bastide no longer offers these lines of %s:\n  %s\nUsers rely on them. Keep the old form working, and add the new one beside it.",

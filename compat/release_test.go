@@ -22,29 +22,35 @@ import (
 // beforeDefaults is the last commit that gave flannel to a file without addons.
 const beforeDefaults = "5c5abd3a"
 
-// The release creates an estate, and today's binary takes it over without disturbing it.
+// A release creates an estate, and today's binary takes it over without disturbing it.
 func TestEstateOfTheReleaseIsNotDisturbed(t *testing.T) {
-	released := buildCommit(t, release)
-	for name, network := range map[string]string{"private": privateNetwork, "public": "network: {mode: public}\n"} {
-		t.Run(name, func(t *testing.T) {
-			r := openRegion(t, smallEstate+network+oneWorker)
-			r.offerCilium()
-			check(t, r.Break(t.Context(), "account: {mail: allowed}")) // the release asks for mail in public estates
-			r.with(released).ends(outcome.Done, "up", r.env, "--yes")
-			r.with(released).ends(outcome.Done, "etcd", "snapshot", r.env)
-
-			r.isNotDisturbed()
-			r.ends(outcome.Done, "etcd", "check", r.env)
-
-			// The file has no addons, and still means Cilium after all nodes were off.
-			r.stop("old-")
-			r.ends(outcome.Done, "up", r.env, "--yes")
-			r.ends(outcome.Done, "plan", r.env, "--exit-code")
-			out, _ := r.ends(outcome.Done, "door", r.env, "--", "kubectl", "get", "daemonsets", "--all-namespaces", "--output", "name")
-			if !strings.Contains(out, "/cilium\n") || strings.Contains(out, "flannel") {
-				t.Errorf("the cluster runs\n%s", out)
+	for _, old := range releases {
+		t.Run(old.commit, func(t *testing.T) {
+			released := buildCommit(t, old.commit)
+			for name, network := range map[string]string{"private": privateNetwork, "public": "network: {mode: public}\n"} {
+				t.Run(name, func(t *testing.T) { takeOver(t, released, network) })
 			}
 		})
+	}
+}
+
+func takeOver(t *testing.T, released, network string) {
+	r := openRegion(t, smallEstate+network+oneWorker)
+	r.offerCilium()
+	check(t, r.Break(t.Context(), "account: {mail: allowed}")) // the first release asks for mail in public estates
+	r.with(released).ends(outcome.Done, "up", r.env, "--yes")
+	r.with(released).ends(outcome.Done, "etcd", "snapshot", r.env)
+
+	r.isNotDisturbed()
+	r.ends(outcome.Done, "etcd", "check", r.env)
+
+	// The file has no addons, and still means Cilium after all nodes were off.
+	r.stop("old-")
+	r.ends(outcome.Done, "up", r.env, "--yes")
+	r.ends(outcome.Done, "plan", r.env, "--exit-code")
+	out, _ := r.ends(outcome.Done, "door", r.env, "--", "kubectl", "get", "daemonsets", "--all-namespaces", "--output", "name")
+	if !strings.Contains(out, "/cilium\n") || strings.Contains(out, "flannel") {
+		t.Errorf("the cluster runs\n%s", out)
 	}
 }
 

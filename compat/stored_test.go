@@ -98,7 +98,7 @@ func (o offers) includes(t *testing.T, name string) {
 	t.Helper()
 	want := linesOf(t, format1+"opened/"+name+".txt")
 	if gone := want.without(o); len(gone) > 0 || len(want) == 0 {
-		t.Errorf("%s read this, and today's code does not:\n  %s", release, strings.Join(gone, "\n  "))
+		t.Errorf("%s read this, and today's code does not:\n  %s", first.commit, strings.Join(gone, "\n  "))
 	}
 }
 
