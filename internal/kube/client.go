@@ -173,8 +173,14 @@ func (c *Client) Delete(ctx context.Context, uri string) error {
 
 // DeletePodNow deletes a pod without waiting for its kubelet. A later pod of the same name stays.
 func (c *Client) DeletePodNow(ctx context.Context, namespace, name string, uid types.UID) error {
+	return c.DeletePod(ctx, namespace, name, uid, 0)
+}
+
+// DeletePod gives a pod some seconds to end, or shortens the time of one that is deleted already. It asks no
+// PodDisruptionBudget. A later pod of the same name stays.
+func (c *Client) DeletePod(ctx context.Context, namespace, name string, uid types.UID, seconds int64) error {
 	options := metav1.NewPreconditionDeleteOptions(string(uid))
-	options.GracePeriodSeconds = new(int64)
+	options.GracePeriodSeconds = &seconds
 	r := c.rest.Delete().RequestURI("/api/v1/namespaces/" + namespace + "/pods/" + name)
 	return c.send(ctx, r.SetHeader("Content-Type", "application/json"), options, nil)
 }

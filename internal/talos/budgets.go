@@ -1,6 +1,7 @@
 package talos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,7 +19,7 @@ import (
 
 // disruptionBudget is what bastide needs of a PodDisruptionBudget.
 type disruptionBudget struct {
-	Metadata struct{ Namespace, Name string }
+	Metadata metav1.ObjectMeta
 	Spec     struct{ Selector *metav1.LabelSelector }
 	Status   struct{ ExpectedPods, DesiredHealthy int }
 }
@@ -46,34 +47,57 @@ func (b disruptionBudget) covers(p pod) bool {
 
 const budgetsURI = "/apis/policy/v1/poddisruptionbudgets"
 
-// budgetsThatShut lists the budgets that never let the last pods go.
-func (c *Cluster) budgetsThatShut(ctx context.Context) ([]disruptionBudget, error) {
-	api, err := c.Kubernetes()
+// budgetState is all that decides whether a budget stops a drain.
+type budgetState struct {
+	budgets []disruptionBudget // without those of tenants that can only delay it
+	pods    []pod              // of all nodes; none if there is no budget
+	tenants tenants
+}
+
+func (c *Cluster) readBudgets(ctx context.Context, api *kube.Client) (budgetState, error) {
+	t, err := c.readTenants(ctx, api)
 	if err != nil {
-		return nil, err
+		return budgetState{}, err
 	}
-	defer api.Close()
-	workers := len(c.nodes) - len(c.controlPlaneNodes())
 	budgets, err := kube.List[disruptionBudget](ctx, api, budgetsURI, nil)
-	return slices.DeleteFunc(budgets, func(b disruptionBudget) bool { return !b.shut(workers) }), err
+	if err != nil {
+		return budgetState{}, err
+	}
+	budgets = slices.DeleteFunc(budgets, func(b disruptionBudget) bool { return t.limited(b.Metadata.Namespace) })
+	if len(budgets) == 0 {
+		return budgetState{tenants: t}, nil
+	}
+	pods, err := kube.List[pod](ctx, api, "/api/v1/pods", nil)
+	return budgetState{budgets, pods, t}, err
+}
+
+// of lists the budgets of a pod.
+func (s budgetState) of(p pod) []disruptionBudget {
+	return slices.DeleteFunc(slices.Clone(s.budgets), func(b disruptionBudget) bool { return !b.covers(p) })
+}
+
+// hostsFor is the number of nodes that could have the pods of a node, itself included.
+func (c *Cluster) hostsFor(node string) int {
+	workers := len(c.nodes) - len(c.controlPlaneNodes())
+	switch n, stays := c.node(node); {
+	case !stays:
+		return workers + 1
+	case n.Role == estate.RoleControlPlane:
+		return len(c.nodes)
+	}
+	return workers
 }
 
 // emptiedBy are the nodes that a plan drains, each with the number of nodes that could have its pods, itself
 // included. A node that is not Ready has nothing to save, and the only node has no other.
 func (c *Cluster) emptiedBy(p plan.Plan) map[string]int {
-	out, workers := map[string]int{}, len(c.nodes)-len(c.controlPlaneNodes())
+	out := map[string]int{}
 	for _, a := range p.Actions {
 		if !a.Drains() || !slices.ContainsFunc(c.observed.known, func(k KubernetesNode) bool { return k.Name == a.Step.Node && k.Ready }) {
 			continue
 		}
-		switch n, stays := c.node(a.Step.Node); {
-		case !stays:
-			out[a.Step.Node] = workers + 1
-		case len(c.nodes) == 1:
-		case n.Role == estate.RoleControlPlane:
-			out[n.Name] = len(c.nodes)
-		default:
-			out[n.Name] = workers
+		if _, stays := c.node(a.Step.Node); !stays || len(c.nodes) > 1 {
+			out[a.Step.Node] = c.hostsFor(a.Step.Node)
 		}
 	}
 	return out
@@ -89,23 +113,23 @@ func (c *Cluster) shutBudgets(ctx context.Context, p plan.Plan) ([]string, error
 		return nil, err
 	}
 	defer api.Close()
-	budgets, err := kube.List[disruptionBudget](ctx, api, budgetsURI, nil)
-	if err != nil || len(budgets) == 0 {
+	state, err := c.readBudgets(ctx, api)
+	if err != nil {
 		return nil, err
 	}
-	pods, err := kube.List[pod](ctx, api, "/api/v1/pods", nil)
-	return c.holdUps(budgets, pods, nodes), err
+	return c.holdUps(state, nodes), nil
 }
 
-// holdUps names the budgets because of which a pod could never leave one of the nodes.
-func (c *Cluster) holdUps(budgets []disruptionBudget, pods []pod, nodes map[string]int) (lines []string) {
+// holdUps names the budgets because of which a pod could never leave one of the nodes. It only warns of those that
+// an operator may open.
+func (c *Cluster) holdUps(state budgetState, nodes map[string]int) (lines []string) {
 	said := map[string]bool{}
-	for _, p := range pods {
+	for _, p := range state.pods {
 		hosts, emptied := nodes[p.Spec.NodeName]
 		if !emptied || p.stays() || p.Status.Phase != core.PodRunning || p.DeletionTimestamp != nil {
 			continue // Kubernetes asks no budget for these
 		}
-		own := slices.DeleteFunc(slices.Clone(budgets), func(b disruptionBudget) bool { return !b.covers(p) })
+		own := state.of(p)
 		var names []string
 		for _, b := range own {
 			names = append(names, b.String())
@@ -114,16 +138,42 @@ func (c *Cluster) holdUps(budgets []disruptionBudget, pods []pod, nodes map[stri
 		if len(own) == 0 || said[all] || len(own) == 1 && !own[0].shut(hosts) {
 			continue
 		}
-		said[all] = true
 		b := own[0]
-		remove := fmt.Sprintf("bastide door %s -- kubectl delete poddisruptionbudget --namespace %s %s", c.path, shell.Word(b.Metadata.Namespace), shell.Word(b.Metadata.Name))
-		if len(own) > 1 {
-			lines = append(lines, fmt.Sprintf("the PodDisruptionBudgets %s would hold up the drain of %s: Kubernetes evicts no pod that has more than one; keep one, for example with: %s",
-				all, p.Spec.NodeName, remove))
+		if len(own) == 1 && b.mayOpen(p, state.pods, hosts) {
+			c.tell(fmt.Sprintf("the PodDisruptionBudget %s lets no pod go now; the drain waits for an operator to change that after the cordon", b))
 			continue
 		}
-		lines = append(lines, fmt.Sprintf("the PodDisruptionBudget %s would hold up the drain of %s: it wants %d of %d pods healthy%s, or delete the budget for now: %s",
-			b, p.Spec.NodeName, b.Status.DesiredHealthy, b.Status.ExpectedPods, b.cure(), remove))
+		said[all] = true
+		line := fmt.Sprintf("the PodDisruptionBudget %s would hold up the drain of %s: it wants %d of %d pods healthy%s",
+			b, p.Spec.NodeName, b.Status.DesiredHealthy, b.Status.ExpectedPods, b.cure())
+		switch {
+		case len(own) > 1:
+			line = fmt.Sprintf("the PodDisruptionBudgets %s would hold up the drain of %s: Kubernetes evicts no pod that has more than one; "+
+				"keep one, for example with: %s", all, p.Spec.NodeName, b.deletion(c.path))
+		case b.setting(p) != "":
+			line += ", or " + b.setting(p)
+		default:
+			line += ", or delete the budget for now: " + b.deletion(c.path)
+		}
+		lines = append(lines, line)
+		if advice := state.tenants.advice(p.Namespace); advice != "" && !slices.Contains(lines, advice) {
+			lines = append(lines, advice)
+		}
 	}
 	return lines
+}
+
+// deletion is the command that deletes a budget.
+func (b disruptionBudget) deletion(env string) string {
+	return fmt.Sprintf("bastide door %s -- kubectl delete poddisruptionbudget --namespace %s %s",
+		env, shell.Word(b.Metadata.Namespace), shell.Word(b.Metadata.Name))
+}
+
+// setting says how to do without a budget that an operator would create again. It is empty for other budgets.
+func (b disruptionBudget) setting(p pod) string {
+	owner := cmp.Or(b.operator(), operatorOf(&p.Pod))
+	if owner == nil {
+		return ""
+	}
+	return "switch the budget off in the settings of the " + owner.Kind + " " + owner.Name + " or of its operator"
 }

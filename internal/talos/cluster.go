@@ -45,6 +45,7 @@ type Limits struct {
 	Trial    time.Duration // until a node undoes a change that it only tries
 	Try      time.Duration // until a node undoes a change that does not work; 0 for never
 	Drain    time.Duration // the pods of a node, gone; and as long again until their workloads are ready
+	Shutdown time.Duration // how long a tenant's pod may take to end, once it is deleted after tenants.drainTimeout
 	Silence  time.Duration // until Kubernetes notices that a node's machine is gone; it takes about 50 seconds
 	Canary   time.Duration // how long a canary node has to run before the others are upgraded
 	Pull     time.Duration // one image
@@ -59,7 +60,7 @@ func Defaults() Limits {
 	return Limits{
 		Contact: 10 * time.Second, Foreign: 3 * time.Second, Call: 15 * time.Second, Send: time.Minute, Poll: 100 * time.Millisecond, MaxPoll: time.Second,
 		Leave: 12 * time.Second, Settle: 5 * time.Second, Joining: time.Minute, Patience: 20 * time.Second, Node: 15 * time.Minute, Election: 5 * time.Second, Etcd: 10 * time.Minute, Ready: 15 * time.Minute, Reboot: 15 * time.Minute,
-		Trial: 2 * time.Minute, Drain: 10 * time.Minute, Silence: 3 * time.Minute,
+		Trial: 2 * time.Minute, Drain: 10 * time.Minute, Shutdown: 30 * time.Second, Silence: 3 * time.Minute,
 		Canary: 5 * time.Minute, Pull: 10 * time.Minute, Install: 10 * time.Minute, Doubt: time.Minute, Crashing: 5 * time.Minute, Steady: blueprint.CheckDelay + time.Second,
 	}
 }
@@ -82,6 +83,8 @@ type Options struct {
 	Rotation Rotation
 	// Edge is used around each reboot. Without it, visitors keep coming to the node.
 	Edge Edge
+	// Warn receives what the user must still see when a step is over, from several goroutines; optional.
+	Warn func(texts []string)
 	// Checks lets Observe read what VerifyUnchanged needs, which saves a second visit of each node.
 	Checks bool
 	// Quorum receives each answer of etcd, from several goroutines; optional.
@@ -103,6 +106,7 @@ type Cluster struct {
 	limits   Limits
 	note     func(node, text string)
 	noteStep func(step, text string)
+	warn     func(texts []string)
 	rotation Rotation
 	quorum   func(quorum.Reading)
 	recovery *Recovery
@@ -147,7 +151,7 @@ func New(o Options) (*Cluster, error) {
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
 		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
-		checks: o.Checks, edge: edge{Edge: o.Edge, records: o.Graph.EdgeRecords()},
+		warn: o.Warn, checks: o.Checks, edge: edge{Edge: o.Edge, records: o.Graph.EdgeRecords()},
 	}
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {
@@ -160,6 +164,13 @@ func New(o Options) (*Cluster, error) {
 }
 
 func (c *Cluster) Renderer() *config.Renderer { return c.renderer }
+
+// tell prints a line that stays, unlike the progress of a step.
+func (c *Cluster) tell(text string) {
+	if c.warn != nil {
+		c.warn([]string{text})
+	}
+}
 
 func (l Limits) withDefaults() Limits {
 	to, from := reflect.ValueOf(&l).Elem(), reflect.ValueOf(Defaults())

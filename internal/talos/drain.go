@@ -59,8 +59,10 @@ func (c *Cluster) empty(ctx context.Context, api *kube.Client, k KubernetesNode,
 			return err
 		}
 	}
-	d := &draining{c: c, api: api, say: say, node: k, asked: map[types.UID]bool{}, refused: map[types.UID]error{}}
-	return c.giveBack(ctx, api, k, say, c.until(ctx, c.limits.Drain, d.look, d.expired))
+	d := &draining{c: c, api: api, say: say, node: k, asked: map[types.UID]bool{}, refused: map[types.UID]error{},
+		begun: time.Now(), tenantSeen: time.Now(), deleted: map[types.UID]time.Time{}}
+	err := c.until(ctx, c.limits.Drain+d.tenantsTime(), d.lookInTime, func(after time.Duration) error { return d.expired(ctx, after) })
+	return c.giveBack(ctx, api, k, say, err)
 }
 
 // giveBack lets a node take pods again after a failure, unless a user cordoned it.
@@ -108,6 +110,11 @@ type draining struct {
 	last    error
 	retry   time.Time // before which refused pods are not asked for once more
 	empty   time.Time // since when no pod is left
+
+	tenants    tenants
+	begun      time.Time               // when the node was cordoned
+	tenantSeen time.Time               // when the drain last waited for a tenant's pod
+	deleted    map[types.UID]time.Time // pods of tenants whose time was over, and when they were deleted
 }
 
 // pause is how long a refused eviction waits, as in kubectl.
@@ -132,6 +139,7 @@ func (d *draining) look(ctx context.Context) error {
 		if len(d.left) == 0 {
 			return d.detached(ctx, pods)
 		}
+		d.deleteOverdue(ctx)
 		if accepted, err := d.evictAll(ctx); err != nil {
 			return err
 		} else if !accepted {
@@ -142,6 +150,9 @@ func (d *draining) look(ctx context.Context) error {
 		d.node.Ready = there && k.Ready
 	}
 	if why := d.waiting(ctx); ctx.Err() == nil {
+		if p := d.first(); d.tenants.limited(p.Namespace) && !d.overdue(p) {
+			why = and(why, fmt.Sprintf("a tenant's pod is deleted after %s", d.tenants.timeout))
+		}
 		d.why = why
 		d.say(why)
 	}
@@ -153,7 +164,7 @@ func (d *draining) look(ctx context.Context) error {
 func (d *draining) remaining(pods []pod) []pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(p pod) bool {
 		_, chosen := d.asked[p.UID]
-		return !chosen || p.DeletionTimestamp != nil && !d.node.Ready
+		return !chosen || p.DeletionTimestamp != nil && !d.node.Ready || d.ignores(p)
 	})
 }
 
@@ -164,7 +175,13 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 		_, known := d.asked[p.UID]
 		return known || p.stays() || d.rounds > 0 && p.ignoresCordon()
 	})
-	if alone, remedy := abandoned(chosen); alone != "" {
+	if d.rounds == 0 {
+		d.tenants, d.last = d.c.readTenants(ctx, d.api)
+		if d.last != nil {
+			return nil
+		}
+	}
+	if alone, remedy := abandoned(chosen, d.tenants); alone != "" {
 		return outcome.Fail(d.node.Name+" was not emptied", alone, remedy+"; then "+d.c.again())
 	}
 	if d.rounds == 0 && d.node.Ready {
@@ -186,6 +203,9 @@ func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
 		d.retry = time.Now().Add(min(pause, d.c.limits.Drain/4))
 	}
 	for _, p := range d.left {
+		if _, deleted := d.deleted[p.UID]; deleted {
+			continue
+		}
 		if p.DeletionTimestamp != nil {
 			delete(d.refused, p.UID)
 		}
@@ -198,9 +218,12 @@ func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
 		case err == nil, apierrors.IsNotFound(err):
 			delete(d.refused, p.UID)
 			d.asked[p.UID], accepted = true, true
+		case d.tenants.limited(p.Namespace): // whatever the reason is, it counts only until the tenant's time is over
+			d.refused[p.UID] = err
 		case strings.Contains(err.Error(), "more than one PodDisruptionBudget"):
 			return false, outcome.Fail(d.node.Name+" was not emptied", fmt.Sprintf("cannot evict %s: %s", p, kube.Why(err)),
-				"let only one of them select the pod (`kubectl get poddisruptionbudgets -n "+shell.Word(p.Namespace)+"`), then "+d.c.again())
+				"let only one of them select the pod (`kubectl get poddisruptionbudgets -n "+shell.Word(p.Namespace)+"`), then "+
+					and(d.c.again(), d.tenants.advice(p.Namespace)))
 		case apierrors.IsForbidden(err) && !apierrors.HasStatusCause(err, core.NamespaceTerminatingCause):
 			return false, outcome.Fail(d.node.Name+" was not emptied", "", "check why the eviction was refused, then "+d.c.again()).Because(err)
 		default:
@@ -279,7 +302,7 @@ func (d *draining) inUse(ctx context.Context, volume string, pods []pod) bool {
 	})
 }
 
-func (d *draining) expired(after time.Duration) error {
+func (d *draining) expired(ctx context.Context, after time.Duration) error {
 	if !d.empty.IsZero() {
 		return nil // only volumes were waited for
 	}
@@ -295,5 +318,21 @@ func (d *draining) expired(after time.Duration) error {
 	if apierrors.IsTooManyRequests(d.refused[p.UID]) {
 		do = "give the application more replicas or change the budget (`kubectl get poddisruptionbudgets -A`)"
 	}
-	return outcome.Fail(fmt.Sprintf("%s was not emptied within %s; nothing of it was deleted", d.node.Name, after), d.why, do+", then "+d.c.again())
+	if d.refused[p.UID] != nil && d.waitsForOperator(ctx, p) {
+		do = "bastide expected an operator to let this pod go after the cordon; check in its log that it moves pods off cordoned nodes, " +
+			"and that another instance is ready to take over (`kubectl get pods -n " + shell.Word(p.Namespace) + " -o wide --show-labels`), " +
+			"or switch over by hand"
+	}
+	what := fmt.Sprintf("%s was not emptied within %s", d.node.Name, after)
+	if len(d.deleted) == 0 {
+		what += "; nothing of it was deleted"
+	}
+	return outcome.Fail(what, d.why, and(do+", then "+d.c.again(), d.tenants.advice(p.Namespace)))
+}
+
+// waitsForOperator says that a pod has a shut budget which an operator could have opened.
+func (d *draining) waitsForOperator(ctx context.Context, p pod) bool {
+	state, err := d.c.readBudgets(ctx, d.api)
+	hosts := d.c.hostsFor(d.node.Name)
+	return err == nil && slices.ContainsFunc(state.of(p), func(b disruptionBudget) bool { return b.shut(hosts) && b.mayOpen(p, state.pods, hosts) })
 }

@@ -34,7 +34,7 @@ func (f failedCheck) String() string { return f.HealthCheck.String() + "; " + f.
 func (c *Cluster) failedChecks(ctx context.Context, api *kube.Client) []failedCheck {
 	var out []failedCheck
 	for _, h := range c.estate.HealthChecks {
-		if why, err := against(ctx, api, h); err != nil {
+		if why, err := c.against(ctx, api, h); err != nil {
 			out = append(out, failedCheck{h, err.Error(), true})
 		} else if why != "" {
 			out = append(out, failedCheck{h, why, false})
@@ -43,8 +43,9 @@ func (c *Cluster) failedChecks(ctx context.Context, api *kube.Client) []failedCh
 	return out
 }
 
-// against says why a check does not hold. One that finds no object does not: it may name a wrong one.
-func against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (string, error) {
+// against says why a check does not hold. One that finds no object does not: it may name a wrong one. The objects
+// of tenants count only if the check names their namespace.
+func (c *Cluster) against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (string, error) {
 	holds, err := h.Condition()
 	if err != nil {
 		return "", err
@@ -70,16 +71,27 @@ func against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (strin
 	if err != nil {
 		return "", err
 	}
+	tenants, err := c.readTenants(ctx, api)
+	if err != nil {
+		return "", err
+	}
 	for _, text := range items {
 		var o kube.Object
 		if err := kubejson.Unmarshal(text, &o.Object); err != nil { // whole numbers stay whole
 			return "", err
 		}
+		advice := ""
+		if h.Namespace == "" {
+			if tenants.limited(o.GetNamespace()) {
+				continue
+			}
+			advice = tenants.advice(o.GetNamespace())
+		}
 		name := strings.TrimPrefix(o.GetNamespace()+"/"+o.GetName(), "/")
 		if ok, err := holds(o.Object); err != nil {
-			return name + ": " + err.Error(), nil
+			return and(name+": "+err.Error(), advice), nil
 		} else if !ok {
-			return and("it is false for "+name, statusOf(o, string(h.Expr))), nil
+			return and(and("it is false for "+name, statusOf(o, string(h.Expr))), advice), nil
 		}
 	}
 	if len(items) == 0 {

@@ -21,6 +21,7 @@ type holdings struct {
 
 	node    KubernetesNode
 	pods    []pod
+	tenants tenants
 	volumes []core.PersistentVolume
 	disks   config.Storage
 
@@ -73,6 +74,9 @@ func (h holdings) losses() (lines []string) {
 	}))
 	moves := func(p pod) bool { return leaves(p) && !p.finished() && p.controller() != "" }
 	list("no other node can run the pods", namesOf(h.pods, func(p pod) bool { return moves(p) && p.pinned(h.volumes) }))
+	if h.evicts {
+		lines = append(lines, h.tenants.planLines(h.pods)...)
+	}
 	if h.fate == deleted {
 		list("lost, because the file does not set it:", h.byHand())
 		unknown("its labels and taints", h.noNode)

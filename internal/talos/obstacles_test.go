@@ -36,7 +36,7 @@ func TestBudgetsThatHoldUpADrain(t *testing.T) {
 	}
 	budgets := []disruptionBudget{budget("db", "db", 2, 2), budget("web", "web", 3, 2), budget("stays", "far", 1, 1), budget("a", "twice", 3, 1), budget("b", "twice", 3, 1)}
 	pods := []pod{on("w1", "db"), on("w1", "db"), on("w1", "web"), on("w2", "far"), on("w1", "twice"), on("w1", "free")}
-	got := (&Cluster{}).holdUps(budgets, pods, map[string]int{"w1": 2})
+	got := (&Cluster{}).holdUps(budgetState{budgets: budgets, pods: pods}, map[string]int{"w1": 2})
 	if len(got) != 2 || !strings.Contains(got[0], "shop/db would hold up the drain of w1") || !strings.Contains(got[1], "shop/a and shop/b") {
 		t.Errorf("found:\n%s", strings.Join(got, "\n"))
 	}

@@ -13,7 +13,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -99,41 +98,48 @@ type returning struct {
 	done    bool                        // the node has its change, which must not be repeated
 }
 
+// forgetMoves is the command after which no run waits for the workloads of earlier drains.
+const forgetMoves = "`kubectl delete configmap -n kube-system " + movesName + "`"
+
 func (r returning) wait(ctx context.Context) error {
 	why := []string{"the Kubernetes API did not answer"}
 	return r.c.until(ctx, r.c.limits.Drain, func(ctx context.Context) error {
-		short, err := r.look(ctx)
+		short, ofTenants, err := r.look(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil:
 			short = []string{err.Error()}
-		case len(short) == 0:
+		case len(short)+len(ofTenants) == 0:
 			return errStop
 		}
 		why = short
-		r.say("waiting for " + count(len(why), "workload") + " that moved: " + why[0])
+		all := slices.Concat(short, ofTenants)
+		r.say("waiting for " + count(len(all), "workload") + " that moved: " + all[0])
 		return nil
 	}, func(after time.Duration) error {
-		forget := "`kubectl delete configmap -n kube-system " + shell.Word(movesName) + "`"
-		do := "repair them, then " + r.c.again() + "; to go on without them, first run " + forget
+		if len(why) == 0 {
+			return nil // only tenants were waited for
+		}
+		do := "repair them, then " + r.c.again() + "; to go on without them, first run " + forgetMoves
 		if r.done {
-			do = "repair them: for a day, no other node is drained until they are ready; to go on without them, run " + forget
+			do = "repair them: for a day, no other node is drained until they are ready; to go on without them, run " + forgetMoves
 		}
 		return outcome.Fail(fmt.Sprintf("%s after %s", r.failure, after), strings.Join(why, "\n"), do)
 	})
 }
 
-// look says what the workloads lack, and deletes those from the notes that are ready.
-func (r returning) look(ctx context.Context) (short []string, err error) {
+// look says what the workloads lack, and deletes those from the notes that are ready. Those of tenants
+// are listed apart, and count only until tenants.drainTimeout has passed since their drain.
+func (r returning) look(ctx context.Context) (short, ofTenants []string, err error) {
 	if r.first != nil {
 		if err := r.first(ctx); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	notes, err := r.c.moves.read(ctx, r.api)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	now := newCensus(r.api)
 	var homeless []string
@@ -143,7 +149,11 @@ func (r returning) look(ctx context.Context) (short []string, err error) {
 			continue
 		}
 		if err := now.readNodes(ctx); err != nil {
-			return nil, err
+			return nil, nil, err
+		}
+		tenants, err := r.c.readTenants(ctx, r.api)
+		if err != nil {
+			return nil, nil, err
 		}
 		_, exists := now.nodes[node]
 		_, stays := r.c.node(node)
@@ -155,13 +165,24 @@ func (r returning) look(ctx context.Context) (short []string, err error) {
 				want -= m.Pinned
 			}
 			lack, err := now.lacks(ctx, m.workload, want, r.leaving)
+			limited := tenants.limited(m.Namespace)
+			if err != nil && limited { // a tenant can name any owner in its pods, also one that cannot be read
+				lack, err = shortage{why: m.String() + " could not be read"}, nil
+			}
 			switch {
 			case err != nil:
-				return nil, err
+				return nil, nil, err
+			case limited && time.Since(note.At).Abs() >= tenants.timeout: // the note may be of a machine with another clock
+				if lack.why != "" {
+					r.c.tell(fmt.Sprintf("a tenant's %s is not ready again after the drain of %s; bastide goes on without it", m, node))
+				}
+				continue
 			case lack.homeless && r.leaving != "": // the next node waits for it
 				homeless = append(homeless, lack.why)
+			case lack.why != "" && limited:
+				ofTenants = append(ofTenants, lack.why)
 			case lack.why != "":
-				short = append(short, lack.why)
+				short = append(short, and(lack.why, tenants.advice(m.Namespace)))
 			case want == m.Ready || !stays: // otherwise the rest of it waits for the new node
 				continue
 			}
@@ -174,5 +195,5 @@ func (r returning) look(ctx context.Context) (short []string, err error) {
 	if len(short) == 0 && len(homeless) > 0 {
 		r.say("no other node takes these pods now: " + strings.Join(homeless, "; "))
 	}
-	return slices.Compact(slices.Sorted(slices.Values(short))), nil
+	return slices.Compact(slices.Sorted(slices.Values(short))), ofTenants, nil
 }

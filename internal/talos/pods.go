@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
@@ -41,6 +42,22 @@ func (p pod) stays() bool {
 
 // alone says that nothing would start the pod on another node. One that is deleted already is no loss.
 func (p pod) alone() bool { return p.controller() == "" && !p.finished() && p.DeletionTimestamp == nil }
+
+// onlyFinalizersLeft says that a deleted pod has ended. Its kubelet then sets the grace period to zero.
+func (p pod) onlyFinalizersLeft() bool {
+	grace := p.DeletionGracePeriodSeconds
+	return p.DeletionTimestamp != nil && (p.finished() || grace != nil && *grace == 0)
+}
+
+// graceWithin is the pod's own grace period in seconds, up to a limit. It is never zero, which would delete the pod
+// before its containers have ended.
+func (p pod) graceWithin(limit time.Duration) int64 {
+	seconds := int64(limit / time.Second)
+	if own := p.Spec.TerminationGracePeriodSeconds; own != nil {
+		seconds = min(seconds, *own)
+	}
+	return max(seconds, 1)
+}
 
 // ignoresCordon says that a controller can put a pod like this one on a cordoned node.
 func (p pod) ignoresCordon() bool {
@@ -118,13 +135,18 @@ func namesOf(pods []pod, chosen func(pod) bool) []string {
 	return out
 }
 
-// abandoned refuses to evict pods that nothing would start again, as kubectl drain does.
-func abandoned(pods []pod) (refused, remedy string) {
-	alone := namesOf(pods, func(p pod) bool { return p.alone() && !p.stays() })
+// abandoned refuses to evict pods that nothing would start again, as kubectl drain does. Those of tenants may go.
+func abandoned(pods []pod, t tenants) (refused, remedy string) {
+	alone := namesOf(pods, func(p pod) bool { return p.alone() && !p.stays() && !t.limited(p.Namespace) })
 	if len(alone) == 0 {
 		return "", ""
 	}
+	var namespaces []string
+	for _, both := range alone {
+		namespace, _, _ := strings.Cut(both, "/")
+		namespaces = append(namespaces, namespace)
+	}
 	namespace, name, _ := strings.Cut(alone[0], "/")
-	return "no controller would start " + strings.Join(alone, ", ") + " on another node",
-		fmt.Sprintf("delete it if you do not need it, with `kubectl delete pod -n %s %s`, or keep the node", shell.Word(namespace), shell.Word(name))
+	remedy = fmt.Sprintf("delete it if you do not need it, with `kubectl delete pod -n %s %s`, or keep the node", shell.Word(namespace), shell.Word(name))
+	return "no controller would start " + strings.Join(alone, ", ") + " on another node", and(remedy, t.advice(namespaces...))
 }

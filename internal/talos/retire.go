@@ -129,6 +129,13 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 		return err
 	}
 	defer api.Close()
+	var tenants tenants
+	if err := c.insist(ctx, "list the namespaces of tenants", func(ctx context.Context, api *kube.Client) (err error) {
+		tenants, err = c.readTenants(ctx, api)
+		return err
+	}); err != nil {
+		return err
+	}
 	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
 		var all []map[string]any
 		if err := c.insist(ctx, "list the "+kind+"s", func(ctx context.Context, api *kube.Client) (err error) {
@@ -151,6 +158,10 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 				}
 			case why == isPaused || why == onDelete:
 				say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
+			case tenants.limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
+				if failed := annotatePods(ctx, api, o, note, value); failed != nil {
+					say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + causeOf(failed))
+				}
 			default:
 				err = c.restart(ctx, api, o, note, value, say)
 			}

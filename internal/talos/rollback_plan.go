@@ -74,7 +74,7 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	}
 	defer api.Close()
 	h := c.holdingsOf(ctx, api, c.observed, r.node.Name, drained)
-	if alone, remedy := abandoned(h.pods); alone != "" && h.evicts {
+	if alone, remedy := abandoned(h.pods, h.tenants); alone != "" && h.evicts {
 		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
 	}
 	r.Detail = slices.Concat(r.Detail, h.losses(), c.edgeLines(r.node.Name))

@@ -72,7 +72,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		stake := plan.Stake{Detail: slices.Concat(held[i].losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
 			Refusal: held[i].refusal, Remedy: held[i].remedy}
 		if a.Drains() && held[i].evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
-			stake.Refusal, stake.Remedy = abandoned(held[i].pods)
+			stake.Refusal, stake.Remedy = abandoned(held[i].pods, held[i].tenants)
 		}
 		if err := held[i].noPods; err != nil && a.Drains() && held[i].fate == deleted && len(seen.known) > 0 {
 			live.Unreachable[a.Step.ID] = "its pods could not be listed: " + err.Error()
@@ -89,7 +89,7 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f fate, refusal st
 	}
 	defer api.Close()
 	h := c.holdingsOf(ctx, api, c.observed, n.Name, f)
-	if alone, remedy := abandoned(h.pods); alone != "" && (h.evicts || f == wiped) {
+	if alone, remedy := abandoned(h.pods, h.tenants); alone != "" && (h.evicts || f == wiped) {
 		return nil, outcome.Refuse(refusal, alone, remedy)
 	}
 	if !h.node.serves() {
@@ -114,7 +114,10 @@ func (c *Cluster) holdingsOf(ctx context.Context, api *kube.Client, seen Seen, n
 		h.noPods, h.noVolumes, h.noNode = errNoAPI, errNoAPI, errNoAPI
 	} else {
 		h.node.Name, h.node.item.Name = name, name // its volumes can outlast it
-		h.pods, h.noPods = podsOn(ctx, api, name)
+		h.tenants, h.noPods = c.readTenants(ctx, api)
+		if h.noPods == nil {
+			h.pods, h.noPods = podsOn(ctx, api, name)
+		}
 		h.volumes, h.noVolumes = localVolumes(ctx, api, h.node.item, h.pods)
 	}
 	if f > drained {

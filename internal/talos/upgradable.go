@@ -14,6 +14,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/vault"
 )
 
 // upgradeChecks find what would make an upgrade or a drain fail, or would break workloads. Each returns what is
@@ -95,6 +96,9 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 	what := c.estate.Name + " is not upgraded"
 	if !upgrades(p) {
 		what, again = "no node of "+c.estate.Name+" is drained", "then run the command again; to go on anyway, add --skip-check "+BudgetsCheck
+		if c.bundle.Stage() != vault.Settled { // the commands that rotate secrets skip no check
+			again = "then run the command again: the rotation goes on where it stopped"
+		}
 	}
 	if err := errors.Join(unread...); err != nil {
 		return outcome.CannotTell(what+": a check before it got no answer", strings.Join(append(problems, err.Error()), "\n"), "repair the cluster, "+again).Because(err)

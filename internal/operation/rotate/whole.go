@@ -109,7 +109,9 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 	}
 	switch have.Stage() {
 	case vault.Settled:
-		parts = append(parts, c.Rotatable, c.Restartable, r.snapshot)
+		parts = append(parts, c.Rotatable, c.Restartable, func(ctx context.Context) error {
+			return c.Drainable(ctx, rebooting(v.Estate), "the secrets are not replaced")
+		}, r.snapshot)
 	case vault.Accept:
 		parts = append(parts, c.RetireTokens)
 	case vault.Issue:
@@ -134,6 +136,11 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 		}
 	}
 	return nil
+}
+
+// rebooting are the nodes that a whole rotation drains and reboots. Talos before 1.14 takes a new join token only then.
+func rebooting(e *estate.Estate) []estate.Node {
+	return slices.DeleteFunc(e.Nodes(), func(n estate.Node) bool { return n.Role != estate.RoleControlPlane && e.Talos.Documents() })
 }
 
 func (r *rotate) snapshot(ctx context.Context) error {

@@ -1,0 +1,66 @@
+package talos
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+)
+
+// tenants are the namespaces with the label of tenants. If the file has tenants.drainTimeout, their objects delay the
+// drain of a node for that time, and never stop a run. Otherwise they count as the owner's objects do.
+type tenants struct {
+	namespaces []string
+	timeout    time.Duration // 0 if the file has none
+}
+
+func (c *Cluster) readTenants(ctx context.Context, api *kube.Client) (tenants, error) {
+	if c.estate.Tenants == nil {
+		return tenants{}, nil
+	}
+	t := tenants{timeout: c.estate.Tenants.Drain()}
+	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	if err != nil && t.timeout > 0 { // without a timeout, the list only improves advice
+		return t, err
+	}
+	for _, n := range all {
+		t.namespaces = append(t.namespaces, n.Name)
+	}
+	return t, nil
+}
+
+// limited says that the objects of a namespace can only delay a drain.
+func (t tenants) limited(namespace string) bool {
+	return t.timeout > 0 && slices.Contains(t.namespaces, namespace)
+}
+
+// advice is the lasting remedy if an object in one of these namespaces stops a drain. It is empty unless one is a tenant's.
+func (t tenants) advice(namespaces ...string) string {
+	if t.timeout > 0 || !slices.ContainsFunc(namespaces, func(name string) bool { return slices.Contains(t.namespaces, name) }) {
+		return ""
+	}
+	return "to keep tenants from stopping drains, set tenants.drainTimeout in the file, for example to 5m"
+}
+
+// planLines say what a drain does with the tenants among some pods.
+func (t tenants) planLines(leaving []pod) []string {
+	var namespaces []string
+	for _, p := range leaving {
+		if t.limited(p.Namespace) && !p.stays() && !p.finished() {
+			namespaces = append(namespaces, p.Namespace)
+		}
+	}
+	if len(namespaces) == 0 {
+		return nil
+	}
+	slices.Sort(namespaces)
+	return []string{fmt.Sprintf("the pods of these tenants get %s to leave, and are then deleted whatever their budgets say: %s",
+		t.timeout, strings.Join(slices.Compact(namespaces), ", "))}
+}
