@@ -3,9 +3,11 @@ package addons
 import (
 	"context"
 	"slices"
+	"strings"
 
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
+	scheduling "k8s.io/api/scheduling/v1"
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
@@ -30,17 +32,38 @@ func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env stri
 		}
 		return out, nil
 	}
-	add := func(r ref, why, fix string) {
+	add := func(r ref, why, fix string, flags ...string) {
 		if why != "" && slices.Contains(namespaces, r.Namespace) {
-			out = append(out, Loose{r.String(), why, fix + ": " + kubectl(env, "--namespace", r.Namespace, "delete", r.resource(), r.Name)})
+			args := append([]string{"--namespace", r.Namespace, "delete", r.resource(), r.Name}, flags...)
+			out = append(out, Loose{r.String(), why, fix + ": " + kubectl(env, args...)})
 		}
 	}
 	pods, err := TenantPods(ctx, api, namespaces)
 	if err != nil {
 		return nil, err
 	}
+	defaultClass, err := defaultPriorityClass(ctx, api)
+	if err != nil {
+		return nil, err
+	}
 	for _, p := range pods {
-		add(ref{"v1", "Pod", p.Namespace, p.Name}, tenant.Outside(p), podAdvice(e, p))
+		pod := ref{"v1", "Pod", p.Namespace, p.Name}
+		if why := tenant.Outside(p); why != "" {
+			add(pod, why, podAdvice(e, p))
+			continue
+		}
+		if harms := tenant.Harms(e, p, defaultClass); len(harms) > 0 {
+			why, fix := harmAdvice(p, harms)
+			add(pod, why, fix, "--grace-period", "30") // its own may be endless
+		}
+	}
+	ingresses, err := kube.List[networking.Ingress](ctx, api, "/apis/networking.k8s.io/v1/ingresses", nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, i := range ingresses {
+		add(ref{"networking.k8s.io/v1", "Ingress", i.Namespace, i.Name}, "the edge does not serve it, and another controller would let it take any host",
+			"name its host in edge.hosts, write an HTTPRoute, and delete the Ingress")
 	}
 	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
 	if err != nil {
@@ -61,6 +84,32 @@ func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env stri
 		}
 	}
 	return out, err
+}
+
+// defaultPriorityClass is the class that Kubernetes gives to pods that name none. It is empty if there is none.
+func defaultPriorityClass(ctx context.Context, api *kube.Client) (string, error) {
+	classes, err := kube.List[scheduling.PriorityClass](ctx, api, "/apis/scheduling.k8s.io/v1/priorityclasses", nil)
+	for _, class := range classes {
+		if class.GlobalDefault {
+			return class.Name, err
+		}
+	}
+	return "", err
+}
+
+// harmAdvice puts the change of the manifest first, because admission would refuse the pod that replaces this one.
+func harmAdvice(p core.Pod, harms []tenant.Harm) (why, fix string) {
+	var reasons, changes []string
+	for _, h := range harms {
+		reasons = append(reasons, h.Why)
+		changes = append(changes, h.Change)
+	}
+	why = strings.Join(reasons, "; ")
+	change := strings.Join(changes, ", and ")
+	if len(p.OwnerReferences) == 0 {
+		return why, "in its manifest, " + change + "; then delete the pod, and create it again"
+	}
+	return why + "; its workload gets no new pod like it", "in its workload, " + change + "; then delete the pod if it is still there"
 }
 
 func podAdvice(e *estate.Estate, p core.Pod) string {

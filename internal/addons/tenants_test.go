@@ -42,12 +42,17 @@ tenants: {pools: [sandbox], namespaces: [{name: acme}]}
 // and plain has no label. The user eve may do anything in the last two.
 type tenancy struct{ *bench }
 
+// tenantsBase is the file without its pools and tenants.
+func tenantsBase(t *testing.T) string {
+	return strings.NewReplacer("v1.12.0, snapshot: talos", "v1.14.1", "1.35.0", "1.36.3", "/28", "/24").
+		Replace(string(must(os.ReadFile("../estate/testdata/valid/minimal.yaml"))(t)))
+}
+
 func TestTenants(t *testing.T) {
 	t.Parallel()
-	c := tenancy{startServer(t, "--authorization-mode=RBAC", "--allow-privileged=true").bench(t)}
-	base := strings.NewReplacer("v1.12.0, snapshot: talos", "v1.14.1", "1.35.0", "1.36.3", "/28", "/24").
-		Replace(string(must(os.ReadFile("../estate/testdata/valid/minimal.yaml"))(t)))
-	e := must(estate.Parse("estate.yaml", []byte(base+tenantsFile)))(t)
+	c := tenancy{startServer(t, "--authorization-mode=RBAC", "--allow-privileged=true", "--service-cluster-ip-range=10.96.0.0/12",
+		"--feature-gates=CrossNamespaceVolumeDataSource=true,GenericWorkload=true", "--runtime-config=scheduling.k8s.io/v1alpha2=true").bench(t)}
+	e := must(estate.Parse("estate.yaml", []byte(tenantsBase(t)+tenantsFile)))(t)
 	e.Dir, e.Addons = c.estate.Dir, estate.Addons{Sandbox: e.Addons.Sandbox} // the others need charts
 	c.estate = e
 	c.prepare()
@@ -58,6 +63,7 @@ func TestTenants(t *testing.T) {
 		test func(tenancy)
 	}{
 		{"ways to the host", tenancy.refusesWays}, {"ordinary objects", tenancy.admitsOrdinary}, {"the label", tenancy.keepsLabel},
+		{"neighbours", tenancy.sparesNeighbours}, {"objects from before a rule", tenancy.findsHarm}, {"what up writes", tenancy.keepsManaged},
 		{"objects from before the label", tenancy.findsLoose}, {"a cluster behind its file", tenancy.waitsForUpgrade},
 		{"without mutation", tenancy.saysWhatToWrite}, {"a tenant that leaves the file", tenancy.staysConfined}, {"removal", tenancy.namesPodsInPlan},
 		{"local volumes", tenancy.guardsLocalVolumes},
@@ -78,7 +84,12 @@ func (c tenancy) prepare() {
 			spec: {group: %[1]s, scope: %[4]s, names: {kind: %[2]s, plural: %[3]s},
 			versions: [{name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`, kind[0], kind[1], kind[2], kind[3]))
 	}
+	c.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", `{metadata: {name: httproutes.gateway.networking.k8s.io,
+		annotations: {api-approved.kubernetes.io: unapproved}},
+		spec: {group: gateway.networking.k8s.io, scope: Namespaced, names: {kind: HTTPRoute, plural: httproutes}, versions: [{name: v1,
+		served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`)
 	c.create("/apis/node.k8s.io/v1/runtimeclasses", "{metadata: {name: runc}, handler: runc}")
+	c.create(classesURI, "{metadata: {name: high}, value: 1000000}")
 	for _, name := range []string{"hand", "plain", "old"} {
 		c.create("/api/v1/namespaces", "{metadata: {name: "+name+", labels: {pod-security.kubernetes.io/enforce: privileged}}}")
 		c.create("/apis/rbac.authorization.k8s.io/v1/namespaces/"+name+"/rolebindings",

@@ -13,12 +13,17 @@ type way struct{ uri, body, says string }
 const (
 	podsURI     = "/api/v1/namespaces/NS/pods"
 	servicesURI = "/api/v1/namespaces/NS/services"
+	claimsURI   = "/api/v1/namespaces/NS/persistentvolumeclaims"
+	ingressURI  = "/apis/networking.k8s.io/v1/namespaces/NS/ingresses"
 	policiesURI = "/apis/networking.k8s.io/v1/namespaces/NS/networkpolicies"
 
 	binding       = "{metadata: {name: there}, target: {name: tiny-cp-1}}"
+	plainIngress  = "{metadata: {name: x}, spec: {defaultBackend: {service: {name: x, port: {number: 80}}}}}"
 	podAddress    = "{status: {podIP: 10.0.0.9, podIPs: [{ip: 10.0.0.9}]}}"
 	endpoints     = "{metadata: {name: x}, subsets: [{addresses: [{ip: 10.0.0.9}], ports: [{port: 5432}]}]}"
 	endpointSlice = "{metadata: {name: x}, addressType: IPv4, endpoints: [{addresses: [10.0.0.9]}], ports: [{port: 5432}]}"
+
+	appArmor = "container.apparmor.security.beta.kubernetes.io/c"
 
 	// What charts often have.
 	ordinarySpec = `securityContext: {runAsNonRoot: true, fsGroup: 1, seLinuxOptions: {}, seccompProfile: {type: RuntimeDefault},
@@ -63,6 +68,22 @@ func workloadsWith(spec string) []way {
 	}
 }
 
+func claimWith(spec string) string {
+	return "{metadata: {name: x}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, " + spec + "}}"
+}
+
+// affinitiesWith puts each choice of namespaces into each kind of term.
+func affinitiesWith(choices ...string) (out []string) {
+	for _, choice := range choices {
+		term := "{topologyKey: kubernetes.io/os, labelSelector: {matchLabels: {app: site}}, " + choice + "}"
+		for _, kind := range []string{"podAffinity", "podAntiAffinity"} {
+			out = append(out, "affinity: {"+kind+": {requiredDuringSchedulingIgnoredDuringExecution: ["+term+"]}}",
+				"affinity: {"+kind+": {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, podAffinityTerm: "+term+"}]}}")
+		}
+	}
+	return out
+}
+
 // specWays are fields of a pod, by words of their refusal.
 var specWays = map[string][]string{
 	"shares no namespace": {"hostNetwork: true", "hostPID: true", "hostIPC: true"},
@@ -75,10 +96,15 @@ var specWays = map[string][]string{
 		"securityContext: {seLinuxOptions: {type: spc_t}}"},
 	"only these sysctls": {"securityContext: {sysctls: [{name: kernel.msgmax, value: '1'}]}"},
 	"no device":          {"resourceClaims: [{name: a, resourceClaimName: a}]"},
-	"that priority":      {"priorityClassName: system-node-critical", "priorityClassName: system-cluster-critical"},
-	"remove nodeName":    {"nodeName: tiny-cp-1"},
-	"runs only in":       {"runtimeClassName: runc"},
-	"only on the pools":  {"nodeSelector: {bastide/tenants: 'false'}"},
+	"would decide where": affinitiesWith("namespaceSelector: {}", "namespaces: [hand, plain]",
+		"namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: plain}}", "namespaces: [hand], namespaceSelector: {}"),
+	"list the class":       {"priorityClassName: high"},
+	"at most 600":          {"terminationGracePeriodSeconds: 601"},
+	"remove schedulerName": {"schedulerName: other", "schedulingGroup: {podGroupName: g}"},
+	"that priority":        {"priorityClassName: system-node-critical", "priorityClassName: system-cluster-critical"},
+	"remove nodeName":      {"nodeName: tiny-cp-1"},
+	"runs only in":         {"runtimeClassName: runc"},
+	"only on the pools":    {"nodeSelector: {bastide/tenants: 'false'}"},
 	"tolerates only": {"tolerations: [{operator: Exists}]", "tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]",
 		"tolerations: [{key: dedicated, value: system}]", "tolerations: [{key: dedicated, operator: Exists}]", "tolerations: [{key: node.kubernetes.io/unschedulable, operator: Exists}]"},
 }
@@ -92,6 +118,8 @@ var containerWays = map[string][]string{
 	"remove host from": {"livenessProbe: {httpGet: {host: 10.0.0.9, port: 80}}", "readinessProbe: {tcpSocket: {host: 10.0.0.9, port: 80}}",
 		"startupProbe: {httpGet: {host: localhost, port: 80}}", "lifecycle: {postStart: {httpGet: {host: 10.0.0.9, port: 80}}}",
 		"lifecycle: {preStop: {httpGet: {host: 10.0.0.9, port: 80}}}"},
+	"at most 600": {"livenessProbe: {tcpSocket: {port: 80}, terminationGracePeriodSeconds: 601}",
+		"startupProbe: {tcpSocket: {port: 80}, terminationGracePeriodSeconds: 601}"},
 	"no device": {"resources: {limits: {devices.example.org/kvm: 1}}"},
 }
 
@@ -114,6 +142,14 @@ func ways() []way {
 		{"/apis/apps/v1/namespaces/NS/daemonsets", workloadsWith("")[0].body, "use a Deployment"},
 		{"/api/v1/namespaces/NS/persistentvolumeclaims", "{metadata: {name: x, annotations: {pv.kubernetes.io/bind-completed: 'yes'}}, " +
 			"spec: {volumeName: others, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}", "only Kubernetes binds"},
+		{claimsURI, claimWith("volumeName: others"), "does not choose one"},
+		{claimsURI, claimWith("selector: {matchLabels: {a: b}}"), "does not choose one"},
+		{claimsURI, claimWith("selector: {matchExpressions: [{key: a, operator: Exists}]}"), "does not choose one"},
+		{claimsURI, claimWith("dataSourceRef: {kind: PersistentVolumeClaim, name: data, namespace: old}"), "only its own volumes"},
+		{ingressURI, plainIngress, "write an HTTPRoute"},
+		{podsURI, named("x, annotations: {"+appArmor+": unconfined}", podWith("", "")), "the annotation of AppArmor"},
+		{servicesURI, serviceWith("clusterIP: 10.96.0.10"), "remove clusterIP"},
+		{servicesURI, serviceWith("clusterIPs: [10.96.0.255], clusterIP: 10.96.0.255"), "remove clusterIP"},
 		{servicesURI, serviceWith("type: NodePort"), "no node port"},
 		{servicesURI, serviceWith("type: LoadBalancer, allocateLoadBalancerNodePorts: false"), "no node port"},
 		{servicesURI, serviceWith("externalIPs: [10.0.0.9]"), "without externalIPs"},
@@ -151,7 +187,11 @@ func ways() []way {
 			out = append(out, way{podsURI, podWith("", container), says})
 		}
 	}
-	for spec, says := range map[string]string{"hostNetwork: true": "shares no namespace", "runtimeClassName: runc": "runs only in", "nodeName: tiny-cp-1": "remove nodeName"} {
+	for spec, says := range map[string]string{
+		"hostNetwork: true": "shares no namespace", "runtimeClassName: runc": "runs only in", "nodeName: tiny-cp-1": "remove nodeName",
+		"priorityClassName: high": "list the class", "terminationGracePeriodSeconds: 601": "at most 600",
+		affinitiesWith("namespaceSelector: {}")[0]: "would decide where",
+	} {
 		for _, w := range workloadsWith(spec) {
 			out = append(out, way{w.uri, w.body, says})
 		}

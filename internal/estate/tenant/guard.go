@@ -19,6 +19,7 @@ type guard struct {
 	only      string // a condition for the requests that it judges
 	warns     bool   // it refuses nothing
 	variables []admission.Variable
+	forEach   *admission.ParamKind // the checks have to hold with each object of this kind as params
 	checks    []check
 }
 
@@ -47,6 +48,7 @@ func (g guard) policy() admission.ValidatingAdmissionPolicy {
 		match.NamespaceSelector, match.ObjectSelector = nil, labelled()
 	}
 	spec := admission.ValidatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), MatchConstraints: match, Variables: g.variables}
+	spec.ParamKind = g.forEach
 	if g.only != "" {
 		spec.MatchConditions = []admission.MatchCondition{{Name: "only", Expression: oneLine(g.only)}}
 	}
@@ -61,8 +63,12 @@ func (g guard) binding() admission.ValidatingAdmissionPolicyBinding {
 	if g.warns {
 		action = admission.Warn
 	}
-	return admission.ValidatingAdmissionPolicyBinding{TypeMeta: kindOf("ValidatingAdmissionPolicyBinding"), ObjectMeta: metav1.ObjectMeta{Name: g.name},
-		Spec: admission.ValidatingAdmissionPolicyBindingSpec{PolicyName: g.name, ValidationActions: []admission.ValidationAction{action}}}
+	spec := admission.ValidatingAdmissionPolicyBindingSpec{PolicyName: g.name, ValidationActions: []admission.ValidationAction{action}}
+	if g.forEach != nil {
+		spec.ParamRef = &admission.ParamRef{Selector: &metav1.LabelSelector{}, ParameterNotFoundAction: new(admission.DenyAction)}
+	}
+	return admission.ValidatingAdmissionPolicyBinding{TypeMeta: kindOf("ValidatingAdmissionPolicyBinding"),
+		ObjectMeta: metav1.ObjectMeta{Name: g.name}, Spec: spec}
 }
 
 func variable(name, expression string) admission.Variable {

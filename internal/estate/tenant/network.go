@@ -43,12 +43,24 @@ func notIn(namespaces ...string) metav1.LabelSelectorRequirement {
 
 func networkPolicies(e *estate.Estate, database netip.AddrPort) []ciliumPolicy {
 	others := ciliumSpec{Description: "for tenants that the file does not list", Subject: pods(ofTenant, notIn(e.Tenants.Names()...))}
-	out := []ciliumPolicy{newPolicy(prefix, common()), newPolicy(prefix+".others", confine(others, e, e.Tenants.Of(""), database))}
+	out := []ciliumPolicy{newPolicy(prefix, common()), newPolicy(ownPolicyName(e, ""), confine(others, e, e.Tenants.Of(""), database))}
 	for _, name := range e.Tenants.Names() {
 		own := ciliumSpec{Description: "for the tenant " + name, Subject: pods(in(name))}
-		out = append(out, newPolicy("bastide-tenant."+name, confine(own, e, e.Tenants.Of(name), database)))
+		out = append(out, newPolicy(ownPolicyName(e, name), confine(own, e, e.Tenants.Of(name), database)))
 	}
 	return out
+}
+
+// NetworkPolicyNames are those of Cilium's policies that confine a tenant.
+func NetworkPolicyNames(e *estate.Estate, namespace string) []string {
+	return []string{prefix, ownPolicyName(e, namespace)}
+}
+
+func ownPolicyName(e *estate.Estate, namespace string) string {
+	if slices.Contains(e.Tenants.Names(), namespace) {
+		return "bastide-tenant." + namespace
+	}
+	return prefix + ".others"
 }
 
 // common does not depend on the file. It keeps all ways closed while a namespace moves from one policy to another.

@@ -2,39 +2,67 @@ package tenant
 
 import (
 	"fmt"
-	"maps"
-	"slices"
+	"net/netip"
+	"strconv"
 	"strings"
 
 	admission "k8s.io/api/admissionregistration/v1"
-	networking "k8s.io/api/networking/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
 )
 
-// otherGuards judge all but pods and workloads.
+// otherGuards are all guards but podGuard.
 func otherGuards(e *estate.Estate) []guard {
-	return []guard{serviceGuard(), claimGuard(), kindGuard(), nodeGuard(), networkPolicyGuard(e), rangeGuard(), namespaceGuard(), unlistedWarning(e)}
+	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(), managedGuard(), nodeGuard(),
+		networkPolicyGuard(e), rangeGuard(), uselessPolicyWarning(e), namespaceGuard(), unlistedWarning(e)}
 }
 
-func serviceGuard() guard {
+func serviceGuard(e *estate.Estate) guard {
 	const same = "oldObject != null && object.spec == oldObject.spec || "
 	return guard{name: prefix + "-services", resources: []admission.NamedRuleWithOperations{writes("", "services")}, checks: []check{
 		{same + `object.spec.type != 'ExternalName'`, "the edge's proxy would call that name for a tenant; use a Service with a selector"},
 		{same + `object.spec.type == 'ClusterIP' && !has(object.spec.externalIPs)`,
 			"a tenant gets no node port, load balancer or external address; write type: ClusterIP without externalIPs, and name the Service in edge.hosts"},
+		{`oldObject != null && object.spec.?clusterIP == oldObject.spec.?clusterIP || !(` + hasReservedAddress(e.Network.Services.Prefix) + `)`,
+			"that address is kept for the cluster's own Services, such as DNS; remove clusterIP and clusterIPs, or write clusterIP: None"},
 		{noAnnotation("object", "oldObject", ciliumAnnotations), "a tenant does not configure Cilium; remove its annotations"},
 	}}
 }
 
-// claimGuard protects volumes of other classes. Kubernetes gives a claim with this annotation any free volume that it names.
+// hasReservedAddress holds for a Service in the low band of the range, which Kubernetes keeps for fixed addresses: a
+// sixteenth of the range, but from 16 to 256 addresses. Admission runs after the allocation, so it cannot tell whether the
+// user chose the address. Kubernetes allocates from this band last, and gives a dry run the address of the range itself.
+func hasReservedAddress(services netip.Prefix) string {
+	if !services.Addr().Is4() {
+		return "false"
+	}
+	size := min(max(1<<(32-services.Bits())/16, 16), 256)
+	network := services.Masked().Addr().String()
+	start := network[:strings.LastIndex(network, ".")+1]
+	return fmt.Sprintf(`object.spec.?clusterIP.orValue('').startsWith(%s) && object.spec.clusterIP != %s &&
+		int(object.spec.clusterIP.split('.')[3]) < %d`, strconv.Quote(start), strconv.Quote(network), size)
+}
+
+// claimGuard protects the volumes and data of others. Kubernetes gives a claim with the annotation any free volume that it
+// names, whatever its class. An admin may choose a volume for a tenant, for example to restore it.
 func claimGuard() guard {
 	const bound = `.metadata.?annotations[?'pv.kubernetes.io/bind-completed'].hasValue()`
-	return guard{name: prefix + "-claims", resources: []admission.NamedRuleWithOperations{writes("", "persistentvolumeclaims", "persistentvolumeclaims/status")},
-		checks: []check{{`!object` + bound + ` || oldObject != null && oldObject` + bound + ` && object.spec.?volumeName == oldObject.spec.?volumeName ||
-			authorizer.group('').resource('persistentvolumes').check('update').allowed()`,
-			"only Kubernetes binds a claim; remove the annotation pv.kubernetes.io/bind-completed"}}}
+	const mayBind = ` || authorizer.group('').resource('persistentvolumes').check('update').allowed()`
+	const sameVolume = `object.spec.?volumeName == oldObject.spec.?volumeName`
+	return guard{
+		name:      prefix + "-claims",
+		resources: []admission.NamedRuleWithOperations{writes("", "persistentvolumeclaims", "persistentvolumeclaims/status")},
+		checks: []check{
+			{`!object` + bound + ` || oldObject != null && oldObject` + bound + ` && ` + sameVolume + mayBind,
+				"only Kubernetes binds a claim; remove the annotation pv.kubernetes.io/bind-completed"},
+			{`(oldObject != null ? ` + sameVolume + ` : !has(object.spec.volumeName) &&
+				!object.spec.?selector.?matchLabels.hasValue() && !object.spec.?selector.?matchExpressions.hasValue())` + mayBind,
+				"a free volume may hold the data of others, so a tenant does not choose one; " +
+					"remove volumeName and selector, and let an admin reserve the volume with its claimRef"},
+			{`oldObject != null || object.spec.?dataSourceRef[?'namespace'].orValue('') in ['', request.namespace]`,
+				"a tenant copies only its own volumes and snapshots; remove namespace from dataSourceRef"},
+		},
+	}
 }
 
 // endpointWriters are the controllers that write the addresses of a Service's pods.
@@ -52,6 +80,7 @@ func kindGuard() guard {
 		name: prefix + "-kinds",
 		resources: []admission.NamedRuleWithOperations{
 			writes("", "endpoints", "pods/ephemeralcontainers"), writes("discovery.k8s.io", "endpointslices"), writes("apps", "daemonsets"),
+			writes("networking.k8s.io", "ingresses"),
 			writes("cilium.io", "*"), writes("cert-manager.io", "*"), writes("acme.cert-manager.io", "*"),
 			writes("gateway.networking.k8s.io", "gateways", "listenersets", "backendtlspolicies"), writes("gateway.networking.x-k8s.io", "xlistenersets"),
 		},
@@ -59,6 +88,8 @@ func kindGuard() guard {
 		checks: []check{
 			{resource + ` != 'pods'`, "a tenant's pod gets no ephemeral container; debug a copy with kubectl debug --copy-to and --profile baseline"},
 			{resource + ` != 'daemonsets'`, "a tenant does not choose nodes; use a Deployment"},
+			{resource + ` != 'ingresses'`, "the edge serves no Ingress, and another controller would let one take any host; " +
+				"turn the Ingress off, name the host with this namespace in edge.hosts of the estate's file, and write an HTTPRoute"},
 			{`!(` + resource + ` in ['endpoints', 'endpointslices']) || ` + user + ` in ` + list(endpointWriters...),
 				"the edge's proxy would call these addresses for a tenant; give the Service a selector"},
 			{group + ` != 'cilium.io' || ` + resource + ` == 'ciliumendpoints' && ` + user + `.startsWith('system:serviceaccount:kube-system:')`,
@@ -68,6 +99,27 @@ func kindGuard() guard {
 			{resource + ` != 'backendtlspolicies'`, "the edge's proxy would read any file that its certificate names; serve plain HTTP to the edge"},
 			{`!` + group + `.startsWith('gateway.networking.')`, "a tenant gets no listener of its own; name the host in edge.hosts, and write an HTTPRoute"},
 		},
+	}
+}
+
+// clusterAdmin holds for a user who could remove the policies anyway.
+const clusterAdmin = `authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicybindings').check('delete').allowed()`
+
+// managedGuard protects what up writes into a tenant's namespace. A change would make the estate differ from its file,
+// and maintain upgrades no such estate. The controllers in kube-system pass, because they empty a deleted namespace.
+func managedGuard() guard {
+	rules := []admission.NamedRuleWithOperations{writes("", "limitranges", "resourcequotas", "resourcequotas/status"),
+		writes("gateway.networking.k8s.io", "httproutes"), writes("rbac.authorization.k8s.io", "rolebindings", "roles")}
+	for i := range rules {
+		rules[i].Operations = []admission.OperationType{admission.Update, admission.Delete}
+	}
+	return guard{
+		name:      prefix + "-managed",
+		resources: rules,
+		only:      `oldObject.metadata.?managedFields.orValue([]).exists(f, f.?manager.orValue('') == 'bastide')`,
+		checks: []check{{`request.userInfo.username == 'system:kube-controller-manager' ||
+			request.userInfo.username.startsWith('system:serviceaccount:kube-system:') || ` + clusterAdmin,
+			"bastide writes this object from the estate's file; ask an admin to change the file, or create an object with another name"}},
 	}
 }
 
@@ -87,75 +139,6 @@ func nodeGuard() guard {
 		}}
 }
 
-const (
-	nameLabel = "kubernetes.io/metadata.name"
-	// Cilium joins both selectors of a peer, so a pod's label with this prefix replaces that of the namespace.
-	ciliumLabels = "io.cilium."
-)
-
-// noTenants are namespaces that a NetworkPolicy may name, because no tenant is there.
-var noTenants = []string{"kube-system", estate.EdgeNamespace}
-
-// networkPolicyGuard keeps apart the tenants that the file does not list. Cilium's policy cannot.
-func networkPolicyGuard(e *estate.Estate) guard {
-	near := func(direction, peers string) string {
-		return fmt.Sprintf(`object.spec.?%s.orValue([]).all(rule, has(rule.%s) && rule.%[2]s.all(peer, !has(peer.namespaceSelector) ||
-			peer.namespaceSelector.?matchLabels[?%q].orValue('') in [request.namespace] + %s &&
-			peer.?podSelector.?matchLabels.orValue({}).all(key, !key.startsWith(%q))))`, direction, peers, nameLabel, list(noTenants...), ciliumLabels)
-	}
-	return guard{name: prefix + "-network-policies", resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
-		only: `!(request.namespace in ` + list(e.Tenants.Names()...) + `) && (oldObject == null || object.spec != oldObject.spec)`,
-		checks: []check{{near("ingress", "from") + " && " + near("egress", "to"),
-			"this would open a way between tenants; give each rule a podSelector without a namespaceSelector, or list the namespace in tenants.namespaces"}}}
-}
-
-// anywhere are the ranges for which Cilium needs no identity.
-var anywhere = []string{"0.0.0.0/0", "::/0"}
-
-// rangeGuard protects the other tenants. Each range of any policy becomes an identity, and takes entries in the
-// policy maps of all tenants' pods.
-func rangeGuard() guard {
-	none := func(direction, peers string) string {
-		return fmt.Sprintf(`object.spec.?%s.orValue([]).all(rule, rule.?%s.orValue([]).all(peer,
-			!has(peer.ipBlock) || peer.ipBlock.cidr in %s && peer.ipBlock.?except.orValue([]).size() == 0))`, direction, peers, list(anywhere...))
-	}
-	return guard{name: prefix + "-ranges", resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
-		only: `oldObject == null || object.spec != oldObject.spec`,
-		checks: []check{{none("ingress", "from") + " && " + none("egress", "to"),
-			"a range opens nothing for a tenant, and fills Cilium's tables for all; remove the ipBlock, and name the range in tenants.allow"}}}
-}
-
-// HasRanges says whether a NetworkPolicy has a range that admission refuses to tenants.
-func HasRanges(p networking.NetworkPolicy) bool {
-	var peers []networking.NetworkPolicyPeer
-	for _, r := range p.Spec.Ingress {
-		peers = append(peers, r.From...)
-	}
-	for _, r := range p.Spec.Egress {
-		peers = append(peers, r.To...)
-	}
-	return slices.ContainsFunc(peers, func(peer networking.NetworkPolicyPeer) bool {
-		return peer.IPBlock != nil && (!slices.Contains(anywhere, peer.IPBlock.CIDR) || len(peer.IPBlock.Except) > 0)
-	})
-}
-
-// Opens says whether a NetworkPolicy in a tenant's namespace can open a way to another tenant. Admission refuses those.
-func Opens(e *estate.Estate, p networking.NetworkPolicy) bool {
-	wide := func(peers []networking.NetworkPolicyPeer) bool {
-		return len(peers) == 0 || slices.ContainsFunc(peers, func(peer networking.NetworkPolicyPeer) bool {
-			s := peer.NamespaceSelector
-			return s != nil && (s.MatchLabels[nameLabel] != p.Namespace && !slices.Contains(noTenants, s.MatchLabels[nameLabel]) || namesCilium(peer.PodSelector))
-		})
-	}
-	return !slices.Contains(e.Tenants.Names(), p.Namespace) &&
-		(slices.ContainsFunc(p.Spec.Ingress, func(r networking.NetworkPolicyIngressRule) bool { return wide(r.From) }) ||
-			slices.ContainsFunc(p.Spec.Egress, func(r networking.NetworkPolicyEgressRule) bool { return wide(r.To) }))
-}
-
-func namesCilium(s *metav1.LabelSelector) bool {
-	return s != nil && slices.ContainsFunc(slices.Collect(maps.Keys(s.MatchLabels)), func(key string) bool { return strings.HasPrefix(key, ciliumLabels) })
-}
-
 func hasLabel(object string) string {
 	return fmt.Sprintf("%s.metadata.?labels[?%q].hasValue()", object, estate.TenantLabel)
 }
@@ -168,9 +151,8 @@ func namespaceWrites() []admission.NamedRuleWithOperations {
 }
 
 func namespaceGuard() guard {
-	const admin = `authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicybindings').check('delete').allowed()`
 	return guard{name: prefix + "-namespaces", resources: namespaceWrites(), itself: true, checks: []check{
-		{hasLabel("object") + " || " + admin, "the label " + estate.TenantLabel + " confines this namespace; only an admin of the cluster removes it"},
+		{hasLabel("object") + " || " + clusterAdmin, "the label " + estate.TenantLabel + " confines this namespace; only an admin of the cluster removes it"},
 		{fmt.Sprintf("!%s || !(object.metadata.name in %s) && !object.metadata.name.startsWith(%q)", hasLabel("object"), list(estate.SystemNamespaces...), estate.SystemPrefix),
 			"the programs of this namespace do not work in a sandbox; give the tenant another namespace"},
 		{noAnnotation("object", "oldObject", ciliumAnnotations), "a tenant does not configure Cilium; remove its annotations"},
@@ -181,6 +163,7 @@ func unlistedWarning(e *estate.Estate) guard {
 	return guard{name: prefix + "-unlisted", resources: namespaceWrites(), itself: true, warns: true,
 		only: "oldObject == null || !" + hasLabel("oldObject"),
 		checks: []check{{"object.metadata.name in " + list(e.Tenants.Names()...),
-			"the pods of this tenant do not reach each other yet; list it in tenants.namespaces, or give it a NetworkPolicy with the spec " +
+			"the pods of this tenant do not reach each other yet, and it has no quota; list it in tenants.namespaces, " +
+				"or connect its pods with a NetworkPolicy with the spec " +
 				"{podSelector: {}, ingress: [{from: [{podSelector: {}}]}], egress: [{to: [{podSelector: {}}]}]}"}}}
 }

@@ -81,8 +81,8 @@ var (
 	volumeKinds = []string{"configMap", "downwardAPI", "emptyDir", "ephemeral", "image", "persistentVolumeClaim", "projected", "secret"}
 )
 
-// runtimeAnnotations configure the sandbox, containerd, the network or AppArmor.
-const runtimeAnnotations = `^dev[.]gvisor[.]|^io[.](katacontainers|containerd|kubernetes[.]cri)|^k8s[.]v1[.]cni[.]cncf[.]io/|^container[.]apparmor[.]|` + ciliumAnnotations
+// runtimeAnnotations configure the sandbox, containerd or the network.
+const runtimeAnnotations = `^dev[.]gvisor[.]|^io[.](katacontainers|containerd|kubernetes[.]cri)|^k8s[.]v1[.]cni[.]cncf[.]io/|` + ciliumAnnotations
 
 // hostChecks refuse each way to ask for the node.
 var hostChecks = []check{
@@ -107,8 +107,6 @@ var hostChecks = []check{
 	{`!has(variables.spec.resourceClaims) && variables.containers.all(c, c.?resources.?limits.orValue({}).all(name, !name.contains('/')) &&
 		c.?resources.?requests.orValue({}).all(name, !name.contains('/')))`,
 		"a tenant's pod gets no device of its node; remove resourceClaims, and resources with a domain in their names"},
-	{`!variables.spec.?priorityClassName.orValue('').startsWith('system-')`,
-		"that priority is for the cluster's own programs; remove priorityClassName"},
 	{`!has(variables.spec.nodeName) || oldObject != null && request.kind.kind == 'Pod'`,
 		"only the scheduler chooses the node of a tenant's pod; remove nodeName"},
 }
@@ -137,28 +135,46 @@ func placeChecks(e *estate.Estate) []check {
 	}
 }
 
-// podGuard judges pods, and the workloads that create them: there a user sees the refusal. An object from
-// before the label can be scaled and deleted, but its pods cannot change.
-func podGuard(e *estate.Estate) guard {
+// podWrites match pods, and the workloads that create them: there a user sees the refusal.
+func podWrites() []admission.NamedRuleWithOperations {
+	return []admission.NamedRuleWithOperations{writes("", "pods", "replicationcontrollers"),
+		writes("apps", "deployments", "replicasets", "statefulsets"), writes("batch", "cronjobs", "jobs")}
+}
+
+// podVariables give the pod, or the template of a workload, to a policy that matches podWrites.
+func podVariables() []admission.Variable {
 	template := func(object string) string {
-		return strings.ReplaceAll(`request.kind.kind == 'Pod' ? X : request.kind.kind == 'CronJob' ? X.spec.jobTemplate.spec.template : X.spec.template`, "X", "dyn("+object+")")
+		return strings.ReplaceAll(`request.kind.kind == 'Pod' ? X :
+			request.kind.kind == 'CronJob' ? X.spec.jobTemplate.spec.template : X.spec.template`, "X", "dyn("+object+")")
 	}
+	return []admission.Variable{
+		variable("pod", template("object")),
+		variable("old", template("oldObject")),
+		variable("spec", "variables.pod.spec"),
+		variable("same", "oldObject != null && variables.spec == variables.old.spec"),
+	}
+}
+
+// podGuard judges pods and workloads. An object from before the label, or from before a rule, can be scaled and deleted,
+// but its pods cannot change.
+func podGuard(e *estate.Estate) guard {
 	g := guard{
-		name: PodPolicy,
-		resources: []admission.NamedRuleWithOperations{writes("", "pods", "replicationcontrollers"),
-			writes("apps", "deployments", "replicasets", "statefulsets"), writes("batch", "cronjobs", "jobs")},
-		variables: []admission.Variable{
-			variable("pod", template("object")),
-			variable("old", template("oldObject")),
-			variable("spec", "variables.pod.spec"),
-			variable("same", "oldObject != null && variables.spec == variables.old.spec"),
+		name:      PodPolicy,
+		resources: podWrites(),
+		variables: append(podVariables(),
 			variable("containers", "variables.spec.containers + variables.spec.?initContainers.orValue([])"),
 			variable("contexts", "(variables.containers + [variables.spec]).filter(c, has(c.securityContext)).map(c, c.securityContext)"),
+			variable("annotations", "variables.pod.?metadata.?annotations.orValue({})"),
+		),
+		checks: []check{
+			{noAnnotation("variables.pod", "variables.old", runtimeAnnotations),
+				"a tenant does not configure its sandbox or network; remove the annotations of gVisor, Kata, containerd, Cilium and CNI"},
+			{`variables.annotations.all(key, !key.startsWith('container.apparmor.') || variables.annotations[key] == 'runtime/default' ||
+				oldObject != null && variables.old.?metadata.?annotations[?key] == variables.annotations[?key])`,
+				"a tenant's pod keeps the runtime's profiles; remove the annotation of AppArmor, or give it the value runtime/default"},
 		},
-		checks: []check{{noAnnotation("variables.pod", "variables.old", runtimeAnnotations),
-			"a tenant does not configure its sandbox or network; remove the annotations of gVisor, Kata, containerd, Cilium, CNI and AppArmor"}},
 	}
-	for _, c := range slices.Concat(hostChecks, placeChecks(e)) {
+	for _, c := range slices.Concat(hostChecks, placeChecks(e), neighbourChecks) {
 		g.checks = append(g.checks, check{"variables.same || (" + c.holds + ")", c.message})
 	}
 	return g
