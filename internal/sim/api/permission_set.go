@@ -82,6 +82,8 @@ func gives(name string, r right) bool {
 	switch {
 	case !ok || !slices.Contains(s.actions, r.action):
 		return false
+	case name == "IAMManager" && r.product == "account": // Scaleway's list says that it includes ProjectManager
+		return true
 	case s.product == "":
 		return r.product != "iam" && r.product != "account"
 	case s.only == "" && apart(s, r):

@@ -9,7 +9,7 @@ import (
 )
 
 // A rule's condition is an expression of CEL. The region judges those about a resource when the value of a
-// secret is read. It takes all others, such as on the caller's address, as true.
+// secret is read, and when secrets are listed. It takes all others, such as on the caller's address, as true.
 
 var conditions = sync.OnceValues(func() (*cel.Env, error) { return cel.NewEnv() })
 
@@ -28,6 +28,10 @@ func parseCondition(text string) (cel.Program, error) {
 
 // admits says whether the rule's condition holds for a secret. Its name there includes its folder.
 func (r policyRule) admits(s *secret) bool {
+	return r.holdsFor(map[string]string{"id": s.ID, "name": strings.TrimSuffix(s.Path, "/") + "/" + s.Name, "locality": s.Region})
+}
+
+func (r policyRule) holdsFor(resource map[string]string) bool {
 	if !strings.Contains(r.Condition, "resource.") {
 		return true
 	}
@@ -35,9 +39,19 @@ func (r policyRule) admits(s *secret) bool {
 	if err != nil {
 		return false
 	}
-	result, _, err := program.Eval(map[string]any{
-		"resource": map[string]string{"id": s.ID, "name": strings.TrimSuffix(s.Path, "/") + "/" + s.Name, "locality": s.Region}})
+	result, _, err := program.Eval(map[string]any{"resource": resource})
 	return err == nil && result.Value() == true
+}
+
+// mayListSecrets refuses a key whose right to list has a condition on the resource. As Scaleway documents, a listing
+// has no resource, so only a condition with !has(resource.id) admits it.
+func (c *call) mayListSecrets() error {
+	k, need := c.granted, right{product: "secret-manager", action: "read", kind: "secret", project: c.query("project_id")}
+	k.rules = slices.DeleteFunc(slices.Clone(k.rules), func(r policyRule) bool { return !r.holdsFor(map[string]string{}) })
+	if !k.may(need) {
+		return need.refused()
+	}
+	return nil
 }
 
 // mayReveal refuses the value of a secret that the conditions of a key's rules leave out.

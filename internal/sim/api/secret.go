@@ -95,6 +95,9 @@ func (c *call) visibleSecrets(keep func(*secret) bool) []*secret {
 }
 
 func listSecrets(c *call) (any, error) {
+	if err := c.mayListSecrets(); err != nil {
+		return nil, err
+	}
 	leaving, _ := c.flag("scheduled_for_deletion") // false when not given
 	path, kinds := c.query("path"), c.known("type")
 	items := c.visibleSecrets(func(s *secret) bool {
