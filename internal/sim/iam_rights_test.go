@@ -187,27 +187,36 @@ func (s *house) mayAs(key *iamapi.APIKey) string {
 // out, or with fewer sets.
 func (s *house) give(a iam.Application, sets []string) *iamapi.APIKey {
 	s.t.Helper()
-	sdk, err := scw.NewClient(scw.WithAPIURL(s.access.URL), scw.WithAuth(s.access.AccessKey, s.access.SecretKey), scw.WithDefaultProjectID(project), scw.WithDefaultOrganizationID(project))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	people, home := iamapi.NewAPI(sdk), a.Project
-	app, err := people.CreateApplication(&iamapi.CreateApplicationRequest{Name: a.Name})
-	if err != nil {
-		s.t.Fatal(err)
-	}
 	a.Grants = nil
 	for _, set := range sets {
 		a.Grants = append(a.Grants, iam.Grant{Set: set})
 	}
 	var rules []*iamapi.RuleSpecs
 	for _, r := range a.Rules() {
-		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{home}, Condition: r.Condition})
+		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition})
 	}
-	if _, err := people.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules}); err != nil {
+	for _, g := range a.Organization {
+		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &[]string{g.Set}, OrganizationID: new(project)})
+	}
+	return s.withRules(a.Name, rules)
+}
+
+// withRules makes an application with a policy, and returns its key.
+func (s *house) withRules(name string, rules []*iamapi.RuleSpecs) *iamapi.APIKey {
+	s.t.Helper()
+	sdk, err := scw.NewClient(scw.WithAPIURL(s.access.URL), scw.WithAuth(s.access.AccessKey, s.access.SecretKey), scw.WithDefaultProjectID(project), scw.WithDefaultOrganizationID(project))
+	if err != nil {
 		s.t.Fatal(err)
 	}
-	key, err := people.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &home})
+	people := iamapi.NewAPI(sdk)
+	app, err := people.CreateApplication(&iamapi.CreateApplicationRequest{Name: name})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	if _, err := people.CreatePolicy(&iamapi.CreatePolicyRequest{Name: name, ApplicationID: &app.ID, Rules: rules}); err != nil {
+		s.t.Fatal(err)
+	}
+	key, err := people.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: new(project)})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -239,7 +248,7 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 		{name: "staging-objects", may: "S3 objects, S3 object, S3 object+, S3 object-"},
 		{name: "staging-registry-pull", may: "images"},
 		{name: "staging-ci", may: everyReading + ", S3 buckets, S3 objects, S3 object"},
-		{name: "staging-bastide", may: strings.Replace(everyReading, "secrets,", "secrets, password,", 1) + ", server+, volume+, snapshot+, attach+, volume-, network+, address+, balancer+, join+, namespace+, secret+, password+, record+" +
+		{name: "staging-bastide", may: strings.Replace(everyReading, "secrets,", "secrets, password,", 1) + ", projects, server+, volume+, snapshot+, attach+, volume-, network+, address+, balancer+, join+, namespace+, secret+, password+, record+" +
 			", S3 buckets, S3 objects, S3 object, S3 object+, S3 object-"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -79,6 +79,10 @@ func Script(e *estate.Estate, of []Application, newKey bool) string {
 		for _, g := range a.Organization {
 			b.WriteString(comment("  %-35s %s (in the whole organization)", g.Set, g.Why))
 		}
+		b.WriteString(comment("with these rights, its key can also:"))
+		for _, also := range a.Also {
+			b.WriteString(comment("  - %s", also))
+		}
 		b.WriteString(comment("its key expires after %d days; put it into %s", a.Days, a.Keep) + a.calls(" \\\n  "))
 	}
 	script := comment("Applications and API keys for %s in the project %s.", e.Name, e.Scaleway.Project) +

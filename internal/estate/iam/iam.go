@@ -4,7 +4,8 @@
 //
 // The permission sets have the names of Scaleway's list. Tests in the simulated region show that
 // they are sufficient and necessary: bastide and plan run with them, and for the other programs the
-// tests make the same calls. Grant.Doubt says what no test could show.
+// tests make the same calls. Grant.Doubt says what no test could show. A set allows more than its
+// name suggests: Application.Also says what, and internal/sim/testdata/key-calls.txt lists every call.
 package iam
 
 import (
@@ -28,6 +29,8 @@ type Application struct {
 	Keep      string `json:"keep"`             // where to store the key
 	Secret    string `json:"secret,omitempty"` // secret in Secret Manager from which bastide gives the key to the program
 	Region    string `json:"region,omitempty"` // of that secret
+	// Also is what the key can do beyond its purpose, because IAM has nothing narrower.
+	Also []string `json:"alsoAllows"`
 }
 
 // Grant is a permission set and the reason for it.
@@ -127,6 +130,7 @@ func bastide(e *estate.Estate) Application {
 	a := named(e, "bastide")
 	a.For = "bastide up, destroy and all other commands"
 	a.Keep = "SCW_ACCESS_KEY and SCW_SECRET_KEY where you run bastide up"
+	a.Also = alsoOfBastide()
 	a.Organization = []Grant{{Set: "OrganizationReadOnly", Why: "to read quotas before a purchase"}, {Set: "ProjectReadOnly", Why: "to find the organization for that"}}
 	if len(e.Store.Exclude) > 0 {
 		a.Organization = append(a.Organization, Grant{Set: "IAMReadOnly", Why: "to list who else may use the estate's bucket, for store.exclude"})
@@ -160,11 +164,12 @@ func bastide(e *estate.Estate) Application {
 	return with(a, "SSHKeysFullAccess", "to register admin.sshKeys; without it, add them to the project yourself")
 }
 
-// plans is for checks in CI. It can read everything and change nothing.
+// plans is for checks in CI. It changes nothing, and reads no value in Secret Manager. People who are no admins hold it.
 func plans(e *estate.Estate) Application {
 	a := named(e, "ci")
 	a.For = "bastide plan, status and cost in CI: reads only"
 	a.Keep, a.Days = "the CI system's secrets", ciKeyDays
+	a.Also = alsoOfCI(e)
 	for _, p := range products(e) {
 		a.Grants = append(a.Grants, Grant{Set: p.read, Why: p.why})
 	}
@@ -177,6 +182,7 @@ func plans(e *estate.Estate) Application {
 func cloudController(e *estate.Estate) Application {
 	a := named(e, "cloud-controller")
 	a.For = "the cluster's cloud controller: addresses and zones of nodes, load balancers of Services"
+	a.Also = alsoOfCloudController(e)
 	a.Grants = []Grant{
 		{Set: "InstancesReadOnly", Why: "to find the servers of nodes"},
 		{Set: "LoadBalancersFullAccess", Why: "to create load balancers for Services"},
@@ -192,6 +198,7 @@ func cloudController(e *estate.Estate) Application {
 func storage(e *estate.Estate) Application {
 	a := named(e, "storage")
 	a.For = "the cluster's storage driver: volumes of pods"
+	a.Also = alsoOfStorage()
 	a.Grants = []Grant{
 		{Set: "BlockStorageFullAccess", Why: "to create volumes and snapshots"},
 		{Set: "InstancesFullAccess", Why: "to attach them to nodes, which is a change of the Instance",
@@ -200,10 +207,12 @@ func storage(e *estate.Estate) Application {
 	return a
 }
 
-// backup can write and neither read nor delete. The bucket keeps versions, so it cannot destroy either.
+// backup has no right to read or delete, and the estate's bucket keeps versions, so it cannot destroy a snapshot.
+// Its set includes ACLs, though, through which it can read.
 func backup(e *estate.Estate) Application {
 	a := named(e, "backup")
 	a.For = "the cluster's snapshots of etcd"
+	a.Also = alsoOfBackup(e)
 	a.Grants = []Grant{{"ObjectStorageObjectsWrite", "to write snapshots to the estate's bucket",
 		"IAM cannot limit it to one bucket, so it covers all of the project"}}
 	return a
@@ -212,6 +221,7 @@ func backup(e *estate.Estate) Application {
 func application(e *estate.Estate) Application {
 	a := named(e, "objects")
 	a.For, a.Keep = "the application: objects in its buckets", "a secret of the application"
+	a.Also = alsoOfObjects(e)
 	const whole = "IAM cannot limit it to one bucket, so it covers the estate's bucket too; store.exclude keeps it out"
 	a.Grants = []Grant{{"ObjectStorageObjectsRead", "to read objects", whole},
 		{"ObjectStorageObjectsWrite", "to write them", whole}, {"ObjectStorageObjectsDelete", "to delete them", whole}}
@@ -220,8 +230,13 @@ func application(e *estate.Estate) Application {
 
 func puller(e *estate.Estate) Application {
 	a := named(e, "registry-pull")
-	a.For, a.Keep = fmt.Sprintf("nodes: pulling images from rg.%s.scw.cloud/%s (user nologin, password the secret key)",
-		e.Scaleway.Region, e.Services.Registry.Name), "an image pull secret, or a secret of secrets.values that a patch refers to"
+	a.For = fmt.Sprintf("nodes: pulling images from rg.%s.scw.cloud/%s (user nologin, password the secret key)",
+		e.Scaleway.Region, e.Services.Registry.Name)
+	a.Keep = "an image pull secret, or a secret of secrets.values that a patch refers to"
+	if e.Tenants != nil {
+		a.Keep = "an image pull secret outside the namespaces of tenants; a login on the nodes would be every tenant's too"
+	}
+	a.Also = alsoOfPuller()
 	a.Grants = []Grant{{"ContainerRegistryReadOnly", "to pull images", "the registry's own protocol is not simulated"}}
 	return a
 }

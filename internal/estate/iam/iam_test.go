@@ -99,6 +99,36 @@ func TestRightsStayInTheProject(t *testing.T) {
 	}
 }
 
+func TestScriptSaysWhatElseEachKeyAllows(t *testing.T) {
+	e := load(t, full)
+	for _, a := range Needed(e) {
+		script := Script(e, []Application{a}, false)
+		if len(a.Also) == 0 || !strings.Contains(script, "its key can also:\n#   - "+strings.Join(a.Also, "\n#   - ")+"\n") {
+			t.Errorf("%s allows %q, and its script says:\n%s", a.Name, a.Also, script)
+		}
+	}
+	for _, warning := range []string{"delete the estate's snapshots", "lock, journals and image file"} {
+		for _, exclude := range [][]string{nil, {"staging-objects"}} {
+			e.Store.Exclude = exclude
+			if warns := strings.Contains(Script(e, Needed(e), false), warning); warns != (exclude == nil) {
+				t.Errorf("with store.exclude %v, the script has %q: %t", exclude, warning, warns)
+			}
+		}
+	}
+}
+
+// A node uses its registry login for the pods of tenants too.
+func TestWithTenantsNoPatchIsAdvised(t *testing.T) {
+	e := load(t, full)
+	for _, tenants := range []*estate.Tenants{nil, {Pools: []string{"sandbox"}}} {
+		e.Tenants = tenants
+		advice := puller(e).Keep
+		if strings.Contains(advice, "patch") != (tenants == nil) || !strings.Contains(advice, "image pull secret") {
+			t.Errorf("with the tenants %v, the key goes into %s", tenants, advice)
+		}
+	}
+}
+
 func TestScriptIsValidShell(t *testing.T) {
 	sh, err := exec.LookPath("sh")
 	if err != nil {

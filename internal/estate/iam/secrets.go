@@ -16,6 +16,7 @@ const readValues = "SecretManagerSecretAccess"
 func secrets(e *estate.Estate) Application {
 	a := named(e, estate.SecretsKeyName)
 	a.For, a.Keep = "a program such as External Secrets: reading the application's secrets", "a Secret of that program, or let addons.secretsKey do that"
+	a.Also = alsoOfSecrets(e)
 	var tests, what []string
 	for _, s := range e.Services.Secrets {
 		tests = append(tests, fmt.Sprintf("resource.name == %q", "/"+s.Name))
