@@ -102,7 +102,7 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	s.create("/iam/v1alpha1/policies", readIAM, deploy)
 	up(outcome.Refused, "deploy, whose API key this run uses")
 	s.edit("shop, deploy", "shop")
-	up(outcome.Failed, "keeps out shop and lets in owner@example.org, backup, ci, deploy, 22222222-")
+	up(outcome.Failed, "keeps out shop and lets in owner@example.org, backup (only to write snapshots), ci, deploy, 22222222-")
 	for who, want := range map[bearer]string{app: "", stranger: "", backup: "w", ci: "r", deploy: "wrd", colleague: "wrd", "": "wrd"} {
 		if have := s.may(who); have != want {
 			t.Errorf("a later key of %s may %q, want %q", who, have, want)

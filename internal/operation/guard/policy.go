@@ -53,23 +53,61 @@ func policyID(exclude []string) string {
 	return fmt.Sprintf("%s%x", ownPolicy, sum[:8])
 }
 
+// The names of bastide's statements.
+const (
+	wholeBucket   = "bastide"
+	onlySnapshots = "bastide-snapshots"
+)
+
 func newPolicy(bucket string, exclude []string, allowed []scaleway.Principal) policy {
-	s := statement{Sid: "bastide", Effect: "Allow", Action: words{"s3:*"}, Resource: words{bucket, bucket + "/*"}}
+	whole := statement{Sid: wholeBucket, Effect: "Allow", Action: words{"s3:*"}, Resource: words{bucket, bucket + "/*"}}
+	// s3:PutObject also covers the calls of an upload in parts.
+	snapshots := statement{Sid: onlySnapshots, Effect: "Allow", Action: words{"s3:PutObject"},
+		Resource: words{bucket + "/" + store.SnapshotPrefix + "*"}}
 	for _, p := range allowed {
-		kind := "user_id:"
-		if p.Application {
-			kind = "application_id:"
+		if onlyWrites(p) {
+			snapshots.admit(p)
+		} else {
+			whole.admit(p)
 		}
-		s.Principal.SCW = append(s.Principal.SCW, kind+p.ID)
 	}
+	statements := []statement{whole}
+	if len(snapshots.Principal.SCW) > 0 {
+		statements = append(statements, snapshots)
+	}
+	return policy{Version: "2023-04-17", ID: policyID(exclude), Statement: statements}
+}
+
+func (s *statement) admit(p scaleway.Principal) {
+	kind := "user_id:"
+	if p.Application {
+		kind = "application_id:"
+	}
+	s.Principal.SCW = append(s.Principal.SCW, kind+p.ID)
 	slices.Sort(s.Principal.SCW)
-	return policy{Version: "2023-04-17", ID: policyID(exclude), Statement: []statement{s}}
+}
+
+// onlyWrites recognises a key for backups by its rights. Its name would miss one that the user created, and those of
+// the project's other estates.
+func onlyWrites(p scaleway.Principal) bool {
+	others := p
+	others.Grants = slices.DeleteFunc(slices.Clone(p.Grants), func(set string) bool { return set == "ObjectStorageObjectsWrite" })
+	return p.Application && !p.Caller && !others.UsesObjects()
 }
 
 // parse reads a policy, and says whether bastide wrote it. With another statement or a condition it is the user's.
 func parse(text string) (p policy, own bool) {
-	err := json.Unmarshal([]byte(text), &p)
-	return p, err == nil && strings.HasPrefix(p.ID, ownPolicy) && len(p.Statement) == 1 && p.Statement[0].Sid == "bastide" && len(p.Statement[0].Condition) == 0
+	if json.Unmarshal([]byte(text), &p) != nil || !strings.HasPrefix(p.ID, ownPolicy) {
+		return p, false
+	}
+	var names []string
+	for _, s := range p.Statement {
+		if len(s.Condition) > 0 {
+			return p, false
+		}
+		names = append(names, s.Sid)
+	}
+	return p, slices.Equal(names, []string{wholeBucket}) || slices.Equal(names, []string{wholeBucket, onlySnapshots})
 }
 
 func (p policy) text() string {
@@ -124,6 +162,9 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 	if want := newPolicy(bucket.Name, exclude, allowed).text(); want != have.text() {
 		var names []string
 		for _, p := range allowed {
+			if onlyWrites(p) {
+				p.Name += " (only to write snapshots)"
+			}
 			names = append(names, p.Name)
 		}
 		c.add("up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", ")+" and lets in "+strings.Join(names, ", "), set(want))
