@@ -40,7 +40,7 @@ func (r *Renderer) Notes() []string {
 			}
 		}
 	}
-	return out
+	return append(out, r.tenantLoginNotes()...)
 }
 
 // olderOnly is the note on a key that keeps its section in the older form.
