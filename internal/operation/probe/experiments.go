@@ -41,6 +41,11 @@ var Experiments = []Experiment{
 	{"backup-upload", Free, "the key for backups, which can only write, may upload in parts", backupUpload,
 		func(e *estate.Estate) bool { return e.Backup != nil },
 		"scheduled snapshots fail once they exceed 16 MB; take them with `bastide etcd snapshot ENV`"},
+	{"backup-acl", Free, "the key for backups may also set the ACL of an object, and so make it public", backupACL, nil,
+		"nothing changes: the key allows less than `bastide iam` warns of"},
+	{"secret-condition", Free, "the key of addons.secretsKey reads the file's secrets, and no other", secretCondition,
+		func(e *estate.Estate) bool { return e.Addons.SecretsKey != nil },
+		"the key reads too much or too little; run `bastide iam ENV secrets | sh`, and if that changes nothing, remove addons.secretsKey and delete its key"},
 
 	{"image-import", Instance, "Scaleway imports the qcow2 files that bastide writes", imageImport,
 		func(e *estate.Estate) bool { return e.Talos.MakesImage() },

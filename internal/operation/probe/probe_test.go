@@ -1,6 +1,7 @@
 package probe_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,7 +63,7 @@ var disproofs = []struct {
 disprove: [dns-comments, secret-names, backup-upload]
 account: {wholeNames: true}
 http: [{method: PUT, path: "/instance/**/rules", nth: 2, status: 403, body: {type: quotas_exceeded, details: [{resource: rules, quota: 500, current: 300}]}}]`,
-		[]string{"mail", "rule-quota", "dns-comments", "secret-names", "name-filter", "backup-upload"}, false},
+		[]string{"mail", "rule-quota", "dns-comments", "secret-names", "name-filter", "backup-upload", "backup-acl"}, false},
 	{nil, `http: [{method: GET, path: /iam/v1alpha1/quota, status: 200, body: {quota: [{name: other, limit: 1}], total_count: 1}}]`,
 		[]string{"quota-names"}, false},
 	{[]probe.Set{probe.Private}, `{account: {mail: ignored}, disprove: [image-import]}`, []string{"mail", "controller-rights"}, false},
@@ -112,6 +113,30 @@ func TestEveryBeliefIsDisproved(t *testing.T) {
 	}
 }
 
+// Scaleway accepts a condition that matches no secret, or all. The advice is to set the rights again.
+func TestConditionOnSecretsIsTried(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t)
+	expect := func(condition string, want probe.Answer) {
+		t.Helper()
+		rules := a.rulesOf("staging-secrets")
+		rules[1].Condition = cmp.Or(condition, rules[1].Condition)
+		a.call("PUT", "/iam/v1alpha1/rules", fmt.Sprintf(`{"policy_id": %q, "rules": %s}`, a.secretsPolicy, asJSON(rules)))
+		answers(t, a.probe(options()), want, []string{"secret-condition"}, "")
+	}
+	expect(`resource.name == "session"`, probe.Wrong)
+	expect(`resource.name != ""`, probe.Wrong)
+	expect("", probe.Holds)
+
+	// A value that can be read only once is left alone.
+	a.call("PATCH", secrets+"/"+a.session, `{"name": "unlisted"}`)
+	once := a.create(secrets, `{"project_id": "`+project+`", "path": "/app", "name": "session",
+		"ephemeral_policy": {"expires_once_accessed": true, "action": "disable"}}`)
+	a.create(secrets+"/"+once+"/versions", `{"data": "eA=="}`)
+	a.before = a.resources()
+	expect("", probe.Unknown)
+}
+
 // A key without a right is no answer about Scaleway.
 func TestWhatCannotAskIsUnknown(t *testing.T) {
 	t.Parallel()
@@ -119,7 +144,7 @@ func TestWhatCannotAskIsUnknown(t *testing.T) {
 	a.call("POST", "/sim/faults", `
 http: [{method: GET, path: /iam/v1alpha1/applications, status: 403, body: {message: no}}]
 permissions: [{deny: ["instance:write", "instance:create", SecretManagerSecretAccess]}]`)
-	answers(t, a.probe(options()), probe.Unknown, []string{"mail", "rule-quota", "name-filter", "backup-upload"}, "")
+	answers(t, a.probe(options()), probe.Unknown, []string{"mail", "rule-quota", "name-filter", "backup-upload", "backup-acl", "secret-condition"}, "")
 }
 
 func TestNothingIsBoughtWithoutConsent(t *testing.T) {

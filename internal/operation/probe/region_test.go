@@ -2,6 +2,7 @@ package probe_test
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/iam"
 	"bastide/internal/operation/probe"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
@@ -41,6 +43,8 @@ admin:
 controlPlane: {type: PLAY2-NANO, count: 1}
 dns: {zone: example.org, api: k8s}
 backup: {etcd: {every: 6h}}
+services: {secrets: [{name: app/session}]}
+addons: {secretsKey: {namespace: external-secrets, name: scaleway}}
 `
 
 // childVariable makes the test program a probe that can be killed. Its value is the environment's folder.
@@ -84,6 +88,9 @@ type account struct {
 	dir    string
 	access sim.Access
 	before []string
+
+	secretsPolicy string // the ID of the policy of addons.secretsKey
+	session       string // the ID of the file's only secret
 }
 
 func newAccount(t *testing.T, controller ...string) *account {
@@ -102,8 +109,10 @@ func newAccount(t *testing.T, controller ...string) *account {
 	if controller == nil {
 		controller = []string{"LoadBalancersFullAccess", "PrivateNetworksFullAccess", "IPAMReadOnly"}
 	}
-	a.storeKey("staging-cloud-controller", controller...)
-	a.storeKey("staging-backup", "ObjectStorageObjectsWrite")
+	a.storeKey("staging-cloud-controller", iam.Rule{Sets: controller})
+	a.storeKey("staging-backup", iam.Rule{Sets: []string{"ObjectStorageObjectsWrite"}})
+	a.secretsPolicy = a.storeKey("staging-secrets", a.rulesOf("staging-secrets")...)
+	a.session = a.storeSecret("/app", "session", []byte("a value"))
 	if a.before = a.resources(); !strings.Contains(strings.Join(a.before, "\n"), "secret staging-backup") {
 		t.Fatalf("the state of the region was misread: %v", a.before)
 	}
@@ -143,14 +152,37 @@ func (a *account) create(path, body string) string {
 	return decode[struct{ ID string }](a.t, a.call("POST", path, body)).ID
 }
 
-func (a *account) storeKey(name string, sets ...string) {
+const secrets = "/secret-manager/v1beta1/regions/fr-par/secrets"
+
+// storeKey creates an application and puts its key into Secret Manager. It returns the ID of its policy.
+func (a *account) storeKey(name string, rules ...iam.Rule) string {
 	a.t.Helper()
 	app := a.create("/iam/v1alpha1/applications", fmt.Sprintf(`{"name": %q}`, name))
-	a.create("/iam/v1alpha1/policies", fmt.Sprintf(`{"name": %q, "application_id": %q, "rules": [{"project_ids": [%q], "permission_set_names": ["%s"]}]}`,
-		name, app, project, strings.Join(sets, `", "`)))
-	key, _ := json.Marshal(a.call("POST", "/iam/v1alpha1/api-keys", fmt.Sprintf(`{"application_id": %q, "default_project_id": %q}`, app, project)))
-	const secrets = "/secret-manager/v1beta1/regions/fr-par/secrets"
-	a.create(secrets+"/"+a.create(secrets, fmt.Sprintf(`{"project_id": %q, "name": %q}`, project, name))+"/versions", `{"data": `+string(key)+`}`)
+	policy := a.create("/iam/v1alpha1/policies", fmt.Sprintf(`{"name": %q, "application_id": %q, "rules": %s}`, name, app, asJSON(rules)))
+	a.storeSecret("/", name, a.call("POST", "/iam/v1alpha1/api-keys", fmt.Sprintf(`{"application_id": %q, "default_project_id": %q}`, app, project)))
+	return policy
+}
+
+func asJSON(rules []iam.Rule) string {
+	var items []string
+	for _, r := range rules {
+		items = append(items, fmt.Sprintf(`{"project_ids": [%q], "permission_set_names": ["%s"], "condition": %q}`,
+			project, strings.Join(r.Sets, `", "`), r.Condition))
+	}
+	return "[" + strings.Join(items, ", ") + "]"
+}
+
+// rulesOf are those that bastide iam gives an application.
+func (a *account) rulesOf(name string) []iam.Rule {
+	all := iam.Needed(a.open(false).Estate)
+	return all[slices.IndexFunc(all, func(app iam.Application) bool { return app.Name == name })].Rules()
+}
+
+func (a *account) storeSecret(folder, name string, value []byte) string {
+	a.t.Helper()
+	id := a.create(secrets, fmt.Sprintf(`{"project_id": %q, "path": %q, "name": %q}`, project, folder, name))
+	a.create(secrets+"/"+id+"/versions", fmt.Sprintf(`{"data": %q}`, base64.StdEncoding.EncodeToString(value)))
+	return id
 }
 
 type resource struct {

@@ -47,7 +47,7 @@ func (r *Region) ObjectRight(secretKey, project, thing, action string) (ok bool,
 	if err != nil || !k.may(need) {
 		return false, ""
 	}
-	if thing == "object" && action == "write" && r.faults.Disproves(fault.BackupUpload) { // the parts of an upload
+	if thing == "object" && action == "write" && r.faults.Disproves(fault.BackupUpload) { // parts of an upload, and ACLs
 		if need.action = "read"; !k.may(need) {
 			return false, ""
 		}

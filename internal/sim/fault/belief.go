@@ -13,7 +13,7 @@ type Belief string
 const (
 	DNSComments   Belief = "dns-comments"   // drops the comments of records
 	SecretNames   Belief = "secret-names"   // frees the name of a deleted secret
-	BackupUpload  Belief = "backup-upload"  // denies parts of an upload to a key that cannot read
+	BackupUpload  Belief = "backup-upload"  // denies parts of an upload, and ACLs, to a key that cannot read
 	ImageImport   Belief = "image-import"   // fails each import
 	PublicBoot    Belief = "public-boot"    // an Instance with a public address never answers
 	InstanceUUID  Belief = "instance-uuid"  // Talos reports another UUID at each boot

@@ -1,0 +1,69 @@
+package probe
+
+import (
+	"context"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"bastide/internal/estate"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/scaleway/objects"
+)
+
+// These experiments ask whether a key of the cluster allows more than its program needs.
+
+// backupACL sets the ACL private on an object in the probe's bucket. That takes the same right as any other ACL, and
+// publishes nothing.
+func backupACL(ctx context.Context, l *lab) (answer, error) {
+	theirs, err := l.withKey(ctx, estate.BackupName)
+	if err != nil {
+		return answer{}, err
+	}
+	storage, err := theirs.Objects()
+	if err != nil {
+		return answer{}, err
+	}
+	const object = "acl"
+	_, err = storage.Client.Client.PutObject(ctx, bucket(l.file), object, strings.NewReader("x"), 1,
+		minio.PutObjectOptions{DisableContentSha256: true, SendContentMd5: true})
+	if err != nil {
+		return answer{}, storage.Failed("the key cannot write at all", err)
+	}
+	switch err := storage.MakePrivate(ctx, bucket(l.file), object); {
+	case objects.Is(err, "AccessDenied"):
+		return wrong("the key wrote an object, and was denied a change of its ACL")
+	case err != nil:
+		return answer{}, storage.Failed("could not set an ACL", err)
+	}
+	return holds("the key set the ACL of an object")
+}
+
+// secretCondition reads two secrets with the key of addons.secretsKey. Scaleway checks only the syntax of a condition,
+// so nothing else would show that it matches too few secrets, or too many.
+func secretCondition(ctx context.Context, l *lab) (answer, error) {
+	theirs, err := l.withKey(ctx, estate.SecretsKeyName)
+	if err != nil {
+		return answer{}, err
+	}
+	permitted, other, err := l.cloud.SecretsToTry(ctx)
+	if err != nil {
+		return answer{}, l.cloud.CannotTell("could not list the secrets", err)
+	}
+	switch err := theirs.Cloud.TryValue(ctx, other); {
+	case err == nil:
+		return wrong("the key read a secret that the file does not list")
+	case !api.Forbidden(err):
+		return answer{}, theirs.Cloud.CannotTell("could not try a secret that the file does not list", err)
+	}
+	if permitted == "" {
+		return answer{}, cannot("no secret of the file has a value yet; run the probe again when one has")
+	}
+	switch err := theirs.Cloud.TryValue(ctx, permitted); {
+	case api.Forbidden(err):
+		return wrong("the key was denied a secret that the file lists")
+	case err != nil:
+		return answer{}, theirs.Cloud.CannotTell("could not try a secret that the file lists", err)
+	}
+	return holds("the key read a secret that the file lists, and was denied another")
+}
