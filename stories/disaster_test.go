@@ -37,7 +37,7 @@ func TestDisasters(t *testing.T) {
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)
 			}
-			if verified := strings.Contains(string(out), "verify finds no fault"); verified == (name == "disk-full") {
+			if verified := strings.Contains(string(out), "not rehearsed: verify's checks"); verified == (name == "disk-full") {
 				t.Errorf("verify ran: %t\n%s", verified, out)
 			}
 			if page, err := os.ReadFile(report); !strings.Contains(string(page), "The disaster: ") || !strings.Contains(string(page), "What followed") {

@@ -4,14 +4,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
+	"bastide/internal/operation/verify"
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui"
 )
 
-// verify runs bastide verify. A failed check fails the rehearsal. One that could not run is listed.
+// verify runs bastide verify. A failed check fails the rehearsal. One that could not run is listed, and if
+// none could run, the rehearsal has no line for verify that could show a tick.
 func (r *rehearser) verify(ctx context.Context) {
 	if r.failed {
 		return
@@ -42,6 +45,9 @@ func (r *rehearser) verify(ctx context.Context) {
 	}
 	recorded(passed, words)
 	r.bars = append(r.bars, ui.Bar{Label: "verify", From: from, To: r.play.Elapsed(), Failed: !passed})
+	if passed && len(found.Checks) == 0 {
+		return
+	}
 	r.check("verify finds no fault", func() (bool, string) { return passed, detail })
 }
 
@@ -56,11 +62,15 @@ func verified(code outcome.Code, v ui.Verdict, simulated bool) (passed bool, det
 	const do = "run bastide verify on the real estate"
 	var names []string
 	for _, n := range v.NotChecked {
-		names = append(names, n.What)
+		if simulated && slices.Contains(verify.Checks(), n.What) { // a whole check, and not one of its lines
+			names = append(names, n.What)
+			continue
+		}
 		unverified = append(unverified, ui.NotRehearsed{What: "verify's check " + n.What, Why: n.Why, Do: do})
 	}
-	if simulated && len(names) > 0 {
-		unverified = []ui.NotRehearsed{{What: "verify's checks " + strings.Join(names, ", "), Why: "simulated nodes run no containers", Do: do}}
+	if len(names) > 0 {
+		unverified = append(unverified,
+			ui.NotRehearsed{What: "verify's checks " + strings.Join(names, ", "), Why: "simulated nodes run no containers", Do: do})
 	}
 	return len(lines) == 1 && (code == outcome.Done || code == outcome.Unknown), strings.Join(lines, "; "), unverified
 }

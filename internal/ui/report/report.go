@@ -62,6 +62,9 @@ type span struct {
 // unfinished is the state of what began and has not ended.
 const unfinished picture.State = "unfinished"
 
+// unchecked is the state of a rehearsed command of whose checks none could run.
+const unchecked picture.State = "unchecked"
+
 type command struct {
 	span
 	Verb     string // such as plan
@@ -124,6 +127,9 @@ func (r *Report) Rehearse(verb, title string) (take func([]byte), end func(passe
 			c.Error.Resume = "" // the region is gone, so the command would go to Scaleway
 		}
 		c.end(passed, time.Now())
+		if v := c.Verdict; passed && v != nil && len(v.Checks) == 0 && len(v.Skipped) > 0 {
+			c.State = unchecked
+		}
 	}
 }
 
