@@ -14,8 +14,8 @@ import (
 	"bastide/internal/outcome/shell"
 )
 
-// Drainable refuses a run that will reboot these nodes in later plans, with all that would stop their drains. what
-// says what does not happen then.
+// Drainable refuses a run that will reboot these nodes in later plans, with all that would stop their drains. It
+// only reads. what says what does not happen then.
 func (c *Cluster) Drainable(ctx context.Context, nodes []estate.Node, what string) error {
 	api, err := c.Kubernetes()
 	if err != nil {
@@ -77,7 +77,7 @@ func (c *Cluster) drainObstacles(ctx context.Context, api *kube.Client, nodes []
 		}
 		lines = append(lines, c.holdUps(state, hosts)...)
 	}
-	earlier := returning{c: c, api: api, say: func(string) {}, chosen: func(string) bool { return true }}
+	earlier := returning{c: c, api: api, say: func(string) {}, chosen: func(string) bool { return true }, reads: true}
 	short, _, err := earlier.look(ctx)
 	if err != nil {
 		return nil, err

@@ -96,6 +96,7 @@ type returning struct {
 	leaving string                      // optional: a node that is deleted next
 	first   func(context.Context) error // optional: done at each look
 	done    bool                        // the node has its change, which must not be repeated
+	reads   bool                        // it leaves the notes as they are, because the run may not hold the lock
 }
 
 // forgetMoves is the command after which no run waits for the workloads of earlier drains.
@@ -188,7 +189,7 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 			}
 			rest.Workloads = append(rest.Workloads, m)
 		}
-		if len(rest.Workloads) < len(note.Workloads) {
+		if len(rest.Workloads) < len(note.Workloads) && !r.reads {
 			_ = r.c.moves.write(ctx, r.api, node, rest) // a later run would find them ready too
 		}
 	}

@@ -48,10 +48,15 @@ var wholeWords = map[vault.Stage]string{
 	vault.FinishData: "bastide takes a snapshot, and marks the rotation as finished",
 }
 
-func (r *rotate) nextOfWhole(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	have, err := r.env.Bundle()
 	if err != nil {
 		return nil, err
+	}
+	if have.Stage() == vault.Settled && !r.done { // one that has begun must go on, and each of its plans checks its own drains
+		if err := v.Cluster.Drainable(ctx, rebooting(v.Estate), "the secrets are not replaced"); err != nil {
+			return nil, err
+		}
 	}
 	p := &operation.Proposal{Title: "replace all secrets of " + v.Estate.Name, OtherWork: !r.done, More: true, Covers: true,
 		Question: "Replace all secrets of " + v.Estate.Name + "? Every kubeconfig, talosconfig and token stops working."}
@@ -109,9 +114,7 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 	}
 	switch have.Stage() {
 	case vault.Settled:
-		parts = append(parts, c.Rotatable, c.Restartable, func(ctx context.Context) error {
-			return c.Drainable(ctx, rebooting(v.Estate), "the secrets are not replaced")
-		}, r.snapshot)
+		parts = append(parts, c.Rotatable, c.Restartable, r.snapshot)
 	case vault.Accept:
 		parts = append(parts, c.RetireTokens)
 	case vault.Issue:
