@@ -59,6 +59,7 @@ func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
 	ctx = held.Keep(ctx)
 	h := &Lock{session: s, held: held, Journal: kept.Journal(ctx, held, first)}
 	s.lock.Store(h)
+	s.admitAgain(ctx)
 	return ctx, h, nil
 }
 

@@ -120,7 +120,7 @@ func (s *Session) KeepClosed() {
 }
 
 // dismiss closes Talos's API after the run, even if the run was stopped. If another command on this
-// machine still needs it, such as a shell of bastide door, that one closes it.
+// machine still needs it, such as a shell of bastide door, that one closes it. So does a run that holds the lock.
 func (s *Session) dismiss() {
 	if s.porter == nil || s.porter == noPorter {
 		return
@@ -134,8 +134,39 @@ func (s *Session) dismiss() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
+	if s.lockedByAnother(ctx) {
+		s.config.Notice("Talos's API stays open to admin.cidrs, because another run holds the lock")
+		return
+	}
 	if err := s.porter.Dismiss(ctx); err != nil {
 		s.config.Notice("Talos's API is still open to admin.cidrs, until the next command that works on the nodes: " + err.Error())
+		return
+	}
+	if s.lockedByAnother(ctx) { // it took the lock just now, and may have found the port still open
+		s.reopen(ctx)
+	}
+}
+
+// lockedByAnother is false if the lock cannot be read, so that the port does not stay open for nobody.
+func (s *Session) lockedByAnother(ctx context.Context) bool {
+	kept, err := s.Store()
+	return err == nil && s.lock.Load() == nil && kept.Busy(ctx, s.lockRequest()) != nil
+}
+
+// admitAgain is for a run that has just taken the lock. Until then, as while its user read the plan, a command on
+// another machine could close the port that it had opened.
+func (s *Session) admitAgain(ctx context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.porter != nil && s.porter != noPorter {
+		s.reopen(ctx)
+	}
+}
+
+// reopen needs a porter. The caller holds mu.
+func (s *Session) reopen(ctx context.Context) {
+	if err := s.porter.Admit(ctx); err != nil {
+		s.config.Notice("Talos's API may be closed for the run that holds the lock: " + err.Error())
 	}
 }
 
