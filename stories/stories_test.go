@@ -43,6 +43,12 @@ func TestMain(m *testing.M) {
 	switch name {
 	case "talos-version":
 		os.Exit(talosVersion(os.Args[1], os.Args[2]))
+	case "search-talos":
+		os.Exit(searchTalos(os.Args[1], os.Args[2], os.Args[3:]))
+	case "search-input":
+		os.Exit(searchInput(os.Args[1]))
+	case "age-key":
+		os.Exit(ageKey(os.Args[1]))
 	case "get":
 		os.Exit(get(os.Args[1]))
 	case "clients":
@@ -112,7 +118,7 @@ func condition(name string) (bool, error) {
 // standIns puts the programs that TestMain plays into a folder.
 func standIns(dir string) error {
 	self, err := os.Executable()
-	for _, name := range []string{"get", "talos-version", "clients", "cluster-autoscaler"} {
+	for _, name := range []string{"get", "talos-version", "search-talos", "search-input", "age-key", "clients", "cluster-autoscaler"} {
 		err = errors.Join(err, os.Symlink(self, filepath.Join(dir, name)))
 	}
 	return err

@@ -16,7 +16,7 @@ jobs:
   maintain:
     runs-on: [self-hosted, linux] # its address is in admin.cidrs
     timeout-minutes: 360 # a round can upgrade
-    environment: staging-upkeep # only for main, without reviewers; a reader's keys, or an admin's for repairs
+    environment: staging-upkeep # only for main, without reviewers; a reader's keys, or an admin's to watch etcd and to repair
     concurrency: {group: bastide-maintain-staging, cancel-in-progress: false}
     steps:
       - uses: actions/checkout@v5

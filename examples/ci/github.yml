@@ -24,7 +24,7 @@ jobs:
         if: always()
         with: {name: rehearsal, path: rehearsal.html, overwrite: true}
 
-  plan: # it runs the code of any branch, so its keys are those of a reader
+  plan: # it runs the code of any branch, so its keys are those of a reader without `talos: true`
     if: github.event.pull_request.head.repo.full_name == github.repository
     runs-on: [self-hosted, linux] # its address is in admin.cidrs
     timeout-minutes: 20

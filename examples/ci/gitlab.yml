@@ -17,7 +17,7 @@ rehearse: # it needs no secret, so it also runs for forks
     - sh ci/bastide.sh rehearse "$ESTATE" --real-charts --report rehearsal.html
   artifacts: {when: always, expose_as: rehearsal, paths: [rehearsal.html]}
 
-plan: # it runs the code of any branch, so its keys are those of a reader
+plan: # it runs the code of any branch, so its keys are those of a reader without `talos: true`
   stage: test
   timeout: 20m
   tags: [bastide] # a runner whose address is in admin.cidrs

@@ -19,6 +19,8 @@ var peopleMutations = []mutation{
 	{"people", ada("role: admin"), "-"},
 	{"people", ada("groups: [developers, 'team:a']"), "-"},
 	{"people", ada("groups: [a], talos: false"), "-"},
+	{"people", ada("role: reader, talos: true"), "-"},
+	{"people", ada("role: admin, talos: true"), "-"},
 	{"people", ada("role: admin, talos: false"), "people[0].talos"},
 	{"people", ada("role: owner"), "people[0].role"},
 	{"people", ada("sshKey: keys/ada.pub"), "people[0].role"},

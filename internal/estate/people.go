@@ -22,8 +22,9 @@ var personRoles = []string{PersonReader, PersonOperator, PersonAdmin}
 // Admin says whether the person opens the secrets bundle.
 func (p Person) Admin() bool { return p.Role == PersonAdmin }
 
-// ReadsTalos says whether the person's certificate has the role os:reader.
-func (p Person) ReadsTalos() bool { return p.Talos == nil || *p.Talos }
+// ReadsTalos says whether a person who is no admin gets a certificate for Talos, with the role os:reader. That role
+// shows the token with which nodes join, so the file has to ask for it.
+func (p Person) ReadsTalos() bool { return p.Talos != nil && *p.Talos }
 
 // Group is the only group in the person's certificate for Kubernetes. A certificate cannot be revoked, but the
 // bindings of its group can. The group depends on the age key, so a later namesake revives no old certificate.

@@ -7,7 +7,7 @@ type Person struct {
 	AgeKey string   `yaml:"ageKey" estate:"required,example=age1..."` // age public key to which their credentials are encrypted
 	Role   string   `yaml:"role"`                                     // reader, operator or admin; only an admin opens the secrets bundle
 	Groups []string `yaml:"groups"`                                   // instead of a role: Kubernetes groups, to which you bind roles yourself
-	Talos  *bool    `yaml:"talos" estate:"default=true"`              // false leaves a person who is no admin without rights in Talos's API
+	Talos  *bool    `yaml:"talos" estate:"default=false"`             // true lets a person who is no admin read Talos's API, which leads to all Secrets
 
 	// PublicKey is SSHKey as one line, type and key without comment, read by Load.
 	PublicKey string `yaml:"-"`

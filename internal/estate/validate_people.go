@@ -21,7 +21,7 @@ func (s *source) validatePeople(e *Estate) {
 	for i, p := range e.People {
 		path := indexed("people", i)
 		s.validatePersonName(path+".name", p.Name)
-		s.validateRights(path, p)
+		s.validateRights(e, path, p)
 		if strings.HasPrefix(p.SSHKey, "~") {
 			s.refuse(path+".sshKey", quoted(p.SSHKey)+" is in a home directory", "that is another key on each colleague's machine",
 				"copy the .pub file into the environment's folder and name it there, or write the key itself")
@@ -81,15 +81,16 @@ func (s *source) validatePersonName(path, name string) {
 	}
 }
 
-func (s *source) validateRights(path string, p Person) {
+func (s *source) validateRights(e *Estate, path string, p Person) {
 	s.oneOf(path+".role", p.Role, personRoles, "bastide has these roles; for other rights, write groups")
 	switch {
 	case p.Role != "" && len(p.Groups) > 0:
 		s.refuse(path+".groups", "is set together with role", "a person has the rights of one role, or those of their groups", "remove one of the two")
-	case p.Role == "" && len(p.Groups) == 0 && !s.refused[path+".groups"]:
-		s.refuse(path+".role", "is missing", "a person needs a role or groups", "add role: reader, operator or admin; or groups: [NAME]")
+	case p.Role == "" && len(p.Groups) == 0 && !s.refused[path+".groups"] && !e.worksForTenant(p.Name):
+		s.refuse(path+".role", "is missing", "a person needs a role or groups",
+			"add role: reader, operator or admin; or groups: [NAME]; or name them in tenants.namespaces[].people")
 	}
-	if p.Admin() && !p.ReadsTalos() {
+	if _, written := s.at[path+".talos"]; written && p.Admin() && !p.ReadsTalos() {
 		s.refuse(path+".talos", "is false for an admin", "the secrets bundle opens Talos too", "remove the line, or write another role")
 	}
 	for i, group := range p.Groups {
@@ -104,6 +105,23 @@ func (s *source) validateRights(path string, p Person) {
 		}
 	}
 	s.noRepeat(path+".groups", p.Groups)
+}
+
+// worksForTenant says whether a tenant lists the person among its people.
+func (e *Estate) worksForTenant(name string) bool {
+	return e.Tenants != nil && slices.ContainsFunc(e.Tenants.Namespaces, func(t Tenant) bool { return slices.Contains(t.People, name) })
+}
+
+// peopleWarnings says what `talos: true` gives away.
+func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {
+	for i, p := range e.People {
+		if p.Admin() || !p.ReadsTalos() {
+			continue
+		}
+		warn(indexed("people", i)+".talos", "lets "+p.Name+" reach all Secrets",
+			"Talos shows its readers the token with which nodes join, and a node can get every Secret, also the cluster's keys for Scaleway",
+			"remove the line unless you trust "+p.Name+" like an admin; kubectl, plan and status work without it")
+	}
 }
 
 // validateKeyKinds refuses an admin's key that age cannot use together with the other recipients of the bundle.

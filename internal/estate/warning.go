@@ -42,6 +42,7 @@ func (e *Estate) Warnings() Problems {
 	}
 	e.firstBootWarning(warn)
 	e.Admin.openWarning(warn)
+	e.peopleWarnings(warn)
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)
 	e.proxyWarning(warn)

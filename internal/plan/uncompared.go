@@ -14,6 +14,12 @@ import (
 // NotCompared is shown instead of Keep for a step of which a part was not compared.
 const NotCompared = "not-compared"
 
+// The parts that a reader without a certificate for Talos does not see either.
+const (
+	UnseenTalos = "Talos's extensions, disks, services and manifests"
+	UnseenEtcd  = "etcd's members, alarms and free space"
+)
+
 // Shown is the operation in all output.
 func (a Action) Shown() Op {
 	if a.Op == Keep && len(a.Uncompared) > 0 {
@@ -35,6 +41,11 @@ func (p Plan) Uncompared() (out []string) {
 		case len(a.Uncompared) == 0:
 		case a.Step.Kind == blueprint.KindMachine:
 			nodes = append(nodes, a.Step.Node)
+			if slices.Contains(a.Uncompared, UnseenTalos) && !slices.Contains(others, UnseenTalos) {
+				others = append(others, UnseenTalos)
+			}
+		case a.Step.Kind == blueprint.KindEtcdMembers:
+			others = append(others, a.Uncompared...)
 		case a.Step.Kind == blueprint.KindAddOn:
 			addOns = append(addOns, a.Step.Name)
 		default:

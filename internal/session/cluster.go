@@ -110,7 +110,8 @@ func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) 
 		Checks: v.Request.Checks, Edge: v.Cloud, Warn: s.Warn}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if v.Reader != nil {
-		if o.Reader = (&talos.Reader{Identity: v.Reader}); v.Base != nil {
+		o.Reader = &talos.Reader{Identity: v.Reader, WithoutTalos: v.WithoutTalos(), ClockAhead: s.Clock.Ahead()}
+		if v.Base != nil {
 			o.Reader.Base, o.Reader.BaseGraph = v.Base.Estate, v.Base.Graph
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/secretref"
+	"bastide/internal/session/member"
 	"bastide/internal/session/values"
 	"bastide/internal/store"
 	"bastide/internal/talos"
@@ -101,6 +102,10 @@ func (v *Survey) Plan() plan.Plan {
 	}
 	return p
 }
+
+// WithoutTalos says that the user cannot ask Talos's API. What the survey knows of nodes and etcd then comes from
+// Kubernetes and Scaleway.
+func (v *Survey) WithoutTalos() bool { return v.Reader != nil && !member.AsksTalos(v.Estate, v.Reader) }
 
 // Now is what the survey found, and what a run has changed since.
 func (v *Survey) Now() plan.Known {

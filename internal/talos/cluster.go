@@ -114,6 +114,7 @@ type Cluster struct {
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
 	cloud    plan.Live     // as it was last read; see Place
 	observed Seen          // by the last Observe
+	view     View          // also, of a reader without Talos
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
 

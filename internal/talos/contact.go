@@ -36,6 +36,8 @@ const (
 	Ours State = "configured"
 	// Foreign: configured, with a certificate from another authority.
 	Foreign State = "foreign"
+	// Unasked: the user cannot ask Talos's API.
+	Unasked State = "not asked"
 )
 
 // contact is the result of a handshake with a node's API.
@@ -62,6 +64,9 @@ func drop(conn *tls.Conn) {
 // ours with a valid certificate; otherwise it is nil. A node of another cluster ends the run, so
 // one handshake is not enough to believe that: it takes three, over a while.
 func (c *Cluster) shake(ctx context.Context, address netip.Addr) (contact, *tls.Conn) {
+	if c.withoutTalos() {
+		return contact{state: Unasked, why: errWithoutTalos.Error()}, nil
+	}
 	if !address.IsValid() {
 		return contact{state: Unreachable, why: "it has no address"}, nil
 	}
@@ -207,6 +212,9 @@ func missed(ctx context.Context, err error) contact {
 
 // credentials are the admin's, signed once a run.
 func (c *Cluster) credentials() (tls.Certificate, *x509.CertPool, error) {
+	if c.withoutTalos() {
+		return tls.Certificate{}, nil, errWithoutTalos
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.pool == nil {

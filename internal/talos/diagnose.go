@@ -69,6 +69,9 @@ func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ 
 
 // Observed is the control plane as the last Observe saw it.
 func (c *Cluster) Observed() diagnosis.State {
+	if c.withoutTalos() {
+		return c.view.ControlPlane
+	}
 	s := c.ControlPlane(c.lastCloud(), c.observed.health)
 	s.Returned = c.observed.returned
 	return s

@@ -72,6 +72,8 @@ type EtcdHealth struct {
 	// Divided describes the clusters if there are several. Members are then those of one of them:
 	// do not reckon a quorum from it.
 	Divided string
+
+	implied bool // no node was asked, but Kubernetes answers, so there is a cluster
 }
 
 // started is less than an API server writes when it first starts, and more than an unused etcd
@@ -102,7 +104,7 @@ func (h EtcdHealth) votes(node string) bool {
 
 // Bootstrapped says whether any node is part of an etcd cluster.
 func (h EtcdHealth) Bootstrapped() bool {
-	return slices.ContainsFunc(h.Nodes, func(n EtcdNode) bool { return n.MemberID != 0 || len(n.Members) > 0 })
+	return h.implied || slices.ContainsFunc(h.Nodes, func(n EtcdNode) bool { return n.MemberID != 0 || len(n.Members) > 0 })
 }
 
 // Voters are the nodes with a voting member, sorted.

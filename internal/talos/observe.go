@@ -26,6 +26,9 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	c.mu.Lock()
 	c.cloud = cloud
 	c.mu.Unlock()
+	if c.withoutTalos() {
+		return c.observeWithoutTalos(ctx, g, cloud)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	looked := make(chan Seen, 1)

@@ -31,9 +31,18 @@ type Reader struct {
 	// Base is an earlier version of the file, which the nodes are taken to have; optional.
 	Base      *estate.Estate
 	BaseGraph *blueprint.Graph
+
+	// WithoutTalos says that the reader can ask only Kubernetes.
+	WithoutTalos bool
+	// ClockAhead is how far this machine's clock is ahead of Scaleway's.
+	ClockAhead time.Duration
 }
 
 var errReader = errors.New("that needs an admin")
+
+var errWithoutTalos = errors.New("your credentials do not open Talos's API; that needs an admin, or `talos: true` in people")
+
+func (c *Cluster) withoutTalos() bool { return c.reader != nil && c.reader.WithoutTalos }
 
 func (c *Cluster) user() Identity {
 	if c.reader != nil {
@@ -118,6 +127,9 @@ func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
 				}
 			}
 			o.Spec, o.Uncompared = have, []string{"the configuration that it has"}
+			if c.withoutTalos() {
+				o.Uncompared = append(o.Uncompared, plan.UnseenTalos)
+			}
 			live.Steps[step.ID] = o
 		}
 		if want.Digest != "" {

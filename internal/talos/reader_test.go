@@ -42,7 +42,7 @@ func (n *fakeNode) authorize(ctx context.Context, what string) error {
 // asReader is a new process of a reader whose credentials come from a bundle. base is optional.
 func (s *scene) asReader(of *vault.Bundle, base *estate.Estate) *scene {
 	s.t.Helper()
-	c, first := of.Issue(estate.Person{Name: "ci", Role: estate.PersonReader}, vault.Access{}, time.Now())
+	c, first := of.Issue(estate.Person{Name: "ci", Role: estate.PersonReader, Talos: new(true)}, vault.Access{}, time.Now())
 	standIn, second := vault.StandIn(s.estate.Talos.Version, time.Now())
 	g, third := blueprint.Build(s.estate, nil, nil)
 	if err := errors.Join(first, second, third); err != nil {
@@ -50,7 +50,7 @@ func (s *scene) asReader(of *vault.Bundle, base *estate.Estate) *scene {
 	}
 	var err error
 	s.graph = g
-	if s.cluster, err = New(Options{Estate: s.estate, Bundle: standIn, Reader: &Reader{c, base, g}, Graph: g, Dial: s.farm.dial, Limits: quick}); err != nil {
+	if s.cluster, err = New(Options{Estate: s.estate, Bundle: standIn, Reader: &Reader{Identity: c, Base: base, BaseGraph: g}, Graph: g, Dial: s.farm.dial, Limits: quick}); err != nil {
 		s.t.Fatal(err)
 	}
 	if _, err := s.cluster.Renderer().Complete(g, config.Addresses{Gateway: netip.MustParseAddr("203.0.113.7")}); err != nil {

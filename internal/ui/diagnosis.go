@@ -9,6 +9,8 @@ type Diagnosis struct {
 	Estate   string     `json:"estate"`
 	Sentence string     `json:"sentence"`
 	Checks   []Examined `json:"checks"`
+
+	NotCompared []string `json:"notCompared,omitempty"` // what a reader's checks leave out
 }
 
 // Examined is one check. If Unread says why it failed, the lack of findings means nothing.
@@ -42,6 +44,9 @@ func (t *text) Diagnosis(d Diagnosis) {
 			fmt.Fprintf(&b, "    %s\n      why: %s\n      fix: %s\n", f.What, f.Why,
 				strings.ReplaceAll(strings.TrimSpace(f.Fix), "\n", "\n           "))
 		}
+	}
+	if len(d.NotCompared) > 0 {
+		b.WriteString(t.wrap("note: "+NotComparedNote(d.NotCompared), 2) + "\n")
 	}
 	b.WriteString(t.paint.bold(d.Estate+": ") + d.Sentence + "\n")
 	t.result(b.String())

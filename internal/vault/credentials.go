@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -13,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/role"
@@ -42,9 +44,10 @@ type Credentials struct {
 	Expires time.Time
 	Access  Access
 
-	talos, kubernetes pair
-	othersExpire      time.Time // the authorities of etcd and the aggregator
-	issued            Issued    // set by Issue
+	talos        pair // it has only the authorities, unless the file says `talos: true`
+	kubernetes   pair
+	othersExpire time.Time // the authorities of etcd and the aggregator
+	issued       Issued    // set by Issue
 }
 
 // Access is what the door needs without Scaleway's API.
@@ -70,32 +73,22 @@ type pair struct {
 	Authorities string `json:"authorities"`
 }
 
-// noTalosRole is a role that Talos does not know, so it refuses every call. A certificate without any role would be
-// an admin's on Talos 1.13: apid then passes on the role that the caller names in its metadata.
-const noTalosRole = "bastide:none"
-
 // Issue signs the credentials of a person who is no admin. They carry no right in Kubernetes: bindings of
 // the person's own group give those.
 func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credentials, error) {
-	_, talosKey, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		return nil, err
-	}
 	kubernetesKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 	c := &Credentials{Name: p.Name, Role: p.Role, Groups: p.Groups, Access: access, issued: IssuedFor(p, access)}
 	_, c.othersExpire = b.Expires()
-	roles := []string{noTalosRole}
-	if p.ReadsTalos() {
-		roles = []string{string(role.Reader)}
-	}
 	c.talos.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))
 	c.kubernetes.Authorities = base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))
-	if c.talos.Certificate, c.talos.Key, err = encodePair(b.client(b.machine.Certs.OS, b.rotation.OS,
-		pkix.Name{CommonName: p.Name, Organization: roles}, talosKey, now, CredentialsLifetime)); err != nil {
-		return nil, err
+	if p.ReadsTalos() {
+		c.talos.Certificate, c.talos.Key, err = b.talosReader(p.Name, now)
+		if err != nil {
+			return nil, err
+		}
 	}
 	if c.kubernetes.Certificate, c.kubernetes.Key, err = encodePair(b.client(b.machine.Certs.K8s, b.rotation.K8s,
 		pkix.Name{CommonName: p.Name, Organization: []string{p.Group()}}, kubernetesKey, now, CredentialsLifetime)); err != nil {
@@ -106,9 +99,28 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 	return c, err
 }
 
-// check reads both pairs, and sets Expires.
+// talosReader signs a certificate with the role os:reader. Never sign one without a role: on Talos 1.13, apid then
+// passes on the role that the caller names in its metadata, so it would be an admin's.
+func (b *Bundle) talosReader(name string, now time.Time) (certificate, key string, err error) {
+	_, private, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return "", "", err
+	}
+	subject := pkix.Name{CommonName: name, Organization: []string{string(role.Reader)}}
+	return encodePair(b.client(b.machine.Certs.OS, b.rotation.OS, subject, private, now, CredentialsLifetime))
+}
+
+// pairs are those that have a certificate.
+func (c *Credentials) pairs() []pair {
+	if c.talos.Certificate == "" {
+		return []pair{c.kubernetes}
+	}
+	return []pair{c.talos, c.kubernetes}
+}
+
+// check reads the certificates, and sets Expires.
 func (c *Credentials) check() error {
-	for _, p := range []pair{c.talos, c.kubernetes} {
+	for _, p := range c.pairs() {
 		cert, _, err := p.client()
 		if err != nil {
 			return err
@@ -147,9 +159,27 @@ func (c *Credentials) valid(now time.Time) error {
 	return outcome.Refuse("the credentials of "+c.Name+" cannot be used", "they expired on "+c.Expires.UTC().Format(time.DateOnly), askAdmin(c.Name))
 }
 
+// ReadsTalos says whether the credentials have a certificate with the role os:reader. Files of the first format
+// always have a certificate, but after `talos: false` its role is one that Talos does not know.
+func (c *Credentials) ReadsTalos() bool {
+	cert, _, err := c.talos.client()
+	return err == nil && slices.Contains(cert.Leaf.Subject.Organization, string(role.Reader))
+}
+
+// RequireTalos refuses a person who cannot use Talos's API, and says which line of the file changes that.
+func (c *Credentials) RequireTalos() error {
+	if c.ReadsTalos() {
+		return nil
+	}
+	return outcome.Refuse(c.Name+" has no certificate for Talos",
+		"Talos shows its readers the token with which nodes join, and that token leads to all Secrets",
+		"use kubectl or `bastide status`; or ask an admin to add `talos: true` to "+c.Name+" in people, "+
+			"to run `bastide up`, and to commit "+PeopleFolder+"/"+c.Name+".age")
+}
+
 // TalosClient returns the person's certificate for the Talos API, which has the role os:reader.
 func (c *Credentials) TalosClient(now time.Time, _ time.Duration) (tls.Certificate, *x509.CertPool, error) {
-	if err := c.valid(now); err != nil {
+	if err := cmp.Or(c.RequireTalos(), c.valid(now)); err != nil {
 		return tls.Certificate{}, nil, err
 	}
 	return c.talos.client()
@@ -165,7 +195,7 @@ func (c *Credentials) KubernetesClient(now time.Time, _ time.Duration) (tls.Cert
 
 // Talosconfig is talosctl's configuration as YAML. It is secret.
 func (c *Credentials) Talosconfig(cluster string, endpoints, nodes []string, now time.Time, _ time.Duration) ([]byte, error) {
-	if err := c.valid(now); err != nil {
+	if err := cmp.Or(c.RequireTalos(), c.valid(now)); err != nil {
 		return nil, err
 	}
 	return c.talos.talosconfig(cluster, endpoints, nodes)
@@ -181,7 +211,11 @@ func (c *Credentials) Kubeconfig(cluster, server string, now time.Time, _ time.D
 
 // Secrets are the private keys, to mask them in output.
 func (c *Credentials) Secrets() []Secret {
-	return []Secret{NewSecret(c.talos.Key), NewSecret(c.kubernetes.Key)}
+	var keys []Secret
+	for _, p := range c.pairs() {
+		keys = append(keys, NewSecret(p.Key))
+	}
+	return keys
 }
 
 // Format keeps the keys out of all output.

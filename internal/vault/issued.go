@@ -26,7 +26,17 @@ type Issued struct {
 	HostKey     string    `json:"hostKey"` // empty if it is not known
 	Authorities string    `json:"authorities"`
 	Expires     time.Time `json:"expires"`
+
+	// KnownToken is the TokenDigest of the time when the person lost their certificate for Talos.
+	KnownToken string `json:"knownToken,omitempty"`
 }
+
+// TokenDigest stands for the token with which nodes join. It is made of the token's ID, which is no secret.
+func (b *Bundle) TokenDigest() string { return ShortDigest(b.TokenID()) }
+
+// NoteKnownToken records that an earlier file of the person showed them the bundle's token, so that later runs can say
+// that a rotation is still due.
+func (c *Credentials) NoteKnownToken(b *Bundle) { c.issued.KnownToken = b.TokenDigest() }
 
 // IssuedFor describes credentials, without their authorities and their date.
 func IssuedFor(p estate.Person, a Access) Issued {

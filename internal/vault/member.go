@@ -35,17 +35,19 @@ func (c *Credentials) NeedsAdmin(what, why string, people []estate.Person) error
 			admins = append(admins, p.Name)
 		}
 	}
-	return outcome.Refuse(what, why+", and "+c.Name+" has "+cmp.Or(roleText(c.Role), "only groups"),
+	return outcome.Refuse(what, why+", and "+c.Name+" has "+cmp.Or(roleText(c.Role), "no role"),
 		"ask an admin to run it: "+cmp.Or(strings.Join(admins, ", "), "the holder of a key in secrets.recipients"))
 }
 
 // Fingerprint is that of the bundle which issued the credentials.
 func (c *Credentials) Fingerprint() string {
-	cert, _, err := c.talos.client()
-	if err != nil {
-		return "unreadable"
+	if cert, _, err := c.talos.client(); err == nil {
+		return FingerprintOfKey(cert.Leaf.AuthorityKeyId)
 	}
-	return FingerprintOfKey(cert.Leaf.AuthorityKeyId)
+	if authorities := c.talos.parsedAuthorities(); len(authorities) > 0 {
+		return FingerprintOfKey(authorities[0].SubjectKeyId)
+	}
+	return "unreadable"
 }
 
 // Signed says whether an authority of the cluster's Talos signed a certificate.

@@ -42,7 +42,12 @@ type credentialsText struct {
 	OthersExpire time.Time `json:"otherAuthoritiesExpire,omitzero"`
 }
 
-const credentialsFormat = 1
+// The formats of that text. A version that knows only the first would call a file without a certificate for Talos
+// damaged. For the second, it says that a later version is needed.
+const (
+	formatWithTalos    = 1
+	formatWithoutTalos = 2
+)
 
 func askAdmin(name string) string { return (&Credentials{Name: name}).Renew("ENV") }
 
@@ -53,7 +58,11 @@ func (c *Credentials) Renew(env string) string {
 
 // Write encrypts credentials to an age key, and replaces the person's file in one step.
 func (p People) Write(c *Credentials, ageKey string) error {
-	plain, err := json.Marshal(credentialsText{credentialsFormat, c.Name, c.Role, c.Groups, c.Access, c.talos, c.kubernetes, c.othersExpire})
+	format := formatWithoutTalos
+	if c.ReadsTalos() {
+		format = formatWithTalos
+	}
+	plain, err := json.Marshal(credentialsText{format, c.Name, c.Role, c.Groups, c.Access, c.talos, c.kubernetes, c.othersExpire})
 	if err != nil {
 		return err
 	}
@@ -100,10 +109,10 @@ func (p People) open(people []estate.Person, identities []age.Identity) (*Creden
 
 func parseCredentials(path, name string, plain []byte) (*Credentials, error) {
 	var t credentialsText
-	if err := json.Unmarshal(plain, &t); err != nil || t.Format < credentialsFormat || t.Name != name { // the error could quote a key
+	if err := json.Unmarshal(plain, &t); err != nil || t.Format < formatWithTalos || t.Name != name { // the error could quote a key
 		return nil, outcome.Refuse(path+" cannot be used", "`bastide up` did not write it for "+name, askAdmin(name))
 	}
-	if t.Format > credentialsFormat {
+	if t.Format > formatWithoutTalos {
 		return nil, outcome.Refuse(path+" cannot be used", "a later version of bastide wrote it", "use that version")
 	}
 	c := &Credentials{Name: t.Name, Role: t.Role, Groups: t.Groups, Access: t.Access, talos: t.Talos, kubernetes: t.Kubernetes, othersExpire: t.OthersExpire}

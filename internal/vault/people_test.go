@@ -47,7 +47,8 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 	ada, adaKeys := member(t, "ada", estate.PersonReader)
 	ben, benKeys := member(t, "ben", estate.PersonAdmin)
 	cleo, cleoKeys := member(t, "cleo", "")
-	cleo.Groups, cleo.Talos = []string{"developers"}, new(false)
+	cleo.Groups = []string{"developers"}
+	ada.Talos = new(true)
 	dora, doraKeys := member(t, "dora", estate.PersonOperator)
 	file, founder := person(t)
 	file.Recipients, file.Team = append(file.Recipients, ben.AgeKey), []estate.Person{ada, ben, cleo, dora}
@@ -62,7 +63,6 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 		{founder, "O=os:admin", "CN=admin,O=system:masters"},
 		{benKeys, "CN=ben,O=os:admin", "CN=ben,O=system:masters"},
 		{adaKeys, "CN=ada,O=os:reader", "CN=ada,O=" + ada.Group()},
-		{cleoKeys, "CN=cleo,O=bastide:none", "CN=cleo,O=" + cleo.Group()}, // never without a role
 	} {
 		bundle, credentials, err := user(c.keys).Open(now)
 		if err != nil {
@@ -96,8 +96,31 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 	if _, err := c.Kubeconfig("shop", c.Access.API, now.Add(CredentialsLifetime), 0); err == nil || !strings.Contains(err.Error(), "expired") {
 		t.Errorf("got %v for expired credentials", err)
 	}
-	if printed := fmt.Sprintf("%v %+v %#v", c, *c, c); strings.Contains(printed, c.talos.Key) {
+	if printed := fmt.Sprintf("%v %+v %#v", c, *c, c); strings.Contains(printed, c.kubernetes.Key) {
 		t.Error("credentials print their key")
+	}
+}
+
+// Only `talos: true` gives a certificate for Talos. Without it, the file has no second key either.
+func TestNoCertificateForTalosByDefault(t *testing.T) {
+	file, _ := person(t)
+	b := stored(t, file)
+	for _, role := range []string{estate.PersonReader, estate.PersonOperator, ""} {
+		ada, keys := member(t, "ada", role)
+		issueTo(t, file, b, ada)
+		_, c, err := (&User{File: file, Keys: keys, People: []estate.Person{ada}}).Open(now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.ReadsTalos() || c.talos.Certificate != "" || c.talos.Key != "" || len(c.Secrets()) != 1 {
+			t.Errorf("the role %q has credentials for Talos", role)
+		}
+		if _, err := c.Talosconfig("shop", nil, nil, now, 0); err == nil || !strings.Contains(err.Error(), "add `talos: true` to ada") {
+			t.Errorf("the role %q asks for a talosconfig: %v", role, err)
+		}
+		if _, _, err := c.KubernetesClient(now, 0); err != nil || c.Fingerprint() != b.Fingerprint() {
+			t.Errorf("the role %q has credentials of %s, want %s: %v", role, c.Fingerprint(), b.Fingerprint(), err)
+		}
 	}
 }
 
@@ -119,6 +142,7 @@ func TestAnAdminWithAPluginHasAName(t *testing.T) {
 // At each stage, the credentials of the stage before still work, until up has issued the next ones.
 func TestCredentialsFollowARotation(t *testing.T) {
 	ada, _ := member(t, "ada", estate.PersonReader)
+	ada.Talos = new(true)
 	now := time.Now()
 	b, err := Generate("v1.13.5", now)
 	if err != nil {

@@ -35,6 +35,12 @@ func (k *Keys) Talosconfig(own []byte, address string) ([]byte, error) {
 	return c.Bytes()
 }
 
+// BareTalosconfig names the nodes, and has neither endpoints nor credentials. Keys.Talosconfig adds those of a relay.
+func BareTalosconfig(cluster string, nodes []string) ([]byte, error) {
+	c := talosconfig.Config{Context: cluster, Contexts: map[string]*talosconfig.Context{cluster: {Nodes: nodes}}}
+	return c.Bytes()
+}
+
 // Through points the user's talosconfig at a relay, but keeps its credentials, so that --endpoints can still name a node.
 // client is for Serve.
 func (k *Keys) Through(own []byte, address string) (text, client []byte, err error) {

@@ -71,6 +71,9 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 			roles, bindings = append(roles, role(own, user, groups)), append(bindings, binding(own+":groups", own, p))
 			continue
 		}
+		if p.Role == "" { // the add-on tenants binds them in their namespace
+			continue
+		}
 		readers, bindings = true, append(bindings, binding(own+":view", view, p), binding(own+":reader", reader, p))
 		if p.Role == estate.PersonOperator {
 			operators, bindings = append(operators, strconv.Quote(p.Group())), append(bindings, binding(own+":operator", operator, p))

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -39,6 +40,9 @@ func Kubeconfig(ctx context.Context, s *session.Session, life time.Duration) ([]
 func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
 	t, err := locate(ctx, s)
 	if err != nil {
+		return nil, err
+	}
+	if err := t.requireTalos(); err != nil {
 		return nil, err
 	}
 	switch t.tellExpiry(life); {
@@ -88,6 +92,9 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 	if err != nil {
 		return 0, err
 	}
+	if err := t.requireTalos(); err != nil && filepath.Base(child.Argv[0]) == "talosctl" {
+		return 0, err
+	}
 	cleaned, err := door.Sweep(s.Estate.Name)
 	for _, what := range cleaned {
 		s.Notice("cleaned up after a killed run: " + what)
@@ -104,7 +111,7 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 	if child.Kubeconfig, err = t.client.Kubeconfig(s.Estate.Name, server, time.Now(), doorLife); err != nil {
 		return 0, err
 	}
-	if child.Talosconfig, err = t.client.Talosconfig(s.Estate.Name, endpoints, t.hosts(), time.Now(), doorLife); err != nil {
+	if child.Talosconfig, err = t.talosconfig(endpoints); err != nil {
 		return 0, err
 	}
 	if err := t.open(ctx); err != nil {
@@ -114,10 +121,10 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		return 0, err
 	}
 	line := strings.Join(child.Argv, " ")
-	if t.member != nil && t.onDemand() && (child.Shell || strings.Contains(line, "talosctl")) {
+	if t.member != nil && t.hasTalos() && t.onDemand() && (child.Shell || strings.Contains(line, "talosctl")) {
 		s.Notice(closedToMembers)
 	}
-	if child.Shell || t.namedIn(line) {
+	if child.Shell || t.namedIn(line) || !t.hasTalos() {
 		stop, err := t.knowNames(&child)
 		if err != nil {
 			return 0, err
@@ -125,7 +132,11 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		defer stop()
 	}
 	if child.Shell {
-		s.Notice("this shell has credentials for kubectl and talosctl: they reach " + s.Estate.Name + " for a day; exit closes the door")
+		programs := "kubectl"
+		if t.hasTalos() {
+			programs += " and talosctl"
+		}
+		s.Notice("this shell has credentials for " + programs + ": they reach " + s.Estate.Name + " for a day; exit closes the door")
 	}
 	if t.door == nil {
 		return child.Run(life)
@@ -148,7 +159,8 @@ func (t *target) namedIn(line string) bool {
 	return false
 }
 
-// knowNames sends the child's talosctl through a relay, which knows the nodes' names.
+// knowNames sends the child's talosctl through a relay, which knows the nodes' names. If the user has no certificate for
+// Talos, the relay answers each call with the reason.
 func (t *target) knowNames(child *door.Child) (stop func(), err error) {
 	keys, err := relay.NewKeys(t.Estate.Name, time.Now())
 	if err != nil {
@@ -158,8 +170,13 @@ func (t *target) knowNames(child *door.Child) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	var client []byte
-	if child.Talosconfig, client, err = keys.Through(child.Talosconfig, l.Addr().String()); err != nil {
+	client := keys.Client()
+	if t.hasTalos() {
+		child.Talosconfig, client, err = keys.Through(child.Talosconfig, l.Addr().String())
+	} else {
+		child.Talosconfig, err = keys.Talosconfig(child.Talosconfig, l.Addr().String())
+	}
+	if err != nil {
 		_ = l.Close()
 		return nil, err
 	}

@@ -40,6 +40,7 @@ func Stay(ctx context.Context, s *session.Session, port uint16, ready func(Open)
 		return outcome.Refuse("the door's files were not written", err.Error(), "make "+dir+" a folder of yours that you can write to")
 	}
 	switch {
+	case !t.hasTalos(): // the relay says so to each call of talosctl
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)
 	case t.onDemand():
@@ -71,7 +72,7 @@ func (t *target) writeFiles(dir, address string) (*relay.Keys, Open, error) {
 		open.Kubeconfig, err = folder.Write("kubeconfig", text)
 	}
 	if err == nil {
-		text, err = t.client.Talosconfig(name, t.hosts(), t.hosts(), now, doorLife)
+		text, err = t.talosconfig(t.hosts())
 	}
 	if err == nil {
 		text, err = keys.Talosconfig(text, address)

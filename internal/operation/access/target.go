@@ -86,7 +86,7 @@ func (t *target) open(ctx context.Context) (err error) {
 	}
 	var talos error
 	var checking sync.WaitGroup
-	if !t.onDemand() {
+	if t.hasTalos() && !t.onDemand() {
 		checking.Go(func() { talos = r.Talos.Check(ctx) })
 	}
 	err = r.Kubernetes.Check(ctx)
@@ -94,6 +94,24 @@ func (t *target) open(ctx context.Context) (err error) {
 		return err
 	}
 	return talos
+}
+
+// requireTalos refuses a member who has no certificate for Talos.
+func (t *target) requireTalos() error {
+	if t.member == nil {
+		return nil
+	}
+	return t.member.RequireTalos()
+}
+
+func (t *target) hasTalos() bool { return t.requireTalos() == nil }
+
+// talosconfig is for a door. For a user without a certificate it has only the nodes, and a relay completes it.
+func (t *target) talosconfig(endpoints []string) ([]byte, error) {
+	if !t.hasTalos() {
+		return relay.BareTalosconfig(t.Estate.Name, t.hosts())
+	}
+	return t.client.Talosconfig(t.Estate.Name, endpoints, t.hosts(), time.Now(), doorLife)
 }
 
 func (t *target) onDemand() bool { return t.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand }

@@ -26,15 +26,22 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		s.Notice("could not check the cluster: " + err.Error())
 		return nil, nil, scaleway.Used{Unasked: true}
 	}
-	state := v.Cluster.ControlPlane(v.Live, v.Cluster.EtcdHealth(ctx, v.Cluster.Off(v.Live)...))
+	state, others := readControlPlane(ctx, s, v)
 	if v.Shut != nil { // then a silent node means nothing
 		s.Notice("could not check the cluster: " + v.Shut.Error())
 		return nil, nil, scaleway.Used{Unasked: true}
 	}
 	all, unlisted := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, unlisted)
-	if first = []scaleway.Check{controlPlane(diagnosis.Of(state))}; !state.Has(diagnosis.Voting) { // each question would only time out
-		s.Notice("could not check Kubernetes, because etcd has no leader")
+	found := controlPlane(diagnosis.Diagnosis{})
+	why := "it does not tell the state of the cluster"
+	if len(state.Nodes) > 0 {
+		found = controlPlane(diagnosis.Of(state))
+		why = "etcd has no leader"
+	}
+	found.Findings = append(found.Findings, others...)
+	if first = []scaleway.Check{found}; !state.Has(diagnosis.Voting) { // each question would only time out
+		s.Notice("could not check Kubernetes, because " + why)
 		return first, nil, scaleway.Used{Unasked: true}
 	}
 	last = append(checkKubernetes(ctx, s, v), checkEdge(ctx, s, v)...)
@@ -48,6 +55,27 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		used.Names = slices.Concat(used.Names, []string{path.Base(u.Handle), u.Fixed}, u.Addresses, u.Reserved, u.Private)
 	}
 	return first, append(last, deletedResources(ctx, s, v, uses)), used
+}
+
+// readControlPlane asks etcd. A reader without Talos asks Kubernetes, and gets as findings what no diagnosis covers.
+func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey) (diagnosis.State, []scaleway.Finding) {
+	if !v.WithoutTalos() {
+		return v.Cluster.ControlPlane(v.Live, v.Cluster.EtcdHealth(ctx, v.Cluster.Off(v.Live)...)), nil
+	}
+	view := v.Cluster.LookInKubernetes(ctx, v.Live)
+	finding := scaleway.Finding{What: "the control plane", Fix: status.AskAdmin(s.Path())}
+	if len(view.ControlPlane.Nodes) == 0 {
+		finding.Why = status.APITrouble(view.Err)
+		return view.ControlPlane, []scaleway.Finding{finding}
+	}
+	var found []scaleway.Finding
+	for _, name := range view.ControlPlane.In(diagnosis.Voting) {
+		if !slices.ContainsFunc(view.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == name && k.Ready }) {
+			finding.Why = name + " is not Ready in Kubernetes, although its server runs"
+			found = append(found, finding)
+		}
+	}
+	return view.ControlPlane, found
 }
 
 // checkRemains checks the control plane of an estate without servers. One that has no data anywhere is not

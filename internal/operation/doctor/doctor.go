@@ -23,6 +23,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/plan"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"
@@ -32,11 +33,11 @@ import (
 
 // Run returns the findings, and the exit code that they deserve.
 func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.Code, err error) {
-	checks, err := check(ctx, s)
+	checks, leftOut, err := check(ctx, s)
 	if err != nil {
 		return d, code, err
 	}
-	d.Estate = s.Estate.Name
+	d.Estate, d.NotCompared = s.Estate.Name, leftOut
 	found, unread := 0, 0
 	for _, c := range checks {
 		e := ui.Examined{Name: c.Name, State: "well", Unread: c.Unread}
@@ -67,20 +68,20 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 
 // check checks the Scaleway project for leftovers and risky settings, and the copies of the
 // secrets bundle if the file names a replica. If it can reach the cluster, it also checks Services
-// and nodes in Kubernetes.
-func check(ctx context.Context, s *session.Session) ([]scaleway.Check, error) {
+// and nodes in Kubernetes. leftOut is what a reader without Talos cannot check.
+func check(ctx context.Context, s *session.Session) (_ []scaleway.Check, leftOut []string, _ error) {
 	cloud, err := s.Cloud(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p, err := cloud.Examine(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	cloud.LearnTypes(ctx, p.Inventory)
 	v, err := survey(s, p.Inventory)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var first, last []scaleway.Check
 	if v.Inventory != nil {
@@ -91,7 +92,10 @@ func check(ctx context.Context, s *session.Session) ([]scaleway.Check, error) {
 	if s.Estate.KeepsCopies() {
 		checks = append(checks, secrets.CheckCopies(ctx, s))
 	}
-	return checks, nil
+	if v.WithoutTalos() {
+		leftOut = []string{plan.UnseenEtcd + " (the check " + fullEtcd + ", and a part of control-plane)"}
+	}
+	return checks, leftOut, nil
 }
 
 // survey is of the file alone if the estate's resources could not be read.
@@ -103,6 +107,9 @@ func survey(s *session.Session, inv *scaleway.Inventory) (*session.Survey, error
 	return &session.Survey{Graph: g}, err
 }
 
+// fullEtcd is the one of clusterChecks that asks Talos.
+const fullEtcd = "full-etcd"
+
 // clusterChecks are questions to a running cluster.
 var clusterChecks = []struct {
 	name string
@@ -110,7 +117,7 @@ var clusterChecks = []struct {
 }{
 	{"cordoned-nodes", (*talos.Cluster).CordonedNodes},
 	{"stuck-budgets", (*talos.Cluster).StuckBudgets},
-	{"full-etcd", (*talos.Cluster).FullEtcd},
+	{fullEtcd, (*talos.Cluster).FullEtcd},
 }
 
 // checkKubernetes answers them, and checks the ports of Services and pods. It prints a notice and skips
@@ -118,6 +125,9 @@ var clusterChecks = []struct {
 func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
 	out, err := checkPorts(ctx, s, v)
 	for _, check := range clusterChecks {
+		if check.name == fullEtcd && v.WithoutTalos() {
+			continue
+		}
 		found, failed := check.find(v.Cluster, ctx)
 		if failed != nil {
 			err = failed

@@ -30,6 +30,9 @@ func (j *judge) downNodes() {
 		nobody := j.ControlPlane.Has(diagnosis.Silent) && !slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 		if server.Turns.Role == estate.RoleControlPlane && !j.diagnosed(node) { // only the diagnosis advises on them
 			j.again(p)
+			if j.Survey.WithoutTalos() {
+				p.advise(AskAdmin(j.Env))
+			}
 		}
 		if p.Cause == causeRefused { // whatever the diagnosis says, up will not touch it
 			j.down[node] = j.add(p, when(slices.Contains(j.ControlPlane.In(diagnosis.DiskLocked), node), j.control))
@@ -53,6 +56,9 @@ func (j *judge) whyDown(server blueprint.Step) *problem {
 	state := talos.Ours
 	if i := slices.IndexFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.Name == node }); i >= 0 {
 		state = j.Nodes[i].State
+	}
+	if state == talos.Unasked { // it runs, and Kubernetes does not miss it
+		state = talos.Ours
 	}
 	refused := j.firstOf(node, func(a plan.Action) bool {
 		return a.Op == plan.Refuse && inCloud(a) && (!exists || j.Survey.Live.Steps[a.Step.ID].Broken != "")
@@ -82,7 +88,11 @@ func (j *judge) whyDown(server blueprint.Step) *problem {
 	case state == talos.Refusing && j.firstOf(node, func(a plan.Action) bool { return a.Op == plan.Unknown }) == nil:
 		return down(causeNodeUnfinished, " has not joined the cluster").run(up, "waits for it")
 	}
-	p := down(causeNodeSilent, " does not answer, although its server runs").run(serverCommand(server, live, "reboot"), "restarts it")
+	silence := " does not answer"
+	if j.Survey.WithoutTalos() {
+		silence = " does not report to Kubernetes"
+	}
+	p := down(causeNodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"), "restarts it")
 	if server.Kind == blueprint.KindServer && !server.Turns.Frozen {
 		p.Advice += "; if that does not help, run `bastide node replace " + j.Env + " " + shell.Word(node) + "`"
 	}
@@ -111,7 +121,7 @@ func (j *judge) runningNodes() {
 	noWay := when(j.APIErr != nil, j.balancer)
 	j.notReady(estate.RoleControlPlane, noWay)
 	if j.APIErr != nil {
-		p := newProblem(rankRest, causeAPIDown, subjectAPI, "the Kubernetes API does not answer: "+j.APIErr.Error())
+		p := newProblem(rankRest, causeAPIDown, subjectAPI, APITrouble(j.APIErr))
 		var server *problem
 		for _, n := range j.Nodes {
 			if n.Role == estate.RoleControlPlane {
@@ -120,6 +130,11 @@ func (j *judge) runningNodes() {
 					p.run(j.door("talosctl", "-n", n.Address.String(), "get", "staticpodstatus"), "shows an API server")
 				}
 			}
+		}
+		if j.Survey.WithoutTalos() { // a node that is down may not be the only reason
+			server = nil
+			p.advise(AskAdmin(j.Env))
+			p.rank = rankControlPlane
 		}
 		j.api = j.add(p, j.stopped, noWay, server, j.control)
 	}
@@ -139,9 +154,9 @@ func (j *judge) notReady(role estate.Role, cause *problem) {
 		case node.Staged:
 			p.run("bastide up "+j.Env, "reboots it")
 		case n.Kube == kubeAbsent:
-			p.run(j.door("talosctl", "-n", n.Address, "logs", "kubelet"), "shows why")
+			j.runTalosctl(p, "shows why", "-n", n.Address, "logs", "kubelet")
 		case n.Kube == kubeUnknown || n.Kube == kubeReady:
-			p.run(j.door("talosctl", "-n", n.Address, "get", "machinestatus", "-o", "yaml"), "shows what Talos waits for")
+			j.runTalosctl(p, "shows what Talos waits for", "-n", n.Address, "get", "machinestatus", "-o", "yaml")
 		default:
 			p.run(j.door("kubectl", "describe", "node", n.Name), "shows its events")
 		}
@@ -153,6 +168,9 @@ func (j *judge) notReady(role estate.Role, cause *problem) {
 
 func describe(n ui.NodeItem) string {
 	text := n.Name + " is " + n.Stage
+	if n.Stage == string(talos.Unasked) {
+		text = "the server of " + n.Name + " runs"
+	}
 	if n.Kube != kubeUnknown {
 		text += ", Kubernetes says " + n.Kube
 	}

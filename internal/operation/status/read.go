@@ -125,23 +125,19 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	var served []talos.Check
 	var unchecked, noEdge error
 	var well bool
-	if st.Nodes, st.Etcd, st.Kubernetes, well = v.Cluster.Recall(); !well {
-		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
+	if v.WithoutTalos() {
+		st.takeView()
+	} else {
+		st.Nodes, st.Etcd, st.Kubernetes, well = v.Cluster.Recall()
+		wg.Go(func() { st.askTalos(ctx, well) })
 	}
-	wg.Go(func() {
-		if !well {
-			st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
-		}
-		st.Etcd = new(v.Cluster.WithQuotas(ctx, *st.Etcd))
-		st.Tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
-	})
 	wg.Go(func() {
 		var o objects
 		var others sync.WaitGroup
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		others.Go(func() { o = ahead.get(ctx, v) })
-		if !well {
+		if !well && !v.WithoutTalos() {
 			st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx)
 		}
 		if st.APIErr != nil {
@@ -158,7 +154,6 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 			st.Deleted, unchecked = Deleted(ctx, v, o.uses, st.Env)
 		}
 	})
-	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
 	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
 	wg.Wait()
 	st.Checks = append(st.Checks, served...)
@@ -175,6 +170,20 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		st.Unchecked = append(st.Unchecked, causeBalancerDeleted, causeVolumeDeleted, causeSnapshotDeleted)
 		st.Pending = append(st.Pending, "could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
 	}
+}
+
+// askTalos asks the nodes and etcd at the same time. If all was well in the survey, it asks only for what that lacks.
+func (st *Status) askTalos(ctx context.Context, well bool) {
+	v := st.Survey
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
+	if !well {
+		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
+		st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
+	}
+	st.Etcd = new(v.Cluster.WithQuotas(ctx, *st.Etcd))
+	st.Tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
 }
 
 // Snapshots is what a restore would find in the bucket, for the diagnosis.

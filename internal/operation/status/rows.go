@@ -62,6 +62,9 @@ func unseen(v *session.Survey) []string {
 		return nil
 	}
 	out := v.Plan().Uncompared()
+	if v.WithoutTalos() {
+		out = withUnseenTalos(out)
+	}
 	if len(v.Estate.KeySecrets()) > 0 {
 		out = append(out, "when the API keys of add-ons expire")
 	}
@@ -97,7 +100,7 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 				item.Kube, item.Note = kubeReady+","+k.Pressure, strings.TrimSpace(item.Note+" it takes no new pods")
 			}
 		}
-		item.OK = n.State == talos.Ours && n.Problem == "" && item.Kube == kubeReady
+		item.OK = (n.State == talos.Ours || n.State == talos.Unasked) && n.Problem == "" && item.Kube == kubeReady
 		if n.Staged {
 			item.OK, item.Note = false, "a change waits for a reboot"
 		}

@@ -92,6 +92,7 @@ func (j *judge) clusterSteps() {
 			unseen = cmp.Or(unseen, j.kubernetesNodes(a, j.ofStep(a), unseen))
 		}
 	}
+	noWitness := when(j.Survey.WithoutTalos(), unseen) // why nodes and etcd could not be read either
 	for _, a := range j.actions {
 		if inCloud(a) || a.Step.Kind == blueprint.KindKubernetesNodes {
 			continue
@@ -100,9 +101,9 @@ func (j *judge) clusterSteps() {
 		unread := a.Op == plan.Unknown || a.Op == plan.Wait
 		switch kind := a.Step.Kind; {
 		case kind == blueprint.KindEtcdBootstrap, kind == blueprint.KindEtcdMembers, kind == blueprint.KindEtcdAlarm:
-			j.addStep(a, p, j.control, j.access)
+			j.addStep(a, p, j.control, j.access, noWitness, when(j.Survey.WithoutTalos(), j.anyNode))
 		case node != "":
-			j.addStep(a, p, j.down[node], when(unread, cmp.Or(j.access, j.ill[node])))
+			j.addStep(a, p, j.down[node], when(unread, cmp.Or(j.access, j.ill[node], noWitness)))
 		case kind == blueprint.KindAddOn && missedAPI(j.Survey) && a.Op != plan.Refuse:
 			p.Text = a.Step.ID + ": it could not be read"
 			j.add(p, unseen)

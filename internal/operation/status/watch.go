@@ -30,6 +30,8 @@ func Unread(name string, err error) Reading {
 type Watch struct {
 	Last Reading  // if it failed, it has the estate's name and the time of the last one that did not
 	open []string // the subjects of problems that were reported, and are not known to be solved
+
+	noted bool // it has said what a reader's readings leave out
 }
 
 // Next returns a line for each problem that began or ended.
@@ -56,6 +58,10 @@ func (w *Watch) Next(r Reading) []string {
 	}
 	if s.Healthy && !w.Last.Healthy {
 		lines = append(lines, "healthy")
+	}
+	if len(s.NotCompared) > 0 && !w.noted {
+		lines = append(lines, "note: "+ui.NotComparedNote(s.NotCompared))
+		w.noted = true
 	}
 	w.Last = r
 	return lines

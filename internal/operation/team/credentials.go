@@ -41,6 +41,7 @@ func (t *Team) credentials() (err error) {
 		for _, p := range members {
 			t.compare(p, access, whole)
 		}
+		t.remindOfRotation(members)
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.issued)) {
 		i := slices.IndexFunc(t.v.Estate.People, func(p estate.Person) bool { return p.Name == name })
@@ -83,13 +84,17 @@ func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
 	if !there {
 		return
 	}
-	if have.AgeKey != want.AgeKey || have.Talos && !want.Talos {
-		t.afterwards[id] = t.stillValid("the earlier file of "+p.Name, have)
-	}
-	o := plan.Observed{Step: id, Status: "issued", Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
+	o := plan.Observed{Step: id, Status: "issued", Settled: true, Spec: specOf(have)}
 	if ends {
 		o.Why = "they expire on " + day(have.Expires)
 	}
+	switch {
+	case have.Talos && !want.Talos:
+		t.afterwards[id] = lossOfTalos(p.Name, have)
+	case have.AgeKey != want.AgeKey:
+		t.afterwards[id] = t.stillValid("the earlier file of "+p.Name, have)
+	}
+	o.Detail = t.afterwards[id]
 	t.seen[id] = o
 }
 
@@ -106,27 +111,13 @@ func day(at time.Time) string { return at.UTC().Format(time.DateOnly) }
 
 // fromGroups says what outlives the rights of a person's groups. bastide does not know what was bound to them.
 func fromGroups(name string, have vault.Issued) []string {
+	if have.Role == "" {
+		return []string{name + " worked in a tenant's namespace; replace its Secrets and service accounts: their tokens stay valid"}
+	}
 	if !strings.HasPrefix(have.Role, "groups ") {
 		return nil
 	}
 	return []string{name + " had the " + have.Role + "; replace the Secrets that these may read, and the service accounts that they may use: their tokens stay valid"}
-}
-
-// stillValid says what old credentials give without any binding. Talos shows its readers the manifests that it
-// applies, and one of them has the token with which kubelets join.
-func (t *Team) stillValid(holder string, have vault.Issued) []string {
-	if !have.Talos {
-		return nil
-	}
-	way := "through a door that is still open, or another way into the private network"
-	if t.v.Estate.Public() {
-		way = "from any address of admin.cidrs"
-	}
-	line := holder + " could read the token with which kubelets join"
-	if have.Expires.After(t.now) {
-		line += ", and has a certificate that reads from Talos until " + day(have.Expires)
-	}
-	return []string{line + "; that is of use " + way + "; to end it, run `bastide secrets rotate " + t.s.Path() + "`"}
 }
 
 // access is the way to the nodes, and whether Scaleway has assigned all of it. It leaves out the nodes of the
@@ -170,6 +161,9 @@ func (t *Team) issue(name string, known plan.Known) error {
 	c, err := b.Issue(p, access, time.Now())
 	if err != nil {
 		return err
+	}
+	if !p.ReadsTalos() && t.knowsToken(t.issued[name]) {
+		c.NoteKnownToken(b)
 	}
 	return t.s.Vault().People().Write(c, p.AgeKey)
 }

@@ -148,8 +148,9 @@ func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
 	p.up("update credentials/ada", "", admin, ada.as("ada", "operator"))
 	p.gateway = "two"
 	p.up("update credentials/ada", "", admin, ada.as("ada", "operator"))
+	p.up("update credentials/ada", "", admin, ada.as("ada", "operator, talos: true"))
 	ada = newKeys()
-	people := []string{admin, ada.as("ada", "operator")}
+	people := []string{admin, ada.as("ada", "operator, talos: true")}
 	p.up("update credentials/ada", "the earlier file of ada could read the token", people...)
 
 	for days, steps := range map[time.Duration]string{59: "", 61: "update credentials/ada"} {
@@ -170,6 +171,45 @@ func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
 	p.user = me
 	check(os.WriteFile(filepath.Join(p.dir, vault.PeopleFolder, "notes.age"), []byte("not bastide's"), 0o600))
 	p.want("delete credentials/ada", "has a certificate that reads from Talos until", admin)
+}
+
+// Earlier versions gave a certificate for Talos to a person without the line, as `talos: true` does now.
+func TestARotationIsDueAfterAPersonLosesTalos(t *testing.T) {
+	me, ada := newKeys(), newKeys()
+	admin := me.as("me", "admin")
+	withTalos := ada.as("ada", "reader, talos: true")
+	without := ada.as("ada", "reader")
+	const due = "a rotation is due: ada could read the token"
+	const loses = "ada loses talosctl, and what plan and status read from Talos; `talos: true` in their entry of people gives it back"
+	p := newPlace(t, me, admin)
+	quiet := func(when string, people ...string) {
+		t.Helper()
+		if team, _ := p.look(people...); len(team.v.Live.Pending) > 0 {
+			t.Errorf("%s: %q", when, team.v.Live.Pending)
+		}
+	}
+	p.up("create credentials/ada", "", admin, withTalos)
+	quiet("while the file allows it", admin, withTalos)
+
+	p.user = ada // she still has the old file, and her plan says so too
+	p.want("update credentials/ada", due, admin, without)
+	p.user = me
+	p.want("update credentials/ada", due, admin, without)
+	p.up("update credentials/ada", loses, admin, without)
+	p.want("", due, admin, without)
+
+	p.gateway = "two" // the reminder outlasts a later file, and her leaving repeats it
+	p.up("update credentials/ada", due, admin, without)
+	p.want("", due, admin, without)
+	p.want("delete credentials/ada", "ada could read the token with which kubelets join; that is of use", admin)
+
+	p.up("update credentials/ada", "", admin, withTalos) // an earlier version, or an old checkout, writes the file again
+	p.up("update credentials/ada", loses, admin, without)
+
+	team, _ := p.look(admin, without)
+	check(os.Remove(team.s.Vault().Path)) // as after a rotation, the bundle has another token
+	must(team.s.Vault().New("v1.13.5", time.Now()))
+	quiet("with a new token", admin, without)
 }
 
 func TestAdminsChange(t *testing.T) {

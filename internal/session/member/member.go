@@ -2,10 +2,7 @@
 package member
 
 import (
-	"slices"
 	"time"
-
-	"github.com/siderolabs/talos/pkg/machinery/role"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -17,20 +14,17 @@ import (
 func StandIn(e *estate.Estate, c *vault.Credentials, now time.Time) (*vault.Bundle, error) {
 	what := c.Name + " cannot read the state of " + e.Name
 	if c.Role == "" {
-		return nil, outcome.Refuse(what, "they have only groups, and bastide needs to read nodes, pods and volumes of the whole cluster",
+		return nil, outcome.Refuse(what, "they have no role, and bastide needs to read nodes, pods and volumes of the whole cluster",
 			"use the key of a person with the role reader")
 	}
-	if e.Admin.TalosAPI == estate.TalosAPIOnDemand {
-		return nil, outcome.Refuse(what, "admin.talosApi is onDemand, so each command has to change the security groups, and only an admin may",
-			"write admin.talosApi: always, and ask an admin to run `bastide up ENV`")
-	}
-	cert, _, err := c.TalosClient(now, 0)
-	if err != nil {
+	if _, _, err := c.KubernetesClient(now, 0); err != nil {
 		return nil, err
 	}
-	if !slices.Contains(cert.Leaf.Subject.Organization, string(role.Reader)) {
-		return nil, outcome.Refuse(what, "their credentials are not for Talos, which alone tells of etcd and the nodes",
-			"remove `talos: false` from that person, and ask an admin to run `bastide up ENV`")
-	}
 	return vault.StandIn(e.Talos.Version, now)
+}
+
+// AsksTalos says whether a person's commands can ask Talos's API. That takes a certificate, and a port that is open
+// without an admin's help.
+func AsksTalos(e *estate.Estate, c *vault.Credentials) bool {
+	return c.ReadsTalos() && e.Admin.TalosAPI != estate.TalosAPIOnDemand
 }

@@ -25,8 +25,8 @@ func TestWhoCanRead(t *testing.T) {
 	}{
 		{reader, "", now, ""},
 		{reader, "", now.Add(vault.CredentialsLifetime + time.Hour), "they expired"},
-		{reader, estate.TalosAPIOnDemand, now, "write admin.talosApi: always"},
-		{estate.Person{Name: "ci", Groups: []string{"shop"}}, "", now, "only groups"},
+		{reader, estate.TalosAPIOnDemand, now, ""},
+		{estate.Person{Name: "ci", Groups: []string{"shop"}}, "", now, "no role"},
 	} {
 		credentials, err := bundle.Issue(c.person, vault.Access{}, now)
 		if err != nil {
@@ -39,6 +39,30 @@ func TestWhoCanRead(t *testing.T) {
 			t.Errorf("a reader: %v, or the fingerprints are mixed up", err)
 		case c.refusal != "" && (outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), c.refusal)):
 			t.Errorf("got %v, want a refusal with %q", err, c.refusal)
+		}
+	}
+}
+
+func TestWhoAsksTalos(t *testing.T) {
+	bundle, err := vault.StandIn("v1.13.5", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		talos    bool
+		talosAPI string
+		want     bool
+	}{
+		{false, "", false},
+		{true, "", true},
+		{true, estate.TalosAPIOnDemand, false}, // only an admin can open the port
+	} {
+		credentials, err := bundle.Issue(estate.Person{Name: "ci", Role: estate.PersonReader, Talos: &c.talos}, vault.Access{}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := AsksTalos(&estate.Estate{Admin: estate.Admin{TalosAPI: c.talosAPI}}, credentials); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
 		}
 	}
 }

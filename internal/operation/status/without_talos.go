@@ -1,0 +1,55 @@
+package status
+
+import (
+	"errors"
+	"slices"
+
+	"bastide/internal/plan"
+	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
+)
+
+// A reader without a certificate for Talos gets a status from Kubernetes and Scaleway alone.
+
+// onlyTalosShows are the causes that such a status never has, whatever happens to the estate.
+var onlyTalosShows = []string{
+	string(diagnosis.Divided), string(diagnosis.Corrupt), string(diagnosis.Full), string(diagnosis.NodesSilent), string(diagnosis.NoLeader),
+}
+
+// takeView takes the nodes from the survey's reading of Kubernetes.
+func (st *Status) takeView() {
+	view := st.Survey.Cluster.View()
+	st.Nodes, st.Kubernetes, st.APIErr = view.Nodes, view.Kubernetes, view.Err
+	st.Unchecked = append(st.Unchecked, onlyTalosShows...)
+}
+
+// withUnseenTalos completes a list of what was left out. A plan names these parts only if it could read their steps.
+func withUnseenTalos(parts []string) []string {
+	for _, part := range []string{plan.UnseenTalos, plan.UnseenEtcd} {
+		if !slices.Contains(parts, part) {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// APITrouble says what is wrong with the Kubernetes API.
+func APITrouble(err error) string {
+	if errors.Is(err, talos.ErrStalled) {
+		return err.Error()
+	}
+	return "the Kubernetes API does not answer: " + err.Error()
+}
+
+// AskAdmin is the advice for a problem of which only Talos tells more.
+func AskAdmin(env string) string {
+	return "ask an admin to run `bastide status " + env + "`, which also asks Talos and etcd"
+}
+
+// runTalosctl advises a command of talosctl. A user who cannot run it is sent to an admin.
+func (j *judge) runTalosctl(p *problem, effect string, args ...string) {
+	p.run(j.door(append([]string{"talosctl"}, args...)...), effect)
+	if j.Survey.WithoutTalos() {
+		p.Advice = "ask an admin to " + p.Advice
+	}
+}
