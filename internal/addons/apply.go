@@ -129,6 +129,7 @@ func (r *rollout) run(ctx context.Context) error {
 		func() error { return r.finishHooks(ctx) },
 		func() error { return r.await(ctx, slices.Concat(others, custom)) },
 		func() error { return r.awaitAdmission(ctx) },
+		func() error { return r.awaitQuotas(ctx) },
 		func() error { return r.prune(ctx, old) },
 	} {
 		if err := step(); err != nil {

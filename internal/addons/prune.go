@@ -54,6 +54,8 @@ func fate(ctx context.Context, api *kube.Client, all []addOn, r ref) (have *kube
 		spared = "bastide did not create it"
 	} else if spared == "" && outlasts(have) {
 		spared = "it is a hook that can hold data, which Helm leaves too"
+	} else if spared == "" && outlivesTenant(all, r) {
+		spared = "the tenant's namespace stays, and its pods keep running"
 	}
 	return have, spared, nil
 }

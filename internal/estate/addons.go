@@ -2,6 +2,7 @@ package estate
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
@@ -96,6 +97,9 @@ func (e *Estate) KeySecrets() map[string]string {
 
 func is(enabled *bool) bool { return enabled != nil && *enabled }
 
+// hasRoleOrGroups is false for a person who only works in a tenant's namespace. The add-on tenants binds those.
+func hasRoleOrGroups(p Person) bool { return p.Role != "" || len(p.Groups) > 0 }
+
 // Profiles lists the profiles that are on, in the order in which they are applied.
 func (e *Estate) Profiles() []Profile {
 	a := e.Addons
@@ -127,7 +131,7 @@ func (e *Estate) Profiles() []Profile {
 		{e.Edge.Serves(), Profile{Name: EdgeCertificatesName, Needs: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
 		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
-		{len(e.Members()) > 0, Profile{Name: PeopleName}},
+		{slices.ContainsFunc(e.Members(), hasRoleOrGroups), Profile{Name: PeopleName}},
 	} {
 		if p.on {
 			out = append(out, p.Profile)

@@ -125,6 +125,9 @@ func sizeHint(path string) string {
 	if path == "kubernetes.etcd.quota" {
 		return "write a whole number and a unit, such as 2GiB"
 	}
+	if strings.HasPrefix(path, "tenants.") {
+		return "write a number and a unit, such as 512Mi, 4Gi or 4GB"
+	}
 	return "write a whole number and a unit, such as 20GB" // Scaleway sells disks by the decimal gigabyte
 }
 

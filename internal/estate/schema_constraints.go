@@ -103,6 +103,12 @@ var constraints = map[string]map[string]any{
 	"Allow.To":        {"enum": allowTargets},
 	"Allow.Namespace": {"pattern": namespaceName.String()},
 	"Allow.Protocol":  {"enum": allowProtocols},
+	"Allow.Ports":     {"minItems": 1},
+	"Tenant.People":   {"uniqueItems": true},
+	"Tenant.Groups":   {"uniqueItems": true},
+	"Quota.Pods":      {"minimum": 0, "maximum": mostObjects},
+
+	"Tenants.PriorityClasses": {"uniqueItems": true},
 
 	"HealthCheck.APIVersion": {"pattern": groupVersion.String()},
 	"HealthCheck.Kind":       {"pattern": kindName.String()},

@@ -157,7 +157,8 @@ func TestSchemaIsNoStricterThanTheDecoder(t *testing.T) {
 
 // Each constraint is on a field that exists, each field has a description.
 func TestSchemaCoversTheTypes(t *testing.T) {
-	docs := fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource, peopleSource)
+	docs := fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource,
+		peopleSource, tenantsSource)
 	fields := map[string]bool{}
 	collect(reflect.TypeFor[Estate](), fields, func(name, typeName string) {
 		if docs[name] == "" && docs[typeName] == "" {

@@ -39,6 +39,9 @@ var (
 	chartValues = form{helm: true}
 	duration    = form{spell: SpellDuration, written: func(string) string { return writtenDuration }}
 	secondDisk  = form{blank: "it could mean a second volume of the default size, or none", fill: "write ephemeral: {} for the volume, or remove the line"}
+	noPorts     = form{blank: "it could mean all ports, or none", fill: "name ports, remove the line for all, or remove the rule for none"}
+	windowDays  = form{spell: spellWeekday, written: writtenWeekday,
+		blank: "it could mean every day, or none", fill: "name days, such as [sat], or remove the line for every day"}
 )
 
 // forms are by type and field in Go. A field with a list of choices in constraints needs no row.
@@ -88,10 +91,11 @@ var forms = map[string]form{
 	"Bucket.Versioning":   {spell: spellSwitch, written: func(p string) string { return caseless(p) + "|" + writtenTruth }, truths: anyTruth},
 
 	"Tenants.DrainTimeout": duration,
+	"Allow.Ports":          noPorts,
 
 	"Repair.RebootAfter":  duration,
 	"Repair.ReplaceAfter": duration,
-	"Window.Days":         {spell: spellWeekday, written: writtenWeekday},
+	"Window.Days":         windowDays,
 	"Maintenance.Repair":  {blank: "it could mean reboots after the default time, or none", fill: "write repair: {} for reboots, or remove the line"},
 
 	"APIServer.ExtraArgs": flagValues,

@@ -36,17 +36,26 @@ var (
 	allowProtocols    = []string{"tcp", "udp"}
 )
 
-// Of gives all that holds for a namespace: the rules for all tenants, and its own if the file lists it.
+// Of gives all that holds for a namespace: the rules for all tenants, and its own if the file lists it. Its Quota
+// and DefaultLimits are nil, or have every field.
 func (t *Tenants) Of(namespace string) Tenant {
 	out := Tenant{Name: namespace, Internet: new(is(t.Internet)), Allow: t.Allow, AllowFrom: t.AllowFrom}
 	for _, own := range t.Namespaces {
 		if own.Name != namespace {
 			continue
 		}
+		out.Quota = own.Quota
+		out.DefaultLimits = own.DefaultLimits
+		out.People = own.People
+		out.Groups = own.Groups
 		if own.Internet != nil {
 			out.Internet = own.Internet
 		}
 		out.Allow, out.AllowFrom = slices.Concat(t.Allow, own.Allow), slices.Concat(t.AllowFrom, own.AllowFrom)
+	}
+	out.Quota = mergeQuotas(t.Quota, out.Quota)
+	if out.Quota != nil || t.DefaultLimits != nil || out.DefaultLimits != nil {
+		out.DefaultLimits = mergeLimits(t.DefaultLimits, out.DefaultLimits)
 	}
 	return out
 }

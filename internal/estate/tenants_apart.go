@@ -52,7 +52,7 @@ func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
 	}
 }
 
-// proxyWarning is for a Traefik that shares nodes with tenants without need.
+// proxyWarning is for a Traefik that shares nodes with tenants.
 func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	g := e.Edge
 	if e.Tenants == nil || !g.Serves() || g.Proxy != ProxyTraefik || e.ProxyApart() {
@@ -77,8 +77,10 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 		hint = "remove edge.pools, and it runs on the control plane"
 	case e.ControlPlane.Workloads:
 		hint = "remove edge.pools, and write `onControlPlane: true` under edge"
+	case e.Public() || len(g.Pools) > 0:
+		hint = "add a pool for your own pods, such as `{name: own, count: 1, type: " + e.Pools[i].Type + "}`, and write `pools: [own]` under edge"
 	default:
-		return
+		hint = "add a pool for your own pods, such as `{name: own, count: 1, type: " + e.Pools[i].Type + "}`"
 	}
 	warn("edge.pools", "lets Traefik run in the tenants' pool "+e.Pools[i].Name, "it can read all Secrets, and so can a pod that escapes its sandbox there", hint)
 }

@@ -14,6 +14,8 @@ func TestProxyAmongTenants(t *testing.T) {
 		taint   = ", taints: [{key: a, effect: NoSchedule}]"
 		alone   = "[" + box + "}]"
 		both    = "[" + box + "}, " + web + "}]"
+		own     = "{name: own, count: 1, type: PLAY2-MICRO}"
+		withOwn = "[" + box + "}, " + own + "]"
 	)
 	toWeb, removed := []string{"edge.pools", "[web]"}, []string{"edge.pools", "(removed)"}
 	for _, c := range []struct {
@@ -23,15 +25,15 @@ func TestProxyAmongTenants(t *testing.T) {
 		hint        string
 		advised     []string
 	}{
-		{mode: private, pools: alone},
-		{mode: private, pools: "[" + box + "}, {name: web, count: 0, type: PLAY2-MICRO}]"},
+		{private, alone, nil, false, own, []string{"pools", withOwn}},
+		{private, "[" + box + "}, {name: web, count: 0, type: PLAY2-MICRO}]", nil, false, own, []string{"pools", withOwn}},
 		{mode: private, pools: both, apart: true},
 		{mode: private, pools: alone, changes: []string{"controlPlane.workloads", "true"}, apart: true},
 		{mode: private, pools: "[" + box + taint + "}, " + web + taint + "}]"},
 		{private, "[" + box + "}, " + web + taint + "}]", nil, false, "`pools: [web]`", toWeb},
 		{private, both, []string{"edge.pools", "[box, web]"}, false, "`pools: [web]`", toWeb},
 		{private, alone, []string{"edge.pools", "[box]", "controlPlane.workloads", "true"}, false, "remove edge.pools, and it runs", removed},
-		{mode: ModePublic, pools: alone, changes: []string{"edge.pools", "[box]"}},
+		{ModePublic, alone, []string{"edge.pools", "[box]"}, false, "`pools: [own]`", []string{"pools", withOwn, "edge.pools", "[own]"}},
 		{mode: ModePublic, pools: both, changes: []string{"edge.pools", "[box]", "edge.proxy", "cilium"}},
 		{ModePublic, both, []string{"edge.pools", "[box]"}, false, "`pools: [web]`", toWeb},
 		{ModePublic, alone, []string{"edge.pools", "[box]", "edge.onControlPlane", "true"}, false, "remove edge.pools, and it runs", removed},

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 // maxAllowedPorts keeps Cilium's tables small: each port splits a range of denied ones.
@@ -35,6 +37,8 @@ func (s *source) validateTenants(e *Estate) {
 	s.oneOf("tenants.runtime", t.Runtime, runtimes, "bastide knows these two sandboxes")
 	s.validateTenantPools(e)
 	s.validateDrainTimeout(t)
+	s.validatePriorityClasses(t.PriorityClasses)
+	s.validateQuotas(t)
 	s.validateWays(e, "tenants", Tenant{Allow: t.Allow, AllowFrom: t.AllowFrom})
 	sameNames(s, "tenants.namespaces", t.Namespaces, func(n Tenant) string { return n.Name }, "a namespace has one set of rules", "join the two")
 	for i, n := range t.Namespaces {
@@ -44,6 +48,8 @@ func (s *source) validateTenants(e *Estate) {
 				"choose another name")
 		}
 		s.validateWays(e, path, n)
+		s.validateTenantPeople(e, path, n)
+		s.validateTenantGroups(path+".groups", n.Groups)
 	}
 }
 
@@ -85,6 +91,62 @@ func (s *source) validateDrainTimeout(t *Tenants) {
 	if written && (t.Drain() < time.Second || t.Drain() > longestDrainTimeout) {
 		s.refuse(path, quoted(t.DrainTimeout)+" is not a time from 1s to 1h", "the drain of each node waits that long for the pods of tenants",
 			"write a number and s, m or h, such as 5m")
+	}
+}
+
+func (s *source) validatePriorityClasses(names []string) {
+	const path = "tenants.priorityClasses"
+	s.noRepeat(path, names)
+	for i, name := range names {
+		switch here := indexed(path, i); {
+		case len(validation.IsDNS1123Subdomain(name)) > 0:
+			s.refuse(here, quoted(name)+" cannot be a PriorityClass", "a class has small letters, digits, dashes and dots, and there is no wildcard",
+				"name each class, such as batch")
+		case strings.HasPrefix(name, "system-"):
+			s.refuse(here, quoted(name)+" is for the cluster's own programs", "a tenant's pod would push those off their nodes", "remove it")
+		}
+	}
+}
+
+func (s *source) validateTenantPeople(e *Estate, tenantPath string, t Tenant) {
+	path := tenantPath + ".people"
+	s.noRepeat(path, t.People)
+	if s.silenced("people") {
+		return
+	}
+	var names []string
+	for _, p := range e.People {
+		names = append(names, p.Name)
+	}
+	for i, name := range t.People {
+		here := indexed(path, i)
+		switch at := slices.Index(names, name); {
+		case at < 0:
+			s.refuse(here, quoted(name)+" is not one of people", "bastide binds a person by their key",
+				suggest(name, names, "add them to people with their name and keys, or remove the name"))
+		case e.People[at].Admin():
+			s.refuse(here, quoted(name)+" is an admin", "an admin works in every namespace, so this would limit nothing",
+				"remove the name here, or their role in people")
+		case len(e.People[at].Groups) > 0:
+			s.refuse(here, quoted(name)+" has groups", "such a person has only the rights of their groups",
+				"remove their groups in people, or name one of those in "+tenantPath+".groups instead")
+		}
+	}
+}
+
+func (s *source) validateTenantGroups(path string, groups []string) {
+	s.noEmpty(path, groups, "a group such as oidc:acme")
+	s.noRepeat(path, groups)
+	for i, group := range groups {
+		switch owner, _, _ := strings.Cut(group, ":"); {
+		case !strings.Contains(group, ":"):
+		case owner == "system" || owner == "kubeadm":
+			s.refuse(indexed(path, i), quoted(group)+" belongs to Kubernetes", "it would let in nodes, other tenants' pods, or everybody",
+				"write a group of your own")
+		case owner == "bastide":
+			s.refuse(indexed(path, i), quoted(group)+" belongs to bastide", "such groups hold the rights of single people",
+				"name the person in the tenant's people")
+		}
 	}
 }
 
@@ -141,6 +203,9 @@ func (s *source) validateAllow(e *Estate, path string, a Allow) {
 		s.refuse(path+".cidr", "is link-local", "the metadata service is there, and stays closed to tenants", "remove the rule")
 	case a.CIDR.IsValid() && (InRange(a.CIDR.Prefix, e.Network.Pods.Prefix) || InRange(a.CIDR.Prefix, e.Network.Services.Prefix)):
 		s.refuse(path+".cidr", "has addresses of pods or Services", "Cilium knows those by their labels, so a range opens none", "write namespace: NAME instead")
+	}
+	if a.Ports != nil && len(a.Ports) == 0 {
+		s.refuse(path+".ports", "is empty", noPorts.blank, noPorts.fill)
 	}
 	s.oneOf(path+".protocol", a.Protocol, allowProtocols, "it is the protocol of the ports")
 	if a.Protocol != "" && len(a.Ports) == 0 && !s.silenced(path+".ports") {

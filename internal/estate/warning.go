@@ -45,8 +45,12 @@ func (e *Estate) Warnings() Problems {
 	e.peopleWarnings(warn)
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)
+	if e.Edge.Serves() && !e.Public() && e.Edge.Pools != nil && len(e.Edge.Pools) == 0 {
+		warn("edge.pools", "is empty", "it does not switch the proxy off: Kubernetes then chooses its nodes", "name pools, or remove the line")
+	}
 	e.proxyWarning(warn)
 	e.taintWarnings(warn)
+	e.tenantWarnings(warn)
 	for i, r := range e.Admin.CIDRs {
 		if r.IsValid() && r.Bits() < wideAdmin && r.Bits() >= widestAdmin {
 			warn(indexed("admin.cidrs", i), fmt.Sprintf("%s admits %d addresses", r, 1<<(32-r.Bits())),

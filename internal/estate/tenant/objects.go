@@ -26,6 +26,29 @@ func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstruc
 	for _, g := range append([]guard{podGuard(e)}, otherGuards(e)...) {
 		all = append(all, g.policy(), g.binding())
 	}
+	for _, g := range memberGuards(e) {
+		all = append(all, g.policy(), g.binding())
+	}
+	for _, g := range quotaGuards(e.Tenants) {
+		all = append(all, g.policy(), g.binding())
+	}
+	if e.Edge.Serves() {
+		for _, role := range routeRoles() {
+			all = append(all, role)
+		}
+	}
+	for _, name := range e.Tenants.Names() {
+		t := e.Tenants.Of(name)
+		if t.DefaultLimits != nil {
+			all = append(all, limitRange(t))
+		}
+		if t.Quota != nil {
+			all = append(all, resourceQuota(name, *t.Quota))
+		}
+		if subjects := memberSubjects(e, t); len(subjects) > 0 {
+			all = append(all, memberBinding(name, subjects))
+		}
+	}
 	if Mutates(e) {
 		all = append(all, mutation(e), mutationBinding())
 	}

@@ -17,6 +17,11 @@ func checkTenants(ctx context.Context, s *session.Session, v *session.Survey) sc
 		defer api.Close()
 		found, err = addons.FindLoose(ctx, api, s.Estate, s.Config().Path)
 	}
+	if err == nil {
+		var unlimited []addons.Loose
+		unlimited, err = addons.FindWithoutQuota(ctx, api, s.Estate, s.Config().Path)
+		found = append(found, unlimited...)
+	}
 	if err != nil {
 		c.Unread = "the namespaces of tenants could not be read: " + err.Error()
 	}

@@ -87,6 +87,20 @@ func (a answers) Serves() bool { return a.Host != none }
 // HasTenant says whether the estate gets a tenant, and a pool for it.
 func (a answers) HasTenant() bool { return a.Tenant != none }
 
+// Quota leaves a tenant at most half of a worker's processors and three eighths of its memory. The rest is for the
+// node's own programs, and for a second tenant.
+func (a answers) Quota() estate.Quota {
+	q := estate.ModestQuota()
+	if t := estate.TypeOf(a.WorkerType); t.Cores > 0 {
+		q.CPU = min(q.CPU, estate.CPU(t.Cores)*estate.Core/2)
+		q.Memory = min(q.Memory, t.Memory/estate.MiB*3/8*estate.MiB)
+	}
+	return q
+}
+
+// DefaultLimits are those of a tenant's containers.
+func (answers) DefaultLimits() estate.Limits { return estate.ModestLimits() }
+
 // ZoneOfHost is by default the domain that its owner has registered.
 func (a answers) ZoneOfHost() string {
 	registered, _ := publicsuffix.EffectiveTLDPlusOne(a.Host) // the file's rules say what is wrong with a host

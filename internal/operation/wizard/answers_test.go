@@ -1,6 +1,12 @@
 package wizard
 
-import "testing"
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"bastide/internal/estate"
+)
 
 func TestAnswersInAnySpellingGiveOneFile(t *testing.T) {
 	const recipient = "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8"
@@ -50,6 +56,38 @@ func TestAnEdgeAndATenant(t *testing.T) {
 			}
 			if e.DNS.Zone != zone || e.Edge.Hosts[0].Name != host || e.Tenants.Names()[0] != "123" || e.Has("web", "siderolabs/gvisor") {
 				t.Errorf("%s, %s: %+v, %+v, %+v", mode, host, e.DNS, e.Edge, e.Tenants)
+			}
+		}
+	}
+}
+
+func TestATenantGetsAQuotaThatFitsItsNode(t *testing.T) {
+	for _, mode := range []string{"private", "public"} {
+		for _, worker := range []string{"PLAY2-MICRO", "PLAY2-PICO", "DEV1-S", "EM-A116X-SSD"} {
+			a := defaults("demo", "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8")
+			a.Mode = mode
+			a.Tenant = "acme"
+			a.WorkerType = worker
+			_, e, err := a.file()
+			if err != nil {
+				t.Fatalf("%s, %s: %v", mode, worker, err)
+			}
+			for _, w := range e.Warnings() {
+				if strings.HasPrefix(w.Path, "tenants") {
+					t.Errorf("%s, %s: %v", mode, worker, w)
+				}
+			}
+			q := *e.Tenants.Quota
+			node := estate.TypeOf(worker)
+			if node.Cores > 0 && (2*q.CPU > estate.CPU(node.Cores)*estate.Core || 2*q.Memory > node.Memory) {
+				t.Errorf("%s: %+v is more than half of the node", worker, q)
+			}
+			if (q.Storage[estate.BlockClass] > 0) != e.Addons.Storage.On() {
+				t.Errorf("%s: the storage is %v", mode, q.Storage)
+			}
+			q.Storage = nil
+			if worker == "PLAY2-MICRO" && !reflect.DeepEqual(q, estate.ModestQuota()) {
+				t.Errorf("the default worker gets %+v, and not the defaults of the manual", q)
 			}
 		}
 	}

@@ -1,0 +1,103 @@
+package addons
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
+	"bastide/internal/kube"
+)
+
+// awaitQuotas waits until the quotas of tenants count. Admission reads only their status, which a controller writes.
+func (r *rollout) awaitQuotas(ctx context.Context) error {
+	if r.name != estate.TenantsName {
+		return nil
+	}
+	quotas := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return o.GetKind() != "ResourceQuota" })
+	return each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
+		return r.insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
+			return completeQuota(ctx, r.api, "/api/v1/namespaces/"+o.GetNamespace()+"/resourcequotas/"+o.GetName())
+		})
+	})
+}
+
+// completeQuota starts the count of each kind that the controller does not know yet. The controller looks again only
+// five minutes after a kind has arrived. Until then, Kubernetes would refuse each such object, also the edge's routes.
+func completeQuota(ctx context.Context, api *kube.Client, uri string) error {
+	var have core.ResourceQuota
+	if err := api.Get(ctx, uri, &have); err != nil {
+		return err
+	}
+	if !equality.Semantic.DeepEqual(have.Spec.Hard, have.Status.Hard) {
+		return errors.New("kube-controller-manager has not counted what the namespace uses")
+	}
+	var change struct {
+		Metadata metav1.ObjectMeta        `json:"metadata"`
+		Status   core.ResourceQuotaStatus `json:"status"`
+	}
+	change.Metadata.ResourceVersion = have.ResourceVersion
+	change.Status.Used = core.ResourceList{}
+	for name := range have.Status.Hard {
+		if _, counted := have.Status.Used[name]; !counted {
+			change.Status.Used[name] = apiresource.Quantity{}
+		}
+	}
+	if len(change.Status.Used) == 0 {
+		return nil
+	}
+	if err := api.Patch(ctx, uri+"/status", change); err != nil {
+		return fmt.Errorf("its status was not written: %s", kube.Why(err)) // also a conflict is worth another try
+	}
+	return nil
+}
+
+// outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its namespace
+// stays, and its pods keep running, so they must not get more than they had.
+func outlivesTenant(all []addOn, r ref) bool {
+	if r.Name != tenant.OwnName || r.Kind != "ResourceQuota" && r.Kind != "LimitRange" {
+		return false
+	}
+	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.TenantsName })
+	if i < 0 {
+		return false
+	}
+	listed, _ := namespaceIn(all[i:i+1], r.Namespace)
+	return listed == nil
+}
+
+// FindWithoutQuota finds the namespaces that have the label of tenants, but neither an entry in the file nor a quota.
+// env is the environment's path, for the commands.
+func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate, env string) ([]Loose, error) {
+	if e.Tenants == nil || !e.Tenants.AnyQuota() { // validate warns of a file without one
+		return nil, nil
+	}
+	namespaces, err := ListTenants(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	quotas, err := kube.List[core.ResourceQuota](ctx, api, "/api/v1/resourcequotas", nil)
+	if err != nil {
+		return nil, err
+	}
+	var out []Loose
+	for _, name := range namespaces {
+		hasQuota := slices.ContainsFunc(quotas, func(q core.ResourceQuota) bool { return q.Namespace == name })
+		if !hasQuota && !slices.Contains(e.Tenants.Names(), name) {
+			out = append(out, Loose{
+				What: "Namespace " + name,
+				Why:  "it has the label " + estate.TenantLabel + " and no quota, because the file does not list it",
+				Fix: "add {name: " + name + "} to tenants.namespaces; before the next up, let bastide manage the namespace: " +
+					kubectl(env, "annotate", "--overwrite", "namespace", name, managed+"=yes"),
+			})
+		}
+	}
+	return out, nil
+}

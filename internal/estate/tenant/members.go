@@ -1,0 +1,104 @@
+package tenant
+
+import (
+	"fmt"
+	"slices"
+
+	admission "k8s.io/api/admissionregistration/v1"
+	rbac "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/estate"
+)
+
+// The policies that keep those who work in a namespace within what the file gives them.
+const (
+	BindingsPolicy = prefix + "-bindings"
+	OwnedPolicy    = prefix + "-owned"
+)
+
+// memberRole is a role of Kubernetes. The role edit would not do, because many charts have a Role and its binding.
+const memberRole = "admin"
+
+// memberSubjects are those who work in a tenant's namespace. A person is bound by their own group, as in all of bastide's
+// bindings, so that the certificate of an earlier namesake gets nothing.
+func memberSubjects(e *estate.Estate, t estate.Tenant) []rbac.Subject {
+	groups := slices.Clone(t.Groups)
+	for _, p := range e.People {
+		if slices.Contains(t.People, p.Name) {
+			groups = append(groups, p.Group())
+		}
+	}
+	slices.Sort(groups)
+	var out []rbac.Subject
+	for _, group := range groups {
+		out = append(out, rbac.Subject{APIGroup: rbac.GroupName, Kind: rbac.GroupKind, Name: group})
+	}
+	return out
+}
+
+func memberBinding(namespace string, subjects []rbac.Subject) rbac.RoleBinding {
+	return rbac.RoleBinding{
+		TypeMeta:   metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "RoleBinding"},
+		ObjectMeta: metav1.ObjectMeta{Name: OwnName, Namespace: namespace},
+		RoleRef:    rbac.RoleRef{APIGroup: rbac.GroupName, Kind: "ClusterRole", Name: memberRole},
+		Subjects:   subjects,
+	}
+}
+
+// mayEverywhere holds if the user may do something with the request's resource in all namespaces. That is true of admins and
+// of the cluster's controllers, and of no tenant.
+func mayEverywhere(verb string) string {
+	return fmt.Sprintf("authorizer.group(request.resource.group).resource(request.resource.resource).check(%q).allowed()", verb)
+}
+
+func memberGuards(e *estate.Estate) []guard {
+	out := []guard{bindingGuard(), ownedGuard()}
+	if e.Edge.Serves() {
+		out = append(out, routeGuard(e.Edge))
+	}
+	return out
+}
+
+// bindingGuard keeps a member from giving rights to people, themselves included. Those would outlast the file's list.
+func bindingGuard() guard {
+	const own = "s.kind == 'ServiceAccount' && s.?namespace.orValue('') in ['', request.namespace]"
+	const before = "oldObject != null && s in oldObject.?subjects.orValue([])"
+	return guard{
+		name:      BindingsPolicy,
+		resources: []admission.NamedRuleWithOperations{writes(rbac.GroupName, "rolebindings")},
+		checks: []check{{
+			"object.?subjects.orValue([]).all(s, " + own + " || " + before + ") || " + mayEverywhere("create"),
+			"a tenant gives rights only to the ServiceAccounts of its namespace; " +
+				"the owner of the cluster names people and groups in tenants.namespaces",
+		}, {
+			fmt.Sprintf("oldObject != null || object.metadata.name != %q || %s", OwnName, mayEverywhere("create")),
+			"bastide keeps this name for the people of the estate's file; choose another one",
+		}},
+	}
+}
+
+// ownedGuard protects what bastide writes into a tenant's namespace. It holds even if the owner has bound a wider role there.
+// A tenant who changed such an object would also stop upgrades in the window, because the cluster would differ from the file.
+func ownedGuard() guard {
+	rules := []admission.NamedRuleWithOperations{
+		writes("", "resourcequotas", "resourcequotas/status", "limitranges"),
+		writes(rbac.GroupName, "rolebindings"),
+		writes(gatewayGroup, "httproutes"),
+	}
+	for i := range rules {
+		rules[i].Operations = append(rules[i].Operations, admission.Delete)
+	}
+	const status = "request.?subResource.orValue('') == 'status' && " +
+		"authorizer.group('').resource('resourcequotas').subresource('status').check('update').allowed()"
+	return guard{
+		name:      OwnedPolicy,
+		resources: rules,
+		only: fmt.Sprintf(`(oldObject == null ? object : oldObject).metadata.?name.orValue('') == %q ||
+			oldObject != null && oldObject.metadata.?annotations[?'bastide/managed'].hasValue()`, OwnName),
+		checks: []check{{
+			status + " || " + mayEverywhere("delete"),
+			"this object comes from the estate's file; ask the owner of the cluster to change it there",
+		}},
+	}
+}

@@ -1,0 +1,72 @@
+package tenant
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	admission "k8s.io/api/admissionregistration/v1"
+	rbac "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/estate"
+)
+
+// RoutesPolicy is the name of the policy for HTTPRoutes. An estate has it if it has edge.hosts.
+const RoutesPolicy = prefix + "-routes"
+
+const gatewayGroup = "gateway.networking.k8s.io"
+
+// routeRoles add HTTPRoutes to Kubernetes's roles. The role edit includes view, and admin includes edit.
+func routeRoles() []rbac.ClusterRole {
+	role := func(into string, verbs ...string) rbac.ClusterRole {
+		return rbac.ClusterRole{
+			TypeMeta: metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "ClusterRole"},
+			ObjectMeta: metav1.ObjectMeta{
+				Name:   "bastide:routes:" + into,
+				Labels: map[string]string{rbac.GroupName + "/aggregate-to-" + into: "true"},
+			},
+			Rules: []rbac.PolicyRule{{APIGroups: []string{gatewayGroup}, Resources: []string{"httproutes"}, Verbs: verbs}},
+		}
+	}
+	return []rbac.ClusterRole{
+		role("view", "get", "list", "watch"),
+		role("edit", "create", "update", "patch", "delete", "deletecollection"),
+	}
+}
+
+// routeGuard keeps a tenant's routes on its own hosts. The edge's listeners do that too, but in silence, and another
+// Gateway of the owner's may take the routes of any namespace.
+func routeGuard(g estate.Edge) guard {
+	hosts := map[string][]string{}
+	for _, h := range g.Hosts {
+		if namespace := h.RouteNamespace(); namespace != "" {
+			hosts[namespace] = append(hosts[namespace], h.Name)
+		}
+	}
+	var entries []string
+	for _, namespace := range slices.Sorted(maps.Keys(hosts)) {
+		entries = append(entries, fmt.Sprintf("%q: %s", namespace, list(hosts[namespace]...)))
+	}
+	edge := fmt.Sprintf(`p.?group.orValue(%q) == %[1]q && p.?kind.orValue('Gateway') == 'Gateway' &&
+		p.?namespace.orValue('') == %q && p.name == %q`, gatewayGroup, estate.EdgeNamespace, estate.EdgeName)
+	return guard{
+		name:      RoutesPolicy,
+		resources: []admission.NamedRuleWithOperations{writes(gatewayGroup, "httproutes")},
+		only:      "(oldObject == null || object.spec != oldObject.spec) && !" + mayEverywhere("create"),
+		variables: []admission.Variable{
+			variable("hosts", "dyn({"+strings.Join(entries, ", ")+"})[?request.namespace].orValue([])"),
+			variable("parents", "object.spec.?parentRefs.orValue([])"),
+		},
+		checks: []check{
+			{"size(variables.hosts) > 0", "this tenant has no host; ask the owner of the cluster to name its namespace in edge.hosts"},
+			{"size(variables.parents) > 0 && variables.parents.all(p, " + edge + ")",
+				fmt.Sprintf("a tenant's route belongs to the edge; write parentRefs: [{name: %s, namespace: %s}]", estate.EdgeName, estate.EdgeNamespace)},
+			{"variables.parents.all(p, !has(p.sectionName) || p.sectionName in variables.hosts)",
+				"each listener of the edge has the name of its host, and this one is not the tenant's; remove sectionName"},
+			{"object.spec.?hostnames.orValue([]).all(host, host in variables.hosts)",
+				"a tenant's route takes only the hosts that edge.hosts gives its namespace; write those, or remove hostnames for all of them"},
+		},
+	}
+}

@@ -1,0 +1,84 @@
+package estate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// tenantWarnings are about tenants that can hurt the estate, or that cannot work.
+func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
+	t := e.Tenants
+	if t == nil {
+		return
+	}
+	e.noQuotaWarning(warn)
+	if t.DrainTimeout == "" {
+		warn("tenants.drainTimeout", "is missing", "any tenant can stop the drain of a node, and so every upgrade of Talos",
+			"write `drainTimeout: 5m` under tenants")
+	}
+	if !slices.ContainsFunc(e.Pools, func(p Pool) bool { return slices.Contains(t.Pools, p.Name) && max(p.Count, p.MaxCount) > 0 }) {
+		warn("tenants.pools", "has no nodes", "the pods of tenants run nowhere else, so they would wait for ever",
+			"write `count: 1` in the pool "+strings.Join(t.Pools, " or "))
+	}
+	classWarnings("tenants.quota", t.Quota, warn)
+	for i, n := range t.Namespaces {
+		path := indexed("tenants.namespaces", i)
+		classWarnings(path+".quota", n.Quota, warn)
+		e.groupWarnings(path+".groups", n.Groups, warn)
+	}
+}
+
+func (e *Estate) noQuotaWarning(warn func(path, what, why, hint string)) {
+	t := e.Tenants
+	without := slices.DeleteFunc(t.Names(), func(name string) bool { return t.Of(name).Quota != nil })
+	if len(t.Namespaces) == 0 {
+		warn("tenants.namespaces", "names no tenant", "a namespace that you label by hand gets no quota, so it can fill the nodes and etcd",
+			"list each tenant there, as in `namespaces: [{name: acme}]`")
+	}
+	if len(without) == 0 {
+		return
+	}
+	q := ModestQuota()
+	fields := fmt.Sprintf("cpu: %s, memory: %s, ephemeralStorage: %s, pods: %d", q.CPU, q.Memory, q.EphemeralStorage, *q.Pods)
+	why := "a tenant can fill the nodes and etcd"
+	if e.Addons.Storage.On() {
+		fields += ", storage: {" + BlockClass + ": 20GiB}"
+		why += ", and order volumes of any size on your bill"
+	}
+	warn("tenants.quota", "is missing for "+strings.Join(without, ", "), why, "write `quota: {"+fields+"}` under tenants")
+}
+
+// classWarnings cannot refuse a class that it does not know, because any add-on may bring it.
+func classWarnings(path string, q *Quota, warn func(path, what, why, hint string)) {
+	if q == nil {
+		return
+	}
+	for _, class := range slices.Sorted(maps.Keys(q.Storage)) {
+		here := keyed(path+".storage", class)
+		switch near := Nearest(class, []string{BlockClass, RetainClass}); {
+		case class == RetainClass && q.Storage[class] > 0:
+			warn(here, "does not limit what the tenant costs", "the volume of a deleted claim stays on your bill, and no longer counts",
+				"write "+BlockClass+" instead, unless you trust the tenant")
+		case near != "" && near != class:
+			warn(here, "is not a class that bastide brings", "the tenant gets nothing of a class that the quota does not name",
+				"did you mean "+near+"?")
+		}
+	}
+}
+
+// groupWarnings finds groups of the identity provider that lack its prefix.
+func (e *Estate) groupWarnings(path string, groups []string, warn func(path, what, why, hint string)) {
+	oidc := e.Kubernetes.OIDC
+	if oidc == nil {
+		return
+	}
+	for i, group := range groups {
+		inFile := slices.ContainsFunc(e.People, func(p Person) bool { return slices.Contains(p.Groups, group) })
+		if !inFile && !strings.HasPrefix(group, oidc.Prefix) {
+			warn(indexed(path, i), quoted(group)+" is nobody's group", "the groups of the identity provider begin with "+oidc.Prefix,
+				"write "+quoted(oidc.Prefix+group))
+		}
+	}
+}
