@@ -105,6 +105,7 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 			continue
 		}
 		out.Warnings = append(out.Warnings, leftAlone(a, seen)...)
+		out.Warnings = append(out.Warnings, l.strandedPods(ctx, api, a, seen)...)
 		if o, exists := describe(a, seen); exists || len(a.hooks) > 0 && len(known[a.name].objects) > 0 {
 			if known[a.name].given {
 				o.Owner = "Argo CD"

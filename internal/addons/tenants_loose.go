@@ -2,6 +2,7 @@ package addons
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -125,4 +126,56 @@ func podAdvice(e *estate.Estate, p core.Pod) string {
 
 func kubectl(env string, args ...string) string {
 	return shell.Command(slices.Concat([]string{"bastide", "door", env, "--", "kubectl"}, args)...)
+}
+
+// strandedPods warns of tenants' pods that break a rule, if the plan changes an admission policy. Such pods keep running,
+// so without the warning the user would first notice at the next drain, when they do not come back.
+func (l *Layer) strandedPods(ctx context.Context, api *kube.Client, a addOn, sights []seen) []string {
+	if a.name != estate.TenantsName || l.Estate.Tenants == nil {
+		return nil
+	}
+	changes := false
+	for i, o := range a.objects {
+		if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") && (!sights[i].exists || len(sights[i].changes) > 0) {
+			changes = true
+		}
+	}
+	if !changes {
+		return nil
+	}
+	names, err := harmfulPods(ctx, api, l.Estate)
+	if err != nil {
+		return []string{"could not find out whether the rules for tenants refuse pods that run today: " + err.Error()}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	const shown = 5
+	if len(names) > shown {
+		names = append(names[:shown], fmt.Sprintf("and %d more", len(names)-shown))
+	}
+	return []string{"the rules for tenants refuse pods like " + strings.Join(names, ", ") +
+		"; these keep running, but do not come back after a drain; bastide doctor says what to change in them"}
+}
+
+func harmfulPods(ctx context.Context, api *kube.Client, e *estate.Estate) ([]string, error) {
+	namespaces, err := ListTenants(ctx, api)
+	if err != nil || len(namespaces) == 0 {
+		return nil, err
+	}
+	pods, err := TenantPods(ctx, api, namespaces)
+	if err != nil {
+		return nil, err
+	}
+	defaultClass, err := defaultPriorityClass(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, p := range pods {
+		if len(tenant.Harms(e, p, defaultClass)) > 0 {
+			names = append(names, p.Namespace+"/"+p.Name)
+		}
+	}
+	return names, nil
 }

@@ -90,8 +90,11 @@ func (c tenancy) findsHarm() {
 	workload := workloadsWith(spec)[0]
 	c.create(inNamespace("hand", workload.uri), workload.body)
 	c.create(inNamespace("hand", ingressURI), plainIngress)
+	const warning = "the rules for tenants refuse pods like hand/harmful, hand/placed; these keep running"
+	c.says(c.warnings(), warning)
 	c.up()
 	c.settle()
+	c.says(c.warnings(), "!"+warning)
 
 	deployment := inNamespace("hand", workload.uri) + "/x"
 	c.admit("eve", http.MethodPatch, deployment, "{spec: {replicas: 0}}")
@@ -110,6 +113,12 @@ func (c tenancy) findsHarm() {
 	if found := c.loose(); len(found) > 0 {
 		c.t.Errorf("after the advice: %v", found)
 	}
+}
+
+// warnings are those of plan.
+func (c tenancy) warnings() string {
+	_, _, live := c.survey(c.t.Context())
+	return strings.Join(live.Warnings, "\n")
 }
 
 // keepsManaged shows that a tenant cannot make the estate differ from its file.
