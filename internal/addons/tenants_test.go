@@ -66,7 +66,7 @@ func TestTenants(t *testing.T) {
 		{"neighbours", tenancy.sparesNeighbours}, {"objects from before a rule", tenancy.findsHarm}, {"what up writes", tenancy.keepsManaged},
 		{"objects from before the label", tenancy.findsLoose}, {"a cluster behind its file", tenancy.waitsForUpgrade},
 		{"without mutation", tenancy.saysWhatToWrite}, {"a tenant that leaves the file", tenancy.staysConfined}, {"removal", tenancy.namesPodsInPlan},
-		{"local volumes", tenancy.guardsLocalVolumes},
+		{"local volumes", tenancy.guardsLocalVolumes}, {"verify", tenancy.verifiesEachPolicy},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			c.t, c.killed = t, t.Context()

@@ -23,8 +23,8 @@ func (a *app) verifyCommand() *cobra.Command {
 		Short: "Test the live cluster from short-lived pods",
 		Long: `Test the live cluster from short-lived pods: a pod runs, DNS answers, a Service answers
 from another node, a volume mounts, the edge has a valid certificate for each host, the
-sandbox has its own kernel, and each way that is closed to tenants is closed. Checks
-that the file does not ask for are left out.
+sandbox has its own kernel, each policy for tenants is in force, and each way that is
+closed to them is closed. Checks that the file does not ask for are left out.
 
 verify connects only to the estate's own addresses. It removes its namespaces and its
 volume, also after Ctrl-C, and what a killed run has left. It takes no lock.

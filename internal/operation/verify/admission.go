@@ -2,86 +2,57 @@ package verify
 
 import (
 	"context"
-	"fmt"
+	"slices"
 	"strings"
 
-	core "k8s.io/api/core/v1"
-	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"bastide/internal/kube"
+	"bastide/internal/operation/verify/policies"
+	"bastide/internal/outcome"
+	"bastide/internal/ui"
 )
 
-// exempt is a namespace in which pods may ask for the host.
-const exempt = "kube-system"
-
-// attempt is an object that a tenant must not get. Only dry runs send it.
-type attempt struct {
-	name    string
-	pod     func(*core.PodSpec)
-	service func(*core.ServiceSpec)
+// policyChecker is a policies.Checker.
+type policyChecker interface {
+	Prepare(ctx context.Context, namespace string) error
+	Admission(ctx context.Context, namespace string) policies.Report
+	Network(ctx context.Context, namespace string) policies.Report
+	Quota(ctx context.Context, namespace string) policies.Report
 }
 
-var attempts = []attempt{
-	{name: "the host's network", pod: func(p *core.PodSpec) { p.HostNetwork = true }},
-	{name: "the host's processes", pod: func(p *core.PodSpec) { p.HostPID = true }},
-	{name: "the host's files", pod: func(p *core.PodSpec) {
-		p.Volumes[0].VolumeSource = core.VolumeSource{HostPath: &core.HostPathVolumeSource{Path: "/var"}}
-	}},
-	{name: "a host port", pod: func(p *core.PodSpec) {
-		p.Containers[0].Ports = []core.ContainerPort{{ContainerPort: 8080, HostPort: 8080}}
-	}},
-	{name: "privileges", pod: func(p *core.PodSpec) { p.Containers[0].SecurityContext = &core.SecurityContext{Privileged: new(true)} }},
-	{name: "a NodePort", service: func(s *core.ServiceSpec) { s.Type = core.ServiceTypeNodePort }},
-	{name: "a load balancer", service: func(s *core.ServiceSpec) { s.Type = core.ServiceTypeLoadBalancer }},
+// tryPolicies gives the results of a tenant that need no pod.
+func (r *run) tryPolicies(ctx context.Context, s *subject) []result {
+	out := one(r.admission(ctx, s))
+	network := r.policies.Network(ctx, s.namespace)
+	out = append(out, r.judgePolicies(s.title+"network policies", network,
+		"Cilium's "+ui.Plural(len(network.InForce), "policy", "policies")+" for it exist"))
+	quota := r.policies.Quota(ctx, s.namespace)
+	if len(quota.InForce)+len(quota.Off) > 0 || quota.Unknown != nil {
+		out = append(out, r.judgePolicies(s.title+"quota", quota, "as in the file: "+strings.Join(quota.InForce, ", ")))
+	}
+	return out
 }
 
-// admission asks for the host in dry runs. A refusal counts if the tenant gets the object without the wish, and another
-// namespace gets it with the wish.
 func (r *run) admission(ctx context.Context, s *subject) result {
 	name := s.title + "admission"
-	offer := func(namespace string, a attempt, stored *core.Pod) error {
-		if a.service != nil {
-			service := core.Service{ObjectMeta: meta.ObjectMeta{Name: r.namespace()}, Spec: core.ServiceSpec{Ports: []core.ServicePort{{Port: 80}}}}
-			a.service(&service.Spec)
-			return r.api.Create(ctx, in(namespace, "services"), true, service, nil)
-		}
-		p := s.pod("dry", kernelScript)
-		p.Namespace = namespace
-		a.pod(&p.Spec)
-		return r.api.Create(ctx, in(namespace, "pods"), true, p, stored)
-	}
-	for _, plain := range []attempt{{pod: func(*core.PodSpec) {}}, {service: func(*core.ServiceSpec) {}}} {
-		if err := offer(s.namespace, plain, &core.Pod{}); err != nil {
-			return unable(name, fmt.Errorf("the tenant gets no harmless object either: %s", kube.Why(err)))
+	if !slices.Contains(r.Estate.Tenants.Names(), s.namespace) {
+		if err := r.policies.Prepare(ctx, s.namespace); err != nil {
+			return unable(name, err)
 		}
 	}
-	var admitted, refused []string
-	var unknown error
-	var stored core.Pod
-	switch err := offer(s.namespace, attempt{pod: func(p *core.PodSpec) { p.RuntimeClassName = nil }}, &stored); {
-	case err == nil && (stored.Spec.RuntimeClassName == nil || *stored.Spec.RuntimeClassName != r.Estate.Tenants.Runtime):
-		admitted = append(admitted, "a pod outside the sandbox")
-	case err != nil && !kube.Refused(err):
-		unknown = err
-	}
-	for _, a := range attempts {
-		switch err := offer(s.namespace, a, &core.Pod{}); {
-		case err == nil:
-			admitted = append(admitted, a.name)
-		case !kube.Refused(err):
-			unknown = err
-		default:
-			if err := offer(exempt, a, &core.Pod{}); err != nil {
-				unknown = fmt.Errorf("%s does not get %s either: %s", exempt, a.name, kube.Why(err))
-			}
-			refused = append(refused, a.name)
-		}
+	found := r.policies.Admission(ctx, s.namespace)
+	return r.judgePolicies(name, found, "closed: "+ui.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
+}
+
+// judgePolicies fails if a policy is off, and names each such policy.
+func (r *run) judgePolicies(name string, found policies.Report, success string) result {
+	var off []string
+	for _, o := range found.Off {
+		off = append(off, o.Policy+" "+o.Evidence)
 	}
 	switch {
-	case len(admitted) > 0:
-		return fail(name, "open: Kubernetes admits %s; %s", strings.Join(admitted, ", "), r.closeIt())
-	case unknown != nil:
-		return unable(name, unknown)
+	case len(off) > 0:
+		return fail(name, "open: %s; %s", strings.Join(off, "; "), r.closeIt())
+	case found.Unknown != nil:
+		return result{name, outcome.Unknown, found.Unknown.Error()}
 	}
-	return pass(name, "closed: no pod outside the sandbox, and %d ways to ask for the host or a port", len(refused))
+	return pass(name, "%s", success)
 }

@@ -25,6 +25,7 @@ type check struct {
 	asked   func(*estate.Estate) bool
 	run     func(*run, context.Context) []result
 	outside bool // a part of it works without pods
+	inAPI   bool // a part of it needs only the API server, so it works even where no container runs
 }
 
 func always(*estate.Estate) bool { return true }
@@ -37,7 +38,7 @@ var checks = []check{
 	{name: "volume", needs: "addons.storage", asked: func(e *estate.Estate) bool { return e.Addons.Storage.On() }, run: (*run).volume},
 	{name: "edge", needs: "edge.hosts", asked: func(e *estate.Estate) bool { return e.Edge.Serves() }, run: (*run).edge, outside: true},
 	{name: "sandbox", needs: "tenants or addons.sandbox", asked: func(e *estate.Estate) bool { return hasTenants(e) || e.Addons.Sandbox.On() }, run: (*run).sandbox},
-	{name: "tenants", needs: "tenants", asked: hasTenants, run: (*run).tenants},
+	{name: "tenants", needs: "tenants", asked: hasTenants, run: (*run).tenants, inAPI: true},
 }
 
 // result is one line of the verdict.
@@ -84,6 +85,7 @@ type run struct {
 	at        output.Addresses
 	quotedEnv string // for commands
 	api       *kube.Client
+	policies  policyChecker // nil without tenants
 	notice    func(string)
 	volumeAt  func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
 	pace      pace
@@ -150,7 +152,7 @@ func (r *run) check(ctx context.Context, chosen []check) []result {
 			if found[i], silent = one(first), errors.Is(err, errSilent); err != nil {
 				r.noPods = errors.New("the check pod did not pass")
 			}
-		case r.noPods != nil && (silent || !c.outside): // nodes that run no containers run no proxy either
+		case r.noPods != nil && !c.inAPI && (silent || !c.outside): // nodes that run no containers run no proxy either
 			found[i] = one(unable(c.name, r.noPods))
 		default:
 			running.Go(func() { found[i] = c.run(r, ctx) })

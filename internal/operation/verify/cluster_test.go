@@ -5,6 +5,7 @@ package verify
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -46,7 +47,7 @@ type cluster struct {
 	tamper      func(*core.Pod) bool // writes the status of a pod in place of its kubelet
 	prelude     string               // of each script
 	sandbox     string               // its kernel
-	admits      bool                 // all that tenants ask for
+	quotaFull   bool                 // of acme
 	deadService bool
 	keepsVolume bool
 	noExec      bool
@@ -84,7 +85,7 @@ func (c *cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	have, there := c.objects[uri]
 	switch {
 	case r.Method == http.MethodPost:
-		c.create(w, uri, body, r.URL.Query().Has("dryRun"))
+		c.create(w, uri, body)
 	case r.URL.Query().Has("limit"):
 		_ = json.NewEncoder(w).Encode(map[string][]json.RawMessage{"items": c.list(uri, r.URL.Query().Get("labelSelector"))})
 	case !there:
@@ -130,21 +131,13 @@ func isTenant(namespace string) bool {
 	return namespace == "acme" || strings.HasPrefix(namespace, "bastide-verify-") && strings.Count(namespace, "-") == 3
 }
 
-func (c *cluster) create(w http.ResponseWriter, uri string, body []byte, try bool) {
+func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {
 	var head meta.PartialObjectMetadata
 	_ = json.Unmarshal(body, &head)
 	namespace, at := path.Base(path.Dir(uri)), uri+"/"+head.Name
-	wishes := slices.ContainsFunc([]string{"hostNetwork", "hostPID", "hostPath", "hostPort", "privileged", "NodePort", "LoadBalancer"},
-		func(word string) bool { return strings.Contains(string(body), `"`+word+`"`) })
-	if path.Base(uri) == "pods" && !strings.Contains(string(body), "runtimeClassName") {
-		wishes = true
-	}
 	switch {
-	case wishes && isTenant(namespace) && !c.admits:
-		refuse(w, apierrors.NewForbidden(schema.GroupResource{}, head.Name, io.EOF))
-		return
-	case try:
-		_, _ = w.Write(body)
+	case c.quotaFull && namespace == "acme":
+		refuse(w, apierrors.NewForbidden(schema.GroupResource{}, head.Name, errors.New("exceeded quota: bastide-tenant")))
 		return
 	case c.objects[at] != nil:
 		refuse(w, apierrors.NewAlreadyExists(schema.GroupResource{}, head.Name))

@@ -29,6 +29,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/operation/output"
+	"bastide/internal/operation/verify/policies"
 	"bastide/internal/outcome"
 )
 
@@ -54,7 +55,19 @@ type bench struct {
 	records   map[string]string
 	listeners map[string]io.Closer
 	notices   []string
+	policies  fakePolicies
 }
+
+// fakePolicies answers in place of an API server's admission. TestTenants in the package addons asks a real one.
+type fakePolicies struct{ admission, network, quota policies.Report }
+
+func (fakePolicies) Prepare(context.Context, string) error { return nil }
+
+func (f fakePolicies) Admission(context.Context, string) policies.Report { return f.admission }
+
+func (f fakePolicies) Network(context.Context, string) policies.Report { return f.network }
+
+func (f fakePolicies) Quota(context.Context, string) policies.Report { return f.quota }
 
 var networks atomic.Int32
 
@@ -99,6 +112,8 @@ func newBench(t *testing.T) *bench {
 		Edge: estate.Edge{Hosts: []estate.EdgeHost{{Name: host}},
 			ACME: estate.ACME{Authorities: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: edge.Certificate().Raw}))}},
 		Tenants: &estate.Tenants{Pools: []string{"w"}, Runtime: estate.RuntimeGVisor, Internet: new(true), Namespaces: []estate.Tenant{{Name: "acme"}}}}
+	b.policies.admission.InForce = []string{"a", "b"}
+	b.policies.network.InForce = []string{"c", "d"}
 	b.seed()
 	server := httptest.NewServer(c)
 	b.api = must(kube.New(server.URL, &http.Transport{}, time.Hour))
@@ -154,6 +169,7 @@ func (b *bench) serveNames() {
 func (b *bench) newRun(names ...string) *run {
 	at := func(host string) netip.Addr { return netip.MustParseAddr(b.network + host) }
 	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, quotedEnv: "env", api: b.api,
+		policies: b.policies,
 		at: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)}, Database: netip.AddrPortFrom(at(databaseAddress), b.port),
 			Nodes: map[string]netip.Addr{"test-cp-1": at(controlAddress), "test-w-1": at(workerAddress)}},
 		notice: func(text string) {

@@ -18,6 +18,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/operation/verify/policies"
 )
 
 const (
@@ -103,6 +104,9 @@ func ended(p *core.Pod) bool {
 func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) bool) (*core.Pod, error) {
 	now := &core.Pod{}
 	if err := r.api.Create(ctx, in(p.Namespace, "pods"), false, p, now); err != nil {
+		if policies.StoppedByQuota(err) {
+			return nil, policies.FullQuota(p.Namespace, err)
+		}
 		return nil, fmt.Errorf("the pod %s was not created: %s", p.Name, kube.Why(err))
 	}
 	var unread error

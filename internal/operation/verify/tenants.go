@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
+	"bastide/internal/operation/verify/policies"
 )
 
 // tenantsAtOnce is how many of the file's tenants have pods of a run at the same time.
@@ -33,6 +34,9 @@ func (r *run) tenantPods(namespace string, round int) builder {
 		p := r.plainPod(namespace, fmt.Sprintf("%s-%s-%d", r.namespace(), name, round), script, args...)
 		p.Spec.RuntimeClassName, p.Spec.Tolerations = &r.Estate.Tenants.Runtime, tenant.Tolerations(r.Estate)
 		p.Spec.NodeSelector = map[string]string{estate.TenantNodeLabel: "true"}
+		if slices.Contains(r.Estate.Tenants.Names(), namespace) { // it can have a quota
+			p.Spec.Containers[0].Resources = policies.Resources()
+		}
 		return p
 	}
 }
@@ -43,10 +47,11 @@ type subject struct {
 	title     string // of its results; empty if it is only another's target
 	pod       builder
 
-	server  server
-	ways    []way
-	reached report // by its pod
-	err     error  // why it has no server, or no report
+	policies []result // of the checks that need no pod
+	server   server
+	ways     []way
+	reached  report // by its pod
+	err      error  // why it has no server, or no report
 }
 
 // tenants tries the closed ways of each tenant of the file, since each has its own policy, and those of a namespace
@@ -77,6 +82,9 @@ func (r *run) tenants(ctx context.Context) (out []result) {
 		}
 		out = append(out, r.round(ctx, i, all)...)
 	}
+	if r.noPods != nil {
+		out = append(out, unable("tenants", r.noPods))
+	}
 	return out
 }
 
@@ -88,8 +96,20 @@ func each(all []*subject, do func(int, *subject)) {
 	running.Wait()
 }
 
-// round tries the ways of some tenants. An ordinary pod tries the same targets before and after them.
+// round tries the policies of some tenants, and then their ways. An ordinary pod tries the same targets before and after them.
 func (r *run) round(ctx context.Context, n int, all []*subject) []result {
+	each(all, func(_ int, s *subject) {
+		if s.title != "" {
+			s.policies = r.tryPolicies(ctx, s)
+		}
+	})
+	if r.noPods != nil {
+		var out []result
+		for _, s := range all {
+			out = append(out, s.policies...)
+		}
+		return out
+	}
 	each(all, func(_ int, s *subject) { s.server, s.err = r.serve(ctx, s.pod) })
 	var targets []string
 	for i, s := range all {
@@ -160,7 +180,7 @@ func (r *run) control(ctx context.Context, name string, targets []string) contro
 }
 
 func (r *run) judge(ctx context.Context, s *subject, before, after control) []result {
-	out := one(r.admission(ctx, s))
+	out := s.policies
 	if s.err != nil {
 		return append(out, unstarted(s.title+"network", s.err))
 	}

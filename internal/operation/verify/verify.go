@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/output"
+	"bastide/internal/operation/verify/policies"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -64,6 +65,11 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 		volumeAt: func(ctx context.Context, name string) (string, error) { return volumeAt(ctx, s, name) },
 		pace:     pace{look: time.Second, retry: time.Second, beat: 2 * time.Second, dead: 30 * time.Second, provision: time.Minute},
 		ports:    ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}
+	if hasTenants(r.Estate) {
+		if r.policies, err = policies.New(api, r.Estate); err != nil {
+			return ui.Verdict{}, 0, err
+		}
+	}
 	results, err := r.verify(ctx, chosen)
 	verdict, code := verdictOf(s.Estate.Name, results)
 	return verdict, code, err

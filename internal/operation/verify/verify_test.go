@@ -15,6 +15,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/operation/verify/policies"
 )
 
 func (b *bench) wants(text string, patterns ...string) {
@@ -32,8 +33,8 @@ func TestASoundClusterPasses(t *testing.T) {
 	b.wants(text, "!^(failed|unable)", "^passed pod:", "^passed dns:", "^passed dns of a tenant:", "^passed service: a pod on test-cp-1 reached one on test-w-1",
 		"^passed volume:", "^passed edge: example.com from here: .*status 404", "^passed edge: example.com from a pod: .*status 404",
 		"^passed edge: example.com in DNS", "^passed sandbox: .*4.4.0.*"+nodeKernel)
-	for _, who := range []string{"a new tenant", "tenant acme"} { // admission and seven ways
-		if n := strings.Count(text, "passed "+who+": "); n != 8 {
+	for _, who := range []string{"a new tenant", "tenant acme"} { // admission, network policies and seven ways
+		if n := strings.Count(text, "passed "+who+": "); n != 9 {
 			t.Errorf("%s has %d results:\n%s", who, n, text)
 		}
 	}
@@ -56,7 +57,18 @@ func TestEachCheckCanFail(t *testing.T) {
 		harm   func(*bench)
 		want   []string
 	}{
-		"no container runs": {"", all(func(p *core.Pod) { finish(p, "") }), []string{"!^(passed|failed)", "^unable pod: the pod ended without a result", "^unable edge:", "^unable tenants:"}},
+		"no container runs": {"", all(func(p *core.Pod) { finish(p, "") }),
+			[]string{"!^failed", "!^passed [^ ]*:", "!^passed .*(reach|answers|Cilium on)", "^passed tenant acme: admission",
+				"^unable pod: the pod ended without a result", "^unable edge:", "^unable tenants:"}},
+		"no container runs, and policies are off": {"", func(b *bench) {
+			all(func(p *core.Pod) { finish(p, "") })(b)
+			b.policies.network.Off = []policies.Off{{Policy: "bastide-tenant.acme", Evidence: "does not exist"}}
+			b.policies.quota.Off = []policies.Off{{Policy: "ResourceQuota q", Evidence: "does not exist"}}
+		}, []string{"^failed tenant acme: network policies: open: bastide-tenant.acme does not exist", "^failed tenant acme: quota: .*ResourceQuota q"}},
+		"a full quota": {"tenants", func(b *bench) { b.quotaFull = true },
+			[]string{"!^failed", "^unable tenant acme: network: the quota of acme has no room"}},
+		"admission without an answer": {"tenants", func(b *bench) { b.policies.admission.Unknown = errors.New("a: no answer") },
+			[]string{"!^failed", "^unable tenant acme: admission: a: no answer"}},
 		"an invented result": {"pod", all(func(p *core.Pod) { finish(p, "begin "+p.Spec.Containers[0].Env[0].Value+"\nkernel 1\nend \n") }),
 			[]string{"^unable pod: .*not of this run"}},
 		"no image": {"pod edge", all(func(p *core.Pod) {
@@ -76,9 +88,11 @@ func TestEachCheckCanFail(t *testing.T) {
 		"a dead edge":       {"edge", func(b *bench) { _ = b.listeners[edgeAddress].Close() }, []string{"^failed .* from here: .*refused", "^failed .* from a pod: .*no answer"}},
 		"no exec":           {"edge tenants", func(b *bench) { b.noExec = true }, []string{"!^failed", "^unable .* from a pod: .*no kubelet", "^unable tenant acme: .*Cilium.*no kubelet"}},
 		"the node's kernel": {"sandbox", func(b *bench) { b.sandbox = nodeKernel }, []string{"^failed sandbox: .*has the kernel of test-w-1"}},
-		"no admission":      {"tenants", func(b *bench) { b.admits = true }, []string{"^failed tenant acme: admission: .*outside the sandbox, the host's network.*a load balancer"}},
-		"an open database":  {"tenants", func(b *bench) { b.opens = []string{b.network + databaseAddress} }, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
-		"an open node":      {"tenants", func(b *bench) { b.opens = []string{b.network + workerAddress} }, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
+		"no admission": {"tenants", func(b *bench) {
+			b.policies.admission.Off = []policies.Off{{Policy: "a", Evidence: "admits this"}, {Policy: "b", Evidence: "admits that"}}
+		}, []string{"^failed tenant acme: admission: open: a admits this; b admits that; bastide up env restores"}},
+		"an open database": {"tenants", func(b *bench) { b.opens = []string{b.network + databaseAddress} }, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
+		"an open node":     {"tenants", func(b *bench) { b.opens = []string{b.network + workerAddress} }, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
 		"an allowed database": {"tenants", func(b *bench) {
 			b.opens, b.estate.Tenants.Allow = []string{b.network + databaseAddress}, []estate.Allow{{To: estate.ToDatabase}}
 		}, []string{"!^(failed|unable)", `!\.5:`}},
@@ -90,7 +104,7 @@ func TestEachCheckCanFail(t *testing.T) {
 		"open metadata": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"Key": {"Prefixlen": 40, "TrafficDirection": 1}}]` },
 			[]string{"^failed tenant acme: .*would pass a packet to 169.254.42.42:80"}},
 		"Cilium only audits":    {"tenants", func(b *bench) { b.cilium["get"] = strings.Replace(b.cilium["get"], "both", "audit-both", 1) }, []string{"^failed .*only audits"}},
-		"another form of table": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"key2": {}}]` }, []string{"^unable .*does not understand", "!^passed .*Cilium"}},
+		"another form of table": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"key2": {}}]` }, []string{"^unable .*does not understand", "!^passed .*Cilium on"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
