@@ -1,8 +1,10 @@
 // Package alert tells a person when a problem begins, and when it ends.
 //
 // A round lists what is wrong now, and a receiver needs the difference to what it was told before. Alertmanager
-// can be asked for that. A webhook cannot, so a small record remembers it; see Memory. What a receiver did not
-// accept is still a difference in the next round, which sends it again.
+// can be asked for that. A webhook cannot, so a small record remembers it; see Memory.
+//
+// Each receiver's record also lists a new alert as undelivered before the first call, and until the receiver has
+// accepted it. So a later round sends it after a failure or a kill, even if the problem has ended by then.
 //
 // An address can be a secret, down to its host. No error or trace of this package has a part of one, or the text
 // of an answer, which could repeat it.
@@ -25,6 +27,29 @@ const (
 // Severities are all of them, the mildest first.
 var Severities = []Severity{Info, Warning, Critical}
 
+// Role says how much of an estate a round can see. The empty role stands for any round.
+type Role string
+
+// The roles. They are stored with open alerts, so they never change.
+const (
+	Reader      Role = "reader"
+	TalosReader Role = "reader-with-talos"
+	Admin       Role = "admin"
+)
+
+// Covers says whether a role sees at least as much as another one.
+func (r Role) Covers(other Role) bool {
+	order := []Role{Reader, TalosReader, Admin}
+	return slices.Index(order, r) >= slices.Index(order, other)
+}
+
+func wider(a, b Role) Role {
+	if a.Covers(b) {
+		return a
+	}
+	return b
+}
+
 // Identity is the part of an alert that stays the same while it is open.
 type Identity struct {
 	Name     string   `json:"name"`
@@ -38,6 +63,7 @@ type Alert struct {
 	Cause, Summary, Advice, Command string
 
 	Task  string   // what found it, if it was not the status
+	Role  Role     // the role that a round needs to see whether it has ended
 	Hides []string // the subjects of its consequences
 	since time.Time
 }
@@ -62,7 +88,7 @@ func (r Round) compare(open []Alert) (began, lasting, ended []Alert) {
 		switch i := find(r.Alerts, was.Identity); {
 		case i >= 0:
 			now := r.Alerts[i]
-			now.since = was.since
+			now.since, now.Role = was.since, wider(was.Role, now.Role)
 			lasting = append(lasting, now)
 		case r.Sees == nil || !r.Sees(was) || slices.ContainsFunc(r.Alerts, was.hiddenBy):
 			lasting = append(lasting, was)
@@ -80,6 +106,11 @@ func (a Alert) hiddenBy(other Alert) bool {
 
 func find(all []Alert, id Identity) int {
 	return slices.IndexFunc(all, func(a Alert) bool { return a.Identity == id })
+}
+
+// without returns those of all that are not among others.
+func without(all, others []Alert) []Alert {
+	return slices.DeleteFunc(slices.Clone(all), func(a Alert) bool { return find(others, a.Identity) >= 0 })
 }
 
 // The label source tells these alerts from those of Prometheus. A test has its own, so that no round ends it.
@@ -105,7 +136,10 @@ func (r Round) labels(source string) map[string]string {
 func (r Round) item(source string, a Alert, ends time.Time) Item {
 	it := Item{Labels: r.labels(source), Annotations: map[string]string{}, StartsAt: a.since.UTC(), EndsAt: ends.UTC()}
 	it.Labels["alertname"], it.Labels["subject"], it.Labels["severity"] = a.Name, a.Subject, string(a.Severity)
-	for name, text := range map[string]string{"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task} {
+	annotations := map[string]string{
+		"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task, "role": string(a.Role),
+	}
+	for name, text := range annotations {
 		if text != "" {
 			it.Annotations[name] = text
 		}

@@ -19,6 +19,12 @@ const leastLife = 26 * time.Hour
 // testLife outlasts the time for which Alertmanager holds back a new alert, 30 seconds by default.
 const testLife = 10 * time.Minute
 
+// lateLife outlasts the time for which Alertmanager holds back a new alert of a known group, 5 minutes by default.
+const lateLife = 15 * time.Minute
+
+// annotationEnded marks an alert that ends by itself. No round repeats it, or ends it sooner.
+const annotationEnded = "ended"
+
 // api is Alertmanager's list of alerts.
 func (r receiver) api() receiver {
 	const path = "/api/v2/alerts"
@@ -28,38 +34,70 @@ func (r receiver) api() receiver {
 	return r
 }
 
-// toAlertmanager repeats what is open, and ends what is solved.
-//
-// All times are by Alertmanager's clock. It ignores an end that lies in its future and before the one that it has.
-func (s *Sender) toAlertmanager(ctx context.Context, to receiver, r Round) error {
-	open, now, unlisted := listed(ctx, to, r)
+// toAlertmanager repeats what is open, and ends what is solved. Alertmanager itself says which alerts are open, so
+// its record only serves to find those that have not arrived.
+func (s *Sender) toAlertmanager(ctx context.Context, to receiver, r Round, memories []Memory) (notes []string, err error) {
+	l := &s.alertmanager
+	l.load(ctx, to, digest(r.Project, r.Estate, Alertmanager, to.url.Host, to.api().url.RequestURI())+".json", memories)
+	l.record.expect(r.Alerts, r.At)
+	l.save(ctx, r.At)
+	err = s.tellAlertmanager(ctx, to, r, l)
+	return l.save(ctx, r.At), err
+}
+
+// tellAlertmanager gives all times by Alertmanager's clock. It ignores an end that lies in its future and before
+// the one that it has.
+func (s *Sender) tellAlertmanager(ctx context.Context, to receiver, r Round, l *ledger) error {
+	told := &l.record
+	arrived, now, unlisted := listed(ctx, to, r)
+	s.posted = slices.DeleteFunc(s.posted, told.hasEnded) // by another machine's round
+	open := slices.Concat(arrived, without(s.posted, arrived)) // it forgets them when it restarts
+	missed := startingAt(now, without(told.undelivered(r.Alerts), slices.Concat(arrived, r.Alerts)))
+	began, lasting, ended := r.compare(slices.Concat(open, without(missed, open)))
+	firing := slices.Concat(startingAt(now, began), lasting)
 	if unlisted != nil {
 		unlisted = fmt.Errorf("it did not list the open alerts: %w", unlisted)
+		ended = nil // only the list says which of them have arrived, and which a wider role has found too
 	}
-	for _, a := range s.posted { // it forgets them when it restarts
-		if find(open, a.Identity) < 0 {
-			open = append(open, a)
-		}
-	}
-	began, lasting, ended := r.compare(open)
-	firing := slices.Concat(startingAt(now, began), lasting)
 	var items []Item
 	for _, a := range firing {
 		items = append(items, r.item(sourceRound, a, now.Add(max(leastLife, 3*s.Every))))
 	}
 	for _, a := range ended {
+		if i := find(missed, a.Identity); i >= 0 {
+			items = append(items, r.lateItem(missed[i], now))
+			continue
+		}
 		if a.since.After(now) { // it refuses an end before the start
 			a.since = now
 		}
 		items = append(items, r.item(sourceRound, a, now))
 	}
+	told.set(without(ended, missed), stateEnding, r.At)
+	l.save(ctx, r.At)
 	if len(items) > 0 {
 		if err := post(ctx, to.api(), items); err != nil {
+			// The record can be wrong about an open alert, after a restart of Alertmanager or another machine's round.
+			told.set(without(r.Alerts, arrived), stateUndelivered, r.At)
 			return err
 		}
 	}
-	s.posted = firing
+	told.set(ended, stateEnded, r.At)
+	told.set(firing, stateOpen, r.At)
+	if unlisted == nil {
+		told.set(without(told.open(), firing), stateEnded, r.At)
+	}
+	s.posted = slices.Concat(startingAt(now, r.Alerts), without(s.posted, slices.Concat(ended, r.Alerts)))
 	return unlisted
+}
+
+// lateItem is an alert whose problem ended before Alertmanager heard of it. Alertmanager tells nobody of an alert
+// that has ended when its group is due, so this one is sent as firing, and ends by itself.
+func (r Round) lateItem(a Alert, now time.Time) Item {
+	it := r.item(sourceRound, a, now.Add(lateLife))
+	it.Annotations[annotationEnded] = "true"
+	it.Annotations["summary"] += "; the problem has ended"
+	return it
 }
 
 // listed returns the estate's open alerts, silenced ones too. The time is valid in spite of an error.
@@ -83,8 +121,12 @@ func listed(ctx context.Context, to receiver, r Round) (open []Alert, now time.T
 	}
 	for _, it := range items {
 		l, a := it.Labels, it.Annotations
+		if a[annotationEnded] != "" {
+			continue
+		}
 		open = append(open, Alert{Identity: Identity{l["alertname"], l["subject"], Severity(l["severity"])},
-			Cause: a["cause"], Summary: a["summary"], Advice: a["advice"], Command: a["command"], Task: a["task"], since: it.StartsAt})
+			Cause: a["cause"], Summary: a["summary"], Advice: a["advice"], Command: a["command"], Task: a["task"],
+			Role: Role(a["role"]), since: it.StartsAt})
 	}
 	return open, now, nil
 }

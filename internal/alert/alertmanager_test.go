@@ -5,6 +5,8 @@ package alert_test
 import (
 	"encoding/json"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"slices"
 	"testing"
 	"time"
@@ -91,4 +93,35 @@ func TestRestartedAlertmanagerGetsHiddenAlertsBack(t *testing.T) {
 	delivered(t, sender.Send(t.Context(), found(node), manager(before.URL)))
 	delivered(t, sender.Send(t.Context(), found(unread), manager(after.URL)))
 	after.Await("firing node-down w-1", "firing status-unread reading")
+}
+
+// Alertmanager tells nobody of an alert that arrives with its end. The late one has to stay open for a while.
+func TestAlertmanagerPassesOnALateAlert(t *testing.T) {
+	t.Parallel()
+	am, folder := alerttest.Alertmanager(t), alert.Folder(t.TempDir())
+	target, err := url.Parse(am.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	front := newGate(t, httputil.NewSingleHostReverseProxy(target))
+	front.status.Store(http.StatusBadGateway)
+	if d := hurried().Send(t.Context(), found(node), manager(front.URL), folder); d[0].Err == nil {
+		t.Fatal("the alert was delivered")
+	}
+	front.status.Store(0)
+	for range 2 {
+		delivered(t, hurried().Send(t.Context(), found(), manager(front.URL), folder))
+		if open := openAt(t, am.URL); len(open) != 1 || time.Until(open[0].EndsAt) > time.Hour {
+			t.Fatalf("open: %v", open)
+		}
+	}
+	am.Await("firing node-down w-1")
+
+	// If the problem returns, the alert lasts again, and ends with it.
+	delivered(t, hurried().Send(t.Context(), found(node), manager(front.URL), folder))
+	if open := openAt(t, am.URL); len(open) != 1 || time.Until(open[0].EndsAt) < 25*time.Hour {
+		t.Fatalf("open: %v", open)
+	}
+	delivered(t, hurried().Send(t.Context(), found(), manager(front.URL), folder))
+	am.Await("resolved node-down w-1")
 }

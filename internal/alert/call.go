@@ -28,6 +28,7 @@ type receiver struct {
 	kind, agent string
 	url         *url.URL // a user and a password in it become basic authentication
 	patience    time.Duration
+	sleep       func(context.Context, time.Duration)
 }
 
 // post sends JSON, and does not read the answer.
@@ -39,8 +40,8 @@ func post[T Message | []Item](ctx context.Context, r receiver, content T) error 
 	return err
 }
 
-// call returns at most so many bytes of the answer, and the time by the receiver's clock if it tells it.
-func (r receiver) call(ctx context.Context, method string, body []byte, most int64) (answer []byte, date time.Time, err error) {
+// callOnce returns at most so many bytes of the answer, and the time by the receiver's clock if it tells it.
+func (r receiver) callOnce(ctx context.Context, method string, body []byte, most int64) (answer []byte, date time.Time, err error) {
 	began, status := time.Now(), ""
 	defer func() {
 		if err != nil {
@@ -70,7 +71,7 @@ func (r receiver) call(ctx context.Context, method string, body []byte, most int
 	case 3:
 		return nil, date, errors.New("it answered " + status + ", and bastide follows no redirect")
 	default:
-		return nil, date, errors.New("it answered " + status)
+		return nil, date, refusal(res, date, errors.New("it answered "+status))
 	}
 	if answer, err = io.ReadAll(io.LimitReader(res.Body, most)); err != nil {
 		return nil, date, r.unanswered(err)
@@ -87,15 +88,15 @@ func (r receiver) unanswered(err error) error {
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("it did not answer within %s", r.patience)
+		return temporary{error: fmt.Errorf("it did not answer within %s", r.patience)}
 	case errors.As(err, &name):
-		return errors.New("its host name could not be resolved")
+		return temporary{error: errors.New("its host name could not be resolved")}
 	case errors.As(err, &certificate):
 		return errors.New("its certificate is expired, for another name, or of an authority that this machine does not trust")
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return errors.New("it speaks HTTP, not HTTPS")
 	case errors.As(err, &system):
-		return system
+		return temporary{error: system}
 	}
-	return errors.New("it sent no valid answer")
+	return temporary{error: errors.New("it sent no valid answer")}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Memory keeps a copy of the record of what a webhook was told. No single place is enough: a fresh machine has
+// Memory keeps a copy of the record of what a receiver was told. No single place is enough: a fresh machine has
 // only the bucket, which a reader's key cannot write, and which fails with Scaleway. So each round merges the
 // copies that it can read, and corrects those that differ. With none, it tells a problem again.
 type Memory interface {
@@ -20,119 +20,81 @@ type Memory interface {
 	KeepAlertRecord(ctx context.Context, name string, text []byte) error
 }
 
-// entry is the last message about an alert. It has no text, because a record is not encrypted.
-type entry struct {
-	Identity
-	Cause string    `json:"cause"`
-	Task  string    `json:"task,omitempty"`
-	Open  bool      `json:"open"`
-	At    time.Time `json:"at"`
-}
-
-type record []entry
-
-// endsKept is how long the end of an alert outvotes an old copy in which it is open.
-const endsKept = 30 * 24 * time.Hour
-
-func (r record) find(id Identity) int {
-	return slices.IndexFunc(r, func(e entry) bool { return e.Identity == id })
-}
-
-func (r record) isOpen(id Identity) bool {
-	i := r.find(id)
-	return i >= 0 && r[i].Open
-}
-
-func (r record) has(e entry) bool {
-	i := r.find(e.Identity)
-	return i >= 0 && r[i].Open == e.Open && r[i].At.Equal(e.At)
-}
-
-func (r record) open() (out []Alert) {
-	for _, e := range r {
-		if e.Open {
-			out = append(out, Alert{Identity: e.Identity, Cause: e.Cause, Task: e.Task, since: e.At})
-		}
-	}
-	return out
-}
-
-// merge takes the later entry of each alert.
-func (r *record) merge(entries ...entry) {
-	for _, e := range entries {
-		if i := r.find(e.Identity); i < 0 {
-			*r = append(*r, e)
-		} else if e.At.After((*r)[i].At) {
-			(*r)[i] = e
-		}
-	}
-}
-
-func (r *record) set(alerts []Alert, open bool, now time.Time) {
-	for _, a := range alerts {
-		e := entry{a.Identity, a.Cause, a.Task, open, now.UTC()}
-		if i := r.find(a.Identity); i >= 0 && !e.At.After((*r)[i].At) { // another machine's clock is ahead
-			e.At = (*r)[i].At.Add(time.Millisecond)
-		}
-		r.merge(e)
-	}
+// ledger is the record of one receiver, with its copies.
+type ledger struct {
+	name   string
+	to     receiver
+	record record
+	copies []recalled
 }
 
 // recalled is the copy in one memory.
 type recalled struct {
 	Memory
 	record
-	err error
+	unread error
 }
 
-// recall merges the copies into the sender's record. A damaged one counts as empty.
-func (s *Sender) recall(ctx context.Context, name string, memories []Memory) []recalled {
-	var copies []recalled
+// load merges the copies into the record. A damaged one counts as empty.
+func (l *ledger) load(ctx context.Context, to receiver, name string, memories []Memory) {
+	if l.name != name {
+		l.name, l.record = name, nil
+	}
+	l.to, l.copies = to, nil
 	for _, m := range memories {
-		ctx, cancel := context.WithTimeout(ctx, s.patience())
+		ctx, cancel := context.WithTimeout(ctx, to.patience)
 		text, err := m.AlertRecord(ctx, name)
 		cancel()
-		c := recalled{Memory: m, err: err}
+		c := recalled{Memory: m, unread: err}
 		if json.Unmarshal(text, &c.record) != nil {
 			c.record = nil
 		}
-		s.record.merge(c.record...)
-		copies = append(copies, c)
+		l.record.merge(c.record...)
+		l.copies = append(l.copies, c)
 	}
-	return copies
 }
 
-// remember writes the copies that lack the last message about an alert on which any copy is wrong. A copy that is
-// right can still be older than a wrong one, which a reader cannot correct. It leaves those that it could not read.
-func (s *Sender) remember(ctx context.Context, name string, copies []recalled, now time.Time) (notes []string) {
-	s.record = slices.DeleteFunc(s.record, func(e entry) bool {
-		return !e.Open && now.Sub(e.At) > endsKept && !slices.ContainsFunc(copies, func(c recalled) bool { return c.isOpen(e.Identity) })
-	})
+// endsKept is how long the end of an alert outvotes an old copy in which it is open.
+const endsKept = 30 * 24 * time.Hour
+
+// save writes the copies that lack the last entry of an alert on which any copy is wrong. A copy that is right can
+// still be older than a wrong one, which a reader cannot correct. It leaves those that it could not read.
+func (l *ledger) save(ctx context.Context, now time.Time) (notes []string) {
 	disputed := func(e entry) bool {
-		return slices.ContainsFunc(copies, func(c recalled) bool { return e.Open != c.isOpen(e.Identity) })
+		return slices.ContainsFunc(l.copies, func(c recalled) bool { return !c.agrees(e) })
 	}
-	for _, c := range copies {
-		if !slices.ContainsFunc(s.record, func(e entry) bool { return disputed(e) && !c.has(e) }) {
-			continue
+	l.record = slices.DeleteFunc(l.record, func(e entry) bool {
+		return e.state() == stateEnded && now.Sub(e.At) > endsKept && !disputed(e)
+	})
+	var outdated []*recalled
+	for i, c := range l.copies {
+		if slices.ContainsFunc(l.record, func(e entry) bool { return disputed(e) && !c.has(e) }) {
+			outdated = append(outdated, &l.copies[i])
 		}
-		if c.err == nil {
-			c.err = s.keep(ctx, c.Memory, name)
-		}
-		if c.err != nil {
-			notes = append(notes, "another run may repeat the webhook's open alerts: "+c.err.Error())
+	}
+	for _, c := range outdated {
+		if err := l.write(ctx, c); err != nil {
+			notes = append(notes, "another run may not know what the "+l.to.kind+" was told: "+err.Error())
 		}
 	}
 	return notes
 }
 
-func (s *Sender) keep(ctx context.Context, m Memory, name string) error {
-	text, err := json.Marshal(s.record)
+func (l *ledger) write(ctx context.Context, c *recalled) error {
+	if c.unread != nil {
+		return c.unread
+	}
+	text, err := json.Marshal(l.record)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.patience())
+	ctx, cancel := context.WithTimeout(ctx, l.to.patience)
 	defer cancel()
-	return m.KeepAlertRecord(ctx, name, append(text, '\n'))
+	if err := c.KeepAlertRecord(ctx, l.name, append(text, '\n')); err != nil {
+		return err
+	}
+	c.record = slices.Clone(l.record)
+	return nil
 }
 
 // Folder is a memory on this machine.

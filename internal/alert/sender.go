@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 )
@@ -32,25 +33,39 @@ type Sender struct {
 	UserAgent string
 	Every     time.Duration // between two rounds; 0 if that is not known
 	Patience  time.Duration // with one call; 10 seconds by default
+	// Sleep waits between two tries of a call. It is optional.
+	Sleep func(context.Context, time.Duration)
 
-	posted     []Alert // open at Alertmanager
-	record     record  // of the webhook
-	recordName string
+	posted                []Alert // what this sender found, and Alertmanager has as open
+	webhook, alertmanager ledger
 }
 
 func (s *Sender) patience() time.Duration { return cmp.Or(s.Patience, 10*time.Second) }
 
-// Send tells the receivers of a round, at most one of each kind.
+// Send tells the receivers of a round, at most one of each kind. The heartbeat goes last, and only if the others
+// have accepted everything: its silence is the only way to tell a person that alerts do not arrive.
 func (s *Sender) Send(ctx context.Context, r Round, to []Receiver, memories ...Memory) []Delivery {
-	return s.each(to, func(to receiver) ([]string, error) {
-		switch to.kind {
-		case Alertmanager:
-			return nil, s.toAlertmanager(ctx, to, r)
-		case Webhook:
-			return s.toWebhook(ctx, to, r, memories)
+	deliveries := s.each(WithoutHeartbeat(to), func(to receiver) ([]string, error) {
+		if to.kind == Alertmanager {
+			return s.toAlertmanager(ctx, to, r, memories)
 		}
-		return nil, beat(ctx, to)
+		return s.toWebhook(ctx, to, r, memories)
 	})
+	i := slices.IndexFunc(to, isHeartbeat)
+	if i < 0 {
+		return deliveries
+	}
+	if slices.ContainsFunc(deliveries, func(d Delivery) bool { return d.Err != nil }) {
+		return append(deliveries, Delivery{Kind: Heartbeat, Notes: []string{"no heartbeat was sent, because a receiver of alerts failed"}})
+	}
+	return append(deliveries, s.each(to[i:i+1], func(to receiver) ([]string, error) { return nil, beat(ctx, to) })...)
+}
+
+func isHeartbeat(r Receiver) bool { return r.Kind == Heartbeat }
+
+// WithoutHeartbeat returns the receivers of alerts.
+func WithoutHeartbeat(all []Receiver) []Receiver {
+	return slices.DeleteFunc(slices.Clone(all), isHeartbeat)
 }
 
 // Test sends an alert about nothing, and the heartbeat. It leaves the open alerts as they are.
@@ -88,7 +103,11 @@ func (s *Sender) each(all []Receiver, send func(receiver) (notes []string, err e
 			out[i].Err = errors.New("its address is not valid")
 			continue
 		}
-		wg.Go(func() { out[i].Notes, out[i].Err = send(receiver{r.Kind, s.UserAgent, u, s.patience()}) })
+		to := receiver{kind: r.Kind, agent: s.UserAgent, url: u, patience: s.patience(), sleep: s.Sleep}
+		if to.sleep == nil {
+			to.sleep = sleep
+		}
+		wg.Go(func() { out[i].Notes, out[i].Err = send(to) })
 	}
 	wg.Wait()
 	return out

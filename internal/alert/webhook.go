@@ -31,28 +31,36 @@ const (
 	resolved = "resolved"
 )
 
-// toWebhook sends one message for all that began, and one for all that ended. It records them afterwards, so a
-// kill in between repeats a message, and loses none.
+// toWebhook sends one message for all that began, and one for all that ended. It records a delivery afterwards, so
+// a kill in between repeats a message, and loses none.
 func (s *Sender) toWebhook(ctx context.Context, to receiver, r Round, memories []Memory) (notes []string, err error) {
 	// Another webhook has been told nothing. A new password is not another webhook.
-	name := digest(r.Project, r.Estate, to.url.Host, to.url.RequestURI()) + ".json"
-	if s.recordName != name {
-		s.recordName, s.record = name, nil
-	}
-	copies := s.recall(ctx, name, memories)
-	began, _, ended := r.compare(s.record.open())
-	if len(began) > 0 {
-		began = startingAt(r.At, began)
-		if err = post(ctx, to, r.message(sourceRound, firing, began)); err == nil {
-			s.record.set(began, true, r.At)
+	l := &s.webhook
+	l.load(ctx, to, digest(r.Project, r.Estate, to.url.Host, to.url.RequestURI())+".json", memories)
+	l.record.expect(r.Alerts, r.At)
+	l.save(ctx, r.At)
+	err = tellWebhook(ctx, to, r, l)
+	return l.save(ctx, r.At), err
+}
+
+func tellWebhook(ctx context.Context, to receiver, r Round, l *ledger) error {
+	told := &l.record
+	if began := told.undelivered(r.Alerts); len(began) > 0 {
+		if err := post(ctx, to, r.message(sourceRound, firing, began)); err != nil {
+			return err
 		}
+		told.set(began, stateOpen, r.At)
 	}
-	if len(ended) > 0 && err == nil {
-		if err = post(ctx, to, r.message(sourceRound, resolved, ended)); err == nil {
-			s.record.set(ended, false, r.At)
+	// These include the alerts that have just arrived late.
+	if _, _, ended := r.compare(told.open()); len(ended) > 0 {
+		told.set(ended, stateEnding, r.At) // if the answer is lost and the problem returns, it has to be sent again
+		l.save(ctx, r.At)
+		if err := post(ctx, to, r.message(sourceRound, resolved, ended)); err != nil {
+			return err
 		}
+		told.set(ended, stateEnded, r.At)
 	}
-	return s.remember(ctx, name, copies, r.At), err
+	return nil
 }
 
 func digest(parts ...string) string {

@@ -180,7 +180,7 @@ func TestFailedDeliveryIsRepeated(t *testing.T) {
 	defer front.Close()
 	for i, r := range []alert.Round{found(node), found(node), found(), found()} {
 		down.Store(i%2 == 0)
-		d := new(alert.Sender).Send(t.Context(), r, hook(strings.Replace(front.URL, "//", "//ada:p%40ss@", 1)), b)
+		d := hurried().Send(t.Context(), r, hook(strings.Replace(front.URL, "//", "//ada:p%40ss@", 1)), b)
 		if (d[0].Err != nil) != down.Load() {
 			t.Errorf("round %d: %v", i, d[0].Err)
 		}
@@ -223,7 +223,7 @@ func TestErrorsNameNoAddress(t *testing.T) {
 		for _, kind := range []string{alert.Alertmanager, alert.Webhook, alert.Heartbeat} {
 			said := ""
 			ctx := trace.With(t.Context(), func(line string) { said += line })
-			d := new(alert.Sender).Send(ctx, found(node), []alert.Receiver{{Kind: kind, URL: address + "/t0ken?k=t0ken"}})
+			d := hurried().Send(ctx, found(node), []alert.Receiver{{Kind: kind, URL: address + "/t0ken?k=t0ken"}})
 			if said += fmt.Sprint(d[0].Err); !strings.Contains(said, want) || strings.Contains(said, "t0ken") || strings.Contains(said, "127.0.0.1") {
 				t.Errorf("%s, want %q: %s", kind, want, said)
 			}
@@ -255,7 +255,7 @@ func TestSlowReceiverStopsNoOther(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(d[0].Err), "not that of an Alertmanager") || d[1].Err != nil {
 		t.Errorf("%+v", d)
 	}
-	d = (&alert.Sender{Patience: time.Millisecond}).Send(t.Context(), found(), []alert.Receiver{{Kind: alert.Heartbeat, URL: server.URL + "/silent"}})
+	d = (&alert.Sender{Patience: time.Millisecond, Sleep: hurried().Sleep}).Send(t.Context(), found(), []alert.Receiver{{Kind: alert.Heartbeat, URL: server.URL + "/silent"}})
 	if !strings.Contains(fmt.Sprint(d[0].Err), "did not answer within 1ms") {
 		t.Errorf("%+v", d)
 	}

@@ -26,8 +26,8 @@ func (a *app) maintainCommand() *cobra.Command {
 		Args:  envAndFlags,
 		Short: "Check the estate, do the upkeep that the file allows, and send alerts",
 		Long: `Read the estate as status does, do what the section maintenance of the file allows, and
-report the rest. maintain asks no question and keeps no state. It leaves its work while
-another run holds the lock.
+report the rest. maintain asks no question. It leaves its work while another run holds
+the lock.
 
 With --every it runs until you stop it, reads the file again in each round, and prints
 what changes. If pools have a maxCount, it also does what autoscale does, with the flags

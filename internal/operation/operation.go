@@ -93,6 +93,7 @@ func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context
 	}
 	defer func() { h.Release(ctx, err) }()
 	u.Resume(cmp.Or(p.Resume, l.Command()))
+	changes := newChanges(h)
 	repeats, covered := 0, false
 	for more := true; more; more = p.More {
 		before := p
@@ -104,7 +105,7 @@ func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context
 			repeats = 0
 		case p.Title != before.Title || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions): // another run just ended, or bastide can read more now
 			repeats = 0
-			if err := p.agree(ctx, u, covered); err != nil {
+			if err := p.agree(ctx, asking{u, changes}, covered); err != nil {
 				return err
 			}
 		case repeats == mostRepeats:
@@ -113,7 +114,8 @@ func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context
 		}
 		repeats, covered = repeats+1, covered || p.Covers
 		u.Resume(cmp.Or(p.Resume, l.Command()))
-		if err := p.apply(ctx, u, h); err != nil {
+		changes.beginPlan(ctx, p.Plan)
+		if err := p.apply(run.Watching(ctx, changes.beginStep), u, h); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,8 @@ import (
 	"bastide/internal/scaleway/objects"
 )
 
-// alertsPrefix has a record for each webhook, of the alerts that it was told. A reader needs it, so it is not encrypted.
+// alertsPrefix has what maintain remembers for its alerts: a record for each receiver, and one for each upgrade that
+// was due. A reader needs them, so they are not encrypted.
 const alertsPrefix = "alerts/"
 
 // AlertRecord reads one. It is nil if there is none.

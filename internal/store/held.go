@@ -18,10 +18,12 @@ type Held struct {
 	stop    chan struct{}
 	stopped sync.WaitGroup
 
+	renewing  sync.Mutex // each write depends on the one before it
 	asking    sync.Mutex // one question to the store at a time
 	mu        sync.Mutex // of what follows; never held while the store is asked
 	lock      Lock
-	now       object // as it was written last
+	changing  Changing // for the next renewal
+	now       object   // as it was written last
 	good      time.Time
 	lost      error
 	confirmed time.Time
@@ -72,8 +74,11 @@ func repeat(every time.Duration, stop <-chan struct{}, f func()) {
 
 // renew writes the lock again, on condition that it is still as it was written.
 func (h *Held) renew(ctx context.Context) {
+	h.renewing.Lock()
+	defer h.renewing.Unlock()
 	h.mu.Lock()
 	next, before, good, lost := h.lock, h.now, h.good, h.lost
+	next.Changing = h.changing
 	h.mu.Unlock()
 	if lost != nil {
 		return

@@ -26,6 +26,8 @@ type Lock struct {
 	// expired, so that no difference between two clocks does.
 	Life    string `json:"life"`
 	Renewed int    `json:"renewed"` // how often; it makes every state another ETag
+
+	Changing Changing `json:"changing,omitzero"`
 }
 
 // Request is who wants the lock.

@@ -1,13 +1,11 @@
 package maintain
 
 import (
-	"cmp"
 	"slices"
 
 	"bastide/internal/alert"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/talos/diagnosis"
-	"bastide/internal/ui"
 )
 
 // Names of alerts are in users' routes and silences, so they never change. Each is its cause, except this one: a
@@ -23,6 +21,7 @@ const (
 	causeWrongCluster = "wrong-cluster"
 	causeExpired      = "expired"
 	causeUnsteady     = "readings-differ" // something changed during the round, and the next one sees what
+	causeDiffers      = "differs-from-file"
 )
 
 // A cause that is in neither list is a warning.
@@ -32,7 +31,7 @@ var (
 		string(diagnosis.Divided), string(diagnosis.Corrupt), string(diagnosis.Full), string(diagnosis.NodesDown), string(diagnosis.NodesSilent),
 		string(diagnosis.NoLeader), string(diagnosis.QuorumLost), string(diagnosis.DisksLocked), string(diagnosis.Interrupted), string(diagnosis.DataLost),
 	}
-	harmless = []string{"differs-from-file", "leftover"}
+	harmless = []string{causeDiffers, "leftover"}
 )
 
 // alertsOf has an alert for each problem and each piece of news.
@@ -42,8 +41,11 @@ func alertsOf(result round.Result, mask func(string) string) (all []alert.Alert)
 			continue
 		}
 		a := alert.Alert{Identity: alert.Identity{Name: p.Cause, Subject: mask(p.Subject), Severity: alert.Warning},
-			Cause: p.Cause, Summary: mask(p.Text), Advice: mask(p.Advice), Command: mask(p.Command), Task: result.Origins.Tasks[p.Cause]}
+			Cause: p.Cause, Summary: mask(p.Text), Advice: mask(p.Advice), Command: mask(p.Command),
+			Task: result.Origins.TaskOf(p), Role: roleToEnd(result, p)}
 		switch {
+		case slices.Contains(result.Origins.Guards, p.Subject) && p.Cause == causeDiffers:
+			a.Severity = alert.Warning
 		case i >= len(result.Problems) || slices.Contains(harmless, p.Cause):
 			a.Severity = alert.Info
 		case slices.Contains(critical, p.Cause):
@@ -57,23 +59,4 @@ func alertsOf(result round.Result, mask func(string) string) (all []alert.Alert)
 		all = append(all, a)
 	}
 	return all
-}
-
-// sees says whether a round would have found an open alert again.
-func sees(result round.Result, open alert.Alert) bool {
-	has := func(cause string) bool {
-		return slices.ContainsFunc(result.Problems, func(p ui.Problem) bool { return p.Cause == cause })
-	}
-	cause := cmp.Or(open.Cause, open.Name)
-	switch cause {
-	case causeFileBroken:
-		return true
-	case causeUnread:
-		return !has(causeFileBroken)
-	case causeNoAccess, causeWrongCluster:
-		return result.Err == nil
-	case round.CauseTaskFailed:
-		return result.SawAll && !has(causeUnsteady)
-	}
-	return result.SawAll && !has(causeUnsteady) && !slices.Contains(result.Origins.Unsure, open.Task) && !slices.Contains(result.Origins.Unchecked, cause)
 }

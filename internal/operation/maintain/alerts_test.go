@@ -20,16 +20,17 @@ import (
 
 func TestRoundsBecomeAlerts(t *testing.T) {
 	saw := func(causes ...string) round.Result {
-		r := round.Result{SawAll: true, Origins: round.Origins{Tasks: map[string]string{"snapshot-bad": "snapshots", "new-release": "releases", round.CauseTaskFailed: "snapshots"}}}
+		var r round.Round
 		for _, c := range causes {
 			cause, subject, _ := strings.Cut(c, " ")
+			r.Task = map[string]string{"snapshot-bad": "snapshots", "new-release": "releases", round.CauseTaskFailed: "snapshots"}[cause]
 			if p := (ui.Problem{Cause: cause, Subject: subject, Text: "hunter2"}); cause == "new-release" {
-				r.News = append(r.News, p)
+				r.Tell(p)
 			} else {
-				r.Problems = append(r.Problems, p)
+				r.Report(p)
 			}
 		}
-		return r
+		return round.Result{SawAll: true, Problems: r.Problems, News: r.News, Origins: r.Origins}
 	}
 	blind := func(r round.Result, err error) round.Result { r.SawAll, r.Err = false, err; return r }
 	unsure := func(r round.Result, tasks ...string) round.Result { r.Origins.Unsure = tasks; return r }
@@ -68,7 +69,9 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 }
 
 func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
-	full := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Alarms: []string{quorum.NoSpace}}}}
+	full := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Alarms: []string{quorum.NoSpace}, Quota: 1}}}
+	roomy := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Quota: 1}}}
+	silent := &talos.EtcdHealth{Nodes: []talos.EtcdNode{{Quota: 1}, {Problem: "it does not answer"}}}
 	for _, c := range []struct {
 		open   alert.Alert
 		hiding status.Status
@@ -76,14 +79,64 @@ func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
 		{alert.Alert{Cause: causeExpiresSoon, Task: "expiries"}, status.Status{Unchecked: []string{causeExpired}}},
 		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []string{"volume-deleted"}}},
 		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{Etcd: full}},
+		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{Etcd: silent}},
+		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{}},
 	} {
-		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []string{"host-unserved"}}} {
+		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []string{"host-unserved"}, Etcd: roomy}} {
 			st.Survey = &session.Survey{}
 			read := func(_ context.Context, r *round.Round) error { r.Status = &st; return nil }
 			result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
 			if sees(result, c.open) != ends {
 				t.Errorf("%s should end: %v", c.open.Cause, ends)
 			}
+		}
+	}
+}
+
+func TestARoundEndsOnlyWhatItsRoleSees(t *testing.T) {
+	everybody := []alert.Role{alert.Reader, alert.TalosReader, alert.Admin}
+	nodes := []ui.NodeItem{{Name: "dead", Kube: "NotReady"}, {Name: "deaf", Kube: "Ready"}}
+	for _, c := range []struct {
+		finder         alert.Role
+		cause, subject string
+		enders         []alert.Role
+	}{
+		{alert.Admin, "node-silent", "dead", everybody},
+		{alert.Admin, "node-silent", "deaf", everybody[2:]},
+		{alert.TalosReader, "member-down", "the control plane", everybody[1:]},
+		{alert.Admin, causeDiffers, "add-on/web", everybody[2:]},
+		{alert.Reader, causeDiffers, "add-on/web", everybody},
+		{alert.Admin, causeUnread, "reading the status", everybody[2:]},
+		{alert.Reader, causeUnread, "reading the status", everybody[:2]},
+		{"", causeUnread, "reading the status", everybody},
+		{alert.Admin, causeExpiresSoon, "API key of storage", everybody[2:]},
+		{alert.Reader, causeExpiresSoon, "the reader's own key", everybody[:2]},
+		{alert.Reader, causeExpiresSoon, "a certificate", everybody},
+	} {
+		found := round.Result{Problems: []ui.Problem{{Cause: c.cause, Subject: c.subject}}, Status: ui.Status{Nodes: nodes}}
+		found.Origins.Role = c.finder
+		open := alertsOf(found, strings.Clone)[0]
+		for _, role := range everybody {
+			later := round.Result{SawAll: true, Status: ui.Status{Expiries: []ui.Expiry{{What: "a certificate"}}}}
+			later.Origins.Role = role
+			if want := slices.Contains(c.enders, role); sees(later, open) != want {
+				t.Errorf("%s of %s, found by %q: %s should end it: %t", c.cause, c.subject, c.finder, role, want)
+			}
+		}
+	}
+}
+
+func TestAFailureLastsWhileItsTaskLeavesItsWork(t *testing.T) {
+	task := round.Task{Name: "defragment", Run: func(ctx context.Context, r *round.Round) error {
+		_, err := r.Act(ctx, "defragment etcd", func(context.Context) error { return nil })
+		return err
+	}}
+	for _, busy := range []bool{true, false} {
+		r := roundOf(&estate.Estate{})
+		r.Busy = busy
+		result := play(t.Context(), r, func(context.Context, *round.Round) error { return nil }, []round.Task{task})
+		if ends := sees(result, alert.Alert{Cause: round.CauseTaskFailed, Task: task.Name}); ends == busy {
+			t.Errorf("another run holds the lock: %t; the alert ends: %t", busy, ends)
 		}
 	}
 }

@@ -28,6 +28,7 @@ type announcer struct {
 	sender   alert.Sender
 	early    sync.WaitGroup // uses the sender
 	releases news.Source
+	places   []alert.Memory // replace the usual memories in tests
 }
 
 // options are those of one round. It announces its reading before its first change, which can take long and can
@@ -35,11 +36,12 @@ type announcer struct {
 func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	var once sync.Once
 	o := k.Options
-	o.news, o.announce = &k.releases, func(seen ui.Status) {
+	o.news, o.memories = &k.releases, k.memories(s)
+	o.announce = func(r *round.Round) {
 		once.Do(func() {
 			to, _ := receivers(s) // the end of the round reports what fails
-			to = slices.DeleteFunc(to, func(r alert.Receiver) bool { return r.Kind == alert.Heartbeat })
-			k.early.Go(func() { k.send(ctx, s, to, round.Result{Problems: seen.Causes}, nil) })
+			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen, Origins: r.Origins}, k.Mask)
+			k.early.Go(func() { k.send(ctx, s, alert.WithoutHeartbeat(to), seen, nil) })
 		})
 	}
 	return o
@@ -49,7 +51,8 @@ func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 // failed. s is nil if the file is broken, and e is then the last one that loaded.
 func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Estate, result *round.Result) {
 	k.early.Wait()
-	if s == nil {
+	fileBroken := s == nil
+	if fileBroken {
 		c := k.Config
 		c.Writes = true
 		s = session.New(e, c)
@@ -64,7 +67,11 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 		}
 	})()
 	to, unusable := receivers(s)
-	for _, d := range append(unusable, k.send(sending, s, to, *result, func(a alert.Alert) bool { return sees(*result, a) })...) {
+	if fileBroken || len(unusable) > 0 { // the heartbeat says that the estate is checked, and that alerts arrive
+		to = alert.WithoutHeartbeat(to)
+	}
+	deliveries := k.send(sending, s, to, alertsOf(*result, k.Mask), func(a alert.Alert) bool { return sees(*result, a) })
+	for _, d := range append(unusable, deliveries...) {
 		s.Notices(d.Notes)
 		if d.Err != nil {
 			p := ui.Problem{Cause: causeUndelivered, Subject: field(d.Kind), Text: field(d.Kind) + " failed: " + d.Err.Error()}
@@ -73,17 +80,26 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 	}
 }
 
-func (k *Keeper) send(ctx context.Context, s *session.Session, to []alert.Receiver, result round.Result, sees func(alert.Alert) bool) []alert.Delivery {
+func (k *Keeper) send(ctx context.Context, s *session.Session, to []alert.Receiver, all []alert.Alert, sees func(alert.Alert) bool) []alert.Delivery {
 	if len(to) == 0 {
 		return nil
 	}
-	memories := []alert.Memory{alert.Folder(filepath.Join(s.Estate.Dir, ".bastide", "alerts"))}
-	if bucket, err := s.Store(); err == nil { // the round has reported it
-		memories = append(memories, bucket)
-	}
 	r := k.about(s.Estate)
-	r.Alerts, r.Sees = alertsOf(result, k.Mask), sees
-	return k.sender.Send(ctx, r, to, memories...)
+	r.Alerts, r.Sees = all, sees
+	return k.sender.Send(ctx, r, to, k.memories(s)...)
+}
+
+// memories are a folder on this machine, and the estate's bucket.
+func (k *Keeper) memories(s *session.Session) []alert.Memory {
+	if k.places != nil {
+		return k.places
+	}
+	folder := alert.Folder(filepath.Join(s.Estate.Dir, ".bastide", "alerts"))
+	bucket, err := s.Store()
+	if err != nil { // the round reports it
+		return []alert.Memory{folder}
+	}
+	return []alert.Memory{folder, bucket}
 }
 
 func (k *Keeper) about(e *estate.Estate) alert.Round {

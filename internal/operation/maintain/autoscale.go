@@ -22,8 +22,12 @@ type scaling struct {
 // drive runs the autoscaler while the file has pools for it. If it has ended, that is a problem of this round, and it
 // starts again.
 func (k *Keeper) drive(ctx context.Context, s *session.Session, result *round.Result) {
-	if k.Autoscaler == nil || k.DryRun || len(s.Estate.ExtraNodes()) == 0 {
+	if len(s.Estate.ExtraNodes()) == 0 {
 		k.Close()
+		return
+	}
+	if k.Autoscaler == nil || k.DryRun { // another run may drive it
+		result.Origins.Unchecked = append(result.Origins.Unchecked, causeAutoscaler)
 		return
 	}
 	if _, closed := s.Bundle(); closed != nil {

@@ -19,6 +19,9 @@ const leastGain = 100 << 20
 
 // defragment gives free pages back if that pays, and clears the alarm NOSPACE if all members have room then.
 func defragment(ctx context.Context, r *round.Round) error {
+	if !sizesKnown(r.Status.Etcd) {
+		r.Unsure()
+	}
 	if r.Status.Etcd == nil {
 		return nil
 	}
@@ -46,6 +49,11 @@ func defragment(ctx context.Context, r *round.Round) error {
 		return err
 	}))
 	return err
+}
+
+// sizesKnown says that each member of etcd has told the size of its database and its quota.
+func sizesKnown(h *talos.EtcdHealth) bool {
+	return h != nil && !slices.ContainsFunc(h.Nodes, func(n talos.EtcdNode) bool { return n.Problem != "" || n.Quota == 0 })
 }
 
 // worthDefragmenting chooses by the gain, which is gone afterwards. So no member is defragmented again and again.
@@ -78,7 +86,7 @@ func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 
 // space reports the databases that are still near their quota.
 func space(_ context.Context, r *round.Round) error {
-	if h := r.Status.Etcd; h != nil && h.Raised(quorum.NoSpace) { // a full one is not listed
+	if h := r.Status.Etcd; !sizesKnown(h) || h.Raised(quorum.NoSpace) { // a full one is not listed
 		r.Unsure()
 	}
 	for _, t := range r.Status.Tight {

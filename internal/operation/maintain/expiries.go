@@ -9,6 +9,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/ui"
 )
@@ -27,7 +28,7 @@ func expiries(_ context.Context, r *round.Round) error {
 }
 
 // undatedKeys asks IAM when those API keys of programs expire whose secrets do not say so. It leaves out what the
-// user may not read. unread says that a call of IAM failed.
+// user may not read. unread says that a call of Secret Manager or IAM failed.
 func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unread bool) {
 	cloud, err := r.Cloud(ctx)
 	if err != nil {
@@ -41,13 +42,17 @@ func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unre
 		}
 		all.Go(func() {
 			key, err := r.Key(ctx, program, secret)
-			if err != nil || !key.Expires.IsZero() {
+			if outcome.CodeOf(err) == outcome.Refused || !key.Expires.IsZero() { // there is no key, or status has its date
 				return
 			}
-			at, err := cloud.KeyExpiry(ctx, key.Access.Reveal())
+			var at time.Time
+			if err == nil {
+				at, err = cloud.KeyExpiry(ctx, key.Access.Reveal())
+			}
 			adding.Lock()
 			defer adding.Unlock()
-			if unread = unread || err != nil; !at.IsZero() {
+			unread = unread || err != nil
+			if !at.IsZero() {
 				out = append(out, status.Expiry{What: "API key of " + program, At: at, Early: 30 * 24 * time.Hour,
 					Renew: "run `bastide iam " + r.Path() + " " + shell.Word(program) + " | sh`, then `bastide up " + r.Path() + "`"})
 			}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/alert"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
@@ -29,6 +30,7 @@ type Keeper struct {
 	said       *sync.Map  // the notices of the last round
 
 	last *estate.Estate // the last file that loaded
+	role alert.Role     // of the last round with a file
 	announcer
 }
 
@@ -46,6 +48,7 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 		defer func() { _ = s.Close() }()
 		k.last = s.Estate
 		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
+		k.role = result.Origins.Role
 		k.drive(ctx, s, &result)
 	}
 	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
@@ -73,5 +76,6 @@ func (k *Keeper) broken(err error) round.Result {
 		name = k.last.Name
 	}
 	p := round.Advise(problemOf(causeFileBroken, "the file", "nothing was checked", env, err), "correct the file; `bastide validate "+env+"` shows each mistake")
-	return round.Result{Estate: name, At: time.Now(), Problems: []ui.Problem{p}, Status: status.Unread(name, err).Status, Err: err}
+	return round.Result{Estate: name, At: time.Now(), Problems: []ui.Problem{p}, Status: status.Unread(name, err).Status, Err: err,
+		Origins: round.Origins{Role: k.role}}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/alert"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/news"
 	"bastide/internal/operation/maintain/round"
@@ -32,20 +33,25 @@ const (
 	causeUpgradeWaits = "upgrade-waiting"
 	causeExpiresSoon  = "expires-soon"
 	causeAutoscaler   = "autoscaler-stopped"
+
+	causeLockHeld          = "lock-held"
+	causeUpgradeUnfinished = "upgrade-unfinished"
+	causeUpgradeMissed     = "upgrade-missed"
 )
 
 // Options are the flags of maintain.
 type Options struct {
 	DryRun bool
 
-	news     *news.Source    // a Keeper's lasts for many rounds
-	announce func(ui.Status) // see round.Round
+	news     *news.Source       // a Keeper's lasts for many rounds
+	announce func(*round.Round) // see round.Round
+	memories []alert.Memory
 }
 
 // Round does one round. What fails is a problem of its result.
 func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 	s.User = unattended{s.User}
-	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun, Announce: o.announce}
+	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun, Announce: o.announce, Memories: o.memories}
 	return play(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
 }
 
@@ -58,17 +64,17 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		}
 		r.Task = task.Name
 		if failure := task.Run(ctx, r); failure != nil {
-			r.Report(problemOf(round.CauseTaskFailed, "the task "+task.Name, "the task "+task.Name+" failed", r.Path(), failure))
+			r.Report(problemOf(round.CauseTaskFailed, subjectOfTask(task.Name), subjectOfTask(task.Name)+" failed", r.Path(), failure))
 			r.Unsure()
 		}
 		if r.Stale {
 			r.Stale, err = false, read(ctx, r)
 		}
 	}
-	seen := status.Reading{Status: r.Seen, At: r.Now, Partial: r.Busy}
-	if r.Busy {
+	seen := status.Reading{Status: r.Seen, At: r.Now, Partial: r.Excuse.Any()}
+	if r.Excuse.Any() {
 		r.Task = ""
-		r.Note("another run holds the lock, so nodes and steps that are changing do not count as problems")
+		r.Note("another run holds the lock, so what it is changing does not count as a problem: " + r.Excuse.String())
 	}
 	if err != nil {
 		seen = status.Unread(r.Estate.Name, err)
@@ -77,8 +83,11 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		r.Origins.Unchecked = r.Status.Unchecked
 	}
 	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems), News: r.News,
-		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err}
+		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err,
+		NotCompared: seen.NotCompared}
 }
+
+func subjectOfTask(name string) string { return "the task " + name }
 
 // patiently gives a change a session of its own, which waits for nodes. That of the round asks each only once.
 func patiently(r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error) func(context.Context) error {

@@ -2,18 +2,16 @@ package maintain
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"sync"
 	"time"
 
+	"bastide/internal/alert"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/operation/status"
-	"bastide/internal/outcome"
+	"bastide/internal/session"
 	"bastide/internal/store"
-	"bastide/internal/ui"
 )
 
 // longestReading keeps a reading that hangs from stopping all later rounds.
@@ -25,18 +23,18 @@ func read(ctx context.Context, r *round.Round) error {
 	var others sync.WaitGroup
 	defer others.Wait()
 	defer cancel()
+	r.Origins.Role = roleOf(r.Session)
+	r.Admin = r.Origins.Role == alert.Admin
 	if _, err := r.Cloud(ctx); err != nil {
 		return err
 	}
 	var keys []status.Expiry
 	var keysUnread bool
-	others.Go(func() { r.Busy = busy(ctx, r) })
-	others.Go(func() {
-		_, closed := r.Bundle()
-		if r.Admin = closed == nil; r.Admin {
-			keys, keysUnread = undatedKeys(ctx, r)
-		}
-	})
+	var before lockReading
+	others.Go(func() { before = readLock(ctx, r) })
+	if r.Admin {
+		others.Go(func() { keys, keysUnread = undatedKeys(ctx, r) })
+	}
 	others.Go(func() { r.InReplica = listReplica(ctx, r) })
 	st, err := status.Read(ctx, r.Env)
 	if err != nil {
@@ -47,21 +45,36 @@ func read(ctx context.Context, r *round.Round) error {
 	if keysUnread {
 		st.Unchecked = append(st.Unchecked, causeExpired)
 	}
-	r.Status, r.Seen, r.Now = st, status.Judge(r.Estate.Name, st), time.Now()
-	r.Seen.Causes = withoutUpgrade(r)
-	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile
-		r.Busy = r.Busy || busy(ctx, r)
+	if st.Survey.Reader != nil && !st.Survey.WithoutTalos() {
+		r.Origins.Role = alert.TalosReader
 	}
-	if r.Busy {
-		single := r.Estate.ControlPlane.Count == 1
-		r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p ui.Problem) bool { return status.Passing(p.Cause, single) })
-	}
+	r.Now = time.Now()
+	judge(r, st, before, func() lockReading { return readLock(ctx, r) })
 	return nil
 }
 
-// busy says whether another run holds the lock.
-func busy(ctx context.Context, r *round.Round) bool {
-	return errors.Is(r.OrBusy(ctx, outcome.Refuse("", "", "")), store.ErrBusy)
+// roleOf is empty for a user whose key opens nothing. That may be an admin whose key is missing for a while.
+func roleOf(s *session.Session) alert.Role {
+	if _, closed := s.Bundle(); closed == nil {
+		return alert.Admin
+	}
+	if credentials, _ := s.Credentials(); credentials != nil { // the reading reports the error
+		return alert.Reader
+	}
+	return ""
+}
+
+// judge gives a round the verdict on a status. before is the lock at the start of the reading.
+func judge(r *round.Round, st *status.Status, before lockReading, lockNow func() lockReading) {
+	r.Status, r.Seen = st, status.Judge(r.Estate.Name, st)
+	r.Seen.Causes = withoutUpgrade(r)
+	after := before
+	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile, or have gone on to another node
+		after = lockNow()
+	}
+	allowForLock(r, before, after)
+	markGuards(r)
+	r.Origins.Hidden = st.FailedChecks()
 }
 
 // replicaPatience keeps a replica that is down from holding up the round.

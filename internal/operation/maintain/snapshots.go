@@ -27,7 +27,8 @@ const kindSnapshots blueprint.Kind = "etcd-snapshots"
 // snapshots keeps the snapshots of etcd usable. The bucket has all that it remembers: a verdict next to each snapshot.
 func snapshots(ctx context.Context, r *round.Round) error {
 	// Only a node's answer proves the secrets bundle. With an outdated one, good snapshots would seem bad.
-	proven := slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+	// A reader opens none, and only reports the verdicts.
+	proven := !r.Admin || slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 	if !proven || r.Status.Backup == nil || r.Status.Backup.Unread != nil { // status says why
 		r.Unsure()
 		return nil

@@ -5,12 +5,14 @@ import (
 	"bastide/internal/operation/maintain/round"
 )
 
-// tasks run in this order. A full etcd refuses what the others need, and an upgrade needs a healthy estate.
+// tasks run in this order. A full etcd refuses what the others need, and an upgrade needs a healthy estate. The
+// problems of the tasks after it do not hold it up.
 var tasks = []round.Task{
 	{Name: "defragment", Run: defragment},
 	{Name: "space", Run: space},
 	{Name: "repair", Run: repair.Run},
 	{Name: "snapshots", Run: snapshots},
 	{Name: "upgrade", Run: upgradeInWindow},
+	{Name: "reboots", Run: repair.ReportFlapping},
 	{Name: "expiries", Run: expiries},
 }

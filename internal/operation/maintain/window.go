@@ -2,6 +2,7 @@ package maintain
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/ui"
@@ -40,38 +42,107 @@ func withoutUpgrade(r *round.Round) []ui.Problem {
 
 // upgradeInWindow begins the upgrade that the file asks for. Once it has begun, it runs to its end.
 func upgradeInWindow(ctx context.Context, r *round.Round) error {
+	if slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.Version == "" }) && !r.Status.Survey.WithoutTalos() {
+		r.Unsure() // the node that does not answer may be the one that is behind
+	}
 	l := lag(r)
 	if !l.Any() {
 		return nil
 	}
+	u := dueUpgrade{Round: r, lag: l, besides: upgrade.Besides(r.Status.Survey),
+		rolledBack: r.Status.Survey.Cluster.RolledBack, carryOut: patiently(r, 3*time.Minute, carryOut)}
+	return u.tend(ctx)
+}
+
+// dueUpgrade is an upgrade that the file asks for, during one round.
+type dueUpgrade struct {
+	*round.Round
+	lag        talos.Lag
+	besides    []string // what else the plan has
+	rolledBack func(context.Context) ([]string, error)
+	carryOut   func(context.Context) error
+
+	history upgradeHistory
+}
+
+// words name the upgrade as a piece of work, and as the subject of a sentence.
+func (u *dueUpgrade) words() (work, name string) {
 	var to []string
-	if l.Talos {
-		to = append(to, "Talos "+r.Estate.Talos.Version)
+	if u.lag.Talos {
+		to = append(to, "Talos "+u.Estate.Talos.Version)
 	}
-	if l.Kubernetes {
-		to = append(to, "Kubernetes "+r.Estate.Kubernetes.Version)
+	if u.lag.Kubernetes {
+		to = append(to, "Kubernetes "+u.Estate.Kubernetes.Version)
 	}
-	what, name := "upgrade to "+strings.Join(to, " and "), "the upgrade to "+strings.Join(to, " and ")
 	if len(to) == 0 {
-		what, name = "finish the last upgrade", "the rest of the last upgrade"
+		return "finish the last upgrade", "the rest of the last upgrade"
 	}
-	why := holdsUp(r, upgrade.Besides(r.Status.Survey))
-	if why == "" && r.Admin { // a rollback leaves the file as it is, and a round must not undo it
-		back, err := r.Status.Survey.Cluster.RolledBack(ctx)
-		if err != nil {
-			return err
-		}
-		if len(back) > 0 {
-			why = "needs a person, because " + strings.Join(back, ", ") + " went back to the older Talos"
-		}
-	}
-	if why == "" {
-		_, err := r.Act(ctx, what, patiently(r, 3*time.Minute, carryOut))
+	work = "upgrade to " + strings.Join(to, " and ")
+	return work, "the " + work
+}
+
+// tend tries the upgrade if it may begin now. Otherwise it says why not, and whether that is a problem.
+func (u *dueUpgrade) tend(ctx context.Context) (err error) {
+	if u.history, err = recallUpgrade(ctx, u.Round); err != nil {
 		return err
 	}
-	r.Tell(round.Advise(ui.Problem{Cause: causeUpgradeWaits, Subject: "the upgrade", Text: name + " " + why}, "to upgrade now, run `bastide upgrade "+r.Path()+"`"))
+	why, err := u.whyNot(ctx)
+	if err != nil {
+		return err
+	}
+	if why == "" {
+		work, _ := u.words()
+		if _, err := u.Act(ctx, work, u.try); err != nil || u.Stale { // the next reading says what is left
+			return err
+		}
+	}
+	u.report(why)
 	return nil
 }
+
+// whyNot is empty if the upgrade may begin now.
+func (u *dueUpgrade) whyNot(ctx context.Context) (string, error) {
+	if why := holdsUp(u.Round, u.besides); why != "" {
+		return why, nil
+	}
+	if opened := u.May.Window.Next(u.Now); !u.history.Tried.Before(opened) {
+		next := u.May.Window.Next(closing(*u.May.Window, opened))
+		return "is tried once in each window, and the next one opens on " + next.Format(windowTime), nil
+	}
+	if !u.Admin {
+		return "", nil
+	}
+	back, err := u.rolledBack(ctx) // a rollback leaves the file as it is, and a round must not undo it
+	if err != nil || len(back) == 0 {
+		return "", err
+	}
+	return "needs a person, because " + strings.Join(back, ", ") + " went back to the older Talos", nil
+}
+
+// try notes the attempt before it begins, so that one that is killed counts too.
+func (u *dueUpgrade) try(ctx context.Context) error {
+	attempt := upgradeHistory{Due: u.history.Due, Tried: u.Now, Revision: u.history.Revision + 1}
+	if err := attempt.write(ctx, u.Round); err != nil {
+		return err
+	}
+	err := u.carryOut(ctx)
+	result := attempt
+	switch {
+	case errors.Is(err, store.ErrBusy): // it has not begun
+		result = u.history
+	case err == nil || errors.Is(err, round.ErrNothing):
+		result.Tried = time.Time{}
+	default:
+		result.Failed = true
+	}
+	result.Revision = attempt.Revision + 1
+	if unwritten := result.write(context.WithoutCancel(ctx), u.Round); unwritten != nil {
+		u.Note(unwritten.Error())
+	}
+	return err
+}
+
+const windowTime = "Mon 2006-01-02 15:04 MST"
 
 // holdsUp says why no upgrade may begin now; empty if one may.
 func holdsUp(r *round.Round, besides []string) string {
@@ -81,7 +152,7 @@ func holdsUp(r *round.Round, besides []string) string {
 	case len(besides) > 0:
 		return "needs a person, because the plan also has " + strings.Join(besides, "; ")
 	case !w.Open(r.Now):
-		return "waits for the window, which opens on " + w.Next(r.Now).Format("Mon 2006-01-02 15:04 MST")
+		return "waits for the window, which opens on " + w.Next(r.Now).Format(windowTime)
 	case len(r.Seen.Causes) > 0 || len(r.Problems) > 0:
 		return "waits until the estate is healthy"
 	}

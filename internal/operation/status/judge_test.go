@@ -64,20 +64,6 @@ func TestASilentMemberDoesNotHideAFullEtcd(t *testing.T) {
 	}
 }
 
-// Another run reboots one control plane node at a time.
-func TestOnlyOneLostMemberPasses(t *testing.T) {
-	for how := range losses {
-		one, two := newWorld(t), newWorld(t)
-		one.lose("staging-cp-3", how)
-		two.loseQuorum(how)
-		if first, second := one.judge().Causes[0].Cause, two.judge().Causes[0].Cause; !Passing(first, false) || Passing(second, false) {
-			t.Errorf("%s: %s should pass, and %s should not", how, first, second)
-		} else if Passing(second, true) == (how == diagnosis.Gone) {
-			t.Errorf("%s: a single node may reboot, and must not lose its data", how)
-		}
-	}
-}
-
 func TestEachLostWorkerIsOneProblem(t *testing.T) {
 	for how, want := range losses {
 		t.Run(string(how), func(t *testing.T) {

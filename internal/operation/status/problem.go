@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/talos/diagnosis"
 	"bastide/internal/ui"
 )
 
@@ -42,15 +41,6 @@ const (
 	causeVolumeDeleted   = "volume-deleted"
 	causeSnapshotDeleted = "snapshot-deleted"
 )
-
-// Passing says whether a run that changes the estate usually has problems of a cause for a while. A single control
-// plane node takes the cluster with it when it reboots.
-func Passing(cause string, single bool) bool {
-	return slices.Contains([]string{causeNodeGone, causeNodeOff, causeNodeSilent, causeNodeUnfinished, causeNodeNotReady, causeMissing,
-		causeRefused, causeStepUnread, causeWaiting, causeDiffers, causeLeftover, causeUnsteady, causeCheck,
-		string(diagnosis.MemberDown), string(diagnosis.MemberBroken)}, cause) ||
-		single && slices.Contains([]string{string(diagnosis.NodesDown), string(diagnosis.NodesSilent), string(diagnosis.NoLeader), causeAPIDown}, cause)
-}
 
 // Subjects that are neither a node nor a step.
 const (

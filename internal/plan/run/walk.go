@@ -190,7 +190,9 @@ func (w *Walk) result(ctx context.Context, q *queue) (result, bool) {
 
 func (w *Walk) step(ctx context.Context, e Executor, a plan.Action) {
 	r := result{action: a, started: time.Now()}
+	ended := begin(ctx, a)
 	r.seen, r.err = e.Apply(ctx, a, w.known)
+	ended()
 	w.results <- r
 }
 

@@ -42,6 +42,8 @@ const (
 	causeRepeated  = "repair-repeated"
 	causeDiffers   = "repair-file-differs"
 	causeObstacle  = "repair-obstacle"
+	causeNoNode    = "repair-no-node"
+	causeFlapping  = "repair-flapping"
 )
 
 const (
@@ -63,6 +65,10 @@ func Decide(w World) Decision {
 		case n.works():
 		case n.ControlPlane:
 			d.note(n, "is not repaired: maintain only reports control plane nodes")
+		case w.lostToKubernetes(n):
+			d.refuse(n, causeNoNode, "is not repaired: its Talos does not answer, and Kubernetes has no report of it, "+
+				"so nothing says since when it is dead; its Node may have been deleted",
+				"run `"+n.Restart+"`; if that does not help, run `"+d.replace(n)+"`")
 		case n.Kubelet == Absent || n.Kubelet == Ready:
 			// It is still being created, or Kubernetes has not noticed. status says which.
 		case w.Now.Sub(n.down()) < w.May.Reboot():
@@ -85,6 +91,11 @@ func (n Node) down() time.Time {
 		return n.Heard
 	}
 	return n.Since
+}
+
+// lostToKubernetes says that a server has run for long enough to have joined, and that nothing is heard of it.
+func (w World) lostToKubernetes(n Node) bool {
+	return n.Kubelet == Absent && n.Power == Running && !n.Answers && w.Now.Sub(n.Changed) >= w.May.Reboot()
 }
 
 // unfinished says that a replacement was interrupted, and that nothing has happened to the node since.

@@ -21,7 +21,15 @@ import (
 // Run takes at most one step of one repair. It makes no call for a healthy estate. While another run holds the lock, a
 // node may be down because of that run.
 func Run(ctx context.Context, r *round.Round) error {
-	if r.May.Repair == nil || r.Seen.Healthy || r.Busy || !r.Status.Survey.Inventory.HasServers() {
+	if r.May.Repair == nil || r.Seen.Healthy || !r.Status.Survey.Inventory.HasServers() {
+		return nil
+	}
+	if r.Busy {
+		r.Unsure()
+		return nil
+	}
+	if r.Status.Survey.WithoutTalos() {
+		r.Note("repairs are not checked, because that needs Talos's API")
 		return nil
 	}
 	w, err := read(ctx, r.Env, r.Status.Survey)
@@ -53,6 +61,7 @@ func unread(ctx context.Context, r *round.Round, err error) error {
 		return outcome.CannotTell("no node is repaired", "", "run `bastide status "+r.Path()+"`").Because(err)
 	}
 	r.Note("no node is repaired: " + err.Error())
+	r.Unsure()
 	return ctx.Err()
 }
 
@@ -108,6 +117,7 @@ const forReturn = 3 * time.Minute
 
 func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, id string) error {
 	begun, record := time.Now(), n.Record
+	record.Reboots = record.reboots() // the next line replaces the one reboot that an older record has
 	record.Reboot = Attempt{Server: n.Server, Outage: n.Since, At: w.Now}
 	if err := record.write(ctx, v.Cluster, n.Name); err != nil { // a reboot that cannot be noted would come in each round
 		return err
@@ -117,6 +127,7 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 		return err
 	}
 	record.Reboot.At, record.Reboot.Done = w.Now.Add(time.Since(begun)), true
+	record.Reboots = record.Reboots.add(n.Server, record.Reboot.At)
 	if err := record.write(ctx, v.Cluster, n.Name); err != nil {
 		return err
 	}

@@ -80,6 +80,7 @@ const (
 type Record struct {
 	Reboot      Attempt `json:"reboot,omitzero"`
 	Replacement Attempt `json:"replacement,omitzero"`
+	Reboots     Reboots `json:"reboots,omitzero"`
 }
 
 // Attempt is a reboot or a replacement in one outage of one server.

@@ -1,18 +1,34 @@
 package round
 
-// Origins say which task found what, so that an alert stays open while its task cannot look.
+import (
+	"bastide/internal/alert"
+	"bastide/internal/ui"
+)
+
+// Origins say who found what, and what the round could not look at, so that it ends only the alerts that it could
+// have found again.
 type Origins struct {
-	Tasks     map[string]string // by cause
-	Unsure    []string          // tasks that may have missed a problem or news
-	Unchecked []string          // causes that the reading may have missed
+	Role      alert.Role // of the round's user
+	Unsure    []string   // tasks that may have missed a problem or news
+	Untried   []string   // tasks that left their work, so they could not fail
+	Unchecked []string   // causes that the reading may have missed
+	Hidden    []string   // subjects that have a problem, although the verdict may not list it
+	Guards    []string   // steps that keep somebody out, and differ from the file
+
+	tasks map[finding]string
 }
 
-func (o *Origins) add(cause, task string) {
-	if o.Tasks == nil {
-		o.Tasks = map[string]string{}
+type finding struct{ cause, subject string }
+
+func (o *Origins) add(p ui.Problem, task string) {
+	if o.tasks == nil {
+		o.tasks = map[finding]string{}
 	}
-	o.Tasks[cause] = task
+	o.tasks[finding{p.Cause, p.Subject}] = task
 }
+
+// TaskOf is empty for a problem of the reading.
+func (o *Origins) TaskOf(p ui.Problem) string { return o.tasks[finding{p.Cause, p.Subject}] }
 
 // Unsure says that the task could not check everything. A task that fails need not call it.
 func (r *Round) Unsure() { r.Origins.Unsure = append(r.Origins.Unsure, r.Task) }

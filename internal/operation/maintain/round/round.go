@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/alert"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
@@ -30,7 +31,11 @@ type Round struct {
 	Now    time.Time // of the reading
 	DryRun bool
 	Admin  bool // the secrets bundle opens
-	Busy   bool // another run holds the lock, so Seen lacks the problems that such a run has for a while
+	Busy   bool // another run holds the lock
+	// Excuse is what that run is changing. Seen lacks the problems that follow from it.
+	Excuse status.Excuse
+	// Memories outlast the round: a folder on this machine, then the estate's bucket.
+	Memories []alert.Memory
 	// InReplica gives the snapshots of the replica at the reading; nil if it is not read.
 	InReplica func() ([]store.Snapshot, error)
 
@@ -41,7 +46,7 @@ type Round struct {
 	Work     []Work
 
 	Origins  Origins
-	Announce func(ui.Status) // gets the reading on which a change is about to be made; optional
+	Announce func(*Round) // is called before a change, while Seen has the reading on which it is made; optional
 }
 
 // State is what became of a piece of work. The values are in the JSON, so they never change.
@@ -76,6 +81,8 @@ type Result struct {
 	Origins  Origins      `json:"-"`
 	Read     bool         `json:"-"` // Status is a reading
 	Err      error        `json:"-"` // why the estate, or its nodes, could not be read
+
+	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 }
 
 // CauseTaskFailed is the cause of a task's error.
@@ -87,13 +94,13 @@ var ErrNothing = errors.New("nothing is left to do")
 // Report adds a problem that status does not have.
 func (r *Round) Report(p ui.Problem) {
 	r.Problems = append(r.Problems, p)
-	r.Origins.add(p.Cause, r.Task)
+	r.Origins.add(p, r.Task)
 }
 
 // Tell adds news, which is no problem.
 func (r *Round) Tell(p ui.Problem) {
 	r.News = append(r.News, p)
-	r.Origins.add(p.Cause, r.Task)
+	r.Origins.add(p, r.Task)
 }
 
 // Note adds a line to the output.
@@ -101,26 +108,32 @@ func (r *Round) Note(sentence string) { r.note(sentence, Noted) }
 
 func (r *Round) note(what string, s State) { r.Work = append(r.Work, Work{r.Task, what, s}) }
 
+// leave notes work that this round does not try.
+func (r *Round) leave(what string, s State) {
+	r.note(what, s)
+	r.Origins.Untried = append(r.Origins.Untried, r.Task)
+}
+
 // Act makes a change, such as "reboot staging-system-1". It leaves it in a dry run, without an admin's key, and
 // while another run holds the lock. None of those is an error.
 func (r *Round) Act(ctx context.Context, what string, do func(context.Context) error) (done bool, err error) {
 	switch {
 	case !r.Admin:
-		r.note(what, NeedsAdmin)
+		r.leave(what, NeedsAdmin)
 		return false, nil
 	case r.Busy:
-		r.note(what, Busy)
+		r.leave(what, Busy)
 		return false, nil
 	case r.DryRun:
-		r.note(what, Planned)
+		r.leave(what, Planned)
 		return false, nil
 	}
 	if r.Announce != nil {
-		r.Announce(r.Seen)
+		r.Announce(r)
 	}
 	switch err = do(ctx); {
 	case errors.Is(err, store.ErrBusy):
-		r.note(what, Busy)
+		r.leave(what, Busy)
 		return false, nil
 	case errors.Is(err, ErrNothing):
 		r.Stale = true // it differs from the reading

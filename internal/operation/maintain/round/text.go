@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/ui"
 )
 
 func (w Work) String() string {
@@ -27,6 +28,9 @@ func (r Result) String() string {
 	var lines []string
 	for _, w := range r.Work {
 		lines = append(lines, w.String())
+	}
+	if len(r.NotCompared) > 0 {
+		lines = append(lines, "note: "+ui.NotComparedNote(r.NotCompared))
 	}
 	for _, p := range r.News {
 		lines = append(lines, "news: "+p.String())

@@ -1,0 +1,50 @@
+package maintain
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"bastide/internal/operation/maintain/round"
+	"bastide/internal/operation/status"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/store"
+	"bastide/internal/ui"
+)
+
+// lockReading is the estate's lock at one moment.
+type lockReading struct {
+	held   *store.State // nil unless a run that lives holds it
+	unread bool
+}
+
+func readLock(ctx context.Context, r *round.Round) lockReading {
+	bucket, err := r.Store()
+	if err != nil {
+		return lockReading{unread: true}
+	}
+	lock, err := bucket.Current(ctx)
+	if err != nil || lock == nil || lock.Expired || lock.Ended {
+		return lockReading{unread: err != nil}
+	}
+	return lockReading{held: lock}
+}
+
+// allowForLock takes the problems out of a round's verdict that another run explains, and adds that of a lock that is
+// held for too long. It gets the lock before and after the reading.
+func allowForLock(r *round.Round, before, after lockReading) {
+	r.Busy = before.held != nil || after.held != nil
+	r.Excuse = status.ExcuseOf(before.held, after.held)
+	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p ui.Problem) bool { return r.Excuse.Covers(r.Status, p) })
+	if after.unread {
+		r.Status.Unchecked = append(r.Status.Unchecked, causeLockHeld)
+	}
+	lock := after.held
+	if lock == nil || lock.Since(lock.Acquired) < status.LongestRun {
+		return
+	}
+	p := ui.Problem{Cause: causeLockHeld, Subject: "the lock",
+		Text: "the lock is held for " + lock.Since(lock.Acquired).Round(time.Minute).String() + ", and no upkeep is done meanwhile: " + lock.String()}
+	r.Seen.Causes = append(r.Seen.Causes, round.Advise(p, "see whether that run waits for an answer, and stop it if it hangs; "+
+		"if nobody can reach it, run `"+r.UnlockCommand()+" "+shell.Word(lock.ID)+"`, which also ends it"))
+}

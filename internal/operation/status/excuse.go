@@ -1,0 +1,159 @@
+package status
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+	"bastide/internal/talos/diagnosis"
+	"bastide/internal/ui"
+)
+
+const (
+	// LongestChange is how long the change of one node excuses its problems.
+	LongestChange = time.Hour
+	// LongestRun is how long a lock may be held before that is a problem itself.
+	LongestRun = 2 * time.Hour
+)
+
+// Excuse is what another run is changing now. The zero value excuses nothing.
+type Excuse struct {
+	Nodes      []string
+	Kubernetes bool     // its programs restart, on one node after another
+	Steps      []string // of the run's plans
+}
+
+// ExcuseOf takes what locks say, as far as it is not overdue. A nil lock is free.
+func ExcuseOf(locks ...*store.State) (e Excuse) {
+	for _, lock := range locks {
+		if lock == nil {
+			continue
+		}
+		changing := lock.Changing
+		progress := !changing.Kubernetes.IsZero() && lock.Since(changing.Kubernetes) < LongestChange
+		e.Kubernetes = e.Kubernetes || progress
+		for node, since := range changing.Nodes {
+			if lock.Since(since) < LongestChange {
+				e.Nodes, progress = append(e.Nodes, node), true
+			}
+		}
+		if progress || lock.Since(lock.Acquired) < LongestRun {
+			e.Steps = append(e.Steps, changing.Steps...)
+		}
+	}
+	slices.Sort(e.Nodes)
+	e.Nodes = slices.Compact(e.Nodes)
+	return e
+}
+
+// Any says whether problems may have been left out.
+func (e Excuse) Any() bool { return len(e.Nodes) > 0 || e.Kubernetes || len(e.Steps) > 0 }
+
+func (e Excuse) String() string {
+	what := slices.Clone(e.Nodes)
+	if e.Kubernetes {
+		what = append(what, "the programs of Kubernetes")
+	}
+	return strings.Join(append(what, "the steps of its plan"), ", ")
+}
+
+// Upgrades says whether the run's plans change the versions of Talos or Kubernetes.
+func (e Excuse) Upgrades() bool {
+	return e.plans(blueprint.KindTalos, blueprint.KindKubernetes, blueprint.KindForm, blueprint.KindManifests)
+}
+
+func (e Excuse) plans(kinds ...blueprint.Kind) bool {
+	return slices.ContainsFunc(e.Steps, func(id string) bool {
+		kind, _, _ := strings.Cut(id, "/")
+		return slices.Contains(kinds, blueprint.Kind(kind))
+	})
+}
+
+// changes says that there are nodes, and that the run is changing each of them.
+func (e Excuse) changes(nodes ...string) bool {
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node string) bool { return !slices.Contains(e.Nodes, node) })
+}
+
+// Covers says whether the run explains a problem of a status.
+func (e Excuse) Covers(st *Status, p ui.Problem) bool {
+	// A single control plane node takes the cluster with it when it reboots.
+	controlPlane := st.controlPlaneNodes()
+	single := len(controlPlane) == 1
+	switch p.Cause {
+	case causeNodeGone, causeNodeOff, causeNodeSilent, causeNodeUnfinished:
+		return e.changes(p.Nodes...)
+	case causeNodeNotReady:
+		return e.changes(p.Nodes...) || e.Kubernetes && st.alive(p.Subject)
+	case string(diagnosis.MemberDown), string(diagnosis.MemberBroken):
+		return e.changes(append(st.notVoting(), p.Nodes...)...)
+	case string(diagnosis.NodesDown), string(diagnosis.NodesSilent), string(diagnosis.NoLeader):
+		return single && e.changes(controlPlane...)
+	case causeAPIDown:
+		return single && (e.Kubernetes || e.changes(controlPlane...))
+	case causeRefused, causeMissing, causeDiffers:
+		if len(p.Nodes) > 0 { // such a node is down
+			return e.changes(p.Nodes...)
+		}
+		return slices.Contains(e.Steps, p.Subject) || e.changesStep(st, p.Subject)
+	case causeStepUnread, causeWaiting: // pods wait for a node that is away
+		return slices.Contains(e.Steps, p.Subject) || len(e.Nodes) > 0 || e.Kubernetes
+	case causeCheck:
+		i := slices.IndexFunc(st.Checks, func(c talos.Check) bool { return subjectOfCheck(c) == p.Subject })
+		return i >= 0 && e.coversCheck(st.Checks[i])
+	case causeLeftover, causeUnsteady:
+		return e.Any()
+	}
+	return false
+}
+
+// changesStep says whether a step follows from a node that the run is changing: it is one of the node's own, or one that
+// lists nodes.
+func (e Excuse) changesStep(st *Status, id string) bool {
+	step, _ := st.Survey.Graph.Step(id)
+	listsNodes := []blueprint.Kind{blueprint.KindKubernetesNodes, blueprint.KindEtcdMembers, blueprint.KindLBBackend, blueprint.KindDNSRecord}
+	return e.changes(step.Node) || len(e.Nodes) > 0 && slices.Contains(listsNodes, step.Kind)
+}
+
+// coversCheck also excuses a node that has not had its turn, because its versions and settings are still the old ones.
+func (e Excuse) coversCheck(c talos.Check) bool {
+	return e.changes(c.Node) || e.plans(blueprint.KindKubernetes) ||
+		slices.Contains(e.Steps, blueprint.ID(blueprint.KindTalos, c.Node)) || slices.Contains(e.Steps, blueprint.ID(blueprint.KindMachine, c.Node))
+}
+
+func subjectOfCheck(c talos.Check) string { return c.Node + ": " + c.Name }
+
+// alive says that a node's Talos answers, or that Kubernetes calls it Ready.
+func (st *Status) alive(node string) bool {
+	answers := slices.ContainsFunc(st.Nodes, func(n talos.NodeStatus) bool { return n.Name == node && n.State == talos.Ours })
+	return answers || slices.ContainsFunc(st.Kubernetes, func(n talos.KubernetesNode) bool { return n.Name == node && n.Ready })
+}
+
+func (st *Status) controlPlaneNodes() (nodes []string) {
+	for _, n := range st.Nodes {
+		if n.Role == estate.RoleControlPlane {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	return nodes
+}
+
+func (st *Status) notVoting() (nodes []string) {
+	for _, n := range st.ControlPlane.Nodes {
+		if n.Condition != diagnosis.Voting {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	return nodes
+}
+
+// FailedChecks are the subjects of all failed checks. The verdict leaves some out while it has other problems.
+func (st *Status) FailedChecks() (subjects []string) {
+	for _, c := range talos.Failed(st.Checks) {
+		subjects = append(subjects, subjectOfCheck(c))
+	}
+	return subjects
+}

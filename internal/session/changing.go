@@ -1,0 +1,13 @@
+package session
+
+import (
+	"context"
+
+	"bastide/internal/store"
+)
+
+// SetChanging tells watchers, with the next renewal of the lock, what this run is changing.
+func (h *Lock) SetChanging(c store.Changing) { h.held.SetChanging(c) }
+
+// Renew renews the lock now.
+func (h *Lock) Renew(ctx context.Context) { h.held.Renew(ctx) }
