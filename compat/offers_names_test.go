@@ -26,6 +26,7 @@ func (o offers) names(t *testing.T) {
 	o.addNames(t, "cause of maintain", slices.DeleteFunc(causesIn(upkeep), func(cause string) bool { return slices.Contains(status, cause) }))
 	o.addNames(t, "alert for several causes", constantsNamed(upkeep, regexp.MustCompile(`^name[A-Z]`)))
 	o.addNames(t, "task of maintain", rowNames(upkeep, "tasks"))
+	o.addNames(t, "task of maintain", fieldTexts(upkeep, "round.Task", "Name"))
 
 	doctor := sourceBelow(t, "scaleway", "operation")
 	o.addNames(t, "check of doctor", rowNames(doctor, "ownership", "unused", "traps", "clusterChecks"))
@@ -35,6 +36,9 @@ func (o offers) names(t *testing.T) {
 	preflight := sourceBelow(t, "plan/preflight", "session")
 	o.addNames(t, "check before a run", rowNames(preflight, "checks"))
 	o.addNames(t, "check before a run", fieldTexts(preflight, "", "Check"))
+
+	// No stored estate has every tag.
+	o.addNames(t, "tag", constantsNamed(sourceBelow(t, "plan/blueprint", "scaleway"), regexp.MustCompile(`^Tag[A-Z]`)))
 
 	for _, x := range probe.Experiments {
 		o.add("experiment of probe: %s, in the set %s", x.Name, x.Set)

@@ -25,7 +25,7 @@ var (
 	first = release{"56530c70", "testdata/released-56530c70.txt",
 		"9df12ebc46d918170b6dbd8b2980a2a9d006c03c5c36f4b41d3c80fa294178fb", "testdata/format1/"}
 	second = release{"b60df786", "testdata/released-b60df786.txt",
-		"09ecc4a3c661a53ad1bb9267393e1709bf61787ced19e29fc1c658b2cb431b37", "testdata/format2/"}
+		"8f14b58d0f7fabf2803399d2c2ec0047c50d2da1549cfdc5cd27c8f4e5202116", "testdata/format2/"}
 
 	releases = []release{first, second}
 )

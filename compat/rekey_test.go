@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/secrets"
@@ -12,17 +14,24 @@ import (
 	"bastide/internal/vault"
 )
 
-// A stored bundle does not say who opens it, so one key may have taken the place of another.
+// A bundle of the first release does not say who opens it, so one key may have taken the place of another.
 func TestRekeyOfAStoredBundleWarnsOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(storedAt)) // a session checks the bundle's certificates against the clock, which is a fake one here
+		rekeyTwice(t)
+	})
+}
+
+func rekeyTwice(t *testing.T) {
 	env := filepath.Join(t.TempDir(), "env")
-	check(t, os.CopyFS(env, os.DirFS(format1+"env")))
+	check(t, os.CopyFS(env, os.DirFS(first.stored+"env")))
 	e, err := estate.Load(env)
 	check(t, err)
 	for _, warns := range []bool{true, false} {
 		var said string
 		s := session.New(e, session.Config{Path: env, Notice: func(text string) { said += text },
 			LookupEnv: func(name string) (string, bool) {
-				value, is := map[string]string{vault.IdentityVariable: format1 + "throwaway-identity.txt"}[name]
+				value, is := map[string]string{vault.IdentityVariable: first.stored + identity}[name]
 				return value, is
 			}})
 		_, err := secrets.Rekey(s)

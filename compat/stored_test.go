@@ -22,57 +22,111 @@ import (
 	"bastide/internal/vault"
 )
 
-// What the release stored is in testdata/format1. Its README says which test opens which file.
-const format1 = "testdata/format1/"
+// storedAt is a time at which the certificates in the files of all releases are valid. No test uses today's date.
+var storedAt = time.Date(2026, 12, 28, 0, 0, 0, 0, time.UTC)
 
-// storedAt is the day on which the files were made. Their certificates are valid then.
-var storedAt = time.Date(2026, 12, 25, 21, 0, 0, 0, time.UTC)
+// identity opens what a release encrypted for its admin.
+const identity = "throwaway-identity.txt"
 
 func TestStoredFilesKeepTheirMeaning(t *testing.T) {
-	for _, file := range []string{"env/estate.yaml", "files/full.yaml", "files/init.yaml", "files/public.yaml"} {
-		t.Run(file, func(t *testing.T) {
-			e, err := estate.Parse(file, read(t, format1+file))
-			check(t, err)
-			got := offers{}
-			got.leaves("file", reflect.ValueOf(e))
-			for _, n := range e.Nodes() {
-				got.add("node %s: %s in %s, type %s, disk %s", n.Name, n.Role, n.Zone, n.Type, n.Disk.Size)
-			}
-			got.add("bucket: %s", e.BucketName())
-			got.add("schematic: %s", e.Talos.SchematicID())
-			got.includes(t, strings.TrimSuffix(filepath.Base(file), ".yaml"))
-		})
+	for _, r := range releases {
+		for _, file := range append(r.glob(t, "files/*.yaml"), r.stored+"env/estate.yaml") {
+			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
+				e, err := estate.Parse(file, read(t, file))
+				check(t, err)
+				got := offers{}
+				got.leaves("file", reflect.ValueOf(e))
+				for _, n := range e.Nodes() {
+					got.add("node %s: %s in %s, type %s, disk %s", n.Name, n.Role, n.Zone, n.Type, n.Disk.Size)
+				}
+				got.add("bucket: %s", e.BucketName())
+				got.add("schematic: %s", e.Talos.SchematicID())
+				got.includes(t, r, strings.TrimSuffix(filepath.Base(file), ".yaml"))
+			})
+		}
 	}
 }
 
 func TestStoredSecretsOpen(t *testing.T) {
-	b, err := vault.File{Path: format1 + "env/secrets.age"}.Load(vault.Keys{IdentityFile: format1 + "throwaway-identity.txt"}, storedAt)
-	check(t, err)
+	for _, r := range releases {
+		for _, file := range r.glob(t, "*/secrets*.age") {
+			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
+				b, err := vault.File{Path: file}.Load(vault.Keys{IdentityFile: r.stored + identity}, storedAt)
+				check(t, err)
+				got := offers{}
+				got.bundle(t, b)
+				got.rotation(t, b)
+				got.includes(t, r, strings.TrimSuffix(filepath.Base(file), ".age"))
+			})
+		}
+	}
+}
+
+func (o offers) bundle(t *testing.T, b *vault.Bundle) {
 	snapshots, err := b.SnapshotKey()
 	check(t, err)
 	certificate, err := b.Certificate("hubble", "hubble.example.org")
 	check(t, err)
-	got := offers{}
-	got.leaves("bundle", reflect.ValueOf(b.Machine()))
-	got.add("fingerprint: %s", b.Fingerprint())
-	got.add("stage of a rotation: %q", b.Stage())
+	o.leaves("bundle", reflect.ValueOf(b.Machine()))
+	o.add("fingerprint: %s", b.Fingerprint())
 	// A running cluster has these, and they follow from the bundle alone.
-	got.add("recipient of snapshots: %s", snapshots.Recipient())
-	got.add("derived password: %s", b.Derived("example").Reveal())
-	got.leaves("derived key", reflect.ValueOf([]byte(certificate.Key.Reveal())))
-	got.includes(t, "secrets")
+	o.add("recipient of snapshots: %s", snapshots.Recipient())
+	o.add("derived password: %s", b.Derived("example").Reveal())
+	o.leaves("derived key", reflect.ValueOf([]byte(certificate.Key.Reveal())))
+}
+
+// rotation adds what a bundle has beside the secrets in use: the next or the previous ones, and those of old snapshots.
+func (o offers) rotation(t *testing.T, b *vault.Bundle) {
+	o.add("stage of a rotation: %q", b.Stage())
+	o.add("the rotation replaces everything: %t", b.Whole())
+	talos, kubernetes := b.Accepted(true)
+	o.leaves("other authority of Talos", reflect.ValueOf(talos))
+	o.leaves("other authority of Kubernetes", reflect.ValueOf(kubernetes))
+	overlap, err := b.Overlap()
+	check(t, err)
+	o.leaves("overlap", reflect.ValueOf(overlap))
+	o.leaves("other keys", reflect.ValueOf(b.OtherKeys()))
+	o.leaves("retired keys", reflect.ValueOf(b.RetiredKeys()))
+	o.leaves("retired tokens", reflect.ValueOf(b.RetiredTokens()))
+	for _, secret := range b.Secrets() { // among them the private keys that no method above gives out
+		o.add("masked secret: sha256 %x", sha256.Sum256([]byte(secret.Reveal())))
+	}
 }
 
 // People also read journals with age, so today's entries must have the same form.
 func TestStoredJournalOpens(t *testing.T) {
-	identities, err := age.ParseIdentities(bytes.NewReader(read(t, format1+"throwaway-identity.txt")))
+	for _, r := range releases {
+		for _, file := range r.glob(t, "bucket/journal*.jsonl.age") {
+			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
+				text := r.decrypt(t, file)
+				entries := entriesOf(t, text)
+				run, err := history.Parse(text)
+				check(t, err)
+				got := offers{}
+				got.leaves("journal", reflect.ValueOf(entries))
+				got.leaves("history", reflect.ValueOf(run))
+				got.includes(t, r, strings.TrimSuffix(filepath.Base(file), ".jsonl.age"))
+			})
+		}
+	}
+}
+
+// The first release had no history, and its journals name neither a person nor a plan.
+func TestHistoryReadsAJournalOfTheFirstRelease(t *testing.T) {
+	text := first.decrypt(t, first.stored+"bucket/journal.jsonl.age")
+	entries := entriesOf(t, text)
+	r, err := history.Parse(text)
 	check(t, err)
-	plain, err := age.Decrypt(armor.NewReader(bytes.NewReader(read(t, format1+"bucket/journal.jsonl.age"))), identities...)
-	check(t, err)
-	text, err := io.ReadAll(plain)
-	check(t, err)
+	if r.Command != entries[0].Text || !r.Began.Equal(entries[0].At) || r.Ended == nil || r.Who() != "" ||
+		len(r.Steps) != 1 || r.Steps[0].ID != entries[1].Step || r.Steps[0].Result != entries[2].Phase {
+		t.Errorf("history reads %+v", r)
+	}
+}
+
+// entriesOf reads a journal, and fails unless today's code writes each entry as it was.
+func entriesOf(t *testing.T, journal []byte) []store.Entry {
 	var entries []store.Entry
-	for line := range bytes.Lines(text) {
+	for line := range bytes.Lines(journal) {
 		var e store.Entry
 		check(t, json.Unmarshal(line, &e))
 		again, err := json.Marshal(e)
@@ -82,23 +136,37 @@ func TestStoredJournalOpens(t *testing.T) {
 		}
 		entries = append(entries, e)
 	}
-	got := offers{}
-	got.leaves("journal", reflect.ValueOf(entries))
-	got.includes(t, "journal")
-	r, err := history.Parse(text)
-	check(t, err)
-	if r.Command != entries[0].Text || !r.Began.Equal(entries[0].At) || r.Ended == nil || r.Who() != "" ||
-		len(r.Steps) != 1 || r.Steps[0].ID != entries[1].Step || r.Steps[0].Result != entries[2].Phase {
-		t.Errorf("history reads %+v", r)
-	}
+	return entries
 }
 
-// includes fails unless all is there that the release's own code read from the same file.
-func (o offers) includes(t *testing.T, name string) {
+// glob lists stored files of a release, and fails if there are none.
+func (r release) glob(t *testing.T, pattern string) []string {
 	t.Helper()
-	want := linesOf(t, format1+"opened/"+name+".txt")
+	files, err := filepath.Glob(r.stored + pattern)
+	check(t, err)
+	if len(files) == 0 {
+		t.Fatalf("%s has no %s", r.stored, pattern)
+	}
+	return files
+}
+
+// decrypt opens a stored file with age alone.
+func (r release) decrypt(t *testing.T, file string) []byte {
+	identities, err := age.ParseIdentities(bytes.NewReader(read(t, r.stored+identity)))
+	check(t, err)
+	plain, err := age.Decrypt(armor.NewReader(bytes.NewReader(read(t, file))), identities...)
+	check(t, err)
+	text, err := io.ReadAll(plain)
+	check(t, err)
+	return text
+}
+
+// includes fails unless all is there that a release's own code read from the same file.
+func (o offers) includes(t *testing.T, r release, name string) {
+	t.Helper()
+	want := linesOf(t, r.stored+"opened/"+name+".txt")
 	if gone := want.without(o); len(gone) > 0 || len(want) == 0 {
-		t.Errorf("%s read this, and today's code does not:\n  %s", first.commit, strings.Join(gone, "\n  "))
+		t.Errorf("%s read this, and today's code does not:\n  %s", r.commit, strings.Join(gone, "\n  "))
 	}
 }
 

@@ -57,14 +57,14 @@ func storedTime(t *testing.T, text string) time.Time {
 	return at
 }
 
-// openFormat1 opens a copy of the stored environment in an empty region.
-func openFormat1(t *testing.T) (*session.Session, *sim.Region) {
+// openStored opens a copy of a stored environment in an empty region.
+func openStored(t *testing.T, format string) (*session.Session, *sim.Region) {
 	region, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1000, Access: sim.Access{AccessKey: sim.AccessKey,
 		SecretKey: "6a1b1b7e-0000-4000-8000-000000000001", Project: "11111111-1111-4111-8111-111111111111", Region: "fr-par", Zone: "fr-par-1"}})
 	must(t, err)
 	t.Cleanup(func() { must(t, region.Close()) })
 	dir := filepath.Join(t.TempDir(), "env")
-	must(t, os.CopyFS(dir, os.DirFS(format1+"env")))
+	must(t, os.CopyFS(dir, os.DirFS(format+"env")))
 	vars := map[string]string{"HOME": t.TempDir()}
 	for _, pair := range region.Access.Environ() {
 		name, value, _ := strings.Cut(pair, "=")
@@ -74,7 +74,7 @@ func openFormat1(t *testing.T) (*session.Session, *sim.Region) {
 		LookupEnv: func(name string) (string, bool) { value, ok := vars[name]; return value, ok }})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
-	bundle, err := s.Vault().Load(vault.Keys{IdentityFile: format1 + "throwaway-identity.txt"}, storedTime(t, "2026-12-25T21:00:00Z"))
+	bundle, err := s.Vault().Load(vault.Keys{IdentityFile: format + "throwaway-identity.txt"}, storedTime(t, "2026-12-28T00:00:00Z"))
 	must(t, err)
 	s.Use(bundle)
 	return s, region
@@ -87,7 +87,7 @@ func TestStoredBucketOpens(t *testing.T) {
 		copyKey     = "secrets/000001-c172b27a75deb1db2676c317bad369c25680e363ddaede66088d1b571b95253b.age"
 	)
 	ctx := t.Context()
-	s, _ := openFormat1(t)
+	s, _ := openStored(t, format1)
 	kept, err := s.Store()
 	must(t, err)
 	must(t, kept.Ensure(ctx))
@@ -160,7 +160,13 @@ func TestStoredBucketOpens(t *testing.T) {
 
 // Today's code gives the resources of the stored file the stored tags, and finds each of them by those.
 func TestStoredTagsAreFound(t *testing.T) {
-	s, region := openFormat1(t)
+	for _, format := range []string{format1, format2} {
+		t.Run(filepath.Base(format), func(t *testing.T) { findStoredTags(t, format) })
+	}
+}
+
+func findStoredTags(t *testing.T, format string) {
+	s, region := openStored(t, format)
 	cloudOnly := func(v *session.Survey) plan.Plan {
 		return v.Plan().Only(func(a plan.Action) bool {
 			layer := a.Step.Kind.Facts().Layer
@@ -170,17 +176,22 @@ func TestStoredTagsAreFound(t *testing.T) {
 	ctx, lock, err := s.Lock(t.Context())
 	must(t, err)
 	defer lock.Release(ctx, nil)
+	bucket, err := s.Store()
+	must(t, err)
+	must(t, bucket.Protect(ctx, s.Estate.IsProtected()))
 	v, err := s.SurveyCloud(ctx, session.Request{})
 	must(t, err)
-	v.Estate.PlainDisk = true // the image of that release has no serial console
+	v.Estate.PlainDisk = format == format1 // the image of the first release has no serial console
 	v.Graph, err = blueprint.Build(v.Estate, nil, s.Estate.Admin.PublicKeys)
 	must(t, err)
 	must(t, operation.Env{Session: s}.Apply(ctx, &operation.Survey{Survey: v}, cloudOnly(v), func(run.Event) {}))
 
 	// The digest is that of the simulated region's image, which may change.
 	digest := regexp.MustCompile(`digest=sha256:[0-9a-f]{64}`)
-	want := digest.ReplaceAllString(string(stored(t, "tags.txt")), "digest=")
-	today := strings.ReplaceAll(tagsIn(t, region), " "+blueprint.TagKeyServer+blueprint.NoKeyYet, "") // newer than that release
+	tags, err := os.ReadFile(format + "tags.txt")
+	must(t, err)
+	want := digest.ReplaceAllString(string(tags), "digest=")
+	today := strings.ReplaceAll(tagsIn(t, region), " "+blueprint.TagKeyServer+blueprint.NoKeyYet, "") // newer than the first release
 	if got := digest.ReplaceAllString(today, "digest="); got != want {
 		t.Errorf("the tags are\n%s\nwant\n%s", got, want)
 	}
