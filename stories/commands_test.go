@@ -48,6 +48,8 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"rights":    rights,
 	"provider":  provider,
 	"leave":     leave,
+
+	"talos-secrets": talosSecrets,
 }
 
 // get is a program of the scripts: an HTTPS client that knows nothing but its

@@ -6,9 +6,25 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/siderolabs/talos/pkg/machinery/client"
 	"github.com/siderolabs/talos/pkg/machinery/client/config"
+	talos "github.com/siderolabs/talos/pkg/machinery/config"
+	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
+	"go.yaml.in/yaml/v4"
 )
+
+// talosSecrets writes the file of `talosctl gen secrets`, for the tiers that have no talosctl.
+func talosSecrets(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: talos-secrets FILE")
+	}
+	bundle, err := secrets.NewBundle(secrets.NewClock(), talos.TalosVersion1_13)
+	ts.Check(err)
+	text, err := yaml.Marshal(bundle)
+	ts.Check(err)
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), text, 0o600))
+}
 
 // talosVersion is a program of the scenes, for a door. It asks a node for its version with the certificate of
 // a talosconfig. It trusts any node, so it fails only if the node refuses the certificate.
