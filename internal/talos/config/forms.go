@@ -13,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/encoder"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/network"
+	"github.com/siderolabs/talos/pkg/machinery/config/types/runtime"
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
@@ -112,6 +113,9 @@ func (c Rendered) formFor(version string) ([]byte, error) {
 		return c.bytes, nil
 	}
 	if what := cmp.Or(c.older.tooNew(), namedVolume(c.older)); what != "" {
+		if what == runtime.SecurityProfileConfigKind {
+			what += " (talos.workloadIsolation)"
+		}
 		return nil, outcome.Refuse(c.Node+" cannot use its configuration yet", "it runs Talos "+version+", which has no "+what,
 			"upgrade the node first, or remove it from the file until then")
 	}

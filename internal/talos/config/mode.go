@@ -20,7 +20,7 @@ func modeOf(have, want view) (Mode, error) {
 		next = next.DeepCopy()
 		next.MachineConfig.MachineToken = was.MachineConfig.MachineToken // Talos 1.14 takes another one at once
 	}
-	if reboots(was, next) {
+	if reboots(was, next) || isolatesWorkloads(have) != isolatesWorkloads(want) {
 		return WithReboot, nil
 	}
 	quiet, err := onlyIn(have, want, func(from, to *v1alpha1.MachineConfig) {
@@ -34,4 +34,11 @@ func modeOf(have, want view) (Mode, error) {
 		return Quietly, nil
 	}
 	return WithoutReboot, err
+}
+
+// isolatesWorkloads says whether the kubelet and the pods run in the namespaces of Talos's sandboxd. Talos accepts a
+// change of this at once, but starts sandboxd only when it boots. Until then, containerd could not start again.
+func isolatesWorkloads(v view) bool {
+	profile := v.SecurityProfileConfig()
+	return profile != nil && profile.WorkloadIsolation()
 }

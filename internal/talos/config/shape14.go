@@ -52,6 +52,11 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 			doc.Config = meta.Unstructured{Object: r.encryption()}
 		}
 	}
+	if r.estate.Talos.WorkloadIsolation {
+		profile := runtime.NewSecurityProfileConfigV1Alpha1()
+		profile.WorkloadIsolationEnabled = new(true)
+		docs = append(docs, profile)
+	}
 	if r.runsGVisor(n) {
 		settings := runtime.NewSysctlConfigV1Alpha1()
 		settings.Params = gvisorNeeds
