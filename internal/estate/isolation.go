@@ -1,0 +1,10 @@
+package estate
+
+// isolationWarning is for a version of Talos that has no workload isolation.
+func (t Talos) isolationWarning(warn func(path, what, why, hint string)) {
+	if t.WorkloadIsolation && !t.Documents() {
+		warn("talos.workloadIsolation", "has no effect with Talos "+t.Version,
+			"it is new in Talos 1.14, and the upgrade to that version refuses a file that has it",
+			"remove the line, and add it again when the nodes run Talos 1.14")
+	}
+}
