@@ -57,7 +57,7 @@ func parse() (config, error) {
 	var c config
 	var nodes, table string
 	flag.StringVar(&c.binary, "binary", "bin/bastide", "the program to measure")
-	flag.StringVar(&c.env, "env", "examples/private", "the environment whose last pool is grown")
+	flag.StringVar(&c.env, "env", "examples/private", "the environment whose first pool is grown")
 	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), fmt.Sprintf("bastide-bench-%d", os.Getuid())), "scratch folder")
 	flag.StringVar(&nodes, "nodes", "5,50,200", "sizes of estates to plan")
 	flag.IntVar(&c.runs, "runs", 5, "how often each is measured; the median counts")

@@ -50,12 +50,20 @@ func open(ctx context.Context, c config, of size, speed float64) (*scene, error)
 		return nil, err
 	}
 	counts := poolCount.FindAllIndex(text, -1)
-	if len(counts) != 2 {
-		return nil, fmt.Errorf("%s has not one pool", file)
+	if len(counts) < 2 {
+		return nil, fmt.Errorf("%s has no pool", file)
+	}
+	shipped, err := estate.Load(grown)
+	if err != nil {
+		return nil, err
+	}
+	firstPool := of.workers
+	for _, pool := range shipped.Pools[1:] {
+		firstPool -= pool.Count
 	}
 	first, last := counts[0], counts[1]
 	sized := slices.Concat(text[:first[0]], fmt.Appendf(nil, "  count: %d", of.controlPlane), text[first[1]:last[0]],
-		fmt.Appendf(nil, "    count: %d", of.workers), text[last[1]:])
+		fmt.Appendf(nil, "    count: %d", firstPool), text[last[1]:])
 	if err := os.WriteFile(file, sized, 0o600); err != nil {
 		return nil, err
 	}

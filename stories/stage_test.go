@@ -24,7 +24,7 @@ import (
 // nodes, and those for an image.
 const (
 	small   = "testdata/small"
-	example = "../examples/private"
+	example = "testdata/estates/private"
 )
 
 // plain is a copy of the example estate without its add-ons, which have scenes of their own

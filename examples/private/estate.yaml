@@ -1,4 +1,4 @@
-# A private estate: three control plane nodes and two workers without public
+# A private estate: three control plane nodes, two workers and a node for tenants, without public
 # addresses, behind one gateway. Every field is explained in docs/estate-file.md.
 #
 #   bastide validate examples/private     what is wrong, offline
@@ -20,6 +20,7 @@ secrets:
 talos:
   version: v1.14.1
   diskEncryption: true
+  workloadIsolation: true # pods cannot reach Talos's own processes
   patches:
     all: [patches/common.yaml]
 
@@ -50,7 +51,12 @@ pools:
     type: PLAY2-MICRO
     disk: {size: 40GB}
     labels: {role: system}
-    extensions: [siderolabs/gvisor, siderolabs/kata-containers] # in this pool's image, and not on the control plane
+  - name: sandbox # for tenants
+    count: 1
+    type: PLAY2-MICRO
+    disk: {size: 40GB}
+    extensions: [siderolabs/gvisor, siderolabs/kata-containers] # only in this pool's image
+    taints: [{key: dedicated, value: tenants, effect: NoSchedule}] # keeps the proxy and your own pods away
 
 services: # all optional; nothing of them is open to the world
   postgres: # reachable from the private network only
@@ -87,6 +93,9 @@ maintenance: # docs/upkeep.md; what bastide maintain may do; try it with bastide
   repair: {rebootAfter: 15m, replaceAfter: 30m}
 
 tenants: # docs/tenants.md; their pods run in gVisor, and reach only each other, DNS and the internet
-  pools: [system]
+  pools: [sandbox]
+  drainTimeout: 5m # how long their pods may delay an upgrade of a node
+  quota: {cpu: 2, memory: 3Gi, ephemeralStorage: 6Gi, pods: 20, storage: {scw-bssd: 20Gi}} # for each tenant
+  defaultLimits: {cpu: 250m, memory: 256Mi, ephemeralStorage: 512Mi} # for a container that names none
   namespaces:
     - name: acme
