@@ -20,7 +20,7 @@ func TestExampleLoads(t *testing.T) {
 	for _, n := range e.Nodes() {
 		names = append(names, n.Name)
 	}
-	want := []string{"staging-cp-1", "staging-cp-2", "staging-cp-3", "staging-system-1", "staging-system-2"}
+	want := []string{"staging-cp-1", "staging-cp-2", "staging-cp-3", "staging-system-1", "staging-system-2", "staging-sandbox-1"}
 	if len(names) != len(want) {
 		t.Fatalf("nodes: got %v, want %v", names, want)
 	}

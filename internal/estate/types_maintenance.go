@@ -83,7 +83,7 @@ func nearestJump(at time.Time) time.Time {
 type Alerts struct {
 	Alertmanager Address `yaml:"alertmanager"` // URL of an Alertmanager, or $NAME of an environment variable that has it
 	Webhook      Address `yaml:"webhook"`      // URL that gets each problem as JSON when it begins and ends, or $NAME
-	Heartbeat    Address `yaml:"heartbeat"`    // URL that is called after each round, or $NAME
+	Heartbeat    Address `yaml:"heartbeat"`    // URL that is called after each round whose alerts were delivered, or $NAME
 }
 
 // Address is a URL, or $NAME of an environment variable that has one, because such URLs are often secret.

@@ -41,6 +41,7 @@ func (e *Estate) Warnings() Problems {
 			"add a pool, or write `workloads: true` under controlPlane")
 	}
 	e.firstBootWarning(warn)
+	e.Talos.isolationWarning(warn)
 	e.Admin.openWarning(warn)
 	e.peopleWarnings(warn)
 	e.offerWarnings(warn)

@@ -11,11 +11,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// The policies that keep those who work in a namespace within what the file gives them.
-const (
-	BindingsPolicy = prefix + "-bindings"
-	OwnedPolicy    = prefix + "-owned"
-)
+// BindingsPolicy is the name of the policy that keeps those who work in a namespace from giving rights to others.
+const BindingsPolicy = prefix + "-bindings"
 
 // memberRole is a role of Kubernetes. The role edit would not do, because many charts have a Role and its binding.
 const memberRole = "admin"
@@ -53,7 +50,7 @@ func mayEverywhere(verb string) string {
 }
 
 func memberGuards(e *estate.Estate) []guard {
-	out := []guard{bindingGuard(), ownedGuard()}
+	out := []guard{bindingGuard()}
 	if e.Edge.Serves() {
 		out = append(out, routeGuard(e.Edge))
 	}
@@ -74,31 +71,6 @@ func bindingGuard() guard {
 		}, {
 			fmt.Sprintf("oldObject != null || object.metadata.name != %q || %s", OwnName, mayEverywhere("create")),
 			"bastide keeps this name for the people of the estate's file; choose another one",
-		}},
-	}
-}
-
-// ownedGuard protects what bastide writes into a tenant's namespace. It holds even if the owner has bound a wider role there.
-// A tenant who changed such an object would also stop upgrades in the window, because the cluster would differ from the file.
-func ownedGuard() guard {
-	rules := []admission.NamedRuleWithOperations{
-		writes("", "resourcequotas", "resourcequotas/status", "limitranges"),
-		writes(rbac.GroupName, "rolebindings"),
-		writes(gatewayGroup, "httproutes"),
-	}
-	for i := range rules {
-		rules[i].Operations = append(rules[i].Operations, admission.Delete)
-	}
-	const status = "request.?subResource.orValue('') == 'status' && " +
-		"authorizer.group('').resource('resourcequotas').subresource('status').check('update').allowed()"
-	return guard{
-		name:      OwnedPolicy,
-		resources: rules,
-		only: fmt.Sprintf(`(oldObject == null ? object : oldObject).metadata.?name.orValue('') == %q ||
-			oldObject != null && oldObject.metadata.?annotations[?'bastide/managed'].hasValue()`, OwnName),
-		checks: []check{{
-			status + " || " + mayEverywhere("delete"),
-			"this object comes from the estate's file; ask the owner of the cluster to change it there",
 		}},
 	}
 }

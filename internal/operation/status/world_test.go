@@ -20,7 +20,7 @@ import (
 	"bastide/internal/ui"
 )
 
-// world is a reading of examples/private, made by hand. It begins healthy.
+// world is a reading of a private estate with five nodes, made by hand. It begins healthy.
 type world struct {
 	*Status
 	t *testing.T
@@ -39,7 +39,7 @@ func (s spec) Attributes() []blueprint.Attribute {
 }
 
 func newWorld(t *testing.T) world {
-	e, err := estate.Load("../../../examples/private")
+	e, err := estate.Load("../../../stories/testdata/estates/private")
 	if err != nil {
 		t.Fatal(err)
 	}
