@@ -30,6 +30,7 @@ func (o offers) names(t *testing.T) {
 
 	doctor := sourceBelow(t, "scaleway", "operation")
 	o.addNames(t, "check of doctor", rowNames(doctor, "ownership", "unused", "traps", "clusterChecks"))
+	o.addNames(t, "check of doctor", constantsNamed(doctor, regexp.MustCompile(`^fullEtcd$`)))
 	o.addNames(t, "check of doctor", fieldTexts(sourceBelow(t, "scaleway"), "Check", "Name"))
 	o.addNames(t, "check of doctor", fieldTexts(doctor, "scaleway.Check", "Name"))
 

@@ -68,7 +68,7 @@ func TestOffersOnlyGrow(t *testing.T) {
 	listed := offers{}
 	for _, file := range files {
 		lines := linesOf(t, file)
-		if gone := lines.without(today); len(gone) > 0 {
+		if gone := lines.lostIn(t, today); len(gone) > 0 {
 			t.Errorf("bastide no longer offers these lines of %s:\n  %s\nUsers rely on them. Keep the old form working, and add the new one beside it.",
 				file, strings.Join(gone, "\n  "))
 		}

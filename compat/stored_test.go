@@ -165,7 +165,7 @@ func (r release) decrypt(t *testing.T, file string) []byte {
 func (o offers) includes(t *testing.T, r release, name string) {
 	t.Helper()
 	want := linesOf(t, r.stored+"opened/"+name+".txt")
-	if gone := want.without(o); len(gone) > 0 || len(want) == 0 {
+	if gone := want.lostIn(t, o); len(gone) > 0 || len(want) == 0 {
 		t.Errorf("%s read this, and today's code does not:\n  %s", r.commit, strings.Join(gone, "\n  "))
 	}
 }

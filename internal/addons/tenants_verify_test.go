@@ -57,13 +57,20 @@ func (c tenancy) verifiesEachPolicy() {
 		succeed(c.t, c.api.Remove(c.t.Context(), o))
 		c.settle()
 		off := v.off()
-		if len(off) == 0 || slices.ContainsFunc(off, func(found policies.Off) bool { return found.Policy != want }) {
+		named := slices.ContainsFunc(off, func(found policies.Off) bool { return found.Policy == want })
+		others := slices.ContainsFunc(off, func(found policies.Off) bool {
+			return found.Policy != want && found.Policy != policyThatReads[o.GetKind()]
+		})
+		if !named || others {
 			c.t.Errorf("without the %s %s, verify finds %v", o.GetKind(), o.GetName(), off)
 		}
 		switched++
 	}
 	c.t.Logf("%d objects", switched)
 }
+
+// policyThatReads names, by kind, the policy that judges nothing without a tenant's object of that kind.
+var policyThatReads = map[string]string{"LimitRange": tenant.LimitsPolicy, "ResourceQuota": tenant.StoragePolicy}
 
 // reportedAs is the name under which verify misses an object. It is empty for what confines nobody.
 func reportedAs(o *kube.Object) string {

@@ -74,7 +74,7 @@ func TestTheOneQuestion(t *testing.T) {
 
 // A file without a digest may be cut short, so the user has to say where it is from.
 func TestAFileWithoutADigestNeedsAFlag(t *testing.T) {
-	s, _ := openFormat1(t)
+	s, _ := openStored(t, format1)
 	bundle, err := s.Bundle()
 	must(t, err)
 	plain, err := bundle.DecryptSnapshot(bytes.NewReader(stored(t, "bucket/snapshot.snap.zst.age")))
