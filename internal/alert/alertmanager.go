@@ -50,7 +50,7 @@ func (s *Sender) toAlertmanager(ctx context.Context, to receiver, r Round, memor
 func (s *Sender) tellAlertmanager(ctx context.Context, to receiver, r Round, l *ledger) error {
 	told := &l.record
 	arrived, now, unlisted := listed(ctx, to, r)
-	s.posted = slices.DeleteFunc(s.posted, told.hasEnded) // by another machine's round
+	s.posted = slices.DeleteFunc(s.posted, told.hasEnded)      // by another machine's round
 	open := slices.Concat(arrived, without(s.posted, arrived)) // it forgets them when it restarts
 	missed := startingAt(now, without(told.undelivered(r.Alerts), slices.Concat(arrived, r.Alerts)))
 	began, lasting, ended := r.compare(slices.Concat(open, without(missed, open)))
