@@ -28,6 +28,9 @@ const (
 	movesLast = 24 * time.Hour
 )
 
+// forgetMoves is the command after which no run waits for the workloads of earlier drains.
+const forgetMoves = "`kubectl delete configmap -n kube-system " + movesName + "`"
+
 // move is the note about one node.
 type move struct {
 	At        time.Time `json:"at"`

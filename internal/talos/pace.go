@@ -99,9 +99,6 @@ type returning struct {
 	reads   bool                        // it leaves the notes as they are, because the run may not hold the lock
 }
 
-// forgetMoves is the command after which no run waits for the workloads of earlier drains.
-const forgetMoves = "`kubectl delete configmap -n kube-system " + movesName + "`"
-
 func (r returning) wait(ctx context.Context) error {
 	why := []string{"the Kubernetes API did not answer"}
 	return r.c.until(ctx, r.c.limits.Drain, func(ctx context.Context) error {
