@@ -173,14 +173,22 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	return p
 }
 
-// Settle applies a plan, and waits for the add-ons that came before the nodes, and for the workloads of replaced nodes.
-func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
+// Apply applies a plan, and notes what the result has to tell. It does not wait for add-ons or workloads.
+func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
 	err := c.Target.Apply(ctx, v, p, report)
 	if err != nil || v.Cluster == nil {
 		return err
 	}
 	c.told = append(c.told, v.Team.Afterwards(p)...)
 	c.kept, c.unchecked = append(c.kept, v.Cluster.Kept()...), append(c.unchecked, talos.Skipped(p, c.Skip)...)
+	return nil
+}
+
+// Settle applies a plan, and waits for the add-ons that came before the nodes, and for the workloads of replaced nodes.
+func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
+	if err := c.Apply(ctx, v, p, report); err != nil || v.Cluster == nil {
+		return err
+	}
 	if err := announceLate(ctx, v.Survey, p); err != nil {
 		return err
 	}

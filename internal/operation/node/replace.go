@@ -100,7 +100,8 @@ func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operat
 		Show:  func() { r.User.ShowPlan(v.Estate, removal, nil) },
 		Check: func(ctx context.Context) error { return r.replaceable(ctx, v) },
 		Apply: func(ctx context.Context, report operation.Report) error {
-			err := r.Settle(ctx, v, removal, report)
+			// Add-ons may need the node that is missing now, so only the next plan waits for them.
+			err := r.Apply(ctx, v, removal, report)
 			if err == nil {
 				r.nodes = nil
 			}
