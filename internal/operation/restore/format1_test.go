@@ -182,7 +182,7 @@ func findStoredTags(t *testing.T, format string) {
 	v, err := s.SurveyCloud(ctx, session.Request{})
 	must(t, err)
 	v.Estate.PlainDisk = format == format1 // the image of the first release has no serial console
-	v.Graph, err = blueprint.Build(v.Estate, nil, s.Estate.Admin.PublicKeys)
+	v.Graph, err = blueprint.Build(v.Estate, nil, s.Estate.ProjectKeys())
 	must(t, err)
 	must(t, operation.Env{Session: s}.Apply(ctx, &operation.Survey{Survey: v}, cloudOnly(v), func(run.Event) {}))
 

@@ -2,6 +2,8 @@ package restore
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"reflect"
 	"testing"
@@ -29,7 +31,9 @@ func TestStoredBucketOfAKilledRestoreOpens(t *testing.T) {
 	for _, key := range []string{"lock.json", "restore.json", "alerts/" + alerts} {
 		text, err := os.ReadFile(format2 + "bucket/" + key)
 		must(t, err)
-		_, err = storage.Client.PutObject(ctx, "bastide-kept-fe596db9", key, bytes.NewReader(text), int64(len(text)), "", "", minio.PutObjectOptions{})
+		digest := map[string]string{"Bastide-Sha256": fmt.Sprintf("%x", sha256.Sum256(text))}
+		_, err = storage.Client.PutObject(ctx, "bastide-kept-fe596db9", key, bytes.NewReader(text), int64(len(text)), "", "",
+			minio.PutObjectOptions{UserMetadata: digest})
 		must(t, err)
 		files[key] = text
 	}
