@@ -78,7 +78,7 @@ func waitFor(t *testing.T, pod, classes string) error {
 func TestAWaitNamesTheMissingStorageClass(t *testing.T) {
 	const pod = `"status":{"conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"pod has unbound immediate PersistentVolumeClaims"}]}`
 	err := waitFor(t, pod, "")
-	if told, is := errors.AsType[*outcome.Error](err); !is || !strings.Contains(told.Why, "addons.storage.enabled") || !strings.Contains(told.Do, "StorageClass") {
+	if told, is := errors.AsType[*outcome.Error](err); !is || !strings.Contains(told.Why, "addons.storage.enabled") || !strings.Contains(told.Do.Text, "StorageClass") {
 		t.Errorf("without a class: %v", err)
 	}
 	if err := waitFor(t, pod, `{"metadata":{"name":"by-hand"}}`); !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "StorageClass") {

@@ -18,6 +18,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -177,9 +178,9 @@ func (a *addOn) explainSecrets(twin addOn, names, values []string) {
 	switch {
 	case len(values) > 0 && a.files == nil && twin.missing == nil: // a template can quote them in any form
 		told.Why = "it does not take the values of " + strings.Join(names, ", ") + ", and its words could show them"
-		told.Do = "correct the secrets; to see its words, run `bastide render addons ENV " + shell.Word(a.name) + " --show-secrets`"
+		told.Do = advice.Say("correct the secrets; to see its words, run `bastide render addons ENV " + shell.Word(a.name) + " --show-secrets`")
 	case len(values) < len(names) && a.files == nil:
-		told.Do += "; if it refuses the stand-in for " + strings.Join(names, " or ") + ", give that an example in secrets.values"
+		told.Do.Text += "; if it refuses the stand-in for " + strings.Join(names, " or ") + ", give that an example in secrets.values"
 	}
 }
 

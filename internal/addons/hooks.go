@@ -17,6 +17,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 )
 
@@ -199,8 +200,8 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		}
 		return r.waiting(ctx, cause)
 	})
-	if late := (*outcome.Error)(nil); errors.As(err, &late) && late.Do != afterStorage {
-		late.Do = logs + "; `bastide up` waits for it again, or starts it again if the add-on has changed"
+	if late := (*outcome.Error)(nil); errors.As(err, &late) && late.Do.Text != afterStorage {
+		late.Do = advice.Say(logs + "; `bastide up` waits for it again, or starts it again if the add-on has changed")
 	}
 	if err != nil {
 		return err

@@ -35,8 +35,8 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		o, _ := describe(addOn{name: "agent", objects: objects}, []seen{s})
-		if !strings.Contains(o.Remedy, c.advice) || strings.Count(o.Broken, c.refusal.Detail) != 1 {
-			t.Errorf("%s: %s\n%s", c.kind, o.Broken, o.Remedy)
+		if !strings.Contains(o.Remedy.Text, c.advice) || strings.Count(o.Broken, c.refusal.Detail) != 1 {
+			t.Errorf("%s: %s\n%s", c.kind, o.Broken, o.Remedy.Text)
 		}
 	}
 }

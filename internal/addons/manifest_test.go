@@ -96,7 +96,7 @@ func TestManifestMistakes(t *testing.T) {
 		_, err := manifestOf(text)
 		got := ""
 		if refusal := new(outcome.Error); errors.As(err, &refusal) {
-			got = refusal.What + "; " + refusal.Why + "; " + refusal.Do
+			got = refusal.What + "; " + refusal.Why + "; " + refusal.Do.Text
 		}
 		if (err == nil) != (want == "") || !strings.Contains(got, want) || strings.Contains(got, "CANARY") {
 			t.Errorf("%q: %q, want %q", text, got, want)

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -129,7 +130,7 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 		if err := l.leaving(ctx, api, out.Steps, name, all, known); err != nil {
 			id := blueprint.ID(blueprint.KindAddOn, name)
 			out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{Old: len(known.left(name, all))},
-				Broken: "it could not be read: " + err.Error(), Remedy: "run the command again"}
+				Broken: "it could not be read: " + err.Error(), Remedy: advice.Say("run the command again")}
 		}
 	}
 	l.review(ctx, api, all, known, out)
@@ -256,11 +257,11 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 		switch {
 		case s.refused != nil:
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
-			o.Remedy = "correct " + cmp.Or(a.files[r], "the values of "+a.name)
+			o.Remedy = advice.Say("correct " + cmp.Or(a.files[r], "the values of "+a.name))
 			if fixed := (*unchangeable)(nil); errors.As(s.refused, &fixed) {
-				o.Remedy = fixed.remedy
+				o.Remedy = advice.Say(fixed.remedy)
 			} else if apierrors.IsConflict(s.refused) {
-				o.Remedy += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", shell.Command(address(r)...), shell.Word(r.Name), shell.Word(managed))
+				o.Remedy.Text += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", shell.Command(address(r)...), shell.Word(r.Name), shell.Word(managed))
 			}
 		case !s.exists:
 			o.Detail = append(o.Detail, name+": does not exist")

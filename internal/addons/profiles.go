@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 )
 
@@ -111,7 +112,7 @@ func (l *Layer) judgeVersion(o *plan.Observed, all []seen) {
 		if _, tag, agent := strings.Cut(s.image, "/cilium/cilium:"); agent {
 			tag, _, _ = strings.Cut(tag, "@")
 			if why, do := cilium.Change(tag, l.Estate.Addons.Cilium.Version, s.backTo); why != "" {
-				o.Broken, o.Remedy = why, do
+				o.Broken, o.Remedy = why, advice.Say(do)
 			}
 		}
 	}

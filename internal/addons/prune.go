@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -72,7 +73,7 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 	spec.Old = len(old)
 	o.Spec = spec
 	if name == estate.CiliumName && len(old) > 0 && !l.Estate.Addons.Cilium.On() {
-		o.Broken, o.Remedy = "it is the network of all pods, so bastide does not delete it", "set addons.cilium.enabled to true"
+		o.Broken, o.Remedy = "it is the network of all pods, so bastide does not delete it", advice.Say("set addons.cilium.enabled to true")
 		steps[id] = o
 		return nil
 	}
@@ -163,7 +164,7 @@ func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
 	})
 	if late := (*outcome.Error)(nil); held != nil && errors.As(err, &late) {
 		words := slices.Concat([]string{"kubectl", "patch"}, address(refOf(held)), []string{held.GetName(), "--type", "merge", "--patch", `{"metadata":{"finalizers":null}}`})
-		late.Do = "run the command again, which waits longer; if that controller is gone, skip its cleanup with `bastide door ENV -- " + shell.Command(words...) + "`"
+		late.Do = advice.Say("run the command again, which waits longer; if that controller is gone, skip its cleanup with `bastide door ENV -- " + shell.Command(words...) + "`")
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // limit applies --timeout to the command.
@@ -72,7 +73,7 @@ func explainInterrupt(err error) error {
 		return err
 	}
 	return &outcome.Error{Code: outcome.Interrupted, What: "the command was interrupted", Why: "it was still waiting for something",
-		Do: "run it again", Err: err}
+		Do: advice.Say("run it again"), Err: err}
 }
 
 // sink remembers that writing to a stream failed.

@@ -302,7 +302,7 @@ func TestCompressedTwice(t *testing.T) {
 // Every refusal says what to do.
 func TestARefusalWithoutAdviceGetsSome(t *testing.T) {
 	var told *outcome.Error
-	if err := Explain("it was not taken", format.Refuse(format.Corrupt, "it is damaged")); !errors.As(err, &told) || told.Do == "" {
+	if err := Explain("it was not taken", format.Refuse(format.Corrupt, "it is damaged")); !errors.As(err, &told) || told.Do.Text == "" {
 		t.Errorf("%v", err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/operation/team"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -137,7 +138,7 @@ func ControlPlaneBlocks(v *Survey) error {
 		return nil
 	}
 	d, told := diagnosis.Of(v.Etcd), *blocked
-	told.Why, told.Do = told.Why+"\n"+d.What, d.Advice()
+	told.Why, told.Do = told.Why+"\n"+d.What, advice.Say(d.Advice())
 	return &told
 }
 

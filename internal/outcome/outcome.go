@@ -5,6 +5,8 @@ package outcome
 import (
 	"context"
 	"errors"
+
+	"bastide/internal/outcome/advice"
 )
 
 // Code is a process exit code. Scripts rely on these values.
@@ -22,10 +24,10 @@ const (
 // Error is an error as the user reads it.
 type Error struct {
 	Code Code
-	What string // one sentence: what did not happen, with the name of the resource or file
-	Why  string // one sentence: the reason
-	Do   string // one sentence: what to do
-	Err  error  // the cause, if there is one
+	What string        // one sentence: what did not happen, with the name of the resource or file
+	Why  string        // one sentence: the reason
+	Do   advice.Advice // one sentence: what to do
+	Err  error         // the cause, if there is one
 }
 
 func (e *Error) Error() string {
@@ -33,8 +35,8 @@ func (e *Error) Error() string {
 	if e.Why != "" {
 		s += ": " + e.Why
 	}
-	if e.Do != "" {
-		s += "; " + e.Do
+	if e.Do.Text != "" {
+		s += "; " + e.Do.Text
 	}
 	return s
 }
@@ -42,14 +44,18 @@ func (e *Error) Error() string {
 func (e *Error) Unwrap() error { return e.Err }
 
 // Refuse reports wrong input or a missing precondition. Nothing was changed.
-func Refuse(what, why, do string) *Error { return &Error{Code: Refused, What: what, Why: why, Do: do} }
+func Refuse[T string | advice.Advice](what, why string, do T) *Error {
+	return &Error{Code: Refused, What: what, Why: why, Do: advice.Of(do)}
+}
 
 // Fail reports that something was tried and did not work.
-func Fail(what, why, do string) *Error { return &Error{Code: Failed, What: what, Why: why, Do: do} }
+func Fail[T string | advice.Advice](what, why string, do T) *Error {
+	return &Error{Code: Failed, What: what, Why: why, Do: advice.Of(do)}
+}
 
 // CannotTell reports that something could not be read, so nothing was changed.
-func CannotTell(what, why, do string) *Error {
-	return &Error{Code: Unknown, What: what, Why: why, Do: do}
+func CannotTell[T string | advice.Advice](what, why string, do T) *Error {
+	return &Error{Code: Unknown, What: what, Why: why, Do: advice.Of(do)}
 }
 
 // Because sets the cause. If there is no reason yet, the cause becomes the reason.

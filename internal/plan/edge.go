@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -30,7 +31,7 @@ func (p *Plan) orderEdge(live Live) {
 		}
 		if p.swapsEdge(live, have, want) {
 			a.Op, a.Reason, a.Remedy = Refuse, "the old nodes of the edge would stop before the new ones serve",
-				"first add the new nodes to the edge and run up; then take the old ones out"
+				advice.Say("first add the new nodes to the edge and run up; then take the old ones out")
 			p.Actions[i] = a
 			continue
 		}

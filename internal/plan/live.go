@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -16,11 +17,11 @@ type Observed struct {
 	Step    string // step ID
 	CloudID string // Scaleway's ID; empty for cluster steps
 	Zone    string
-	Status  string // the provider's own word
-	Settled bool   // false while Status is on its way to another
-	Owner   string // who manages it, if that is not bastide
-	Broken  string // why it can never become what is wanted (status error, locked); empty when it can
-	Remedy  string // what a person can do about that, where more than the file's change helps
+	Status  string        // the provider's own word
+	Settled bool          // false while Status is on its way to another
+	Owner   string        // who manages it, if that is not bastide
+	Broken  string        // why it can never become what is wanted (status error, locked); empty when it can
+	Remedy  advice.Advice // what a person can do about that, where more than the file's change helps
 	Spec    blueprint.Spec
 	Digest  string // of the content of an object, where it was proven; empty for all else
 	// Cost is the disruption of the change, if the observer knows it better than the kind; Detail

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 )
@@ -46,7 +47,7 @@ type Action struct {
 	Op         Op
 	Changes    []Change
 	Reason     string
-	Remedy     string // of a refusal: what a person can do
+	Remedy     advice.Advice // of a refusal: what a person can do
 	Disruption Disruption
 	Detail     []string // the difference in lines, where Changes cannot show it
 	Lane       Lane     // what is carried out one at a time

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -96,14 +97,14 @@ func TestRefusedRemoval(t *testing.T) {
 // cannot go.
 func TestAddOnsThatLeftTheFile(t *testing.T) {
 	live := Live{Steps: map[string]Observed{}}
-	for name, o := range map[string]Observed{"renamed": {}, "web": {Cost: Restart}, "cilium": {Cost: Restart, Broken: "it is the network", Remedy: "keep it"}} {
+	for name, o := range map[string]Observed{"renamed": {}, "web": {Cost: Restart}, "cilium": {Cost: Restart, Broken: "it is the network", Remedy: advice.Say("keep it")}} {
 		o.Spec = blueprint.AddOn{Old: 1}
 		live.Steps["add-on/"+name] = o
 	}
 	p := Make(graph(t), live)
 	for id, want := range map[string]Action{"add-on/renamed": {Op: Delete, Disruption: None}, "add-on/web": {Op: Delete, Disruption: Restart},
-		"add-on/cilium": {Op: Refuse, Disruption: None, Reason: "it is the network", Remedy: "keep it"}} {
-		if a := action(t, p, id); a.Op != want.Op || a.Disruption != want.Disruption || want.Op == Refuse && (a.Reason != want.Reason || a.Remedy != want.Remedy) {
+		"add-on/cilium": {Op: Refuse, Disruption: None, Reason: "it is the network", Remedy: advice.Say("keep it")}} {
+		if a := action(t, p, id); a.Op != want.Op || a.Disruption != want.Disruption || want.Op == Refuse && (a.Reason != want.Reason || a.Remedy.Text != want.Remedy.Text) {
 			t.Errorf("%s: %+v", id, a)
 		}
 	}
@@ -181,7 +182,7 @@ func TestTooFewControlPlaneNodesAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := Make(g, leaving(live(g), voter(2), voter(3)))
-	if a := action(t, p, "removed-node/staging-cp-3"); a.Op != Refuse || !strings.Contains(a.Remedy, "controlPlane.count: 3") {
-		t.Errorf("%s: %s; %s", a.Op, a.Reason, a.Remedy)
+	if a := action(t, p, "removed-node/staging-cp-3"); a.Op != Refuse || !strings.Contains(a.Remedy.Text, "controlPlane.count: 3") {
+		t.Errorf("%s: %s; %s", a.Op, a.Reason, a.Remedy.Text)
 	}
 }

@@ -3,13 +3,15 @@ package plan
 import (
 	"slices"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 )
 
 // Stake is what a step takes away from the cluster.
 type Stake struct {
-	Detail          []string // what is lost, and what the step waits for
-	Refusal, Remedy string   // why the step must not take it; empty if it may
+	Detail  []string      // what is lost, and what the step waits for
+	Refusal string        // why the step must not take it; empty if it may
+	Remedy  advice.Advice // what a person can do about the refusal
 }
 
 // Drains says whether an action moves the pods off a running node.

@@ -188,7 +188,7 @@ func TestDisksWhoseOldServerIsNotKnown(t *testing.T) {
 	if a.Op != plan.Refuse {
 		t.Fatalf("%s: %s", a.Op, a.Reason)
 	}
-	follow(a.Remedy, project)
+	follow(a.Remedy.Text, project)
 	err := w.up(t.Context(), w.cloud())
 	if err == nil || len(w.written) > 0 || w.census() != census {
 		t.Fatalf("with a wrong ID, up ends with %v, wrote %v, and leaves\n%s", err, w.written, w.census())

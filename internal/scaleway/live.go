@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 
@@ -96,7 +97,7 @@ func (it Item) created() []plan.Stray {
 
 func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	o := plan.Observed{Step: it.Step, CloudID: it.CloudID, Zone: it.Zone, Status: it.Status, Settled: it.Settled, Broken: it.Broken,
-		Remedy: it.remedy, Spec: it.Spec}
+		Remedy: advice.Say(it.remedy), Spec: it.Spec}
 	switch spec := it.Spec.(type) {
 	case blueprint.PrivateNetwork:
 		if inv.sharedVPC != "" {
@@ -199,7 +200,7 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 			why, remedy = inv.squatters[s.ID], ""
 		}
 		if why != "" {
-			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: remedy}
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: advice.Say(remedy)}
 		}
 	default:
 		if why := inv.squatters[s.ID]; why != "" {
@@ -207,7 +208,7 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 			if s.Kind == blueprint.KindDNSRecord { // the reason has the advice, and the estate's name is no part of a record's
 				remedy = "correct dns in the file, or the zone, then run the command again"
 			}
-			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: remedy}
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: advice.Say(remedy)}
 		}
 	}
 }

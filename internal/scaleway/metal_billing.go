@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -69,14 +70,14 @@ func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer)
 	case o.Broken != "":
 		return
 	case have.Type != want.Type:
-		o.Broken, o.Remedy = fmt.Sprintf("its type is %s, the file says %s, and it cannot change", have.Type, want.Type), "write the old type again, or "+replace
+		o.Broken, o.Remedy = fmt.Sprintf("its type is %s, the file says %s, and it cannot change", have.Type, want.Type), advice.Say("write the old type again, or "+replace)
 		return
 	case have.Billing == want.Billing:
 	case have.Billing == blueprint.Monthly:
-		o.Broken, o.Remedy = "it is billed by the month, and Scaleway cannot change that to hourly", "write billing: monthly again, or "+replace
+		o.Broken, o.Remedy = "it is billed by the month, and Scaleway cannot change that to hourly", advice.Say("write billing: monthly again, or "+replace)
 		return
 	case m.monthly == nil:
-		o.Broken, o.Remedy = "Scaleway does not offer "+have.Type+" with monthly billing", "write billing: hourly again"
+		o.Broken, o.Remedy = "Scaleway does not offer "+have.Type+" with monthly billing", advice.Say("write billing: hourly again")
 		return
 	default:
 		offer = m.monthly
@@ -87,7 +88,7 @@ func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer)
 		want.Bandwidth = "" // it may keep an option that is not sold any more
 	}
 	if offer != nil {
-		o.Broken, o.Remedy = lacking(offer, want)
+		o.Broken, o.Remedy.Text = lacking(offer, want)
 	}
 }
 

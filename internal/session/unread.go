@@ -26,7 +26,7 @@ func (s *Session) surveyValues(ctx context.Context, v *Survey) {
 		}
 		v.unread = append(v.unread, u)
 		if v.Inventory.HasServers() && !s.config.Quiet && (!u.Missing && v.Reader == nil || u.Missing && !v.Request.Strict) {
-			s.Warn([]string{"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why + "\n  do:    " + u.Do})
+			s.Warn([]string{"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why + "\n  do:    " + u.Do.Text})
 		}
 	}
 	for _, u := range v.uses {
@@ -77,7 +77,7 @@ func (v *Survey) SecretProblems(p plan.Plan, missing bool) []plan.Problem {
 			continue // the steps say that they were not compared
 		}
 		if missing && u.Missing || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return v.sends(a, uses) }) {
-			out = append(out, plan.Problem{Check: "secret-value", Blocks: true, Local: !u.Missing, What: u.What, Why: u.Why, Do: u.Do, Err: u.Error})
+			out = append(out, plan.Problem{Check: "secret-value", Blocks: true, Local: !u.Missing, What: u.What, Why: u.Why, Do: u.Do.Text, Err: u.Error})
 		}
 	}
 	return out

@@ -84,7 +84,7 @@ const ownerDeletes = "let the organization's owner delete the policy, in the con
 func (s *Store) shutOut(what string, refused error) error {
 	err := s.objects.CannotTell(what, refused)
 	if told, is := errors.AsType[*outcome.Error](err); is {
-		told.Do += "; the policy of store.exclude lacks all who got their rights after the last up, so let an admin with access run bastide up ENV, " +
+		told.Do.Text += "; the policy of store.exclude lacks all who got their rights after the last up, so let an admin with access run bastide up ENV, " +
 			"or " + ownerDeletes + " and run up yourself"
 	}
 	return err

@@ -184,7 +184,7 @@ func wantError(t testing.TB, err error, code outcome.Code, parts ...string) {
 			t.Errorf("%q is not in: %v", part, err)
 		}
 	}
-	if told.What == "" || told.Why == "" || told.Do == "" {
+	if told.What == "" || told.Why == "" || told.Do.Text == "" {
 		t.Errorf("the error is not whole: %+v", told)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -31,12 +32,12 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 		have, err := config.AtRestOf(s.holding.active)
 		want, unread := config.AtRestOf(wanted.Bytes())
 		if err != nil || unread != nil {
-			o.Broken, o.Remedy = "bastide cannot tell what its API server encrypts in etcd", "correct its KubeEtcdEncryptionConfig with talosctl"
+			o.Broken, o.Remedy = "bastide cannot tell what its API server encrypts in etcd", advice.Say("correct its KubeEtcdEncryptionConfig with talosctl")
 		} else {
 			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
 			if judgeAtRest(&o, have, want, servers, c.path); o.Broken == "" && have.Newer(want, c.bundle) {
 				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: the change would make them unreadable"
-				o.Remedy = "get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it"
+				o.Remedy = advice.Say("get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it")
 			}
 		}
 		live.Steps[id] = o
@@ -48,13 +49,13 @@ func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int, env st
 	switch key, resources := have.Loses(want); {
 	case key != "":
 		o.Broken = "its API server has the key " + key + " for etcd, and the file has not: data and snapshots with that key would be unreadable"
-		o.Remedy = "keep the patch that has the key; without one, move the applications to a new cluster"
+		o.Remedy = advice.Say("keep the patch that has the key; without one, move the applications to a new cluster")
 	case resources:
 		o.Broken = "its API server can decrypt more than Secrets, and the file ends that: data and snapshots would be unreadable"
-		o.Remedy = "write " + keepEncryption + ", which encrypts only Secrets and reads everything"
+		o.Remedy = advice.Say("write " + keepEncryption + ", which encrypts only Secrets and reads everything")
 	case servers > 1 && !have.Reads(want.Writes...):
 		o.Broken = "its API server cannot decrypt " + strings.Join(want.Writes, ", ") + " yet, which the first one to change would encrypt"
-		o.Remedy = "first write " + keepEncryption + " and run `bastide up " + env + "`, then list the resources"
+		o.Remedy = advice.Say("first write " + keepEncryption + " and run `bastide up " + env + "`, then list the resources")
 	default:
 		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool { return slices.Contains(have.Writes, name) }); len(added) > 0 {
 			o.Detail = append(o.Detail, "objects that exist stay plain until they are written; after up, run: kubectl get "+

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -59,7 +60,7 @@ func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ 
 		volume, there := cloud.Steps[blueprint.ID(blueprint.KindVolume, name)]
 		switch {
 		case volume.Broken != "":
-			return diagnosis.DiskLocked, diagnosis.Remedy{Why: volume.Broken, Do: volume.Remedy}
+			return diagnosis.DiskLocked, diagnosis.Remedy{Why: volume.Broken, Do: volume.Remedy.Text}
 		case there:
 			left = diagnosis.DiskLeft
 		}
@@ -102,7 +103,7 @@ func (c *Cluster) observeNoQuorum(live *plan.Live, d diagnosis.Diagnosis) {
 	case d.Cause == diagnosis.NodesDown: // this plan is what helps
 		o.Why = d.What
 	case d.UpRefuses():
-		o.Broken, o.Remedy = d.What, d.Advice()
+		o.Broken, o.Remedy = d.What, advice.Say(d.Advice())
 	}
 	live.Steps[id] = o
 }

@@ -51,7 +51,7 @@ func TestFieldReport27TalosDoesNotGoBack(t *testing.T) {
 	}
 	refused := func() int {
 		return len(slices.DeleteFunc(s.upgrade().Having(plan.Refuse), func(a plan.Action) bool {
-			return a.Reason != "it runs Talos v1.13.10 and the file says v1.13.5, an earlier release" || a.Remedy != "write v1.13.10 back into the file"
+			return a.Reason != "it runs Talos v1.13.10 and the file says v1.13.5, an earlier release" || a.Remedy.Text != "write v1.13.10 back into the file"
 		}))
 	}
 	if got := refused(); got != 3 {
@@ -76,8 +76,8 @@ func TestFieldReport29NamesWhatLags(t *testing.T) {
 	})
 	s.estate.Kubernetes.Version = "1.36.3"
 	for _, a := range s.rerun().refused() {
-		if !strings.Contains(a.Remedy, "run `bastide upgrade ") {
-			t.Errorf("up refuses %s and says: %s", a.Step.ID, a.Remedy)
+		if !strings.Contains(a.Remedy.Text, "run `bastide upgrade ") {
+			t.Errorf("up refuses %s and says: %s", a.Step.ID, a.Remedy.Text)
 		}
 	}
 	var steps []string

@@ -46,8 +46,8 @@ func TestSettingsThatARunningClusterKeeps(t *testing.T) {
 				t.Fatalf("%d steps refused, want the three control plane nodes", len(refused))
 			}
 			for _, a := range refused {
-				if !strings.Contains(a.Reason, "is "+c.have+" and the file says "+c.want) || !strings.Contains(a.Remedy, "write "+c.have+" back") {
-					t.Errorf("%s: %s; %s", a.Step.ID, a.Reason, a.Remedy)
+				if !strings.Contains(a.Reason, "is "+c.have+" and the file says "+c.want) || !strings.Contains(a.Remedy.Text, "write "+c.have+" back") {
+					t.Errorf("%s: %s; %s", a.Step.ID, a.Reason, a.Remedy.Text)
 				}
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -36,7 +37,7 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	// The step names no size: that changes, and a plan that changes is asked for again.
 	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared"}
 	if !c.clearable(h) {
-		o.Broken, o.Remedy = why, do
+		o.Broken, o.Remedy = why, advice.Say(do)
 	}
 	needsAll := false
 	for _, n := range c.toEnlarge(h) {
@@ -66,7 +67,7 @@ func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 		}
 		if have, err := config.QuotaIn(s.texts.active); err == nil && have > wanted {
 			o.Broken = fmt.Sprintf("its database of etcd has %d MiB, so Kubernetes would take no writes with a quota of %s", n.DBSize>>20, estate.Size(wanted))
-			o.Remedy = fmt.Sprintf("keep the quota of %s until you have deleted objects and run `bastide etcd defrag %s`", estate.Size(have), c.env())
+			o.Remedy = advice.Say(fmt.Sprintf("keep the quota of %s until you have deleted objects and run `bastide etcd defrag %s`", estate.Size(have), c.env()))
 			live.Steps[id] = o
 		}
 	}

@@ -56,7 +56,7 @@ func TestOldEtcdStopsAtALaterPatchRelease(t *testing.T) {
 	if len(refused) != len(controlPlane) || !strings.Contains(refused[0].Reason, "etcd is too old") {
 		t.Fatalf("refused are %+v", refused)
 	}
-	_, stop, _ := strings.Cut(refused[0].Remedy, "--to ")
+	_, stop, _ := strings.Cut(refused[0].Remedy.Text, "--to ")
 	stop, _, _ = strings.Cut(stop, "`")
 	s.estate.Talos.Version = stop
 	if refused := s.upgrade().Having(plan.Refuse); len(refused) > 0 {
@@ -80,7 +80,7 @@ func TestUpPreparesAnUpgradeByHand(t *testing.T) {
 	s.rerun().up().runsOld("v1.12.7")
 
 	s.estate.Talos.Version = "v1.14.1"
-	remedy := s.rerun().refused()[0].Remedy
+	remedy := s.rerun().refused()[0].Remedy.Text
 	for _, want := range []string{"write v1.12.7 back into the file, run `bastide up ", "-- talosctl upgrade -n 172.16.", ":v1.13.", "only then write v1.13.", "--to v1.14.1` comes last"} {
 		if !strings.Contains(remedy, want) {
 			t.Errorf("%q lacks %q", remedy, want)

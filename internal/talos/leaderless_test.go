@@ -52,8 +52,8 @@ func TestWhatBringsTheQuorumBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, a := range plan.Make(s.graph, live).Actions {
-			if a.Step.Kind == blueprint.KindEtcdMembers && (a.Op != c.op || !strings.Contains(a.Reason+"; "+a.Remedy, c.says)) {
-				t.Errorf("%s: %s, %s; %s", name, a.Op, a.Reason, a.Remedy)
+			if a.Step.Kind == blueprint.KindEtcdMembers && (a.Op != c.op || !strings.Contains(a.Reason+"; "+a.Remedy.Text, c.says)) {
+				t.Errorf("%s: %s, %s; %s", name, a.Op, a.Reason, a.Remedy.Text)
 			}
 		}
 	}

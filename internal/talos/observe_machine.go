@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -41,7 +42,7 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			live.Unreachable[id] = s.err.Error()
 		case s.texts.tried:
 			broken, remedy := c.otherMinor(s)
-			live.Steps[id] = plan.Observed{Step: id, Status: onlyTries, Broken: broken, Remedy: remedy,
+			live.Steps[id] = plan.Observed{Step: id, Status: onlyTries, Broken: broken, Remedy: advice.Say(remedy),
 				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest}}
 		case s.holding.staged:
 			live.Steps[id] = plan.Observed{Step: id, Status: "a change waits for a reboot",
@@ -50,7 +51,7 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			broken, remedy := c.otherMinor(s)
 			live.Steps[id] = plan.Observed{Step: id, Status: s.stage.String(), Settled: true,
 				Spec:   blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest},
-				Broken: broken, Remedy: remedy}
+				Broken: broken, Remedy: advice.Say(remedy)}
 		}
 	default:
 		joined := c.joined(s.node, health, known)
@@ -102,7 +103,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			text, err = wanted.TextFor(s.runs.talos, s.holding.active)
 		}
 		if err != nil {
-			o.Broken, o.Remedy = err.Error(), c.upgradeFirst(s)
+			o.Broken, o.Remedy = err.Error(), advice.Say(c.upgradeFirst(s))
 			live.Steps[id] = o
 			continue
 		}
@@ -113,7 +114,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		for _, k := range change.Conflicts {
 			undoes := k.TakesBack() && (anyAsWanted(g, sights) || etcd.blank())
 			if etcd.Bootstrapped() && (k.Upgrade() || s.node.Role == estate.RoleControlPlane && !undoes) {
-				o.Broken, o.Remedy = k.Reason(), k.Remedy(c.path)
+				o.Broken, o.Remedy = k.Reason(), advice.Say(k.Remedy(c.path))
 				break
 			}
 		}

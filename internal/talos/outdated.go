@@ -13,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -114,7 +115,7 @@ func (c *Cluster) observeImages(ctx context.Context, live *plan.Live, g *bluepri
 		case s.contact.state != Ours || s.err != nil || !c.outdated(s.node, s.runs):
 		case config.Earlier(c.estate.Talos.Version, s.runs.talos) && !seen.anyRuns(c.estate.Talos.Version):
 			o.Broken = fmt.Sprintf("it runs Talos %s and the file says %s, an earlier release", s.runs.talos, c.estate.Talos.Version)
-			o.Remedy = "write " + s.runs.talos + " back into the file"
+			o.Remedy = advice.Say("write " + s.runs.talos + " back into the file")
 		default:
 			c.observeOutdated(ctx, &o, s, seen.known)
 		}
@@ -138,7 +139,7 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 		Extensions: strings.Join(have.Extensions, ", "), KernelArgs: strings.Join(have.KernelArgs, " ")}
 	defer func() { o.Detail = append(have.until(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
 	if !config.Upgrades(s.runs.talos) {
-		o.Broken, o.Remedy = "bastide upgrades nodes from Talos 1.13 on", c.byHand(s)
+		o.Broken, o.Remedy = "bastide upgrades nodes from Talos 1.13 on", advice.Say(c.byHand(s))
 		return
 	}
 	i := slices.IndexFunc(known, func(k KubernetesNode) bool { return k.Name == s.node.Name })
@@ -147,7 +148,7 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 	}
 	image, err := config.InstallerFor(c.estate, s.node, want.Version)
 	if err == nil && known[i].attempt().wentBack(image, s.runs.boot) {
-		o.Broken, o.Remedy = "it was upgraded to this image and went back to its old system", c.tryAgain(s.node.Name)
+		o.Broken, o.Remedy = "it was upgraded to this image and went back to its old system", advice.Say(c.tryAgain(s.node.Name))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -46,7 +47,7 @@ func (c *Cluster) applyRelease(ctx context.Context, a plan.Action) (plan.Observe
 func inUpgrade(err error) error {
 	var told *outcome.Error
 	if errors.As(err, &told) {
-		told.Do = strings.ReplaceAll(told.Do, "`bastide up`", "`bastide upgrade`")
+		told.Do = advice.Say(strings.ReplaceAll(told.Do.Text, "`bastide up`", "`bastide upgrade`"))
 	}
 	return err
 }

@@ -171,7 +171,7 @@ func TestTwoClustersAreNotAdopted(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := plan.Make(s.graph, live).Having(plan.Refuse)
-	if len(refused) != 1 || !strings.Contains(refused[0].Reason, words[0]) || !strings.Contains(refused[0].Remedy, words[1]) {
+	if len(refused) != 1 || !strings.Contains(refused[0].Reason, words[0]) || !strings.Contains(refused[0].Remedy.Text, words[1]) {
 		t.Errorf("refused: %+v", refused)
 	}
 }

@@ -52,8 +52,8 @@ func TestFieldReport32NodesWithAnotherVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, id := range controlPlane {
-		if o := live.Steps[id]; o.Broken == "" || o.Remedy != "write v1.14.1 back into the file; an earlier one needs a new cluster" {
-			t.Errorf("%s: %q, %q", id, o.Broken, o.Remedy)
+		if o := live.Steps[id]; o.Broken == "" || o.Remedy.Text != "write v1.14.1 back into the file; an earlier one needs a new cluster" {
+			t.Errorf("%s: %q, %q", id, o.Broken, o.Remedy.Text)
 		}
 	}
 	if text := pending(); text != "" {

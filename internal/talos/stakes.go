@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -70,9 +71,9 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	}
 	for i, a := range actions {
 		stake := plan.Stake{Detail: slices.Concat(held[i].losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
-			Refusal: held[i].refusal, Remedy: held[i].remedy}
+			Refusal: held[i].refusal, Remedy: advice.Say(held[i].remedy)}
 		if a.Drains() && held[i].evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
-			stake.Refusal, stake.Remedy = abandoned(held[i].pods, held[i].tenants)
+			stake.Refusal, stake.Remedy.Text = abandoned(held[i].pods, held[i].tenants)
 		}
 		if err := held[i].noPods; err != nil && a.Drains() && held[i].fate == deleted && len(seen.known) > 0 {
 			live.Unreachable[a.Step.ID] = "its pods could not be listed: " + err.Error()

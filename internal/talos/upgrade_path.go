@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -36,7 +37,7 @@ func (c *Cluster) observeOldEtcd(live *plan.Live, seen Seen) {
 		id, stop := blueprint.ID(blueprint.KindMachine, s.node.Name), c.nextStop(s.runs.talos)
 		if o, observed := live.Steps[id]; observed && stop != want && config.Upgrades(s.runs.talos) {
 			o.Broken = fmt.Sprintf("it runs Talos %s, whose etcd is too old for an upgrade to that of %s", s.runs.talos, want)
-			o.Remedy = fmt.Sprintf("run `bastide upgrade %s --to %s` first, and only then write %s into the file", c.path, shell.Word(stop), want)
+			o.Remedy = advice.Say(fmt.Sprintf("run `bastide upgrade %s --to %s` first, and only then write %s into the file", c.path, shell.Word(stop), want))
 			live.Steps[id] = o
 		}
 	}

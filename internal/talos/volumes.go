@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -45,7 +46,7 @@ func (c *Cluster) observeLocalVolumes(live *plan.Live, g *blueprint.Graph, seen 
 	for _, s := range seen.sights {
 		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
 		if why, do := c.unlikeLocalVolumes(s.node.Name, s.texts.active, false); planned && why != "" {
-			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: why, Remedy: do}
+			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: why, Remedy: advice.Say(do)}
 		}
 	}
 }

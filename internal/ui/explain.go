@@ -26,7 +26,7 @@ func explain(err error) ([]failure, outcome.Code) {
 // failures keeps the text that wrappers put before an outcome.Error, such as the failed step.
 func failures(err error, context string) []failure {
 	if told, ok := err.(*outcome.Error); ok {
-		return []failure{{What: context + told.What, Why: told.Why, Do: told.Do}}
+		return []failure{{What: context + told.What, Why: told.Why, Do: told.Do.Text}}
 	}
 	switch wrapped := err.(type) {
 	case interface{ Unwrap() []error }:

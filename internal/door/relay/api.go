@@ -138,7 +138,7 @@ func (a *API) report(err error) string {
 	text := ""
 	var told *outcome.Error
 	if errors.As(err, &told) {
-		text = "bastide door: " + told.What + ": " + told.Why + "; " + told.Do + "; then open the door again"
+		text = "bastide door: " + told.What + ": " + told.Why + "; " + told.Do.Text + "; then open the door again"
 	} else if err != nil {
 		text = "bastide door: " + a.Name + " does not answer: " + err.Error()
 	}

@@ -42,7 +42,7 @@ func TestUnreadableAddress(t *testing.T) {
 	} {
 		_, err := Check(context.Background(), from+"?signature=hush", 0, nil, nil)
 		var told *outcome.Error
-		if !errors.As(err, &told) || told.Code != outcome.Failed || !strings.Contains(told.Why, says) || told.Do == "" {
+		if !errors.As(err, &told) || told.Code != outcome.Failed || !strings.Contains(told.Why, says) || told.Do.Text == "" {
 			t.Errorf("%s: %v", from, err)
 			continue
 		}

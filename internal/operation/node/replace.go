@@ -112,9 +112,9 @@ func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operat
 // upgraded refuses to replace a node while others wait for an upgrade of Kubernetes.
 func upgraded(after plan.Plan, env string, replace []string) error {
 	for _, a := range after.Having(plan.Refuse) {
-		if a.Remedy == config.UpgradeFirst(env) {
+		if a.Remedy.Text == config.UpgradeFirst(env) {
 			return outcome.Refuse(strings.Join(replace, ", ")+" is not replaced: an upgrade of Kubernetes is not finished", a.Step.Node+" still waits for it",
-				"finish it first: "+a.Remedy)
+				"finish it first: "+a.Remedy.Text)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -13,7 +14,7 @@ import (
 
 func TestNoReplacementDuringAnUpgrade(t *testing.T) {
 	waits := func(remedy string) plan.Plan {
-		return plan.Plan{Actions: []plan.Action{{Op: plan.Refuse, Remedy: remedy, Step: blueprint.Step{ID: "machine/a-cp-1", Node: "a-cp-1"}}}}
+		return plan.Plan{Actions: []plan.Action{{Op: plan.Refuse, Remedy: advice.Say(remedy), Step: blueprint.Step{ID: "machine/a-cp-1", Node: "a-cp-1"}}}}
 	}
 	err := upgraded(waits(config.UpgradeFirst("envs/a")), "envs/a", []string{"a-web-1"})
 	if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "a-web-1 is not replaced: an upgrade of Kubernetes is not finished") ||

@@ -92,7 +92,7 @@ func (s *search) follow(w world, advice string, tried []string) world {
 			tried = append(tried, command)
 			after, err := s.run(w, command)
 			if told, is := errors.AsType[*outcome.Error](err); is && after == w {
-				after = s.follow(w, told.Do, tried)
+				after = s.follow(w, told.Do.Text, tried)
 			}
 			if after != w {
 				return after

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/operation/up"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
@@ -137,7 +138,7 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 	case d.Cause == diagnosis.NodesSilent:
 		add(blueprint.KindEtcdMembers, "", plan.Unknown)
 	case d.UpRefuses() && r.Recovery == nil:
-		add(blueprint.KindEtcdMembers, "", plan.Refuse).Remedy = d.Advice()
+		add(blueprint.KindEtcdMembers, "", plan.Refuse).Remedy = advice.Say(d.Advice())
 	case len(s.In(diagnosis.Voting)) < w.size:
 		add(blueprint.KindEtcdMembers, "", plan.Update)
 	}

@@ -85,7 +85,7 @@ func otherSource(s *session.Session, err error, from string, failed int) error {
 		return err
 	}
 	said := *told
-	said.Do += "; or take the other copy with --from " + []string{FromReplica, FromStore}[failed]
+	said.Do.Text += "; or take the other copy with --from " + []string{FromReplica, FromStore}[failed]
 	return &said
 }
 

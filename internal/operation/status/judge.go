@@ -112,7 +112,7 @@ func (j *judge) findAccess() {
 	if v.WrongCluster != nil {
 		p = newProblem(rankAccess, causeWrongCluster, subjectAccess, said.What+": "+said.Why)
 	}
-	if p.advise(said.Do); strings.HasPrefix(said.Do, "run bastide up ") {
+	if p.advise(said.Do.Text); strings.HasPrefix(said.Do.Text, "run bastide up ") {
 		p.Command = "bastide up " + j.Env
 	}
 	j.access = j.add(p)

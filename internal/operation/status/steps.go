@@ -21,7 +21,7 @@ func (j *judge) ofStep(a plan.Action) *problem {
 	p := newProblem(rankRest, "", a.Step.ID, a.Step.ID+": "+a.Reason)
 	switch a.Op {
 	case plan.Refuse:
-		p.advise(a.Remedy).Cause = causeRefused
+		p.advise(a.Remedy.Text).Cause = causeRefused
 	case plan.Unknown:
 		j.again(p).Cause = causeStepUnread
 	case plan.Create:

@@ -28,7 +28,7 @@ func From(err error) List {
 		told = outcome.CannotTell("a check did not finish", "", api.ReadAgain).Because(err)
 		err = told
 	}
-	return List{{Blocks: true, Local: told.Code != outcome.Refused, What: told.What, Why: told.Why, Do: told.Do, Err: err}}
+	return List{{Blocks: true, Local: told.Code != outcome.Refused, What: told.What, Why: told.Why, Do: told.Do.Text, Err: err}}
 }
 
 // local marks problems of this machine or API key.

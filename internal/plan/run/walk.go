@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -164,7 +165,7 @@ func Blocked(p plan.Plan) error {
 		if len(a.Changes) == 0 { // the file is not the problem
 			do = "repair or delete it in the Scaleway console, then run the command again"
 		}
-		all = append(all, outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, cmp.Or(a.Remedy, do)))
+		all = append(all, outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, cmp.Or(a.Remedy.Text, do)))
 	}
 	if len(all) == 1 {
 		return all[0]
@@ -200,7 +201,7 @@ func (w *Walk) step(ctx context.Context, e Executor, a plan.Action) {
 func verdict(ctx context.Context, failures []error) error {
 	if errors.Is(context.Cause(ctx), context.Canceled) {
 		return &outcome.Error{Code: outcome.Interrupted, What: "interrupted before the end", Why: "you pressed Ctrl-C, or it got a signal to stop",
-			Do: "run the command again: it continues", Err: context.Canceled}
+			Do: advice.Say("run the command again: it continues"), Err: context.Canceled}
 	}
 	var why *outcome.Error
 	if ctx.Err() != nil && errors.As(context.Cause(ctx), &why) && !errors.Is(ctx.Err(), context.DeadlineExceeded) {

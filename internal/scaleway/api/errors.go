@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
@@ -95,7 +96,7 @@ func (c *Caller) Failed(what string, err error) error {
 	if errors.As(err, &o) {
 		said := *o
 		said.Code = outcome.Failed
-		said.Do = strings.Replace(said.Do, ReadAgain, Again, 1)
+		said.Do = advice.Say(strings.Replace(said.Do.Text, ReadAgain, Again, 1))
 		return &said
 	}
 	if errors.Is(err, context.Canceled) {

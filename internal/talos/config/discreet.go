@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
 )
 
@@ -59,7 +60,7 @@ func (r *Renderer) discreetly(err error) error {
 	clean.Why = r.Discreet(mask.Decoding(told.Why))
 	var filled mask.Secrets // advice can repeat a part of a patch
 	filled.Add(r.files.filled.values...)
-	clean.What, clean.Do = filled.From(told.What), filled.From(told.Do)
+	clean.What, clean.Do = filled.From(told.What), advice.Say(filled.From(told.Do.Text))
 	return &clean
 }
 

@@ -163,7 +163,7 @@ func (s *step) replace(ctx context.Context) error {
 	})
 	if told, is := errors.AsType[*outcome.Error](err); is && told.Code == outcome.Refused && !s.begun && !errors.Is(err, store.ErrBusy) {
 		why := strings.ReplaceAll(strings.TrimSuffix(told.What+": "+told.Why, ": "), "\n", "; ")
-		s.Report(problem(s.node, causeObstacle, "is not replaced: "+why, told.Do))
+		s.Report(problem(s.node, causeObstacle, "is not replaced: "+why, told.Do.Text))
 		return round.ErrNothing
 	}
 	return err

@@ -1,0 +1,63 @@
+package problem
+
+import "bastide/internal/outcome/advice"
+
+// The estate, and the way to its nodes.
+var (
+	EstateGone = define(Entry{
+		Name:     "estate-gone",
+		Topic:    OfAccess,
+		Severity: Critical,
+		Meaning:  "The estate has no resources at Scaleway.",
+		Do: advice.Sayf("Check `name` and `scaleway.project` in the file. If they are right, [restore](recover.md) the "+
+			"estate from its snapshots, or create it with `%s`.",
+			advice.Up()),
+	})
+
+	NoAccess = define(Entry{
+		Name:     "no-access",
+		Topic:    OfAccess,
+		Severity: Critical,
+		Meaning: "bastide cannot reach the nodes, so it knows nothing of etcd and Kubernetes. The cluster itself may be " +
+			"well.",
+		Do: advice.Say("Read the reason in the message. Often this machine's address is not in `admin.cidrs`, its SSH " +
+			"key is not accepted, or the gateway is down."),
+	})
+
+	WrongCluster = define(Entry{
+		Name:     "wrong-cluster",
+		Topic:    OfAccess,
+		Severity: Critical,
+		Meaning:  "The nodes answer, but this machine's secrets do not fit them.",
+		Do: advice.Say("Pull the repository, because an admin may have rotated the secrets. Check that `secrets.age` " +
+			"belongs to this environment."),
+	})
+
+	StatusUnread = define(Entry{
+		Name:     "status-unread",
+		Topic:    OfAccess,
+		Severity: Warning,
+		Meaning: "`watch` or `maintain` could not read the estate at all, for example because Scaleway's API did not " +
+			"answer.",
+		Do: advice.Sayf("Run `%s` on the same machine to see the error. Check its API key and its network.",
+			advice.Bastide("status", advice.Env)),
+	})
+
+	APIDown = define(Entry{
+		Name:     "api-down",
+		Topic:    OfAccess,
+		Severity: Critical,
+		Meaning:  "The Kubernetes API does not answer, and no problem of etcd or a node explains that.",
+		Do:       advice.Say("Run the `talosctl` command of the message, which shows the state of an API server."),
+	})
+
+	ReadingsDiffer = define(Entry{
+		Name:     "readings-differ",
+		Topic:    OfAccess,
+		Severity: Warning,
+		NoAlert:  true,
+		Meaning:  "The cluster changed while bastide was reading it, so two answers disagree.",
+		Do: advice.Sayf("Run `%s` again.",
+			advice.Bastide("status", advice.Env)),
+	})
+)

@@ -1,0 +1,63 @@
+package problem
+
+import "bastide/internal/outcome/advice"
+
+// Problems of maintain itself.
+var (
+	TaskFailed = define(Entry{
+		Name:     "task-failed",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning: "A task of the round has failed, such as an upgrade or the check of a snapshot. The subject names the " +
+			"task.",
+		Do: advice.Sayf("Follow the message. `%s` shows the run, if the task had begun a change.",
+			advice.Bastide("history", advice.Env)),
+	})
+
+	FileBroken = define(Entry{
+		Name:     "file-broken",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning:  "`maintain` cannot load the file, so it checks nothing and sends no heartbeat.",
+		Do: advice.Sayf("Run `%s` in the checkout that `maintain` uses, and correct the file.",
+			advice.Bastide("validate", advice.Env)),
+	})
+
+	LockHeld = define(Entry{
+		Name:     "lock-held",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning:  "Another run has held the lock for two hours, and no upkeep is done meanwhile.",
+		Do: advice.Say("See whether that run waits for an answer, and stop it if it hangs. If nobody can reach it, " +
+			"run the `bastide unlock` of the message, which also ends that run."),
+	})
+
+	AutoscalerStopped = define(Entry{
+		Name:     "autoscaler-stopped",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		Meaning: "The autoscaler that `maintain --every` runs has ended, or could not start. Each round tries to start " +
+			"it again.",
+		Do: advice.Say("Read the reason in the message, and see [Autoscale](autoscale.md)."),
+	})
+
+	AlertUndelivered = define(Entry{
+		Name:     "alert-undelivered",
+		Topic:    OfMaintain,
+		Severity: Warning,
+		NoAlert:  true,
+		Meaning: "A receiver did not accept the round's alerts. This shows in the output, the exit code and the " +
+			"metrics, and the heartbeat stops.",
+		Do: advice.Sayf("Test the receiver with `%s`. [Later rounds send the alerts "+
+			"again](maintain.md#when-a-receiver-fails).",
+			advice.Bastide("maintain", advice.Env, "--test-alert", "warning")),
+	})
+
+	TestAlert = define(Entry{
+		Name:     "test",
+		Topic:    OfMaintain,
+		Severity: Info,
+		Meaning:  "A person ran `bastide maintain ENV --test-alert SEVERITY`.",
+		Do:       advice.Say("Nothing."),
+	})
+)

@@ -1,0 +1,50 @@
+// Package problem has the one type for something that is wrong with an estate, and the catalogue of all causes.
+//
+// status, doctor, verify, the checks before a purchase, maintain and alerts all report a Problem. Code decides by its
+// Cause and its Subject, and never by its sentences, so a message can be reworded without a change of behaviour.
+//
+// # Add a cause
+//
+//  1. Define it in the file of its topic in this package, with its severity, its meaning and what to do. There is no
+//     other way to get a Cause, so each cause has an entry in the manual.
+//  2. Return a Problem with that cause from the code that finds it. The package comments of operation/status,
+//     operation/doctor and operation/maintain say where.
+//  3. Run go test ./internal/cli -run TestReference -update, which writes docs/problems.md, and
+//     go test ./compat -run TestOffers -update, which records the name. A released name never changes.
+package problem
+
+import "bastide/internal/outcome/advice"
+
+// Problem is one thing that is wrong, with all that follows from it.
+type Problem struct {
+	Cause   Cause
+	Subject string   // what has the problem: a node, a step of the plan, the control plane
+	Nodes   []string // the nodes that it is about
+	What    string   // what is wrong
+	Why     string   // the reason; may be empty
+	Advice  advice.Advice
+
+	Consequences []Consequence
+}
+
+// Consequence is something that is wrong because of a problem, and ends with it.
+type Consequence struct {
+	Subject string `json:"subject"`
+	Text    string `json:"text"`
+}
+
+// Text is what is wrong and why, in one sentence.
+func (p Problem) Text() string {
+	if p.Why == "" {
+		return p.What
+	}
+	return p.What + ": " + p.Why
+}
+
+// String is the problem and its advice, in one sentence.
+func (p Problem) String() string {
+	if p.Advice.IsZero() {
+		return p.Text()
+	}
+	return p.Text() + "; " + p.Advice.Text
+}

@@ -1,0 +1,21 @@
+package problem
+
+// Topic is a section of the manual's page "Problems and alerts".
+type Topic string
+
+const (
+	OfAccess    Topic = "The estate and access to it"
+	OfEtcd      Topic = "etcd, while it has a leader"
+	OfQuorum    Topic = "etcd, without a leader"
+	OfNodes     Topic = "Nodes"
+	OfFile      Topic = "Differences from the file"
+	OfWorkloads Topic = "Hosts, Services and volumes"
+	OfSnapshots Topic = "Snapshots of etcd, and its size"
+	OfKeys      Topic = "Keys and certificates"
+	OfUpgrades  Topic = "Upgrades and releases"
+	OfRepairs   Topic = "Repairs"
+	OfMaintain  Topic = "Problems of maintain itself"
+	OfDoctor    Topic = "Findings of doctor"
+	OfVerify    Topic = "Failures of verify"
+	OfPreflight Topic = "Checks before a purchase"
+)
