@@ -1,0 +1,45 @@
+package main
+
+import (
+	"go/parser"
+	"go/token"
+	"reflect"
+	"slices"
+	"testing"
+)
+
+func TestStatementsThatDoSeveralThingsAreFound(t *testing.T) {
+	for code, want := range map[string][]string{
+		`if c.Skip, c.Permit, c.Resume = a, b, d; o.TTL > 0 {}`: {hidden, joined},
+		`if n = 1; other {}`:                   {hidden},
+		`if log(); other {}`:                   {hidden},
+		`switch a, b := 1, 2; { case a > 0: }`: {hidden},
+		`a, b := f(), g()`:                     {joined},
+		`if v, err := f(); err != nil {}`:      nil,
+		`if c.Err = f(); c.Err != nil {}`:      nil,
+		`switch n := f(); n { case 1: }`:       nil,
+		`x, y := 0, 0`:                         nil,
+		`a, b = f(b), a`:                       nil,
+	} {
+		file, err := parser.ParseFile(token.NewFileSet(), "", "package p\nfunc _() {"+code+"}", 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, f := range findings(file) {
+			got = append(got, f.text)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", code, got, want)
+		}
+	}
+}
+
+func TestOnlyAddedLinesAreRead(t *testing.T) {
+	const diff = "--- a.go\n+++ a.go\n@@ -3 +3,2 @@\n-old\n+new\n+newer\n@@ -9,0 +11 @@\n+last\n" +
+		"--- gone.go\n+++ /dev/null\n@@ -1 +0,0 @@\n-package gone\n"
+	want := map[string]map[int]bool{"a.go": {3: true, 4: true, 11: true}}
+	if got := addedLines(diff); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
