@@ -38,7 +38,8 @@ func (c *config) pinCharts(ctx context.Context) (from string, err error) {
 		}
 		mirror := httptest.NewServer(&charts.Server{Folders: []string{folder}, Watch: unwatched{fault.NewEngine(clock.New(1))}})
 		defer mirror.Close()
-		cmd.Env, from = append(os.Environ(), sim.ChartsVariable+"="+mirror.URL), "charts of "+chartsVariable
+		cmd.Env = append(os.Environ(), sim.ChartsVariable+"="+mirror.URL)
+		from = "charts of " + chartsVariable
 	}
 	if _, err := timed(cmd); err != nil {
 		return "", fmt.Errorf("%w\nname a folder with them in %s, or leave this table out with -table=", err, chartsVariable)

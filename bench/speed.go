@@ -132,7 +132,8 @@ func sampleOf(o outcomeOf) (sample, error) {
 		if err != nil {
 			return out, err
 		}
-		if out.calls[line[2]]++; strings.Contains(line[3], "dryRun=") {
+		out.calls[line[2]]++
+		if strings.Contains(line[3], "dryRun=") {
 			out.tries++
 		}
 		spans = append(spans, span{line[3], began, began.Add(max(took-time.Millisecond, 0))}) // both are rounded

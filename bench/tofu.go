@@ -21,7 +21,9 @@ func (s *scene) openTofu(ctx context.Context) (func() (sample, error), error) {
 		fmt.Fprintln(os.Stderr, "bench: no comparison with OpenTofu: it needs tofu, and the path of Scaleway's provider in "+providerVariable)
 		return nil, nil
 	}
-	out, mirror, settings := filepath.Join(s.Stage.Dir, "tofu"), filepath.Join(s.Stage.Dir, "providers"), filepath.Join(s.Stage.Dir, "tofurc")
+	out := filepath.Join(s.Stage.Dir, "tofu")
+	mirror := filepath.Join(s.Stage.Dir, "providers")
+	settings := filepath.Join(s.Stage.Dir, "tofurc")
 	// A mirror needs a version, and the binary does not say its own.
 	dir := filepath.Join(mirror, "registry.opentofu.org/scaleway/scaleway/2.999.0", runtime.GOOS+"_"+runtime.GOARCH)
 	provider, err := filepath.Abs(provider)

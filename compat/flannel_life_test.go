@@ -87,7 +87,8 @@ func TestSilentNodesStopUp(t *testing.T) {
 // lose deletes the servers whose names begin with a text, and their disks.
 func (r region) lose(name string) {
 	r.Helper()
-	instances, disks := instance.NewAPI(r.cloud()), block.NewAPI(r.cloud())
+	instances := instance.NewAPI(r.cloud())
+	disks := block.NewAPI(r.cloud())
 	for _, s := range r.stop(name) {
 		check(r.T, instances.DeleteServer(&instance.DeleteServerRequest{ServerID: s.ID}))
 		for _, v := range s.Volumes {

@@ -48,7 +48,8 @@ func (o offers) without(other offers) []string {
 }
 
 func TestOffersOnlyGrow(t *testing.T) {
-	today, code := offers{}, readCode(t)
+	today := offers{}
+	code := readCode(t)
 	today.commands()
 	today.exitCodes(code)
 	today.documents(t, code)

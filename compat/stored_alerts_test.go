@@ -55,7 +55,8 @@ func TestStoredAlertsAreRemembered(t *testing.T) {
 	node := alert.Identity{Name: "node-down", Subject: "kept-web-1", Severity: alert.Warning}
 	for _, folder := range []string{"local/alerts", "bucket/alerts"} {
 		t.Run(folder, func(t *testing.T) {
-			memory, webhook := copyOfAlerts(t, folder), alerttest.Webhook(t)
+			memory := copyOfAlerts(t, folder)
+			webhook := alerttest.Webhook(t)
 			round := func(present ...alert.Identity) {
 				r := alert.Round{Estate: "kept", At: storedAt, Sees: func(alert.Alert) bool { return true }}
 				for _, id := range present {

@@ -45,7 +45,9 @@ func TestUnitIsValid(t *testing.T) {
 // The scheduled workflow runs on fresh machines, and then the unit's command takes over.
 func TestAlertsReachAPerson(t *testing.T) {
 	t.Parallel()
-	am, hook, r := alerttest.Alertmanager(t), alerttest.Webhook(t), newRunner(t)
+	am := alerttest.Alertmanager(t)
+	hook := alerttest.Webhook(t)
+	r := newRunner(t)
 	var beats atomic.Int32
 	beat := make(chan struct{}, 99)
 	heart := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { beats.Add(1); beat <- struct{}{} }))
@@ -126,7 +128,9 @@ func (r *runner) service(ctx context.Context, keys variables) *exec.Cmd {
 		succeeds(r.t, os.WriteFile(filepath.Join(dir, name), []byte(files[name]), 0o440))
 	}
 	cmd := exec.CommandContext(ctx, bastide, values("ExecStart")[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = r.checkout, r.t.Output(), r.t.Output()
+	cmd.Dir = r.checkout
+	cmd.Stdout = r.t.Output()
+	cmd.Stderr = r.t.Output()
 	cmd.Env = slices.DeleteFunc(r.play.Access.Environ(), func(pair string) bool { return strings.Contains(pair, "_KEY=") })
 	cmd.Env = append(cmd.Env, values("Environment")...)
 	for _, name := range []string{"ALERTMANAGER_URL", "WEBHOOK_URL", "HEARTBEAT_URL"} {

@@ -102,7 +102,8 @@ func report(t *testing.T, p *rehearsal.Play, command string, kills int, from ...
 	for _, n := range from {
 		log = log[n:]
 	}
-	struck, all := hits(log), map[string]bool{}
+	struck := hits(log)
+	all := map[string]bool{}
 	for _, l := range log {
 		all[l.operation()] = true
 	}

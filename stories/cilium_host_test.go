@@ -39,7 +39,8 @@ func readKernel(t *testing.T) kernelState {
 // unchanged fails if this machine differs from an earlier reading.
 func (s kernelState) unchanged(t *testing.T) {
 	t.Helper()
-	now, all := readKernel(t), maps.Clone(s)
+	now := readKernel(t)
+	all := maps.Clone(s)
 	maps.Copy(all, now)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if now[name] != s[name] {

@@ -40,7 +40,8 @@ spec:
 // portsOfElasticMetal shows that Cilium serves ports before all firewalls, unless it has bastide's values.
 func (r *real) portsOfElasticMetal() {
 	address := r.addressOf("net-edge-1")
-	nodePort, hostPort := netip.AddrPortFrom(address, 30080), netip.AddrPortFrom(address, 8081)
+	nodePort := netip.AddrPortFrom(address, 30080)
+	hostPort := netip.AddrPortFrom(address, 8081)
 	r.apply(hostPorts)
 	r.kubectl("wait", "--namespace=kube-system", "--for=condition=Ready", "pod/ports", "--timeout=20m")
 	r.awaitPage(netip.AddrPortFrom(address, 80))

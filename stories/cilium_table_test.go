@@ -56,7 +56,8 @@ const firstKnock = 20000
 // tryTable sends packets from each node and each other sender to a node of each pool: to the ends of all rows
 // of the report's table, and to a port that no row has. Exactly those must arrive that a row allows.
 func (r *real) tryTable(e *estate.Estate, others ...sender) {
-	rows, nodes := firewall.Openings(e), r.senders(e)
+	rows := firewall.Openings(e)
+	nodes := r.senders(e)
 	for i, row := range rows {
 		if row.Ports == "icmp" && !e.Public() { // the note below the table
 			rows[i].From = []string{firewall.Everybody}
@@ -80,7 +81,8 @@ func (r *real) tryTable(e *estate.Estate, others ...sender) {
 		}
 		r.coversRows(rows, n.Pool, from)
 		knocks := knocksOf(rows, n.Pool, from)
-		arrived, open := r.knock(nodes[i], knocks), 0
+		arrived := r.knock(nodes[i], knocks)
+		open := 0
 		for j, k := range knocks {
 			if arrived[j] {
 				open++

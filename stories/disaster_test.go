@@ -20,7 +20,8 @@ func TestDisasters(t *testing.T) {
 	nodetest.Kubernetes(t)
 	names, plain := []string{"expired-admin"}, "testdata/estates/one"
 	if tier.Soak {
-		names, plain = rehearsal.DisasterNames(), "testdata/estates/three"
+		names = rehearsal.DisasterNames()
+		plain = "testdata/estates/three"
 	}
 	for _, name := range names {
 		if name == rehearsal.BadNight { // TestABadNight plays it

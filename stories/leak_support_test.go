@@ -49,7 +49,8 @@ func keysInVariables(t *testing.T, p *rehearsal.Play) []string {
 // stops status. It checks that support changes nothing.
 func supportOfAnIllNode(t *testing.T, p *rehearsal.Play, e *estate.Estate) string {
 	t.Helper()
-	env, node := p.Stage.Env, e.Nodes()[0].Name
+	env := p.Stage.Env
+	node := e.Nodes()[0].Name
 	play(t, p, 0, "node", "cordon", env, node)
 	before, err := p.Writes(t.Context())
 	succeeds(t, err)

@@ -66,7 +66,8 @@ func linkTools(dir string) error {
 		}
 		links[name] = file
 	}
-	links["charts"], links["common-charts"] = realCharts(), commonCharts()
+	links["charts"] = realCharts()
+	links["common-charts"] = commonCharts()
 	err := errors.Join(os.Mkdir(dir, 0o755), os.Setenv("BASTIDE_TOOLS", dir))
 	for name, file := range links {
 		if file != "" {

@@ -17,7 +17,8 @@ func TestLifeOfANewEstate(t *testing.T) {
 	dir := t.TempDir()
 	do := func(args ...string) string {
 		cmd := exec.CommandContext(t.Context(), bastide, args...)
-		cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "BASTIDE_TOOLS=" + os.Getenv("BASTIDE_TOOLS"), "GORACE=log_path=" + filepath.Join(dir, "race")}
+		cmd.Dir = dir
+		cmd.Env = []string{"HOME=" + dir, "BASTIDE_TOOLS=" + os.Getenv("BASTIDE_TOOLS"), "GORACE=log_path=" + filepath.Join(dir, "race")}
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Errorf("bastide %s: %v\n%s", args[0], err, out)

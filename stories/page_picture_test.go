@@ -22,8 +22,10 @@ func picture(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: picture REPORT FILE-IN-THE-REPOSITORY")
 	}
-	report, file := ts.ReadFile(args[0]), filepath.Join(repository, args[1])
-	svg, style := reportMap.FindStringSubmatch(report), reportStyle.FindStringSubmatch(report)
+	report := ts.ReadFile(args[0])
+	file := filepath.Join(repository, args[1])
+	svg := reportMap.FindStringSubmatch(report)
+	style := reportStyle.FindStringSubmatch(report)
 	if svg == nil || style == nil {
 		ts.Fatalf("%s has no picture of the estate", args[0])
 	}

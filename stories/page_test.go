@@ -38,7 +38,8 @@ func playPage(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
 		ts.Fatalf("usage: page PAGE [HEADING...]")
 	}
-	file, headings := filepath.Join(repository, args[0]), args[1:]
+	file := filepath.Join(repository, args[0])
+	headings := args[1:]
 	blocks := readBlocks(ts, file)
 	for _, heading := range headings {
 		if !slices.ContainsFunc(blocks, func(b block) bool { return b.heading == heading }) {

@@ -39,7 +39,10 @@ func (n *newcomer) sh(script string) (stdout, stderr string, code int) {
 	n.Helper()
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(n.Context(), "sh", "-ec", script)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = n.dir, n.env, &out, &errs
+	cmd.Dir = n.dir
+	cmd.Env = n.env
+	cmd.Stdout = &out
+	cmd.Stderr = &errs
 	if err := cmd.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		n.Fatal(err)
 	}
@@ -63,7 +66,9 @@ func arrive(t *testing.T, seed string) *newcomer {
 	succeeds(t, os.WriteFile(filepath.Join(n.dir, "seed.json"), []byte(seed), 0o600))
 	n.env = []string{"HOME=" + n.dir, "PATH=" + strings.Join([]string{bin, program.Dir(os.Getenv), os.Getenv("PATH")}, ":")}
 	region := exec.Command(bastide, "sim", "serve", "--listen", "127.0.0.1:0", "--dir", "region", "--seed", "seed.json", "--offline", "--forget")
-	region.Dir, region.Env, region.Stderr = n.dir, n.env, os.Stderr
+	region.Dir = n.dir
+	region.Env = n.env
+	region.Stderr = os.Stderr
 	life, err := region.StdinPipe()
 	succeeds(t, err)
 	said, err := region.StdoutPipe()
@@ -74,7 +79,8 @@ func arrive(t *testing.T, seed string) *newcomer {
 	succeeds(t, err)
 	access, err := sim.ReadAccess(filepath.Join(n.dir, "region"))
 	succeeds(t, err)
-	n.env, n.region = append(n.env, access.Environ()...), &rehearsal.Play{Access: access}
+	n.env = append(n.env, access.Environ()...)
+	n.region = &rehearsal.Play{Access: access}
 	return n
 }
 

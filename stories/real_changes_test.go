@@ -79,7 +79,8 @@ func TestTryOnRealNodes(t *testing.T) {
 
 func TestRotationOnRealNodes(t *testing.T) {
 	r := pair(t)
-	kubectl, talosctl := program.Need(t, "kubectl"), program.Need(t, "talosctl")
+	kubectl := program.Need(t, "kubectl")
+	talosctl := program.Need(t, "talosctl")
 	// ask uses credentials at both APIs. The old ones do not trust the server either, so it skips that check where it can.
 	ask := func(code int, dir string) {
 		t.Helper()

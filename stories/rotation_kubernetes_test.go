@@ -58,7 +58,9 @@ func (k *killer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	k.mu.Lock()
 	if k.process != nil && !k.seen[where] && (!clients || call.Operation != admission.Create) {
 		_ = k.process.Kill()
-		k.process, k.seen[where], k.at = nil, true, append(k.at, where)
+		k.process = nil
+		k.seen[where] = true
+		k.at = append(k.at, where)
 	}
 	k.mu.Unlock()
 	review.Request, review.Response = nil, &admission.AdmissionResponse{UID: call.UID, Allowed: true}
@@ -97,7 +99,8 @@ func TestKilledWhileARotationChangesKubernetes(t *testing.T) {
 		t.Logf("%d kills, the stage is %q", len(k.at), l.open().Stage())
 	}
 	end()
-	if t.Log(strings.Join(k.at, "\n")); !k.seen["UPDATE secrets default/*"] {
+	t.Log(strings.Join(k.at, "\n"))
+	if !k.seen["UPDATE secrets default/*"] {
 		t.Error("no kill came while the client's Secrets were written again")
 	}
 	l.bastide(0, "up", l.Stage.Env, "--yes")

@@ -118,14 +118,17 @@ func (l *leaver) writing() (end func()) {
 	succeeds(l.t, os.Symlink(bastide, filepath.Join(bin, "bastide")))
 	client := l.Command(l.t.Context(), "door", l.Stage.Env, "--", filepath.Join(bin, "clients"), "secrets")
 	var said bytes.Buffer
-	client.Env, client.Stdout, client.Stderr = append(client.Env, "ENV="+l.Stage.Env, "PATH="+bin+":"+os.Getenv("PATH")), &said, &said
+	client.Env = append(client.Env, "ENV="+l.Stage.Env, "PATH="+bin+":"+os.Getenv("PATH"))
+	client.Stdout = &said
+	client.Stderr = &said
 	client.Cancel = func() error { return client.Process.Signal(syscall.SIGINT) }
 	succeeds(l.t, client.Start())
 	return func() {
 		l.t.Helper()
 		succeeds(l.t, client.Process.Signal(syscall.SIGINT))
 		err := client.Wait()
-		if l.t.Log(&said); !strings.Contains(said.String(), "no write was lost") || !regexp.MustCompile(`(?m)^[1-9]\d+ writes`).Match(said.Bytes()) {
+		l.t.Log(&said)
+		if !strings.Contains(said.String(), "no write was lost") || !regexp.MustCompile(`(?m)^[1-9]\d+ writes`).Match(said.Bytes()) {
 			l.t.Errorf("the client lost writes, or made none: %v", err)
 		}
 	}
@@ -234,7 +237,8 @@ func TestKilledInWholeRotation(t *testing.T) {
 				renewed = l.withReaderAndArgoCD()
 			}
 			l.says(l.bastide(3, "secrets", "rotate", l.Stage.Env), c.plan)
-			end, seen := l.writing(), len(changes(t, l.Play))
+			end := l.writing()
+			seen := len(changes(t, l.Play))
 			report(t, l.Play, "secrets rotate", l.killAgainAndAgain(c.calls), seen)
 			end()
 			l.bastide(0, "up", l.Stage.Env, "--yes") // the last kill may have come before the last copy
@@ -275,7 +279,8 @@ func (l *leaver) withReaderAndArgoCD() (renewed func()) {
 	password := func() string {
 		return l.value("get", "-n", "argocd", "secret", "argocd-redis", "-o", "jsonpath={.data.auth}")
 	}
-	before, old := password(), ada("before")
+	before := password()
+	old := ada("before")
 	reads(0, old)
 	return func() {
 		reads(1, old)
@@ -298,14 +303,18 @@ const ofTheBuckets = "~^/(bastide-|copies/)"
 // killAgainAndAgain is chain for a command that makes the same calls in each stage.
 func (l *leaver) killAgainAndAgain(calls string) (kills int) {
 	const most = 500
-	nth, been, stage := 1, map[string]bool{}, vault.Settled
+	nth := 1
+	been := map[string]bool{}
+	stage := vault.Settled
 	for ; kills < most; kills++ {
 		k := kill{nth, []string{"before", "after"}[kills%2], calls}
 		if !strike(l.t, l.Play, k, "secrets", "rotate", l.Stage.Env, "--yes").killed {
 			return kills
 		}
-		b, at := l.open(), lastKilled(l.t, l.Play)
-		if l.t.Logf("%s, in the stage %q: %s", k, b.Stage(), at); b.Stage() == vault.Settled && len(b.RetiredKeys()) > 0 {
+		b := l.open()
+		at := lastKilled(l.t, l.Play)
+		l.t.Logf("%s, in the stage %q: %s", k, b.Stage(), at)
+		if b.Stage() == vault.Settled && len(b.RetiredKeys()) > 0 {
 			return kills + 1
 		}
 		where := string(b.Stage()) + " " + at
@@ -317,7 +326,8 @@ func (l *leaver) killAgainAndAgain(calls string) (kills int) {
 		default:
 			nth = 1
 		}
-		been[where], stage = true, b.Stage()
+		been[where] = true
+		stage = b.Stage()
 	}
 	l.t.Fatalf("the rotation is not over after %d kills", most)
 	return kills

@@ -52,7 +52,8 @@ func settled(b *testing.B) (least footprint) {
 func BenchmarkRounds(b *testing.B) {
 	nodetest.Kubernetes(b)
 	check := func(err error) {
-		if b.Helper(); err != nil {
+		b.Helper()
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -81,7 +82,8 @@ func BenchmarkRounds(b *testing.B) {
 		if r := keeper.Round(b.Context()); r.SawAll {
 			whole++
 		}
-		if rounds++; rounds == 10 || rounds%100 == 0 {
+		rounds++
+		if rounds == 10 || rounds%100 == 0 {
 			b.StopTimer()
 			f := settled(b)
 			seen = append(seen, f)
@@ -95,7 +97,8 @@ func BenchmarkRounds(b *testing.B) {
 	if len(seen) < 2 {
 		return
 	}
-	first, last := seen[min(1, len(seen)-2)], seen[len(seen)-1]
+	first := seen[min(1, len(seen)-2)]
+	last := seen[len(seen)-1]
 	if last.heap > first.heap+1<<20 || last.goroutines > first.goroutines+10 || last.files > first.files+5 {
 		_ = pprof.Lookup("goroutine").WriteTo(os.Stdout, 1)
 		b.Errorf("the process grew from %+v to %+v", first, last)

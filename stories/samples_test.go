@@ -31,7 +31,8 @@ func playedParts(t *testing.T) map[string]bool {
 			text, err := os.ReadFile(script)
 			succeeds(t, err)
 			for _, line := range pageLine.FindAllStringSubmatch(string(text), -1) {
-				page, headings := line[1], headingsIn(line[2])
+				page := line[1]
+				headings := headingsIn(line[2])
 				if len(headings) == 0 {
 					played[page] = true
 				}

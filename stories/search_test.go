@@ -59,7 +59,8 @@ func searchTalos(env, ageKey string, nodes []string) int {
 	if own, _, err := person.TalosClient(time.Now(), time.Hour); err == nil {
 		callers = append(callers, caller{"the certificate for Talos", own})
 	}
-	secrets, code := secretsOf(bundle), 0
+	secrets := secretsOf(bundle)
+	code := 0
 	for _, node := range nodes {
 		questions, err := questionsFor(node, admin)
 		if err != nil {

@@ -20,7 +20,8 @@ func TestEveryVersionIsRehearsed(t *testing.T) {
 			dir := t.TempDir()
 			do := func(args ...string) string {
 				cmd := exec.CommandContext(t.Context(), bastide, args...)
-				cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "BASTIDE_TOOLS=" + os.Getenv("BASTIDE_TOOLS")}
+				cmd.Dir = dir
+				cmd.Env = []string{"HOME=" + dir, "BASTIDE_TOOLS=" + os.Getenv("BASTIDE_TOOLS")}
 				out, err := cmd.CombinedOutput()
 				if err != nil {
 					t.Fatalf("bastide %s: %v\n%s", args[0], err, out)

@@ -81,12 +81,14 @@ func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan s
 		}
 	})
 	if _, whole := prepared(); !whole { // it would download and pin charts
-		if asking.Wait(); err != nil || l.Estate.FlannelAddons != nil {
+		asking.Wait()
+		if err != nil || l.Estate.FlannelAddons != nil {
 			return nil // the nodes have to tell first whether the file means these add-ons
 		}
 	}
 	r := l.readFile(ctx, running)
-	if asking.Wait(); err != nil {
+	asking.Wait()
+	if err != nil {
 		return nil
 	}
 	if r.mistake == nil {

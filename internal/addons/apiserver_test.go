@@ -66,7 +66,9 @@ func succeed(t *testing.T, err error) {
 func startServer(t *testing.T, flags ...string) server {
 	dir := t.TempDir()
 	config := embed.NewConfig()
-	config.Dir, config.LogLevel, config.UnsafeNoFsync = filepath.Join(dir, "etcd"), "fatal", true
+	config.Dir = filepath.Join(dir, "etcd")
+	config.LogLevel = "fatal"
+	config.UnsafeNoFsync = true
 	free := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
 	config.ListenClientUrls, config.ListenPeerUrls = free, free
 	etcd := must(embed.StartEtcd(config))(t)
@@ -83,7 +85,9 @@ func startServer(t *testing.T, flags ...string) server {
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", fmt.Sprint("--secure-port=", port), "--endpoint-reconciler-type=none",
 		"--service-account-key-file=key", "--service-account-signing-key-file=key", "--service-account-issuer=test",
 		"--disable-admission-plugins=ServiceAccount", "--enable-garbage-collector=false", "--enable-priority-and-fairness=false")
-	cmd.Args, cmd.Dir, cmd.Stderr = append(cmd.Args, flags...), dir, &log
+	cmd.Args = append(cmd.Args, flags...)
+	cmd.Dir = dir
+	cmd.Stderr = &log
 	succeed(t, cmd.Start())
 	ended := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(ended) }()
@@ -173,7 +177,9 @@ func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
 	text, err := io.ReadAll(answer.Body)
 	answer.Body = io.NopCloser(bytes.NewReader(text))
 	parts := strings.Split(r.URL.Path, "/")
-	kind, name, verb := parts[len(parts)-2], parts[len(parts)-1], "apply"
+	kind := parts[len(parts)-2]
+	name := parts[len(parts)-1]
+	verb := "apply"
 	if r.Method == http.MethodDelete {
 		verb = "delete"
 	} else if answer.StatusCode == http.StatusCreated {
@@ -241,7 +247,8 @@ func (b *bench) survey(ctx context.Context) (*Layer, plan.Plan, plan.Live) {
 // whole is the file with what a graph needs besides add-ons.
 func (b *bench) whole() *estate.Estate {
 	e := *b.estate
-	e.Scaleway.Zones, e.Network.CIDR.Prefix = []string{"fr-par-1"}, netip.MustParsePrefix("172.16.0.0/22")
+	e.Scaleway.Zones = []string{"fr-par-1"}
+	e.Network.CIDR.Prefix = netip.MustParsePrefix("172.16.0.0/22")
 	return &e
 }
 

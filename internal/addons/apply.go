@@ -102,12 +102,14 @@ func (r *rollout) run(ctx context.Context) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
-	old, now := r.known.left(r.name, r.all), refsOf(r.everything())
+	old := r.known.left(r.name, r.all)
+	now := refsOf(r.everything())
 	if r.has.given {
 		if err := r.rollProxy(ctx, r.objects...); err != nil { // Argo CD cannot take a node out of DNS
 			return err
 		}
-		r.objects, r.hooks = slices.Concat(r.secrets(r.objects), r.hookSecrets()), nil
+		r.objects = slices.Concat(r.secrets(r.objects), r.hookSecrets())
+		r.hooks = nil
 	}
 	var secret, others, custom []*kube.Object
 	for _, o := range r.objects {
@@ -154,7 +156,8 @@ func (r *rollout) begin(ctx context.Context) error {
 		if r.all, err = r.inCluster(ctx, r.api, r.all, r.known); err != nil {
 			return err
 		}
-		r.has, r.supplies = r.known[r.name], suppliesOf(r.Estate, r.all)
+		r.has = r.known[r.name]
+		r.supplies = suppliesOf(r.Estate, r.all)
 		i := slices.IndexFunc(r.all, func(a addOn) bool { return a.name == r.name })
 		if i < 0 { // if it comes back, parts of it may be gone
 			if r.has.hooks.Release != "" {

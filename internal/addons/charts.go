@@ -86,7 +86,10 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	case c.Name == estate.CiliumName:
 		own, err = certificates(e, f)
 	}
-	a.objects, a.hooks, a.notes, a.leftOut = slices.Concat(own, done.Objects), done.Hooks, done.Warnings, done.LeftOut
+	a.objects = slices.Concat(own, done.Objects)
+	a.hooks = done.Hooks
+	a.notes = done.Warnings
+	a.leftOut = done.LeftOut
 	return a, err
 }
 

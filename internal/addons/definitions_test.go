@@ -44,7 +44,10 @@ func TestDefinitionsAreReadOnce(t *testing.T) {
 		version, whole int
 	}{{"a", "a", 1, 1}, {"a", "a", 1, 0}, {"a", "b", 1, 1}, {"a", "b", 1, 1}, {"c", "a", 2, 1}, {"a", "a", 3, 1}, {"a", "a", 3, 0}} {
 		results.Clear() // another run
-		live, file, version, whole = step.live, step.file, step.version, 0
+		live = step.live
+		file = step.file
+		version = step.version
+		whole = 0
 		o := ref{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition", Name: "a"}.object()
 		o.Object["spec"] = map[string]any{"group": file}
 		api.Expect(t.Context(), nil)

@@ -83,7 +83,8 @@ func (a addOn) hooksAt(events ...chart.Event) []*kube.Object {
 	for _, event := range events {
 		for _, o := range chart.ObjectsOf(chart.At(a.hooks, event)) {
 			if key := refOf(o).key(); !has[key] {
-				out, has[key] = append(out, o), true
+				out = append(out, o)
+				has[key] = true
 			}
 		}
 	}
@@ -165,7 +166,10 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 	if next == "" {
 		return progress{Release: now, Namespace: p.Namespace, AtRemoval: p.AtRemoval}, err
 	}
-	p.Due, p.Toward, p.Run, p.Done = next, now, rand.Text(), nil
+	p.Due = next
+	p.Toward = now
+	p.Run = rand.Text()
+	p.Done = nil
 	return p, err
 }
 
@@ -258,7 +262,8 @@ func (a addOn) arrival(ctx context.Context, api *kube.Client) (occasion, error) 
 // like other objects.
 func (a addOn) differs(ctx context.Context, api *kube.Client, has inventory) (occasion, error) {
 	var changed atomic.Bool
-	listed, ordinary := keysOf(has.objects), keysOf(refsOf(a.objects))
+	listed := keysOf(has.objects)
+	ordinary := keysOf(refsOf(a.objects))
 	for _, o := range a.usedHooks() {
 		delete(listed, refOf(o).key())
 	}

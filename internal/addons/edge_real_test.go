@@ -93,7 +93,10 @@ contexts: [{name: x, context: {cluster: c, user: u}}], current-context: x, apiVe
 		cmd.Args = append(cmd.Args, arg)
 	}
 	log := must(os.Create(r.log))(t)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env = r.estate.Dir, log, log, []string{"KUBECONFIG=kubeconfig", "HTTP_PROXY=" + backends.URL}
+	cmd.Dir = r.estate.Dir
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.Env = []string{"KUBECONFIG=kubeconfig", "HTTP_PROXY=" + backends.URL}
 	succeed(t, cmd.Start())
 	go func() { _, _ = cmd.Wait(), log.Close(); close(r.ended) }()
 	t.Cleanup(func() { _ = cmd.Process.Kill(); <-r.ended })

@@ -44,7 +44,8 @@ func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube
 	var theirs []kube.Taken
 	fought := slices.Collect(strings.Lines(have.GetAnnotations()[putBack]))
 	for _, t := range taken {
-		program, fight := !tool.MatchString(t.Manager), t.Manager+" "+t.Field+"\n"
+		program := !tool.MatchString(t.Manager)
+		fight := t.Manager + " " + t.Field + "\n"
 		scaled := false
 		if t.Field == ".spec.replicas" {
 			if scaled, err = autoscaled(ctx, api, have); err != nil {

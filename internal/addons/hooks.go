@@ -61,7 +61,8 @@ func (r *rollout) runHooks(ctx context.Context, event chart.Event) error {
 			}
 		}
 	}
-	p.Done, p.Release = append(slices.Clip(p.Done), string(event)), ""
+	p.Done = append(slices.Clip(p.Done), string(event))
+	p.Release = ""
 	return r.save(ctx)
 }
 
@@ -104,7 +105,8 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 	if r.ordinary(h.Object) {
 		return r.supply(ctx, []*kube.Object{h.Object})
 	}
-	o, mark := h.Object.DeepCopy(), string(event)+" "+r.has.hooks.Run
+	o := h.Object.DeepCopy()
+	mark := string(event) + " " + r.has.hooks.Run
 	lasting(o)
 	if err := unstructured.SetNestedField(o.Object, mark, "metadata", "annotations", hookRun); err != nil {
 		return err

@@ -39,7 +39,8 @@ func (a addOn) forArgoCD() addOn {
 		if isHook(o) && holdsData(o) {
 			annotations := o.GetAnnotations()
 			maps.DeleteFunc(annotations, func(key, _ string) bool { return strings.HasPrefix(key, release.HookAnnotation) })
-			if objects[i] = o.DeepCopy(); len(annotations) == 0 {
+			objects[i] = o.DeepCopy()
+			if len(annotations) == 0 {
 				annotations = nil
 			}
 			objects[i].SetAnnotations(annotations)

@@ -162,7 +162,8 @@ func hooksAfterKills(b *bench) {
 			ctx, kill := context.WithCancel(b.t.Context())
 			left := kills
 			b.after = func(string) {
-				if left--; left == 0 {
+				left--
+				if left == 0 {
 					hit = true
 					kill()
 				}

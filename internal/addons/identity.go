@@ -127,7 +127,8 @@ func (s scopes) apply(all []addOn) []addOn {
 			o.SetNamespace("")
 			return o
 		}
-		a.objects, a.hooks = slices.Clone(a.objects), slices.Clone(a.hooks)
+		a.objects = slices.Clone(a.objects)
+		a.hooks = slices.Clone(a.hooks)
 		for i, o := range a.objects {
 			a.objects[i] = scoped(o)
 		}

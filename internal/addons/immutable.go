@@ -38,7 +38,9 @@ func (u *unchangeable) Unwrap() error { return u.error }
 func replaceByHand(o, have *kube.Object) string {
 	const back = "write the old value or version back into the file"
 	r := refOf(o)
-	words, cost, then := slices.Concat([]string{"kubectl", "delete"}, address(r), []string{r.Name}), "it is missing until then", ""
+	words := slices.Concat([]string{"kubectl", "delete"}, address(r), []string{r.Name})
+	cost := "it is missing until then"
+	then := ""
 	old, reselected := oldSelector(o, have)
 	switch {
 	case kept(r):
@@ -49,12 +51,15 @@ func replaceByHand(o, have *kube.Object) string {
 		return back + ", or keep it with `bastide door ENV -- " + shell.Command(slices.Concat([]string{"kubectl", "annotate"}, address(r), []string{r.Name, resourcePolicy + "=keep"})...) +
 			"` and give the new one another name: its operator may delete data with it"
 	case r.Kind == "StatefulSet" && reselected: // the new one would not adopt the pods, and needs their names
-		words, cost = append(words, "--cascade=orphan"), "its pods stop until then, and its volumes stay"
+		words = append(words, "--cascade=orphan")
+		cost = "its pods stop until then, and its volumes stay"
 		then = ", then its pods with `bastide door ENV -- " + shell.Command("kubectl", "delete", "--namespace", have.GetNamespace(), "pods", "--selector", old) + "`"
 	case r.Kind == "StatefulSet":
-		words, cost = append(words, "--cascade=orphan"), "its pods and volumes stay, and the volumes keep their size and class"
+		words = append(words, "--cascade=orphan")
+		cost = "its pods and volumes stay, and the volumes keep their size and class"
 	case (r.Kind == "Deployment" || r.Kind == "DaemonSet") && !reselected:
-		words, cost = append(words, "--cascade=orphan"), "its pods stay"
+		words = append(words, "--cascade=orphan")
+		cost = "its pods stay"
 	case r.Kind == "Deployment" || r.Kind == "DaemonSet":
 		cost = "its pods stop until then"
 	case r.Kind == "Service":

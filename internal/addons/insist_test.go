@@ -18,7 +18,8 @@ func TestAWaitKeepsItsCauseWhenTheTimeEnds(t *testing.T) {
 		defer cancel()
 		r, tries := &rollout{Layer: &Layer{Step: func(string, string) {}}}, 0
 		err := r.insist(ctx, &kube.Object{}, "is not ready", time.Hour, func(ctx context.Context) error {
-			if tries++; tries == 1 {
+			tries++
+			if tries == 1 {
 				return errors.New("Available: 0/1; FailedMount")
 			}
 			<-ctx.Done()

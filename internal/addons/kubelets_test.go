@@ -53,7 +53,8 @@ func servingRequest(t *testing.T, node, names string, changes ...func(*x509.Cert
 func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 	b := startServer(t).bench(t)
 	long := "edge-" + strings.Repeat("x", 58)
-	b.estate.Addons.KubeletCertificates.Enabled, b.estate.Scaleway.Zones = new(true), []string{"fr-par-1"}
+	b.estate.Addons.KubeletCertificates.Enabled = new(true)
+	b.estate.Scaleway.Zones = []string{"fr-par-1"}
 	b.estate.Pools = []estate.Pool{{Name: "w", Count: 10}, {Name: "edge", Count: 2, Names: []string{"edge-01", long}}}
 	at := netip.MustParseAddr
 	facts := profile.Facts{Public: map[string]netip.Addr{"edge-01": at("203.0.113.9")},

@@ -37,7 +37,9 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	if r.mistake != nil {
 		return spoilt(g, r.mistake), ctx.Err()
 	}
-	all, out, unread := r.all, r.out, cmp.Or(unread, r.unread)
+	all := r.all
+	out := r.out
+	unread = cmp.Or(unread, r.unread)
 	complete(g, all)
 	if !exists && unread == "" {
 		out.Warnings = append(out.Warnings, claimWarnings(l.Estate, all)...)
@@ -80,7 +82,8 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 	}
 	api.Expect(ctx, objects)
 	var orphans, troubles []string
-	sights, errs := make([][]seen, len(all)), make([]error, len(all))
+	sights := make([][]seen, len(all))
+	errs := make([]error, len(all))
 	var group sync.WaitGroup
 	for i, a := range all {
 		group.Go(func() {

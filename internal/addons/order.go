@@ -160,7 +160,8 @@ func (s supplies) foundations(a addOn, known inventories) []*kube.Object {
 func (r *rollout) borrowed(ctx context.Context) (out []*kube.Object, _ error) {
 	wanted := r.supplies.foundations(r.addOn, r.known)
 	for _, a := range r.all {
-		blank, drawn := a.everything(), a
+		blank := a.everything()
+		drawn := a
 		if i := slices.IndexFunc(blank, func(o *kube.Object) bool { return slices.Contains(wanted, o) && a.isRandom(o) }); i >= 0 {
 			err := r.insist(ctx, blank[i], "was not read", forAnswer, func(ctx context.Context) (err error) {
 				drawn, err = a.drawn(ctx, r.api)

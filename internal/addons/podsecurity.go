@@ -102,7 +102,8 @@ func (j podJudge) judge(all []addOn, a addOn) map[string]*violation {
 		if !at(security.LevelBaseline).Allowed {
 			v.needs = security.LevelPrivileged
 		}
-		v.objects, v.reasons = append(v.objects, o.GetKind()+" "+o.GetName()), append(v.reasons, result.ForbiddenReasons...)
+		v.objects = append(v.objects, o.GetKind()+" "+o.GetName())
+		v.reasons = append(v.reasons, result.ForbiddenReasons...)
 		out[namespace] = v
 	}
 	return out
@@ -151,7 +152,8 @@ func levelAdvice(e *estate.Estate, all []addOn, name, namespace string, level se
 	var fields []string
 	for _, c := range e.Addons.Charts {
 		if c.Namespace == namespace && (c.PodSecurity != "" || c.Name == name && !labelled) {
-			fields, own = append(fields, c.Name), own || c.Name == name && c.PodSecurity != ""
+			fields = append(fields, c.Name)
+			own = own || c.Name == name && c.PodSecurity != ""
 		}
 	}
 	if len(fields) > 0 {

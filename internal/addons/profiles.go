@@ -112,7 +112,8 @@ func (l *Layer) judgeVersion(o *plan.Observed, all []seen) {
 		if _, tag, agent := strings.Cut(s.image, "/cilium/cilium:"); agent {
 			tag, _, _ = strings.Cut(tag, "@")
 			if why, do := cilium.Change(tag, l.Estate.Addons.Cilium.Version, s.backTo); why != "" {
-				o.Broken, o.Remedy = why, advice.Say(do)
+				o.Broken = why
+				o.Remedy = advice.Say(do)
 			}
 		}
 	}

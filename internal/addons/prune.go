@@ -73,7 +73,8 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 	spec.Old = len(old)
 	o.Spec = spec
 	if name == estate.CiliumName && len(old) > 0 && !l.Estate.Addons.Cilium.On() {
-		o.Broken, o.Remedy = "it is the network of all pods, so bastide does not delete it", advice.Say("set addons.cilium.enabled to true")
+		o.Broken = "it is the network of all pods, so bastide does not delete it"
+		o.Remedy = advice.Say("set addons.cilium.enabled to true")
 		steps[id] = o
 		return nil
 	}
@@ -86,7 +87,8 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 		have, spared, err := fate(ctx, api, all, r)
 		switch {
 		case api.Hidden(err) && !kept(r): // only its annotations could save it
-			o.Detail, o.Cost = append(o.Detail, r.distinct()+": is deleted"), plan.Restart
+			o.Detail = append(o.Detail, r.distinct()+": is deleted")
+			o.Cost = plan.Restart
 			o.Uncompared = append(o.Uncompared, r.String())
 		case err != nil:
 			return err
@@ -94,7 +96,8 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 		case spared != "":
 			o.Detail = append(o.Detail, r.String()+": stays, because "+spared)
 		default:
-			o.Detail, o.Cost = append(o.Detail, r.distinct()+": is deleted"), plan.Restart
+			o.Detail = append(o.Detail, r.distinct()+": is deleted")
+			o.Cost = plan.Restart
 		}
 	}
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {

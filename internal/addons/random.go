@@ -101,7 +101,8 @@ func (a addOn) drawnWith(live map[chart.Name]*kube.Object) (addOn, error) {
 		encode(filled)
 		return filled
 	}
-	a.objects, a.hooks = slices.Clone(a.objects), slices.Clone(a.hooks)
+	a.objects = slices.Clone(a.objects)
+	a.hooks = slices.Clone(a.hooks)
 	for _, filled := range slices.DeleteFunc(done.Objects, func(o *kube.Object) bool { return !a.isRandom(o) }) {
 		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return names(chart.Name(refOf(filled)), o) }); i >= 0 {
 			a.objects[i] = a.filled.keep(take(a.objects[i], filled), live[chart.Name(refOf(filled))])

@@ -29,7 +29,8 @@ func randomValues(b *bench) {
 	b.applyAs("helm", "dice", namespace("dice"), `{apiVersion: v1, kind: Secret, metadata: {name: old}, data: {password: ZnJvbUhlbG0=}}`)
 	b.chart("dice", "dice", secret("db", "password: {{ randAlphaNum 16 }}"), secret("old", "password: {{ randAlphaNum 16 }}"), pin, configMap("plain", "1"), migrate)
 	b.up()
-	password, number := data("secrets", "db", "password"), data("configmaps", "pin", "pin")
+	password := data("secrets", "db", "password")
+	number := data("configmaps", "pin", "pin")
 	if old := data("secrets", "old", "password"); old != "ZnJvbUhlbG0=" || strings.HasPrefix(password, "YWFh") || number == "111111111111" {
 		b.t.Fatalf("the values are %q, %q and %q", old, password, number)
 	}
@@ -52,7 +53,8 @@ func randomValues(b *bench) {
 	b.says(strings.Join(gift.Missing, "\n"), "!dice/")
 	succeed(b.t, gift.HandOver(ctx))
 	succeed(b.t, b.api.Delete(ctx, "/api/v1/namespaces/dice/configmaps/pin"))
-	if b.up(); data("configmaps", "pin", "pin") != number {
+	b.up()
+	if data("configmaps", "pin", "pin") != number {
 		b.t.Error("the ConfigMap has come back with another value")
 	}
 }

@@ -140,7 +140,8 @@ func reviewAsReader(a addOn, has inventory, out *plan.Live) {
 	o := out.Steps[id]
 	if spec, _ := o.Spec.(blueprint.AddOn); has.hooks.Due != "" && !has.given {
 		spec.Hooks = 1
-		o.Spec, o.Detail = spec, append([]string{"finishes the " + string(has.hooks.Due) + " that a run has begun"}, o.Detail...)
+		o.Spec = spec
+		o.Detail = append([]string{"finishes the " + string(has.hooks.Due) + " that a run has begun"}, o.Detail...)
 	}
 	o.Uncompared = append(o.Uncompared, "its hooks")
 	out.Steps[id] = o

@@ -75,7 +75,8 @@ func TestAReaderSeesWhatAnAdminSeesOrSaysSo(t *testing.T) {
 		{", {name: B, value: c}", ""}, {"value: b}", "value: d}"}, {"value: c}", "value: c}, {name: C, value: e}"}} {
 		b.manifest("web", strings.Replace(web, edit[0], edit[1], 1))
 		_, p, _ := b.survey(t.Context())
-		admin, reader := addOnsIn(p)["web"], b.asReader()["web"]
+		admin := addOnsIn(p)["web"]
+		reader := b.asReader()["web"]
 		if admin.Op != plan.Update || reader.Op != plan.Update || reader.Disruption != admin.Disruption || !slices.Equal(reader.Detail, admin.Detail) {
 			t.Errorf("%q: an admin sees %s %q, a reader %s %q", edit, admin.Op, admin.Detail, reader.Op, reader.Detail)
 		}

@@ -34,8 +34,10 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		}
 		spec, _ := o.Spec.(blueprint.AddOn)
 		spec.Hooks = len(lines)
-		o.Spec, o.Detail = spec, slices.Concat(lines, o.Detail)
-		out.Steps[id], out.Warnings = o, append(out.Warnings, stale...)
+		o.Spec = spec
+		o.Detail = slices.Concat(lines, o.Detail)
+		out.Steps[id] = o
+		out.Warnings = append(out.Warnings, stale...)
 	}
 	var refusal *outcome.Error
 	if wrong := twice(all); wrong != nil && errors.As(wrong, &refusal) {

@@ -83,7 +83,8 @@ func inOrder(b *bench) {
 			waits[strings.HasPrefix(text, "waiting")] = true
 		}
 		if len(waits) == 2 && b.stalls != "" {
-			b.changes, b.stalls = append(b.changes, "ready"), ""
+			b.changes = append(b.changes, "ready")
+			b.stalls = ""
 			b.finish("/apis/apps/v1/namespaces/operator/deployments/operator")
 		}
 	}

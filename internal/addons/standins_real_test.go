@@ -44,7 +44,8 @@ func TestStandInsFitTheRealCharts(t *testing.T) {
 	_, a.CertManager.Version = tier.Chart(t, "cert-manager")
 	_, e.GitOps.Version = tier.Chart(t, "argo-cd")
 	a.Gateway.Version = tier.GatewayAPI(t)
-	published, standIns := objectsFromRegion(t, e, filepath.Dir(file)), objectsFromRegion(t, e, t.TempDir())
+	published := objectsFromRegion(t, e, filepath.Dir(file))
+	standIns := objectsFromRegion(t, e, t.TempDir())
 	if len(published) <= len(standIns) {
 		t.Fatalf("the real charts have %d objects, and the stand-ins %d", len(published), len(standIns))
 	}

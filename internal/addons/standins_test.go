@@ -71,7 +71,11 @@ func objectsFromRegion(t *testing.T, e *estate.Estate, folder string) map[string
 func TestEachBuiltInChartHasAStandInOfAnyVersion(t *testing.T) {
 	e := withAllCharts(t)
 	a := &e.Addons
-	a.Cilium.Version, a.Gateway.Version, a.MetricsServer.Version, a.CertManager.Version, e.GitOps.Version = "1.21.7", "v1.9.0", "4.0.0-rc.1", "v2.0.0+b", "99.0.0"
+	a.Cilium.Version = "1.21.7"
+	a.Gateway.Version = "v1.9.0"
+	a.MetricsServer.Version = "4.0.0-rc.1"
+	a.CertManager.Version = "v2.0.0+b"
+	e.GitOps.Version = "99.0.0"
 	if got := slices.Sorted(maps.Values(BuiltIn(e))); len(got) != len(Remote(e)) || strings.Join(got, " ") != "argocd cert-manager cilium gateway metrics-server" {
 		t.Errorf("built in are %q of %v", got, Remote(e))
 	}

@@ -21,13 +21,16 @@ func inPlainWords(o *kube.Object, err error) error {
 	if m == nil {
 		return err
 	}
-	field, have, want := m[2], typeWords[m[1]], "a mapping"
+	field := m[2]
+	have := typeWords[m[1]]
+	want := "a mapping"
 	switch goType := m[3]; {
 	case goType == "string":
 		if keys := notText(o.Object, strings.Split(field, ".")); len(keys) > 0 {
 			field += "." + mask.Key(keys[0])
 		}
-		if want = "text"; m[1] == "number" || m[1] == "bool" {
+		want = "text"
+		if m[1] == "number" || m[1] == "bool" {
 			want += ", so put it in quotes"
 		}
 	case goType == "bool":

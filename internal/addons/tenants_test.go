@@ -69,7 +69,8 @@ func TestTenants(t *testing.T) {
 		{"local volumes", tenancy.guardsLocalVolumes}, {"verify", tenancy.verifiesEachPolicy},
 	} {
 		t.Run(step.name, func(t *testing.T) {
-			c.t, c.killed = t, t.Context()
+			c.t = t
+			c.killed = t.Context()
 			step.test(c)
 		})
 	}

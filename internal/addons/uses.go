@@ -54,7 +54,8 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 		volumes, errs[1] = kube.List[core.PersistentVolume](ctx, api, "/api/v1/persistentvolumes", nil)
 	})
 	snapshots, err := kube.List[snapshotContent](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotcontents", nil)
-	if lists.Wait(); apierrors.IsNotFound(err) { // a cluster need not have that kind
+	lists.Wait()
+	if apierrors.IsNotFound(err) { // a cluster need not have that kind
 		err = nil
 	}
 	if err := cmp.Or(errs[0], errs[1], err); err != nil {

@@ -88,7 +88,8 @@ func (r Round) compare(open []Alert) (began, lasting, ended []Alert) {
 		switch i := find(r.Alerts, was.Identity); {
 		case i >= 0:
 			now := r.Alerts[i]
-			now.since, now.Role = was.since, wider(was.Role, now.Role)
+			now.since = was.since
+			now.Role = wider(was.Role, now.Role)
 			lasting = append(lasting, now)
 		case r.Sees == nil || !r.Sees(was) || slices.ContainsFunc(r.Alerts, was.hiddenBy):
 			lasting = append(lasting, was)
@@ -135,7 +136,9 @@ func (r Round) labels(source string) map[string]string {
 
 func (r Round) item(source string, a Alert, ends time.Time) Item {
 	it := Item{Labels: r.labels(source), Annotations: map[string]string{}, StartsAt: a.since.UTC(), EndsAt: ends.UTC()}
-	it.Labels["alertname"], it.Labels["subject"], it.Labels["severity"] = a.Name, a.Subject, string(a.Severity)
+	it.Labels["alertname"] = a.Name
+	it.Labels["subject"] = a.Subject
+	it.Labels["severity"] = string(a.Severity)
 	annotations := map[string]string{
 		"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task, "role": string(a.Role),
 	}

@@ -109,7 +109,8 @@ func listed(ctx context.Context, to receiver, r Round) (open []Alert, now time.T
 	}
 	to.url.RawQuery = query.Encode()
 	text, now, err := to.call(ctx, http.MethodGet, nil, maxAnswer)
-	if now = cmp.Or(now, r.At.Truncate(time.Second)); err != nil {
+	now = cmp.Or(now, r.At.Truncate(time.Second))
+	if err != nil {
 		return nil, now, err
 	}
 	var items []struct {

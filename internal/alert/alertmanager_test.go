@@ -76,7 +76,8 @@ func TestAlertmanagerTellsOfEachProblemTwice(t *testing.T) {
 func TestRoundEndsOnlyItsOwnAlerts(t *testing.T) {
 	t.Parallel()
 	am := alerttest.Alertmanager(t)
-	other, namesake := found(node), found(node)
+	other := found(node)
+	namesake := found(node)
 	other.Estate, namesake.Project = "production", "q"
 	delivered(t, new(alert.Sender).Send(t.Context(), other, manager(am.URL)))
 	delivered(t, new(alert.Sender).Send(t.Context(), namesake, manager(am.URL)))
@@ -89,7 +90,9 @@ func TestRoundEndsOnlyItsOwnAlerts(t *testing.T) {
 
 func TestRestartedAlertmanagerGetsHiddenAlertsBack(t *testing.T) {
 	t.Parallel()
-	before, after, sender := alerttest.Alertmanager(t), alerttest.Alertmanager(t), &alert.Sender{}
+	before := alerttest.Alertmanager(t)
+	after := alerttest.Alertmanager(t)
+	sender := &alert.Sender{}
 	delivered(t, sender.Send(t.Context(), found(node), manager(before.URL)))
 	delivered(t, sender.Send(t.Context(), found(unread), manager(after.URL)))
 	after.Await("firing node-down w-1", "firing status-unread reading")
@@ -98,7 +101,8 @@ func TestRestartedAlertmanagerGetsHiddenAlertsBack(t *testing.T) {
 // Alertmanager tells nobody of an alert that arrives with its end. The late one has to stay open for a while.
 func TestAlertmanagerPassesOnALateAlert(t *testing.T) {
 	t.Parallel()
-	am, folder := alerttest.Alertmanager(t), alert.Folder(t.TempDir())
+	am := alerttest.Alertmanager(t)
+	folder := alert.Folder(t.TempDir())
 	target, err := url.Parse(am.URL)
 	if err != nil {
 		t.Fatal(err)

@@ -80,7 +80,8 @@ func TestACallIsRepeatedWithinTheRound(t *testing.T) {
 }
 
 func TestALateAlertIsFollowedByItsEnd(t *testing.T) {
-	to, b := alerttest.Webhook(t), &bucket{}
+	to := alerttest.Webhook(t)
+	b := &bucket{}
 	front := newGate(t, to)
 	front.status.Store(http.StatusTooManyRequests)
 	first := found(node)
@@ -92,7 +93,8 @@ func TestALateAlertIsFollowedByItsEnd(t *testing.T) {
 	if heard := to.Heard(); !slices.Equal(heard, []string{"firing node-down w-1", "resolved node-down w-1"}) {
 		t.Fatalf("heard %q", heard)
 	}
-	late, end := to.Messages()[0], to.Messages()[1]
+	late := to.Messages()[0]
+	end := to.Messages()[1]
 	if !strings.Contains(late.Text, "w-1 (node-down) was found at "+first.At.UTC().Format(time.RFC3339)) {
 		t.Errorf("the text is %q", late.Text)
 	}
@@ -103,7 +105,8 @@ func TestALateAlertIsFollowedByItsEnd(t *testing.T) {
 
 // An earlier version knows only the fields that these records have, and takes "open" for what the webhook was told.
 func TestRecordsOfTwoVersionsMix(t *testing.T) {
-	to, b := alerttest.Webhook(t), &bucket{}
+	to := alerttest.Webhook(t)
+	b := &bucket{}
 	front := newGate(t, to)
 	front.status.Store(http.StatusNotFound)
 	hurried().Send(t.Context(), found(member), hook(front.URL), b)

@@ -92,7 +92,8 @@ func (r record) open() (out []Alert) {
 func (r record) undelivered(present []Alert) (out []Alert) {
 	for _, a := range present {
 		if e := r.get(a.Identity); e.state() == stateUndelivered && find(out, a.Identity) < 0 {
-			a.since, a.Role = e.alert().since, e.Role
+			a.since = e.alert().since
+			a.Role = e.Role
 			out = append(out, a)
 		}
 	}
@@ -149,7 +150,8 @@ func (r *record) set(alerts []Alert, to state, now time.Time) {
 		was := r.get(a.Identity)
 		beginsAgain := was.state() == stateEnding && to == stateUndelivered
 		if was.state() != stateEnded && !beginsAgain {
-			e.Since, e.Role = was.alert().since, wider(was.Role, a.Role)
+			e.Since = was.alert().since
+			e.Role = wider(was.Role, a.Role)
 		}
 		if r.agrees(e) {
 			continue

@@ -79,7 +79,8 @@ func (r Round) message(source, status string, all []Alert) Message {
 	var lines []string
 	for i, a := range all {
 		it := r.item(source, a, time.Time{})
-		it.Status, it.Fingerprint = status, digest(r.Project, r.Estate, a.Name, a.Subject, string(a.Severity))
+		it.Status = status
+		it.Fingerprint = digest(r.Project, r.Estate, a.Name, a.Subject, string(a.Severity))
 		line := fmt.Sprintf("[%s] %s: %s", a.Severity, r.Estate, strings.TrimSuffix(cut(a.Summary)+"; "+a.Advice, "; "))
 		if status == resolved {
 			it.EndsAt = r.At.UTC()
@@ -87,11 +88,13 @@ func (r Round) message(source, status string, all []Alert) Message {
 			line = fmt.Sprintf("[resolved] %s: %s", r.Estate, it.Annotations["summary"])
 		}
 		if i == 0 {
-			m.CommonLabels, m.CommonAnnotations = maps.Clone(it.Labels), maps.Clone(it.Annotations)
+			m.CommonLabels = maps.Clone(it.Labels)
+			m.CommonAnnotations = maps.Clone(it.Annotations)
 		}
 		maps.DeleteFunc(m.CommonLabels, func(name, value string) bool { return it.Labels[name] != value })
 		maps.DeleteFunc(m.CommonAnnotations, func(name, value string) bool { return it.Annotations[name] != value })
-		m.Alerts, lines = append(m.Alerts, it), append(lines, line)
+		m.Alerts = append(m.Alerts, it)
+		lines = append(lines, line)
 	}
 	if len(lines) > maxLines {
 		lines = append(lines[:maxLines], fmt.Sprintf("and %d more", len(lines)-maxLines))

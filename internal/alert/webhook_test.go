@@ -85,7 +85,10 @@ func hears(t *testing.T, r *alerttest.Receiver, want ...string) {
 func TestWebhookHearsOfEachProblemTwice(t *testing.T) {
 	for _, how := range []string{"one process", "fresh machines", "a reader's key"} {
 		t.Run(how, func(t *testing.T) {
-			to, sender, b, folder := alerttest.Webhook(t), &alert.Sender{}, &bucket{readOnly: how != "fresh machines"}, alert.Folder(t.TempDir())
+			to := alerttest.Webhook(t)
+			sender := &alert.Sender{}
+			b := &bucket{readOnly: how != "fresh machines"}
+			folder := alert.Folder(t.TempDir())
 			memories := map[string][]alert.Memory{"fresh machines": {b}, "a reader's key": {folder, b}}[how]
 			rounds, heard := night()
 			for i, r := range rounds {
@@ -106,7 +109,9 @@ func TestWebhookHearsOfEachProblemTwice(t *testing.T) {
 }
 
 func TestOutageOfTheBucketLosesNoOpenAlert(t *testing.T) {
-	to, b, folder := alerttest.Webhook(t), &bucket{}, alert.Folder(t.TempDir())
+	to := alerttest.Webhook(t)
+	b := &bucket{}
+	folder := alert.Folder(t.TempDir())
 	send := func(r alert.Round, m ...alert.Memory) alert.Delivery {
 		return new(alert.Sender).Send(t.Context(), r, hook(to.URL), m...)[0]
 	}
@@ -125,7 +130,9 @@ func TestOutageOfTheBucketLosesNoOpenAlert(t *testing.T) {
 
 // A reader cannot correct the bucket, so its own copy has to outvote what an admin's run left there.
 func TestReaderOutvotesTheBucket(t *testing.T) {
-	to, b, folder := alerttest.Webhook(t), &bucket{}, alert.Folder(t.TempDir())
+	to := alerttest.Webhook(t)
+	b := &bucket{}
+	folder := alert.Folder(t.TempDir())
 	admin := func(r alert.Round) {
 		b.readOnly = false
 		new(alert.Sender).Send(t.Context(), r, hook(to.URL), b)
@@ -147,7 +154,8 @@ func TestReaderOutvotesTheBucket(t *testing.T) {
 }
 
 func TestRecordSurvivesClocksAndDamage(t *testing.T) {
-	to, b := alerttest.Webhook(t), &bucket{}
+	to := alerttest.Webhook(t)
+	b := &bucket{}
 	send := func(r alert.Round, ahead time.Duration) {
 		r.At = r.At.Add(ahead)
 		new(alert.Sender).Send(t.Context(), r, hook(to.URL), b)
@@ -168,7 +176,8 @@ func TestRecordSurvivesClocksAndDamage(t *testing.T) {
 }
 
 func TestFailedDeliveryIsRepeated(t *testing.T) {
-	to, b := alerttest.Webhook(t), &bucket{}
+	to := alerttest.Webhook(t)
+	b := &bucket{}
 	var down atomic.Bool
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); down.Load() || user != "ada" || password != "p@ss" {
@@ -212,7 +221,9 @@ func TestErrorsNameNoAddress(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.Handle("/moved/", http.RedirectHandler(elsewhere.URL, http.StatusTemporaryRedirect))
 	mux.HandleFunc("/echo/", func(w http.ResponseWriter, r *http.Request) { http.Error(w, r.URL.String(), http.StatusNotFound) })
-	plain, untrusted, closed := httptest.NewServer(mux), httptest.NewTLSServer(mux), httptest.NewServer(mux)
+	plain := httptest.NewServer(mux)
+	untrusted := httptest.NewTLSServer(mux)
+	closed := httptest.NewServer(mux)
 	defer plain.Close()
 	defer untrusted.Close()
 	closed.Close()

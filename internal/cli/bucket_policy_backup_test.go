@@ -17,7 +17,8 @@ import (
 func (s *stage) writesOf(who bearer) []string {
 	s.Helper()
 	s.as(who)
-	storage, bucket := s.storage(), s.estate.BucketName()
+	storage := s.storage()
+	bucket := s.estate.BucketName()
 	var can []string
 	note := func(what string, err error) {
 		if err == nil {

@@ -47,7 +47,8 @@ func (s *stage) as(who bearer) {
 func (s *stage) may(who bearer) (can string) {
 	s.Helper()
 	s.as(who)
-	client, bucket := s.storage().Client, s.estate.BucketName()
+	client := s.storage().Client
+	bucket := s.estate.BucketName()
 	_, write := client.Client.PutObject(s.Context(), bucket, "etcd/a", strings.NewReader("x"), 1, minio.PutObjectOptions{})
 	_, read := client.StatObject(s.Context(), bucket, "conditions.json", minio.StatObjectOptions{})
 	for i, err := range []error{write, read, client.RemoveObject(s.Context(), bucket, "etcd/a", minio.RemoveObjectOptions{})} {
@@ -88,8 +89,10 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	up := func(code outcome.Code, says string) string { return s.want(code, says, "up", s.Env, "--yes") }
 	own := append(iam.Needed(s.estate)[0].Sets(), "OrganizationReadOnly", "ProjectReadOnly", "DomainsDNSReadOnly")
 	app := s.application("shop", "ObjectStorageObjectsRead", "ObjectStorageObjectsWrite", "ObjectStorageObjectsDelete")
-	backup, ci := s.application("backup", "ObjectStorageObjectsWrite"), s.application("ci", iam.Needed(s.estate)[1].Sets()...)
-	deploy, stranger := s.application("deploy", own...), s.application("stranger", "InstancesFullAccess")
+	backup := s.application("backup", "ObjectStorageObjectsWrite")
+	ci := s.application("ci", iam.Needed(s.estate)[1].Sets()...)
+	deploy := s.application("deploy", own...)
+	stranger := s.application("stranger", "InstancesFullAccess")
 	colleague := s.grant(`"user_id": "22222222-2222-4222-8222-222222222222"`, "AllProductsFullAccess")
 
 	s.edit("store: {", "store: {exclude: [shopp], ")
@@ -137,11 +140,13 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 	theirs := s.policy()
 	up(outcome.Refused, "has a policy that bastide did not write")
 	s.edit("[shop]", "[]")
-	if up(outcome.Failed, ""); s.policy() != theirs {
+	up(outcome.Failed, "")
+	if s.policy() != theirs {
 		t.Errorf("the user's policy is now %s", s.policy())
 	}
 	s.setPolicy(ours)
-	if up(outcome.Failed, "up removes its policy"); s.may(app) != "wrd" {
+	up(outcome.Failed, "up removes its policy")
+	if s.may(app) != "wrd" {
 		t.Errorf("an empty list leaves the policy %s", s.policy())
 	}
 

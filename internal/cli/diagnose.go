@@ -43,7 +43,8 @@ read everything.`,
 			if err != nil {
 				return err
 			}
-			if a.ui.Diagnosis(d); code != outcome.Done {
+			a.ui.Diagnosis(d)
+			if code != outcome.Done {
 				return exit(code)
 			}
 			return nil

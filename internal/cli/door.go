@@ -48,7 +48,8 @@ door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names,
   bastide door envs/staging --stay`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			config, chosen := session.Config{Need: estate.Door, Quiet: true}, cmd.Flags().Changed("port")
+			config := session.Config{Need: estate.Door, Quiet: true}
+			chosen := cmd.Flags().Changed("port")
 			switch dash := cmd.ArgsLenAtDash(); {
 			case dash == 0 || len(args) > 1 && dash != 1:
 				return errNoDashes

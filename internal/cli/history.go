@@ -99,7 +99,8 @@ func (a *app) showRuns(list runList) {
 	for i, r := range list.Runs {
 		id := oneLine(r.ID)
 		t.Rows = append(t.Rows, []string{id, r.Began.UTC().Format(time.DateTime), cmp.Or(oneLine(r.Who()), "-"), tookOf(r), string(r.Result), cmp.Or(oneLine(r.Command), "-")})
-		if list.Runs[i].Steps = nil; r.Unread == "" {
+		list.Runs[i].Steps = nil
+		if r.Unread == "" {
 			continue
 		}
 		if unread[r.Unread] = append(unread[r.Unread], id); len(unread[r.Unread]) == 1 {

@@ -161,7 +161,8 @@ func (a *app) showImages(name string, i *image.List) {
 	for _, o := range i.Objects {
 		content, from := "not verified, so not used", "-"
 		if o.Image != nil {
-			content, from = o.Image.Digest, cmp.Or(o.Image.Source, "-")
+			content = o.Image.Digest
+			from = cmp.Or(o.Image.Source, "-")
 		}
 		objects.Rows = append(objects.Rows, []string{o.Key, fmt.Sprintf("%.1f MB", float64(o.Size)/1e6),
 			o.Written.UTC().Format(time.RFC3339), content, from, kept(o.Pins)})
@@ -230,7 +231,9 @@ func listed(name string, i *image.List) ImageList {
 		entry := ListedObject{Key: o.Key, Size: o.Size, Written: o.Written.UTC().Format(time.RFC3339), Unproven: o.Unproven,
 			KeptBy: append([]string{}, o.Pins...)}
 		if o.Image != nil {
-			entry.Digest, entry.VirtualSize, entry.Source = o.Image.Digest, o.Image.VirtualSize, o.Image.Source
+			entry.Digest = o.Image.Digest
+			entry.VirtualSize = o.Image.VirtualSize
+			entry.Source = o.Image.Source
 		}
 		l.Objects = append(l.Objects, entry)
 	}

@@ -77,7 +77,8 @@ func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 
 func (m *maintainer) run(ctx context.Context, path string, scaling []string) error {
 	c := session.Config{Need: estate.Running, Patience: noWait, Note: func(string, string) {}, Charts: func(string) {}}
-	m.keeper.Config, m.keeper.User = m.configure(path, c), m.app
+	m.keeper.Config = m.configure(path, c)
+	m.keeper.User = m.app
 	m.keeper.Config.Ask, m.keeper.Mask = nil, m.redactor.String
 	if m.test != "" {
 		return m.testAlert(ctx)
@@ -132,6 +133,8 @@ func (m *maintainer) repeat(ctx context.Context) error {
 }
 
 func (m *maintainer) print(r round.Result, text string) {
-	r.Problems, r.News, r.Work = append([]ui.Problem{}, r.Problems...), append([]ui.Problem{}, r.News...), append([]round.Work{}, r.Work...)
+	r.Problems = append([]ui.Problem{}, r.Problems...)
+	r.News = append([]ui.Problem{}, r.News...)
+	r.Work = append([]round.Work{}, r.Work...)
 	m.ui.Result("round", text, r)
 }

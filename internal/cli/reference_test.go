@@ -117,10 +117,12 @@ type portRow struct{ ports, name, from, on string }
 // portRows reads the rules that the filters get, for a control plane node, a worker and a node of the edge.
 func portRows(t *testing.T, e *estate.Estate) []portRow {
 	t.Helper()
-	voter, worker := netip.MustParsePrefix("203.0.113.1/32"), netip.MustParsePrefix("203.0.113.2/32")
+	voter := netip.MustParsePrefix("203.0.113.1/32")
+	worker := netip.MustParsePrefix("203.0.113.2/32")
 	if !e.Public() {
 		first := e.Network.CIDR.Addr().Next()
-		voter, worker = netip.PrefixFrom(first, 32), netip.PrefixFrom(first.Next(), 32)
+		voter = netip.PrefixFrom(first, 32)
+		worker = netip.PrefixFrom(first.Next(), 32)
 	}
 	at := map[string]netip.Addr{e.Name + "-cp-1": voter.Addr(), e.Name + "-plain-1": worker.Addr()}
 	names := map[netip.Prefix]string{

@@ -52,7 +52,10 @@ estate uses no stand-ins.`,
 			if err := checkSpeed(f.Speed); err != nil {
 				return err
 			}
-			f.Version, f.UI, f.ToPage, f.Page = Version, a.ui, a.toPage, a.page
+			f.Version = Version
+			f.UI = a.ui
+			f.ToPage = a.toPage
+			f.Page = a.page
 			f.CanRun = func(e *estate.Estate) error {
 				_, err := realNodes(f.Nodes, e.Talos.Version, e.Kubernetes.Version, a.getenv)
 				return err

@@ -95,7 +95,8 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	o := ui.Detect(a.Out, a.Err, a.getenv, a.noColor)
 	o.Out, o.Redactor = a.out, a.redactor
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
-	o.Verbose, o.Partial = a.verbose, !slices.Contains([]string{"bastide plan", "bastide up", "bastide upgrade"}, a.command)
+	o.Verbose = a.verbose
+	o.Partial = !slices.Contains([]string{"bastide plan", "bastide up", "bastide upgrade"}, a.command)
 	o.Markdown = a.output == "markdown" && a.command == "bastide plan"
 	if a.page != nil {
 		a.ui, a.toPage = ui.Record(o, a.page)
@@ -150,7 +151,8 @@ Exit codes:
 			return cmd.Help()
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			a.command, a.args = cmd.CommandPath(), args
+			a.command = cmd.CommandPath()
+			a.args = args
 			if !slices.Contains(outputs(cmd), a.output) && cmd.Name() == "door" {
 				return errNoDashes
 			}

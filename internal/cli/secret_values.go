@@ -42,8 +42,10 @@ Declare NAME in secrets.values, commit both files, and run "bastide up".`,
 			return cobra.ExactArgs(2)(cmd, args)
 		},
 		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
-			in.Prompt, in.Piped = s.Config().Ask, a.In
-			name, path := a.args[1], s.Vault().Values().Path()
+			in.Prompt = s.Config().Ask
+			in.Piped = a.In
+			name := a.args[1]
+			path := s.Vault().Values().Path()
 			changed, err := secrets.Set(s.Session, name, in)
 			if text := name + " has this value already"; err == nil {
 				if changed {
@@ -66,7 +68,8 @@ func (a *app) secretsRemoveCommand() *cobra.Command {
 		Example: "  bastide secrets remove envs/staging REGISTRY_TOKEN",
 		Args:    cobra.ExactArgs(2),
 		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
-			name, path := a.args[1], s.Vault().Values().Path()
+			name := a.args[1]
+			path := s.Vault().Values().Path()
 			err := secrets.Remove(s.Session, name)
 			if err == nil {
 				a.ui.Result("secret-value", "removed "+name+" from "+path, storedValue{name, path, true})

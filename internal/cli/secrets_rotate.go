@@ -26,7 +26,8 @@ or workers cannot renew their certificates.`,
 		Example:     "  bastide secrets rotate envs/staging",
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
 			r, byHand, err := rotate.Whole(ctx, s)
-			if err = a.verdict(r, err); byHand != nil {
+			err = a.verdict(r, err)
+			if byHand != nil {
 				a.ui.Notice("all secrets in " + s.Vault().Path + " are new. Commit the files in " + s.Path() + ", and write new credentials with `bastide kubeconfig " +
 					s.Path() + "` and `bastide talosconfig " + s.Path() + "`: the old ones do not work any more")
 				a.ui.Notice("restart your own pods that call the Kubernetes API: they may still have the old authority or an old token")

@@ -31,7 +31,10 @@ const (
 
 // configure connects a session with the user.
 func (a *app) configure(path string, c session.Config) session.Config {
-	c.Path, c.Command, c.UserAgent, c.LookupEnv = path, a.command+" "+shell.Path(path), "bastide/"+Version, os.LookupEnv
+	c.Path = path
+	c.Command = a.command + " " + shell.Path(path)
+	c.UserAgent = "bastide/" + Version
+	c.LookupEnv = os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
 	c.Line, c.Redact = a.line, a.redactor.String
 	note := func(node, text string) {
@@ -97,7 +100,8 @@ func (a *app) in(ctx context.Context, path string, c session.Config, f func(cont
 			return err
 		}
 	}
-	if err = f(ctx, operation.Env{Session: s, User: a}); s.Wrote() {
+	err = f(ctx, operation.Env{Session: s, User: a})
+	if s.Wrote() {
 		err = outcome.Begun(err)
 	}
 	return err
@@ -202,7 +206,10 @@ func (a *app) verdict(r operation.Result, err error) error {
 	if err != nil {
 		return err
 	}
-	name, checks, pending, bad := r.Estate, r.Checks, r.Pending, r.Failed()
+	name := r.Estate
+	checks := r.Checks
+	pending := r.Pending
+	bad := r.Failed()
 	v := ui.Verdict{Passed: len(bad) == 0}
 	for _, c := range checks {
 		if (c.OK || c.Pending) && !a.verbose && a.output != "json" {
@@ -215,7 +222,9 @@ func (a *app) verdict(r operation.Result, err error) error {
 		v.Checks = append(v.Checks, ui.Check{Name: c.Node + ": " + c.Name, Passed: c.OK || c.Pending, Detail: detail})
 	}
 	if v.Passed {
-		v.Sentence, v.Passed, v.Skipped = r.Sentence(), len(r.Skipped) == 0, r.Skipped
+		v.Sentence = r.Sentence()
+		v.Passed = len(r.Skipped) == 0
+		v.Skipped = r.Skipped
 		a.ui.Verdict(v)
 		if len(pending) > 0 { // one notice, so that each command can be pasted
 			a.ui.Notice("for you to complete:\n  " + strings.Join(pending, "\n  "))

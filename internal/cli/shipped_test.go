@@ -57,7 +57,8 @@ func TestShippedRulesNameMetricsThatExist(t *testing.T) {
 			labels[f.GetName()] = append(labels[f.GetName()], l.GetName())
 		}
 	}
-	metric, label := regexp.MustCompile(`bastide_\w+`), regexp.MustCompile(`\$labels\.(\w+)|\{(\w+)[=!]`)
+	metric := regexp.MustCompile(`bastide_\w+`)
+	label := regexp.MustCompile(`\$labels\.(\w+)|\{(\w+)[=!]`)
 	for _, rule := range strings.Split(shipped(t, "upkeep/rules.yml"), "- alert: ")[2:] { // the first is about up
 		for _, name := range metric.FindAllString(rule, -1) {
 			if labels[name] == nil {

@@ -84,7 +84,8 @@ func (a *app) status(ctx context.Context, path string) (shown status.Reading, er
 
 func (a *app) oneStatus(ctx context.Context, path, metrics string) error {
 	shown, err := a.status(ctx, path)
-	if shown.Verbose = a.verbose; !shown.Failed() {
+	shown.Verbose = a.verbose
+	if !shown.Failed() {
 		a.ui.Status(shown.Status)
 	}
 	if metrics != "" && !errors.Is(ctx.Err(), context.Canceled) {

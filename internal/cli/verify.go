@@ -42,7 +42,8 @@ not run.`,
 			if err != nil {
 				return err
 			}
-			if a.ui.Verdict(verdict); code != outcome.Done {
+			a.ui.Verdict(verdict)
+			if code != outcome.Done {
 				return exit(code)
 			}
 			return nil

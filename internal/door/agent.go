@@ -37,7 +37,9 @@ func Offer(config *ssh.ClientConfig, signers func() ([]ssh.Signer, error)) {
 	})}
 	config.AuthCallback = func(*ssh.ClientAuthContext) (ssh.AuthMethod, error) {
 		if i := slices.IndexFunc(left, func(s ssh.Signer) bool { k, is := s.(*agentKey); return is && k.failed }); i >= 0 {
-			if failed, left = left[i].PublicKey(), left[i+1:]; len(left) > 0 {
+			failed = left[i].PublicKey()
+			left = left[i+1:]
+			if len(left) > 0 {
 				return ssh.PublicKeys(left...), nil
 			}
 		}

@@ -35,7 +35,9 @@ func (k token) Sign(_ ssh.PublicKey, data []byte) (*ssh.Signature, error) {
 	if !k.plugged {
 		return nil, errors.New("device not found")
 	}
-	application, message, touched := sha256.Sum256([]byte("ssh:")), sha256.Sum256(data), []byte{1, 0, 0, 0, 7}
+	application := sha256.Sum256([]byte("ssh:"))
+	message := sha256.Sum256(data)
+	touched := []byte{1, 0, 0, 0, 7}
 	signed := append(append(application[:], touched...), message[:]...)
 	return &ssh.Signature{Format: tokenKind, Blob: ed25519.Sign(k.private, signed), Rest: touched}, nil
 }

@@ -140,7 +140,8 @@ func (d *deadline) leave() {
 func (d *deadline) stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.closed = true; d.timer != nil {
+	d.closed = true
+	if d.timer != nil {
 		d.timer.Stop()
 	}
 }

@@ -46,7 +46,8 @@ func TestDamagedKeyInTheVariableIsNotShown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, encoded := string(data), base64.StdEncoding.EncodeToString(data)
+	key := string(data)
+	encoded := base64.StdEncoding.EncodeToString(data)
 	lines := strings.Split(key, "\n")
 	for name, value := range map[string]string{
 		"no end": key[:len(key)-40], "no beginning": key[12:], "one line": lines[3], "a line less": strings.Replace(key, lines[2]+"\n", "", 1),

@@ -41,7 +41,8 @@ func TestShellNamesTheEstate(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			home, l := t.TempDir(), &runDir{dir: filepath.Join(t.TempDir(), `it's a \ folder`)}
+			home := t.TempDir()
+			l := &runDir{dir: filepath.Join(t.TempDir(), `it's a \ folder`)}
 			for name, text := range c.files {
 				path := filepath.Join(home, name)
 				if os.MkdirAll(filepath.Dir(path), 0o700) != nil || os.WriteFile(path, []byte(text+"\n"), 0o600) != nil {
@@ -68,7 +69,8 @@ func TestShellNamesTheEstate(t *testing.T) {
 			}
 			out, _ := io.ReadAll(person) // a terminal that everybody left gives an error
 			_ = cmd.Wait()
-			screen, want := string(out), "<read|prod|"+filepath.Join(l.dir, kubeconfigFile)+"|>"
+			screen := string(out)
+			want := "<read|prod|" + filepath.Join(l.dir, kubeconfigFile) + "|>"
 			if marked := strings.Count(screen, "(prod) own>"); marked < 3 || marked != strings.Count(screen, "own>") || strings.Contains(screen, "(prod) (prod)") {
 				t.Errorf("each prompt has to name the estate once:\n%s", screen)
 			}

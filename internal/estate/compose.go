@@ -28,7 +28,8 @@ const ownPrefix = "x-"
 // compose returns the mapping of the only document in the newest of s.files, or nil if it refused something.
 func (s *source) compose(data []byte, o input.Options) *yaml.Node {
 	first := (len(s.files) - 1) * linesPerFile
-	top, before := mark{first + 1, 1}, len(s.problems)
+	top := mark{first + 1, 1}
+	before := len(s.problems)
 	if !s.acceptText(data, first) {
 		return nil
 	}
@@ -121,7 +122,8 @@ func (s *source) checkSyntax(n *yaml.Node, first int, path string, depth int) {
 	for i, child := range n.Content {
 		below := indexed(path, i)
 		if n.Kind == yaml.MappingNode {
-			if below = path; i%2 == 1 {
+			below = path
+			if i%2 == 1 {
 				below = keyed(path, n.Content[i-1].Value)
 			}
 		}

@@ -39,14 +39,16 @@ type differ struct {
 }
 
 func (d *differ) compare(path string, keys []string, a, b reflect.Value) {
-	a, b = behind(a), behind(b)
+	a = behind(a)
+	b = behind(b)
 	both := a.IsValid() && b.IsValid() && a.Type() == b.Type()
 	switch {
 	case both && hasParts(a.Type()):
 		d.compareParts(path, keys, a, b)
 	case both && pathFields.MatchString(strings.Join(keys, ".")):
 		if !slices.Equal(d.from.contents(a), d.to.contents(b)) {
-			from, to := d.show.text(keys, a), d.show.text(keys, b)
+			from := d.show.text(keys, a)
+			to := d.show.text(keys, b)
 			d.found = append(d.found, Difference{path, from, to, from == to})
 		}
 	case Show(asItIs).text(keys, a) != Show(asItIs).text(keys, b):
@@ -55,7 +57,8 @@ func (d *differ) compare(path string, keys []string, a, b reflect.Value) {
 }
 
 func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
-	left, right := partsOf(a), partsOf(b)
+	left := partsOf(a)
+	right := partsOf(b)
 	var names, leftOrder, rightOrder []string
 	for _, p := range slices.Concat(left, right) {
 		if !slices.Contains(names, p.key) {
@@ -63,7 +66,8 @@ func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
 		}
 	}
 	for _, name := range names {
-		l, r := partNamed(left, name), partNamed(right, name)
+		l := partNamed(left, name)
+		r := partNamed(right, name)
 		if a.Kind() != reflect.Slice {
 			d.compare(keyed(path, name), append(slices.Clip(keys), name), l, r)
 			continue
@@ -184,7 +188,8 @@ func (e *Estate) contents(v reflect.Value) (out []string) {
 		names = []string{v.String()}
 	}
 	for _, name := range names {
-		digest, files := sha256.New(), e.FilesOf(name)
+		digest := sha256.New()
+		files := e.FilesOf(name)
 		for _, file := range files {
 			data, _ := input.ReadFile(e.Path(file), maxManifest) // Load has read it
 			if text, err := input.Text(data); err == nil {

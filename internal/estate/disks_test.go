@@ -47,7 +47,8 @@ func TestFirstBootFirewallFollowsTheGateway(t *testing.T) {
 			t.Error("the firewall would be a reason to upgrade")
 		}
 	}
-	if e.Network.Mode = ModePublic; e.Disks()[0].SchematicID() != open.SchematicID() {
+	e.Network.Mode = ModePublic
+	if e.Disks()[0].SchematicID() != open.SchematicID() {
 		t.Error("a public estate has another image")
 	}
 }

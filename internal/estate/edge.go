@@ -97,7 +97,8 @@ func (e *Estate) switchOnForHosts() {
 	}
 	a := &e.Addons
 	if a.Gateway.Enabled == nil {
-		a.Gateway.Enabled, a.Gateway.KindsOnly = new(true), e.Edge.Proxy != ProxyCilium
+		a.Gateway.Enabled = new(true)
+		a.Gateway.KindsOnly = e.Edge.Proxy != ProxyCilium
 	}
 	if a.CertManager.Enabled == nil {
 		a.CertManager.Enabled = new(true)

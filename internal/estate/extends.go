@@ -37,7 +37,8 @@ func (s *source) tree(data []byte) *yaml.Node {
 	if root = s.compose(data, input.Options{}); root == nil { // merging would hide a repeated key
 		return nil
 	}
-	if root = s.extend(root); len(s.problems) > 0 {
+	root = s.extend(root)
+	if len(s.problems) > 0 {
 		return nil
 	}
 	return root
@@ -116,8 +117,10 @@ func absolute(name string) string {
 
 // ownName refuses a file that would be its base's estate: up would change that cluster.
 func (s *source) ownName(root, base *yaml.Node) {
-	name, theirs := valueAt(root, "name"), valueAt(base, "name")
-	project, theirProject := valueAt(root, "scaleway", "project"), valueAt(base, "scaleway", "project")
+	name := valueAt(root, "name")
+	theirs := valueAt(base, "name")
+	project := valueAt(root, "scaleway", "project")
+	theirProject := valueAt(base, "scaleway", "project")
 	switch {
 	case name == nil:
 		s.refuse("name", "is missing", "a base does not give its name: two environments with one name are one cluster", "add name: staging, with your own value")
@@ -145,7 +148,8 @@ func movePaths(n *yaml.Node, field, dir string) {
 		filepath.IsAbs(name) || strings.HasPrefix(name, "~") || IsAddress(name) || strings.Contains(field, ".sshKey") && IsInlineSSHKey(name) {
 		return
 	}
-	n.Value, n.Tag = path.Join(dir, name), "!!str"
+	n.Value = path.Join(dir, name)
+	n.Tag = "!!str"
 }
 
 // valueAt finds a value by its keys; nil if there is none.

@@ -105,7 +105,8 @@ func TestAFileIsLaidOverItsBase(t *testing.T) {
 				t.Fatal(err)
 			}
 			again := loadedFrom(t, dir, "prod/whole.yaml")
-			if again.File = e.File; !reflect.DeepEqual(again, e) {
+			again.File = e.File
+			if !reflect.DeepEqual(again, e) {
 				t.Errorf("%s: the printed file means another estate:\n%s", own, text)
 			}
 			if origin := "version: v1.13.5 # " + filepath.Join(dir, "shared/base.yaml:4\n"); origins != strings.Contains(string(text), origin) {
@@ -188,14 +189,16 @@ func TestAnUpgradeLeavesTheBaseAlone(t *testing.T) {
 func TestFilesDifferByTheirContents(t *testing.T) {
 	const own = extending + "talos: {patches: {all: [own.yaml]}}\nservices: {buckets: [{name: uploads}]}"
 	shared := loadedFrom(t, twoLevels(t, extending), "prod")
-	a, b := loadedFrom(t, twoLevels(t, own, "prod/own.yaml", "machine: {}\r\n"), "prod"), loadedFrom(t, twoLevels(t, own, "prod/own.yaml", "cluster: {}\n"), "prod")
+	a := loadedFrom(t, twoLevels(t, own, "prod/own.yaml", "machine: {}\r\n"), "prod")
+	b := loadedFrom(t, twoLevels(t, own, "prod/own.yaml", "cluster: {}\n"), "prod")
 	if got := differences(shared, a); strings.Contains(got, "patches") {
 		t.Errorf("a copy of a patch differs: %s", got)
 	}
 	if got := Diff(a, b, asItIs); len(got) != 1 || got[0] != (Difference{"talos.patches.all", "[own.yaml]", "[own.yaml]", true}) {
 		t.Errorf("%v", got)
 	}
-	if b.Name = "staging"; fmt.Sprint(Shared(a, b)) != "services.buckets: both environments have the bucket uploads; only one can own it; give one of them another name" {
+	b.Name = "staging"
+	if fmt.Sprint(Shared(a, b)) != "services.buckets: both environments have the bucket uploads; only one can own it; give one of them another name" {
 		t.Error(Shared(a, b))
 	}
 }

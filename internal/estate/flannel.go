@@ -8,7 +8,8 @@ func (e *Estate) flannelAddons(written Addons) *Addons {
 		return nil
 	}
 	a := e.Addons
-	a.Defaults, a.Cilium.Enabled = new(false), nil
+	a.Defaults = new(false)
+	a.Cilium.Enabled = nil
 	a.CloudController.Enabled, a.Storage.Enabled = written.CloudController.Enabled, written.Storage.Enabled
 	a.KubeletCertificates.Enabled, a.Sandbox.Enabled = written.KubeletCertificates.Enabled, written.Sandbox.Enabled
 	if e.Edge.Serves() {

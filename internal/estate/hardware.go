@@ -8,7 +8,8 @@ import (
 // For is the Talos of a node's pool with the kernel arguments that its hardware needs. They follow the file's own, and are
 // left out if the file sets or removes that parameter itself.
 func (t Talos) For(n Node) Talos {
-	switch t = t.Of(n); {
+	t = t.Of(n)
+	switch {
 	case n.Metal == nil && n.Arch() == "":
 		// Talos for metal writes only to the screen on amd64, and an Instance's console is the serial port.
 		// A console in a schematic replaces Talos's own, so both are named.

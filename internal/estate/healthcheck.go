@@ -70,7 +70,8 @@ func (h HealthCheck) Condition() (func(object map[string]any) (bool, error), err
 	return func(object map[string]any) (bool, error) {
 		variables := map[string]any{"object": object}
 		for _, name := range objectParts {
-			if variables[name] = object[name]; object[name] == nil {
+			variables[name] = object[name]
+			if object[name] == nil {
 				variables[name] = map[string]any{}
 			}
 		}

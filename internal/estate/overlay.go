@@ -41,7 +41,8 @@ func (s *source) overlayMapping(base, over *yaml.Node, t reflect.Type, path stri
 	out.Content = slices.Clone(base.Content)
 	for pair := range slices.Chunk(over.Content, 2) {
 		key, value := pair[0], pair[1]
-		i, below := indexOfKey(&out, key.Value), typeBelow(t, key.Value)
+		i := indexOfKey(&out, key.Value)
+		below := typeBelow(t, key.Value)
 		switch removes := isRemoval(value) && len(value.Content) == 2; {
 		case removes && i >= 0:
 			out.Content = slices.Delete(out.Content, i, i+2)

@@ -86,7 +86,8 @@ func (s *source) expand(e *Estate, entry namedFile) (x expansion, many bool) {
 		if filepath.Base(name) == "**" {
 			name += "/*"
 		}
-		if err = m.match(".", strings.Split(name, "/")); strings.HasSuffix(name, "**/*") {
+		err = m.match(".", strings.Split(name, "/"))
+		if strings.HasSuffix(name, "**/*") {
 			m.folders = nil // it has their files
 		}
 	default:
@@ -97,7 +98,9 @@ func (s *source) expand(e *Estate, entry namedFile) (x expansion, many bool) {
 		return x, false
 	}
 	slices.Sort(m.files)
-	x.files, x.folders, x.others = slices.Compact(m.files), m.folders, m.others
+	x.files = slices.Compact(m.files)
+	x.folders = m.folders
+	x.others = m.others
 	return x, true
 }
 
@@ -180,7 +183,8 @@ func (m *matcher) isFolder(name string) bool {
 
 // checkLeftOut tells of all that a folder or pattern does not take, unless the estate names it elsewhere.
 func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
-	at, written := x.entry.path, brief(x.entry.file)
+	at := x.entry.path
+	written := brief(x.entry.file)
 	for _, file := range x.files {
 		switch dir := filepath.Dir(file); {
 		case e.isKustomization(file):

@@ -21,7 +21,8 @@ func TestRecipientsOfPlugins(t *testing.T) {
 		t.Fatal(err)
 	}
 	const generator = "\x03\x6b\x17\xd1\xf2\xe1\x2c\x42\x47\xf8\xbc\xe6\xe5\x63\xa4\x40\xf2\x77\x03\x7d\x81\x2d\xeb\x33\xa0\xf4\xa1\x39\x45\xd8\x98\xc2\x96" // of P-256
-	yubikey, tag := plugin.EncodeRecipient("yubikey", []byte(generator)), plugin.EncodeRecipient("tag", []byte(generator))
+	yubikey := plugin.EncodeRecipient("yubikey", []byte(generator))
+	tag := plugin.EncodeRecipient("tag", []byte(generator))
 	identity := plugin.EncodeIdentity("yubikey", []byte("a slot and a serial number"))
 	for _, c := range []struct {
 		recipients []string

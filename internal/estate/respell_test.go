@@ -21,7 +21,9 @@ import (
 
 // An estate and any other spelling of it are the same, and the schema takes both.
 func TestRespelledEstatesAreTheSame(t *testing.T) {
-	r, schema, texts := respeller{tier.Rand(t)}, compiledSchema(t), validTexts(t)
+	r := respeller{tier.Rand(t)}
+	schema := compiledSchema(t)
+	texts := validTexts(t)
 	texts["more"] = mutate(t, mutate(t, fullText(t), "scaleway.project", "abcdef11-1111-4111-8111-111111111111"), "pools[2]",
 		"{name: metal, count: 1, type: EM-A116X-SSD, zones: [fr-par-2], canary: true, metal: {billing: monthly, disk: {transport: nvme, minSize: 1TB}}}")
 	texts["more"] = mutate(t, texts["more"], "addons", "{defaults: false, cilium: {enabled: true, version: 1.20.5}, gateway: {enabled: true, version: v1.6.3},"+
@@ -73,13 +75,17 @@ var (
 )
 
 func (r respeller) value(n *yaml.Node, path string) {
-	n.HeadComment, n.LineComment, n.FootComment = "", "", ""
+	n.HeadComment = ""
+	n.LineComment = ""
+	n.FootComment = ""
 	switch n.Kind {
 	case yaml.MappingNode:
 		n.Style = yaml.Style(r.IntN(2)) * yaml.FlowStyle
 		var pairs [][]*yaml.Node
 		for pair := range slices.Chunk(n.Content, 2) {
-			pair[0].HeadComment, pair[0].LineComment, pair[0].FootComment = "", "", ""
+			pair[0].HeadComment = ""
+			pair[0].LineComment = ""
+			pair[0].FootComment = ""
 			r.value(pair[1], path+"."+pair[0].Value)
 			pairs = append(pairs, pair)
 		}
@@ -104,7 +110,8 @@ func (r respeller) value(n *yaml.Node, path string) {
 }
 
 func (r respeller) scalar(n *yaml.Node, path string) {
-	tag, quote := n.ShortTag(), true
+	tag := n.ShortTag()
+	quote := true
 	switch {
 	case tag == "!!bool":
 		n.Value = r.anyCase(map[string]string{"true": r.pick("true", "yes", "on"), "false": r.pick("false", "no", "off")}[n.Value])

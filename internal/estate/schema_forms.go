@@ -59,7 +59,8 @@ func widened(strict map[string]any, t reflect.Type, f form) map[string]any {
 	case reflect.String:
 		widenText(p, f)
 	case reflect.Int:
-		p["type"], p["pattern"] = []string{"integer", "string"}, wholeNumber.String()
+		p["type"] = []string{"integer", "string"}
+		p["pattern"] = wholeNumber.String()
 		if known, is := p["enum"].([]int); is {
 			var texts []string
 			for _, n := range known {
@@ -80,7 +81,8 @@ func widened(strict map[string]any, t reflect.Type, f form) map[string]any {
 		p["if"], p["else"] = map[string]any{"type": []string{"array", "null"}}, items
 	case reflect.Map:
 		values, _ := p["additionalProperties"].(map[string]any)
-		p["type"], p["additionalProperties"] = []string{"object", "null"}, widened(values, t.Elem(), f)
+		p["type"] = []string{"object", "null"}
+		p["additionalProperties"] = widened(values, t.Elem(), f)
 		if f.flags {
 			p["propertyNames"] = map[string]any{"pattern": "^(--)?" + strings.TrimPrefix(flagName.String(), "^")}
 		}

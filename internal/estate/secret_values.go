@@ -52,7 +52,8 @@ func (s *source) validateSecretValues(values map[string]SecretValue) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		v, path := values[name], keyed("secrets.values", name)
+		v := values[name]
+		path := keyed("secrets.values", name)
 		if !SecretName.MatchString(name) {
 			s.refuse(path, "cannot be the name of a secret", "a name has letters, digits and underscores, and no digit first", "write a name like REGISTRY_TOKEN")
 		}

@@ -78,11 +78,13 @@ func withVersion(text []byte, root *yaml.Node, section, version string) []byte {
 		}
 		return slices.Concat(text[:at], []byte(version), text[at+len(value.Value):])
 	}
-	in, entry := valueAt(root, section), "version: "+version
+	in := valueAt(root, section)
+	entry := "version: " + version
 	if in == nil {
 		in, entry = root, section+": {"+entry+"}"
 	}
-	at, lineEnd := offsetOf(text, in), "\n"
+	at := offsetOf(text, in)
+	lineEnd := "\n"
 	if bytes.Contains(text, []byte("\r\n")) {
 		lineEnd = "\r\n"
 	}
@@ -102,7 +104,8 @@ func withVersion(text []byte, root *yaml.Node, section, version string) []byte {
 
 // onlyVersionDiffers says whether an edit set a version and no other value, which an alias could have.
 func onlyVersionDiffers(file string, before, after []byte, section, version string) bool {
-	was, is := newSource(file).tree(before), newSource(file).tree(after)
+	was := newSource(file).tree(before)
+	is := newSource(file).tree(after)
 	if was == nil {
 		return true // Parse says what is wrong with the file
 	}

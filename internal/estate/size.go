@@ -38,7 +38,8 @@ func ParseSize(text string) (Size, error) {
 			return 0, fmt.Errorf("%[1]s is %[1]sB to some programs and %[1]siB to others", half[1])
 		}
 	}
-	n, unit := Size(hundredths(m[1])), sizeUnits[strings.ToLower(m[2][:2])]
+	n := Size(hundredths(m[1]))
+	unit := sizeUnits[strings.ToLower(m[2][:2])]
 	if n/100 >= math.MaxInt64/unit {
 		return 0, errors.New("it is larger than any disk")
 	}

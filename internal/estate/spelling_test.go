@@ -11,7 +11,8 @@ import (
 // Both spellings of a row give the same estate, and an editor underlines neither.
 func TestSpellingsOfOneValue(t *testing.T) {
 	const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbI Lastname, Firstname"
-	schema, full := compiledSchema(t), fullText(t)
+	schema := compiledSchema(t)
+	full := fullText(t)
 	for _, c := range []struct{ at, written, plain string }{
 		{"talos.version", "1.13.5", "v1.13.5"},
 		{"talos.snapshot", "AAAAAAAA-2222-4222-8222-222222222222", "aaaaaaaa-2222-4222-8222-222222222222"},

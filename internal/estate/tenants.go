@@ -51,7 +51,8 @@ func (t *Tenants) Of(namespace string) Tenant {
 		if own.Internet != nil {
 			out.Internet = own.Internet
 		}
-		out.Allow, out.AllowFrom = slices.Concat(t.Allow, own.Allow), slices.Concat(t.AllowFrom, own.AllowFrom)
+		out.Allow = slices.Concat(t.Allow, own.Allow)
+		out.AllowFrom = slices.Concat(t.AllowFrom, own.AllowFrom)
 	}
 	out.Quota = mergeQuotas(t.Quota, out.Quota)
 	if out.Quota != nil || t.DefaultLimits != nil || out.DefaultLimits != nil {

@@ -33,7 +33,8 @@ type fileList struct {
 
 func (l fileList) entry(i int) namedFile {
 	f := l.namedFile
-	f.path, f.file = indexed(l.path, i), l.names[i]
+	f.path = indexed(l.path, i)
+	f.file = l.names[i]
 	return f
 }
 

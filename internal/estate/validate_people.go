@@ -58,7 +58,9 @@ func (s *source) needAdminKey(path string, keys []string, example, with string) 
 	if len(keys) > 0 {
 		return
 	}
-	what, verb, or := "is missing", "add ", ""
+	what := "is missing"
+	verb := "add "
+	or := ""
 	if _, written := s.at[path]; written {
 		what, verb = "is empty", "write "
 	}
@@ -144,7 +146,8 @@ func (s *source) validateKeyKinds(e *Estate) {
 func (s *source) readPeopleKeys(e *Estate) {
 	keyOf := map[string]string{}
 	for i := range e.People {
-		p, path := &e.People[i], indexed("people", i)
+		p := &e.People[i]
+		path := indexed("people", i)
 		if p.SSHKey == "" {
 			continue
 		}

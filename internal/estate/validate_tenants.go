@@ -68,7 +68,8 @@ func (s *source) validateTenantPools(e *Estate) {
 	}
 	extension, known := runtimeExtensions[t.Runtime]
 	for i, name := range t.Pools {
-		path, at := indexed("tenants.pools", i), slices.Index(names, name)
+		path := indexed("tenants.pools", i)
+		at := slices.Index(names, name)
 		switch {
 		case at < 0:
 			s.refuse(path, quoted(name)+" is not a pool", "tenants run on workers of the file", suggest(name, names, "write one of the pools' names"))

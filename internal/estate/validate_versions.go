@@ -21,7 +21,8 @@ const whyOneRelease = "it has to name one release, so that only the file changes
 // unsupported refuses a version with which bastide cannot configure a node. A cluster can still run it.
 func (s *source) unsupported(path, what, why, hint string) {
 	before := len(s.problems)
-	if s.refuse(path, what, why, hint); len(s.problems) > before {
+	s.refuse(path, what, why, hint)
+	if len(s.problems) > before {
 		s.problems[before].unsupported = true
 	}
 }

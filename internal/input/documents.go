@@ -143,7 +143,8 @@ func syntaxError(text []byte, err error) *Error {
 		return e
 	}
 	if at.Mark.Line > 0 {
-		e.Line, e.Column = at.Mark.Line, max(at.Mark.Column, 1)
+		e.Line = at.Mark.Line
+		e.Column = max(at.Mark.Column, 1)
 		if line, column := Place(text, len(text)); e.Line > line {
 			e.Line, e.Column = line, column // the parser thinks of a line break after the last line
 		}

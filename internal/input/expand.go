@@ -78,7 +78,9 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 
 func (x *expansion) alias(n *yaml.Node, depth int) (size, error) {
 	s, complete := x.anchors[n.Alias]
-	x.added.values, x.added.bytes, x.changed = x.added.values+s.values, x.added.bytes+s.bytes, true
+	x.added.values = x.added.values + s.values
+	x.added.bytes = x.added.bytes + s.bytes
+	x.changed = true
 	most := mostAliasValues
 	if x.FewAliases {
 		most = fewAliasValues
@@ -132,11 +134,13 @@ func (x *expansion) mapping(n *yaml.Node) error {
 			return errorAt(key, "the merge key << has a value that is not a mapping", "give it the alias of a mapping, or a list of such aliases")
 		}
 		for _, m := range slices.Backward(merged) {
-			sources, above = append(sources, m), append(above, len(own))
+			sources = append(sources, m)
+			above = append(above, len(own))
 		}
 		x.changed = true
 	}
-	if n.Content = own; x.Kubernetes && len(sources) > 0 {
+	n.Content = own
+	if x.Kubernetes && len(sources) > 0 {
 		n.Content = notReplaced(own, sources, above)
 	}
 	if !x.RepeatedKeys {
@@ -205,7 +209,8 @@ func (x *expansion) once(n *yaml.Node) error {
 			kept = append(kept, key, value)
 			continue
 		}
-		if x.changed = true; repeated == nil {
+		x.changed = true
+		if repeated == nil {
 			repeated = repeatedKey(kept[at], key)
 		}
 		if !same(kept[at+1], value) {

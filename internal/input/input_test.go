@@ -146,7 +146,8 @@ func TestAliasesShareNoNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	root := documents[0].Content[0]
-	if root.Content[1].Content[0].Value = "two"; root.Content[3].Content[0].Value != "one" {
+	root.Content[1].Content[0].Value = "two"
+	if root.Content[3].Content[0].Value != "one" {
 		t.Error("a change of the anchor's value changed that of the alias")
 	}
 }

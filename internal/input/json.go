@@ -61,12 +61,16 @@ func (r *jsonReader) node(depth int) (*yaml.Node, error) {
 	}
 	switch t := token.(type) {
 	case string:
-		n.Tag, n.Value, n.Style = "!!str", t, yaml.DoubleQuotedStyle
+		n.Tag = "!!str"
+		n.Value = t
+		n.Style = yaml.DoubleQuotedStyle
 	case json.Delim:
 		if depth > mostDepth {
 			return nil, errorAt(n, tooDeep, flatten)
 		}
-		n.Kind, n.Tag, n.Style = yaml.SequenceNode, "!!seq", yaml.FlowStyle
+		n.Kind = yaml.SequenceNode
+		n.Tag = "!!seq"
+		n.Style = yaml.FlowStyle
 		if t == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
@@ -79,9 +83,12 @@ func (r *jsonReader) node(depth int) (*yaml.Node, error) {
 		}
 		_, err = r.tokens.Token()
 	case bool:
-		n.Tag, n.Value = "!!bool", strconv.FormatBool(t)
+		n.Tag = "!!bool"
+		n.Value = strconv.FormatBool(t)
 	case json.Number:
-		if n.Tag, n.Value = "!!int", t.String(); strings.ContainsAny(n.Value, ".eE") {
+		n.Tag = "!!int"
+		n.Value = t.String()
+		if strings.ContainsAny(n.Value, ".eE") {
 			n.Tag = "!!float"
 		}
 	default:

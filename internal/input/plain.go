@@ -28,10 +28,12 @@ func Encode(documents []*yaml.Node) []byte {
 	w := writer{line: 1}
 	for i, d := range documents {
 		if i > 0 {
-			w.text, w.line = append(w.text, "---\n"...), w.line+1
+			w.text = append(w.text, "---\n"...)
+			w.line = w.line + 1
 		}
 		w.node(d)
-		w.text, w.line = append(w.text, '\n'), w.line+1
+		w.text = append(w.text, '\n')
+		w.line = w.line + 1
 	}
 	return w.text
 }

@@ -30,7 +30,8 @@ func slipNear(text []byte, line int) *Error {
 	}
 	number := 0
 	for each := range bytes.Lines(text) {
-		if number++; number < line-1 || number > line {
+		number++
+		if number < line-1 || number > line {
 			continue
 		}
 		for _, s := range slips {

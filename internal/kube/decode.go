@@ -77,7 +77,8 @@ func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
 	case o.GetName() == "":
 		return refuse(fmt.Sprintf("a %s has no metadata.name", o.GetKind()), "give it a name as text; bastide finds objects by their names")
 	}
-	m.Objects, m.Lines = append(m.Objects, o), append(m.Lines, n.Line)
+	m.Objects = append(m.Objects, o)
+	m.Lines = append(m.Lines, n.Line)
 	return nil
 }
 

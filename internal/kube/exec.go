@@ -112,7 +112,8 @@ func receive(socket *websocket.Conn, out io.Writer) error {
 		if err != nil {
 			return fmt.Errorf("the connection ended before the program: %w", err)
 		}
-		if total += len(message); len(message) < 2 { // each stream begins with an empty message
+		total += len(message)
+		if len(message) < 2 { // each stream begins with an empty message
 			continue
 		}
 		switch text := message[1:]; message[0] {

@@ -90,7 +90,8 @@ func (c *Client) listOf(ctx context.Context, objects []*Object, everywhere bool)
 		}
 		p := placeOf(o)
 		root, resource, namespaced := strings.Cut(path.Dir(uri), "/namespaces/"+p.namespace+"/")
-		if collection = path.Dir(uri); namespaced && everywhere {
+		collection = path.Dir(uri)
+		if namespaced && everywhere {
 			collection = path.Join(root, resource)
 		} else if !namespaced {
 			p.namespace = metav1.NamespaceDefault
@@ -116,7 +117,8 @@ func (c *Client) listOf(ctx context.Context, objects []*Object, everywhere bool)
 		}
 		next, _, _ := unstructured.NestedString(page, "metadata", "continue")
 		query.Set("continue", next)
-		left, out.whole = left-max(len(items), 1), isList && next == ""
+		left = left - max(len(items), 1)
+		out.whole = isList && next == ""
 	}
 	return out
 }

@@ -47,7 +47,8 @@ func (c *crowd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		from, _ := strconv.Atoi(r.FormValue("continue"))
 		limit, _ := strconv.Atoi(r.FormValue("limit"))
-		to, next := min(from+limit, len(items)), ""
+		to := min(from+limit, len(items))
+		next := ""
 		if to < len(items) {
 			next = strconv.Itoa(to)
 		}

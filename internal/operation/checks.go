@@ -60,7 +60,8 @@ func (s Env) preflightInput(v *session.Survey, p plan.Plan) preflight.Input {
 		in.Bundle, in.Replica = nil, nil
 	}
 	if v.Inventory != nil {
-		in.First, in.SSHKeys = !v.Inventory.HasServers() && v.Request.Recovery == nil, s.offeredKeys
+		in.First = !v.Inventory.HasServers() && v.Request.Recovery == nil
+		in.SSHKeys = s.offeredKeys
 	}
 	return in
 }
@@ -93,7 +94,8 @@ func factoryQuestion(v *session.Survey, p plan.Plan) images.Question {
 
 // Verify checks the running nodes against the file, and that the load balancer uses them.
 func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
-	now, gateway := v.Now(), v.Inventory.GatewayIP()
+	now := v.Now()
+	gateway := v.Inventory.GatewayIP()
 	v.Cluster.Place(now)
 	if o, ok := now.Get(blueprint.ID(blueprint.KindGatewayIP, blueprint.GatewayName(v.Estate.Name))); ok { // the run may have created it
 		gateway = o.Spec.(blueprint.GatewayIP).Address

@@ -137,8 +137,10 @@ func ControlPlaneBlocks(v *Survey) error {
 	if !is || v.NoAccess != nil || v.Shut != nil || !v.Etcd.Has(diagnosis.Silent, diagnosis.DiskLocked) {
 		return nil
 	}
-	d, told := diagnosis.Of(v.Etcd), *blocked
-	told.Why, told.Do = told.Why+"\n"+d.What, advice.Say(d.Advice())
+	d := diagnosis.Of(v.Etcd)
+	told := *blocked
+	told.Why = told.Why + "\n" + d.What
+	told.Do = advice.Say(d.Advice())
 	return &told
 }
 
@@ -149,8 +151,10 @@ func (c *Converger) Converge(_ context.Context, v *Survey) (*Proposal, error) {
 
 // ConvergeTo proposes a part of it.
 func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
-	p, leaving := c.Propose(c.Title+" "+v.Estate.Name, v, part), len(v.Estate.Leaving) > 0
-	p.OtherWork, p.Covers = len(v.Copies.Lacking()) > 0, leaving
+	p := c.Propose(c.Title+" "+v.Estate.Name, v, part)
+	leaving := len(v.Estate.Leaving) > 0
+	p.OtherWork = len(v.Copies.Lacking()) > 0
+	p.Covers = leaving
 	p.More = leaving && !c.left // then firewalls forget nodes
 	if v.RenewsSecret(part) || v.Copies != nil && team.Rekeys(part) {
 		p.More, p.Covers = true, true
@@ -181,7 +185,8 @@ func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Re
 		return err
 	}
 	c.told = append(c.told, v.Team.Afterwards(p)...)
-	c.kept, c.unchecked = append(c.kept, v.Cluster.Kept()...), append(c.unchecked, talos.Skipped(p, c.Skip)...)
+	c.kept = append(c.kept, v.Cluster.Kept()...)
+	c.unchecked = append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	return nil
 }
 
@@ -258,7 +263,8 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	for _, name := range c.unchecked {
 		r.Skipped = append(r.Skipped, "the check "+name+" was skipped")
 	}
-	if r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped))); c.Upgrades {
+	r.Skipped = slices.Compact(slices.Sorted(slices.Values(r.Skipped)))
+	if c.Upgrades {
 		r.Reached = talos.Reached(r.Checks)
 	}
 	for _, line := range slices.Concat(r.Skipped, c.told) {

@@ -92,7 +92,8 @@ func (p *place) open() *session.Session {
 		p.t.Fatal(err)
 	}
 	p.t.Cleanup(func() {
-		if _ = s.Close(); !reflect.DeepEqual(s.Estate, parsed) {
+		_ = s.Close()
+		if !reflect.DeepEqual(s.Estate, parsed) {
 			p.t.Errorf("the parsed file has changed:\n%+v\n%+v", parsed, s.Estate)
 		}
 	})

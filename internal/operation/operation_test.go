@@ -28,7 +28,8 @@ func (u *user) Resume(string)                                   { u.note("begun"
 func (u *user) Progress(string, int) (operation.Report, func()) { return func(run.Event) {}, func() {} }
 
 func (u *user) Confirm(_ context.Context, question string) error {
-	if u.note("ask:" + question); question == u.declines {
+	u.note("ask:" + question)
+	if question == u.declines {
 		return outcome.Refuse("nothing was done", "you answered no", "")
 	}
 	return nil
@@ -74,7 +75,9 @@ func TestOperations(t *testing.T) {
 		"no progress":                {strings.Repeat("a+ ", 7), "look show ask:a begun" + strings.Repeat(" look begun apply:a", 5) + " look", outcome.Failed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			u, l, looks := &user{declines: "no"}, &locker{}, strings.Fields(c.plans)
+			u := &user{declines: "no"}
+			l := &locker{}
+			looks := strings.Fields(c.plans)
 			look := func(context.Context) (seen string, _ error) {
 				u.note("look")
 				seen, looks = looks[0], looks[1:]
@@ -85,7 +88,8 @@ func TestOperations(t *testing.T) {
 				step := strings.TrimRight(seen, "+*")
 				p := &operation.Proposal{More: step != seen, Covers: strings.HasSuffix(seen, "*"), Question: step, Show: func() { u.note("show") },
 					Apply: func(context.Context, operation.Report) error {
-						if u.note("apply:" + step); step == "bad" {
+						u.note("apply:" + step)
+						if step == "bad" {
 							return outcome.Fail("it broke", "", "")
 						}
 						return nil
@@ -94,7 +98,9 @@ func TestOperations(t *testing.T) {
 					p.Loss = step
 				}
 				if step == "bare" {
-					p.Title, p.Loss, p.OtherWork = step, step, true
+					p.Title = step
+					p.Loss = step
+					p.OtherWork = true
 				} else if step != "-" {
 					p.Plan.Actions = []plan.Action{{Step: blueprint.Step{ID: step}, Op: plan.Create}}
 				}

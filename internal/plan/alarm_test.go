@@ -17,7 +17,8 @@ func TestAnAlarmComesFirst(t *testing.T) {
 		p := Plan{Estate: "e", Actions: []Action{action(blueprint.KindVolume, "cp-3", Update), action(blueprint.KindPower, "cp-3", Update, "volume/cp-3"),
 			action(blueprint.KindMachine, "cp-3", Wait), action(blueprint.KindPower, "web-1", Create)}}
 		p.alarmFirst(Live{Steps: map[string]Observed{id: {Broken: "it is full", Spec: blueprint.EtcdAlarm{Raised: "NOSPACE", Away: away}}}})
-		op, earlier := Refuse, []string(nil)
+		op := Refuse
+		earlier := []string(nil)
 		if away != nil {
 			op, earlier = Update, []string{"volume/cp-3", "power/cp-3"}
 		}

@@ -25,13 +25,16 @@ func (p *Plan) orderEdge(live Live) {
 		if len(nodes) == 0 || !there || a.Op == Refuse {
 			continue
 		}
-		want, again := a.Step.Spec.(blueprint.DNSRecord), p.installs(nodes)
+		want := a.Step.Spec.(blueprint.DNSRecord)
+		again := p.installs(nodes)
 		if len(again) > 0 && a.Op == Keep {
-			a.Op, a.Reason = Wait, "it gets the address of "+strings.Join(again, ", ")+" back when that serves"
+			a.Op = Wait
+			a.Reason = "it gets the address of " + strings.Join(again, ", ") + " back when that serves"
 		}
 		if p.swapsEdge(live, have, want) {
-			a.Op, a.Reason, a.Remedy = Refuse, "the old nodes of the edge would stop before the new ones serve",
-				advice.Say("first add the new nodes to the edge and run up; then take the old ones out")
+			a.Op = Refuse
+			a.Reason = "the old nodes of the edge would stop before the new ones serve"
+			a.Remedy = advice.Say("first add the new nodes to the edge and run up; then take the old ones out")
 			p.Actions[i] = a
 			continue
 		}
@@ -40,7 +43,8 @@ func (p *Plan) orderEdge(live Live) {
 			a.Detail = append(a.Detail, fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it", time.Duration(have.TTL)*time.Second))
 		}
 		if leave && within(want.Values, have.Values) && len(again) == 0 && have.Check == want.Check {
-			a.Step.Needs, early = want.Targets, append(early, a.Step.ID)
+			a.Step.Needs = want.Targets
+			early = append(early, a.Step.ID)
 		}
 		p.Actions[i] = a
 	}

@@ -101,7 +101,8 @@ type Known interface {
 
 // Without is what is left when some nodes are gone. Their addresses stay.
 func (l Live) Without(g *blueprint.Graph, nodes []string) Live {
-	l.Steps, l.Unreachable = maps.Clone(l.Steps), maps.Clone(l.Unreachable)
+	l.Steps = maps.Clone(l.Steps)
+	l.Unreachable = maps.Clone(l.Unreachable)
 	for _, step := range g.Steps {
 		if slices.Contains(nodes, step.Node) && step.Kind != blueprint.KindAddress && step.Kind != blueprint.KindPublicIP {
 			delete(l.Steps, step.ID)

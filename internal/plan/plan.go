@@ -253,7 +253,8 @@ func decide(s blueprint.Step, live Live) Action {
 		}
 		return a
 	}
-	if a.Uncompared = o.Uncompared; o.Broken != "" {
+	a.Uncompared = o.Uncompared
+	if o.Broken != "" {
 		a.Op, a.Reason, a.Remedy = Refuse, o.Broken, o.Remedy
 		return a
 	}

@@ -31,8 +31,12 @@ func (p *Plan) addStakes(live Live) {
 		if !known || a.Op == Keep || a.Op == Refuse {
 			continue
 		}
-		if a.Detail = slices.Concat(a.Detail, stake.Detail); stake.Refusal != "" {
-			a.Op, a.Disruption, a.Reason, a.Remedy = Refuse, None, stake.Refusal, stake.Remedy
+		a.Detail = slices.Concat(a.Detail, stake.Detail)
+		if stake.Refusal != "" {
+			a.Op = Refuse
+			a.Disruption = None
+			a.Reason = stake.Refusal
+			a.Remedy = stake.Remedy
 		}
 		p.Actions[i] = a
 	}

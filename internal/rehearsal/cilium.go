@@ -22,7 +22,9 @@ func (s *Stage) RealCilium(e *estate.Estate, getenv func(string) string) (lack s
 	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(getenv, name) }) // the region names what nodes lack
 	agent, operator := metal.CiliumImage, metal.CiliumOperatorImage
 	if err := metal.RunsCilium(programs, version); err != nil {
-		agent, operator, lack = "quay.io/cilium/cilium", "quay.io/cilium/operator-generic", err.Error()
+		agent = "quay.io/cilium/cilium"
+		operator = "quay.io/cilium/operator-generic"
+		lack = err.Error()
 	}
 	// The chart names images by digests that the region cannot have.
 	settings := []estate.Setting{{Key: "image.override", Value: agent + ":v" + version}, {Key: "operator.image.override", Value: operator + ":v" + version},

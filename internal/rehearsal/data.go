@@ -67,7 +67,8 @@ func (p *Play) throughDoor(ctx context.Context, calls func(kubeconfig, proxy str
 	for lines := bufio.NewScanner(out); len(told) < 2 && lines.Scan(); {
 		told = append(told, lines.Text())
 	}
-	if err = errors.New("the door did not open"); len(told) == 2 {
+	err = errors.New("the door did not open")
+	if len(told) == 2 {
 		err = calls(told[0], told[1])
 	}
 	_ = in.Close()
@@ -106,7 +107,8 @@ func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string, a
 	if err != nil {
 		return err
 	}
-	if req.Header.Set("Content-Type", "application/json"); method == http.MethodPatch {
+	req.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPatch {
 		req.Header.Set("Content-Type", "application/merge-patch+json")
 	}
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{admin}}}

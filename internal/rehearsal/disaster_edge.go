@@ -89,7 +89,9 @@ func (p *Play) loseEdge(ctx context.Context, e *estate.Estate) error {
 	}
 	after, err := p.awaitCalm(ctx, before, calm)
 	if ctx.Err() == nil && after.Requests > 0 {
-		loss.Requests, loss.Failed, loss.TTL = after.Requests-before.Requests, after.Failed-before.Failed, after.TTL
+		loss.Requests = after.Requests - before.Requests
+		loss.Failed = after.Failed - before.Failed
+		loss.TTL = after.TTL
 		loss.FailingMS = max(0, after.LastFailure-before.Elapsed)
 		p.EdgeLoss = &loss
 	}

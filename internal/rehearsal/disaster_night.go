@@ -65,7 +65,8 @@ func (n *night) acts() []Act {
 	morning := "in the morning, "
 	if snapshots {
 		morning += "snapshots come again, and "
-		trouble, told = "a worker dies, snapshots stop, and maintain sees both", append(told, "backup-late")
+		trouble = "a worker dies, snapshots stop, and maintain sees both"
+		told = append(told, "backup-late")
 	}
 	full := etcdFull.Acts[0]
 	full.Before = n.prepare

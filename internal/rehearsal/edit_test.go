@@ -39,7 +39,8 @@ addons: {charts: [{name: shop, repository: "https://charts.example.org", version
 			t.Errorf("%q: %v", extensions, err)
 			continue
 		}
-		got, values := slices.Compact(slices.Sorted(slices.Values(e.Talos.Extensions))), e.Addons.Charts[0].Values
+		got := slices.Compact(slices.Sorted(slices.Values(e.Talos.Extensions)))
+		values := e.Addons.Charts[0].Values
 		if len(got) != want || e.Kubernetes.Etcd.Quota != estate.GiB || values["debug"] != false || values["word"] != "no" {
 			t.Errorf("%q: %v, %v, %v", extensions, got, e.Kubernetes.Etcd.Quota, values)
 		}

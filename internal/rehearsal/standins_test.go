@@ -34,7 +34,8 @@ func silent(r *http.Request) (*http.Response, error) {
 }
 
 func offerFrom(ctx context.Context, t *testing.T, p publishers, needs ...Need) ([]StandIn, error) {
-	s, cache := &Stage{Env: t.TempDir(), Region: t.TempDir()}, t.TempDir()
+	s := &Stage{Env: t.TempDir(), Region: t.TempDir()}
+	cache := t.TempDir()
 	o := source.Options{Offline: p == nil, Transport: p, LookupEnv: func(string) (string, bool) { return "", false }}
 	return s.Offer(ctx, o, &estate.Estate{Dir: t.TempDir()}, needs, func(string) string { return cache })
 }

@@ -36,7 +36,8 @@ var typedKeys = map[secret.SecretType][]string{
 
 // makeValues gives each secret that the files refer to a throwaway value.
 func (s *Stage) makeValues(e *estate.Estate) error {
-	uses, inFile := secretref.UsesOf(e), map[string]vault.Secret{}
+	uses := secretref.UsesOf(e)
+	inFile := map[string]vault.Secret{}
 	s.secrets = map[string]*storedSecret{}
 	for _, name := range uses.Names() {
 		from := e.Secrets.Values[name]

@@ -150,7 +150,8 @@ func value(r *domain.Record) string {
 func (s recordSet) spec(zone string) blueprint.DNSRecord {
 	spec := blueprint.DNSRecord{Zone: zone, Type: string(s.own[0].Type), TTL: int(s.own[0].TTL), Host: isHost(s.own[0])}
 	for _, r := range s.own {
-		spec.Values, spec.Check = append(spec.Values, valuesOf(r)...), cmp.Or(spec.Check, checkText(r))
+		spec.Values = append(spec.Values, valuesOf(r)...)
+		spec.Check = cmp.Or(spec.Check, checkText(r))
 		if r.Type != s.own[0].Type {
 			spec.Type = "several"
 		}

@@ -141,7 +141,8 @@ func (c *Cloud) pointing(all []*domain.Record, records []blueprint.Step, in []ne
 		}
 		want.Values = slices.Compact(slices.Sorted(slices.Values(want.Values)))
 		if rest := slices.DeleteFunc(slices.Clone(want.Values), func(v string) bool { return v == out.String() }); len(rest) > 0 {
-			want.Values, ttl = rest, max(ttl, time.Duration(want.TTL)*time.Second)
+			want.Values = rest
+			ttl = max(ttl, time.Duration(want.TTL)*time.Second)
 		}
 		changes = append(changes, c.recordChanges(set.own, relativeName(step.Name, zone), want)...)
 	}

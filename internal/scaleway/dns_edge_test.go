@@ -74,7 +74,9 @@ func TestHostsThatOthersAnswerFor(t *testing.T) {
 func TestAnAddressLeavesAndReturns(t *testing.T) {
 	t.Parallel()
 	e := must(estate.Load("../../stories/testdata/estates/public"))(t)
-	e.Scaleway.Project, e.Talos.Snapshot, e.Talos.Image.Source = project, "", "raw.zst"
+	e.Scaleway.Project = project
+	e.Talos.Snapshot = ""
+	e.Talos.Image.Source = "raw.zst"
 	e.Pools[0].Count, e.Edge.Pools = 2, []string{"web"}
 	w := scene{nil, func() *estate.Estate { return withHosts(e) }}.fresh(t)
 	for _, want := range []blueprint.DNSRecord{{TTL: 300}, {TTL: 60, Check: "http://edge.example.org" + estate.EdgeCheckPath}} {
@@ -84,7 +86,8 @@ func TestAnAddressLeavesAndReturns(t *testing.T) {
 			t.Fatalf("%+v, want %+v", both, want)
 		}
 		steps := []blueprint.Step{w.action("dns-record/edge.example.org").Step}
-		first, second := netip.MustParseAddr(both.Values[0]), netip.MustParseAddr(both.Values[1])
+		first := netip.MustParseAddr(both.Values[0])
+		second := netip.MustParseAddr(both.Values[1])
 		for _, c := range []struct {
 			in   []netip.Addr
 			out  netip.Addr

@@ -33,7 +33,8 @@ func (c *Cloud) Grants(ctx context.Context, accessKey string) (Grants, error) {
 	if err != nil {
 		return nil, err
 	}
-	app, user := orZero(key.ApplicationID), orZero(key.UserID)
+	app := orZero(key.ApplicationID)
+	user := orZero(key.UserID)
 	organization, owner, err := c.bearer(ctx, app, user)
 	if err != nil {
 		return nil, err

@@ -41,7 +41,8 @@ func TestAKeyLeavesTheBastionAfterAnyKill(t *testing.T) {
 		mark := len(w.region.Requests(0))
 		ctx, cancel := context.WithCancel(t.Context())
 		kill, dead := killAt(n, true, cancel)
-		if _, _ = withdraw(ctx, w.cloud(kill)); !dead.Load() {
+		_, _ = withdraw(ctx, w.cloud(kill))
+		if !dead.Load() {
 			t.Fatalf("there is no call %d", n)
 		}
 		cancel()

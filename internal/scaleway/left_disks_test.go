@@ -30,7 +30,9 @@ const (
 // encryptedEstate has one node with two encrypted volumes. It is public, which takes the fewest calls.
 func encryptedEstate() *estate.Estate {
 	e := publicEstate(0)
-	e.ControlPlane.Count, e.Pools, e.Talos.DiskEncryption = 1, nil, true
+	e.ControlPlane.Count = 1
+	e.Pools = nil
+	e.Talos.DiskEncryption = true
 	return e
 }
 
@@ -108,7 +110,8 @@ func TestEncryptedDisksOutliveTwoServers(t *testing.T) {
 	t.Parallel()
 	w := newLocked(t)
 	w.wantKey(w.key, false)
-	census, disk := w.census(), w.find(systemVolume).CloudID
+	census := w.census()
+	disk := w.find(systemVolume).CloudID
 	w.loseServer()
 	if _, p, _, _ := w.plan(t.Context(), w.cloud()); len(p.Having(plan.Refuse)) > 0 || !strings.Contains(strings.Join(p.Notes, "\n"), "in clear") {
 		t.Fatalf("the plan refuses %v, and notes %q", p.Having(plan.Refuse), p.Notes)
@@ -216,7 +219,8 @@ func killed(t *testing.T, prepare func() *locked, do func(context.Context, *lock
 				break
 			}
 			w.served.drain()
-			if check(w); t.Failed() {
+			check(w)
+			if t.Failed() {
 				t.Fatalf("killed at %d (after: %v)", n, after)
 			}
 			w.region.Close()

@@ -59,7 +59,9 @@ func (c *Cloud) offersOf(ctx context.Context, s *baremetal.Server) (m metalOffer
 
 // compare completes what was observed of a server: what a change costs, or why Scaleway cannot make it.
 func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer) {
-	have.Disk, have.Volumes, have.Billing = want.Disk, want.Volumes, cmp.Or(have.Billing, want.Billing)
+	have.Disk = want.Disk
+	have.Volumes = want.Volumes
+	have.Billing = cmp.Or(have.Billing, want.Billing)
 	if !have.OwnsBandwidth && !want.OwnsBandwidth {
 		have.Bandwidth = "" // a person's option stays
 	}
@@ -70,14 +72,17 @@ func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer)
 	case o.Broken != "":
 		return
 	case have.Type != want.Type:
-		o.Broken, o.Remedy = fmt.Sprintf("its type is %s, the file says %s, and it cannot change", have.Type, want.Type), advice.Say("write the old type again, or "+replace)
+		o.Broken = fmt.Sprintf("its type is %s, the file says %s, and it cannot change", have.Type, want.Type)
+		o.Remedy = advice.Say("write the old type again, or " + replace)
 		return
 	case have.Billing == want.Billing:
 	case have.Billing == blueprint.Monthly:
-		o.Broken, o.Remedy = "it is billed by the month, and Scaleway cannot change that to hourly", advice.Say("write billing: monthly again, or "+replace)
+		o.Broken = "it is billed by the month, and Scaleway cannot change that to hourly"
+		o.Remedy = advice.Say("write billing: monthly again, or " + replace)
 		return
 	case m.monthly == nil:
-		o.Broken, o.Remedy = "Scaleway does not offer "+have.Type+" with monthly billing", advice.Say("write billing: hourly again")
+		o.Broken = "Scaleway does not offer " + have.Type + " with monthly billing"
+		o.Remedy = advice.Say("write billing: hourly again")
 		return
 	default:
 		offer = m.monthly

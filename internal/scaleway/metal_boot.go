@@ -195,7 +195,8 @@ func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, 
 			}
 			switch err := act(ctx, s); {
 			case err == nil || api.Uncertain(err) && api.StatusOf(err) == 0: // taken, or its answer is lost
-				sent, moved = sent+1, time.Now()
+				sent = sent + 1
+				moved = time.Now()
 			case api.Passing(err):
 			case declined(err):
 				return s, notDone("Scaleway refuses: "+strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), err)

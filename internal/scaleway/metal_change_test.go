@@ -79,7 +79,9 @@ func TestMetalBandwidth(t *testing.T) {
 	t.Parallel()
 	e := metalEstate()
 	pool := &e.Pools[0]
-	pool.Type, pool.Metal.Disk.Path, pool.Metal.Bandwidth = "EM-B220E-NVME", "/dev/sda", "7Gbps"
+	pool.Type = "EM-B220E-NVME"
+	pool.Metal.Disk.Path = "/dev/sda"
+	pool.Metal.Bandwidth = "7Gbps"
 	w := newWorld(t, e)
 	w.seed(api.Seed{Quotas: map[string]int{pool.Type: 1}})
 	const offered = "1Gbps that are included, or write one of these: 2Gbps, 3Gbps, 4Gbps, 5Gbps, 10Gbps"
@@ -207,7 +209,8 @@ func TestCancelledMetalIsNoNodeAgain(t *testing.T) {
 	w := newWorld(t, e)
 	w.seed(api.Seed{Quotas: map[string]int{"EM-A116X-SSD": 2}})
 	w.mustUp()
-	old, inv := w.find(metalServer).CloudID, w.wantConverged()
+	old := w.find(metalServer).CloudID
+	inv := w.wantConverged()
 	kept := fault.Metal{Cancelled: "unchanged"}
 	w.did(w.region.LoadFaults(fault.Script{Metal: kept, HTTP: []fault.HTTPRule{{Method: "PATCH", Path: "/baremetal/v1/zones/*/servers/*", When: fault.When{Nth: 2}, Status: 400}}}))
 	if err := w.cloud().RemoveNode(t.Context(), inv, inv.Whole("staging-edge-1")); err == nil {

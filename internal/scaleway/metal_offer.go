@@ -128,7 +128,9 @@ func misfit(o *baremetal.Offer, volumes []estate.LocalVolume) (name, room string
 	var free, largest estate.Size
 	var disks []string
 	for _, size := range sizes[min(1, len(sizes)):] {
-		free, largest, disks = free+size, size, append(disks, fmt.Sprintf("%dGB", size/estate.GB))
+		free = free + size
+		largest = size
+		disks = append(disks, fmt.Sprintf("%dGB", size/estate.GB))
 	}
 	for _, v := range volumes {
 		if free -= v.Size; free < 0 || v.Size > largest {

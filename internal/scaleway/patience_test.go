@@ -58,7 +58,9 @@ func TestFieldReport65AnUnreadablePageIsUnknown(t *testing.T) {
 	w.budget, w.backoff = time.Second, time.Millisecond
 	for _, page := range []string{"1", "2"} {
 		for _, rule := range []fault.HTTPRule{{Status: 500}, {Status: 403}, {Truncate: 100}, {ShortPage: 1}} {
-			rule.Method, rule.Path, rule.Query = "GET", "/instance/**/servers", map[string]string{"page": page}
+			rule.Method = "GET"
+			rule.Path = "/instance/**/servers"
+			rule.Query = map[string]string{"page": page}
 			if err := w.region.LoadFaults(fault.Script{HTTP: []fault.HTTPRule{rule}}); err != nil {
 				t.Fatal(err)
 			}

@@ -79,7 +79,8 @@ func TestQuotaIsCheckedFirst(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, c.estate)
-			if w.seed(api.Seed{Quotas: c.quotas}); c.quotas == nil {
+			w.seed(api.Seed{Quotas: c.quotas})
+			if c.quotas == nil {
 				w.seed(api.Seed{Permissions: &api.Credential{Deny: []string{"OrganizationReadOnly"}}})
 			}
 			w.wantProblems(w.input(), c.want...)
@@ -119,7 +120,8 @@ func TestPreconditionsOfAPurchaseDoNotBlockARepair(t *testing.T) {
 		return in
 	}
 	w.wantProblems(planning(plan.Create))
-	replace, repair := planning(plan.Create), planning(plan.Update, plan.Change{Attribute: "placement group"})
+	replace := planning(plan.Create)
+	repair := planning(plan.Update, plan.Change{Attribute: "placement group"})
 	for _, in := range []*preflight.Input{&replace, &repair} {
 		in.Ahead = -12 * time.Minute
 		in.SSHKeys = func() (keys, skipped []string, err error) { return []string{"ssh-ed25519 another"}, nil, nil }

@@ -42,7 +42,8 @@ func (c *Cloud) Principals(ctx context.Context) ([]Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	app, user := orZero(key.ApplicationID), orZero(key.UserID)
+	app := orZero(key.ApplicationID)
+	user := orZero(key.UserID)
 	organization, _, err := c.bearer(ctx, app, user)
 	if err != nil {
 		return nil, err
@@ -87,7 +88,8 @@ func (d directory) principals(rules [][]*iam.Rule, project string, caller Princi
 	var all []Principal
 	add := func(p Principal) {
 		if p.ID != "" && !slices.ContainsFunc(all, func(other Principal) bool { return other.ID == p.ID }) {
-			p.Name, p.Caller = cmp.Or(p.Name, p.ID), p.ID == caller.ID
+			p.Name = cmp.Or(p.Name, p.ID)
+			p.Caller = p.ID == caller.ID
 			all = append(all, p)
 		}
 	}

@@ -86,7 +86,8 @@ func (c *Cloud) OthersHaveRules(ctx context.Context) (bool, error) {
 
 // TryComment adds a TXT record with a comment to the file's zone, and reads whether it has the comment.
 func (c *Cloud) TryComment(ctx context.Context) (kept bool, err error) {
-	zone, comment := c.dnsZone(), strings.Join(append([]string{c.comment()}, c.also...), " ")
+	zone := c.dnsZone()
+	comment := strings.Join(append([]string{c.comment()}, c.also...), " ")
 	find := func(ctx context.Context) (*domain.Record, bool, error) {
 		all, err := c.listRecords(ctx, zone)
 		if own := c.texts(all, zone); err == nil && len(own) > 0 {

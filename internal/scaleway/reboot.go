@@ -40,7 +40,8 @@ func (inv *Inventory) Handling(id string) Handling {
 // Reboot restarts a server that runs, and waits until Scaleway says so again. It is one action, so a kill cannot
 // leave the server off.
 func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) error {
-	c, id := c.in(scw.Zone(server.Zone)), server.CloudID
+	c = c.in(scw.Zone(server.Zone))
+	id := server.CloudID
 	_, metal := server.Spec.(blueprint.MetalServer)
 	err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
 		if metal {

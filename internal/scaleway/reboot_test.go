@@ -19,14 +19,16 @@ func TestReboot(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, step := range []string{"server/staging-cp-1", metalServer} {
-		server, mark := live.Steps[step], len(w.region.Requests(0))
+		server := live.Steps[step]
+		mark := len(w.region.Requests(0))
 		if err := w.cloud().Reboot(t.Context(), step, server); err != nil {
 			t.Fatal(err)
 		}
 		if n, which := w.writes(mark); n != 1 {
 			t.Errorf("%s: %d writes: %v", step, n, which)
 		}
-		before, after := inv.Handling(server.CloudID), w.wantConverged().Handling(server.CloudID)
+		before := inv.Handling(server.CloudID)
+		after := w.wantConverged().Handling(server.CloudID)
 		if before.Changed.IsZero() || after.Changed.Before(before.Changed) || after.Rescue || after.Protected {
 			t.Errorf("%s was %+v, and is %+v", step, before, after)
 		}

@@ -71,7 +71,8 @@ func (inv *Inventory) Node(name string) (server string, parts bool) {
 		if nodeOf(it.Step) != name {
 			continue
 		}
-		if parts = true; it.Step == serverStep(name).ID && !it.Second && !api.Leaving(it.Status) {
+		parts = true
+		if it.Step == serverStep(name).ID && !it.Second && !api.Leaving(it.Status) {
 			server = it.CloudID
 		}
 	}

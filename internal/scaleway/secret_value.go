@@ -33,7 +33,8 @@ var ErrSecretOnce = errors.New("its versions expire when they are read, and ever
 
 // SecretValue reads the newest enabled version of a secret, by its path and name.
 func (c *Cloud) SecretValue(ctx context.Context, place string) (SecretValue, error) {
-	folder, name := path.Dir(path.Join("/", place)), path.Base(place)
+	folder := path.Dir(path.Join("/", place))
+	name := path.Base(place)
 	all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
 	if err != nil {
 		return SecretValue{}, denied(err)

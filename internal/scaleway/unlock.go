@@ -176,7 +176,8 @@ func (c *Cloud) rescueGroup(ctx context.Context, node string) (string, error) {
 
 // removeRescue deletes a node's temporary Instance and its group, if they exist. The volumes stay.
 func (c *Cloud) removeRescue(ctx context.Context, node string) error {
-	server, group := rescueStep(blueprint.KindServer, node), rescueStep(blueprint.KindSecurityGroup, node)
+	server := rescueStep(blueprint.KindServer, node)
+	group := rescueStep(blueprint.KindSecurityGroup, node)
 	servers, err := c.listServers(ctx, c.tags(server))
 	if err != nil {
 		return err

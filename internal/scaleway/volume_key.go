@@ -106,7 +106,8 @@ func (r *reader) volumeKeys() {
 	for i, it := range r.inv.Items {
 		if at := slices.IndexFunc(r.f.volumes, func(v *block.Volume) bool { return v.ID == it.CloudID }); at >= 0 && it.Kind == blueprint.KindVolume &&
 			it.Step != "" && !it.Second {
-			nodes[nodeOf(it.Step)], items[it.CloudID] = append(nodes[nodeOf(it.Step)], r.f.volumes[at]), &r.inv.Items[i]
+			nodes[nodeOf(it.Step)] = append(nodes[nodeOf(it.Step)], r.f.volumes[at])
+			items[it.CloudID] = &r.inv.Items[i]
 		}
 	}
 	for node, disks := range nodes {

@@ -97,7 +97,10 @@ func suspicions(secrets estate.Secrets, s source) estate.Problems {
 		}
 		p := estate.Problem{File: s.file, Line: n.Line, Column: n.Column, What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
 		if strings.HasPrefix(s.file, ownValues) {
-			p.File, p.Line, p.Column, p.Path = "", 0, 0, s.file
+			p.File = ""
+			p.Line = 0
+			p.Column = 0
+			p.Path = s.file
 		}
 		out = append(out, p)
 	}

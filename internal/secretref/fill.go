@@ -90,7 +90,10 @@ func (f *filler) documents(kind Kind, documents []*yaml.Node) (changed bool, err
 		}
 		var text string
 		if text, err = f.scalar(kind, s); err == nil {
-			s.Value, s.Tag, s.Style, changed = text, "!!str", yaml.DoubleQuotedStyle, true
+			s.Value = text
+			s.Tag = "!!str"
+			s.Style = yaml.DoubleQuotedStyle
+			changed = true
 		}
 	})
 	return changed, err

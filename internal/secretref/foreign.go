@@ -32,7 +32,8 @@ func refuseSOPS(file string, documents []*yaml.Node) error {
 	if first == nil {
 		return nil
 	}
-	word, path := shell.Path(file), `["KEY"]`
+	word := shell.Path(file)
+	path := `["KEY"]`
 	if strings.HasPrefix(file, ownValues) {
 		word = "FILE"
 	}
@@ -73,7 +74,8 @@ var (
 func templateLine(text []byte) int {
 	number := 0
 	for line := range bytes.Lines(text) {
-		if number++; bytes.IndexByte(line, '{') < 0 || bytes.HasPrefix(bytes.TrimSpace(line), []byte("#")) {
+		number++
+		if bytes.IndexByte(line, '{') < 0 || bytes.HasPrefix(bytes.TrimSpace(line), []byte("#")) {
 			continue
 		}
 		at := mark.FindIndex(line)

@@ -31,7 +31,8 @@ func secretKey(key string) bool {
 
 // isPassword says whether a value is very likely a secret in the clear.
 func isPassword(kind Kind, s scalar) bool {
-	key, value := s.key(), s.Value
+	key := s.key()
+	value := s.Value
 	if tag := s.ShortTag(); tag != "!!str" && tag != "!!int" {
 		return false
 	}

@@ -35,7 +35,8 @@ func usesIn(e *estate.Estate, list func(*estate.Estate) []source) Uses {
 		f := filler{secrets: estate.Secrets{Values: e.Secrets.Values}}
 		_, _ = f.text(s.kind, s.data) // the reader of the file refuses it
 		for _, u := range f.uses {
-			if u.AddOn = s.addOn; s.kind == Patch {
+			u.AddOn = s.addOn
+			if s.kind == Patch {
 				u.Patch = s.file
 			}
 			out = append(out, u)
@@ -149,7 +150,8 @@ func patches(e *estate.Estate) []source {
 }
 
 func sources(e *estate.Estate) []source {
-	out, a := patches(e), e.Addons
+	out := patches(e)
+	a := e.Addons
 	for _, m := range a.Manifests {
 		out = append(out, read(e, Manifest, m.Name, m.Files)...)
 	}

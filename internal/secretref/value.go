@@ -30,7 +30,8 @@ func Value(data []byte, key string) (string, error) {
 		if json.Unmarshal(data, &fields) != nil {
 			return "", errors.New("it is not a JSON object, so it has no key " + key)
 		}
-		if value = ""; fields[key] == nil {
+		value = ""
+		if fields[key] == nil {
 			return "", errors.New("it has no key " + key)
 		}
 		if json.Unmarshal(fields[key], &value) != nil {

@@ -60,11 +60,13 @@ type scalar struct {
 func walk(documents []*yaml.Node, visit func(scalar)) {
 	var below func(n *yaml.Node, s scalar)
 	below = func(n *yaml.Node, s scalar) {
-		switch s.Node = n; n.Kind {
+		s.Node = n
+		switch n.Kind {
 		case yaml.ScalarNode:
 			visit(s)
 		case yaml.MappingNode:
-			if s.parent = n; s.object == nil || mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "" {
+			s.parent = n
+			if s.object == nil || mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "" {
 				s.object, s.nested, s.keys = n, s.object != nil, nil
 			}
 			for pair := range slices.Chunk(n.Content, 2) {

@@ -35,14 +35,17 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		return err
 	}
 	if v.Inventory.HasServers() {
-		if v.NoAccess = s.CheckAccess(v); s.Estate.Public() {
+		v.NoAccess = s.CheckAccess(v)
+		if s.Estate.Public() {
 			v.NoAccess = s.shutOut(ctx, v)
 		}
 	}
-	v.Stage, v.Continues = bundle.Stage(), bundle.Continues()
+	v.Stage = bundle.Stage()
+	v.Continues = bundle.Continues()
 	v.reached = make(chan struct{})
 	v.arrive = sync.OnceFunc(func() {
-		if close(v.reached); v.Request.Reached != nil {
+		close(v.reached)
+		if v.Request.Reached != nil {
 			v.Request.Reached(v)
 		}
 	})

@@ -57,7 +57,8 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	}
 	if c, _ := s.Credentials(); c != nil { // a key that opens nothing has failed before
 		opened, err := s.issuedDoor(ctx, c)
-		if s.opened = opened; v != nil {
+		s.opened = opened
+		if v != nil {
 			v.Shut = err
 		}
 		return opened, err

@@ -22,7 +22,9 @@ import (
 func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known) (profile.Facts, error) {
 	f := profile.Facts{Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(e, known).Nodes}
 	s.renewPasswords(ctx)
-	f.Public, f.Database, f.EdgeAddress = profile.PublicAddresses(e, known), profile.DatabaseAddress(e, known), profile.EdgeAddressID(e, known)
+	f.Public = profile.PublicAddresses(e, known)
+	f.Database = profile.DatabaseAddress(e, known)
+	f.EdgeAddress = profile.EdgeAddressID(e, known)
 	f.Own = profile.NodeAddresses(e, known)
 	if o, ok := known.Get(blueprint.ID(blueprint.KindPrivateNetwork, e.Name)); ok {
 		f.Network = o.CloudID

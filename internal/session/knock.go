@@ -57,7 +57,8 @@ func (s *Session) headStart(ctx context.Context) (_ context.Context, stop func()
 		running.Wait()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.knock = nil; k != nil && !k.used && k.opened != nil {
+		s.knock = nil
+		if k != nil && !k.used && k.opened != nil {
 			_ = k.opened.Close()
 		}
 	}

@@ -181,7 +181,8 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 		o := s.API()
 		o.Decorators = append(append(o.Decorators, api.Guard(s.BeforeChange), s.Clock.Watch), more...)
 		c, warnings, err := scaleway.New(ctx, o)
-		if s.Notices(warnings); err != nil {
+		s.Notices(warnings)
+		if err != nil {
 			return nil, err
 		}
 		c.Answers, c.WriteKey, s.cloud = Answers, rescue.Keys{LookupEnv: s.config.LookupEnv}.Write, c

@@ -127,7 +127,8 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 		return nil, err
 	}
 	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
-	if err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory)); r.Amend != nil {
+	err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory))
+	if r.Amend != nil {
 		err = errors.Join(err, r.Amend(v))
 	}
 	if err != nil {

@@ -286,7 +286,8 @@ func TestKeyOfSecretsReadsOnlyThoseOfTheFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.Scaleway.Project, e.Services.Secrets = project, []file.SecretContainer{{Name: "app/session"}, {Name: "mail"}}
-	s, apps := newHouse(t), iam.Needed(e)
+	s := newHouse(t)
+	apps := iam.Needed(e)
 	app := apps[slices.IndexFunc(apps, func(a iam.Application) bool { return a.Name == "staging-secrets" })]
 	key := s.give(app, app.Sets())
 	if got := s.mayAs(key); got != "secrets" {

@@ -44,7 +44,9 @@ func newTerminal(t *testing.T) *terminal {
 		t.Fatal(err)
 	}
 	s := &terminal{T: t, estate: e, access: start(t)}
-	e.Addons.CloudController.Enabled, e.Addons.Storage.Enabled, e.Scaleway.Project = new(true), new(true), s.access.Project
+	e.Addons.CloudController.Enabled = new(true)
+	e.Addons.Storage.Enabled = new(true)
+	e.Scaleway.Project = s.access.Project
 	region, err := url.Parse(s.access.URL)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +65,8 @@ func newTerminal(t *testing.T) *terminal {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.url, s.people = server.URL, iamapi.NewAPI(sdk)
+	s.url = server.URL
+	s.people = iamapi.NewAPI(sdk)
 	return s
 }
 
@@ -75,7 +78,8 @@ func (s *terminal) needs(suffix string) iam.Application {
 func (s *terminal) pipe(script string, more ...string) (string, error) {
 	s.calls.Store(0)
 	cmd := exec.CommandContext(s.Context(), "sh")
-	cmd.Dir, cmd.Stdin = s.TempDir(), strings.NewReader(script)
+	cmd.Dir = s.TempDir()
+	cmd.Stdin = strings.NewReader(script)
 	cmd.Env = append(more, "SCW_ACCESS_KEY="+s.access.AccessKey, "SCW_SECRET_KEY="+s.access.SecretKey, "SCW_API_URL="+s.url,
 		"SCW_DISABLE_CHECK_VERSION=true", "HOME="+cmd.Dir, "PATH="+filepath.Dir(program.Need(s.T, "scw"))+":"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
@@ -153,7 +157,8 @@ func TestScriptKeepsAConditionOfAPolicy(t *testing.T) {
 	if err != nil || len(policies.Policies) != 1 {
 		t.Fatalf("%v, %+v", err, policies)
 	}
-	id, sets := policies.Policies[0].ID, a.Sets()
+	id := policies.Policies[0].ID
+	sets := a.Sets()
 	rule := iamapi.RuleSpecs{PermissionSetNames: &sets, ProjectIDs: &[]string{a.Project}, Condition: "request.ip == '198.51.100.7'"}
 	if _, err := s.people.SetRules(&iamapi.SetRulesRequest{PolicyID: id, Rules: []*iamapi.RuleSpecs{&rule}}); err != nil {
 		t.Fatal(err)
@@ -170,8 +175,12 @@ func TestScriptRenewsKeysAndLeavesOtherEstatesAlone(t *testing.T) {
 	}
 	s := newTerminal(t)
 	a := s.needs("storage")
-	longer, soon, elsewhere := a, a, a
-	longer.Name, longer.Secret, soon.Days = "pre"+a.Name, "pre"+a.Secret, 20
+	longer := a
+	soon := a
+	elsewhere := a
+	longer.Name = "pre" + a.Name
+	longer.Secret = "pre" + a.Secret
+	soon.Days = 20
 	s.gives("new key", false, longer)
 	s.gives("new application", false, soon)
 	s.gives("new key", false, a)

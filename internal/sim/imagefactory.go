@@ -14,7 +14,8 @@ func (r *Region) serveFactory(o Options, region *api.Region) error {
 	if err != nil {
 		return err
 	}
-	r.factory, r.parts = made, append(r.parts, made)
+	r.factory = made
+	r.parts = append(r.parts, made)
 	r.Access.Factory, err = r.serveBeside(o, made)
 	return err
 }

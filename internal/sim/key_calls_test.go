@@ -39,7 +39,8 @@ func (s *house) allKeys() []namedKey {
 		s.t.Fatal(err)
 	}
 	e.Scaleway.Project, e.Store.Exclude = project, []string{"staging-objects"}
-	e.Addons.CloudController.Enabled, e.Addons.Storage.Enabled = new(true), new(true)
+	e.Addons.CloudController.Enabled = new(true)
+	e.Addons.Storage.Enabled = new(true)
 	e.Pools = append(e.Pools, file.Pool{Name: "metal", Count: 1, Type: "EM-A116X-SSD", Metal: &file.Metal{}})
 	var keys []namedKey
 	for _, a := range iam.Needed(e) {
@@ -96,7 +97,8 @@ func compareWithFile(t *testing.T, got string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	have, want := strings.Split(got, "\n"), strings.Split(string(text), "\n")
+	have := strings.Split(got, "\n")
+	want := strings.Split(string(text), "\n")
 	for _, line := range have {
 		if !slices.Contains(want, line) {
 			t.Errorf("%s lacks:  %s", keyCallsFile, line)

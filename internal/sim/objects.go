@@ -47,7 +47,8 @@ func (r *Region) serveBeside(o Options, handler http.Handler) (url string, err e
 		return "", err
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
-	r.parts, r.ports = append(r.parts, server), append(r.ports, listener.Addr().String())
+	r.parts = append(r.parts, server)
+	r.ports = append(r.ports, listener.Addr().String())
 	go func() { _ = server.Serve(listener) }() // ends with Close
 	return "http://" + listener.Addr().String(), nil
 }

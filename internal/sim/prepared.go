@@ -103,7 +103,9 @@ func (p Prepared) seed() (api.Seed, error) {
 	for _, d := range p.Domains {
 		s.Domains = append(s.Domains, api.SeedDomain{Project: p.Project, Domain: d})
 	}
-	s.RegistryTaken, s.Quotas, s.Verified = p.RegistryTaken, p.Quotas, p.Verified
+	s.RegistryTaken = p.RegistryTaken
+	s.Quotas = p.Quotas
+	s.Verified = p.Verified
 	s.Clock, s.Admin = p.Clock, p.Admin
 	if p.Permissions != nil {
 		s.Permissions = &api.Credential{Deny: p.Permissions.Deny, PermissionSets: p.Permissions.Only}

@@ -3,7 +3,8 @@ package store
 import "testing"
 
 func TestAlertRecordHasOneVersionAndGoesWithTheEstate(t *testing.T) {
-	s, ctx := newPlace(t).store(Terms{}), t.Context()
+	s := newPlace(t).store(Terms{})
+	ctx := t.Context()
 	if text, err := s.AlertRecord(ctx, "a.json"); text != nil || err != nil || s.KeepAlertRecord(ctx, "a.json", []byte("[]")) == nil {
 		t.Fatalf("without a bucket: %q, %v", text, err)
 	}

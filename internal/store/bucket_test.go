@@ -214,7 +214,8 @@ func TestTroubleInObjectStorage(t *testing.T) {
 	}
 	// Before the soak tier, the troubles take turns with the calls.
 	for i, name := range slices.Sorted(maps.Keys(troubles)) {
-		trouble, step := troubles[name], tier.Pick(len(troubles), len(troubles), 1)
+		trouble := troubles[name]
+		step := tier.Pick(len(troubles), len(troubles), 1)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for nth, more := 1+i%step, true; more; nth += step {

@@ -29,7 +29,8 @@ func (s *Store) Protected(ctx context.Context) (bool, error) {
 func (s *Store) Protect(ctx context.Context, on bool) error {
 	have, err := s.objects.Client.GetBucketTagging(ctx, s.Name)
 	if err == nil {
-		if have.Remove(protectedKey); on {
+		have.Remove(protectedKey)
+		if on {
 			err = have.Set(protectedKey, "true")
 		}
 	}

@@ -74,7 +74,11 @@ func (s *Store) Journal(ctx context.Context, h *Held, first Entry) *Journal {
 	h.mu.Lock()
 	l := h.lock
 	h.mu.Unlock()
-	first.At, first.Phase, first.Text, first.Version, first.User = now, Begun, l.Command, l.Version, l.Holder.User+"@"+l.Holder.Host
+	first.At = now
+	first.Phase = Begun
+	first.Text = l.Command
+	first.Version = l.Version
+	first.User = l.Holder.User + "@" + l.Holder.Host
 	j.Add(first)
 	beyond := context.WithoutCancel(ctx)
 	j.stopped.Go(func() { repeat(every, j.stop, func() { j.write(beyond) }) })

@@ -144,7 +144,8 @@ func (s *Store) readProof(ctx context.Context, snap *Snapshot) error {
 	if json.Unmarshal(o.body, &p) != nil || p.Key != snap.Key || p.ETag != snap.ETag {
 		return nil
 	}
-	if snap.Bad = p.Bad; !p.Checked.IsZero() {
+	snap.Bad = p.Bad
+	if !p.Checked.IsZero() {
 		snap.Checked, snap.Size, snap.Revision, snap.Keys = &p.Checked, p.Size, p.Revision, p.Keys
 	}
 	return nil

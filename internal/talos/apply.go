@@ -66,7 +66,8 @@ func (c *Cluster) applyMachine(ctx context.Context, a plan.Action, known plan.Kn
 	m := &machineStep{c: c, node: n, config: config, lane: a.Lane}
 	limit := c.limits.Node
 	if n.Metal != nil {
-		m.disk, limit = diskOf(known, n), metalIsSlower*limit
+		m.disk = diskOf(known, n)
+		limit = metalIsSlower * limit
 	}
 	if _, left := c.left.Load(n.Name); left && a.Op == plan.Wait {
 		m.left, limit = true, c.limits.Trial // it runs, so it answers soon or never
@@ -238,7 +239,8 @@ func (m *machineStep) configured(ctx context.Context, s *session) error {
 	if err != nil {
 		return m.tolerate(ctx, err)
 	}
-	if m.tries = have.tried; have.digest != m.config.Digest || have.staged || have.tried {
+	m.tries = have.tried
+	if have.digest != m.config.Digest || have.staged || have.tried {
 		m.differs = true
 		return errStop
 	}

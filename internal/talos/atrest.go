@@ -32,10 +32,12 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 		have, err := config.AtRestOf(s.holding.active)
 		want, unread := config.AtRestOf(wanted.Bytes())
 		if err != nil || unread != nil {
-			o.Broken, o.Remedy = "bastide cannot tell what its API server encrypts in etcd", advice.Say("correct its KubeEtcdEncryptionConfig with talosctl")
+			o.Broken = "bastide cannot tell what its API server encrypts in etcd"
+			o.Remedy = advice.Say("correct its KubeEtcdEncryptionConfig with talosctl")
 		} else {
 			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
-			if judgeAtRest(&o, have, want, servers, c.path); o.Broken == "" && have.Newer(want, c.bundle) {
+			judgeAtRest(&o, have, want, servers, c.path)
+			if o.Broken == "" && have.Newer(want, c.bundle) {
 				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: the change would make them unreadable"
 				o.Remedy = advice.Say("get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it")
 			}

@@ -128,7 +128,8 @@ func annotatePods(ctx context.Context, api *kube.Client, o *kube.Object, note, v
 
 // restart gives the pods of a workload an annotation, and waits until all have it. So a second call restarts nothing.
 func (c *Cluster) restart(ctx context.Context, api *kube.Client, o *kube.Object, note, value string, say func(text string)) error {
-	name, namespace := o.GetName(), o.GetNamespace()
+	name := o.GetName()
+	namespace := o.GetNamespace()
 	if err := annotatePods(ctx, api, o, note, value); err != nil {
 		return err
 	}

@@ -32,7 +32,8 @@ func (b disruptionBudget) mayOpen(p pod, pods []pod, hosts int) bool {
 	if !b.namesPods() && slices.ContainsFunc(siblings, func(s pod) bool { return !b.covers(s) }) {
 		return true // it selects a role, which another pod can take
 	}
-	owner, controller := b.operator(), operatorOf(&p.Pod)
+	owner := b.operator()
+	controller := operatorOf(&p.Pod)
 	if owner != nil && controller != nil && owner.UID == controller.UID && len(siblings) == 0 {
 		return false // a database with a single instance has none to switch to
 	}
@@ -77,6 +78,7 @@ func (p pod) isSibling(other pod) bool {
 	if other.Namespace != p.Namespace || other.Name == p.Name || other.finished() {
 		return false
 	}
-	own, its := metav1.GetControllerOf(&p.Pod), metav1.GetControllerOf(&other.Pod)
+	own := metav1.GetControllerOf(&p.Pod)
+	its := metav1.GetControllerOf(&other.Pod)
 	return own != nil && its != nil && own.Kind == its.Kind && own.Name == its.Name
 }

@@ -45,7 +45,8 @@ func (k *fakeKube) shutBudget(owner []metav1.OwnerReference, key, value string) 
 }
 
 func TestBudgetsThatAnOperatorOpens(t *testing.T) {
-	cnpg, set := ownedBy("postgresql.cnpg.io/v1", "Cluster"), ownedBy("apps/v1", "StatefulSet")
+	cnpg := ownedBy("postgresql.cnpg.io/v1", "Cluster")
+	set := ownedBy("apps/v1", "StatefulSet")
 	const deletion, setting = "kubectl delete poddisruptionbudget", "switch the budget off in the settings of the Cluster db"
 	for name, c := range map[string]struct {
 		pods       []core.Pod
@@ -78,7 +79,8 @@ func TestBudgetsThatAnOperatorOpens(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			refusal, troubles := run.drainable(t.Context(), api, run.nodes, "nothing is done"), run.stuckBudgets(state)
+			refusal := run.drainable(t.Context(), api, run.nodes, "nothing is done")
+			troubles := run.stuckBudgets(state)
 			if c.advice != "" {
 				if outcome.CodeOf(refusal) != outcome.Refused || len(troubles) != 1 {
 					t.Fatalf("refusal %v, doctor %v", refusal, troubles)

@@ -65,7 +65,8 @@ func (c *Cluster) freeDisk(ctx context.Context, node string) (bytes uint64, know
 		for _, m := range mounts.GetMessages() {
 			for _, at := range m.GetStats() {
 				if on := at.GetMountedOn(); at.GetSize() > 0 && (on == "/var/lib/etcd" || on == "/var" && !known) {
-					bytes, known = at.GetAvailable(), true
+					bytes = at.GetAvailable()
+					known = true
 				}
 			}
 		}
@@ -99,7 +100,8 @@ func (c *Cluster) Defragment(ctx context.Context, node string, say func(text str
 	var after EtcdHealth
 	last := "no answer yet"
 	err = c.until(ctx, c.limits.Etcd, func(ctx context.Context) error {
-		if after = c.EtcdHealth(ctx); ctx.Err() != nil {
+		after = c.EtcdHealth(ctx)
+		if ctx.Err() != nil {
 			return nil
 		}
 		if last = lost(before, after, node); last == "" {

@@ -103,7 +103,8 @@ func (c *Cluster) observeNoQuorum(live *plan.Live, d diagnosis.Diagnosis) {
 	case d.Cause == diagnosis.NodesDown: // this plan is what helps
 		o.Why = d.What
 	case d.UpRefuses():
-		o.Broken, o.Remedy = d.What, advice.Say(d.Advice())
+		o.Broken = d.What
+		o.Remedy = advice.Say(d.Advice())
 	}
 	live.Steps[id] = o
 }

@@ -82,7 +82,8 @@ func TestDrainWaitsForANamespaceThatIsDeleted(t *testing.T) {
 // Only a kubelet reports the end of a pod, also of one that the user deleted as bastide advised.
 func TestDrainOfANodeThatDies(t *testing.T) {
 	bare := readyPod("bare", "", "web-1")
-	bare.OwnerReferences, bare.DeletionTimestamp = nil, new(metav1.Now())
+	bare.OwnerReferences = nil
+	bare.DeletionTimestamp = new(metav1.Now())
 	k := newKube(t, bare)
 	k.before = func(*http.Request) {
 		if len(k.said) > 0 {
@@ -100,7 +101,8 @@ func TestDrainSaysWhatHoldsIt(t *testing.T) {
 		says  []string
 	}{
 		"a finalizer": {func(k *fakeKube) {
-			k.pods[0].DeletionTimestamp, k.pods[0].Finalizers = new(metav1.Now()), []string{"example.org/backup"}
+			k.pods[0].DeletionTimestamp = new(metav1.Now())
+			k.pods[0].Finalizers = []string{"example.org/backup"}
 		}, []string{"shop/db-0", "finalizer example.org/backup"}},
 		"a container that does not stop": {func(k *fakeKube) {
 			k.pods[0].DeletionTimestamp = new(metav1.Now())
@@ -118,7 +120,8 @@ func TestDrainSaysWhatHoldsIt(t *testing.T) {
 			k := newKube(t, readyPod("db-0", "StatefulSet", "web-1"))
 			c.cause(k)
 			text := fmt.Sprint(k.remove(instant, "web-1"))
-			if wantWords(t, text, c.says...); strings.Contains(text, "bastide up") {
+			wantWords(t, text, c.says...)
+			if strings.Contains(text, "bastide up") {
 				t.Errorf("the advice names a command that was not run: %s", text)
 			}
 		})

@@ -112,7 +112,8 @@ func (c *Cluster) resumeEdge(ctx context.Context, node string, say func(text str
 func (c *Cluster) surveyedTTL(node string) (ttl time.Duration, has bool) {
 	for _, step := range c.edge.records {
 		have, _ := c.lastCloud().Steps[step.ID].Spec.(blueprint.DNSRecord)
-		ttl, has = max(ttl, time.Duration(have.TTL)*time.Second), has || slices.Contains(have.Values, c.at().Nodes[node].String())
+		ttl = max(ttl, time.Duration(have.TTL)*time.Second)
+		has = has || slices.Contains(have.Values, c.at().Nodes[node].String())
 		if len(have.Values) > 0 && have.TTL == 0 { // its records differ
 			ttl = max(ttl, time.Duration(step.Spec.(blueprint.DNSRecord).TTL)*time.Second)
 		}
@@ -165,7 +166,8 @@ func (c *Cluster) edgeStates(ctx context.Context, strict bool) (func(node string
 		s := edgeState{why: k.Why, ready: k.Ready, coming: k.Ready || k.cordonedHere()}
 		own := slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool { return p.Spec.NodeName != k.Name })
 		if k.Ready && c.estate.Edge.Serves() && (strict || len(pods) > 0) && !slices.ContainsFunc(own, servingPod) {
-			if s.why = "it has no ready pod of the proxy"; len(own) > 0 {
+			s.why = "it has no ready pod of the proxy"
+			if len(own) > 0 {
 				s.why = and(s.why, reason.OfPods(ctx, api, own))
 			}
 		}
@@ -227,7 +229,8 @@ func (a *Absence) tryLeaveDNS(ctx context.Context) (ttl time.Duration, waiting s
 	if c.edge.isAway(a.node) {
 		return 0, a.node + " has another change first", nil
 	}
-	own, others := edgeState{}, []netip.Addr(nil)
+	own := edgeState{}
+	others := []netip.Addr(nil)
 	if of, err := c.edgeStates(ctx, false); err == nil { // otherwise the records decide: this change may repair the API
 		own = of(a.node)
 		for _, node := range c.edge.nodes() {
@@ -253,7 +256,8 @@ func (a *Absence) tryLeaveDNS(ctx context.Context) (ttl time.Duration, waiting s
 	}
 	a.useless = own.ready && own.why != ""
 	a.begin()
-	if ttl, err = c.edge.Point(ctx, c.edge.records, others, c.at().Nodes[a.node]); own.why != "" {
+	ttl, err = c.edge.Point(ctx, c.edge.records, others, c.at().Nodes[a.node])
+	if own.why != "" {
 		ttl = 0 // it has nothing to lose
 	}
 	return ttl, "", err
@@ -296,11 +300,13 @@ func (a *Absence) enterDNS(ctx context.Context, wait bool) error {
 
 // awaitService waits until nodes have served for a moment. Pods look ready until a new kubelet has reported them.
 func (c *Cluster) awaitService(ctx context.Context, nodes []string, strict bool, say func(text string)) error {
-	why, failed := "it has not served for long", time.Now()
+	why := "it has not served for long"
+	failed := time.Now()
 	return c.until(ctx, c.limits.Drain, func(ctx context.Context) error {
 		of, err := c.edgeStates(ctx, strict)
 		if err != nil {
-			why, failed = "Kubernetes API: "+err.Error(), time.Now()
+			why = "Kubernetes API: " + err.Error()
+			failed = time.Now()
 			return nil
 		}
 		i := slices.IndexFunc(nodes, func(node string) bool { return of(node).why != "" })
@@ -310,7 +316,8 @@ func (c *Cluster) awaitService(ctx context.Context, nodes []string, strict bool,
 		case i < 0:
 			return nil
 		}
-		why, failed = nodes[i]+": "+of(nodes[i]).why, time.Now()
+		why = nodes[i] + ": " + of(nodes[i]).why
+		failed = time.Now()
 		say("waiting until it serves the edge; " + why)
 		return nil
 	}, func(after time.Duration) error {

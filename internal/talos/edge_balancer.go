@@ -85,7 +85,8 @@ func (a *Absence) leaveBalancer(ctx context.Context) error {
 			a.say("leaving the edge's load balancer")
 			err = a.awaitBalancer(ctx, func(_, has bool) bool { return !has }, k)
 		}
-		if a.begin(); err != nil {
+		a.begin()
+		if err != nil {
 			return err
 		}
 		return errStop

@@ -39,10 +39,13 @@ func newPublicEdge(t *testing.T, names ...string) *publicEdge {
 	node := e.nodes[0]
 	e.nodes = nil
 	for i, name := range names {
-		node.Name, e.at[name] = name, netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})
+		node.Name = name
+		e.at[name] = netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})
 		p := readyPod("edge-"+name, "DaemonSet", name)
 		p.Labels = revisionLabel(1)
-		e.nodes, e.pods, e.listed = append(e.nodes, node), append(e.pods, p), append(e.listed, e.at[name])
+		e.nodes = append(e.nodes, node)
+		e.pods = append(e.pods, p)
+		e.listed = append(e.listed, e.at[name])
 	}
 	return e
 }
@@ -57,7 +60,8 @@ func (e *publicEdge) revise(n int64, works bool) {
 		apps.ControllerRevisionList{Items: []apps.ControllerRevision{{ObjectMeta: metav1.ObjectMeta{Labels: revisionLabel(n)}, Revision: n}}})
 	e.successor = func(old core.Pod) []core.Pod {
 		p := readyPod(old.Name, "DaemonSet", old.Spec.NodeName)
-		if p.Labels = revisionLabel(n); !works {
+		p.Labels = revisionLabel(n)
+		if !works {
 			p.Status.Conditions = nil
 		}
 		return []core.Pod{p}
@@ -66,7 +70,8 @@ func (e *publicEdge) revise(n int64, works bool) {
 
 func (e *publicEdge) Point(_ context.Context, _ []blueprint.Step, in []netip.Addr, out netip.Addr) (time.Duration, error) {
 	rest := slices.DeleteFunc(slices.Concat(e.listed, in), func(a netip.Addr) bool { return a == out })
-	if slices.SortFunc(rest, netip.Addr.Compare); len(rest) > 0 {
+	slices.SortFunc(rest, netip.Addr.Compare)
+	if len(rest) > 0 {
 		e.listed = slices.Compact(rest)
 	}
 	return 0, nil
@@ -93,7 +98,10 @@ func (e *publicEdge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // cluster is a new run of bastide that makes its own clients of the API.
 func (e *publicEdge) cluster(patience time.Duration) *Cluster {
 	c, _ := e.run(patience, e.names...)
-	c.bundle, c.limits.Ready, c.limits.Steady, c.addresses.Nodes = talostest.Bundle(e.t), patience, 0, e.at
+	c.bundle = talostest.Bundle(e.t)
+	c.limits.Ready = patience
+	c.limits.Steady = 0
+	c.addresses.Nodes = e.at
 	c.estate.Network.Mode, c.estate.Edge.Hosts = estate.ModePublic, []estate.EdgeHost{{Name: "app.example.org"}}
 	record := blueprint.DNSRecord{Nodes: e.names}
 	for _, name := range e.names {
@@ -170,7 +178,8 @@ func TestANodeReturnsToDNSOnlyWithItsCilium(t *testing.T) {
 	}
 	ready := agent.Status.Conditions
 	agent.Status.Conditions, e.listed = nil, e.listed[1:]
-	if wantWords(t, fmt.Sprint(resume(instant)), "its agent of Cilium is not ready"); len(e.listed) != 1 {
+	wantWords(t, fmt.Sprint(resume(instant)), "its agent of Cilium is not ready")
+	if len(e.listed) != 1 {
 		t.Errorf("in DNS: %v", e.listed)
 	}
 	agent.Status.Conditions = ready

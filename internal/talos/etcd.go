@@ -302,7 +302,8 @@ func (s *session) etcdStatus(ctx context.Context, out *EtcdNode) error {
 	for _, m := range st.GetMessages() {
 		v := m.GetMemberStatus()
 		out.MemberID, out.Learner = v.GetMemberId(), v.GetIsLearner()
-		out.DBSize, out.DBInUse = v.GetDbSize(), v.GetDbSizeInUse()
+		out.DBSize = v.GetDbSize()
+		out.DBInUse = v.GetDbSizeInUse()
 		out.Errors, out.told = splitAlarms(v.GetErrors())
 		out.Leader = v.GetLeader() == v.GetMemberId() && v.GetLeader() != 0
 		if out.lost = v.GetLeader() == 0; out.lost {

@@ -197,7 +197,9 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 	}
 	n.did("ApplyConfiguration %s in %s", in.Mode, n.state)
 	if in.Mode == machine.ApplyConfigurationRequest_STAGED {
-		n.stored, n.tries, n.unsaid = in.Data, 0, false
+		n.stored = in.Data
+		n.tries = 0
+		n.unsaid = false
 		return answer, nil
 	}
 	old := n.active
@@ -212,7 +214,9 @@ func (n *fakeNode) ApplyConfiguration(_ context.Context, in *machine.ApplyConfig
 		n.tries++
 		return answer, nil
 	}
-	n.stored, n.tries, n.unsaid = in.Data, 0, false
+	n.stored = in.Data
+	n.tries = 0
+	n.unsaid = false
 	switch {
 	case n.state == Maintenance:
 		n.configure()

@@ -33,15 +33,18 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	if why == "" {
 		return
 	}
-	id, spec := c.stepOf(blueprint.KindEtcdAlarm), blueprint.EtcdAlarm{Raised: strings.Join(h.alarms(), " ")}
+	id := c.stepOf(blueprint.KindEtcdAlarm)
+	spec := blueprint.EtcdAlarm{Raised: strings.Join(h.alarms(), " ")}
 	// The step names no size: that changes, and a plan that changes is asked for again.
 	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared"}
 	if !c.clearable(h) {
-		o.Broken, o.Remedy = why, advice.Say(do)
+		o.Broken = why
+		o.Remedy = advice.Say(do)
 	}
 	needsAll := false
 	for _, n := range c.toEnlarge(h) {
-		o.Cost, needsAll = plan.Reboot, needsAll || h.canPause(n.Node) != ""
+		o.Cost = plan.Reboot
+		needsAll = needsAll || h.canPause(n.Node) != ""
 		o.Detail = append(o.Detail, fmt.Sprintf("%s reboots with a quota of %s and no other change; it cannot be drained first", n.Node, estate.Size(c.wantedQuota(n))))
 	}
 	for _, n := range c.controlPlaneNodes() {
@@ -56,7 +59,8 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 // observeSmallQuota refuses to lower the quota below what the database needs.
 func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 	for _, s := range seen.sights {
-		n, id := seen.health.of(s.node.Name), blueprint.ID(blueprint.KindMachine, s.node.Name)
+		n := seen.health.of(s.node.Name)
+		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 		o, observed := live.Steps[id]
 		if n.MemberID == 0 || s.node.Frozen || !observed || o.Broken != "" {
 			continue
@@ -234,7 +238,8 @@ func (c *Cluster) enlarge(ctx context.Context, name string) error {
 
 // votesAgain waits until a node has rebooted, and etcd has the voters that it had before.
 func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, before EtcdHealth) error {
-	rebooted, last := c.rebooted(n, boot), "no answer yet"
+	rebooted := c.rebooted(n, boot)
+	last := "no answer yet"
 	return c.until(ctx, c.limits.Reboot, func(ctx context.Context) error {
 		why := rebooted(ctx)
 		if why == "" {

@@ -116,7 +116,8 @@ func (u *upgrade) awaitInstaller(ctx context.Context, s *session) error {
 		if err == nil {
 			_, err = stream.Recv()
 		}
-		if last = err; !installing(err) && !ambiguous(err) {
+		last = err
+		if !installing(err) && !ambiguous(err) {
 			return errStop
 		}
 		u.say("waiting for the installer of an earlier run")

@@ -41,7 +41,8 @@ func TestWhatAFailedInstallerLeft(t *testing.T) {
 func (s *scene) runsOld(version string) {
 	for _, id := range controlPlane {
 		s.farm.with(strings.TrimPrefix(id, "machine/"), func(n *fakeNode) {
-			n.version, n.active = version, talostest.WithoutDisk(s.t, n.active)
+			n.version = version
+			n.active = talostest.WithoutDisk(s.t, n.active)
 			n.stored = n.active
 		})
 	}

@@ -70,7 +70,10 @@ func (w witness) says(t *testing.T, what, platform string, text []byte, complain
 func everyKindOfNode(t *testing.T, version, mode string) (*estate.Estate, []config.Rendered) {
 	t.Helper()
 	e := talostest.Estate(t)
-	e.Talos.Version, e.Network.Mode, e.ControlPlane.Count, e.Pools[0].Count = version, mode, 1, 1
+	e.Talos.Version = version
+	e.Network.Mode = mode
+	e.ControlPlane.Count = 1
+	e.Pools[0].Count = 1
 	e.Admin.CIDRs = []estate.Prefix{talostest.Prefix("198.51.100.7/32")}
 	disk := e.Pools[0].Disk
 	e.Pools = append(e.Pools, estate.Pool{Name: "data", Count: 1, Type: "PLAY2-MICRO", Disk: disk, Ephemeral: &disk},

@@ -175,7 +175,8 @@ func (k *fakeKube) evict(e policy.Eviction) string {
 	if k.evicted = append(k.evicted, string(old.UID)); len(k.evicted) > 20 {
 		k.t.Fatalf("the evictions do not end: %v", k.evicted)
 	}
-	if k.pods = slices.Delete(k.pods, i, i+1); k.successor != nil {
+	k.pods = slices.Delete(k.pods, i, i+1)
+	if k.successor != nil {
 		old.UID += "+"
 		k.pods = append(k.pods, k.successor(old)...)
 	}
@@ -191,7 +192,8 @@ func (k *fakeKube) configMap(r *http.Request) string {
 	}
 	if r.Method != http.MethodGet {
 		for key, value := range bodyOf[struct{ Data map[string]*string }](k.t, r).Data {
-			if delete(k.moved, key); value != nil {
+			delete(k.moved, key)
+			if value != nil {
 				k.moved[key] = *value
 			}
 		}

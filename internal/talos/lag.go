@@ -26,7 +26,8 @@ func (c *Cluster) Lag() (l Lag) {
 			continue
 		}
 		behind, ahead, differs := c.lagOf(s)
-		l.Talos, l.Kubernetes = l.Talos || config.Earlier(s.runs.talos, c.estate.Talos.Version), l.Kubernetes || behind
+		l.Talos = l.Talos || config.Earlier(s.runs.talos, c.estate.Talos.Version)
+		l.Kubernetes = l.Kubernetes || behind
 		want := c.wantedSchematic(s.node, s.runs.schematic)
 		switch {
 		case ahead || config.Earlier(c.estate.Talos.Version, s.runs.talos):
@@ -87,7 +88,8 @@ func (c *Cluster) lagOf(s sight) (behind, ahead, differs bool) {
 		return false, false, true
 	}
 	for program, image := range wanted.Images() {
-		behind, ahead = behind || config.Earlier(have[program], image), ahead || config.Earlier(image, have[program])
+		behind = behind || config.Earlier(have[program], image)
+		ahead = ahead || config.Earlier(image, have[program])
 	}
 	only, err := wanted.OnlyVersions(s.texts.active)
 	return behind, ahead, err != nil || !only

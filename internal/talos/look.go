@@ -73,7 +73,8 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	sights := c.lookAt(ctx, cloud)
 	etcd.Wait()
 	first := c.ControlPlane(cloud, health)
-	led, silent := first.Has(diagnosis.Voting), first.In(diagnosis.Silent)
+	led := first.Has(diagnosis.Voting)
+	silent := first.In(diagnosis.Silent)
 	if slices.ContainsFunc(sights, func(s sight) bool {
 		return s.looks > 1 || slices.Contains(silent, s.node.Name) && (s.contact.state == Ours || s.contact.state == Maintenance)
 	}) {
@@ -231,7 +232,8 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 	if s.node.Role == estate.RoleControlPlane {
 		all.Go(func() { server = session.apiServer(ctx, s.node) })
 	}
-	if s.checked = nil; c.checks && s.node.Metal == nil { // the checks of Elastic Metal depend on its configuration
+	s.checked = nil
+	if c.checks && s.node.Metal == nil { // the checks of Elastic Metal depend on its configuration
 		s.checked = &checked{}
 		session.readBeyondSight(ctx, s.checked)
 	}
@@ -239,7 +241,10 @@ func (c *Cluster) look(ctx context.Context, s *sight) {
 		s.err = cmp.Or(stageErr, runsErr)
 	}
 	if got := s.checked; got != nil {
-		got.version, got.schematic, got.texts = answerOf(s.runs.talos, s.err), answerOf(s.runs.schematic, s.err), answerOf(s.texts, s.err)
+		got.version = answerOf(s.runs.talos, s.err)
+		got.schematic = answerOf(s.runs.schematic, s.err)
+		got.texts = answerOf(s.texts, s.err)
 	}
-	s.texts, s.stage = s.texts.settled(), s.stage.unless(server)
+	s.texts = s.texts.settled()
+	s.stage = s.stage.unless(server)
 }

@@ -99,7 +99,8 @@ lost: the data in hostPath volumes of shop/agent (/var/lib/agent), shop/web (/va
 lost: the data in emptyDir volumes of shop/agent (queue), shop/web (cache)` + ofPods + `
 lost, because the file does not set it: annotation rack, label disk=fast, label node-role.kubernetes.io/worker=, taint gpu:NoSchedule`,
 	} {
-		if h.fate = f; "\n"+strings.Join(h.losses(), "\n") != want {
+		h.fate = f
+		if "\n"+strings.Join(h.losses(), "\n") != want {
 			t.Errorf("got\n%s\nwant%s", strings.Join(h.losses(), "\n"), want)
 		}
 	}

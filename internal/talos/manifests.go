@@ -128,7 +128,8 @@ func (c *Cluster) source() estate.Node {
 // renew brings Talos's own objects and those of some manifests of patches up to date, and waits until
 // Talos's programs run.
 func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
-	n, again := c.source(), "run the command again"
+	n := c.source()
+	again := "run the command again"
 	var objects []manifested
 	var last error
 	if err := c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
@@ -247,7 +248,8 @@ func (c *Cluster) renewOne(ctx context.Context, api *kube.Client, o manifested) 
 	}, func(time.Duration) error { return last }); err != nil {
 		return err
 	}
-	if c.kept = append(c.kept, r.kept...); r.Changes {
+	c.kept = append(c.kept, r.kept...)
+	if r.Changes {
 		c.note(o.String(), "changed")
 	}
 	if !r.runs || !o.own || len(imagesIn(o.Object)) == 0 {

@@ -131,7 +131,9 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 	if !whole {
 		m = c.readManifests(ctx, len(coming) == 0, upgrading(g))
 	}
-	behind, kept, unread := m.behind, m.kept, m.unread
+	behind := m.behind
+	kept := m.kept
+	unread := m.unread
 	c.due = union(m.noted, coming)
 	switch {
 	case len(c.due) > 0:
@@ -145,7 +147,8 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 	case unread != nil: // applying looks again
 		behind = []string{"they could not be compared: " + c.clean(unread).Error()}
 	case len(behind) == 0:
-		live.Pending, c.kept = append(live.Pending, kept...), kept
+		live.Pending = append(live.Pending, kept...)
+		c.kept = kept
 		return
 	}
 	id := g.Finish(blueprint.Manifests{State: "current"})
@@ -186,7 +189,9 @@ func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole b
 	if !whole {
 		objects = slices.DeleteFunc(objects, func(o manifested) bool { return len(imagesIn(o.Object)) == 0 })
 	}
-	lines, stay, unread := make([]string, len(objects)), make([][]string, len(objects)), make([]error, len(objects))
+	lines := make([]string, len(objects))
+	stay := make([][]string, len(objects))
+	unread := make([]error, len(objects))
 	each(len(objects), atOnce, func(i int) {
 		if !whole {
 			if lines[i], unread[i] = otherImage(ctx, api, objects[i]); lines[i] == "" {
@@ -194,7 +199,8 @@ func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole b
 			}
 		}
 		r, err := c.renewalOf(ctx, api, objects[i])
-		switch stay[i], unread[i] = r.kept, err; {
+		stay[i], unread[i] = r.kept, err
+		switch {
 		case whole && r.Changes:
 			lines[i] = objects[i].String()
 		case len(r.kept) > 0 && !r.Changes: // an upgrade would not help
@@ -209,7 +215,8 @@ func otherImage(ctx context.Context, api *kube.Client, o manifested) (string, er
 	if err != nil || have == nil || !talosOwner.Owns(have) {
 		return "", err
 	}
-	runs, wanted := imagesIn(have), imagesIn(o.Object)
+	runs := imagesIn(have)
+	wanted := imagesIn(o.Object)
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if runs[name] != "" && runs[name] != wanted[name] {
 			return fmt.Sprintf("%s runs %s, and Talos's manifest has %s", o, runs[name], wanted[name]), nil

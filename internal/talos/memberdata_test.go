@@ -44,7 +44,8 @@ func (n *fakeNode) Mounts(context.Context, *emptypb.Empty) (*machine.MountsRespo
 
 func TestMemberData(t *testing.T) {
 	t.Parallel()
-	served, onDisk := strings.Repeat("s", 1024+32), strings.Repeat("d", 512)
+	served := strings.Repeat("s", 1024+32)
+	onDisk := strings.Repeat("d", 512)
 	s := newScene(t).up()
 	s.cluster.limits.Call, s.cluster.limits.Send = time.Hour, time.Hour
 	const node = "staging-cp-3"
@@ -63,7 +64,10 @@ func TestMemberData(t *testing.T) {
 		{name: "it has left", state: "Finished", noFiles: true, reason: ErrNoData.Error()},
 	} {
 		s.farm.with(node, func(n *fakeNode) {
-			if n.etcd, n.data, n.cluster = test.state, test.data, cluster; test.noFiles {
+			n.etcd = test.state
+			n.data = test.data
+			n.cluster = cluster
+			if test.noFiles {
 				n.cluster = ""
 			}
 		})
@@ -86,8 +90,10 @@ func TestMemberData(t *testing.T) {
 // A survivor that restarted never answers. A command that is patient with nodes does not wait for it.
 func TestNobodyWaitsForMembersThatAreTooFew(t *testing.T) {
 	t.Parallel()
-	silent, booting := EtcdNode{Service: service{state: "Running"}.String(), stale: true}, EtcdNode{Service: service{state: "Waiting"}.String()}
-	gone, empty := EtcdNode{}, EtcdNode{Service: service{state: "Preparing"}.String(), empty: true}
+	silent := EtcdNode{Service: service{state: "Running"}.String(), stale: true}
+	booting := EtcdNode{Service: service{state: "Waiting"}.String()}
+	gone := EtcdNode{}
+	empty := EtcdNode{Service: service{state: "Preparing"}.String(), empty: true}
 	c := &Cluster{} // gives them no time at all
 	for name, test := range map[string]struct {
 		nodes []EtcdNode

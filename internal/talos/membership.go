@@ -41,7 +41,9 @@ func membership(nodes []EtcdNode, at map[string]netip.Addr) (quorum.Members, str
 		n, owned := owners[m.ID]
 		switch {
 		case owned && n.MemberID == m.ID:
-			q.Healthy, q.Leader, q.Note = n.Problem == "", n.Leader, n.Problem
+			q.Healthy = n.Problem == ""
+			q.Leader = n.Leader
+			q.Note = n.Problem
 		case owned:
 			q.Note = n.Problem
 		case m.Name == "":

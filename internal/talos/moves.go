@@ -91,7 +91,8 @@ func (m *moves) read(ctx context.Context, api *kube.Client) (map[string]move, er
 	if err := api.Get(ctx, movesURI+"/"+movesName, &stored); err != nil && !apierrors.IsNotFound(err) {
 		return nil, err
 	}
-	if m.loaded = true; m.notes == nil {
+	m.loaded = true
+	if m.notes == nil {
 		m.notes = map[string]move{}
 	}
 	for node, text := range stored.Data {

@@ -13,7 +13,8 @@ import (
 
 func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 	health := seen.health
-	bootstrap, members := c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers)
+	bootstrap := c.stepOf(blueprint.KindEtcdBootstrap)
+	members := c.stepOf(blueprint.KindEtcdMembers)
 	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true, Spec: blueprint.EtcdBootstrap{Done: true}}
 	if health.Divided != "" {
 		live.Steps[members] = plan.Observed{Step: members, Status: "divided", Broken: "there are " + health.Divided,
@@ -34,7 +35,8 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 	voters := slices.DeleteFunc(health.Voters(), func(name string) bool { _, stays := c.node(name); return !stays })
 	o := plan.Observed{Step: members, Status: "healthy", Settled: true, Spec: blueprint.EtcdMembers{Voters: voters}}
 	if missing := c.missing(health, voters); len(missing) > 0 || health.Split != "" {
-		o.Settled, o.Status = false, "not healthy: "+strings.ReplaceAll(health.Describe(), "\n", "; ")
+		o.Settled = false
+		o.Status = "not healthy: " + strings.ReplaceAll(health.Describe(), "\n", "; ")
 	}
 	live.Steps[members] = o
 }

@@ -103,22 +103,26 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 			text, err = wanted.TextFor(s.runs.talos, s.holding.active)
 		}
 		if err != nil {
-			o.Broken, o.Remedy = err.Error(), advice.Say(c.upgradeFirst(s))
+			o.Broken = err.Error()
+			o.Remedy = advice.Say(c.upgradeFirst(s))
 			live.Steps[id] = o
 			continue
 		}
 		change, err := config.Compare(s.holding.active, text, wanted.Filled(s.holding.active)...)
-		if o.Detail = change.Lines; err != nil {
+		o.Detail = change.Lines
+		if err != nil {
 			o.Detail = []string{"cannot show the difference: " + c.clean(err).Error()}
 		}
 		for _, k := range change.Conflicts {
 			undoes := k.TakesBack() && (anyAsWanted(g, sights) || etcd.blank())
 			if etcd.Bootstrapped() && (k.Upgrade() || s.node.Role == estate.RoleControlPlane && !undoes) {
-				o.Broken, o.Remedy = k.Reason(), advice.Say(k.Remedy(c.path))
+				o.Broken = k.Reason()
+				o.Remedy = advice.Say(k.Remedy(c.path))
 				break
 			}
 		}
-		if o.Cost = cmp.Or(costs[change.Mode], plan.Restart); change.Idle {
+		o.Cost = cmp.Or(costs[change.Mode], plan.Restart)
+		if change.Idle {
 			o.Detail = append(o.Detail, "no restart: it takes effect at the node's next upgrade")
 		}
 		if change.Firewall {

@@ -49,7 +49,8 @@ func TestNodesThatAPlanDrains(t *testing.T) {
 	for node, a := range map[string]plan.Action{"reboots": {Op: plan.Update, Disruption: plan.Reboot}, "restarts": {Op: plan.Update, Disruption: plan.Restart},
 		"dead": {Op: plan.Delete, Disruption: plan.Drain}, "leaves": {Op: plan.Delete, Disruption: plan.Drain}} {
 		a.Step.Node, a.Step.Kind = node, map[plan.Op]blueprint.Kind{plan.Update: blueprint.KindMachine, plan.Delete: blueprint.KindRemovedNode}[a.Op]
-		p.Actions, c.observed.known = append(p.Actions, a), append(c.observed.known, KubernetesNode{Name: node, Ready: node != "dead"})
+		p.Actions = append(p.Actions, a)
+		c.observed.known = append(c.observed.known, KubernetesNode{Name: node, Ready: node != "dead"})
 	}
 	if got := c.emptiedBy(p); !maps.Equal(got, map[string]int{"reboots": 3, "leaves": 4}) {
 		t.Errorf("drained: %v", got)
@@ -91,7 +92,9 @@ func TestAPlanNamesExtensionsAndKernelArguments(t *testing.T) {
 		n.disks = func() []resource.Resource {
 			e := runtime.NewExtensionStatus(runtime.NamespaceName, "0")
 			m := &e.TypedSpec().Metadata
-			m.Name, m.Version, m.ExtraInfo = "schematic", old.SchematicID(), string(old.Schematic())
+			m.Name = "schematic"
+			m.Version = old.SchematicID()
+			m.ExtraInfo = string(old.Schematic())
 			return []resource.Resource{e}
 		}
 	})

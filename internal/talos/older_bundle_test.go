@@ -26,7 +26,8 @@ func TestAnOlderBundleDoesNotUndoTheKeyForSecrets(t *testing.T) {
 		if why := broken(next); why != "" {
 			t.Fatalf("the stage %q is refused: %s", next.Stage(), why)
 		}
-		if s.must(controlPlane...); next.Stage() == vault.Finish {
+		s.must(controlPlane...)
+		if next.Stage() == vault.Finish {
 			middle = next
 		}
 		if next.Stage() == vault.Settled {

@@ -166,7 +166,8 @@ func (c *Cluster) vacate(ctx context.Context, o outage) (*vacation, error) {
 		err = c.awaitTurn(ctx, api, k, o.say)
 	}
 	if err == nil && !alone {
-		v.before, err = k, c.empty(ctx, api, k, o.say)
+		v.before = k
+		err = c.empty(ctx, api, k, o.say)
 	}
 	if err != nil {
 		api.Close()

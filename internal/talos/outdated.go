@@ -50,7 +50,9 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 		}
 	})
 	all.Wait()
-	out.schematic, out.extensions, out.kernelArgs = image.schematic, image.extensions, image.kernelArgs
+	out.schematic = image.schematic
+	out.extensions = image.extensions
+	out.kernelArgs = image.kernelArgs
 	return out, cmp.Or(first, second, third)
 }
 
@@ -139,7 +141,8 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 		Extensions: strings.Join(have.Extensions, ", "), KernelArgs: strings.Join(have.KernelArgs, " ")}
 	defer func() { o.Detail = append(have.until(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
 	if !config.Upgrades(s.runs.talos) {
-		o.Broken, o.Remedy = "bastide upgrades nodes from Talos 1.13 on", advice.Say(c.byHand(s))
+		o.Broken = "bastide upgrades nodes from Talos 1.13 on"
+		o.Remedy = advice.Say(c.byHand(s))
 		return
 	}
 	i := slices.IndexFunc(known, func(k KubernetesNode) bool { return k.Name == s.node.Name })
@@ -148,7 +151,8 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 	}
 	image, err := config.InstallerFor(c.estate, s.node, want.Version)
 	if err == nil && known[i].attempt().wentBack(image, s.runs.boot) {
-		o.Broken, o.Remedy = "it was upgraded to this image and went back to its old system", advice.Say(c.tryAgain(s.node.Name))
+		o.Broken = "it was upgraded to this image and went back to its old system"
+		o.Remedy = advice.Say(c.tryAgain(s.node.Name))
 	}
 }
 

@@ -165,7 +165,8 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 			lack, err := now.lacks(ctx, m.workload, want, r.leaving)
 			limited := tenants.limited(m.Namespace)
 			if err != nil && limited { // a tenant can name any owner in its pods, also one that cannot be read
-				lack, err = shortage{why: m.String() + " could not be read"}, nil
+				lack = shortage{why: m.String() + " could not be read"}
+				err = nil
 			}
 			switch {
 			case err != nil:

@@ -76,7 +76,8 @@ func TestWhatHoldsTheNextNode(t *testing.T) {
 			if c.before != nil {
 				c.before(k)
 			}
-			if k.killedAfterDrain(); c.after != nil {
+			k.killedAfterDrain()
+			if c.after != nil {
 				c.after(k)
 			}
 			err := k.turn()
@@ -108,7 +109,8 @@ func TestPinnedPodsAreAwaitedWhenTheirNodeIsBack(t *testing.T) {
 // The pods of a killed run may need the node that it left cordoned.
 func TestTheNextNodeEndsALeftCordon(t *testing.T) {
 	k := newKube(t)
-	if k.killedAfterDrain(); !k.nodes[0].Spec.Unschedulable {
+	k.killedAfterDrain()
+	if !k.nodes[0].Spec.Unschedulable {
 		t.Fatal("the drain did not cordon")
 	}
 	if err := k.turn(); err != nil || k.nodes[0].Spec.Unschedulable {
@@ -137,7 +139,8 @@ func TestPodsOfARolloutHaveOneWorkload(t *testing.T) {
 func TestHealthChecksHoldTheNextNode(t *testing.T) {
 	const ceph = `{"metadata":{"name":"%s","namespace":"rook"},"spec":{"mons":3,"key":"Zr8"},"status":{"mons":2,"ceph":{"health":%q},
 		"conditions":[{"type":"Ready","status":"False","message":"12 groups are degraded"}]}}`
-	good, bad := fmt.Sprintf(ceph, "a", "HEALTH_OK"), fmt.Sprintf(ceph, "b", "HEALTH_WARN")
+	good := fmt.Sprintf(ceph, "a", "HEALTH_OK")
+	bad := fmt.Sprintf(ceph, "b", "HEALTH_WARN")
 	for name, c := range map[string]struct {
 		kind, expr, items string
 		holds             []string // nil if the node may go

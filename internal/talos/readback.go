@@ -68,9 +68,11 @@ func (s *session) configurations(ctx context.Context) (texts, error) {
 		}
 		switch r.Metadata().ID() {
 		case configres.ActiveID:
-			t.active, active = text, r.Metadata()
+			t.active = text
+			active = r.Metadata()
 		case configres.PersistentID:
-			t.persisted, persisted = text, r.Metadata()
+			t.persisted = text
+			persisted = r.Metadata()
 		}
 	}
 	if t.active == nil {

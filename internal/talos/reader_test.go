@@ -77,7 +77,8 @@ func TestReader(t *testing.T) {
 	t.Parallel()
 	const first = "machine/staging-cp-1"
 	s := newScene(t).up()
-	before, base := len(s.farm.changes()), *s.estate
+	before := len(s.farm.changes())
+	base := *s.estate
 	expect := func(when string, want map[string]plan.Op) map[string]plan.Action {
 		t.Helper()
 		got := s.planned()

@@ -55,7 +55,8 @@ func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, 
 		if !repairs {
 			h, err = c.checkQuorum(ctx, n, config.WithReboot)
 		}
-		if detail = strings.Split(strings.TrimSpace(h.Picture()), "\n"); err != nil || repairs {
+		detail = strings.Split(strings.TrimSpace(h.Picture()), "\n")
+		if err != nil || repairs {
 			return detail, err
 		}
 	}

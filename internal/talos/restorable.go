@@ -33,7 +33,8 @@ func (c *Cluster) reads(node, talos, image string) error {
 	do := "upgrade Talos first, or write the later version into the file if the nodes do not exist yet"
 	if image != "" {
 		name, _, _ := strings.Cut(image, "@")
-		etcd, with = "v"+strings.TrimPrefix(name[strings.LastIndexByte(name, ':')+1:], "v"), "the image of a patch"
+		etcd = "v" + strings.TrimPrefix(name[strings.LastIndexByte(name, ':')+1:], "v")
+		with = "the image of a patch"
 		do = "raise cluster.etcd.image in the patch and run `bastide up` first"
 	}
 	made := "v" + c.recovery.Etcd

@@ -54,7 +54,8 @@ func storedResources(ctx context.Context, api *kube.Client) ([]stored, error) {
 		var list metav1.APIResourceList
 		err := api.Get(ctx, root, &list)
 		for _, r := range list.APIResources {
-			if r.Group = group; slices.Contains(r.Verbs, "patch") && !strings.Contains(r.Name, "/") {
+			r.Group = group
+			if slices.Contains(r.Verbs, "patch") && !strings.Contains(r.Name, "/") {
 				out = append(out, stored{root, r})
 			}
 		}

@@ -87,7 +87,8 @@ func (c *Cluster) nodeCommand(verb, node string) string {
 
 // olderSystem is what the node ran before its last upgrade.
 func (c *Cluster) olderSystem(name string, e bootEntries, have runs, to string) (system, error) {
-	what, now := name+" is not rolled back", have.system()
+	what := name + " is not rolled back"
+	now := have.system()
 	noted := now.is(e.Old) || now.is(e.New) // else another tool has upgraded it since
 	switch {
 	case e.Boot == have.boot:

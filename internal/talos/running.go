@@ -31,7 +31,8 @@ func (c *Cluster) Running(ctx context.Context) []Running {
 		if out[i].Talos, err = s.version(ctx); err == nil {
 			err = s.contents(ctx, &image)
 		}
-		if out[i].Schematic = image.schematic; c.nodes[i].Metal == nil { // the estate keeps images only for Instances
+		out[i].Schematic = image.schematic
+		if c.nodes[i].Metal == nil { // the estate keeps images only for Instances
 			out[i].Schematic = image.whole
 		}
 		if err != nil {

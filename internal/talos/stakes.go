@@ -112,7 +112,9 @@ func (c *Cluster) holdingsOf(ctx context.Context, api *kube.Client, seen Seen, n
 	}
 	h.evicts = f == deleted || f != rewritten && h.node.Ready && len(c.nodes) > 1
 	if len(seen.known) == 0 {
-		h.noPods, h.noVolumes, h.noNode = errNoAPI, errNoAPI, errNoAPI
+		h.noPods = errNoAPI
+		h.noVolumes = errNoAPI
+		h.noNode = errNoAPI
 	} else {
 		h.node.Name, h.node.item.Name = name, name // its volumes can outlast it
 		h.tenants, h.noPods = c.readTenants(ctx, api)
@@ -123,7 +125,8 @@ func (c *Cluster) holdingsOf(ctx context.Context, api *kube.Client, seen Seen, n
 	}
 	if f > drained {
 		text, err := c.activeOn(ctx, seen, h.node, name)
-		if h.noDisks = err; err == nil {
+		h.noDisks = err
+		if err == nil {
 			h.disks, h.noDisks = config.StorageOf(text)
 		}
 		if i := slices.IndexFunc(c.nodes, func(n estate.Node) bool { return n.Name == name && n.Metal != nil }); f == rewritten && i >= 0 {

@@ -72,7 +72,9 @@ func (s *session) contents(ctx context.Context, into *runs) error {
 	for e := range list.All() {
 		switch m := e.TypedSpec().Metadata; m.Name {
 		case "schematic":
-			into.schematic, into.whole, text = estate.WithoutFirstConfig(m.Version, m.ExtraInfo), m.Version, m.ExtraInfo
+			into.schematic = estate.WithoutFirstConfig(m.Version, m.ExtraInfo)
+			into.whole = m.Version
+			text = m.ExtraInfo
 		case "modules.dep": // Talos makes it for the others
 		default:
 			into.extensions = append(into.extensions, m.Name)

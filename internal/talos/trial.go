@@ -67,7 +67,8 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 			last = err.Error()
 			return nil
 		}
-		if last = "it still has the new one"; bytes.Equal(now.active, m.runs) && !now.tried {
+		last = "it still has the new one"
+		if bytes.Equal(now.active, m.runs) && !now.tried {
 			arrived = !now.changed.Equal(m.before.changed)
 			return errStop
 		}

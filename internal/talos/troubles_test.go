@@ -86,7 +86,9 @@ func TestTheQuotaThatRunsCounts(t *testing.T) {
 	s.estate.Kubernetes.Etcd.Quota = 4 << 30
 	s.goesUp()
 	s.farm.with("staging-cp-1", func(n *fakeNode) {
-		n.etcdFlags[n.boot], n.alarm, n.farm.log = "", machine.EtcdMemberAlarm_NOSPACE, nil
+		n.etcdFlags[n.boot] = ""
+		n.alarm = machine.EtcdMemberAlarm_NOSPACE
+		n.farm.log = nil
 	})
 	s.goesUp().transcript("staging-cp-1"+reboots, "staging-cp-1 EtcdAlarmDisarm")
 }

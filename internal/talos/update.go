@@ -86,7 +86,8 @@ func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (m
 			return nil // cut short: it says nothing of the node
 		}
 		var told *outcome.Error
-		if last = err; ambiguous(err) && !errors.As(err, &told) {
+		last = err
+		if ambiguous(err) && !errors.As(err, &told) {
 			c.note(m.node.Name, "not readable: "+err.Error())
 			return nil
 		}

@@ -94,7 +94,9 @@ func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err erro
 	if err != nil {
 		return false, outcome.CannotTell(u.node.Name+" was not upgraded", "", "repair the node, then run `bastide upgrade` again").Because(err)
 	}
-	u.boot, u.runs, u.attempt = have.boot, have.system(), u.before.attempt()
+	u.boot = have.boot
+	u.runs = have.system()
+	u.attempt = u.before.attempt()
 	return u.c.outdated(u.node, have), nil
 }
 
@@ -120,7 +122,8 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 	case g.name != "running":
 		return and("it is "+g.String(), s.holdup(ctx)) // its extensions may not be listed yet
 	}
-	u.isNew, u.old = false, fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))
+	u.isNew = false
+	u.old = fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))
 	return ""
 }
 

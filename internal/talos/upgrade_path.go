@@ -34,7 +34,8 @@ func (c *Cluster) observeOldEtcd(live *plan.Live, seen Seen) {
 		return
 	}
 	for _, s := range members {
-		id, stop := blueprint.ID(blueprint.KindMachine, s.node.Name), c.nextStop(s.runs.talos)
+		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
+		stop := c.nextStop(s.runs.talos)
 		if o, observed := live.Steps[id]; observed && stop != want && config.Upgrades(s.runs.talos) {
 			o.Broken = fmt.Sprintf("it runs Talos %s, whose etcd is too old for an upgrade to that of %s", s.runs.talos, want)
 			o.Remedy = advice.Say(fmt.Sprintf("run `bastide upgrade %s --to %s` first, and only then write %s into the file", c.path, shell.Word(stop), want))

@@ -149,7 +149,8 @@ func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 // identity checks a node's certificate, and says whether the node is ours.
 func (v *verifier) identity(seen contact) bool {
 	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen), "use the secrets bundle of this cluster")
-	if same.elsewhere, same.passing = true, seen.state != Foreign; !same.OK {
+	same.elsewhere, same.passing = true, seen.state != Foreign
+	if !same.OK {
 		return false
 	}
 	if !v.c.estate.Public() {

@@ -19,7 +19,8 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 	}
 	wanted, _ := v.c.renderer.Last(v.node.Name)
 	for _, name := range wanted.UserVolumes() {
-		check, want := "user volume "+name, block.VolumePhaseReady.String()
+		check := "user volume " + name
+		want := block.VolumePhaseReady.String()
 		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.UserVolumePrefix+name)
 		if err != nil {
 			v.unread(check, want, err).Fix = "run `bastide up`"
@@ -38,7 +39,9 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 			fix = fmt.Sprintf("Talos takes only an empty disk, or free room on one with a GPT; this writes the system disk again, and names the other disks with data: "+
 				"`bastide up %s --reinstall %s`; to lose that data, add --erase-disk with a disk's ID", v.c.path, shell.Word(v.node.Name))
 			if ok && estate.Size(spec.Size) < local.Size-local.Size/100 { // partitions are aligned
-				ok, want, fix = false, local.Size.String(), "the disk has an older partition of that name: write its size, or give the volume another name"
+				ok = false
+				want = local.Size.String()
+				fix = "the disk has an older partition of that name: write its size, or give the volume another name"
 			}
 		}
 		v.add(check, ok, want, have, fix).passing = spec.ErrorMessage == "" && spec.Phase != block.VolumePhaseReady

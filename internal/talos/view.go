@@ -54,7 +54,9 @@ func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 		}
 		switch {
 		case slices.Contains(c.Off(cloud), n.Name):
-			status.State, status.Stage, status.Problem = Unreachable, "off", machineOff
+			status.State = Unreachable
+			status.Stage = "off"
+			status.Problem = machineOff
 		case !c.powered(cloud, n):
 			status.State, status.Problem = Unreachable, "its machine does not run in the estate's network"
 		case silent[n.Name] != "":

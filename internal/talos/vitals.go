@@ -31,7 +31,8 @@ func (c *Cluster) Vitals(name string) (v Vitals) {
 		if k.Name != name {
 			continue
 		}
-		v.Node, v.Emptied = &k.item, k.cordonedHere()
+		v.Node = &k.item
+		v.Emptied = k.cordonedHere()
 		v.Unwanted = slices.ContainsFunc(k.item.Spec.Taints, func(t core.Taint) bool { return t.Key == autoscalerTaint })
 		if !k.Schedulable {
 			v.Cordoner = k.Cordoner()
@@ -49,7 +50,8 @@ func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) 
 	}
 	defer api.Close()
 	h := c.holdingsOf(ctx, api, c.observed, name, drained)
-	if h.fate = deleted; h.noPods != nil {
+	h.fate = deleted
+	if h.noPods != nil {
 		return nil, h.noPods
 	}
 	if h.noVolumes != nil {

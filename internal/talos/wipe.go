@@ -97,7 +97,8 @@ func (s *session) candidates(ctx context.Context, v config.DataVolume, own strin
 	}
 	var out []*block.DiskSpec
 	for disk := range disks.All() {
-		spec, locator := disk.TypedSpec(), &blockpb.DiskSpec{}
+		spec := disk.TypedSpec()
+		locator := &blockpb.DiskSpec{}
 		if err := proto.ResourceSpecToProto(disk, locator); err != nil {
 			return nil, err
 		}

@@ -8,7 +8,8 @@ import (
 // Age is how long ago something was, in its two largest units.
 func Age(at time.Time) string {
 	d := time.Since(at).Round(time.Minute)
-	days, hours := int(d.Hours())/24, int(d.Hours())%24
+	days := int(d.Hours()) / 24
+	hours := int(d.Hours()) % 24
 	switch {
 	case days > 0:
 		return fmt.Sprintf("%dd%dh", days, hours)

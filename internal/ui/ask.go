@@ -76,7 +76,8 @@ const mostTries = 3
 // confirm accepts only the whole word: the command may spend money or delete something. It asks again
 // after an answer that is no clear no either.
 func confirm(in io.Reader, out io.Writer, question string) (bool, error) {
-	in, question = bufio.NewReader(in), question+" (yes/no)"
+	in = bufio.NewReader(in)
+	question = question + " (yes/no)"
 	for range mostTries {
 		answer, err := reply(in, out, question)
 		switch strings.ToLower(answer) {

@@ -26,7 +26,8 @@ func TestMessagesNameTheEnvironment(t *testing.T) {
 		p.Notice("then run `bastide up` again")
 		p.Notice("then run `bastide upgrade` again")
 		p.Notice("run `talosctl -n 172.16.0.4 dmesg` or `kubectl get nodes`")
-		if p.Notice("run `kubectl kustomize apps`"); !strings.Contains(err.String(), "run `kubectl kustomize apps`") {
+		p.Notice("run `kubectl kustomize apps`")
+		if !strings.Contains(err.String(), "run `kubectl kustomize apps`") {
 			t.Errorf("Kustomize needs no door: %s", err.String())
 		}
 		want := "run `bastide secrets import " + env + " FILE` or bastide up " + env

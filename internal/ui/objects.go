@@ -77,7 +77,8 @@ func folded(a plan.Action) (out []string) {
 			out = append(out, d)
 		case !said[key]:
 			_, fate := fateOf(d)
-			out, said[key] = append(out, foldedLine(fate, kinds[key])), true
+			out = append(out, foldedLine(fate, kinds[key]))
+			said[key] = true
 		}
 	}
 	return out
@@ -98,7 +99,8 @@ func tally(kinds []string) string {
 	var order []string
 	counts := map[string]int{}
 	for _, kind := range kinds {
-		if counts[kind]++; counts[kind] == 1 {
+		counts[kind]++
+		if counts[kind] == 1 {
 			order = append(order, kind)
 		}
 	}

@@ -92,7 +92,8 @@ func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) 
 		more := without(c.Want, c.Have)
 		return "waits for " + strings.Join(more, ", ") + " to be Ready", len(more) > 0
 	case string(blueprint.KindEtcdMembers) + " voters", string(blueprint.KindLBBackend) + " servers":
-		gets, loses := without(c.Want, c.Have), without(c.Have, c.Want)
+		gets := without(c.Want, c.Have)
+		loses := without(c.Have, c.Want)
 		return join(headed(c.Attribute+" added: ", gets), headed(c.Attribute+" removed: ", loses)), c.Unknown == ""
 	}
 	return "", false

@@ -72,7 +72,8 @@ func newNode(steps []plan.Action) (line, bool) {
 		if !plain(a) {
 			return line{}, false
 		}
-		of[a.Step.Kind], l.details = append(of[a.Step.Kind], a), append(l.details, a.Detail...)
+		of[a.Step.Kind] = append(of[a.Step.Kind], a)
+		l.details = append(l.details, a.Detail...)
 	}
 	var words []string
 	add := func(kind blueprint.Kind, format, attribute string) {
@@ -95,7 +96,8 @@ func newNode(steps []plan.Action) (line, bool) {
 		words = append(words, "public address")
 	}
 	l.what = strings.Join(words, ", ")
-	disks, whole := len(of[blueprint.KindVolume]), len(of[blueprint.KindMetalServer]) > 0
+	disks := len(of[blueprint.KindVolume])
+	whole := len(of[blueprint.KindMetalServer]) > 0
 	for _, a := range of[blueprint.KindServer] {
 		server, _ := a.Step.Spec.(blueprint.Server)
 		whole = disks > 0 && disks >= len(server.Volumes)
@@ -118,7 +120,8 @@ func onlyAwaits(a plan.Action, fresh map[string]bool) bool {
 		a.Changes[0].Attribute != "ready" || len(a.Detail) > 0 || !strings.HasPrefix(a.Reason, plan.Differs) {
 		return false
 	}
-	gone, more := without(a.Changes[0].Have, a.Changes[0].Want), without(a.Changes[0].Want, a.Changes[0].Have)
+	gone := without(a.Changes[0].Have, a.Changes[0].Want)
+	more := without(a.Changes[0].Want, a.Changes[0].Have)
 	return len(gone) == 0 && !slices.ContainsFunc(more, func(node string) bool { return !fresh[node] })
 }
 
@@ -140,7 +143,9 @@ func lineOf(a plan.Action) line {
 	l.what, l.details = brief(a)
 	switch {
 	case plain(a) && a.Step.Kind == blueprint.KindSnapshot, plain(a) && a.Step.Kind == blueprint.KindImageObject: // their names have a hash
-		l.kind, l.names, l.what = "image", []string{"Talos " + wanted(a, "talos")}, wanted(a, "zone")
+		l.kind = "image"
+		l.names = []string{"Talos " + wanted(a, "talos")}
+		l.what = wanted(a, "zone")
 		if s, is := a.Step.Spec.(blueprint.Snapshot); is && s.Adds != "" {
 			l.names[0] += " with " + s.Adds
 		}

@@ -31,7 +31,8 @@ func nodeSteps(name string, withDisk bool) []plan.Action {
 
 // busyPlan has one of everything that a running estate meets.
 func busyPlan() plan.Plan {
-	old, now := strings.Repeat("ab12", 16), strings.Repeat("cd34", 16)
+	old := strings.Repeat("ab12", 16)
+	now := strings.Repeat("cd34", 16)
 	p := plan.Plan{Estate: "shop", Notes: []string{plan.PrivateTraffic, "servers that change stop one at a time"},
 		Actions: append(nodeSteps("shop-web-4", true), nodeSteps("shop-cp-2", false)...)}
 	for i, node := range []string{"shop-web-1", "shop-web-2"} {

@@ -29,7 +29,8 @@ type stakes []stake
 func (s *stakes) add(heading, what, name string) {
 	i := slices.IndexFunc(*s, func(has stake) bool { return has.heading == heading && has.what == what })
 	if i < 0 {
-		i, *s = len(*s), append(*s, stake{heading: heading, what: what})
+		i = len(*s)
+		*s = append(*s, stake{heading: heading, what: what})
 	}
 	if at := &(*s)[i]; name != "" && !slices.Contains(at.names, name) {
 		at.names = append(at.names, name)

@@ -68,7 +68,8 @@ func (t *text) problems(s Status) string {
 	var shown []Problem
 	count := map[string]int{}
 	for _, p := range s.Causes {
-		if count[p.Cause]++; s.Verbose || count[p.Cause] <= mostPerCause {
+		count[p.Cause]++
+		if s.Verbose || count[p.Cause] <= mostPerCause {
 			shown = append(shown, p)
 		}
 	}

@@ -35,11 +35,13 @@ func breakLine(line string, width, indent int) string {
 		return line
 	}
 	var b strings.Builder
-	column, pieces := 0, piece.FindAllString(line, -1)
+	column := 0
+	pieces := piece.FindAllString(line, -1)
 	for i, word := range pieces {
 		command := i > 0 && bareCommand.MatchString(word) && introduces(pieces[i-1])
 		if command || i == 0 && bareCommand.MatchString(word) {
-			word, command = strings.Join(pieces[i:], ""), true
+			word = strings.Join(pieces[i:], "")
+			command = true
 		}
 		if column > indent && column+widthOf(word) > width {
 			word = strings.Repeat(" ", indent) + strings.TrimLeft(word, " ")
@@ -47,7 +49,8 @@ func breakLine(line string, width, indent int) string {
 			column = 0
 		}
 		b.WriteString(word)
-		if column += widthOf(word); command {
+		column += widthOf(word)
+		if command {
 			break
 		}
 	}

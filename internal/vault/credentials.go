@@ -95,7 +95,8 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 		return nil, err
 	}
 	err = c.check()
-	c.issued.Authorities, c.issued.Expires = b.Issuer(), c.Expires
+	c.issued.Authorities = b.Issuer()
+	c.issued.Expires = c.Expires
 	return c, err
 }
 

@@ -36,7 +36,8 @@ func Bcrypt(password Secret) string {
 
 // BcryptWith is the bcrypt hash of a password with a given salt and cost.
 func BcryptWith(password Secret, with [16]byte, cost int) string {
-	salt, key := with[:], append([]byte(password.Reveal()), 0)
+	salt := with[:]
+	key := append([]byte(password.Reveal()), 0)
 	c, err := blowfish.NewSaltedCipher(key, salt)
 	if err != nil {
 		panic(err) // only for an empty key

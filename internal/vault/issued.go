@@ -45,7 +45,8 @@ func IssuedFor(p estate.Person, a Access) Issued {
 		i.Role = "groups " + strings.Join(p.Groups, ", ")
 	}
 	if a.HostKey != "" {
-		i.HostKey, a.HostKey = ShortDigest(a.HostKey), ""
+		i.HostKey = ShortDigest(a.HostKey)
+		a.HostKey = ""
 	}
 	text, _ := json.Marshal(a) //nolint:errchkjson // addresses and texts always encode
 	i.Addresses = ShortDigest(string(text))
@@ -63,7 +64,8 @@ func (b *Bundle) Issuer() string {
 
 // IssuesUntil is when credentials expire that are issued now.
 func (b *Bundle) IssuesUntil(now time.Time) time.Time {
-	c, until := b.machine.Certs, now.Add(CredentialsLifetime)
+	c := b.machine.Certs
+	until := now.Add(CredentialsLifetime)
 	if end := earliest(b.entry(c.OS, b.rotation.OS), b.entry(c.K8s, b.rotation.K8s)); end.Before(until) {
 		return end
 	}

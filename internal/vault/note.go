@@ -118,12 +118,14 @@ func (f File) Turnover() (Turnover, error) {
 		switch h := headerOf(sealed); {
 		case h.note != nil:
 			t.Have = namesBeyond(h.note.Holders, nil)
-			t.Joined, t.Left = append(t.Joined, namesBeyond(want, h.note.Holders)...), append(t.Left, namesBeyond(h.note.Holders, want)...)
+			t.Joined = append(t.Joined, namesBeyond(want, h.note.Holders)...)
+			t.Left = append(t.Left, namesBeyond(h.note.Holders, want)...)
 		case h.keys > 0 && (h.keys != len(want) || len(f.Team) > 0):
 			t.Untold = true
 		}
 	}
-	t.Joined, t.Left = slices.Compact(slices.Sorted(slices.Values(t.Joined))), slices.Compact(slices.Sorted(slices.Values(t.Left)))
+	t.Joined = slices.Compact(slices.Sorted(slices.Values(t.Joined)))
+	t.Left = slices.Compact(slices.Sorted(slices.Values(t.Left)))
 	return t, nil
 }
 

@@ -89,7 +89,8 @@ func (p People) put(path string, content []byte) error {
 func (p People) open(people []estate.Person, identities []age.Identity) (*Credentials, error) {
 	own := publicKeys(identities)
 	for _, person := range people {
-		path, mine := p.Path(person.Name), own[person.AgeKey]
+		path := p.Path(person.Name)
+		mine := own[person.AgeKey]
 		sealed, err := input.ReadFile(path, maxSealed)
 		var plain []byte
 		if err == nil {

@@ -51,7 +51,8 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 	ada.Talos = new(true)
 	dora, doraKeys := member(t, "dora", estate.PersonOperator)
 	file, founder := person(t)
-	file.Recipients, file.Team = append(file.Recipients, ben.AgeKey), []estate.Person{ada, ben, cleo, dora}
+	file.Recipients = append(file.Recipients, ben.AgeKey)
+	file.Team = []estate.Person{ada, ben, cleo, dora}
 	b := stored(t, file)
 	issueTo(t, file, b, ada)
 	issueTo(t, file, b, cleo)

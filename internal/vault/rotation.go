@@ -89,8 +89,12 @@ func (b *Bundle) Accepted(controlPlane bool) (os, k8s []byte) {
 // Advance is the bundle of the next stage.
 func (b *Bundle) Advance(talosVersion string, now time.Time) (*Bundle, error) {
 	next, machine, certs, order := new(*b), *b.machine, *b.machine.Certs, b.rotation.order()
-	machine.Certs, machine.Secrets, machine.Cluster, machine.TrustdInfo = &certs, new(*machine.Secrets), new(*machine.Cluster), new(*machine.TrustdInfo)
-	next.machine, next.rotation.Stage = &machine, order[(slices.Index(order, b.rotation.Stage)+1)%len(order)]
+	machine.Certs = &certs
+	machine.Secrets = new(*machine.Secrets)
+	machine.Cluster = new(*machine.Cluster)
+	machine.TrustdInfo = new(*machine.TrustdInfo)
+	next.machine = &machine
+	next.rotation.Stage = order[(slices.Index(order, b.rotation.Stage)+1)%len(order)]
 	options := BundleOptions
 	if !next.Whole() || next.Stage() != Accept { // it takes no key for tokens, and one of RSA costs seconds
 		options = []secrets.Option{secrets.WithECDSAServiceAccountKey()}

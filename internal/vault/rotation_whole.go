@@ -82,7 +82,9 @@ func (b *Bundle) enterWhole(made *secrets.Bundle) {
 		old := b.DataKeys()
 		m.Certs.Etcd, r.Etcd = r.Etcd, m.Certs.Etcd
 		m.Secrets.SecretboxEncryptionSecret, m.Secrets.AESCBCEncryptionSecret = r.Data.Secretbox, r.Data.AESCBC
-		r.Account, r.Data, r.Retired.Keys = nil, &old, append(slices.Clip(r.Retired.Keys), old)
+		r.Account = nil
+		r.Data = &old
+		r.Retired.Keys = append(slices.Clip(r.Retired.Keys), old)
 	case FinishData:
 		r.Etcd, r.Data = nil, nil
 		b.replaceToken(made) // once more: the last one may be in a snapshot that the old bundle opens
@@ -177,7 +179,8 @@ func (b *Bundle) seed() *talosx509.PEMEncodedKey {
 
 // validateWhole checks that a stage has exactly the parts that it needs.
 func (r rotation) validateWhole(now time.Time) error {
-	first, second := r.Whole && slices.Contains(stages, r.Stage), r.Stage == AcceptData || r.Stage == IssueData
+	first := r.Whole && slices.Contains(stages, r.Stage)
+	second := r.Stage == AcceptData || r.Stage == IssueData
 	if r.Whole && r.Stage == Settled || (first || r.Stage == AcceptData) != (r.Account != nil) || (first && r.Stage != Finish) != (r.Aggregator != nil) ||
 		second != (r.Etcd != nil) || second != (r.Data != nil) {
 		return errors.New("rotation does not have the keys of its stage")

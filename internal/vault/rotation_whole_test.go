@@ -27,7 +27,8 @@ func rotated(t *testing.T, first *Bundle) (all []*Bundle) {
 		if next, err = Parse(text, now); err != nil {
 			break
 		}
-		if all = append(all, next); next.Stage() == Settled {
+		all = append(all, next)
+		if next.Stage() == Settled {
 			return all
 		}
 	}
@@ -71,14 +72,16 @@ func fields(t *testing.T, b *Bundle) map[string]string {
 func TestWholeRotationReplacesEveryField(t *testing.T) {
 	replacesEveryField(t, generated(t), ".Secrets.AESCBCEncryptionSecret")
 	older := generated(t) // a bundle has one of the two kinds of keys for Secrets
-	older.machine.Secrets.AESCBCEncryptionSecret, older.machine.Secrets.SecretboxEncryptionSecret = older.DataKeys().Secretbox, ""
+	older.machine.Secrets.AESCBCEncryptionSecret = older.DataKeys().Secretbox
+	older.machine.Secrets.SecretboxEncryptionSecret = ""
 	replacesEveryField(t, older, ".Secrets.SecretboxEncryptionSecret")
 }
 
 func replacesEveryField(t *testing.T, first *Bundle, empty string) {
 	t.Helper()
 	stays := map[string]string{".Cluster.ID": "it only names the cluster, and opens nothing"}
-	before, all := fields(t, first), rotated(t, first)
+	before := fields(t, first)
+	all := rotated(t, first)
 	last := all[len(all)-1]
 	for path, value := range fields(t, last) {
 		if _, kept := stays[path]; (before[path] == "") != (path == empty) || before[path] != "" && kept != (value == before[path]) {

@@ -29,7 +29,8 @@ func Already(have, want *kube.Object) bool {
 	if len(owned) == 0 {
 		return false
 	}
-	live, sent := content(have.Object), content(want.Object)
+	live := content(have.Object)
+	sent := content(want.Object)
 	c := comparison{builtIn: isBuiltIn(want)}
 	if c.part(owned, "", sent, sent, live) {
 		return true
@@ -65,7 +66,8 @@ func content(object map[string]any) map[string]any {
 		for _, key := range []string{"name", "namespace", "creationTimestamp"} {
 			delete(meta, key)
 		}
-		if out["metadata"] = meta; len(meta) == 0 {
+		out["metadata"] = meta
+		if len(meta) == 0 {
 			delete(out, "metadata")
 		}
 	}
@@ -135,7 +137,8 @@ func (c comparison) items(owned fields, name string, sent, stored, live []any) b
 		if key == "." {
 			continue
 		}
-		i, j := find(sent, key), find(live, key)
+		i := find(sent, key)
+		j := find(live, key)
 		below, _ := below.(fields)
 		if i < 0 || j < 0 || at[i] >= 0 || !c.part(below, name, sent[i], stored[i], live[j]) {
 			return false

@@ -93,7 +93,9 @@ func (c comparison) nextItems(owned fields, name string, sent, stored, live []an
 		}
 		return out
 	}
-	out, placed, gone := slices.Clone(live), map[int]bool{}, map[int]bool{}
+	out := slices.Clone(live)
+	placed := map[int]bool{}
+	gone := map[int]bool{}
 	for key, below := range owned {
 		below, _ := below.(fields)
 		switch i, j := find(sent, key), find(live, key); {
@@ -101,7 +103,8 @@ func (c comparison) nextItems(owned fields, name string, sent, stored, live []an
 		case i < 0:
 			gone[j] = true
 		default:
-			out[j], placed[i] = c.next(below, name, sent[i], stored[i], live[j]), true
+			out[j] = c.next(below, name, sent[i], stored[i], live[j])
+			placed[i] = true
 		}
 	}
 	for j := range slices.Backward(live) {

@@ -86,7 +86,8 @@ func TestDamageIsOnlySlow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if put(t, file, damage(text)); !computes(t, c, "a") || computes(t, c, "a") {
+		put(t, file, damage(text))
+		if !computes(t, c, "a") || computes(t, c, "a") {
 			t.Errorf("a file that is %s is used, or not replaced", what)
 		}
 	}
@@ -105,7 +106,8 @@ func TestRunsAtOnce(t *testing.T) {
 			}
 		})
 	}
-	if runs.Wait(); len(files(t, dir)) != 10 {
+	runs.Wait()
+	if len(files(t, dir)) != 10 {
 		t.Errorf("they left %q", files(t, dir))
 	}
 }

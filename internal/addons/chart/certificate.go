@@ -90,7 +90,8 @@ func (d *dice) issue(r request) (certificate, error) {
 	if err != nil {
 		return certificate{}, err
 	}
-	l, out := d.next(), certificate{Key: r.key}
+	l := d.next()
+	out := certificate{Key: r.key}
 	if out.Key == "" && usable(l.live[1]) {
 		out.Key = l.live[1]
 	}
@@ -113,7 +114,8 @@ func (d *dice) issue(r request) (certificate, error) {
 	if have != nil && d.fits(have, want, r.by) && (keyless || sameKey(key, have)) {
 		out.Cert = l.live[0]
 	} else if keyless {
-		d.renew, out.Cert = append(d.renew, len(d.draws)), l.live[0]
+		d.renew = append(d.renew, len(d.draws))
+		out.Cert = l.live[0]
 	} else if out.Cert, err = d.sign(want, key, r.by); err != nil {
 		return out, err
 	}

@@ -155,7 +155,8 @@ func (l luck) uuid() string {
 }
 
 func (l luck) shuffle(s string) string {
-	out, number := []rune(s), l.numbers()
+	out := []rune(s)
+	number := l.numbers()
 	for i := range out {
 		j := i + number(len(out)-i)
 		out[i], out[j] = out[j], out[i]
@@ -174,7 +175,8 @@ func (d *dice) integer(least, limit int) (int, error) {
 
 // bcrypt keeps the hash that the cluster has as long as it is that of the password.
 func (d *dice) bcrypt(password string) string {
-	l, cost := d.next(), bcrypt.MinCost
+	l := d.next()
+	cost := bcrypt.MinCost
 	if l.real() {
 		cost = bcrypt.DefaultCost
 	}

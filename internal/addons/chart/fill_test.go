@@ -65,7 +65,8 @@ func filledAt(t *testing.T, now time.Time, seed string, live *Rendered, values s
 // byHelm renders a chart with Helm's own functions.
 func byHelm(t *testing.T, values string, files ...string) *Rendered {
 	t.Helper()
-	c, r := chartWith(t, files...), &renderer{Release: withValues(t, values), decoded: map[string][]*kube.Object{}}
+	c := chartWith(t, files...)
+	r := &renderer{Release: withValues(t, values), decoded: map[string][]*kube.Object{}}
 	all, err := util.ToRenderValues(c, r.Values, common.ReleaseOptions{Name: r.Name, Namespace: r.Namespace, IsInstall: true}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -236,7 +237,8 @@ webhooks: [{name: a, clientConfig: {caBundle: {{ $ca.Cert | b64enc }}}}]` + secr
 		}
 		return value(t, r, "web", "data.tls.crt")
 	}
-	now, later := time.Now(), time.Now().AddDate(0, 0, 350)
+	now := time.Now()
+	later := time.Now().AddDate(0, 0, 350)
 	own := filled(t, "seed", nil, "host: a", file)
 	if served(own, "a", now.AddDate(20, 0, 0)) != served(filled(t, "seed", nil, "host: a", file), "a", now) {
 		t.Error("a new cluster gets another certificate")

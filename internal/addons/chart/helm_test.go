@@ -37,7 +37,8 @@ func TestCommonChartsAsHelm(t *testing.T) {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			values, _ := os.ReadFile(path + ".yaml")
 			r := withValues(t, string(values))
-			r.Name, r.Namespace = filepath.Base(path), filepath.Base(path)
+			r.Name = filepath.Base(path)
+			r.Namespace = filepath.Base(path)
 			load := func() *helm.Chart {
 				c, err := loader.Load(path)
 				if err != nil {
@@ -58,8 +59,11 @@ func TestCommonChartsAsHelm(t *testing.T) {
 				}
 				return byName(slices.Concat(got.Objects, ObjectsOf(slices.DeleteFunc(slices.Clone(got.Hooks), func(h Hook) bool { return h.Upgrade }))))
 			}
-			want, again := templated(t, r, path, values), templated(t, r, path, values)
-			got, taken, random := with(nil), with(want), 0
+			want := templated(t, r, path, values)
+			again := templated(t, r, path, values)
+			got := with(nil)
+			taken := with(want)
+			random := 0
 			if len(got) != len(want) {
 				t.Errorf("%d objects, and helm has %d", len(got), len(want))
 			}
@@ -94,7 +98,8 @@ func templated(t *testing.T, r Release, path string, values []byte) map[Name]*ku
 	t.Helper()
 	command := exec.CommandContext(t.Context(), "helm", "template", r.Name, path, "--namespace", r.Namespace, "--kube-version", r.Kubernetes,
 		"--include-crds", "--skip-tests", "--values", "-")
-	command.Stdin, command.Stderr = strings.NewReader(string(values)), t.Output()
+	command.Stdin = strings.NewReader(string(values))
+	command.Stderr = t.Output()
 	text, err := command.Output()
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,8 @@ func (l luck) privateKey(kind string, bits int) (string, error) {
 // rsaKey is made of the first two fitting primes of a stream.
 func rsaKey(next func(n int) []byte, bits int) *rsa.PrivateKey {
 	const exponent = 65537
-	e, one := big.NewInt(exponent), big.NewInt(1)
+	e := big.NewInt(exponent)
+	one := big.NewInt(1)
 	prime := func() *big.Int {
 		for {
 			b := next(bits / 16)
@@ -55,7 +56,8 @@ func rsaKey(next func(n int) []byte, bits int) *rsa.PrivateKey {
 			}
 		}
 	}
-	p, q := prime(), prime()
+	p := prime()
+	q := prime()
 	totient := new(big.Int).Mul(new(big.Int).Sub(p, one), new(big.Int).Sub(q, one))
 	key := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: exponent}, D: new(big.Int).ModInverse(e, totient), Primes: []*big.Int{p, q}}
 	key.Precompute()

@@ -84,7 +84,8 @@ func (r *renderer) add(p *pass, d *dice, upgrade bool) error {
 		return outcome.Refuse("the chart "+r.chart.Name()+" cannot be rendered", hide(err.Error(), r.Values),
 			"correct values and valuesFiles of the add-on "+r.Name)
 	}
-	if p.draws = d.draws; !upgrade {
+	p.draws = d.draws
+	if !upgrade {
 		p.installed = len(p.draws)
 	}
 	var broken, reasons []string
@@ -94,7 +95,8 @@ func (r *renderer) add(p *pass, d *dice, upgrade bool) error {
 		}
 		objects, err := r.decode(files[template])
 		if err != nil {
-			broken, reasons = append(broken, template), append(reasons, err.Error())
+			broken = append(broken, template)
+			reasons = append(reasons, err.Error())
 		}
 		for _, o := range objects {
 			if h, is := hookOf(o); !is || len(h.Events) > 0 {

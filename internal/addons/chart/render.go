@@ -108,7 +108,8 @@ func (release Release) prepare(c *helm.Chart) (*renderer, error) {
 	}
 	r.place(r.crds)
 	r.capabilities = common.DefaultCapabilities.Copy()
-	r.capabilities.KubeVersion, r.capabilities.APIVersions = *version, slices.Concat(served(), r.Kinds, Kinds(r.crds))
+	r.capabilities.KubeVersion = *version
+	r.capabilities.APIVersions = slices.Concat(served(), r.Kinds, Kinds(r.crds))
 	return r, nil
 }
 

@@ -68,9 +68,11 @@ func spans(other, text string) []span {
 	if other == text {
 		return nil
 	}
-	theirs, ours := word.FindAllStringIndex(other, -1), word.FindAllStringIndex(text, -1)
+	theirs := word.FindAllStringIndex(other, -1)
+	ours := word.FindAllStringIndex(text, -1)
 	if len(theirs) != len(ours) {
-		theirs, ours = [][]int{{0, len(other)}}, [][]int{{0, len(text)}}
+		theirs = [][]int{{0, len(other)}}
+		ours = [][]int{{0, len(text)}}
 	}
 	var out []span
 	for i, at := range ours {
@@ -78,7 +80,8 @@ func spans(other, text string) []span {
 		if a == b {
 			continue
 		}
-		from, to := 0, len(b)
+		from := 0
+		to := len(b)
 		for from < min(len(a), len(b)) && a[from] == b[from] {
 			from++
 		}
@@ -86,7 +89,8 @@ func spans(other, text string) []span {
 			to--
 		}
 		// Two digests can begin or end alike.
-		head, tail := alike.FindString(b[to:]), reverse(alike.FindString(reverse(b[:from])))
+		head := alike.FindString(b[to:])
+		tail := reverse(alike.FindString(reverse(b[:from])))
 		out = append(out, span{at[0] + from - len(strings.TrimLeft(tail, "=")), at[0] + to + len(head)})
 	}
 	return out

@@ -110,12 +110,14 @@ func compare(a, b *pass) ([]site, error) {
 		if a.documents[i].Object == b.documents[i].Object {
 			continue
 		}
-		theirs, ours := fieldsOf(a.documents[i].Object), fieldsOf(b.documents[i].Object)
+		theirs := fieldsOf(a.documents[i].Object)
+		ours := fieldsOf(b.documents[i].Object)
 		if !slices.EqualFunc(theirs, ours, func(a, b field) bool { return item.ReplaceAllString(a.path, "") == item.ReplaceAllString(b.path, "") }) {
 			return nil, differs(a.documents[i])
 		}
 		for j, f := range ours {
-			if f.path = theirs[j].path; f.text != theirs[j].text {
+			f.path = theirs[j].path
+			if f.text != theirs[j].text {
 				out = append(out, site{i, j, f, theirs[j].text})
 			}
 		}
@@ -148,7 +150,8 @@ func (t *tracer) locate(d draw) []Spot {
 				if from < 0 || s.isChecksum() {
 					continue
 				}
-				at, random := span{from, from + len(value)}, spans(field{text: s.other}.decoded(layers).text, text)
+				at := span{from, from + len(value)}
+				random := spans(field{text: s.other}.decoded(layers).text, text)
 				if slices.ContainsFunc(random, func(r span) bool { return r.overlaps(at) && (r.from < at.from || r.to > at.to) }) {
 					continue // more is random in that word
 				}
@@ -201,7 +204,8 @@ func (t *tracer) explore(calls []int) error {
 		if i := slices.IndexFunc(t.sites, func(s site) bool { return s.document == c.document && s.index == c.index }); i >= 0 {
 			whole = t.sites[i]
 		}
-		random, own := spans(whole.other, c.text), spans(c.other, c.text)
+		random := spans(whole.other, c.text)
+		own := spans(c.other, c.text)
 		if len(random) == 0 || strings.Contains(c.text, pemBegin) { // no part of it can be taken from the cluster
 			call.Spots = append(call.Spots, Spot{Object: nameOf(t.blank.documents[c.document].Object), Field: whole.path})
 			continue

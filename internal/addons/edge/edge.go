@@ -117,9 +117,11 @@ func backends(hosts []estate.EdgeHost, services []core.Service) []Trouble {
 		t := Trouble{Subject: h.Name, What: h.Name + " leads nowhere"}
 		switch i := slices.IndexFunc(services, func(s core.Service) bool { return s.Namespace == b.Namespace && s.Name == b.Name }); {
 		case i < 0:
-			t.Why, t.Fix = fmt.Sprintf("there is no Service %s/%s", b.Namespace, b.Name), "create it, or correct edge.hosts"
+			t.Why = fmt.Sprintf("there is no Service %s/%s", b.Namespace, b.Name)
+			t.Fix = "create it, or correct edge.hosts"
 		case !slices.ContainsFunc(services[i].Spec.Ports, func(p core.ServicePort) bool { return int(p.Port) == b.Port }):
-			t.Why, t.Fix = fmt.Sprintf("the Service %s/%s has no port %d", b.Namespace, b.Name, b.Port), "write its port, not its targetPort, in edge.hosts"
+			t.Why = fmt.Sprintf("the Service %s/%s has no port %d", b.Namespace, b.Name, b.Port)
+			t.Fix = "write its port, not its targetPort, in edge.hosts"
 		default:
 			continue
 		}

@@ -81,16 +81,19 @@ func (o orders) troubles(hosts []estate.EdgeHost) []Trouble {
 	var out []Trouble
 	for _, h := range hosts {
 		c, exists := named(o.certificates, h.Name)
-		issuing, ready := c.condition("Issuing"), c.condition("Ready").Status == metav1.ConditionTrue
+		issuing := c.condition("Issuing")
+		ready := c.condition("Ready").Status == metav1.ConditionTrue
 		end := c.Status.NotAfter
 		expired := end != nil && end.Time.Before(o.now)
 		if !exists || ready && !expired && issuing.Status == "" {
 			continue
 		}
 		t := o.cause(c)
-		switch t.Subject = h.Name; {
+		t.Subject = h.Name
+		switch {
 		case expired:
-			t.What, t.Failed = "the certificate of "+h.Name+" expired on "+end.Format(time.DateOnly), true
+			t.What = "the certificate of " + h.Name + " expired on " + end.Format(time.DateOnly)
+			t.Failed = true
 		case ready && !t.Failed: // a renewal is under way
 			continue
 		case ready && end != nil:
@@ -133,13 +136,15 @@ func young(certificate object, now time.Time) bool {
 
 // cause takes the most exact reason that cert-manager gives.
 func (o orders) cause(certificate object) Trouble {
-	host, issuing := certificate.Metadata.Name, certificate.condition("Issuing")
+	host := certificate.Metadata.Name
+	issuing := certificate.condition("Issuing")
 	issuer, _ := named(o.issuers, cmp.Or(certificate.Spec.Issuer.Name, estate.EdgeNamespace))
 	if account := issuer.condition("Ready"); account.Status == metav1.ConditionFalse {
 		return Trouble{Why: "there is no account at the certificate authority: " + oneLine(account.Message), Failed: true,
 			Fix: cmp.Or(advice(account.Message, accountAdvice), "check edge.acme.server") + "; after a change, run `bastide up " + o.quotedEnv + "`"}
 	}
-	challenge, order := newest(o.challenges, certificate), newest(o.orders, certificate)
+	challenge := newest(o.challenges, certificate)
+	order := newest(o.orders, certificate)
 	ended := issuing.Status == metav1.ConditionFalse || challenge.failed() || order.failed()
 	t := Trouble{Why: oneLine(cmp.Or(challenge.Status.Reason, order.Status.Reason)), Failed: ended}
 	if t.Why == "" && ended {

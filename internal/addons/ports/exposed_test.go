@@ -72,7 +72,8 @@ func TestAPlanNamesWhatCloses(t *testing.T) {
 		estate.ModePublic:  "[db proxy instance quic balanced bound]",
 		estate.ModePrivate: "[db proxy web quic balanced bound]", // it has no edge
 	} {
-		if m.Estate.Network.Mode = mode; mode == estate.ModePrivate {
+		m.Estate.Network.Mode = mode
+		if mode == estate.ModePrivate {
 			m.Estate.Network.CIDR.Prefix = netip.MustParsePrefix("172.16.0.0/22")
 		}
 		var got []string

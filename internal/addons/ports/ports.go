@@ -53,7 +53,8 @@ func ReadAgents(ctx context.Context, api *kube.Client, e *estate.Estate) (Agents
 	}
 	for _, o := range overrides {
 		if text, set := o.Spec.Defaults[cilium.AddressesKey]; set && cilium.ParseAddresses(text).Public() {
-			a.At, a.Overridden = append(a.At, cilium.ParseAddresses(text)...), o.Metadata.Name
+			a.At = append(a.At, cilium.ParseAddresses(text)...)
+			a.Overridden = o.Metadata.Name
 		}
 	}
 	return a, nil
@@ -134,7 +135,8 @@ func ofService(s *core.Service) []Claim {
 	out := []Claim{onNodes}
 	add := func(field, text string) {
 		if at, err := netip.ParseAddr(text); err == nil {
-			named.field, named.address = field, at.Unmap()
+			named.field = field
+			named.address = at.Unmap()
 			named.others = slices.DeleteFunc(append([]string{}, s.Spec.ExternalIPs...), func(other string) bool { return other == text })
 			out = append(out, named)
 		}
@@ -161,11 +163,13 @@ func ofPod(p *core.Pod) []Claim {
 			}
 			c := Claim{kind: "Pod", namespace: p.Namespace, name: p.Name, node: p.Spec.NodeName}
 			if at, err := netip.ParseAddr(own.HostIP); err == nil && !at.IsUnspecified() {
-				c.field, c.address = hostIP, at.Unmap()
+				c.field = hostIP
+				c.address = at.Unmap()
 			}
 			i := slices.IndexFunc(out, func(have Claim) bool { return have.address == c.address })
 			if i < 0 {
-				i, out = len(out), append(out, c)
+				i = len(out)
+				out = append(out, c)
 			}
 			out[i].ports = append(out[i].ports, portOf(own.HostPort, own.Protocol))
 		}

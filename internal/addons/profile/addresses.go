@@ -62,7 +62,8 @@ func NodeAddresses(e *estate.Estate, known plan.Known) map[string]netip.Addr {
 	for _, n := range e.Nodes() {
 		kind := blueprint.KindAddress
 		if e.Public() {
-			if kind = blueprint.KindPublicIP; n.Metal != nil {
+			kind = blueprint.KindPublicIP
+			if n.Metal != nil {
 				kind = blueprint.KindMetalServer
 			}
 		}

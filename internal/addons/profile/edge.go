@@ -44,7 +44,9 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() || len(g.Pools) > 0,
 		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
 		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
-	v.Apart, v.Avoids, v.Budget = e.ProxyApart(), e.Tenants != nil && !v.Public, e.ProxyNodes() > 1
+	v.Apart = e.ProxyApart()
+	v.Avoids = e.Tenants != nil && !v.Public
+	v.Budget = e.ProxyNodes() > 1
 	if v.Cilium {
 		v.Class = "cilium"
 	}
@@ -58,7 +60,8 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	}
 	for _, p := range e.Pools {
 		for _, t := range p.Taints {
-			if t.Value = ""; g.On(p.Name) && !slices.Contains(v.Taints, t) {
+			t.Value = ""
+			if g.On(p.Name) && !slices.Contains(v.Taints, t) {
 				v.Taints = append(v.Taints, t)
 			}
 		}

@@ -151,16 +151,19 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	}
 	var own []*kube.Object
 	if name == estate.HostFirewallName {
-		own, v.Public = hostPolicies(e, f.Addresses), publicPortsOf(e, f.Public)
+		own = hostPolicies(e, f.Addresses)
+		v.Public = publicPortsOf(e, f.Public)
 	}
 	if name == estate.EdgeName || name == estate.EdgeCertificatesName {
 		v.Edge = edgeValuesOf(e, f)
 	}
 	if name == estate.KubeletCertificatesName {
-		v.Kubelets, v.Bytes = kubeletsOf(e, f), byteTable()
+		v.Kubelets = kubeletsOf(e, f)
+		v.Bytes = byteTable()
 	}
 	if name == estate.LocalVolumesName {
-		if v.Local = localVolumesOf(e); !e.HasLocalVolumes() { // a chart can have that name
+		v.Local = localVolumesOf(e)
+		if !e.HasLocalVolumes() { // a chart can have that name
 			return nil, nil
 		}
 	}

@@ -50,7 +50,8 @@ func isEmpty(t *testing.T, dir string) {
 }
 
 func TestChartsOfARegionStayInMemory(t *testing.T) {
-	w, all := newWorld(t), []Chart{app, cilium, certManager, gateway}
+	w := newWorld(t)
+	all := []Chart{app, cilium, certManager, gateway}
 	if err := Download(t.Context(), inRegion(t, regionAPI), w.e, all); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,9 @@ func TestStandInsOutsideARegionAreRefused(t *testing.T) {
 
 // A rehearsal can start in a shell that points to another region.
 func TestTheSharedCacheKeepsNothingOfARegion(t *testing.T) {
-	w, cache, o := newWorld(t), t.TempDir(), inRegion(t, regionAPI)
+	w := newWorld(t)
+	cache := t.TempDir()
+	o := inRegion(t, regionAPI)
 	if archive, err := Shared(t.Context(), o, cache, w.e, app); err != nil || !bytes.Equal(archive, packed(t, "app", "1.2.3", "of the region")) {
 		t.Errorf("the region's own archive: %v", err)
 	}

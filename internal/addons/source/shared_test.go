@@ -12,8 +12,10 @@ import (
 )
 
 func TestTheSharedCacheHonoursPins(t *testing.T) {
-	w, cache := newWorld(t), t.TempDir()
-	first, second := packed(t, "app", "1.2.3", "first"), packed(t, "app", "1.2.3", "second")
+	w := newWorld(t)
+	cache := t.TempDir()
+	first := packed(t, "app", "1.2.3", "first")
+	second := packed(t, "app", "1.2.3", "second")
 	shared := func(e *estate.Estate, offline bool) ([]byte, error) {
 		kept.Clear()
 		return Shared(t.Context(), Options{Offline: offline, LookupEnv: func(string) (string, bool) { return w.url, true }}, cache, e, app)
@@ -21,7 +23,8 @@ func TestTheSharedCacheHonoursPins(t *testing.T) {
 	refused := func(offline bool, words string) {
 		t.Helper()
 		_, err := shared(w.e, offline)
-		if want(t, err, outcome.Refused, words); errors.Is(err, ErrUnavailable) {
+		want(t, err, outcome.Refused, words)
+		if errors.Is(err, ErrUnavailable) {
 			t.Errorf("a stand-in could hide this: %v", err)
 		}
 	}

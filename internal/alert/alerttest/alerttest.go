@@ -103,7 +103,8 @@ func Alertmanager(t testing.TB) *Receiver {
 	if err != nil {
 		t.Skip("prometheus-alertmanager is not installed")
 	}
-	r, dir := Webhook(t), t.TempDir()
+	r := Webhook(t)
+	dir := t.TempDir()
 	file := filepath.Join(dir, "alertmanager.yml")
 	if err := os.WriteFile(file, fmt.Appendf(nil, configuration, r.URL), 0o600); err != nil {
 		t.Fatal(err)

@@ -60,7 +60,8 @@ func (a *API) connect(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	first, last := int(a.good.Load()), errors.New("no control plane node has an address")
+	first := int(a.good.Load())
+	last := errors.New("no control plane node has an address")
 	foreign := false
 	for i := range a.Servers {
 		at := (first + i) % len(a.Servers)

@@ -20,7 +20,8 @@ func (k *Keys) Kubeconfig(own []byte, address string) ([]byte, error) {
 		cluster.Server, cluster.CertificateAuthorityData = "https://"+address, []byte(k.text.Authority)
 	}
 	for _, user := range c.AuthInfos {
-		user.ClientCertificateData, user.ClientKeyData = []byte(k.text.Client), []byte(k.text.ClientKey)
+		user.ClientCertificateData = []byte(k.text.Client)
+		user.ClientKeyData = []byte(k.text.ClientKey)
 	}
 	return clientcmd.Write(*c)
 }
@@ -31,7 +32,9 @@ func (k *Keys) Talosconfig(own []byte, address string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	context.CA, context.Crt, context.Key = toBase64(k.text.Authority), toBase64(k.text.Client), toBase64(k.text.ClientKey)
+	context.CA = toBase64(k.text.Authority)
+	context.Crt = toBase64(k.text.Client)
+	context.Key = toBase64(k.text.ClientKey)
 	return c.Bytes()
 }
 

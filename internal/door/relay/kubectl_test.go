@@ -52,7 +52,8 @@ func TestKubectlExec(t *testing.T) {
 	must(t, err)
 	input := strings.Repeat("a line of a dump\n", 1<<16)
 	cmd := exec.CommandContext(t.Context(), program.Need(t, "kubectl"), "exec", "-i", "db", "--", "cat")
-	cmd.Env, cmd.Stdin = []string{"KUBECONFIG=" + path, "HOME=" + home}, strings.NewReader(input)
+	cmd.Env = []string{"KUBECONFIG=" + path, "HOME=" + home}
+	cmd.Stdin = strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != input {
 		t.Errorf("%v, and %d of %d bytes: %.300s", err, len(out), len(input), out)
 	}

@@ -88,7 +88,8 @@ func start(t *testing.T, kubernetes http.HandlerFunc) *scene {
 				return s.cluster.client, s.cluster.pool(), nil
 			},
 			Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-				if s.dials.Add(1); address == down.String() {
+				s.dials.Add(1)
+				if address == down.String() {
 					return nil, os.ErrDeadlineExceeded
 				}
 				return new(net.Dialer).DialContext(ctx, network, address)
@@ -298,7 +299,8 @@ func TestOtherUsersReachNothing(t *testing.T) {
 	for name, pair := range map[string][2]string{"no certificate": {}, "another door's": {other.text.Client, other.text.ClientKey},
 		"one of the same authority": {s.keys.text.Server, s.keys.text.ServerKey}} {
 		config := s.kubeconfig(t)
-		config.CertData, config.KeyData = []byte(pair[0]), []byte(pair[1])
+		config.CertData = []byte(pair[0])
+		config.KeyData = []byte(pair[1])
 		if answer, err := s.get(t, config, "/"); err == nil {
 			t.Errorf("%s: %s, %v", name, answer.Status, answer.Body.Close())
 		}
@@ -336,7 +338,8 @@ func TestStaleCredentials(t *testing.T) {
 		answer, err := s.get(t, s.kubeconfig(t), "/")
 		must(t, err)
 		text, err := io.ReadAll(answer.Body)
-		if must(t, answer.Body.Close()); err != nil || answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(text), advice) {
+		must(t, answer.Body.Close())
+		if err != nil || answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(text), advice) {
 			t.Errorf("got %s, %s, %v", answer.Status, text, err)
 		}
 	}
@@ -360,8 +363,10 @@ func TestPort(t *testing.T) {
 }
 
 func TestKeysAreKeptWhileTheyAreGood(t *testing.T) {
-	f, now := Folder(filepath.Join(t.TempDir(), ".bastide", "door")), time.Now()
-	file, last := filepath.Join(string(f), keysFile), ""
+	f := Folder(filepath.Join(t.TempDir(), ".bastide", "door"))
+	now := time.Now()
+	file := filepath.Join(string(f), keysFile)
+	last := ""
 	expect := func(what string, kept bool, estate string, at time.Time) {
 		t.Helper()
 		k, err := f.Keys(estate, at)

@@ -41,7 +41,8 @@ var needed = []string{"cni.install", "cni.confPath", "cni.binPath", "ipv4.enable
 
 // removed names the null that removes a value: its own, or that of a mapping around it.
 func (c chart) removed(key string) string {
-	m, steps := c.values, strings.Split(key, ".")
+	m := c.values
+	steps := strings.Split(key, ".")
 	for i, step := range steps {
 		value, set := m[step]
 		if set && value == nil {

@@ -10,7 +10,8 @@ import (
 
 func TestGatewaysOfAPublicEdge(t *testing.T) {
 	e := estateWith("1.20.5", nil)
-	e.Network.Mode, e.Addons.Gateway.Enabled = estate.ModePublic, new(true)
+	e.Network.Mode = estate.ModePublic
+	e.Addons.Gateway.Enabled = new(true)
 	if warnings, err := Check(e, false); err != nil || !strings.Contains(fmt.Sprint(warnings), "write edge.hosts and edge.proxy: cilium") {
 		t.Errorf("without hosts: %v, %v", warnings, err)
 	}

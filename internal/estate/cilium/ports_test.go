@@ -11,7 +11,8 @@ import (
 
 func withMetal(mode string, values m) *estate.Estate {
 	e := estateWith("1.20.5", values)
-	e.Network.Mode, e.Network.CIDR.Prefix = mode, netip.MustParsePrefix("172.16.0.0/22")
+	e.Network.Mode = mode
+	e.Network.CIDR.Prefix = netip.MustParsePrefix("172.16.0.0/22")
 	e.Pools = []estate.Pool{{Name: "edge", Type: "EM-A116X-SSD", Metal: &estate.Metal{}}}
 	return e
 }

@@ -44,7 +44,8 @@ func tenantRules(e *estate.Estate) []rule {
 	}
 	const byHand = "it decides whether the policies for tenants hold, and bastide does not check this form"
 	for _, flag := range policyFlags {
-		key, variable := "extraConfig."+flag, "CILIUM_"+strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+		key := "extraConfig." + flag
+		variable := "CILIUM_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 		named := regexp.MustCompile(`(--` + flag + `|\b` + variable + `)([= \]]|$)`)
 		out = append(out, rule{key, func(c chart) bool { return at(c.values, key) != nil }, byHand, remove})
 		for _, list := range []string{"extraArgs", "extraEnv"} {

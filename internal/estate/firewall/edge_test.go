@@ -9,7 +9,8 @@ import (
 
 func TestOnlyPodsReachTheWebPortsOfPrivateNodes(t *testing.T) {
 	e, at := public(t)
-	e.Network.Mode, e.Network.CIDR = "private", estate.Prefix{Prefix: netip.MustParsePrefix("172.16.0.0/22")}
+	e.Network.Mode = "private"
+	e.Network.CIDR = estate.Prefix{Prefix: netip.MustParsePrefix("172.16.0.0/22")}
 	for kindsOnly, want := range map[bool]string{true: "", false: "10.244.0.0/16"} { // only Cilium's proxy listens on nodes
 		e.Addons.Gateway = estate.GatewayAPI{Enabled: new(true), KindsOnly: kindsOnly}
 		for _, pool := range []string{"edge", estate.ControlPlanePool} {

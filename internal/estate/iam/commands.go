@@ -25,7 +25,8 @@ func (a Application) Commands(newKey bool) []string {
 
 // calls are those of the script's functions. space is what separates rules.
 func (a Application) calls(space string) string {
-	rules, own := []string{"policy"}, a.Rules()
+	rules := []string{"policy"}
+	own := a.Rules()
 	for n, rule := range own {
 		rules = append(rules, shell.Word(fmt.Sprintf("rules.%d.project-ids.0=%s", n, a.Project)))
 		for i, set := range rule.Sets {

@@ -29,7 +29,8 @@ const (
 )
 
 func TestOnlyNeededApplications(t *testing.T) {
-	all, few := Script(load(t, full), Needed(load(t, full)), false), Script(load(t, minimal), Needed(load(t, minimal)), false)
+	all := Script(load(t, full), Needed(load(t, full)), false)
+	few := Script(load(t, minimal), Needed(load(t, minimal)), false)
 	for _, word := range []string{"RelationalDatabases", "ContainerRegistry", "DomainsDNS", "SecretManager", "registry-pull", "-objects", "-cloud-controller", "-storage", "BASTIDE_REPLICA_ACCESS_KEY"} {
 		if !strings.Contains(all, word) {
 			t.Errorf("the full example does not need %s", word)
@@ -145,7 +146,10 @@ func TestScriptIsValidShell(t *testing.T) {
 func TestNoNameBecomesCode(t *testing.T) {
 	const name = "a'\"$(touch marker)`touch marker`\ntouch marker #"
 	e := load(t, full)
-	e.Name, e.Addons.Storage.Key, e.Scaleway.Project, e.Store.Replica.Bucket = name, name, name, name
+	e.Name = name
+	e.Addons.Storage.Key = name
+	e.Scaleway.Project = name
+	e.Store.Replica.Bucket = name
 	cmd := exec.CommandContext(t.Context(), "sh")
 	cmd.Dir = t.TempDir()
 	cmd.Stdin = strings.NewReader("scw() { printf '%s\\n' \"$@\" >>calls; cat >/dev/null; }\n" + Script(e, Needed(e), false))

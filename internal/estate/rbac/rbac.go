@@ -66,17 +66,21 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 	for _, p := range e.Members() {
 		own := "bastide:person:" + p.Name
 		if len(p.Groups) > 0 {
-			user, groups := rule("impersonate", "", "users"), rule("impersonate", "", "groups")
+			user := rule("impersonate", "", "users")
+			groups := rule("impersonate", "", "groups")
 			user.ResourceNames, groups.ResourceNames = []string{p.Name}, p.Groups
-			roles, bindings = append(roles, role(own, user, groups)), append(bindings, binding(own+":groups", own, p))
+			roles = append(roles, role(own, user, groups))
+			bindings = append(bindings, binding(own+":groups", own, p))
 			continue
 		}
 		if p.Role == "" { // the add-on tenants binds them in their namespace
 			continue
 		}
-		readers, bindings = true, append(bindings, binding(own+":view", view, p), binding(own+":reader", reader, p))
+		readers = true
+		bindings = append(bindings, binding(own+":view", view, p), binding(own+":reader", reader, p))
 		if p.Role == estate.PersonOperator {
-			operators, bindings = append(operators, strconv.Quote(p.Group())), append(bindings, binding(own+":operator", operator, p))
+			operators = append(operators, strconv.Quote(p.Group()))
+			bindings = append(bindings, binding(own+":operator", operator, p))
 		}
 	}
 	if readers {
@@ -90,7 +94,8 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 	for _, typed := range append(roles, bindings...) {
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
 		delete(fields, "status")
-		out, failed = append(out, &unstructured.Unstructured{Object: fields}), errors.Join(failed, err)
+		out = append(out, &unstructured.Unstructured{Object: fields})
+		failed = errors.Join(failed, err)
 	}
 	return out, failed
 }
@@ -118,7 +123,8 @@ func limitsOf(groups []string) []runtime.Object {
 		return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{Operations: []admission.OperationType{op},
 			Rule: admission.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}}}}
 	}
-	version, meta := admission.SchemeGroupVersion.String(), metav1.ObjectMeta{Name: limits}
+	version := admission.SchemeGroupVersion.String()
+	meta := metav1.ObjectMeta{Name: limits}
 	return []runtime.Object{
 		&admission.ValidatingAdmissionPolicy{TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicy"}, ObjectMeta: meta,
 			Spec: admission.ValidatingAdmissionPolicySpec{

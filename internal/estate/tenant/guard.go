@@ -45,7 +45,8 @@ func kindOf(kind string) metav1.TypeMeta {
 func (g guard) policy() admission.ValidatingAdmissionPolicy {
 	match := &admission.MatchResources{ResourceRules: g.resources, NamespaceSelector: labelled()}
 	if g.itself { // it matches if the old or the new object has the label
-		match.NamespaceSelector, match.ObjectSelector = nil, labelled()
+		match.NamespaceSelector = nil
+		match.ObjectSelector = labelled()
 	}
 	spec := admission.ValidatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), MatchConstraints: match, Variables: g.variables}
 	spec.ParamKind = g.forEach

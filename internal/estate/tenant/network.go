@@ -167,7 +167,8 @@ func (s *ciliumSpec) fromPods(e *estate.Estate, t estate.Tenant) {
 	}
 	denied := strangers(e, t, friends)
 	if opensIt("") { // to all tenants
-		admitted, denied = append(admitted, pods(ofTenant)), []selector{pods(ofNoTenant, notIn(friends...))}
+		admitted = append(admitted, pods(ofTenant))
+		denied = []selector{pods(ofNoTenant, notIn(friends...))}
 	}
 	if len(admitted) > 0 {
 		s.Ingress = append(s.Ingress, ingress{Pods: admitted})

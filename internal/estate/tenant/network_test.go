@@ -137,13 +137,15 @@ func passes(all []ciliumPolicy, from, to end, p port, wide bool) bool {
 			if slices.ContainsFunc(s.EgressDeny, out) {
 				return false
 			}
-			confined[0], allowed[0] = true, allowed[0] || slices.ContainsFunc(s.Egress, out)
+			confined[0] = true
+			allowed[0] = allowed[0] || slices.ContainsFunc(s.Egress, out)
 		}
 		if to.selectedBy(s.Subject) {
 			if slices.ContainsFunc(s.IngressDeny, into) {
 				return false
 			}
-			confined[1], allowed[1] = true, allowed[1] || slices.ContainsFunc(s.Ingress, into)
+			confined[1] = true
+			allowed[1] = allowed[1] || slices.ContainsFunc(s.Ingress, into)
 		}
 	}
 	return wide || confined == allowed
@@ -165,7 +167,8 @@ func TestWhoReachesWhom(t *testing.T) {
 		for want, flows := range map[bool]string{true: c.open, false: c.closed} {
 			for flow := range strings.FieldsSeq(flows) {
 				from, to, p := parseFlow(flow)
-				a, b := endOf(e, from), endOf(e, to)
+				a := endOf(e, from)
+				b := endOf(e, to)
 				if passes(all, a, b, p, false) != want {
 					t.Errorf("%s: %s is open: %t", c.name, flow, !want)
 				}

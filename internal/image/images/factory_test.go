@@ -98,7 +98,8 @@ func TestQuestionOf(t *testing.T) {
 func TestExtensionsOfAPoolNeedAnAnswer(t *testing.T) {
 	l := &Layer{Estate: &estate.Estate{Name: "x", Scaleway: estate.Scaleway{Zones: []string{"fr-par-1"}}, Talos: estate.Talos{Version: "v1.13.5"},
 		Pools: []estate.Pool{{Name: "box", Count: 1, Extensions: []string{estate.KataExtension}}}}}
-	update, order := planOf(plan.Update, blueprint.KindMachine), planOf(plan.Create, blueprint.KindMetalServer, blueprint.KindMachine)
+	update := planOf(plan.Update, blueprint.KindMachine)
+	order := planOf(plan.Create, blueprint.KindMetalServer, blueprint.KindMachine)
 	order.Actions[0].Step.ID = blueprint.ID(blueprint.KindMetalServer, "x-box-1")
 	got := [...]Question{l.QuestionOf(update, true, talos.Installers{Others: []string{"x-box-1"}}),
 		l.QuestionOf(order, true, talos.Installers{AsWanted: 1}), l.QuestionOf(update, true, talos.Installers{AsWanted: 2})}

@@ -139,7 +139,8 @@ func TestWhatQEMUCallsByItsName(t *testing.T) {
 
 // accepted asks QEMU's own tool.
 func accepted(t interface{ Fatalf(string, ...any) }, dir string, disk, image []byte) {
-	raw, qcow := filepath.Join(dir, "disk.raw"), filepath.Join(dir, "disk.qcow2")
+	raw := filepath.Join(dir, "disk.raw")
+	qcow := filepath.Join(dir, "disk.qcow2")
 	padded := append(bytes.Clone(disk), make([]byte, -len(disk)&511)...)
 	if err := os.WriteFile(raw, padded, 0o600); err != nil {
 		t.Fatalf("%v", err)

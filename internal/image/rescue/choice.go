@@ -101,7 +101,8 @@ func stands(note blueprint.DiskNote, rule estate.MetalDisk, position int) bool {
 // decide chooses the disk for Talos: that of the wish, or else the one that had it, unless the file asks for
 // another by now.
 func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish Wish) (c choice, err error) {
-	fit, old := fitting(disks, rule), ours(disks, note, wish)
+	fit := fitting(disks, rule)
+	old := ours(disks, note, wish)
 	asked, err := choose(disks, rule)
 	switch {
 	case wish.Position > 0:
@@ -119,7 +120,8 @@ func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish W
 	position := positionOf(fit, c.target)
 	c.after = blueprint.DiskNote{Path: cmp.Or(rule.Path, asked.name, c.target.name), Asked: cmp.Or(rule.Position, positionOf(fit, asked), position),
 		ID: c.target.ID, Position: position, Of: len(fit)}
-	if c.before = c.after; old.Path != "" && old.Path != c.target.Path { // the old disk is remembered until it is empty
+	c.before = c.after
+	if old.Path != "" && old.Path != c.target.Path { // the old disk is remembered until it is empty
 		c.before = note
 		c.before.ID = old.ID
 	}

@@ -95,7 +95,9 @@ func TestDisksAreOrderedAndIdentified(t *testing.T) {
 func TestDecide(t *testing.T) {
 	const talos, data, empty = `"children":[{"partlabel":"META"}]`, `"fstype":"xfs"`, `"fstype":null`
 	const md0, md1 = `"children":[{"path":"/dev/md0","type":"raid1"}]`, `"children":[{"path":"/dev/md1","type":"raid1"}]`
-	one, sda, again := estate.MetalDisk{Position: 1}, estate.MetalDisk{Path: "/dev/sda"}, Wish{Again: true}
+	one := estate.MetalDisk{Position: 1}
+	sda := estate.MetalDisk{Path: "/dev/sda"}
+	again := Wish{Again: true}
 	const onB = "bastide:disk=/dev/sda bastide:disk-id=B bastide:disk-position=2/2 bastide:disk-asked=1"
 	for name, c := range map[string]struct {
 		a, b, tags             string

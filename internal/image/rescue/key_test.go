@@ -40,7 +40,8 @@ func TestKeyIsWrittenOnlyWhereItOpensSomething(t *testing.T) {
 	}
 	rest := bytes.Repeat([]byte{7}, 1<<20-adv.Size) // the boot loader's values are at the end
 	used = append(used, rest...)
-	blank, torn := append(make([]byte, adv.Size), rest...), slices.Clone(used)
+	blank := append(make([]byte, adv.Size), rest...)
+	torn := slices.Clone(used)
 	torn[100]++
 	for name, c := range map[string]struct {
 		meta             []byte
@@ -71,7 +72,8 @@ func TestKeyIsWrittenOnlyWhereItOpensSomething(t *testing.T) {
 				disks["system"] = []hardware.Partition{{Label: "META", SizeBytes: 1 << 20, Content: c.meta}, data("STATE", c.state)}
 			}
 			l := newLab(t)
-			all, m := baremetal.New(baremetal.Options{Dir: t.TempDir(), Volumes: disks}), l.server.Machine
+			all := baremetal.New(baremetal.Options{Dir: t.TempDir(), Volumes: disks})
+			m := l.server.Machine
 			m.BootsRescue, m.Volumes = true, []hardware.Volume{{ID: "system", SizeBytes: 20e9}, {ID: "second", SizeBytes: 20e9}}
 			all.PowerOn(hardware.Metal{Machine: m, Rescue: &hardware.Rescue{User: "root", Lacks: []string{"cryptsetup"},
 				AuthorizedKeys: []string{string(ssh.MarshalAuthorizedKey(l.key.PublicKey()))}}})

@@ -183,7 +183,8 @@ func (w *writing) write(ctx context.Context) error {
 	}
 	c, err := decide(disks, w.want.Rule, w.note, w.Wish)
 	if err != nil {
-		if w.do = "correct metal.disk of the pool in the file, then run the command again"; w.Wish.Position > 0 {
+		w.do = "correct metal.disk of the pool in the file, then run the command again"
+		if w.Wish.Position > 0 {
 			w.do = "run the command again with another --disk-position"
 		}
 		return err
@@ -217,7 +218,8 @@ func (w *writing) askFor(foreign []Disk) error {
 	var found []string
 	ids := slices.Clone(w.Wish.Erase)
 	for _, d := range foreign {
-		found, ids = append(found, fmt.Sprintf("%s has %s", d, d.content())), append(ids, d.called())
+		found = append(found, fmt.Sprintf("%s has %s", d, d.content()))
+		ids = append(ids, d.called())
 	}
 	var flags []string
 	if w.Wish.Again {
@@ -285,7 +287,8 @@ func (w *writing) fetch(ctx context.Context) error {
 	for n := 1; ; n++ {
 		header, err := w.Run(ctx, measure(url))
 		if err == nil {
-			read, total := w.Reading(w.step.ID), lengthIn(header)
+			read := w.Reading(w.step.ID)
+			total := lengthIn(header)
 			_, err = w.run(ctx, download(url, u), nil, func(n int64) { read(n, total) })
 		}
 		if err == nil {

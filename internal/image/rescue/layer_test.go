@@ -150,7 +150,8 @@ func (l *lab) change(do func()) error {
 	if l.moment() {
 		return context.Canceled
 	}
-	if do(); l.moment() {
+	do()
+	if l.moment() {
 		return context.Canceled
 	}
 	return nil
@@ -158,7 +159,8 @@ func (l *lab) change(do func()) error {
 
 // moment counts the moments of a run, and kills it at one of them.
 func (l *lab) moment() (killed bool) {
-	if l.moments++; l.moments == l.killAt {
+	l.moments++
+	if l.moments == l.killAt {
 		l.end()
 	}
 	return l.killAt > 0 && l.moments >= l.killAt
@@ -171,7 +173,8 @@ func (l *lab) Rescue(ctx context.Context, _ string, _ []string) (blueprint.Rescu
 	l.booted, l.server.Swapped = false, !l.server.Swapped
 	l.server.Rescue = &hardware.Rescue{User: "rescue", Lacks: l.lacks, FreeSudo: l.freeSudo}
 	if l.uninstalled != "shut" || l.installs > 0 {
-		if l.server.Rescue.Password = password; !l.keysIgnored {
+		l.server.Rescue.Password = password
+		if !l.keysIgnored {
 			l.server.Rescue.AuthorizedKeys = []string{string(ssh.MarshalAuthorizedKey(l.key.PublicKey()))}
 		}
 	}
@@ -351,7 +354,9 @@ func (c failure) happens(t *testing.T, again bool) {
 		t.Fatalf("%v, booted %v, noted %q", err, l.booted, l.noted())
 	}
 	l.dead, l.cut, l.lacks, l.tells, l.layer.Limits = false, false, nil, func(string) {}, rescue.Limits{Pause: time.Millisecond}
-	l.layer.Wish.Again, l.uninstalled, l.told = again, "", password
+	l.layer.Wish.Again = again
+	l.uninstalled = ""
+	l.told = password
 	if err := l.apply(first); err != nil || !l.booted || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) {
 		t.Errorf("the next run: %v", err)
 	}

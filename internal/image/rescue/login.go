@@ -153,7 +153,8 @@ func (s *System) connect(ctx context.Context) (*ssh.Client, func(), error) {
 	}
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	late := context.AfterFunc(dialing, func() { _ = raw.Close() })
-	known, shown := s.host, make(chan ssh.PublicKey, 1)
+	known := s.host
+	shown := make(chan ssh.PublicKey, 1)
 	conn, channels, requests, err := ssh.NewClientConn(raw, s.address.String(), s.offer(&ssh.ClientConfig{
 		User: s.target.Login.User, ClientVersion: "SSH-2.0-bastide",
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {

@@ -133,7 +133,9 @@ func TestReinstallWithAnOlderTag(t *testing.T) {
 		l := twins(t)
 		l.format("sda")
 		l.talosOn("sdb")
-		l.tags, l.layer.Wish.Again, l.server.Swapped = []string{"bastide:disk=/dev/sda"}, true, swapped
+		l.tags = []string{"bastide:disk=/dev/sda"}
+		l.layer.Wish.Again = true
+		l.server.Swapped = swapped
 		l.must(first)
 		l.holds("data", "talos")
 	}
@@ -190,7 +192,9 @@ func TestRescueNeedsAnInstallation(t *testing.T) {
 		t.Run(reading, func(t *testing.T) {
 			killed(t, func(t *testing.T) *lab {
 				l := twins(t)
-				l.tags, l.uninstalled, l.lacks = []string{blueprint.TagBlank}, reading, []string{"mdadm"}
+				l.tags = []string{blueprint.TagBlank}
+				l.uninstalled = reading
+				l.lacks = []string{"mdadm"}
 				l.layer.Limits.Keys = time.Millisecond
 				return l
 			}, func(l *lab) {

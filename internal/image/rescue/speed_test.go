@@ -22,7 +22,8 @@ import (
 // compares. Both write to the same new disk, which is a file.
 func BenchmarkDisk(b *testing.B) {
 	l := newLab(b)
-	l.packed, l.freeSudo = fullSize(b), true
+	l.packed = fullSize(b)
+	l.freeSudo = true
 	f, err := l.layer.Factory()
 	if err != nil {
 		b.Fatal(err)

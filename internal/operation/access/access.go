@@ -45,7 +45,8 @@ func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([
 	if err := t.requireTalos(); err != nil {
 		return nil, err
 	}
-	switch t.tellExpiry(life); {
+	t.tellExpiry(life)
+	switch {
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)
 	case t.onDemand():
@@ -103,11 +104,14 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		return 0, err
 	}
 	// Behind the door, talosctl has one endpoint; see door.ProxyConfig.Spread.
-	server, endpoints := t.endpoint, []string{t.balancer.String()}
+	server := t.endpoint
+	endpoints := []string{t.balancer.String()}
 	if s.Estate.Public() { // a DNS record may not be known here yet
-		server, endpoints = t.anyServer(ctx), t.hosts()
+		server = t.anyServer(ctx)
+		endpoints = t.hosts()
 	}
-	child.Estate, child.Env = s.Estate.Name, os.Environ()
+	child.Estate = s.Estate.Name
+	child.Env = os.Environ()
 	if child.Kubeconfig, err = t.client.Kubeconfig(s.Estate.Name, server, time.Now(), doorLife); err != nil {
 		return 0, err
 	}

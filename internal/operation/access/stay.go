@@ -54,7 +54,9 @@ func Stay(ctx context.Context, s *session.Session, port uint16, ready func(Open)
 
 // writeFiles writes the configurations for a relay. They have no credential of the cluster, so they can stay.
 func (t *target) writeFiles(dir, address string) (*relay.Keys, Open, error) {
-	open, name, now := Open{Address: address}, t.Estate.Name, time.Now()
+	open := Open{Address: address}
+	name := t.Estate.Name
+	now := time.Now()
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, open, err

@@ -53,7 +53,8 @@ func locate(ctx context.Context, s *session.Session) (*target, error) {
 func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 	t := &target{Session: s, client: c, member: c, endpoint: c.Access.API, nodes: map[string]netip.Addr{}}
 	for _, n := range c.Access.Nodes {
-		if t.nodes[n.Name] = n.Address; n.ControlPlane && n.Address.IsValid() {
+		t.nodes[n.Name] = n.Address
+		if n.ControlPlane && n.Address.IsValid() {
 			t.controlPlane = append(t.controlPlane, n.Address)
 		}
 	}
@@ -90,7 +91,8 @@ func (t *target) open(ctx context.Context) (err error) {
 		checking.Go(func() { talos = r.Talos.Check(ctx) })
 	}
 	err = r.Kubernetes.Check(ctx)
-	if checking.Wait(); err != nil {
+	checking.Wait()
+	if err != nil {
 		return err
 	}
 	return talos
@@ -130,9 +132,11 @@ const closedToMembers = "admin.talosApi is onDemand, so talosctl works only whil
 // relay leads to both APIs. The certificates that it presents never leave this process, so they may last as long as a
 // connection can.
 func (t *target) relay(failed func(string)) *relay.Relay {
-	dial, servers := new(net.Dialer).DialContext, t.ports(blueprint.APIPort)
+	dial := new(net.Dialer).DialContext
+	servers := t.ports(blueprint.APIPort)
 	if t.door != nil {
-		dial, servers = t.door.DialContext, []netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.APIPort)}
+		dial = t.door.DialContext
+		servers = []netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.APIPort)}
 	}
 	renew := "pull the newest " + vault.FileName + " from git"
 	if t.member != nil {

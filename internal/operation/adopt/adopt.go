@@ -110,7 +110,8 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 		return i, outcome.CannotTell(shut.What, shut.Why, "make sure that the gateway's bastion allows your address, then run the command again")
 	}
 	p := v.Plan()
-	i.After, i.Refusal = v, cmp.Or(v.WrongCluster, checkValues(s, p), checkAddOns(v, p), v.Cluster.Importable(ctx), run.Blocked(p))
+	i.After = v
+	i.Refusal = cmp.Or(v.WrongCluster, checkValues(s, p), checkAddOns(v, p), v.Cluster.Importable(ctx), run.Blocked(p))
 	return i, nil
 }
 

@@ -145,7 +145,10 @@ func (s *Bucket) prove(ctx context.Context, snap *Snapshot) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	snap.Checked, snap.Size, snap.Revision, snap.Keys = new(time.Now().UTC()), facts.Size, facts.Revision, facts.Keys
+	snap.Checked = new(time.Now().UTC())
+	snap.Size = facts.Size
+	snap.Revision = facts.Revision
+	snap.Keys = facts.Keys
 	if err := s.store.ProveSnapshot(ctx, *snap); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}

@@ -23,7 +23,8 @@ func KeysOf(s *session.Session) (snapshot.Keys, error) {
 		return snapshot.Keys{Secretbox: box, AESCBC: cbc}
 	}
 	keys := decode(bundle.DataKeys())
-	keys.Token, keys.RetiredTokens = bundle.TokenID(), bundle.RetiredTokens()
+	keys.Token = bundle.TokenID()
+	keys.RetiredTokens = bundle.RetiredTokens()
 	for _, old := range bundle.RetiredKeys() {
 		keys.Retired = append(keys.Retired, decode(old))
 	}

@@ -107,7 +107,8 @@ func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (las
 	path := filepath.Join(s.Estate.Dir, "last-snapshot-"+now.Format("20060102T150405Z")+".snap.zst.age")
 	switch err := backup.WriteFile(whole, database, path); {
 	case err == nil:
-		last.File, last.Restore = path, "bastide restore "+s.Path()+" --file "+shell.Word(path)
+		last.File = path
+		last.Restore = "bastide restore " + s.Path() + " --file " + shell.Word(path)
 	case last.Replica == "":
 		return last, err
 	default:
@@ -122,7 +123,8 @@ func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (las
 // reach opens the whole file and the keys. It asks no node. silent forbids it to prompt for a key.
 func (s *Destroyer) reach(ctx context.Context, inv *scaleway.Inventory, silent bool) (*session.Session, *talos.Cluster, error) {
 	c := s.Config()
-	if c.Need, c.Writes = estate.Layout, false; silent {
+	c.Need, c.Writes = estate.Layout, false
+	if silent {
 		c.Ask = nil
 	}
 	e, _, err := estate.LoadFor(c.Path, c.Need)
@@ -133,7 +135,9 @@ func (s *Destroyer) reach(ctx context.Context, inv *scaleway.Inventory, silent b
 		return nil, nil, errors.New("no control plane node runs")
 	}
 	// No node is configured, so a missing patch must not be in the way.
-	e.Talos.Patches, e.Kubernetes.Admission, e.Kubernetes.APIServer = estate.Patches{}, nil, estate.APIServer{}
+	e.Talos.Patches = estate.Patches{}
+	e.Kubernetes.Admission = nil
+	e.Kubernetes.APIServer = estate.APIServer{}
 	c.Notice, c.Note = func(string) {}, func(_, _ string) {} // the first session has given the warnings
 	whole := session.New(e, c)
 	if _, err := whole.Cloud(ctx); err != nil {

@@ -40,7 +40,8 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		why = "etcd has no leader"
 	}
 	found.Findings = append(found.Findings, others...)
-	if first = []scaleway.Check{found}; !state.Has(diagnosis.Voting) { // each question would only time out
+	first = []scaleway.Check{found}
+	if !state.Has(diagnosis.Voting) { // each question would only time out
 		s.Notice("could not check Kubernetes, because " + why)
 		return first, nil, scaleway.Used{Unasked: true}
 	}

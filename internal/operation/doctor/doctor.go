@@ -57,9 +57,11 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 	problems := ui.Plural(found, "problem", "problems")
 	switch {
 	case unread > 0:
-		code, d.Sentence = outcome.Unknown, fmt.Sprintf("could not run %d of %d checks; the others found %s", unread, len(checks), problems)
+		code = outcome.Unknown
+		d.Sentence = fmt.Sprintf("could not run %d of %d checks; the others found %s", unread, len(checks), problems)
 	case found > 0:
-		code, d.Sentence = outcome.Failed, fmt.Sprintf("%s found, %d checks", problems, len(checks))
+		code = outcome.Failed
+		d.Sentence = fmt.Sprintf("%s found, %d checks", problems, len(checks))
 	default:
 		d.Sentence = fmt.Sprintf("no problems found, %d checks", len(checks))
 	}

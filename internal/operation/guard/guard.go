@@ -70,7 +70,8 @@ func (c *Changes) read(ctx context.Context) error {
 }
 
 func (c *Changes) add(note string, step func(context.Context) error) {
-	c.Notes, c.steps = append(c.Notes, note), append(c.steps, step)
+	c.Notes = append(c.Notes, note)
+	c.steps = append(c.steps, step)
 }
 
 func (c *Changes) compareTag(ctx context.Context, bucket *store.Store) error {

@@ -71,7 +71,10 @@ func Parse(lines []byte) (Run, error) {
 		}
 		switch e.Phase {
 		case store.Begun:
-			r.Began, r.Person, r.User, r.Command = e.At, e.Person, e.User, cmp.Or(e.Line, e.Text)
+			r.Began = e.At
+			r.Person = e.Person
+			r.User = e.User
+			r.Command = cmp.Or(e.Line, e.Text)
 			r.Version = strings.TrimPrefix(e.Version, "bastide/")
 		case store.Planned:
 			for _, p := range e.Plan {
@@ -80,7 +83,9 @@ func Parse(lines []byte) (Run, error) {
 					Changes: p.Changes, Planned: &e.At, Result: store.Planned})
 			}
 		case store.Ended:
-			r.Ended, r.Error, r.Result = &e.At, e.Error, resultOf(e)
+			r.Ended = &e.At
+			r.Error = e.Error
+			r.Result = resultOf(e)
 		case string(run.Started), string(run.Finished), string(run.Broke), string(run.Skipped):
 			r.note(e, open)
 		}
@@ -96,10 +101,14 @@ func (r *Run) note(e store.Entry, open map[string]int) {
 	i, known := open[e.Step]
 	if !known {
 		i = len(r.Steps)
-		r.Steps, open[e.Step] = append(r.Steps, Step{ID: e.Step, Op: e.Op}), i
+		r.Steps = append(r.Steps, Step{ID: e.Step, Op: e.Op})
+		open[e.Step] = i
 	}
 	step := &r.Steps[i]
-	if step.Result, step.TookMS, step.Error = e.Phase, e.TookMS, e.Error; e.Phase == string(run.Started) {
+	step.Result = e.Phase
+	step.TookMS = e.TookMS
+	step.Error = e.Error
+	if e.Phase == string(run.Started) {
 		step.Started = &e.At
 	} else {
 		delete(open, e.Step)

@@ -102,7 +102,9 @@ func planBuild(ctx context.Context, s *session.Session) (*Build, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, g, inv := &Build{survey: v}, v.Graph, v.Inventory
+	b := &Build{survey: v}
+	g := v.Graph
+	inv := v.Inventory
 	for _, i := range inv.Images() {
 		if i.Second && i.Doubt != "" {
 			s.Notice(fmt.Sprintf("bastide does not use the snapshot %s (%s): %s; bastide image prune deletes it if no volume uses it",
@@ -183,14 +185,17 @@ func (b *Build) Made() string {
 			continue
 		}
 		o, there := b.survey.Now().Get(object.Step.ID)
-		file, snapshot, digest := "its file, which is no longer needed", "", o.Digest
+		file := "its file, which is no longer needed"
+		snapshot := ""
+		digest := o.Digest
 		if there && o.CloudID != "" {
 			file = want.Key
 		}
 		for _, a := range b.Plan.Actions {
 			if s, is := a.Step.Spec.(blueprint.Snapshot); is && s.Object == object.Step.ID {
 				made, _ := b.survey.Now().Get(a.Step.ID)
-				snapshot, digest = fmt.Sprintf("the snapshot %s (%s)", s.Name, made.CloudID), cmp.Or(digest, b.digestOf(a.Step.ID))
+				snapshot = fmt.Sprintf("the snapshot %s (%s)", s.Name, made.CloudID)
+				digest = cmp.Or(digest, b.digestOf(a.Step.ID))
 			}
 		}
 		lines = append(lines, fmt.Sprintf("the image exists: %s, from %s, digest %s", snapshot, file, short(digest)))

@@ -34,7 +34,9 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 	}
 	blind := func(r round.Result, err error) round.Result { r.SawAll, r.Err = false, err; return r }
 	unsure := func(r round.Result, tasks ...string) round.Result { r.Origins.Unsure = tasks; return r }
-	to, sender, failure := alerttest.Webhook(t), &alert.Sender{}, errors.New("down")
+	to := alerttest.Webhook(t)
+	sender := &alert.Sender{}
+	failure := errors.New("down")
 	for i, step := range []struct {
 		result round.Result
 		want   string

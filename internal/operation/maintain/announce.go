@@ -36,7 +36,8 @@ type announcer struct {
 func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	var once sync.Once
 	o := k.Options
-	o.news, o.memories = &k.releases, k.memories(s)
+	o.news = &k.releases
+	o.memories = k.memories(s)
 	o.announce = func(r *round.Round) {
 		once.Do(func() {
 			to, _ := receivers(s) // the end of the round reports what fails

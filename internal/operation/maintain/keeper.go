@@ -59,7 +59,8 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 
 // once leaves out the notices that the round before had too.
 func (k *Keeper) once(notice func(string)) func(string) {
-	now, before := new(sync.Map), cmp.Or(k.said, new(sync.Map))
+	now := new(sync.Map)
+	before := cmp.Or(k.said, new(sync.Map))
 	k.said = now
 	return func(text string) {
 		now.Store(text, true)
@@ -71,7 +72,8 @@ func (k *Keeper) once(notice func(string)) func(string) {
 
 // broken is the result of a round whose file cannot be used.
 func (k *Keeper) broken(err error) round.Result {
-	name, env := "", shell.Path(k.Config.Path)
+	name := ""
+	env := shell.Path(k.Config.Path)
 	if k.last != nil {
 		name = k.last.Name
 	}

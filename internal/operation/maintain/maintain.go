@@ -108,9 +108,11 @@ func patiently(r *round.Round, patience time.Duration, do func(context.Context, 
 
 // problemOf makes a problem of an error, with its advice.
 func problemOf(cause, subject, text, env string, err error) ui.Problem {
-	why, advice := err.Error(), ""
+	why := err.Error()
+	advice := ""
 	if told, is := errors.AsType[*outcome.Error](err); is && told.Error() == why {
-		why, advice = strings.TrimSuffix(told.What+": "+told.Why, ": "), strings.ReplaceAll(told.Do.Text, " ENV", " "+env)
+		why = strings.TrimSuffix(told.What+": "+told.Why, ": ")
+		advice = strings.ReplaceAll(told.Do.Text, " ENV", " "+env)
 	}
 	oneLine := strings.NewReplacer("\n", "; ")
 	p := round.Advise(ui.Problem{Cause: cause, Subject: subject, Text: text + ": " + oneLine.Replace(why)}, oneLine.Replace(advice))

@@ -37,7 +37,8 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 	unread := outcome.CannotTell("no answer", "", "")
 	for good, code := range []outcome.Code{outcome.Unknown, outcome.Failed} { // 4 promises that nothing was changed
 		got := play(t.Context(), roundOf(&estate.Estate{}), func(context.Context, *round.Round) error {
-			if good--; good < 0 {
+			good--
+			if good < 0 {
 				return unread
 			}
 			return nil
@@ -50,7 +51,10 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 
 func TestDefragmentsOnlyIfThatPays(t *testing.T) {
 	type member struct{ size, inUse int64 } // in MiB of 2048
-	small, half, tight, full := member{90, 10}, member{400, 150}, member{1700, 1400}, member{2048, 300}
+	small := member{90, 10}
+	half := member{400, 150}
+	tight := member{1700, 1400}
+	full := member{2048, 300}
 	for name, c := range map[string]struct {
 		members []member
 		state   string
@@ -88,7 +92,8 @@ func TestDefragmentsOnlyIfThatPays(t *testing.T) {
 			t.Errorf("%s: %q, %t; want %q", name, got, worth, c.want)
 		}
 		for i, n := range h.Nodes {
-			if h.Nodes[i].Alarms = nil; slices.Contains(nodes, n.Node) {
+			h.Nodes[i].Alarms = nil
+			if slices.Contains(nodes, n.Node) {
 				h.Nodes[i].DBSize = n.DBInUse
 			}
 		}
@@ -183,7 +188,8 @@ func TestTheAutoscalerStartsAgain(t *testing.T) {
 		t.Errorf("after a crash: %v", err)
 	}
 	<-a.started
-	if k.drive(t.Context(), roundOf(&estate.Estate{}).Session, new(round.Result)); k.scaling != nil {
+	k.drive(t.Context(), roundOf(&estate.Estate{}).Session, new(round.Result))
+	if k.scaling != nil {
 		t.Error("it still runs, and no pool has a maxCount")
 	}
 }

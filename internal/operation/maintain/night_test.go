@@ -73,7 +73,8 @@ func newNight(t *testing.T, s site, random *rand.Rand, kinds []string) *night {
 	address := map[string]estate.Address{}
 	for _, kind := range kinds {
 		in := &inbox{night: n, kind: kind, open: map[string]alert.Item{}, missing: map[string]bool{}, endedByReader: map[string]bool{}}
-		n.inboxes, address[kind] = append(n.inboxes, in), estate.Address(server.URL+"/"+kind+"/")
+		n.inboxes = append(n.inboxes, in)
+		address[kind] = estate.Address(server.URL + "/" + kind + "/")
 		routes.Handle("/"+kind+"/", in)
 	}
 	n.estate.Maintenance = estate.Maintenance{Alerts: estate.Alerts{
@@ -133,8 +134,11 @@ func (n *night) drift() {
 			n.deaf[w] = n.oneIn(10) && !n.existed["warning node-down "+w]
 		}
 	}
-	n.policyLost, n.keyExpires, n.keyUnread = toggle(n.policyLost, 8), toggle(n.keyExpires, 5), toggle(n.keyUnread, 5)
-	n.outage, n.fileBroken = toggle(n.outage, 15), toggle(n.fileBroken, 25)
+	n.policyLost = toggle(n.policyLost, 8)
+	n.keyExpires = toggle(n.keyExpires, 5)
+	n.keyUnread = toggle(n.keyUnread, 5)
+	n.outage = toggle(n.outage, 15)
+	n.fileBroken = toggle(n.fileBroken, 25)
 	switch {
 	case n.lock == nil && n.oneIn(6):
 		n.lock = &store.Lock{ID: "other", Acquired: n.now}
@@ -170,7 +174,9 @@ func (n *night) round(w *watcher) {
 	k := w.keeper
 	ctx, cancel := context.WithCancel(n.t.Context())
 	defer cancel()
-	n.now, n.role, n.beaten = n.now.Add(20*time.Minute), w.role, false
+	n.now = n.now.Add(20 * time.Minute)
+	n.role = w.role
+	n.beaten = false
 	k.Config.UserAgent = n.now.String()
 	n.mu.Lock()
 	n.running = k.Config.UserAgent
@@ -246,7 +252,8 @@ func (n *night) morning() {
 // readers take turns. Every problem that a round can see arrives, its end is sent only if it has ended, and no
 // heartbeat hides an alert that has not arrived.
 func TestRandomNights(t *testing.T) {
-	s, random := newSite(t), tier.Rand(t)
+	s := newSite(t)
+	random := tier.Rand(t)
 	receivers := [][]string{{alert.Webhook}, {alert.Alertmanager}, {alert.Webhook, alert.Alertmanager}}
 	for i := 0; i < tier.Pick(30, 30, 600) && !t.Failed(); i++ {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {

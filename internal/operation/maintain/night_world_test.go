@@ -111,7 +111,9 @@ func (s *site) status(role alert.Role) *status.Status {
 	for _, n := range s.estate.Nodes() {
 		node := talos.NodeStatus{Name: n.Name, Role: n.Role, State: talos.Ours, Stage: "running", Version: s.estate.Talos.Version}
 		if s.off[n.Name] || s.deaf[n.Name] && role == alert.Admin {
-			node.State, node.Stage, node.Version = talos.Unreachable, "", ""
+			node.State = talos.Unreachable
+			node.Stage = ""
+			node.Version = ""
 		}
 		if s.off[n.Name] {
 			st.Off = append(st.Off, n.Name)
@@ -139,14 +141,17 @@ func (s *site) status(role alert.Role) *status.Status {
 // read stands for the calls of a reading. The verdict is that of the real code.
 func (s *site) read(role alert.Role) func(context.Context, *round.Round) error {
 	return func(_ context.Context, r *round.Round) error {
-		r.Origins.Role, r.Admin, r.Now = role, role == alert.Admin, time.Now()
+		r.Origins.Role = role
+		r.Admin = role == alert.Admin
+		r.Now = time.Now()
 		if s.outage {
 			return errors.New("503")
 		}
 		var lock lockReading
 		if s.lock != nil {
 			lock.held = &store.State{Lock: *s.lock}
-			lock.held.Life, lock.held.Expires = "2m", s.now.Add(2*time.Minute)
+			lock.held.Life = "2m"
+			lock.held.Expires = s.now.Add(2 * time.Minute)
 		}
 		judge(r, s.status(role), lock, func() lockReading { return lock })
 		return nil

@@ -66,7 +66,8 @@ func roleOf(s *session.Session) alert.Role {
 
 // judge gives a round the verdict on a status. before is the lock at the start of the reading.
 func judge(r *round.Round, st *status.Status, before lockReading, lockNow func() lockReading) {
-	r.Status, r.Seen = st, status.Judge(r.Estate.Name, st)
+	r.Status = st
+	r.Seen = status.Judge(r.Estate.Name, st)
 	r.Seen.Causes = withoutUpgrade(r)
 	after := before
 	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile, or have gone on to another node

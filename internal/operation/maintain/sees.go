@@ -58,7 +58,8 @@ func sees(result round.Result, open alert.Alert) bool {
 	if !roleSees(result, open) {
 		return false
 	}
-	origins, cause := result.Origins, cmp.Or(open.Cause, open.Name)
+	origins := result.Origins
+	cause := cmp.Or(open.Cause, open.Name)
 	switch cause {
 	case causeFileBroken:
 		return true

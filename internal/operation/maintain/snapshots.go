@@ -156,7 +156,8 @@ func (s *shelf) change(ctx context.Context, name, what string, due func([]store.
 		step := blueprint.Step{ID: blueprint.ID(kindSnapshots, name), Kind: kindSnapshots, Name: name}
 		p := plan.Plan{Estate: s.Estate.Name, Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.None, Reason: what}}}
 		err := operation.Run(ctx, s.locker, s.User, s.bucket.List, func(_ context.Context, all []store.Snapshot) (*operation.Proposal, error) {
-			if s.all = all; !due(all) {
+			s.all = all
+			if !due(all) {
 				return nil, nil
 			}
 			return &operation.Proposal{Title: what, Plan: p, Apply: func(ctx context.Context, report operation.Report) error {
@@ -188,7 +189,9 @@ func newest(all []store.Snapshot, is func(store.Snapshot) bool) (found store.Sna
 	var written time.Time
 	for _, s := range all {
 		if s.By != store.TakenBeforeRestore && is(s) && !s.Written.Before(written) {
-			found, there, written = s, true, s.Written
+			found = s
+			there = true
+			written = s.Written
 		}
 	}
 	return found, there

@@ -145,7 +145,8 @@ func TestSnapshotsAreLeft(t *testing.T) {
 		t.Errorf("another run checked it first: %q", got)
 	}
 	s = due()
-	if s.fails = "prune"; s.play(t, new(lock), nil) != "done:check failed:delete done:copy | a b" {
+	s.fails = "prune"
+	if s.play(t, new(lock), nil) != "done:check failed:delete done:copy | a b" {
 		t.Error("a failure stops the copy")
 	}
 	down := func(r *round.Round) { r.InReplica = func() ([]store.Snapshot, error) { return nil, errors.New("503") } }

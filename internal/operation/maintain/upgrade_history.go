@@ -34,7 +34,9 @@ func recallUpgrade(ctx context.Context, r *round.Round) (upgradeHistory, error) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, historyPatience)
 	defer cancel()
-	newest, due, copies := upgradeHistory{}, r.Now, 0
+	newest := upgradeHistory{}
+	due := r.Now
+	copies := 0
 	for _, m := range r.Memories {
 		text, err := m.AlertRecord(ctx, historyName(r.Estate))
 		if err != nil {

@@ -27,7 +27,8 @@ func (u *dueUpgrade) report(why string) {
 	advice := "to upgrade now, run `bastide upgrade " + u.Path() + "`"
 	switch mixed := mixedVersions(u.Round); {
 	case !tried.IsZero(): // the alert of the round that tried it stays open
-		p.Cause, p.Subject = round.CauseTaskFailed, subjectOfTask(u.Task)
+		p.Cause = round.CauseTaskFailed
+		p.Subject = subjectOfTask(u.Task)
 		p.Text = name + " was tried on " + tried.UTC().Format(windowTime) + ", and is not done"
 	case mixed != "":
 		p.Cause, p.Text = causeUpgradeUnfinished, name+" is half done: "+mixed

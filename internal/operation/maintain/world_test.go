@@ -44,7 +44,8 @@ func (l *lock) Hold(ctx context.Context) (context.Context, operation.Lock, error
 	if l.refusal != nil {
 		return ctx, nil, l.refusal
 	}
-	if l.taken++; l.meanwhile != nil {
+	l.taken++
+	if l.meanwhile != nil {
 		l.meanwhile()
 	}
 	return ctx, l, nil

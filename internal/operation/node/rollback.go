@@ -59,7 +59,10 @@ func (r *rollback) propose(ctx context.Context, v *session.Survey) (*operation.P
 		Op: plan.Update, Disruption: plan.Reboot, Reason: "you asked for the system before its last upgrade", Detail: back.Detail}
 	question := "Reboot " + r.node + " into Talos " + back.To + "?"
 	if back.Booted {
-		a.Op, a.Disruption, a.Reason, question = plan.Wait, plan.None, "it runs its older system, and does not work or take pods yet", ""
+		a.Op = plan.Wait
+		a.Disruption = plan.None
+		a.Reason = "it runs its older system, and does not work or take pods yet"
+		question = ""
 	} else if back.From != back.To {
 		a.Changes = []plan.Change{{Attribute: "version", Have: back.From, Want: back.To}}
 	}

@@ -140,7 +140,8 @@ func (s *sheet) existing(name string, kind blueprint.Kind) (there []string) {
 		if step.Kind != kind {
 			continue
 		}
-		if wanted = true; s.exists(kind, step.Name) {
+		wanted = true
+		if s.exists(kind, step.Name) {
 			there = append(there, step.Name)
 		}
 	}

@@ -33,7 +33,9 @@ type beside struct {
 // tags, and some variables have other values.
 func openBeside(ctx context.Context, s *session.Session, e *estate.Estate, also []string, variables map[string]string) (b *beside, err error) {
 	c := s.Config()
-	c.Writes, c.Ask, c.Reading = true, nil, nil
+	c.Writes = true
+	c.Ask = nil
+	c.Reading = nil
 	c.LookupEnv = func(name string) (string, bool) {
 		if value, ok := variables[name]; ok {
 			return value, true

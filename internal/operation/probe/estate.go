@@ -49,7 +49,8 @@ func small(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 		switch set {
 		case ARM:
 			n := nodeOf(file, func(n estate.Node) bool { return n.Metal == nil && n.Arch() == estate.ARM })
-			pool.Type, pool.Zones = armType, []string{cmp.Or(n.Zone, file.Home())}
+			pool.Type = armType
+			pool.Zones = []string{cmp.Or(n.Zone, file.Home())}
 		case Metal:
 			n := nodeOf(file, func(n estate.Node) bool { return n.Metal != nil })
 			pool = estate.Pool{Name: pool.Name, Count: 1, Type: cmp.Or(n.Type, metalType), Zones: []string{cmp.Or(n.Zone, file.Home())},

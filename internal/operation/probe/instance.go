@@ -24,7 +24,8 @@ type machine struct {
 
 // booted creates the Instance of a set, once, and waits until Talos answers.
 func (l *lab) booted(ctx context.Context, set Set) (*machine, error) {
-	b, m := l.bench(set), l.machines[set]
+	b := l.bench(set)
+	m := l.machines[set]
 	return m, l.once("boot "+string(set), func() error {
 		if err := b.inStock(ctx, set); err != nil {
 			return err
@@ -41,7 +42,8 @@ func (l *lab) booted(ctx context.Context, set Set) (*machine, error) {
 			return err
 		}
 		at, _ := l.Get(b.of(address, set).ID)
-		m.server, m.Unconfigured = power.CloudID, talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
+		m.server = power.CloudID
+		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
 		m.Hardware, err = l.read(ctx, m, l.Limits.Boot)
 		return err
 	})

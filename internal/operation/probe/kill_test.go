@@ -20,7 +20,8 @@ func (a *account) killed(sets string, nth int) bool {
 	}
 	var said strings.Builder
 	child := exec.CommandContext(a.t.Context(), self)
-	child.Env, child.Stderr = append(a.access.Environ(), "HOME="+a.dir, childVariable+"="+a.dir), &said
+	child.Env = append(a.access.Environ(), "HOME="+a.dir, childVariable+"="+a.dir)
+	child.Stderr = &said
 	in, err := child.StdinPipe()
 	if err == nil {
 		err = child.Start()
@@ -45,13 +46,16 @@ func (a *account) killed(sets string, nth int) bool {
 func TestKilledAtEveryChange(t *testing.T) {
 	t.Parallel()
 	const lanes = 8
-	sets, step := tier.Pick("database", "database", "all"), tier.Pick(2*lanes, lanes, 1)
+	sets := tier.Pick("database", "database", "all")
+	step := tier.Pick(2*lanes, lanes, 1)
 	for lane := range tier.Pick(2, 2, lanes) {
 		t.Run(fmt.Sprint(lane), func(t *testing.T) {
 			t.Parallel()
-			a, kills := newAccount(t), 0
+			a := newAccount(t)
+			kills := 0
 			for n := 1 + lane*step; a.killed(sets, n) && !t.Failed(); n += step * tier.Pick(2, 2, lanes) {
-				if kills++; (kills+lane)%2 == 0 {
+				kills++
+				if (kills+lane)%2 == 0 {
 					a.probe(options())
 				} else if _, err := a.sweep(false); err != nil {
 					t.Errorf("after change %d: %v", n, err)
@@ -59,7 +63,8 @@ func TestKilledAtEveryChange(t *testing.T) {
 				a.unchanged()
 				t.Logf("killed after change %d", n)
 			}
-			if a.unchanged(); kills == 0 {
+			a.unchanged()
+			if kills == 0 {
 				t.Error("no probe was killed")
 			}
 		})

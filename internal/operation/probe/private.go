@@ -132,7 +132,8 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, err
 	}
 	m.filters = true
-	backend, frontend := b.named(blueprint.KindLBBackend, "api"), b.named(blueprint.KindLBFrontend, "api")
+	backend := b.named(blueprint.KindLBBackend, "api")
+	frontend := b.named(blueprint.KindLBFrontend, "api")
 	to := backend.Spec.(blueprint.LBBackend)
 	to.Port, to.Servers = talos.APIPort, []netip.Addr{m.Address}
 	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout, blueprint.CheckRetries)

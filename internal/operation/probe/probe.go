@@ -139,7 +139,8 @@ func (l *lab) askAll(user, held context.Context, deadline time.Time) []Result {
 	}
 	var wg sync.WaitGroup
 	for i, x := range chosen {
-		step, begun := blueprint.Step{ID: x.Name}, time.Now()
+		step := blueprint.Step{ID: x.Name}
+		begun := time.Now()
 		tell(run.Event{Step: step, Phase: run.Started, At: begun})
 		wg.Go(func() {
 			defer close(l.ended[x.Name])

@@ -87,7 +87,8 @@ func TestEveryBeliefIsDisproved(t *testing.T) {
 		t.Run(strings.Join(d.wrong, ","), func(t *testing.T) {
 			t.Parallel()
 			// This key of the cloud controller can only read the private network.
-			a, o := newAccount(t, "LoadBalancersFullAccess", "PrivateNetworksReadOnly", "IPAMReadOnly"), options(d.sets...)
+			a := newAccount(t, "LoadBalancersFullAccess", "PrivateNetworksReadOnly", "IPAMReadOnly")
+			o := options(d.sets...)
 			a.call("POST", "/sim/faults", d.script)
 			if d.silent {
 				o.Limits.Boot, o.Limits.Metal = time.Nanosecond, time.Nanosecond
@@ -149,7 +150,9 @@ permissions: [{deny: ["instance:write", "instance:create", SecretManagerSecretAc
 
 func TestNothingIsBoughtWithoutConsent(t *testing.T) {
 	t.Parallel()
-	a, o, no := newAccount(t), options(probe.Paid...), errors.New("no")
+	a := newAccount(t)
+	o := options(probe.Paid...)
+	no := errors.New("no")
 	o.Consent = func(_ context.Context, offers []probe.Offer, _ time.Duration) error {
 		for _, offer := range offers {
 			if offer.Hour <= 0 || offer.Minutes == 0 || len(offer.NotPriced) > 0 {
@@ -171,7 +174,8 @@ func TestNothingIsBoughtWithoutConsent(t *testing.T) {
 // nor destroy takes them. The probe's own teardown leaves the estate's.
 func TestProbeAndEstateKeepApart(t *testing.T) {
 	t.Parallel()
-	a, o := newAccount(t), options(probe.Database)
+	a := newAccount(t)
+	o := options(probe.Database)
 	a.create("/vpc/v2/regions/fr-par/vpcs", `{"project_id": "`+project+`", "name": "staging", "tags": ["bastide:estate=staging", "bastide:step=vpc/staging"]}`)
 	a.before = a.resources()
 	looked := false
@@ -179,7 +183,8 @@ func TestProbeAndEstateKeepApart(t *testing.T) {
 		if looked = strings.HasPrefix(title, "delete"); !looked {
 			return quiet(title, steps)
 		}
-		during, tagged := a.resources(), 0
+		during := a.resources()
+		tagged := 0
 		for _, all := range a.state() {
 			for _, r := range all {
 				if slices.Contains(r.Tags, "bastide:estate="+probe.Name("staging")) {
@@ -201,14 +206,16 @@ func TestProbeAndEstateKeepApart(t *testing.T) {
 		}
 		return quiet(title, steps)
 	}
-	if a.probe(o); !looked {
+	a.probe(o)
+	if !looked {
 		t.Error("nothing was deleted")
 	}
 }
 
 func TestInterruptionLeavesNothing(t *testing.T) {
 	t.Parallel()
-	a, o := newAccount(t), options(probe.Database)
+	a := newAccount(t)
+	o := options(probe.Database)
 	ctx, interrupt := context.WithCancel(t.Context())
 	var once sync.Once
 	o.Note = func(_, text string) {
@@ -217,7 +224,8 @@ func TestInterruptionLeavesNothing(t *testing.T) {
 		}
 	}
 	r, err := probe.Run(ctx, a.open(false), o)
-	if interrupt(); outcome.CodeOf(err) != outcome.Interrupted || !r.Clean {
+	interrupt()
+	if outcome.CodeOf(err) != outcome.Interrupted || !r.Clean {
 		t.Fatalf("%v: %+v", err, r)
 	}
 	answers(t, r, probe.Unknown, []string{"database-user"}, "")

@@ -48,7 +48,9 @@ func (l *lab) result(x Experiment, a answer, err error) Result {
 	relies := x.relies != nil && x.relies(l.file)
 	switch {
 	case err != nil:
-		r.Answer, r.Seen, r.Meaning = Unknown, reason(err), "still open; if it is wrong, "+x.otherwise
+		r.Answer = Unknown
+		r.Seen = reason(err)
+		r.Meaning = "still open; if it is wrong, " + x.otherwise
 	case a.holds:
 		r.Answer, r.Meaning = Holds, "nothing to do"
 	default:

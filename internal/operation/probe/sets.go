@@ -74,7 +74,8 @@ type Offer struct {
 
 // offer prices a set. With ask, the prices are those of Scaleway's catalogue if that can be read.
 func (l *lab) offer(ctx context.Context, set Set, ask bool) Offer {
-	b, book := l.bench(set), price.Table()
+	b := l.bench(set)
+	book := price.Table()
 	if ask {
 		if newer, err := b.Cloud.Prices(ctx); err == nil {
 			book = book.Over(newer)

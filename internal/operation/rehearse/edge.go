@@ -14,7 +14,8 @@ func (r *rehearser) reportEdge(v *ui.Verdict) {
 		return
 	}
 	loss.Speed = r.Speed
-	failing, note := (time.Duration(loss.FailingMS) * time.Millisecond).Round(time.Second), "at real speed"
+	failing := (time.Duration(loss.FailingMS) * time.Millisecond).Round(time.Second)
+	note := "at real speed"
 	if r.Speed != 1 {
 		note = fmt.Sprintf("with health checks %g times as fast as real ones; leave out --speed for true figures", r.Speed)
 	}

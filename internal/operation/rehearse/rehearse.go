@@ -121,7 +121,8 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	}
 	r.reportEdge(&v)
 	r.reportAlerts()
-	if v.NotRehearsed = standIns; len(standIns) > 0 {
+	v.NotRehearsed = standIns
+	if len(standIns) > 0 {
 		v.Sentence += ", with " + standInsFor(standIns)
 	}
 	v.NotRehearsed = append(v.NotRehearsed, r.unverified...)
@@ -212,7 +213,8 @@ func (a *Options) Drill(ctx context.Context, s *session.Session) (err error) {
 }
 
 func (d *drill) run(ctx context.Context, r *rehearser) {
-	env, from := r.play.Stage.Env, r.play.Elapsed()
+	env := r.play.Stage.Env
+	from := r.play.Elapsed()
 	r.play.Files = []*os.File{d.database}
 	r.run(ctx, "restore", outcome.Done, "restore", env, "--file", "/dev/fd/3", "--yes")
 	d.took = r.play.Elapsed() - from

@@ -85,7 +85,8 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 	if r.failed {
 		return ""
 	}
-	from, recorded := r.play.Elapsed(), r.record(name, args)
+	from := r.play.Elapsed()
+	recorded := r.record(name, args)
 	steps := map[string]time.Duration{}
 	var progress ui.Progress
 	code, words, err := r.play.Run(ctx, func(e rehearsal.Event) {
@@ -202,7 +203,8 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 		} else if words := r.run(ctx, act.Title, act.Want, args...); !strings.Contains(words, act.Says) {
 			r.check("it says why", func() (bool, string) { return false, fmt.Sprintf("its messages lack %q: %s", act.Says, words) })
 		}
-		if r.troubled = false; act.Then != nil {
+		r.troubled = false
+		if act.Then != nil {
 			r.check(act.Shows, func() (bool, string) {
 				seen, err := act.Then(ctx, r.play)
 				if err != nil {
@@ -213,13 +215,15 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 		}
 		r.reportAct(ctx, act, at)
 	}
-	if r.play.Further = nil; !d.Down {
+	r.play.Further = nil
+	if !d.Down {
 		r.verify(ctx)
 	}
 }
 
 func (r *rehearser) runKilled(ctx context.Context, act rehearsal.Act, args []string) {
-	from, recorded := r.play.Elapsed(), r.record(act.Title, args)
+	from := r.play.Elapsed()
+	recorded := r.record(act.Title, args)
 	kills, code, err := r.play.RunKilled(ctx, act.Kill, args...)
 	passed := err == nil && code == act.Want
 	recorded(passed, "")

@@ -20,7 +20,8 @@ func (r *rehearser) verify(ctx context.Context) {
 		return
 	}
 	args := []string{"verify", r.play.Stage.Env}
-	from, recorded := r.play.Elapsed(), r.record("verify", args)
+	from := r.play.Elapsed()
+	recorded := r.record("verify", args)
 	var found *ui.Verdict
 	toPage := r.play.Record
 	r.play.Record = func(document []byte) {
@@ -37,7 +38,8 @@ func (r *rehearser) verify(ctx context.Context) {
 	}
 	code, words, err := r.play.Run(ctx, func(rehearsal.Event) {}, args...)
 	r.play.Record = toPage
-	passed, detail := false, fmt.Sprintf("exit code %d: %s", code, r.cause(words))
+	passed := false
+	detail := fmt.Sprintf("exit code %d: %s", code, r.cause(words))
 	if err != nil {
 		detail = err.Error()
 	} else if found != nil {

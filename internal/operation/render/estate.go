@@ -63,7 +63,9 @@ func hide(n *yaml.Node, keys []string, show estate.Show) {
 	}
 	if tag := n.ShortTag(); n.Kind == yaml.ScalarNode && tag != "!!bool" && tag != "!!null" {
 		if shown := show(keys, n.Value, tag == "!!int" || tag == "!!float"); shown != n.Value {
-			n.Value, n.Tag, n.Style = shown, "!!str", yaml.SingleQuotedStyle
+			n.Value = shown
+			n.Tag = "!!str"
+			n.Style = yaml.SingleQuotedStyle
 		}
 	}
 }

@@ -163,13 +163,18 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 
 // decide finds out what a restore without a named snapshot is for. One that was interrupted goes on as it began.
 func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, err error) {
-	if r.decided = true; !r.named() {
+	r.decided = true
+	if !r.named() {
 		if r.intent, err = r.target.Intent(ctx); err != nil {
 			return false, err
 		}
 		r.rescue = r.intent.Newest || (!s.Works() || s.Returned) && r.intent == store.Intent{}
 		if !r.rescue && !s.Works() {
-			r.ID, r.From, r.File, r.NoDigest, r.unusable = r.intent.Snapshot, r.intent.From, r.intent.File, r.intent.File != "", nil
+			r.ID = r.intent.Snapshot
+			r.From = r.intent.From
+			r.File = r.intent.File
+			r.NoDigest = r.intent.File != ""
+			r.unusable = nil
 			r.User.Notice("an interrupted restore goes on with " + r.intent.String())
 			return true, r.choose(ctx)
 		}
@@ -237,7 +242,8 @@ func (r *restore) resume() string {
 	if r.From == secrets.FromReplica {
 		command += " --from " + shell.Word(r.From)
 	}
-	if command += shell.ListFlag("--lost", r.Lost); r.Confirmed {
+	command += shell.ListFlag("--lost", r.Lost)
+	if r.Confirmed {
 		command += " --confirm " + shell.Word(r.Last.Estate.Name)
 	}
 	return command

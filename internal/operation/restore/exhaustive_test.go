@@ -43,10 +43,15 @@ func withAlarms(w world) []world {
 	if !w.quorum() {
 		return []world{w}
 	}
-	full, one, all := w, w, w
-	full.alarm, one.alarm, all.alarm = "NOSPACE", "CORRUPT", "CORRUPT"
+	full := w
+	one := w
+	all := w
+	full.alarm = "NOSPACE"
+	one.alarm = "CORRUPT"
+	all.alarm = "CORRUPT"
 	one.nodes[slices.IndexFunc(w.nodes[:], machine.takesPart)].corrupt = true
-	if all.want = w.snapshots[0].revision; w.size == 1 { // the question says so
+	all.want = w.snapshots[0].revision
+	if w.size == 1 { // the question says so
 		one.want = all.want
 	}
 	return []world{w, full, one, all}
@@ -75,7 +80,8 @@ func (s *search) add(w world, command string) {
 		})
 	}
 	if at := (situation{w, command}); !s.visited[at] {
-		s.visited[at], s.queue = true, append(s.queue, at)
+		s.visited[at] = true
+		s.queue = append(s.queue, at)
 	}
 }
 
@@ -141,7 +147,8 @@ func (m *model) namedLoss() bool {
 }
 
 func (s *search) visit(at situation) {
-	w, d := at.world, at.status()
+	w := at.world
+	d := at.status()
 	if at.command != "" {
 		after, _ := s.run(w, at.command)
 		s.add(after, "")
@@ -176,7 +183,9 @@ func (s *search) visit(at situation) {
 
 // explore returns how many states there are at the start.
 func (s *search) explore(size int, kinds []string) int {
-	s.visited, s.next, s.causes = map[situation]bool{}, map[world]world{}, map[diagnosis.Cause]bool{}
+	s.visited = map[situation]bool{}
+	s.next = map[world]world{}
+	s.causes = map[diagnosis.Cause]bool{}
 	all := starts(size, kinds)
 	for _, w := range all {
 		s.add(w, "")
@@ -219,7 +228,8 @@ func TestAdviceInEveryState(t *testing.T) {
 // The search finds a restore that goes on without a copy.
 func TestTheSearchFindsALoss(t *testing.T) {
 	s := &search{unsaved: true}
-	if s.explore(1, kinds); len(s.failures) == 0 || !strings.Contains(s.failures[0], "loses revision 4") {
+	s.explore(1, kinds)
+	if len(s.failures) == 0 || !strings.Contains(s.failures[0], "loses revision 4") {
 		t.Errorf("%q", s.failures)
 	}
 }

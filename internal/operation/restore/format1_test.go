@@ -220,7 +220,8 @@ func tagsIn(t *testing.T, region *sim.Region) string {
 	for product, kinds := range state.Products {
 		for kind, resources := range kinds {
 			for _, r := range resources {
-				if slices.Sort(r.Tags); slices.Contains(r.Tags, "bastide:estate=kept") {
+				slices.Sort(r.Tags)
+				if slices.Contains(r.Tags, "bastide:estate=kept") {
 					lines = append(lines, product+" "+kind+" "+strings.Join(r.Tags, " ")+"\n")
 				}
 			}

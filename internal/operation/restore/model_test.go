@@ -151,7 +151,9 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 		case a.Op == plan.Keep:
 		case kind == blueprint.KindPower:
 			n := &m.nodes[slices.Index(names, a.Step.Node)]
-			n.server, n.disk, n.etcd = "running", "usable", cmp.Or(n.etcd, "restarted")
+			n.server = "running"
+			n.disk = "usable"
+			n.etcd = cmp.Or(n.etcd, "restarted")
 			m.changed()
 		case kind == blueprint.KindEtcdBootstrap && a.Op == plan.Update:
 			for i := range m.size {
@@ -169,7 +171,8 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 			report(run.Event{Step: a.Step, Phase: run.Finished})
 			m.changed()
 		case kind == blueprint.KindEtcdMembers:
-			if m.settle(); len(m.seen().In(diagnosis.Voting)) < m.size {
+			m.settle()
+			if len(m.seen().In(diagnosis.Voting)) < m.size {
 				return outcome.Fail("etcd lacks voters", "", m.status().Advice())
 			}
 		}
@@ -187,7 +190,8 @@ func (m *model) Snapshots(context.Context) (all []store.Snapshot, _ error) {
 }
 
 func (m *model) Confirm(_ context.Context, question string) error {
-	if m.asked = append(m.asked, question); m.meanwhile != nil {
+	m.asked = append(m.asked, question)
+	if m.meanwhile != nil {
 		m.meanwhile()
 	}
 	return nil
@@ -277,7 +281,8 @@ func (m *model) SetAside(_ context.Context, _ *operation.Survey, node string) er
 }
 
 func (m *model) SetIntent(_ context.Context, i store.Intent) error {
-	if m.intent = i; i != (store.Intent{}) { // deleting it is the last change
+	m.intent = i
+	if i != (store.Intent{}) { // deleting it is the last change
 		m.changed()
 	}
 	return nil

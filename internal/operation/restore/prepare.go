@@ -33,7 +33,8 @@ func (c cluster) Prepare(d *Data) error {
 	}
 	if e.FlannelAddons != nil {
 		has, err := snapshot.DaemonSets(d.file)
-		if d.flannel = has["kube-system/kube-flannel"] && !has["kube-system/cilium"]; err != nil {
+		d.flannel = has["kube-system/kube-flannel"] && !has["kube-system/cilium"]
+		if err != nil {
 			return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 		}
 	}

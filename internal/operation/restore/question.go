@@ -32,14 +32,16 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 		return nil, err
 	}
 	p.Show = func() { r.Target.Show(r.shown(v, r.better(m))) }
-	p.Preface, p.Question = r.outcome(v.Etcd, m), "Restore "+v.Estate.Name+"?"
+	p.Preface = r.outcome(v.Etcd, m)
+	p.Question = "Restore " + v.Estate.Name + "?"
 	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0)
 	if deletes && !r.Confirmed {
 		p.Preface, p.Loss = "", p.Preface
 	}
 	return p.After(func(ctx context.Context) error {
 		r.agreed, r.Confirmed = true, r.Confirmed || deletes
-		if r.User.Resume(r.resume()); r.rescue {
+		r.User.Resume(r.resume())
+		if r.rescue {
 			return r.noteIntent(ctx)
 		}
 		return nil

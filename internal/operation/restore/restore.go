@@ -75,7 +75,8 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 }
 
 func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options) (err error) {
-	r, began := &restore{Options: o, Converger: c, target: t}, time.Now()
+	r := &restore{Options: o, Converger: c, target: t}
+	began := time.Now()
 	defer func() { r.source.close() }()
 	c.Resume = r.resume
 	if err := r.choose(ctx); err != nil {
@@ -184,7 +185,8 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 		}
 	}
 	return r.propose(ctx, v, "reset the control plane nodes of "+v.Estate.Name, resets, func(ctx context.Context, report operation.Report) error {
-		if r.resets++; r.resets > mostResets {
+		r.resets++
+		if r.resets > mostResets {
 			return outcome.Fail("the control plane nodes have data of etcd again and again", "", "look at them with bastide status ENV, then run the command again")
 		}
 		if !r.saved {
@@ -214,13 +216,15 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 		r.committed = true
 		return whole.Apply(ctx, func(e run.Event) {
 			// From now on the mark tells what goes on. The user may finish with up, and then the intent would stay.
-			if report(e); e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue && r.target.SetIntent(ctx, store.Intent{}) == nil {
+			report(e)
+			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue && r.target.SetIntent(ctx, store.Intent{}) == nil {
 				r.intent = store.Intent{}
 			}
 		})
 	})
 	if err == nil {
-		p.Check, p.More = whole.Check, whole.More || operation.Begins(whole.Plan)
+		p.Check = whole.Check
+		p.More = whole.More || operation.Begins(whole.Plan)
 	}
 	return p, err
 }

@@ -116,7 +116,10 @@ func TestAnEarlierRestoreDoesNotUndoLaterWrites(t *testing.T) {
 	m := &model{world: newWorld([]string{"running", "running", "running"}, 0, 3)}
 	must(t, m.run("bastide restore ENV"))
 	m = &model{world: m.kills[len(m.kills)-2]} // etcd runs again, and nothing is proven yet
-	m.nodes[0].revision, m.committed, m.nodes[1], m.nodes[2] = 9, 9, machine{}, machine{}
+	m.nodes[0].revision = 9
+	m.committed = 9
+	m.nodes[1] = machine{}
+	m.nodes[2] = machine{}
 	if err := m.run("bastide restore ENV"); err != nil || m.committed != 9 {
 		t.Errorf("%v: %+v", err, m.world)
 	}

@@ -42,7 +42,8 @@ func (r *restore) readMembers(ctx context.Context, v *operation.Survey) (m membe
 	for _, n := range nodes {
 		d, err := r.target.ReadMember(ctx, v, n.Name)
 		if err != nil {
-			unread, why = append(unread, n.Name), append(why, n.Name+": "+err.Error())
+			unread = append(unread, n.Name)
+			why = append(why, n.Name+": "+err.Error())
 		}
 		if d == nil {
 			continue
@@ -139,6 +140,8 @@ func (r *restore) copy(ctx context.Context, d *Data, by string) error {
 		return r.unlessUnsaved(ctx, "the data that etcd has now could not be saved: "+err.Error(), "run the command again; to lose that data, add --no-last-snapshot")
 	}
 	r.User.Notice(fmt.Sprintf("saved the present data of %s as the snapshot %s", d.Name, snap.ID))
-	d.ID, d.Name, r.newest = snap.ID, snap.ID, snap.Taken
+	d.ID = snap.ID
+	d.Name = snap.ID
+	r.newest = snap.Taken
 	return nil
 }

@@ -93,7 +93,8 @@ func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
 		return nil, err
 	}
 	d := newData(snap.ID, f, facts, snap.Taken)
-	if d.ID = snap.ID; snap.By != store.TakenToRestore && snap.By != store.TakenBeforeRestore { // those may be of a member that was cut off
+	d.ID = snap.ID
+	if snap.By != store.TakenToRestore && snap.By != store.TakenBeforeRestore { // those may be of a member that was cut off
 		d.Time = snap.Taken
 	}
 	return d, nil

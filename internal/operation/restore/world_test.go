@@ -72,7 +72,8 @@ func newWorld(kinds []string, newest int, snapshot int64) world {
 	w.snapshots[0] = kept{snapshot, store.TakenBySchedule}
 	for i, kind := range kinds {
 		m := newMachine(kind, map[bool]int64{false: 2, true: 4}[i == newest])
-		w.nodes[i], w.committed = m, max(w.committed, m.revision)
+		w.nodes[i] = m
+		w.committed = max(w.committed, m.revision)
 		if m.server != "dead" && m.disk == "usable" && m.etcd != "damaged" {
 			w.keep = max(w.keep, m.revision)
 		}
@@ -126,7 +127,8 @@ var names = []string{"cp-1", "cp-2", "cp-3", "cp-4", "cp-5"}
 
 // seen is what the cluster layer would report.
 func (w *world) seen() diagnosis.State {
-	s, quorum := diagnosis.State{Env: "ENV", Nodes: make([]diagnosis.Node, w.size)}, w.quorum()
+	s := diagnosis.State{Env: "ENV", Nodes: make([]diagnosis.Node, w.size)}
+	quorum := w.quorum()
 	owned := slices.ContainsFunc(w.nodes[:], func(m machine) bool { return m.corrupt })
 	for i, m := range w.nodes[:w.size] {
 		n := diagnosis.Node{Name: names[i], Restart: "restart " + names[i], Logs: "logs"}
@@ -165,7 +167,8 @@ func (w *world) seen() diagnosis.State {
 func (w *world) status() diagnosis.Diagnosis {
 	s := w.seen()
 	s.Snapshots.Restoring = w.intent.String()
-	if s.Snapshots.Listed = true; w.snapshots[0].revision > 0 {
+	s.Snapshots.Listed = true
+	if w.snapshots[0].revision > 0 {
 		s.Snapshots.Newest = timeOf(w.snapshots[0].revision)
 	}
 	return diagnosis.Of(s)

@@ -53,7 +53,8 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 
 func (r *rotate) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := r.ConvergeTo(v, v.Planned)
-	if p.More = true; p.Plan.Empty() && !p.OtherWork {
+	p.More = true
+	if p.Plan.Empty() && !p.OtherWork {
 		return nil, nil
 	}
 	return p, nil

@@ -13,7 +13,8 @@ import (
 
 // forecast is the plan of a whole rotation, with all that it disturbs.
 func forecast(e *estate.Estate, have *vault.Bundle) string {
-	alone, older := e.ControlPlane.Count == 1, !e.Talos.Documents()
+	alone := e.ControlPlane.Count == 1
+	older := !e.Talos.Documents()
 	reboots := 3 // etcd reads whom it trusts when it starts, and Talos restarts it only with the node
 	if alone {
 		reboots--

@@ -40,7 +40,8 @@ func (r Request) Run(ctx context.Context, e operation.Env) (failed []string, err
 			Check: func(ctx context.Context) error { return e.Preflight(ctx, whole, p) },
 			Apply: func(ctx context.Context, report operation.Report) error {
 				err := e.Apply(ctx, whole, p, report)
-				if failed = unstarted(v); err != nil {
+				failed = unstarted(v)
+				if err != nil {
 					return err
 				}
 				return e.Announce(ctx, v)

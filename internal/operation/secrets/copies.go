@@ -142,7 +142,8 @@ func ownShelf(s *session.Session) (*store.Shelf, error) {
 // list reads all stores at once. If the estate's own bucket cannot be read because it belongs to
 // another account, it reports that instead.
 func list(ctx context.Context, s *session.Session, shelves []*store.Shelf) ([][]store.Copy, error) {
-	lists, errs := make([][]store.Copy, len(shelves)), make([]error, len(shelves))
+	lists := make([][]store.Copy, len(shelves))
+	errs := make([]error, len(shelves))
 	var all sync.WaitGroup
 	for i, shelf := range shelves {
 		all.Go(func() { lists[i], errs[i] = shelf.List(ctx) })

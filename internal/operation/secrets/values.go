@@ -135,7 +135,8 @@ func List(s *session.Session) ([]Listed, error) {
 	if err != nil {
 		return nil, err
 	}
-	declared, uses := s.Estate.Secrets.Values, secretref.UsesOf(s.Estate)
+	declared := s.Estate.Secrets.Values
+	uses := secretref.UsesOf(s.Estate)
 	names := slices.AppendSeq(slices.Collect(maps.Keys(stored)), maps.Keys(declared))
 	slices.Sort(names)
 	var out []Listed
@@ -143,7 +144,8 @@ func List(s *session.Session) ([]Listed, error) {
 		l := Listed{name, vault.ValuesName, "set", usersOf(uses.Of(name))}
 		switch from, is := declared[name]; {
 		case from.SecretManager != "":
-			l.Source, l.State = strings.TrimSpace("Secret Manager: "+from.SecretManager+" "+from.Key), "not read"
+			l.Source = strings.TrimSpace("Secret Manager: " + from.SecretManager + " " + from.Key)
+			l.State = "not read"
 			if !stored[name].Empty() {
 				l.State += "; " + vault.ValuesName + " has one too"
 			}

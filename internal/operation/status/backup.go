@@ -101,7 +101,8 @@ func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 		return newProblem(rankRest, causeBackupUnread, subjectBackup, "the snapshots of etcd could not be read: "+b.Unread.Error())
 	}
 	if b.Newest != nil {
-		shown.Newest, shown.Text = &b.Newest.Taken, "the newest is "+ageOf(b.Newest)+" old"
+		shown.Newest = &b.Newest.Taken
+		shown.Text = "the newest is " + ageOf(b.Newest) + " old"
 	}
 	if b.Good != nil {
 		shown.Good = &b.Good.Taken

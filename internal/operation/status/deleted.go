@@ -89,7 +89,8 @@ func deletedBalancer(u addons.Use, id string, reserved []string, idle []scaleway
 	case len(u.Reserved) > 0:
 		annotate = append(annotate, addons.ReservedAddresses+"-")
 	}
-	if p.run(door(env, annotate...), "gets it a new one; its address may change"); u.Fixed != "" {
+	p.run(door(env, annotate...), "gets it a new one; its address may change")
+	if u.Fixed != "" {
 		p.Advice += ", so remove spec.loadBalancerIP if that address is gone"
 	}
 	return p

@@ -38,7 +38,8 @@ func ExcuseOf(locks ...*store.State) (e Excuse) {
 		e.Kubernetes = e.Kubernetes || progress
 		for node, since := range changing.Nodes {
 			if lock.Since(since) < LongestChange {
-				e.Nodes, progress = append(e.Nodes, node), true
+				e.Nodes = append(e.Nodes, node)
+				progress = true
 			}
 		}
 		if progress || lock.Since(lock.Acquired) < LongestRun {

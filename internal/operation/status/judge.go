@@ -86,7 +86,8 @@ func (j *judge) gone(name string) *problem {
 	switch d := diagnosis.Of(j.ControlPlane); {
 	case d.Cause == diagnosis.DataLost || d.Cause == diagnosis.Interrupted && !j.ControlPlane.Snapshots.Newest.IsZero():
 		p.Text += ", but its bucket has snapshots of etcd"
-		p.Command, p.Advice = d.Command, d.Advice()
+		p.Command = d.Command
+		p.Advice = d.Advice()
 	case !j.ControlPlane.Snapshots.Listed:
 		p.Text += ", and its bucket could not be read"
 		p.run("bastide etcd list "+j.Env, "says why, or lists the snapshots to restore").Advice += "; " + check
@@ -112,7 +113,8 @@ func (j *judge) findAccess() {
 	if v.WrongCluster != nil {
 		p = newProblem(rankAccess, causeWrongCluster, subjectAccess, said.What+": "+said.Why)
 	}
-	if p.advise(said.Do.Text); strings.HasPrefix(said.Do.Text, "run bastide up ") {
+	p.advise(said.Do.Text)
+	if strings.HasPrefix(said.Do.Text, "run bastide up ") {
 		p.Command = "bastide up " + j.Env
 	}
 	j.access = j.add(p)
@@ -130,7 +132,8 @@ func (j *judge) diagnose() diagnosis.Diagnosis {
 		return d
 	}
 	j.control = j.add(newProblem(rankControlPlane, string(d.Cause), subjectControlPlane, d.What).of(d.Nodes...))
-	j.control.Command, j.control.Advice = d.Command, oneLine(d.Advice())
+	j.control.Command = d.Command
+	j.control.Advice = oneLine(d.Advice())
 	if d.Cause == diagnosis.MemberBroken && s.Full.Why != "" { // Kubernetes takes no writes, which is worse than that member
 		j.add(newProblem(rankControlPlane, string(diagnosis.Full), subjectControlPlane, s.Full.Why).advise("solve the first problem, then run status again"))
 	}

@@ -37,7 +37,8 @@ func TestTwoLostControlPlaneNodesAreOneProblem(t *testing.T) {
 		t.Run(string(how), func(t *testing.T) {
 			w := newWorld(t)
 			w.loseQuorum(how)
-			got, d := w.wantCauses(want.controlPlane), diagnosis.Of(w.ControlPlane)
+			got := w.wantCauses(want.controlPlane)
+			d := diagnosis.Of(w.ControlPlane)
 			text := printed(got, false)
 			if !strings.HasPrefix(text, "staging: not healthy\nproblem: "+d.What+"\n  do: "+d.Advice()+"\n") || height(text) > 24 || strings.Contains(text, "firewall") {
 				t.Errorf("%d lines:\n%s", height(text), text)
@@ -124,7 +125,8 @@ func TestTheAPIEitherAnswersOrNot(t *testing.T) {
 			w.missAPI()
 			w.wantCauses(causeUnsteady)
 		} else {
-			w.Kubernetes, w.APIErr = nil, errors.New("EOF")
+			w.Kubernetes = nil
+			w.APIErr = errors.New("EOF")
 			w.wantCauses(causeAPIDown)
 		}
 		text := printed(w.judge(), true)
@@ -165,7 +167,8 @@ func TestAnEstateThatIsGoneIsNotHealthy(t *testing.T) {
 		w.Survey.Inventory.Items, w.ControlPlane = nil, diagnosis.State{Env: w.Env, Snapshots: snapshots}
 		got := w.wantCauses(causeGone)
 		var o Overview
-		if o.Add(w.Env, got, nil); got.Causes[0].Command != command || o.Code != outcome.Failed {
+		o.Add(w.Env, got, nil)
+		if got.Causes[0].Command != command || o.Code != outcome.Failed {
 			t.Errorf("%+v, want %s; the overview ends with %d", got.Causes, command, o.Code)
 		}
 	}

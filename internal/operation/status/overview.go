@@ -16,18 +16,23 @@ type Overview struct {
 
 // Add says in a few words how an estate is.
 func (o *Overview) Add(path string, s ui.Status, err error) {
-	nodes, state, code := "", "healthy", outcome.Done
+	nodes := ""
+	state := "healthy"
+	code := outcome.Done
 	if k := s.Kubernetes; k != nil && k.Reachable && err == nil {
 		nodes = fmt.Sprintf("%d of %d ready", k.Ready, k.Nodes)
 	}
 	switch {
 	case err != nil:
 		first, _, _ := strings.Cut(err.Error(), "\n")
-		state, code = "unknown: "+first, outcome.CodeOf(err)
+		state = "unknown: " + first
+		code = outcome.CodeOf(err)
 	case len(s.Causes) > 1:
-		state, code = fmt.Sprintf("%d problems, the first: %s", len(s.Causes), s.Causes[0].Text), outcome.Failed
+		state = fmt.Sprintf("%d problems, the first: %s", len(s.Causes), s.Causes[0].Text)
+		code = outcome.Failed
 	case len(s.Causes) == 1:
 		state, code = "problem: "+s.Causes[0].Text, outcome.Failed
 	}
-	o.Rows, o.Code = append(o.Rows, []string{path, s.Estate, nodes, state}), max(o.Code, code)
+	o.Rows = append(o.Rows, []string{path, s.Estate, nodes, state})
+	o.Code = max(o.Code, code)
 }

@@ -112,7 +112,8 @@ func (all *problems) add(p *problem, causes ...*problem) *problem {
 func (all problems) into(out *ui.Status) {
 	slices.SortStableFunc(all, func(a, b *problem) int { return int(a.rank - b.rank) })
 	for _, p := range all {
-		out.Causes, out.Problems = append(out.Causes, p.Problem), append(out.Problems, p.String())
+		out.Causes = append(out.Causes, p.Problem)
+		out.Problems = append(out.Problems, p.String())
 	}
 	for _, p := range all {
 		for _, c := range p.Consequences {

@@ -99,7 +99,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 	wg.Go(func() {
 		bucket.Wait()
-		if st.ControlPlane.Snapshots = snapshots; asks {
+		st.ControlPlane.Snapshots = snapshots
+		if asks {
 			st.Backup = backupState(ctx, v, all, unlisted)
 		}
 	})
@@ -144,7 +145,10 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 			cancel()
 		}
 		others.Wait()
-		if st.Edge, st.certificates, noEdge = o.edge, o.certificates, o.noEdge; st.APIErr == nil {
+		st.Edge = o.edge
+		st.certificates = o.certificates
+		noEdge = o.noEdge
+		if st.APIErr == nil {
 			st.Version, st.APIErr = o.version, o.noVersion
 		}
 		if st.APIErr != nil {

@@ -28,7 +28,10 @@ func rowsOf(name string, st *Status) ui.Status {
 			State: it.Status, OK: it.Settled && it.Broken == "", Note: it.Broken})
 	}
 	if len(out.Cloud) > 0 {
-		out.AddOns, out.Nodes, out.Etcd, out.Kubernetes = addOnsOf(st), nodesOf(st), etcdOf(st.Etcd), kubernetesOf(st)
+		out.AddOns = addOnsOf(st)
+		out.Nodes = nodesOf(st)
+		out.Etcd = etcdOf(st.Etcd)
+		out.Kubernetes = kubernetesOf(st)
 	}
 	return out
 }
@@ -95,9 +98,11 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 			item.Kube, item.Kubelet = kubeReady, k.KubeletVersion
 			switch {
 			case !k.Ready:
-				item.Kube, item.Note = "NotReady", strings.TrimSpace(item.Note+" "+k.Why)
+				item.Kube = "NotReady"
+				item.Note = strings.TrimSpace(item.Note + " " + k.Why)
 			case k.Pressure != "":
-				item.Kube, item.Note = kubeReady+","+k.Pressure, strings.TrimSpace(item.Note+" it takes no new pods")
+				item.Kube = kubeReady + "," + k.Pressure
+				item.Note = strings.TrimSpace(item.Note + " it takes no new pods")
 			}
 		}
 		item.OK = (n.State == talos.Ours || n.State == talos.Unasked) && n.Problem == "" && item.Kube == kubeReady

@@ -30,7 +30,8 @@ func (j *judge) ofStep(a plan.Action) *problem {
 		p.run("bastide up "+j.Env, "waits for it, and says why if it fails").Cause = causeWaiting
 	default:
 		p.run("bastide plan "+j.Env, "shows what up would change").Cause = causeDiffers
-		if p.rank = rankFile; j.Survey.Stage != vault.Settled {
+		p.rank = rankFile
+		if j.Survey.Stage != vault.Settled {
 			p.run("bastide secrets "+shell.Word(cmp.Or(j.Survey.Continues, "rotate-ca"))+" "+j.Env, "finishes replacing the certificate authorities")
 		}
 	}
@@ -97,7 +98,8 @@ func (j *judge) clusterSteps() {
 		if inCloud(a) || a.Step.Kind == blueprint.KindKubernetesNodes {
 			continue
 		}
-		p, node := j.ofStep(a), a.Step.Node
+		p := j.ofStep(a)
+		node := a.Step.Node
 		unread := a.Op == plan.Unknown || a.Op == plan.Wait
 		switch kind := a.Step.Kind; {
 		case kind == blueprint.KindEtcdBootstrap, kind == blueprint.KindEtcdMembers, kind == blueprint.KindEtcdAlarm:

@@ -37,7 +37,8 @@ type Watch struct {
 // Next returns a line for each problem that began or ended.
 func (w *Watch) Next(r Reading) []string {
 	if r.Failed() {
-		r.Estate, r.At = cmp.Or(r.Estate, w.Last.Estate), w.Last.At
+		r.Estate = cmp.Or(r.Estate, w.Last.Estate)
+		r.At = w.Last.At
 	}
 	s := r.Status
 	var lines []string

@@ -19,7 +19,9 @@ var onlyTalosShows = []string{
 // takeView takes the nodes from the survey's reading of Kubernetes.
 func (st *Status) takeView() {
 	view := st.Survey.Cluster.View()
-	st.Nodes, st.Kubernetes, st.APIErr = view.Nodes, view.Kubernetes, view.Err
+	st.Nodes = view.Nodes
+	st.Kubernetes = view.Kubernetes
+	st.APIErr = view.Err
 	st.Unchecked = append(st.Unchecked, onlyTalosShows...)
 }
 

@@ -74,7 +74,8 @@ func newWorld(t *testing.T) world {
 func (w world) change(chosen func(blueprint.Step) bool, edit func(*plan.Observed) bool) {
 	for _, step := range w.Survey.Graph.Steps {
 		if o, there := w.Survey.Live.Steps[step.ID]; there && chosen(step) {
-			if delete(w.Survey.Live.Steps, step.ID); edit(&o) {
+			delete(w.Survey.Live.Steps, step.ID)
+			if edit(&o) {
 				w.Survey.Live.Steps[step.ID] = o
 			}
 		}
@@ -122,7 +123,10 @@ func (w world) lose(node string, how diagnosis.Condition) {
 		w.Survey.Live.Unreachable[blueprint.ID(blueprint.KindMachine, node)] = "its Talos API does not answer"
 	}
 	i := slices.IndexFunc(w.Nodes, func(n talos.NodeStatus) bool { return n.Name == node })
-	w.Nodes[i].State, w.Nodes[i].Stage, w.Nodes[i].Version, w.Nodes[i].Problem = talos.Unreachable, "", "", "no route to host; a firewall may drop it"
+	w.Nodes[i].State = talos.Unreachable
+	w.Nodes[i].Stage = ""
+	w.Nodes[i].Version = ""
+	w.Nodes[i].Problem = "no route to host; a firewall may drop it"
 	w.Kubernetes[i].Ready, w.Kubernetes[i].Why = false, "Kubelet stopped posting node status."
 	if w.Nodes[i].Role == estate.RoleControlPlane {
 		w.ControlPlane.Nodes[i].Condition = how
@@ -146,7 +150,8 @@ func (w world) missAPI() {
 
 func (w world) loseAPI() {
 	w.missAPI()
-	w.Kubernetes, w.APIErr = nil, errors.New("EOF")
+	w.Kubernetes = nil
+	w.APIErr = errors.New("EOF")
 }
 
 func (w world) loseQuorum(how diagnosis.Condition) {

@@ -64,7 +64,8 @@ func (a *Archive) Write(to io.Writer, folder string, at time.Time, redact func(s
 	w := tar.NewWriter(zipped)
 	var names []string
 	for _, f := range slices.Concat([]file{{"README.txt", readme(gaps)}}, a.files) {
-		name, text := path.Clean("/" + f.name)[1:], clean(f.text)
+		name := path.Clean("/" + f.name)[1:]
+		text := clean(f.text)
 		if err := w.WriteHeader(&tar.Header{Name: folder + "/" + name, Size: int64(len(text)), Mode: 0o600, ModTime: at}); err != nil {
 			return nil, nil, err
 		}

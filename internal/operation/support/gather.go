@@ -150,7 +150,9 @@ func reach(ctx context.Context, s *session.Session, v *session.Survey) (*talos.C
 	if err != nil {
 		bare := *v.Estate
 		bare.Kubernetes.APIServer.AuditWebhook = nil
-		bare.Talos.Patches, bare.Kubernetes.APIServer.AuditPolicy, bare.Kubernetes.Admission = estate.Patches{}, "", nil
+		bare.Talos.Patches = estate.Patches{}
+		bare.Kubernetes.APIServer.AuditPolicy = ""
+		bare.Kubernetes.Admission = nil
 		v.Estate = &bare
 		err = s.Connect(ctx, v)
 	}
@@ -175,7 +177,9 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 		shown := status.Judge(s.Estate.Name, st)
 		shown.Verbose = true
 		g.printed("status", func(p ui.Printer) { p.Status(shown) })
-		v, ill, whole = st.Survey, unwell(st, shown), true
+		v = st.Survey
+		ill = unwell(st, shown)
+		whole = true
 		return nil
 	})
 	g.part(ctx, "plan", func(ctx context.Context) (err error) {

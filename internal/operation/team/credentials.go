@@ -48,7 +48,8 @@ func (t *Team) credentials() (err error) {
 		if i >= 0 && !t.v.Estate.People[i].Admin() {
 			continue
 		}
-		id, have := blueprint.ID(blueprint.KindCredentials, name), t.issued[name]
+		id := blueprint.ID(blueprint.KindCredentials, name)
+		have := t.issued[name]
 		if i < 0 { // otherwise the person is an admin now
 			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), fromGroups(name, have), t.stillValid(name, have))
 		}
@@ -60,10 +61,13 @@ func (t *Team) credentials() (err error) {
 func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
 	have, there := t.issued[p.Name]
 	want := vault.IssuedFor(p, access)
-	want.HostKey, want.Authorities, want.Expires = cmp.Or(want.HostKey, have.HostKey), have.Authorities, have.Expires
+	want.HostKey = cmp.Or(want.HostKey, have.HostKey)
+	want.Authorities = have.Authorities
+	want.Expires = have.Expires
 	until := t.now.Add(vault.CredentialsLifetime)
 	if t.bundle != nil {
-		want.Authorities, until = t.bundle.Issuer(), t.bundle.IssuesUntil(t.now)
+		want.Authorities = t.bundle.Issuer()
+		until = t.bundle.IssuesUntil(t.now)
 	}
 	spec := specOf(want)
 	ends := t.v.Request.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
@@ -125,7 +129,8 @@ func fromGroups(name string, have vault.Issued) []string {
 func (t *Team) access(known plan.Known) (a vault.Access, whole bool) {
 	e := t.v.Estate
 	at := config.AddressesOf(t.v.Graph, e, netip.Addr{}).Now(e, known)
-	a.API, whole = at.Endpoint(), true
+	a.API = at.Endpoint()
+	whole = true
 	for _, n := range e.Nodes() {
 		if !slices.Contains(e.Extras, n.Name) {
 			a.Nodes = append(a.Nodes, vault.NodeAddress{Name: n.Name, Address: at.Nodes[n.Name], ControlPlane: n.Role == estate.RoleControlPlane})
@@ -139,7 +144,8 @@ func (t *Team) access(known plan.Known) (a vault.Access, whole bool) {
 		return a, whole
 	}
 	gateway, there := known.Get(blueprint.ID(blueprint.KindGateway, blueprint.GatewayName(e.Name)))
-	a.Bastion, a.GatewayID = netip.AddrPortFrom(at.Gateway, blueprint.BastionPort), gateway.CloudID
+	a.Bastion = netip.AddrPortFrom(at.Gateway, blueprint.BastionPort)
+	a.GatewayID = gateway.CloudID
 	if there {
 		a.HostKey = door.RecordedKey(t.s.KnownHosts(), a.GatewayID)
 	}

@@ -29,7 +29,8 @@ func (t *Team) recipients() error {
 		return nil
 	}
 	id := t.v.Graph.AddFile(t.v.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
-	t.afterwards[id], t.adminLeft = secrets.StillKnown(turnover, t.s.Path()), len(turnover.Left) > 0
+	t.afterwards[id] = secrets.StillKnown(turnover, t.s.Path())
+	t.adminLeft = len(turnover.Left) > 0
 	if t.adminLeft {
 		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)
 	}

@@ -44,7 +44,8 @@ func Observe(s *session.Session, v *session.Survey) (*Team, error) {
 		return nil, err
 	}
 	t.keys()
-	if v.Layers[blueprint.LayerTeam] = t; len(t.seen) > 0 {
+	v.Layers[blueprint.LayerTeam] = t
+	if len(t.seen) > 0 {
 		v.Live.Steps = maps.Clone(v.Live.Steps) // the cluster layer has the old map
 		maps.Copy(v.Live.Steps, t.seen)
 	}
@@ -60,7 +61,8 @@ func (t *Team) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan
 			return plan.Observed{}, err
 		}
 	}
-	switch t.s.MarkChanged(); {
+	t.s.MarkChanged()
+	switch {
 	case a.Step.Kind == blueprint.KindRecipients:
 		return done, t.rekey()
 	case a.Op == plan.Delete:

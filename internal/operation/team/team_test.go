@@ -94,7 +94,9 @@ func (p *place) open(people []string) *session.Session {
 func (p *place) look(people ...string) (*Team, []plan.Action) {
 	s := p.open(people)
 	if e := s.Estate; p.home {
-		e.Secrets.Recipients, e.Admin.SSHKeys, e.People = e.Recipients(), []string{"~/.ssh/id_ed25519.pub"}, nil
+		e.Secrets.Recipients = e.Recipients()
+		e.Admin.SSHKeys = []string{"~/.ssh/id_ed25519.pub"}
+		e.People = nil
 	}
 	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{KeysUnreadable: p.blind}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
 		Live: plan.Live{Steps: map[string]plan.Observed{}, Strays: p.strays}}
@@ -141,7 +143,8 @@ func (p *place) up(steps, said string, people ...string) {
 }
 
 func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
-	me, ada := newKeys(), newKeys()
+	me := newKeys()
+	ada := newKeys()
 	admin := me.as("me", "admin")
 	p := newPlace(t, me, admin)
 	p.want("", "", admin)
@@ -176,7 +179,8 @@ func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
 
 // Earlier versions gave a certificate for Talos to a person without the line, as `talos: true` does now.
 func TestARotationIsDueAfterAPersonLosesTalos(t *testing.T) {
-	me, ada := newKeys(), newKeys()
+	me := newKeys()
+	ada := newKeys()
 	admin := me.as("me", "admin")
 	withTalos := ada.as("ada", "reader, talos: true")
 	without := ada.as("ada", "reader")
@@ -217,7 +221,8 @@ func TestARotationIsDueAfterAPersonLosesTalos(t *testing.T) {
 }
 
 func TestAdminsChange(t *testing.T) {
-	me, ben := newKeys(), newKeys()
+	me := newKeys()
+	ben := newKeys()
 	p := newPlace(t, me, me.as("me", "admin"))
 	p.up("update recipients/shop", "commit", me.as("me", "admin"), ben.as("ben", "admin"))
 	p.want("", "your key is not among them", ben.as("ben", "admin"))
@@ -227,7 +232,8 @@ func TestAdminsChange(t *testing.T) {
 }
 
 func TestNobodyLosesTheirLastSSHKey(t *testing.T) {
-	me, old := newKeys(), newKeys()
+	me := newKeys()
+	old := newKeys()
 	p := newPlace(t, me, me.as("me", "admin"))
 	p.strays = []plan.Stray{{Kind: blueprint.KindSSHKey, Step: "ssh-key/old", Name: "old", Spec: blueprint.SSHKey{PublicKey: old.ssh}}}
 	p.want("delete ssh-key/old", "", me.as("me", "admin"))
@@ -236,7 +242,8 @@ func TestNobodyLosesTheirLastSSHKey(t *testing.T) {
 }
 
 func TestAPathInTheHomeDirectoryKeepsTheKeysOfColleagues(t *testing.T) {
-	me, colleague := newKeys(), newKeys()
+	me := newKeys()
+	colleague := newKeys()
 	p := newPlace(t, me, me.as("me", "admin"))
 	p.strays = []plan.Stray{{Kind: blueprint.KindSSHKey, Step: "ssh-key/theirs", Name: "theirs", Spec: blueprint.SSHKey{PublicKey: colleague.ssh}}}
 	p.home = true
@@ -246,8 +253,11 @@ func TestAPathInTheHomeDirectoryKeepsTheKeysOfColleagues(t *testing.T) {
 }
 
 func TestUpNamesWhatItCannotEnd(t *testing.T) {
-	me, ben, cleo := newKeys(), newKeys(), newKeys()
-	admin, second := me.as("me", "admin"), ben.as("ben", "admin")
+	me := newKeys()
+	ben := newKeys()
+	cleo := newKeys()
+	admin := me.as("me", "admin")
+	second := ben.as("ben", "admin")
 	third := fmt.Sprintf("{name: cleo, groups: [developers], talos: false, ageKey: %s, sshKey: %s}", cleo.age, cleo.ssh)
 	p := newPlace(t, me, admin, second)
 	p.up("create credentials/cleo", "", admin, second, third)

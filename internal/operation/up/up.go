@@ -79,7 +79,11 @@ func Converge(ctx context.Context, c *operation.Converger, o Options) error {
 
 func (u *up) run(ctx context.Context) error {
 	c, o := u.Converger, u.Options
-	if c.NewCluster, c.Skip, c.Permit, c.Resume = o.NewCluster, o.SkipChecks, u.permit, u.resume; o.TTL > 0 {
+	c.NewCluster = o.NewCluster
+	c.Skip = o.SkipChecks
+	c.Permit = u.permit
+	c.Resume = u.resume
+	if o.TTL > 0 {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
 	return operation.Run(ctx, c.Target, c.User, u.look, u.checkApproval, c.RepairAccess, c.StartMachines, u.converge)
@@ -145,7 +149,8 @@ func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Propos
 	if u.TTL == 0 || !begun(v) || v.Inventory.Expires.Equal(u.expires) {
 		return p, nil
 	}
-	if p.OtherWork = true; p.Plan.Empty() {
+	p.OtherWork = true
+	if p.Plan.Empty() {
 		p.Question = "Change the deadline?"
 	}
 	return p.After(v.Cloud.Extend), nil
@@ -205,7 +210,8 @@ func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) 
 	}
 	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
 	found := e.Obstacles(ctx, v.Survey, v.Planned)
-	v.Planned.Problems, err = found, found.PlanErr()
+	v.Planned.Problems = found
+	err = found.PlanErr()
 	e.Show(v)
 	e.Warn(found.Warnings(err == nil))
 	p := v.Planned

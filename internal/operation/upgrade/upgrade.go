@@ -42,7 +42,9 @@ type upgrade struct {
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "upgrade")
 	if u := (upgrade{o, c, e}); err == nil {
-		c.Permit, c.Skip, c.Upgrades = u.permit, o.SkipChecks, true
+		c.Permit = u.permit
+		c.Skip = o.SkipChecks
+		c.Upgrades = true
 		c.Resume = func() string {
 			return e.Command() + operation.DrainFlag(o.Drain) + shell.ListFlag("--skip-check", o.SkipChecks)
 		}

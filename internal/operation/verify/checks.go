@@ -149,7 +149,9 @@ func (r *run) check(ctx context.Context, chosen []check) []result {
 		switch {
 		case c.run == nil:
 			first, err := r.firstPod(ctx)
-			if found[i], silent = one(first), errors.Is(err, errSilent); err != nil {
+			found[i] = one(first)
+			silent = errors.Is(err, errSilent)
+			if err != nil {
 				r.noPods = errors.New("the check pod did not pass")
 			}
 		case r.noPods != nil && !c.inAPI && (silent || !c.outside): // nodes that run no containers run no proxy either

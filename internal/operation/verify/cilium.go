@@ -108,7 +108,8 @@ func (r *run) tables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t tab
 		return t, unknownForm("bpf ipcache get")
 	}
 	identity, err := strconv.ParseUint(string(found[1]), 10, 32)
-	if t.identity = uint32(identity); err != nil {
+	t.identity = uint32(identity)
+	if err != nil {
 		return t, err
 	}
 	if text, err = debug("bpf", "policy", "get", strconv.Itoa(endpoints[0].ID), "-o", "json"); err != nil {
@@ -131,7 +132,8 @@ func unknownForm(command string) error {
 // allows says whether any version of the datapath passes the packet. Older ones always look at the entries for any
 // identity. Newer ones look at those for all ranges instead, unless they find nothing.
 func (t tables) allows() bool {
-	own, general := t.longest(t.identity), t.longest(anyIdentity)
+	own := t.longest(t.identity)
+	general := t.longest(anyIdentity)
 	if passes(own, general) {
 		return true
 	}

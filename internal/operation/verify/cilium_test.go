@@ -11,7 +11,11 @@ func TestTheVerdictOfTheDatapath(t *testing.T) {
 	const own, highest = 1<<24 | 5, ^uint32(0)
 	rule := func(deny uint8, precedence, identity, length uint32, protocol uint8, port uint16) entry {
 		e := entry{Flags: deny | uint8(length)<<3, Precedence: precedence}
-		e.Key.Prefixlen, e.Key.Identity, e.Key.TrafficDirection, e.Key.Nexthdr, e.Key.DestPortNetwork = keyBits+length, identity, egress, protocol, bits.ReverseBytes16(port)
+		e.Key.Prefixlen = keyBits + length
+		e.Key.Identity = identity
+		e.Key.TrafficDirection = egress
+		e.Key.Nexthdr = protocol
+		e.Key.DestPortNetwork = bits.ReverseBytes16(port)
 		return e
 	}
 	incoming := rule(0, 1, 0, 0, 0, 0)

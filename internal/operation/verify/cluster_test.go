@@ -118,7 +118,8 @@ func (c *cluster) delete(uri string) {
 		if at != uri && !strings.Contains(at, strings.TrimPrefix(uri, "/api/v1")+"/") {
 			continue
 		}
-		if delete(c.objects, at); c.stops[at] != nil {
+		delete(c.objects, at)
+		if c.stops[at] != nil {
 			c.stops[at]()
 		}
 		if path.Base(path.Dir(at)) == "persistentvolumeclaims" && !c.keepsVolume {
@@ -134,7 +135,8 @@ func isTenant(namespace string) bool {
 func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {
 	var head meta.PartialObjectMetadata
 	_ = json.Unmarshal(body, &head)
-	namespace, at := path.Base(path.Dir(uri)), uri+"/"+head.Name
+	namespace := path.Base(path.Dir(uri))
+	at := uri + "/" + head.Name
 	switch {
 	case c.quotaFull && namespace == "acme":
 		refuse(w, apierrors.NewForbidden(schema.GroupResource{}, head.Name, errors.New("exceeded quota: bastide-tenant")))
@@ -143,7 +145,8 @@ func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {
 		refuse(w, apierrors.NewAlreadyExists(schema.GroupResource{}, head.Name))
 		return
 	}
-	switch c.objects[at] = body; path.Base(uri) {
+	c.objects[at] = body
+	switch path.Base(uri) {
 	case "pods":
 		p := &core.Pod{}
 		_ = json.Unmarshal(body, p)
@@ -152,12 +155,15 @@ func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {
 		var s core.Service
 		var p core.Pod
 		_, _ = json.Unmarshal(body, &s), json.Unmarshal(c.objects[in(namespace, "pods/"+s.Spec.Selector[podLabel])], &p)
-		if s.Spec.ClusterIP = p.Status.PodIP; c.deadService {
+		s.Spec.ClusterIP = p.Status.PodIP
+		if c.deadService {
 			s.Spec.ClusterIP = c.network + unused
 		}
 		c.put(at, s)
 	case "persistentvolumeclaims":
-		head.UID, head.Namespace, c.volumes = types.UID(namespace), namespace, append(c.volumes, "pvc-"+namespace)
+		head.UID = types.UID(namespace)
+		head.Namespace = namespace
+		c.volumes = append(c.volumes, "pvc-"+namespace)
 		c.put(at, head)
 	}
 	_, _ = w.Write(c.objects[at])
@@ -180,7 +186,8 @@ func (c *cluster) start(at string, p *core.Pod) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		c.t.Error(err)
 	}
-	argv, prelude := slices.Clone(p.Spec.Containers[0].Command), c.prelude
+	argv := slices.Clone(p.Spec.Containers[0].Command)
+	prelude := c.prelude
 	if strings.HasSuffix(strings.TrimRight(p.Name, "-0123456789"), "server") {
 		argv[len(argv)-1] = fmt.Sprintf("%s:%d", p.Status.PodIP, c.port)
 	}
@@ -209,7 +216,8 @@ func (c *cluster) start(at string, p *core.Pod) {
 		message, _ := os.ReadFile(dir + "/result")
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if finish(done, string(message)); err != nil {
+		finish(done, string(message))
+		if err != nil {
 			done.Status.Phase = core.PodFailed
 		}
 		if c.objects[at] != nil {
@@ -225,7 +233,8 @@ func finish(p *core.Pod, message string) {
 
 func (c *cluster) busybox(ctx context.Context, argv []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(c.dir, "bin", argv[0]), argv[1:]...)
-	cmd.Env, cmd.SysProcAttr = []string{"PATH=" + filepath.Join(c.dir, "bin")}, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Env = []string{"PATH=" + filepath.Join(c.dir, "bin")}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
 }

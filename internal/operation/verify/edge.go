@@ -192,7 +192,8 @@ func (r *run) records(ctx context.Context, first int, hosts []estate.EdgeHost) (
 	}
 	own := texts(r.at.Edge)
 	for i, h := range hosts {
-		name, answer := "edge: "+h.Name+" in DNS", got.addresses(i)
+		name := "edge: " + h.Name + " in DNS"
+		answer := got.addresses(i)
 		switch {
 		case err != nil:
 			out = append(out, unable(name, err))

@@ -96,10 +96,12 @@ func newBench(t *testing.T) *bench {
 		records: map[string]string{"kubernetes.default.svc.cluster.test.": c.network + serviceAddress, host + ".": c.network + edgeAddress}}
 	edge := httptest.NewUnstartedServer(http.NotFoundHandler())
 	_ = edge.Listener.Close()
-	edge.Listener, edge.Config.ErrorLog = must(net.Listen("tcp", c.network+edgeAddress+":0")), log.New(io.Discard, "", 0)
+	edge.Listener = must(net.Listen("tcp", c.network+edgeAddress+":0"))
+	edge.Config.ErrorLog = log.New(io.Discard, "", 0)
 	edge.StartTLS()
 	t.Cleanup(edge.Close)
-	c.port, b.listeners[edgeAddress] = netip.MustParseAddrPort(edge.Listener.Addr().String()).Port(), edge.Listener
+	c.port = netip.MustParseAddrPort(edge.Listener.Addr().String()).Port()
+	b.listeners[edgeAddress] = edge.Listener
 	for _, at := range []string{controlAddress, workerAddress, balancerAddress, databaseAddress, serviceAddress} {
 		l := must(net.Listen("tcp", fmt.Sprintf("%s%s:%d", c.network, at, c.port))) // its backlog accepts
 		b.listeners[at] = l
@@ -157,7 +159,8 @@ func (b *bench) serveNames() {
 			m.Response, m.RCode = true, dnsmessage.RCodeNameError
 			b.mu.Lock()
 			for address := range strings.FieldsSeq(b.records[m.Questions[0].Name.String()]) {
-				m.RCode, m.Answers = dnsmessage.RCodeSuccess, append(m.Answers, dnsmessage.Resource{
+				m.RCode = dnsmessage.RCodeSuccess
+				m.Answers = append(m.Answers, dnsmessage.Resource{
 					Header: dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Class: dnsmessage.ClassINET}, Body: &dnsmessage.AResource{A: netip.MustParseAddr(address).As4()}})
 			}
 			b.mu.Unlock()

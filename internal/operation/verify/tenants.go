@@ -32,7 +32,8 @@ func (r *run) openTenant(ctx context.Context, letter string) (string, error) {
 func (r *run) tenantPods(namespace string, round int) builder {
 	return func(name, script string, args ...string) *core.Pod {
 		p := r.plainPod(namespace, fmt.Sprintf("%s-%s-%d", r.namespace(), name, round), script, args...)
-		p.Spec.RuntimeClassName, p.Spec.Tolerations = &r.Estate.Tenants.Runtime, tenant.Tolerations(r.Estate)
+		p.Spec.RuntimeClassName = &r.Estate.Tenants.Runtime
+		p.Spec.Tolerations = tenant.Tolerations(r.Estate)
 		p.Spec.NodeSelector = map[string]string{estate.TenantNodeLabel: "true"}
 		if slices.Contains(r.Estate.Tenants.Names(), namespace) { // it can have a quota
 			p.Spec.Containers[0].Resources = policies.Resources()
@@ -61,7 +62,8 @@ func (r *run) tenants(ctx context.Context) (out []result) {
 	if err != nil {
 		return one(unable("tenants", err))
 	}
-	others, titled := r.Estate.Tenants.Names(), true
+	others := r.Estate.Tenants.Names()
+	titled := true
 	if len(others) == 0 {
 		second, err := r.openTenant(ctx, "b")
 		if err != nil {
@@ -76,7 +78,8 @@ func (r *run) tenants(ctx context.Context) (out []result) {
 		}
 		for _, name := range names {
 			s := &subject{namespace: name, pod: r.tenantPods(name, i)}
-			if all = append(all, s); titled {
+			all = append(all, s)
+			if titled {
 				s.title = "tenant " + name + ": "
 			}
 		}

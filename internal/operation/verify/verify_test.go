@@ -201,14 +201,16 @@ func TestTheEdgeGetsTimeForAYoungOrder(t *testing.T) {
 	}
 	for issuing, want := range map[meta.ConditionStatus]bool{meta.ConditionTrue: true, meta.ConditionFalse: false} {
 		order(issuing)
-		r, waited := b.newRun("edge"), false
+		r := b.newRun("edge")
+		waited := false
 		r.notice = func(text string) {
 			if strings.Contains(text, "waiting for the edge's certificates") {
 				waited = true
 				order(meta.ConditionFalse)
 			}
 		}
-		if b.wants(b.verdict(r), "^passed edge: example.com from here"); waited != want {
+		b.wants(b.verdict(r), "^passed edge: example.com from here")
+		if waited != want {
 			t.Errorf("with Issuing %s, it waited: %t", issuing, waited)
 		}
 	}

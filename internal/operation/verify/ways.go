@@ -74,7 +74,8 @@ func (r *run) ways(ctx context.Context, s, other *subject) (out []way) {
 				w.targets = []string{ordinary.address}
 			}
 		case tenant.OtherTenants:
-			if w.unknown = other.err; other.err == nil && !tenant.ReachesNamespace(e, s.namespace, other.namespace, int(r.ports.server)) {
+			w.unknown = other.err
+			if other.err == nil && !tenant.ReachesNamespace(e, s.namespace, other.namespace, int(r.ports.server)) {
 				w.targets, w.owner = []string{other.server.address}, other
 			}
 		case tenant.Metadata:

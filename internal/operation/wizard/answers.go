@@ -72,7 +72,9 @@ func (a *answers) respell() {
 		&a.ControlPlaneType: "ControlPlane.Type", &a.WorkerType: "Pool.Type", &a.Host: "DNS.Zone", &a.DNSZone: "DNS.Zone"} {
 		*answer = estate.Spell(field, *answer)
 	}
-	a.ControlPlanes, a.Workers, a.SSHKey = strings.TrimSpace(a.ControlPlanes), strings.TrimSpace(a.Workers), strings.TrimSpace(a.SSHKey)
+	a.ControlPlanes = strings.TrimSpace(a.ControlPlanes)
+	a.Workers = strings.TrimSpace(a.Workers)
+	a.SSHKey = strings.TrimSpace(a.SSHKey)
 	a.Tenant = strings.TrimSpace(a.Tenant)
 }
 

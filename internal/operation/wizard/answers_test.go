@@ -49,7 +49,9 @@ func TestAnEdgeAndATenant(t *testing.T) {
 	for _, mode := range []string{"private", "public"} {
 		for host, zone := range map[string]string{"a.b.example.org": "example.org", "example.org": "example.org", "app.example.co.uk": "example.co.uk"} {
 			a := defaults("demo", "age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8")
-			a.Mode, a.Host, a.Tenant = mode, host, "123"
+			a.Mode = mode
+			a.Host = host
+			a.Tenant = "123"
 			_, e, err := a.file()
 			if err != nil {
 				t.Fatalf("%s, %s: %v", mode, host, err)

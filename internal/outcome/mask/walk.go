@@ -58,12 +58,16 @@ func (r Rules) Node(kind string, document *yaml.Node) []Field {
 	var out []Field
 	var walk func(n *yaml.Node, path []string, place string)
 	walk = func(n *yaml.Node, path []string, place string) {
-		n.HeadComment, n.LineComment, n.FootComment = "", "", ""
+		n.HeadComment = ""
+		n.LineComment = ""
+		n.FootComment = ""
 		switch n.Kind {
 		case yaml.MappingNode:
 			for i := 0; i+1 < len(n.Content); i += 2 {
 				key, value := n.Content[i], n.Content[i+1]
-				key.HeadComment, key.LineComment, key.FootComment = "", "", ""
+				key.HeadComment = ""
+				key.LineComment = ""
+				key.FootComment = ""
 				// After a slip such as {{ abc }}, {abc} or password:abc, the value is in the key.
 				if bare := value.ShortTag() == "!!null"; key.Kind != yaml.ScalarNode || bare && n.Style&yaml.FlowStyle != 0 {
 					*key = yaml.Node{Kind: yaml.ScalarNode, Value: Hidden}
@@ -80,7 +84,9 @@ func (r Rules) Node(kind string, document *yaml.Node) []Field {
 		case yaml.ScalarNode:
 			was := n.Value
 			if shown := r.scalar(path, n); shown != was {
-				n.Value, n.Tag, n.Style = shown, "!!str", 0
+				n.Value = shown
+				n.Tag = "!!str"
+				n.Style = 0
 				out = append(out, Field{n, place, was, path})
 			}
 		}

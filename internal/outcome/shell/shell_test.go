@@ -15,7 +15,8 @@ import (
 func words(t *testing.T) []string {
 	parts := []string{"", " ", "\t", "\n", "'", `"`, `\`, "$HOME", "$(touch marker)", "`touch marker`", ";", "&", "|", ">marker", "<", "(", ")",
 		"*", "?", "[a-z]", "{a,b}", "~", "#", "!", "=", "a=b", "-n", "%s", "é", "\xff", "plain"}
-	all, random := slices.Clone(parts), tier.Rand(t)
+	all := slices.Clone(parts)
+	random := tier.Rand(t)
 	for range 500 {
 		word := ""
 		for range 1 + random.IntN(5) {
@@ -30,7 +31,8 @@ func words(t *testing.T) []string {
 func printed(t *testing.T, script string) []string {
 	t.Helper()
 	cmd := exec.Command("sh")
-	cmd.Dir, cmd.Stdin = t.TempDir(), strings.NewReader(script)
+	cmd.Dir = t.TempDir()
+	cmd.Stdin = strings.NewReader(script)
 	if err := os.WriteFile(cmd.Dir+"/a", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +54,8 @@ func TestAShellPassesEachWordUnchanged(t *testing.T) {
 }
 
 func TestAShellExportsEachValueUnchanged(t *testing.T) {
-	want, script := words(t), ""
+	want := words(t)
+	script := ""
 	for _, value := range want {
 		script += shell.Exports([]string{"VALUE=" + value}) + `printf '%s\0' "$VALUE"` + "\n"
 	}

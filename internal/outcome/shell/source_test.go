@@ -58,7 +58,9 @@ func (s *source) text(before string, e ast.Expr) string {
 }
 
 func (s *source) format(format string, operands []ast.Expr) {
-	text, from, next := "", 0, 0
+	text := ""
+	from := 0
+	next := 0
 	for _, at := range verb.FindAllStringSubmatchIndex(format, -1) {
 		text, from = text+format[from:at[0]], at[1]
 		if at[2] >= 0 {

@@ -15,7 +15,8 @@ func (b *builder) edgeRecords() {
 	if d == nil {
 		return
 	}
-	zone, hosts := canonicalName(d.Zone), map[string]bool{}
+	zone := canonicalName(d.Zone)
+	hosts := map[string]bool{}
 	if d.Edge != "" {
 		hosts[RecordName(d.Edge, zone)] = false
 	}

@@ -82,7 +82,8 @@ func (b *builder) image() {
 	}
 	nodes := b.e.PossibleNodes()
 	for _, disk := range b.e.Disks() {
-		id, name := disk.SchematicID(), ImageOf(disk)
+		id := disk.SchematicID()
+		name := ImageOf(disk)
 		object := b.g.add(Step{Kind: KindImageObject, Name: name, Spec: ImageObject{
 			Bucket: b.e.BucketName(), Key: ImageKey(name), Talos: t.Version, Schematic: id, Source: t.Image.Source, Arch: disk.Arch,
 		}})

@@ -107,7 +107,8 @@ func onlyHas(kind string, q scaleway.Quota) string {
 // guess compares a number with the published quota. If the account's list has no quota for a type and none is
 // published, nothing speaks against it.
 func (a Account) guess(kind string, n int, needs, less string) List {
-	what, listed := "the quota of "+kind+" may be too small", len(a.Quotas) > 0
+	what := "the quota of " + kind + " may be too small"
+	listed := len(a.Quotas) > 0
 	yours, do := "yours could not be read", "; bastide reads quotas if the API key has ProjectReadOnly and OrganizationReadOnly"
 	if listed {
 		yours, do = "Scaleway's list does not have yours", ""

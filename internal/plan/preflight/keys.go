@@ -76,7 +76,8 @@ func unreadKey(ctx context.Context, in Input, program, secret string) List {
 func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.Key) List {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	what, do := "the API key of the add-on "+program+" does not work", "store a new one with `bastide iam ENV "+shell.Word(program)+" | sh`"
+	what := "the API key of the add-on " + program + " does not work"
+	do := "store a new one with `bastide iam ENV " + shell.Word(program) + " | sh`"
 	lacks := func(right string) List {
 		return refuse(what, "the key in the secret "+secret+" may not "+right+" in the project", do+"; a new key may need two minutes until it works")
 	}

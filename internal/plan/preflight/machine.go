@@ -55,7 +55,8 @@ func checkClock(_ context.Context, in Input) List { return Clock(in.Ahead).block
 
 // Clock says what is wrong with a clock that is so far ahead of Scaleway's.
 func Clock(ahead time.Duration) List {
-	off, side := ahead.Abs(), "ahead of"
+	off := ahead.Abs()
+	side := "ahead of"
 	if off < clockMatters {
 		return nil
 	}

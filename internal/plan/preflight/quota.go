@@ -16,7 +16,9 @@ import (
 
 // checkQuotas compares what the plan creates, and what the autoscaler may add, with what the account may have.
 func checkQuotas(ctx context.Context, in Input) List {
-	now, later, groups := in.demands(), in.autoscaled(), in.rules()
+	now := in.demands()
+	later := in.autoscaled()
+	groups := in.rules()
 	if len(now)+len(later)+len(groups) == 0 {
 		return nil
 	}
@@ -144,7 +146,8 @@ func (a Account) holdsRules(zone string, groups []int) List {
 		return nil
 	}
 	const less = "lower a count or the number of pools in the file; a private estate needs only a few rules"
-	sum, largest := 0, slices.Max(groups)
+	sum := 0
+	largest := slices.Max(groups)
 	for _, n := range groups {
 		sum += n
 	}

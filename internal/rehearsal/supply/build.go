@@ -76,7 +76,8 @@ var staged = regexp.MustCompile(`(k8s\.io/\S+) => \./staging/`)
 
 // writeModule writes a go.mod that can build Kubernetes.
 func (k *Kubernetes) writeModule(ctx context.Context, work, version string) error {
-	file, text := filepath.Join(work, "go.mod"), []byte("module programs\n")
+	file := filepath.Join(work, "go.mod")
+	text := []byte("module programs\n")
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		return err
 	}
@@ -99,7 +100,9 @@ func (k *Kubernetes) writeModule(ctx context.Context, work, version string) erro
 // runGo returns the standard output of the go command. Its error has all that go said, apart from its progress.
 func (k *Kubernetes) runGo(ctx context.Context, dir string, said *messages, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir, cmd.Stderr, cmd.WaitDelay = dir, said, time.Second
+	cmd.Dir = dir
+	cmd.Stderr = said
+	cmd.WaitDelay = time.Second
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOOS=", "GOARCH=")
 	if k.Offline { // Go's cache may have the source, and has verified it before
 		cmd.Env = append(cmd.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off")

@@ -73,7 +73,8 @@ func (k *Kubernetes) find(ctx context.Context, version string) (string, error) {
 	if err != nil {
 		return "", noCache(err)
 	}
-	own, ofMake := filepath.Join(cache, "kubernetes", version), filepath.Join(cache, "bin")
+	own := filepath.Join(cache, "kubernetes", version)
+	ofMake := filepath.Join(cache, "bin")
 	for _, dir := range []string{own, ofMake} {
 		if runs(ctx, dir, version) == nil {
 			return dir, nil

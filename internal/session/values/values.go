@@ -143,7 +143,8 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 		if len(all) == 0 && r.Estate.KeepsCopies() {
 			do += "; if you lost the file, run `bastide secrets restore " + r.Path() + "`"
 		}
-		u.Missing, u.Error = true, outcome.Refuse("the secret "+name+" is not set", r.Vault().Values().Path()+" does not have it", do)
+		u.Missing = true
+		u.Error = outcome.Refuse("the secret "+name+" is not set", r.Vault().Values().Path()+" does not have it", do)
 	}
 	return all[name], u
 }
@@ -173,7 +174,8 @@ func fromSecretManager(name string, from estate.SecretValue, read func() (scalew
 		if from.Key != "" {
 			form = fmt.Sprintf(`JSON such as {%q: "..."}`, from.Key)
 		}
-		u.Missing, u.Error = true, outcome.Refuse("the secret "+name+" is not set", where+found.Missing, "write "+form+" to FILE, then run `"+found.Store+"`")
+		u.Missing = true
+		u.Error = outcome.Refuse("the secret "+name+" is not set", where+found.Missing, "write "+form+" to FILE, then run `"+found.Store+"`")
 	}
 	return vault.NewSecret(value), u
 }

@@ -81,7 +81,8 @@ func (c *call) viewProject(p *project) doc {
 }
 
 func listProjects(c *call) (any, error) {
-	ids, org := c.values("project_ids"), c.query("organization_id")
+	ids := c.values("project_ids")
+	org := c.query("organization_id")
 	items := c.Projects.where(func(p *project) bool {
 		return oneOf(p.ID, ids) && c.named(p.Name, "name") && (org == "" || p.Organization == org)
 	})

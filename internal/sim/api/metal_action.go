@@ -108,7 +108,9 @@ func (w *world) metal(s *metalServer) hardware.Metal {
 		CommercialType: s.offer().Name, RAMBytes: r.int("ram"), CPUs: int(r.int("sockets") * r.int("threads")), NoMetadata: true, NICs: w.vlans(s.ID)}}
 	reading := w.region.faults.Metal()
 	m.UUID = cmp.Or(reading.UUID, uuid.NewSHA1(uuid.Nil, []byte(s.ID)).String())
-	m.BootDisk, m.Swapped, m.Used = max(reading.BootDisk-1, 0), !reading.StableNames && s.Boots%2 == 1, reading.UsedDisks
+	m.BootDisk = max(reading.BootDisk-1, 0)
+	m.Swapped = !reading.StableNames && s.Boots%2 == 1
+	m.Used = reading.UsedDisks
 	for _, ip := range s.IPs {
 		m.PublicIPs = append(m.PublicIPs, ip.Address)
 	}
@@ -123,7 +125,8 @@ func (w *world) metal(s *metalServer) hardware.Metal {
 	if !s.installed() && reading.Uninstalled == "shut" {
 		return m
 	}
-	if m.Rescue.Password = s.Password; reading.KeysIgnored {
+	m.Rescue.Password = s.Password
+	if reading.KeysIgnored {
 		return m
 	}
 	keys := s.RescueKeys

@@ -36,7 +36,9 @@ func installMetalServer(c *call, s *metalServer) error {
 		return err
 	}
 	s.Turn++
-	s.Boot, s.Password, s.RescueKeys = "normal", "", nil
+	s.Boot = "normal"
+	s.Password = ""
+	s.RescueKeys = nil
 	change(c.world, c.MetalServers, s)
 	c.installs(s)
 	return nil

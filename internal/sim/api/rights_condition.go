@@ -46,7 +46,8 @@ func (r policyRule) holdsFor(resource map[string]string) bool {
 // mayListSecrets refuses a key whose right to list has a condition on the resource. As Scaleway documents, a listing
 // has no resource, so only a condition with !has(resource.id) admits it.
 func (c *call) mayListSecrets() error {
-	k, need := c.granted, right{product: "secret-manager", action: "read", kind: "secret", project: c.query("project_id")}
+	k := c.granted
+	need := right{product: "secret-manager", action: "read", kind: "secret", project: c.query("project_id")}
 	k.rules = slices.DeleteFunc(slices.Clone(k.rules), func(r policyRule) bool { return !r.holdsFor(map[string]string{}) })
 	if !k.may(need) {
 		return need.refused()

@@ -48,7 +48,8 @@ func (r *Region) ObjectRight(secretKey, project, thing, action string) (ok bool,
 		return false, ""
 	}
 	if thing == "object" && action == "write" && r.faults.Disproves(fault.BackupUpload) { // parts of an upload, and ACLs
-		if need.action = "read"; !k.may(need) {
+		need.action = "read"
+		if !k.may(need) {
 			return false, ""
 		}
 		need.action = action

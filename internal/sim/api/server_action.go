@@ -183,7 +183,8 @@ func (w *world) machine(s *server) hardware.Machine {
 	m := hardware.Machine{ServerID: s.ID, Name: s.Name, Hostname: s.Hostname, Zone: s.Zone, Project: s.Project, CommercialType: s.Type,
 		UserData: map[string][]byte{}, Group: w.filter(s)}
 	if s.BootType == "rescue" {
-		m.BootsRescue, m.RescueKeys = true, w.rescueKeys(s)
+		m.BootsRescue = true
+		m.RescueKeys = w.rescueKeys(s)
 	}
 	if t, ok := findType(s.Type, s.Zone); ok {
 		m.RAMBytes, m.CPUs = t.RAM, t.CPUs

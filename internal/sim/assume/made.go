@@ -37,10 +37,13 @@ type order struct {
 // pod of the namespace that runs or ran may write it.
 func (b *Book) Made(ctx context.Context, c *kube.Client, m Missing) (bool, error) {
 	what := fmt.Sprintf("the %s %s/%s", m.Kind, m.Namespace, m.Name)
-	d, verb := deed{resource: strings.ToLower(m.Kind) + "s", verbs: []string{"create"}}, "create"
+	d := deed{resource: strings.ToLower(m.Kind) + "s", verbs: []string{"create"}}
+	verb := "create"
 	if m.Key != "" {
 		what = "the key " + m.Key + " of " + what
-		d.name, d.verbs, verb = m.Name, changes, "change"
+		d.name = m.Name
+		d.verbs = changes
+		verb = "change"
 	}
 	if m.Kind == "Secret" {
 		for _, o := range orders {

@@ -92,7 +92,8 @@ func (r *rescue) partRows(d attached) (rows []row) {
 			continue
 		}
 		part := device(p.name, "part", p.SizeBytes)
-		if part["partlabel"] = p.Label; p.Format != "" {
+		part["partlabel"] = p.Label
+		if p.Format != "" {
 			part["fstype"] = p.Format
 		}
 		rows = append(rows, part)

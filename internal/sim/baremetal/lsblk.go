@@ -27,11 +27,13 @@ func (r *rescue) disk(d attached) row {
 	transport := map[string]string{"NVMe": "nvme", "MMC": "mmc"}[d.Kind]
 	disk := device(d.name, "disk", d.SizeBytes)
 	if transport == "" {
-		transport, disk["hctl"] = "sata", fmt.Sprintf("%d:0:0:0", d.port)
+		transport = "sata"
+		disk["hctl"] = fmt.Sprintf("%d:0:0:0", d.port)
 	}
 	own := crc32.ChecksumIEEE([]byte(r.machine.ServerID + d.Device))
 	disk["tran"], disk["rota"], disk["model"] = transport, d.Kind == "HDD", "Simulated_"+d.Kind // udev replaces spaces
-	disk["serial"], disk["wwn"] = fmt.Sprintf("SIM%08X", own), fmt.Sprintf("0x5002538e%08x", own)
+	disk["serial"] = fmt.Sprintf("SIM%08X", own)
+	disk["wwn"] = fmt.Sprintf("0x5002538e%08x", own)
 	f, err := os.Open(r.file(d))
 	if err != nil {
 		return disk
@@ -120,10 +122,12 @@ func (o *lsblkOptions) show(devices []row) (tree, lines []row) {
 	tree = []row{}
 	for _, d := range devices {
 		top := o.pick(d)
-		tree, lines = append(tree, top), append(lines, top)
+		tree = append(tree, top)
+		lines = append(lines, top)
 		if parts, _ := d["children"].([]row); len(parts) > 0 && !o.noParts {
 			children, more := o.show(parts)
-			top["children"], lines = children, append(lines, more...)
+			top["children"] = children
+			lines = append(lines, more...)
 		}
 	}
 	return tree, lines

@@ -91,7 +91,8 @@ func (s *Server) resolve(name, kind string, depth int) Answer {
 	a := Answer{Ours: true, Exists: exists}
 	var own []Record
 	for _, r := range records {
-		switch r.Name = name; {
+		r.Name = name
+		switch {
 		case r.Type == kind && r.Check != nil:
 			own = append(own, s.healthy(r)...)
 		case r.Type == kind:

@@ -80,7 +80,9 @@ func TestOnlyHealthyAddressesAreAnswered(t *testing.T) {
 		t.Cleanup(s.Close)
 		return s.Listener.Addr().String()
 	}
-	good, bad, says := page("OK"), page("no"), &sync.Map{}
+	good := page("OK")
+	bad := page("no")
+	says := &sync.Map{}
 	for _, at := range []string{"192.0.2.1", "192.0.2.2", "192.0.2.9"} {
 		says.Store(at, good)
 	}

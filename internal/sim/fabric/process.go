@@ -18,7 +18,8 @@ func socketOf(from, to netip.AddrPort) string {
 		return ""
 	}
 	defer f.Close()
-	local, remote := procAddress(from), procAddress(to)
+	local := procAddress(from)
+	remote := procAddress(to)
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		if c := strings.Fields(lines.Text()); len(c) > 9 && c[1] == local && c[2] == remote && c[9] != "0" {
 			return c[9]

@@ -20,7 +20,8 @@ func TestAPortOpensAgainWhileProgramsStart(t *testing.T) {
 			_ = exec.CommandContext(ctx, "true").Run()
 		}
 	})
-	f, at := New(), netip.MustParseAddrPort("127.53.0.1:0")
+	f := New()
+	at := netip.MustParseAddrPort("127.53.0.1:0")
 	for {
 		l, err := f.ListenPublic(at)
 		if err != nil {

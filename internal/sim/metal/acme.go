@@ -106,7 +106,8 @@ func (l *letsEncrypt) start() (http.Handler, error) {
 		}
 	}
 	return &httputil.ReverseProxy{Transport: transport, Director: func(r *http.Request) {
-		if r.URL.Scheme, r.URL.Host = "https", pebbleAPI; r.URL.Path == "/directory" {
+		r.URL.Scheme, r.URL.Host = "https", pebbleAPI
+		if r.URL.Path == "/directory" {
 			r.URL.Path = "/dir"
 		}
 	}}, nil
@@ -131,7 +132,10 @@ func (l *letsEncrypt) command() (*exec.Cmd, error) {
 	}
 	context.AfterFunc(l.ctx, func() { _ = log.Close() })
 	cmd := exec.CommandContext(l.ctx, l.opt.Programs[pebble], "-config", "pebble.json", "-dnsserver", pebbleNames)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = l.opt.Dir, log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Dir = l.opt.Dir
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	cmd.Env = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "PEBBLE_AUTHZREUSE=0"} // no random delays and refusals; each order is checked
 	return cmd, errors.Join(os.WriteFile(filepath.Join(l.opt.Dir, "pebble.pem"), pair, 0o600), os.WriteFile(filepath.Join(l.opt.Dir, "pebble.json"), config, 0o600))
 }

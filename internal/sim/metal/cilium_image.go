@@ -57,7 +57,8 @@ func (o Options) realCilium() map[string]image {
 // datapath lists the C sources that the agent compiles, by their path in its image. tools/build.sh puts them
 // next to the agent.
 func datapath(agent string) map[string]string {
-	dir, out := filepath.Join(filepath.Dir(agent), "cilium-bpf"), map[string]string{}
+	dir := filepath.Join(filepath.Dir(agent), "cilium-bpf")
+	out := map[string]string{}
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error { // the agent names what is missing
 		if err == nil && !entry.IsDir() {
 			out["/var/lib/cilium/bpf/"+name] = filepath.Join(dir, name)

@@ -97,7 +97,8 @@ func seenAs(t *testing.T, want netip.Addr) func(net.Conn, error) net.Conn {
 }
 
 func TestSecurityGroupsFilterPackets(t *testing.T) {
-	f, ctx := bare(t), t.Context()
+	f := bare(t)
+	ctx := t.Context()
 	from := func(a netip.Addr, port int) hardware.SecurityRule {
 		return hardware.SecurityRule{From: netip.PrefixFrom(a, 32), First: port, Last: port}
 	}
@@ -175,7 +176,8 @@ func dropped(t *testing.T, f *Farm, from netip.Addr, to netip.AddrPort) {
 }
 
 func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
-	f, ctx := bare(t), t.Context()
+	f := bare(t)
+	ctx := t.Context()
 	inner := netip.MustParseAddr("172.16.0.2")
 	l, err := newLAN("pn", f.opt.Fabric, f.opt.Log)
 	must(t, err)
@@ -203,7 +205,8 @@ func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
 
 // A server's address moves from its rescue system to its node, and back.
 func TestAnAddressChangesItsHost(t *testing.T) {
-	f, ssh := bare(t), netip.AddrPortFrom(first, 22)
+	f := bare(t)
+	ssh := netip.AddrPortFrom(first, 22)
 	dropped(t, f, fabric.Operator, ssh)
 	for range 2 {
 		rescue, err := f.opt.Fabric.ListenPublic(ssh)

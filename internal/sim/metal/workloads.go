@@ -20,7 +20,8 @@ func (o Options) workloads() map[string]image {
 		one := image{entry: []string{at}, files: map[string]string{at: file}, alike: true}
 		switch {
 		case name == "busybox":
-			one.entry, one.links = nil, applets(file, at)
+			one.entry = nil
+			one.links = applets(file, at)
 		case strings.HasPrefix(name, "cert-manager-"):
 			one.user = "1000" // the chart asks for any user but root
 		}

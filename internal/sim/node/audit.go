@@ -38,7 +38,8 @@ func (a *apiserver) writeAuditWebhook(cfg config.Config) error {
 		return fmt.Errorf("%s: %w", named[0], err)
 	}
 	for _, c := range kubeconfig.Clusters {
-		if c.ProxyURL = ""; !onLoopback(c.Server) {
+		c.ProxyURL = ""
+		if !onLoopback(c.Server) {
 			c.Server = "https://" + netip.AddrPortFrom(a.node.loopback, 1).String()
 		}
 	}

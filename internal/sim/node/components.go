@@ -39,7 +39,8 @@ func (n *node) publishComponents() {
 	files.TypedSpec().Ready, files.TypedSpec().Version = true, digest(cfg.K8sAuditPolicyConfig().Configuration(), admission(cfg), authorizers(cfg), authentication(cfg))
 	n.put(files)
 	secrets := k8sres.NewSecretsStatus(k8sres.ControlPlaneNamespaceName, k8sres.StaticPodSecretsStaticPodID)
-	secrets.TypedSpec().Ready, secrets.TypedSpec().Version = true, digest(cfg.K8sAPIServerConfig().CertSANs(), cfg.K8sAPIServerCAConfig().AcceptedCAs(), endpoint, encryption(cfg),
+	secrets.TypedSpec().Ready = true
+	secrets.TypedSpec().Version = digest(cfg.K8sAPIServerConfig().CertSANs(), cfg.K8sAPIServerCAConfig().AcceptedCAs(), endpoint, encryption(cfg),
 		cfg.K8sAggregatorCAConfig().AcceptedCAs(), cfg.K8sServiceAccountConfig().AcceptedKeys(), cfg.Cluster().Token().ID())
 	n.put(secrets)
 	if n.etcdHealthy() { // Talos starts and changes the pods only while etcd is well

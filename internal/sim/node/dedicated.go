@@ -43,8 +43,11 @@ func (n *node) provisionDedicated(cfg config.Provider) error {
 			if err != nil {
 				return fmt.Errorf("volume %s: %w", label, err)
 			}
-			s.Type, s.Location, s.ParentLocation = block.VolumeTypePartition, d.dev+strconv.Itoa(7+i), d.dev
-			s.Filesystem, s.EncryptionProvider = block.FilesystemTypeXFS, provider(keys)
+			s.Type = block.VolumeTypePartition
+			s.Location = d.dev + strconv.Itoa(7+i)
+			s.ParentLocation = d.dev
+			s.Filesystem = block.FilesystemTypeXFS
+			s.EncryptionProvider = provider(keys)
 			s.SetSize(uint64(d.Dedicated[label].Size))
 		}
 		n.put(r)

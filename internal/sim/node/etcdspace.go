@@ -50,8 +50,10 @@ func scaleEtcd(f *Farm, _ *instance, e hardware.NodeEvent) error {
 // scaled are the flags that the process really gets. The member keeps the factor until it ends.
 func (e *etcdService) scaled(args []string) []string {
 	const flag = "--quota-backend-bytes="
-	factor, quota := max(1, e.node.farm.etcdScale.Load()), storage.DefaultQuotaBytes
-	if e.scale.Store(factor); factor == 1 {
+	factor := max(1, e.node.farm.etcdScale.Load())
+	quota := storage.DefaultQuotaBytes
+	e.scale.Store(factor)
+	if factor == 1 {
 		return args
 	}
 	for _, arg := range args {

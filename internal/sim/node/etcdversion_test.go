@@ -24,8 +24,15 @@ func TestAnOlderSnapshotRestores(t *testing.T) {
 	const peer = "http://localhost:2380"
 	start := func(dir string) *clientv3.Client {
 		c := embed.NewConfig()
-		c.Name, c.Dir, c.LogLevel, c.UnsafeNoFsync, c.TickMs, c.ElectionMs = "a", dir, "panic", true, 10, 100
-		c.ListenPeerUrls, c.ListenClientUrls, c.InitialCluster = nil, nil, "a="+peer
+		c.Name = "a"
+		c.Dir = dir
+		c.LogLevel = "panic"
+		c.UnsafeNoFsync = true
+		c.TickMs = 10
+		c.ElectionMs = 100
+		c.ListenPeerUrls = nil
+		c.ListenClientUrls = nil
+		c.InitialCluster = "a=" + peer
 		e, err := embed.StartEtcd(c)
 		check(err)
 		t.Cleanup(e.Close)
@@ -44,7 +51,8 @@ func TestAnOlderSnapshotRestores(t *testing.T) {
 	check(backdate(f, size))
 	check(f.Close())
 
-	tool, dir := snapshot.NewV3(zap.NewNop()), filepath.Join(t.TempDir(), "data")
+	tool := snapshot.NewV3(zap.NewNop())
+	dir := filepath.Join(t.TempDir(), "data")
 	if status, err := tool.Status(f.Name()); err != nil || status.Version != olderStorage {
 		t.Fatalf("the snapshot is %+v (%v)", status, err)
 	}

@@ -131,7 +131,11 @@ func (n *node) installs(image string) (next *installed, known bool) {
 	default:
 		known = true
 	}
-	next.Platform, next.Schematic, next.Extensions, next.KernelArgs, next.Text = m[1], m[2], has.Extensions, has.KernelArgs, has.Text
+	next.Platform = m[1]
+	next.Schematic = m[2]
+	next.Extensions = has.Extensions
+	next.KernelArgs = has.KernelArgs
+	next.Text = has.Text
 	return next, known
 }
 

@@ -48,8 +48,10 @@ func TestAClusterOfPublicAddresses(t *testing.T) {
 	var block [2]byte
 	_, _ = rand.Read(block[:])
 	at := func(host byte) netip.Addr { return netip.AddrFrom4([4]byte{127, 52, block[0], block[1]&^3 | host}) }
-	members, worker := []netip.Addr{at(0), at(1), at(2)}, at(3)
-	all, person := append([]netip.Addr{worker}, members...), netip.MustParseAddr("198.51.100.7")
+	members := []netip.Addr{at(0), at(1), at(2)}
+	worker := at(3)
+	all := append([]netip.Addr{worker}, members...)
+	person := netip.MustParseAddr("198.51.100.7")
 	open := map[[2]int][]netip.Addr{{6443, 6443}: append(all, person), {50000, 50000}: append(all, person), {50001, 50001}: all, {2379, 2380}: members, {10250, 10250}: all}
 	var err error
 	if r.input, err = generate.NewInput("test", "https://api.test.internal:6443", "1.36.3", generate.WithSecretsBundle(r.bundle),

@@ -60,7 +60,8 @@ func dataPartition(label string, size int64, keys []string) hardware.Partition {
 
 // metaBytes is the partition META. It is zeros while it has no value.
 func (d *disk) metaBytes() ([]byte, error) {
-	content, values := make([]byte, mib), &adv.ADV{Tags: map[adv.Tag]adv.Value{}}
+	content := make([]byte, mib)
+	values := &adv.ADV{Tags: map[adv.Tag]adv.Value{}}
 	if len(d.Meta) > 0 {
 		sources, err := json.Marshal(d.Meta)
 		if err != nil {

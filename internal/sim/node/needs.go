@@ -155,7 +155,9 @@ func (k *kubelet) assumed(ctx context.Context, p *core.Pod, m assume.Missing) (b
 func (k *kubelet) lacks(ctx context.Context, c *kube.Client, p *core.Pod, n need, text string) error {
 	waiting, reason := core.ContainerStateWaiting{Reason: "ContainerCreating"}, "FailedMount"
 	if n.volume == "" {
-		waiting, reason, text = core.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: text}, "Failed", "Error: "+text
+		waiting = core.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: text}
+		reason = "Failed"
+		text = "Error: " + text
 	}
 	now := metav1.Now()
 	_, err := c.Events(p.Namespace).Create(ctx, &core.Event{

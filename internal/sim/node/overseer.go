@@ -38,7 +38,8 @@ func (a *apiserver) admin() (*kube.Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		a.client, a.signed = c, time.Now()
+		a.client = c
+		a.signed = time.Now()
 	}
 	return a.client, nil
 }

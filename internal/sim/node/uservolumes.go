@@ -32,11 +32,13 @@ func (n *node) provisionUserVolumes(cfg config.Provider) {
 	for _, v := range cfg.UserVolumeConfigs() {
 		r := block.NewVolumeStatus(block.NamespaceName, constants.UserVolumePrefix+v.Name())
 		s := r.TypedSpec()
-		s.Type, s.Phase = v.Type().ValueOr(block.VolumeTypePartition), block.VolumePhaseReady
+		s.Type = v.Type().ValueOr(block.VolumeTypePartition)
+		s.Phase = block.VolumePhaseReady
 		if s.Type != block.VolumeTypeDirectory {
 			d, size, err := n.disks.userVolume(r.Metadata().ID(), v.Provisioning())
 			if err != nil {
-				s.Phase, s.ErrorMessage = block.VolumePhaseFailed, err.Error()
+				s.Phase = block.VolumePhaseFailed
+				s.ErrorMessage = err.Error()
 			} else {
 				s.ParentLocation, s.Filesystem = d.dev, block.FilesystemTypeXFS
 				s.SetSize(uint64(size))

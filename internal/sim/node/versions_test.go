@@ -19,7 +19,8 @@ func TestANodeJudgesKubernetesByItsOwnVersion(t *testing.T) {
 	for _, talos := range estate.TalosMinors {
 		for minor := 30; minor <= 37; minor++ {
 			e := talostest.Estate(t)
-			e.Talos.Version, e.Kubernetes.Version = fmt.Sprintf("v1.%d.11", talos.Minor), fmt.Sprintf("1.%d.5", minor)
+			e.Talos.Version = fmt.Sprintf("v1.%d.11", talos.Minor)
+			e.Kubernetes.Version = fmt.Sprintf("1.%d.5", minor)
 			e.ControlPlane.Count, e.Pools[0].Count = 1, 1
 			r, err := talosconfig.NewRenderer(e, talostest.Bundle(t))
 			if err != nil {

@@ -36,7 +36,9 @@ func (n *node) provision(cfg config.Provider) error {
 		return err
 	}
 	n.mu.Lock()
-	n.varDir, n.varSize, n.etcdDir = d.ephemeralDir(), d.EphemeralSize, n.disks.etcdFolder(d.ephemeralDir())
+	n.varDir = d.ephemeralDir()
+	n.varSize = d.EphemeralSize
+	n.etcdDir = n.disks.etcdFolder(d.ephemeralDir())
 	n.mu.Unlock()
 	n.publishVolume(d, nil)
 	return nil

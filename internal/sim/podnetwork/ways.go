@@ -34,7 +34,8 @@ func (w *ways) route(ctx context.Context, self, to member) error {
 		return ip(ctx, "route replace %s via %s", to.pods, to.address)
 	}
 	// Each pair of nodes has a tunnel, whose number both ends get from their addresses.
-	a, b := self.address.As4(), to.address.As4()
+	a := self.address.As4()
+	b := to.address.As4()
 	number := int(a[1]^b[1])<<16 | int(a[2]^b[2])<<8 | int(a[3]^b[3])
 	device := fmt.Sprintf("vxlan%d", number)
 	if w.tunnels[device] == to.pods.String() {

@@ -152,8 +152,10 @@ func (r *run) visit(ctx context.Context, at netip.Addr, ttl int) {
 func (r *run) count(began time.Time, ttl int, body string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t, at := &r.tally, began.Sub(r.began).Milliseconds()
-	if t.Requests++; ttl > 0 {
+	t := &r.tally
+	at := began.Sub(r.began).Milliseconds()
+	t.Requests++
+	if ttl > 0 {
 		t.TTL = ttl
 	}
 	if err == nil {
@@ -162,8 +164,10 @@ func (r *run) count(began time.Time, ttl int, body string, err error) {
 		}
 		return
 	}
-	if t.Failed++; t.Failed == 1 || at < t.FirstFailure {
+	t.Failed++
+	if t.Failed == 1 || at < t.FirstFailure {
 		t.FirstFailure = at
 	}
-	t.LastFailure, t.LastError = max(t.LastFailure, at), err.Error()
+	t.LastFailure = max(t.LastFailure, at)
+	t.LastError = err.Error()
 }

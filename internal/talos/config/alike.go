@@ -46,7 +46,9 @@ func cutResolver(n *v1alpha1.NetworkConfig) *network.ResolverConfigV1Alpha1 {
 		}
 	}
 	doc.ResolverSearchDomains = network.SearchDomainsConfig{SearchDomains: n.Searches, SearchDisableDefault: n.NetworkDisableSearchDomain}
-	n.NameServers, n.Searches, n.NetworkDisableSearchDomain = nil, nil, nil
+	n.NameServers = nil
+	n.Searches = nil
+	n.NetworkDisableSearchDomain = nil
 	return doc
 }
 
@@ -90,7 +92,8 @@ func alikeCluster(c *v1alpha1.ClusterConfig, control bool) {
 	case !control || n.CNI.CNIName == constants.FlannelCNI && n.CNI.CNIFlannel == nil:
 		n.CNI = nil
 	case n.CNI.CNIName == constants.CustomCNI:
-		c.ExtraManifests, n.CNI = c.ExtraManifestURLs(), &v1alpha1.CNIConfig{CNIName: constants.NoneCNI}
+		c.ExtraManifests = c.ExtraManifestURLs()
+		n.CNI = &v1alpha1.CNIConfig{CNIName: constants.NoneCNI}
 	}
 }
 
@@ -112,7 +115,8 @@ func becameManifests(have, want config.Provider) bool {
 	if plugIn(have) != constants.CustomCNI || plugIn(want) != constants.NoneCNI {
 		return false
 	}
-	urls, wanted := have.RawV1Alpha1().ClusterConfig.CNI().URLs(), manifestsOf(want)
+	urls := have.RawV1Alpha1().ClusterConfig.CNI().URLs()
+	wanted := manifestsOf(want)
 	return !slices.ContainsFunc(urls, func(url string) bool {
 		return !slices.ContainsFunc(wanted, func(m Manifest) bool { return m.URL == url })
 	})

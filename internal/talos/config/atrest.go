@@ -28,7 +28,8 @@ var ciphers = []struct{ cipher, key, old string }{
 // With kubernetes.encryption, a last rule writes all other resources plain and also reads them encrypted. So a resource
 // can leave the list, and API servers with different lists can run together.
 func (r *Renderer) encryption() map[string]any {
-	now, other := r.bundle.DataKeys(), r.bundle.OtherKeys()
+	now := r.bundle.DataKeys()
+	other := r.bundle.OtherKeys()
 	var keyed []any
 	for i, secret := range []string{now.Secretbox, now.AESCBC, other.Secretbox, other.AESCBC} { // the API server tries all keys of one name
 		if c := ciphers[i%len(ciphers)]; secret != "" {
@@ -147,14 +148,16 @@ func AtRestOf(text []byte) (AtRest, error) {
 				if kind == plainProvider {
 					continue
 				}
-				if a.reads = append(a.reads, rule.Resources...); i == 0 {
+				a.reads = append(a.reads, rule.Resources...)
+				if i == 0 {
 					a.Writes = append(a.Writes, rule.Resources...)
 				}
 				if p.Name != "" {
 					a.keys = append(a.keys, kind+" "+p.Name)
 				}
 				for _, key := range p.Keys {
-					a.keys, a.secrets = append(a.keys, kind+" "+key.Name), append(a.secrets, key.Secret)
+					a.keys = append(a.keys, kind+" "+key.Name)
+					a.secrets = append(a.secrets, key.Secret)
 				}
 			}
 		}

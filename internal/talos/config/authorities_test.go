@@ -21,7 +21,8 @@ func TestStagesOfAWholeRotation(t *testing.T) {
 		{"v1.14.1", "staging-cp-1", []vault.Stage{vault.AcceptData, vault.IssueData, vault.FinishData}},
 		{"v1.14.1", "staging-system-1", nil},
 	} {
-		e, b := talostest.Estate(t), talostest.Bundle(t)
+		e := talostest.Estate(t)
+		b := talostest.Bundle(t)
 		e.Talos.Version = c.version
 		text := func(b *vault.Bundle) []byte {
 			r, err := NewRenderer(e, b)
@@ -34,7 +35,9 @@ func TestStagesOfAWholeRotation(t *testing.T) {
 			}
 			return made.Bytes()
 		}
-		first, have, secrets := b, text(b), b.Secrets()
+		first := b
+		have := text(b)
+		secrets := b.Secrets()
 		b, err := b.Begin(c.version, time.Now())
 		var rebooted []vault.Stage
 		for ; err == nil && b.Stage() != vault.Settled; b, err = b.Advance(c.version, time.Now()) {
@@ -43,7 +46,9 @@ func TestStagesOfAWholeRotation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if have, secrets = want, append(secrets, b.Secrets()...); change.Mode == WithReboot {
+			have = want
+			secrets = append(secrets, b.Secrets()...)
+			if change.Mode == WithReboot {
 				rebooted = append(rebooted, b.Stage())
 			}
 			if shown := strings.Join(change.Lines, "\n"); slices.ContainsFunc(secrets, func(s vault.Secret) bool { return strings.Contains(shown, s.Reveal()) }) {

@@ -36,7 +36,8 @@ const mostSearched = 3 << 20
 // blame finds the culprits of the complaints that a patch adds. It searches only when asked, and once for a pool.
 func (r rules) blame(before draft, now []string, s source) map[string]func() culprit {
 	search := sync.OnceValue(func() map[string]culprit {
-		left, each := mostSearched, len(input.Encode(s.rest))+16<<10
+		left := mostSearched
+		each := len(input.Encode(s.rest)) + 16<<10
 		found := map[string]culprit{}
 		for _, complaint := range now {
 			if before.blamed[complaint] != nil {
@@ -85,7 +86,8 @@ func (s source) culprit(cures func(gone *yaml.Node) bool) culprit {
 	}
 	doc := s.rest[i]
 	c.key, _ = scalar(doc, "kind")
-	c.line, c.certain = doc.Line, valuesIn(s.whole...) == valuesIn(s.rest...)
+	c.line = doc.Line
+	c.certain = valuesIn(s.whole...) == valuesIn(s.rest...)
 	for node, depth := doc, 1; ; depth++ {
 		pairs := pairsOf(node)
 		i := slices.IndexFunc(pairs, func(pair []*yaml.Node) bool {
@@ -95,7 +97,9 @@ func (s source) culprit(cures func(gone *yaml.Node) bool) culprit {
 		if i < 0 {
 			return c
 		}
-		c.key, c.line, node = join(c.key, mask.Key(pairs[i][0].Value)), pairs[i][0].Line, pairs[i][1]
+		c.key = join(c.key, mask.Key(pairs[i][0].Value))
+		c.line = pairs[i][0].Line
+		node = pairs[i][1]
 		if depth == 2 && isMain(doc) { // a section such as machine.kubelet
 			c.certain = valuesAt(s.whole, c.key) == valuesAt(s.rest, c.key)
 		}
@@ -118,7 +122,8 @@ func (d draft) complaints(node string, onlyCertain bool) (refusals []error) {
 	}
 	for _, c := range places {
 		text := strings.Join(why[c], "; ")
-		what, do := at(c.path, c.line)+": "+c.key+" makes the machine configuration of "+node+" invalid", "correct it, or remove it"
+		what := at(c.path, c.line) + ": " + c.key + " makes the machine configuration of " + node + " invalid"
+		do := "correct it, or remove it"
 		switch {
 		case c.path == "":
 			what, do = "the machine configuration of "+node+" is not valid", "correct the fields or patches that lead to it"

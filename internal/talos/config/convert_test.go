@@ -179,7 +179,8 @@ cluster:
 // Older keys and documents change the same settings, and the later one wins.
 func TestBothFormsMix(t *testing.T) {
 	const taint = "node-role.kubernetes.io/control-plane"
-	older, newer := nested("machine.sysctls", "{a: older, b: older}"), patchOf("SysctlConfig", "params: {a: newer}")
+	older := nested("machine.sysctls", "{a: older, b: older}")
+	newer := patchOf("SysctlConfig", "params: {a: newer}")
 	kept := nested("machine.kubelet", "{extraMounts: "+mounts+", extraArgs: {v: '1'}}")
 	for _, c := range []struct {
 		patches     []string

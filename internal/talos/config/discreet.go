@@ -60,7 +60,8 @@ func (r *Renderer) discreetly(err error) error {
 	clean.Why = r.Discreet(mask.Decoding(told.Why))
 	var filled mask.Secrets // advice can repeat a part of a patch
 	filled.Add(r.files.filled.values...)
-	clean.What, clean.Do = filled.From(told.What), advice.Say(filled.From(told.Do.Text))
+	clean.What = filled.From(told.What)
+	clean.Do = advice.Say(filled.From(told.Do.Text))
 	return &clean
 }
 

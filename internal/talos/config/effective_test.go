@@ -38,7 +38,9 @@ func effective(t testing.TB, text []byte) map[string]string {
 	}
 	out := map[string]string{}
 	say := func(name string, values ...any) { out[name] = strings.TrimSpace(fmt.Sprintln(values...)) }
-	k, n, dns := p.K8sKubeletConfig(), p.K8sNodeConfig(), p.NetworkResolverConfig()
+	k := p.K8sKubeletConfig()
+	n := p.K8sNodeConfig()
+	dns := p.NetworkResolverConfig()
 	say("kubelet", k.Image(), k.ExtraArgs(), k.ExtraConfig(), k.ClusterDNS(), k.DefaultRuntimeSeccompProfileEnabled(), k.DisableManifestsDirectory())
 	say("mounts", k.ExtraMounts())
 	say("node", n.Labels(), n.Annotations(), n.Taints(), n.NodeIP().ValidSubnets(), n.RegisterWithFQDN(), n.SkipNodeRegistration())
@@ -95,7 +97,10 @@ func effectiveControlPlane(p config.Provider, say func(name string, values ...an
 		}
 		return out
 	}
-	api, manager, scheduler, proxy := p.K8sAPIServerConfig(), p.K8sControllerManagerConfig(), p.K8sSchedulerConfig(), p.K8sProxyConfig()
+	api := p.K8sAPIServerConfig()
+	manager := p.K8sControllerManagerConfig()
+	scheduler := p.K8sSchedulerConfig()
+	proxy := p.K8sProxyConfig()
 	say("API server", api.Image(), api.ExtraArgs(), api.Env(), api.CertSANs(), api.APIPort(), limits(api.Resources()), mounts(api.ExtraVolumes()))
 	say("manager", manager.Enabled(), manager.Image(), manager.ExtraArgs(), manager.Env(), limits(manager.Resources()), mounts(manager.ExtraVolumes()))
 	say("scheduler", scheduler.Enabled(), scheduler.Image(), scheduler.ExtraArgs(), scheduler.Env(), scheduler.Config(), limits(scheduler.Resources()),
@@ -135,7 +140,8 @@ func effectiveControlPlane(p config.Provider, say func(name string, values ...an
 // sameEffect compares two configurations, and names what differs.
 func sameEffect(t testing.TB, want, got []byte) (differences []string) {
 	t.Helper()
-	a, b := effective(t, want), effective(t, got)
+	a := effective(t, want)
+	b := effective(t, got)
 	names := slices.Concat(slices.Collect(maps.Keys(a)), slices.Collect(maps.Keys(b)))
 	for _, name := range unique(names) {
 		if a[name] != b[name] {

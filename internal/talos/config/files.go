@@ -85,7 +85,8 @@ func unreadable(path string, err error) error {
 	where := path
 	why := err.Error()
 	if t := new(input.Error); errors.As(err, &t) {
-		where, why = at(path, t.Line), t.What
+		where = at(path, t.Line)
+		why = t.What
 	}
 	return outcome.Refuse(where+" cannot be read", mask.Decoding(why), input.Hint(err)).Because(err)
 }

@@ -63,7 +63,9 @@ func (c Rendered) present(want, have []byte) (text []byte, taken []string) {
 	docs := documentsOf(want)
 	for _, f := range fieldsOf(docs) {
 		if value, has := there[f.Place]; has && contains(f.Was, standIns) {
-			f.Node.Value, f.Node.Style, taken = value, yaml.DoubleQuotedStyle, append(taken, value)
+			f.Node.Value = value
+			f.Node.Style = yaml.DoubleQuotedStyle
+			taken = append(taken, value)
 		}
 	}
 	if text, err := mask.Encode(docs); err == nil {

@@ -55,7 +55,9 @@ func TestASecretInAHarmlessFieldIsHiddenOnBothSides(t *testing.T) {
 			}
 			all = append(all, c)
 		}
-		have, next, unread := all[0].Bytes(), all[1], all[2]
+		have := all[0].Bytes()
+		next := all[1]
+		unread := all[2]
 		change, err := Compare(have, next.Bytes(), next.Filled(have)...)
 		if got := strings.Join(change.Lines, "\n"); err != nil || strings.Contains(strings.ToLower(got), "canary") || strings.Count(got, "(changed)") != 1 {
 			t.Errorf("%s: %v", got, err)

@@ -48,10 +48,13 @@ func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, []error)
 		return r.patchWithLarge(d, path, whole, rules)
 	}
 	var wrong []error
-	rest, last, said := whole, keyed{}, false
+	rest := whole
+	last := keyed{}
+	said := false
 	loaded, _, err := r.read(path)
 	if err != nil {
-		wrong, rest = append(wrong, err), r.readable(path, whole)
+		wrong = append(wrong, err)
+		rest = r.readable(path, whole)
 		loaded = loadPatch(rest)
 	}
 	for round := 0; loaded != nil && round < mostRounds; round++ {
@@ -82,7 +85,8 @@ func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, []error)
 		if !isMain(doc) {
 			key = doc
 		}
-		rest, last = without(rest, key), k
+		rest = without(rest, key)
+		last = k
 		loaded = loadPatch(rest)
 	}
 	return d, wrong

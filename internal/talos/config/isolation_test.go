@@ -25,7 +25,8 @@ func TestWorkloadIsolationFollowsTheFileAndNeedsAReboot(t *testing.T) {
 			}
 			return c
 		}
-		off, on := rendered(false), rendered(true)
+		off := rendered(false)
+		on := rendered(true)
 
 		for _, c := range []struct {
 			config   Rendered

@@ -12,7 +12,9 @@ func TestLocalVolumes(t *testing.T) {
 	for version, kubernetes := range versions {
 		render := func(size estate.Size, encrypted bool) Rendered {
 			e, a := publicEstate(t)
-			e.Talos.Version, e.Kubernetes.Version, e.Talos.DiskEncryption = version, kubernetes, encrypted
+			e.Talos.Version = version
+			e.Kubernetes.Version = kubernetes
+			e.Talos.DiskEncryption = encrypted
 			e.Pools[len(e.Pools)-1].Metal.Volumes = []estate.LocalVolume{{Name: "data", Size: size}}
 			r, err := NewRenderer(e, talostest.Bundle(t))
 			if err != nil {
@@ -24,7 +26,8 @@ func TestLocalVolumes(t *testing.T) {
 			}
 			return c
 		}
-		plain, encrypted := render(200*estate.GB, false), render(200*estate.GB, true)
+		plain := render(200*estate.GB, false)
+		encrypted := render(200*estate.GB, true)
 		v := encrypted.provider.UserVolumeConfigs()[0]
 		if v.Encryption() == nil || v.Provisioning().MinSize().ValueOrZero() != 200e9 || v.Provisioning().MaxSize().ValueOrZero() != 200e9 {
 			t.Errorf("%s: %+v", version, v)

@@ -73,7 +73,8 @@ func lineOf(docs []*yaml.Node, path string) (line, depth int) {
 // locate finds that key and its document. If only the kind is there, the document stands for the key.
 func locate(docs []*yaml.Node, path string) (in, found *yaml.Node, depth int) {
 	for _, doc := range docs {
-		node, keys := doc, strings.Split(path, ".")
+		node := doc
+		keys := strings.Split(path, ".")
 		if kind, _ := scalar(doc, "kind"); kind != "" {
 			if keys[0] != kind {
 				continue
@@ -90,7 +91,9 @@ func locate(docs []*yaml.Node, path string) (in, found *yaml.Node, depth int) {
 				break
 			}
 			if i+1 > depth {
-				in, found, depth = doc, name, i+1
+				in = doc
+				found = name
+				depth = i + 1
 			}
 			node = value
 		}

@@ -120,7 +120,8 @@ func differences(old, wanted config.Provider, filled []string) (string, error) {
 		both[i] = documentsOf(text)
 	}
 	var texts [2]string
-	before, rules := map[string][]string{}, hiding(harmlessEncoded, filled, slices.Concat(both[:]...))
+	before := map[string][]string{}
+	rules := hiding(harmlessEncoded, filled, slices.Concat(both[:]...))
 	for i, docs := range both {
 		for _, f := range hide(rules, docs) {
 			if was, there := before[f.Place]; i == 0 {

@@ -15,7 +15,8 @@ const (
 // modeOf is the mode that a change needs. Only an upgrade reads the installer, and labels belong
 // to the Node object: no program restarts for them.
 func modeOf(have, want view) (Mode, error) {
-	was, next := have.RawV1Alpha1(), want.RawV1Alpha1()
+	was := have.RawV1Alpha1()
+	next := want.RawV1Alpha1()
 	if have.newer && want.newer && was != nil && next != nil && was.MachineConfig != nil && next.MachineConfig != nil {
 		next = next.DeepCopy()
 		next.MachineConfig.MachineToken = was.MachineConfig.MachineToken // Talos 1.14 takes another one at once

@@ -116,7 +116,8 @@ func apiFlagNotes(doc *yaml.Node) (notes []note) {
 		case !olderFlag(flag) || pair[1].Kind == yaml.MappingNode:
 			continue
 		case strings.HasPrefix(flag, "oidc-"):
-			oidc[flag], line = pair[1].Value, cmp.Or(line, pair[0].Line)
+			oidc[flag] = pair[1].Value
+			line = cmp.Or(line, pair[0].Line)
 			continue
 		case flag == "anonymous-auth":
 			do = "remove it: the API server then answers only /livez, /readyz and /healthz without a login"
@@ -140,7 +141,8 @@ func oidcAdvice(flags map[string]string) string {
 			return "replace these flags with an item of configuration.jwt in a document of kind KubeAuthenticationConfig"
 		}
 	}
-	claim, prefix := cmp.Or(flags["oidc-username-claim"], "sub"), flags["oidc-username-prefix"]
+	claim := cmp.Or(flags["oidc-username-claim"], "sub")
+	prefix := flags["oidc-username-prefix"]
 	if prefix == "" && claim != "email" { // as the API server reads the flags
 		prefix = issuer + "#"
 	} else if prefix == "-" {

@@ -59,19 +59,26 @@ func (r *Renderer) oversize(path string, docs []*yaml.Node) error {
 			used = true
 			for _, other := range paths[i+1:] {
 				if !seen[other] {
-					later, seen[other] = append(later, r.parsed(other)...), true
+					later = append(later, r.parsed(other)...)
+					seen[other] = true
 				}
 			}
 		}
 	}
-	total, most, key, line := 0, 0, "", 0
+	total := 0
+	most := 0
+	key := ""
+	line := 0
 	count := func(name string, at int, value *yaml.Node) {
 		if slices.ContainsFunc(slices.Concat(later, docs), func(doc *yaml.Node) bool { return mayReplace(doc, name, slices.Contains(docs, doc)) }) {
 			return
 		}
 		size := leastBytes(value, -1) // the documents of Talos 1.14 have fewer levels
-		if total += size; size > most {
-			most, key, line = size, name, at
+		total += size
+		if size > most {
+			most = size
+			key = name
+			line = at
 		}
 	}
 	for _, doc := range docs {

@@ -39,7 +39,8 @@ func TestExtensionsOfAPoolStayThere(t *testing.T) {
 	inBothForms(t, func(t *testing.T, e *estate.Estate) {
 		e.Talos.Extensions = nil
 		before := rendered(t, e, "staging-cp-1")
-		e.Pools[0].Extensions, e.Addons.Sandbox.Enabled = []string{estate.GVisorExtension}, new(true)
+		e.Pools[0].Extensions = []string{estate.GVisorExtension}
+		e.Addons.Sandbox.Enabled = new(true)
 		if !bytes.Equal(before.bytes, rendered(t, e, "staging-cp-1").bytes) {
 			t.Error("the control plane has changed")
 		}
@@ -90,7 +91,8 @@ func TestWorkloadsOnTheControlPlane(t *testing.T) {
 
 func TestAuditWebhook(t *testing.T) {
 	inBothForms(t, func(t *testing.T, e *estate.Estate) {
-		before, worker := rendered(t, e, "staging-cp-1"), rendered(t, e, "staging-system-1")
+		before := rendered(t, e, "staging-cp-1")
+		worker := rendered(t, e, "staging-system-1")
 		e.Secrets.Values = map[string]estate.SecretValue{"TOKEN": {}}
 		e.Kubernetes.APIServer.AuditWebhook = &estate.AuditWebhook{URL: "https://audit.example.org/k8s", Token: "${TOKEN}"}
 		if rendered(t, e, "staging-cp-1").Sendable() == nil {
@@ -129,7 +131,8 @@ func TestEncryptionAtRest(t *testing.T) {
 		if err != nil || unread != nil || digests[digest] {
 			t.Fatalf("%+v looks like another section: %v, %v", section, err, unread)
 		}
-		digests[digest], all = true, append(all, a)
+		digests[digest] = true
+		all = append(all, a)
 	}
 	if !all[0].OnlySecrets() || len(all[1].Writes) > 0 || !all[1].Reads("configmaps") || !slices.Equal(all[2].Writes, []string{"configmaps"}) {
 		t.Errorf("%+v", all)

@@ -18,7 +18,8 @@ func (r *Renderer) All(a Addresses) ([]Rendered, error) {
 			return nil, err
 		}
 		for _, refusal := range parts(err) {
-			text, ofAny := refusal.Error(), strings.ReplaceAll(refusal.Error(), n.Name, "")
+			text := refusal.Error()
+			ofAny := strings.ReplaceAll(refusal.Error(), n.Name, "")
 			if !said[text] && !said[ofAny] { // once, not for each node or pool
 				refusals = append(refusals, refusal)
 			}

@@ -244,7 +244,8 @@ func (r *Renderer) node(n estate.Node, a Addresses) (Rendered, error) {
 	if d.invalid != nil {
 		return Rendered{}, together(d.complaints(n.Name, false))
 	}
-	d.Provider, d.older.Provider = withoutOlderHostname(d.Provider), withoutOlderHostname(d.older.Provider)
+	d.Provider = withoutOlderHostname(d.Provider)
+	d.older.Provider = withoutOlderHostname(d.older.Provider)
 	out := Rendered{Node: n.Name, Role: n.Role, Warnings: append(rules.warn(d.older), d.warnings...), provider: d.Provider, older: d.older, frozen: n.Frozen}
 	if out.bytes, err = d.text(); err != nil {
 		return Rendered{}, err

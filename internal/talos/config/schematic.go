@@ -18,7 +18,8 @@ const publicFactory = "factory.talos.dev"
 // ImageFor is the Talos of a node's pool with what its hardware needs, and with its firewall for
 // the time without a configuration.
 func ImageFor(e *estate.Estate, n estate.Node) (t estate.Talos, err error) {
-	if t = e.ImageOf(n); n.Metal != nil {
+	t = e.ImageOf(n)
+	if n.Metal != nil {
 		t.FirstConfig, err = First(e)
 	}
 	return t, err

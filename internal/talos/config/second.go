@@ -25,7 +25,8 @@ func secondVolume(size uint64) (selector string, leastGB uint64) {
 // keepSelector leaves a node the selector that an earlier version gave it for the same size. bastide
 // looks at the node's disks before a reset instead.
 func keepSelector(want, have config.Provider) (kept config.Provider, changed bool, err error) {
-	next, old := volumeIn(want, constants.EphemeralPartitionLabel), volumeIn(have, constants.EphemeralPartitionLabel)
+	next := volumeIn(want, constants.EphemeralPartitionLabel)
+	old := volumeIn(have, constants.EphemeralPartitionLabel)
 	if next == nil || old == nil {
 		return want, false, nil
 	}

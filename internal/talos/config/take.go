@@ -118,7 +118,8 @@ func (t tree) complete() {
 	delete(machine.in("nodeLabels"), constants.LabelNodeRoleControlPlane)
 	taints := machine.in("nodeTaints")
 	closed := taints[constants.LabelNodeRoleControlPlane] == constants.TaintEffectNoSchedule
-	if cluster["allowSchedulingOnControlPlanes"] = !closed; closed {
+	cluster["allowSchedulingOnControlPlanes"] = !closed
+	if closed {
 		delete(taints, constants.LabelNodeRoleControlPlane)
 	}
 	switch net := cluster.in("network"); {

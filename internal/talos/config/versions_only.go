@@ -14,7 +14,8 @@ func (c Rendered) OnlyVersions(have []byte) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("read machine configuration: %w", err)
 	}
-	p, wanted := loaded.Clone(), c.Images()
+	p := loaded.Clone()
+	wanted := c.Images()
 	level := func(image *string, wanted string) {
 		if *image != "" && At(*image, "v") == At(wanted, "v") {
 			*image = wanted

@@ -16,8 +16,12 @@ func TestOnlyVersions(t *testing.T) {
 		{"v1.14.0", "v1.14.1", "1.36.2", false, true},
 		{"v1.14.0", "v1.14.1", "1.36.2", true, false},
 	} {
-		old, e := talostest.Estate(t), talostest.Estate(t)
-		old.Talos.Version, old.Kubernetes.Version, e.Talos.Version, e.Kubernetes.Version = c.from, c.kubernetes, c.to, "1.36.3"
+		old := talostest.Estate(t)
+		e := talostest.Estate(t)
+		old.Talos.Version = c.from
+		old.Kubernetes.Version = c.kubernetes
+		e.Talos.Version = c.to
+		e.Kubernetes.Version = "1.36.3"
 		if c.other {
 			e.ControlPlane.Labels = map[string]string{"tier": "other"}
 		}

@@ -90,7 +90,8 @@ func TestTheWarningOfNoWorkerFollowsThePatches(t *testing.T) {
 		e := talostest.Estate(t)
 		e.Pools = nil
 		advised := *e
-		if advised.ControlPlane.Workloads = true; !strings.Contains(warning(e), "workloads: true") || warning(&advised) != "" {
+		advised.ControlPlane.Workloads = true
+		if !strings.Contains(warning(e), "workloads: true") || warning(&advised) != "" {
 			t.Errorf("the warning is %q, and with the field %q", warning(e), warning(&advised))
 		}
 		allow := nested(schedulingKey, "true")

@@ -95,7 +95,9 @@ func (r Remedy) diagnosis(cause Cause) Diagnosis {
 // withQuorum repairs single members. The others have all data, so nothing can be lost.
 func (s State) withQuorum() Diagnosis {
 	const rest = "; etcd has its quorum"
-	env, silent, locked := s.Env, s.In(Silent), s.In(DiskLocked)
+	env := s.Env
+	silent := s.In(Silent)
+	locked := s.In(DiskLocked)
 	replace := "bastide node replace " + env + " " + shell.Command(s.In(Silent, DiskLocked)...)
 	switch down := []Condition{Starting, Empty, Off, DiskLeft, Gone}; {
 	case len(silent) > 0:
@@ -129,7 +131,8 @@ func (s State) withoutLeader() Diagnosis {
 		d.Command, d.Effect, d.If, d.Otherwise = s.node(d.Nodes[0]).Logs, "shows why", "it stays so", d.Command
 		return d
 	case s.Has(DiskLocked) && !s.Has(usable...):
-		env, locked := s.Env, s.In(DiskLocked)
+		env := s.Env
+		locked := s.In(DiskLocked)
 		r := Remedy{"no control plane node can start: " + s.describe(DiskLocked), s.node(locked[0]).Locked.Do}
 		r.Do += "; to go on without that data and keep the disks, run `bastide restore " + env + shell.ListFlag("--lost", locked) + "`"
 		return r.diagnosis(DisksLocked)
@@ -150,7 +153,8 @@ func (s State) withoutLeader() Diagnosis {
 }
 
 func (s State) silent(because string) Diagnosis {
-	env, silent := s.Env, s.In(Silent)
+	env := s.Env
+	silent := s.In(Silent)
 	d := Diagnosis{Cause: NodesSilent, Nodes: silent, What: because + s.describe(Silent), Command: s.restart(silent), Effect: "restarts " + and(silent),
 		If: "that does not help", Otherwise: "bastide restore " + env + shell.ListFlag("--lost", silent)}
 	if !s.Has(Voting, Leaderless, Stopped, Starting, Empty) {

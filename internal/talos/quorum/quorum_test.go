@@ -19,7 +19,8 @@ func voter(name string, healthy bool) Member {
 
 func TestCanLose(t *testing.T) {
 	learner := Member{ID: idOf("c"), Name: "c", Node: "c", Healthy: true}
-	full, corrupt := voter("c", true), voter("c", true)
+	full := voter("c", true)
+	corrupt := voter("c", true)
 	full.Alarms, corrupt.Alarms = []string{NoSpace}, []string{Corrupt}
 	cases := []struct {
 		name    string

@@ -73,7 +73,8 @@ func must[T any](value T, err error) func(*testing.T) T {
 
 // After random edits of the file and of the cluster, an object needs no dry run only if that would find nothing.
 func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
-	ctx, random := t.Context(), tier.Rand(t)
+	ctx := t.Context()
+	random := tier.Rand(t)
 	endpoint := config.AddressesOf(w.graph, w.estate, w.gateway).Endpoint()
 	api := must(kube.New(endpoint, transport, time.Minute))(t)
 	objects := must(kube.Decode(append([]byte(widgets+"---\n"), must(os.ReadFile("testdata/applied.yaml"))(t)...)))(t)
@@ -105,7 +106,8 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 				did = "the file " + did
 			case 2, 3:
 				o, what := edited(random, have)
-				did, err = "kubectl edit "+what, put(transport, endpoint+must(api.URI(ctx, o))(t)+"?fieldManager=kubectl-edit", o)
+				did = "kubectl edit " + what
+				err = put(transport, endpoint+must(api.URI(ctx, o))(t)+"?fieldManager=kubectl-edit", o)
 			case 4:
 				o, what := edited(random, want)
 				did = "kubectl apply " + what
@@ -114,7 +116,9 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 				did = "up"
 				_, err = api.Apply(ctx, want, kube.Applying{Force: true})
 			default:
-				want, story, did = first, nil, "all is new"
+				want = first
+				story = nil
+				did = "all is new"
 				if err := api.Remove(ctx, first); err != nil {
 					t.Fatal(err)
 				}
@@ -130,7 +134,8 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 			story = append(story, fmt.Sprint(did, " ", err))
 			have = must(api.Find(ctx, first))(t)
 			already := applied.Already(have, want)
-			if answers[already]++; !already {
+			answers[already]++
+			if !already {
 				continue
 			}
 			would, err := api.Apply(ctx, want, kube.Applying{Try: true, Force: true})
@@ -142,7 +147,8 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 			}
 		}
 	}
-	if t.Logf("no dry run: %d, dry run: %d", answers[true], answers[false]); answers[true] == 0 || answers[false] == 0 {
+	t.Logf("no dry run: %d, dry run: %d", answers[true], answers[false])
+	if answers[true] == 0 || answers[false] == 0 {
 		t.Error("the edits show only one answer")
 	}
 }
@@ -249,7 +255,8 @@ func (c *counted) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // A plan reads many objects in a few calls, tries none that is as it was applied, and still finds each change by hand.
 func fewCalls(t *testing.T, w *world, transport http.RoundTripper) {
-	ctx, endpoint := t.Context(), config.AddressesOf(w.graph, w.estate, w.gateway).Endpoint()
+	ctx := t.Context()
+	endpoint := config.AddressesOf(w.graph, w.estate, w.gateway).Endpoint()
 	var text []byte
 	for i := range 40 {
 		text = fmt.Appendf(text, "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: many-%d, namespace: kube-public, labels: {app: web}}, data: {a: b, c: d}}\n", i)
@@ -260,7 +267,8 @@ func fewCalls(t *testing.T, w *world, transport http.RoundTripper) {
 	w.estate.Addons = estate.Addons{Manifests: []estate.Manifests{{Name: "many", Files: []string{"many.yaml"}}}}
 	seen := &counted{RoundTripper: transport}
 	layer := &addons.Layer{Estate: w.estate, Step: func(string, string) {}, API: func() (*kube.Client, error) { return kube.New(endpoint, seen, time.Minute) }}
-	nodes, id := blueprint.ID(blueprint.KindKubernetesNodes, w.estate.Name), blueprint.ID(blueprint.KindAddOn, "many")
+	nodes := blueprint.ID(blueprint.KindKubernetesNodes, w.estate.Name)
+	id := blueprint.ID(blueprint.KindAddOn, "many")
 	live := plan.Live{Steps: map[string]plan.Observed{nodes: {Step: nodes, Settled: true}}}
 	must(layer.Apply(ctx, plan.Action{Step: blueprint.Step{ID: id, Kind: blueprint.KindAddOn, Name: "many"}}, live))(t)
 	observe := func() (detail string, calls []string) {

@@ -76,7 +76,8 @@ func stored(t *testing.T, object interface{ Marshal() ([]byte, error) }) string 
 // recovered is the folder that Talos makes of a file.
 func recovered(t *testing.T, f *os.File) string {
 	t.Helper()
-	file, dir := filepath.Join(t.TempDir(), "db"), t.TempDir()
+	file := filepath.Join(t.TempDir(), "db")
+	dir := t.TempDir()
 	must(t, os.WriteFile(file, contentOf(t, f), 0o600))
 	_, err := restore.NewV3(zap.NewNop()).Status(file)
 	must(t, err)
@@ -184,13 +185,15 @@ func TestOriginOf(t *testing.T) {
 		_, err = c.Compact(t.Context(), now.Header.Revision, clientv3.WithCompactPhysical())
 		must(t, err)
 		for _, w := range test.writes {
-			if put(t, c, "/registry/secrets/"+w[0], w[1]); w[1] == "" {
+			put(t, c, "/registry/secrets/"+w[0], w[1])
+			if w[1] == "" {
 				_, err = c.Delete(t.Context(), "/registry/secrets/"+w[0])
 				must(t, err)
 			}
 		}
 		got, err := OriginOf(snapshotOf(t, c), Keys{Secretbox: ours[:], Token: "abcdef"})
-		if got.Etcd = ""; err != nil || !reflect.DeepEqual(got, test.want) {
+		got.Etcd = ""
+		if err != nil || !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: %+v, want %+v: %v", name, got, test.want, err)
 		}
 	}

@@ -84,10 +84,13 @@ func TestCopyIsWholeOrFails(t *testing.T) {
 		"it restarts again and again": {100, 0, nil},
 		"it never rests":              {100, 70, ErrChanging},
 	} {
-		m, f, reads := newMember(t, false), scratch(t, []byte("what the file held")), 0
+		m := newMember(t, false)
+		f := scratch(t, []byte("what the file held"))
+		reads := 0
 		err := Copy(f, func() (io.ReadCloser, error) {
 			return m.during(2*testPage, func() {
-				if reads++; reads <= test.busyReads {
+				reads++
+				if reads <= test.busyReads {
 					m.commit(test.revisions)
 					m.commit(test.revisions)
 				}

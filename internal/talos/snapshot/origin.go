@@ -39,13 +39,16 @@ type Origin struct {
 // OriginOf tries keys on the Secrets of an inspected snapshot. Secrets in plain text or with the keys of a patch say
 // nothing. If all are such, the name of the bootstrap token decides, which Talos keeps in a Secret.
 func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
-	locked, tokens, others := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	locked := map[string]bool{}
+	tokens := map[string]bool{}
+	others := map[string]bool{}
 	err = view(f, func(tx *bolt.Tx) error {
 		o.Etcd = string(tx.Bucket(schema.Meta.Name()).Get(schema.MetaStorageVersionName))
 		return history(tx, func(_ []byte, pair *mvccpb.KeyValue) {
 			name, is := strings.CutPrefix(string(pair.Key), "/registry/secrets/")
 			if !is {
-				if delete(others, name); bytes.HasPrefix(pair.Value, []byte("k8s:enc:")) {
+				delete(others, name)
+				if bytes.HasPrefix(pair.Value, []byte("k8s:enc:")) {
 					others[name] = true
 				}
 				return
@@ -74,7 +77,8 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 	if !o.Own && !o.Foreign && keys.Token != "" {
 		o.Own, o.Foreign = tokens[keys.Token] || slices.ContainsFunc(keys.RetiredTokens, func(id string) bool { return tokens[id] }), len(tokens) > 0
 	}
-	o.Foreign, o.Locked = o.Foreign && !o.Own, slices.Sorted(maps.Keys(locked))
+	o.Foreign = o.Foreign && !o.Own
+	o.Locked = slices.Sorted(maps.Keys(locked))
 	return o, err
 }
 

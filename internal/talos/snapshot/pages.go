@@ -150,9 +150,11 @@ func (p pages) free(id uint64) error {
 	if err != nil {
 		return err
 	}
-	count, list := uint64(native.Uint16(page[10:])), page[pageHeader:]
+	count := uint64(native.Uint16(page[10:]))
+	list := page[pageHeader:]
 	if count == math.MaxUint16 {
-		count, list = native.Uint64(list), list[8:]
+		count = native.Uint64(list)
+		list = list[8:]
 	}
 	if native.Uint16(page[8:]) != freeListPage || count > uint64(len(list)/8) {
 		return fmt.Errorf("page %d is not the list of free pages", id)
@@ -179,7 +181,8 @@ func elements(page, low, high []byte) ([]element, error) {
 	if len(page) < pageHeader {
 		return nil, errors.New("was cut")
 	}
-	kind, count := native.Uint16(page[8:]), int(native.Uint16(page[10:]))
+	kind := native.Uint16(page[8:])
+	count := int(native.Uint16(page[10:]))
 	if kind != leafPage && (kind != branchPage || count == 0) || pageHeader+count*elementSize > len(page) {
 		return nil, errors.New("is not part of a tree")
 	}
@@ -187,9 +190,14 @@ func elements(page, low, high []byte) ([]element, error) {
 	for i := range all {
 		raw, e := page[pageHeader+i*elementSize:], &all[i]
 		field := func(n int) uint64 { return uint64(native.Uint32(raw[4*n:])) }
-		at, key, value := field(1), field(2), field(3)
+		at := field(1)
+		key := field(2)
+		value := field(3)
 		if e.isBranch = kind == branchPage; e.isBranch {
-			at, key, value, e.child = field(0), field(1), 0, native.Uint64(raw[8:])
+			at = field(0)
+			key = field(1)
+			value = 0
+			e.child = native.Uint64(raw[8:])
 		} else {
 			e.isBucket = field(0)&1 != 0
 		}

@@ -30,7 +30,8 @@ func (k Keys) sealed(t *testing.T, plain string) string {
 
 func TestASnapshotFromBeforeARotationGetsTheNewKey(t *testing.T) {
 	t.Parallel()
-	first, second := Keys{AESCBC: bytes.Repeat([]byte{1}, 32)}, Keys{Secretbox: bytes.Repeat([]byte{2}, 32)}
+	first := Keys{AESCBC: bytes.Repeat([]byte{1}, 32)}
+	second := Keys{Secretbox: bytes.Repeat([]byte{2}, 32)}
 	now := Keys{Secretbox: bytes.Repeat([]byte{3}, 32), Retired: []Keys{first, second}, RetiredTokens: []string{"oldold"}}
 	token := func(data map[string][]byte) string {
 		return stored(t, &core.Secret{Type: core.SecretTypeServiceAccountToken, Data: data})

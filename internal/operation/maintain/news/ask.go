@@ -52,7 +52,8 @@ type Source struct {
 
 // Ask returns at once, so that the calls overlap the survey. The function waits for their answer.
 func (s *Source) Ask(ctx context.Context, e *estate.Estate, o factory.Options, now time.Time) func() Releases {
-	versions, age := [2]string{e.Talos.Version, e.Kubernetes.Version}, now.Sub(s.asked)
+	versions := [2]string{e.Talos.Version, e.Kubernetes.Version}
+	age := now.Sub(s.asked)
 	if versions != s.versions || age > fresh || age > retry && cmp.Or(s.answer().TalosErr, s.answer().KubernetesErr) != nil {
 		s.versions, s.asked = versions, now
 		s.answer = sync.OnceValue(func() Releases { return ask(ctx, versions[0], versions[1], o) })
@@ -76,7 +77,8 @@ func ask(ctx context.Context, talos, kubernetes string, o factory.Options) (r Re
 	base = strings.TrimRight(cmp.Or(base, public), "/")
 	minor := parse(kubernetes).minor
 	names := []string{"stable", fmt.Sprint("stable-1.", minor), fmt.Sprint("stable-1.", minor+1)}
-	found, errs := make([]string, len(names)), make([]error, len(names))
+	found := make([]string, len(names))
+	errs := make([]error, len(names))
 	for i, name := range names {
 		wg.Go(func() { found[i], errs[i] = marker(ctx, base+"/"+name+".txt", o.UserAgent) })
 	}

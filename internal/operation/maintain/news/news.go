@@ -88,7 +88,9 @@ type teller struct {
 func Of(e *estate.Estate, env string, r Releases) (news []ui.Problem) {
 	t := teller{e, env, product{"Talos", "talos", "v", parse(e.Talos.Version), r.Talos}, product{"Kubernetes", "kubernetes", "", parse(e.Kubernetes.Version), r.Kubernetes}}
 	add := func(p ui.Problem, cause, subject, text string) {
-		p.Cause, p.Subject, p.Text = cause, subject, text
+		p.Cause = cause
+		p.Subject = subject
+		p.Text = text
 		news = append(news, p)
 	}
 	if r.Broken {

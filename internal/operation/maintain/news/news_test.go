@@ -91,7 +91,9 @@ func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 					t.Fatalf("stuck at %s and %s: %v", e.Talos.Version, e.Kubernetes.Version, all)
 				}
 				p := all[min(choice, len(all)-1)]
-				m, old, file := line.FindStringSubmatch(p.Advice), e.Kubernetes.Version, estate.FileName
+				m := line.FindStringSubmatch(p.Advice)
+				old := e.Kubernetes.Version
+				file := estate.FileName
 				if m[1][0] == 'v' {
 					old, file = e.Talos.Version, "base.yaml"
 				}
@@ -131,7 +133,9 @@ func TestSourceAsksSeldom(t *testing.T) {
 		_, _ = w.Write([]byte(text))
 	}))
 	defer server.Close()
-	e, s, start := load(t, environment(t, "v1.14.1", "1.37.0")), &Source{}, time.Now()
+	e := load(t, environment(t, "v1.14.1", "1.37.0"))
+	s := &Source{}
+	start := time.Now()
 	o := factory.Options{LookupEnv: func(string) (string, bool) { return server.URL, true }}
 	for _, c := range []struct {
 		minute, asked int32

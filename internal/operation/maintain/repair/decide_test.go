@@ -25,7 +25,10 @@ func working(name string, generation int) Node {
 // night has a worker that died at midnight. It is the last node.
 func night(after time.Duration) World {
 	n := working("w-2", 0)
-	n.Answers, n.Kubelet, n.Since, n.Heard = false, Silent, midnight, midnight.Add(-time.Minute)
+	n.Answers = false
+	n.Kubelet = Silent
+	n.Since = midnight
+	n.Heard = midnight.Add(-time.Minute)
 	return World{quotedEnv: "envs/a", Now: midnight.Add(after), May: estate.Repair{RebootAfter: "15m", ReplaceAfter: "30m"},
 		Nodes: []Node{working("cp-1", 0), working("w-1", 0), n}}
 }
@@ -113,14 +116,18 @@ func TestDecide(t *testing.T) {
 		"joined, and not in DNS":         {40 * m, removed(func(_ *World, n *Node) { joined(n) }), Create, "", ""},
 		"joined, and switched off": {2 * time.Hour, removed(func(_ *World, n *Node) {
 			joined(n)
-			n.Power, n.Answers, n.Kubelet, n.Since = Off, false, Silent, midnight.Add(time.Hour)
+			n.Power = Off
+			n.Answers = false
+			n.Kubelet = Silent
+			n.Since = midnight.Add(time.Hour)
 		}), Nothing, causeLeftAlone, "off"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := night(c.after)
 			c.change(&w, &w.Nodes[2])
 			d := Decide(w)
-			cause, said := "", strings.Join(d.Notes, "\n")
+			cause := ""
+			said := strings.Join(d.Notes, "\n")
 			for _, p := range d.Problems {
 				cause, said = cause+p.Cause, said+p.Text+"\n$ "+p.Command
 			}
@@ -158,7 +165,8 @@ func TestKubeletOf(t *testing.T) {
 		Silent:   {Status: core.ConditionUnknown, Reason: "NodeStatusUnknown"},
 		Absent:   {Status: core.ConditionUnknown, Reason: "NodeStatusNeverUpdated"},
 	} {
-		ready.Type, ready.LastTransitionTime = core.NodeReady, metav1.NewTime(midnight)
+		ready.Type = core.NodeReady
+		ready.LastTransitionTime = metav1.NewTime(midnight)
 		node := &core.Node{Status: core.NodeStatus{Conditions: []core.NodeCondition{{Type: core.NodeDiskPressure, Status: core.ConditionTrue}, ready}}}
 		if got, since := kubeletOf(node); got != want || since.Equal(midnight) == (want == Absent) {
 			t.Errorf("%+v is %d since %s, want %d", ready, got, since, want)

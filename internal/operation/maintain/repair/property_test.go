@@ -26,7 +26,10 @@ func (m *model) worker() *Node { return &m.Nodes[2] }
 
 func (m *model) dies() {
 	if n := m.worker(); n.works() {
-		n.Answers, n.Kubelet, n.Since, n.Heard = false, Silent, m.Now, m.Now.Add(-time.Minute)
+		n.Answers = false
+		n.Kubelet = Silent
+		n.Since = m.Now
+		n.Heard = m.Now.Add(-time.Minute)
 	}
 }
 
@@ -62,7 +65,9 @@ func (m *model) changes(step Step) []func() {
 				if n.Server == "" {
 					m.generation++
 					fresh := working(n.Name, m.generation)
-					n.Power, n.Server, n.Parts = Off, fresh.Server, fresh.Parts
+					n.Power = Off
+					n.Server = fresh.Server
+					n.Parts = fresh.Parts
 				}
 			},
 			func() { record := n.Record; *n = working(n.Name, m.generation); n.Record = record },
@@ -74,7 +79,8 @@ func (m *model) changes(step Step) []func() {
 
 // round checks the decision against what the model knows, and makes some of its changes.
 func (m *model) round(t *rapid.T, most int) {
-	d, n := Decide(m.World), *m.worker()
+	d := Decide(m.World)
+	n := *m.worker()
 	if slices.ContainsFunc(d.Problems, hasNoCommand) {
 		t.Fatalf("a refusal has no command: %+v", d.Problems)
 	}
@@ -119,9 +125,13 @@ func TestNoRoundBreaksARule(t *testing.T) {
 		for i := range 60 {
 			m.Now = m.Now.Add(rapid.SampledFrom([]time.Duration{time.Minute, 7 * time.Minute, 16 * time.Minute, 9 * time.Hour}).Draw(t, "pause"))
 			m.dies()
-			n, trouble := m.worker(), rapid.IntRange(0, 15).Draw(t, fmt.Sprint("trouble ", i))
+			n := m.worker()
+			trouble := rapid.IntRange(0, 15).Draw(t, fmt.Sprint("trouble ", i))
 			text := func(k int) string { return map[bool]string{true: "trouble"}[trouble == k] }
-			m.Blind, n.Handled, n.Differs, n.Frozen = text(15), text(14), text(13), trouble == 12
+			m.Blind = text(15)
+			n.Handled = text(14)
+			n.Differs = text(13)
+			n.Frozen = trouble == 12
 			m.Nodes[0].Answers, m.Nodes[1].Answers = trouble != 11, trouble != 10
 			n.Data, m.May.ReplaceAfter = map[bool][]string{true: {"a volume"}}[trouble == 9], map[bool]string{true: "30m"}[trouble != 8]
 			n.Answers = trouble == 7 && n.Power == Running

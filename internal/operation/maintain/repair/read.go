@@ -128,7 +128,8 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 	for _, part := range v.Inventory.Whole(n.Name).Parts {
 		n.Parts = append(n.Parts, part.CloudID)
 	}
-	server, product := serverOf(v, n.Name), "instance"
+	server := serverOf(v, n.Name)
+	product := "instance"
 	if n.Metal {
 		product = "baremetal"
 	}
@@ -207,7 +208,8 @@ func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string 
 		if n.Frozen || n.Pool != of.Pool && n.Role != estate.RoleControlPlane {
 			continue
 		}
-		if alike[n.Name] = true; v.Cluster.Vitals(n.Name).Outdated {
+		alike[n.Name] = true
+		if v.Cluster.Vitals(n.Name).Outdated {
 			return n.Name + " does not run the file's Talos"
 		}
 	}

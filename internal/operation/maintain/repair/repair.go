@@ -116,7 +116,8 @@ func (s *step) reboot(ctx context.Context) error {
 const forReturn = 3 * time.Minute
 
 func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, id string) error {
-	begun, record := time.Now(), n.Record
+	begun := time.Now()
+	record := n.Record
 	record.Reboots = record.reboots() // the next line replaces the one reboot that an older record has
 	record.Reboot = Attempt{Server: n.Server, Outage: n.Since, At: w.Now}
 	if err := record.write(ctx, v.Cluster, n.Name); err != nil { // a reboot that cannot be noted would come in each round
@@ -126,7 +127,8 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 	if err := v.Cloud.Reboot(ctx, n.Name, serverOf(v, n.Name)); err != nil {
 		return err
 	}
-	record.Reboot.At, record.Reboot.Done = w.Now.Add(time.Since(begun)), true
+	record.Reboot.At = w.Now.Add(time.Since(begun))
+	record.Reboot.Done = true
 	record.Reboots = record.Reboots.add(n.Server, record.Reboot.At)
 	if err := record.write(ctx, v.Cluster, n.Name); err != nil {
 		return err
@@ -171,7 +173,8 @@ func (s *step) replace(ctx context.Context) error {
 
 // begin notes what the replacement deletes, unless an earlier round has.
 func (s *step) begin(ctx context.Context, v *operation.Survey, w World, n Node) error {
-	if s.begun = true; w.unfinished(n) {
+	s.begun = true
+	if w.unfinished(n) {
 		return nil
 	}
 	n.Record.Replacement = Attempt{Server: n.Server, Outage: n.Since, At: w.Now, UID: n.UID, Parts: n.Parts}

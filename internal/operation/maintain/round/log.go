@@ -29,7 +29,8 @@ func (l *Log) Next(r Result) (lines []string) {
 		}
 	}
 	seen := status.Reading{Status: r.Status, Partial: !r.SawAll}
-	seen.Causes, seen.Healthy = r.Problems, len(r.Problems) == 0 && r.SawAll
+	seen.Causes = r.Problems
+	seen.Healthy = len(r.Problems) == 0 && r.SawAll
 	if r.Read {
 		seen.At = r.At
 	}
