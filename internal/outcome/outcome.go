@@ -31,14 +31,18 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	s := e.What
-	if e.Why != "" {
-		s += ": " + e.Why
+	if e.Do.IsZero() {
+		return e.Summary()
 	}
-	if e.Do.Text != "" {
-		s += "; " + e.Do.Text
+	return e.Summary() + "; " + e.Do.Text
+}
+
+// Summary is what happened and why, without the advice.
+func (e *Error) Summary() string {
+	if e.Why == "" {
+		return e.What
 	}
-	return s
+	return e.What + ": " + e.Why
 }
 
 func (e *Error) Unwrap() error { return e.Err }
