@@ -17,7 +17,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/plan/preflight"
+	"bastide/internal/preflight"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"

@@ -9,8 +9,8 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/plan/preflight"
 	"bastide/internal/plan/price"
+	"bastide/internal/preflight"
 	"bastide/internal/sim/api"
 	"bastide/internal/sim/fault"
 

@@ -12,7 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/plan/preflight"
+	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/sim/api"
 )

@@ -11,8 +11,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/plan/preflight"
 	"bastide/internal/plan/price"
+	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/ui"

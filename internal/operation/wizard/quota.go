@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
-	"bastide/internal/plan/preflight"
+	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/ui"
 )
