@@ -3,10 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
@@ -20,7 +18,7 @@ import (
 func init() { add("maintain", (*app).maintainCommand) }
 
 func (a *app) maintainCommand() *cobra.Command {
-	m := &maintainer{app: a, metrics: watch{app: a}}
+	m := &maintainer{app: a}
 	cmd := &cobra.Command{
 		Use:   "maintain ENV [-- FLAGS...]",
 		Args:  envAndFlags,
@@ -48,7 +46,7 @@ credential is wrong, 4 if the estate could not be read.`,
 	}
 	cmd.Flags().BoolVar(&m.keeper.DryRun, "dry-run", false, "show what a round would do; change nothing, and send no alert")
 	cmd.Flags().DurationVar(&m.keeper.Every, "every", 0, "keep running, with this time between two rounds")
-	cmd.Flags().StringVar(&m.metrics.listen, "listen", "", "with --every: address and port for Prometheus; nothing listens without it")
+	cmd.Flags().StringVar(&m.listen, "listen", "", "with --every: address and port for Prometheus; nothing listens without it")
 	cmd.Flags().BoolVar(&m.noAutoscaler, "no-autoscaler", false, "with --every: leave the autoscaler to bastide autoscale")
 	m.testAlertFlag(cmd)
 	return a.reports(cmd)
@@ -58,7 +56,7 @@ credential is wrong, 4 if the estate could not be read.`,
 type maintainer struct {
 	*app
 	keeper       maintain.Keeper
-	metrics      watch
+	listen       string
 	noAutoscaler bool
 	test         string // the severity of --test-alert
 }
@@ -67,7 +65,7 @@ func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 	switch {
 	case repeats && m.keeper.Every < time.Second:
 		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", m.keeper.Every), "each round asks all nodes", "give one second or more, such as 5m")
-	case !repeats && m.metrics.listen != "":
+	case !repeats && m.listen != "":
 		return outcome.Refuse("--listen needs --every", "one round ends before Prometheus asks", "add --every 5m, or use bastide status --metrics")
 	case len(scaling) > 0 && (!repeats || m.noAutoscaler):
 		return outcome.Refuse("the flags after -- have no use", "they are for the autoscaler, which runs only with --every and without --no-autoscaler", "remove them")
@@ -85,9 +83,9 @@ func (m *maintainer) run(ctx context.Context, path string, scaling []string) err
 	}
 	if m.keeper.Every > 0 {
 		if !m.noAutoscaler {
-			m.keeper.Autoscaler = supervised{scaler{m.app, path}, scaling}
+			m.keeper.Autoscaler = m.autoscaler(path, scaling)
 		}
-		return m.repeat(ctx)
+		return m.keeper.Repeat(ctx, m.listen, func(changes []string, r round.Result) { m.print(r, withTime(r.At, changes)) })
 	}
 	r := m.keeper.Round(ctx)
 	if r.Estate == "" || ctx.Err() != nil && r.Err != nil && len(r.Work) == 0 {
@@ -98,38 +96,6 @@ func (m *maintainer) run(ctx context.Context, path string, scaling []string) err
 		return exit(r.Code())
 	}
 	return nil
-}
-
-// repeat does rounds until the user stops it. Only a file that is wrong from the start ends it.
-func (m *maintainer) repeat(ctx context.Context) error {
-	if m.metrics.listen != "" {
-		stop, err := m.metrics.serve()
-		if err != nil {
-			return err
-		}
-		defer stop()
-	}
-	defer m.keeper.Close()
-	for log := new(round.Log); ; {
-		r := m.keeper.Round(ctx)
-		if ctx.Err() != nil {
-			return nil
-		}
-		if r.Estate == "" {
-			return r.Err
-		}
-		lines := log.Next(r)
-		m.metrics.last.Store(new(prometheus.Gatherer(prometheus.Gatherers{ui.Metrics(r.Status, log.Watch.Last.At),
-			ui.RoundMetrics(r.Estate, r.At, log.Success, len(r.Problems))})))
-		if now := r.At.Format(time.TimeOnly) + " "; len(lines) > 0 {
-			m.print(r, now+strings.Join(lines, "\n"+now))
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(m.keeper.Every):
-		}
-	}
 }
 
 func (m *maintainer) print(r round.Result, text string) {

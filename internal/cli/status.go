@@ -5,15 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-	dto "github.com/prometheus/client_model/go"
 	"github.com/spf13/cobra"
 
 	"bastide/internal/estate"
@@ -119,7 +114,7 @@ func (a *app) overview(ctx context.Context, paths []string) error {
 }
 
 func (a *app) watchCommand() *cobra.Command {
-	w := &watch{app: a}
+	w := status.Watcher{Print: a.printChanges, Notice: a.Notice}
 	cmd := env(&cobra.Command{
 		Use:   "watch ENV",
 		Short: "Repeat status, and say what changes",
@@ -129,85 +124,35 @@ you stop it. In a cron job, use status with its exit code and --metrics.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide watch envs/staging
   bastide watch envs/staging --every 5m --listen 127.0.0.1:9750`,
-		RunE: func(cmd *cobra.Command, args []string) error { return w.run(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if w.Every < time.Second {
+				return outcome.Refuse(fmt.Sprintf("--every %s is not possible", w.Every), "each reading asks all nodes",
+					"give one second or more, such as 1m")
+			}
+			w.Read = func(ctx context.Context) (status.Reading, error) { return a.status(ctx, args[0]) }
+			return w.Run(cmd.Context())
+		},
 	})
-	cmd.Flags().DurationVar(&w.every, "every", time.Minute, "time between two readings")
-	cmd.Flags().StringVar(&w.listen, "listen", "", "address and port for Prometheus; nothing listens without it")
+	cmd.Flags().DurationVar(&w.Every, "every", time.Minute, "time between two readings")
+	cmd.Flags().StringVar(&w.Listen, "listen", "", "address and port for Prometheus; nothing listens without it")
 	return cmd
 }
 
-// watch has the flags of its command, and the last metrics.
-type watch struct {
-	*app
-	every  time.Duration
-	listen string
-	last   atomic.Pointer[prometheus.Gatherer]
-}
-
-func (w *watch) run(ctx context.Context, path string) error {
-	if w.every < time.Second {
-		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", w.every), "each reading asks all nodes", "give one second or more, such as 1m")
+// printChanges says which problems began, and which ended.
+func (a *app) printChanges(changes []string, r status.Reading) {
+	var document any // nil if nothing was read
+	if !r.Failed() {
+		document = r.Status
 	}
-	if w.listen != "" {
-		stop, err := w.serve()
-		if err != nil {
-			return err
-		}
-		defer stop()
-	}
-	var known status.Watch
-	for first := true; ; first = false {
-		reading, err := w.status(ctx, path)
-		if err != nil && ctx.Err() != nil {
-			return nil // the user stopped it
-		}
-		if first && outcome.CodeOf(err) == outcome.Refused {
-			return err // the file or a credential is wrong
-		}
-		lines := known.Next(reading)
-		m := ui.Metrics(known.Last.Status, known.Last.At)
-		w.last.Store(&m)
-		if reading.Failed() {
-			w.print(lines, reading.Status, nil)
-		} else {
-			w.print(lines, reading.Status, reading.Status)
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(w.every):
-		}
-	}
-}
-
-// print says which problems began, and which ended.
-func (w *watch) print(lines []string, s ui.Status, document any) {
-	if len(lines) == 0 {
-		return
-	}
-	now := time.Now().Format(time.TimeOnly) + " "
-	w.ui.Result("watch", now+strings.Join(lines, "\n"+now), struct {
+	a.ui.Result("watch", withTime(time.Now(), changes), struct {
 		Problems []string     `json:"problems"`
 		Causes   []ui.Problem `json:"causes"`
 		Status   any          `json:"status,omitempty"`
-	}{append([]string{}, s.Problems...), append([]ui.Problem{}, s.Causes...), document})
+	}{append([]string{}, r.Problems...), append([]ui.Problem{}, r.Causes...), document})
 }
 
-// serve answers Prometheus with the last status.
-func (w *watch) serve() (stop func(), err error) {
-	l, err := net.Listen("tcp", w.listen)
-	if err != nil {
-		return nil, outcome.Refuse("cannot listen on "+w.listen, err.Error(), "give a free address and port, such as 127.0.0.1:9750")
-	}
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
-		if m := w.last.Load(); m != nil {
-			return (*m).Gather()
-		}
-		return nil, nil
-	}), promhttp.HandlerOpts{}))
-	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
-	go func() { _ = s.Serve(l) }()
-	w.ui.Notice("metrics are at http://" + l.Addr().String() + "/metrics")
-	return func() { _ = s.Close() }, nil
+// withTime puts the time of day before each line.
+func withTime(at time.Time, lines []string) string {
+	prefix := at.Format(time.TimeOnly) + " "
+	return prefix + strings.Join(lines, "\n"+prefix)
 }
