@@ -12,7 +12,6 @@ import (
 
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation/secrets"
-	"bastide/internal/operation/team"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -22,6 +21,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/team"
 )
 
 // Target is the estate as the shared phases see it. Env is the real one.

@@ -8,7 +8,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/rescue"
 	"bastide/internal/operation/secrets"
-	"bastide/internal/operation/team"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
@@ -26,7 +25,6 @@ type Env struct {
 type Survey struct {
 	*session.Survey
 	Planned    plan.Plan
-	Team       *team.Team
 	Locked     bool            // it was read under the lock
 	Copies     *secrets.Copies // of the secrets bundle; only a Converger lists them
 	Disks      rescue.Wish     // for the disks of Elastic Metal that are written
@@ -48,11 +46,10 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	people, err := team.Observe(s.Session, v)
-	if err != nil {
+	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
-	return &Survey{Survey: v, Team: people, Planned: v.Plan(), Locked: s.Held() != nil}, nil
+	return &Survey{Survey: v, Planned: v.Plan(), Locked: s.Held() != nil}, nil
 }
 
 // Show prints a plan with its price. It hardly waits for the catalogue, because the price table is good enough.

@@ -27,6 +27,7 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -65,6 +66,7 @@ type Survey struct {
 	Cloud   *scaleway.Cloud
 	Images  *images.Layer
 	AddOns  *addons.Layer
+	Team    *team.Layer                      // nil until ObserveTeam
 	Cluster *talos.Cluster                   // nil if there is no secrets bundle
 	Layers  map[blueprint.Layer]run.Executor // those that have observed
 
@@ -170,6 +172,18 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 		l.API, l.RollProxy = v.Cluster.Kubernetes, v.Cluster.RollProxy
 	}
 	return l
+}
+
+// ObserveTeam adds the steps of people to a survey. Only commands that show or apply the whole plan need them.
+func (s *Session) ObserveTeam(v *Survey) error {
+	v.Team = &team.Layer{Estate: v.Estate, Inventory: v.Inventory, Cloud: v.Cloud, User: s,
+		Renew: v.Request.Renew, Rotating: v.Stage != vault.Settled}
+	if err := v.Team.Observe(v.Graph, &v.Live); err != nil {
+		return err
+	}
+	v.Layers[blueprint.LayerTeam] = v.Team
+	v.KnowToken = v.Team.KnowToken()
+	return nil
 }
 
 // SurveyCloud reads only the cloud. It needs no secrets bundle, asks no node, and leaves out the

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/secretref"
 	"bastide/internal/session"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -191,6 +192,6 @@ func Rekey(s *session.Session) (*vault.Bundle, error) {
 		return nil, err
 	}
 	turnover.Untold = turnover.Untold || len(turnover.Have) == 0 // one key may have taken the place of another
-	s.Notices(StillKnown(turnover, s.Path()))
+	s.Notices(team.StillKnown(turnover))
 	return b, nil
 }

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/operation/team"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -16,7 +16,7 @@ func issueAgain(env, name string) string {
 }
 
 // peopleExpiries are the ends of people's credentials.
-func peopleExpiries(t *team.Team, env string) (out []Expiry) {
+func peopleExpiries(t *team.Layer, env string) (out []Expiry) {
 	all := t.Expiries()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		out = append(out, Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: issueAgain(env, name)})

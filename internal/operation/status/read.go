@@ -11,7 +11,6 @@ import (
 
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation"
-	"bastide/internal/operation/team"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway"
@@ -70,8 +69,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
-	people, err := team.Observe(s.Session, v)
-	if err != nil {
+	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
 	st := &Status{Env: s.Path(), Survey: v, ControlPlane: v.Etcd}
@@ -84,7 +82,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
 			st.Expiries, keyUnread = expiries(ctx, s, v)
-			st.Expiries = append(st.Expiries, peopleExpiries(people, s.Path())...)
+			st.Expiries = append(st.Expiries, peopleExpiries(v.Team, s.Path())...)
 			slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
 			if at := v.Inventory.Expires; !at.IsZero() {
 				st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +

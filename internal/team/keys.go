@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -13,22 +14,22 @@ import (
 )
 
 // left is the public key of a leftover that is an SSH key of the estate, and not in the file. It is empty for others.
-func (t *Team) left(s plan.Stray) string {
+func (t *Layer) left(s plan.Stray) string {
 	key, is := s.Spec.(blueprint.SSHKey)
-	if _, wanted := t.v.Graph.Step(s.Step); !is || wanted {
+	if _, wanted := t.graph.Step(s.Step); !is || wanted {
 		return ""
 	}
 	return key.PublicKey
 }
 
 // keys turns the SSH keys that left the file from leftovers into steps.
-func (t *Team) keys() {
-	if !slices.ContainsFunc(t.v.Live.Strays, func(s plan.Stray) bool { return t.left(s) != "" }) {
+func (t *Layer) keys() {
+	if !slices.ContainsFunc(t.live.Strays, func(s plan.Stray) bool { return t.left(s) != "" }) {
 		return
 	}
 	needed := t.lastKeys()
 	var strays []plan.Stray
-	for _, s := range t.v.Live.Strays {
+	for _, s := range t.live.Strays {
 		_, twice := t.seen[s.Step]
 		switch key := t.left(s); {
 		case key == "" || twice:
@@ -36,27 +37,27 @@ func (t *Team) keys() {
 		case slices.Contains(needed, key):
 			s.Why = "it is not in the file, but it is your only way in"
 			strays = append(strays, s)
-			t.pending("the SSH key " + s.Name + " still opens the bastion, because you have no other; an admin with a key of the file has to run `bastide up " + t.s.Path() + "`")
+			t.pending("the SSH key " + s.Name + " still opens the bastion, because you have no other; an admin with a key of the file has to run `" + advice.Up().String() + "`")
 		case t.mayBeShared(s):
 			s.Why = "it is not in the file, but it may be a colleague's " + t.homeEntry()
 			strays = append(strays, s)
 			t.pending("the SSH key " + s.Name + " stays, because " + t.homeEntry() + " is another key on each machine; " +
-				"write the keys themselves into admin.sshKeys, and `bastide up " + t.s.Path() + "` deletes all others")
+				"write the keys themselves into admin.sshKeys, and `" + advice.Up().String() + "` deletes all others")
 		default:
 			t.afterwards[s.Step] = t.shared(s.Name)
 			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true, Spec: s.Spec,
 				Detail: slices.Concat(fingerprint(key), t.personal(), t.afterwards[s.Step])}
 		}
 	}
-	t.v.Live.Strays = strays
+	t.live.Strays = strays
 }
 
 // lastKeys are the user's public keys if none of them would open the bastion after the plan.
-func (t *Team) lastKeys() (own []string) {
-	if t.v.Estate.Public() {
+func (t *Layer) lastKeys() (own []string) {
+	if t.Estate.Public() {
 		return nil
 	}
-	stay := t.v.Estate.ProjectKeys()
+	stay := t.Estate.ProjectKeys()
 	for _, k := range t.unknownKeys() {
 		stay = append(stay, k.PublicKey)
 	}
@@ -67,8 +68,8 @@ func (t *Team) lastKeys() (own []string) {
 }
 
 // userKeys are the public halves of the user's SSH keys.
-func (t *Team) userKeys() (keys []string) {
-	signers, _, _ := t.s.Signers() // a user without keys has none to lose
+func (t *Layer) userKeys() (keys []string) {
+	signers, _, _ := t.User.Signers() // a user without keys has none to lose
 	for _, s := range signers {
 		keys = append(keys, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(s.PublicKey()))))
 	}
@@ -86,18 +87,18 @@ func suspectKeys(unknown []scaleway.ProjectKey, own []string) (lines []string) {
 }
 
 // unknownKeys open the bastion, although the file does not have them and bastide did not register them for this estate.
-func (t *Team) unknownKeys() []scaleway.ProjectKey {
-	if t.v.Estate.Public() {
+func (t *Layer) unknownKeys() []scaleway.ProjectKey {
+	if t.Estate.Public() {
 		return nil
 	}
-	return slices.DeleteFunc(t.v.Inventory.ProjectKeys(), func(k scaleway.ProjectKey) bool {
-		return slices.Contains(t.v.Estate.ProjectKeys(), k.PublicKey) ||
-			slices.ContainsFunc(t.v.Inventory.Items, func(it scaleway.Item) bool { return it.CloudID == k.ID })
+	return slices.DeleteFunc(t.Inventory.ProjectKeys(), func(k scaleway.ProjectKey) bool {
+		return slices.Contains(t.Estate.ProjectKeys(), k.PublicKey) ||
+			slices.ContainsFunc(t.Inventory.Items, func(it scaleway.Item) bool { return it.CloudID == k.ID })
 	})
 }
 
 // foreignKey says if the SSH key of a person who left is one of those.
-func (t *Team) foreignKey(name string, have vault.Issued) (lines []string) {
+func (t *Layer) foreignKey(name string, have vault.Issued) (lines []string) {
 	for _, k := range t.unknownKeys() {
 		if vault.ShortDigest(k.PublicKey) == have.SSHKey {
 			lines = append(lines, "the SSH key of "+name+" still opens the bastion: the project has it as "+k.Name+
@@ -108,17 +109,17 @@ func (t *Team) foreignKey(name string, have vault.Issued) (lines []string) {
 }
 
 // unseenKey says that the SSH key of a person who left stays, if this run cannot read the project's keys.
-func (t *Team) unseenKey(name string) []string {
-	if !t.v.Inventory.KeysUnreadable || t.v.Estate.Public() {
+func (t *Layer) unseenKey(name string) []string {
+	if !t.Inventory.KeysUnreadable || t.Estate.Public() {
 		return nil
 	}
 	return []string{"an SSH key of " + name + " still opens the bastion, because your API key may not read the project's keys; " +
-		"run `bastide up " + t.s.Path() + "` with one that has SSHKeysFullAccess, and check `scw iam ssh-key list`"}
+		"run `" + advice.Up().String() + "` with one that has SSHKeysFullAccess, and check `scw iam ssh-key list`"}
 }
 
 // shared says what the deletion of a key means for other estates. All keys of a project open all its bastions.
-func (t *Team) shared(key string) []string {
-	others := slices.Compact(slices.Sorted(slices.Values(t.v.Inventory.Others)))
+func (t *Layer) shared(key string) []string {
+	others := slices.Compact(slices.Sorted(slices.Values(t.Inventory.Others)))
 	if len(others) == 0 {
 		return nil
 	}
@@ -127,8 +128,8 @@ func (t *Team) shared(key string) []string {
 }
 
 // homeEntry is an entry of admin.sshKeys that means another key on each machine; empty if there is none.
-func (t *Team) homeEntry() string {
-	for _, entry := range t.v.Estate.Admin.SSHKeys {
+func (t *Layer) homeEntry() string {
+	for _, entry := range t.Estate.Admin.SSHKeys {
 		if strings.HasPrefix(entry, "~") {
 			return entry
 		}
@@ -138,13 +139,13 @@ func (t *Team) homeEntry() string {
 
 // mayBeShared says that a key which is not in the file here may be in it on a colleague's machine. In an estate
 // without people, admins share such an entry, and each up would delete the keys of all others.
-func (t *Team) mayBeShared(s plan.Stray) bool {
+func (t *Layer) mayBeShared(s plan.Stray) bool {
 	key, _ := s.Spec.(blueprint.SSHKey)
-	return t.homeEntry() != "" && !key.Disabled && len(t.v.Estate.People)+len(t.issued) == 0 && !t.adminLeft
+	return t.homeEntry() != "" && !key.Disabled && len(t.Estate.People)+len(t.issued) == 0 && !t.adminLeft
 }
 
 // personal warns of such an entry.
-func (t *Team) personal() []string {
+func (t *Layer) personal() []string {
 	if t.homeEntry() == "" {
 		return nil
 	}

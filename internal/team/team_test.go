@@ -1,4 +1,4 @@
-package team
+package team_test
 
 import (
 	"crypto/ed25519"
@@ -23,6 +23,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos/talostest"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -90,8 +91,15 @@ func (p *place) open(people []string) *session.Session {
 	return must(session.Open(session.Config{Path: p.dir, Notice: func(string) {}, LookupEnv: func(name string) (string, bool) { return vars[name], vars[name] != "" }}))
 }
 
+// observed is the layer after it has observed, with the session and the survey around it.
+type observed struct {
+	*team.Layer
+	s *session.Session
+	v *session.Survey
+}
+
 // look gives the changes for a file with these people.
-func (p *place) look(people ...string) (*Team, []plan.Action) {
+func (p *place) look(people ...string) (observed, []plan.Action) {
 	s := p.open(people)
 	if e := s.Estate; p.home {
 		e.Secrets.Recipients = e.Recipients()
@@ -107,7 +115,8 @@ func (p *place) look(people ...string) (*Team, []plan.Action) {
 		}
 		v.Live.Steps[step.ID] = plan.Observed{Step: step.ID, CloudID: p.gateway, Settled: true, Spec: step.Spec}
 	}
-	team := must(Observe(s, v))
+	check(s.ObserveTeam(v))
+	team := observed{v.Team, s, v}
 	var changes []plan.Action
 	for _, a := range v.Plan().Actions {
 		if a.Op != plan.Keep && (a.Step.Kind.Facts().Layer == blueprint.LayerTeam || a.Step.Kind == blueprint.KindSSHKey) {
@@ -118,7 +127,7 @@ func (p *place) look(people ...string) (*Team, []plan.Action) {
 }
 
 // want checks the changes, and that the lines for the user have a text.
-func (p *place) want(steps, said string, people ...string) (*Team, []plan.Action) {
+func (p *place) want(steps, said string, people ...string) (observed, []plan.Action) {
 	p.Helper()
 	team, changes := p.look(people...)
 	var got []string
@@ -159,8 +168,8 @@ func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
 
 	for days, steps := range map[time.Duration]string{59: "", 61: "update credentials/ada"} {
 		team, _ := p.look(people...)
-		access, _ := team.access(team.v.Live)
-		check(team.s.Vault().People().Write(must(team.bundle.Issue(team.v.Estate.People[1], access, time.Now().Add(-days*24*time.Hour))), ada.age))
+		access, _ := team.Access(team.v.Live)
+		check(team.s.Vault().People().Write(must(must(team.s.Bundle()).Issue(team.v.Estate.People[1], access, time.Now().Add(-days*24*time.Hour))), ada.age))
 		p.unattended = true
 		p.want("", "", people...)
 		p.unattended = false
@@ -268,7 +277,7 @@ func TestUpNamesWhatItCannotEnd(t *testing.T) {
 }
 
 func TestNobodyIsToldToDeleteTheirOwnKey(t *testing.T) {
-	lines := suspectKeys([]scaleway.ProjectKey{{Name: "mine", PublicKey: "a"}, {Name: "theirs", PublicKey: "b", Removal: "delete b"}}, []string{"a"})
+	lines := team.SuspectKeys([]scaleway.ProjectKey{{Name: "mine", PublicKey: "a"}, {Name: "theirs", PublicKey: "b", Removal: "delete b"}}, []string{"a"})
 	if len(lines) != 1 || !strings.HasSuffix(lines[0], "delete b") {
 		t.Errorf("%q", lines)
 	}

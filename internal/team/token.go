@@ -13,7 +13,7 @@ import (
 
 // knowsToken says whether the holder of some credentials could read the token that is valid now. A user without the
 // bundle cannot tell whether it was replaced, so they hear only of certificates that are still in the folder.
-func (t *Team) knowsToken(have vault.Issued) bool {
+func (t *Layer) knowsToken(have vault.Issued) bool {
 	return have.Talos || t.bundle != nil && have.KnownToken == t.bundle.TokenDigest()
 }
 
@@ -27,8 +27,8 @@ func lossOfTalos(name string, have vault.Issued) []string {
 
 // remindOfRotation names the people who could read the token although the file does not allow it. It does so in every
 // plan and status, until the token is replaced.
-func (t *Team) remindOfRotation(members []estate.Person) {
-	if t.v.Stage != vault.Settled { // a rotation has begun
+func (t *Layer) remindOfRotation(members []estate.Person) {
+	if t.Rotating {
 		return
 	}
 	var names []string
@@ -41,23 +41,23 @@ func (t *Team) remindOfRotation(members []estate.Person) {
 		return
 	}
 	slices.Sort(names)
-	t.v.KnowToken = names
+	t.knowToken = names
 	t.pending("a rotation is due: " + strings.Join(names, ", ") + " could read the token with which nodes join, which leads to all Secrets; " +
-		"to end that token and their old certificates for Talos, run `bastide secrets rotate " + t.s.Path() + "`")
+		"to end that token and their old certificates for Talos, run `" + rotate.String() + "`")
 }
 
 // stillValid says what old credentials give without any binding.
-func (t *Team) stillValid(holder string, have vault.Issued) []string {
+func (t *Layer) stillValid(holder string, have vault.Issued) []string {
 	if !t.knowsToken(have) {
 		return nil
 	}
 	way := "through a door that is still open, or another way into the private network"
-	if t.v.Estate.Public() {
+	if t.Estate.Public() {
 		way = "from any address of admin.cidrs"
 	}
 	line := holder + " could read the token with which kubelets join"
 	if have.Talos && have.Expires.After(t.now) {
 		line += ", and has a certificate that reads from Talos until " + day(have.Expires)
 	}
-	return []string{line + "; that is of use " + way + "; to end it, run `bastide secrets rotate " + t.s.Path() + "`"}
+	return []string{line + "; that is of use " + way + "; to end it, run `" + rotate.String() + "`"}
 }

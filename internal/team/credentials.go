@@ -21,9 +21,9 @@ import (
 const RenewBefore = vault.CredentialsLifetime / 3
 
 // Expiries says when the credentials of each person in the file expire, by name.
-func (t *Team) Expiries() map[string]time.Time {
+func (t *Layer) Expiries() map[string]time.Time {
 	out := map[string]time.Time{}
-	for _, p := range t.v.Estate.Members() {
+	for _, p := range t.Estate.Members() {
 		if have, there := t.issued[p.Name]; there {
 			out[p.Name] = have.Expires
 		}
@@ -32,20 +32,20 @@ func (t *Team) Expiries() map[string]time.Time {
 }
 
 // credentials adds a step for each person who is no admin, and finds the files of those who left.
-func (t *Team) credentials() (err error) {
-	if t.issued, err = t.s.Vault().People().List(); err != nil {
+func (t *Layer) credentials() (err error) {
+	if t.issued, err = t.User.Vault().People().List(); err != nil {
 		return err
 	}
-	if members := t.v.Estate.Members(); len(members) > 0 {
-		access, whole := t.access(t.v.Live)
+	if members := t.Estate.Members(); len(members) > 0 {
+		access, whole := t.access(*t.live)
 		for _, p := range members {
 			t.compare(p, access, whole)
 		}
 		t.remindOfRotation(members)
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.issued)) {
-		i := slices.IndexFunc(t.v.Estate.People, func(p estate.Person) bool { return p.Name == name })
-		if i >= 0 && !t.v.Estate.People[i].Admin() {
+		i := slices.IndexFunc(t.Estate.People, func(p estate.Person) bool { return p.Name == name })
+		if i >= 0 && !t.Estate.People[i].Admin() {
 			continue
 		}
 		id := blueprint.ID(blueprint.KindCredentials, name)
@@ -58,7 +58,7 @@ func (t *Team) credentials() (err error) {
 	return nil
 }
 
-func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
+func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 	have, there := t.issued[p.Name]
 	want := vault.IssuedFor(p, access)
 	want.HostKey = cmp.Or(want.HostKey, have.HostKey)
@@ -70,7 +70,7 @@ func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
 		until = t.bundle.IssuesUntil(t.now)
 	}
 	spec := specOf(want)
-	ends := t.v.Request.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
+	ends := t.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
 	if ends {
 		spec.Valid = "for 90 days"
 	}
@@ -84,7 +84,7 @@ func (t *Team) compare(p estate.Person, access vault.Access, whole bool) {
 		}
 		spec = specOf(have)
 	}
-	id := t.v.Graph.AddFile(p.Name, spec, blueprint.ID(blueprint.KindKubernetesNodes, t.v.Estate.Name))
+	id := t.graph.AddFile(p.Name, spec, blueprint.ID(blueprint.KindKubernetesNodes, t.Estate.Name))
 	if !there {
 		return
 	}
@@ -126,9 +126,9 @@ func fromGroups(name string, have vault.Issued) []string {
 
 // access is the way to the nodes, and whether Scaleway has assigned all of it. It leaves out the nodes of the
 // autoscaler, which come and go without an admin.
-func (t *Team) access(known plan.Known) (a vault.Access, whole bool) {
-	e := t.v.Estate
-	at := config.AddressesOf(t.v.Graph, e, netip.Addr{}).Now(e, known)
+func (t *Layer) access(known plan.Known) (a vault.Access, whole bool) {
+	e := t.Estate
+	at := config.AddressesOf(t.graph, e, netip.Addr{}).Now(e, known)
 	a.API = at.Endpoint()
 	whole = true
 	for _, n := range e.Nodes() {
@@ -147,22 +147,22 @@ func (t *Team) access(known plan.Known) (a vault.Access, whole bool) {
 	a.Bastion = netip.AddrPortFrom(at.Gateway, blueprint.BastionPort)
 	a.GatewayID = gateway.CloudID
 	if there {
-		a.HostKey = door.RecordedKey(t.s.KnownHosts(), a.GatewayID)
+		a.HostKey = door.RecordedKey(t.User.KnownHosts(), a.GatewayID)
 	}
 	return a, whole && there && at.Gateway.IsValid()
 }
 
-func (t *Team) issue(name string, known plan.Known) error {
-	b, err := t.s.Bundle()
+func (t *Layer) issue(name string, known plan.Known) error {
+	b, err := t.User.Bundle()
 	if err != nil {
 		return err
 	}
 	access, whole := t.access(known)
-	if !whole || !t.v.Estate.Public() && access.HostKey == "" {
+	if !whole || !t.Estate.Public() && access.HostKey == "" {
 		return outcome.Fail("could not issue the credentials of "+name, "an address or the bastion's host key is not known",
 			"make sure that the environment's folder is writable, then run the command again")
 	}
-	people := t.v.Estate.People
+	people := t.Estate.People
 	p := people[slices.IndexFunc(people, func(p estate.Person) bool { return p.Name == name })]
 	c, err := b.Issue(p, access, time.Now())
 	if err != nil {
@@ -171,5 +171,5 @@ func (t *Team) issue(name string, known plan.Known) error {
 	if !p.ReadsTalos() && t.knowsToken(t.issued[name]) {
 		c.NoteKnownToken(b)
 	}
-	return t.s.Vault().People().Write(c, p.AgeKey)
+	return t.User.Vault().People().Write(c, p.AgeKey)
 }

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
 )
 
 // recipients adds a step if the admins have changed. What this user cannot do stops no other work.
-func (t *Team) recipients() error {
-	file := t.s.Vault()
+func (t *Layer) recipients() error {
+	file := t.User.Vault()
 	turnover, err := file.Turnover()
 	if err != nil || !turnover.Due() {
 		return err
@@ -22,14 +22,14 @@ func (t *Team) recipients() error {
 	switch unsealable := file.Sealable(); {
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):
-		t.pending(stays + ", because your key is not among them; one of the others has to run `bastide up " + t.s.Path() + "`")
+		t.pending(stays + ", because your key is not among them; one of the others has to run `" + advice.Up().String() + "`")
 		return nil
 	case unsealable != nil:
 		t.pending(stays + ": " + unsealable.Error() + "; " + vault.SealAdvice(unsealable))
 		return nil
 	}
-	id := t.v.Graph.AddFile(t.v.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
-	t.afterwards[id] = secrets.StillKnown(turnover, t.s.Path())
+	id := t.graph.AddFile(t.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
+	t.afterwards[id] = StillKnown(turnover)
 	t.adminLeft = len(turnover.Left) > 0
 	if t.adminLeft {
 		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)
@@ -43,13 +43,13 @@ func (t *Team) recipients() error {
 }
 
 // rekey writes the values first, as `secrets rekey` does.
-func (t *Team) rekey() error {
-	b, err := t.s.Bundle()
+func (t *Layer) rekey() error {
+	b, err := t.User.Bundle()
 	if err == nil {
-		_, err = t.s.Vault().Values().Rekey(b)
+		_, err = t.User.Vault().Values().Rekey(b)
 	}
 	if err != nil {
 		return err
 	}
-	return t.s.Vault().Rekey(b)
+	return t.User.Vault().Rekey(b)
 }
