@@ -78,7 +78,7 @@ func readBlocks(ts *testscript.TestScript, file string) []block {
 }
 
 // regionNotice is a line about the stand-ins for charts, which a user with an account does not get.
-var regionNotice = regexp.MustCompile(`(?m)^bastide: (downloading the chart .* through the mirror|the simulated region lacks the chart) .*\n`)
+var regionNotice = regexp.MustCompile(`(?m)^bastide: the simulated region has (a stand-in|stand-ins) for .*\n`)
 
 // runBlocks returns what each of the chosen blocks printed, by its index.
 func runBlocks(ts *testscript.TestScript, blocks []block, chosen []int) map[int]string {

@@ -78,9 +78,7 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 
 func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	e := r.Estate
-	for _, w := range e.Warnings() {
-		a.ui.Warn(w.Error())
-	}
+	a.showWarnings(e, a.ui.Warn)
 	doc := initialized{Estate: e.Name, Files: r.Files, Placeholders: append(estate.Problems{}, e.Placeholders()...)}
 	var text strings.Builder
 	out := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)

@@ -173,15 +173,13 @@ func (a *app) validateCommand() *cobra.Command {
 	})
 }
 
-// loadEstate reads a file and prints its warnings.
+// loadEstate reads a file, and prints its warnings if the command is one that does.
 func (a *app) loadEstate(path string) (*estate.Estate, error) {
 	e, err := estate.Load(path)
 	if err != nil {
 		return nil, outcome.Refuse(path+" is not valid", "", "").Because(err)
 	}
-	for _, w := range e.Warnings() {
-		a.ui.Warn(w.Error())
-	}
+	a.showWarnings(e, a.ui.Warn)
 	return e, nil
 }
 

@@ -91,6 +91,7 @@ func (a *app) in(ctx context.Context, path string, c session.Config, f func(cont
 		return err
 	}
 	defer func() { _ = s.Close() }()
+	a.showWarnings(s.Estate, a.ui.Notice)
 	if a.typed != "" && a.typed != s.Estate.Name {
 		return outcome.Refuse("nothing was done", fmt.Sprintf("--confirm says %s, the estate is %s", a.typed, s.Estate.Name),
 			"check that you named the right environment")

@@ -143,8 +143,9 @@ func (s *source) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 		}
 		near := Nearest(key, keys)
 		meant = append(meant, near)
-		s.refuseAt(at, keyed(path, brief(key)), unknownKey+placeName(path)+" has", "an unknown key would be ignored silently",
+		s.refuseAt(at, keyed(path, brief(key)), "is not a key that "+placeName(path)+" has", "",
 			suggest(key, keys, "known here: "+strings.Join(keys, ", ")))
+		s.problems[len(s.problems)-1].unknownKey = true
 	})
 	for _, near := range meant {
 		if near != "" && !present[near] {

@@ -91,7 +91,7 @@ func TestInvalidEnvironments(t *testing.T) {
 			continue
 		}
 		for _, p := range problems {
-			if !strings.HasPrefix(p.File, root) || p.What == "" || p.Why == "" || p.Hint == "" {
+			if !strings.HasPrefix(p.File, root) || p.What == "" || p.Why == "" && !p.unknownKey || p.Hint == "" {
 				t.Errorf("%.40s: not whole: %+v", name, p)
 			}
 		}

@@ -86,7 +86,7 @@ func wantPlaces(t *testing.T, text []byte, err error) {
 	}
 	lines := yamlLines(text)
 	for i, p := range problems {
-		if p.File == "" || p.Line < 1 || p.Line > len(lines) || p.Column < 1 || p.What == "" || p.Why == "" || p.Hint == "" {
+		if p.File == "" || p.Line < 1 || p.Line > len(lines) || p.Column < 1 || p.What == "" || p.Why == "" && !p.unknownKey || p.Hint == "" {
 			t.Fatalf("not whole, or outside of the text (%d lines): %+v", len(lines), p)
 		}
 		if width := utf8.RuneCountInString(lines[p.Line-1]); p.Column > width+1 {

@@ -54,7 +54,7 @@ func TestProblemsAreWhole(t *testing.T) {
 			t.Fatalf("%s: got %v", file, err)
 		}
 		for _, p := range problems {
-			if p.File != file || p.Line < 1 || p.Column < 1 || p.What == "" || p.Why == "" || p.Hint == "" {
+			if p.File != file || p.Line < 1 || p.Column < 1 || p.What == "" || p.Why == "" && !p.unknownKey || p.Hint == "" {
 				t.Errorf("%s: incomplete problem %+v", file, p)
 			}
 		}

@@ -80,6 +80,8 @@ var nodeMutations = []mutation{
 	{"pools[1].maxUnavailable", "0", ""},
 	{"pools[1].maxUnavailable", "501", ""},
 	{"pools[1].maxUnavailable", "25%", ""},
+	{"acknowledged", "[controlPlane.count]", "-"},
+	{"acknowledged", "[talos.version, talos.version]", "acknowledged[1]"},
 	{"frozen", "[staging-cp-1]", "-"},
 	{"frozen", "[staging-cp-9]", "frozen[0]"},
 	{"frozen", "[staging-cp-1, staging-cp-1]", "frozen[1]"},

@@ -58,7 +58,7 @@ func refusedPaths(t *testing.T, text []byte) []string {
 		if lines := strings.Count(string(text), "\n"); p.Line < 1 || p.Line > lines+1 || p.Column < 1 {
 			t.Errorf("%s: no place in the file", p)
 		}
-		if p.What == "" || p.Why == "" || p.Hint == "" {
+		if p.What == "" || p.Why == "" && !p.unknownKey || p.Hint == "" {
 			t.Errorf("%s: not whole", p)
 		}
 		if !strings.HasPrefix(p.Error(), fmt.Sprintf("x.yaml:%d:%d: ", p.Line, p.Column)) {

@@ -20,6 +20,7 @@ type Problem struct {
 	Hint   string `json:"hint"`
 
 	cause       error // what the system said, where that is the reason
+	unknownKey  bool  // the section has no such key; that is the whole reason, so Why is empty
 	unsupported bool  // a version outside the built-in tables
 }
 

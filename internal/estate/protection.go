@@ -8,16 +8,13 @@ import (
 // IsProtected reports whether the file says protected: true.
 func (e *Estate) IsProtected() bool { return e.Protected != nil && *e.Protected }
 
-// unknownKey begins the problem of a key that its section does not have.
-const unknownKey = "is not a key that "
-
 // aboutProtection separates the problems that may hide a protection: a wrong value, and a key that is
 // misspelt or in another section.
 func aboutProtection(all Problems) (about, others Problems) {
 	for _, p := range all {
 		key := p.Path[strings.LastIndexByte(p.Path, '.')+1:]
 		similar := Nearest(key, []string{"protected"}) != "" || key == p.Path && strings.Contains(strings.ToLower(key), "protect")
-		if p.Path == "protected" || similar && strings.HasPrefix(p.What, unknownKey) {
+		if p.Path == "protected" || similar && p.unknownKey {
 			about = append(about, p)
 		} else {
 			others = append(others, p)

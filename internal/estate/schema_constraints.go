@@ -63,6 +63,7 @@ var constraints = map[string]map[string]any{
 	"Admin.CIDRs":                   {"minItems": 1, "uniqueItems": true},
 	"Admin.Door":                    {"enum": doors},
 	"Admin.TalosAPI":                {"enum": talosAPIs},
+	"Estate.Acknowledged":           {"uniqueItems": true},
 	"Estate.Frozen":                 {"uniqueItems": true},
 	"Edge.Pools":                    {"uniqueItems": true},
 	"Admin.SSHKeys":                 {"uniqueItems": true},

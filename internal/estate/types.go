@@ -50,6 +50,9 @@ type Estate struct {
 	// Frozen are names of nodes that bastide leaves alone: it does not configure, reboot, upgrade or remove them.
 	Frozen []string `yaml:"frozen"`
 
+	// Acknowledged are the fields whose warnings you have read and accept, such as controlPlane.count.
+	Acknowledged []string `yaml:"acknowledged"`
+
 	// Protected makes destroy refuse. After an up with true, only false ends that, and a file without the field does not.
 	Protected *bool `yaml:"protected"`
 	// ProtectionUnread are the mistakes that may have been meant as Protected; only a Place has them.

@@ -30,6 +30,7 @@ func (s *source) validate(e *Estate) {
 	s.validateArches(e)
 	s.validateFirstBoot(e)
 	s.validateFrozen(e)
+	s.validateAcknowledged(e.Acknowledged)
 	s.validateEdge(e)
 	s.validatePostgres(e.Services.Postgres)
 	s.validateServices(e)

@@ -12,7 +12,7 @@ const comfortableMemory = 3946 * MiB
 // wideAdmin is the prefix length below which a range has more than one office's addresses.
 const wideAdmin = 24
 
-// Warnings are valid but risky settings. They have paths, but no lines.
+// Warnings are valid but risky settings that the file does not acknowledge. They have paths, but no lines.
 func (e *Estate) Warnings() Problems {
 	ws := slices.Clone(e.passedOver)
 	warn := func(path, what, why, hint string) {
@@ -75,5 +75,5 @@ func (e *Estate) Warnings() Problems {
 				suggest(p.Type, databaseTypes, "compare it with: scw rdb node-type list"))
 		}
 	}
-	return ws
+	return e.unacknowledged(ws)
 }

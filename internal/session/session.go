@@ -34,7 +34,7 @@ type Config struct {
 	Line      string        // the command with its flags, for the journal
 	Writes    bool          // without it, all calls fail that change something at Scaleway
 	Patience  time.Duration // how long to wait for nodes that do not answer; 0 is the cluster layer's short default
-	Quiet     bool          // no warnings about the file, for a command that opens it again and again
+	Quiet     bool          // no repeated notices, for a command that opens it again and again
 
 	Notice func(string) // prints information that is not an error; the others are optional
 
@@ -95,11 +95,6 @@ func Open(c Config) (*Session, error) {
 	}
 	for _, p := range ignored {
 		c.Notice("ignored, because this command does not need it: " + p.Error())
-	}
-	if c.Need != estate.Place && !c.Quiet { // a place alone cannot have warnings
-		for _, w := range e.Warnings() {
-			c.Notice(w.Error())
-		}
 	}
 	c.Ask = inTurn(c.Ask)
 	return New(e, c), nil

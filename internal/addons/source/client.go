@@ -36,6 +36,7 @@ type client struct {
 	mirror    string
 	logins    map[string]login // of LoginsVariable, by host; a mirror gets none
 	simulated bool             // the mirror is a simulated region
+	pending   string           // the notice of a download, until the mirror has shown that it is a real one
 }
 
 const (

@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"fmt"
 	"net/http"
 	"strings"
 	"sync"
@@ -29,6 +30,8 @@ var lent sync.Map
 func (d *client) noteRegion(h http.Header) error {
 	region := h.Get(regionHeader)
 	if region == "" {
+		d.notify(d.pending)
+		d.pending = ""
 		return nil
 	}
 	if api, _ := d.LookupEnv("SCW_API_URL"); strings.TrimRight(api, "/") != region {
@@ -39,12 +42,33 @@ func (d *client) noteRegion(h http.Header) error {
 	return nil
 }
 
-// lend keeps an archive of the region for this process.
-func (d *client) lend(dir string, c Chart, archive []byte) {
-	if isStandIn(archive) && d.Notice != nil {
-		d.Notice("the simulated region lacks " + c.String() + " and sends a stand-in, which checks no values and is not for a real cluster")
+// announce says that a download begins. With a mirror, the notice waits for the first answer, because a simulated
+// region downloads nothing.
+func (d *client) announce(c Chart) {
+	text := "downloading " + c.String()
+	if c.Name != "" {
+		text += " from " + c.Repository
 	}
-	lent.Store(place{dir, c}, archive)
+	if d.mirror != "" {
+		d.pending = text + ", through the mirror " + d.mirror
+		return
+	}
+	d.notify(text)
+}
+
+// announceStandIns says in one line what the simulated region has replaced.
+func (d *client) announceStandIns(charts []Chart) {
+	if len(charts) == 1 {
+		d.notify("the simulated region has a stand-in for " + charts[0].String())
+	} else if len(charts) > 1 {
+		d.notify(fmt.Sprintf("the simulated region has stand-ins for %d charts and manifests", len(charts)))
+	}
+}
+
+func (d *client) notify(text string) {
+	if d.Notice != nil && text != "" {
+		d.Notice(text)
+	}
 }
 
 // refuseStandIn is the error for a stand-in that somebody took out of its region.

@@ -216,10 +216,14 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 	// Two commands at once each write all that the file needs, so the order does not matter.
 	lock = lock.only(charts)
 	var failed error
+	var standIns []Chart
 	for _, c := range missing {
 		found, archive, err := client.fetch(ctx, c, lock.find(c))
 		if err == nil && client.simulated {
-			client.lend(dir, c, archive)
+			lent.Store(place{dir, c}, archive)
+			if isStandIn(archive) {
+				standIns = append(standIns, c)
+			}
 			continue
 		}
 		if err == nil {
@@ -237,6 +241,7 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 			return err
 		}
 	}
+	client.announceStandIns(standIns)
 	return failed
 }
 
@@ -246,16 +251,7 @@ func (c Chart) offline() error {
 
 // fetch downloads a chart, and compares it with what is known. A pin says nothing of a simulated region's archive.
 func (d *client) fetch(ctx context.Context, c Chart, pinned *entry) (entry, []byte, error) {
-	if d.Notice != nil {
-		from := " from " + c.Repository
-		if c.Name == "" {
-			from = ""
-		}
-		if d.mirror != "" {
-			from += ", through the mirror " + d.mirror
-		}
-		d.Notice("downloading " + c.String() + from)
-	}
+	d.announce(c)
 	url, archive, err := d.chart(ctx, c, pinned)
 	if err != nil {
 		return entry{}, nil, d.explain(c, err)

@@ -1,0 +1,24 @@
+package cli
+
+import (
+	"slices"
+
+	"bastide/internal/estate"
+)
+
+// warningCommands print the warnings about the file. A person runs them after changing it; others would only repeat them.
+var warningCommands = []string{
+	"bastide init", "bastide validate", "bastide rehearse", "bastide plan", "bastide up", "bastide upgrade",
+}
+
+// showWarnings prints the warnings about the file with show, and then the line that acknowledges them.
+func (a *app) showWarnings(e *estate.Estate, show func(string)) {
+	warnings := e.Warnings()
+	if len(warnings) == 0 || !slices.Contains(warningCommands, a.command) {
+		return
+	}
+	for _, w := range warnings {
+		show(w.Error())
+	}
+	a.ui.Notice("to accept that, write `" + e.Acknowledgement(warnings) + "` in the file")
+}
