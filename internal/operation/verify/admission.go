@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/operation/verify/policies"
-	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/ui"
 )
 
@@ -22,11 +22,11 @@ type policyChecker interface {
 func (r *run) tryPolicies(ctx context.Context, s *subject) []result {
 	out := one(r.admission(ctx, s))
 	network := r.policies.Network(ctx, s.namespace)
-	out = append(out, r.judgePolicies(s.title+"network policies", network,
+	out = append(out, judgePolicies(s.title+"network policies", network,
 		"Cilium's "+ui.Plural(len(network.InForce), "policy", "policies")+" for it exist"))
 	quota := r.policies.Quota(ctx, s.namespace)
 	if len(quota.InForce)+len(quota.Off) > 0 || quota.Unknown != nil {
-		out = append(out, r.judgePolicies(s.title+"quota", quota, "as in the file: "+strings.Join(quota.InForce, ", ")))
+		out = append(out, judgePolicies(s.title+"quota", quota, "as in the file: "+strings.Join(quota.InForce, ", ")))
 	}
 	return out
 }
@@ -35,24 +35,24 @@ func (r *run) admission(ctx context.Context, s *subject) result {
 	name := s.title + "admission"
 	if !slices.Contains(r.Estate.Tenants.Names(), s.namespace) {
 		if err := r.policies.Prepare(ctx, s.namespace); err != nil {
-			return unable(name, err)
+			return notRun(name, err)
 		}
 	}
 	found := r.policies.Admission(ctx, s.namespace)
-	return r.judgePolicies(name, found, "closed: "+ui.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
+	return judgePolicies(name, found, "closed: "+ui.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
 }
 
 // judgePolicies fails if a policy is off, and names each such policy.
-func (r *run) judgePolicies(name string, found policies.Report, success string) result {
+func judgePolicies(name string, found policies.Report, success string) result {
 	var off []string
 	for _, o := range found.Off {
 		off = append(off, o.Policy+" "+o.Evidence)
 	}
 	switch {
 	case len(off) > 0:
-		return fail(name, "open: %s; %s", strings.Join(off, "; "), r.closeIt())
+		return fail(problem.VerifyTenants, name, "open: %s", strings.Join(off, "; ")).withAdvice(restorePolicies)
 	case found.Unknown != nil:
-		return result{name, outcome.Unknown, found.Unknown.Error()}
+		return fail(problem.VerifyNotRun, name, "%s", found.Unknown)
 	}
 	return pass(name, "%s", success)
 }

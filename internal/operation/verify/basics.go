@@ -13,13 +13,15 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"bastide/internal/kube/reason"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // firstPod runs a pod that needs nothing.
 func (r *run) firstPod(ctx context.Context) (result, error) {
 	got, err := r.ask(ctx, r.pod("pod", kernelScript))
 	if err != nil {
-		return unstarted("pod", err), err
+		return podFailure(problem.VerifyPod, "pod", err), err
 	}
 	return pass("pod", "it ran on %s", got.Spec.NodeName), nil
 }
@@ -33,7 +35,7 @@ func (r *run) dns(ctx context.Context) []result {
 	const name = "dns of a tenant"
 	namespace, err := r.tenantA()
 	if err != nil {
-		return append(out, unable(name, err))
+		return append(out, notRun(name, err))
 	}
 	return append(out, r.resolves(ctx, name, r.tenantPods(namespace, 0)))
 }
@@ -42,15 +44,16 @@ func (r *run) dns(ctx context.Context) []result {
 func (r *run) resolves(ctx context.Context, name string, build builder) result {
 	var api core.Service
 	if err := r.api.Get(ctx, in("default", "services/kubernetes"), &api); err != nil {
-		return unable(name, err)
+		return notRun(name, err)
 	}
 	got, err := r.ask(ctx, build("dns", lookupScript, "kubernetes.default"))
 	if err != nil {
-		return unable(name, err)
+		return notRun(name, err)
 	}
 	if answer := got.addresses(0); !slices.Equal(answer, []string{api.Spec.ClusterIP}) {
-		return fail(name, "a pod on %s got %s for kubernetes.default, and that Service has %s; look at CoreDNS in kube-system",
-			got.Spec.NodeName, listed(answer), api.Spec.ClusterIP)
+		return fail(problem.VerifyDNS, name, "a pod on %s got %s for kubernetes.default, and that Service has %s",
+			got.Spec.NodeName, listed(answer), api.Spec.ClusterIP).
+			withAdvice(advice.Say("look at CoreDNS in kube-system"))
 	}
 	return pass(name, "kubernetes.default is %s", api.Spec.ClusterIP)
 }
@@ -70,28 +73,29 @@ func (r *run) service(ctx context.Context) []result {
 	const name = "service"
 	s, err := r.server()
 	if err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
 	if !slices.ContainsFunc(r.nodes, func(n core.Node) bool { return n.Name != s.Spec.NodeName && takesPods(n) }) {
-		return one(unable(name, errors.New("only "+s.Spec.NodeName+" is ready for pods; see bastide status "+r.quotedEnv)))
+		return one(notRun(name, &advisedError{"only " + s.Spec.NodeName + " is ready for pods", seeStatus}))
 	}
 	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name}, Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
 		Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}
 	if err := r.api.Create(ctx, in(s.Namespace, "services"), false, service, &service); err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
 	at := fmt.Sprintf("%s:%d", service.Spec.ClusterIP, r.ports.server)
 	got, err := r.ask(ctx, place(r.pod(name, fetchScript, at), core.NodeSelectorOpNotIn, s.Spec.NodeName))
 	switch {
 	case err != nil:
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	case got.says["page"] == s.word:
 		return one(pass(name, "a pod on %s reached one on %s", got.Spec.NodeName, s.Spec.NodeName))
 	}
 	if err := r.stillServes(ctx, s); err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
-	return one(fail(name, "a pod on %s did not get the page of one on %s at %s; it got %q", got.Spec.NodeName, s.Spec.NodeName, at, got.says["page"]))
+	return one(fail(problem.VerifyService, name, "a pod on %s did not get the page of one on %s at %s; it got %q",
+		got.Spec.NodeName, s.Spec.NodeName, at, got.says["page"]))
 }
 
 // stillServes fails if a server has ended, for example by a drain.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,8 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/operation/output"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // check is a group of results that --check can choose.
@@ -41,33 +42,6 @@ var checks = []check{
 	{name: "tenants", needs: "tenants", asked: hasTenants, run: (*run).tenants, inAPI: true},
 }
 
-// result is one line of the verdict.
-type result struct {
-	name   string
-	code   outcome.Code // Done, Failed, or Unknown if it could not run
-	detail string
-}
-
-func pass(name, format string, args ...any) result {
-	return result{name, outcome.Done, fmt.Sprintf(format, args...)}
-}
-
-func fail(name, format string, args ...any) result {
-	return result{name, outcome.Failed, fmt.Sprintf(format, args...)}
-}
-
-func unable(name string, why error) result { return result{name, outcome.Unknown, kube.Why(why)} }
-
-// unstarted is the result of a check whose promise is that its pod starts.
-func unstarted(name string, err error) result {
-	if stuck := (*stuckError)(nil); errors.As(err, &stuck) {
-		return fail(name, "%s", err)
-	}
-	return unable(name, err)
-}
-
-func one(r result) []result { return []result{r} }
-
 // pace has the times of a run.
 type pace struct {
 	look       time.Duration // between two readings of a pod, at most
@@ -81,15 +55,14 @@ type ports struct{ server, https, kubelet, api uint16 }
 // run is one verification.
 type run struct {
 	Options
-	Estate    *estate.Estate
-	at        output.Addresses
-	quotedEnv string // for commands
-	api       *kube.Client
-	policies  policyChecker // nil without tenants
-	notice    func(string)
-	volumeAt  func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
-	pace      pace
-	ports     ports
+	Estate   *estate.Estate
+	at       output.Addresses
+	api      *kube.Client
+	policies policyChecker // nil without tenants
+	notice   func(string)
+	volumeAt func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
+	pace     pace
+	ports    ports
 
 	id      string
 	nodes   []core.Node
@@ -101,7 +74,7 @@ type run struct {
 // verify runs the checks, and removes what it has created.
 func (r *run) verify(ctx context.Context, chosen []check) (results []result, err error) {
 	if r.nodes, err = kube.List[core.Node](ctx, r.api, "/api/v1/nodes", nil); err != nil {
-		return nil, outcome.CannotTell("no check could run", "", "see bastide status "+r.quotedEnv).Because(err)
+		return nil, outcome.CannotTell("no check could run", "", seeStatus).Because(err)
 	}
 	r.id = strings.ToLower(rand.Text()[:8])
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -110,7 +83,7 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 	defer end()
 	var unswept error
 	if err = r.open(ctx, r.namespace(), map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}); err != nil {
-		err = outcome.CannotTell("no check could run", "", "see bastide status "+r.quotedEnv).Because(err)
+		err = outcome.CannotTell("no check could run", "", seeStatus).Because(err)
 	} else {
 		r.notice("running pods in the namespace " + r.namespace())
 		beating.Go(func() { r.beat(life) })
@@ -129,7 +102,8 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 		}
 		return nil, context.Cause(ctx)
 	case left != nil || unswept != nil:
-		results = append(results, fail("clean-up", "%s; run bastide verify %s again", errors.Join(left, unswept), r.quotedEnv))
+		failure := fail(problem.VerifyCleanUp, "clean-up", "%s", errors.Join(left, unswept))
+		results = append(results, failure.withAdvice(advice.Sayf("run %s again", advice.Bastide("verify", advice.Env))))
 	}
 	return results, err
 }
@@ -155,7 +129,7 @@ func (r *run) check(ctx context.Context, chosen []check) []result {
 				r.noPods = errors.New("the check pod did not pass")
 			}
 		case r.noPods != nil && !c.inAPI && (silent || !c.outside): // nodes that run no containers run no proxy either
-			found[i] = one(unable(c.name, r.noPods))
+			found[i] = one(notRun(c.name, r.noPods))
 		default:
 			running.Go(func() { found[i] = c.run(r, ctx) })
 		}

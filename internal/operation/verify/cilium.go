@@ -17,6 +17,8 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // verdictOfCilium reads the tables by which Cilium's datapath would judge a pod's TCP packet. It sends none.
@@ -26,11 +28,13 @@ func (r *run) verdictOfCilium(ctx context.Context, name string, p *core.Pod, to 
 	t, err := r.tables(ctx, p, to)
 	switch {
 	case err != nil:
-		return unable(name, fmt.Errorf("the agent of Cilium on %s: %s", p.Spec.NodeName, kube.Why(err)))
+		return notRun(name, fmt.Errorf("the agent of Cilium on %s: %s", p.Spec.NodeName, kube.Why(err)))
 	case t.audits:
-		return fail(name, "open: Cilium on %s only audits its policies; remove policyAuditMode from addons.cilium.values", p.Spec.NodeName)
+		return fail(problem.VerifyTenants, name, "open: Cilium on %s only audits its policies", p.Spec.NodeName).
+			withAdvice(advice.Say("remove policyAuditMode from addons.cilium.values"))
 	case t.allows():
-		return fail(name, "open: Cilium on %s would pass a packet to %s; %s", p.Spec.NodeName, to, r.closeIt())
+		return fail(problem.VerifyTenants, name, "open: Cilium on %s would pass a packet to %s", p.Spec.NodeName, to).
+			withAdvice(restorePolicies)
 	}
 	return pass(name, "closed: Cilium on %s would drop a packet to %s; none was sent", p.Spec.NodeName, to)
 }

@@ -1,10 +1,12 @@
 package verify
 
 import (
+	"errors"
 	"math/bits"
 	"testing"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 )
 
 func TestTheVerdictOfTheDatapath(t *testing.T) {
@@ -44,6 +46,11 @@ func TestTheVerdictOfTheDatapath(t *testing.T) {
 }
 
 func TestOnlyPassedChecksPass(t *testing.T) {
+	resultWith := map[outcome.Code]result{
+		outcome.Done:    pass("dns", "it answers"),
+		outcome.Failed:  fail(problem.VerifyDNS, "dns", "it gives a wrong address"),
+		outcome.Unknown: notRun("dns", errors.New("no pod runs")),
+	}
 	for _, c := range []struct {
 		codes []outcome.Code
 		want  outcome.Code
@@ -54,7 +61,7 @@ func TestOnlyPassedChecksPass(t *testing.T) {
 	} {
 		var results []result
 		for _, code := range c.codes {
-			results = append(results, result{code: code})
+			results = append(results, resultWith[code])
 		}
 		if v, code := verdictOf("test", results); code != c.want || v.Passed != (code == outcome.Done) || len(v.Checks)+len(v.NotChecked) != len(results) {
 			t.Errorf("%v gives %d and %+v", c.codes, code, v)

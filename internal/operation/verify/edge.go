@@ -19,6 +19,8 @@ import (
 	"bastide/internal/addons/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 const (
@@ -33,11 +35,11 @@ type unreachedError struct{ error }
 // edge asks each address of the edge for each host. It never connects to what DNS answers.
 func (r *run) edge(ctx context.Context) []result {
 	if len(r.at.Edge) == 0 {
-		return one(fail("edge", "it has no address; run bastide up %s", r.quotedEnv))
+		return one(fail(problem.VerifyEdge, "edge", "it has no address").withAdvice(advice.Sayf("run %s", advice.Up())))
 	}
 	roots, err := x509.SystemCertPool()
 	if err != nil {
-		return one(unable("edge", err))
+		return one(notRun("edge", err))
 	}
 	roots.AppendCertsFromPEM([]byte(r.Estate.Edge.ACME.Authorities))
 	r.awaitOrders(ctx)
@@ -108,12 +110,13 @@ func (r *run) answers(ctx context.Context, name, host string, roots *x509.CertPo
 		var invalid *tls.CertificateVerificationError
 		switch {
 		case errors.As(err, &unreached):
-			return unable(name, err)
+			return notRun(name, err)
 		case errors.As(err, &invalid):
-			return fail(name, "%s has no valid certificate: %s; see bastide door %s -- kubectl --namespace %s describe certificate %s",
-				address, invalid.Err, r.quotedEnv, estate.EdgeNamespace, host)
+			describe := advice.Kubectl("--namespace", estate.EdgeNamespace, "describe", "certificate", host)
+			return fail(problem.VerifyEdge, name, "%s has no valid certificate: %s", address, invalid.Err).
+				withAdvice(advice.Sayf("see %s", describe))
 		case err != nil:
-			return fail(name, "%s does not answer: %s", address, err)
+			return fail(problem.VerifyEdge, name, "%s does not answer: %s", address, err)
 		}
 	}
 	return pass(name, "%s: status %d, certificate valid until %s", listed(texts(r.at.Edge)), got.status, got.expires.UTC().Format(time.DateOnly))
@@ -196,10 +199,11 @@ func (r *run) records(ctx context.Context, first int, hosts []estate.EdgeHost) (
 		answer := got.addresses(i)
 		switch {
 		case err != nil:
-			out = append(out, unable(name, err))
+			out = append(out, notRun(name, err))
 		case len(answer) == 0 || slices.ContainsFunc(answer, func(a string) bool { return !slices.Contains(own, a) }):
-			out = append(out, fail(name, "a pod got %s, and the edge has %s; the registrar has to name Scaleway's name servers for %s",
-				listed(answer), listed(own), r.Estate.DNS.Zone))
+			failure := fail(problem.VerifyEdge, name, "a pod got %s, and the edge has %s", listed(answer), listed(own))
+			delegate := advice.Sayf("the registrar has to name Scaleway's name servers for %s", r.Estate.DNS.Zone)
+			out = append(out, failure.withAdvice(delegate))
 		default:
 			out = append(out, pass(name, "%s", listed(answer)))
 		}

@@ -31,6 +31,7 @@ import (
 	"bastide/internal/operation/output"
 	"bastide/internal/operation/verify/policies"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // The hosts of a test's network.
@@ -171,7 +172,7 @@ func (b *bench) serveNames() {
 
 func (b *bench) newRun(names ...string) *run {
 	at := func(host string) netip.Addr { return netip.MustParseAddr(b.network + host) }
-	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, quotedEnv: "env", api: b.api,
+	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, api: b.api,
 		policies: b.policies,
 		at: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)}, Database: netip.AddrPortFrom(at(databaseAddress), b.port),
 			Nodes: map[string]netip.Addr{"test-cp-1": at(controlAddress), "test-w-1": at(workerAddress)}},
@@ -200,8 +201,8 @@ func (b *bench) verdict(r *run) string {
 	}
 	var text strings.Builder
 	for _, found := range results {
-		state := map[outcome.Code]string{outcome.Done: "passed", outcome.Failed: "failed", outcome.Unknown: "unable"}[found.code]
-		fmt.Fprintf(&text, "%s %s: %s\n", state, found.name, found.detail)
+		state := map[outcome.Code]string{outcome.Done: "passed", outcome.Failed: "failed", outcome.Unknown: "unable"}[found.code()]
+		fmt.Fprintf(&text, "%s %s: %s\n", state, found.name, advice.Fill(found.detail(), "env"))
 	}
 	return text.String()
 }

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/operation/verify/policies"
+	"bastide/internal/outcome/advice"
 )
 
 const (
@@ -190,7 +191,7 @@ func resultOf(p *core.Pod, nonce string) (map[string]string, error) {
 	case p.Status.Phase == core.PodSucceeded && end.Message == "":
 		return nil, errSilent
 	case says["lacks"] != "":
-		return nil, fmt.Errorf("the image lacks %s; name one with BusyBox with --image", says["lacks"])
+		return nil, &advisedError{"the image lacks " + says["lacks"], advice.Say("name one with BusyBox with --image")}
 	case p.Status.Phase != core.PodSucceeded:
 		why := cmp.Or(p.Status.Message, strings.TrimSpace(fmt.Sprintf("exit code %d %s", end.ExitCode, end.Reason)))
 		if says["begin"] == "" && end.Message != "" { // the words of the runtime

@@ -8,6 +8,8 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // sandbox compares the kernel that a sandboxed pod sees with that of its node.
@@ -18,24 +20,25 @@ func (r *run) sandbox(ctx context.Context) []result {
 	if hasTenants(r.Estate) {
 		namespace, err := r.tenantA()
 		if err != nil {
-			return one(unable(name, err))
+			return one(notRun(name, err))
 		}
 		p = r.tenantPods(namespace, 0)(name, kernelScript)
 	}
 	got, err := r.ask(ctx, p)
 	if err != nil {
-		return one(unstarted(name, err))
+		return one(podFailure(problem.VerifySandbox, name, err))
 	}
 	var node core.Node
 	if err := r.api.Get(ctx, "/api/v1/nodes/"+got.Spec.NodeName, &node); err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
 	inside, outside := got.says["kernel"], node.Status.NodeInfo.KernelVersion
 	switch {
 	case slices.Contains([]string{inside, outside}, ""):
-		return one(unable(name, errors.New("the pod or "+node.Name+" does not name its kernel")))
+		return one(notRun(name, errors.New("the pod or "+node.Name+" does not name its kernel")))
 	case inside == outside:
-		return one(fail(name, "a pod of the class %s has the kernel of %s, %s; see the handler of that RuntimeClass", *p.Spec.RuntimeClassName, node.Name, inside))
+		return one(fail(problem.VerifySandbox, name, "a pod of the class %s has the kernel of %s, %s",
+			*p.Spec.RuntimeClassName, node.Name, inside).withAdvice(advice.Say("see the handler of that RuntimeClass")))
 	}
 	return one(pass(name, "a pod of the class %s has the kernel %s, and %s has %s", *p.Spec.RuntimeClassName, inside, node.Name, outside))
 }

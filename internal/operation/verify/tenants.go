@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/operation/verify/policies"
+	"bastide/internal/outcome/problem"
 )
 
 // tenantsAtOnce is how many of the file's tenants have pods of a run at the same time.
@@ -60,14 +61,14 @@ type subject struct {
 func (r *run) tenants(ctx context.Context) (out []result) {
 	own, err := r.tenantA()
 	if err != nil {
-		return one(unable("tenants", err))
+		return one(notRun("tenants", err))
 	}
 	others := r.Estate.Tenants.Names()
 	titled := true
 	if len(others) == 0 {
 		second, err := r.openTenant(ctx, "b")
 		if err != nil {
-			return one(unable("tenants", err))
+			return one(notRun("tenants", err))
 		}
 		others, titled = []string{second}, false
 	}
@@ -86,7 +87,7 @@ func (r *run) tenants(ctx context.Context) (out []result) {
 		out = append(out, r.round(ctx, i, all)...)
 	}
 	if r.noPods != nil {
-		out = append(out, unable("tenants", r.noPods))
+		out = append(out, notRun("tenants", r.noPods))
 	}
 	return out
 }
@@ -185,46 +186,45 @@ func (r *run) control(ctx context.Context, name string, targets []string) contro
 func (r *run) judge(ctx context.Context, s *subject, before, after control) []result {
 	out := s.policies
 	if s.err != nil {
-		return append(out, unstarted(s.title+"network", s.err))
+		return append(out, podFailure(problem.VerifyTenants, s.title+"network", s.err))
 	}
 	for _, w := range s.ways {
 		name := s.title + string(w.name)
 		if w.unsent.IsValid() {
 			out = append(out, r.verdictOfCilium(ctx, name, s.server.Pod, w.unsent))
 		} else {
-			out = append(out, r.judgeWay(name, s.reached, w, before, after))
+			out = append(out, judgeWay(name, s.reached, w, before, after))
 		}
 	}
 	return out
 }
 
 // judgeWay needs no control for an open way. A closed one needs a pod with a network, and targets that answer.
-func (r *run) judgeWay(name string, got report, w way, before, after control) result {
+func judgeWay(name string, got report, w way, before, after control) result {
 	if open := slices.DeleteFunc(slices.Clone(w.targets), func(t string) bool { return got.says[t] != "open" }); len(open) > 0 {
-		return fail(name, "open: a pod on %s reached %s; %s", got.Spec.NodeName, listed(open), r.closeIt())
+		return fail(problem.VerifyTenants, name, "open: a pod on %s reached %s", got.Spec.NodeName, listed(open)).
+			withAdvice(restorePolicies)
 	}
 	switch {
 	case w.unknown != nil:
-		return unable(name, w.unknown)
+		return notRun(name, w.unknown)
 	case !got.connected():
-		return unable(name, errors.New("the tenant's pod did not reach a pod of its own namespace either"))
+		return notRun(name, errors.New("the tenant's pod did not reach a pod of its own namespace either"))
 	case w.owner != nil && !w.owner.reached.connected(): // ordinary pods are shut out of a tenant
-		return unable(name, errors.New("the pod of "+w.owner.namespace+" does not answer its own namespace either"))
+		return notRun(name, errors.New("the pod of "+w.owner.namespace+" does not answer its own namespace either"))
 	}
 	for _, t := range w.targets {
 		if got.says[t] != "closed" {
-			return unable(name, errors.New("the tenant's pod says nothing of "+t))
+			return notRun(name, errors.New("the tenant's pod says nothing of "+t))
 		}
 		if w.owner != nil {
 			return pass(name, "closed: %s, which answers only its own namespace", t)
 		}
 		for _, c := range []control{before, after} {
 			if err := c(t); err != nil {
-				return unable(name, err)
+				return notRun(name, err)
 			}
 		}
 	}
 	return pass(name, "closed: %s, which an ordinary pod reaches", listed(w.targets))
 }
-
-func (r *run) closeIt() string { return "bastide up " + r.quotedEnv + " restores the policies" }

@@ -29,7 +29,7 @@ type Options struct {
 	Wait   time.Duration // for each pod
 }
 
-// Checks are the names that Options.Checks can have.
+// Checks lists the names of all checks. Options.Checks can have any of them.
 func Checks() (names []string) {
 	for _, c := range checks {
 		names = append(names, c.name)
@@ -61,7 +61,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 		return ui.Verdict{}, 0, err
 	}
 	defer api.Close()
-	r := &run{Options: o, Estate: v.Estate, at: output.AddressesOf(v), quotedEnv: s.Path(), api: api, notice: s.Notice,
+	r := &run{Options: o, Estate: v.Estate, at: output.AddressesOf(v), api: api, notice: s.Notice,
 		volumeAt: func(ctx context.Context, name string) (string, error) { return volumeAt(ctx, s, name) },
 		pace:     pace{look: time.Second, retry: time.Second, beat: 2 * time.Second, dead: 30 * time.Second, provision: time.Minute},
 		ports:    ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}
@@ -111,31 +111,4 @@ func volumeAt(ctx context.Context, s *session.Session, name string) (id string, 
 		}
 	}
 	return "", nil
-}
-
-func verdictOf(name string, results []result) (ui.Verdict, outcome.Code) {
-	var v ui.Verdict
-	var unknown []string
-	failed := 0
-	for _, r := range results {
-		if r.code == outcome.Unknown {
-			unknown = append(unknown, r.name)
-			v.NotChecked = append(v.NotChecked, ui.NotChecked{What: r.name, Why: "could not run: " + r.detail})
-			continue
-		}
-		if r.code == outcome.Failed {
-			failed++
-		}
-		v.Checks = append(v.Checks, ui.Check{Name: r.name, Passed: r.code == outcome.Done, Detail: r.detail})
-	}
-	v.Sentence = fmt.Sprintf("%s: %d passed, %d failed, %d could not run", name, len(v.Checks)-failed, failed, len(unknown))
-	switch {
-	case failed > 0:
-		return v, outcome.Failed
-	case len(unknown) > 0:
-		v.Skipped = unknown
-		return v, outcome.Unknown
-	}
-	v.Passed = true
-	return v, outcome.Done
 }

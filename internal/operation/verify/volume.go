@@ -16,6 +16,8 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 const (
@@ -30,21 +32,21 @@ func (r *run) volume(ctx context.Context) []result {
 	const name = "volume"
 	without, err := r.withoutDriver(ctx)
 	if err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
 	var class storage.StorageClass
 	if err := r.api.Get(ctx, "/apis/storage.k8s.io/v1/storageclasses/"+storageClass, &class); err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
 	if p := class.ReclaimPolicy; p != nil && *p != core.PersistentVolumeReclaimDelete {
-		return one(unable(name, errors.New("the class "+storageClass+" keeps its volumes, so this one would stay")))
+		return one(notRun(name, errors.New("the class "+storageClass+" keeps its volumes, so this one would stay")))
 	}
 	claim := core.PersistentVolumeClaim{ObjectMeta: meta.ObjectMeta{Name: claimName}, Spec: core.PersistentVolumeClaimSpec{
 		StorageClassName: new(storageClass), AccessModes: []core.PersistentVolumeAccessMode{core.ReadWriteOnce},
 		Resources: core.VolumeResourceRequirements{Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("5G")}},
 	}}
 	if err := r.api.Create(ctx, in(r.namespace(), "persistentvolumeclaims"), false, claim, &claim); err != nil {
-		return one(unable(name, err))
+		return one(notRun(name, err))
 	}
 	word := rand.Text()
 	p := place(r.pod(name, volumeScript, word), core.NodeSelectorOpNotIn, without...)
@@ -57,9 +59,10 @@ func (r *run) volume(ctx context.Context) []result {
 		if why := reason.Warning(ctx, r.api, reason.About{Namespace: r.namespace(), UID: claim.UID}); why != "" {
 			err = fmt.Errorf("%w; its claim: %s", err, why)
 		}
-		return one(unstarted(name, err))
+		return one(podFailure(problem.VerifyVolume, name, err))
 	case got.says["word"] != word:
-		return one(fail(name, "a pod on %s could not write to it: %s", got.Spec.NodeName, cmp.Or(got.says["error"], "it read something else")))
+		return one(fail(problem.VerifyVolume, name, "a pod on %s could not write to it: %s",
+			got.Spec.NodeName, cmp.Or(got.says["error"], "it read something else")))
 	}
 	return one(pass(name, "a pod on %s wrote to a new volume and read it", got.Spec.NodeName))
 }
@@ -78,7 +81,7 @@ func (r *run) withoutDriver(ctx context.Context) (without []string, _ error) {
 		}
 	}
 	if len(without) == len(r.nodes) {
-		return nil, errors.New("the storage driver has registered on no node; see bastide status " + r.quotedEnv)
+		return nil, &advisedError{"the storage driver has registered on no node", seeStatus}
 	}
 	return without, nil
 }
@@ -113,7 +116,8 @@ func (r *run) removeVolume(ctx context.Context, claim *core.PersistentVolumeClai
 		return err != nil || left == ""
 	})
 	if err == nil && left != "" {
-		err = fmt.Errorf("the storage driver has not deleted the volume %s at Scaleway; bastide doctor %s says how to delete it", left, r.quotedEnv)
+		err = fmt.Errorf("the storage driver has not deleted the volume %s at Scaleway; %s says how to delete it",
+			left, advice.Bastide("doctor", advice.Env))
 	}
 	return err
 }

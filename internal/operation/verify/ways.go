@@ -35,8 +35,9 @@ func (r *run) ways(ctx context.Context, s, other *subject) (out []way) {
 	for _, name := range tenant.Closed(e, s.namespace) {
 		w := way{name: name}
 		add := func(what string, at netip.Addr, port uint16) {
-			if to := netip.AddrPortFrom(at, port); !at.IsValid() {
-				w.unknown = errors.New(what + " has no address; see bastide status " + r.quotedEnv)
+			to := netip.AddrPortFrom(at, port)
+			if !at.IsValid() {
+				w.unknown = &advisedError{what + " has no address", seeStatus}
 			} else if !slices.Contains(w.targets, to.String()) {
 				w.targets = append(w.targets, to.String())
 			}
