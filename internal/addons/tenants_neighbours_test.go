@@ -61,7 +61,7 @@ func (c tenancy) sparesNeighbours() {
 	c.create(classesURI, "{metadata: {name: usual}, value: 1000, globalDefault: true}")
 	c.until(func() bool { return c.pod("hand", dry, podWith("", "")).Spec.PriorityClassName == "usual" })
 	c.pod("hand", "", named("usual", podWith("", "")))
-	c.says(fmt.Sprint(c.loose()), "!hand/usual")
+	c.says(fmt.Sprint(c.unconfined()), "!hand/usual")
 	c.admit("eve", http.MethodDelete, pods+"/usual", "{}")
 	c.admit("", http.MethodDelete, classesURI+"/usual", "{}")
 	c.until(func() bool { return c.pod("plain", dry, podWith("", "")).Spec.PriorityClassName == "" })
@@ -106,11 +106,11 @@ func (c tenancy) findsHarm() {
 	c.admit("eve", http.MethodDelete, pods+"/placed", "{}")
 	c.admit("eve", http.MethodDelete, pods+"/placed", "{gracePeriodSeconds: 0}") // as the kubelet does at the end
 
-	found := c.loose()
-	c.says(fmt.Sprint(found), "Pod hand/harmful its affinity decides", "does not list its priority high", "31536000 seconds to end",
+	found := c.unconfined()
+	c.says(fmt.Sprint(found), "Pod hand/harmful: its affinity decides", "does not list its priority high", "31536000 seconds to end",
 		"own rules for scheduling", "Ingress hand/x")
 	c.follow(found)
-	if found := c.loose(); len(found) > 0 {
+	if found := c.unconfined(); len(found) > 0 {
 		c.t.Errorf("after the advice: %v", found)
 	}
 }

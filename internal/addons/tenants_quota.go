@@ -14,6 +14,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // awaitQuotas waits until the quotas of tenants count. Admission reads only their status, which a controller writes.
@@ -74,8 +76,8 @@ func outlivesTenant(all []addOn, r ref) bool {
 }
 
 // FindWithoutQuota finds the namespaces that have the label of tenants, but neither an entry in the file nor a quota.
-// env is the environment's path, for the commands.
-func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate, env string) ([]Loose, error) {
+// The caller sets the cause of each problem.
+func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate) ([]problem.Problem, error) {
 	if e.Tenants == nil || !e.Tenants.AnyQuota() { // validate warns of a file without one
 		return nil, nil
 	}
@@ -87,15 +89,16 @@ func FindWithoutQuota(ctx context.Context, api *kube.Client, e *estate.Estate, e
 	if err != nil {
 		return nil, err
 	}
-	var out []Loose
+	var out []problem.Problem
 	for _, name := range namespaces {
 		hasQuota := slices.ContainsFunc(quotas, func(q core.ResourceQuota) bool { return q.Namespace == name })
 		if !hasQuota && !slices.Contains(e.Tenants.Names(), name) {
-			out = append(out, Loose{
+			manage := advice.Kubectl("annotate", "--overwrite", "namespace", name, managed+"=yes")
+			out = append(out, problem.Problem{
 				What: "Namespace " + name,
 				Why:  "it has the label " + estate.TenantLabel + " and no quota, because the file does not list it",
-				Fix: "add {name: " + name + "} to tenants.namespaces; before the next up, let bastide manage the namespace: " +
-					kubectl(env, "annotate", "--overwrite", "namespace", name, managed+"=yes"),
+				Advice: advice.Sayf("add {name: %s} to tenants.namespaces; "+
+					"before the next up, let bastide manage the namespace: %s", name, manage),
 			})
 		}
 	}

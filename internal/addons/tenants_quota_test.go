@@ -357,7 +357,7 @@ func (c quotaCluster) keepsMembersInside() {
 
 func (c quotaCluster) findsNamespaceWithoutQuota() {
 	c.create("/api/v1/namespaces", "{metadata: {name: hand, labels: {bastide/tenant: x}}}")
-	found := must(FindWithoutQuota(c.t.Context(), c.api, c.estate, "env"))(c.t)
+	found := must(FindWithoutQuota(c.t.Context(), c.api, c.estate))(c.t)
 	c.says(fmt.Sprint(found), "Namespace hand", "add {name: hand} to tenants.namespaces", "!acme", "!plain")
 	c.follow(found)
 	c.estate.Tenants.Namespaces = append(c.estate.Tenants.Namespaces, estate.Tenant{Name: "hand"})

@@ -23,6 +23,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/sim/program"
 )
 
@@ -64,7 +66,7 @@ func TestTenants(t *testing.T) {
 	}{
 		{"ways to the host", tenancy.refusesWays}, {"ordinary objects", tenancy.admitsOrdinary}, {"the label", tenancy.keepsLabel},
 		{"neighbours", tenancy.sparesNeighbours}, {"objects from before a rule", tenancy.findsHarm}, {"what up writes", tenancy.keepsManaged},
-		{"objects from before the label", tenancy.findsLoose}, {"a cluster behind its file", tenancy.waitsForUpgrade},
+		{"objects from before the label", tenancy.findsUnconfined}, {"a cluster behind its file", tenancy.waitsForUpgrade},
 		{"without mutation", tenancy.saysWhatToWrite}, {"a tenant that leaves the file", tenancy.staysConfined}, {"removal", tenancy.namesPodsInPlan},
 		{"local volumes", tenancy.guardsLocalVolumes}, {"verify", tenancy.verifiesEachPolicy},
 	} {
@@ -229,7 +231,9 @@ func (c tenancy) admitsOrdinary() {
 	c.admit("eve", http.MethodPatch, "/api/v1/namespaces/hand/pods/there", "{spec: {containers: "+c.containersOf("hand", "there", "newest")+"}}")
 	c.admit("system:serviceaccount:kube-system:endpointslice-controller", http.MethodPost, "/apis/discovery.k8s.io/v1/namespaces/hand/endpointslices"+dry, endpointSlice)
 	c.admit("system:serviceaccount:kube-system:endpoint-controller", http.MethodPost, "/api/v1/namespaces/hand/endpoints"+dry, endpoints)
-	c.follow([]Loose{{Fix: "as the refusal says: " + kubectl("env", "--namespace", "hand", "debug", "there", "--copy-to", "copy", "--profile", "baseline", "--image", "i")}})
+	debug := advice.Kubectl("--namespace", "hand", "debug", "there", "--copy-to", "copy",
+		"--profile", "baseline", "--image", "i")
+	c.follow([]problem.Problem{{Advice: advice.Sayf("as the refusal says: %s", debug)}})
 	succeed(c.t, c.api.Delete(c.t.Context(), "/api/v1/namespaces/hand/pods/copy"))
 
 	c.estate.Tenants.Runtime = estate.RuntimeKata // Kubernetes refuses a pod without the overhead of its class
@@ -263,34 +267,38 @@ func (c tenancy) keepsLabel() {
 		answer, _ := c.send("", http.MethodPatch, "/api/v1/namespaces/"+name+dry, "{metadata: {labels: {bastide/tenant: x}}}")
 		c.says(answer, "give the tenant another namespace")
 	}
-	_, advice, warned := strings.Cut(c.create("/api/v1/namespaces"+dry, "{metadata: {name: new, labels: {bastide/tenant: x}}}"), "a NetworkPolicy with the spec ")
+	_, spec, warned := strings.Cut(c.create("/api/v1/namespaces"+dry, "{metadata: {name: new, labels: {bastide/tenant: x}}}"), "a NetworkPolicy with the spec ")
 	if !warned {
 		c.t.Fatal("a tenant that the file does not list gets no warning")
 	}
-	c.admit("eve", http.MethodPost, "/apis/networking.k8s.io/v1/namespaces/hand/networkpolicies", "{metadata: {name: own}, spec: "+strings.TrimSuffix(advice, `"`)+"}")
+	c.admit("eve", http.MethodPost, "/apis/networking.k8s.io/v1/namespaces/hand/networkpolicies", "{metadata: {name: own}, spec: "+strings.TrimSuffix(spec, `"`)+"}")
 }
 
-// follow runs the command at the end of each piece of advice.
-func (c tenancy) follow(found []Loose) {
+// follow runs the command of each piece of advice.
+func (c tenancy) follow(found []problem.Problem) {
 	front := httptest.NewServer(&httputil.ReverseProxy{Transport: c.transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(must(url.Parse(c.address))(c.t)) }})
 	defer front.Close()
 	for _, f := range found {
-		_, words, _ := strings.Cut(f.Fix, ": bastide door env -- kubectl ")
-		cmd := exec.CommandContext(c.t.Context(), program.Need(c.t, "kubectl"), append([]string{"--server", front.URL}, strings.Fields(words)...)...)
+		door := advice.Kubectl()
+		if !f.Advice.Command.Is(door...) {
+			c.t.Fatalf("%s: this has no command of kubectl", f.Advice)
+		}
+		words := f.Advice.Command[len(door):]
+		cmd := exec.CommandContext(c.t.Context(), program.Need(c.t, "kubectl"), append([]string{"--server", front.URL}, words...)...)
 		cmd.Env = []string{"HOME=" + c.t.TempDir(), "KUBECONFIG=" + filepath.Join(c.t.TempDir(), "none")}
-		if out, err := cmd.CombinedOutput(); err != nil || words == "" {
-			c.t.Errorf("%s: %v: %s", f.Fix, err, out)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			c.t.Errorf("%s: %v: %s", f.Advice, err, out)
 		}
 	}
 }
 
-func (c tenancy) loose() []Loose {
-	return must(FindLoose(c.t.Context(), c.api, c.estate, "env"))(c.t)
+func (c tenancy) unconfined() []problem.Problem {
+	return must(FindUnconfined(c.t.Context(), c.api, c.estate))(c.t)
 }
 
-func (c tenancy) findsLoose() {
-	if found := c.loose(); len(found) > 0 {
-		c.t.Fatalf("admitted objects are loose: %v", found)
+func (c tenancy) findsUnconfined() {
+	if found := c.unconfined(); len(found) > 0 {
+		c.t.Fatalf("admitted objects are unconfined: %v", found)
 	}
 	c.pod("old", "", named("early", podWith("", "")))
 	c.create("/api/v1/namespaces/old/services", serviceWith("type: NodePort"))
@@ -308,12 +316,12 @@ func (c tenancy) findsLoose() {
 	c.admit("eve", http.MethodPatch, "/api/v1/namespaces/old/pods/early", "{metadata: {annotations: {a: b}}}")
 	c.admit("eve", http.MethodPatch, "/apis/apps/v1/namespaces/old/deployments/x", "{spec: {replicas: 0}}")
 
-	found := c.loose()
-	c.says(fmt.Sprint(found), "Pod old/early it runs on its node's own kernel delete it, and create it again", "Service old/x", "NetworkPolicy old/x", "NetworkPolicy old/ranges", "!plain/")
+	found := c.unconfined()
+	c.says(fmt.Sprint(found), "Pod old/early: it runs on its node's own kernel; delete it, and create it again", "Service old/x", "NetworkPolicy old/x", "NetworkPolicy old/ranges", "!plain/")
 	c.follow(found)
 	c.pod("old", "", named("early", podWith("", "")))
 	c.create("/api/v1/namespaces/old/services", serviceWith(""))
-	if found := c.loose(); len(found) > 0 {
+	if found := c.unconfined(); len(found) > 0 {
 		c.t.Errorf("after the advice: %v", found)
 	}
 }
@@ -347,12 +355,12 @@ func (c tenancy) saysWhatToWrite() {
 	for i, w := range append(workloadsWith(""), way{uri: podsURI, body: podWith("", "")}) {
 		uri := strings.Replace(w.uri, "NS", "acme", 1) + dry
 		answer, _ := c.send("", http.MethodPost, uri, w.body)
-		_, advice, told := strings.Cut(answer, "write this into the pod's spec: {")
+		_, spec, told := strings.Cut(answer, "write this into the pod's spec: {")
 		if !told {
 			c.t.Fatalf("%s: %s", w.body, answer)
 		}
-		advice = strings.TrimSuffix(advice, "}")
-		c.create(uri, append(workloadsWith(advice), way{body: podWith(advice, "")})[i].body)
+		spec = strings.TrimSuffix(spec, "}")
+		c.create(uri, append(workloadsWith(spec), way{body: podWith(spec, "")})[i].body)
 	}
 }
 
@@ -381,10 +389,10 @@ func (c tenancy) namesPodsInPlan() {
 	}
 	c.says(c.plan(), "delete tenants", "!tenants still have pods")
 	c.up()
-	found := c.loose()
-	c.says(fmt.Sprint(found), "Namespace acme it has the label bastide/tenant, but the file has no tenants")
+	found := c.unconfined()
+	c.says(fmt.Sprint(found), "Namespace acme: it has the label bastide/tenant, but the file has no tenants")
 	c.follow(found)
-	if found := c.loose(); len(found) > 0 {
+	if found := c.unconfined(); len(found) > 0 {
 		c.t.Errorf("after the advice: %v", found)
 	}
 }

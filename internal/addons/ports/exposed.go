@@ -11,7 +11,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
 	"bastide/internal/estate/firewall"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // Metal judges claims on the servers of Elastic Metal, which have no security group.
@@ -20,15 +21,13 @@ type Metal struct {
 	Public map[string]netip.Addr // by node
 }
 
-// Exposure is something that answers the internet although the file does not open it.
-type Exposure struct{ What, Why, Fix string }
-
-// Exposed lists them. up is the command that applies the file.
-func (m Metal) Exposed(a Agents, claims []Claim, up string) []Exposure {
+// Exposed lists the ports that answer the internet although the file does not open them. The caller sets the cause
+// of each problem.
+func (m Metal) Exposed(a Agents, claims []Claim) []problem.Problem {
 	if !a.Serve {
 		return nil
 	}
-	var out []Exposure
+	var out []problem.Problem
 	var nodes, open []string
 	for _, n := range m.Estate.Nodes() {
 		if at := m.Public[n.Name]; at.IsValid() && a.At.Has(at) {
@@ -41,27 +40,27 @@ func (m Metal) Exposed(a Agents, claims []Claim, up string) []Exposure {
 		}
 	}
 	if len(nodes) > 0 {
-		fix := up
+		fix := advice.Sayf("%s", advice.Up())
 		if key := cilium.Reopens(m.Estate); key != "" {
-			fix = "remove " + key + " from addons.cilium.values, and run " + up
+			fix = advice.Sayf("remove %s from addons.cilium.values, and run %s", key, advice.Up())
 		} else if a.Overridden != "" {
-			fix = fmt.Sprintf("remove %s from the CiliumNodeConfig %s, and restart Cilium's agents", cilium.AddressesKey, a.Overridden)
+			fix = advice.Sayf("remove %s from the CiliumNodeConfig %s, and restart Cilium's agents", cilium.AddressesKey, a.Overridden)
 		}
-		out = append(out, Exposure{
+		out = append(out, problem.Problem{
 			What: fmt.Sprintf("node ports and host ports of %s are open to the internet: %s", strings.Join(nodes, ", "), cmp.Or(strings.Join(open, ", "), "none is in use now")),
-			Why:  "Cilium serves them at the public address, before any firewall", Fix: fix})
+			Why:  "Cilium serves them at the public address, before any firewall", Advice: fix})
 	}
 	return append(out, m.named(claims)...)
 }
 
-// named are the claims that name a public address. Cilium serves those whatever its own addresses are.
-func (m Metal) named(claims []Claim) []Exposure {
-	var out []Exposure
+// named reports the claims that name a public address. Cilium serves those, whatever addresses it is limited to.
+func (m Metal) named(claims []Claim) []problem.Problem {
+	var out []problem.Problem
 	for _, n := range m.Estate.Nodes() {
 		for _, c := range claims {
 			if c, some := m.unopened(c, n); some && c.address.IsValid() && c.address == m.Public[n.Name] {
-				out = append(out, Exposure{What: c.String() + " is open to the internet",
-					Why: fmt.Sprintf("%s has the public address of %s, which Cilium serves before any firewall", c.field, n.Name), Fix: c.withdrawal()})
+				out = append(out, problem.Problem{What: c.String() + " is open to the internet",
+					Why: fmt.Sprintf("%s has the public address of %s, which Cilium serves before any firewall", c.field, n.Name), Advice: c.withdrawal()})
 			}
 		}
 	}
@@ -79,21 +78,24 @@ func (m Metal) unopened(c Claim, n estate.Node) (rest Claim, some bool) {
 	return c, len(c.ports) > 0 && (c.node == "" || c.node == n.Name)
 }
 
-func (c Claim) withdrawal() string {
+// withdrawal says how to take the public address out of the object.
+func (c Claim) withdrawal() advice.Advice {
 	switch c.field {
 	case hostIP:
-		return "remove hostIP from the pod's manifest, and create the pod again"
+		return advice.Say("remove hostIP from the pod's manifest, and create the pod again")
 	case balancerIP:
-		return "give the Service another type, or let the program that assigns its address choose another one"
+		return advice.Say("give the Service another type, or let the program that assigns its address choose another one")
 	}
-	others, _ := json.Marshal(c.others) // texts cannot fail
-	return "remove the address: " + shell.Command("kubectl", "--namespace", c.namespace, "patch", "service", c.name, "--patch", `{"spec":{"externalIPs":`+string(others)+`}}`)
+	others, _ := json.Marshal(c.others) // a list of strings always has a JSON form
+	patch := `{"spec":{"externalIPs":` + string(others) + `}}`
+	return advice.Sayf("remove the address: %s",
+		advice.Kubectl("--namespace", c.namespace, "patch", "service", c.name, "--patch", patch))
 }
 
 // Closes says whether a change of the agents ends their serving at public addresses.
 func Closes(have, want Agents) bool { return have.Serve && have.At.Public() && !want.At.Public() }
 
-// Closing says for a plan what happens to each claim then.
+// Closing tells a plan's reader what happens to each claim when Cilium stops serving at public addresses.
 func (m Metal) Closing(claims []Claim) []string {
 	var out []string
 	for _, c := range claims {
@@ -107,11 +109,11 @@ func (m Metal) Closing(claims []Claim) []string {
 			out = append(out, c.String()+": stops answering at the nodes' addresses, and keeps its cluster IP")
 		default: // portmap learns of a pod only when it starts
 			out = append(out, c.String()+": stops answering; the ports that the firewalls open answer again when you recreate the pod after up: "+
-				shell.Command("kubectl", "--namespace", c.namespace, "delete", "pod", c.name))
+				advice.Kubectl("--namespace", c.namespace, "delete", "pod", c.name).String())
 		}
 	}
 	for _, e := range m.named(claims) {
-		out = append(out, e.What+", and stays so: "+e.Why+"; "+e.Fix)
+		out = append(out, e.What+", and stays so: "+e.Why+"; "+e.Advice.Text)
 	}
 	return out
 }

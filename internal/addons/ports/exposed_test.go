@@ -54,14 +54,14 @@ func TestWhatIsExposed(t *testing.T) {
 		"kube-proxy":      {map[string]string{"kube-proxy-replacement": "false"}, ""},
 	} {
 		got := ""
-		for _, e := range m.Exposed(AgentsOf(m.Estate, c.config), claims, "bastide up") {
+		for _, e := range m.Exposed(AgentsOf(m.Estate, c.config), claims) {
 			got += e.What + "\n"
 		}
 		if got != c.want {
 			t.Errorf("%s:\n%swant\n%s", name, got, c.want)
 		}
 	}
-	if fix := m.named(claims)[0].Fix; !strings.HasSuffix(fix, `patch service quic --patch '{"spec":{"externalIPs":["10.0.0.1"]}}'`) {
+	if fix := m.named(claims)[0].Advice.Text; !strings.HasSuffix(fix, `patch service quic --patch '{"spec":{"externalIPs":["10.0.0.1"]}}'`) {
 		t.Errorf("the advice is %s", fix)
 	}
 }

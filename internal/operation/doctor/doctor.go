@@ -174,8 +174,8 @@ func checkPorts(ctx context.Context, s *session.Session, v *session.Survey) ([]s
 		return out, err
 	}
 	exposed := scaleway.Check{Name: "exposed-ports"}
-	for _, e := range metal.Exposed(agents, claims, shell.Command("bastide", "up", s.Config().Path)) {
-		exposed.Findings = append(exposed.Findings, scaleway.Finding(e))
+	for _, e := range metal.Exposed(agents, claims) {
+		exposed.Findings = append(exposed.Findings, scaleway.Finding{What: e.What, Why: e.Why, Fix: e.Advice.Text})
 	}
 	return append(out, exposed), nil
 }

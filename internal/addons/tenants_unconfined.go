@@ -13,39 +13,55 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/tenant"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
-// Loose is an object of a tenant that admission would refuse today. It is older than the label or the policies.
-type Loose struct{ What, Why, Fix string }
-
-// FindLoose looks into all namespaces with the label of tenants. env is the environment's path, for the commands.
-func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env string) ([]Loose, error) {
+// FindUnconfined finds the objects in tenants' namespaces that admission would refuse today. Such an object is older
+// than the label of its namespace, or than the policies. The caller sets the cause of each problem.
+func FindUnconfined(ctx context.Context, api *kube.Client, e *estate.Estate) ([]problem.Problem, error) {
 	namespaces, err := ListTenants(ctx, api)
 	if err != nil || len(namespaces) == 0 {
 		return nil, err
 	}
-	var out []Loose
+	var out []problem.Problem
 	if e.Tenants == nil {
 		for _, name := range namespaces {
-			out = append(out, Loose{"Namespace " + name, "it has the label " + estate.TenantLabel + ", but the file has no tenants, so nothing confines it",
-				"add tenants to the file, or remove the label: " + kubectl(env, "label", "namespace", name, estate.TenantLabel+"-")})
+			unlabel := advice.Kubectl("label", "namespace", name, estate.TenantLabel+"-")
+			out = append(out, problem.Problem{
+				What:   "Namespace " + name,
+				Why:    "it has the label " + estate.TenantLabel + ", but the file has no tenants, so nothing confines it",
+				Advice: advice.Sayf("add tenants to the file, or remove the label: %s", unlabel),
+			})
 		}
 		return out, nil
 	}
 	add := func(r ref, why, fix string, flags ...string) {
 		if why != "" && slices.Contains(namespaces, r.Namespace) {
-			args := append([]string{"--namespace", r.Namespace, "delete", r.resource(), r.Name}, flags...)
-			out = append(out, Loose{r.String(), why, fix + ": " + kubectl(env, args...)})
+			remove := advice.Kubectl("--namespace", r.Namespace, "delete", r.resource(), r.Name).With(flags...)
+			out = append(out, problem.Problem{What: r.String(), Why: why, Advice: advice.Sayf("%s: %s", fix, remove)})
 		}
 	}
+	if err := findUnconfinedPods(ctx, api, e, namespaces, add); err != nil {
+		return nil, err
+	}
+	err = findUnconfinedTraffic(ctx, api, e, add)
+	return out, err
+}
+
+// reportUnconfined records an object that the user should delete. The flags are for kubectl delete.
+type reportUnconfined func(object ref, why, fix string, flags ...string)
+
+// findUnconfinedPods reports the pods that run outside their sandbox, or that can harm other tenants.
+func findUnconfinedPods(ctx context.Context, api *kube.Client, e *estate.Estate, namespaces []string,
+	add reportUnconfined) error {
 	pods, err := TenantPods(ctx, api, namespaces)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defaultClass, err := defaultPriorityClass(ctx, api)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, p := range pods {
 		pod := ref{"v1", "Pod", p.Namespace, p.Name}
@@ -55,12 +71,17 @@ func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env stri
 		}
 		if harms := tenant.Harms(e, p, defaultClass); len(harms) > 0 {
 			why, fix := harmAdvice(p, harms)
-			add(pod, why, fix, "--grace-period", "30") // its own may be endless
+			add(pod, why, fix, "--grace-period", "30") // the pod's own grace period may be endless
 		}
 	}
+	return nil
+}
+
+// findUnconfinedTraffic reports the Ingresses, Services and NetworkPolicies that open more than the file allows.
+func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Estate, add reportUnconfined) error {
 	ingresses, err := kube.List[networking.Ingress](ctx, api, "/apis/networking.k8s.io/v1/ingresses", nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, i := range ingresses {
 		add(ref{"networking.k8s.io/v1", "Ingress", i.Namespace, i.Name}, "the edge does not serve it, and another controller would let it take any host",
@@ -68,7 +89,7 @@ func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env stri
 	}
 	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, s := range services {
 		if s.Spec.Type != core.ServiceTypeClusterIP || len(s.Spec.ExternalIPs) > 0 {
@@ -77,14 +98,15 @@ func FindLoose(ctx context.Context, api *kube.Client, e *estate.Estate, env stri
 	}
 	policies, err := kube.List[networking.NetworkPolicy](ctx, api, "/apis/networking.k8s.io/v1/networkpolicies", nil)
 	for _, p := range policies {
-		switch policy := (ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}); {
+		policy := ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}
+		switch {
 		case tenant.HasRanges(p):
 			add(policy, "its ranges open nothing, and fill Cilium's tables for all tenants", "name the ranges in tenants.allow, and delete the policy")
 		case tenant.Opens(e, p):
 			add(policy, "it opens a way between tenants that the file does not list", "list the namespace in tenants.namespaces, or delete the policy")
 		}
 	}
-	return out, err
+	return err
 }
 
 // defaultPriorityClass is the class that Kubernetes gives to pods that name none. It is empty if there is none.
@@ -114,18 +136,14 @@ func harmAdvice(p core.Pod, harms []tenant.Harm) (why, fix string) {
 }
 
 func podAdvice(e *estate.Estate, p core.Pod) string {
-	advice := "delete it; its workload then gets a pod in the sandbox, or says why not"
+	fix := "delete it; its workload then gets a pod in the sandbox, or says why not"
 	if len(p.OwnerReferences) == 0 {
-		advice = "delete it, and create it again"
+		fix = "delete it, and create it again"
 	}
 	if !tenant.Mutates(e) {
-		return "write " + tenant.Placement(e) + " into its manifest; then " + advice
+		return "write " + tenant.Placement(e) + " into its manifest; then " + fix
 	}
-	return advice
-}
-
-func kubectl(env string, args ...string) string {
-	return shell.Command(slices.Concat([]string{"bastide", "door", env, "--", "kubectl"}, args)...)
+	return fix
 }
 
 // strandedPods warns of tenants' pods that break a rule, if the plan changes an admission policy. Such pods keep running,
