@@ -80,6 +80,9 @@ func readBlocks(ts *testscript.TestScript, file string) []block {
 // regionNotice is a line about the stand-ins for charts, which a user with an account does not get.
 var regionNotice = regexp.MustCompile(`(?m)^bastide: the simulated region has (a stand-in|stand-ins) for .*\n`)
 
+// heartbeatNotice appears only if this machine is slow.
+var heartbeatNotice = regexp.MustCompile(`(?m)^bastide: still .* \((\d+[hms])+\)(: .*)?\n`)
+
 // runBlocks returns what each of the chosen blocks printed, by its index.
 func runBlocks(ts *testscript.TestScript, blocks []block, chosen []int) map[int]string {
 	dir, err := os.MkdirTemp(ts.Getenv("TMPDIR"), "page")
@@ -101,6 +104,7 @@ func runBlocks(ts *testscript.TestScript, blocks []block, chosen []int) map[int]
 		}
 		ts.Check(err)
 		printed[i] = regionNotice.ReplaceAllString(strings.ReplaceAll(string(output), ts.Getenv("WORK")+"/", ""), "")
+		printed[i] = heartbeatNotice.ReplaceAllString(printed[i], "")
 		_, err = fmt.Fprint(ts.Stdout(), printed[i])
 		ts.Check(err)
 		last = blocks[i]

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/ui"
 )
 
@@ -32,6 +33,7 @@ type app struct {
 	out          *sink // standard output, except for the command behind the door
 	getenv       func(string) string
 	ui           ui.Printer
+	heartbeat    ui.Heartbeat
 	command      string // shown to others, such as "bastide up"
 	line         string // the whole command line
 	args         []string
@@ -60,6 +62,7 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 		debug.SetGCPercent(400)
 	}
 	a := &app{Streams: s, out: &sink{to: s.Out}, getenv: os.Getenv, cancel: func() {}}
+	a.heartbeat.TerminalTaken = func() bool { return ui.TerminalTaken(s.Err) }
 	a.redactKeys(args)
 	a.line = a.commandLine(args)
 	root := a.root()
@@ -67,7 +70,9 @@ func Main(ctx context.Context, s Streams, args []string) outcome.Code {
 	root.SetOut(a.out)
 	root.SetErr(s.Err)
 	root.SetIn(s.In)
-	err := a.checkOutput(explainInterrupt(a.explainTimeout(root.ExecuteContext(ctx))))
+	stopHeartbeat := a.heartbeat.Start()
+	err := a.checkOutput(explainInterrupt(a.explainTimeout(root.ExecuteContext(activity.With(ctx, &a.heartbeat)))))
+	stopHeartbeat()
 	a.cancel()
 	return a.endReport(a.explain(err, args))
 }
@@ -96,6 +101,7 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	o.Out, o.Redactor = a.out, a.redactor
 	o.JSON, o.Stream, o.Environment = a.output == "json", stream, environment
 	o.Verbose = a.verbose
+	o.Heartbeat = &a.heartbeat
 	o.Partial = !slices.Contains([]string{"bastide plan", "bastide up", "bastide upgrade"}, a.command)
 	o.Markdown = a.output == "markdown" && a.command == "bastide plan"
 	if a.page != nil {
@@ -167,6 +173,7 @@ Exit codes:
 			}
 			a.env = environmentOf(cmd, args)
 			a.choosePrinter(cmd.Annotations[streams] != "", a.env)
+			a.limitHeartbeat(cmd)
 			a.logCalls(cmd)
 			return a.limit(cmd)
 		},

@@ -42,6 +42,7 @@ Declare NAME in secrets.values, commit both files, and run "bastide up".`,
 			return cobra.ExactArgs(2)(cmd, args)
 		},
 		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+			defer a.heartbeat.Pause()() // a program before the pipe may be asking for a passphrase
 			in.Prompt = s.Config().Ask
 			in.Piped = a.In
 			name := a.args[1]

@@ -54,6 +54,9 @@ func (a *app) secretsImportCommand() *cobra.Command {
   pass show talos/staging | bastide secrets import envs/staging -`,
 		Args: cobra.ExactArgs(2),
 		RunE: a.with(session.Config{}, func(_ context.Context, s operation.Env) error {
+			if a.args[1] == "-" { // the user or a program before the pipe may be using the terminal
+				defer a.heartbeat.Pause()()
+			}
 			b, err := secrets.Import(s.Session, a.args[1], a.In)
 			return a.showFingerprint(s, b, "imported", err)
 		}),

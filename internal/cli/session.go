@@ -38,6 +38,7 @@ func (a *app) configure(path string, c session.Config) session.Config {
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
 	c.Line, c.Redact = a.line, a.redactor.String
 	note := func(node, text string) {
+		a.heartbeat.Note(node + ": " + text)
 		if p := a.progress.Load(); p != nil {
 			(*p).Note(blueprint.ID(blueprint.KindMachine, node), text)
 			return
@@ -55,11 +56,13 @@ func (a *app) configure(path string, c session.Config) session.Config {
 		c.Note = note
 	}
 	c.Step = func(step, text string) {
+		a.heartbeat.Note(step + ": " + text)
 		if p := a.progress.Load(); p != nil {
 			(*p).Note(step, text)
 		}
 	}
 	c.Reading = func(step, text string, r session.Reading) {
+		a.heartbeat.Note(step + ": " + text)
 		if p := a.progress.Load(); p != nil {
 			(*p).Reading(step, text, ui.Reading(r))
 		}
@@ -71,7 +74,9 @@ func (a *app) configure(path string, c session.Config) session.Config {
 	return c
 }
 
-func (a *app) questions() ui.Questions { return ui.Questions{In: a.In, Err: a.Err} }
+func (a *app) questions() ui.Questions {
+	return ui.Questions{In: a.In, Err: a.Err, Heartbeat: &a.heartbeat}
+}
 
 // env makes ENV the only argument of a command.
 func env(cmd *cobra.Command) *cobra.Command {
@@ -117,6 +122,10 @@ func (a *app) asks(cmd *cobra.Command) *cobra.Command {
 }
 
 func (a *app) Notice(sentence string) { a.ui.Notice(sentence) }
+
+func (a *app) Brief() { a.ui.Brief() }
+
+func (a *app) Detail(sentence string) { a.ui.Detail(sentence) }
 
 func (a *app) Resume(command string) { a.resume = command }
 

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
@@ -150,7 +151,9 @@ func (p *Proposal) agree(ctx context.Context, u User, covered bool) error {
 		err = errors.Join(err, p.Obstacles(ctx))
 	}
 	if err == nil && p.Check != nil && !p.Plan.Empty() {
+		end := activity.Begin(ctx, "checking that the plan can be applied")
 		err = p.Check(ctx)
+		end()
 	}
 	if err == nil && p.Preface != "" {
 		u.Notice(p.Preface)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/outcome/mask"
 	"bastide/internal/plan"
@@ -48,6 +49,7 @@ type Lock struct {
 // Lock takes the estate's lock. The context that it returns ends if the lock is lost. Read the
 // estate again afterwards: another run may just have ended.
 func (s *Session) Lock(ctx context.Context) (context.Context, *Lock, error) {
+	defer activity.Begin(ctx, "taking the estate's lock")()
 	kept, err := s.Store()
 	if err != nil {
 		return ctx, nil, err

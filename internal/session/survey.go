@@ -14,6 +14,7 @@ import (
 	"bastide/internal/image/factory"
 	"bastide/internal/image/images"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -136,6 +137,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer activity.Begin(ctx, "reading the nodes")()
 	s.surveyValues(ctx, v)
 	if err = s.openCluster(ctx, v); err != nil {
 		return v, err
@@ -152,7 +154,9 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 		return v, err
 	}
 	if err == nil {
+		end := activity.Begin(ctx, "comparing the add-ons")
 		err = s.observe(ctx, v, blueprint.LayerAddOns, v.AddOns)
+		end()
 		v.Layers[blueprint.LayerAddOns] = s.leaving(v, v.AddOns)
 	}
 	if err == nil && s.hasDefaults(v) {
@@ -242,6 +246,7 @@ func (s *Session) Resources(ctx context.Context, r Request) (*Survey, error) {
 }
 
 func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
+	defer activity.Begin(ctx, "reading the estate at Scaleway")()
 	cloud, err := s.Cloud(ctx)
 	if err != nil {
 		return nil, err

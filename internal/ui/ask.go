@@ -18,6 +18,15 @@ import (
 type Questions struct {
 	In  *os.File
 	Err io.Writer
+	// Heartbeat pauses while a question is open. It is optional.
+	Heartbeat *Heartbeat
+}
+
+func (q Questions) pauseHeartbeat() (resume func()) {
+	if q.Heartbeat == nil {
+		return func() {}
+	}
+	return q.Heartbeat.Pause()
 }
 
 // Interactive reports whether there is a terminal to ask on.
@@ -48,6 +57,7 @@ func (q Questions) Typed(ctx context.Context, question, word string) error {
 // answer waits for the answer or the end of the command. It drops what was typed before the
 // question appeared.
 func (q Questions) answer(ctx context.Context, ask func() (bool, error)) (bool, error) {
+	defer q.pauseHeartbeat()()
 	if err := dropTypeahead(q.In); err != nil {
 		return false, fmt.Errorf("dropping what was typed before the question: %w", err)
 	}
@@ -108,6 +118,7 @@ func (q Questions) Secret(question string) ([]byte, error) {
 	if !q.Interactive() {
 		return nil, outcome.Refuse("a secret is needed", "there is no terminal to ask for it on", "run the command on a terminal")
 	}
+	defer q.pauseHeartbeat()()
 	fmt.Fprintf(q.Err, "%s%s: ", prefix, escapeControls(question, false))
 	secret, err := term.ReadPassword(int(q.In.Fd()))
 	fmt.Fprintln(q.Err)

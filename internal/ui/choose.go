@@ -37,6 +37,8 @@ func (c Choice) label() string {
 
 // Choose asks a question until accept takes the answer.
 func (q Questions) Choose(ctx context.Context, question Question, accept func(string) error) error {
+	resume := q.pauseHeartbeat()
+	defer resume()
 	fmt.Fprint(q.Err, escapeControls(question.text(), false))
 	for {
 		var line string

@@ -39,7 +39,7 @@ func (t *text) Progress(title string, total int) Progress {
 	t.mu.Lock()
 	t.atStake = "" // a later question is about something else
 	t.mu.Unlock()
-	if title != "" {
+	if title != "" && !t.brief.Load() {
 		t.Notice(title)
 	}
 	if t.o.Live {
@@ -78,21 +78,30 @@ func (a *textProgress) line(now time.Time) string {
 	if len(a.running) == 0 {
 		return ""
 	}
-	frames := []rune("⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏")
-	if a.t.o.ASCII {
-		frames = []rune(`|/-\`)
-	}
 	oldest := a.running[0]
-	s := fmt.Sprintf("%c %s %s: %s %s", frames[a.frame%len(frames)], a.count(), short(now.Sub(a.began)), oldest.step, short(now.Sub(oldest.since)))
+	s := fmt.Sprintf("%s %s %s: %s %s", a.t.spinner(a.frame), a.count(), short(now.Sub(a.began)), oldest.step, short(now.Sub(oldest.since)))
 	if more := len(a.running) - 1; more > 0 {
 		s += fmt.Sprintf(" (+%d)", more)
 	}
 	if oldest.note != "" {
 		s += ", " + oldest.note
 	}
-	// Some terminals wrap if the last column is used. Mask before cutting, or half a secret would
-	// be left.
-	return cutWords(a.t.o.Redactor.String(s), a.t.o.Width-1)
+	return a.t.fitLine(s)
+}
+
+// spinner is the mark at the beginning of a live line.
+func (t *text) spinner(frame int) string {
+	frames := []rune("⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏")
+	if t.o.ASCII {
+		frames = []rune(`|/-\`)
+	}
+	return string(frames[frame%len(frames)])
+}
+
+// fitLine shortens a live line. It leaves the last column free, because some terminals wrap there. It masks before it
+// cuts, or half a secret would be left.
+func (t *text) fitLine(s string) string {
+	return cutWords(strings.ReplaceAll(t.o.Redactor.String(s), "\n", "; "), t.o.Width-1)
 }
 
 // cutWords shortens a line after a word.
@@ -111,7 +120,16 @@ func (a *textProgress) count() string {
 	return fmt.Sprint(a.done + a.failed)
 }
 
+// say prints a line about a step, unless the printer is brief.
 func (a *textProgress) say(mark, text string) {
+	if a.t.brief.Load() {
+		a.draw()
+		return
+	}
+	a.sayAlways(mark, text)
+}
+
+func (a *textProgress) sayAlways(mark, text string) {
 	a.t.print(a.t.err, mark+" "+text+"\n")
 	a.draw()
 }
@@ -161,7 +179,7 @@ func (a *textProgress) Failed(step string, took time.Duration, err error) {
 	if err != nil {
 		why = ": " + strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	a.say(a.t.paint.red(a.t.tick(false)), fmt.Sprintf("%s %s%s", step, a.t.paint.faint(short(took)), why))
+	a.sayAlways(a.t.paint.red(a.t.tick(false)), fmt.Sprintf("%s %s%s", step, a.t.paint.faint(short(took)), why))
 }
 
 func (a *textProgress) Skipped(step, why string) {

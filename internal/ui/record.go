@@ -38,6 +38,7 @@ func (r recorded) Error(err error, resume string) {
 	r.copy.Error(err, resume)
 }
 func (r recorded) Notice(s string)  { r.Printer.Notice(s); r.message(s) }
+func (r recorded) Detail(s string)  { r.Printer.Detail(s); r.message(s) }
 func (r recorded) Warn(s string)    { r.Printer.Warn(s); r.message("warning: " + s) }
 func (r recorded) message(s string) { r.copy.Result("message", "", Message{s}) }
 

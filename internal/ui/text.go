@@ -27,6 +27,7 @@ func (t *text) Result(_, s string, _ any) {
 func (t *text) Reveal(_, _, s string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.beginOutput(true)
 	_, err := io.WriteString(t.raw, s)
 	return err
 }

@@ -49,6 +49,9 @@ func possible(p plan.Plan) (actions []plan.Action, hidden int) {
 }
 
 func (t *text) Plan(p plan.Plan, bill *price.Bill) {
+	if t.leavesOut(p) {
+		return
+	}
 	var b strings.Builder
 	say := func(line string) { b.WriteString(t.wrap(line, 2) + "\n") }
 	if p.Place.Project != "" {

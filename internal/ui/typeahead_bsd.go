@@ -8,6 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// getTermios is the request that reads the settings of a terminal.
+const getTermios = unix.TIOCGETA
+
 // dropTypeahead discards what was typed before.
 func dropTypeahead(terminal *os.File) error {
 	const input = 1 // FREAD

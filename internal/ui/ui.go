@@ -16,6 +16,7 @@
 //     NO_COLOR or TERM=dumb.
 //   - On a terminal, the last line is redrawn, and no other. Elsewhere, progress is one plain line
 //     for each step that starts or ends.
+//   - A Heartbeat says what a command waits for, if it has printed nothing for a while.
 //   - On a terminal, lines of plans and messages break between words, but never inside a command.
 //   - Durations look like 850ms, 3.2s or 2m05s. Times are RFC 3339 and only in JSON.
 //   - With --output json, standard output has only JSON documents, one a line, each with a "type".
@@ -30,10 +31,12 @@
 package ui
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/term"
@@ -65,6 +68,11 @@ type Printer interface {
 	// Messages about the run, on standard error.
 	Notice(sentence string)
 	Warn(sentence string)
+	// Brief leaves out the plans and steps that follow, unless they fail or lose data. It is for a command that has many
+	// plans and names its stages itself. It does nothing with Verbose or JSON.
+	Brief()
+	// Detail is a notice that Brief leaves out.
+	Detail(sentence string)
 	// Recap repeats the stakes before a question, if other lines came after them.
 	Recap()
 	// Error explains a failure. resume is the command that continues, if there is one.
@@ -118,6 +126,8 @@ type Options struct {
 	Now         func() time.Time
 	// Redactor is optional.
 	Redactor *Redactor
+	// Heartbeat is optional.
+	Heartbeat *Heartbeat
 }
 
 // Detect sets the options that depend on the streams and the environment variables.
@@ -155,8 +165,13 @@ func New(o Options) Printer {
 	if o.Redactor == nil {
 		o.Redactor = Redact(nil)
 	}
-	s := &screen{out: o.Redactor.Writer(o.Out), err: o.Redactor.Writer(o.Err), painted: o.Colour && !o.JSON, environment: asArgument(o.Environment)}
+	s := &screen{out: standardOutput{o.Redactor.Writer(o.Out)}, err: o.Redactor.Writer(o.Err), painted: o.Colour && !o.JSON, environment: asArgument(o.Environment)}
 	t := &text{screen: s, o: o, paint: paint{on: o.Colour}, raw: o.Out}
+	s.now = o.Now
+	s.printedAt = o.Now()
+	if o.Heartbeat != nil {
+		o.Heartbeat.attach(t)
+	}
 	if o.Markdown {
 		return &markdown{t}
 	}
@@ -175,6 +190,13 @@ type screen struct {
 	err  io.Writer
 	live string // the current live line
 
+	stepsLine     string // the live line of running steps
+	heartbeatLine string // the live line if no step runs
+	now           func() time.Time
+	printedAt     time.Time
+	hasResult     bool        // something was printed on standard output
+	brief         atomic.Bool // see Printer.Brief
+
 	painted     bool   // allow colours in texts
 	environment string // replaces ENV in texts
 
@@ -182,27 +204,48 @@ type screen struct {
 	buried  bool   // something was printed after it
 }
 
+// standardOutput marks the stream of results.
+type standardOutput struct{ io.Writer }
+
 const wipe = "\r\x1b[2K"
 
 func (s *screen) print(to io.Writer, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.live != "" {
-		_, _ = io.WriteString(s.err, wipe)
-	}
+	_, isResult := to.(standardOutput)
+	s.beginOutput(isResult)
 	s.buried = true
 	// The streams remember errors themselves.
 	_, _ = io.WriteString(to, escapeControls(fillEnvironment(text, s.environment), s.painted))
+	s.live = s.stepsLine
 	if s.live != "" {
 		_, _ = io.WriteString(s.err, s.live)
 	}
 }
 
-// draw replaces the live line. An empty one removes it.
+// beginOutput removes the live line, and ends the silence. The caller holds s.mu.
+func (s *screen) beginOutput(isResult bool) {
+	if s.live != "" {
+		_, _ = io.WriteString(s.err, wipe)
+	}
+	s.live = ""
+	s.heartbeatLine = ""
+	s.printedAt = s.now()
+	s.hasResult = s.hasResult || isResult
+}
+
+// draw replaces the live line of running steps. An empty one removes it.
 func (s *screen) draw(line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if line = escapeControls(line, s.painted); line == s.live {
+	s.stepsLine = escapeControls(line, s.painted)
+	s.refresh()
+}
+
+// refresh draws the live line if it has changed. The caller holds s.mu.
+func (s *screen) refresh() {
+	line := cmp.Or(s.stepsLine, s.heartbeatLine)
+	if line == s.live {
 		return
 	}
 	_, _ = io.WriteString(s.err, wipe+line)

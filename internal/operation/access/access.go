@@ -14,6 +14,7 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/door/relay"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 )
@@ -89,6 +90,7 @@ func Supervise(ctx context.Context, s *session.Session, program string, log *os.
 
 // enter runs a child until it ends, or until life does.
 func enter(ctx, life context.Context, s *session.Session, child door.Child) (int, error) {
+	defer activity.Begin(ctx, "opening the door to "+s.Estate.Name)()
 	t, err := locate(ctx, s)
 	if err != nil {
 		return 0, err
@@ -142,6 +144,7 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		}
 		s.Notice("this shell has credentials for " + programs + ": they reach " + s.Estate.Name + " for a day; exit closes the door")
 	}
+	defer activity.Pause(ctx)() // the child owns the terminal
 	if t.door == nil {
 		return child.Run(life)
 	}

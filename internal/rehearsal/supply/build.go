@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/outcome/activity"
 	"bastide/internal/sim/program"
 )
 
@@ -27,6 +28,7 @@ func (k *Kubernetes) buildWith(ctx context.Context, script, dir string) error {
 	k.Notice("Kubernetes is not on this machine and was not downloaded, so it is compiled once, into " + dir)
 	cmd := exec.CommandContext(ctx, script, slices.Concat(program.Kubernetes, []string{dir})...)
 	cmd.Stderr = os.Stderr
+	defer activity.Pause(ctx)()
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("%s: %w", script, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -77,6 +78,7 @@ type Wait struct {
 // wait: right after a change the old state, or nothing at all, may still be
 // shown. A look that fails temporarily is repeated; the limit ends everything.
 func Until[T any](ctx context.Context, c *Caller, w Wait, look func(context.Context) (T, error), judge func(T) Verdict) (T, error) {
+	defer activity.Begin(ctx, "waiting for "+w.What+" to "+w.To)()
 	begun := time.Now()
 	seen, leaving := "it never appeared", !w.Fresh
 	for {
