@@ -13,7 +13,7 @@ import (
 // template estimates the Kubernetes node of a pool. The autoscaler needs it until it has seen a real one. The
 // estimate is low, because a node that is too small for its pod would be bought again and again.
 func template(n estate.Node) *core.Node {
-	t := estate.TypeOf(n.Type)
+	t := n.InstanceType()
 	disk := n.Disk.Size - 4*estate.GiB // Talos's own partitions
 	if n.Ephemeral != nil {
 		disk = n.Ephemeral.Size

@@ -20,9 +20,18 @@ type InstanceType struct {
 // ARM is the architecture of Instances that need an image of their own, as Scaleway and Talos call it.
 const ARM = "arm64"
 
+// InstanceType is what is known of the node's type. It is zero for Elastic Metal, and for a type that the built-in
+// table lacks unless the node is of a file with a roster.
+func (n Node) InstanceType() InstanceType {
+	if t, known := LookupInstanceType(n.Type); known {
+		return t
+	}
+	return n.unlisted
+}
+
 // Arch is empty for nodes with the usual processors, or ARM.
 func (n Node) Arch() string {
-	if TypeOf(n.Type).Arch == ARM {
+	if n.InstanceType().Arch == ARM {
 		return ARM
 	}
 	return ""
@@ -32,9 +41,11 @@ func (n Node) Arch() string {
 // not boot the node's disk.
 func (e *Estate) onItsProcessor(n Node) Node {
 	has := e.Types[n.Name]
-	if n.Metal == nil && has != "" && TypeOf(n.Type).Arch != "" && (Node{Type: has}).Arch() != n.Arch() {
+	wanted := e.TypeOf(n.Type).Arch
+	if n.Metal == nil && has != "" && wanted != "" && (e.TypeOf(has).Arch == ARM) != (wanted == ARM) {
 		n.Type, n.NextType = has, n.Type
 	}
+	n.unlisted = e.Unlisted[n.Type]
 	return n
 }
 

@@ -38,6 +38,8 @@ type Node struct {
 	Canary         bool // its pool is upgraded first
 	Frozen         bool // bastide leaves it alone
 	Extra          bool // it is above the count of its pool, so the autoscaler owns it
+
+	unlisted InstanceType // what Scaleway says of Type, if the built-in table lacks it
 }
 
 // Nodes returns all nodes in a fixed order: the control plane, then the pools as written,

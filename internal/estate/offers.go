@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // The built-in tables age, and an estate outlives them. So a name that they lack, or that has ended, gets a
@@ -65,19 +64,12 @@ func (e *Estate) UnknownTypes() []string {
 	})
 }
 
-// learnt is what Scaleway has said of Instance types, by name. Like the table, it is true of every estate.
-var learnt sync.Map
-
-// Learn adds a type from Scaleway's catalogue.
-func Learn(t InstanceType) { learnt.Store(t.Name, t) }
-
-// TypeOf is what is known of a type: from the table, or else from Scaleway.
-func TypeOf(name string) InstanceType {
-	t, known := LookupInstanceType(name)
-	if said, has := learnt.Load(name); has && !known {
-		t, _ = said.(InstanceType)
+// TypeOf is what is known of a type: from the built-in table, or else from the roster. It is zero if neither has it.
+func (e *Estate) TypeOf(name string) InstanceType {
+	if t, known := LookupInstanceType(name); known {
+		return t
 	}
-	return t
+	return e.Unlisted[name]
 }
 
 // Unfit says why no node of a role can run on a type, and what to do. why is empty if one can.

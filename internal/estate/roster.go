@@ -17,6 +17,9 @@ type Roster struct {
 	Door      netip.Addr        // the address that the gateway has or gets in the private network; see DoorAddress
 	Registry  string            // the host from which nodes pull installers; empty for the public Image Factory
 	Expires   time.Time         // the new deadline of a throw-away estate; zero for all others
+
+	// Unlisted is what Scaleway says of Instance types that the built-in table lacks, by their names.
+	Unlisted map[string]InstanceType
 }
 
 // With returns a copy of the file that has a roster. The parsed file never changes.

@@ -110,7 +110,7 @@ func typesIn(ctx context.Context, in Input, zone string, servers []blueprint.Ser
 			out = append(out, refuse(what, unfit+"; "+why, do)...)
 		case t.Arch != "x86_64" && t.Arch != estate.ARM:
 			out = append(out, refuse(what, fmt.Sprintf("%s has the processor %s, for which Talos has no image", t.Name, t.Arch), "choose another type in the file")...)
-		case (t.Arch == estate.ARM) != (estate.TypeOf(t.Name).Arch == estate.ARM):
+		case (t.Arch == estate.ARM) != (in.Estate.TypeOf(t.Name).Arch == estate.ARM):
 			out = append(out, refuse(what, "the plan has an image for another processor, because the catalogue did not answer earlier", "run the command again")...)
 		case in.Estate.Talos.Snapshot != "" && len(in.Estate.Arches()) > 1 && slices.Contains(in.Estate.UnknownTypes(), t.Name):
 			out = append(out, refuse(what, "talos.snapshot is a disk for one processor, and the estate has Instances with x86_64 and with arm64",

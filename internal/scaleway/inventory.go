@@ -85,6 +85,8 @@ type Inventory struct {
 	Expires time.Time
 	// Importing says that an import has begun and not ended.
 	Importing bool
+	// Unlisted are the Instance types that the built-in table lacks. It is empty until LearnTypes.
+	Unlisted map[string]estate.InstanceType
 
 	estate         string
 	file           *estate.Estate

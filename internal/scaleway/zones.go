@@ -210,7 +210,7 @@ func (inv *Inventory) Types(replaced []string) map[string]string {
 				disks[node] = arch
 			}
 		case blueprint.Server:
-			has := estate.Node{Type: s.Type}.Arch()
+			has := inv.archOf(s.Type)
 			if arch, known := disks[node]; node == "" || it.Second || api.Leaving(it.Status) || slices.Contains(replaced, node) || known && arch != has {
 				continue
 			}

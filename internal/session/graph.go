@@ -28,7 +28,8 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	if err := s.checkRange(inv); err != nil {
 		return nil, err
 	}
-	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires})
+	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
+		PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires})
 	e = e.Reading(s.Values.Value)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}
 	if f, err := factory.New(v.Images.Factory); err == nil { // commands that ask the Factory report a wrong address

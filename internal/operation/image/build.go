@@ -148,11 +148,11 @@ func isImage(k blueprint.Kind) bool {
 // checkSource checks the source before anything is written: the Image Factory, or the file that from
 // names. If the image exists, that file must have the same content.
 func checkSource(ctx context.Context, s *session.Session, b *Build, from string) error {
-	if from != "" && len(s.Estate.Arches()) > 1 {
+	if from != "" && len(b.survey.Estate.Arches()) > 1 {
 		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name, "the estate has Instances with x86_64 and with arm64, and a disk is for one of them",
 			"build the images without --from")
 	}
-	if from != "" && len(s.Estate.Disks()) > 1 {
+	if from != "" && len(b.survey.Estate.Disks()) > 1 {
 		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name, "a pool has its own extensions, so the estate needs several images",
 			"build the images without --from")
 	}

@@ -77,8 +77,7 @@ func (c Autoscaler) Check() error {
 // Groups reads the pools that can grow, with their nodes.
 func (c Autoscaler) Groups(ctx context.Context) (groups []autoscaler.Group, err error) {
 	err = c.Open(ctx, session.Config{Quiet: true}, func(ctx context.Context, s operation.Env) error {
-		ids, err := ProviderIDs(ctx, s.Session)
-		groups = autoscaler.GroupsOf(s.Estate, ids)
+		groups, err = readGroups(ctx, s.Session)
 		return err
 	})
 	return groups, c.report(ctx, err)

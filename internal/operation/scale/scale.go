@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	"bastide/internal/autoscaler"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
@@ -64,15 +65,17 @@ func (r Request) extras() func(*scaleway.Inventory, estate.Node) bool {
 	}
 }
 
-// ProviderIDs are those of the servers that the autoscaler may delete, by the name of the node.
-func ProviderIDs(ctx context.Context, s *session.Session) (map[string]string, error) {
+// readGroups reads the pools that can grow, with the servers that the autoscaler owns.
+func readGroups(ctx context.Context, s *session.Session) ([]autoscaler.Group, error) {
 	v, err := s.Resources(ctx, session.Request{})
 	if err != nil {
 		return nil, err
 	}
 	ids := config.InstancesOf(v.Estate, v.Live)
 	maps.DeleteFunc(ids, func(node, _ string) bool { return !v.Inventory.Autoscaled(node) })
-	return ids, nil
+	// New nodes get the zones and types of the file, whatever the nodes have that exist.
+	file := s.Estate.With(estate.Roster{Unlisted: v.Estate.Unlisted})
+	return autoscaler.GroupsOf(file, ids), nil
 }
 
 // planScale plans what the autoscaler asked for. It also deletes what is left of its nodes without a server.

@@ -80,7 +80,7 @@ func TestATenantGetsAQuotaThatFitsItsNode(t *testing.T) {
 				}
 			}
 			q := *e.Tenants.Quota
-			node := estate.TypeOf(worker)
+			node, _ := estate.LookupInstanceType(worker)
 			if node.Cores > 0 && (2*q.CPU > estate.CPU(node.Cores)*estate.Core || 2*q.Memory > node.Memory) {
 				t.Errorf("%s: %+v is more than half of the node", worker, q)
 			}
