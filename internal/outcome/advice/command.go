@@ -17,6 +17,8 @@ const (
 	Env = "\x00ENV"
 	// Then separates two commands that run one after the other.
 	Then = "\x00;"
+	// OnSuccess separates two commands, of which the second runs only if the first has succeeded.
+	OnSuccess = "\x00&&"
 	// Pipe gives the output of one command to the next.
 	Pipe = "\x00|"
 )
@@ -70,6 +72,8 @@ func (c Command) String() string {
 			words[i] = " ENV"
 		case Then:
 			words[i] = ";"
+		case OnSuccess:
+			words[i] = " &&"
 		case Pipe:
 			words[i] = " |"
 		default:
