@@ -1,6 +1,6 @@
 package plan
 
-// Problem is a precondition of a plan that is not met, or may not be.
+// Problem is a precondition that is not met, as a plan prints it. Code decides by preflight.Precondition instead.
 type Problem struct {
 	Check  string `json:"check"`  // such as quota or ssh-key
 	Blocks bool   `json:"blocks"` // it is certain, and up refuses; the others are warnings
@@ -8,5 +8,4 @@ type Problem struct {
 	What   string `json:"what"`
 	Why    string `json:"why,omitempty"`
 	Do     string `json:"do,omitempty"`
-	Err    error  `json:"-"` // the error that it was made of, if any
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
 )
 
@@ -51,7 +52,7 @@ func (a Account) Fits(nodes []estate.Node) List {
 	for _, n := range nodes {
 		all.add(instances(n.Type, "the file has", otherNodes), n.Zone)
 	}
-	return a.compare(all)
+	return a.compare(all).causedBy(problem.QuotaTooSmall)
 }
 
 func (a Account) compare(all demands) (out List) {

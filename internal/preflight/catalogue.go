@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -105,7 +106,8 @@ func typesIn(ctx context.Context, in Input, zone string, servers []blueprint.Ser
 		what := "cannot create " + strings.Join(nodes[t.Name], ", ")
 		switch unfit, why, do := t.Unfit(role); {
 		case t.EndOfService:
-			out = append(out, refuse(what, t.Name+" has reached its end of service", "choose a current type in the file; see: scw instance server-type list")...)
+			out = append(out, refuse(what, t.Name+" has reached its end of service",
+				advice.Sayf("choose a current type in the file; see: %s", advice.Command{"scw", "instance", "server-type", "list"}))...)
 		case unfit != "":
 			out = append(out, refuse(what, unfit+"; "+why, do)...)
 		case t.Arch != "x86_64" && t.Arch != estate.ARM:

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -60,26 +60,32 @@ func checkNewSecrets(_ context.Context, in Input) List {
 		return nil
 	}
 	return warn("the API key of addons.secretsKey may not read "+strings.Join(names, ", "), "its policy names each secret that it reads",
-		"run `bastide iam ENV secrets | sh`, unless you have since the file changed")
+		advice.Sayf("run `%s`, unless you have since the file changed", storeKey("secrets")))
 }
 
-// unreadKey is for a key that may only see whether secrets exist, as that of a CI system.
+// storeKey creates an API key for a program in the cluster, and stores it in Secret Manager.
+func storeKey(program string) advice.Command {
+	return advice.Bastide("iam", advice.Env, program, advice.Pipe, "sh")
+}
+
+// unreadKey checks that a stored key exists, if the user's own key may list secrets but not read them, as in CI.
 func unreadKey(ctx context.Context, in Input, program, secret string) List {
 	if err := in.Cloud.HasKey(ctx, program, secret); err != nil {
 		return From(err)
 	}
 	return refuse("the key of the add-on "+program+" cannot be read", "your API key may not read the secret "+secret+" in Secret Manager",
-		"use the key from `bastide iam ENV bastide`, or give yours SecretManagerSecretAccess").local()
+		advice.Sayf("use the key from `%s`, or give yours SecretManagerSecretAccess", newOwnKey)).local()
 }
 
-// tryKey makes the reading with which a program begins.
+// tryKey tests the stored key of a program with one read call to the product that the program uses.
 func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.Key) List {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	what := "the API key of the add-on " + program + " does not work"
-	do := "store a new one with `bastide iam ENV " + shell.Word(program) + " | sh`"
+	do := advice.Sayf("store a new one with `%s`", storeKey(program))
 	lacks := func(right string) List {
-		return refuse(what, "the key in the secret "+secret+" may not "+right+" in the project", do+"; a new key may need two minutes until it works")
+		return refuse(what, "the key in the secret "+secret+" may not "+right+" in the project",
+			do.And(advice.Say("a new key may need two minutes until it works")))
 	}
 	product := scaleway.Instances
 	switch {
@@ -106,7 +112,7 @@ func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.
 	case denied && !in.First && (product != scaleway.ElasticMetal || cloud == nil || cloud.Try(ctx, scaleway.Instances) != nil):
 		return warn("the API key of the add-on "+program+" may not work",
 			"the key in the secret "+secret+" may not read "+string(product)+" from this machine; that is right if its policy admits only the cluster's address",
-			"otherwise "+do)
+			advice.Sayf("otherwise %s", do))
 	case denied:
 		return lacks("read " + string(product))
 	case err != nil: // its text would show the access key

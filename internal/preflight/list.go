@@ -5,18 +5,34 @@ import (
 	"slices"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway/api"
 )
 
+// Precondition is something that a plan needs, and that is not given or may not be.
+type Precondition struct {
+	problem.Problem
+	Blocks bool  // it is certain, so up refuses; the others are warnings
+	Local  bool  // it depends on this machine, API key or moment, so up may work elsewhere
+	Err    error // the error that it was made of, if any
+}
+
 // List is what the checks found.
-type List []plan.Problem
+type List []Precondition
 
 // refuse is a problem that is certain.
-func refuse(what, why, do string) List { return List{{Blocks: true, What: what, Why: why, Do: do}} }
+func refuse[T string | advice.Advice](what, why string, do T) List {
+	found := warn(what, why, do)
+	found[0].Blocks = true
+	return found
+}
 
-// warn is a guess.
-func warn(what, why, do string) List { return List{{What: what, Why: why, Do: do}} }
+// warn is a problem that bastide only suspects.
+func warn[T string | advice.Advice](what, why string, do T) List {
+	return List{{Problem: problem.Problem{What: what, Why: why, Advice: advice.Of(do)}}}
+}
 
 // From makes a problem of an error. What could not be read blocks a run too, but says nothing about the plan.
 func From(err error) List {
@@ -28,7 +44,29 @@ func From(err error) List {
 		told = outcome.CannotTell("a check did not finish", "", api.ReadAgain).Because(err)
 		err = told
 	}
-	return List{{Blocks: true, Local: told.Code != outcome.Refused, What: told.What, Why: told.Why, Do: told.Do.Text, Err: err}}
+	return List{{
+		Problem: problem.Problem{What: told.What, Why: told.Why, Advice: told.Do},
+		Blocks:  true,
+		Local:   told.Code != outcome.Refused,
+		Err:     err,
+	}}
+}
+
+// causedBy gives all problems the cause of their check.
+func (l List) causedBy(cause problem.Cause) List {
+	for i := range l {
+		l[i].Cause = cause
+	}
+	return l
+}
+
+// Printed is the list as a plan prints it.
+func (l List) Printed() (out []plan.Problem) {
+	for _, p := range l {
+		out = append(out, plan.Problem{
+			Check: p.Cause.String(), Blocks: p.Blocks, Local: p.Local, What: p.What, Why: p.Why, Do: p.Advice.Text})
+	}
+	return out
 }
 
 // local marks problems of this machine or API key.
@@ -57,7 +95,7 @@ func (l List) Err() error {
 			case p.Err != nil:
 				errs = append(errs, p.Err)
 			default:
-				errs = append(errs, outcome.Refuse(p.What, p.Why, p.Do))
+				errs = append(errs, outcome.Refuse(p.What, p.Why, p.Advice))
 			}
 		}
 	}
@@ -67,7 +105,7 @@ func (l List) Err() error {
 // PlanErr is Err if up would refuse anywhere. A plan may be made with a key that only reads, on a machine
 // without an SSH key.
 func (l List) PlanErr() error {
-	if slices.ContainsFunc(l, func(p plan.Problem) bool { return p.Blocks && !p.Local }) {
+	if slices.ContainsFunc(l, func(p Precondition) bool { return p.Blocks && !p.Local }) {
 		return l.Err()
 	}
 	return nil
@@ -84,8 +122,8 @@ func (l List) Warnings(blocking bool) (out []string) {
 		if p.Why != "" {
 			text += "\n  why:   " + p.Why
 		}
-		if p.Do != "" {
-			text += "\n  do:    " + p.Do
+		if !p.Advice.IsZero() {
+			text += "\n  do:    " + p.Advice.Text
 		}
 		if blocking || !p.Blocks {
 			out = append(out, text)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"bastide/internal/door"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -66,5 +68,6 @@ func Clock(ahead time.Duration) List {
 	text := strings.TrimSuffix(off.Round(time.Minute).String(), "0s")
 	return refuse(fmt.Sprintf("this machine's clock is %s %s Scaleway's", text, side),
 		"certificates then look expired or not yet valid, so nodes that work may look broken",
-		"correct the clock, for example with `timedatectl set-ntp true`").blocksIf(off >= clockBreaks).local()
+		advice.Sayf("correct the clock, for example with `%s`", advice.Command{"timedatectl", "set-ntp", "true"}),
+	).blocksIf(off >= clockBreaks).local().causedBy(problem.ClockWrong)
 }

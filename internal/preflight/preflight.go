@@ -2,6 +2,9 @@
 // It only reads.
 //
 // What is certain blocks a run, and a guess warns. A precondition of a purchase blocks only a plan that buys.
+//
+// To add a check, define its cause in outcome/problem/causes_preflight.go. Write a function that returns its findings
+// with refuse or warn, add a row to checks, and describe it in docs/preconditions.md.
 package preflight
 
 import (
@@ -11,6 +14,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -39,57 +43,55 @@ type Input struct {
 }
 
 type check struct {
-	name string // in JSON
-	run  func(context.Context, Input) List
+	cause problem.Cause // of all that it finds
+	run   func(context.Context, Input) List
 }
 
-// checks are in the order of the list.
+// checks are in the order in which their problems are listed.
 var checks = []check{
-	{"catalogue", checkCatalogue},
-	{"stock", checkStock},
-	{"quota", checkQuotas},
-	{"stored-key", checkStoredKeys},
-	{"stored-key", checkNewSecrets},
-	{"snapshot", checkSnapshot},
-	{"image", checkImage},
-	{"rights", checkRights},
-	{"secrets", checkSecrets},
-	{"ssh-key", checkSSHKey},
-	{"clock", checkClock},
+	{problem.NotOffered, checkCatalogue},
+	{problem.OutOfStock, checkStock},
+	{problem.QuotaTooSmall, checkQuotas},
+	{problem.StoredKeyUnusable, checkStoredKeys},
+	{problem.StoredKeyUnusable, checkNewSecrets},
+	{problem.DiskSnapshotMissing, checkSnapshot},
+	{problem.ImageUnavailable, checkImage},
+	{problem.RightsMissing, checkRights},
+	{problem.SecretsMissing, checkSecrets},
+	{problem.NoFittingSSHKey, checkSSHKey},
+	{problem.ClockWrong, checkClock},
 }
 
 // Run makes all checks side by side.
 func Run(ctx context.Context, in Input) List { return run(ctx, in, checks) }
 
 // Image makes only the check of the image.
-func Image(ctx context.Context, in Input) List { return run(ctx, in, []check{{"image", checkImage}}) }
+func Image(ctx context.Context, in Input) List {
+	return run(ctx, in, []check{{problem.ImageUnavailable, checkImage}})
+}
 
 func run(ctx context.Context, in Input, checks []check) List {
-	all := each(checks, func(c check) List {
-		found := c.run(ctx, in)
-		for i := range found {
-			found[i].Check = c.name
-		}
-		return found
-	})
-	if err := ctx.Err(); err != nil { // what was not asked is no problem
-		return List{{Check: "time", Blocks: true, What: "the checks did not finish", Why: err.Error(), Do: api.ReadAgain, Err: err}}
+	all := each(checks, func(c check) List { return c.run(ctx, in).causedBy(c.cause) })
+	if err := ctx.Err(); err != nil { // the checks have then failed only because they were stopped
+		unfinished := refuse("the checks did not finish", err.Error(), api.ReadAgain)
+		unfinished[0].Err = err
+		return unfinished.causedBy(problem.ChecksUnfinished)
 	}
 	return all
 }
 
-// each looks at some things side by side, and keeps their order.
-func each[T any](things []T, look func(T) List) List {
-	found := make([]List, len(things))
+// each checks all items at the same time, and returns their problems in the order of the items.
+func each[T any](items []T, look func(T) List) List {
+	found := make([]List, len(items))
 	var wg sync.WaitGroup
-	for i, thing := range things {
-		wg.Go(func() { found[i] = look(thing) })
+	for i, item := range items {
+		wg.Go(func() { found[i] = look(item) })
 	}
 	wg.Wait()
 	return slices.Concat(found...)
 }
 
-// patience limits a reading that a run can do without.
+// patience is how long a check waits for an answer without which the run can still go on.
 const patience = 30 * time.Second
 
 // buys says whether the plan creates something that costs money.

@@ -9,6 +9,8 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/iam"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -41,8 +43,12 @@ func checkRights(ctx context.Context, in Input) (out List) {
 	return out.local()
 }
 
-func giveSet(p scaleway.Product) string {
-	return "give it " + p.FullAccess() + ", or use the key from `bastide iam ENV bastide`"
+// newOwnKey prints the commands that create an API key with all the rights that bastide needs.
+var newOwnKey = advice.Bastide("iam", advice.Env, "bastide")
+
+// giveSet advises the permission set of a product.
+func giveSet(p scaleway.Product) advice.Advice {
+	return advice.Sayf("give it %s, or use the key from `%s`", p.FullAccess(), newOwnKey)
 }
 
 // changes are the products that the plan changes, each with its first step.
@@ -78,6 +84,6 @@ func Unreadable(ctx context.Context, e *estate.Estate, c *scaleway.Cloud) List {
 			return nil
 		}
 		return refuse("your API key may not read "+string(p), "the file needs it in the project "+e.Scaleway.Project,
-			giveSet(p)+"; for plan, "+string(p)+"ReadOnly is enough")
-	})
+			giveSet(p).And(advice.Sayf("for plan, %sReadOnly is enough", p)))
+	}).causedBy(problem.RightsMissing)
 }

@@ -85,7 +85,7 @@ func TestMetalBandwidth(t *testing.T) {
 	w := newWorld(t, e)
 	w.seed(api.Seed{Quotas: map[string]int{pool.Type: 1}})
 	const offered = "1Gbps that are included, or write one of these: 2Gbps, 3Gbps, 4Gbps, 5Gbps, 10Gbps"
-	if found := preflight.Run(t.Context(), w.input()); len(found) == 0 || !found[0].Blocks || !strings.Contains(found[0].Do, offered) {
+	if found := preflight.Run(t.Context(), w.input()); len(found) == 0 || !found[0].Blocks || !strings.Contains(found[0].Advice.Text, offered) {
 		t.Errorf("%+v", found)
 	}
 	converges := func(field string, want ...string) *baremetal.Server {

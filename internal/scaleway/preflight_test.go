@@ -37,9 +37,9 @@ func (w *world) input() preflight.Input {
 func (w *world) wantProblems(in preflight.Input, want ...string) {
 	w.Helper()
 	found := preflight.Run(w.Context(), in)
-	if !slices.EqualFunc(found, want, func(p plan.Problem, want string) bool {
+	if !slices.EqualFunc(found, want, func(p preflight.Precondition, want string) bool {
 		how, text, _ := strings.Cut(want, ": ")
-		return p.Blocks == (how == "blocks") && strings.Contains(p.What+": "+p.Why, text) && p.Why != "" && p.Do != ""
+		return p.Blocks == (how == "blocks") && strings.Contains(p.What+": "+p.Why, text) && p.Why != "" && !p.Advice.IsZero()
 	}) {
 		w.Errorf("got:\n%s\nwant %q", strings.Join(found.Warnings(true), "\n"), want)
 	}

@@ -6,9 +6,11 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
+	"bastide/internal/preflight"
 	"bastide/internal/secretref"
 	"bastide/internal/session/values"
 )
@@ -69,15 +71,20 @@ func (v *Survey) MissingSecrets() error {
 }
 
 // SecretProblems are the secrets without a value that a plan would send; with missing, also all that were not set.
-func (v *Survey) SecretProblems(p plan.Plan, missing bool) []plan.Problem {
-	var out []plan.Problem
+func (v *Survey) SecretProblems(p plan.Plan, missing bool) preflight.List {
+	var out preflight.List
 	for _, u := range v.unread {
 		uses := v.uses.Of(u.Name)
 		if v.Reader != nil && !u.Missing {
 			continue // the steps say that they were not compared
 		}
 		if missing && u.Missing || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return v.sends(a, uses) }) {
-			out = append(out, plan.Problem{Check: "secret-value", Blocks: true, Local: !u.Missing, What: u.What, Why: u.Why, Do: u.Do.Text, Err: u.Error})
+			out = append(out, preflight.Precondition{
+				Problem: problem.Problem{Cause: problem.SecretWithoutValue, Subject: u.Name, What: u.What, Why: u.Why, Advice: u.Do},
+				Blocks:  true,
+				Local:   !u.Missing,
+				Err:     u.Error,
+			})
 		}
 	}
 	return out

@@ -210,7 +210,7 @@ func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) 
 	}
 	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
 	found := e.Obstacles(ctx, v.Survey, v.Planned)
-	v.Planned.Problems = found
+	v.Planned.Problems = found.Printed()
 	err = found.PlanErr()
 	e.Show(v)
 	e.Warn(found.Warnings(err == nil))

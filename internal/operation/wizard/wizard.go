@@ -165,7 +165,7 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 		return nil, outcome.Refuse("cannot plan such an estate", "", "run the command again with other answers").Because(err)
 	}
 	for _, p := range w.allowance(ctx).Fits(e.Nodes()) {
-		w.Notice("warning: " + p.What + ": " + p.Why + "; " + p.Do)
+		w.Notice("warning: " + p.String())
 	}
 	bill := price.Make(g, nil, w.prices(ctx))
 	if err := ctx.Err(); err != nil {
