@@ -15,6 +15,7 @@ import (
 	"bastide/internal/image/images"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/preflight"
@@ -126,7 +127,7 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 	all, err := v.Cloud.StillServed(ctx, v.Inventory, min(s.Config().Patience, servedWithin))
 	if err != nil {
 		return []talos.Check{{Node: v.Estate.Name + "-api", Name: "load balancer", Want: want, Have: "not known: " + err.Error(),
-			Fix: "run the command again"}}
+			About: talos.Balancer, Fix: advice.Say("run the command again")}}
 	}
 	nodes := map[netip.Addr]string{}
 	for node, address := range config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes {
@@ -142,8 +143,9 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 			continue
 		}
 		checks = append(checks, talos.Check{Node: node, Name: fmt.Sprintf("load balancer to port %d", one.Port), OK: one.Passed,
-			Want: want, Have: one.State,
-			Fix: "check the node's etcd and API server; if they are healthy, its firewall blocks the load balancer " + one.Balancer})
+			Want: want, Have: one.State, About: talos.BalancerPort, Port: int(one.Port),
+			Fix: advice.Say("check the node's etcd and API server; if they are healthy, " +
+				"its firewall blocks the load balancer " + one.Balancer)})
 	}
 	return checks
 }

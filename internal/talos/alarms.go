@@ -13,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/quorum"
 )
 
@@ -57,14 +58,14 @@ func (s *session) alarms(ctx context.Context) ([]alarm, error) {
 // placeAlarms gives each alarm to the node of its member, even if that does not answer. An alarm
 // outlives its member: then it goes to every node that tells of it.
 func (h *EtcdHealth) placeAlarms() {
-	for teller, n := range h.Nodes {
+	for reporter, n := range h.Nodes {
 		for _, a := range n.told {
 			at := slices.IndexFunc(h.Nodes, func(owner EtcdNode) bool {
 				m, _ := h.Members.On(owner.Node)
 				return a.member != 0 && a.member == cmp.Or(owner.MemberID, m.ID)
 			})
 			if at < 0 {
-				at = teller
+				at = reporter
 			}
 			if !slices.Contains(h.Nodes[at].Alarms, a.name) {
 				h.Nodes[at].Alarms = append(h.Nodes[at].Alarms, a.name)
@@ -91,19 +92,19 @@ func (h EtcdHealth) alarms() []string {
 }
 
 // AlarmAdvice says why etcd takes no writes, and what helps. Both are empty without an alarm.
-func (c *Cluster) AlarmAdvice(h EtcdHealth) (why, do string) {
+func (c *Cluster) AlarmAdvice(h EtcdHealth) (why string, do advice.Advice) {
 	if len(h.alarms()) == 0 {
-		return "", ""
+		return "", advice.Advice{}
 	}
 	d := c.diagnose(h)
-	return d.What, d.Advice()
+	return d.What, advice.Of(d.Advice())
 }
 
 // spaceAdvice is what the diagnosis says of the alarm NOSPACE.
-func (c *Cluster) spaceAdvice(h EtcdHealth) (why, do string) {
+func (c *Cluster) spaceAdvice(h EtcdHealth) (why string, do advice.Advice) {
 	full := h.full()
 	if len(full) == 0 {
-		return "etcd takes no writes until its alarm NOSPACE is cleared", "run `bastide up " + c.env() + "`, which clears it"
+		return "etcd takes no writes until its alarm NOSPACE is cleared", advice.Run(advice.Up(), "clears it")
 	}
 	n := largest(full)
 	return fmt.Sprintf("etcd is full and takes no writes (alarm NOSPACE): %s has %s", n.Node, n.Space()), c.moreSpace(h, full, quorum.Space.Room)
@@ -115,7 +116,7 @@ func (c *Cluster) refuseAlarm(what string, h EtcdHealth) error {
 	if why == "" {
 		return nil
 	}
-	return outcome.Refuse(what, why, do+"; nothing was changed")
+	return outcome.Refuse(what, why, advice.Sayf("%s; nothing was changed", do))
 }
 
 // env is the environment in a command to paste.
@@ -129,16 +130,19 @@ func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
 	if err != nil || len(h.alarms()) == 0 {
 		return false, err
 	}
-	if why, do := c.AlarmAdvice(h); h.Raised(quorum.Corrupt) || len(h.full()) > 0 {
+	if h.Raised(quorum.Corrupt) || len(h.full()) > 0 {
+		why, do := c.AlarmAdvice(h)
 		return false, outcome.Fail(what, why, do)
 	}
 	node := h.Nodes[slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return h.votes(n.Node) })].Node
 	gone, refused := c.disarm(ctx, node)
 	if slices.Contains(gone, quorum.Corrupt) {
 		return false, outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE", "a member may serve wrong data",
-			"read which one with "+c.talosctl(node, "logs etcd")+", then run `bastide node reset "+c.env()+"` for its node")
+			advice.Sayf("read which one with `%s`, then run `%s` for its node", c.talosctlOn(node, "logs", "etcd"),
+				advice.Bastide("node", "reset", advice.Env)))
 	}
-	switch h, err = c.readable(ctx, what); { // the answer may have been lost
+	h, err = c.readable(ctx, what) // etcd may have cleared the alarm although its answer was lost
+	switch {
 	case err != nil || len(h.alarms()) == 0:
 		return err == nil, err
 	case refused != nil:

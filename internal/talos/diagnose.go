@@ -28,10 +28,11 @@ func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
 		s.Nodes = append(s.Nodes, node)
 	}
 	if h.Divided != "" {
-		s.Divided = diagnosis.Remedy{Why: "there are " + h.Divided, Do: c.keepOne(h)}
+		s.Divided = diagnosis.Remedy{Why: "there are " + h.Divided, Do: c.keepOne(h).Text}
 	}
 	if h.Raised(quorum.NoSpace) {
-		s.Full.Why, s.Full.Do = c.spaceAdvice(h)
+		why, do := c.spaceAdvice(h)
+		s.Full = diagnosis.Remedy{Why: why, Do: do.Text}
 	}
 	return s
 }

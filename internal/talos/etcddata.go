@@ -10,6 +10,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"google.golang.org/grpc/codes"
+
+	"bastide/internal/outcome/advice"
 )
 
 // dataEntry is a file or folder in etcd's data directory.
@@ -94,5 +96,6 @@ func (s *session) bootTime(ctx context.Context) (time.Time, error) {
 
 // joinAnew deletes a node's data, so that it becomes a new member.
 func (c *Cluster) joinAnew(node string) string {
-	return "let it join again; no vote and no data is lost: " + c.resetCommand(node) + ", then run `bastide up` again"
+	return advice.Sayf("let it join again; no vote and no data is lost: `%s`, then run `%s` again",
+		c.resetCommand(node), advice.Up()).Text
 }

@@ -39,7 +39,7 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared"}
 	if !c.clearable(h) {
 		o.Broken = why
-		o.Remedy = advice.Say(do)
+		o.Remedy = do
 	}
 	needsAll := false
 	for _, n := range c.toEnlarge(h) {
@@ -71,7 +71,8 @@ func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 		}
 		if have, err := config.QuotaIn(s.texts.active); err == nil && have > wanted {
 			o.Broken = fmt.Sprintf("its database of etcd has %d MiB, so Kubernetes would take no writes with a quota of %s", n.DBSize>>20, estate.Size(wanted))
-			o.Remedy = advice.Say(fmt.Sprintf("keep the quota of %s until you have deleted objects and run `bastide etcd defrag %s`", estate.Size(have), c.env()))
+			o.Remedy = advice.Sayf("keep the quota of %s until you have deleted objects and run `%s`",
+				estate.Size(have), advice.Bastide("etcd", "defrag", advice.Env))
 			live.Steps[id] = o
 		}
 	}
@@ -136,14 +137,16 @@ func (c *Cluster) refusePause(h EtcdHealth, node, what string) error {
 	case h.Divided != "":
 		return c.refuseDivided(h)
 	case !h.Members.Has():
-		return outcome.Refuse(what+": etcd has no quorum", h.Describe(), "`bastide status "+c.env()+"` says what brings it back")
+		return outcome.Refuse(what+": etcd has no quorum", h.Describe(),
+			advice.Sayf("`%s` says what brings it back", advice.Bastide("status", advice.Env)))
 	}
-	do := c.removeStrangers(h)
+	do := advice.Of(c.removeStrangers(h))
 	if i := slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return n.Problem != "" }); i >= 0 {
-		do = fmt.Sprintf("bring %s back: `bastide up %s` starts a node that is off, and `bastide node replace %[2]s %[1]s` replaces a broken one", shell.Word(h.Nodes[i].Node), c.env())
+		do = advice.Sayf("bring %s back: `%s` starts a node that is off, and `%s` replaces a broken one",
+			shell.Word(h.Nodes[i].Node), advice.Up(), advice.Bastide("node", "replace", advice.Env, h.Nodes[i].Node))
 	}
 	return outcome.Refuse(what+": etcd would lose its quorum without "+node, h.canPause(node)+"\n"+h.Picture(),
-		cmp.Or(do, "wait until every member is a healthy voter")+"; then run the command again")
+		advice.Sayf("%s; then run the command again", do.Or(advice.Say("wait until every member is a healthy voter"))))
 }
 
 // applyAlarm restarts the full members with the file's quota, clears the alarm, and gives Kubernetes
@@ -193,7 +196,7 @@ func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHeal
 		return shutOut(h)
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the alarm of etcd is not cleared: its members were not back within %s", after), h.Describe(),
-			"`bastide status "+c.env()+"` says what helps")
+			advice.Sayf("`%s` says what helps", advice.Bastide("status", advice.Env)))
 	})
 	return h, err
 }
@@ -202,7 +205,8 @@ func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHeal
 func (c *Cluster) enlarge(ctx context.Context, name string) error {
 	what := name + " does not get the larger quota"
 	if c.limits.Try > 0 {
-		return outcome.Refuse(what, "that needs a reboot, and Talos cannot undo one", "run `bastide up "+c.env()+"` without --try")
+		return outcome.Refuse(what, "that needs a reboot, and Talos cannot undo one",
+			advice.Sayf("run `%s` without --try", advice.Up()))
 	}
 	before, err := c.whenSpared(ctx, name, what)
 	if err != nil {
@@ -256,7 +260,8 @@ func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, be
 		return nil
 	}, func(time.Duration) error {
 		return outcome.Fail(n.Name+" is not back in etcd after its reboot", last,
-			"no other node was rebooted; look at it with "+c.talosctl(n.Name, "logs etcd")+", then run `bastide up "+c.env()+"`")
+			advice.Sayf("no other node was rebooted; look at it with `%s`, then run `%s`",
+				c.talosctlOn(n.Name, "logs", "etcd"), advice.Up()))
 	})
 }
 

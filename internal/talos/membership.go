@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/quorum"
 )
@@ -130,9 +131,10 @@ func (c *Cluster) refuseDivided(h EtcdHealth) error {
 	return outcome.Refuse("there are "+h.Divided, "each has data of its own, and they cannot be merged", c.keepOne(h))
 }
 
-func (c *Cluster) keepOne(h EtcdHealth) string {
+func (c *Cluster) keepOne(h EtcdHealth) advice.Advice {
 	last := clusters(h.Nodes)[1][0].Node
-	return fmt.Sprintf("decide which cluster to keep: `talosctl -n %[1]s etcd status` shows the size of each; then reset each node of the other, which deletes its etcd data and lets it join: %[2]s", c.at().Nodes[last], c.resetCommand(last))
+	return advice.Sayf("decide which cluster to keep: `%s` shows the size of each; then reset each node of the other, "+
+		"which deletes its etcd data and lets it join: `%s`", c.talosctlOn(last, "etcd", "status"), c.resetCommand(last))
 }
 
 // strangers are the members without a node. Voters among them raise the quorum and never vote.

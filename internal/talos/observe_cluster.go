@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -18,7 +17,7 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true, Spec: blueprint.EtcdBootstrap{Done: true}}
 	if health.Divided != "" {
 		live.Steps[members] = plan.Observed{Step: members, Status: "divided", Broken: "there are " + health.Divided,
-			Remedy: advice.Say(c.keepOne(health)), Spec: blueprint.EtcdMembers{}}
+			Remedy: c.keepOne(health), Spec: blueprint.EtcdMembers{}}
 		return
 	}
 	if health.Leaderless() {

@@ -13,12 +13,19 @@ const (
 	kubernetesCheck = "Kubernetes version"
 )
 
+// topicOfCheck gives those checks their topic.
+var topicOfCheck = map[string]Topic{
+	talosCheck:      TalosVersion,
+	schematicCheck:  Schematic,
+	kubernetesCheck: KubernetesVersion,
+}
+
 // Reached names the versions that the nodes were seen with.
 func Reached(checks []Check) string {
-	seen := func(name string) string {
+	seen := func(topic Topic) string {
 		var versions []string
 		for _, c := range checks {
-			if c.Name == name && strings.HasPrefix(c.Have, "v") {
+			if c.About == topic && !c.Unread && c.Have != "" {
 				versions = append(versions, c.Have)
 			}
 		}
@@ -27,7 +34,7 @@ func Reached(checks []Check) string {
 		}
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(versions))), "/")
 	}
-	return "Talos " + seen(talosCheck) + " and Kubernetes " + seen(kubernetesCheck)
+	return "Talos " + seen(TalosVersion) + " and Kubernetes " + seen(KubernetesVersion)
 }
 
 // Behind says, for each node that a run has left as it was, how it differs from the file. The image of a node counts
@@ -36,9 +43,10 @@ func (c *Cluster) Behind(checks []Check, upgrade bool) (lines []string) {
 	for _, n := range c.nodes {
 		var keeps []string
 		for _, k := range checks {
-			switch image := k.Name == talosCheck || k.Name == schematicCheck; {
+			image := k.About == TalosVersion || k.About == Schematic
+			switch {
 			case k.Node != n.Name || k.OK || !k.Pending || image && !upgrade:
-			case k.Name == talosCheck || k.Name == kubernetesCheck:
+			case k.About == TalosVersion || k.About == KubernetesVersion:
 				keeps = append(keeps, k.Name+" ("+k.Have+")")
 			default:
 				keeps = append(keeps, k.Name)

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/quorum"
 )
@@ -114,15 +116,15 @@ func ample(s quorum.Space) bool { return !s.Tight() }
 
 // moreSpace is what gives these members enough space. To delete objects is no advice during the
 // alarm: Kubernetes writes a key before it compacts, so their pages stay in use.
-func (c *Cluster) moreSpace(h EtcdHealth, nodes []EtcdNode, enough func(quorum.Space) bool) string {
+func (c *Cluster) moreSpace(h EtcdHealth, nodes []EtcdNode, enough func(quorum.Space) bool) advice.Advice {
 	defragHelps := !slices.ContainsFunc(nodes, func(n EtcdNode) bool { return n.Space().Defragmented().Tight() })
 	switch {
 	case c.upHelps(nodes, enough):
-		return "run `bastide up " + c.env() + "`, which gives etcd the quota of the file"
+		return advice.Run(advice.Up(), "gives etcd the quota of the file")
 	case defragHelps && h.canPause(nodes[0].Node) == "":
-		return "run `bastide etcd defrag " + c.env() + "`, which gives the free pages back"
+		return advice.Run(advice.Bastide("etcd", "defrag", advice.Env), "gives the free pages back")
 	}
-	return c.largerQuota(nodes) + ", then run `bastide up " + c.env() + "`"
+	return advice.Sayf("%s, then run `%s`", c.largerQuota(nodes), advice.Up())
 }
 
 // largestQuota is the most that kubernetes.etcd.quota takes. etcd only warns of more.
@@ -165,9 +167,20 @@ func (c *Cluster) largerQuota(nodes []EtcdNode) string {
 	return text
 }
 
-// SpaceWarnings warns when a database of etcd has 80 % of the quota that its member runs with. It says
+// databaseSubject is the subject of each problem with the space of etcd.
+const databaseSubject = "etcd's database"
+
+// SpaceWarnings are the SpaceProblems as troubles.
+func (c *Cluster) SpaceWarnings(ctx context.Context, h EtcdHealth) (troubles []Trouble) {
+	for _, p := range c.SpaceProblems(ctx, h) {
+		troubles = append(troubles, Trouble{p.What, p.Why, p.Advice.Text})
+	}
+	return troubles
+}
+
+// SpaceProblems warns when a database of etcd has 80 % of the quota that its member runs with. It says
 // nothing during NOSPACE: see AlarmAdvice.
-func (c *Cluster) SpaceWarnings(ctx context.Context, h EtcdHealth) []Trouble {
+func (c *Cluster) SpaceProblems(ctx context.Context, h EtcdHealth) []problem.Problem {
 	if h.Raised(quorum.NoSpace) {
 		return nil
 	}
@@ -177,14 +190,22 @@ func (c *Cluster) SpaceWarnings(ctx context.Context, h EtcdHealth) []Trouble {
 		return nil
 	}
 	n := largest(tight)
-	return []Trouble{{"etcd's database on " + n.Node, fmt.Sprintf("it has %s; at the quota, Kubernetes takes no more writes", n.Space()), c.moreSpace(h, tight, ample)}}
+	return []problem.Problem{{
+		Cause:   problem.EtcdSpace,
+		Subject: databaseSubject,
+		Nodes:   []string{n.Node},
+		What:    databaseSubject + " on " + n.Node,
+		Why:     fmt.Sprintf("it has %s; at the quota, Kubernetes takes no more writes", n.Space()),
+		Advice:  c.moreSpace(h, tight, ample),
+	}}
 }
 
 // FullEtcd finds an etcd that takes no writes, or will soon take none.
-func (c *Cluster) FullEtcd(ctx context.Context) ([]Trouble, error) {
+func (c *Cluster) FullEtcd(ctx context.Context) ([]problem.Problem, error) {
 	h := c.EtcdHealth(ctx)
 	if why, do := c.AlarmAdvice(h); why != "" {
-		return []Trouble{{"etcd's database", why, do}}, nil
+		full := problem.Problem{Cause: problem.EtcdFull, Subject: databaseSubject, What: databaseSubject, Why: why, Advice: do}
+		return []problem.Problem{full}, nil
 	}
-	return c.SpaceWarnings(ctx, h), nil
+	return c.SpaceProblems(ctx, h), nil
 }

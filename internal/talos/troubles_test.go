@@ -69,7 +69,7 @@ func TestAFullEtcd(t *testing.T) {
 			t.Fatalf("%+v: %v", c, found)
 		}
 		for _, trouble := range found {
-			s.follow(trouble.Fix)
+			s.follow(trouble.Advice.Text)
 		}
 		if found, _ = s.cluster.FullEtcd(t.Context()); len(found) > 0 {
 			t.Fatalf("%+v, after the advice: %v", c, found)

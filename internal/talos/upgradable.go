@@ -111,7 +111,7 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 
 func (c *Cluster) etcdAlarms(ctx context.Context, _ plan.Plan) ([]string, error) {
 	if why, do := c.AlarmAdvice(c.EtcdHealth(ctx)); why != "" {
-		return []string{why + "; " + do}, nil
+		return []string{why + "; " + do.Text}, nil
 	}
 	return nil, nil
 }

@@ -9,25 +9,41 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
 // Check is one comparison of a running node with the file.
 type Check struct {
-	Node string `json:"node"`
-	Name string `json:"name"`
-	OK   bool   `json:"ok"`
-	Want string `json:"want"`
-	Have string `json:"have"`
-	Fix  string `json:"fix,omitempty"` // what to do when it is not OK
+	Node string        `json:"node"`
+	Name string        `json:"name"`
+	OK   bool          `json:"ok"`
+	Want string        `json:"want"`
+	Have string        `json:"have"`
+	Fix  advice.Advice `json:"fix,omitzero"` // what to do when it is not OK
 
 	// Pending is for what the user has to complete, because up does not. It is no failure.
 	Pending bool `json:"pending,omitempty"`
 
+	About  Topic `json:"-"`
+	Port   int   `json:"-"` // the port of the node, if the check is about BalancerPort
+	Unread bool  `json:"-"` // the node could not be read, so Have is the reason and not a value
+
 	passing   bool // it is not OK and may come right by itself, as while a node restarts
 	elsewhere bool
 }
+
+// Topic says what a check compares, for the code that treats some checks in their own way.
+type Topic int
+
+const (
+	OtherTopic        Topic = iota
+	TalosVersion            // the version that the node runs
+	Schematic               // the extensions in the node's image
+	KubernetesVersion       // the version of the node's kubelet
+	Balancer                // the load balancer of the control plane as a whole
+	BalancerPort            // the load balancer's way to one port of one node
+)
 
 // Own says that only the checks show this. plan and status show the others in their own way.
 func (c Check) Own() bool { return !c.elsewhere }
@@ -107,16 +123,18 @@ type verifier struct {
 	checks    []Check
 }
 
-func (v *verifier) add(name string, ok bool, want, have, fix string) *Check {
+func (v *verifier) add(name string, ok bool, want, have string, fix advice.Advice) *Check {
 	if ok {
-		fix = ""
+		fix = advice.Advice{}
 	}
-	v.checks = append(v.checks, Check{Node: v.node.Name, Name: name, OK: ok, Want: want, Have: have, Fix: fix})
+	v.checks = append(v.checks, Check{Node: v.node.Name, Name: name, OK: ok, Want: want, Have: have, Fix: fix,
+		About: topicOfCheck[name]})
 	return &v.checks[len(v.checks)-1]
 }
 
 func (v *verifier) unread(name, want string, err error) *Check {
-	c := v.add(name, false, want, "could not be read: "+err.Error(), "repair the node, then check again")
+	c := v.add(name, false, want, "could not be read: "+err.Error(), advice.Say("repair the node, then check again"))
+	c.Unread = true
 	c.passing = true
 	return c
 }
@@ -124,7 +142,8 @@ func (v *verifier) unread(name, want string, err error) *Check {
 // all checks a node. It asks the node, unless an earlier look has all answers.
 func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 	if off {
-		v.add("cluster", false, v.c.user().Fingerprint(), machineOff, "switch it on with `bastide up`").elsewhere = true
+		v.add("cluster", false, v.c.user().Fingerprint(), machineOff,
+			advice.Sayf("switch it on with `%s`", advice.Up())).elsewhere = true
 		return
 	}
 	if before != nil && before.checked != nil {
@@ -148,7 +167,7 @@ func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 
 // identity checks a node's certificate, and says whether the node is ours.
 func (v *verifier) identity(seen contact) bool {
-	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen), "use the secrets bundle of this cluster")
+	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen), advice.Say("use the secrets bundle of this cluster"))
 	same.elsewhere, same.passing = true, seen.state != Foreign
 	if !same.OK {
 		return false
@@ -168,10 +187,11 @@ func (v *verifier) judge(got *checked) {
 }
 
 // unsigned is what to do about a certificate without the gateway's address.
-func (v *verifier) unsigned() string {
-	return "run `bastide up`, which adds the address to machine.certSANs; if it finds nothing to change, the node got no new certificate: " +
-		v.c.talosctl(v.node.Name, "logs controller-runtime") + " says why (a worker needs a control plane node on port 50001), and " +
-		"`bastide node reboot " + v.c.path + " " + shell.Word(v.node.Name) + "` makes it ask again"
+func (v *verifier) unsigned() advice.Advice {
+	return advice.Sayf("run `%s`, which adds the address to machine.certSANs; if it finds nothing to change, the "+
+		"node got no new certificate: `%s` says why (a worker needs a control plane node on port 50001), and `%s` makes it ask again",
+		advice.Up(), v.c.talosctlOn(v.node.Name, "logs", "controller-runtime"),
+		advice.Bastide("node", "reboot", advice.Env, v.node.Name))
 }
 
 func identity(seen contact) string {
@@ -198,7 +218,7 @@ func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
 	i := slices.IndexFunc(nodes, func(n KubernetesNode) bool { return n.Name == v.node.Name })
 	if i < 0 {
 		joined := v.add("Kubernetes node", false, "Ready", "it has not joined",
-			"look at its kubelet with "+v.c.talosctl(v.node.Name, "logs kubelet"))
+			advice.Sayf("look at its kubelet with `%s`", v.c.talosctlOn(v.node.Name, "logs", "kubelet")))
 		joined.passing, joined.elsewhere = true, true
 		return
 	}
@@ -207,28 +227,33 @@ func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
 	if !n.Ready {
 		have = "not Ready " + n.Why
 	}
-	ready := v.add("Kubernetes node", n.Ready, "Ready", have, "look at it with `kubectl describe node "+shell.Word(n.Name)+"`")
+	ready := v.add("Kubernetes node", n.Ready, "Ready", have,
+		advice.Sayf("look at it with `%s`", advice.Kubectl("describe", "node", n.Name)))
 	ready.passing, ready.elsewhere = true, true
 	// A kubelet reports its version some seconds after it started.
-	fix := "look at its kubelet with " + v.c.talosctl(v.node.Name, "service kubelet")
+	fix := advice.Sayf("look at its kubelet with `%s`", v.c.talosctlOn(v.node.Name, "service", "kubelet"))
 	if config.EarlierMinor(n.KubeletVersion, version) {
-		fix = "run `bastide upgrade " + v.c.path + "`"
+		fix = advice.Sayf("run `%s`", advice.Bastide("upgrade", advice.Env))
 	}
 	runs := v.add(kubernetesCheck, n.KubeletVersion == version, version, n.KubeletVersion, fix)
 	runs.passing, runs.elsewhere = true, config.EarlierMinor(n.KubeletVersion, version) // its configuration shows that too
 	v.add("Kubernetes address", slices.Equal(n.InternalIPs, []string{address}), address, strings.Join(n.InternalIPs, " "),
-		"run `bastide up`: machine.kubelet.nodeIP.validSubnets binds the kubelet")
+		advice.Sayf("run `%s`: machine.kubelet.nodeIP.validSubnets binds the kubelet", advice.Up()))
 	// Kubernetes never changes the ID. Without one, the cloud controller finds the server by its name.
 	if want, have := v.c.at().Instances[n.Name], n.item.Spec.ProviderID; v.c.estate.Addons.CloudController.On() && want != "" && have != "" {
-		v.add("Kubernetes provider ID", have == want, want, have, "run `kubectl delete node "+shell.Word(n.Name)+"`, then "+
-			v.c.talosctl(n.Name, "service kubelet restart")+": the cloud controller takes the node for another server, and may delete it")
+		v.add("Kubernetes provider ID", have == want, want, have,
+			advice.Sayf("run `%s`, then `%s`: the cloud controller takes the node for another server, and may "+
+				"delete it", advice.Kubectl("delete", "node", n.Name),
+				v.c.talosctlOn(n.Name, "service", "kubelet", "restart")))
 	}
 	if v.node.Role == estate.RoleWorker {
 		have := "as in the file"
-		if v.c.relabelling(n).patch() != nil {
+		differs := v.c.relabelling(n).patch() != nil
+		if differs {
 			have = "not as in the file"
 		}
-		same := v.add("labels and taints", have == "as in the file", "as in the file", have, "run `bastide up`")
+		same := v.add("labels and taints", !differs, "as in the file", have,
+			advice.Sayf("run `%s`", advice.Up()))
 		same.passing, same.elsewhere = true, true // Talos writes them too, and may be a moment behind
 	}
 }
@@ -238,6 +263,7 @@ func (v *verifier) etcd(h EtcdHealth) {
 	if h.Split != "" {
 		have = h.Split
 	}
-	votes := v.add("etcd voter", h.votes(v.node.Name), "a healthy voter", have, "look at it with "+v.c.talosctl(v.node.Name, "logs etcd"))
+	votes := v.add("etcd voter", h.votes(v.node.Name), "a healthy voter", have,
+		advice.Sayf("look at it with `%s`", v.c.talosctlOn(v.node.Name, "logs", "etcd")))
 	votes.passing, votes.elsewhere = true, true
 }

@@ -7,10 +7,14 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 )
+
+// upgradeNode is the advice for a node whose image is not that of the file.
+var upgradeNode = advice.Say("upgrade the node: the plan shows the command")
 
 func (v *verifier) version(got *checked) {
 	want := v.c.estate.Talos.Version
@@ -19,7 +23,7 @@ func (v *verifier) version(got *checked) {
 		v.unread(talosCheck, want, err)
 		return
 	}
-	v.add(talosCheck, have == want, want, have, "upgrade the node: the plan shows the command").Pending = have != want
+	v.add(talosCheck, have == want, want, have, upgradeNode).Pending = have != want
 }
 
 // schematic compares the extensions of the running image, by the mark that the Image Factory
@@ -32,7 +36,7 @@ func (v *verifier) schematic(got *checked) {
 		return
 	}
 	have = schematicOf(have, want)
-	v.add(schematicCheck, have == want, want, have, "upgrade the node: the plan shows the command").Pending = have != want
+	v.add(schematicCheck, have == want, want, have, upgradeNode).Pending = have != want
 }
 
 // schematicOf reads that mark. An image without extensions has none, or the Factory's own for
@@ -84,14 +88,16 @@ func (v *verifier) configuration(got *checked) {
 		v.unread("installer image", image, v.c.clean(err))
 		return
 	}
-	v.add("installer image", runs == image, image, runs, "run `bastide up`").elsewhere = true
+	v.add("installer image", runs == image, image, runs, advice.Sayf("run `%s`", advice.Up())).elsewhere = true
 	staged := map[bool]string{true: "a staged change", false: "nothing staged"}[have.staged]
 	if have.tried {
 		staged = "a change that it only tries"
 	}
-	v.add("no change waits for a reboot", !have.staged && !have.tried, "nothing staged", staged, "run `bastide up`").elsewhere = true
+	v.add("no change waits for a reboot", !have.staged && !have.tried, "nothing staged", staged,
+		advice.Sayf("run `%s`", advice.Up())).elsewhere = true
 	if unknown == nil {
-		v.add("configuration", wanted.Digest == have.digest, wanted.Digest, have.digest, "run `bastide up`").elsewhere = true
+		v.add("configuration", wanted.Digest == have.digest, wanted.Digest, have.digest,
+			advice.Sayf("run `%s`", advice.Up())).elsewhere = true
 	}
 }
 
@@ -111,7 +117,7 @@ func (v *verifier) ephemeral(got *checked) {
 	}
 	spec := volume.TypedSpec()
 	if spec.Type == block.VolumeTypeDirectory && spec.Phase == block.VolumePhaseReady {
-		v.add("EPHEMERAL volume", true, want, "a directory: Talos runs in a container and has no disks", "")
+		v.add("EPHEMERAL volume", true, want, "a directory: Talos runs in a container and has no disks", advice.Advice{})
 		return
 	}
 	have := fmt.Sprintf("%d MiB on %s, %s", spec.Size>>20, spec.ParentLocation, spec.Phase)
@@ -124,7 +130,7 @@ func (v *verifier) ephemeral(got *checked) {
 		ok = ok && onSystem == (v.node.Ephemeral == nil)
 	}
 	fix := "EPHEMERAL is too small: give the node a larger disk or a second volume (ephemeral:), and recreate it before you use it"
-	v.add("EPHEMERAL volume", ok, want, have, fix)
+	v.add("EPHEMERAL volume", ok, want, have, advice.Say(fix))
 }
 
 func (v *verifier) nodeIP(got *checked) {
@@ -142,7 +148,7 @@ func (v *verifier) nodeIP(got *checked) {
 		inside = inside && cidr.Contains(ip)
 	}
 	v.add("kubelet address", inside && slices.Contains(have, want), want, strings.Join(have, " "),
-		"run `bastide up`: machine.kubelet.nodeIP.validSubnets must be "+cidr.String())
+		advice.Sayf("run `%s`: machine.kubelet.nodeIP.validSubnets must be %s", advice.Up(), cidr.String()))
 }
 
 // discovery: with discovery off, a node knows no other.
@@ -153,5 +159,5 @@ func (v *verifier) discovery(got *checked) {
 		return
 	}
 	v.add("discovery is off", members == 0, "no member", fmt.Sprintf("%d members", members),
-		"run `bastide up`: cluster.discovery.enabled must be false")
+		advice.Sayf("run `%s`: cluster.discovery.enabled must be false", advice.Up()))
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
-// userVolumes checks those on Elastic Metal. Only the server knows its disks, and a node runs without a
+// userVolumes checks the user volumes of a node on Elastic Metal. Only the server knows its disks, and a node runs without a
 // volume that finds none.
 func (v *verifier) userVolumes(ctx context.Context, s *session) {
 	if v.node.Metal == nil {
@@ -23,7 +23,7 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 		want := block.VolumePhaseReady.String()
 		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.UserVolumePrefix+name)
 		if err != nil {
-			v.unread(check, want, err).Fix = "run `bastide up`"
+			v.unread(check, want, err).Fix = advice.Sayf("run `%s`", advice.Up())
 			continue
 		}
 		spec := volume.TypedSpec()
@@ -31,17 +31,21 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 		if spec.Phase == block.VolumePhaseReady {
 			have = fmt.Sprintf("%d MiB on %s, %s", spec.Size>>20, spec.ParentLocation, spec.Phase)
 		}
-		ok, fix := spec.Phase == block.VolumePhaseReady, "correct its diskSelector or minSize: Talos takes only an empty disk, or free room on one with a GPT"
+		ok := spec.Phase == block.VolumePhaseReady
+		fix := advice.Say("correct its diskSelector or minSize: " +
+			"Talos takes only an empty disk, or free room on one with a GPT")
 		for _, local := range v.node.LocalVolumes() {
 			if local.UserVolume() != name {
 				continue
 			}
-			fix = fmt.Sprintf("Talos takes only an empty disk, or free room on one with a GPT; this writes the system disk again, and names the other disks with data: "+
-				"`bastide up %s --reinstall %s`; to lose that data, add --erase-disk with a disk's ID", v.c.path, shell.Word(v.node.Name))
+			fix = advice.Sayf("Talos takes only an empty disk, or free room on one with a GPT; this writes the "+
+				"system disk again, and names the other disks with data: `%s`; to lose that data, add --erase-disk with a disk's ID",
+				advice.Up("--reinstall", v.node.Name))
 			if ok && estate.Size(spec.Size) < local.Size-local.Size/100 { // partitions are aligned
 				ok = false
 				want = local.Size.String()
-				fix = "the disk has an older partition of that name: write its size, or give the volume another name"
+				fix = advice.Say("the disk has an older partition of that name: " +
+					"write its size, or give the volume another name")
 			}
 		}
 		v.add(check, ok, want, have, fix).passing = spec.ErrorMessage == "" && spec.Phase != block.VolumePhaseReady

@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
 )
@@ -143,7 +144,7 @@ func (s *session) wipe(ctx context.Context, labels []string) error {
 }
 
 // resetCommand is the command of talosctl that deletes etcd's data on a node.
-func (c *Cluster) resetCommand(node string) string {
+func (c *Cluster) resetCommand(node string) advice.Command {
 	labels := constants.EphemeralPartitionLabel
 	wanted, _ := c.renderer.Last(node)
 	text := wanted.Bytes()
@@ -154,5 +155,5 @@ func (c *Cluster) resetCommand(node string) string {
 	if slices.ContainsFunc(volumes, func(v config.DataVolume) bool { return v.Name == constants.EtcdDataVolumeID }) {
 		labels += "," + constants.EtcdDataVolumeID
 	}
-	return c.talosctl(node, "reset --graceful=false --reboot --system-labels-to-wipe="+labels)
+	return c.talosctlOn(node, "reset", "--graceful=false", "--reboot", "--system-labels-to-wipe="+labels)
 }

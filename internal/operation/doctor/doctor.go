@@ -119,7 +119,13 @@ var clusterChecks = []struct {
 }{
 	{"cordoned-nodes", (*talos.Cluster).CordonedNodes},
 	{"stuck-budgets", (*talos.Cluster).StuckBudgets},
-	{fullEtcd, (*talos.Cluster).FullEtcd},
+	{fullEtcd, func(c *talos.Cluster, ctx context.Context) (troubles []talos.Trouble, err error) {
+		found, err := c.FullEtcd(ctx)
+		for _, p := range found {
+			troubles = append(troubles, talos.Trouble{What: p.What, Why: p.Why, Fix: p.Advice.Text})
+		}
+		return troubles, err
+	}},
 }
 
 // checkKubernetes answers them, and checks the ports of Services and pods. It prints a notice and skips

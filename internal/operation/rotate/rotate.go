@@ -11,6 +11,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/vault"
@@ -120,7 +121,7 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey, following 
 	if failed := talos.Failed(s.Verify(ctx, v)); len(failed) > 0 {
 		c := failed[0]
 		return have.Stage(), outcome.Fail("the certificate authorities are not replaced while a node differs from the file",
-			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), c.Fix+", then run the command again")
+			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), advice.Sayf("%s, then run the command again", c.Fix))
 	}
 	next, err := following(ctx, have)
 	if err != nil {

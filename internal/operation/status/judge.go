@@ -208,7 +208,7 @@ func (j *judge) checks() {
 		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
 	}
 	for _, c := range failed {
-		p := newProblem(rankRest, causeCheck, c.Node+": "+c.Name, fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix)
+		p := newProblem(rankRest, causeCheck, c.Node+": "+c.Name, fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix.Text)
 		switch port, served := strings.CutPrefix(c.Name, "load balancer to port "); {
 		case served:
 			p.Text = fmt.Sprintf("the load balancer cannot reach %s on port %s: %s", c.Node, port, c.Have)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
@@ -178,7 +179,7 @@ func TestStatusRepeatsChecks(t *testing.T) {
 	w := newWorld(t)
 	w.Checks = []talos.Check{{Node: "staging-cp-1", Name: "Talos version", OK: true}}
 	w.wantCauses()
-	w.Checks = append(w.Checks, talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: "recreate it"})
+	w.Checks = append(w.Checks, talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: advice.Say("recreate it")})
 	if got := w.wantCauses(causeCheck); got.Problems[0] != "staging-cp-1: EPHEMERAL volume: have 1200 MiB, want at least 4096 MiB; recreate it" {
 		t.Error(got.Problems)
 	}

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -130,7 +131,8 @@ func (w world) lose(node string, how diagnosis.Condition) {
 	w.Kubernetes[i].Ready, w.Kubernetes[i].Why = false, "Kubelet stopped posting node status."
 	if w.Nodes[i].Role == estate.RoleControlPlane {
 		w.ControlPlane.Nodes[i].Condition = how
-		w.Checks = append(w.Checks, talos.Check{Node: node, Name: "load balancer to port 6443", Have: "stopped", Fix: "check its firewall"})
+		w.Checks = append(w.Checks, talos.Check{Node: node, Name: "load balancer to port 6443", Have: "stopped", About: talos.BalancerPort, Port: 6443,
+			Fix: advice.Say("check its firewall")})
 		w.change(kinds("", blueprint.KindEtcdMembers), waits("not healthy"))
 	}
 	w.change(kinds("", blueprint.KindKubernetesNodes), func(o *plan.Observed) bool {

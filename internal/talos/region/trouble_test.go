@@ -46,7 +46,7 @@ func TestFieldReport17SmallEphemeral(t *testing.T) {
 		t.Logf("apply: %v", err)
 	}
 	for _, c := range talos.Failed(w.cluster.Verify(ctx, w.gateway)) {
-		if c.Name == "EPHEMERAL volume" && strings.Contains(c.Fix, "too small") {
+		if c.Name == "EPHEMERAL volume" && strings.Contains(c.Fix.Text, "too small") {
 			t.Logf("want %s, have %s", c.Want, c.Have)
 			return
 		}
