@@ -61,7 +61,7 @@ func newPassword(t *testing.T, p *rehearsal.Play, secrets *[]vault.Secret) strin
 		return strings.Replace(text, "{name: app, passwordVersion: 1}", "{name: app, passwordVersion: 2}", 1)
 	})
 	out := play(t, p, 2, "plan", p.Stage.Env, "--exit-code")
-	if !strings.Contains(out, "password in the secret") {
+	if !strings.Contains(out, "new password") {
 		t.Errorf("the plan does not show that a password changes:\n%s", out)
 	}
 	out += play(t, p, 0, "up", p.Stage.Env, "--yes", "--output", "json")

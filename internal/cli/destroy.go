@@ -23,17 +23,17 @@ func init() { add("create", (*app).destroyCommand) }
 func (a *app) destroyCommand() *cobra.Command {
 	o := destroy.Options{Show: func(d destroy.Teardown) {
 		a.ui.Table(inventoryTable(d.Plan.Estate, d.Before.Items))
-		a.showKept(d.Plan.Estate, d.Kept)
+		a.showKept(d)
 		a.ui.Stakes(d.AtStake())
 	}}
 	cmd := env(&cobra.Command{
 		Use:   "destroy ENV",
 		Short: "Delete the estate and prove that nothing is left",
-		Long: `Delete the estate and prove that nothing is left. destroy lists what exists, asks,
-deletes it, and lists again. It works even if the cluster is down, the secrets
-bundle is lost, or only the name and the scaleway section of the file are valid.
-It never deletes resources without the estate's tags. If the last list is not
-complete, the exit code is 4.
+		Long: `Delete the estate and prove that nothing is left. destroy says what goes and what
+stays, asks, deletes it, and reads the project again. It works even if the cluster is
+down, the secrets bundle is lost, or only the name and the scaleway section of the file
+are valid. It never deletes resources without the estate's tags. If the last reading is
+not complete, the exit code is 4.
 
 destroy keeps your data, and what the data needs, unless you name its class with
 --delete-data: ` + strings.Join(blueprint.DataClasses, ", ") + `.
@@ -54,6 +54,7 @@ gives none, destroy says so and goes on, unless the file says protected: false.`
 	cmd.Flags().BoolVar(&o.NoSnapshot, "no-last-snapshot", false, "do not take a last snapshot of etcd")
 	cmd.Flags().StringSliceVar(&o.Data, "delete-data", nil, "classes of data to delete as well, such as postgres,buckets")
 	completes(cmd, "delete-data", blueprint.DataClasses...)
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "list each resource with its ID, before and after")
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
 	return a.asks(cmd)
 }
@@ -105,11 +106,16 @@ func (a *app) showLastSnapshot(last destroy.LastSnapshot) {
 }
 
 // showKept lists what stays, why, and how to delete it.
-func (a *app) showKept(name string, kept []destroy.Kept) {
+func (a *app) showKept(d destroy.Teardown) {
+	kept := d.Kept
+	if a.output != "json" { // programs get only what is sure to stay, and the verdict tells them of the bucket
+		kept = slices.Concat(kept, d.PerhapsKept())
+	}
 	if len(kept) == 0 {
 		return
 	}
-	t := ui.Table{Kind: "kept", Title: "kept resources of " + name, Columns: []string{"kind", "name", "id", "why", "delete with"}}
+	t := ui.Table{Kind: "kept", Title: "kept resources of " + d.Plan.Estate,
+		Columns: []string{"kind", "name", "id", "why", "delete with"}, VerboseColumns: []string{"id"}}
 	for _, k := range kept {
 		with := k.With // empty if it is deleted together with what it belongs to
 		if k.Class != "" {
@@ -191,7 +197,7 @@ func (a *app) showLookalikes(d destroy.Teardown) {
 
 func inventoryTable(name string, items []destroy.Item) ui.Table {
 	t := ui.Table{Kind: "inventory", Title: "inventory of " + name, Columns: []string{"kind", "name", "id", "zone", "status"},
-		Empty: name + " has no resources at Scaleway"}
+		Empty: name + " has no resources at Scaleway", Verbose: len(items) > 0}
 	for _, it := range items {
 		t.Rows = append(t.Rows, []string{string(it.Kind), it.Name, it.CloudID, it.Zone, it.Status})
 	}

@@ -87,7 +87,7 @@ func (a *app) stay(ctx context.Context, s operation.Env, port uint16) error {
 	defer stop()
 	return access.Stay(ctx, s.Session, port, func(open access.Open) {
 		a.ui.Notice("the door to " + s.Estate.Name + " is open at " + open.Address + " until you press Ctrl-C; in another terminal, run:")
-		a.ui.Result("door", strings.TrimSpace(shell.Exports([]string{"KUBECONFIG=" + open.Kubeconfig, "TALOSCONFIG=" + open.Talosconfig})), open)
+		a.ui.Verbatim("door", strings.TrimSpace(shell.Exports([]string{"KUBECONFIG=" + open.Kubeconfig, "TALOSCONFIG=" + open.Talosconfig})), open)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/price"
 	"bastide/internal/session"
 	"bastide/internal/ui/picture"
@@ -44,6 +45,7 @@ Without an API key, or with --offline, cost prices only the file.`,
 		}),
 	})
 	cmd.Flags().BoolVar(&offline, "offline", false, "price only the file, without any call")
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "show the price of each item by the hour, and where it comes from")
 	return cmd
 }
 
@@ -93,6 +95,9 @@ func (a *app) graphCommand() *cobra.Command {
 		Long: `Draw the estate: what up would do (--of plan), what exists (--of live), or what the
 file asks for (--of file). The formats are svg, mermaid, dot and json.
 
+graph draws each step. For a picture of the network, the nodes and the ways in,
+run bastide plan ENV --report plan.html.
+
 Without an API key, or with --offline, graph draws only the file.`,
 		Example: `  bastide graph examples/private --offline > private.svg
   bastide graph envs/staging --of live --format mermaid`,
@@ -111,7 +116,7 @@ Without an API key, or with --offline, graph draws only the file.`,
 			}
 			if !cmd.Flags().Changed("format") && a.output != "json" && term.IsTerminal(int(a.Out.Fd())) {
 				return outcome.Refuse("nothing was drawn", "graph writes SVG, and a terminal cannot show that",
-					"add `> graph.svg`; for a picture of the estate and not of its steps, run `bastide plan ENV --report plan.html`")
+					advice.Say("add `> graph.svg`").And(estatePicture))
 			}
 			c := session.Config{Patience: shortWait}
 			if of == "file" || offline {
@@ -126,10 +131,14 @@ Without an API key, or with --offline, graph draws only the file.`,
 					return err
 				}
 				text, err := draw(p)
-				if err == nil {
-					a.ui.Result("graph", text, p)
+				if err != nil {
+					return err
 				}
-				return err
+				a.ui.Verbatim("graph", text, p)
+				if term.IsTerminal(int(a.Err.Fd())) {
+					a.ui.Notice(estatePicture.Text)
+				}
+				return nil
 			})(cmd, args)
 		},
 	})
@@ -140,6 +149,10 @@ Without an API key, or with --offline, graph draws only the file.`,
 	completes(cmd, "of", "file", "plan", "live")
 	return cmd
 }
+
+// estatePicture points to the picture that most people look for when they run graph.
+var estatePicture = advice.Sayf("for a picture of the estate and not of its steps, run `%s`",
+	advice.Bastide("plan", advice.Env, "--report", "plan.html"))
 
 var formats = map[string]func(*picture.Picture) (string, error){
 	"svg":     func(p *picture.Picture) (string, error) { return p.SVG(), nil },

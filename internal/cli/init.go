@@ -30,7 +30,7 @@ func (a *app) initCommand() *cobra.Command {
 		Use:   "init DIR",
 		Args:  cobra.ExactArgs(1),
 		Short: "Write a new environment: its file, its keys and its secrets",
-		Long: `Ask ten questions at most, and write a new environment: a commented estate.yaml, its
+		Long: `Ask eleven questions at most, and write a new environment: a commented estate.yaml, its
 schema for your editor, an age key, the secrets bundle and a .gitignore. A flag answers
 its question. init replaces no file, and changes nothing at Scaleway.
 
@@ -102,7 +102,7 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 	fmt.Fprintf(out, `
 next:
   %s	# try it in a simulated region, for free
-  %s	# print the scw commands for its API keys; run those
+  %s	# print the commands that create its API keys
   %s	# see the plan, and create it at Scaleway`, doc.Next[0], doc.Next[1], doc.Next[2])
 	_ = out.Flush() // into memory
 	a.ui.Result("initialized", text.String(), doc)

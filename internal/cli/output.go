@@ -50,7 +50,7 @@ yet is null in JSON, and asking for it by NAME ends with exit code 3.`,
 			if name == "" {
 				text = outputLines(values)
 			}
-			a.ui.Result("output", text, document)
+			a.ui.Verbatim("output", text, document)
 			return nil
 		}),
 	}

@@ -191,6 +191,9 @@ Exit codes:
 		if cmd.Name() == "door" && cmd.Flags().NArg() > 1 {
 			return errNoDashes
 		}
+		if err := refuseHabit(cmd, cmd.Flags().Args()); err != nil {
+			return err
+		}
 		return outcome.Refuse(err.Error(), "bastide does not understand the command line", "see "+cmd.CommandPath()+" --help")
 	})
 	for _, g := range groups {
@@ -244,6 +247,9 @@ func strict(c *cobra.Command) {
 	c.ValidArgsFunction = completeArgument
 	check := c.Args
 	c.Args = func(cmd *cobra.Command, args []string) error {
+		if err := refuseHabit(cmd, args); err != nil {
+			return err
+		}
 		if err := check(cmd, args); err != nil {
 			return outcome.Refuse(wrongArguments(cmd, args, err), "the command line is "+cmd.UseLine(),
 				suggestions(cmd, args)+"see "+cmd.CommandPath()+" --help")

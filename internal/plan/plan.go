@@ -342,6 +342,9 @@ func replacing(s blueprint.Step, o Observed, c Change) string {
 	return ""
 }
 
+// OnlyDiffers reports whether the reason of an action says no more than which of its values change.
+func (a Action) OnlyDiffers() bool { return a.Reason == reasonFor(a.Changes) }
+
 func reasonFor(changes []Change) string {
 	names := make([]string, 0, len(changes))
 	for _, c := range changes {

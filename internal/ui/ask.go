@@ -105,7 +105,7 @@ func typed(in io.Reader, out io.Writer, question, word string) (bool, error) {
 }
 
 func reply(in io.Reader, out io.Writer, question string) (string, error) {
-	fmt.Fprintf(out, "%s%s ", prefix, escapeControls(question, false))
+	fmt.Fprint(out, forTerminal(out, prefix+question)+" ")
 	answer, err := bufio.NewReader(in).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the answer: %w", err)
@@ -119,11 +119,25 @@ func (q Questions) Secret(question string) ([]byte, error) {
 		return nil, outcome.Refuse("a secret is needed", "there is no terminal to ask for it on", "run the command on a terminal")
 	}
 	defer q.pauseHeartbeat()()
-	fmt.Fprintf(q.Err, "%s%s: ", prefix, escapeControls(question, false))
+	fmt.Fprint(q.Err, forTerminal(q.Err, prefix+question+":")+" ")
 	secret, err := term.ReadPassword(int(q.In.Fd()))
 	fmt.Fprintln(q.Err)
 	if err != nil {
 		return nil, fmt.Errorf("reading the secret: %w", err)
 	}
 	return secret, nil
+}
+
+// forTerminal writes out the control characters of a text, and breaks its lines if out is a terminal.
+func forTerminal(out io.Writer, text string) string {
+	text = escapeControls(text, false)
+	file, isFile := out.(*os.File)
+	if !isFile {
+		return text
+	}
+	width, _, err := term.GetSize(int(file.Fd()))
+	if err != nil || width <= 0 {
+		return text
+	}
+	return mapLines(text, func(line string) string { return fitLine(line, width) })
 }

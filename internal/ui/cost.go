@@ -2,9 +2,11 @@ package ui
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 )
 
@@ -34,7 +36,7 @@ func footer(b price.Bill) string {
 func (t *text) Cost(b price.Bill) {
 	var out strings.Builder
 	out.WriteString(t.paint.bold("price of "+b.Estate+" in euros, excluding tax") + "\n")
-	if block := costLines(b); block != "" {
+	if block := t.costLines(b); block != "" {
 		out.WriteString(block + "\n")
 	}
 	out.WriteString(totals(b))
@@ -51,53 +53,88 @@ func (t *text) Cost(b price.Bill) {
 		out.WriteString("note: " + n + "\n")
 	}
 	out.WriteString(t.paint.faint("a month is 730 hours; networks, private addresses, filters and placement are free") + "\n")
+	if !t.o.Verbose {
+		out.WriteString(t.paint.faint("--verbose shows the price of each item by the hour, and where it comes from") + "\n")
+	}
 	t.result(out.String())
 }
 
 // costLines is the table of items that have a price.
-func costLines(b price.Bill) string {
-	head := []string{"KIND", "NAME", "WHAT", "HOUR", "MONTH"}
-	if b.Have != nil {
-		head = append(head, "NOW", "CHANGE")
+func (t *text) costLines(b price.Bill) string {
+	row, head := shortCostRow, []string{"KIND", "NAME", "WHAT", "MONTH", "CHANGE", "NOTE"}
+	if t.o.Verbose {
+		row, head = fullCostRow, []string{"KIND", "NAME", "WHAT", "HOUR", "MONTH", "NOW", "CHANGE", "PRICE FROM"}
 	}
-	rows := [][]string{append(head, "PRICE FROM")}
+	rows := [][]string{head}
 	for _, l := range b.Lines {
-		if l.NotPriced != "" {
-			continue
+		if l.NotPriced == "" {
+			rows = append(rows, row(l))
 		}
-		after := l.Want
-		if l.Stray {
-			after = *l.Have // up does not change it
-		}
-		row := []string{string(l.Kind), l.Name, l.What, after.Hour.Euros(5), after.Month.Euros(2)}
-		switch {
-		case b.Have != nil && l.Have != nil:
-			row = append(row, l.Have.Month.Euros(2), price.Signed(after.Month-l.Have.Month, 2))
-		case b.Have != nil:
-			row = append(row, "", "")
-		}
-		row = append(row, lineNote(l))
-		rows = append(rows, row)
 	}
 	if len(rows) == 1 {
 		return ""
 	}
-	rightAlign(rows, 3, len(rows[0])-2)
-	return columns(rows, "  ")
+	rightAlign(rows, 3, len(head)-2)
+	return strings.Join(t.fitTable(withoutEmptyColumns(rows), "  "), "")
 }
 
-func lineNote(l price.Line) string {
-	text := l.Source
+func shortCostRow(l price.Line) []string {
+	name := l.Name
+	if l.Kind == blueprint.KindSnapshot || l.Kind == blueprint.KindImageObject { // their names have a long hash
+		name = "Talos image"
+	}
+	_, change := currentCost(l)
+	return []string{string(l.Kind), name, l.What, costAfter(l).Month.Euros(2), change, strings.Join(costNotes(l), "; ")}
+}
+
+func fullCostRow(l price.Line) []string {
+	after := costAfter(l)
+	now, change := currentCost(l)
+	notes := strings.Join(append([]string{l.Source}, costNotes(l)...), "; ")
+	return []string{string(l.Kind), l.Name, l.What, after.Hour.Euros(5), after.Month.Euros(2), now, change, notes}
+}
+
+// costAfter is the cost of an item after up, which does not change leftovers.
+func costAfter(l price.Line) price.Cost {
+	if l.Stray {
+		return *l.Have
+	}
+	return l.Want
+}
+
+// currentCost is what an item costs a month today, and what up adds. Both are empty if nothing was read.
+func currentCost(l price.Line) (now, change string) {
+	if l.Have == nil {
+		return "", ""
+	}
+	return l.Have.Month.Euros(2), price.Signed(costAfter(l).Month-l.Have.Month, 2)
+}
+
+func costNotes(l price.Line) (notes []string) {
 	if l.Was != "" {
-		text += "; now " + l.Was
+		notes = append(notes, "now "+l.Was)
 	}
 	if l.Want.Once > 0 {
-		text += fmt.Sprintf("; and %s once", l.Want.Once.Euros(2))
+		notes = append(notes, fmt.Sprintf("and %s once", l.Want.Once.Euros(2)))
 	}
 	if l.Note != "" {
-		text += "; " + l.Note
+		notes = append(notes, l.Note)
 	}
-	return text
+	return notes
+}
+
+// withoutEmptyColumns drops the columns that have only a heading.
+func withoutEmptyColumns(rows [][]string) [][]string {
+	kept := make([][]string, len(rows))
+	for c := range rows[0] {
+		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return strings.TrimSpace(row[c]) != "" }) {
+			continue
+		}
+		for r, row := range rows {
+			kept[r] = append(kept[r], row[c])
+		}
+	}
+	return kept
 }
 
 // rightAlign pads the cells of some columns on the left.

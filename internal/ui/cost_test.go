@@ -37,7 +37,7 @@ func TestCost(t *testing.T) {
 	golden(t, "cost_file", []string{"text", "json"}, func(p Printer, _ *clock) {
 		p.Cost(price.Make(someGraph(), nil, price.Table()))
 	})
-	golden(t, "cost_live", []string{"text", "ascii", "json"}, func(p Printer, _ *clock) {
+	golden(t, "cost_live", []string{"verbose", "terminal", "text", "ascii", "json"}, func(p Printer, _ *clock) {
 		p.Cost(price.Make(someGraph(), someLive(), price.Table().Over(map[price.Item]price.Price{
 			"instance/PLAY2-NANO": {Amount: 28_000_000, Unit: price.Hour, Source: "the catalogue of fr-par-1"}})))
 	})

@@ -135,7 +135,7 @@ func (j *jsonPrinter) document(v any) {
 		j.text.Error(err, "") // a bug in the command's result; the run goes on
 		return
 	}
-	j.result(fillEnvironment(string(line), escaped(j.environment)) + "\n")
+	j.print(j.out, fillEnvironment(string(line), escaped(j.environment))+"\n")
 }
 
 func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocument(p, bill)) }
@@ -210,6 +210,8 @@ func (j *jsonPrinter) Timeline(l Timeline) {
 }
 
 func (j *jsonPrinter) Result(kind, _ string, v any) { j.document(ResultDocument{kind, v}) }
+
+func (j *jsonPrinter) Verbatim(kind, _ string, v any) { j.document(ResultDocument{kind, v}) }
 
 // Reveal wraps secret text in a document and does not mask it.
 func (j *jsonPrinter) Reveal(kind, name, text string) error {

@@ -47,7 +47,7 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 		rows = d.Rows()
 	}
 	if bill != nil {
-		b.WriteString("**Price:**" + strings.TrimPrefix(bill.Sentence(), "price:") + "\n\n")
+		b.WriteString("**Price:** " + bill.Summary() + "\n\n")
 	}
 	if len(d.Losing) > 0 {
 		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", Plural(len(d.Losing), "node", "nodes"),

@@ -50,6 +50,11 @@ func (r recorded) Result(kind, text string, document any) {
 	}
 }
 
+func (r recorded) Verbatim(kind, text string, document any) {
+	r.Printer.Verbatim(kind, text, document)
+	r.message(text)
+}
+
 func (r recorded) Table(t Table) { r.Printer.Table(t); r.tables(t) }
 
 func (r recorded) Tables(kind string, document any, tables ...Table) {
@@ -59,7 +64,7 @@ func (r recorded) Tables(kind string, document any, tables ...Table) {
 
 func (r recorded) tables(tables ...Table) {
 	var text strings.Builder
-	New(Options{Out: &text, Err: io.Discard}).Tables("", nil, tables...)
+	New(Options{Out: &text, Err: io.Discard, Verbose: true}).Tables("", nil, tables...)
 	r.message(strings.TrimRight(text.String(), "\n"))
 }
 

@@ -22,12 +22,17 @@ func brief(a plan.Action) (why string, lines []string) {
 		return reason(a), slices.DeleteFunc(details(a), func(l string) bool { return counts.MatchString(l) })
 	}
 	var said []string
-	if !strings.HasPrefix(a.Reason, plan.Differs) {
+	if !a.OnlyDiffers() {
 		said = []string{a.Reason}
 	}
 	rest := a
 	rest.Changes = nil
-	for _, c := range a.Changes {
+	changes := a.Changes
+	if others := slices.DeleteFunc(slices.Clone(changes), isPassword); len(others) == len(changes)-2 {
+		said = append(said, "new password") // in the database and in the secret; one of them alone is a repair
+		changes = others
+	}
+	for _, c := range changes {
 		if text, known := inWords(a, c, taken); known {
 			said = append(said, text)
 		} else {
@@ -41,12 +46,18 @@ func brief(a plan.Action) (why string, lines []string) {
 	return why, lines
 }
 
+func isPassword(c plan.Change) bool {
+	return c.Attribute == blueprint.PasswordInDatabase || c.Attribute == blueprint.PasswordInSecret
+}
+
 // newValues says what a new resource is.
 func newValues(a plan.Action) string {
 	only, chosen := telling[a.Step.Kind]
 	var values []string
 	for _, c := range a.Changes {
-		if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) && !isHash(hash.FindString(c.Want)) &&
+		if c.Attribute == blueprint.PasswordInDatabase {
+			values = append(values, "password version "+c.Want)
+		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) && !isHash(hash.FindString(c.Want)) &&
 			(!chosen || slices.Contains(only, c.Attribute)) {
 			values = append(values, c.Attribute+" "+c.Want)
 		}
@@ -82,6 +93,8 @@ func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) 
 			text = join(text, "takes over "+Plural(taken, "object", "objects"))
 		}
 		return text, true
+	case string(blueprint.KindRecipients) + " keys": // a digest of the keys of the admins, whom the plan names
+		return "", true
 	case "add-on objects to delete":
 		return some(have, "object leaves", "objects leave"), true
 	case "add-on hooks to run":

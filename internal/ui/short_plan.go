@@ -48,7 +48,8 @@ func shorten(actions []plan.Action) (lines []line) {
 			continue
 		}
 		for _, a := range groups[name] {
-			if plain(a) && a.Step.Node == "" && len(a.Detail) == 0 && created[partOf[a.Step.Kind]] || onlyAwaits(a, fresh) {
+			isPart := plain(a) && a.Step.Node == "" && len(a.Detail) == 0 && created[partOf[a.Step.Kind]]
+			if isPart || onlyAwaits(a, fresh) || onlyRegisters(a, fresh) {
 				continue
 			}
 			l := lineOf(a)
@@ -62,6 +63,16 @@ func shorten(actions []plan.Action) (lines []line) {
 		}
 	}
 	return lines
+}
+
+// countNames counts what the lines of one operation name.
+func countNames(lines []line, op plan.Op) (n int) {
+	for _, l := range lines {
+		if l.op == op {
+			n += len(l.names)
+		}
+	}
+	return n
 }
 
 // newNode is the line of a node that gets a new server and new disks. One that starts from an old disk is not new.
@@ -117,12 +128,29 @@ func wanted(a plan.Action, attribute string) string {
 // onlyAwaits says that a step only waits until the new nodes are ready.
 func onlyAwaits(a plan.Action, fresh map[string]bool) bool {
 	if a.Step.Kind != blueprint.KindKubernetesNodes || a.Op != plan.Update || a.Disruption != plan.None || len(a.Changes) != 1 ||
-		a.Changes[0].Attribute != "ready" || len(a.Detail) > 0 || !strings.HasPrefix(a.Reason, plan.Differs) {
+		a.Changes[0].Attribute != "ready" || len(a.Detail) > 0 || !a.OnlyDiffers() {
 		return false
 	}
 	gone := without(a.Changes[0].Have, a.Changes[0].Want)
 	more := without(a.Changes[0].Want, a.Changes[0].Have)
 	return len(gone) == 0 && !slices.ContainsFunc(more, func(node string) bool { return !fresh[node] })
+}
+
+// nodeLists are the built-in add-ons that keep a list of all nodes in one of their objects.
+var nodeLists = []string{"kubelet-certificates", "storage"}
+
+// onlyRegisters says that a built-in add-on only adds the new nodes to its list: it has one detail for each of them.
+func onlyRegisters(a plan.Action, fresh map[string]bool) bool {
+	if a.Step.Kind != blueprint.KindAddOn || !slices.Contains(nodeLists, a.Step.Name) || a.Op != plan.Update ||
+		a.Disruption != plan.None || len(fresh) == 0 || len(a.Detail) != len(fresh) {
+		return false
+	}
+	for node := range fresh {
+		if !slices.ContainsFunc(a.Detail, func(detail string) bool { return strings.Contains(detail, node) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // without are the words of a list that another one lacks.
@@ -136,6 +164,7 @@ var telling = map[blueprint.Kind][]string{
 	blueprint.KindSSHKey: {}, blueprint.KindPlacementGroup: {}, blueprint.KindAddOn: {}, blueprint.KindPower: {},
 	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"}, blueprint.KindGateway: {"type", "bastion ranges"},
 	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},
+	blueprint.KindPostgresUser: {"admin", "privileges"},
 }
 
 func lineOf(a plan.Action) line {

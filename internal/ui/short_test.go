@@ -81,11 +81,14 @@ func TestNothingSeriousIsFolded(t *testing.T) {
 
 func TestLinesBreakBetweenWordsButNotInCommands(t *testing.T) {
 	for line, want := range map[string]string{
-		"one two three four five six seven":          "one two three four\n  five six seven",
-		"to go on run `bastide up envs/x --yes` now": "to go on run\n  `bastide up envs/x --yes`\n  now",
-		"to go on, run: scw iam ssh-key delete 4390": "to go on, run:\n  scw iam ssh-key delete 4390",
-		"  scw iam ssh-key delete 4390 a=b":          "  scw iam ssh-key delete 4390 a=b",
-		"bastide: bastide has a sentence for you":    "bastide: bastide has\n  a sentence for you",
+		"one two three four five six seven":           "one two three four\n  five six seven",
+		"to go on run `bastide up envs/x --yes` now":  "to go on run\n  `bastide up envs/x --yes`\n  now",
+		"to go on, run: scw iam ssh-key delete 4390":  "to go on, run:\n  scw iam ssh-key delete 4390",
+		"  scw iam ssh-key delete 4390 a=b":           "  scw iam ssh-key delete 4390 a=b",
+		"run scw lb ip delete 4390 if it is unused":   "run\n  scw lb ip delete 4390\n  if it is unused",
+		"  bastide up staging # see the plan, and go": "  bastide up staging # see the plan, and go",
+		"so: git commit -m 'one, and two' then":       "so:\n  git commit -m 'one, and two'\n  then",
+		"bastide: bastide has a sentence for you":     "bastide: bastide has\n  a sentence for you",
 	} {
 		if got := breakLine(line, 20, 2); got != want {
 			t.Errorf("got %q, want %q", got, want)

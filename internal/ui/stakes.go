@@ -45,7 +45,7 @@ func stakesOf(p plan.Plan) (s stakes) {
 	for _, node := range losing {
 		s.add(loses, allData, node)
 	}
-	others := 0
+	var others []plan.Action
 	for _, a := range p.Actions {
 		switch {
 		case a.Op == plan.Create, a.Op == plan.Update:
@@ -53,14 +53,14 @@ func stakesOf(p plan.Plan) (s stakes) {
 		case a.Op != plan.Delete, deletesNothing(a):
 			continue
 		case !s.deleted(a):
-			others++
+			others = append(others, a)
 		}
 		for _, d := range folded(a) {
 			s.lost(a, d)
 		}
 	}
-	if others > 0 {
-		s.add(deletes, Plural(others, "more resource", "more resources"), "")
+	for _, text := range deletedResources(others, p.Having(plan.Delete)) {
+		s.add(deletes, text, "")
 	}
 	return s
 }

@@ -15,14 +15,11 @@ type text struct {
 
 const prefix = "bastide: "
 
-func (t *text) result(s string) { t.print(t.out, s) }
+func (t *text) result(s string) { t.print(t.out, t.fit(s)) }
 
-func (t *text) Result(_, s string, _ any) {
-	if !strings.HasSuffix(s, "\n") {
-		s += "\n"
-	}
-	t.result(s)
-}
+func (t *text) Result(_, s string, _ any) { t.result(strings.TrimSuffix(s, "\n") + "\n") }
+
+func (t *text) Verbatim(_, s string, _ any) { t.print(t.out, strings.TrimSuffix(s, "\n")+"\n") }
 
 func (t *text) Reveal(_, _, s string) error {
 	t.mu.Lock()
@@ -63,32 +60,6 @@ func (t *text) Error(err error, resume string) {
 		b.WriteString("  resume: " + resume + "\n")
 	}
 	t.print(t.err, b.String())
-}
-
-func (t *text) Tables(_ string, _ any, tables ...Table) {
-	for _, table := range tables {
-		t.Table(table)
-	}
-}
-
-func (t *text) Table(table Table) {
-	var b strings.Builder
-	if table.Title != "" {
-		b.WriteString(t.paint.bold(table.Title) + "\n")
-	}
-	if len(table.Rows) == 0 {
-		if table.Empty != "" {
-			b.WriteString(table.Empty + "\n")
-		}
-		t.result(b.String())
-		return
-	}
-	head := make([]string, len(table.Columns))
-	for i, c := range table.Columns {
-		head[i] = strings.ToUpper(c)
-	}
-	b.WriteString(columns(append([][]string{head}, table.Rows...), ""))
-	t.result(b.String())
 }
 
 func (t *text) Verdict(v Verdict) {

@@ -58,6 +58,7 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 		say(fmt.Sprintf("%s: project %s, region %s, zone %s\n", p.Estate, p.Place.Project, p.Place.Region, p.Place.Zone))
 	}
 	actions, hidden := possible(p)
+	n := count(p)
 	if t.o.Verbose {
 		names, groups := grouped(mergeSame(actions))
 		for _, g := range names {
@@ -65,6 +66,10 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 		}
 	} else if lines := shorten(actions); len(lines) > 0 {
 		b.WriteString(t.shortPlan(lines) + "\n")
+		if hidden == 0 { // the counts match the rows, of which one can stand for several steps
+			n.Create = countNames(lines, plan.Create)
+			n.Update = countNames(lines, plan.Update)
+		}
 	}
 	if len(p.Strays) > 0 {
 		b.WriteString(t.paint.bold("not in the file, left alone") + "\n")
@@ -76,7 +81,6 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 	}
 	b.WriteString(t.pending(p.Pending))
 	b.WriteString(t.uncompared(p))
-	n := count(p)
 	if p.Empty() && len(obstaclesOf(p)) > 0 {
 		say(fmt.Sprintf("%s: no step changes, but up would refuse to run", p.Estate))
 	} else if p.Empty() && p.Partial() {

@@ -17,7 +17,8 @@
 //   - On a terminal, the last line is redrawn, and no other. Elsewhere, progress is one plain line
 //     for each step that starts or ends.
 //   - A Heartbeat says what a command waits for, if it has printed nothing for a while.
-//   - On a terminal, lines of plans and messages break between words, but never inside a command.
+//   - On a terminal, lines break between words, but never inside a command. Columns of a table that
+//     do not fit go below their row.
 //   - Durations look like 850ms, 3.2s or 2m05s. Times are RFC 3339 and only in JSON.
 //   - With --output json, standard output has only JSON documents, one a line, each with a "type".
 //     A command with one result prints one document. A command that runs steps (up, destroy,
@@ -62,6 +63,8 @@ type Printer interface {
 	Diagnosis(Diagnosis)
 	// Result prints a text or, in JSON, a document of the type kind.
 	Result(kind, text string, document any)
+	// Verbatim is Result for a text that a program reads, so a terminal gets its lines whole too.
+	Verbatim(kind, text string, document any)
 	// Reveal prints secret text unmasked. kind and name are only for the JSON document.
 	Reveal(kind, name, text string) error
 

@@ -130,6 +130,9 @@ type Table struct {
 	Columns []string
 	Rows    [][]string
 	Empty   string // printed if there are no rows
+
+	Verbose        bool     // text has the table only with --verbose
+	VerboseColumns []string // text has these columns only with --verbose
 }
 
 // Timeline shows when things happened, as bars.

@@ -26,6 +26,7 @@ type Teardown struct {
 	Stored   bool                        // the estate's bucket exists
 	Replica  string                      // the replica that keeps its copies; empty if there is none
 	Copies   int                         // how many copies of the secrets bundle it deletes from the replica
+	bucket   string                      // the name of the estate's bucket
 	replica  *store.Shelf                // has these copies
 	data     []string                    // the classes that the user named
 	removals map[string]scaleway.Removal // by step ID
@@ -39,10 +40,20 @@ func (d Teardown) takesStore() bool { return slices.Contains(d.data, blueprint.D
 func (d Teardown) AtStake() plan.Plan {
 	p := d.Plan
 	if d.Stored && d.takesStore() {
-		bucket := blueprint.Step{Kind: blueprint.KindStore, Name: "(snapshots of etcd, copies of the secrets bundle)"}
+		bucket := blueprint.Step{Kind: blueprint.KindStore, Name: d.bucket + " (snapshots of etcd, copies of the secrets bundle)"}
 		p.Actions = append(slices.Clone(p.Actions), plan.Action{Step: bucket, Op: plan.Delete})
 	}
 	return p
+}
+
+// PerhapsKept is the estate's own bucket, unless the user named its class. Only the end of the run shows whether it
+// holds anything worth keeping.
+func (d Teardown) PerhapsKept() []Kept {
+	if !d.Stored || d.takesStore() {
+		return nil
+	}
+	bucket := Item{Kind: blueprint.KindStore, Name: d.bucket, CloudID: d.bucket}
+	return []Kept{{Item: bucket, Class: blueprint.DataStore, Why: "if it holds backups"}}
 }
 
 // Unread lists what the last reading of the project could not read.
@@ -99,7 +110,8 @@ func (s *Destroyer) Teardown(ctx context.Context, data []string) (Teardown, erro
 	if err != nil {
 		return Teardown{}, err
 	}
-	d := Teardown{Before: inv, Kept: t.Kept, Stored: stored, data: data, removals: map[string]scaleway.Removal{}}
+	d := Teardown{Before: inv, Kept: t.Kept, Stored: stored, bucket: s.Estate.BucketName(), data: data,
+		removals: map[string]scaleway.Removal{}}
 	names := stepNames(t.Removals)
 	for _, r := range t.Removals {
 		d.removals[names[r.ID]] = r

@@ -124,7 +124,7 @@ func (w *wizard) zones(context.Context) []ui.Choice {
 }
 
 // types offers the Instance types that the account may have for a pool, with their prices. Those that the zone
-// cannot deliver come last.
+// cannot deliver follow. If the account's quotas are unknown, those that a new account may not have come last.
 func (w *wizard) types(ctx context.Context, names []string, field func(*answers) *string, workers bool) []ui.Choice {
 	var stock map[string]instance.ServerTypesAvailability
 	w.read(ctx, "the stock", func(ctx context.Context, c *scaleway.Cloud) (err error) {
@@ -132,11 +132,17 @@ func (w *wizard) types(ctx context.Context, names []string, field func(*answers)
 		return err
 	})
 	book := w.prices(ctx)
-	var first, last []ui.Choice
-	for _, name := range w.affordable(ctx, names, field, workers) {
+	affordable := w.affordable(ctx, names, field, workers)
+	if len(w.allowance(ctx).Quotas) > 0 {
+		names = affordable
+	}
+	var first, last, doubtful []ui.Choice
+	for _, name := range names {
 		t, _ := estate.LookupInstanceType(name)
 		note := fmt.Sprintf("%d cores\t%s\t%s euros a month", t.Cores, t.Memory, book.Monthly(blueprint.Server{Type: name}).Euros(2))
 		switch {
+		case !slices.Contains(affordable, name):
+			doubtful = append(doubtful, ui.Choice{Value: name, Note: note + "\tcheck your quota"})
 		case len(stock) == 0:
 			first = append(first, ui.Choice{Value: name, Note: note})
 		case stock[name] == instance.ServerTypesAvailabilityAvailable:
@@ -147,7 +153,7 @@ func (w *wizard) types(ctx context.Context, names []string, field func(*answers)
 			last = append(last, ui.Choice{Value: name, Note: note + "\tnone in " + w.Zone})
 		}
 	}
-	return append(first, last...)
+	return slices.Concat(first, last, doubtful)
 }
 
 // prices are those of the zone's catalogue, or else of bastide's own table.

@@ -146,6 +146,12 @@ func (s PostgresSecret) Attributes() []Attribute {
 		routine("protected", fmt.Sprint(s.Protected))}
 }
 
+// These attributes of a PostgresUser are the versions of its password.
+const (
+	PasswordInDatabase = "password in the database"
+	PasswordInSecret   = "password in the secret"
+)
+
 func (s PostgresUser) Attributes() []Attribute {
 	kept := version(s.Secret)
 	if s.Doubt != "" {
@@ -157,7 +163,7 @@ func (s PostgresUser) Attributes() []Attribute {
 	}
 	return []Attribute{
 		fixed("instance", s.Postgres), inPlace("admin", fmt.Sprint(s.Admin)),
-		inPlace("password in the database", version(s.Database)), inPlace("password in the secret", kept),
+		inPlace(PasswordInDatabase, version(s.Database)), inPlace(PasswordInSecret, kept),
 		inPlace("database in the secret", s.Login), inPlace("address in the secret", address),
 		inPlace("privileges", pairs(s.Privileges)),
 	}

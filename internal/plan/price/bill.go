@@ -255,13 +255,16 @@ func (b Book) Monthly(spec blueprint.Spec) (month Amount) {
 
 // Sentence returns the bill in one line, such as "price: 190.12 euros a month, 0.26044 an hour,
 // +20.10 a month compared to now".
-func (b Bill) Sentence() string {
+func (b Bill) Sentence() string { return "price: " + b.Summary() }
+
+// Summary is the Sentence without its label.
+func (b Bill) Summary() string {
 	total := b.After()
 	hour := total.Hour.Euros(2)
 	if strings.HasPrefix(hour, "0.0") {
 		hour = total.Hour.Euros(3)
 	}
-	text := fmt.Sprintf("price: %s euros a month, %s an hour", total.Month.Euros(2), hour)
+	text := fmt.Sprintf("%s euros a month, %s an hour", total.Month.Euros(2), hour)
 	switch {
 	case b.Delta == nil:
 	case *b.Delta == Cost{}:

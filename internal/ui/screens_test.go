@@ -1,0 +1,96 @@
+package ui
+
+import (
+	"strings"
+	"testing"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// onTerminal returns what a terminal of 80 columns shows.
+func onTerminal(show func(Printer)) string {
+	var out strings.Builder
+	show(New(Options{Out: &out, Err: &out, Wrap: true, Width: 80, Environment: "shop"}))
+	return out.String()
+}
+
+func TestEveryScreenFitsATerminal(t *testing.T) {
+	const command = "`bastide node replace shop shop-web-1`"
+	long := strings.Repeat("several words ", 8) + command + " and more"
+	for name, show := range map[string]func(Printer){
+		"result":    func(p Printer) { p.Result("any", "  wrote  shop/age.key  "+long, nil) },
+		"status":    func(p Printer) { p.Status(Status{Estate: "shop", Healthy: true, Pending: []string{long}}) },
+		"diagnosis": func(p Printer) { p.Diagnosis(Diagnosis{Estate: "shop", Sentence: long}) },
+		"verdict":   func(p Printer) { p.Verdict(Verdict{Checks: []Check{{Name: "etcd", Detail: long}}}) },
+		"table": func(p Printer) {
+			p.Table(Table{Columns: []string{"name", "why"}, Rows: [][]string{{"shop-web-1", long}}})
+		},
+	} {
+		screen := onTerminal(show)
+		if widestLine(screen) > 80 || !strings.Contains(screen, command) {
+			t.Errorf("%s is too wide, or breaks its command:\n%s", name, screen)
+		}
+	}
+	if screen := onTerminal(func(p Printer) { p.Verbatim("graph", long, nil) }); screen != long+"\n" {
+		t.Errorf("a text for programs has changed:\n%s", screen)
+	}
+}
+
+func TestDeletionsAreNamedOrCountedInPlainWords(t *testing.T) {
+	for want, kinds := range map[string][]blueprint.Kind{
+		"DNS record x":  {blueprint.KindDNSRecord},
+		"lb frontend x": {blueprint.KindLBFrontend},
+		"node x; DNS record x; 1 gateway, 1 load balancer, 1 SSH key": {
+			blueprint.KindServer, blueprint.KindPower, blueprint.KindAddress, blueprint.KindLoadBalancer,
+			blueprint.KindLBAttachment, blueprint.KindGateway, blueprint.KindSSHKey, blueprint.KindDNSRecord,
+		},
+	} {
+		var p plan.Plan
+		for _, kind := range kinds {
+			p.Actions = append(p.Actions, plan.Action{Step: step(kind, "x", "", nil), Op: plan.Delete})
+		}
+		if got := onTerminal(func(out Printer) { out.Stakes(p) }); got != "deletes:    "+want+"\n" {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestANewNodeIsOneRowAndCountsAsOne(t *testing.T) {
+	const entry = `ConfigMap kube-system/scaleway-instances data.shop-web-4: none -> "******"`
+	const image = "DaemonSet kube-system/storage metadata.labels.a: 1 -> 2"
+	objects := plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"}
+	for want, addOn := range map[string]plan.Action{
+		"1 to create, 0 to update": updated(blueprint.KindAddOn, "storage", plan.None, objects, entry),
+		image:                      updated(blueprint.KindAddOn, "storage", plan.None, objects, entry, image),
+		"1 to create, 1 to update": updated(blueprint.KindAddOn, "mine", plan.None, objects, entry),
+	} {
+		p := plan.Plan{Estate: "shop", Actions: append(nodeSteps("shop-web-4", true), addOn)}
+		if screen := onTerminal(func(out Printer) { out.Plan(p, nil) }); !strings.Contains(screen, want) {
+			t.Errorf("%q is missing:\n%s", want, screen)
+		}
+	}
+}
+
+func TestPasswordsAndKeysReadAtOnce(t *testing.T) {
+	changed := func(kind blueprint.Kind, changes ...plan.Change) plan.Action {
+		a := updated(kind, "app", plan.None, changes[0])
+		a.Changes = changes
+		a.Reason = "it changes"
+		return a
+	}
+	inDatabase := plan.Change{Attribute: blueprint.PasswordInDatabase, Have: "1", Want: "2"}
+	inSecret := plan.Change{Attribute: blueprint.PasswordInSecret, Have: "1", Want: "2"}
+	for want, a := range map[string]plan.Action{
+		"it changes, new password":                  changed(blueprint.KindPostgresUser, inDatabase, inSecret),
+		"it changes|password in the secret: 1 -> 2": changed(blueprint.KindPostgresUser, inSecret),
+		"it changes": changed(blueprint.KindRecipients, plan.Change{Attribute: "keys", Want: "ab12ab12ab12ab12"}),
+		"admin false, password version 1, privileges app=all": created(blueprint.KindPostgresUser, "app", "",
+			blueprint.PostgresUser{Database: 1, Secret: 1, Privileges: map[string]string{"app": "all"}}),
+	} {
+		why, lines := brief(a)
+		if got := strings.Join(append([]string{why}, lines...), "|"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
