@@ -233,7 +233,7 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
 			return plan.Observed{}, err
 		}
-		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true}, v.Cluster.Forget(ctx, node.Node, machine, say)
+		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true}, v.Cluster.Drainer.Forget(ctx, node.Node, machine, say)
 	}
 }
 

@@ -19,9 +19,11 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/vault"
+	"bastide/internal/workload"
 )
 
 // Limits are the deadlines of everything that waits. None grows with the
@@ -93,7 +95,8 @@ type Options struct {
 
 // Cluster is the estate's nodes and what runs on them.
 type Cluster struct {
-	Installers Installers // what the nodes would be upgraded from, when they were observed
+	Installers Installers        // what the nodes would be upgraded from, when they were observed
+	Drainer    *workload.Drainer // moves the pods of a node before it reboots or goes
 
 	estate   *estate.Estate
 	nodes    []estate.Node
@@ -121,8 +124,6 @@ type Cluster struct {
 	roll        roll
 	edge        edge
 	running     running
-	emptied     sync.Map // names of nodes that this run cordoned, and uncordons itself
-	moves       moves
 	workersLook firstLook
 	canaryLook  canaryLook
 	examined    func(context.Context, estate.Node) ailment                    // ails; tests without a Kubernetes API have their own
@@ -154,6 +155,7 @@ func New(o Options) (*Cluster, error) {
 		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
 		warn: o.Warn, checks: o.Checks, edge: edge{Edge: o.Edge, records: o.Graph.EdgeRecords()},
 	}
+	c.Drainer = c.newDrainer()
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {
 		c.note = func(string, string) {}
@@ -219,7 +221,7 @@ func (c *Cluster) Place(known plan.Known) config.Addresses {
 }
 
 // errStop, returned by a look, ends the waiting with success.
-var errStop = errors.New("stop")
+var errStop = poll.ErrStop
 
 // talosctl is a command for one node. Without -n, talosctl would restart all control plane nodes
 // at once.
@@ -227,49 +229,16 @@ func (c *Cluster) talosctl(node, what string) string {
 	return fmt.Sprintf("`talosctl -n %s %s`", c.at().Nodes[node], shell.Command(strings.Fields(what)...))
 }
 
-// until calls look again and again, with growing pauses, until look returns errStop or another
-// error, or the limit is over. Then it returns expired. A look returns nil to be called again.
-// The limit ends the waiting only between looks: each has deadlines of its own, and the last one
-// explains the failure. The end of the command can cut a look short: what it saw then does not
-// count.
+// until is poll.Until with the pauses of the limits.
 func (c *Cluster) until(ctx context.Context, limit time.Duration, look func(context.Context) error,
 	expired func(after time.Duration) error) error {
-	begun := time.Now()
-	over := func() error { return expired(time.Since(begun).Round(time.Second)) }
-	end := time.NewTimer(limit)
-	defer end.Stop()
-	for {
-		err := look(ctx)
-		switch {
-		case errors.Is(err, errStop):
-			return nil
-		case ctx.Err() != nil:
-			return ended(ctx, over)
-		case err != nil:
-			return err
-		}
-		// A sixteenth of the wait so far: quick changes are noticed soon, and slow ones do not
-		// cost ten requests a second.
-		timer := time.NewTimer(min(max(time.Since(begun)/16, c.limits.Poll), c.limits.MaxPoll))
-		select {
-		case <-timer.C:
-		case <-end.C:
-			timer.Stop()
-			return over()
-		case <-ctx.Done():
-			timer.Stop()
-			return ended(ctx, over)
-		}
-	}
+	return poll.Pauses{Min: c.limits.Poll, Max: c.limits.MaxPoll}.Until(ctx, limit, look, expired)
 }
 
-// ended explains a wait that ended with the command: if its time was over, with what it waited
-// for; if the user stopped it, there is nothing to explain.
-func ended(ctx context.Context, over func() error) error {
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		if err := over(); err != nil {
-			return err
-		}
+// again is the advice to repeat what the user ran.
+func (c *Cluster) again() string {
+	if c.command == "" {
+		return "run the command again"
 	}
-	return ctx.Err()
+	return "run `" + c.command + "` again"
 }

@@ -163,7 +163,7 @@ func (c *Cluster) edgeStates(ctx context.Context, strict bool) (func(node string
 	}
 	all := map[string]edgeState{}
 	for _, k := range nodes {
-		s := edgeState{why: k.Why, ready: k.Ready, coming: k.Ready || k.cordonedHere()}
+		s := edgeState{why: k.Why, ready: k.Ready, coming: k.Ready || k.CordonedHere()}
 		own := slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool { return p.Spec.NodeName != k.Name })
 		if k.Ready && c.estate.Edge.Serves() && (strict || len(pods) > 0) && !slices.ContainsFunc(own, servingPod) {
 			s.why = "it has no ready pod of the proxy"
@@ -362,14 +362,14 @@ func (c *Cluster) ChangeRecord(ctx context.Context, step blueprint.Step, at map[
 // edgeLines say what visitors notice if a node is disturbed, while others are gone too.
 func (c *Cluster) edgeLines(node string, gone ...string) []string {
 	ready := func(name string) bool {
-		return slices.ContainsFunc(c.observed.known, func(k KubernetesNode) bool { return k.Name == name && (k.Ready || k.cordonedHere()) })
+		return slices.ContainsFunc(c.observed.known, func(k kube.Node) bool { return k.Name == name && (k.Ready || k.CordonedHere()) })
 	}
 	ttl, _ := c.surveyedTTL(node)
 	switch {
 	case !ready(node):
 		return nil
 	case c.balancesEdge():
-		if slices.ContainsFunc(c.observed.known, func(k KubernetesNode) bool { return k.Name == node && k.balanced() }) {
+		if slices.ContainsFunc(c.observed.known, func(k kube.Node) bool { return k.Name == node && isBalanced(k) }) {
 			return []string{"it first leaves the edge's load balancer, unless it is the last node there"}
 		}
 		return nil

@@ -26,17 +26,17 @@ func (c *Cluster) balancesEdge() bool {
 	return c.edge.Edge != nil && !c.estate.Public() && c.estate.Edge.Serves()
 }
 
-// balanced says whether load balancers use the node, or would without an interrupted run.
-func (n KubernetesNode) balanced() bool {
-	_, excluded := n.item.Labels[core.LabelNodeExcludeBalancers]
-	return !excluded || n.leftBalancers()
+// isBalanced says whether load balancers use the node, or would without an interrupted run.
+func isBalanced(n kube.Node) bool {
+	_, excluded := n.Object.Labels[core.LabelNodeExcludeBalancers]
+	return !excluded || hasLeftBalancers(n)
 }
 
-func (n KubernetesNode) leftBalancers() bool {
-	return n.item.Labels[core.LabelNodeExcludeBalancers] == leftBalancers
+func hasLeftBalancers(n kube.Node) bool {
+	return n.Object.Labels[core.LabelNodeExcludeBalancers] == leftBalancers
 }
 
-func (n KubernetesNode) address() (at netip.Addr) {
+func internalAddress(n kube.Node) (at netip.Addr) {
 	if len(n.InternalIPs) > 0 {
 		at, _ = netip.ParseAddr(n.InternalIPs[0])
 	}
@@ -55,8 +55,8 @@ func (a *Absence) leaveBalancer(ctx context.Context) error {
 		return err
 	}
 	defer api.Close()
-	k, there, err := readNode(ctx, api, a.node)
-	if err != nil || !there || !k.balanced() {
+	k, there, err := kube.ReadNode(ctx, api, a.node)
+	if err != nil || !there || !isBalanced(k) {
 		return ctx.Err() // without the API, this change may be the repair
 	}
 	return c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
@@ -66,15 +66,15 @@ func (a *Absence) leaveBalancer(ctx context.Context) error {
 		if err != nil {
 			return outcome.CannotTell(a.node+" is left alone: the edge's load balancer could not be read", "", c.again()).Because(err)
 		}
-		_, in := servers[k.address()]
+		_, in := servers[internalAddress(k)]
 		others := false
 		for at, passes := range servers {
-			others = others || passes && at != k.address()
+			others = others || passes && at != internalAddress(k)
 		}
 		switch {
-		case !in && !k.leftBalancers():
+		case !in && !hasLeftBalancers(k):
 			return errStop
-		case in && !others && slices.ContainsFunc(c.observed.known, func(n KubernetesNode) bool { return c.edge.isAway(n.Name) }):
+		case in && !others && slices.ContainsFunc(c.observed.known, func(n kube.Node) bool { return c.edge.isAway(n.Name) }):
 			a.say("waiting until another node is back behind the edge's load balancer")
 			return nil
 		case in && !others:
@@ -101,11 +101,11 @@ func (a *Absence) enterBalancer(ctx context.Context) error {
 		return err
 	}
 	defer api.Close()
-	k, there, err := readNode(ctx, api, a.node)
-	if err == nil && (!there || !k.balanced()) {
+	k, there, err := kube.ReadNode(ctx, api, a.node)
+	if err == nil && (!there || !isBalanced(k)) {
 		return nil
 	}
-	if err == nil && k.leftBalancers() {
+	if err == nil && hasLeftBalancers(k) {
 		err = exclude(ctx, api, a.node, nil)
 	}
 	if err != nil {
@@ -121,24 +121,24 @@ func (a *Absence) enterBalancer(ctx context.Context) error {
 
 // spread gives a node a pod of the proxy back, if its drain has put all of them on one other node. Kubernetes would
 // leave them there, and the edge would not survive that node. It says whether the node has a pod then.
-func (a *Absence) spread(ctx context.Context, api *kube.Client, k KubernetesNode) (has bool, err error) {
-	if !mayRunProxy(a.c.estate, k.item) || !k.Schedulable || !k.Ready {
+func (a *Absence) spread(ctx context.Context, api *kube.Client, k kube.Node) (has bool, err error) {
+	if !mayRunProxy(a.c.estate, k.Object) || !k.Schedulable || !k.Ready {
 		return false, nil
 	}
 	evictions := 0
 	err = a.c.until(ctx, forBalancer, func(ctx context.Context) error {
 		pods, unread := a.c.proxyPods(ctx, api)
-		pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return p.DeletionTimestamp != nil || pod{p}.finished() })
+		pods = slices.DeleteFunc(pods, func(p core.Pod) bool { return p.DeletionTimestamp != nil || kube.Finished(p) })
 		has = slices.ContainsFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName == k.Name && servingPod(p) })
-		now, _, unseen := readNode(ctx, api, k.Name)
+		now, _, unseen := kube.ReadNode(ctx, api, k.Name)
 		switch {
 		case has, unread == nil && len(pods) == 0:
 			return errStop
 		case unread != nil, unseen != nil, len(pods) < 2, slices.ContainsFunc(pods, func(p core.Pod) bool { return !servingPod(p) }):
 		case evictions == mostEvictions, slices.ContainsFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName != pods[0].Spec.NodeName }):
 			return errStop
-		case slices.ContainsFunc(now.item.Spec.Taints, passing): // the scheduler would choose the other node again
-		case evict(ctx, api, pod{pods[0]}) == nil:
+		case slices.ContainsFunc(now.Object.Spec.Taints, passing): // the scheduler would choose the other node again
+		case api.Evict(ctx, pods[0]) == nil:
 			evictions++
 			a.say("moving a pod of the proxy back from " + pods[0].Spec.NodeName)
 		}
@@ -171,10 +171,10 @@ func passing(t core.Taint) bool {
 
 // awaitBalancer waits until the load balancer has followed a change of a node. A cloud controller that does not
 // work holds nothing up, because a change of a node may be its repair.
-func (a *Absence) awaitBalancer(ctx context.Context, done func(passes, has bool) bool, k KubernetesNode) error {
+func (a *Absence) awaitBalancer(ctx context.Context, done func(passes, has bool) bool, k kube.Node) error {
 	return a.c.until(ctx, forBalancer, func(ctx context.Context) error {
 		servers, err := a.c.edge.Balanced(ctx)
-		if passes, has := servers[k.address()]; err == nil && done(passes, has) {
+		if passes, has := servers[internalAddress(k)]; err == nil && done(passes, has) {
 			return errStop
 		}
 		return nil
@@ -185,7 +185,7 @@ func (a *Absence) awaitBalancer(ctx context.Context, done func(passes, has bool)
 }
 
 // strandedOutside says that an interrupted run took a node out of the load balancers.
-func (c *Cluster) strandedOutside(k KubernetesNode) bool {
+func (c *Cluster) strandedOutside(k kube.Node) bool {
 	_, asked := c.node(k.Name)
-	return asked && k.leftBalancers() && !c.edge.isAway(k.Name)
+	return asked && hasLeftBalancers(k) && !c.edge.isAway(k.Name)
 }

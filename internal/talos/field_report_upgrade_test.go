@@ -2,7 +2,6 @@ package talos
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,27 +91,6 @@ func TestFieldReport29NamesWhatLags(t *testing.T) {
 	want := []string{"1.33.1 to 1.34.13: kube-scheduler: staging-cp-2", "1.34.13 to 1.35.12: ", "1.35.12 to 1.36.3: "}
 	if !slices.Equal(steps, want) {
 		t.Errorf("the steps are\n%s\nwant\n%s", strings.Join(steps, "\n"), strings.Join(want, "\n"))
-	}
-}
-
-func TestFieldReport34BudgetsThatNeverOpen(t *testing.T) {
-	for status, shut := range map[string]bool{
-		`{"expectedPods": 1, "desiredHealthy": 1, "currentHealthy": 1, "disruptionsAllowed": 0}`: true,
-		`{"expectedPods": 3, "desiredHealthy": 3, "currentHealthy": 3, "disruptionsAllowed": 0}`: true,
-		`{"expectedPods": 3, "desiredHealthy": 2, "currentHealthy": 2, "disruptionsAllowed": 0}`: false, // a pod is starting
-		`{"expectedPods": 3, "desiredHealthy": 2, "currentHealthy": 3, "disruptionsAllowed": 1}`: false,
-		`{"expectedPods": 0, "desiredHealthy": 0, "currentHealthy": 0, "disruptionsAllowed": 0}`: false, // it protects nothing
-	} {
-		var b disruptionBudget
-		if err := json.Unmarshal([]byte(`{"metadata": {"name": "web"}, "status": `+status+`}`), &b); err != nil {
-			t.Fatal(err)
-		}
-		if b.shut(2) != shut {
-			t.Errorf("%s: %v, want %v", status, !shut, shut)
-		}
-		if protects := b.Status.DesiredHealthy > 0; b.shut(1) != protects {
-			t.Errorf("%s with one worker: %v, want %v", status, !protects, protects)
-		}
 	}
 }
 

@@ -300,7 +300,7 @@ func (c *Cluster) withoutDrain(h EtcdHealth, node, what string) (allowed bool, r
 	return false, c.refuseAlarm(node+" is not "+what+", because its pods could not move", h)
 }
 
-// DrainIfPossible is Drain, except during an alarm: a broken member has to go before the others can reboot.
+// DrainIfPossible drains a node for its removal, except during an alarm: a broken member has to go before the others can reboot.
 func (c *Cluster) DrainIfPossible(ctx context.Context, node string, say func(text string)) error {
 	switch repairs, err := c.withoutDrain(c.EtcdHealth(ctx), node, "removed"); {
 	case err != nil:
@@ -309,5 +309,5 @@ func (c *Cluster) DrainIfPossible(ctx context.Context, node string, say func(tex
 		say("not drained, because etcd takes no writes")
 		return nil
 	}
-	return c.Drain(ctx, node, say)
+	return c.drainToRemove(ctx, node, say)
 }

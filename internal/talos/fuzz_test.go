@@ -7,14 +7,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	core "k8s.io/api/core/v1"
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube"
 )
 
 // teller is a node that answers with whatever it was given.
@@ -132,7 +133,7 @@ func FuzzKubernetesNodes(f *testing.F) {
 			return
 		}
 		for _, item := range page.Items {
-			_ = nodeOf(item)
+			_ = kube.NodeOf(item)
 		}
 	})
 }

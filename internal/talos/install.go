@@ -11,11 +11,12 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"google.golang.org/grpc"
 
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 )
 
-// attempt is what bastide notes on a Kubernetes node before Talos's installer runs there. The
+// attemptOn is what bastide notes on a Kubernetes node before Talos's installer runs there. The
 // installer overwrites the system that is not the next to boot. If it ran twice between two boots, it
 // would overwrite the one that works.
 type attempt struct {
@@ -32,8 +33,8 @@ func (a attempt) wentBack(image, boot string) bool {
 // attempted is the annotation with the last attempt.
 const attempted = "bastide/upgrade"
 
-func (n KubernetesNode) attempt() (a attempt) {
-	_ = json.Unmarshal([]byte(n.item.Annotations[attempted]), &a) // what bastide did not write is none
+func attemptOn(n kube.Node) (a attempt) {
+	_ = json.Unmarshal([]byte(n.Object.Annotations[attempted]), &a) // what bastide did not write is none
 	return a
 }
 

@@ -77,11 +77,6 @@ const (
 
 func (k *fakeKube) say(text string) { k.said = append(k.said, text) }
 
-func (k *fakeKube) remove(patience time.Duration, node string, stay ...string) error {
-	c, api := k.run(patience, stay...)
-	return c.drain(k.t.Context(), api, node, k.say)
-}
-
 func (k *fakeKube) RoundTrip(r *http.Request) (*http.Response, error) {
 	if k.before != nil {
 		k.before(r)
@@ -209,3 +204,5 @@ func wantWords(t *testing.T, text string, words ...string) {
 		}
 	}
 }
+
+var nodeOf = kube.NodeOf

@@ -3,7 +3,6 @@ package talos
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -20,22 +19,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// KubernetesNode is what bastide needs of a Node object.
-type KubernetesNode struct {
-	Name           string
-	Ready          bool
-	Why            string // why it is not Ready, in the kubelet's words
-	Pressure       string // what it lacks, such as disk; it then takes no new pods
-	InternalIPs    []string
-	KubeletVersion string
-	Schedulable    bool
-	CordonedBy     string // who made it unschedulable, such as kubectl
-
-	item core.Node
-}
-
-// cordonedHere says that bastide cordoned the node, to remove it.
-func (n KubernetesNode) cordonedHere() bool { return n.CordonedBy == kube.Manager }
+// KubernetesNode is a Node object.
+type KubernetesNode = kube.Node
 
 // uninitialized is the taint of a node that a cloud controller has to see first.
 const uninitialized = "node.cloudprovider.kubernetes.io/uninitialized"
@@ -59,7 +44,7 @@ func (c *Cluster) kubernetesAt(server string) (*kube.Client, error) {
 	return api, err
 }
 
-func (c *Cluster) KubernetesNodes(ctx context.Context) ([]KubernetesNode, error) {
+func (c *Cluster) KubernetesNodes(ctx context.Context) ([]kube.Node, error) {
 	k, err := c.Kubernetes()
 	if err != nil {
 		return nil, err
@@ -69,9 +54,9 @@ func (c *Cluster) KubernetesNodes(ctx context.Context) ([]KubernetesNode, error)
 	if err != nil {
 		return nil, err
 	}
-	var out []KubernetesNode
+	var out []kube.Node
 	for _, item := range items {
-		n := nodeOf(item)
+		n := kube.NodeOf(item)
 		if c.estate.Addons.CloudController.On() && n.Ready && slices.ContainsFunc(item.Spec.Taints, func(t core.Taint) bool { return t.Key == uninitialized }) {
 			n.Ready, n.Why = false, "it takes no pods until the cloud controller has found its server"
 		}
@@ -90,43 +75,11 @@ func (c *Cluster) KubernetesVersion(ctx context.Context) (string, error) {
 	return serverVersion(ctx, k)
 }
 
-func nodeOf(item core.Node) KubernetesNode {
-	n := KubernetesNode{
-		Name: item.Name, KubeletVersion: item.Status.NodeInfo.KubeletVersion,
-		Schedulable: !item.Spec.Unschedulable, Why: "its kubelet has not reported", item: item,
-	}
-	for _, cond := range item.Status.Conditions {
-		switch {
-		case cond.Type == core.NodeReady:
-			n.Ready, n.Why = cond.Status == core.ConditionTrue, strings.TrimSpace(cond.Reason+": "+cond.Message)
-		case strings.HasSuffix(string(cond.Type), "Pressure") && cond.Status == core.ConditionTrue:
-			n.Pressure = string(cond.Type)
-		}
-	}
-	if n.Ready {
-		n.Why = ""
-	}
-	for _, f := range item.ManagedFields {
-		var set struct {
-			Spec map[string]any `json:"f:spec"`
-		}
-		if f.FieldsV1 != nil && json.Unmarshal(f.FieldsV1.Raw, &set) == nil && set.Spec["f:unschedulable"] != nil && !n.Schedulable {
-			n.CordonedBy = f.Manager
-		}
-	}
-	for _, a := range item.Status.Addresses {
-		if a.Type == core.NodeInternalIP {
-			n.InternalIPs = append(n.InternalIPs, a.Address)
-		}
-	}
-	return n
-}
-
 // applyNodes waits until all nodes of the estate are Ready, for Kubernetes and by their own word:
 // the second and third API server start well after their nodes are Ready.
 func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed, error) {
 	want := a.Step.Spec.(blueprint.KubernetesNodes).Ready
-	var last []KubernetesNode
+	var last []kube.Node
 	var lastErr error
 	watch := vigil{c: c}
 	up := make(map[string]bool) // nodes that said so themselves; they are not asked again
@@ -139,8 +92,8 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 			c.noteStep(a.Step.ID, "Kubernetes API: "+err.Error())
 			return watch.hopeless(ctx, want)
 		}
-		nodes = slices.DeleteFunc(nodes, func(k KubernetesNode) bool { return !slices.Contains(want, k.Name) })
-		if lastErr = c.uncordon(ctx, nodes); lastErr != nil {
+		nodes = slices.DeleteFunc(nodes, func(k kube.Node) bool { return !slices.Contains(want, k.Name) })
+		if lastErr = c.Drainer.UncordonLeft(ctx, nodes); lastErr != nil {
 			c.noteStep(a.Step.ID, lastErr.Error())
 			return nil
 		}
@@ -172,7 +125,7 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 }
 
 // withStages corrects Ready for nodes that are still starting, and adds the others to up.
-func (c *Cluster) withStages(ctx context.Context, nodes []KubernetesNode, up map[string]bool) []KubernetesNode {
+func (c *Cluster) withStages(ctx context.Context, nodes []kube.Node, up map[string]bool) []kube.Node {
 	out := slices.Clone(nodes)
 	var ask []int
 	for i, k := range out {
@@ -182,7 +135,7 @@ func (c *Cluster) withStages(ctx context.Context, nodes []KubernetesNode, up map
 	}
 	each(len(ask), atOnce, func(i int) {
 		n, _ := c.node(out[ask[i]].Name)
-		out[ask[i]].unlessReady(c.stageOf(ctx, n))
+		unlessReady(&out[ask[i]], c.stageOf(ctx, n))
 	})
 	for _, i := range ask {
 		up[out[i].Name] = out[i].Ready
@@ -209,7 +162,7 @@ func (c *Cluster) stageOf(ctx context.Context, n estate.Node) sight {
 }
 
 // unlessReady corrects Ready if the node itself is not ready.
-func (n *KubernetesNode) unlessReady(s sight) {
+func unlessReady(n *kube.Node, s sight) {
 	switch {
 	case s.contact.state != Ours:
 		n.Ready, n.Why = false, fmt.Sprintf("its Talos API is %s %s", s.contact.state, s.contact.why)
@@ -220,7 +173,7 @@ func (n *KubernetesNode) unlessReady(s sight) {
 	}
 }
 
-func (c *Cluster) nodesFailure(want []string, last []KubernetesNode, err error, after time.Duration) error {
+func (c *Cluster) nodesFailure(want []string, last []kube.Node, err error, after time.Duration) error {
 	if err != nil {
 		look := c.talosctl(c.controlPlaneNodes()[0].Name, "get staticpodstatus")
 		return outcome.Fail(fmt.Sprintf("the Kubernetes API did not answer within %s", after), "",
@@ -240,7 +193,7 @@ func reasons(waiting map[string]string) string {
 }
 
 // notReady says why each wanted node is not Ready.
-func notReady(want []string, nodes []KubernetesNode) map[string]string {
+func notReady(want []string, nodes []kube.Node) map[string]string {
 	out := map[string]string{}
 	for _, name := range want {
 		out[name] = "it has not joined"
@@ -255,7 +208,7 @@ func notReady(want []string, nodes []KubernetesNode) map[string]string {
 }
 
 // readyNames are the estate's nodes that are Ready, sorted.
-func (c *Cluster) readyNames(nodes []KubernetesNode) []string {
+func (c *Cluster) readyNames(nodes []kube.Node) []string {
 	var out []string
 	for _, n := range nodes {
 		if _, ours := c.node(n.Name); ours && n.Ready {

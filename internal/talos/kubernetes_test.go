@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	core "k8s.io/api/core/v1"
+
+	"bastide/internal/kube"
 )
 
 // These are the conditions of a real kubelet whose disk is nearly full.
@@ -18,7 +20,7 @@ func TestANodeUnderPressure(t *testing.T) {
 	if err := json.Unmarshal([]byte(conditions), &item); err != nil {
 		t.Fatal(err)
 	}
-	if n := nodeOf(item); !n.Ready || n.Pressure != "DiskPressure" {
+	if n := kube.NodeOf(item); !n.Ready || n.Pressure != "DiskPressure" {
 		t.Errorf("got %+v", n)
 	}
 }

@@ -36,8 +36,8 @@ type relabelling struct {
 	foreign        []foreign
 }
 
-func (c *Cluster) relabelling(k KubernetesNode) relabelling {
-	r := relabelling{node: k.item, owned: map[string]any{}}
+func (c *Cluster) relabelling(k kube.Node) relabelling {
+	r := relabelling{node: k.Object, owned: map[string]any{}}
 	n, asked := c.node(k.Name)
 	back := map[string]any{}
 	if c.strandedOutside(k) {
@@ -49,12 +49,12 @@ func (c *Cluster) relabelling(k KubernetesNode) relabelling {
 	}
 	want := rendered.Labelling()
 	taints := map[string]string{}
-	for _, t := range k.item.Spec.Taints { // a key may be there with several effects
+	for _, t := range k.Object.Spec.Taints { // a key may be there with several effects
 		if taints[t.Key] == "" || taints[t.Key] != want.Taints[t.Key] {
 			taints[t.Key] = config.Taint(estate.Taint{Value: t.Value, Effect: string(t.Effect)})
 		}
 	}
-	r.labels = r.compare("label", constants.AnnotationOwnedLabels, k.item.Labels, want.Labels)
+	r.labels = r.compare("label", constants.AnnotationOwnedLabels, k.Object.Labels, want.Labels)
 	maps.Copy(back, r.labels)
 	r.labels = back
 	r.taints = r.compare("taint", constants.AnnotationOwnedTaints, taints, want.Taints)
@@ -114,7 +114,7 @@ func (r relabelling) patch() map[string]any {
 	}
 }
 
-func (c *Cluster) relabel(ctx context.Context, nodes []KubernetesNode) error {
+func (c *Cluster) relabel(ctx context.Context, nodes []kube.Node) error {
 	api, err := c.Kubernetes()
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func final(err error) error {
 }
 
 // observeLabels adds which workers differ from the file, and how.
-func (c *Cluster) observeLabels(o *plan.Observed, nodes []KubernetesNode) {
+func (c *Cluster) observeLabels(o *plan.Observed, nodes []kube.Node) {
 	spec := o.Spec.(blueprint.KubernetesNodes)
 	where := map[string][]string{} // by what changes
 	for _, k := range nodes {
@@ -183,7 +183,7 @@ func shown(kind, key, value string) string {
 
 // foreignLabels lists conflicting labels and taints that bastide did not set, each with the
 // command that removes it. env is the path of the environment.
-func (c *Cluster) foreignLabels(nodes []KubernetesNode, env string) []string {
+func (c *Cluster) foreignLabels(nodes []kube.Node, env string) []string {
 	var out []string
 	for _, k := range nodes {
 		for _, f := range c.relabelling(k).foreign {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 )
 
 // What bastide changes of a worker's labels and taints, next to those of others. The
@@ -47,7 +48,7 @@ func TestLabelsAndTaintsOfAWorker(t *testing.T) {
 				t.Fatal(err)
 			}
 			var want, got map[string]any
-			patch, err := json.Marshal(s.cluster.relabelling(nodeOf(item)).patch())
+			patch, err := json.Marshal(s.cluster.relabelling(kube.NodeOf(item)).patch())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,7 +60,7 @@ func TestLabelsAndTaintsOfAWorker(t *testing.T) {
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("patch\n%s\nwant\n%s", patch, c.patch)
 			}
-			if foreign := strings.Join(s.cluster.foreignLabels([]KubernetesNode{nodeOf(item)}, "ENV"), "\n"); foreign != c.foreign {
+			if foreign := strings.Join(s.cluster.foreignLabels([]kube.Node{kube.NodeOf(item)}, "ENV"), "\n"); foreign != c.foreign {
 				t.Errorf("others' things:\n%s\nwant\n%s", foreign, c.foreign)
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
 )
@@ -76,7 +77,7 @@ func (c *Cluster) RolledBack(ctx context.Context) (nodes []string, err error) {
 func (c *Cluster) lagOf(s sight) (behind, ahead, differs bool) {
 	wanted, rendered := c.renderer.Last(s.node.Name)
 	if !rendered || len(s.texts.active) == 0 { // a reader sees no configuration
-		return slices.ContainsFunc(c.observed.known, func(k KubernetesNode) bool {
+		return slices.ContainsFunc(c.observed.known, func(k kube.Node) bool {
 			return k.Name == s.node.Name && config.Earlier(k.KubeletVersion, "v"+c.estate.Kubernetes.Version)
 		}), false, false
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/diagnosis"
@@ -34,7 +35,7 @@ type sight struct {
 type Seen struct {
 	sights   []sight
 	health   EtcdHealth
-	known    []KubernetesNode
+	known    []kube.Node
 	returned bool // etcd got its leader only while bastide waited
 }
 
@@ -61,7 +62,7 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var health EtcdHealth
-	known := make(chan []KubernetesNode, 1)
+	known := make(chan []kube.Node, 1)
 	var etcd sync.WaitGroup
 	if slices.ContainsFunc(c.controlPlaneNodes(), func(n estate.Node) bool { return c.powered(cloud, n) }) {
 		etcd.Go(func() { health = c.EtcdHealth(ctx, c.Off(cloud)...) })
@@ -110,7 +111,7 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 }
 
 // knownSoon asks for the Kubernetes nodes again if an API server that starts did not tell them.
-func (c *Cluster) knownSoon(ctx context.Context, known []KubernetesNode) []KubernetesNode {
+func (c *Cluster) knownSoon(ctx context.Context, known []kube.Node) []kube.Node {
 	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
 		if len(known) > 0 {
 			return errStop

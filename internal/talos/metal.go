@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -34,7 +35,7 @@ func (m *machineStep) silentMetal() string {
 // Joined says whether Kubernetes has a node of that name. sure is false if Kubernetes did not answer.
 func (c *Cluster) Joined(node string) (joined, sure bool) {
 	known := c.observed.known
-	return slices.ContainsFunc(known, func(k KubernetesNode) bool { return k.Name == node }), len(known) > 0
+	return slices.ContainsFunc(known, func(k kube.Node) bool { return k.Name == node }), len(known) > 0
 }
 
 // outside says whether a node on Elastic Metal is out of the private network. Scaleway may have given it another

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 )
 
 // ErrStranger ends Observe if a node belongs to another cluster. What it says of the others is
@@ -76,7 +77,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 		return live, err
 	}
 	if ctx.Err() != nil {
-		return live, ended(ctx, func() error { return unread(seen.sights) })
+		return live, poll.Ended(ctx, func() error { return unread(seen.sights) })
 	}
 	c.readImages(g, seen.sights)
 	c.readTexts(seen.sights)

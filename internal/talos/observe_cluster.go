@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -74,24 +75,24 @@ func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) 
 	}
 }
 
-func (c *Cluster) observeKubernetes(live *plan.Live, known []KubernetesNode, sights []sight) {
+func (c *Cluster) observeKubernetes(live *plan.Live, known []kube.Node, sights []sight) {
 	known = slices.Clone(known)
 	for i := range known {
 		for _, s := range sights {
 			if s.node.Name == known[i].Name && known[i].Ready {
-				known[i].unlessReady(s)
+				unlessReady(&known[i], s)
 			}
 		}
 	}
 	id := c.stepOf(blueprint.KindKubernetesNodes)
 	ready := c.readyNames(known)
 	o := plan.Observed{Step: id, Status: "ready", Settled: true,
-		Spec: blueprint.KubernetesNodes{Ready: ready, Cordoned: c.leftCordoned(known)}}
+		Spec: blueprint.KubernetesNodes{Ready: ready, Cordoned: c.Drainer.LeftCordoned(known)}}
 	if len(known) == 0 {
 		o.Status, o.Settled = "unknown, because the Kubernetes API does not answer", false
 		o.Why = "the Kubernetes API does not answer"
 	}
-	if left := c.leftCordoned(known); len(left) > 0 {
+	if left := c.Drainer.LeftCordoned(known); len(left) > 0 {
 		o.Why = "an interrupted run left " + strings.Join(left, ", ") + " cordoned; up uncordons it"
 	}
 	c.observeLabels(&o, known)

@@ -5,13 +5,14 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 )
 
-func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, health EtcdHealth, known []KubernetesNode) {
+func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, health EtcdHealth, known []kube.Node) {
 	id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 	if _, ok := g.Step(id); !ok {
 		return
@@ -161,9 +162,9 @@ func (c *Cluster) wanted(g *blueprint.Graph, id string) blueprint.Spec {
 }
 
 // joined says whether a node is part of the running cluster.
-func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []KubernetesNode) bool {
+func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []kube.Node) bool {
 	if _, member := health.Members.On(n.Name); member {
 		return true
 	}
-	return slices.ContainsFunc(known, func(k KubernetesNode) bool { return k.Name == n.Name })
+	return slices.ContainsFunc(known, func(k kube.Node) bool { return k.Name == n.Name })
 }

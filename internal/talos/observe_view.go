@@ -11,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 )
 
 // observeWithoutTalos is Observe for a reader who can ask only Kubernetes. A node whose kubelet reports has a
@@ -28,7 +29,7 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 		return live, refusal
 	}
 	if ctx.Err() != nil {
-		return live, ended(ctx, func() error {
+		return live, poll.Ended(ctx, func() error {
 			return outcome.CannotTell("could not read the nodes from Kubernetes", "", "run the command again").Because(c.view.Err)
 		})
 	}
@@ -45,7 +46,7 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	c.observeLocalVolumes(&live, g, seen)
 	c.observeOldEtcd(&live, seen)
 	c.observeClusterInView(&live, g, cloud, seen)
-	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.cordoned(seen.known, c.path), c.foreignLabels(seen.known, c.path),
+	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known, c.path),
 		c.otherVolumes(seen))
 	c.observeStakes(ctx, &live, g, cloud, seen)
 	c.markUncompared(&live, g)

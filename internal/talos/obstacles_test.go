@@ -3,7 +3,6 @@ package talos
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,8 +12,6 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	core "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -22,43 +19,6 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
-
-func TestBudgetsThatHoldUpADrain(t *testing.T) {
-	budget := func(name, app string, pods, healthy int) (b disruptionBudget) {
-		b.Metadata.Namespace, b.Metadata.Name = "shop", name
-		b.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}
-		b.Status.ExpectedPods, b.Status.DesiredHealthy = pods, healthy
-		return b
-	}
-	on := func(node, app string) pod {
-		return pod{core.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Labels: map[string]string{"app": app}},
-			Spec: core.PodSpec{NodeName: node}, Status: core.PodStatus{Phase: core.PodRunning}}}
-	}
-	budgets := []disruptionBudget{budget("db", "db", 2, 2), budget("web", "web", 3, 2), budget("stays", "far", 1, 1), budget("a", "twice", 3, 1), budget("b", "twice", 3, 1)}
-	pods := []pod{on("w1", "db"), on("w1", "db"), on("w1", "web"), on("w2", "far"), on("w1", "twice"), on("w1", "free")}
-	got := (&Cluster{}).holdUps(budgetState{budgets: budgets, pods: pods}, map[string]int{"w1": 2})
-	if len(got) != 2 || !strings.Contains(got[0], "shop/db would hold up the drain of w1") || !strings.Contains(got[1], "shop/a and shop/b") {
-		t.Errorf("found:\n%s", strings.Join(got, "\n"))
-	}
-}
-
-func TestNodesThatAPlanDrains(t *testing.T) {
-	worker := func(name string) estate.Node { return estate.Node{Name: name, Role: estate.RoleWorker} }
-	c := &Cluster{nodes: []estate.Node{{Name: "cp", Role: estate.RoleControlPlane}, worker("reboots"), worker("restarts"), worker("dead")}}
-	var p plan.Plan
-	for node, a := range map[string]plan.Action{"reboots": {Op: plan.Update, Disruption: plan.Reboot}, "restarts": {Op: plan.Update, Disruption: plan.Restart},
-		"dead": {Op: plan.Delete, Disruption: plan.Drain}, "leaves": {Op: plan.Delete, Disruption: plan.Drain}} {
-		a.Step.Node, a.Step.Kind = node, map[plan.Op]blueprint.Kind{plan.Update: blueprint.KindMachine, plan.Delete: blueprint.KindRemovedNode}[a.Op]
-		p.Actions = append(p.Actions, a)
-		c.observed.known = append(c.observed.known, KubernetesNode{Name: node, Ready: node != "dead"})
-	}
-	if got := c.emptiedBy(p); !maps.Equal(got, map[string]int{"reboots": 3, "leaves": 4}) {
-		t.Errorf("drained: %v", got)
-	}
-	if got := Skipped(p, UpgradeChecks()); !slices.Equal(got, []string{BudgetsCheck}) {
-		t.Errorf("skipped: %v", got)
-	}
-}
 
 // ImagePull has no programs of the control plane of Kubernetes 1.36.1.
 func (n *fakeNode) ImagePull(_ context.Context, in *machine.ImagePullRequest) (*machine.ImagePullResponse, error) {
@@ -145,5 +105,15 @@ func TestProgramsThatWouldNotRestart(t *testing.T) {
 		if got := unrestartable(o); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
+	}
+}
+
+func TestAPlanThatDrainsSkipsOnlyTheBudgets(t *testing.T) {
+	p := plan.Plan{Actions: []plan.Action{
+		{Op: plan.Update, Disruption: plan.Reboot, Step: blueprint.Step{Kind: blueprint.KindMachine, Node: "reboots"}},
+		{Op: plan.Delete, Disruption: plan.Drain, Step: blueprint.Step{Kind: blueprint.KindRemovedNode, Node: "leaves"}},
+	}}
+	if got := Skipped(p, UpgradeChecks()); !slices.Equal(got, []string{BudgetsCheck}) {
+		t.Errorf("skipped: %v", got)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -112,7 +113,7 @@ func TestAMetalNodeOutsideThePrivateNetwork(t *testing.T) {
 	outside := plan.Live{Steps: map[string]plan.Observed{"metal-server/staging-system-1": {Settled: true}, "metal-disk/staging-system-1": {Settled: true}}}
 	n, _ := s.cluster.node("staging-system-1")
 	seen := plan.Live{Steps: map[string]plan.Observed{}}
-	s.cluster.observeMachine(&seen, s.graph, sight{node: n, outside: s.cluster.outside(outside, n)}, EtcdHealth{}, []KubernetesNode{{Name: n.Name}})
+	s.cluster.observeMachine(&seen, s.graph, sight{node: n, outside: s.cluster.outside(outside, n)}, EtcdHealth{}, []kube.Node{{Name: n.Name}})
 	if o := seen.Steps[machine]; !strings.Contains(o.Status, "not in the private network") || s.cluster.powered(outside, n) {
 		t.Errorf("%+v", o)
 	}

@@ -3,14 +3,11 @@ package talos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/kube"
-	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
 
 // outage is the time in which bastide changes a running node. It begins only if the others can do without the
@@ -62,13 +59,12 @@ func (o outage) run(ctx context.Context) error {
 
 func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
 	c := o.c
-	pods := &vacation{}
+	pods := &workload.Vacancy{}
 	if o.mode == config.WithReboot {
-		defer c.moves.back(o.node.Name)
-		if pods, err = c.vacate(ctx, o); err != nil {
+		if pods, err = c.Drainer.Vacate(ctx, o.node, o.repairs, o.say); err != nil {
 			return err
 		}
-		defer pods.api.Close()
+		defer pods.Close()
 		if o.prepare != nil {
 			err = o.prepare()
 		}
@@ -76,21 +72,21 @@ func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
 			before, err = o.ask(ctx) // minutes can have passed
 		}
 		if err != nil {
-			return errors.Join(err, pods.restore(ctx))
+			return errors.Join(err, pods.Uncordon(ctx))
 		}
 		c.handOver(ctx, o.node.Name, before)
 	}
 	if err := o.rotate(ctx, before, false); err != nil {
-		return errors.Join(err, pods.restore(ctx))
+		return errors.Join(err, pods.Uncordon(ctx))
 	}
 	if err := o.change(); err != nil {
-		return errors.Join(err, o.rotate(ctx, before, true), pods.restore(ctx))
+		return errors.Join(err, o.rotate(ctx, before, true), pods.Uncordon(ctx))
 	}
 	back := comeback{node: o.node, before: before, failed: o.lost, arrived: func(ctx context.Context) string {
 		if why := o.arrived(ctx); why != "" {
 			return why
 		}
-		if err := pods.restore(ctx); err != nil { // its own API server may be the only one
+		if err := pods.Uncordon(ctx); err != nil { // its own API server may be the only one
 			return err.Error()
 		}
 		return ""
@@ -102,10 +98,10 @@ func (o outage) disturb(ctx context.Context, before EtcdHealth) (err error) {
 	if err != nil && o.within == 0 {
 		return err
 	}
-	if err := errors.Join(err, o.rotate(ctx, before, true)); err != nil || pods.api == nil {
+	if err := errors.Join(err, o.rotate(ctx, before, true)); err != nil {
 		return err
 	}
-	return c.awaitReturn(ctx, pods.api, o.node.Name, o.say)
+	return pods.AwaitReturn(ctx)
 }
 
 // ask says whether the others can do without the node now.
@@ -133,53 +129,4 @@ func (o outage) rotate(ctx context.Context, before EtcdHealth, in bool) error {
 		return nil
 	}
 	return o.c.rotate(ctx, o.node, before, in)
-}
-
-// vacation is the time without pods around a node's reboot.
-type vacation struct {
-	c      *Cluster
-	node   estate.Node
-	api    *kube.Client
-	before KubernetesNode // empty if the node had nothing to lose
-}
-
-// vacate moves a node's pods away. It leaves them if there is no other node, or if the node or the API
-// does not work: then there is nothing to save, and the reboot may be the repair.
-func (c *Cluster) vacate(ctx context.Context, o outage) (*vacation, error) {
-	n := o.node
-	api, err := c.Kubernetes()
-	if err != nil {
-		return nil, err
-	}
-	v := &vacation{c: c, node: n, api: api}
-	k, _, err := readNode(ctx, api, n.Name)
-	if err != nil || !k.Ready {
-		return v, ctx.Err()
-	}
-	alone := len(c.nodes) == 1
-	if n.Role == estate.RoleControlPlane && !alone && !k.Schedulable && !k.cordonedHere() {
-		api.Close()
-		return nil, outcome.Refuse(k.Name+" is not rebooted: "+k.Cordoner()+" cordoned it", "bastide could not tell when it is healthy again",
-			fmt.Sprintf("run bastide node uncordon %s %s first", c.path, shell.Word(k.Name)))
-	}
-	if !o.repairs {
-		err = c.awaitTurn(ctx, api, k, o.say)
-	}
-	if err == nil && !alone {
-		v.before = k
-		err = c.empty(ctx, api, k, o.say)
-	}
-	if err != nil {
-		api.Close()
-		return nil, err
-	}
-	return v, nil
-}
-
-// restore lets the node take pods again, unless a person cordoned it.
-func (v *vacation) restore(ctx context.Context) error {
-	if v.before.Name == "" || !v.before.Schedulable && !v.before.cordonedHere() {
-		return nil
-	}
-	return cordon(ctx, v.api, v.node.Name, false)
 }

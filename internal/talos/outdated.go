@@ -13,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -59,7 +60,7 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 // pending lists, for plan, up and status, what the user has to complete. env is the path of the
 // environment.
 func (c *Cluster) pending(g *blueprint.Graph, seen Seen, env string) []string {
-	return slices.Concat(c.upgrades(g, seen, env), c.growth(seen, env), c.plainDisks(seen, env), c.frozen(), c.cordoned(seen.known, env), c.foreignLabels(seen.known, env))
+	return slices.Concat(c.upgrades(g, seen, env), c.growth(seen, env), c.plainDisks(seen, env), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known, env))
 }
 
 // growth names the nodes that do not use all of their disk: Talos grows the volume for /var only
@@ -131,7 +132,7 @@ func (s Seen) anyRuns(version string) bool {
 }
 
 // observeOutdated says what an upgrade of a node costs, or why it is not possible.
-func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight, known []KubernetesNode) {
+func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight, known []kube.Node) {
 	want := o.Spec.(blueprint.TalosImage)
 	have := s.runs.system()
 	if have.named() { // then the lists show the difference, and no IDs
@@ -145,12 +146,12 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 		o.Remedy = advice.Say(c.byHand(s))
 		return
 	}
-	i := slices.IndexFunc(known, func(k KubernetesNode) bool { return k.Name == s.node.Name })
+	i := slices.IndexFunc(known, func(k kube.Node) bool { return k.Name == s.node.Name })
 	if i < 0 {
 		return // applying waits for it
 	}
 	image, err := config.InstallerFor(c.estate, s.node, want.Version)
-	if err == nil && known[i].attempt().wentBack(image, s.runs.boot) {
+	if err == nil && attemptOn(known[i]).wentBack(image, s.runs.boot) {
 		o.Broken = "it was upgraded to this image and went back to its old system"
 		o.Remedy = advice.Say(c.tryAgain(s.node.Name))
 	}

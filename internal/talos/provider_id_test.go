@@ -6,6 +6,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/talos/config"
 )
 
@@ -21,7 +22,7 @@ func TestFieldReport50ProviderIDOfAnotherServer(t *testing.T) {
 			c: &Cluster{estate: e, addresses: config.Addresses{Instances: map[string]string{"staging-cp-1": own}}}}
 		n := core.Node{}
 		n.Name, n.Spec.ProviderID = "staging-cp-1", have
-		v.kubernetes([]KubernetesNode{nodeOf(n)}, nil)
+		v.kubernetes([]kube.Node{kube.NodeOf(n)}, nil)
 		for _, c := range v.checks {
 			if c.Name == "Kubernetes provider ID" && c.OK != ok {
 				t.Errorf("%q: %+v", have, c)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -86,7 +87,7 @@ func (c *Cluster) presume(seen Seen) (warnings []string) {
 			}
 		}
 		images := has.Images()
-		k := slices.IndexFunc(seen.known, func(k KubernetesNode) bool { return k.Name == s.node.Name && k.Ready && k.KubeletVersion != "" })
+		k := slices.IndexFunc(seen.known, func(k kube.Node) bool { return k.Name == s.node.Name && k.Ready && k.KubeletVersion != "" })
 		if version := "v" + file.Kubernetes.Version; k >= 0 && seen.known[k].KubeletVersion != version && config.VersionOf(images[config.Kubelet]) == version {
 			images[config.Kubelet] = config.At(images[config.Kubelet], seen.known[k].KubeletVersion) // unless a patch names the image
 		}

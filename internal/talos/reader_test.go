@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -113,7 +114,7 @@ func TestReader(t *testing.T) {
 	s.asReader(s.bundle, nil)
 	live := plan.Live{Steps: cloud(s.estate)}
 	seen := s.cluster.Look(t.Context(), live)
-	seen.known = []KubernetesNode{{Name: "staging-cp-1", Ready: true, KubeletVersion: "v1.36.2"}, {Name: "staging-cp-2", Ready: true, KubeletVersion: "v1.36.3"}}
+	seen.known = []kube.Node{{Name: "staging-cp-1", Ready: true, KubeletVersion: "v1.36.2"}, {Name: "staging-cp-2", Ready: true, KubeletVersion: "v1.36.3"}}
 	s.cluster.presume(seen)
 	live, err := s.cluster.interpret(t.Context(), s.graph, live, seen)
 	if old, current := live.Steps[first].Detail, live.Steps["machine/staging-cp-2"].Detail; !strings.Contains(strings.Join(old, " "), "v1.36.2") || len(current) > 0 {

@@ -10,35 +10,11 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
 
 // find returns a node of the file.
-func (c *Cluster) find(name string) (estate.Node, error) {
-	if n, ok := c.node(name); ok {
-		return n, nil
-	}
-	var names []string
-	for _, n := range c.nodes {
-		names = append(names, n.Name)
-	}
-	return estate.Node{}, outcome.Refuse("there is no node "+name, "the file has "+strings.Join(names, ", "), "choose one of them")
-}
-
-// Cordon decides, for the user, whether a node takes new pods. bastide never changes that by itself.
-func (c *Cluster) Cordon(ctx context.Context, name string, on bool) error {
-	if _, err := c.find(name); err != nil {
-		return err
-	}
-	api, err := c.Kubernetes()
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	if err := cordonAs(ctx, api, byUser, name, on); err != nil || on {
-		return err
-	}
-	return keepNode(ctx, api, name)
-}
+func (c *Cluster) find(name string) (estate.Node, error) { return estate.FindNode(c.nodes, name) }
 
 // CanReboot says whether a node may reboot now, with etcd's arithmetic if it is a control plane node.
 func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, err error) {
@@ -60,7 +36,7 @@ func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, 
 			return detail, err
 		}
 	}
-	lost, err := c.foresee(ctx, n, drained, name+" is not rebooted")
+	lost, err := c.foresee(ctx, n, workload.Drained, name+" is not rebooted")
 	return append(detail, lost...), err
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 )
 
 // A command that has changed nothing since Observe need not ask the same again. It does if anything was amiss,
@@ -15,14 +16,14 @@ import (
 func (c *Cluster) calm() bool {
 	seen := c.observed
 	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.alarms()) == 0 &&
-		!slices.ContainsFunc(seen.known, func(n KubernetesNode) bool { return !n.Ready }) &&
+		!slices.ContainsFunc(seen.known, func(n kube.Node) bool { return !n.Ready }) &&
 		!slices.ContainsFunc(seen.sights, func(s sight) bool {
 			return s.contact.state != Ours || s.err != nil || !s.stage.ready || s.node.Role == estate.RoleControlPlane && !seen.health.votes(s.node.Name)
 		})
 }
 
 // Recall gives what Nodes, EtcdHealth and KubernetesNodes would have given during Observe, if all was well then.
-func (c *Cluster) Recall() (nodes []NodeStatus, etcd *EtcdHealth, known []KubernetesNode, well bool) {
+func (c *Cluster) Recall() (nodes []NodeStatus, etcd *EtcdHealth, known []kube.Node, well bool) {
 	if !c.calm() {
 		return nil, nil, nil, false
 	}

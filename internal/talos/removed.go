@@ -6,6 +6,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/quorum"
@@ -13,7 +14,7 @@ import (
 
 // observeRemoved adds what Kubernetes knows of nodes that left the file: which must stay, and
 // which have no server.
-func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health EtcdHealth, known []KubernetesNode) {
+func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health EtcdHealth, known []kube.Node) {
 	for _, k := range known {
 		pool, index, ours := c.estate.ParseName(k.Name)
 		id := blueprint.ID(blueprint.KindRemovedNode, k.Name)
@@ -33,11 +34,11 @@ func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health EtcdHe
 
 // indispensable says why bastide must not remove a node, whatever its tags say. A control plane node
 // goes only by its own name: then it first leaves etcd.
-func (c *Cluster) indispensable(k KubernetesNode, health EtcdHealth) string {
+func (c *Cluster) indispensable(k kube.Node, health EtcdHealth) string {
 	if pool, _, _ := c.estate.ParseName(k.Name); pool == estate.ControlPlanePool {
 		return ""
 	}
-	if _, control := k.item.Labels[constants.LabelNodeRoleControlPlane]; control {
+	if _, control := k.Object.Labels[constants.LabelNodeRoleControlPlane]; control {
 		return "Kubernetes says that it is a control plane node, and its name is that of a worker"
 	}
 	if slices.ContainsFunc(health.Members, func(m quorum.Member) bool { return m.Name == k.Name }) {

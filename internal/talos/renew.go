@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
 
 // CanReset says whether a node can lose its data now, and what that is. A control plane node also loses
@@ -28,7 +29,7 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (loses []string, er
 		}
 		loses = strings.Split(strings.TrimSpace(c.EtcdHealth(ctx).Picture()), "\n")
 	}
-	lost, err := c.foresee(ctx, n, wiped, name+" is not reset")
+	lost, err := c.foresee(ctx, n, workload.Wiped, name+" is not reset")
 	return append(loses, lost...), err
 }
 

@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -166,7 +167,7 @@ func (b *bootstrap) notSent(ctx context.Context, err error) error {
 
 // forgetOldServers deletes nodes that the snapshot has of servers which were replaced since. Kubernetes
 // never changes a provider ID, and the cloud controller would delete them later. Their kubelets register again.
-func (c *Cluster) forgetOldServers(ctx context.Context, known []KubernetesNode) error {
+func (c *Cluster) forgetOldServers(ctx context.Context, known []kube.Node) error {
 	if c.recovery == nil {
 		return nil
 	}
@@ -176,7 +177,7 @@ func (c *Cluster) forgetOldServers(ctx context.Context, known []KubernetesNode) 
 	}
 	defer k.Close()
 	for _, n := range known {
-		want, have := c.at().Instances[n.Name], n.item.Spec.ProviderID
+		want, have := c.at().Instances[n.Name], n.Object.Spec.ProviderID
 		if want == "" || have == "" || want == have {
 			continue
 		}
@@ -191,9 +192,9 @@ func (c *Cluster) forgetOldServers(ctx context.Context, known []KubernetesNode) 
 
 // rejoin restarts the kubelets of nodes that are newer than the snapshot. They kept running, and a kubelet
 // registers its node only when it starts.
-func (c *Cluster) rejoin(ctx context.Context, waiting map[string]string, known []KubernetesNode) {
+func (c *Cluster) rejoin(ctx context.Context, waiting map[string]string, known []kube.Node) {
 	for name := range waiting {
-		if c.recovery == nil || slices.ContainsFunc(known, func(k KubernetesNode) bool { return k.Name == name }) {
+		if c.recovery == nil || slices.ContainsFunc(known, func(k kube.Node) bool { return k.Name == name }) {
 			continue
 		}
 		if _, before := c.revived.Load("restore " + name); before {

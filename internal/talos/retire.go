@@ -15,6 +15,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
+	"bastide/internal/workload"
 )
 
 const systemURI = "/api/v1/namespaces/kube-system/"
@@ -129,9 +130,9 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 		return err
 	}
 	defer api.Close()
-	var tenants tenants
+	var tenants workload.Tenants
 	if err := c.insist(ctx, "list the namespaces of tenants", func(ctx context.Context, api *kube.Client) (err error) {
-		tenants, err = c.readTenants(ctx, api)
+		tenants, err = c.Drainer.ReadTenants(ctx, api)
 		return err
 	}); err != nil {
 		return err
@@ -158,7 +159,7 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 				}
 			case why == isPaused || why == onDelete:
 				say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
-			case tenants.limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
+			case tenants.Limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
 				if failed := annotatePods(ctx, api, o, note, value); failed != nil {
 					say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + causeOf(failed))
 				}

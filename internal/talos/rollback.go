@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
 
 // RollBack moves the node's pods away, boots its older system, and waits until it works with that.
@@ -92,10 +93,7 @@ func (b *rollingBack) arrived(ctx context.Context) string {
 		return err.Error()
 	}
 	defer api.Close()
-	k, _, err := readNode(ctx, api, b.node.Name)
-	if err == nil && k.cordonedHere() {
-		err = cordon(ctx, api, b.node.Name, false)
-	}
+	err = workload.Uncordon(ctx, api, b.node.Name)
 	if err != nil {
 		return "Kubernetes API: " + err.Error()
 	}

@@ -8,9 +8,11 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
 
 // Rollback is the way of one node back to the system that it ran before its last upgrade.
@@ -58,7 +60,7 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 	r := Rollback{From: have.talos, To: old.Talos, Booted: have.system().is(old), node: n, old: old, boot: have.boot}
 	if r.Booted {
 		k, _, err := c.kubernetesNode(ctx, name)
-		r.Works = err == nil && !k.cordonedHere() && c.examined(ctx, n).well()
+		r.Works = err == nil && !k.CordonedHere() && c.examined(ctx, n).well()
 		return r, nil
 	}
 	r.Detail = have.system().until(old)
@@ -73,11 +75,11 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 		return err
 	}
 	defer api.Close()
-	h := c.holdingsOf(ctx, api, c.observed, r.node.Name, drained)
-	if alone, remedy := abandoned(h.pods, h.tenants); alone != "" && h.evicts {
+	h := c.stakesOf(ctx, api, c.observed, r.node.Name, workload.Drained)
+	if alone, remedy := h.Abandoned(); alone != "" && h.Evicts {
 		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
 	}
-	r.Detail = slices.Concat(r.Detail, h.losses(), c.edgeLines(r.node.Name))
+	r.Detail = slices.Concat(r.Detail, h.Losses(), c.edgeLines(r.node.Name))
 	return nil
 }
 
@@ -180,13 +182,13 @@ func (c *Cluster) mayRollBack(ctx context.Context, n estate.Node) error {
 	return err
 }
 
-func (c *Cluster) kubernetesNode(ctx context.Context, name string) (KubernetesNode, bool, error) {
+func (c *Cluster) kubernetesNode(ctx context.Context, name string) (kube.Node, bool, error) {
 	api, err := c.Kubernetes()
 	if err != nil {
-		return KubernetesNode{}, false, err
+		return kube.Node{}, false, err
 	}
 	defer api.Close()
-	return readNode(ctx, api, name)
+	return kube.ReadNode(ctx, api, name)
 }
 
 // AfterRollback says what the file and later commands do with a node that runs its older system.
@@ -199,7 +201,7 @@ func (c *Cluster) AfterRollback(ctx context.Context, r Rollback) []string {
 	image, _ := config.InstallerFor(c.estate, r.node, file.Version)
 	if k, _, err := c.kubernetesNode(ctx, name); err != nil {
 		next += ", unless this image has failed there"
-	} else if k.attempt().wentBack(image, "") {
+	} else if attemptOn(k).wentBack(image, "") {
 		next = "refuses this image, because it has failed on " + name
 	}
 	stay := "to stay on the older system, write its talos.version (" + r.old.Talos + "), extensions and kernelArgs into the file"

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -140,7 +141,7 @@ func TestObserveWaitsForARestartingWorker(t *testing.T) {
 	waited := make(chan struct{})
 	go func() {
 		defer close(waited)
-		s.cluster.lookAgain(context.Background(), Seen{sights: sights, known: []KubernetesNode{{Name: "staging-system-1"}}})
+		s.cluster.lookAgain(context.Background(), Seen{sights: sights, known: []kube.Node{{Name: "staging-system-1"}}})
 	}()
 	s.farm.with("staging-system-1", func(n *fakeNode) { n.state = Ours })
 	<-waited

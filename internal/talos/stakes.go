@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
@@ -14,30 +16,8 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
-
-// fate is how much a step takes from a node. Each includes the one before it.
-type fate int
-
-const (
-	drained   fate = iota + 1 // its pods leave, and it reboots
-	wiped                     // it loses its partitions for data, and keeps its user volumes
-	rewritten                 // it loses its disk
-	deleted                   // it loses its Kubernetes node too
-)
-
-func fateOf(a plan.Action, renewed []string) fate {
-	n, removed := a.Step.Spec.(blueprint.RemovedNode)
-	switch {
-	case removed && a.Op == plan.Delete && (n.Runs() || n.Has(blueprint.KindVolume)):
-		return deleted
-	case slices.Contains(renewed, a.Step.ID):
-		return rewritten
-	case a.Drains():
-		return drained
-	}
-	return 0
-}
 
 // observeStakes finds what the plan takes away, by name. It reads only the nodes that the plan disturbs.
 func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *blueprint.Graph, cloud plan.Live, seen Seen) {
@@ -46,11 +26,11 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	p := plan.Make(g, all)
 	live.Stakes = map[string]plan.Stake{}
 	for _, a := range p.Actions {
-		if asksHealth(a, seen.known) {
-			live.Stakes[a.Step.ID] = plan.Stake{Detail: c.healthLines()}
+		if workload.AsksHealth(a, seen.known) {
+			live.Stakes[a.Step.ID] = plan.Stake{Detail: c.Drainer.HealthLines()}
 		}
 	}
-	actions := slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return fateOf(a, cloud.Renewed) == 0 })
+	actions := slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return workload.ImpactOf(a, cloud.Renewed) == 0 })
 	if len(actions) == 0 || !seen.health.Bootstrapped() {
 		return
 	}
@@ -59,23 +39,23 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		return // nor could a step change a node
 	}
 	defer api.Close()
-	held := make([]holdings, len(actions))
+	held := make([]nodeStakes, len(actions))
 	each(len(actions), atOnce, func(i int) {
-		held[i] = c.holdingsOf(ctx, api, seen, actions[i].Step.Node, fateOf(actions[i], cloud.Renewed))
+		held[i] = c.stakesOf(ctx, api, seen, actions[i].Step.Node, workload.ImpactOf(actions[i], cloud.Renewed))
 	})
 	var gone []string // for longer than their turn
 	for i, a := range actions {
-		if held[i].fate >= rewritten {
+		if held[i].Impact >= workload.Rewritten {
 			gone = append(gone, a.Step.Node)
 		}
 	}
 	for i, a := range actions {
-		stake := plan.Stake{Detail: slices.Concat(held[i].losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
+		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
 			Refusal: held[i].refusal, Remedy: advice.Say(held[i].remedy)}
-		if a.Drains() && held[i].evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
-			stake.Refusal, stake.Remedy.Text = abandoned(held[i].pods, held[i].tenants)
+		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
+			stake.Refusal, stake.Remedy = held[i].Abandoned()
 		}
-		if err := held[i].noPods; err != nil && a.Drains() && held[i].fate == deleted && len(seen.known) > 0 {
+		if err := held[i].PodsErr; err != nil && a.Drains() && held[i].Impact == workload.Deleted && len(seen.known) > 0 {
 			live.Unreachable[a.Step.ID] = "its pods could not be listed: " + err.Error()
 		}
 		live.Stakes[a.Step.ID] = stake
@@ -83,68 +63,69 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 }
 
 // foresee says what a reboot or a reset takes from a node. It refuses what would stop the drain.
-func (c *Cluster) foresee(ctx context.Context, n estate.Node, f fate, refusal string) ([]string, error) {
+func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact, refusal string) ([]string, error) {
 	api, err := c.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
 	defer api.Close()
-	h := c.holdingsOf(ctx, api, c.observed, n.Name, f)
-	if alone, remedy := abandoned(h.pods, h.tenants); alone != "" && (h.evicts || f == wiped) {
+	h := c.stakesOf(ctx, api, c.observed, n.Name, f)
+	if alone, remedy := h.Abandoned(); alone != "" && (h.Evicts || f == workload.Wiped) {
 		return nil, outcome.Refuse(refusal, alone, remedy)
 	}
-	if !h.node.serves() {
-		return h.losses(), nil
+	if !workload.Serves(h.Node) {
+		return h.Losses(), nil
 	}
-	if !slices.ContainsFunc(c.observed.known, KubernetesNode.cordonedHere) { // a check may need the end of that cordon
-		err = c.healthy(ctx, refusal)
+	if !slices.ContainsFunc(c.observed.known, kube.Node.CordonedHere) { // a check may need the end of that cordon
+		err = c.Drainer.Healthy(ctx, refusal)
 	}
-	return slices.Concat(h.losses(), c.edgeLines(n.Name), c.healthLines()), err
+	return slices.Concat(h.Losses(), c.edgeLines(n.Name), c.Drainer.HealthLines()), err
 }
 
-var errNoAPI = errors.New("the Kubernetes API does not answer")
+// nodeStakes are what a node has to lose, by Kubernetes's word and by its Talos configuration.
+type nodeStakes struct {
+	workload.Contents
+	refusal, remedy string // why its local volumes would not outlast a new installation
+}
 
-// holdingsOf reads as much of a node as a fate concerns.
-func (c *Cluster) holdingsOf(ctx context.Context, api *kube.Client, seen Seen, name string, f fate) holdings {
-	h := holdings{fate: f}
-	if i := slices.IndexFunc(seen.known, func(k KubernetesNode) bool { return k.Name == name }); i >= 0 {
-		h.node = seen.known[i]
-	}
-	h.evicts = f == deleted || f != rewritten && h.node.Ready && len(c.nodes) > 1
-	if len(seen.known) == 0 {
-		h.noPods = errNoAPI
-		h.noVolumes = errNoAPI
-		h.noNode = errNoAPI
-	} else {
-		h.node.Name, h.node.item.Name = name, name // its volumes can outlast it
-		h.tenants, h.noPods = c.readTenants(ctx, api)
-		if h.noPods == nil {
-			h.pods, h.noPods = podsOn(ctx, api, name)
-		}
-		h.volumes, h.noVolumes = localVolumes(ctx, api, h.node.item, h.pods)
-	}
-	if f > drained {
-		text, err := c.activeOn(ctx, seen, h.node, name)
-		h.noDisks = err
+// stakesOf reads as much of a node as an impact concerns.
+func (c *Cluster) stakesOf(ctx context.Context, api *kube.Client, seen Seen, name string, f workload.Impact) nodeStakes {
+	h := nodeStakes{Contents: c.Drainer.ReadContents(ctx, api, seen.known, name, f)}
+	if f > workload.Drained {
+		var disks config.Storage
+		text, err := c.activeOn(ctx, seen, h.Node, name)
 		if err == nil {
-			h.disks, h.noDisks = config.StorageOf(text)
+			disks, err = config.StorageOf(text)
 		}
-		if i := slices.IndexFunc(c.nodes, func(n estate.Node) bool { return n.Name == name && n.Metal != nil }); f == rewritten && i >= 0 {
-			h.disks = h.disks.OnSystemDisk()
-			for _, v := range c.nodes[i].LocalVolumes() { // also if the node does not answer
-				h.disks.External = append(h.disks.External, v.UserVolume())
+		if n, inFile := c.node(name); inFile && n.Metal != nil && f == workload.Rewritten {
+			disks = disks.OnSystemDisk()
+			for _, v := range n.LocalVolumes() { // also if the node does not answer
+				disks.External = append(disks.External, v.UserVolume())
 			}
 			h.refusal, h.remedy = c.unlikeLocalVolumes(name, text, true)
 		}
+		h.Disks = disksOf(disks)
+		h.DisksErr = err
 	}
-	if wanted, asked := c.renderer.Last(name); asked {
-		h.wanted = wanted.Labelling()
+	var wanted config.Labelling
+	if rendered, inFile := c.renderer.Last(name); inFile {
+		wanted = rendered.Labelling()
+	}
+	h.Labelling = workload.Labelling{
+		Labels: wanted.Labels, OwnedLabels: constants.AnnotationOwnedLabels,
+		Taints: wanted.Taints, OwnedTaints: constants.AnnotationOwnedTaints,
+		Prefixes: []string{constants.K8sExtensionPrefix, constants.LabelNodeRoleControlPlane},
 	}
 	return h
 }
 
+func disksOf(s config.Storage) workload.Disks {
+	return workload.Disks{System: s.System, Directories: s.Directories, Partitions: s.Partitions, External: s.External,
+		MountPoint: constants.UserVolumeMountPoint}
+}
+
 // activeOn is the configuration of a node, also of one that left the file.
-func (c *Cluster) activeOn(ctx context.Context, seen Seen, k KubernetesNode, name string) ([]byte, error) {
+func (c *Cluster) activeOn(ctx context.Context, seen Seen, k kube.Node, name string) ([]byte, error) {
 	if i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == name && s.texts.active != nil }); i >= 0 {
 		return seen.sights[i].texts.active, nil
 	}

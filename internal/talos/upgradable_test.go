@@ -23,24 +23,6 @@ func TestDisksOfNewNodesAreNotAsked(t *testing.T) {
 	}
 }
 
-func TestBudgetsThatNeverOpen(t *testing.T) {
-	const moreReplicas = "; give the application more replicas than the budget needs, or let the budget allow one pod to go"
-	for _, c := range []struct {
-		pods, healthy, workers int
-		cure                   string // empty if the budget opens
-	}{
-		{0, 0, 1, ""}, {3, 2, 2, ""}, {2, 0, 1, ""},
-		{2, 2, 3, moreReplicas}, {1, 1, 1, moreReplicas},
-		{3, 2, 1, ", and there is no other worker for them; add one"},
-	} {
-		var b disruptionBudget
-		b.Status.ExpectedPods, b.Status.DesiredHealthy = c.pods, c.healthy
-		if b.shut(c.workers) != (c.cure != "") || c.cure != "" && b.cure() != c.cure {
-			t.Errorf("%+v: %v %q", c, b.shut(c.workers), b.cure())
-		}
-	}
-}
-
 // The leader of etcd hands over before it goes, so that writes do not wait for an election.
 func TestTheLeaderHandsOver(t *testing.T) {
 	t.Parallel()

@@ -19,7 +19,7 @@ type upgrade struct {
 	image   string
 	api     *kube.Client
 	say     func(text string)
-	before  KubernetesNode
+	before  kube.Node
 	boot    string  // that the node runs
 	runs    system  // in that boot
 	attempt attempt // the last one
@@ -89,14 +89,14 @@ func (u *upgrade) run(ctx context.Context) error {
 func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err error) {
 	have, err := s.runs(ctx)
 	if err == nil {
-		u.before, _, err = readNode(ctx, u.api, u.node.Name)
+		u.before, _, err = kube.ReadNode(ctx, u.api, u.node.Name)
 	}
 	if err != nil {
 		return false, outcome.CannotTell(u.node.Name+" was not upgraded", "", "repair the node, then run `bastide upgrade` again").Because(err)
 	}
 	u.boot = have.boot
 	u.runs = have.system()
-	u.attempt = u.before.attempt()
+	u.attempt = attemptOn(u.before)
 	return u.c.outdated(u.node, have), nil
 }
 

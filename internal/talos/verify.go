@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
@@ -70,7 +71,7 @@ func (c *Cluster) Verify(ctx context.Context, gateway netip.Addr, off ...string)
 // verify checks once. It asks nodes, etcd and Kubernetes unless their answers are given.
 func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, seen *Seen) []Check {
 	verifiers := make([]*verifier, len(c.nodes))
-	var kube []KubernetesNode
+	var kube []kube.Node
 	var kubeErr error
 	var health EtcdHealth
 	var others sync.WaitGroup
@@ -209,13 +210,13 @@ func certificateNames(seen contact) string {
 	return strings.Join(append(out, seen.leaf.DNSNames...), " ")
 }
 
-func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
+func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	version, address := "v"+v.c.estate.Kubernetes.Version, v.c.at().Nodes[v.node.Name].String()
 	if err != nil {
 		v.unread("Kubernetes node", "Ready", err).elsewhere = true
 		return
 	}
-	i := slices.IndexFunc(nodes, func(n KubernetesNode) bool { return n.Name == v.node.Name })
+	i := slices.IndexFunc(nodes, func(n kube.Node) bool { return n.Name == v.node.Name })
 	if i < 0 {
 		joined := v.add("Kubernetes node", false, "Ready", "it has not joined",
 			advice.Sayf("look at its kubelet with `%s`", v.c.talosctlOn(v.node.Name, "logs", "kubelet")))
@@ -240,7 +241,7 @@ func (v *verifier) kubernetes(nodes []KubernetesNode, err error) {
 	v.add("Kubernetes address", slices.Equal(n.InternalIPs, []string{address}), address, strings.Join(n.InternalIPs, " "),
 		advice.Sayf("run `%s`: machine.kubelet.nodeIP.validSubnets binds the kubelet", advice.Up()))
 	// Kubernetes never changes the ID. Without one, the cloud controller finds the server by its name.
-	if want, have := v.c.at().Instances[n.Name], n.item.Spec.ProviderID; v.c.estate.Addons.CloudController.On() && want != "" && have != "" {
+	if want, have := v.c.at().Instances[n.Name], n.Object.Spec.ProviderID; v.c.estate.Addons.CloudController.On() && want != "" && have != "" {
 		v.add("Kubernetes provider ID", have == want, want, have,
 			advice.Sayf("run `%s`, then `%s`: the cloud controller takes the node for another server, and may "+
 				"delete it", advice.Kubectl("delete", "node", n.Name),

@@ -22,10 +22,10 @@ import (
 
 // View is what Kubernetes and Scaleway show of the nodes, for a reader who cannot ask Talos.
 type View struct {
-	Nodes        []NodeStatus     // Unreachable if a node does not run or its kubelet is silent, and otherwise Unasked
-	Kubernetes   []KubernetesNode // empty with Err
-	Err          error            // why Kubernetes tells nothing of the nodes
-	ControlPlane diagnosis.State  // it has no nodes if only Talos could tell what is wrong
+	Nodes        []NodeStatus    // Unreachable if a node does not run or its kubelet is silent, and otherwise Unasked
+	Kubernetes   []kube.Node     // empty with Err
+	Err          error           // why Kubernetes tells nothing of the nodes
+	ControlPlane diagnosis.State // it has no nodes if only Talos could tell what is wrong
 }
 
 // ErrStalled says that the Kubernetes API answers, but with a state that nothing updates any more.
@@ -50,7 +50,7 @@ func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 	for _, n := range c.nodes {
 		status := NodeStatus{Name: n.Name, Role: n.Role, Address: c.at().Nodes[n.Name], State: Unasked}
 		if k, known := nodeNamed(v.Kubernetes, n.Name); known {
-			status.Version = k.talosVersion()
+			status.Version = reportedTalos(k)
 		}
 		switch {
 		case slices.Contains(c.Off(cloud), n.Name):
@@ -70,7 +70,7 @@ func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 
 // askKubernetes lists the nodes, and says by name why a kubelet counts as silent. It asks again for a while, because
 // the load balancer may still lead to an API server that is down.
-func (c *Cluster) askKubernetes(ctx context.Context) (nodes []KubernetesNode, silent map[string]string, err error) {
+func (c *Cluster) askKubernetes(ctx context.Context) (nodes []kube.Node, silent map[string]string, err error) {
 	var leases []coordination.Lease
 	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
 		nodes, err = c.KubernetesNodes(ctx)
@@ -118,7 +118,7 @@ func (c *Cluster) nodeLeases(ctx context.Context) ([]coordination.Lease, error) 
 
 // silentKubelets does not rely on the condition Ready alone: a dead node stays Ready for as long as the controller
 // manager cannot write. If no kubelet has renewed its Lease and Kubernetes has not noticed, the fault is in Kubernetes.
-func silentKubelets(nodes []KubernetesNode, leases []coordination.Lease, now time.Time) (map[string]string, error) {
+func silentKubelets(nodes []kube.Node, leases []coordination.Lease, now time.Time) (map[string]string, error) {
 	ages := map[string]time.Duration{}
 	for _, lease := range leases {
 		if lease.Spec.RenewTime != nil {
@@ -129,7 +129,7 @@ func silentKubelets(nodes []KubernetesNode, leases []coordination.Lease, now tim
 	var unnoticed []time.Duration
 	for _, k := range nodes {
 		switch age := ages[k.Name]; {
-		case k.stoppedReporting():
+		case stoppedReporting(k):
 			silent[k.Name] = "its kubelet has stopped reporting to Kubernetes"
 		case age > longestSilence:
 			silent[k.Name] = fmt.Sprintf("its kubelet has not reported to Kubernetes for %s", age.Round(time.Second))
@@ -162,23 +162,23 @@ func (c *Cluster) controlPlaneWithoutTalos(cloud plan.Live, kubernetesAnswers bo
 	return s
 }
 
-func nodeNamed(nodes []KubernetesNode, name string) (KubernetesNode, bool) {
-	i := slices.IndexFunc(nodes, func(k KubernetesNode) bool { return k.Name == name })
+func nodeNamed(nodes []kube.Node, name string) (kube.Node, bool) {
+	i := slices.IndexFunc(nodes, func(k kube.Node) bool { return k.Name == name })
 	if i < 0 {
-		return KubernetesNode{}, false
+		return kube.Node{}, false
 	}
 	return nodes[i], true
 }
 
-func (n KubernetesNode) stoppedReporting() bool {
-	return slices.ContainsFunc(n.item.Status.Conditions, func(c core.NodeCondition) bool {
+func stoppedReporting(n kube.Node) bool {
+	return slices.ContainsFunc(n.Object.Status.Conditions, func(c core.NodeCondition) bool {
 		return c.Type == core.NodeReady && c.Status == core.ConditionUnknown
 	})
 }
 
-// talosVersion is what the kubelet reports as its system, such as "Talos (v1.13.5)". It is empty for any other text.
-func (n KubernetesNode) talosVersion() string {
-	version, isTalos := strings.CutPrefix(n.item.Status.NodeInfo.OSImage, "Talos (")
+// reportedTalos is what the kubelet reports as its system, such as "Talos (v1.13.5)". It is empty for any other text.
+func reportedTalos(n kube.Node) string {
+	version, isTalos := strings.CutPrefix(n.Object.Status.NodeInfo.OSImage, "Talos (")
 	if !isTalos {
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/talos/config"
+	"bastide/internal/workload"
 )
 
 // Vitals is what Observe saw of one node.
@@ -31,11 +32,11 @@ func (c *Cluster) Vitals(name string) (v Vitals) {
 		if k.Name != name {
 			continue
 		}
-		v.Node = &k.item
-		v.Emptied = k.cordonedHere()
-		v.Unwanted = slices.ContainsFunc(k.item.Spec.Taints, func(t core.Taint) bool { return t.Key == autoscalerTaint })
+		v.Node = &k.Object
+		v.Emptied = k.CordonedHere()
+		v.Unwanted = workload.AutoscalerRemoves(k)
 		if !k.Schedulable {
-			v.Cordoner = k.Cordoner()
+			v.Cordoner = workload.Cordoner(k)
 		}
 	}
 	return v
@@ -49,43 +50,20 @@ func (c *Cluster) LocalData(ctx context.Context, name string) ([]string, error) 
 		return nil, err
 	}
 	defer api.Close()
-	h := c.holdingsOf(ctx, api, c.observed, name, drained)
-	h.fate = deleted
-	if h.noPods != nil {
-		return nil, h.noPods
+	h := c.stakesOf(ctx, api, c.observed, name, workload.Drained)
+	h.Impact = workload.Deleted
+	if h.PodsErr != nil {
+		return nil, h.PodsErr
 	}
-	if h.noVolumes != nil {
-		return nil, h.noVolumes
+	if h.VolumesErr != nil {
+		return nil, h.VolumesErr
 	}
 	if wanted, rendered := c.renderer.Last(name); rendered {
-		if h.disks, err = config.StorageOf(wanted.Bytes()); err != nil {
+		disks, err := config.StorageOf(wanted.Bytes())
+		if err != nil {
 			return nil, c.clean(err)
 		}
+		h.Disks = disksOf(disks)
 	}
-	return h.localData(), nil
-}
-
-// localData leaves out what ends with a pod anyway, such as an emptyDir, and folders that pods only read.
-func (h holdings) localData() (out []string) {
-	add := func(kind string, names []string) {
-		for _, name := range slices.Sorted(slices.Values(names)) {
-			out = append(out, kind+name)
-		}
-	}
-	add("the user volume ", h.userVolumes())
-	add("the local PersistentVolume ", h.lostVolumes())
-	add("the hostPath of ", h.volumesOf(func(p pod, v core.Volume) string {
-		if v.HostPath == nil || isSystemPath(*v.HostPath) || h.keeps(v.HostPath.Path) || !p.writes(v.Name) {
-			return ""
-		}
-		return v.HostPath.Path
-	}))
-	return out
-}
-
-// writes says whether a container of the pod may write to a volume.
-func (p pod) writes(volume string) bool {
-	return slices.ContainsFunc(slices.Concat(p.Spec.InitContainers, p.Spec.Containers), func(c core.Container) bool {
-		return slices.ContainsFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return m.Name == volume && !m.ReadOnly })
-	})
+	return h.LocalData(), nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
@@ -142,7 +143,7 @@ func (c *Cluster) inKubernetes(ctx context.Context, s *session, n estate.Node) a
 	if err != nil {
 		return s.unheard(ctx, n, ailment{why: err.Error()})
 	}
-	i := slices.IndexFunc(nodes, func(k KubernetesNode) bool { return k.Name == n.Name })
+	i := slices.IndexFunc(nodes, func(k kube.Node) bool { return k.Name == n.Name })
 	if i < 0 {
 		return ailment{why: "Kubernetes does not know it"}
 	}
@@ -156,7 +157,7 @@ func (c *Cluster) inKubernetes(ctx context.Context, s *session, n estate.Node) a
 		return ailment{why: "Kubernetes: not Ready, " + k.Why}
 	case !strings.HasPrefix(tag, k.KubeletVersion):
 		return ailment{part: "kubelet", why: "Kubernetes still knows it as " + k.KubeletVersion}
-	case !k.Schedulable && !k.cordonedHere() && n.Role == estate.RoleControlPlane: // a worker may stay cordoned while it is changed
+	case !k.Schedulable && !k.CordonedHere() && n.Role == estate.RoleControlPlane: // a worker may stay cordoned while it is changed
 		return ailment{why: "it is cordoned; `bastide node uncordon " + c.path + " " + shell.Word(n.Name) + "` lets it take pods again"}
 	}
 	return ailment{}

@@ -22,6 +22,7 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway"
@@ -109,41 +110,32 @@ func survey(s *session.Session, inv *scaleway.Inventory) (*session.Survey, error
 	return &session.Survey{Graph: g}, err
 }
 
-// fullEtcd is the one of clusterChecks that asks Talos.
+// fullEtcd is the one check of checkKubernetes that asks Talos.
 const fullEtcd = "full-etcd"
 
-// clusterChecks are questions to a running cluster.
-var clusterChecks = []struct {
-	name string
-	find func(*talos.Cluster, context.Context) ([]talos.Trouble, error)
-}{
-	{"cordoned-nodes", (*talos.Cluster).CordonedNodes},
-	{"stuck-budgets", (*talos.Cluster).StuckBudgets},
-	{fullEtcd, func(c *talos.Cluster, ctx context.Context) (troubles []talos.Trouble, err error) {
-		found, err := c.FullEtcd(ctx)
-		for _, p := range found {
-			troubles = append(troubles, talos.Trouble{What: p.What, Why: p.Why, Fix: p.Advice.Text})
-		}
-		return troubles, err
-	}},
-}
-
-// checkKubernetes answers them, and checks the ports of Services and pods. It prints a notice and skips
+// checkKubernetes asks a running cluster, and checks the ports of Services and pods. It prints a notice and skips
 // what it could not ask.
 func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
 	out, err := checkPorts(ctx, s, v)
-	for _, check := range clusterChecks {
+	for _, check := range []struct {
+		name string
+		find func(context.Context) ([]problem.Problem, error)
+	}{
+		{"cordoned-nodes", v.Cluster.Drainer.CordonedNodes},
+		{"stuck-budgets", v.Cluster.Drainer.StuckBudgets},
+		{fullEtcd, v.Cluster.FullEtcd},
+	} {
 		if check.name == fullEtcd && v.WithoutTalos() {
 			continue
 		}
-		found, failed := check.find(v.Cluster, ctx)
+		found, failed := check.find(ctx)
 		if failed != nil {
 			err = failed
 			continue
 		}
 		c := scaleway.Check{Name: check.name}
 		for _, t := range found {
-			c.Findings = append(c.Findings, scaleway.Finding(t))
+			c.Findings = append(c.Findings, scaleway.Finding{What: t.What, Why: t.Why, Fix: t.Advice.Text})
 		}
 		out = append(out, c)
 	}

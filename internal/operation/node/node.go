@@ -70,5 +70,5 @@ func Cordon(ctx context.Context, s *session.Session, node string, on bool) error
 	if err := s.Reachable(v); err != nil {
 		return err
 	}
-	return v.Cluster.Cordon(ctx, node, on)
+	return v.Cluster.Drainer.Cordon(ctx, node, on)
 }

@@ -54,7 +54,7 @@ func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operati
 		return nil, err
 	}
 	if have.Stage() == vault.Settled && !r.done { // one that has begun must go on, and each of its plans checks its own drains
-		if err := v.Cluster.Drainable(ctx, rebooting(v.Estate), "the secrets are not replaced"); err != nil {
+		if err := v.Cluster.Drainer.Drainable(ctx, rebooting(v.Estate), "the secrets are not replaced"); err != nil {
 			return nil, err
 		}
 	}

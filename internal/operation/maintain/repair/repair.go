@@ -187,7 +187,7 @@ func (s *step) finish(v *operation.Survey, n Node, p *operation.Proposal) *opera
 	p.Apply = func(ctx context.Context, report operation.Report) error {
 		s.begun = true
 		if n.old() && n.Power == Gone { // a kill came between the server and its Node
-			if err := v.Cluster.Forget(ctx, n.Name, true, func(string) {}); err != nil {
+			if err := v.Cluster.Drainer.Forget(ctx, n.Name, true, func(string) {}); err != nil {
 				return err
 			}
 		}

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -71,7 +71,7 @@ func (s *census) readNodes(ctx context.Context) error {
 	}
 	s.nodes = map[string]bool{}
 	for _, n := range nodes {
-		s.nodes[n.Name] = nodeOf(n).Ready
+		s.nodes[n.Name] = kube.NodeOf(n).Ready
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"bastide/internal/kube"
+	"bastide/internal/poll"
 )
 
 // The pods of tenants are evicted like all others until tenants.drainTimeout is over. Then the drain deletes those that
@@ -22,40 +23,40 @@ func (d *draining) lookInTime(ctx context.Context) error {
 	if err := d.look(ctx); err != nil || d.tenants.timeout == 0 {
 		return err
 	}
-	if d.last == nil && slices.ContainsFunc(d.left, func(p pod) bool { return d.tenants.limited(p.Namespace) }) {
+	if d.last == nil && slices.ContainsFunc(d.left, func(p pod) bool { return d.tenants.Limited(p.Namespace) }) {
 		d.tenantSeen = time.Now()
 		return nil
 	}
-	if time.Since(d.tenantSeen) < d.c.limits.Drain {
+	if time.Since(d.tenantSeen) < d.drainer.Limits.Drain {
 		return nil
 	}
 	if err := d.expired(ctx, time.Since(d.begun).Round(time.Second)); err != nil {
 		return err
 	}
-	return errStop
+	return poll.ErrStop
 }
 
 // tenantsTime is the longest that tenants can add to a drain.
 func (d *draining) tenantsTime() time.Duration {
-	timeout := d.c.estate.Tenants.Drain()
+	timeout := d.drainer.Tenants.Drain()
 	if timeout == 0 {
 		return 0
 	}
-	return timeout + d.c.limits.Shutdown + 2*d.c.limits.Call // the deletion and the last look take time too
+	return timeout + d.drainer.Limits.Shutdown + 2*d.drainer.Limits.Call // the deletion and the last look take time too
 }
 
 // overdue says that a pod is a tenant's, and that its time to leave is over.
 func (d *draining) overdue(p pod) bool {
-	return d.tenants.limited(p.Namespace) && time.Since(d.begun) >= d.tenants.timeout
+	return d.tenants.Limited(p.Namespace) && time.Since(d.begun) >= d.tenants.timeout
 }
 
 // ignores says that the drain does not wait for a tenant's pod any more.
 func (d *draining) ignores(p pod) bool {
-	if !d.tenants.limited(p.Namespace) {
+	if !d.tenants.Limited(p.Namespace) {
 		return false
 	}
 	deletedAt, deleted := d.deleted[p.UID]
-	return p.onlyFinalizersLeft() || deleted && time.Since(deletedAt) >= d.c.limits.Shutdown
+	return p.onlyFinalizersLeft() || deleted && time.Since(deletedAt) >= d.drainer.Limits.Shutdown
 }
 
 // deleteOverdue deletes the pods of tenants whose time is over, which asks no budget. It shortens the grace period of
@@ -70,7 +71,7 @@ func (d *draining) deleteOverdue(ctx context.Context) {
 		if !tried {
 			d.deleted[p.UID] = time.Now()
 		}
-		switch err := d.api.DeletePod(ctx, p.Namespace, p.Name, p.UID, p.graceWithin(d.c.limits.Shutdown)); {
+		switch err := d.api.DeletePod(ctx, p.Namespace, p.Name, p.UID, p.graceWithin(d.drainer.Limits.Shutdown)); {
 		case err == nil:
 			deleted = append(deleted, p.String())
 			delete(d.refused, p.UID)
@@ -78,11 +79,11 @@ func (d *draining) deleteOverdue(ctx context.Context) {
 			delete(d.refused, p.UID)
 		default:
 			d.refused[p.UID] = err
-			d.c.tell(fmt.Sprintf("the tenant's pod %s could not be deleted, and may stop with %s: %s", p, d.node.Name, kube.Why(err)))
+			d.drainer.Warn(fmt.Sprintf("the tenant's pod %s could not be deleted, and may stop with %s: %s", p, d.node.Name, kube.Why(err)))
 		}
 	}
 	if len(deleted) > 0 {
-		d.c.tell(fmt.Sprintf("deleted the pods of tenants that had not left %s after %s (tenants.drainTimeout): %s",
+		d.drainer.Warn(fmt.Sprintf("deleted the pods of tenants that had not left %s after %s (tenants.drainTimeout): %s",
 			d.node.Name, d.tenants.timeout, strings.Join(deleted, ", ")))
 	}
 }

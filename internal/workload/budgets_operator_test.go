@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"fmt"
@@ -73,20 +73,20 @@ func TestBudgetsThatAnOperatorOpens(t *testing.T) {
 			k := newKube(t, c.pods...)
 			k.shutBudget(c.owner, c.key, c.value)
 			run, api := k.run(instant, c.workers...)
-			run.nodes = append(run.nodes, estate.Node{Name: "cp-1", Role: estate.RoleControlPlane})
-			run.warn = func(texts []string) { k.said = append(k.said, texts...) }
+			run.Nodes = append(run.Nodes, estate.Node{Name: "cp-1", Role: estate.RoleControlPlane})
+			run.Warn = k.say
 			state, err := run.readBudgets(t.Context(), api)
 			if err != nil {
 				t.Fatal(err)
 			}
-			refusal := run.drainable(t.Context(), api, run.nodes, "nothing is done")
+			refusal := run.drainable(t.Context(), api, run.Nodes, "nothing is done")
 			troubles := run.stuckBudgets(state)
 			if c.advice != "" {
 				if outcome.CodeOf(refusal) != outcome.Refused || len(troubles) != 1 {
 					t.Fatalf("refusal %v, doctor %v", refusal, troubles)
 				}
 				wantWords(t, refusal.Error(), c.advice)
-				wantWords(t, troubles[0].Fix, c.advice)
+				wantWords(t, troubles[0].Advice.Text, c.advice)
 				return
 			}
 			if refusal != nil || len(troubles) > 0 {
@@ -109,19 +109,19 @@ func TestWhatElseWouldStopALaterDrain(t *testing.T) {
 	k.killedAfterDrain()
 	k.nodes[1].Spec.Unschedulable = true
 	c, api := k.run(instant, workers...)
-	c.nodes[1].Role = estate.RoleControlPlane
-	err := c.drainable(t.Context(), api, c.nodes, "nothing is done")
+	c.Nodes[1].Role = estate.RoleControlPlane
+	err := c.drainable(t.Context(), api, c.Nodes, "nothing is done")
 	if outcome.CodeOf(err) != outcome.Refused {
 		t.Fatal(err)
 	}
-	wantWords(t, err.Error(), "bastide node uncordon envs/staging web-2", "since an earlier drain, StatefulSet shop/db has 0 of 1 pod ready")
+	wantWords(t, err.Error(), "bastide node uncordon ENV web-2", "since an earlier drain, StatefulSet shop/db has 0 of 1 pod ready")
 }
 
 func TestOnlyNodesThatRebootAreAsked(t *testing.T) {
 	bare := readyPod("shell", "", "web-1")
 	bare.OwnerReferences = nil
 	c, api := newKube(t, bare).run(instant, workers...)
-	if err := c.drainable(t.Context(), api, c.nodes[1:], "nothing is done"); err != nil {
+	if err := c.drainable(t.Context(), api, c.Nodes[1:], "nothing is done"); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 )
 
@@ -51,11 +51,11 @@ const budgetsURI = "/apis/policy/v1/poddisruptionbudgets"
 type budgetState struct {
 	budgets []disruptionBudget // without those of tenants that can only delay it
 	pods    []pod              // of all nodes; none if there is no budget
-	tenants tenants
+	tenants Tenants
 }
 
-func (c *Cluster) readBudgets(ctx context.Context, api *kube.Client) (budgetState, error) {
-	t, err := c.readTenants(ctx, api)
+func (dr *Drainer) readBudgets(ctx context.Context, api *kube.Client) (budgetState, error) {
+	t, err := dr.ReadTenants(ctx, api)
 	if err != nil {
 		return budgetState{}, err
 	}
@@ -63,7 +63,7 @@ func (c *Cluster) readBudgets(ctx context.Context, api *kube.Client) (budgetStat
 	if err != nil {
 		return budgetState{}, err
 	}
-	budgets = slices.DeleteFunc(budgets, func(b disruptionBudget) bool { return t.limited(b.Metadata.Namespace) })
+	budgets = slices.DeleteFunc(budgets, func(b disruptionBudget) bool { return t.Limited(b.Metadata.Namespace) })
 	if len(budgets) == 0 {
 		return budgetState{tenants: t}, nil
 	}
@@ -77,52 +77,49 @@ func (s budgetState) of(p pod) []disruptionBudget {
 }
 
 // hostsFor is the number of nodes that could have the pods of a node, itself included.
-func (c *Cluster) hostsFor(node string) int {
-	workers := len(c.nodes) - len(c.controlPlaneNodes())
-	switch n, stays := c.node(node); {
+func (dr *Drainer) hostsFor(node string) int {
+	workers := dr.workers()
+	switch n, stays := dr.node(node); {
 	case !stays:
 		return workers + 1
 	case n.Role == estate.RoleControlPlane:
-		return len(c.nodes)
+		return len(dr.Nodes)
 	}
 	return workers
 }
 
-// emptiedBy are the nodes that a plan drains, each with the number of nodes that could have its pods, itself
+// EmptiedBy are the nodes that a plan drains, each with the number of nodes that could have its pods, itself
 // included. A node that is not Ready has nothing to save, and the only node has no other.
-func (c *Cluster) emptiedBy(p plan.Plan) map[string]int {
+func (dr *Drainer) EmptiedBy(p plan.Plan, known []kube.Node) map[string]int {
 	out := map[string]int{}
 	for _, a := range p.Actions {
-		if !a.Drains() || !slices.ContainsFunc(c.observed.known, func(k KubernetesNode) bool { return k.Name == a.Step.Node && k.Ready }) {
+		if !a.Drains() || !slices.ContainsFunc(known, func(k kube.Node) bool { return k.Name == a.Step.Node && k.Ready }) {
 			continue
 		}
-		if _, stays := c.node(a.Step.Node); !stays || len(c.nodes) > 1 {
-			out[a.Step.Node] = c.hostsFor(a.Step.Node)
+		if _, stays := dr.node(a.Step.Node); !stays || len(dr.Nodes) > 1 {
+			out[a.Step.Node] = dr.hostsFor(a.Step.Node)
 		}
 	}
 	return out
 }
 
-func (c *Cluster) shutBudgets(ctx context.Context, p plan.Plan) ([]string, error) {
-	nodes := c.emptiedBy(p)
-	if len(nodes) == 0 && !upgrades(p) { // the plan may be the repair of the API
-		return nil, nil
-	}
-	api, err := c.Kubernetes()
+// BlockingBudgets names the budgets that would stop the drain of the nodes that EmptiedBy has returned.
+func (dr *Drainer) BlockingBudgets(ctx context.Context, nodes map[string]int) ([]string, error) {
+	api, err := dr.Connect()
 	if err != nil {
 		return nil, err
 	}
 	defer api.Close()
-	state, err := c.readBudgets(ctx, api)
+	state, err := dr.readBudgets(ctx, api)
 	if err != nil {
 		return nil, err
 	}
-	return c.holdUps(state, nodes), nil
+	return dr.holdUps(state, nodes), nil
 }
 
 // holdUps names the budgets because of which a pod could never leave one of the nodes. It only warns of those that
 // an operator may open.
-func (c *Cluster) holdUps(state budgetState, nodes map[string]int) (lines []string) {
+func (dr *Drainer) holdUps(state budgetState, nodes map[string]int) (lines []string) {
 	said := map[string]bool{}
 	for _, p := range state.pods {
 		hosts, emptied := nodes[p.Spec.NodeName]
@@ -140,7 +137,7 @@ func (c *Cluster) holdUps(state budgetState, nodes map[string]int) (lines []stri
 		}
 		b := own[0]
 		if len(own) == 1 && b.mayOpen(p, state.pods, hosts) {
-			c.tell(fmt.Sprintf("the PodDisruptionBudget %s lets no pod go now; the drain waits for an operator to change that after the cordon", b))
+			dr.Warn(fmt.Sprintf("the PodDisruptionBudget %s lets no pod go now; the drain waits for an operator to change that after the cordon", b))
 			continue
 		}
 		said[all] = true
@@ -149,24 +146,23 @@ func (c *Cluster) holdUps(state budgetState, nodes map[string]int) (lines []stri
 		switch {
 		case len(own) > 1:
 			line = fmt.Sprintf("the PodDisruptionBudgets %s would hold up the drain of %s: Kubernetes evicts no pod that has more than one; "+
-				"keep one, for example with: %s", all, p.Spec.NodeName, b.deletion(c.path))
+				"keep one, for example with: %s", all, p.Spec.NodeName, b.deletion())
 		case b.setting(p) != "":
 			line += ", or " + b.setting(p)
 		default:
-			line += ", or delete the budget for now: " + b.deletion(c.path)
+			line += ", or delete the budget for now: " + b.deletion().String()
 		}
 		lines = append(lines, line)
-		if advice := state.tenants.advice(p.Namespace); advice != "" && !slices.Contains(lines, advice) {
-			lines = append(lines, advice)
+		if lasting := state.tenants.advice(p.Namespace); lasting != "" && !slices.Contains(lines, lasting) {
+			lines = append(lines, lasting)
 		}
 	}
 	return lines
 }
 
 // deletion is the command that deletes a budget.
-func (b disruptionBudget) deletion(env string) string {
-	return fmt.Sprintf("bastide door %s -- kubectl delete poddisruptionbudget --namespace %s %s",
-		env, shell.Word(b.Metadata.Namespace), shell.Word(b.Metadata.Name))
+func (b disruptionBudget) deletion() advice.Command {
+	return advice.Kubectl("delete", "poddisruptionbudget", "--namespace", b.Metadata.Namespace, b.Metadata.Name)
 }
 
 // setting says how to do without a budget that an operator would create again. It is empty for other budgets.

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"fmt"
@@ -9,8 +9,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"bastide/internal/kube"
 )
 
 // A controller puts a new pod on the cordoned node. The drain evicts only the one that was there.
@@ -173,18 +171,9 @@ func TestPodsEndWithTheirDeletedNode(t *testing.T) {
 	}
 }
 
-func TestWaitsForObjectsSayWhy(t *testing.T) {
+func TestForgetSaysWhyANodeStays(t *testing.T) {
 	k := newKube(t)
 	k.answers["/api/v1/nodes/web-1"] = failure(http.StatusForbidden, "Forbidden", "a webhook denied the request", "")
-	const dns = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"dns","namespace":"shop"},"spec":{"replicas":1},
-		"status":{"conditions":[{"type":"ReplicaFailure","status":"True","reason":"FailedCreate","message":"exceeded quota"}]}}`
-	k.answers["/apis/apps/v1/namespaces/shop/deployments/dns"] = dns
-	objects, err := kube.Decode([]byte(dns))
-	if err != nil {
-		t.Fatal(err)
-	}
 	c, api := k.run(instant)
-	c.limits.Reboot, c.note = instant, func(string, string) {}
 	wantWords(t, fmt.Sprint(c.forget(t.Context(), api, "web-1", true, k.say)), "a webhook denied the request")
-	wantWords(t, fmt.Sprint(c.rolledOut(t.Context(), api, manifested{Object: objects[0]})), "FailedCreate: exceeded quota")
 }

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -8,23 +8,24 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/poll"
 )
 
 // Forget deletes the Kubernetes node of a deleted machine. It waits until no kubelet reports for
 // it: otherwise there is a machine somewhere.
-func (c *Cluster) Forget(ctx context.Context, node string, gone bool, say func(text string)) error {
-	api, err := c.Kubernetes()
+func (dr *Drainer) Forget(ctx context.Context, node string, gone bool, say func(text string)) error {
+	api, err := dr.Connect()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
-	return c.forget(ctx, api, node, gone, say)
+	return dr.forget(ctx, api, node, gone, say)
 }
 
-func (c *Cluster) forget(ctx context.Context, api *kube.Client, node string, gone bool, say func(text string)) error {
+func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, gone bool, say func(text string)) error {
 	var why string
-	return c.until(ctx, c.limits.Silence, func(ctx context.Context) error {
-		k, there, err := readNode(ctx, api, node)
+	return dr.Limits.Until(ctx, dr.Limits.Silence, func(ctx context.Context) error {
+		k, there, err := kube.ReadNode(ctx, api, node)
 		if there && k.Ready && !gone {
 			why = "its kubelet may still be running, on a server without the estate's tags"
 			say("waiting until Kubernetes notices that its server is gone")
@@ -35,7 +36,7 @@ func (c *Cluster) forget(ctx context.Context, api *kube.Client, node string, gon
 		}
 		if err == nil {
 			collect(ctx, api, node)
-			return errStop
+			return poll.ErrStop
 		}
 		if ctx.Err() == nil {
 			why = err.Error()
@@ -44,7 +45,7 @@ func (c *Cluster) forget(ctx context.Context, api *kube.Client, node string, gon
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after), why,
-			"look at it with `kubectl describe node "+shell.Word(node)+"`, then "+c.again())
+			"look at it with `kubectl describe node "+shell.Word(node)+"`, then "+dr.again())
 	})
 }
 

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -21,7 +22,7 @@ var workers = []string{"web-1", "web-2"}
 func (k *fakeKube) killedAfterDrain() {
 	k.t.Helper()
 	c, api := k.run(endless, workers...)
-	if err := c.empty(k.t.Context(), api, nodeOf(k.nodes[0]), k.say); err != nil {
+	if err := c.empty(k.t.Context(), api, kube.NodeOf(k.nodes[0]), k.say); err != nil {
 		k.t.Fatal(err)
 	}
 }
@@ -29,8 +30,9 @@ func (k *fakeKube) killedAfterDrain() {
 // turn is a new run that asks whether the last node may go.
 func (k *fakeKube) turn(checks ...estate.HealthCheck) error {
 	c, api := k.run(instant, workers...)
-	c.command, c.estate.HealthChecks = "bastide upgrade envs/staging", checks
-	return c.awaitTurn(k.t.Context(), api, nodeOf(k.nodes[len(k.nodes)-1]), k.say)
+	c.Command = "bastide upgrade envs/staging"
+	c.HealthChecks = checks
+	return c.awaitTurn(k.t.Context(), api, kube.NodeOf(k.nodes[len(k.nodes)-1]), k.say)
 }
 
 func TestWhatHoldsTheNextNode(t *testing.T) {
@@ -96,7 +98,7 @@ func TestPinnedPodsAreAwaitedWhenTheirNodeIsBack(t *testing.T) {
 	k := newKube(t, pinned)
 	k.successor = func(next core.Pod) []core.Pod { return []core.Pod{unplaced(next)} }
 	c, api := k.run(instant, workers...)
-	if err := c.drain(t.Context(), api, "web-1", k.say); err != nil {
+	if err := drainNamed(t, c, api, "web-1", k.say); err != nil {
 		t.Fatal(err)
 	}
 	wantWords(t, fmt.Sprint(c.awaitReturn(t.Context(), api, "web-1", k.say)), "web-1 is back, but", "StatefulSet shop/db has 0 of 1 pod ready")
@@ -173,7 +175,7 @@ func TestWhichPlansAskTheHealthChecksFirst(t *testing.T) {
 	action := func(kind blueprint.Kind, node string, op plan.Op, cost plan.Disruption) plan.Action {
 		return plan.Action{Step: blueprint.Step{Kind: kind, Node: node}, Op: op, Disruption: cost}
 	}
-	nodes := []KubernetesNode{{Name: "web-1", Ready: true}, {Name: "web-2"}}
+	nodes := []kube.Node{{Name: "web-1", Ready: true}, {Name: "web-2"}}
 	for name, c := range map[string]struct {
 		plan.Action
 		asks, repairs bool
@@ -188,7 +190,7 @@ func TestWhichPlansAskTheHealthChecksFirst(t *testing.T) {
 		"a new node":                 {Action: action(blueprint.KindMachine, "web-3", plan.Create, plan.None), repairs: true},
 		"a changed add-on":           {Action: action(blueprint.KindAddOn, "", plan.Update, plan.Restart), repairs: true},
 	} {
-		if asks, repairs := asksHealth(c.Action, nodes), mayRepair(plan.Plan{Actions: []plan.Action{c.Action}}); asks != c.asks || repairs != c.repairs {
+		if asks, repairs := AsksHealth(c.Action, nodes), mayRepair(plan.Plan{Actions: []plan.Action{c.Action}}); asks != c.asks || repairs != c.repairs {
 			t.Errorf("%s: asks %v, may repair %v", name, asks, repairs)
 		}
 	}

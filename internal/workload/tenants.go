@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -14,18 +14,19 @@ import (
 	"bastide/internal/kube"
 )
 
-// tenants are the namespaces with the label of tenants. If the file has tenants.drainTimeout, their objects delay the
+// Tenants are the namespaces with the label of tenants. If the file has tenants.drainTimeout, their objects delay the
 // drain of a node for that time, and never stop a run. Otherwise they count as the owner's objects do.
-type tenants struct {
+type Tenants struct {
 	namespaces []string
 	timeout    time.Duration // 0 if the file has none
 }
 
-func (c *Cluster) readTenants(ctx context.Context, api *kube.Client) (tenants, error) {
-	if c.estate.Tenants == nil {
-		return tenants{}, nil
+// ReadTenants lists the namespaces of tenants.
+func (dr *Drainer) ReadTenants(ctx context.Context, api *kube.Client) (Tenants, error) {
+	if dr.Tenants == nil {
+		return Tenants{}, nil
 	}
-	t := tenants{timeout: c.estate.Tenants.Drain()}
+	t := Tenants{timeout: dr.Tenants.Drain()}
 	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
 	if err != nil && t.timeout > 0 { // without a timeout, the list only improves advice
 		return t, err
@@ -36,13 +37,13 @@ func (c *Cluster) readTenants(ctx context.Context, api *kube.Client) (tenants, e
 	return t, nil
 }
 
-// limited says that the objects of a namespace can only delay a drain.
-func (t tenants) limited(namespace string) bool {
+// Limited says that the objects of a namespace can only delay a drain.
+func (t Tenants) Limited(namespace string) bool {
 	return t.timeout > 0 && slices.Contains(t.namespaces, namespace)
 }
 
 // advice is the lasting remedy if an object in one of these namespaces stops a drain. It is empty unless one is a tenant's.
-func (t tenants) advice(namespaces ...string) string {
+func (t Tenants) advice(namespaces ...string) string {
 	if t.timeout > 0 || !slices.ContainsFunc(namespaces, func(name string) bool { return slices.Contains(t.namespaces, name) }) {
 		return ""
 	}
@@ -50,10 +51,10 @@ func (t tenants) advice(namespaces ...string) string {
 }
 
 // planLines say what a drain does with the tenants among some pods.
-func (t tenants) planLines(leaving []pod) []string {
+func (t Tenants) planLines(leaving []pod) []string {
 	var namespaces []string
 	for _, p := range leaving {
-		if t.limited(p.Namespace) && !p.stays() && !p.finished() {
+		if t.Limited(p.Namespace) && !p.stays() && !p.finished() {
 			namespaces = append(namespaces, p.Namespace)
 		}
 	}

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -16,63 +16,49 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
+	"bastide/internal/poll"
 )
 
 // Drain prepares the removal of a node. It cordons the node, evicts its pods as PodDisruptionBudgets allow,
 // and waits until their workloads run elsewhere. If that fails, the node takes pods again, if it did before.
-func (c *Cluster) Drain(ctx context.Context, node string, say func(text string)) error {
-	api, err := c.Kubernetes()
-	if err != nil {
+func (dr *Drainer) Drain(ctx context.Context, api *kube.Client, k kube.Node, say func(text string)) error {
+	if err := dr.awaitTurn(ctx, api, k, say); err != nil {
 		return err
 	}
-	defer api.Close()
-	return c.drain(ctx, api, node, say)
-}
-
-func (c *Cluster) drain(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
-	k, there, err := readNode(ctx, api, node)
-	if err != nil || !there {
+	defer dr.moves.back(k.Name)
+	if err := dr.empty(ctx, api, k, say); err != nil || !k.Ready { // the pods of a dead node can move only when it is gone
 		return err
 	}
-	if why := c.indispensable(k, EtcdHealth{}); why != "" {
-		return outcome.Refuse(node+" was not removed", why, "add it to the file again")
-	}
-	if err := c.awaitTurn(ctx, api, k, say); err != nil {
-		return err
-	}
-	defer c.moves.back(node)
-	if err := c.empty(ctx, api, k, say); err != nil || !k.Ready { // the pods of a dead node can move only when it is gone
-		return err
-	}
-	return c.giveBack(ctx, api, k, say, c.awaitElsewhere(ctx, api, node, say))
+	return dr.giveBack(ctx, api, k, say, dr.awaitElsewhere(ctx, api, k.Name, say))
 }
 
 // empty cordons a node and evicts its pods, whatever comes next.
-func (c *Cluster) empty(ctx context.Context, api *kube.Client, k KubernetesNode, say func(text string)) error {
-	c.moves.cordons.Lock()
-	c.emptied.Store(k.Name, true)
-	c.moves.cordons.Unlock()
-	c.moves.away(k.Name)
-	if k.Schedulable || k.cordonedHere() {
+func (dr *Drainer) empty(ctx context.Context, api *kube.Client, k kube.Node, say func(text string)) error {
+	dr.moves.cordons.Lock()
+	dr.emptied.Store(k.Name, true)
+	dr.moves.cordons.Unlock()
+	dr.moves.away(k.Name)
+	if k.Schedulable || k.CordonedHere() {
 		if err := cordon(ctx, api, k.Name, true); err != nil {
 			return err
 		}
 	}
-	d := &draining{c: c, api: api, say: say, node: k, asked: map[types.UID]bool{}, refused: map[types.UID]error{},
+	d := &draining{drainer: dr, api: api, say: say, node: k, asked: map[types.UID]bool{}, refused: map[types.UID]error{},
 		begun: time.Now(), tenantSeen: time.Now(), deleted: map[types.UID]time.Time{}}
-	err := c.until(ctx, c.limits.Drain+d.tenantsTime(), d.lookInTime, func(after time.Duration) error { return d.expired(ctx, after) })
-	return c.giveBack(ctx, api, k, say, err)
+	err := dr.Limits.Until(ctx, dr.Limits.Drain+d.tenantsTime(), d.lookInTime, func(after time.Duration) error { return d.expired(ctx, after) })
+	return dr.giveBack(ctx, api, k, say, err)
 }
 
 // giveBack lets a node take pods again after a failure, unless a user cordoned it.
-func (c *Cluster) giveBack(ctx context.Context, api *kube.Client, k KubernetesNode, say func(text string), err error) error {
+func (dr *Drainer) giveBack(ctx context.Context, api *kube.Client, k kube.Node, say func(text string), err error) error {
 	if err == nil {
 		return nil
 	}
-	state := fmt.Sprintf("%s still takes no new pods; to undo that, run `bastide node uncordon %s %s`", k.Name, c.path, shell.Word(k.Name))
-	if k.Schedulable || k.cordonedHere() {
-		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.limits.Call)
+	state := fmt.Sprintf("%s still takes no new pods; to undo that, run `%s`", k.Name, uncordonCommand(k.Name))
+	if k.Schedulable || k.CordonedHere() {
+		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), dr.Limits.Call)
 		defer cancel()
 		if cordon(after, api, k.Name, false) == nil {
 			state = k.Name + " takes pods again"
@@ -86,21 +72,13 @@ func (c *Cluster) giveBack(ctx context.Context, api *kube.Client, k KubernetesNo
 	return err
 }
 
-// again is the advice to repeat what the user ran.
-func (c *Cluster) again() string {
-	if c.command == "" {
-		return "run the command again"
-	}
-	return "run `" + c.command + "` again"
-}
-
 // draining evicts the pods that a node had when it was cordoned, and waits for those, as kubectl drain does.
 // Controllers can put new pods on a cordoned node. To evict them too would never end.
 type draining struct {
-	c    *Cluster
-	api  *kube.Client
-	say  func(text string)
-	node KubernetesNode
+	drainer *Drainer
+	api     *kube.Client
+	say     func(text string)
+	node    kube.Node
 
 	rounds  int                 // how often pods were chosen
 	asked   map[types.UID]bool  // the chosen pods; true once the eviction was accepted
@@ -111,7 +89,7 @@ type draining struct {
 	retry   time.Time // before which refused pods are not asked for once more
 	empty   time.Time // since when no pod is left
 
-	tenants    tenants
+	tenants    Tenants
 	begun      time.Time               // when the node was cordoned
 	tenantSeen time.Time               // when the drain last waited for a tenant's pod
 	deleted    map[types.UID]time.Time // pods of tenants whose time was over, and when they were deleted
@@ -146,11 +124,11 @@ func (d *draining) look(ctx context.Context) error {
 			break
 		}
 	}
-	if k, there, err := readNode(ctx, d.api, d.node.Name); err == nil { // its kubelet may have stopped
+	if k, there, err := kube.ReadNode(ctx, d.api, d.node.Name); err == nil { // its kubelet may have stopped
 		d.node.Ready = there && k.Ready
 	}
 	if why := d.waiting(ctx); ctx.Err() == nil {
-		if p := d.first(); d.tenants.limited(p.Namespace) && !d.overdue(p) {
+		if p := d.first(); d.tenants.Limited(p.Namespace) && !d.overdue(p) {
 			why = and(why, fmt.Sprintf("a tenant's pod is deleted after %s", d.tenants.timeout))
 		}
 		d.why = why
@@ -176,16 +154,16 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 		return known || p.stays() || d.rounds > 0 && p.ignoresCordon()
 	})
 	if d.rounds == 0 {
-		d.tenants, d.last = d.c.readTenants(ctx, d.api)
+		d.tenants, d.last = d.drainer.ReadTenants(ctx, d.api)
 		if d.last != nil {
 			return nil
 		}
 	}
 	if alone, remedy := abandoned(chosen, d.tenants); alone != "" {
-		return outcome.Fail(d.node.Name+" was not emptied", alone, remedy+"; then "+d.c.again())
+		return outcome.Fail(d.node.Name+" was not emptied", alone, advice.Sayf("%s; then %s", remedy, d.drainer.again()))
 	}
 	if d.rounds == 0 && d.node.Ready {
-		if d.last = d.c.noteMove(ctx, d.api, d.node, chosen, d.say); d.last != nil {
+		if d.last = d.drainer.noteMove(ctx, d.api, d.node, chosen, d.say); d.last != nil {
 			return nil
 		}
 	}
@@ -200,7 +178,7 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
 	retry := time.Now().After(d.retry)
 	if retry {
-		d.retry = time.Now().Add(min(pause, d.c.limits.Drain/4))
+		d.retry = time.Now().Add(min(pause, d.drainer.Limits.Drain/4))
 	}
 	for _, p := range d.left {
 		if _, deleted := d.deleted[p.UID]; deleted {
@@ -212,20 +190,20 @@ func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
 		if d.asked[p.UID] || p.DeletionTimestamp != nil || d.refused[p.UID] != nil && !retry {
 			continue
 		}
-		switch err := evict(ctx, d.api, p); {
+		switch err := d.api.Evict(ctx, p.Pod); {
 		case ctx.Err() != nil:
 			return false, nil
 		case err == nil, apierrors.IsNotFound(err):
 			delete(d.refused, p.UID)
 			d.asked[p.UID], accepted = true, true
-		case d.tenants.limited(p.Namespace): // whatever the reason is, it counts only until the tenant's time is over
+		case d.tenants.Limited(p.Namespace): // whatever the reason is, it counts only until the tenant's time is over
 			d.refused[p.UID] = err
 		case strings.Contains(err.Error(), "more than one PodDisruptionBudget"):
 			return false, outcome.Fail(d.node.Name+" was not emptied", fmt.Sprintf("cannot evict %s: %s", p, kube.Why(err)),
 				"let only one of them select the pod (`kubectl get poddisruptionbudgets -n "+shell.Word(p.Namespace)+"`), then "+
-					and(d.c.again(), d.tenants.advice(p.Namespace)))
+					and(d.drainer.again(), d.tenants.advice(p.Namespace)))
 		case apierrors.IsForbidden(err) && !apierrors.HasStatusCause(err, core.NamespaceTerminatingCause):
-			return false, outcome.Fail(d.node.Name+" was not emptied", "", "check why the eviction was refused, then "+d.c.again()).Because(err)
+			return false, outcome.Fail(d.node.Name+" was not emptied", "", "check why the eviction was refused, then "+d.drainer.again()).Because(err)
 		default:
 			d.refused[p.UID] = err
 		}
@@ -266,7 +244,7 @@ func (d *draining) detached(ctx context.Context, pods []pod) error {
 		}
 	}
 	if !d.node.Ready || time.Since(d.empty) > forDetach {
-		return errStop
+		return poll.ErrStop
 	}
 	all, err := kube.List[storage.VolumeAttachment](ctx, d.api, "/apis/storage.k8s.io/v1/volumeattachments", nil)
 	if err != nil {
@@ -288,7 +266,7 @@ func (d *draining) detached(ctx context.Context, pods []pod) error {
 		d.say(text)
 		return nil
 	}
-	return errStop
+	return poll.ErrStop
 }
 
 // inUse says that one of the pods keeps a volume attached.
@@ -311,7 +289,7 @@ func (d *draining) expired(ctx context.Context, after time.Duration) error {
 		if d.last != nil {
 			why += ": " + d.last.Error()
 		}
-		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why, d.c.again()).Because(d.last)
+		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why, d.drainer.again()).Because(d.last)
 	}
 	p := d.first()
 	do := "look at it with `kubectl describe pod -n " + shell.Word(p.Namespace) + " " + shell.Word(p.Name) + "`"
@@ -327,12 +305,12 @@ func (d *draining) expired(ctx context.Context, after time.Duration) error {
 	if len(d.deleted) == 0 {
 		what += "; nothing of it was deleted"
 	}
-	return outcome.Fail(what, d.why, and(do+", then "+d.c.again(), d.tenants.advice(p.Namespace)))
+	return outcome.Fail(what, d.why, and(do+", then "+d.drainer.again(), d.tenants.advice(p.Namespace)))
 }
 
 // waitsForOperator says that a pod has a shut budget which an operator could have opened.
 func (d *draining) waitsForOperator(ctx context.Context, p pod) bool {
-	state, err := d.c.readBudgets(ctx, d.api)
-	hosts := d.c.hostsFor(d.node.Name)
+	state, err := d.drainer.readBudgets(ctx, d.api)
+	hosts := d.drainer.hostsFor(d.node.Name)
 	return err == nil && slices.ContainsFunc(state.of(p), func(b disruptionBudget) bool { return b.shut(hosts) && b.mayOpen(p, state.pods, hosts) })
 }

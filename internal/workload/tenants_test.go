@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"fmt"
@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 )
 
 const (
@@ -23,18 +24,18 @@ const (
 )
 
 // withTenant is a run in which the namespace shop is a tenant's. timeout is that of the file.
-func (k *fakeKube) withTenant(timeout string, patience time.Duration) (*Cluster, *kube.Client) {
+func (k *fakeKube) withTenant(timeout string, patience time.Duration) (*Drainer, *kube.Client) {
 	k.answers["/api/v1/namespaces"] = `{"items":[{"metadata":{"name":"shop"}}]}`
 	c, api := k.run(patience, workers...)
-	c.estate.Tenants = &estate.Tenants{}
-	c.estate.Tenants.DrainTimeout = timeout
-	c.limits.Shutdown = instant
-	c.warn = func(texts []string) { k.said = append(k.said, texts...) }
+	c.Tenants = &estate.Tenants{}
+	c.Tenants.DrainTimeout = timeout
+	c.Limits.Shutdown = instant
+	c.Warn = k.say
 	return c, api
 }
 
-func (k *fakeKube) emptyFirst(c *Cluster, api *kube.Client) error {
-	return c.empty(k.t.Context(), api, nodeOf(k.nodes[0]), k.say)
+func (k *fakeKube) emptyFirst(c *Drainer, api *kube.Client) error {
+	return c.empty(k.t.Context(), api, kube.NodeOf(k.nodes[0]), k.say)
 }
 
 // deletions records the grace periods of the deletions of pods.
@@ -191,7 +192,7 @@ func TestNobodyWaitsLongForATenantsWorkload(t *testing.T) {
 				k.answers["/apis/apps/v1/namespaces/shop/statefulsets/db"] = failure(http.StatusInternalServerError, "", "broken", "")
 			}
 			run, api := k.withTenant(c.timeout, c.patience)
-			err := run.awaitTurn(t.Context(), api, nodeOf(k.nodes[1]), k.say)
+			err := run.awaitTurn(t.Context(), api, kube.NodeOf(k.nodes[1]), k.say)
 			if (err != nil) != c.fails {
 				t.Fatalf("error %v", err)
 			}
@@ -213,15 +214,15 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 	k.answers["/apis/apps/v1/statefulsets"] = `{"items":[{"kind":"StatefulSet","metadata":{"namespace":"shop","name":"db"},"status":{"ready":0}}]}`
 	k.answers["/apis/apps/v1/namespaces/shop/statefulsets"] = k.answers["/apis/apps/v1/statefulsets"]
 	check := estate.HealthCheck{APIVersion: "apps/v1", Kind: "StatefulSet", Expr: "status.ready > 0"}
-	ask := func(timeout string) (troubles []Trouble, plan holdings, refusal error) {
+	ask := func(timeout string) (troubles []problem.Problem, plan Contents, refusal error) {
 		c, api := k.withTenant(timeout, instant)
-		c.estate.HealthChecks = []estate.HealthCheck{check}
+		c.HealthChecks = []estate.HealthCheck{check}
 		state, err := c.readBudgets(t.Context(), api)
 		if err != nil {
 			t.Fatal(err)
 		}
-		plan = holdings{fate: drained, evicts: true, pods: []pod{{k.pods[0]}, {k.pods[1]}}, tenants: state.tenants}
-		return c.stuckBudgets(state), plan, c.drainable(t.Context(), api, c.nodes, "nothing is done")
+		plan = Contents{Impact: Drained, Evicts: true, pods: []pod{{k.pods[0]}, {k.pods[1]}}, tenants: state.tenants}
+		return c.stuckBudgets(state), plan, c.drainable(t.Context(), api, c.Nodes, "nothing is done")
 	}
 
 	troubles, _, refusal := ask("")
@@ -229,7 +230,7 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 		t.Fatalf("without the field: %v, doctor %v", refusal, troubles)
 	}
 	wantWords(t, refusal.Error(), "no controller would start shop/shell", "shop/all would hold up the drain of web-1", "false for shop/db")
-	wantWords(t, troubles[0].Fix, "set tenants.drainTimeout")
+	wantWords(t, troubles[0].Advice.Text, "set tenants.drainTimeout")
 	if n := strings.Count(refusal.Error(), "set tenants.drainTimeout"); n != 3 {
 		t.Errorf("%d of 3 obstacles advise the field: %v", n, refusal)
 	}
@@ -238,7 +239,7 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 	if refusal != nil || len(troubles) > 0 {
 		t.Errorf("with the field: %v, doctor %v", refusal, troubles)
 	}
-	wantWords(t, strings.Join(plan.losses(), "\n"), "no controller: the pods shop/shell", "get 5m0s to leave, and are then deleted whatever their budgets say: shop")
+	wantWords(t, strings.Join(plan.Losses(), "\n"), "no controller: the pods shop/shell", "get 5m0s to leave, and are then deleted whatever their budgets say: shop")
 
 	check.Namespace = "shop"
 	if _, _, refusal := ask("5m"); outcome.CodeOf(refusal) != outcome.Refused {

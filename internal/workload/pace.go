@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -10,41 +10,40 @@ import (
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 )
 
 // awaitTurn waits until the cluster can do without one more node: the workloads that left other nodes are
 // ready again, and the health checks of the file hold.
-func (c *Cluster) awaitTurn(ctx context.Context, api *kube.Client, k KubernetesNode, say func(text string)) error {
-	if !k.serves() || c.recovery != nil { // after a restore, workloads are of another time
+func (dr *Drainer) awaitTurn(ctx context.Context, api *kube.Client, k kube.Node, say func(text string)) error {
+	if !Serves(k) || dr.Restoring { // after a restore, workloads are of another time
 		return nil
 	}
-	w := returning{c: c, api: api, say: say, failure: k.Name + " is not drained: workloads that left other nodes are not ready again",
-		chosen: func(node string) bool { return node != k.Name && !c.moves.isAway(node) },
-		first:  func(ctx context.Context) error { return c.uncordonLeft(ctx, api) }}
+	w := returning{drainer: dr, api: api, say: say, failure: k.Name + " is not drained: workloads that left other nodes are not ready again",
+		chosen: func(node string) bool { return node != k.Name && !dr.moves.isAway(node) },
+		first:  func(ctx context.Context) error { return dr.uncordonBeforeTurn(ctx, api) }}
 	if err := w.wait(ctx); err != nil {
 		return err
 	}
-	return c.awaitHealth(ctx, api, k.Name, say)
+	return dr.awaitHealth(ctx, api, k.Name, say)
 }
 
-// serves says that workloads lose something if the node goes. To wait before one that is down could hold up
+// Serves says that workloads lose something if the node goes. To wait before one that is down could hold up
 // its repair. One that an interrupted run or the autoscaler has begun to empty has had its turn.
-func (n KubernetesNode) serves() bool {
-	return n.Ready && !n.cordonedHere() && !slices.ContainsFunc(n.item.Spec.Taints, func(t core.Taint) bool { return t.Key == autoscalerTaint })
+func Serves(n kube.Node) bool {
+	return n.Ready && !n.CordonedHere() && !AutoscalerRemoves(n)
 }
 
-// uncordonLeft gives back the nodes that an interrupted run left cordoned. The pods of the next one need them.
-func (c *Cluster) uncordonLeft(ctx context.Context, api *kube.Client) error {
-	c.moves.cordons.Lock()
-	defer c.moves.cordons.Unlock()
+// uncordonBeforeTurn gives back the nodes that an interrupted run left cordoned. The pods of the next one need them.
+func (dr *Drainer) uncordonBeforeTurn(ctx context.Context, api *kube.Client) error {
+	dr.moves.cordons.Lock()
+	defer dr.moves.cordons.Unlock()
 	nodes, err := kube.List[core.Node](ctx, api, "/api/v1/nodes", nil)
 	for _, item := range nodes {
-		_, stays := c.node(item.Name)
-		if _, now := c.emptied.Load(item.Name); err == nil && stays && !now && nodeOf(item).cordonedHere() {
+		_, stays := dr.node(item.Name)
+		if _, now := dr.emptied.Load(item.Name); err == nil && stays && !now && kube.NodeOf(item).CordonedHere() {
 			err = cordon(ctx, api, item.Name, false)
 		}
 	}
@@ -52,43 +51,38 @@ func (c *Cluster) uncordonLeft(ctx context.Context, api *kube.Client) error {
 }
 
 // awaitReturn waits for the workloads of a node that is back. Now those can run that no other node takes.
-func (c *Cluster) awaitReturn(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
-	c.moves.back(node)
-	if !c.moves.has(node) {
+func (dr *Drainer) awaitReturn(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
+	dr.moves.back(node)
+	if !dr.moves.has(node) {
 		return nil
 	}
-	return returning{c: c, api: api, say: say, failure: node + " is back, but its workloads are not ready again", done: true,
+	return returning{drainer: dr, api: api, say: say, failure: node + " is back, but its workloads are not ready again", done: true,
 		chosen: func(name string) bool { return name == node }}.wait(ctx)
 }
 
 // awaitElsewhere waits, before a node is deleted, for those of its workloads that other nodes take.
-func (c *Cluster) awaitElsewhere(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
-	if !c.moves.has(node) {
+func (dr *Drainer) awaitElsewhere(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
+	if !dr.moves.has(node) {
 		return nil
 	}
-	return returning{c: c, api: api, say: say, failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
+	return returning{drainer: dr, api: api, say: say, failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
 		chosen: func(name string) bool { return name == node }}.wait(ctx)
 }
 
 // AwaitReplaced waits for the workloads of the nodes that were deleted, and that this run has created again.
-func (c *Cluster) AwaitReplaced(ctx context.Context) error {
-	fresh := func(node string) bool { _, is := c.fresh.Load(node); return is }
-	if !slices.ContainsFunc(c.nodes, func(n estate.Node) bool { return fresh(n.Name) }) || !c.observed.health.Bootstrapped() || c.recovery != nil {
-		return nil
-	}
-	api, err := c.Kubernetes()
+func (dr *Drainer) AwaitReplaced(ctx context.Context, replaced func(node string) bool, say func(text string)) error {
+	api, err := dr.Connect()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
-	step := c.stepOf(blueprint.KindKubernetesNodes)
-	return returning{c: c, api: api, say: func(text string) { c.noteStep(step, text) }, chosen: fresh, done: true,
+	return returning{drainer: dr, api: api, say: say, chosen: replaced, done: true,
 		failure: "the nodes are replaced, but their workloads are not ready again"}.wait(ctx)
 }
 
 // returning is a wait for the workloads that left some nodes.
 type returning struct {
-	c       *Cluster
+	drainer *Drainer
 	api     *kube.Client
 	say     func(text string)
 	failure string
@@ -101,7 +95,7 @@ type returning struct {
 
 func (r returning) wait(ctx context.Context) error {
 	why := []string{"the Kubernetes API did not answer"}
-	return r.c.until(ctx, r.c.limits.Drain, func(ctx context.Context) error {
+	return r.drainer.Limits.Until(ctx, r.drainer.Limits.Drain, func(ctx context.Context) error {
 		short, ofTenants, err := r.look(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -109,7 +103,7 @@ func (r returning) wait(ctx context.Context) error {
 		case err != nil:
 			short = []string{err.Error()}
 		case len(short)+len(ofTenants) == 0:
-			return errStop
+			return poll.ErrStop
 		}
 		why = short
 		all := slices.Concat(short, ofTenants)
@@ -119,7 +113,7 @@ func (r returning) wait(ctx context.Context) error {
 		if len(why) == 0 {
 			return nil // only tenants were waited for
 		}
-		do := "repair them, then " + r.c.again() + "; to go on without them, first run " + forgetMoves
+		do := "repair them, then " + r.drainer.again() + "; to go on without them, first run " + forgetMoves
 		if r.done {
 			do = "repair them: for a day, no other node is drained until they are ready; to go on without them, run " + forgetMoves
 		}
@@ -135,7 +129,7 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 			return nil, nil, err
 		}
 	}
-	notes, err := r.c.moves.read(ctx, r.api)
+	notes, err := r.drainer.moves.read(ctx, r.api)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -149,12 +143,12 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 		if err := now.readNodes(ctx); err != nil {
 			return nil, nil, err
 		}
-		tenants, err := r.c.readTenants(ctx, r.api)
+		tenants, err := r.drainer.ReadTenants(ctx, r.api)
 		if err != nil {
 			return nil, nil, err
 		}
 		_, exists := now.nodes[node]
-		_, stays := r.c.node(node)
+		_, stays := r.drainer.node(node)
 		absent := !exists || !stays || node == r.leaving
 		rest := move{At: note.At}
 		for _, m := range note.Workloads {
@@ -163,7 +157,7 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 				want -= m.Pinned
 			}
 			lack, err := now.lacks(ctx, m.workload, want, r.leaving)
-			limited := tenants.limited(m.Namespace)
+			limited := tenants.Limited(m.Namespace)
 			if err != nil && limited { // a tenant can name any owner in its pods, also one that cannot be read
 				lack = shortage{why: m.String() + " could not be read"}
 				err = nil
@@ -173,7 +167,7 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 				return nil, nil, err
 			case limited && time.Since(note.At).Abs() >= tenants.timeout: // the note may be of a machine with another clock
 				if lack.why != "" {
-					r.c.tell(fmt.Sprintf("a tenant's %s is not ready again after the drain of %s; bastide goes on without it", m, node))
+					r.drainer.Warn(fmt.Sprintf("a tenant's %s is not ready again after the drain of %s; bastide goes on without it", m, node))
 				}
 				continue
 			case lack.homeless && r.leaving != "": // the next node waits for it
@@ -188,7 +182,7 @@ func (r returning) look(ctx context.Context) (short, ofTenants []string, err err
 			rest.Workloads = append(rest.Workloads, m)
 		}
 		if len(rest.Workloads) < len(note.Workloads) && !r.reads {
-			_ = r.c.moves.write(ctx, r.api, node, rest) // a later run would find them ready too
+			_ = r.drainer.moves.write(ctx, r.api, node, rest) // a later run would find them ready too
 		}
 	}
 	if len(short) == 0 && len(homeless) > 0 {

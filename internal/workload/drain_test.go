@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"encoding/json"
@@ -6,16 +6,13 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/netip"
 	"path"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/talos/config"
 )
 
 // What a drain does with a pod, as kubectl drain does.
@@ -111,7 +108,7 @@ func TestDrain(t *testing.T) {
 		"one that bastide cordoned before": {api: api{ready: true, cordoned: "bastide", pods: map[string]string{"b": aPod("b", "ReplicaSet")}, refusals: map[string]int{"b": -1}},
 			says: []string{"web-1 takes pods again"}},
 		"one that a person cordoned before": {api: api{ready: true, cordoned: "kubectl", pods: map[string]string{"b": aPod("b", "ReplicaSet")}, refusals: map[string]int{"b": -1}},
-			says: []string{"still takes no new pods", "`bastide node uncordon envs/staging web-1`"}, cordoned: "kubectl"},
+			says: []string{"still takes no new pods", "`bastide node uncordon ENV web-1`"}, cordoned: "kubectl"},
 		"a pod without a controller": {api: api{ready: true, pods: map[string]string{"a": `{"metadata":{"name":"a","namespace":"default"}}`}},
 			says: []string{"no controller would start default/a", "kubectl delete pod -n default a", "web-1 takes pods again"}},
 		"a volume that is detached": {api: api{ready: true, attached: 4, pods: map[string]string{"a": aPod("a", "ReplicaSet")}}, evicted: "a", cordoned: "bastide"},
@@ -137,12 +134,11 @@ func TestDrain(t *testing.T) {
 
 func (a *api) drain(t *testing.T, patience time.Duration) error {
 	t.Helper()
-	k := &Cluster{estate: &estate.Estate{}, path: "envs/staging", limits: Limits{Drain: patience, Poll: time.Millisecond}.withDefaults(), addresses: config.Addresses{API: netip.MustParseAddr("172.16.0.3")}}
 	client, err := kube.New("https://172.16.0.3:6443", a, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return k.drain(t.Context(), client, "web-1", func(string) {})
+	return drainNamed(t, newDrainer(patience), client, "web-1", func(string) {})
 }
 
 // An API that is away for a while does not end a drain. If it stays away, the node is not taken for

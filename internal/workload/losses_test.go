@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"bastide/internal/kube"
 	"bastide/internal/talos/config"
 )
 
@@ -76,37 +77,39 @@ func TestWhatANodeLoses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := holdings{evicts: true, node: nodeOf(has.Node), pods: has.Pods, disks: disks,
-		volumes: slices.DeleteFunc(has.Volumes, func(v core.PersistentVolume) bool { return !isLocal(v, has.Node, has.Pods) })}
+	h := Contents{Evicts: true, Node: kube.NodeOf(has.Node), pods: has.Pods,
+		Labelling: Labelling{OwnedLabels: "talos.dev/owned-labels"},
+		Disks:     Disks{System: disks.System, Directories: disks.Directories, Partitions: disks.Partitions, MountPoint: "/var/mnt"},
+		volumes:   slices.DeleteFunc(has.Volumes, func(v core.PersistentVolume) bool { return !isLocal(v, has.Node, has.Pods) })}
 	const ofPods = `
 lost: the data in ephemeral volumes of shop/web (work)
 lost with their logs, because they have no controller: the pods shop/once
 interrupted before their work is done: the pods shop/import
 no other node can run the pods shop/db-0`
-	for f, want := range map[fate]string{
-		drained: `
+	for f, want := range map[Impact]string{
+		Drained: `
 lost: the data in emptyDir volumes of shop/web (cache)` + ofPods,
-		wiped: `
+		Wiped: `
 lost: all data in the partitions EPHEMERAL
 lost: the data in the user volumes folder
 lost: the data in the local PersistentVolumes by-driver (unless its driver has another disk), by-name (claim shop/db, /var/db), by-pod (claim shop/floating, /var/floating)
 lost: the data in hostPath volumes of shop/agent (/var/lib/agent), shop/web (/var/uploads)
 lost: the data in emptyDir volumes of shop/agent (queue), shop/web (cache)` + ofPods,
-		deleted: `
+		Deleted: `
 lost: the data in the user volumes big, folder
 lost: the data in the local PersistentVolumes by-driver, by-label (/var/mnt/big/y), by-name (claim shop/db, /var/db), by-pod (claim shop/floating, /var/floating)
 lost: the data in hostPath volumes of shop/agent (/var/lib/agent), shop/web (/var/uploads, /var/mnt/big/x)
 lost: the data in emptyDir volumes of shop/agent (queue), shop/web (cache)` + ofPods + `
 lost, because the file does not set it: annotation rack, label disk=fast, label node-role.kubernetes.io/worker=, taint gpu:NoSchedule`,
 	} {
-		h.fate = f
-		if "\n"+strings.Join(h.losses(), "\n") != want {
-			t.Errorf("got\n%s\nwant%s", strings.Join(h.losses(), "\n"), want)
+		h.Impact = f
+		if "\n"+strings.Join(h.Losses(), "\n") != want {
+			t.Errorf("got\n%s\nwant%s", strings.Join(h.Losses(), "\n"), want)
 		}
 	}
 }
 
 func TestLossesThatCannotBeReadSaySo(t *testing.T) {
-	h := holdings{fate: deleted, noNode: errors.New("a"), noPods: errors.New("b"), noVolumes: errors.New("c"), noDisks: errors.New("d")}
-	wantWords(t, strings.Join(h.losses(), "\n"), "this list is not complete", "taints: a", "listed: b", "PersistentVolumes: c", "user volumes: d")
+	h := Contents{Impact: Deleted, nodeErr: errors.New("a"), PodsErr: errors.New("b"), VolumesErr: errors.New("c"), DisksErr: errors.New("d")}
+	wantWords(t, strings.Join(h.Losses(), "\n"), "this list is not complete", "taints: a", "listed: b", "PersistentVolumes: c", "user volumes: d")
 }

@@ -1,20 +1,18 @@
-package talos
+package workload
 
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	core "k8s.io/api/core/v1"
-	policy "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 type pod struct{ core.Pod }
@@ -113,16 +111,6 @@ func podsOn(ctx context.Context, k *kube.Client, node string) ([]pod, error) {
 	return kube.List[pod](ctx, k, "/api/v1/pods", url.Values{"fieldSelector": {"spec.nodeName=" + node}})
 }
 
-// evict evicts a pod, and not a later one of the same name. The API server refuses while a
-// PodDisruptionBudget forbids it, and names the budget.
-func evict(ctx context.Context, k *kube.Client, p pod) error {
-	return k.Post(ctx, fmt.Sprintf("/api/v1/namespaces/%s/pods/%s/eviction", p.Namespace, p.Name), policy.Eviction{
-		TypeMeta:      metav1.TypeMeta{APIVersion: "policy/v1", Kind: "Eviction"},
-		ObjectMeta:    metav1.ObjectMeta{Name: p.Name, Namespace: p.Namespace},
-		DeleteOptions: metav1.NewPreconditionDeleteOptions(string(p.UID)),
-	})
-}
-
 // namesOf lists the pods for which something is true.
 func namesOf(pods []pod, chosen func(pod) bool) []string {
 	var out []string
@@ -136,10 +124,10 @@ func namesOf(pods []pod, chosen func(pod) bool) []string {
 }
 
 // abandoned refuses to evict pods that nothing would start again, as kubectl drain does. Those of tenants may go.
-func abandoned(pods []pod, t tenants) (refused, remedy string) {
-	alone := namesOf(pods, func(p pod) bool { return p.alone() && !p.stays() && !t.limited(p.Namespace) })
+func abandoned(pods []pod, t Tenants) (refused string, remedy advice.Advice) {
+	alone := namesOf(pods, func(p pod) bool { return p.alone() && !p.stays() && !t.Limited(p.Namespace) })
 	if len(alone) == 0 {
-		return "", ""
+		return "", advice.Advice{}
 	}
 	var namespaces []string
 	for _, both := range alone {
@@ -147,6 +135,14 @@ func abandoned(pods []pod, t tenants) (refused, remedy string) {
 		namespaces = append(namespaces, namespace)
 	}
 	namespace, name, _ := strings.Cut(alone[0], "/")
-	remedy = fmt.Sprintf("delete it if you do not need it, with `kubectl delete pod -n %s %s`, or keep the node", shell.Word(namespace), shell.Word(name))
-	return "no controller would start " + strings.Join(alone, ", ") + " on another node", and(remedy, t.advice(namespaces...))
+	remedy = advice.Sayf("delete it if you do not need it, with `%s`, or keep the node",
+		advice.Kubectl("delete", "pod", "-n", namespace, name))
+	return "no controller would start " + strings.Join(alone, ", ") + " on another node", remedy.And(advice.Say(t.advice(namespaces...)))
+}
+
+// writes says whether a container of the pod may write to a volume.
+func (p pod) writes(volume string) bool {
+	return slices.ContainsFunc(slices.Concat(p.Spec.InitContainers, p.Spec.Containers), func(c core.Container) bool {
+		return slices.ContainsFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return m.Name == volume && !m.ReadOnly })
+	})
 }

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -132,14 +132,14 @@ func (m *moves) write(ctx context.Context, api *kube.Client, node string, note m
 
 // noteMove notes the workloads of the ready pods that are about to leave a node. It fails only if they cannot
 // be counted: a webhook that refuses the ConfigMap must not keep a node from being replaced.
-func (c *Cluster) noteMove(ctx context.Context, api *kube.Client, k KubernetesNode, pods []pod, say func(text string)) error {
+func (dr *Drainer) noteMove(ctx context.Context, api *kube.Client, k kube.Node, pods []pod, say func(text string)) error {
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p pod) bool { _, has := workloadOf(p); return !has || !reason.Ready(p.Pod) })
-	notes, err := c.moves.read(ctx, api)
+	notes, err := dr.moves.read(ctx, api)
 	if err != nil || len(pods) == 0 {
 		return err
 	}
 	now := newCensus(api)
-	volumes, err := localVolumes(ctx, api, k.item, pods)
+	volumes, err := localVolumes(ctx, api, k.Object, pods)
 	if err == nil {
 		err = now.readNodes(ctx)
 	}
@@ -164,7 +164,7 @@ func (c *Cluster) noteMove(ctx context.Context, api *kube.Client, k KubernetesNo
 	}
 	note := move{At: time.Now().UTC().Truncate(time.Second)}
 	note.Workloads = slices.SortedFunc(maps.Values(found), func(a, b moved) int { return strings.Compare(a.String(), b.String()) })
-	if err := c.moves.write(ctx, api, k.Name, note); err != nil {
+	if err := dr.moves.write(ctx, api, k.Name, note); err != nil {
 		say("a later run will not know which workloads moved: " + err.Error())
 	}
 	return nil

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"slices"
@@ -6,8 +6,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"bastide/internal/talos/config"
 )
 
 func TestLocalDataIsWhatOnlyTheNodeHas(t *testing.T) {
@@ -18,12 +16,12 @@ func TestLocalDataIsWhatOnlyTheNodeHas(t *testing.T) {
 	folder := func(path string) core.VolumeSource {
 		return core.VolumeSource{HostPath: &core.HostPathVolumeSource{Path: path}}
 	}
-	h := holdings{fate: deleted, disks: config.Storage{Partitions: []string{"fast"}, External: []string{"shared"}},
+	h := Contents{Impact: Deleted, Disks: Disks{MountPoint: "/var/mnt", Partitions: []string{"fast"}, External: []string{"shared"}},
 		volumes: []core.PersistentVolume{{ObjectMeta: metav1.ObjectMeta{Name: "pv"}}},
 		pods: []pod{mounting("database", false, folder("/var/db")), mounting("logs", true, folder("/var/log")), mounting("cilium", false, folder("/var/run/cilium")),
 			mounting("nfs", false, folder("/var/mnt/shared/a")), mounting("cache", false, core.VolumeSource{EmptyDir: &core.EmptyDirVolumeSource{}})}}
 	want := []string{"the user volume fast", "the local PersistentVolume pv", "the hostPath of a/database (/var/db)"}
-	if got := h.localData(); !slices.Equal(got, want) {
+	if got := h.LocalData(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,4 +1,4 @@
-package talos
+package workload
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll"
 )
 
 // failedCheck is a health check of the file that does not hold.
@@ -31,10 +32,10 @@ type failedCheck struct {
 func (f failedCheck) String() string { return f.HealthCheck.String() + "; " + f.why }
 
 // failedChecks asks all health checks of the file once.
-func (c *Cluster) failedChecks(ctx context.Context, api *kube.Client) []failedCheck {
+func (dr *Drainer) failedChecks(ctx context.Context, api *kube.Client) []failedCheck {
 	var out []failedCheck
-	for _, h := range c.estate.HealthChecks {
-		if why, err := c.against(ctx, api, h); err != nil {
+	for _, h := range dr.HealthChecks {
+		if why, err := dr.against(ctx, api, h); err != nil {
 			out = append(out, failedCheck{h, err.Error(), true})
 		} else if why != "" {
 			out = append(out, failedCheck{h, why, false})
@@ -45,7 +46,7 @@ func (c *Cluster) failedChecks(ctx context.Context, api *kube.Client) []failedCh
 
 // against says why a check does not hold. One that finds no object does not: it may name a wrong one. The objects
 // of tenants count only if the check names their namespace.
-func (c *Cluster) against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (string, error) {
+func (dr *Drainer) against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (string, error) {
 	holds, err := h.Condition()
 	if err != nil {
 		return "", err
@@ -71,7 +72,7 @@ func (c *Cluster) against(ctx context.Context, api *kube.Client, h estate.Health
 	if err != nil {
 		return "", err
 	}
-	tenants, err := c.readTenants(ctx, api)
+	tenants, err := dr.ReadTenants(ctx, api)
 	if err != nil {
 		return "", err
 	}
@@ -82,7 +83,7 @@ func (c *Cluster) against(ctx context.Context, api *kube.Client, h estate.Health
 		}
 		advice := ""
 		if h.Namespace == "" {
-			if tenants.limited(o.GetNamespace()) {
+			if tenants.Limited(o.GetNamespace()) {
 				continue
 			}
 			advice = tenants.advice(o.GetNamespace())
@@ -135,26 +136,26 @@ func afterHealth(again string) string {
 }
 
 // awaitHealth waits until all health checks hold at the same time. Each has its own limit.
-func (c *Cluster) awaitHealth(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
-	if len(c.estate.HealthChecks) == 0 {
+func (dr *Drainer) awaitHealth(ctx context.Context, api *kube.Client, node string, say func(text string)) error {
+	if len(dr.HealthChecks) == 0 {
 		return nil
 	}
 	var failed []failedCheck
 	var longest time.Duration
-	for _, h := range c.estate.HealthChecks {
+	for _, h := range dr.HealthChecks {
 		longest = max(longest, h.Limit())
 	}
 	begun := time.Now()
 	expired := func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after), linesOf(failed), afterHealth(c.again()))
+		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after), linesOf(failed), afterHealth(dr.again()))
 	}
-	return c.until(ctx, longest, func(ctx context.Context) error {
-		now := c.failedChecks(ctx, api)
+	return dr.Limits.Until(ctx, longest, func(ctx context.Context) error {
+		now := dr.failedChecks(ctx, api)
 		if ctx.Err() != nil {
 			return nil
 		}
 		if failed = now; len(failed) == 0 {
-			return errStop
+			return poll.ErrStop
 		}
 		say("waiting for a health check: " + failed[0].String())
 		if slices.ContainsFunc(failed, func(f failedCheck) bool { return time.Since(begun) > f.Limit() }) {
@@ -164,24 +165,22 @@ func (c *Cluster) awaitHealth(ctx context.Context, api *kube.Client, node string
 	}, expired)
 }
 
-// Healthy refuses, before the first change, a plan that a health check of the file would stop.
-func (c *Cluster) Healthy(ctx context.Context, p plan.Plan) error {
-	if c.recovery != nil || mayRepair(p) || !slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return asksHealth(a, c.observed.known) }) {
-		return nil
-	}
-	return c.healthy(ctx, c.estate.Name+" is not changed")
+// AsksHealthFirst says whether the health checks have to hold before the first change of a plan.
+func AsksHealthFirst(p plan.Plan, nodes []kube.Node) bool {
+	return !mayRepair(p) && slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return AsksHealth(a, nodes) })
 }
 
-func (c *Cluster) healthy(ctx context.Context, what string) error {
-	if len(c.estate.HealthChecks) == 0 {
+// Healthy asks the health checks once, and refuses if one fails. what says what does not happen then.
+func (dr *Drainer) Healthy(ctx context.Context, what string) error {
+	if len(dr.HealthChecks) == 0 {
 		return nil
 	}
-	api, err := c.Kubernetes()
+	api, err := dr.Connect()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
-	switch failed := c.failedChecks(ctx, api); {
+	switch failed := dr.failedChecks(ctx, api); {
 	case len(failed) == 0:
 		return nil
 	case slices.ContainsFunc(failed, func(f failedCheck) bool { return !f.unread }):
@@ -191,10 +190,10 @@ func (c *Cluster) healthy(ctx context.Context, what string) error {
 	}
 }
 
-// asksHealth says whether an action upgrades Kubernetes, or drains a node that serves.
-func asksHealth(a plan.Action, nodes []KubernetesNode) bool {
+// AsksHealth says whether an action upgrades Kubernetes, or drains a node that serves.
+func AsksHealth(a plan.Action, nodes []kube.Node) bool {
 	return a.Step.Kind == blueprint.KindKubernetes && a.Op == plan.Update ||
-		a.Drains() && slices.ContainsFunc(nodes, func(k KubernetesNode) bool { return k.Name == a.Step.Node && k.serves() })
+		a.Drains() && slices.ContainsFunc(nodes, func(k kube.Node) bool { return k.Name == a.Step.Node && Serves(k) })
 }
 
 // mayRepair says whether a plan brings what a check may need: a node, an add-on, or the end of a cordon or
@@ -211,9 +210,9 @@ func mayRepair(p plan.Plan) bool {
 	})
 }
 
-// healthLines name the health checks for a plan.
-func (c *Cluster) healthLines() (out []string) {
-	for _, h := range c.estate.HealthChecks {
+// HealthLines name the health checks for a plan.
+func (dr *Drainer) HealthLines() (out []string) {
+	for _, h := range dr.HealthChecks {
 		out = append(out, "only if this health check holds: "+h.String())
 	}
 	return out

@@ -1,0 +1,82 @@
+package workload
+
+import (
+	"context"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+)
+
+// Vacancy is the time without pods around a node's reboot. The zero value is for a change without a drain: its
+// methods do nothing.
+type Vacancy struct {
+	drainer *Drainer
+	node    string
+	api     *kube.Client
+	say     func(text string)
+	before  kube.Node // empty if the node had nothing to lose
+}
+
+// Vacate moves a node's pods away. It leaves them if there is no other node, or if the node or the API
+// does not work: then there is nothing to save, and the reboot may be the repair. If the reboot repairs the node by
+// taking a change back, other workloads and the health checks do not hold it up.
+func (dr *Drainer) Vacate(ctx context.Context, n estate.Node, repairs bool, say func(text string)) (*Vacancy, error) {
+	api, err := dr.Connect()
+	if err != nil {
+		return nil, err
+	}
+	v := &Vacancy{drainer: dr, node: n.Name, api: api, say: say}
+	if err := v.empty(ctx, n.Role, repairs); err != nil {
+		v.Close()
+		return nil, err
+	}
+	return v, nil
+}
+
+func (v *Vacancy) empty(ctx context.Context, role estate.Role, repairs bool) error {
+	k, _, err := kube.ReadNode(ctx, v.api, v.node)
+	if err != nil || !k.Ready {
+		return ctx.Err()
+	}
+	alone := len(v.drainer.Nodes) == 1
+	if role == estate.RoleControlPlane && !alone && !k.Schedulable && !k.CordonedHere() {
+		return outcome.Refuse(k.Name+" is not rebooted: "+Cordoner(k)+" cordoned it",
+			"bastide could not tell when it is healthy again", advice.Sayf("run %s first", uncordonCommand(k.Name)))
+	}
+	if !repairs {
+		if err := v.drainer.awaitTurn(ctx, v.api, k, v.say); err != nil {
+			return err
+		}
+	}
+	if alone {
+		return nil
+	}
+	v.before = k
+	return v.drainer.empty(ctx, v.api, k, v.say)
+}
+
+// Uncordon lets the node take pods again, unless a person cordoned it.
+func (v *Vacancy) Uncordon(ctx context.Context) error {
+	if v.before.Name == "" || !v.before.Schedulable && !v.before.CordonedHere() {
+		return nil
+	}
+	return cordon(ctx, v.api, v.node, false)
+}
+
+// AwaitReturn waits until the workloads that left the node are ready again. Call it when the node is back.
+func (v *Vacancy) AwaitReturn(ctx context.Context) error {
+	if v.api == nil {
+		return nil
+	}
+	return v.drainer.awaitReturn(ctx, v.api, v.node, v.say)
+}
+
+// Close ends the vacancy, also after a failure. From then on, the drain of another node waits for the node's workloads.
+func (v *Vacancy) Close() {
+	if v.api != nil {
+		v.api.Close()
+		v.drainer.moves.back(v.node)
+	}
+}
