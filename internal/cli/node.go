@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -68,7 +69,7 @@ func (a *app) actionCommand(cmd *cobra.Command, action node.Action) *cobra.Comma
 	drain := drainFlag(cmd)
 	cmd.Args, cmd.Annotations = oneNode, map[string]string{streams: "yes"}
 	cmd.RunE = a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
-		return action.Run(ctx, s, a.args[1], *drain)
+		return a.passed(fmt.Sprintf(action.Verdict, a.args[1]), action.Run(ctx, s, a.args[1], *drain))
 	})
 	return a.asks(a.plans(cmd))
 }

@@ -168,6 +168,9 @@ data, another restore begins from the start.`,
 			"  bastide restore envs/staging --file etcd.db",
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
 			o.Confirmed = a.typed != ""
+			for _, node := range o.Lost { // restore announces its own, shorter wait for these
+				a.waiting.Store(node, true)
+			}
 			return a.verdict(restore.Run(ctx, s, o))
 		}),
 	}))

@@ -154,10 +154,10 @@ node changes. You can stop or kill the command at any moment: run it again and i
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide secrets rotate-ca envs/staging",
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
-			r, done, err := rotate.Run(ctx, s)
+			r, done, err := rotate.Run(ctx, s, a.ui.Brief)
 			if err = a.verdict(r, err); err == nil && done {
-				a.ui.Notice("the certificate authorities are new. Store " + s.Vault().Path + " where the old one was, give it to your colleagues, and write new " +
-					"credentials with `bastide kubeconfig " + s.Path() + "` and `bastide talosconfig " + s.Path() + "`: the old ones do not work any more")
+				a.ui.Notice("the certificate authorities are new. Store " + s.Vault().Path + " where the old one was, give it to your colleagues, and " +
+					renewCredentials.Text)
 			}
 			return err
 		}),

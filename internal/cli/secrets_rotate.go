@@ -2,14 +2,20 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/rotate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 )
+
+// renewCredentials is what the user does after either rotation.
+var renewCredentials = advice.Sayf("write new credentials with `%s` and `%s`: the old ones do not work any more",
+	advice.Bastide("kubeconfig", advice.Env), advice.Bastide("talosconfig", advice.Env))
 
 func (a *app) secretsRotateAllCommand() *cobra.Command {
 	return a.converges(env(&cobra.Command{
@@ -25,13 +31,13 @@ or workers cannot renew their certificates.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example:     "  bastide secrets rotate envs/staging",
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
-			r, byHand, err := rotate.Whole(ctx, s)
+			r, byHand, err := rotate.Whole(ctx, s, a.ui.Brief)
 			err = a.verdict(r, err)
 			if byHand != nil {
-				a.ui.Notice("all secrets in " + s.Vault().Path + " are new. Commit the files in " + s.Path() + ", and write new credentials with `bastide kubeconfig " +
-					s.Path() + "` and `bastide talosconfig " + s.Path() + "`: the old ones do not work any more")
+				a.ui.Notice("all secrets in " + s.Vault().Path + " are new. Commit the files in " + s.Path() + ", and " +
+					renewCredentials.Text)
 				a.ui.Notice("restart your own pods that call the Kubernetes API: they may still have the old authority or an old token")
-				a.ui.Notice("replace these by hand, then run `bastide up " + s.Path() + "`:\n  " + strings.Join(byHand, "\n  "))
+				a.ui.Notice(fmt.Sprintf("replace these by hand, then run `%s`:\n  %s", advice.Up(), strings.Join(byHand, "\n  ")))
 			}
 			return err
 		}),

@@ -33,6 +33,7 @@ const (
 func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path = path
 	c.Command = a.command + " " + shell.Path(path)
+	c.Detail = a.ui.Detail
 	c.UserAgent = "bastide/" + Version
 	c.LookupEnv = os.LookupEnv
 	c.Notice, c.Learnt, c.Quorum = a.ui.Notice, a.ui.Redact, a.quorumReader()
@@ -122,10 +123,6 @@ func (a *app) asks(cmd *cobra.Command) *cobra.Command {
 }
 
 func (a *app) Notice(sentence string) { a.ui.Notice(sentence) }
-
-func (a *app) Brief() { a.ui.Brief() }
-
-func (a *app) Detail(sentence string) { a.ui.Detail(sentence) }
 
 func (a *app) Resume(command string) { a.resume = command }
 

@@ -56,7 +56,7 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 func (s Env) Show(v *Survey) {
 	s.User.ShowPlan(v.Estate, v.Planned, new(price.Make(v.Graph, &v.Live, s.Prices(time.Second))))
 	for _, lack := range v.Copies.Lacking() {
-		s.Notice(lack + "; up creates one first")
+		s.Detail(lack + "; up creates one first")
 	}
 }
 

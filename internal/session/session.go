@@ -33,6 +33,7 @@ type Config struct {
 	Command   string        // shown to others, such as "bastide up envs/staging"
 	Line      string        // the command with its flags, for the journal
 	Writes    bool          // without it, all calls fail that change something at Scaleway
+	Detail    func(string)  // gets the notices that a brief command leaves out; nil for Notice
 	Patience  time.Duration // how long to wait for nodes that do not answer; 0 is the cluster layer's short default
 	Quiet     bool          // no repeated notices, for a command that opens it again and again
 

@@ -29,7 +29,7 @@ func (t *Layer) recipients() error {
 		return nil
 	}
 	id := t.graph.AddFile(t.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
-	t.afterwards[id] = StillKnown(turnover)
+	t.afterwards[id] = t.adviseRotation(StillKnown(turnover))
 	t.adminLeft = len(turnover.Left) > 0
 	if t.adminLeft {
 		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)

@@ -43,11 +43,12 @@ type Layer struct {
 	bundle *vault.Bundle // nil for a user who has credentials instead, and before there is one
 	now    time.Time
 
-	issued     map[string]vault.Issued // by name
-	seen       map[string]plan.Observed
-	afterwards map[string][]string // what the user has to know after a step, by its ID
-	knowToken  []string
-	adminLeft  bool
+	issued         map[string]vault.Issued // by name
+	seen           map[string]plan.Observed
+	afterwards     map[string][]string // what the user has to know after a step, by its ID
+	rotationAdvice []string            // the lines of afterwards that advise a rotation
+	knowToken      []string
+	adminLeft      bool
 }
 
 // Observe adds the steps of people to the graph, and what exists of them to live. Unlike the other layers it changes
@@ -114,6 +115,24 @@ func (t *Layer) Afterwards(p plan.Plan) (lines []string) {
 		lines = append(lines, "commit the changed .age files of "+t.User.Path()+", so that the team gets them")
 	}
 	return lines
+}
+
+// adviseRotation remembers lines as advice to rotate the secrets, and returns them.
+func (t *Layer) adviseRotation(lines []string) []string {
+	t.rotationAdvice = append(t.rotationAdvice, lines...)
+	return lines
+}
+
+// ForgetRotationAdvice keeps Afterwards from advising a rotation, because the command is one. The team may be nil.
+func (t *Layer) ForgetRotationAdvice() {
+	if t == nil {
+		return
+	}
+	for id, lines := range t.afterwards {
+		t.afterwards[id] = slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+			return slices.Contains(t.rotationAdvice, line)
+		})
+	}
 }
 
 // Rekeys says whether a plan changes the bundle's file, of which the next plan makes a copy.

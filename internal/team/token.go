@@ -59,5 +59,5 @@ func (t *Layer) stillValid(holder string, have vault.Issued) []string {
 	if have.Talos && have.Expires.After(t.now) {
 		line += ", and has a certificate that reads from Talos until " + day(have.Expires)
 	}
-	return []string{line + "; that is of use " + way + "; to end it, run `" + rotate.String() + "`"}
+	return t.adviseRotation([]string{line + "; that is of use " + way + "; to end it, run `" + rotate.String() + "`"})
 }

@@ -21,6 +21,7 @@ import (
 // Action is what a user asks for one running node.
 type Action struct {
 	Verb, Question, Reason string
+	Verdict                string // like Question, it is a format that gets the node's name
 
 	Can func(c *talos.Cluster, ctx context.Context, node string) (detail []string, err error) // refuses what etcd would not survive
 	Do  func(c *talos.Cluster, ctx context.Context, node string, say func(text string)) error
@@ -28,9 +29,22 @@ type Action struct {
 
 // The actions.
 var (
-	Reboot = Action{"reboot", "Reboot %s?", "you asked for a reboot", (*talos.Cluster).CanReboot, (*talos.Cluster).Reboot}
-	Reset  = Action{"reset", "Delete the data of %s and let it join again?",
-		"you asked for a reset: all data on the node is deleted, except its configuration", (*talos.Cluster).CanReset, (*talos.Cluster).Reset}
+	Reboot = Action{
+		Verb:     "reboot",
+		Question: "Reboot %s?",
+		Reason:   "you asked for a reboot",
+		Verdict:  "%s has rebooted, and works again",
+		Can:      (*talos.Cluster).CanReboot,
+		Do:       (*talos.Cluster).Reboot,
+	}
+	Reset = Action{
+		Verb:     "reset",
+		Question: "Delete the data of %s and let it join again?",
+		Reason:   "you asked for a reset: all data on the node is deleted, except its configuration",
+		Verdict:  "%s was reset, and has joined the cluster again",
+		Can:      (*talos.Cluster).CanReset,
+		Do:       (*talos.Cluster).Reset,
+	}
 )
 
 // Run does it. drain is how long the node's pods may take to leave.

@@ -103,6 +103,7 @@ func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operat
 			// Add-ons may need the node that is missing now, so only the next plan waits for them.
 			err := r.Apply(ctx, v, removal, report)
 			if err == nil {
+				r.User.Notice("deleted " + strings.Join(r.nodes, ", ") + "; bastide reads the estate again, and then creates what is missing")
 				r.nodes = nil
 			}
 			return err

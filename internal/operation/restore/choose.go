@@ -3,6 +3,7 @@ package restore
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -112,6 +113,7 @@ func (r *restore) use(d *Data) error {
 // look reads the estate, and again whenever that changes what the restore is about.
 func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 	r.aside = nil // a node may have come back while the user was asked
+	r.announceLostCheck()
 	for {
 		v, err := r.Look(ctx, r.request())
 		if err != nil {
@@ -129,6 +131,19 @@ func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 			return v, err
 		}
 	}
+}
+
+// announceLostCheck explains the short wait for the nodes that the user has called lost. Such a node may only be
+// rebooting, and may have the newest data. So it is asked before the question, and again before its server is deleted.
+func (r *restore) announceLostCheck() {
+	if len(r.Lost) == 0 {
+		return
+	}
+	check := "checking whether"
+	if r.Last != nil {
+		check = "checking once more whether"
+	}
+	r.User.Notice(fmt.Sprintf("%s %s came back, for about %s", check, strings.Join(r.Lost, " or "), talos.Defaults().Patience))
 }
 
 func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bool, err error) {

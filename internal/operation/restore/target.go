@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
@@ -80,6 +81,7 @@ func (c cluster) List(ctx context.Context, from string) ([]store.Snapshot, error
 }
 
 func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
+	defer activity.Begin(ctx, "downloading the snapshot "+id)()
 	bucket, err := backup.Open(c.Session, from)
 	if err != nil {
 		return nil, err
@@ -159,6 +161,7 @@ func fill(write func(*os.File) (sign bool, err error)) (_ *os.File, facts snapsh
 }
 
 func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node string) (*Data, error) {
+	defer activity.Begin(ctx, "reading the data of etcd from "+node)()
 	f, facts, err := fill(func(to *os.File) (bool, error) { return v.Cluster.MemberData(ctx, node, to) })
 	switch {
 	case errors.Is(err, talos.ErrNoData):
@@ -172,6 +175,7 @@ func (c cluster) ReadMember(ctx context.Context, v *operation.Survey, node strin
 }
 
 func (c cluster) Save(ctx context.Context, d *Data, taken time.Time, by string) (store.Snapshot, error) {
+	defer activity.Begin(ctx, "saving the data of "+d.Name)()
 	bucket, err := backup.Open(c.Session, secrets.FromStore)
 	if err != nil {
 		return store.Snapshot{}, err
@@ -182,6 +186,7 @@ func (c cluster) Save(ctx context.Context, d *Data, taken time.Time, by string) 
 func (c cluster) Restorable(v *operation.Survey) error { return v.Cluster.Restorable() }
 
 func (c cluster) SetAside(ctx context.Context, v *operation.Survey, node string) error {
+	defer activity.Begin(ctx, "setting the disks of "+node+" aside")()
 	return v.Cloud.SetAside(ctx, v.Inventory, node)
 }
 
@@ -202,10 +207,12 @@ func (c cluster) SetIntent(ctx context.Context, i store.Intent) error {
 }
 
 func (c cluster) Prove(ctx context.Context, v *operation.Survey) error {
+	defer activity.Begin(ctx, "checking that each control plane node has the data")()
 	return v.Cluster.ProveRestore(ctx, time.Now())
 }
 
 func (c cluster) TakeSnapshot(ctx context.Context) error {
+	defer activity.Begin(ctx, "taking a snapshot of etcd")()
 	_, err := backup.Take(ctx, c.Session)
 	return err
 }

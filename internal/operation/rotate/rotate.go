@@ -11,6 +11,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/talos"
@@ -19,20 +20,22 @@ import (
 
 type rotate struct {
 	*operation.Converger
-	env  operation.Env
-	done bool
+	env   operation.Env
+	brief func() // makes the printer leave out the plans that follow
+	done  bool
 
 	begun  bool     // a whole rotation has shown its plan
 	tokens []string // Secrets whose tokens it renewed
 }
 
 // Run does what up does. Whenever the nodes have one stage, it begins the next. done says that the last one is over.
-func Run(ctx context.Context, e operation.Env) (_ operation.Result, done bool, err error) {
+// Run calls brief when the user has agreed, because from then on one line for each stage says enough.
+func Run(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, done bool, err error) {
 	c, err := operation.NewConverger(e, "rotate-ca")
-	r := &rotate{Converger: c, env: e}
+	r := &rotate{Converger: c, env: e, brief: brief}
 	if have, _ := e.Bundle(); err == nil && have.Whole() {
 		err = outcome.Refuse("all secrets of "+e.Estate.Name+" are being replaced", "that includes the certificate authorities",
-			"finish it with `bastide secrets rotate "+e.Path()+"`")
+			advice.Sayf("finish it with `%s`", advice.Bastide("secrets", "rotate", advice.Env)))
 	}
 	if err == nil {
 		err = operation.Run(ctx, e, e.User, r.look, c.RepairAccess, c.StartMachines, r.converge, r.nextStage)
@@ -65,9 +68,9 @@ var order = []vault.Stage{vault.Settled, vault.Accept, vault.Issue, vault.Renew,
 
 // words say what each stage does, by the stage that it follows.
 var words = map[vault.Stage]string{
-	vault.Settled: "all nodes accept new certificate authorities besides the present ones",
+	vault.Settled: "all nodes also accept new certificate authorities",
 	vault.Accept:  "the new certificate authorities sign all certificates",
-	vault.Issue:   "kube-system and the add-ons restart, and the workers forget the old certificate authorities",
+	vault.Issue:   "add-ons restart, and workers forget the old authorities",
 	vault.Renew:   "the control plane forgets the old certificate authorities",
 	vault.Finish:  "bastide marks the rotation as finished",
 }
@@ -76,11 +79,18 @@ func (r *rotate) nextStage(_ context.Context, v *operation.Survey) (*operation.P
 	return &operation.Proposal{Title: "replace the certificate authorities of " + v.Estate.Name, OtherWork: !r.done, More: true, Covers: true,
 		Question: "Replace the certificate authorities of " + v.Estate.Name + "? Every kubeconfig and talosconfig stops working.",
 		Apply: func(ctx context.Context, _ operation.Report) error {
-			r.User.Notice(fmt.Sprintf("step %d of %d: %s", slices.Index(order, v.Stage)+1, len(order), words[v.Stage]))
+			r.brief()
+			r.User.Notice(position(order, v.Stage) + ": " + words[v.Stage])
+			defer activity.Begin(ctx, "working on "+position(order, v.Stage))()
 			stage, err := advance(ctx, r.env, v.Survey, authorities(r.env, v.Survey))
 			r.done = err == nil && stage == vault.Settled
 			return err
 		}}, nil
+}
+
+// position names the step that follows a stage, such as "step 2 of 5".
+func position(stages []vault.Stage, stage vault.Stage) string {
+	return fmt.Sprintf("step %d of %d", slices.Index(stages, stage)+1, len(stages))
 }
 
 // step completes a stage in the cluster, and returns the bundle of the next one.
@@ -92,7 +102,7 @@ func authorities(s operation.Env, v *session.Survey) step {
 		if have.Stage() == vault.Settled {
 			err = v.Cluster.Restartable(ctx)
 		} else if have.Stage() == vault.Issue {
-			if err = v.Cluster.TrustNext(ctx, s.Notice); err == nil {
+			if err = v.Cluster.TrustNext(ctx, s.Detail); err == nil {
 				err = restartAddOns(ctx, s, v.Cluster, have)
 			}
 		}
@@ -108,7 +118,7 @@ func restartAddOns(ctx context.Context, s operation.Env, c *talos.Cluster, have 
 	installed := addons.Installed(s.Estate)
 	return c.RestartAddOns(ctx, func(o *kube.Object) bool {
 		return installed(o) && (o.GetNamespace() != "kube-system" || o.GetKind() == "StatefulSet")
-	}, have.Machine().Certs.K8s.Crt, s.Notice)
+	}, have.Machine().Certs.K8s.Crt, s.Detail)
 }
 
 // advance begins the next stage, once every node has the present one. Of that it changes only the secrets bundle: the

@@ -13,39 +13,55 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/session"
 	"bastide/internal/talos/snapshot"
 	"bastide/internal/vault"
 )
 
 // Whole replaces everything in the secrets bundle. It first finishes a replacement of the authorities that is under way.
-// byHand is what the user still has to replace; it is nil until the last stage is over.
-func Whole(ctx context.Context, e operation.Env) (_ operation.Result, byHand []string, err error) {
+// byHand is what the user still has to replace; it is nil until the last stage is over. brief is as for Run.
+func Whole(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, byHand []string, err error) {
 	c, err := operation.NewConverger(e, "rotate")
-	r := &rotate{Converger: c, env: e}
+	r := &rotate{Converger: c, env: e, brief: brief}
 	if err == nil {
-		err = operation.Run(ctx, e, e.User, r.look, c.RepairAccess, c.StartMachines, r.converge, r.nextOfWhole)
+		err = operation.Run(ctx, e, e.User, r.lookForWhole, c.RepairAccess, c.StartMachines, r.converge, r.nextOfWhole)
 	}
 	result, err := c.Finish(ctx, err)
-	if r.done { // a person may have left in this run, and then that advice is followed
-		result.Pending = slices.DeleteFunc(result.Pending, func(line string) bool { return strings.Contains(line, "bastide secrets rotate ") })
-		byHand = leftToReplace(e.Estate, e.Path(), addons.WithRandom(e.Estate), r.tokens)
+	if r.done {
+		byHand = leftToReplace(e.Estate, addons.WithRandom(e.Estate), r.tokens)
 	}
 	return result, byHand, err
 }
 
-var wholeOrder = append(slices.Clip(order), vault.AcceptData, vault.IssueData, vault.FinishData)
+// lookForWhole reads the estate. If a person leaves in this run, the result need not advise a rotation.
+func (r *rotate) lookForWhole(ctx context.Context) (*operation.Survey, error) {
+	v, err := r.look(ctx)
+	if err == nil {
+		v.Team.ForgetRotationAdvice()
+	}
+	return v, err
+}
+
+// wholeOrder lists the stages of a whole rotation that is at the given stage. A single control plane node has one less,
+// because following skips it.
+func wholeOrder(e *estate.Estate, stage vault.Stage) []vault.Stage {
+	if e.ControlPlane.Count == 1 && stage != vault.AcceptData {
+		return append(slices.Clip(order), vault.IssueData, vault.FinishData)
+	}
+	return append(slices.Clip(order), vault.AcceptData, vault.IssueData, vault.FinishData)
+}
 
 // wholeWords say what each stage does, by the stage that it follows.
 var wholeWords = map[vault.Stage]string{
-	vault.Settled:    "the nodes also accept new authorities of Talos, Kubernetes and the aggregator, and a new key for tokens",
+	vault.Settled:    "the nodes also accept new authorities and a key for tokens",
 	vault.Accept:     "the new authorities and the new key sign",
-	vault.Issue:      "kube-system and the add-ons restart, and the workers forget the old authorities",
-	vault.Renew:      "the control plane forgets the old authorities and the old key for tokens",
-	vault.Finish:     "the old secrets open no API any more; the nodes get new join tokens, a new authority of etcd and a new key for Secrets",
+	vault.Issue:      "add-ons restart, and workers forget the old authorities",
+	vault.Renew:      "the control plane forgets the old authorities and key",
+	vault.Finish:     "nodes get new join tokens, and keys for etcd and Secrets",
 	vault.AcceptData: "the new authority of etcd signs, and the new key encrypts",
-	vault.IssueData:  "all encrypted data is written again, and the control plane forgets the old authority of etcd and the old key",
-	vault.FinishData: "bastide takes a snapshot, and marks the rotation as finished",
+	vault.IssueData:  "all data is encrypted again, and the old keys are dropped",
+	vault.FinishData: "bastide takes a snapshot, and finishes the rotation",
 }
 
 func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
@@ -65,19 +81,23 @@ func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operati
 	}
 	p.Apply = func(ctx context.Context, _ operation.Report) (err error) {
 		r.begun = true
+		r.brief()
 		if have.Stage() != vault.Settled && !have.Whole() {
 			r.User.Notice("finishing rotate-ca first: " + words[v.Stage])
 			_, err = advance(ctx, r.env, v.Survey, authorities(r.env, v.Survey))
 			return err
 		}
-		r.User.Notice(fmt.Sprintf("step %d of %d: %s", slices.Index(wholeOrder, v.Stage)+1, len(wholeOrder), wholeWords[v.Stage]))
+		step := position(wholeOrder(v.Estate, v.Stage), v.Stage)
+		r.User.Notice(step + ": " + wholeWords[v.Stage])
+		defer activity.Begin(ctx, "working on "+step)()
 		stage, err := advance(ctx, r.env, v.Survey, func(ctx context.Context, have *vault.Bundle) (*vault.Bundle, error) {
 			if err := r.complete(ctx, v.Survey, have); err != nil {
 				return nil, err
 			}
 			return following(v.Estate, have)
 		})
-		if r.done = err == nil && stage == vault.Settled; r.done { // the command itself would begin again
+		r.done = err == nil && stage == vault.Settled
+		if r.done { // the command itself would begin again
 			r.Resume = func() string { return "bastide up " + r.env.Path() }
 			r.User.Resume(r.Resume())
 		}
@@ -110,7 +130,7 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 			return nil
 		}
 		return c.RestartAddOns(ctx, func(o *kube.Object) bool { return o.GetNamespace() == estate.ArgoCDName },
-			[]byte(s.Derived("restarts").Reveal()), s.Notice)
+			[]byte(s.Derived("restarts").Reveal()), s.Detail)
 	}
 	switch have.Stage() {
 	case vault.Settled:
@@ -118,7 +138,7 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 	case vault.Accept:
 		parts = append(parts, c.RetireTokens)
 	case vault.Issue:
-		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Notice) }, c.RenewTokenSecrets,
+		parts = append(parts, func(ctx context.Context) error { return c.TrustNext(ctx, s.Detail) }, c.RenewTokenSecrets,
 			func(ctx context.Context) error { return restartAddOns(ctx, s, c, have) })
 	case vault.Renew:
 	case vault.Finish:
@@ -170,7 +190,7 @@ func (r *rotate) rewrite(ctx context.Context, v *session.Survey) error {
 				"Kubernetes did not write them again: "+strings.Join(stale[:min(5, len(stale))], ", "),
 				"the API servers still have both keys; repair the webhooks of these objects or delete them, then run the command again")
 		}
-		r.User.Notice(fmt.Sprintf("objects to write again with the new key: %d", len(stale)))
+		r.env.Detail(fmt.Sprintf("objects to write again with the new key: %d", len(stale)))
 		if err := v.Cluster.Rewrite(ctx, stale); err != nil {
 			return err
 		}

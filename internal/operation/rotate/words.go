@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/vault"
 )
 
@@ -24,7 +24,8 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 	}
 	head := "bastide replaces all authorities, keys and tokens in " + vault.FileName + ", with a snapshot before and after:"
 	if have.Whole() {
-		head = fmt.Sprintf("bastide continues to replace all secrets, at step %d of %d. In all steps together:", slices.Index(wholeOrder, have.Stage())+1, len(wholeOrder))
+		head = "bastide continues to replace all secrets, at " + position(wholeOrder(e, have.Stage()), have.Stage()) +
+			". In all steps together:"
 	}
 	lines := []string{head, "only these keys open the new secrets: " + strings.Join(e.Recipients(), ", ")}
 	lines = append(lines, "until step 5 the old secrets still open the nodes, and show new ones: first end the person's SSH key and keys of Scaleway")
@@ -43,9 +44,10 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 }
 
 // leftToReplace names the secrets outside the bundle that an admin could read, each with what to do.
-func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []string {
-	out := []string{"the API keys of Scaleway that the person had or could read: `bastide iam " + env + " bastide --new-key` and `bastide iam " + env +
-		" ci --new-key` print the commands; delete the old keys"}
+func leftToReplace(e *estate.Estate, charts, tokens []string) []string {
+	newKey := func(program string) advice.Command { return advice.Bastide("iam", advice.Env, program, "--new-key") }
+	out := []string{fmt.Sprintf("the API keys of Scaleway that the person had or could read: "+
+		"`%s` and `%s` print the commands; delete the old keys", newKey("bastide"), newKey("ci"))}
 	add := func(names []string, text string) {
 		if len(names) > 0 {
 			out = append(out, fmt.Sprintf(text, strings.Join(names, ", ")))
@@ -56,7 +58,8 @@ func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []stri
 		if program == estate.ArgoCDName {
 			out = append(out, "the credentials of the git repository: write new ones into "+keys[program]+" in Secret Manager")
 		} else {
-			out = append(out, "the API key of "+program+": run `bastide iam "+env+" "+shell.Word(program)+" --new-key | sh`; after up, delete the old key")
+			out = append(out, fmt.Sprintf("the API key of %s: run `%s`; after up, delete the old key",
+				program, newKey(program).With(advice.Pipe, "sh")))
 		}
 	}
 	if db := e.Services.Postgres; db != nil {
@@ -70,7 +73,7 @@ func leftToReplace(e *estate.Estate, env string, charts, tokens []string) []stri
 		if at := e.Secrets.Values[name].SecretManager; at != "" {
 			out = append(out, "the value "+name+": write a new version of "+at+" in Secret Manager")
 		} else {
-			out = append(out, "the value "+name+": run `bastide secrets set "+env+" "+shell.Word(name)+"`")
+			out = append(out, fmt.Sprintf("the value %s: run `%s`", name, advice.Bastide("secrets", "set", advice.Env, name)))
 		}
 	}
 	var containers []string

@@ -1,11 +1,14 @@
 package rotate
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/talostest"
+	"bastide/internal/vault"
 )
 
 func TestThePlanNamesEveryDisturbance(t *testing.T) {
@@ -34,11 +37,33 @@ func TestWhatIsLeftToReplaceComesFromTheFile(t *testing.T) {
 	e.Store.Replica = &estate.Replica{Bucket: "far"}
 	e.Services.Postgres = &estate.Postgres{Users: []estate.DatabaseUser{{Name: "app"}, {Name: "report"}}}
 	e.Secrets.Values = map[string]estate.SecretValue{"SMTP": {SecretManager: "app/smtp"}, "TOKEN": {}}
-	said := strings.Join(leftToReplace(e, "env", []string{"redis"}, []string{"ci/robot"}), "\n")
+	said := advice.Fill(strings.Join(leftToReplace(e, []string{"redis"}, []string{"ci/robot"}), "\n"), "env")
 	for _, want := range []string{"bastide iam env bastide --new-key", "bastide iam env backup --new-key | sh", "git-login", "replica far", "users app, report",
 		"new version of app/smtp", "bastide secrets set env TOKEN", "charts redis", "Secrets ci/robot"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in:\n%s", want, said)
+		}
+	}
+}
+
+func TestStepsAreNumberedWithoutAGap(t *testing.T) {
+	for count, steps := range map[int]int{1: 7, 3: 8} {
+		e := talostest.Estate(t)
+		e.ControlPlane.Count = count
+		bundle := talostest.Bundle(t)
+		for n := 1; n <= steps; n++ {
+			stage := bundle.Stage()
+			line := "bastide: " + position(wholeOrder(e, stage), stage) + ": " + wholeWords[stage]
+			if !strings.Contains(line, fmt.Sprintf("step %d of %d", n, steps)) || len(line) > 80 {
+				t.Errorf("step %d with %d control plane nodes: %s", n, count, line)
+			}
+			var err error
+			if bundle, err = following(e, bundle); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if bundle.Stage() != vault.Settled {
+			t.Errorf("after %d steps the stage is %s", steps, bundle.Stage())
 		}
 	}
 }

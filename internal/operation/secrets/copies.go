@@ -113,7 +113,7 @@ func (c *Copies) Keep(ctx context.Context) error {
 		if err := shelf.Keep(ctx, shelf.number, shelf.sealed); err != nil {
 			return err
 		}
-		c.session.Notice(fmt.Sprintf("copied %s to %s, as number %d", shelf.what, shelf.Title, shelf.number))
+		c.session.Detail(fmt.Sprintf("copied %s to %s, as number %d", shelf.what, shelf.Title, shelf.number))
 	}
 	return nil
 }

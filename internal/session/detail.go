@@ -1,0 +1,10 @@
+package session
+
+// Detail is a notice about routine work, which a command with many plans may leave out.
+func (s *Session) Detail(sentence string) {
+	if s.config.Detail == nil {
+		s.Notice(sentence)
+		return
+	}
+	s.config.Detail(sentence)
+}
