@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/alert/alerttest"
+	"bastide/internal/outcome/problem"
 )
 
 // storedAlerts is the name of the record of the stored estate's webhook. It follows from the project, the estate and
@@ -50,9 +51,9 @@ func TestStoredAlertsAreFoundByTheirName(t *testing.T) {
 
 // The record has two open alerts and one that has ended. Today's code repeats neither, and ends each as it began.
 func TestStoredAlertsAreRemembered(t *testing.T) {
-	release := alert.Identity{Name: "new-release", Subject: "Kubernetes 1.36.8", Severity: alert.Info}
-	bucket := alert.Identity{Name: "resource-missing", Subject: "bucket/not-applied", Severity: alert.Warning}
-	node := alert.Identity{Name: "node-down", Subject: "kept-web-1", Severity: alert.Warning}
+	release := alert.Identity{Name: "new-release", Subject: "Kubernetes 1.36.8", Severity: problem.Info}
+	bucket := alert.Identity{Name: "resource-missing", Subject: "bucket/not-applied", Severity: problem.Warning}
+	node := alert.Identity{Name: "node-down", Subject: "kept-web-1", Severity: problem.Warning}
 	for _, folder := range []string{"local/alerts", "bucket/alerts"} {
 		t.Run(folder, func(t *testing.T) {
 			memory := copyOfAlerts(t, folder)

@@ -13,19 +13,9 @@ package alert
 import (
 	"slices"
 	"time"
+
+	"bastide/internal/outcome/problem"
 )
-
-// Severity says how soon a person should look.
-type Severity string
-
-const (
-	Info     Severity = "info"     // nothing is broken
-	Warning  Severity = "warning"  // the estate works
-	Critical Severity = "critical" // it does not, or data is at stake
-)
-
-// Severities are all of them, the mildest first.
-var Severities = []Severity{Info, Warning, Critical}
 
 // Role says how much of an estate a round can see. The empty role stands for any round.
 type Role string
@@ -52,9 +42,9 @@ func wider(a, b Role) Role {
 
 // Identity is the part of an alert that stays the same while it is open.
 type Identity struct {
-	Name     string   `json:"name"`
-	Subject  string   `json:"subject"`
-	Severity Severity `json:"severity"`
+	Name     string           `json:"name"`
+	Subject  string           `json:"subject"`
+	Severity problem.Severity `json:"severity"`
 }
 
 // Alert is one problem.
@@ -101,7 +91,7 @@ func (r Round) compare(open []Alert) (began, lasting, ended []Alert) {
 }
 
 func (a Alert) hiddenBy(other Alert) bool {
-	milder := slices.Index(Severities, other.Severity) < slices.Index(Severities, a.Severity)
+	milder := slices.Index(problem.Severities, other.Severity) < slices.Index(problem.Severities, a.Severity)
 	return other.Subject == a.Subject && !milder || slices.Contains(other.Hides, a.Subject)
 }
 

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"bastide/internal/outcome/problem"
 )
 
 // leastLife is how long Alertmanager keeps an alert that no round repeats. It then calls it resolved, so this has to
@@ -125,7 +127,7 @@ func listed(ctx context.Context, to receiver, r Round) (open []Alert, now time.T
 		if a[annotationEnded] != "" {
 			continue
 		}
-		open = append(open, Alert{Identity: Identity{l["alertname"], l["subject"], Severity(l["severity"])},
+		open = append(open, Alert{Identity: Identity{l["alertname"], l["subject"], problem.Severity(l["severity"])},
 			Cause: a["cause"], Summary: a["summary"], Advice: a["advice"], Command: a["command"], Task: a["task"],
 			Role: Role(a["role"]), since: it.StartsAt})
 	}

@@ -81,7 +81,7 @@ func TestRoundEndsOnlyItsOwnAlerts(t *testing.T) {
 	other.Estate, namesake.Project = "production", "q"
 	delivered(t, new(alert.Sender).Send(t.Context(), other, manager(am.URL)))
 	delivered(t, new(alert.Sender).Send(t.Context(), namesake, manager(am.URL)))
-	delivered(t, new(alert.Sender).Test(t.Context(), found(), alert.Critical, manager(am.URL)))
+	delivered(t, new(alert.Sender).Test(t.Context(), found(), problem.Critical, manager(am.URL)))
 	delivered(t, new(alert.Sender).Send(t.Context(), found(), manager(am.URL)))
 	if open := openAt(t, am.URL); len(open) != 3 {
 		t.Errorf("open: %v", open)

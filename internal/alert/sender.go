@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"bastide/internal/outcome/problem"
 )
 
 // The kinds of receivers, named as in the file.
@@ -74,7 +76,7 @@ func WithoutHeartbeat(all []Receiver) []Receiver {
 }
 
 // Test sends an alert about nothing and, if that arrives, the heartbeat. It leaves the open alerts as they are.
-func (s *Sender) Test(ctx context.Context, r Round, severity Severity, to []Receiver) []Delivery {
+func (s *Sender) Test(ctx context.Context, r Round, severity problem.Severity, to []Receiver) []Delivery {
 	// With its time in the subject, Alertmanager does not take a second test for the first.
 	r.Alerts = []Alert{{Identity: Identity{"test", "the test of " + r.At.UTC().Format(time.RFC3339), severity},
 		Cause: "test", Summary: "this is a test of the alerts, and nothing is wrong", since: r.At}}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"bastide/internal/outcome/problem"
 )
 
 // Message is what a webhook gets: the body of Alertmanager's own webhooks, with a text for chats.
@@ -74,7 +76,7 @@ func (r Round) message(source, status string, all []Alert) Message {
 	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.Project + "/" + r.Estate, GroupLabels: r.labels(source)}
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b Alert) int {
-		return slices.Index(Severities, b.Severity) - slices.Index(Severities, a.Severity)
+		return slices.Index(problem.Severities, b.Severity) - slices.Index(problem.Severities, a.Severity)
 	})
 	var lines []string
 	for i, a := range all {

@@ -17,16 +17,16 @@ import (
 	"bastide/internal/outcome/trace"
 )
 
-func problem(name, subject string, severity alert.Severity, hides ...string) alert.Alert {
+func alertOf(name, subject string, severity problem.Severity, hides ...string) alert.Alert {
 	return alert.Alert{Identity: alert.Identity{Name: name, Subject: subject, Severity: severity}, Hides: hides,
 		Cause: name, Summary: subject + " is ill", Advice: "run `bastide up x`", Command: "bastide up x"}
 }
 
 var (
-	node   = problem("node-down", "w-1", alert.Warning)
-	unread = problem("status-unread", "reading", alert.Warning)
-	member = problem("member-down", "etcd", alert.Warning)
-	quorum = problem("quorum-lost", "etcd", alert.Critical, "w-1")
+	node   = alertOf("node-down", "w-1", problem.Warning)
+	unread = alertOf("status-unread", "reading", problem.Warning)
+	member = alertOf("member-down", "etcd", problem.Warning)
+	quorum = alertOf("quorum-lost", "etcd", problem.Critical, "w-1")
 )
 
 func found(alerts ...alert.Alert) alert.Round {
@@ -203,7 +203,7 @@ func TestMessage(t *testing.T) {
 	loud.Summary = "<!channel> @here"
 	all := []alert.Alert{node, loud}
 	for i := range 10 {
-		all = append(all, problem("differs-from-file", fmt.Sprint("step ", i), alert.Info))
+		all = append(all, alertOf("differs-from-file", fmt.Sprint("step ", i), problem.Info))
 	}
 	new(alert.Sender).Send(t.Context(), found(all...), hook(to.URL))
 	m := to.Messages()[0]

@@ -11,8 +11,8 @@ import (
 	"bastide/internal/operation/maintain"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/ui"
 )
 
 func init() { add("maintain", (*app).maintainCommand) }
@@ -99,8 +99,8 @@ func (m *maintainer) run(ctx context.Context, path string, scaling []string) err
 }
 
 func (m *maintainer) print(r round.Result, text string) {
-	r.Problems = append([]ui.Problem{}, r.Problems...)
-	r.News = append([]ui.Problem{}, r.News...)
+	r.Problems = append([]problem.Problem{}, r.Problems...)
+	r.News = append([]problem.Problem{}, r.News...)
 	r.Work = append([]round.Work{}, r.Work...)
 	m.ui.Result("round", text, r)
 }

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -145,10 +146,10 @@ func (a *app) printChanges(changes []string, r status.Reading) {
 		document = r.Status
 	}
 	a.ui.Result("watch", withTime(time.Now(), changes), struct {
-		Problems []string     `json:"problems"`
-		Causes   []ui.Problem `json:"causes"`
-		Status   any          `json:"status,omitempty"`
-	}{append([]string{}, r.Problems...), append([]ui.Problem{}, r.Causes...), document})
+		Problems []string          `json:"problems"`
+		Causes   []problem.Problem `json:"causes"`
+		Status   any               `json:"status,omitempty"`
+	}{append([]string{}, r.Problems...), append([]problem.Problem{}, r.Causes...), document})
 }
 
 // withTime puts the time of day before each line.

@@ -13,7 +13,7 @@ import (
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -116,7 +116,7 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, error) {
 	d := diagnosis.Of(v.Etcd)
 	switch p, blocked := v.Planned, ControlPlaneBlocks(v); {
-	case d.Cause == diagnosis.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) && !p.Machines().Empty():
+	case d.Cause == problem.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) && !p.Machines().Empty():
 	case blocked != nil:
 		c.Target.Show(v)
 		return nil, blocked
@@ -140,7 +140,7 @@ func ControlPlaneBlocks(v *Survey) error {
 	d := diagnosis.Of(v.Etcd)
 	told := *blocked
 	told.Why = told.Why + "\n" + d.What
-	told.Do = advice.Say(d.Advice())
+	told.Do = d.Advice
 	return &told
 }
 

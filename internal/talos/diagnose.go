@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -38,7 +38,7 @@ func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
 }
 
 // condition believes a node that answers. Of the others, the cloud tells.
-func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ diagnosis.Condition, locked diagnosis.Remedy) {
+func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ diagnosis.Condition, locked problem.Problem) {
 	_, exists := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 	switch {
 	case member.empty || member.unconfigured || member.Learner && !member.lost:
@@ -61,7 +61,7 @@ func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ 
 		volume, there := cloud.Steps[blueprint.ID(blueprint.KindVolume, name)]
 		switch {
 		case volume.Broken != "":
-			return diagnosis.DiskLocked, diagnosis.Remedy{Why: volume.Broken, Do: volume.Remedy.Text}
+			return diagnosis.DiskLocked, problem.Problem{Why: volume.Broken, Do: volume.Remedy.Text}
 		case there:
 			left = diagnosis.DiskLeft
 		}
@@ -86,31 +86,31 @@ func (c *Cluster) lastCloud() plan.Live {
 }
 
 // diagnose is for an error in the middle of a run, with a newer answer of etcd.
-func (c *Cluster) diagnose(h EtcdHealth) diagnosis.Diagnosis {
+func (c *Cluster) diagnose(h EtcdHealth) problem.Problem {
 	return diagnosis.Of(c.ControlPlane(c.lastCloud(), h))
 }
 
 // observeNoQuorum says why etcd has no quorum, and what brings it back. If that is not up, up must not begin
 // anything else. A restore itself goes on.
-func (c *Cluster) observeNoQuorum(live *plan.Live, d diagnosis.Diagnosis) {
+func (c *Cluster) observeNoQuorum(live *plan.Live, d problem.Problem) {
 	id := c.stepOf(blueprint.KindEtcdMembers)
-	o := plan.Observed{Step: id, Status: "without a quorum", Spec: blueprint.EtcdMembers{}, Why: d.What + "; " + d.Advice()}
+	o := plan.Observed{Step: id, Status: "without a quorum", Spec: blueprint.EtcdMembers{}, Why: d.What + "; " + d.Advice}
 	switch {
-	case d.Cause == diagnosis.NodesSilent:
+	case d.Cause == problem.NodesSilent:
 		live.Unreachable[id] = d.What
 		return
 	case c.recovery != nil:
 		o.Why = "all control plane nodes become members"
-	case d.Cause == diagnosis.NodesDown: // this plan is what helps
+	case d.Cause == problem.NodesDown: // this plan is what helps
 		o.Why = d.What
-	case d.UpRefuses():
+	case diagnosis.UpRefuses(d.Cause):
 		o.Broken = d.What
-		o.Remedy = advice.Say(d.Advice())
+		o.Remedy = d.Advice
 	}
 	live.Steps[id] = o
 }
 
 // repairFirst is the advice of a command that needs the quorum.
 func (c *Cluster) repairFirst(h EtcdHealth) string {
-	return cmp.Or(c.diagnose(h).Advice(), "repair the other members first")
+	return cmp.Or(c.diagnose(h).Advice, "repair the other members first")
 }

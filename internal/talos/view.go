@@ -16,6 +16,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/talos/diagnosis"
 )
@@ -156,7 +157,7 @@ func (c *Cluster) controlPlaneWithoutTalos(cloud plan.Live, kubernetesAnswers bo
 			}
 		}
 	case running == 0:
-	case running > len(s.Nodes)/2 || diagnosis.Of(s).Cause != diagnosis.NodesDown:
+	case running > len(s.Nodes)/2 || diagnosis.Of(s).Cause != problem.NodesDown:
 		s.Nodes = nil
 	}
 	return s

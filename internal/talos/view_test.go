@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/diagnosis"
@@ -57,18 +58,18 @@ func TestSilentKubelets(t *testing.T) {
 func TestControlPlaneWithoutTalos(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	const noDiagnosis = diagnosis.Cause("none")
+	noDiagnosis := problem.StatusUnread // stands for a state without nodes
 	for _, c := range []struct {
 		off               []string
 		kubernetesAnswers bool
-		want              diagnosis.Cause
+		want              problem.Cause
 	}{
-		{nil, true, diagnosis.Healthy},
-		{[]string{"staging-cp-3"}, true, diagnosis.MemberDown},
+		{nil, true, problem.None},
+		{[]string{"staging-cp-3"}, true, problem.MemberDown},
 		{nil, false, noDiagnosis},
 		{[]string{"staging-cp-3"}, false, noDiagnosis},
-		{[]string{"staging-cp-2", "staging-cp-3"}, false, diagnosis.NodesDown},
-		{[]string{"staging-cp-1", "staging-cp-2", "staging-cp-3"}, false, diagnosis.NodesDown},
+		{[]string{"staging-cp-2", "staging-cp-3"}, false, problem.NodesDown},
+		{[]string{"staging-cp-1", "staging-cp-2", "staging-cp-3"}, false, problem.NodesDown},
 	} {
 		live := plan.Live{Steps: cloud(s.estate)}
 		for _, node := range c.off {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
@@ -164,7 +165,7 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 func (j *jsonPrinter) Status(s Status) {
 	// Lists are never null, so that scripts can iterate without a check.
 	s.Cloud, s.Nodes, s.Problems = append([]CloudItem{}, s.Cloud...), append([]NodeItem{}, s.Nodes...), append([]string{}, s.Problems...)
-	s.Causes = append([]Problem{}, s.Causes...)
+	s.Causes = append([]problem.Problem{}, s.Causes...)
 	if s.Etcd != nil {
 		e := *s.Etcd
 		e.Members, e.Alarms = append([]EtcdMember{}, e.Members...), append([]string{}, e.Alarms...)

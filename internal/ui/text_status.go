@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"bastide/internal/outcome/problem"
 )
 
 // What status prints without --verbose.
@@ -65,8 +67,8 @@ func (t *text) lines(text string) (n int) {
 
 // problems prints each with its advice. Advice that the next one shares is printed after that.
 func (t *text) problems(s Status) string {
-	var shown []Problem
-	count := map[string]int{}
+	var shown []problem.Problem
+	count := map[problem.Cause]int{}
 	for _, p := range s.Causes {
 		count[p.Cause]++
 		if s.Verbose || count[p.Cause] <= mostPerCause {
@@ -75,9 +77,10 @@ func (t *text) problems(s Status) string {
 	}
 	var b strings.Builder
 	for i, p := range shown {
-		b.WriteString(t.paint.red("problem: ") + p.Text + "\n")
-		if shared := i+1 < len(shown) && shown[i+1].Advice == p.Advice; p.Advice != "" && (s.Verbose || !shared) {
-			b.WriteString("  do: " + p.Advice + "\n")
+		b.WriteString(t.paint.red("problem: ") + p.Text() + "\n")
+		shared := i+1 < len(shown) && shown[i+1].Advice.Text == p.Advice.Text
+		if !p.Advice.IsZero() && (s.Verbose || !shared) {
+			b.WriteString("  do: " + p.Advice.Text + "\n")
 		}
 		for _, c := range p.Consequences {
 			if s.Verbose {

@@ -98,8 +98,9 @@ func someStatus() Status {
 			Picture: "voters 1 of 2 up, 2 needed\n  #####.....\n"},
 		Kubernetes: &Kubernetes{Endpoint: "https://172.16.0.5:6443", Version: "v1.36.3", Reachable: true, Ready: 1, Nodes: 2},
 		Problems:   []string{"etcd has lost its quorum; run `bastide restore staging`", "staging-cp-2 is off"},
-		Causes: []Problem{{Cause: "quorum-lost", Subject: "control plane", Nodes: []string{"staging-cp-2"}, Text: "etcd has lost its quorum",
-			Command: "bastide restore staging", Advice: "run `bastide restore staging`", Consequences: []Consequence{{"staging-cp-2", "staging-cp-2 is off"}}}},
+		Causes: []problem.Problem{{Cause: problem.QuorumLost, Subject: "control plane", Nodes: []string{"staging-cp-2"}, What: "etcd has lost its quorum",
+			Advice:       advice.Sayf("run `%s`", advice.Bastide("restore", "staging")),
+			Consequences: []problem.Consequence{{Subject: "staging-cp-2", Text: "staging-cp-2 is off"}}}},
 	}
 }
 

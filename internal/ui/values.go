@@ -1,51 +1,29 @@
 package ui
 
-import "time"
+import (
+	"time"
+
+	"bastide/internal/outcome/problem"
+)
 
 // Status is the output of status. Parts that could not be read are empty, and Problems says why.
 type Status struct {
-	Estate     string      `json:"estate"`
-	Healthy    bool        `json:"healthy"`
-	Alert      string      `json:"alert,omitempty"` // etcd has no quorum, or is divided
-	Cloud      []CloudItem `json:"cloud"`
-	Nodes      []NodeItem  `json:"nodes"`
-	Etcd       *Etcd       `json:"etcd,omitempty"`
-	Backup     *Backup     `json:"backup,omitempty"`
-	Kubernetes *Kubernetes `json:"kubernetes,omitempty"`
-	AddOns     []AddOn     `json:"addOns,omitempty"`
-	Expiries   []Expiry    `json:"expiries,omitempty"` // of credentials, the first one first
-	Problems   []string    `json:"problems"`           // sentences: the causes, then their consequences
-	Causes     []Problem   `json:"causes"`             // the same as values, worst first
-	Pending    []string    `json:"pending,omitempty"`  // what the user still has to do; it does not make the estate unhealthy
-	Verbose    bool        `json:"-"`                  // the text has the consequences, and all rows
+	Estate     string            `json:"estate"`
+	Healthy    bool              `json:"healthy"`
+	Alert      string            `json:"alert,omitempty"` // etcd has no quorum, or is divided
+	Cloud      []CloudItem       `json:"cloud"`
+	Nodes      []NodeItem        `json:"nodes"`
+	Etcd       *Etcd             `json:"etcd,omitempty"`
+	Backup     *Backup           `json:"backup,omitempty"`
+	Kubernetes *Kubernetes       `json:"kubernetes,omitempty"`
+	AddOns     []AddOn           `json:"addOns,omitempty"`
+	Expiries   []Expiry          `json:"expiries,omitempty"` // of credentials, the first one first
+	Problems   []string          `json:"problems"`           // sentences: the causes, then their consequences
+	Causes     []problem.Problem `json:"causes"`             // the same as values, worst first
+	Pending    []string          `json:"pending,omitempty"`  // what the user still has to do; it does not make the estate unhealthy
+	Verbose    bool              `json:"-"`                  // the text has the consequences, and all rows
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
-}
-
-// Problem is one thing that is wrong with an estate, with all that follows from it.
-type Problem struct {
-	Cause   string   `json:"cause"`           // a short name that never changes, such as quorum-lost
-	Subject string   `json:"subject"`         // what has it: a node, a step, the control plane
-	Nodes   []string `json:"nodes,omitempty"` // those that it is about
-	Text    string   `json:"text"`
-	Command string   `json:"command,omitempty"` // the one to run first
-	Advice  string   `json:"advice,omitempty"`  // a sentence with that command
-
-	Consequences []Consequence `json:"consequences,omitempty"`
-}
-
-// Consequence is what is wrong because of a problem.
-type Consequence struct {
-	Subject string `json:"subject"`
-	Text    string `json:"text"`
-}
-
-// String is the problem and its advice in one line.
-func (p Problem) String() string {
-	if p.Advice == "" {
-		return p.Text
-	}
-	return p.Text + "; " + p.Advice
 }
 
 // Backup is the state of etcd's snapshots.

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
@@ -33,7 +34,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 	}
 	all, unlisted := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, unlisted)
-	found := controlPlane(diagnosis.Diagnosis{})
+	found := controlPlane(problem.Problem{})
 	why := "it does not tell the state of the cluster"
 	if len(state.Nodes) > 0 {
 		found = controlPlane(diagnosis.Of(state))
@@ -93,20 +94,20 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 	all, err := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, err)
 	d := diagnosis.Of(state)
-	if d.Cause != diagnosis.NoCluster {
+	if d.Cause != problem.NoClusterYet {
 		return []scaleway.Check{controlPlane(d)}
 	}
-	c := controlPlane(diagnosis.Diagnosis{})
+	c := controlPlane(problem.Problem{})
 	if err != nil {
 		c.Unread = err.Error()
 	}
 	return []scaleway.Check{c}
 }
 
-func controlPlane(d diagnosis.Diagnosis) scaleway.Check {
+func controlPlane(d problem.Problem) scaleway.Check {
 	c := scaleway.Check{Name: "control-plane"}
-	if d.Cause != diagnosis.Healthy {
-		c.Findings = []scaleway.Finding{{What: "the control plane", Why: d.What, Fix: d.Advice()}}
+	if d.Cause != problem.None {
+		c.Findings = []scaleway.Finding{{What: "the control plane", Why: d.What, Fix: d.Advice}}
 	}
 	return c
 }

@@ -1,62 +1,45 @@
 package maintain
 
 import (
+	"cmp"
 	"slices"
 
 	"bastide/internal/alert"
 	"bastide/internal/operation/maintain/round"
-	"bastide/internal/talos/diagnosis"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+	"bastide/internal/outcome/shell"
 )
 
-// Names of alerts are in users' routes and silences, so they never change. Each is its cause, except this one: a
-// worker that dies, is rebooted and is replaced goes through all of these causes, and has one problem.
-const nameNodeDown = "node-down"
-
-var ofNodeDown = []string{"node-gone", "node-off", "node-silent", "node-unfinished", "node-not-ready"}
-
-// Causes of status that are treated in their own way.
-const (
-	causeUnread       = "status-unread"
-	causeNoAccess     = "no-access"
-	causeWrongCluster = "wrong-cluster"
-	causeExpired      = "expired"
-	causeUnsteady     = "readings-differ" // something changed during the round, and the next one sees what
-	causeDiffers      = "differs-from-file"
-)
-
-// A cause that is in neither list is a warning.
-var (
-	critical = []string{
-		"estate-gone", causeNoAccess, causeWrongCluster, "api-down", causeExpired, "host-unserved", "load-balancer-deleted", "volume-deleted",
-		string(diagnosis.Divided), string(diagnosis.Corrupt), string(diagnosis.Full), string(diagnosis.NodesDown), string(diagnosis.NodesSilent),
-		string(diagnosis.NoLeader), string(diagnosis.QuorumLost), string(diagnosis.DisksLocked), string(diagnosis.Interrupted), string(diagnosis.DataLost),
-	}
-	harmless = []string{causeDiffers, "leftover"}
-)
-
-// alertsOf has an alert for each problem and each piece of news.
-func alertsOf(result round.Result, mask func(string) string) (all []alert.Alert) {
-	for i, p := range slices.Concat(result.Problems, result.News) {
-		if p.Cause == causeUnsteady {
+// alertsOf has an alert for each problem and each piece of news. finish makes a text fit to leave the program: it
+// fills in the environment, and masks secrets.
+func alertsOf(result round.Result, finish func(string) string) (all []alert.Alert) {
+	for _, p := range slices.Concat(result.Problems, result.News) {
+		entry := p.Cause.Entry()
+		if entry.NoAlert {
 			continue
 		}
-		a := alert.Alert{Identity: alert.Identity{Name: p.Cause, Subject: mask(p.Subject), Severity: alert.Warning},
-			Cause: p.Cause, Summary: mask(p.Text), Advice: mask(p.Advice), Command: mask(p.Command),
-			Task: result.Origins.TaskOf(p), Role: roleToEnd(result, p)}
-		switch {
-		case slices.Contains(result.Origins.Guards, p.Subject) && p.Cause == causeDiffers:
-			a.Severity = alert.Warning
-		case i >= len(result.Problems) || slices.Contains(harmless, p.Cause):
-			a.Severity = alert.Info
-		case slices.Contains(critical, p.Cause):
-			a.Severity = alert.Critical
-		case slices.Contains(ofNodeDown, p.Cause):
-			a.Name = nameNodeDown
+		a := alert.Alert{
+			Identity: alert.Identity{Name: cmp.Or(entry.AlertName, entry.Name), Subject: finish(p.Subject), Severity: entry.Severity},
+			Cause:    entry.Name,
+			Summary:  finish(p.Text()),
+			Advice:   finish(p.Advice.Text),
+			Command:  finish(p.Advice.Command.String()),
+			Task:     result.Origins.TaskOf(p),
+			Role:     roleToEnd(result, p),
+		}
+		if p.Cause == problem.DiffersFromFile && slices.Contains(result.Origins.Guards, p.Subject) {
+			a.Severity = problem.Warning
 		}
 		for _, c := range p.Consequences {
-			a.Hides = append(a.Hides, mask(c.Subject))
+			a.Hides = append(a.Hides, finish(c.Subject))
 		}
 		all = append(all, a)
 	}
 	return all
+}
+
+// finish makes a text fit for an alert.
+func (k *Keeper) finish(text string) string {
+	return k.Mask(advice.Fill(text, shell.Path(k.Config.Path)))
 }

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"
@@ -22,9 +23,11 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 	saw := func(causes ...string) round.Result {
 		var r round.Round
 		for _, c := range causes {
-			cause, subject, _ := strings.Cut(c, " ")
-			r.Task = map[string]string{"snapshot-bad": "snapshots", "new-release": "releases", round.CauseTaskFailed: "snapshots"}[cause]
-			if p := (ui.Problem{Cause: cause, Subject: subject, Text: "hunter2"}); cause == "new-release" {
+			name, subject, _ := strings.Cut(c, " ")
+			cause, _ := problem.Named(name)
+			r.Task = map[string]string{"snapshot-bad": "snapshots", "new-release": "releases", "task-failed": "snapshots"}[name]
+			p := problem.Problem{Cause: cause, Subject: subject, What: "hunter2"}
+			if cause == problem.NewRelease {
 				r.Tell(p)
 			} else {
 				r.Report(p)
@@ -78,13 +81,13 @@ func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
 		open   alert.Alert
 		hiding status.Status
 	}{
-		{alert.Alert{Cause: causeExpiresSoon, Task: "expiries"}, status.Status{Unchecked: []string{causeExpired}}},
-		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []string{"volume-deleted"}}},
-		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{Etcd: full}},
-		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{Etcd: silent}},
-		{alert.Alert{Cause: causeSpace, Task: "space"}, status.Status{}},
+		{alert.Alert{Cause: "expires-soon", Task: "expiries"}, status.Status{Unchecked: []problem.Cause{problem.Expired}}},
+		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []problem.Cause{"volume-deleted"}}},
+		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: full}},
+		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: silent}},
+		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{}},
 	} {
-		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []string{"host-unserved"}, Etcd: roomy}} {
+		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []problem.Cause{"host-unserved"}, Etcd: roomy}} {
 			st.Survey = &session.Survey{}
 			read := func(_ context.Context, r *round.Round) error { r.Status = &st; return nil }
 			result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
@@ -99,23 +102,24 @@ func TestARoundEndsOnlyWhatItsRoleSees(t *testing.T) {
 	everybody := []alert.Role{alert.Reader, alert.TalosReader, alert.Admin}
 	nodes := []ui.NodeItem{{Name: "dead", Kube: "NotReady"}, {Name: "deaf", Kube: "Ready"}}
 	for _, c := range []struct {
-		finder         alert.Role
-		cause, subject string
-		enders         []alert.Role
+		finder  alert.Role
+		cause   problem.Cause
+		subject string
+		enders  []alert.Role
 	}{
 		{alert.Admin, "node-silent", "dead", everybody},
 		{alert.Admin, "node-silent", "deaf", everybody[2:]},
 		{alert.TalosReader, "member-down", "the control plane", everybody[1:]},
-		{alert.Admin, causeDiffers, "add-on/web", everybody[2:]},
-		{alert.Reader, causeDiffers, "add-on/web", everybody},
-		{alert.Admin, causeUnread, "reading the status", everybody[2:]},
-		{alert.Reader, causeUnread, "reading the status", everybody[:2]},
-		{"", causeUnread, "reading the status", everybody},
-		{alert.Admin, causeExpiresSoon, "API key of storage", everybody[2:]},
-		{alert.Reader, causeExpiresSoon, "the reader's own key", everybody[:2]},
-		{alert.Reader, causeExpiresSoon, "a certificate", everybody},
+		{alert.Admin, problem.DiffersFromFile, "add-on/web", everybody[2:]},
+		{alert.Reader, problem.DiffersFromFile, "add-on/web", everybody},
+		{alert.Admin, problem.StatusUnread, "reading the status", everybody[2:]},
+		{alert.Reader, problem.StatusUnread, "reading the status", everybody[:2]},
+		{"", problem.StatusUnread, "reading the status", everybody},
+		{alert.Admin, problem.ExpiresSoon, "API key of storage", everybody[2:]},
+		{alert.Reader, problem.ExpiresSoon, "the reader's own key", everybody[:2]},
+		{alert.Reader, problem.ExpiresSoon, "a certificate", everybody},
 	} {
-		found := round.Result{Problems: []ui.Problem{{Cause: c.cause, Subject: c.subject}}, Status: ui.Status{Nodes: nodes}}
+		found := round.Result{Problems: []problem.Problem{{Cause: c.cause, Subject: c.subject}}, Status: ui.Status{Nodes: nodes}}
 		found.Origins.Role = c.finder
 		open := alertsOf(found, strings.Clone)[0]
 		for _, role := range everybody {
@@ -137,7 +141,7 @@ func TestAFailureLastsWhileItsTaskLeavesItsWork(t *testing.T) {
 		r := roundOf(&estate.Estate{})
 		r.Busy = busy
 		result := play(t.Context(), r, func(context.Context, *round.Round) error { return nil }, []round.Task{task})
-		if ends := sees(result, alert.Alert{Cause: round.CauseTaskFailed, Task: task.Name}); ends == busy {
+		if ends := sees(result, alert.Alert{Cause: "task-failed", Task: task.Name}); ends == busy {
 			t.Errorf("another run holds the lock: %t; the alert ends: %t", busy, ends)
 		}
 	}

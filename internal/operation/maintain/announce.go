@@ -16,12 +16,10 @@ import (
 	"bastide/internal/operation/maintain/news"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/ui"
 )
-
-// causeUndelivered is in the output, the exit code and the metrics. It is no alert itself.
-const causeUndelivered = "alert-undelivered"
 
 // announcer is what a Keeper needs for alerts and news.
 type announcer struct {
@@ -41,7 +39,7 @@ func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	o.announce = func(r *round.Round) {
 		once.Do(func() {
 			to, _ := receivers(s) // the end of the round reports what fails
-			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen, Origins: r.Origins}, k.Mask)
+			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen, Origins: r.Origins}, k.finish)
 			k.early.Go(func() { k.send(ctx, s, alert.WithoutHeartbeat(to), seen, nil) })
 		})
 	}
@@ -71,12 +69,14 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 	if fileBroken || len(unusable) > 0 { // the heartbeat says that the estate is checked, and that alerts arrive
 		to = alert.WithoutHeartbeat(to)
 	}
-	deliveries := k.send(sending, s, to, alertsOf(*result, k.Mask), func(a alert.Alert) bool { return sees(*result, a) })
+	deliveries := k.send(sending, s, to, alertsOf(*result, k.finish), func(a alert.Alert) bool { return sees(*result, a) })
 	for _, d := range append(unusable, deliveries...) {
 		s.Notices(d.Notes)
 		if d.Err != nil {
-			p := ui.Problem{Cause: causeUndelivered, Subject: field(d.Kind), Text: field(d.Kind) + " failed: " + d.Err.Error()}
-			result.Problems = append(result.Problems, round.Advise(p, "the next round tries again; `bastide maintain "+s.Path()+" --test-alert warning` tests the receiver"))
+			test := advice.Bastide("maintain", advice.Env, "--test-alert", "warning")
+			result.Problems = append(result.Problems, problem.Problem{Cause: problem.AlertUndelivered, Subject: field(d.Kind),
+				What: field(d.Kind) + " failed", Why: d.Err.Error(),
+				Advice: advice.Sayf("the next round tries again; `%s` tests the receiver", test)})
 		}
 	}
 }
@@ -142,7 +142,7 @@ func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.De
 
 // TestAlert sends an alert about nothing, and returns the receivers that took it. It needs only the file.
 func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []string, err error) {
-	if !slices.Contains(alert.Severities, alert.Severity(severity)) {
+	if !slices.Contains(problem.Severities, problem.Severity(severity)) {
 		return nil, outcome.Refuse(fmt.Sprintf("--test-alert %q is not a severity", severity), "", "give info, warning or critical")
 	}
 	s, err := session.Open(k.Config)
@@ -157,7 +157,7 @@ func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []stri
 		to = alert.WithoutHeartbeat(to)
 		err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "set that variable to the receiver's URL"))
 	}
-	for _, d := range k.sender.Test(ctx, k.about(s.Estate), alert.Severity(severity), to) {
+	for _, d := range k.sender.Test(ctx, k.about(s.Estate), problem.Severity(severity), to) {
 		switch {
 		case d.Err != nil:
 			err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "check its URL, and that this machine can reach it"))

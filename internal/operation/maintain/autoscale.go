@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 )
 
@@ -27,7 +28,7 @@ func (k *Keeper) drive(ctx context.Context, s *session.Session, result *round.Re
 		return
 	}
 	if k.Autoscaler == nil || k.DryRun { // another run may drive it
-		result.Origins.Unchecked = append(result.Origins.Unchecked, causeAutoscaler)
+		result.Origins.Unchecked = append(result.Origins.Unchecked, problem.AutoscalerStopped)
 		return
 	}
 	if _, closed := s.Bundle(); closed != nil {
@@ -35,7 +36,7 @@ func (k *Keeper) drive(ctx context.Context, s *session.Session, result *round.Re
 		return
 	}
 	if err := k.supervise(ctx); err != nil {
-		result.Problems = append(result.Problems, problemOf(causeAutoscaler, "the autoscaler", "the autoscaler does not run", s.Path(), err))
+		result.Problems = append(result.Problems, problemOf(problem.AutoscalerStopped, "the autoscaler", "the autoscaler does not run", err))
 	}
 }
 

@@ -9,9 +9,10 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/etcd"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"
-	"bastide/internal/ui"
 )
 
 // leastGain is what a defragmentation has to free, unless the quota is near.
@@ -32,8 +33,9 @@ func defragment(ctx context.Context, r *round.Round) error {
 	alarm := r.Status.Etcd.Raised(quorum.NoSpace)
 	if !r.May.Defragment {
 		if !alarm && len(r.Status.Tight) == 0 { // those are problems
-			r.Tell(round.Advise(ui.Problem{Cause: causeFragmented, Subject: "etcd's free pages", Text: "more than half of a database of etcd is free pages"},
-				"run `bastide etcd defrag "+r.Path()+"`, or set maintenance.defragment in the file"))
+			r.Tell(problem.Problem{Cause: problem.EtcdFragmented, Subject: "etcd's free pages",
+				What:   "more than half of a database of etcd is free pages",
+				Advice: advice.Sayf("run `%s`, or set maintenance.defragment in the file", advice.Bastide("etcd", "defrag", advice.Env))})
 		}
 		return nil
 	}
@@ -90,7 +92,7 @@ func space(_ context.Context, r *round.Round) error {
 		r.Unsure()
 	}
 	for _, t := range r.Status.Tight {
-		r.Report(round.Advise(ui.Problem{Cause: causeSpace, Subject: "etcd's database", Text: t.What + ": " + t.Why}, t.Fix))
+		r.Report(round.Advise(problem.Problem{Cause: problem.EtcdSpace, Subject: "etcd's database", What: t.What + ": " + t.Why}, t.Fix))
 	}
 	return nil
 }

@@ -10,18 +10,18 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/problem"
 )
 
 // expiries reports what expires soon. status reports what has expired.
 func expiries(_ context.Context, r *round.Round) error {
-	if slices.Contains(r.Status.Unchecked, causeExpired) {
+	if slices.Contains(r.Status.Unchecked, problem.Expired) {
 		r.Unsure()
 	}
 	for _, e := range r.Status.Expiries {
 		if e.Soon(r.Now) && !r.Now.After(e.At) {
-			r.Report(round.Advise(ui.Problem{Cause: causeExpiresSoon, Subject: e.What, Text: e.What + " expires on " + e.At.Format(time.DateOnly)}, e.Renew))
+			r.Report(problem.Problem{Cause: problem.ExpiresSoon, Subject: e.What,
+				What: e.What + " expires on " + e.At.Format(time.DateOnly), Advice: e.Renew})
 		}
 	}
 	return nil
@@ -54,7 +54,7 @@ func undatedKeys(ctx context.Context, r *round.Round) (out []status.Expiry, unre
 			unread = unread || err != nil
 			if !at.IsZero() {
 				out = append(out, status.Expiry{What: "API key of " + program, At: at, Early: 30 * 24 * time.Hour,
-					Renew: "run `bastide iam " + r.Path() + " " + shell.Word(program) + " | sh`, then `bastide up " + r.Path() + "`"})
+					Renew: status.RenewKey(program)})
 			}
 		})
 	}

@@ -7,9 +7,9 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/ui"
 )
 
 // Guards are the steps that keep somebody out: the rules for tenants, the access of people, and the firewalls. The
@@ -33,13 +33,13 @@ func markGuards(r *round.Round) {
 		return
 	}
 	for _, a := range r.Status.Survey.Plan().Actions {
-		i := slices.IndexFunc(r.Seen.Causes, func(p ui.Problem) bool { return p.Subject == a.Step.ID })
+		i := slices.IndexFunc(r.Seen.Causes, func(p problem.Problem) bool { return p.Subject == a.Step.ID })
 		if i < 0 || !isGuard(a.Step) {
 			continue
 		}
 		r.Origins.Guards = append(r.Origins.Guards, a.Step.ID)
 		if what := differences(a); what != "" {
-			r.Seen.Causes[i].Text += ": " + what
+			r.Seen.Causes[i].What += ": " + what
 		}
 	}
 }

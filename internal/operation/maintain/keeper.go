@@ -12,9 +12,9 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/ui"
 )
 
 // Keeper does the rounds of one run. It opens the environment for each, so it always has the newest file and secrets.
@@ -73,11 +73,11 @@ func (k *Keeper) once(notice func(string)) func(string) {
 // broken is the result of a round whose file cannot be used.
 func (k *Keeper) broken(err error) round.Result {
 	name := ""
-	env := shell.Path(k.Config.Path)
 	if k.last != nil {
 		name = k.last.Name
 	}
-	p := round.Advise(problemOf(causeFileBroken, "the file", "nothing was checked", env, err), "correct the file; `bastide validate "+env+"` shows each mistake")
-	return round.Result{Estate: name, At: time.Now(), Problems: []ui.Problem{p}, Status: status.Unread(name, err).Status, Err: err,
+	p := problemOf(problem.FileBroken, "the file", "nothing was checked", err)
+	p.Advice = advice.Sayf("correct the file; `%s` shows each mistake", advice.Bastide("validate", advice.Env))
+	return round.Result{Estate: name, At: time.Now(), Problems: []problem.Problem{p}, Status: status.Unread(name, err).Status, Err: err,
 		Origins: round.Origins{Role: k.role}}
 }

@@ -7,9 +7,9 @@ import (
 
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
-	"bastide/internal/ui"
 )
 
 // lockReading is the estate's lock at one moment.
@@ -35,16 +35,17 @@ func readLock(ctx context.Context, r *round.Round) lockReading {
 func allowForLock(r *round.Round, before, after lockReading) {
 	r.Busy = before.held != nil || after.held != nil
 	r.Excuse = status.ExcuseOf(before.held, after.held)
-	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p ui.Problem) bool { return r.Excuse.Covers(r.Status, p) })
+	r.Seen.Causes = slices.DeleteFunc(r.Seen.Causes, func(p problem.Problem) bool { return r.Excuse.Covers(r.Status, p) })
 	if after.unread {
-		r.Status.Unchecked = append(r.Status.Unchecked, causeLockHeld)
+		r.Status.Unchecked = append(r.Status.Unchecked, problem.LockHeld)
 	}
 	lock := after.held
 	if lock == nil || lock.Since(lock.Acquired) < status.LongestRun {
 		return
 	}
-	p := ui.Problem{Cause: causeLockHeld, Subject: "the lock",
-		Text: "the lock is held for " + lock.Since(lock.Acquired).Round(time.Minute).String() + ", and no upkeep is done meanwhile: " + lock.String()}
-	r.Seen.Causes = append(r.Seen.Causes, round.Advise(p, "see whether that run waits for an answer, and stop it if it hangs; "+
-		"if nobody can reach it, run `"+r.UnlockCommand()+" "+shell.Word(lock.ID)+"`, which also ends it"))
+	held := lock.Since(lock.Acquired).Round(time.Minute)
+	r.Seen.Causes = append(r.Seen.Causes, problem.Problem{Cause: problem.LockHeld, Subject: "the lock",
+		What: "the lock is held for " + held.String() + ", and no upkeep is done meanwhile", Why: lock.String(),
+		Advice: advice.Sayf("see whether that run waits for an answer, and stop it if it hangs; "+
+			"if nobody can reach it, run `%s`, which also ends it", r.UnlockCommand().With(lock.ID))})
 }

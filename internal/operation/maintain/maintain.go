@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/alert"
@@ -18,26 +17,9 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/ui"
-)
-
-// The causes that maintain adds to those of status. They are in the JSON and in alerts, so they never change.
-const (
-	causeFileBroken   = "file-broken"
-	causeBadSnapshot  = "snapshot-bad"
-	causeUnchecked    = "snapshot-unchecked"
-	causeReplica      = "replica-behind"
-	causeSpace        = "etcd-space"
-	causeFragmented   = "etcd-fragmented"
-	causeUpgradeWaits = "upgrade-waiting"
-	causeExpiresSoon  = "expires-soon"
-	causeAutoscaler   = "autoscaler-stopped"
-
-	causeLockHeld          = "lock-held"
-	causeRotationDue       = "rotation-due"
-	causeUpgradeUnfinished = "upgrade-unfinished"
-	causeUpgradeMissed     = "upgrade-missed"
 )
 
 // Options are the flags of maintain.
@@ -65,7 +47,7 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 		}
 		r.Task = task.Name
 		if failure := task.Run(ctx, r); failure != nil {
-			r.Report(problemOf(round.CauseTaskFailed, subjectOfTask(task.Name), subjectOfTask(task.Name)+" failed", r.Path(), failure))
+			r.Report(problemOf(problem.TaskFailed, subjectOfTask(task.Name), subjectOfTask(task.Name)+" failed", failure))
 			r.Unsure()
 		}
 		if r.Stale {
@@ -106,18 +88,19 @@ func patiently(r *round.Round, patience time.Duration, do func(context.Context, 
 	}
 }
 
-// problemOf makes a problem of an error, with its advice.
-func problemOf(cause, subject, text, env string, err error) ui.Problem {
-	why := err.Error()
-	advice := ""
-	if told, is := errors.AsType[*outcome.Error](err); is && told.Error() == why {
-		why = strings.TrimSuffix(told.What+": "+told.Why, ": ")
-		advice = strings.ReplaceAll(told.Do.Text, " ENV", " "+env)
+// problemOf makes a problem of an error. It has the error's advice, and if that has no command, another round is the
+// one to run.
+func problemOf(cause problem.Cause, subject, what string, err error) problem.Problem {
+	p := problem.Problem{Cause: cause, Subject: subject, What: what, Why: err.Error()}
+	// An error that wraps or joins others has more to say than the first outcome.Error in it.
+	if told, is := errors.AsType[*outcome.Error](err); is && told.Error() == err.Error() {
+		p.Why = told.Summary()
+		p.Advice = told.Do
 	}
-	oneLine := strings.NewReplacer("\n", "; ")
-	p := round.Advise(ui.Problem{Cause: cause, Subject: subject, Text: text + ": " + oneLine.Replace(why)}, oneLine.Replace(advice))
-	p.Command = cmp.Or(p.Command, "bastide maintain "+env)
-	return p
+	if p.Advice.Command == nil {
+		p.Advice.Command = advice.Bastide("maintain", advice.Env)
+	}
+	return p.InOneLine()
 }
 
 // unattended is the user of a round. The file has said yes, and only a person can accept a loss.

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
@@ -28,9 +29,9 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 	readings := 0
 	read := func(context.Context, *round.Round) error { readings++; return nil }
 	idle := round.Task{Name: "idle", Run: func(context.Context, *round.Round) error { return nil }}
-	got := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{acts("one", outcome.Refuse("no", "because", "run `bastide up ENV`")), idle, acts("two", nil)})
-	want := "failed: one\ndone: two\nproblem: the task one failed: no: because; run `bastide up env`\nshop has 1 problem"
-	if got.String() != want || got.Problems[0].Command != "bastide up env" || got.Code() != outcome.Failed || readings != 3 {
+	got := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{acts("one", outcome.Refuse("no", "because", advice.Sayf("run `%s`", advice.Up()))), idle, acts("two", nil)})
+	want := "failed: one\ndone: two\nproblem: the task one failed: no: because; run `bastide up ENV`\nshop has 1 problem"
+	if got.String() != want || got.Problems[0].Advice.Command.String() != "bastide up ENV" || got.Code() != outcome.Failed || readings != 3 {
 		t.Errorf("exit code %d after %d readings:\n%s", got.Code(), readings, got)
 	}
 
@@ -43,7 +44,7 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 			}
 			return nil
 		}, []round.Task{acts("one", nil), acts("two", nil)})
-		if got.Code() != code || got.SawAll || len(got.Work) > 1 || got.Problems[0].Cause != causeUnread {
+		if got.Code() != code || got.SawAll || len(got.Work) > 1 || got.Problems[0].Cause != problem.StatusUnread {
 			t.Errorf("exit code %d, want %d:\n%s", got.Code(), code, got)
 		}
 	}
@@ -109,8 +110,8 @@ func TestWhatHoldsUpAnUpgrade(t *testing.T) {
 		"has no maintenance.window":         func(r *round.Round) []string { r.May.Window = nil; return nil },
 		"also has the step server/a":        func(*round.Round) []string { return []string{"the step server/a"} },
 		"opens on Sat 2027-01-16 12:30 CET": func(r *round.Round) []string { r.Now = r.Now.Add(time.Hour); return nil },
-		"until the estate is healthy":       func(r *round.Round) []string { r.Seen.Causes = []ui.Problem{{Cause: "node-off"}}; return nil },
-		"is healthy":                        func(r *round.Round) []string { r.Report(ui.Problem{Cause: causeBadSnapshot}); return nil },
+		"until the estate is healthy":       func(r *round.Round) []string { r.Seen.Causes = []problem.Problem{{Cause: problem.NodeOff}}; return nil },
+		"is healthy":                        func(r *round.Round) []string { r.Report(problem.Problem{Cause: problem.SnapshotBad}); return nil },
 	} {
 		r := roundOf(&estate.Estate{Maintenance: estate.Maintenance{Window: &estate.Window{Days: []string{"sat"}, Start: "12:30", Hours: 1, TimeZone: "Europe/Paris"}}})
 		if got := holdsUp(r, change(r)); !strings.HasSuffix(got, want) || want == "" && got != "" {
@@ -122,15 +123,15 @@ func TestWhatHoldsUpAnUpgrade(t *testing.T) {
 func TestWarnsBeforeAnExpiry(t *testing.T) {
 	r := roundOf(&estate.Estate{})
 	for what, hours := range map[string]time.Duration{"past": -1, "soon": 23, "later": 25} {
-		r.Status.AddExpiries(status.Expiry{What: what, At: saturday.Add(hours * time.Hour), Early: 24 * time.Hour, Renew: "run `bastide up env`"})
+		r.Status.AddExpiries(status.Expiry{What: what, At: saturday.Add(hours * time.Hour), Early: 24 * time.Hour, Renew: advice.Sayf("run `%s`", advice.Up())})
 	}
-	if err := expiries(t.Context(), r); err != nil || len(r.Problems) != 1 || r.Problems[0].Text != "soon expires on 2027-01-10" || r.Problems[0].Command != "bastide up env" {
+	if err := expiries(t.Context(), r); err != nil || len(r.Problems) != 1 || r.Problems[0].Text() != "soon expires on 2027-01-10" || r.Problems[0].Advice.Command.String() != "bastide up ENV" {
 		t.Errorf("%+v, %v", r.Problems, err)
 	}
 }
 
 func TestALongRunPrintsWhatChanges(t *testing.T) {
-	down := []ui.Problem{{Cause: "node-off", Subject: "w", Text: "w is off"}}
+	down := []problem.Problem{{Cause: problem.NodeOff, Subject: "w", What: "w is off"}}
 	waits := []round.Work{{What: "reboot w", State: round.NeedsAdmin}}
 	var log round.Log
 	for i, c := range []struct {
@@ -140,7 +141,7 @@ func TestALongRunPrintsWhatChanges(t *testing.T) {
 	}{
 		{round.Result{Read: true, SawAll: true, Problems: down, Work: waits}, "needs an admin: reboot w|problem: w is off", 0},
 		{round.Result{Read: true, SawAll: true, Problems: down, Work: waits}, "", 1},
-		{round.Result{Err: errors.New("503"), Problems: []ui.Problem{{Cause: causeUnread, Subject: "reading", Text: "503"}}}, "problem: 503", 1},
+		{round.Result{Err: errors.New("503"), Problems: []problem.Problem{{Cause: problem.StatusUnread, Subject: "reading", What: "503"}}}, "problem: 503", 1},
 		{round.Result{Read: true, Status: ui.Status{Kubernetes: &ui.Kubernetes{Reachable: true}}}, "", 3}, // the lock is busy
 		{round.Result{Read: true, SawAll: true}, "solved: w|solved: reading|healthy", 4},
 	} {

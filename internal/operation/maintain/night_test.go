@@ -17,6 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/tier"
@@ -272,7 +273,7 @@ func TestALostPolicyIsAWarningThatNamesIt(t *testing.T) {
 	s.policyLost = true
 	result := play(t.Context(), roundOf(s.estate), s.read(alert.Reader), nil)
 	all := alertsOf(result, strings.Clone)
-	if len(all) != 1 || all[0].Severity != alert.Warning || !strings.HasSuffix(all[0].Summary, lostPolicy) {
+	if len(all) != 1 || all[0].Severity != problem.Warning || !strings.HasSuffix(all[0].Summary, lostPolicy) {
 		t.Errorf("%+v", all)
 	}
 }

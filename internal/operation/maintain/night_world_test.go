@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -107,7 +108,7 @@ const lostPolicy = "ValidatingAdmissionPolicyBinding bastide-tenants-pods: does 
 func (s *site) status(role alert.Role) *status.Status {
 	v := &session.Survey{Estate: s.estate, Graph: s.graph, Live: plan.Live{Steps: maps.Clone(s.healthy)},
 		Inventory: &scaleway.Inventory{Items: []scaleway.Item{{Kind: blueprint.KindVPC, Settled: true}}}}
-	st := &status.Status{Env: "env", Survey: v, Endpoint: "https://172.16.0.3:6443"}
+	st := &status.Status{Survey: v, Endpoint: "https://172.16.0.3:6443"}
 	for _, n := range s.estate.Nodes() {
 		node := talos.NodeStatus{Name: n.Name, Role: n.Role, State: talos.Ours, Stage: "running", Version: s.estate.Talos.Version}
 		if s.off[n.Name] || s.deaf[n.Name] && role == alert.Admin {
@@ -131,7 +132,7 @@ func (s *site) status(role alert.Role) *status.Status {
 	switch {
 	case role != alert.Admin:
 	case s.keyUnread:
-		st.Unchecked = []string{causeExpired}
+		st.Unchecked = []problem.Cause{problem.Expired}
 	case s.keyExpires:
 		st.AddExpiries(status.Expiry{What: "API key of storage", At: time.Now().Add(time.Hour), Early: 24 * time.Hour})
 	}

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/store"
 )
@@ -43,7 +44,7 @@ func read(ctx context.Context, r *round.Round) error {
 	others.Wait()
 	st.AddExpiries(keys...)
 	if keysUnread {
-		st.Unchecked = append(st.Unchecked, causeExpired)
+		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}
 	if st.Survey.Reader != nil && !st.Survey.WithoutTalos() {
 		r.Origins.Role = alert.TalosReader

@@ -16,7 +16,7 @@ func releases(ctx context.Context, r *round.Round, source *news.Source) round.Ta
 	answer := cmp.Or(source, &news.Source{}).Ask(ctx, r.Estate, factory.Options{LookupEnv: c.LookupEnv, UserAgent: c.UserAgent}, time.Now())
 	return round.Task{Name: "releases", Run: func(_ context.Context, r *round.Round) error {
 		known := answer()
-		for _, p := range news.Of(r.Estate, r.Path(), known) {
+		for _, p := range news.Of(r.Estate, known) {
 			r.Tell(p)
 		}
 		unknown := func(name string, err error) {

@@ -5,7 +5,8 @@ import (
 	"strings"
 
 	"bastide/internal/operation/maintain/round"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/vault"
 )
 
@@ -18,9 +19,9 @@ func rotation(_ context.Context, r *round.Round) error {
 	case survey.Stage != vault.Settled: // the old token is valid until the rotation ends
 		r.Unsure()
 	case len(survey.KnowToken) > 0:
-		text := "a rotation is due: " + strings.Join(survey.KnowToken, ", ") + " could read the token with which nodes join"
-		problem := ui.Problem{Cause: causeRotationDue, Subject: "the join token", Text: text}
-		r.Report(round.Advise(problem, "run `bastide secrets rotate "+r.Path()+"`"))
+		r.Report(problem.Problem{Cause: problem.RotationDue, Subject: "the join token", What: "a rotation is due",
+			Why:    strings.Join(survey.KnowToken, ", ") + " could read the token with which nodes join",
+			Advice: advice.Sayf("run `%s`", advice.Bastide("secrets", "rotate", advice.Env))})
 	}
 	return nil
 }

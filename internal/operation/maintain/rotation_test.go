@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"bastide/internal/alert"
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/problem"
 )
 
 func TestADueRotationIsAWarning(t *testing.T) {
@@ -19,7 +19,7 @@ func TestADueRotationIsAWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := alertsOf(round.Result{Problems: r.Problems}, strings.Clone)
-	if len(all) != 1 || all[0].Severity != alert.Warning || all[0].Command != "bastide secrets rotate env" {
+	if len(all) != 1 || all[0].Severity != problem.Warning || all[0].Command != "bastide secrets rotate ENV" {
 		t.Errorf("the alerts are %+v", all)
 	}
 }

@@ -7,18 +7,19 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/ui"
 )
 
 // seenByAll are the causes that every role judges from the same facts.
-var seenByAll = []string{
-	"estate-gone", "api-down", "backup-late", "host-unserved", "load-balancer-deleted", "volume-deleted", "snapshot-deleted",
-	causeLockHeld, causeBadSnapshot, causeUnchecked,
+var seenByAll = []problem.Cause{
+	problem.EstateGone, problem.APIDown, problem.BackupLate, problem.HostUnserved, problem.LoadBalancerDeleted,
+	problem.VolumeDeleted, problem.SnapshotDeleted, problem.LockHeld, problem.SnapshotBad, problem.SnapshotUnchecked,
 }
 
 // roleToEnd is the role that a later round needs to tell that a problem has ended. That is the role of the round that
 // found it, unless everybody can see it.
-func roleToEnd(result round.Result, p ui.Problem) alert.Role {
+func roleToEnd(result round.Result, p problem.Problem) alert.Role {
 	if slices.Contains(seenByAll, p.Cause) || result.Origins.TaskOf(p) == "releases" {
 		return ""
 	}
@@ -26,24 +27,31 @@ func roleToEnd(result round.Result, p ui.Problem) alert.Role {
 	plainlyDown := slices.ContainsFunc(result.Status.Nodes, func(n ui.NodeItem) bool {
 		return n.Name == p.Subject && (n.Kube == "NotReady" || n.Kube == "absent")
 	})
-	if slices.Contains(ofNodeDown, p.Cause) && (plainlyDown || p.Cause == "node-gone" || p.Cause == "node-off") {
+	ofNode := p.Cause.Entry().AlertName == problem.NodeDownAlert
+	if ofNode && (plainlyDown || p.Cause == problem.NodeGone || p.Cause == problem.NodeOff) {
 		return ""
 	}
 	return result.Origins.Role
 }
 
 // ofOwnAccess are the causes that say that a round could not look, for example because of its own keys or checkout.
-var ofOwnAccess = []string{causeFileBroken, causeUnread, causeNoAccess, causeWrongCluster}
+var ofOwnAccess = []problem.Cause{problem.FileBroken, problem.StatusUnread, problem.NoAccess, problem.WrongCluster}
+
+// causeOf is problem.None for an open alert whose cause this version does not know.
+func causeOf(open alert.Alert) problem.Cause {
+	cause, _ := problem.Named(cmp.Or(open.Cause, open.Name))
+	return cause
+}
 
 // roleSees says whether the role of a round can judge an open alert.
 func roleSees(result round.Result, open alert.Alert) bool {
-	cause := cmp.Or(open.Cause, open.Name)
+	cause := causeOf(open)
 	role := result.Origins.Role
 	readers := open.Role == alert.Reader || open.Role == alert.TalosReader
 	switch {
 	case readers && slices.Contains(ofOwnAccess, cause): // a round that cannot read does not learn which of the two it is
 		return role == alert.Reader || role == alert.TalosReader
-	case readers && role == alert.Admin && (cause == causeExpiresSoon || cause == causeExpired):
+	case readers && role == alert.Admin && (cause == problem.ExpiresSoon || cause == problem.Expired):
 		// It may be the reader's own API key or kubeconfig, of which an admin knows nothing.
 		return slices.ContainsFunc(result.Status.Expiries, func(e ui.Expiry) bool { return e.What == open.Subject })
 	}
@@ -52,33 +60,33 @@ func roleSees(result round.Result, open alert.Alert) bool {
 
 // sees says whether a round would have found an open alert again.
 func sees(result round.Result, open alert.Alert) bool {
-	has := func(causes ...string) bool {
-		return slices.ContainsFunc(result.Problems, func(p ui.Problem) bool { return slices.Contains(causes, p.Cause) })
+	has := func(causes ...problem.Cause) bool {
+		return slices.ContainsFunc(result.Problems, func(p problem.Problem) bool { return slices.Contains(causes, p.Cause) })
 	}
 	if !roleSees(result, open) {
 		return false
 	}
 	origins := result.Origins
-	cause := cmp.Or(open.Cause, open.Name)
+	cause := causeOf(open)
 	switch cause {
-	case causeFileBroken:
+	case problem.FileBroken:
 		return true
-	case causeUnread:
-		return !has(causeFileBroken)
-	case causeNoAccess, causeWrongCluster:
+	case problem.StatusUnread:
+		return !has(problem.FileBroken)
+	case problem.NoAccess, problem.WrongCluster:
 		return result.Err == nil
-	case causeLockHeld: // it needs only the bucket
+	case problem.LockHeld: // it needs only the bucket
 		return result.Read && !slices.Contains(origins.Unchecked, cause)
-	case round.CauseTaskFailed:
+	case problem.TaskFailed:
 		if slices.Contains(origins.Untried, open.Task) {
 			return false
 		}
-	case "check-failed": // a node that is down is not checked
+	case problem.CheckFailed: // a node that is down is not checked
 		silent := func(n ui.NodeItem) bool { return n.Talos == "" && strings.HasPrefix(open.Subject, n.Name+": ") }
 		if origins.Role != alert.Reader && slices.ContainsFunc(result.Status.Nodes, silent) {
 			return false
 		}
 	}
-	return result.SawAll && !has(causeUnsteady) && !slices.Contains(origins.Unsure, open.Task) &&
+	return result.SawAll && !has(problem.ReadingsDiffer) && !slices.Contains(origins.Unsure, open.Task) &&
 		!slices.Contains(origins.Unchecked, cause) && !slices.Contains(origins.Hidden, open.Subject)
 }

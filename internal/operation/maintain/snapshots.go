@@ -12,13 +12,13 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/secrets"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
 	"bastide/internal/store"
 	"bastide/internal/talos"
-	"bastide/internal/ui"
 )
 
 // kindSnapshots is the step for one change in the bucket. No graph has it.
@@ -42,10 +42,12 @@ func snapshots(ctx context.Context, r *round.Round) error {
 	if err != nil {
 		return err
 	}
-	return (&shelf{Round: r, bucket: b, locker: r.Env, all: slices.Clone(r.Status.Backup.All)}).keep(ctx)
+	return (&snapshotTask{Round: r, bucket: b, locker: r.Env, all: slices.Clone(r.Status.Backup.All)}).keep(ctx)
 }
 
-// bucket is a backup.Bucket.
+var checkSnapshot = advice.Bastide("etcd", "check", advice.Env)
+
+// bucket is what the task needs of a backup.Bucket.
 type bucket interface {
 	List(context.Context) ([]store.Snapshot, error)
 	Judge(context.Context, store.Snapshot) error
@@ -54,8 +56,8 @@ type bucket interface {
 	Copy(context.Context, store.Snapshot) error
 }
 
-// shelf is the estate's snapshots during one round.
-type shelf struct {
+// snapshotTask looks after the estate's snapshots during one round.
+type snapshotTask struct {
 	*round.Round
 	bucket bucket
 	locker operation.Locker
@@ -63,22 +65,24 @@ type shelf struct {
 }
 
 // keep does what is due. Each part is tried, also if one before it fails.
-func (s *shelf) keep(ctx context.Context) (err error) {
+func (s *snapshotTask) keep(ctx context.Context) (err error) {
 	if s.May.Snapshots {
 		err = errors.Join(s.check(ctx), s.standIn(ctx), s.prune(ctx))
 	} else if s.Status.Backup.Unproven(s.Now) {
-		s.Tell(round.Advise(ui.Problem{Cause: causeUnchecked, Subject: "the check of snapshots", Text: "no snapshot of etcd was checked in the last 7 days"},
-			"run `bastide etcd check "+s.Path()+"`, or set maintenance.snapshots in the file"))
+		s.Tell(problem.Problem{Cause: problem.SnapshotUnchecked, Subject: "the check of snapshots",
+			What:   "no snapshot of etcd was checked in the last 7 days",
+			Advice: advice.Sayf("run `%s`, or set maintenance.snapshots in the file", checkSnapshot)})
 	}
 	if bad, is := newestBad(s.all); is {
-		s.Report(round.Advise(ui.Problem{Cause: causeBadSnapshot, Subject: "the newest snapshot", Text: "the snapshot " + bad.ID + " of etcd does not open: " + bad.Bad},
-			"run `bastide etcd check "+s.Path()+" "+shell.Word(bad.ID)+"`, which tries again; if the secrets bundle has changed, give this machine the new one"))
+		s.Report(problem.Problem{Cause: problem.SnapshotBad, Subject: "the newest snapshot",
+			What: "the snapshot " + bad.ID + " of etcd does not open", Why: bad.Bad,
+			Advice: advice.Run(checkSnapshot.With(bad.ID), "tries again; if the secrets bundle has changed, give this machine the new one")})
 	}
 	return errors.Join(err, s.replicate(ctx))
 }
 
 // check opens the newest snapshot and, if that is bad, those before it.
-func (s *shelf) check(ctx context.Context) error {
+func (s *snapshotTask) check(ctx context.Context) error {
 	for range s.all {
 		snap, due := newestUsable(s.all)
 		if !due || snap.Good() {
@@ -99,7 +103,7 @@ func (s *shelf) check(ctx context.Context) error {
 }
 
 // standIn takes one snapshot in each period, while those of the cluster's job are late or bad.
-func (s *shelf) standIn(ctx context.Context) error {
+func (s *snapshotTask) standIn(ctx context.Context) error {
 	b := *s.Status.Backup
 	_, bad := newestBad(s.all)
 	due := func(all []store.Snapshot) bool {
@@ -113,7 +117,7 @@ func (s *shelf) standIn(ctx context.Context) error {
 	return err
 }
 
-func (s *shelf) prune(ctx context.Context) error {
+func (s *snapshotTask) prune(ctx context.Context) error {
 	old := len(backup.Outdated(s.Estate, s.all))
 	if old == 0 {
 		return nil
@@ -124,13 +128,14 @@ func (s *shelf) prune(ctx context.Context) error {
 }
 
 // replicate gives the replica the newest good snapshot.
-func (s *shelf) replicate(ctx context.Context) error {
+func (s *snapshotTask) replicate(ctx context.Context) error {
 	snap, there := newest(s.all, store.Snapshot.Good)
 	if s.InReplica == nil || !there {
 		return nil
 	}
 	report := func(text string) {
-		s.Report(round.Advise(ui.Problem{Cause: causeReplica, Subject: "the replica", Text: text}, "run `bastide etcd check "+s.Path()+"`, which copies one or says why it cannot"))
+		s.Report(problem.Problem{Cause: problem.ReplicaBehind, Subject: "the replica", What: text,
+			Advice: advice.Run(checkSnapshot, "copies one or says why it cannot")})
 	}
 	copies, err := s.InReplica()
 	switch {
@@ -150,7 +155,7 @@ func (s *shelf) replicate(ctx context.Context) error {
 }
 
 // change makes one change under the lock, if it is still due then, and lists the snapshots again.
-func (s *shelf) change(ctx context.Context, name, what string, due func([]store.Snapshot) bool, do func(context.Context) error) (bool, error) {
+func (s *snapshotTask) change(ctx context.Context, name, what string, due func([]store.Snapshot) bool, do func(context.Context) error) (bool, error) {
 	return s.Act(ctx, what, func(ctx context.Context) error {
 		result := round.ErrNothing
 		step := blueprint.Step{ID: blueprint.ID(kindSnapshots, name), Kind: kindSnapshots, Name: name}

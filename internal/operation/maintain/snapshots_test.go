@@ -75,7 +75,7 @@ func (s *stores) play(t *testing.T, l *lock, change func(*round.Round)) string {
 	if change != nil {
 		change(r)
 	}
-	err := (&shelf{Round: r, bucket: s, locker: l, all: slices.Clone(s.all)}).keep(t.Context())
+	err := (&snapshotTask{Round: r, bucket: s, locker: l, all: slices.Clone(s.all)}).keep(t.Context())
 	if (err != nil) != (s.fails != "") || l.taken != l.released {
 		t.Errorf("error %v, lock %+v", err, l)
 	}

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"bastide/internal/operation/maintain/round"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/talos/config"
-	"bastide/internal/ui"
 )
 
 // forBeginning is how long the round that tries an upgrade may take until the lock says so.
@@ -23,31 +24,30 @@ func (u *dueUpgrade) report(why string) {
 		u.Unsure()
 		return
 	}
-	p := ui.Problem{Subject: "the upgrade"}
-	advice := "to upgrade now, run `bastide upgrade " + u.Path() + "`"
+	p := problem.Problem{Subject: "the upgrade", Advice: advice.Sayf("to upgrade now, run `%s`", advice.Bastide("upgrade", advice.Env))}
 	switch mixed := mixedVersions(u.Round); {
 	case !tried.IsZero(): // the alert of the round that tried it stays open
-		p.Cause = round.CauseTaskFailed
+		p.Cause = problem.TaskFailed
 		p.Subject = subjectOfTask(u.Task)
-		p.Text = name + " was tried on " + tried.UTC().Format(windowTime) + ", and is not done"
+		p.What = name + " was tried on " + tried.UTC().Format(windowTime) + ", and is not done"
 	case mixed != "":
-		p.Cause, p.Text = causeUpgradeUnfinished, name+" is half done: "+mixed
+		p.Cause, p.What = problem.UpgradeUnfinished, name+" is half done: "+mixed
 	case !u.lag.Talos && !u.lag.Kubernetes:
-		p.Cause, p.Text = causeUpgradeUnfinished, name+" is not done"
+		p.Cause, p.What = problem.UpgradeUnfinished, name+" is not done"
 	case u.history.missed(u.May.Window, u.Now):
-		p.Cause = causeUpgradeMissed
-		p.Text = name + " has missed its window of " + u.May.Window.Next(u.history.Due).Format(windowTime)
+		p.Cause = problem.UpgradeMissed
+		p.What = name + " has missed its window of " + u.May.Window.Next(u.history.Due).Format(windowTime)
 	case why != "":
-		p.Cause, p.Text = causeUpgradeWaits, name+" "+why
-		u.Tell(round.Advise(p, advice))
+		p.Cause, p.What = problem.UpgradeWaiting, name+" "+why
+		u.Tell(p)
 		return
 	default:
 		return
 	}
 	if why != "" {
-		p.Text += "; it " + why
+		p.What += "; it " + why
 	}
-	u.Report(round.Advise(p, advice))
+	u.Report(p)
 }
 
 // mixedVersions is empty unless a part of the cluster runs a version of the file, and another part an earlier one.

@@ -11,11 +11,12 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
-	"bastide/internal/ui"
 )
 
 // lag is how far the nodes are from the file's versions.
@@ -27,12 +28,12 @@ func lag(r *round.Round) talos.Lag {
 }
 
 // withoutUpgrade leaves out the problems which only say that an upgrade waits for its window.
-func withoutUpgrade(r *round.Round) []ui.Problem {
+func withoutUpgrade(r *round.Round) []problem.Problem {
 	if r.May.Window == nil || !lag(r).Any() || len(upgrade.Besides(r.Status.Survey)) > 0 {
 		return r.Seen.Causes
 	}
 	actions := r.Status.Survey.Plan().Actions
-	return slices.DeleteFunc(slices.Clone(r.Seen.Causes), func(p ui.Problem) bool {
+	return slices.DeleteFunc(slices.Clone(r.Seen.Causes), func(p problem.Problem) bool {
 		return slices.ContainsFunc(actions, func(a plan.Action) bool { return a.Step.ID == p.Subject && upgrade.OfVersions(a) }) ||
 			slices.ContainsFunc(r.Status.Checks, func(c talos.Check) bool {
 				return c.Node+": "+c.Name == p.Subject && c.Want == "v"+r.Estate.Kubernetes.Version && config.Earlier(c.Have, c.Want)
@@ -166,7 +167,7 @@ func carryOut(ctx context.Context, s operation.Env) error {
 		return err
 	case len(failed) > 0:
 		return outcome.Fail("checks failed after the upgrade", failed[0].Node+": "+failed[0].Name+": have "+failed[0].Have+", want "+failed[0].Want,
-			"run `bastide status "+s.Path()+"`")
+			advice.Sayf("run `%s`", advice.Bastide("status", advice.Env)))
 	case !s.Wrote():
 		return round.ErrNothing
 	}

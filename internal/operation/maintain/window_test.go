@@ -11,9 +11,9 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
 	"bastide/internal/talos"
-	"bastide/internal/ui"
 )
 
 // upgradeRound is one round while an upgrade is due. The window is open each day from 12:00 to 14:00.
@@ -43,7 +43,7 @@ func (c upgradeRound) play(ctx context.Context, bucket *memory) *round.Round {
 		return c.result
 	}
 	if err := u.tend(ctx); err != nil {
-		r.Report(ui.Problem{Cause: round.CauseTaskFailed, Subject: subjectOfTask(r.Task)})
+		r.Report(problem.Problem{Cause: problem.TaskFailed, Subject: subjectOfTask(r.Task)})
 	}
 	bucket.frozen.Store(false)
 	return r
@@ -52,7 +52,7 @@ func (c upgradeRound) play(ctx context.Context, bucket *memory) *round.Round {
 func TestAnUpgradeIsAProblemUntilItIsDone(t *testing.T) {
 	stuck := errors.New("a pod does not leave")
 	mixed := func(r *round.Round) { r.Status.Nodes[0].Version = "v1.14.2" }
-	sick := func(r *round.Round) { r.Seen.Causes = []ui.Problem{{Cause: "node-off"}} }
+	sick := func(r *round.Round) { r.Seen.Causes = []problem.Problem{{Cause: problem.NodeOff}} }
 	reader := func(r *round.Round) { r.Admin = false }
 	for name, rounds := range map[string][]upgradeRound{
 		"it fails": {
@@ -97,7 +97,7 @@ func TestAnUpgradeIsAProblemUntilItIsDone(t *testing.T) {
 				t.Errorf("%s, after %v hours: %q, want %q", name, c.hours, told(r), c.want)
 			}
 			// With another subject, the alert of the failure would end.
-			if slices.ContainsFunc(r.Problems, func(p ui.Problem) bool { return p.Cause == round.CauseTaskFailed && p.Subject != "the task upgrade" }) {
+			if slices.ContainsFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == problem.TaskFailed && p.Subject != "the task upgrade" }) {
 				t.Errorf("%s: %+v", name, r.Problems)
 			}
 		}

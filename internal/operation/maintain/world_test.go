@@ -59,7 +59,7 @@ func told(r *round.Round) string {
 		out = append(out, string(w.State)+":"+verb)
 	}
 	for _, p := range append(r.News, r.Problems...) {
-		out = append(out, p.Cause)
+		out = append(out, p.Cause.String())
 	}
 	return strings.Join(out, " ")
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -164,7 +165,7 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 		return true, nil
 	}
 	var aside []string
-	if len(r.Lost) > 0 || diagnosis.Of(v.Etcd).Cause != diagnosis.DisksLocked { // otherwise they have the only data
+	if len(r.Lost) > 0 || diagnosis.Of(v.Etcd).Cause != problem.DisksLocked { // otherwise they have the only data
 		aside = v.Etcd.In(diagnosis.DiskLocked)
 	}
 	for _, n := range v.Etcd.Nodes {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/tier"
 )
@@ -69,7 +70,7 @@ type search struct {
 	visited  map[situation]bool
 	queue    []situation
 	next     map[world]world // where the advice leads
-	causes   map[diagnosis.Cause]bool
+	causes   map[problem.Cause]bool
 	failures []string
 }
 
@@ -155,37 +156,37 @@ func (s *search) visit(at situation) {
 		return
 	}
 	s.causes[d.Cause] = true
-	if d.Cause == diagnosis.Healthy {
+	if d.Cause == problem.None {
 		if w.committed < w.want {
 			s.fail(w, "the cluster ends with revision %d, and could have had %d", w.committed, w.want)
 		}
 		return
 	}
-	if d.UpRefuses() && !w.seen().Has(diagnosis.Starting) {
+	if diagnosis.UpRefuses(d.Cause) && !w.seen().Has(diagnosis.Starting) {
 		m := &model{world: w}
-		if err := m.run("bastide up ENV"); err == nil || len(m.kills) > 0 || !strings.Contains(err.Error(), "`"+d.Command+"`") {
-			s.fail(w, "status says to %s, and up: %v", d.Advice(), err)
+		if err := m.run("bastide up ENV"); err == nil || len(m.kills) > 0 || !strings.Contains(err.Error(), "`"+d.Advice.Command.String()+"`") {
+			s.fail(w, "status says to %s, and up: %v", d.Advice, err)
 		}
 	}
 	for range 12 { // no way to a healthy cluster is longer
 		after, known := s.next[w]
 		if !known {
-			after = s.follow(w, w.status().Advice(), nil)
+			after = s.follow(w, w.status().Advice.Text, nil)
 			s.next[w] = after
 			s.add(after, "")
 		}
-		if w = after; w.status().Cause == diagnosis.Healthy {
+		if w = after; w.status().Cause == problem.None {
 			return
 		}
 	}
-	s.fail(at.world, "the advice leads nowhere: %s", w.status().Advice())
+	s.fail(at.world, "the advice leads nowhere: %s", w.status().Advice)
 }
 
 // explore returns how many states there are at the start.
 func (s *search) explore(size int, kinds []string) int {
 	s.visited = map[situation]bool{}
 	s.next = map[world]world{}
-	s.causes = map[diagnosis.Cause]bool{}
+	s.causes = map[problem.Cause]bool{}
 	all := starts(size, kinds)
 	for _, w := range all {
 		s.add(w, "")

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/operation/up"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
@@ -135,10 +135,10 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 	}
 	add(blueprint.KindEtcdBootstrap, "", bootstrap)
 	switch d := diagnosis.Of(s); {
-	case d.Cause == diagnosis.NodesSilent:
+	case d.Cause == problem.NodesSilent:
 		add(blueprint.KindEtcdMembers, "", plan.Unknown)
-	case d.UpRefuses() && r.Recovery == nil:
-		add(blueprint.KindEtcdMembers, "", plan.Refuse).Remedy = advice.Say(d.Advice())
+	case diagnosis.UpRefuses(d.Cause) && r.Recovery == nil:
+		add(blueprint.KindEtcdMembers, "", plan.Refuse).Remedy = d.Advice
 	case len(s.In(diagnosis.Voting)) < w.size:
 		add(blueprint.KindEtcdMembers, "", plan.Update)
 	}
@@ -173,7 +173,7 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 		case kind == blueprint.KindEtcdMembers:
 			m.settle()
 			if len(m.seen().In(diagnosis.Voting)) < m.size {
-				return outcome.Fail("etcd lacks voters", "", m.status().Advice())
+				return outcome.Fail("etcd lacks voters", "", m.status().Advice)
 			}
 		}
 	}

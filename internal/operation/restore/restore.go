@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -114,9 +115,9 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	case v.NoAccess != nil:
 		return nil, v.NoAccess
 	case v.Etcd.Has(diagnosis.Silent): // it may have the newest data, and its old member must not come back
-		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice())
-	case d.Cause == diagnosis.DisksLocked:
-		return nil, outcome.Refuse("nothing was restored", d.What, d.Advice())
+		return nil, outcome.CannotTell("nothing was restored", d.What, d.Advice)
+	case d.Cause == problem.DisksLocked:
+		return nil, outcome.Refuse("nothing was restored", d.What, d.Advice)
 	case r.unusable != nil && !r.rescue:
 		return nil, r.unusable
 	case r.source == nil && (!r.rescue || !mayHaveData):

@@ -14,8 +14,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
-	"bastide/internal/talos/diagnosis"
 )
 
 func TestMoment(t *testing.T) {
@@ -138,7 +138,7 @@ func TestAnEmptyClusterNeedsItsFlag(t *testing.T) {
 	if err := m.run("bastide up ENV"); outcome.CodeOf(err) != outcome.Refused {
 		t.Errorf("without the flag: %v", err)
 	}
-	if err := m.run("bastide up ENV --new-cluster"); err != nil || m.status().Cause != diagnosis.Healthy {
+	if err := m.run("bastide up ENV --new-cluster"); err != nil || m.status().Cause != problem.None {
 		t.Errorf("with it: %v", err)
 	}
 }

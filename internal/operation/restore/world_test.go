@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
 	"bastide/internal/talos/diagnosis"
 )
@@ -127,13 +129,13 @@ var names = []string{"cp-1", "cp-2", "cp-3", "cp-4", "cp-5"}
 
 // seen is what the cluster layer would report.
 func (w *world) seen() diagnosis.State {
-	s := diagnosis.State{Env: "ENV", Nodes: make([]diagnosis.Node, w.size)}
+	s := diagnosis.State{Nodes: make([]diagnosis.Node, w.size)}
 	quorum := w.quorum()
 	owned := slices.ContainsFunc(w.nodes[:], func(m machine) bool { return m.corrupt })
 	for i, m := range w.nodes[:w.size] {
-		n := diagnosis.Node{Name: names[i], Restart: "restart " + names[i], Logs: "logs"}
+		n := diagnosis.Node{Name: names[i], Restart: advice.Command{"restart", names[i]}, Logs: advice.Command{"logs"}}
 		if m.disk == "locked" {
-			n.Locked.Do = "find its key, and run `tag`" // which the user cannot
+			n.Locked.Advice = advice.Sayf("find its key, and run `%s`", advice.Command{"tag"}) // which the user cannot
 		}
 		switch {
 		case m.server == "":
@@ -158,13 +160,13 @@ func (w *world) seen() diagnosis.State {
 		s.Nodes[i] = n
 	}
 	if w.alarm == "NOSPACE" && quorum {
-		s.Full = diagnosis.Remedy{Why: "etcd is full", Do: "run `bastide etcd defrag ENV`"}
+		s.Full = problem.Problem{What: "etcd is full", Advice: advice.Sayf("run `%s`", advice.Bastide("etcd", "defrag", advice.Env))}
 	}
 	return s
 }
 
 // status is the diagnosis that the command of that name prints.
-func (w *world) status() diagnosis.Diagnosis {
+func (w *world) status() problem.Problem {
 	s := w.seen()
 	s.Snapshots.Restoring = w.intent.String()
 	s.Snapshots.Listed = true

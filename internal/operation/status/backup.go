@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/ui"
@@ -90,7 +92,7 @@ func ageOf(s *store.Snapshot) string {
 }
 
 // backupOf shows the snapshots of etcd, and returns their problem if they have one.
-func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
+func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	if b == nil {
 		return nil
 	}
@@ -98,7 +100,7 @@ func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 	out.Backup = shown
 	if b.Unread != nil {
 		shown.Text = "unknown"
-		return newProblem(rankRest, causeBackupUnread, subjectBackup, "the snapshots of etcd could not be read: "+b.Unread.Error())
+		return newFinding(rankRest, problem.BackupUnread, subjectBackup, "the snapshots of etcd could not be read: "+b.Unread.Error())
 	}
 	if b.Newest != nil {
 		shown.Newest = &b.Newest.Taken
@@ -108,19 +110,22 @@ func backupOf(b *Backup, env string, now time.Time, out *ui.Status) *problem {
 		shown.Good = &b.Good.Taken
 		shown.Text += ", the newest that was checked " + ageOf(b.Good)
 	}
+	takeSnapshot := advice.Bastide("etcd", "snapshot", advice.Env)
 	switch {
 	case b.Missing(now):
 		shown.Text = "no backup"
-		out.Pending = append(out.Pending, "etcd has no backup of the last 7 days; take one with `bastide etcd snapshot ENV`, or add `backup: {}` to the file")
+		out.Pending = append(out.Pending, fmt.Sprintf(
+			"etcd has no backup of the last 7 days; take one with `%s`, or add `backup: {}` to the file", takeSnapshot))
 	case shown.Late:
-		p := newProblem(rankRest, causeBackupLate, subjectBackup, fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
+		p := newFinding(rankRest, problem.BackupLate, subjectBackup, fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
 		if b.stoodIn(now) {
-			p.Text = "the cluster's job for snapshots of etcd is late, so maintain has taken one: " + shown.Text
+			p.What = "the cluster's job for snapshots of etcd is late, so maintain has taken one: " + shown.Text
 		}
-		return p.run(door(env, "kubectl", "--namespace", "kube-system", "get", "jobs,pods", "--selector", "app=etcd-backup"),
-			"shows why; `bastide etcd snapshot "+env+"` takes one now")
+		jobs := advice.Kubectl("--namespace", "kube-system", "get", "jobs,pods", "--selector", "app=etcd-backup")
+		return p.advise(advice.Run(jobs, "shows why").And(advice.Sayf("`%s` takes one now", takeSnapshot)))
 	case b.Unproven(now):
-		out.Pending = append(out.Pending, "no snapshot of etcd was checked in the last 7 days; run `bastide etcd check ENV`")
+		out.Pending = append(out.Pending, fmt.Sprintf(
+			"no snapshot of etcd was checked in the last 7 days; run `%s`", advice.Bastide("etcd", "check", advice.Env)))
 	}
 	return nil
 }

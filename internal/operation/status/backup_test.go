@@ -41,8 +41,8 @@ func TestStatusOfSnapshots(t *testing.T) {
 			c.backup.Every = 6 * time.Hour
 		}
 		var out ui.Status
-		if p := backupOf(&c.backup, "env", now, &out); p != nil {
-			problems{p}.into(&out)
+		if p := backupOf(&c.backup, now, &out); p != nil {
+			findings{p}.writeTo(&out)
 		}
 		for _, got := range []struct {
 			have []string

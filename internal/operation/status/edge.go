@@ -5,13 +5,16 @@ import (
 
 	"bastide/internal/addons/edge"
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // edgeExpiries are due halfway between a renewal and the end. If cert-manager does not run, nothing else says so.
-func edgeExpiries(all []edge.Certificate, env string) (out []Expiry) {
+func edgeExpiries(all []edge.Certificate) (out []Expiry) {
 	for _, c := range all {
-		out = append(out, Expiry{"the certificate of " + c.Host, c.Expires, c.Expires.Sub(c.Renews) / 2, "cert-manager should have renewed it; run `" +
-			door(env, "kubectl", "describe", "certificate", "--namespace", estate.EdgeNamespace, c.Host) + "`, and check that cert-manager runs"})
+		describe := advice.Kubectl("describe", "certificate", "--namespace", estate.EdgeNamespace, c.Host)
+		out = append(out, Expiry{What: "the certificate of " + c.Host, At: c.Expires, Early: c.Expires.Sub(c.Renews) / 2,
+			Renew: advice.Sayf("cert-manager should have renewed it; run `%s`, and check that cert-manager runs", describe)})
 	}
 	return out
 }
@@ -26,7 +29,7 @@ func (st *Status) AddExpiries(more ...Expiry) {
 func (j *judge) edge() {
 	for _, t := range j.Edge {
 		if t.Failed {
-			j.add(newProblem(rankRest, causeHostUnserved, t.Subject, t.What+": "+t.Why).advise(t.Fix))
+			j.add(newFinding(rankRest, problem.HostUnserved, t.Subject, t.What+": "+t.Why).advise(t.Fix))
 		} else {
 			j.out.Pending = append(j.out.Pending, t.String())
 		}

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
-	"bastide/internal/ui"
 )
 
 const (
@@ -80,32 +80,32 @@ func (e Excuse) changes(nodes ...string) bool {
 }
 
 // Covers says whether the run explains a problem of a status.
-func (e Excuse) Covers(st *Status, p ui.Problem) bool {
+func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	// A single control plane node takes the cluster with it when it reboots.
 	controlPlane := st.controlPlaneNodes()
 	single := len(controlPlane) == 1
 	switch p.Cause {
-	case causeNodeGone, causeNodeOff, causeNodeSilent, causeNodeUnfinished:
+	case problem.NodeGone, problem.NodeOff, problem.NodeSilent, problem.NodeUnfinished:
 		return e.changes(p.Nodes...)
-	case causeNodeNotReady:
+	case problem.NodeNotReady:
 		return e.changes(p.Nodes...) || e.Kubernetes && st.alive(p.Subject)
-	case string(diagnosis.MemberDown), string(diagnosis.MemberBroken):
+	case problem.MemberDown, problem.MemberBroken:
 		return e.changes(append(st.notVoting(), p.Nodes...)...)
-	case string(diagnosis.NodesDown), string(diagnosis.NodesSilent), string(diagnosis.NoLeader):
+	case problem.NodesDown, problem.NodesSilent, problem.NoLeader:
 		return single && e.changes(controlPlane...)
-	case causeAPIDown:
+	case problem.APIDown:
 		return single && (e.Kubernetes || e.changes(controlPlane...))
-	case causeRefused, causeMissing, causeDiffers:
+	case problem.StepRefused, problem.ResourceMissing, problem.DiffersFromFile:
 		if len(p.Nodes) > 0 { // such a node is down
 			return e.changes(p.Nodes...)
 		}
 		return slices.Contains(e.Steps, p.Subject) || e.changesStep(st, p.Subject)
-	case causeStepUnread, causeWaiting: // pods wait for a node that is away
+	case problem.StepUnread, problem.StepWaiting: // pods wait for a node that is away
 		return slices.Contains(e.Steps, p.Subject) || len(e.Nodes) > 0 || e.Kubernetes
-	case causeCheck:
+	case problem.CheckFailed:
 		i := slices.IndexFunc(st.Checks, func(c talos.Check) bool { return subjectOfCheck(c) == p.Subject })
 		return i >= 0 && e.coversCheck(st.Checks[i])
-	case causeLeftover, causeUnsteady:
+	case problem.Leftover, problem.ReadingsDiffer:
 		return e.Any()
 	}
 	return false

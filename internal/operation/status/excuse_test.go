@@ -26,10 +26,10 @@ func TestARunExcusesOnlyItsOwnNodes(t *testing.T) {
 		w.lose("staging-cp-3", how)
 		w.lose("staging-system-1", how)
 		for _, c := range []struct{ changing, left []string }{
-			{nil, []string{subjectControlPlane, "staging-system-1"}},
-			{[]string{"staging-cp-2", "staging-system-2"}, []string{subjectControlPlane, "staging-system-1"}},
+			{nil, []string{diagnosis.Subject, "staging-system-1"}},
+			{[]string{"staging-cp-2", "staging-system-2"}, []string{diagnosis.Subject, "staging-system-1"}},
 			{[]string{"staging-cp-3"}, []string{"staging-system-1"}},
-			{[]string{"staging-system-1"}, []string{subjectControlPlane}},
+			{[]string{"staging-system-1"}, []string{diagnosis.Subject}},
 			{[]string{"staging-cp-3", "staging-system-1"}, nil},
 		} {
 			if left := w.unexcused(Excuse{Nodes: c.changing, Kubernetes: true}); !slices.Equal(left, c.left) {

@@ -9,49 +9,53 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
+	"bastide/internal/session"
 	"bastide/internal/talos"
 	"bastide/internal/talos/diagnosis"
 	"bastide/internal/ui"
 	"bastide/internal/vault"
 )
 
-// judge finds the causes first, and folds all else that is wrong under them.
+// judge turns a reading into a list of problems. It looks for root causes first, such as a lost quorum, and lists
+// whatever they explain as their consequences. So a person sees one problem, and not thirty.
 type judge struct {
 	*Status
-	problems
+	findings
 	out     ui.Status
 	actions []plan.Action // those that are not up to date
 
 	// Each of these is nil if there is no such problem.
-	access   *problem
-	control  *problem // the diagnosis
-	stopped  *problem // one of those two, if Kubernetes cannot work or be seen because of it
-	absent   *problem // the diagnosis, if there is no cluster at all
-	balancer *problem // why the API's load balancer does not work
-	api      *problem // why the Kubernetes API does not answer
-	anyGone  *problem // of the first node without a server
-	anyDown  *problem // of the first node that is down
-	anyNode  *problem // of the first node that is down or not ready
+	access   *finding
+	control  *finding // the diagnosis
+	stopped  *finding // one of those two, if Kubernetes cannot work or be seen because of it
+	absent   *finding // the diagnosis, if there is no cluster at all
+	balancer *finding // why the API's load balancer does not work
+	api      *finding // why the Kubernetes API does not answer
+	anyGone  *finding // of the first node without a server
+	anyDown  *finding // of the first node that is down
+	anyNode  *finding // of the first node that is down or not ready
 
-	down  map[string]*problem // by node
-	ill   map[string]*problem // by node, of those that run
-	steps map[string]*problem // by step, of those that are missing or follow from another problem
+	down    map[string]*finding // by node
+	unready map[string]*finding // by node, of those that run and are not ready
+	steps   map[string]*finding // by step, of those that are missing or follow from another problem
 }
 
 // Judge turns what was read into the output.
 func Judge(name string, st *Status) ui.Status {
-	j := &judge{Status: st, out: rowsOf(name, st), down: map[string]*problem{}, ill: map[string]*problem{}, steps: map[string]*problem{}}
+	j := &judge{Status: st, out: rowsOf(name, st), down: map[string]*finding{}, unready: map[string]*finding{}, steps: map[string]*finding{}}
 	if len(j.out.Cloud) == 0 {
-		problems{j.gone(name)}.into(&j.out)
+		findings{j.gone(name)}.writeTo(&j.out)
 		return j.out
 	}
 	j.actions = slices.DeleteFunc(st.Survey.Plan().Actions, func(a plan.Action) bool { return a.Op == plan.Keep })
 	j.out.NotCompared = unseen(st.Survey)
 	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)
 	if st.Survey.Stage != vault.Settled {
-		j.out.Pending = append(j.out.Pending, "the certificate authorities are being replaced; to finish that, run `bastide secrets "+shell.Word(cmp.Or(st.Survey.Continues, "rotate-ca"))+" "+st.Env+"`")
+		j.out.Pending = append(j.out.Pending,
+			fmt.Sprintf("the certificate authorities are being replaced; to finish that, run `%s`", j.finishRotation()))
 	}
 	j.credentials()
 	now := time.Now()
@@ -64,37 +68,40 @@ func Judge(name string, st *Status) ui.Status {
 	j.clusterSteps()
 	j.leftovers()
 	for _, p := range st.Deleted {
-		j.add(&problem{p, rankRest})
+		j.add(ranked(rankRest, p))
 	}
 	j.edge()
 	j.expiries(now)
-	if late := backupOf(st.Backup, st.Env, now, &j.out); late != nil {
+	if late := backupOf(st.Backup, now, &j.out); late != nil {
 		j.add(late)
 	}
 	j.checks()
-	if d.UpRefuses() || j.access != nil {
+	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()
 	}
-	j.into(&j.out)
+	j.writeTo(&j.out)
 	return j.out
 }
 
+// finishRotation is the command that continues the rotation of secrets that is under way.
+func (j *judge) finishRotation() advice.Command {
+	return advice.Bastide("secrets", cmp.Or(j.Survey.Continues, "rotate-ca"), advice.Env)
+}
+
 // gone is the problem of an estate of which nothing exists.
-func (j *judge) gone(name string) *problem {
-	p := newProblem(rankAccess, causeGone, subjectEstate, name+" has no resources at Scaleway")
+func (j *judge) gone(name string) *finding {
+	f := newFinding(rankAccess, problem.EstateGone, subjectEstate, name+" has no resources at Scaleway")
 	const check = "check name and scaleway.project in the file"
 	switch d := diagnosis.Of(j.ControlPlane); {
-	case d.Cause == diagnosis.DataLost || d.Cause == diagnosis.Interrupted && !j.ControlPlane.Snapshots.Newest.IsZero():
-		p.Text += ", but its bucket has snapshots of etcd"
-		p.Command = d.Command
-		p.Advice = d.Advice()
+	case d.Cause == problem.DataLost || d.Cause == problem.RestoreUnfinished && !j.ControlPlane.Snapshots.Newest.IsZero():
+		f.What += ", but its bucket has snapshots of etcd"
+		return f.advise(d.Advice)
 	case !j.ControlPlane.Snapshots.Listed:
-		p.Text += ", and its bucket could not be read"
-		p.run("bastide etcd list "+j.Env, "says why, or lists the snapshots to restore").Advice += "; " + check
-	default:
-		p.run("bastide up "+j.Env, "creates it").Advice += "; if it should exist, " + check
+		f.What += ", and its bucket could not be read"
+		list := advice.Run(advice.Bastide("etcd", "list", advice.Env), "says why, or lists the snapshots to restore")
+		return f.advise(list.And(advice.Say(check)))
 	}
-	return p
+	return f.advise(advice.Run(advice.Up(), "creates it").And(advice.Say("if it should exist, " + check)))
 }
 
 // findAccess finds what keeps bastide from asking the nodes.
@@ -104,54 +111,53 @@ func (j *judge) findAccess() {
 	if err == nil {
 		return
 	}
-	said, ok := errors.AsType[*outcome.Error](err)
+	told, ok := errors.AsType[*outcome.Error](err)
 	if !ok {
-		said = &outcome.Error{What: err.Error()}
+		told = &outcome.Error{What: err.Error()}
 	}
-	p := newProblem(rankAccess, causeNoAccess, subjectAccess, "could not ask the nodes, etcd and Kubernetes: "+
-		strings.TrimSuffix(strings.TrimPrefix(said.What+": "+said.Why, "cannot reach the nodes: "), ": "))
-	if v.WrongCluster != nil {
-		p = newProblem(rankAccess, causeWrongCluster, subjectAccess, said.What+": "+said.Why)
+	p := problem.Problem{Cause: problem.NoAccess, Subject: subjectAccess, Advice: told.Do,
+		What: "could not ask the nodes, etcd and Kubernetes", Why: told.Summary()}
+	switch {
+	case v.WrongCluster != nil:
+		p.Cause = problem.WrongCluster
+		p.What, p.Why = told.What, told.Why
+	case told.What == session.CannotReach: // the problem says so already
+		p.Why = told.Why
 	}
-	p.advise(said.Do.Text)
-	if strings.HasPrefix(said.Do.Text, "run bastide up ") {
-		p.Command = "bastide up " + j.Env
-	}
-	j.access = j.add(p)
+	j.access = j.add(ranked(rankAccess, p))
 	j.stopped = j.access
 }
 
 // diagnose takes the control plane's problem from the diagnosis. Without access, a silent node means nothing.
-func (j *judge) diagnose() diagnosis.Diagnosis {
+func (j *judge) diagnose() problem.Problem {
 	s := j.ControlPlane
 	if len(s.Nodes) == 0 || j.access != nil && s.Has(diagnosis.Silent) {
-		return diagnosis.Diagnosis{}
+		return problem.Problem{}
 	}
 	d := diagnosis.Of(s)
-	if d.Cause == diagnosis.Healthy {
+	if d.Cause == problem.None {
 		return d
 	}
-	j.control = j.add(newProblem(rankControlPlane, string(d.Cause), subjectControlPlane, d.What).of(d.Nodes...))
-	j.control.Command = d.Command
-	j.control.Advice = oneLine(d.Advice())
-	if d.Cause == diagnosis.MemberBroken && s.Full.Why != "" { // Kubernetes takes no writes, which is worse than that member
-		j.add(newProblem(rankControlPlane, string(diagnosis.Full), subjectControlPlane, s.Full.Why).advise("solve the first problem, then run status again"))
+	j.control = j.add(ranked(rankControlPlane, d))
+	if d.Cause == problem.MemberBroken && s.Full.What != "" { // Kubernetes takes no writes, which is worse than that member
+		j.add(newFinding(rankControlPlane, problem.EtcdFull, diagnosis.Subject, s.Full.What).advise(solveFirst))
 	}
-	j.absent = when(d.Cause == diagnosis.NoCluster || d.Cause == diagnosis.DataLost, j.control)
-	if !s.Has(diagnosis.Voting) || d.Cause == diagnosis.Divided {
+	j.absent = when(d.Cause == problem.NoClusterYet || d.Cause == problem.DataLost, j.control)
+	if !s.Has(diagnosis.Voting) || d.Cause == problem.EtcdDivided {
 		j.out.Alert = j.control.String()
 	}
-	if !s.Works() || d.Cause == diagnosis.Divided || d.Cause == diagnosis.Full {
+	if !s.Works() || d.Cause == problem.EtcdDivided || d.Cause == problem.EtcdFull {
 		j.stopped = cmp.Or(j.stopped, j.control)
 	}
 	return d
 }
 
-// postpone takes away advice that changes the estate, if the first problem would make that command refuse.
+// postpone takes away the advice to run up or plan, because the first problem would make those commands refuse.
 func (j *judge) postpone() {
-	for _, p := range j.problems {
-		if p.rank > rankControlPlane && (strings.HasPrefix(p.Command, "bastide up ") || strings.HasPrefix(p.Command, "bastide plan ")) {
-			p.Command, p.Advice = "", "solve the first problem, then run status again"
+	for _, f := range j.findings {
+		command := f.Advice.Command
+		if f.rank > rankControlPlane && (command.Is("bastide", "up") || command.Is("bastide", "plan")) {
+			f.Advice = solveFirst
 		}
 	}
 }
@@ -163,10 +169,10 @@ func (j *judge) etcd() {
 		return
 	}
 	add := func(subject, text string) {
-		j.add(j.again(newProblem(rankControlPlane, causeUnsteady, subject, text)), j.control, j.access, j.down[subject])
+		j.add(newFinding(rankControlPlane, problem.ReadingsDiffer, subject, text).readAgain(), j.control, j.access, j.down[subject])
 	}
 	if h.Bootstrapped() && len(h.Members) == 0 {
-		add(subjectControlPlane, "could not list etcd's members")
+		add(diagnosis.Subject, "could not list etcd's members")
 	}
 	for _, n := range h.Nodes {
 		if !memberWorks(n) {
@@ -177,15 +183,11 @@ func (j *judge) etcd() {
 		}
 	}
 	if voters := len(h.Voters()); h.Bootstrapped() && len(h.Members) > 0 && voters < len(h.Nodes) {
-		add(subjectControlPlane, fmt.Sprintf("etcd has %d of %d voters", voters, len(h.Nodes)))
+		add(diagnosis.Subject, fmt.Sprintf("etcd has %d of %d voters", voters, len(h.Nodes)))
 	}
 	if h.Split != "" && h.Divided == "" {
-		add(subjectControlPlane, "etcd's members are changing: "+h.Split)
+		add(diagnosis.Subject, "etcd's members are changing: "+h.Split)
 	}
-}
-
-func (j *judge) again(p *problem) *problem {
-	return p.run("bastide status "+j.Env, "reads it again")
 }
 
 // expiries adds the credentials that have expired, or soon will.
@@ -194,7 +196,7 @@ func (j *judge) expiries(now time.Time) {
 		j.out.Expiries = append(j.out.Expiries, ui.Expiry{What: e.What, At: e.At.UTC(), OK: !e.Soon(now)})
 		switch {
 		case now.After(e.At):
-			j.add(newProblem(rankRest, causeExpired, e.What, e.What+" expired on "+e.At.Format(time.DateOnly)).advise(e.Renew))
+			j.add(newFinding(rankRest, problem.Expired, e.What, e.What+" expired on "+e.At.Format(time.DateOnly)).advise(e.Renew))
 		case e.Soon(now):
 			j.out.Pending = append(j.out.Pending, fmt.Sprintf("%s expires on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
 		}
@@ -204,19 +206,19 @@ func (j *judge) expiries(now time.Time) {
 // checks adds the failed checks of up. It leaves out what is already reported, unless nothing else is wrong.
 func (j *judge) checks() {
 	failed := talos.Failed(j.Checks)
-	if len(j.problems) > 0 {
+	if len(j.findings) > 0 {
 		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
 	}
 	for _, c := range failed {
 		p := newProblem(rankRest, causeCheck, c.Node+": "+c.Name, fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix.Text)
 		switch port, served := strings.CutPrefix(c.Name, "load balancer to port "); {
 		case served:
-			p.Text = fmt.Sprintf("the load balancer cannot reach %s on port %s: %s", c.Node, port, c.Have)
-			j.add(p, j.down[c.Node], j.ill[c.Node], when(j.diagnosed(c.Node), j.control), j.stopped, j.balancer)
+			p.What = fmt.Sprintf("the load balancer cannot reach %s on port %s: %s", c.Node, port, c.Have)
+			j.add(p, j.down[c.Node], j.unready[c.Node], when(j.diagnosed(c.Node), j.control), j.stopped, j.balancer)
 		case c.Name == "load balancer":
 			j.add(p, j.balancer)
 		default:
-			j.add(p, j.down[c.Node], when(strings.HasPrefix(c.Have, "could not be read"), cmp.Or(j.ill[c.Node], j.stopped)))
+			j.add(p, j.down[c.Node], when(strings.HasPrefix(c.Have, "could not be read"), cmp.Or(j.unready[c.Node], j.stopped)))
 		}
 	}
 }

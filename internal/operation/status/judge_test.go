@@ -17,10 +17,10 @@ import (
 )
 
 var losses = map[diagnosis.Condition]struct{ controlPlane, worker string }{
-	diagnosis.Gone:     {"quorum-lost", causeNodeGone},
-	diagnosis.DiskLeft: {"nodes-down", causeNodeGone},
-	diagnosis.Off:      {"nodes-down", causeNodeOff},
-	diagnosis.Silent:   {"nodes-silent", causeNodeSilent},
+	diagnosis.Gone:     {"quorum-lost", "node-gone"},
+	diagnosis.DiskLeft: {"nodes-down", "node-gone"},
+	diagnosis.Off:      {"nodes-down", "node-off"},
+	diagnosis.Silent:   {"nodes-silent", "node-silent"},
 }
 
 func TestHealthyRowsNeedVerbose(t *testing.T) {
@@ -41,11 +41,11 @@ func TestTwoLostControlPlaneNodesAreOneProblem(t *testing.T) {
 			got := w.wantCauses(want.controlPlane)
 			d := diagnosis.Of(w.ControlPlane)
 			text := printed(got, false)
-			if !strings.HasPrefix(text, "staging: not healthy\nproblem: "+d.What+"\n  do: "+d.Advice()+"\n") || height(text) > 24 || strings.Contains(text, "firewall") {
+			if !strings.HasPrefix(text, "staging: not healthy\nproblem: "+d.What+"\n  do: "+advice.Fill(d.Advice.Text, "envs/staging")+"\n") || height(text) > 24 || strings.Contains(text, "firewall") {
 				t.Errorf("%d lines:\n%s", height(text), text)
 			}
 			folded := got.Causes[0].Consequences
-			if !strings.HasPrefix(got.Problems[0], d.What) || got.Causes[0].Command != d.Command || len(got.Problems) != 1+len(folded) || got.Alert == "" {
+			if !strings.HasPrefix(got.Problems[0], d.What) || got.Causes[0].Advice.Command.String() != d.Advice.Command.String() || len(got.Problems) != 1+len(folded) || got.Alert == "" {
 				t.Errorf("JSON has %q, %+v", got.Problems, got.Causes)
 			}
 			verbose := printed(got, true)
@@ -60,8 +60,8 @@ func TestTwoLostControlPlaneNodesAreOneProblem(t *testing.T) {
 func TestASilentMemberDoesNotHideAFullEtcd(t *testing.T) {
 	w := newWorld(t)
 	w.lose("staging-cp-3", diagnosis.Silent)
-	w.ControlPlane.Full = diagnosis.Remedy{Why: "etcd is full", Do: "run `bastide etcd defrag env`"}
-	if got := w.wantCauses("member-broken", "etcd-full"); got.Causes[1].Command != "" {
+	w.ControlPlane.Full = problem.Problem{What: "etcd is full", Advice: advice.Sayf("run `%s`", advice.Bastide("etcd", "defrag", advice.Env))}
+	if got := w.wantCauses("member-broken", "etcd-full"); got.Causes[1].Advice.Command.String() != "" {
 		t.Errorf("the advice cannot work while a member is silent: %s", got.Causes[1].Advice)
 	}
 }
@@ -73,7 +73,7 @@ func TestEachLostWorkerIsOneProblem(t *testing.T) {
 			w.lose("staging-system-1", how)
 			w.lose("staging-system-2", how)
 			got := w.wantCauses(want.worker, want.worker)
-			if text := printed(got, false); got.Causes[0].Subject != "staging-system-1" || got.Causes[0].Command == "" || height(text) > 24 {
+			if text := printed(got, false); got.Causes[0].Subject != "staging-system-1" || got.Causes[0].Advice.Command.String() == "" || height(text) > 24 {
 				t.Errorf("%d lines:\n%s", height(text), text)
 			}
 		})
@@ -84,7 +84,7 @@ func TestOnlyTheDiagnosisAdvisesWhileUpRefuses(t *testing.T) {
 	w := newWorld(t)
 	w.lose("staging-system-1", diagnosis.Gone)
 	w.loseQuorum(diagnosis.Gone)
-	if text := printed(w.wantCauses("quorum-lost", causeNodeGone), false); strings.Contains(text, "bastide up") {
+	if text := printed(w.wantCauses("quorum-lost", "node-gone"), false); strings.Contains(text, "bastide up") {
 		t.Error(text)
 	}
 }
@@ -94,7 +94,7 @@ func TestAccessComesFirst(t *testing.T) {
 	w.lose("staging-system-1", diagnosis.Silent)
 	w.loseQuorum(diagnosis.Silent)
 	w.Survey.Shut = outcome.CannotTell("cannot reach the bastion", "it does not answer", "check admin.cidrs")
-	if text := printed(w.wantCauses(causeNoAccess), false); !strings.Contains(text, "do: check admin.cidrs") || strings.Contains(text, "reboot") {
+	if text := printed(w.wantCauses("no-access"), false); !strings.Contains(text, "do: check admin.cidrs") || strings.Contains(text, "reboot") {
 		t.Error(text)
 	}
 }
@@ -103,14 +103,14 @@ func TestADeletedLoadBalancerExplainsTheAPI(t *testing.T) {
 	w := newWorld(t)
 	w.change(kinds("", blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend), deleted)
 	w.loseAPI()
-	if got := w.wantCauses(causeMissing); got.Causes[0].Subject != "load-balancer/staging-api" {
+	if got := w.wantCauses("resource-missing"); got.Causes[0].Subject != "load-balancer/staging-api" {
 		t.Errorf("%+v", got.Causes)
 	}
 }
 
 func TestAnAlarmExplainsNodesThatAreNotReady(t *testing.T) {
 	w := newWorld(t)
-	w.ControlPlane.Full = diagnosis.Remedy{Why: "etcd is full (alarm NOSPACE)", Do: "run `bastide etcd defrag envs/staging`"}
+	w.ControlPlane.Full = problem.Problem{What: "etcd is full (alarm NOSPACE)", Advice: advice.Sayf("run `%s`", advice.Bastide("etcd", "defrag", advice.Env))}
 	w.Kubernetes[3].Ready = false
 	alarm := blueprint.ID(blueprint.KindEtcdAlarm, "staging")
 	w.Survey.Live.Steps[alarm] = plan.Observed{Step: alarm, Settled: true, Spec: blueprint.EtcdAlarm{Raised: "NOSPACE"}}
@@ -124,11 +124,11 @@ func TestTheAPIEitherAnswersOrNot(t *testing.T) {
 		w := newWorld(t)
 		if first {
 			w.missAPI()
-			w.wantCauses(causeUnsteady)
+			w.wantCauses("readings-differ")
 		} else {
 			w.Kubernetes = nil
 			w.APIErr = errors.New("EOF")
-			w.wantCauses(causeAPIDown)
+			w.wantCauses("api-down")
 		}
 		text := printed(w.judge(), true)
 		if strings.Contains(text, " answers") != first || strings.Contains(text, "does not answer") == first {
@@ -143,7 +143,7 @@ func TestANodeThatWasLateIsNamed(t *testing.T) {
 		o.Spec = blueprint.KubernetesNodes{Ready: o.Spec.(blueprint.KubernetesNodes).Ready[1:]}
 		return true
 	})
-	if got := w.wantCauses(causeUnsteady); !strings.HasSuffix(got.Causes[0].Text, ": staging-cp-1") {
+	if got := w.wantCauses("readings-differ"); !strings.HasSuffix(got.Causes[0].Text(), ": staging-cp-1") {
 		t.Error(got.Problems)
 	}
 }
@@ -151,8 +151,8 @@ func TestANodeThatWasLateIsNamed(t *testing.T) {
 func TestAnEditedFileComesLastAndIsShort(t *testing.T) {
 	w := newWorld(t)
 	w.change(func(s blueprint.Step) bool { return s.Kind == blueprint.KindMachine }, edited)
-	w.Expiries = []Expiry{{What: "a key", At: time.Now().Add(-time.Hour), Renew: "run `bastide iam envs/staging`"}}
-	got := w.wantCauses(slices.Concat([]string{causeExpired}, slices.Repeat([]string{causeDiffers}, 5))...)
+	w.Expiries = []Expiry{{What: "a key", At: time.Now().Add(-time.Hour), Renew: RenewKey("storage")}}
+	got := w.wantCauses(slices.Concat([]string{"expired"}, slices.Repeat([]string{"differs-from-file"}, 5))...)
 	if text := printed(got, false); strings.Count(text, "bastide plan") != 1 || !strings.Contains(text, "2 more problems") {
 		t.Error(text)
 	}
@@ -160,16 +160,16 @@ func TestAnEditedFileComesLastAndIsShort(t *testing.T) {
 
 func TestAnEstateThatIsGoneIsNotHealthy(t *testing.T) {
 	for command, snapshots := range map[string]diagnosis.Snapshots{
-		"bastide up envs/staging":        {Listed: true},
-		"bastide restore envs/staging":   {Listed: true, Newest: time.Now()},
-		"bastide etcd list envs/staging": {},
+		"bastide up ENV":        {Listed: true},
+		"bastide restore ENV":   {Listed: true, Newest: time.Now()},
+		"bastide etcd list ENV": {},
 	} {
 		w := newWorld(t)
-		w.Survey.Inventory.Items, w.ControlPlane = nil, diagnosis.State{Env: w.Env, Snapshots: snapshots}
-		got := w.wantCauses(causeGone)
+		w.Survey.Inventory.Items, w.ControlPlane = nil, diagnosis.State{ Snapshots: snapshots}
+		got := w.wantCauses("estate-gone")
 		var o Overview
-		o.Add(w.Env, got, nil)
-		if got.Causes[0].Command != command || o.Code != outcome.Failed {
+		o.Add("envs/staging", got, nil)
+		if got.Causes[0].Advice.Command.String() != command || o.Code != outcome.Failed {
 			t.Errorf("%+v, want %s; the overview ends with %d", got.Causes, command, o.Code)
 		}
 	}
@@ -189,7 +189,7 @@ func TestStatusReportsPressure(t *testing.T) {
 	w := newWorld(t)
 	w.Kubernetes[3].Pressure = "DiskPressure"
 	w.Nodes[3].Address = talos.NodeStatus{}.Address // it has lost its address
-	got := w.wantCauses(causeNodeNotReady)
+	got := w.wantCauses("node-not-ready")
 	if got.Nodes[3].Address != "" || !strings.Contains(got.Problems[0], "staging-system-1 is running, Kubernetes says Ready,DiskPressure: it takes no new pods") {
 		t.Errorf("address %q, problems %q", got.Nodes[3].Address, got.Problems)
 	}

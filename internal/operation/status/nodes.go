@@ -6,7 +6,8 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
@@ -25,31 +26,34 @@ func (j *judge) downNodes() {
 		if p == nil {
 			continue
 		}
-		unseen, unfinished := p.Cause == causeNodeSilent, p.Cause == causeNodeUnfinished
+		unseen, unfinished := p.Cause == problem.NodeSilent, p.Cause == problem.NodeUnfinished
 		// If no control plane node answers either, the diagnosis names the way to the nodes.
 		nobody := j.ControlPlane.Has(diagnosis.Silent) && !slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 		if server.Turns.Role == estate.RoleControlPlane && !j.diagnosed(node) { // only the diagnosis advises on them
-			j.again(p)
+			p.readAgain()
 			if j.Survey.WithoutTalos() {
-				p.advise(AskAdmin(j.Env))
+				p.advise(AskAdmin)
 			}
 		}
-		if p.Cause == causeRefused { // whatever the diagnosis says, up will not touch it
+		if p.Cause == problem.StepRefused { // whatever the diagnosis says, up will not touch it
 			j.down[node] = j.add(p, when(slices.Contains(j.ControlPlane.In(diagnosis.DiskLocked), node), j.control))
 		} else {
 			j.down[node] = j.add(p, when(j.diagnosed(node), j.control), when(unseen, j.access), when(unseen && nobody, j.control),
 				when(unfinished, j.stopped), when(!unseen, j.absent))
 		}
 		j.anyDown = cmp.Or(j.anyDown, j.down[node])
-		j.anyGone = cmp.Or(j.anyGone, when(p.Cause == causeNodeGone, j.down[node]))
+		j.anyGone = cmp.Or(j.anyGone, when(p.Cause == problem.NodeGone, j.down[node]))
 	}
 	j.anyNode = j.anyDown
 }
 
 // whyDown is nil if a node answers, or was not asked.
-func (j *judge) whyDown(server blueprint.Step) *problem {
-	node, up := server.Node, "bastide up "+j.Env
-	down := func(cause, text string) *problem { return newProblem(rankNode, cause, node, node+text).of(node) }
+func (j *judge) whyDown(server blueprint.Step) *finding {
+	node := server.Node
+	up := advice.Up()
+	down := func(cause problem.Cause, text string) *finding {
+		return newFinding(rankNode, cause, node, node+text).about(node)
+	}
 	live, exists := j.Survey.Live.Steps[server.ID]
 	power, known := j.Survey.Live.Steps[blueprint.ID(blueprint.KindPower, node)]
 	off := slices.Contains(j.Off, node) || known && !power.Settled
@@ -66,45 +70,47 @@ func (j *judge) whyDown(server blueprint.Step) *problem {
 	lacks := j.firstOf(node, func(a plan.Action) bool { return inCloud(a) && (a.Op == plan.Create || a.Op == plan.Wait) })
 	switch {
 	case refused != nil && (!exists || off || state != talos.Ours || live.CloudID == ""):
-		p := j.ofStep(*refused).of(node)
+		p := j.ofStep(*refused).about(node)
 		p.rank, j.steps[refused.Step.ID] = rankNode, p
 		return p
 	case !exists:
-		return down(causeNodeGone, " has no server").run(up, "creates what is missing")
+		return down(problem.NodeGone, " has no server").run(up, "creates what is missing")
 	case off && server.Turns.Frozen:
-		return down(causeNodeOff, " is off, and frozen in the file").run(serverCommand(server, live, "start"), "starts it")
+		return down(problem.NodeOff, " is off, and frozen in the file").run(serverCommand(server, live, "start"), "starts it")
 	case off && known && !power.Settled:
-		return down(causeNodeOff, " is "+power.Status).run(up, "waits for it, and starts it")
+		return down(problem.NodeOff, " is "+power.Status).run(up, "waits for it, and starts it")
 	case off:
-		return down(causeNodeOff, " is off").run(up, "starts what is off")
+		return down(problem.NodeOff, " is off").run(up, "starts what is off")
 	case state == talos.Ours:
 		return nil
 	case state == talos.Foreign:
-		return down(causeNodeSilent, " belongs to another cluster")
+		return down(problem.NodeSilent, " belongs to another cluster")
 	case state == talos.Maintenance:
-		return down(causeNodeUnfinished, " has no configuration").run(up, "configures it")
+		return down(problem.NodeUnfinished, " has no configuration").run(up, "configures it")
 	case lacks != nil:
-		return down(causeNodeUnfinished, " does not answer, and needs "+lacks.Step.ID).run(up, "completes it")
+		return down(problem.NodeUnfinished, " does not answer, and needs "+lacks.Step.ID).run(up, "completes it")
 	case state == talos.Refusing && j.firstOf(node, func(a plan.Action) bool { return a.Op == plan.Unknown }) == nil:
-		return down(causeNodeUnfinished, " has not joined the cluster").run(up, "waits for it")
+		return down(problem.NodeUnfinished, " has not joined the cluster").run(up, "waits for it")
 	}
 	silence := " does not answer"
 	if j.Survey.WithoutTalos() {
 		silence = " does not report to Kubernetes"
 	}
-	p := down(causeNodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"), "restarts it")
+	p := down(problem.NodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"), "restarts it")
 	if server.Kind == blueprint.KindServer && !server.Turns.Frozen {
-		p.Advice += "; if that does not help, run `bastide node replace " + j.Env + " " + shell.Word(node) + "`"
+		replace := advice.Bastide("node", "replace", advice.Env, node)
+		p.Advice = p.Advice.And(advice.Sayf("if that does not help, run `%s`", replace))
 	}
 	return p
 }
 
-func serverCommand(server blueprint.Step, live plan.Observed, verb string) string {
+// serverCommand starts or reboots a server with scw, which needs no cluster.
+func serverCommand(server blueprint.Step, live plan.Observed, verb string) advice.Command {
 	product := "instance"
 	if server.Kind == blueprint.KindMetalServer {
 		product = "baremetal"
 	}
-	return shell.Command("scw", product, "server", verb, live.CloudID) + " zone=" + shell.Word(live.Zone)
+	return advice.Command{"scw", product, "server", verb, live.CloudID, "zone=" + live.Zone}
 }
 
 // firstOf finds an action of a node.
@@ -121,19 +127,19 @@ func (j *judge) runningNodes() {
 	noWay := when(j.APIErr != nil, j.balancer)
 	j.notReady(estate.RoleControlPlane, noWay)
 	if j.APIErr != nil {
-		p := newProblem(rankRest, causeAPIDown, subjectAPI, APITrouble(j.APIErr))
-		var server *problem
+		p := newFinding(rankRest, problem.APIDown, subjectAPI, APITrouble(j.APIErr))
+		var server *finding
 		for _, n := range j.Nodes {
 			if n.Role == estate.RoleControlPlane {
-				server = cmp.Or(server, j.down[n.Name], j.ill[n.Name])
-				if p.Command == "" {
-					p.run(j.door("talosctl", "-n", n.Address.String(), "get", "staticpodstatus"), "shows an API server")
+				server = cmp.Or(server, j.down[n.Name], j.unready[n.Name])
+				if p.Advice.IsZero() {
+					p.run(advice.Talosctl("-n", n.Address.String(), "get", "staticpodstatus"), "shows an API server")
 				}
 			}
 		}
 		if j.Survey.WithoutTalos() { // a node that is down may not be the only reason
 			server = nil
-			p.advise(AskAdmin(j.Env))
+			p.advise(AskAdmin)
 			p.rank = rankControlPlane
 		}
 		j.api = j.add(p, j.stopped, noWay, server, j.control)
@@ -141,29 +147,30 @@ func (j *judge) runningNodes() {
 	j.notReady(estate.RoleWorker, j.api)
 }
 
-func (j *judge) notReady(role estate.Role, cause *problem) {
+func (j *judge) notReady(role estate.Role, cause *finding) {
 	for i, n := range j.out.Nodes {
 		if n.Role != string(role) || n.OK || n.Kube == kubeUnknown && n.Note == "" {
 			continue
 		}
-		p := newProblem(rankNode, causeNodeNotReady, n.Name, describe(n)).of(n.Name)
+		p := newFinding(rankNode, problem.NodeNotReady, n.Name, describe(n)).about(n.Name)
 		switch node := j.Nodes[i]; {
 		case j.down[n.Name] != nil:
 			j.add(p, j.down[n.Name])
 			continue
 		case node.Staged:
-			p.run("bastide up "+j.Env, "reboots it")
+			p.run(advice.Up(), "reboots it")
 		case n.Kube == kubeAbsent:
 			j.runTalosctl(p, "shows why", "-n", n.Address, "logs", "kubelet")
-			p.Advice += "; if its Node was deleted, `bastide node reboot " + j.Env + " " + shell.Word(n.Name) + "` registers it again"
+			reboot := advice.Bastide("node", "reboot", advice.Env, n.Name)
+			p.Advice = p.Advice.And(advice.Sayf("if its Node was deleted, `%s` registers it again", reboot))
 		case n.Kube == kubeUnknown || n.Kube == kubeReady:
 			j.runTalosctl(p, "shows what Talos waits for", "-n", n.Address, "get", "machinestatus", "-o", "yaml")
 		default:
-			p.run(j.door("kubectl", "describe", "node", n.Name), "shows its events")
+			p.run(advice.Kubectl("describe", "node", n.Name), "shows its events")
 		}
 		own := j.Nodes[i].Staged || strings.HasPrefix(n.Kube, kubeReady+",") // no other problem causes these
-		j.ill[n.Name] = j.add(p, when(!own, cmp.Or(when(j.diagnosed(n.Name), j.control), j.stopped, cause)))
-		j.anyNode = cmp.Or(j.anyNode, j.ill[n.Name])
+		j.unready[n.Name] = j.add(p, when(!own, cmp.Or(when(j.diagnosed(n.Name), j.control), j.stopped, cause)))
+		j.anyNode = cmp.Or(j.anyNode, j.unready[n.Name])
 	}
 }
 
@@ -175,12 +182,8 @@ func describe(n ui.NodeItem) string {
 	if n.Kube != kubeUnknown {
 		text += ", Kubernetes says " + n.Kube
 	}
-	return strings.TrimSuffix(text+": "+n.Note, ": ")
-}
-
-// door is a command that needs the way into the private network.
-func (st *Status) door(words ...string) string { return door(st.Env, words...) }
-
-func door(env string, words ...string) string {
-	return "bastide door " + env + " -- " + shell.Command(words...)
+	if n.Note != "" {
+		text += ": " + n.Note
+	}
+	return text
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -11,15 +12,16 @@ import (
 	"bastide/internal/vault"
 )
 
-func issueAgain(env, name string) string {
-	return "an admin runs `bastide up " + env + "`, and commits " + shell.Word(vault.PeopleFolder+"/"+name+".age")
+// issueAgain is the advice for a person whose credentials are missing or end soon.
+func issueAgain(name string) advice.Advice {
+	return advice.Sayf("an admin runs `%s`, and commits %s", advice.Up(), shell.Word(vault.PeopleFolder+"/"+name+".age"))
 }
 
 // peopleExpiries are the ends of people's credentials.
-func peopleExpiries(t *team.Layer, env string) (out []Expiry) {
+func peopleExpiries(t *team.Layer) (out []Expiry) {
 	all := t.Expiries()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		out = append(out, Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: issueAgain(env, name)})
+		out = append(out, Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: issueAgain(name)})
 	}
 	return out
 }
@@ -31,7 +33,7 @@ func (j *judge) credentials() {
 		if a.Step.Kind != blueprint.KindCredentials || a.Op == plan.Delete {
 			return false
 		}
-		j.out.Pending = append(j.out.Pending, a.Step.Name+" has no current credentials; "+issueAgain(j.Env, a.Step.Name))
+		j.out.Pending = append(j.out.Pending, a.Step.Name+" has no current credentials; "+issueAgain(a.Step.Name).Text)
 		return true
 	})
 }

@@ -4,7 +4,6 @@ package status
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -12,19 +11,16 @@ import (
 	"bastide/internal/addons/edge"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/scaleway"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/diagnosis"
-	"bastide/internal/ui"
 )
 
 // Status is the current state of an estate.
 type Status struct {
-	Env          string // the environment, quoted for a command
 	Survey       *session.Survey
 	ControlPlane diagnosis.State // it has no nodes without the secrets bundle
 	Off          []string        // nodes
@@ -32,16 +28,16 @@ type Status struct {
 	Etcd         *talos.EtcdHealth
 	Endpoint     string
 	Kubernetes   []talos.KubernetesNode
-	Version      string          // of Kubernetes
-	APIErr       error           // why the Kubernetes API did not answer
-	Checks       []talos.Check   // the same as at the end of up
-	Deleted      []ui.Problem    // objects in Kubernetes whose resources are gone
-	Edge         []edge.Trouble  // hosts that are not served
-	Tight        []talos.Trouble // databases of etcd that near their quota
+	Version      string            // of Kubernetes
+	APIErr       error             // why the Kubernetes API did not answer
+	Checks       []talos.Check     // the same as at the end of up
+	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
+	Edge         []edge.Trouble    // hosts that are not served
+	Tight        []talos.Trouble   // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
-	Unchecked    []string // causes that a failed call may hide
-	Backup       *Backup  // nil if there is nothing to say
+	Unchecked    []problem.Cause // causes that a failed call may hide
+	Backup       *Backup         // nil if there is nothing to say
 
 	certificates []edge.Certificate
 }
@@ -72,8 +68,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
-	st := &Status{Env: s.Path(), Survey: v, ControlPlane: v.Etcd}
-	st.ControlPlane.Env = st.Env
+	st := &Status{Survey: v, ControlPlane: v.Etcd}
 	if v.Cluster != nil {
 		st.Off = v.Cluster.Off(v.Live)
 	}
@@ -82,11 +77,10 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if v.Inventory.HasServers() {
 		wg.Go(func() {
 			st.Expiries, keyUnread = expiries(ctx, s, v)
-			st.Expiries = append(st.Expiries, peopleExpiries(v.Team, s.Path())...)
+			st.Expiries = append(st.Expiries, peopleExpiries(v.Team)...)
 			slices.SortStableFunc(st.Expiries, func(a, b Expiry) int { return a.At.Compare(b.At) })
 			if at := v.Inventory.Expires; !at.IsZero() {
-				st.Expiries = append([]Expiry{{"the estate", at, time.Hour, "after " + at.Local().Format(time.TimeOnly) +
-					", `bastide destroy --expired` deletes it; keep it longer with `bastide up " + s.Path() + " --ttl 4h`"}}, st.Expiries...)
+				st.Expiries = append([]Expiry{estateExpiry(at)}, st.Expiries...)
 			}
 		})
 	}
@@ -107,9 +101,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 	wg.Wait()
 	if keyUnread {
-		st.Unchecked = append(st.Unchecked, causeExpired)
+		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}
-	st.AddExpiries(edgeExpiries(st.certificates, st.Env)...)
+	st.AddExpiries(edgeExpiries(st.certificates)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
 			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
@@ -153,7 +147,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 			return
 		}
 		if unchecked = o.noUses; unchecked == nil {
-			st.Deleted, unchecked = Deleted(ctx, v, o.uses, st.Env)
+			st.Deleted, unchecked = Deleted(ctx, v, o.uses)
 		}
 	})
 	wg.Go(func() { served = s.Served(ctx, v, st.Off...) })
@@ -166,10 +160,10 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		st.Pending = append(st.Pending, edge.Lines(nil, noEdge)...)
 	}
 	if noEdge != nil {
-		st.Unchecked = append(st.Unchecked, causeHostUnserved, causeExpired)
+		st.Unchecked = append(st.Unchecked, problem.HostUnserved, problem.Expired)
 	}
 	if unchecked != nil {
-		st.Unchecked = append(st.Unchecked, causeBalancerDeleted, causeVolumeDeleted, causeSnapshotDeleted)
+		st.Unchecked = append(st.Unchecked, problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted)
 		st.Pending = append(st.Pending, "could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
 	}
 }
@@ -201,55 +195,4 @@ func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, er
 		out.Restoring = intent.String()
 	}
 	return out
-}
-
-// Expiry is a credential that expires, and how to renew it.
-type Expiry struct {
-	What  string
-	At    time.Time
-	Early time.Duration // how long before that the user should hear of it
-	Renew string
-}
-
-const day = 24 * time.Hour
-
-// Soon says whether it is time to renew it.
-func (e Expiry) Soon(now time.Time) bool { return now.Add(e.Early).After(e.At) }
-
-// expiries lists the credentials of the estate that expire, the first one first: API keys, the
-// user's kubeconfig and talosconfig, and the cluster's certificate authorities. Talos renews all
-// other certificates by itself. The cluster has to be read before.
-func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Expiry, unread bool) {
-	add := func(what string, at time.Time, early time.Duration, renew string) {
-		if !at.IsZero() {
-			out = append(out, Expiry{what, at, early, renew})
-		}
-	}
-	env := s.Path()
-	s.KeysRead(func(program string, key scaleway.Key) bool {
-		add("API key of "+program, key.Expires, 30*day,
-			"run `bastide iam "+env+" "+shell.Word(program)+" | sh`, then `bastide up "+env+"`")
-		return true
-	})
-	access, at, failed := v.Cloud.OwnKey(ctx)
-	add("your API key "+access, at, 30*day, "create another one with the commands of `bastide iam "+env+" bastide --new-key`")
-	addAuthorities := func(replaced, kept time.Time) {
-		add("the cluster's certificate authorities", replaced, 365*day, "run `bastide secrets rotate-ca "+env+"`")
-		add("the certificate authority of etcd", kept, 365*day, "run `bastide secrets rotate "+env+"`")
-	}
-	if bundle, err := s.Bundle(); err == nil {
-		addAuthorities(bundle.Expires())
-		for _, kind := range []string{"kubeconfig", "talosconfig"} {
-			for _, file := range keptConfigs(s.Getenv, kind) {
-				if text, err := os.ReadFile(file); err == nil {
-					add(file, bundle.Expiry(text), 30*day, "run `bastide "+kind+" "+env+" --out "+shell.Word(file)+"`")
-				}
-			}
-		}
-	}
-	if v.Reader != nil {
-		addAuthorities(v.Reader.AuthoritiesExpire())
-	}
-	slices.SortFunc(out, func(a, b Expiry) int { return a.At.Compare(b.At) })
-	return out, failed != nil
 }

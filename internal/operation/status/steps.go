@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -17,29 +18,29 @@ func inCloud(a plan.Action) bool {
 }
 
 // ofStep is the problem of a step that nothing else explains.
-func (j *judge) ofStep(a plan.Action) *problem {
-	p := newProblem(rankRest, "", a.Step.ID, a.Step.ID+": "+a.Reason)
+func (j *judge) ofStep(a plan.Action) *finding {
+	found := func(r rank, cause problem.Cause) *finding {
+		return newFinding(r, cause, a.Step.ID, a.Step.ID+": "+a.Reason)
+	}
 	switch a.Op {
 	case plan.Refuse:
-		p.advise(a.Remedy.Text).Cause = causeRefused
+		return found(rankRest, problem.StepRefused).advise(a.Remedy)
 	case plan.Unknown:
-		j.again(p).Cause = causeStepUnread
+		return found(rankRest, problem.StepUnread).readAgain()
 	case plan.Create:
-		p.run("bastide up "+j.Env, "creates what is missing").Cause = causeMissing
+		return found(rankRest, problem.ResourceMissing).run(advice.Up(), "creates what is missing")
 	case plan.Wait:
-		p.run("bastide up "+j.Env, "waits for it, and says why if it fails").Cause = causeWaiting
-	default:
-		p.run("bastide plan "+j.Env, "shows what up would change").Cause = causeDiffers
-		p.rank = rankFile
-		if j.Survey.Stage != vault.Settled {
-			p.run("bastide secrets "+shell.Word(cmp.Or(j.Survey.Continues, "rotate-ca"))+" "+j.Env, "finishes replacing the certificate authorities")
-		}
+		return found(rankRest, problem.StepWaiting).run(advice.Up(), "waits for it, and says why if it fails")
 	}
-	return p
+	differs := found(rankFile, problem.DiffersFromFile)
+	if j.Survey.Stage != vault.Settled {
+		return differs.run(j.finishRotation(), "finishes replacing the certificate authorities")
+	}
+	return differs.run(advice.Bastide("plan", advice.Env), "shows what up would change")
 }
 
 // addStep adds the problem of a step. It follows from one of causes, or from a step that it needs.
-func (j *judge) addStep(a plan.Action, p *problem, causes ...*problem) *problem {
+func (j *judge) addStep(a plan.Action, p *finding, causes ...*finding) *finding {
 	if a.Op != plan.Refuse {
 		for _, need := range a.Step.Needs {
 			causes = append(causes, j.steps[need])
@@ -63,7 +64,8 @@ func (j *judge) cloudSteps() {
 		}
 		// An estate of the first release lacks this tag, and works.
 		if have, _ := j.Survey.Live.Steps[a.Step.ID].Spec.(blueprint.Volume); have.Key.Untagged && a.Op == plan.Update && len(a.Changes) == 1 {
-			if line := "encrypted disks lack the tag that opens them if their server is lost; `bastide up " + j.Env + "` adds it"; !slices.Contains(j.out.Pending, line) {
+			line := fmt.Sprintf("encrypted disks lack the tag that opens them if their server is lost; `%s` adds it", advice.Up())
+			if !slices.Contains(j.out.Pending, line) {
 				j.out.Pending = append(j.out.Pending, line)
 			}
 			continue
@@ -80,7 +82,7 @@ func (j *judge) cloudSteps() {
 	for _, it := range j.Survey.Inventory.Items {
 		told := slices.ContainsFunc(j.actions, func(a plan.Action) bool { return a.Step.ID == it.Step && a.Op == plan.Refuse })
 		if it.Broken != "" && !told {
-			j.add(newProblem(rankRest, causeBroken, string(it.Kind)+" "+it.CloudID, fmt.Sprintf("%s %s: %s", it.Kind, it.Name, it.Broken)))
+			j.add(newFinding(rankRest, problem.ResourceBroken, string(it.Kind)+" "+it.CloudID, fmt.Sprintf("%s %s: %s", it.Kind, it.Name, it.Broken)))
 		}
 	}
 }
@@ -105,9 +107,9 @@ func (j *judge) clusterSteps() {
 		case kind == blueprint.KindEtcdBootstrap, kind == blueprint.KindEtcdMembers, kind == blueprint.KindEtcdAlarm:
 			j.addStep(a, p, j.control, j.access, noWitness, when(j.Survey.WithoutTalos(), j.anyNode))
 		case node != "":
-			j.addStep(a, p, j.down[node], when(unread, cmp.Or(j.access, j.ill[node], noWitness)))
+			j.addStep(a, p, j.down[node], when(unread, cmp.Or(j.access, j.unready[node], noWitness)))
 		case kind == blueprint.KindAddOn && missedAPI(j.Survey) && a.Op != plan.Refuse:
-			p.Text = a.Step.ID + ": it could not be read"
+			p.What = a.Step.ID + ": it could not be read"
 			j.add(p, unseen)
 		default: // pods wait for a node that is down, and some add-ons list the servers
 			j.addStep(a, p, when(unread, unseen), when(a.Op == plan.Wait, j.anyNode), when(a.Op == plan.Unknown && kind.Cluster(), j.anyDown),
@@ -118,9 +120,9 @@ func (j *judge) clusterSteps() {
 
 // kubernetesNodes adds the step of that name. If the survey missed the API, it returns why. Only the
 // last reading says whether the API answers.
-func (j *judge) kubernetesNodes(a plan.Action, p, unseen *problem) *problem {
+func (j *judge) kubernetesNodes(a plan.Action, p, unseen *finding) *finding {
 	if missedAPI(j.Survey) {
-		return j.add(j.again(newProblem(rankRest, causeUnsteady, subjectAPI, "the first reading got no nodes from Kubernetes, so it left out the add-ons")),
+		return j.add(newFinding(rankRest, problem.ReadingsDiffer, subjectAPI, "the first reading got no nodes from Kubernetes, so it left out the add-ons").readAgain(),
 			unseen, j.control, j.anyNode)
 	}
 	if a.Op != plan.Update || len(a.Changes) != 1 || a.Changes[0].Attribute != "ready" {
@@ -133,10 +135,10 @@ func (j *judge) kubernetesNodes(a plan.Action, p, unseen *problem) *problem {
 		j.addStep(a, p)
 		return nil
 	}
-	p = j.again(newProblem(rankNode, causeUnsteady, a.Step.ID, "not ready at the first of two readings: "+strings.Join(late, ", ")).of(late...))
-	cause := cmp.Or(j.down[late[0]], j.ill[late[0]], unseen)
+	p = newFinding(rankNode, problem.ReadingsDiffer, a.Step.ID, "not ready at the first of two readings: "+strings.Join(late, ", ")).about(late...).readAgain()
+	cause := cmp.Or(j.down[late[0]], j.unready[late[0]], unseen)
 	if cause != nil {
-		p.Text = a.Step.ID + ": not ready: " + strings.Join(late, ", ")
+		p.What = a.Step.ID + ": not ready: " + strings.Join(late, ", ")
 	}
 	j.add(p, cause)
 	return nil
@@ -150,9 +152,9 @@ func (j *judge) leftovers() {
 			continue // of a deleted pool: it is free, and stays until destroy
 		}
 		subject := fmt.Sprintf("%s %s (%s)", stray.Kind, stray.Name, stray.CloudID)
-		p := newProblem(rankRest, causeLeftover, subject, subject+": "+stray.Why)
+		p := newFinding(rankRest, problem.Leftover, subject, subject+": "+stray.Why)
 		if !stray.Kind.Cluster() {
-			p.run("bastide doctor "+j.Env, "says how to remove it")
+			p.run(advice.Bastide("doctor", advice.Env), "says how to remove it")
 		}
 		ofLostServer := stray.Kind == blueprint.KindPrivateNIC && stray.Step == ""
 		j.add(p, when(ofLostServer, j.anyDown), when(stray.Kind.Cluster() && j.diagnosed(stray.Name), j.control))

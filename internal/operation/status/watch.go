@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/outcome/problem"
 	"bastide/internal/ui"
 )
 
@@ -22,7 +23,7 @@ func (r Reading) Failed() bool { return r.At.IsZero() }
 // Unread is the reading of an estate that could not be read. It is not healthy.
 func Unread(name string, err error) Reading {
 	out := ui.Status{Estate: name}
-	problems{newProblem(rankAccess, causeUnread, "reading the status", "the status could not be read: "+err.Error())}.into(&out)
+	findings{newFinding(rankAccess, problem.StatusUnread, "reading the status", "the status could not be read: "+err.Error())}.writeTo(&out)
 	return Reading{Status: out}
 }
 
@@ -50,7 +51,7 @@ func (w *Watch) Next(r Reading) []string {
 		return solved
 	})
 	for _, p := range s.Causes {
-		if !slices.ContainsFunc(w.Last.Causes, func(known ui.Problem) bool { return same(known, p) }) {
+		if !slices.ContainsFunc(w.Last.Causes, func(known problem.Problem) bool { return same(known, p) }) {
 			lines = append(lines, "problem: "+p.String())
 		}
 		if !slices.Contains(w.open, p.Subject) {
@@ -69,7 +70,7 @@ func (w *Watch) Next(r Reading) []string {
 }
 
 // same ignores the text, whose details change from one reading to the next.
-func same(a, b ui.Problem) bool {
+func same(a, b problem.Problem) bool {
 	return a.Cause == b.Cause && a.Subject == b.Subject && slices.Equal(a.Nodes, b.Nodes)
 }
 
@@ -79,7 +80,7 @@ func (r Reading) SeesAll() bool {
 }
 
 func concerns(s ui.Status, subject string) bool {
-	return slices.ContainsFunc(s.Causes, func(p ui.Problem) bool {
-		return p.Subject == subject || slices.ContainsFunc(p.Consequences, func(c ui.Consequence) bool { return c.Subject == subject })
+	return slices.ContainsFunc(s.Causes, func(p problem.Problem) bool {
+		return p.Subject == subject || slices.ContainsFunc(p.Consequences, func(c problem.Consequence) bool { return c.Subject == subject })
 	})
 }

@@ -4,16 +4,17 @@ import (
 	"errors"
 	"slices"
 
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/talos"
-	"bastide/internal/talos/diagnosis"
 )
 
 // A reader without a certificate for Talos gets a status from Kubernetes and Scaleway alone.
 
 // onlyTalosShows are the causes that such a status never has, whatever happens to the estate.
-var onlyTalosShows = []string{
-	string(diagnosis.Divided), string(diagnosis.Corrupt), string(diagnosis.Full), string(diagnosis.NodesSilent), string(diagnosis.NoLeader),
+var onlyTalosShows = []problem.Cause{
+	problem.EtcdDivided, problem.EtcdCorrupt, problem.EtcdFull, problem.NodesSilent, problem.NoLeader,
 }
 
 // takeView takes the nodes from the survey's reading of Kubernetes.
@@ -44,14 +45,12 @@ func APITrouble(err error) string {
 }
 
 // AskAdmin is the advice for a problem of which only Talos tells more.
-func AskAdmin(env string) string {
-	return "ask an admin to run `bastide status " + env + "`, which also asks Talos and etcd"
-}
+var AskAdmin = advice.Sayf("ask an admin to run `%s`, which also asks Talos and etcd", advice.Bastide("status", advice.Env))
 
 // runTalosctl advises a command of talosctl. A user who cannot run it is sent to an admin.
-func (j *judge) runTalosctl(p *problem, effect string, args ...string) {
-	p.run(j.door(append([]string{"talosctl"}, args...)...), effect)
+func (j *judge) runTalosctl(p *finding, effect string, args ...string) {
+	p.run(advice.Talosctl(args...), effect)
 	if j.Survey.WithoutTalos() {
-		p.Advice = "ask an admin to " + p.Advice
+		p.Advice = advice.Sayf("ask an admin to %s", p.Advice)
 	}
 }

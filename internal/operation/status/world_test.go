@@ -57,15 +57,15 @@ func newWorld(t *testing.T) world {
 		v.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: g.Steps[i].Spec, Status: "running", Settled: true,
 			CloudID: fmt.Sprintf("11111111-1111-4111-8111-%012d", i), Zone: "fr-par-1"}
 	}
-	w := world{&Status{Env: "envs/staging", Survey: v, Endpoint: "https://172.16.0.3:6443", Version: "v1.36.3", Backup: &Backup{}}, t}
-	w.ControlPlane = diagnosis.State{Env: w.Env, Snapshots: diagnosis.Snapshots{Listed: true}}
+	w := world{&Status{Survey: v, Endpoint: "https://172.16.0.3:6443", Version: "v1.36.3", Backup: &Backup{}}, t}
+	w.ControlPlane = diagnosis.State{Snapshots: diagnosis.Snapshots{Listed: true}}
 	for i, n := range e.Nodes() {
 		w.Nodes = append(w.Nodes, talos.NodeStatus{Name: n.Name, Role: n.Role, Address: netip.AddrFrom4([4]byte{172, 16, 0, byte(4 + i)}),
 			State: talos.Ours, Stage: "running", Version: "v1.14.1"})
 		w.Kubernetes = append(w.Kubernetes, talos.KubernetesNode{Name: n.Name, Ready: true})
 		if n.Role == estate.RoleControlPlane {
 			w.ControlPlane.Nodes = append(w.ControlPlane.Nodes, diagnosis.Node{Name: n.Name, Condition: diagnosis.Voting,
-				Restart: "scw instance server reboot " + v.Live.Steps[blueprint.ID(blueprint.KindServer, n.Name)].CloudID + " zone=fr-par-1"})
+				Restart: advice.Command{"scw", "instance", "server", "reboot", v.Live.Steps[blueprint.ID(blueprint.KindServer, n.Name)].CloudID, "zone=fr-par-1"}})
 		}
 	}
 	return w
@@ -172,7 +172,7 @@ func (w world) wantCauses(want ...string) ui.Status {
 	got := w.judge()
 	var causes []string
 	for _, p := range got.Causes {
-		causes = append(causes, p.Cause)
+		causes = append(causes, p.Cause.String())
 	}
 	if !slices.Equal(causes, want) || got.Healthy != (len(want) == 0) {
 		w.t.Fatalf("causes %q, want %q:\n%s", causes, want, printed(got, true))

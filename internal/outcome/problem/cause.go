@@ -7,8 +7,11 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// Cause says what kind of problem something is. Only the catalogue has causes. The zero value means no problem.
+// Cause says what kind of problem something is. Only the catalogue has causes.
 type Cause struct{ name string }
+
+// None is the zero Cause, which means that there is no problem.
+var None Cause
 
 // Severity says how soon a person should look.
 type Severity string

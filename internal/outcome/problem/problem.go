@@ -13,7 +13,11 @@
 //     go test ./compat -run TestOffers -update, which records the name. A released name never changes.
 package problem
 
-import "bastide/internal/outcome/advice"
+import (
+	"strings"
+
+	"bastide/internal/outcome/advice"
+)
 
 // Problem is one thing that is wrong, with all that follows from it.
 type Problem struct {
@@ -47,4 +51,12 @@ func (p Problem) String() string {
 		return p.Text()
 	}
 	return p.Text() + "; " + p.Advice.Text
+}
+
+// InOneLine returns the problem with semicolons for its line breaks, for lists and alerts that have a line for each.
+func (p Problem) InOneLine() Problem {
+	for _, text := range []*string{&p.What, &p.Why, &p.Advice.Text} {
+		*text = strings.ReplaceAll(strings.TrimSpace(*text), "\n", "; ")
+	}
+	return p
 }

@@ -5,21 +5,20 @@ package diagnosis
 import (
 	"slices"
 	"time"
+
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // State is what can be seen of a control plane.
 type State struct {
-	Env       string // the environment, quoted for a command
 	Nodes     []Node
 	Snapshots Snapshots
 	Returned  bool // etcd had no leader when the reading began, and got one while that waited
 	// Divided is set if the nodes have several clusters, and Full during the alarm NOSPACE. What helps then
 	// depends on sizes and addresses, so the cluster layer says it.
-	Divided, Full Remedy
+	Divided, Full problem.Problem
 }
-
-// Remedy is a problem and what helps, as a sentence with its commands.
-type Remedy struct{ Why, Do string }
 
 // Snapshots is what the bucket has. Only the words of a diagnosis depend on it, unless no node has data.
 type Snapshots struct {
@@ -32,11 +31,11 @@ type Snapshots struct {
 type Node struct {
 	Name      string
 	Condition Condition
-	Locked    Remedy // why no server can start from its disk, and what lets one
+	Locked    problem.Problem // why no server can start from its disk, and what lets one
 	Leader    bool
-	Corrupt   bool   // etcd has raised that alarm for its member
-	Restart   string // the command that restarts its server; empty without one
-	Logs      string // the command that shows the log of its etcd
+	Corrupt   bool           // etcd has raised that alarm for its member
+	Restart   advice.Command // the command that restarts its server; empty without one
+	Logs      advice.Command // the command that shows the log of its etcd
 }
 
 // Condition is what can be seen of a node's server, disk, Talos and etcd.
@@ -58,6 +57,10 @@ const (
 
 // Conditions are all that the diagnosis tells apart.
 var Conditions = []Condition{Voting, Leaderless, Stopped, Starting, Empty, Off, Silent, DiskLeft, DiskLocked, Gone}
+
+func (s State) node(name string) Node {
+	return s.Nodes[slices.IndexFunc(s.Nodes, func(n Node) bool { return n.Name == name })]
+}
 
 // In names the nodes that are in one of these conditions.
 func (s State) In(conditions ...Condition) (names []string) {

@@ -199,8 +199,8 @@ func (p page) Troubles() []Fault {
 		}
 		if len(c.Problems) > 0 {
 			found := "status found " + ui.Plural(len(c.Problems), "problem", "problems")
-			for _, problem := range c.Problems {
-				found += "\n" + problem.Text
+			for _, p := range c.Problems {
+				found += "\n" + p.Text()
 			}
 			out = append(out, Fault{c.To, found, "status only reports"})
 		}

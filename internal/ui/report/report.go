@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/ui"
@@ -73,7 +74,7 @@ type command struct {
 	Plans    []ui.PlanDocument
 	Verdict  *ui.Verdict
 	Error    *ui.ErrorDocument
-	Problems []ui.Problem
+	Problems []problem.Problem
 	Messages []string
 
 	running map[string]*span

@@ -5,19 +5,11 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
-	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/talos/config"
-	"bastide/internal/ui"
-)
-
-// The causes are in the JSON and in alerts, so they never change.
-const (
-	causeRelease = "new-release"
-	causeEnded   = "support-ended"
-	causeBroken  = "release-broken"
 )
 
 // version is 1.minor.patch. The zero value is none.
@@ -77,92 +69,105 @@ func (p product) next() (version, bool) {
 // spell writes a version as the file and upgrade --to take it.
 func (p product) spell(v version) string { return fmt.Sprintf("%s1.%d.%d", p.prefix, v.minor, v.patch) }
 
-// teller has what the news are about.
-type teller struct {
+// adviser chooses the next upgrade for one estate, from the releases that exist.
+type adviser struct {
 	e                 *estate.Estate
-	quotedEnv         string
 	talos, kubernetes product
 }
 
-// Of compares the file with the releases. env is quoted for a command.
-func Of(e *estate.Estate, env string, r Releases) (news []ui.Problem) {
-	t := teller{e, env, product{"Talos", "talos", "v", parse(e.Talos.Version), r.Talos}, product{"Kubernetes", "kubernetes", "", parse(e.Kubernetes.Version), r.Kubernetes}}
-	add := func(p ui.Problem, cause, subject, text string) {
-		p.Cause = cause
-		p.Subject = subject
-		p.Text = text
-		news = append(news, p)
+// Of compares the file with the releases.
+func Of(e *estate.Estate, r Releases) (news []problem.Problem) {
+	a := adviser{
+		e:          e,
+		talos:      product{"Talos", "talos", "v", parse(e.Talos.Version), r.Talos},
+		kubernetes: product{"Kubernetes", "kubernetes", "", parse(e.Kubernetes.Version), r.Kubernetes},
+	}
+	add := func(cause problem.Cause, subject, what string, next upgradeStep) {
+		news = append(news, problem.Problem{Cause: cause, Subject: subject, What: what, Advice: next.advice()})
 	}
 	if r.Broken {
-		add(t.afterTalos(), causeBroken, "Talos "+e.Talos.Version, "the Image Factory marks Talos "+e.Talos.Version+" as broken, and builds no image of it")
+		name := "Talos " + e.Talos.Version
+		add(problem.ReleaseBroken, name, "the Image Factory marks "+name+" as broken, and builds no image of it", a.afterTalos())
 	}
-	for _, p := range []product{t.talos, t.kubernetes} {
+	for _, p := range []product{a.talos, a.kubernetes} {
 		if v, is := p.patch(); is {
-			add(t.set(p, v), causeRelease, p.name+" "+p.spell(v), p.name+" "+p.spell(v)+" is the newest patch release of the file's version")
+			name := p.name + " " + p.spell(v)
+			add(problem.NewRelease, name, name+" is the newest patch release of the file's version", a.set(p, v))
 		}
 	}
-	if used := t.talos.used.minor; t.talos.latest().minor > used {
+	if used := a.talos.used.minor; a.talos.latest().minor > used {
 		name := fmt.Sprint("Talos 1.", used)
-		add(t.afterTalos(), causeEnded, name, fmt.Sprintf("community support of %s ended with the release of 1.%d", name, used+1))
+		what := fmt.Sprintf("community support of %s ended with the release of 1.%d", name, used+1)
+		add(problem.SupportEnded, name, what, a.afterTalos())
 	}
-	if used := t.kubernetes.used.minor; t.kubernetes.latest().minor >= used+3 {
+	if used := a.kubernetes.used.minor; a.kubernetes.latest().minor >= used+3 {
 		name := fmt.Sprint("Kubernetes 1.", used)
-		add(t.afterKubernetes(), causeEnded, name, fmt.Sprintf("%s is not among the three newest minor versions, and its patches end about two months after the release of 1.%d", name, used+3))
+		what := fmt.Sprintf("%s is not among the three newest minor versions, "+
+			"and its patches end about two months after the release of 1.%d", name, used+3)
+		add(problem.SupportEnded, name, what, a.afterKubernetes())
 	}
 	return news
 }
 
-// afterTalos is the next step away from the file's Talos: its last patch, then one minor version.
-func (t teller) afterTalos() ui.Problem {
-	if v, is := t.talos.patch(); is {
-		return first(t.set(t.talos, v))
+// upgradeStep is what to do next.
+type upgradeStep struct {
+	do          advice.Advice
+	preparation bool // it is not the upgrade that the news is about, but has to come before that
+}
+
+func (s upgradeStep) advice() advice.Advice {
+	if s.preparation && s.do.Command != nil {
+		return advice.Sayf("first %s", s.do)
 	}
-	v, is := t.talos.next()
-	minor, known := estate.MinorOf(t.talos.spell(v))
+	return s.do
+}
+
+func first(s upgradeStep) upgradeStep { return upgradeStep{do: s.do, preparation: true} }
+
+// afterTalos is the next step away from the file's Talos: its last patch, then one minor version.
+func (a adviser) afterTalos() upgradeStep {
+	if v, is := a.talos.patch(); is {
+		return first(a.set(a.talos, v))
+	}
+	v, is := a.talos.next()
+	minor, known := estate.MinorOf(a.talos.spell(v))
 	switch {
 	case !is:
-		return ui.Problem{Advice: "the Image Factory has no release to which it can be upgraded"}
+		return upgradeStep{do: advice.Say("the Image Factory has no release to which it can be upgraded")}
 	case !known:
-		return ui.Problem{Advice: fmt.Sprintf("install a newer bastide, because this one does not know Talos 1.%d", v.minor)}
-	case t.kubernetes.used.minor >= parse(minor.Oldest).minor:
-		return t.set(t.talos, v)
+		return upgradeStep{do: advice.Sayf("install a newer bastide, because this one does not know Talos 1.%d", v.minor)}
+	case a.kubernetes.used.minor >= parse(minor.Oldest).minor:
+		return a.set(a.talos, v)
 	}
-	if v, is := t.kubernetes.next(); is {
-		return first(t.set(t.kubernetes, v))
+	if v, is := a.kubernetes.next(); is {
+		return first(a.set(a.kubernetes, v))
 	}
-	return ui.Problem{Advice: fmt.Sprintf("first upgrade Kubernetes to %s, the oldest that Talos 1.%d runs", minor.Oldest, v.minor)}
+	return upgradeStep{do: advice.Sayf("first upgrade Kubernetes to %s, the oldest that Talos 1.%d runs", minor.Oldest, v.minor)}
 }
 
 // afterKubernetes is the next minor version, if the file's Talos runs it.
-func (t teller) afterKubernetes() ui.Problem {
-	if minor, _ := estate.MinorOf(t.e.Talos.Version); t.kubernetes.used.minor >= parse(minor.Latest).minor {
-		return first(t.afterTalos())
+func (a adviser) afterKubernetes() upgradeStep {
+	if minor, _ := estate.MinorOf(a.e.Talos.Version); a.kubernetes.used.minor >= parse(minor.Latest).minor {
+		return first(a.afterTalos())
 	}
-	if v, is := t.kubernetes.next(); is {
-		return t.set(t.kubernetes, v)
+	if v, is := a.kubernetes.next(); is {
+		return a.set(a.kubernetes, v)
 	}
-	return ui.Problem{Advice: "upgrade it by one minor version"}
-}
-
-func first(p ui.Problem) ui.Problem {
-	if p.Command != "" && !strings.HasPrefix(p.Advice, "first ") {
-		p.Advice = "first " + p.Advice
-	}
-	return p
+	return upgradeStep{do: advice.Say("upgrade it by one minor version")}
 }
 
 // set proposes a version at the line that has the old one, which can be in a base. The command writes it into the
 // environment's own file instead, because other environments share the base.
-func (t teller) set(p product, v version) ui.Problem {
-	place := t.e.File
-	if whole, err := estate.ReadWhole(t.e.File); err == nil {
+func (a adviser) set(p product, v version) upgradeStep {
+	place := a.e.File
+	if whole, err := estate.ReadWhole(a.e.File); err == nil {
 		place = cmp.Or(whole.Place(p.section, "version"), place)
 	}
-	line := fmt.Sprintf("set %s.version to %s at %s, ", p.section, p.spell(v), place)
-	if p.section == t.talos.section && !config.Upgrades(t.e.Talos.Version) {
-		command := "bastide plan " + t.quotedEnv
-		return ui.Problem{Command: command, Advice: line + "and upgrade each node yourself, as `" + command + "` then says"}
+	edit := fmt.Sprintf("set %s.version to %s at %s", p.section, p.spell(v), place)
+	if p.section == a.talos.section && !config.Upgrades(a.e.Talos.Version) {
+		plan := advice.Bastide("plan", advice.Env)
+		return upgradeStep{do: advice.Sayf("%s, and upgrade each node yourself, as `%s` then says", edit, plan)}
 	}
-	command := "bastide upgrade " + t.quotedEnv + " --to " + shell.Word(p.spell(v))
-	return ui.Problem{Command: command, Advice: line + "or upgrade now with `" + command + "`"}
+	upgrade := advice.Bastide("upgrade", advice.Env, "--to", p.spell(v))
+	return upgradeStep{do: advice.Sayf("%s, or upgrade now with `%s`", edit, upgrade)}
 }

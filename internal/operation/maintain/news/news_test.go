@@ -54,7 +54,7 @@ func TestNews(t *testing.T) {
 		{"v1.14.3", "1.37.11", "v1.14.1", false, ""}, // a mirror lags
 		{"v1.14.9", "1.37.9", "v1.14.10 v1.14.9", false, "new-release Talos v1.14.10 > v1.14.10; new-release Kubernetes 1.37.10 > 1.37.10"},
 		{"v1.14.0-rc.1", "1.37.10", "v1.14.0-rc.2 v1.14.0", false, "new-release Talos v1.14.0 > v1.14.0"},
-		{"v1.12.7", "1.35.9", "v1.12.7 v1.13.2 v1.14.1", false, "support-ended Talos 1.12 > bastide plan x"}, // upgrade needs 1.13
+		{"v1.12.7", "1.35.9", "v1.12.7 v1.13.2 v1.14.1", false, "support-ended Talos 1.12 > bastide plan ENV"}, // upgrade needs 1.13
 		{"v1.13.9", "1.35.9", "v1.13.9 v1.14.1 v1.15.0", false, "support-ended Talos 1.13 > v1.14.1"},
 		{"v1.12.7", "1.35.9", "v1.12.7 v1.14.1", false, "support-ended Talos 1.12 > the Image Factory has no release to which it can be upgraded"},
 		{"v1.14.1", "1.34.9", "v1.14.1", false, "support-ended Kubernetes 1.34 > 1.35.9"},
@@ -62,11 +62,11 @@ func TestNews(t *testing.T) {
 		{"v1.14.1", "1.37.10", "v1.14.0 v1.14.2", true, "release-broken Talos v1.14.1 > v1.14.2; new-release Talos v1.14.2 > v1.14.2"},
 	} {
 		var have []string
-		for _, p := range Of(load(t, environment(t, c.talos, c.kubernetes)), "x", Releases{Talos: strings.Fields(c.listed), Broken: c.broken, Kubernetes: kubernetes}) {
-			if p.Command != "" {
-				p.Advice = strings.TrimPrefix(p.Command, "bastide upgrade x --to ")
+		for _, p := range Of(load(t, environment(t, c.talos, c.kubernetes)), Releases{Talos: strings.Fields(c.listed), Broken: c.broken, Kubernetes: kubernetes}) {
+			if p.Advice.Command.String() != "" {
+				p.Advice.Text = strings.TrimPrefix(p.Advice.Command.String(), "bastide upgrade ENV --to ")
 			}
-			have = append(have, p.Cause+" "+p.Subject+" > "+p.Advice)
+			have = append(have, p.Cause.String()+" "+p.Subject+" > "+p.Advice.Text)
 		}
 		if strings.Join(have, "; ") != c.want {
 			t.Errorf("%+v:\n%q", c, have)
@@ -83,7 +83,7 @@ func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 			dir := environment(t, "v1.12.0", start)
 			for steps := 0; ; steps++ {
 				e := load(t, dir)
-				all := Of(e, "x", releases)
+				all := Of(e, releases)
 				if len(all) == 0 && e.Talos.Version == "v1.14.1" && e.Kubernetes.Version == "1.35.9" {
 					break
 				}
@@ -91,7 +91,7 @@ func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 					t.Fatalf("stuck at %s and %s: %v", e.Talos.Version, e.Kubernetes.Version, all)
 				}
 				p := all[min(choice, len(all)-1)]
-				m := line.FindStringSubmatch(p.Advice)
+				m := line.FindStringSubmatch(p.Advice.Text)
 				old := e.Kubernetes.Version
 				file := estate.FileName
 				if m[1][0] == 'v' {
@@ -102,8 +102,8 @@ func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 				}
 				text, err := os.ReadFile(m[2])
 				switch {
-				case choice == 1 && p.Command != "bastide plan x":
-					_, err = estate.SetVersion(dir, strings.TrimPrefix(p.Command, "bastide upgrade x --to "))
+				case choice == 1 && p.Advice.Command.String() != "bastide plan ENV":
+					_, err = estate.SetVersion(dir, strings.TrimPrefix(p.Advice.Command.String(), "bastide upgrade ENV --to "))
 				case err == nil && filepath.Base(m[2]) == file && fmt.Sprint(1+strings.Count(string(text[:strings.Index(string(text), old)]), "\n")) == m[3]:
 					err = os.WriteFile(m[2], []byte(strings.Replace(string(text), old, m[1], 1)), 0o600)
 				default:

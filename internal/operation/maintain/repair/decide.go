@@ -6,9 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"bastide/internal/operation/maintain/round"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // Step is what happens to a node next.
@@ -26,25 +25,9 @@ const (
 type Decision struct {
 	Step     Step
 	Node     Node
-	Problems []ui.Problem // why a repair that is due does not happen
-	Notes    []string     // about those that are not due yet
+	Problems []problem.Problem // why a repair that is due does not happen
+	Notes    []string          // about those that are not due yet
 }
-
-// The causes of refusals. They are in the JSON and in alerts, so they never change.
-const (
-	causeBlind     = "repair-cannot-see"
-	causeSeveral   = "repair-several-sick"
-	causeUnsure    = "repair-not-dead"
-	causeLeftAlone = "repair-left-alone"
-	causeNoHelp    = "repair-reboot-failed"
-	causeMetal     = "repair-metal"
-	causeData      = "repair-local-data"
-	causeRepeated  = "repair-repeated"
-	causeDiffers   = "repair-file-differs"
-	causeObstacle  = "repair-obstacle"
-	causeNoNode    = "repair-no-node"
-	causeFlapping  = "repair-flapping"
-)
 
 const (
 	// betweenReplacements is the least time between two of one node. A second death has a cause that a new server does not cure.
@@ -55,25 +38,25 @@ const (
 	forBoot = 10 * time.Minute
 )
 
-// Decide is a pure function.
+// Decide chooses the next step of a repair, or says why there is none. It is a pure function.
 func Decide(w World) Decision {
 	d := &decider{World: w}
 	for _, n := range w.Nodes {
 		switch {
 		case w.unfinished(n):
-			d.continues(n)
+			d.resume(n)
 		case n.works():
 		case n.ControlPlane:
 			d.note(n, "is not repaired: maintain only reports control plane nodes")
 		case w.lostToKubernetes(n):
-			d.refuse(n, causeNoNode, "is not repaired: its Talos does not answer, and Kubernetes has no report of it, "+
+			d.refuse(n, problem.RepairNoNode, "is not repaired: its Talos does not answer, and Kubernetes has no report of it, "+
 				"so nothing says since when it is dead; its Node may have been deleted",
-				"run `"+n.Restart+"`; if that does not help, run `"+d.replace(n)+"`")
+				advice.Sayf("run `%s`; if that does not help, run `%s`", n.Restart, replaceCommand(n.Name)))
 		case n.Kubelet == Absent || n.Kubelet == Ready:
 			// It is still being created, or Kubernetes has not noticed. status says which.
 		case w.Now.Sub(n.down()) < w.May.Reboot():
 			d.note(n, fmt.Sprintf("is not Ready for %s; a dead worker is rebooted after %s", span(w.Now.Sub(n.down())), span(w.May.Reboot())))
-		case d.clear(n) && d.dead(n):
+		case d.mayRepair(n) && d.dead(n):
 			d.repair(n)
 		}
 	}
@@ -114,25 +97,26 @@ func (w World) unfinished(n Node) bool {
 	return n.Server != a.Server // otherwise a person has completed the old one again
 }
 
-func (d *decider) continues(n Node) {
+// resume decides how an interrupted replacement goes on.
+func (d *decider) resume(n Node) {
 	switch {
 	case n.works() && (d.Blind != "" || slices.ContainsFunc(d.Nodes, func(other Node) bool { return !other.works() })):
 		// The rest can wait, and a node that works is no problem.
-	case !d.clear(n):
+	case !d.mayRepair(n):
 	case n.remains():
 		if d.replaceable(n) {
 			d.Step, d.Node = Remove, n
 		}
 	case n.Differs != "":
-		d.refuse(n, causeDiffers, "is not created again: it would get what is not applied yet: "+n.Differs,
-			"run `bastide plan "+d.quotedEnv+"`, and apply that with `bastide up "+d.quotedEnv+"`")
+		d.refuse(n, problem.RepairFileDiffers, "is not created again: it would get what is not applied yet: "+n.Differs,
+			advice.Sayf("run `%s`, and apply that with `%s`", advice.Bastide("plan", advice.Env), advice.Up()))
 	default:
 		d.Step, d.Node = Create, n
 	}
 }
 
-// clear says that the trouble is the node's own, and that it is maintain's to solve.
-func (d *decider) clear(n Node) bool {
+// mayRepair reports whether the fault is the node's own, and no person is working on it. If not, it adds a problem.
+func (d *decider) mayRepair(n Node) bool {
 	var sick []string
 	for _, other := range d.Nodes {
 		if other.Name != n.Name && !other.works() {
@@ -141,43 +125,43 @@ func (d *decider) clear(n Node) bool {
 	}
 	switch {
 	case n.Frozen:
-		return d.refuse(n, causeLeftAlone, "is not repaired: it is frozen", "remove it from frozen in the file, or run `"+d.byHand(n)+"`")
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: it is frozen", advice.Sayf("remove it from frozen in the file, or run `%s`", byHand(n)))
 	case n.Handled != "":
-		return d.refuse(n, causeLeftAlone, "is not repaired: "+n.Handled, "end that, or run `"+d.byHand(n)+"`")
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: "+n.Handled, advice.Sayf("end that, or run `%s`", byHand(n)))
 	case d.Blind != "":
-		return d.refuse(n, causeBlind, "is not repaired, because the cause may be elsewhere: "+d.Blind, d.status())
+		return d.refuse(n, problem.RepairCannotSee, "is not repaired, because the cause may be elsewhere: "+d.Blind, solveFirst)
 	case len(sick) > 0:
-		return d.refuse(n, causeSeveral, "is not repaired: other nodes are sick too, so they may have one cause: "+strings.Join(sick, ", "), d.status())
+		return d.refuse(n, problem.RepairSeveralSick, "is not repaired: other nodes are sick too, so they may have one cause: "+strings.Join(sick, ", "), solveFirst)
 	case !slices.ContainsFunc(d.Nodes, func(other Node) bool { return other.Name != n.Name && other.Zone == n.Zone }):
-		return d.refuse(n, causeBlind, "is not repaired: it is the only node in "+n.Zone+", so the zone may be what failed",
-			"if the zone works, run `"+d.byHand(n)+"`")
+		return d.refuse(n, problem.RepairCannotSee, "is not repaired: it is the only node in "+n.Zone+", so the zone may be what failed",
+			advice.Sayf("if the zone works, run `%s`", byHand(n)))
 	}
 	return true
 }
 
-// dead says that all witnesses agree.
+// dead reports whether Scaleway, Talos and Kubernetes agree that the node is dead. If not, it adds a problem or a note.
 func (d *decider) dead(n Node) bool {
-	up := "run `bastide up " + d.quotedEnv + "`"
 	switch {
 	case n.Power == Gone:
-		return d.refuse(n, causeLeftAlone, "is not repaired: its server was deleted, perhaps on purpose", up+", which creates it again")
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server was deleted, perhaps on purpose", advice.Run(advice.Up(), "creates it again"))
 	case n.Power == Off:
-		return d.refuse(n, causeLeftAlone, "is not repaired: its server is off, perhaps on purpose", up+", which starts it")
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server is off, perhaps on purpose", advice.Run(advice.Up(), "starts it"))
 	case n.Emptied:
-		return d.refuse(n, causeLeftAlone, "is not repaired: an interrupted run of bastide was changing it", "run that command again, or `"+d.byHand(n)+"`")
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: an interrupted run of bastide was changing it", advice.Sayf("run that command again, or `%s`", byHand(n)))
 	case n.Power == Changing || d.Now.Sub(n.Changed) < min(forBoot, d.grace()):
 		d.note(n, "is not repaired yet: its server has just changed at Scaleway")
 		return false
 	case n.Unplugged != "":
-		return d.refuse(n, causeBlind, "is not repaired, because the cause may be elsewhere: "+n.Unplugged, d.status())
+		return d.refuse(n, problem.RepairCannotSee, "is not repaired, because the cause may be elsewhere: "+n.Unplugged, solveFirst)
 	case n.Answers:
-		return d.refuse(n, causeUnsure, "is not repaired: it is not Ready, but its Talos answers", "look at it, or run `bastide node reboot "+d.quotedEnv+" "+shell.Word(n.Name)+"`")
+		return d.refuse(n, problem.RepairNotDead, "is not repaired: it is not Ready, but its Talos answers", advice.Sayf("look at it, or run `%s`", advice.Bastide("node", "reboot", advice.Env, n.Name)))
 	case n.Kubelet != Silent:
-		return d.refuse(n, causeUnsure, "is not repaired: its Talos does not answer, but its kubelet reports", "look at it, or run `"+n.Restart+"`")
+		return d.refuse(n, problem.RepairNotDead, "is not repaired: its Talos does not answer, but its kubelet reports", advice.Sayf("look at it, or run `%s`", n.Restart))
 	}
 	return true
 }
 
+// repair chooses the reboot of a dead node or, if that has not helped in time, its replacement.
 func (d *decider) repair(n Node) {
 	rebooted, before := n.Record.Reboot, n.Record.Replacement
 	switch {
@@ -186,8 +170,8 @@ func (d *decider) repair(n Node) {
 	case d.Now.Sub(rebooted.At) < d.grace() || d.Now.Sub(n.down()) < d.May.Replace():
 		d.note(n, fmt.Sprintf("was rebooted %s ago, and has %s to come back", span(d.Now.Sub(rebooted.At)), span(d.grace())))
 	case !before.At.IsZero() && d.Now.Sub(before.At) < betweenReplacements && (before.Server != n.Server || before.in(n)):
-		d.refuse(n, causeRepeated, "is not replaced again: the last replacement began only "+span(d.Now.Sub(before.At))+" ago",
-			"find the cause, then run `"+d.replace(n)+"`")
+		d.refuse(n, problem.RepairRepeated, "is not replaced again: the last replacement began only "+span(d.Now.Sub(before.At))+" ago",
+			advice.Sayf("find the cause, then run `%s`", replaceCommand(n.Name)))
 	case d.replaceable(n):
 		d.Step, d.Node = Remove, n
 	}
@@ -195,19 +179,19 @@ func (d *decider) repair(n Node) {
 
 // replaceable says that the file allows what a replacement costs.
 func (d *decider) replaceable(n Node) bool {
-	replace := "run `" + d.replace(n) + "`"
+	replace := replaceCommand(n.Name)
 	switch {
 	case d.May.Replace() == 0:
-		return d.refuse(n, causeNoHelp, "is still dead after a reboot, and the file has no maintenance.repair.replaceAfter", replace)
+		return d.refuse(n, problem.RepairRebootFailed, "is still dead after a reboot, and the file has no maintenance.repair.replaceAfter", advice.Sayf("run `%s`", replace))
 	case n.Metal:
-		return d.refuse(n, causeMetal, "is still dead after a reboot; maintain does not replace Elastic Metal, because that orders and pays for another server",
-			"look at it in the Scaleway console, or "+replace)
+		return d.refuse(n, problem.RepairMetal, "is still dead after a reboot; maintain does not replace Elastic Metal, because that orders and pays for another server",
+			advice.Sayf("look at it in the Scaleway console, or run `%s`", replace))
 	case len(n.Data) > 0 && !d.May.DeleteLocalData:
-		return d.refuse(n, causeData, "is not replaced: that would delete "+strings.Join(n.Data, ", "),
-			"if that data may go, "+replace+", or set maintenance.repair.deleteLocalData")
+		return d.refuse(n, problem.RepairLocalData, "is not replaced: that would delete "+strings.Join(n.Data, ", "),
+			advice.Sayf("if that data may go, run `%s`, or set maintenance.repair.deleteLocalData", replace))
 	case n.Differs != "":
-		return d.refuse(n, causeDiffers, "is not replaced: a new node would get what is not applied yet: "+n.Differs,
-			"if the file is right, "+replace+", which applies all of it")
+		return d.refuse(n, problem.RepairFileDiffers, "is not replaced: a new node would get what is not applied yet: "+n.Differs,
+			advice.Sayf("if the file is right, run `%s`, which applies all of it", replace))
 	}
 	return true
 }
@@ -220,32 +204,33 @@ func (w World) grace() time.Duration {
 	return w.May.Replace() - w.May.Reboot()
 }
 
-func (w World) status() string {
-	return "run `bastide status " + w.quotedEnv + "`, and solve its first problem"
-}
+var statusCommand = advice.Bastide("status", advice.Env)
 
-func (w World) replace(n Node) string {
-	return "bastide node replace " + w.quotedEnv + " " + shell.Word(n.Name)
+// solveFirst is the advice if the cause of a dead node may be elsewhere.
+var solveFirst = advice.Sayf("run `%s`, and solve its first problem", statusCommand)
+
+func replaceCommand(node string) advice.Command {
+	return advice.Bastide("node", "replace", advice.Env, node)
 }
 
 // byHand is the mildest command that can bring a node back.
-func (w World) byHand(n Node) string {
+func byHand(n Node) advice.Command {
 	if n.Power == Running {
 		return n.Restart
 	}
-	return "bastide status " + w.quotedEnv
+	return statusCommand
 }
 
 func (d *decider) note(n Node, text string) { d.Notes = append(d.Notes, n.Name+" "+text) }
 
-// refuse always returns false.
-func (d *decider) refuse(n Node, cause, text, advice string) bool {
-	d.Problems = append(d.Problems, problem(n.Name, cause, text, advice))
+// refuse adds the reason why a node is not repaired. It returns false, so that a check can end with it.
+func (d *decider) refuse(n Node, cause problem.Cause, text string, do advice.Advice) bool {
+	d.Problems = append(d.Problems, problemOf(n.Name, cause, text, do))
 	return false
 }
 
-func problem(node, cause, text, advice string) ui.Problem {
-	return round.Advise(ui.Problem{Cause: cause, Subject: node, Nodes: []string{node}, Text: node + " " + text}, advice)
+func problemOf(node string, cause problem.Cause, text string, do advice.Advice) problem.Problem {
+	return problem.Problem{Cause: cause, Subject: node, Nodes: []string{node}, What: node + " " + text, Advice: do}
 }
 
 // span writes 15m for 15m0s.

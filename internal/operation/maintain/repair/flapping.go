@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"bastide/internal/operation/maintain/round"
-	"bastide/internal/outcome/shell"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 )
 
 // A server flaps from its third reboot in a week, until it has needed none for a week.
@@ -68,17 +68,17 @@ func ReportFlapping(ctx context.Context, r *round.Round) error {
 	}
 	for _, n := range v.Estate.Nodes() {
 		if reboots := records[n.Name].Reboots; reboots.flaps(serverOf(v, n.Name).CloudID, r.Now) {
-			r.Report(flapping(n.Name, r.Path(), reboots))
+			r.Report(flapping(n.Name, reboots))
 		}
 	}
 	return err
 }
 
 // flapping has a subject of its own. With the node's, it would keep the node's other alerts from ending.
-func flapping(node, quotedEnv string, r Reboots) ui.Problem {
+func flapping(node string, r Reboots) problem.Problem {
 	last := r.Last[len(r.Last)-1].UTC().Format(time.DateTime)
-	p := ui.Problem{Cause: causeFlapping, Subject: "the reboots of " + node, Nodes: []string{node},
-		Text: node + " keeps dying: maintain has rebooted it three times within a week, last on " + last + " UTC"}
-	return round.Advise(p, "find the cause, or give it another server with `bastide node replace "+quotedEnv+" "+shell.Word(node)+
-		"`; this problem also ends after a week without a reboot")
+	return problem.Problem{Cause: problem.RepairFlapping, Subject: "the reboots of " + node, Nodes: []string{node},
+		What: node + " keeps dying: maintain has rebooted it three times within a week, last on " + last + " UTC",
+		Advice: advice.Sayf("find the cause, or give it another server with `%s`; "+
+			"this problem also ends after a week without a reboot", replaceCommand(node))}
 }

@@ -8,11 +8,11 @@ import (
 
 	"pgregory.net/rapid"
 
+	"bastide/internal/outcome/problem"
 	"bastide/internal/tier"
-	"bastide/internal/ui"
 )
 
-func hasNoCommand(p ui.Problem) bool { return p.Command == "" }
+func hasNoCommand(p problem.Problem) bool { return p.Advice.Command.String() == "" }
 
 // model is an estate in which rounds repair a worker, and are killed.
 type model struct {

@@ -14,7 +14,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/operation"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -25,7 +26,7 @@ import (
 
 // read adds the Leases and the records to a survey. It fails if Kubernetes cannot tell which nodes are Ready.
 func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error) {
-	w := World{quotedEnv: e.Path(), May: *e.Estate.Maintenance.Repair}
+	w := World{May: *e.Estate.Maintenance.Repair}
 	if err := cmp.Or(v.WrongCluster, v.Shut, e.Reachable(v)); err != nil {
 		return w, errors.New("bastide cannot reach the nodes")
 	}
@@ -102,7 +103,7 @@ var ways = []blueprint.Kind{blueprint.KindVPC, blueprint.KindPrivateNetwork, blu
 
 // blind names what else could silence a node, or keep Kubernetes from noting that it is back.
 func blind(v *session.Survey, p plan.Plan) string {
-	if d := diagnosis.Of(v.Etcd); d.Cause != diagnosis.Healthy {
+	if d := diagnosis.Of(v.Etcd); d.Cause != problem.None {
 		return d.What
 	}
 	if v.Stage != vault.Settled {
@@ -135,7 +136,7 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 	}
 	handling := v.Inventory.Handling(server.CloudID)
 	n.Server, n.Power, n.Changed = server.CloudID, powerOf(v, n, server), handling.Changed
-	n.Restart = shell.Command("scw", product, "server", "reboot", server.CloudID, "zone="+server.Zone)
+	n.Restart = advice.Command{"scw", product, "server", "reboot", server.CloudID, "zone=" + server.Zone}
 	n.Unplugged = first(p, func(a plan.Action) bool {
 		return a.Step.Node == n.Name && slices.Contains([]blueprint.Kind{blueprint.KindPrivateNIC, blueprint.KindAddress, blueprint.KindPublicIP}, a.Step.Kind)
 	})

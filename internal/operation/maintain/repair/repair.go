@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/node"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -58,7 +59,7 @@ func Run(ctx context.Context, r *round.Round) error {
 func unread(ctx context.Context, r *round.Round, err error) error {
 	st := r.Status
 	if st.APIErr == nil && len(st.Kubernetes) > 0 && st.ControlPlane.Works() {
-		return outcome.CannotTell("no node is repaired", "", "run `bastide status "+r.Path()+"`").Because(err)
+		return outcome.CannotTell("no node is repaired", "", advice.Sayf("run `%s`", statusCommand)).Because(err)
 	}
 	r.Note("no node is repaired: " + err.Error())
 	r.Unsure()
@@ -72,8 +73,8 @@ type step struct {
 	begun bool
 }
 
-// second decides again. A node that has come back, or anything else that has changed, ends the operation.
-func (s *step) second(ctx context.Context, v *session.Survey, steps ...Step) (World, Decision, error) {
+// decideAgain decides from a newer survey. A node that has come back, or anything else that has changed, ends the operation.
+func (s *step) decideAgain(ctx context.Context, v *session.Survey, steps ...Step) (World, Decision, error) {
 	w, err := read(ctx, s.Env, v)
 	if err != nil {
 		return w, Decision{}, outcome.CannotTell(s.node+" is not repaired", "", "the next round tries again").Because(err)
@@ -86,7 +87,7 @@ func (s *step) second(ctx context.Context, v *session.Survey, steps ...Step) (Wo
 		s.Report(p)
 	}
 	if s.begun {
-		return w, d, outcome.Fail(s.node+" was removed, and is not created again yet", "the estate has changed meanwhile", "run `bastide up "+s.Path()+"`")
+		return w, d, outcome.Fail(s.node+" was removed, and is not created again yet", "the estate has changed meanwhile", advice.Sayf("run `%s`", advice.Up()))
 	}
 	return w, d, round.ErrNothing
 }
@@ -99,7 +100,7 @@ func (s *step) reboot(ctx context.Context) error {
 		return s.Survey(ctx, session.Request{Limits: talos.Defaults()}) // with more patience than a round has
 	}
 	return operation.Run(ctx, s.Env, s.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
-		w, d, err := s.second(ctx, v, Reboot)
+		w, d, err := s.decideAgain(ctx, v, Reboot)
 		if err != nil {
 			return nil, err
 		}
@@ -154,7 +155,7 @@ func (s *step) replace(ctx context.Context) error {
 		return err
 	}
 	err = operation.Run(ctx, s.Env, s.User, renewal.Look, func(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-		w, d, err := s.second(ctx, v.Survey, Remove, Create)
+		w, d, err := s.decideAgain(ctx, v.Survey, Remove, Create)
 		switch {
 		case err != nil:
 			return nil, err
@@ -164,8 +165,7 @@ func (s *step) replace(ctx context.Context) error {
 		return s.finish(v, d.Node, renewal.Create(v)), nil
 	})
 	if told, is := errors.AsType[*outcome.Error](err); is && told.Code == outcome.Refused && !s.begun && !errors.Is(err, store.ErrBusy) {
-		why := strings.ReplaceAll(strings.TrimSuffix(told.What+": "+told.Why, ": "), "\n", "; ")
-		s.Report(problem(s.node, causeObstacle, "is not replaced: "+why, told.Do.Text))
+		s.Report(problemOf(s.node, problem.RepairObstacle, "is not replaced: "+told.Summary(), told.Do).InOneLine())
 		return round.ErrNothing
 	}
 	return err

@@ -16,15 +16,15 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 )
 
 // World is all that a decision depends on.
 type World struct {
-	quotedEnv string    // the environment
-	Now       time.Time // by the clock of the control plane
-	May       estate.Repair
-	Blind     string // why silence proves nothing now; empty if it does
-	Nodes     []Node
+	Now   time.Time // by the clock of the control plane
+	May   estate.Repair
+	Blind string // why silence proves nothing now; empty if it does
+	Nodes []Node
 }
 
 // Node is what the witnesses say of one node.
@@ -33,11 +33,11 @@ type Node struct {
 	ControlPlane, Metal, Frozen bool
 
 	Power     Power
-	Server    string    // its ID
-	Parts     []string  // the IDs of the server, its disks and its interface
-	Changed   time.Time // when the server last did
-	Restart   string    // the command that reboots the server
-	Unplugged string    // what is wrong with its place in the network
+	Server    string         // its ID
+	Parts     []string       // the IDs of the server, its disks and its interface
+	Changed   time.Time      // when the server last did
+	Restart   advice.Command // the command that reboots the server
+	Unplugged string         // what is wrong with its place in the network
 
 	Answers bool // its Talos API does
 

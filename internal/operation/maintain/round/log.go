@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/status"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/problem"
 )
 
 // Log follows the rounds of a long run.
@@ -24,7 +24,7 @@ func (l *Log) Next(r Result) (lines []string) {
 		}
 	}
 	for _, p := range r.News {
-		if !slices.ContainsFunc(l.last.News, func(known ui.Problem) bool { return known.Text == p.Text }) {
+		if !slices.ContainsFunc(l.last.News, func(known problem.Problem) bool { return known.Text() == p.Text() }) {
 			lines = append(lines, "news: "+p.String())
 		}
 	}
@@ -34,7 +34,7 @@ func (l *Log) Next(r Result) (lines []string) {
 	if r.Read {
 		seen.At = r.At
 	}
-	if r.Err == nil && !slices.ContainsFunc(r.Problems, func(p ui.Problem) bool { return p.Cause == CauseTaskFailed }) {
+	if r.Err == nil && !slices.ContainsFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == problem.TaskFailed }) {
 		l.Success = r.At
 	}
 	if r.Read { // otherwise no task has run

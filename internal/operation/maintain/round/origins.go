@@ -2,25 +2,29 @@ package round
 
 import (
 	"bastide/internal/alert"
-	"bastide/internal/ui"
+	"bastide/internal/outcome/problem"
 )
 
 // Origins say who found what, and what the round could not look at, so that it ends only the alerts that it could
 // have found again.
 type Origins struct {
-	Role      alert.Role // of the round's user
-	Unsure    []string   // tasks that may have missed a problem or news
-	Untried   []string   // tasks that left their work, so they could not fail
-	Unchecked []string   // causes that the reading may have missed
-	Hidden    []string   // subjects that have a problem, although the verdict may not list it
-	Guards    []string   // steps that keep somebody out, and differ from the file
+	Role      alert.Role      // of the round's user
+	Unsure    []string        // tasks that may have missed a problem or news
+	Untried   []string        // tasks that left their work, so they could not fail
+	Unchecked []problem.Cause // causes that the reading may have missed
+	Hidden    []string        // subjects that have a problem, although the verdict may not list it
+	Guards    []string        // steps that keep somebody out, and differ from the file
 
 	tasks map[finding]string
 }
 
-type finding struct{ cause, subject string }
+// finding identifies a problem, whatever its sentences say.
+type finding struct {
+	cause   problem.Cause
+	subject string
+}
 
-func (o *Origins) add(p ui.Problem, task string) {
+func (o *Origins) add(p problem.Problem, task string) {
 	if o.tasks == nil {
 		o.tasks = map[finding]string{}
 	}
@@ -28,7 +32,7 @@ func (o *Origins) add(p ui.Problem, task string) {
 }
 
 // TaskOf is empty for a problem of the reading.
-func (o *Origins) TaskOf(p ui.Problem) string { return o.tasks[finding{p.Cause, p.Subject}] }
+func (o *Origins) TaskOf(p problem.Problem) string { return o.tasks[finding{p.Cause, p.Subject}] }
 
 // Unsure says that the task could not check everything. A task that fails need not call it.
 func (r *Round) Unsure() { r.Origins.Unsure = append(r.Origins.Unsure, r.Task) }

@@ -5,13 +5,13 @@ package round
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"bastide/internal/alert"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
 	"bastide/internal/ui"
 )
@@ -41,8 +41,8 @@ type Round struct {
 
 	Task     string // the one that runs
 	Stale    bool   // a task may have changed the estate since the reading
-	Problems []ui.Problem
-	News     []ui.Problem
+	Problems []problem.Problem
+	News     []problem.Problem
 	Work     []Work
 
 	Origins  Origins
@@ -71,34 +71,31 @@ type Work struct {
 
 // Result is the end of a round.
 type Result struct {
-	Estate   string       `json:"estate"`
-	At       time.Time    `json:"at"`
-	Problems []ui.Problem `json:"problems"` // those of the last reading, then those of the tasks
-	News     []ui.Problem `json:"news"`
-	SawAll   bool         `json:"sawAll"` // a problem that is not listed is solved, and not hidden by a worse one
-	Work     []Work       `json:"work"`
-	Status   ui.Status    `json:"-"`
-	Origins  Origins      `json:"-"`
-	Read     bool         `json:"-"` // Status is a reading
-	Err      error        `json:"-"` // why the estate, or its nodes, could not be read
+	Estate   string            `json:"estate"`
+	At       time.Time         `json:"at"`
+	Problems []problem.Problem `json:"problems"` // those of the last reading, then those of the tasks
+	News     []problem.Problem `json:"news"`
+	SawAll   bool              `json:"sawAll"` // a problem that is not listed is solved, and not hidden by a worse one
+	Work     []Work            `json:"work"`
+	Status   ui.Status         `json:"-"`
+	Origins  Origins           `json:"-"`
+	Read     bool              `json:"-"` // Status is a reading
+	Err      error             `json:"-"` // why the estate, or its nodes, could not be read
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 }
-
-// CauseTaskFailed is the cause of a task's error.
-const CauseTaskFailed = "task-failed"
 
 // ErrNothing tells Act that a second look found nothing to do.
 var ErrNothing = errors.New("nothing is left to do")
 
 // Report adds a problem that status does not have.
-func (r *Round) Report(p ui.Problem) {
+func (r *Round) Report(p problem.Problem) {
 	r.Problems = append(r.Problems, p)
 	r.Origins.add(p, r.Task)
 }
 
 // Tell adds news, which is no problem.
-func (r *Round) Tell(p ui.Problem) {
+func (r *Round) Tell(p problem.Problem) {
 	r.News = append(r.News, p)
 	r.Origins.add(p, r.Task)
 }
@@ -145,13 +142,4 @@ func (r *Round) Act(ctx context.Context, what string, do func(context.Context) e
 	}
 	r.Stale = true
 	return err == nil, err
-}
-
-// Advise gives a problem a sentence of advice. Its command is the first that the sentence quotes.
-func Advise(p ui.Problem, sentence string) ui.Problem {
-	p.Advice = sentence
-	if parts := strings.Split(sentence, "`"); len(parts) > 2 && strings.Contains(parts[1], " ") {
-		p.Command = parts[1]
-	}
-	return p
 }
