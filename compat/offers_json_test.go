@@ -109,6 +109,8 @@ func jsonName(s *types.Struct, field int) (name, options string) {
 	return name, options
 }
 
+const problemPackage = "bastide/internal/outcome/problem"
+
 // ownJSON has a value of each type of bastide that encodes itself.
 var ownJSON = map[string]json.Marshaler{"bastide/internal/plan/price.Cost": price.Cost{}, "bastide/internal/plan/price.Amount": price.Amount(0),
 	"bastide/internal/operation/output.Value": output.Value{Items: []string{""}}}
@@ -118,6 +120,9 @@ func (o offers) value(c *code, path string, of types.Type, inside []types.Type) 
 	is := func(what string) { o.add("json %s: %s", strings.TrimSpace(path), what) }
 	has := func(method string) bool {
 		return types.NewMethodSet(types.NewPointer(of)).Lookup(nil, method) != nil
+	}
+	if of.String() == problemPackage+".Problem" { // it encodes itself as a Document
+		of = of.(*types.Named).Obj().Pkg().Scope().Lookup("Document").Type()
 	}
 	switch own := ownJSON[of.String()]; {
 	case own != nil:

@@ -13,30 +13,35 @@ import (
 	"testing"
 
 	"bastide/internal/operation/probe"
+	"bastide/internal/outcome/problem"
 )
 
 // names lists the words by which scripts and the routes of alerts tell problems and checks apart. They are plain
-// strings in the JSON documents, so they are read from the source.
+// strings in the JSON documents, so they are read from the catalogue of causes and from the source.
 func (o offers) names(t *testing.T) {
-	status := causesIn(sourceBelow(t, "operation/status", "talos/diagnosis"))
+	status := causesUsedIn(t, sourceBelow(t, "operation/status", "talos/diagnosis", "edge"))
 	o.addNames(t, "cause of status", status)
 
-	// maintain repeats some constants of status. They are left out here, so that they cannot hide a renamed one.
-	upkeep := sourceBelow(t, "operation/maintain", "alert")
-	o.addNames(t, "cause of maintain", slices.DeleteFunc(causesIn(upkeep), func(cause string) bool { return slices.Contains(status, cause) }))
-	o.addNames(t, "alert for several causes", constantsNamed(upkeep, regexp.MustCompile(`^name[A-Z]`)))
+	// maintain has all causes of status too. They are left out here, so that they cannot hide one that status has lost.
+	upkeep := sourceBelow(t, "operation/maintain")
+	ofUpkeep := append(causesUsedIn(t, upkeep), problem.EtcdSpace.String(), problem.TestAlert.String())
+	o.addNames(t, "cause of maintain", slices.DeleteFunc(ofUpkeep, func(name string) bool { return slices.Contains(status, name) }))
 	o.addNames(t, "task of maintain", rowNames(upkeep, "tasks"))
 	o.addNames(t, "task of maintain", fieldTexts(upkeep, "round.Task", "Name"))
 
+	for _, cause := range problem.All() {
+		switch e := cause.Entry(); {
+		case e.AlertName != "":
+			o.add("alert for several causes: %s", e.AlertName)
+		case e.Topic == problem.OfPreflight:
+			o.add("check before a run: %s", e.Name)
+		case e.Topic == problem.OfVerify:
+			o.add("cause of verify: %s", e.Name)
+		}
+	}
+
 	doctor := sourceBelow(t, "scaleway", "operation")
 	o.addNames(t, "check of doctor", rowNames(doctor, "ownership", "unused", "traps", "clusterChecks"))
-	o.addNames(t, "check of doctor", constantsNamed(doctor, regexp.MustCompile(`^fullEtcd$`)))
-	o.addNames(t, "check of doctor", fieldTexts(sourceBelow(t, "scaleway"), "Check", "Name"))
-	o.addNames(t, "check of doctor", fieldTexts(doctor, "scaleway.Check", "Name"))
-
-	preflight := sourceBelow(t, "plan/preflight", "session")
-	o.addNames(t, "check before a run", rowNames(preflight, "checks"))
-	o.addNames(t, "check before a run", fieldTexts(preflight, "", "Check"))
 
 	// No stored estate has every tag.
 	o.addNames(t, "tag", constantsNamed(sourceBelow(t, "plan/blueprint", "scaleway"), regexp.MustCompile(`^Tag[A-Z]`)))
@@ -78,15 +83,18 @@ func sourceBelow(t *testing.T, packages ...string) []*ast.File {
 	return files
 }
 
-// causesIn finds constants such as causeNodeGone, those of the type Cause, and texts that a field Cause gets directly.
-func causesIn(files []*ast.File) []string {
-	causes := slices.Concat(constantsNamed(files, regexp.MustCompile(`^[cC]ause[A-Z]`)), fieldTexts(files, "", "Cause"))
-	for _, spec := range all[*ast.ValueSpec](files...) {
-		if spec.Type != nil && types.ExprString(spec.Type) == "Cause" {
-			causes = append(causes, literalTexts(spec.Values...)...)
-		}
+// causesUsedIn lists the names of the causes that some files mention, such as problem.NodeGone.
+func causesUsedIn(t *testing.T, files []*ast.File) []string {
+	names := map[string][]string{}
+	for _, spec := range all[*ast.ValueSpec](sourceBelow(t, "outcome/problem")...) {
+		variable := &ast.File{Name: spec.Names[0], Decls: []ast.Decl{&ast.GenDecl{Tok: token.VAR, Specs: []ast.Spec{spec}}}}
+		names["problem."+spec.Names[0].Name] = fieldTexts([]*ast.File{variable}, "Entry", "Name")
 	}
-	return causes
+	var used []string
+	for _, selector := range all[*ast.SelectorExpr](files...) {
+		used = append(used, names[types.ExprString(selector)]...)
+	}
+	return used
 }
 
 // constantsNamed lists the texts of the constants whose names match.

@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/alert/alerttest"
+	"bastide/internal/outcome/problem"
 )
 
 func manager(url string) []alert.Receiver {

@@ -83,7 +83,10 @@ func (r Round) message(source, status string, all []Alert) Message {
 		it := r.item(source, a, time.Time{})
 		it.Status = status
 		it.Fingerprint = digest(r.Project, r.Estate, a.Name, a.Subject, string(a.Severity))
-		line := fmt.Sprintf("[%s] %s: %s", a.Severity, r.Estate, strings.TrimSuffix(cut(a.Summary)+"; "+a.Advice, "; "))
+		line := fmt.Sprintf("[%s] %s: %s", a.Severity, r.Estate, cut(a.Summary))
+		if a.Advice != "" {
+			line += "; " + a.Advice
+		}
 		if status == resolved {
 			it.EndsAt = r.At.UTC()
 			it.Annotations["summary"] = fmt.Sprintf("%s (%s)", a.Subject, cmp.Or(a.Cause, a.Name))

@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/alert/alerttest"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/trace"
 )
 

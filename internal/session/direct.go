@@ -60,7 +60,7 @@ func (s *Session) shutOut(ctx context.Context, v *Survey) error {
 	if v.Plan().OpensDoor().Empty() || v.Cloud.Reaches(ctx, v.Live) {
 		return nil
 	}
-	return outcome.CannotTell("cannot reach the nodes", "their firewall differs from the file, and none of them answers",
+	return outcome.CannotTell(CannotReach, "their firewall differs from the file, and none of them answers",
 		"run bastide up "+s.Path()+", which opens it to admin.cidrs first")
 }
 

@@ -90,7 +90,7 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 		why, do := "the bastion accepted none of your SSH keys",
 			"run bastide up "+s.Path()+", which makes the bastion read the project's SSH keys again; if it still accepts none, "+OwnKey
 		if !s.config.Writes {
-			err = outcome.Refuse("cannot reach the nodes", why, do).Because(err)
+			err = outcome.Refuse(CannotReach, why, do).Because(err)
 		} else {
 			err = outcome.CannotTell("cannot reach the nodes yet", why, do).Because(err)
 		}
@@ -175,6 +175,9 @@ func (s *Session) bastion(v *Survey) (gateway plan.Observed, address netip.Addr,
 	return gateway, address, uint16(spec.BastionPort)
 }
 
+// CannotReach is what happened, in each error that only says why the nodes are out of reach.
+const CannotReach = "cannot reach the nodes"
+
 // CheckAccess returns an error if settings at Scaleway block the way to the nodes, so that bastide
 // does not wait for a door that cannot open.
 func (s *Session) CheckAccess(v *Survey) error {
@@ -183,7 +186,7 @@ func (s *Session) CheckAccess(v *Survey) error {
 		return nil
 	}
 	if !v.Inventory.HasServers() {
-		return outcome.Refuse("cannot reach the nodes", why, "repair it with bastide up "+s.Path())
+		return outcome.Refuse(CannotReach, why, "repair it with bastide up "+s.Path())
 	}
 	do := "run bastide up " + s.Path() + ", which repairs that first"
 	if person {
@@ -193,7 +196,7 @@ func (s *Session) CheckAccess(v *Survey) error {
 		}
 		do = act + "; then run the command again"
 	}
-	return outcome.CannotTell("cannot reach the nodes", why, do)
+	return outcome.CannotTell(CannotReach, why, do)
 }
 
 // accessProblem says what blocks the way to the nodes, and whether only a person can repair it.

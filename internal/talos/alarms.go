@@ -97,7 +97,7 @@ func (c *Cluster) AlarmAdvice(h EtcdHealth) (why string, do advice.Advice) {
 		return "", advice.Advice{}
 	}
 	d := c.diagnose(h)
-	return d.What, advice.Of(d.Advice())
+	return d.What, d.Advice
 }
 
 // spaceAdvice is what the diagnosis says of the alarm NOSPACE.

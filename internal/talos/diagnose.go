@@ -1,13 +1,12 @@
 package talos
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/diagnosis"
@@ -16,23 +15,21 @@ import (
 
 // ControlPlane is what the cloud and etcd show of the control plane nodes, for their diagnosis.
 func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
-	env := c.env()
-	s := diagnosis.State{Env: env}
+	var s diagnosis.State
 	for _, n := range c.controlPlaneNodes() {
 		member := h.of(n.Name)
 		node := diagnosis.Node{Name: n.Name, Leader: member.Leader, Corrupt: slices.Contains(member.Alarms, quorum.Corrupt),
-			Logs: "bastide door " + env + " -- talosctl -n " + shell.Word(c.at().Nodes[n.Name].String()) + " logs etcd"}
+			Logs: advice.Talosctl("-n", c.at().Nodes[n.Name].String(), "logs", "etcd")}
 		node.Condition, node.Locked = c.condition(cloud, n, member)
 		server := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
-		node.Restart = "scw instance server reboot " + shell.Word(server.CloudID) + " zone=" + shell.Word(n.Zone)
+		node.Restart = advice.Command{"scw", "instance", "server", "reboot", server.CloudID, "zone=" + n.Zone}
 		s.Nodes = append(s.Nodes, node)
 	}
 	if h.Divided != "" {
-		s.Divided = diagnosis.Remedy{Why: "there are " + h.Divided, Do: c.keepOne(h).Text}
+		s.Divided = problem.Problem{What: "there are " + h.Divided, Advice: c.keepOne(h)}
 	}
 	if h.Raised(quorum.NoSpace) {
-		why, do := c.spaceAdvice(h)
-		s.Full = diagnosis.Remedy{Why: why, Do: do.Text}
+		s.Full.What, s.Full.Advice = c.spaceAdvice(h)
 	}
 	return s
 }
@@ -61,7 +58,7 @@ func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ 
 		volume, there := cloud.Steps[blueprint.ID(blueprint.KindVolume, name)]
 		switch {
 		case volume.Broken != "":
-			return diagnosis.DiskLocked, problem.Problem{Why: volume.Broken, Do: volume.Remedy.Text}
+			return diagnosis.DiskLocked, problem.Problem{What: volume.Broken, Advice: volume.Remedy}
 		case there:
 			left = diagnosis.DiskLeft
 		}
@@ -94,7 +91,7 @@ func (c *Cluster) diagnose(h EtcdHealth) problem.Problem {
 // anything else. A restore itself goes on.
 func (c *Cluster) observeNoQuorum(live *plan.Live, d problem.Problem) {
 	id := c.stepOf(blueprint.KindEtcdMembers)
-	o := plan.Observed{Step: id, Status: "without a quorum", Spec: blueprint.EtcdMembers{}, Why: d.What + "; " + d.Advice}
+	o := plan.Observed{Step: id, Status: "without a quorum", Spec: blueprint.EtcdMembers{}, Why: d.String()}
 	switch {
 	case d.Cause == problem.NodesSilent:
 		live.Unreachable[id] = d.What
@@ -111,6 +108,6 @@ func (c *Cluster) observeNoQuorum(live *plan.Live, d problem.Problem) {
 }
 
 // repairFirst is the advice of a command that needs the quorum.
-func (c *Cluster) repairFirst(h EtcdHealth) string {
-	return cmp.Or(c.diagnose(h).Advice, "repair the other members first")
+func (c *Cluster) repairFirst(h EtcdHealth) advice.Advice {
+	return c.diagnose(h).Advice.Or(advice.Say("repair the other members first"))
 }

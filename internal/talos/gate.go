@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
@@ -25,7 +26,7 @@ func (c *Cluster) gate(node string, h EtcdHealth, mode config.Mode) error {
 	case h.Split != "":
 		return outcome.Refuse(what, h.Split+"\n"+h.Picture(), do)
 	case !h.Members.Has():
-		return outcome.Refuse(what+": etcd has no quorum", "nothing can change until it has one; "+c.diagnose(h).What+"\n"+h.Picture(), c.repairFirst(h)+"; nothing was changed")
+		return outcome.Refuse(what+": etcd has no quorum", "nothing can change until it has one; "+c.diagnose(h).What+"\n"+h.Picture(), c.repairFirst(h).And(advice.Say("nothing was changed")))
 	case len(h.alarms()) > 0: // Kubernetes could not tell whether the node works afterwards
 		return c.refuseAlarm(what, h)
 	case mode == config.WithReboot && !ok && c.estate.ControlPlane.Count > 1:

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/quorum"
 )
 
@@ -54,7 +55,7 @@ func (c *Cluster) removable(h EtcdHealth, node string) (quorum.Member, error) {
 	case h.Split != "":
 		return quorum.Member{}, outcome.Refuse(what, h.Split+"\n"+h.Picture(), do)
 	case !h.Members.Has():
-		return quorum.Member{}, outcome.Refuse(what+": etcd has no quorum", h.Describe()+"\n"+h.Picture(), c.repairFirst(h)+"; nothing of "+node+" was deleted")
+		return quorum.Member{}, outcome.Refuse(what+": etcd has no quorum", h.Describe()+"\n"+h.Picture(), c.repairFirst(h).And(advice.Say("nothing of "+node+" was deleted")))
 	}
 	m, there := h.Members.On(node)
 	for _, left := range h.Members.Strangers() { // of a deleted server

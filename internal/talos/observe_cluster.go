@@ -9,6 +9,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/talos/diagnosis"
 )
 
 func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
@@ -70,7 +71,7 @@ func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) 
 			live.Steps[id] = plan.Observed{Step: id, Status: "not known: " + strings.Join(hidden, "; "), Spec: step.Spec}
 		}
 	}
-	if d := c.diagnose(seen.health); d.UpRefuses() {
+	if d := c.diagnose(seen.health); diagnosis.UpRefuses(d.Cause) {
 		c.observeNoQuorum(live, d)
 	}
 }

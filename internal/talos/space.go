@@ -170,14 +170,6 @@ func (c *Cluster) largerQuota(nodes []EtcdNode) string {
 // databaseSubject is the subject of each problem with the space of etcd.
 const databaseSubject = "etcd's database"
 
-// SpaceWarnings are the SpaceProblems as troubles.
-func (c *Cluster) SpaceWarnings(ctx context.Context, h EtcdHealth) (troubles []Trouble) {
-	for _, p := range c.SpaceProblems(ctx, h) {
-		troubles = append(troubles, Trouble{p.What, p.Why, p.Advice.Text})
-	}
-	return troubles
-}
-
 // SpaceProblems warns when a database of etcd has 80 % of the quota that its member runs with. It says
 // nothing during NOSPACE: see AlarmAdvice.
 func (c *Cluster) SpaceProblems(ctx context.Context, h EtcdHealth) []problem.Problem {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )

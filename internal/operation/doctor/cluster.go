@@ -65,7 +65,7 @@ func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey
 		return v.Cluster.ControlPlane(v.Live, v.Cluster.EtcdHealth(ctx, v.Cluster.Off(v.Live)...)), nil
 	}
 	view := v.Cluster.LookInKubernetes(ctx, v.Live)
-	finding := scaleway.Finding{What: "the control plane", Fix: status.AskAdmin(s.Path())}
+	finding := scaleway.Finding{What: "the control plane", Fix: status.AskAdmin.Text}
 	if len(view.ControlPlane.Nodes) == 0 {
 		finding.Why = status.APITrouble(view.Err)
 		return view.ControlPlane, []scaleway.Finding{finding}
@@ -83,7 +83,7 @@ func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey
 // checkRemains checks the control plane of an estate without servers. One that has no data anywhere is not
 // created yet, or was destroyed: that is no finding.
 func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
-	state := diagnosis.State{Env: s.Path()}
+	var state diagnosis.State
 	if slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool { return it.Kind == blueprint.KindVolume }) {
 		if err := s.Attach(ctx, v); err != nil {
 			s.Notice("could not check the control plane: " + err.Error())
@@ -107,20 +107,20 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 func controlPlane(d problem.Problem) scaleway.Check {
 	c := scaleway.Check{Name: "control-plane"}
 	if d.Cause != problem.None {
-		c.Findings = []scaleway.Finding{{What: "the control plane", Why: d.What, Fix: d.Advice}}
+		c.Findings = []scaleway.Finding{{What: "the control plane", Why: d.What, Fix: d.Advice.Text}}
 	}
 	return c
 }
 
 func deletedResources(ctx context.Context, s *session.Session, v *session.Survey, uses []addons.Use) scaleway.Check {
 	c := scaleway.Check{Name: "deleted-resources"}
-	found, err := status.Deleted(ctx, v, uses, s.Path())
+	found, err := status.Deleted(ctx, v, uses)
 	if err != nil {
 		c.Unread = err.Error()
 		return c
 	}
 	for _, p := range found {
-		c.Findings = append(c.Findings, scaleway.Finding{What: p.Subject, Why: p.Text, Fix: p.Advice})
+		c.Findings = append(c.Findings, scaleway.Finding{What: p.Subject, Why: p.Text(), Fix: p.Advice.Text})
 	}
 	return c
 }

@@ -82,12 +82,12 @@ func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
 		hiding status.Status
 	}{
 		{alert.Alert{Cause: "expires-soon", Task: "expiries"}, status.Status{Unchecked: []problem.Cause{problem.Expired}}},
-		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []problem.Cause{"volume-deleted"}}},
+		{alert.Alert{Cause: "volume-deleted"}, status.Status{Unchecked: []problem.Cause{problem.VolumeDeleted}}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: full}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{Etcd: silent}},
 		{alert.Alert{Cause: "etcd-space", Task: "space"}, status.Status{}},
 	} {
-		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []problem.Cause{"host-unserved"}, Etcd: roomy}} {
+		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []problem.Cause{problem.HostUnserved}, Etcd: roomy}} {
 			st.Survey = &session.Survey{}
 			read := func(_ context.Context, r *round.Round) error { r.Status = &st; return nil }
 			result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
@@ -107,9 +107,9 @@ func TestARoundEndsOnlyWhatItsRoleSees(t *testing.T) {
 		subject string
 		enders  []alert.Role
 	}{
-		{alert.Admin, "node-silent", "dead", everybody},
-		{alert.Admin, "node-silent", "deaf", everybody[2:]},
-		{alert.TalosReader, "member-down", "the control plane", everybody[1:]},
+		{alert.Admin, problem.NodeSilent, "dead", everybody},
+		{alert.Admin, problem.NodeSilent, "deaf", everybody[2:]},
+		{alert.TalosReader, problem.MemberDown, "the control plane", everybody[1:]},
 		{alert.Admin, problem.DiffersFromFile, "add-on/web", everybody[2:]},
 		{alert.Reader, problem.DiffersFromFile, "add-on/web", everybody},
 		{alert.Admin, problem.StatusUnread, "reading the status", everybody[2:]},

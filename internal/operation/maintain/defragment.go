@@ -91,8 +91,8 @@ func space(_ context.Context, r *round.Round) error {
 	if h := r.Status.Etcd; !sizesKnown(h) || h.Raised(quorum.NoSpace) { // a full one is not listed
 		r.Unsure()
 	}
-	for _, t := range r.Status.Tight {
-		r.Report(round.Advise(problem.Problem{Cause: problem.EtcdSpace, Subject: "etcd's database", What: t.What + ": " + t.Why}, t.Fix))
+	for _, p := range r.Status.Tight {
+		r.Report(p)
 	}
 	return nil
 }

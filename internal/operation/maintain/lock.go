@@ -47,5 +47,5 @@ func allowForLock(r *round.Round, before, after lockReading) {
 	r.Seen.Causes = append(r.Seen.Causes, problem.Problem{Cause: problem.LockHeld, Subject: "the lock",
 		What: "the lock is held for " + held.String() + ", and no upkeep is done meanwhile", Why: lock.String(),
 		Advice: advice.Sayf("see whether that run waits for an answer, and stop it if it hangs; "+
-			"if nobody can reach it, run `%s`, which also ends it", r.UnlockCommand().With(lock.ID))})
+			"if nobody can reach it, run `%s`, which also ends it", advice.Bastide("unlock", advice.Env, lock.ID))})
 }

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"

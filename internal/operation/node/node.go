@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -58,7 +59,7 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 		}
 		if d := diagnosis.Of(v.Etcd); !v.Etcd.Has(diagnosis.Voting) && !slices.Contains(v.Etcd.In(diagnosis.Conditions...), node) {
 			// Nobody could move the pods of a worker, or tell that it is back.
-			return nil, outcome.Refuse(node+" is left alone", d.What, d.Advice+"; nothing was changed")
+			return nil, outcome.Refuse(node+" is left alone", d.What, d.Advice.And(advice.Say("nothing was changed")))
 		}
 		detail, err := a.Can(v.Cluster, ctx, node)
 		step := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, node), Kind: blueprint.KindPower, Name: node, Node: node}

@@ -29,7 +29,7 @@ func (st *Status) AddExpiries(more ...Expiry) {
 func (j *judge) edge() {
 	for _, t := range j.Edge {
 		if t.Failed {
-			j.add(newFinding(rankRest, problem.HostUnserved, t.Subject, t.What+": "+t.Why).advise(t.Fix))
+			j.add(newFinding(rankRest, problem.HostUnserved, t.Subject, t.What+": "+t.Why).advise(advice.Say(t.Fix)))
 		} else {
 			j.out.Pending = append(j.out.Pending, t.String())
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"bastide/internal/outcome"
@@ -210,15 +209,16 @@ func (j *judge) checks() {
 		failed = slices.DeleteFunc(failed, func(c talos.Check) bool { return !c.Own() })
 	}
 	for _, c := range failed {
-		p := newProblem(rankRest, causeCheck, c.Node+": "+c.Name, fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix.Text)
-		switch port, served := strings.CutPrefix(c.Name, "load balancer to port "); {
-		case served:
-			p.What = fmt.Sprintf("the load balancer cannot reach %s on port %s: %s", c.Node, port, c.Have)
-			j.add(p, j.down[c.Node], j.unready[c.Node], when(j.diagnosed(c.Node), j.control), j.stopped, j.balancer)
-		case c.Name == "load balancer":
-			j.add(p, j.balancer)
+		f := newFinding(rankRest, problem.CheckFailed, subjectOfCheck(c),
+			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want)).advise(c.Fix)
+		switch c.About {
+		case talos.BalancerPort:
+			f.What = fmt.Sprintf("the load balancer cannot reach %s on port %d: %s", c.Node, c.Port, c.Have)
+			j.add(f, j.down[c.Node], j.unready[c.Node], when(j.diagnosed(c.Node), j.control), j.stopped, j.balancer)
+		case talos.Balancer:
+			j.add(f, j.balancer)
 		default:
-			j.add(p, j.down[c.Node], when(strings.HasPrefix(c.Have, "could not be read"), cmp.Or(j.unready[c.Node], j.stopped)))
+			j.add(f, j.down[c.Node], when(c.Unread, cmp.Or(j.unready[c.Node], j.stopped)))
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
@@ -165,7 +166,7 @@ func TestAnEstateThatIsGoneIsNotHealthy(t *testing.T) {
 		"bastide etcd list ENV": {},
 	} {
 		w := newWorld(t)
-		w.Survey.Inventory.Items, w.ControlPlane = nil, diagnosis.State{ Snapshots: snapshots}
+		w.Survey.Inventory.Items, w.ControlPlane = nil, diagnosis.State{Snapshots: snapshots}
 		got := w.wantCauses("estate-gone")
 		var o Overview
 		o.Add("envs/staging", got, nil)
@@ -180,7 +181,7 @@ func TestStatusRepeatsChecks(t *testing.T) {
 	w.Checks = []talos.Check{{Node: "staging-cp-1", Name: "Talos version", OK: true}}
 	w.wantCauses()
 	w.Checks = append(w.Checks, talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: advice.Say("recreate it")})
-	if got := w.wantCauses(causeCheck); got.Problems[0] != "staging-cp-1: EPHEMERAL volume: have 1200 MiB, want at least 4096 MiB; recreate it" {
+	if got := w.wantCauses("check-failed"); got.Problems[0] != "staging-cp-1: EPHEMERAL volume: have 1200 MiB, want at least 4096 MiB; recreate it" {
 		t.Error(got.Problems)
 	}
 }

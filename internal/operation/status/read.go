@@ -33,7 +33,7 @@ type Status struct {
 	Checks       []talos.Check     // the same as at the end of up
 	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
 	Edge         []edge.Trouble    // hosts that are not served
-	Tight        []talos.Trouble   // databases of etcd that near their quota
+	Tight        []problem.Problem // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
 	Unchecked    []problem.Cause // causes that a failed call may hide
@@ -179,7 +179,7 @@ func (st *Status) askTalos(ctx context.Context, well bool) {
 		st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
 	}
 	st.Etcd = new(v.Cluster.WithQuotas(ctx, *st.Etcd))
-	st.Tight = v.Cluster.SpaceWarnings(ctx, *st.Etcd)
+	st.Tight = v.Cluster.SpaceProblems(ctx, *st.Etcd)
 }
 
 // Snapshots is what a restore would find in the bucket, for the diagnosis.

@@ -25,3 +25,13 @@ func where(address string) string {
 	}
 	return "at " + address
 }
+
+// Manual is the address of a page of the manual. Without a public address, it is the page's path in the repository.
+func Manual(page string) string { return manual(address, page) }
+
+func manual(address, page string) string {
+	if address = strings.TrimSpace(address); address == "" {
+		return "docs/" + page
+	}
+	return strings.TrimSuffix(address, "/") + "/blob/HEAD/docs/" + page
+}

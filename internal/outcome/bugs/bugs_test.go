@@ -22,3 +22,14 @@ func TestTheFileHasOneAddressOrNone(t *testing.T) {
 		t.Errorf("address.txt has %q; write one address that begins with https://, or nothing", address)
 	}
 }
+
+func TestPagesOfTheManualHaveAnAddress(t *testing.T) {
+	for address, want := range map[string]string{
+		"\n":                         "docs/problems.md",
+		"https://example.org/a/b/\n": "https://example.org/a/b/blob/HEAD/docs/problems.md",
+	} {
+		if got := manual(address, "problems.md"); got != want {
+			t.Errorf("%q: got %s, want %s", address, got, want)
+		}
+	}
+}

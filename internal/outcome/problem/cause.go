@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/bugs"
 )
 
 // Cause says what kind of problem something is. Only the catalogue has causes.
@@ -38,7 +39,10 @@ type Entry struct {
 	NoAlert    bool     // maintain reports it, but sends no alert
 }
 
-var catalogue = map[string]Entry{}
+var (
+	catalogue = map[string]Entry{}
+	inOrder   []Cause // as they are defined
+)
 
 // define adds a cause to the catalogue.
 func define(e Entry) Cause {
@@ -46,22 +50,12 @@ func define(e Entry) Cause {
 		panic("the cause " + e.Name + " is defined twice")
 	}
 	catalogue[e.Name] = e
+	inOrder = append(inOrder, Cause{e.Name})
 	return Cause{e.Name}
 }
 
-// All returns each cause, in the order of their names.
-func All() []Cause {
-	var names []string
-	for name := range catalogue {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	causes := make([]Cause, len(names))
-	for i, name := range names {
-		causes[i] = Cause{name}
-	}
-	return causes
-}
+// All returns each cause. Those of one file are in the order of that file.
+func All() []Cause { return slices.Clone(inOrder) }
 
 // Named finds a cause by its name, or by one of its other names.
 func Named(name string) (Cause, bool) {
@@ -75,6 +69,12 @@ func Named(name string) (Cause, bool) {
 
 // Entry returns what the catalogue says about the cause.
 func (c Cause) Entry() Entry { return catalogue[c.name] }
+
+// page is the page of the manual that is written from the catalogue.
+const page = "problems.md"
+
+// Link is the address of the cause's entry in the manual.
+func (c Cause) Link() string { return bugs.Manual(page) + "#" + c.name }
 
 // IsZero reports whether there is no problem.
 func (c Cause) IsZero() bool { return c.name == "" }

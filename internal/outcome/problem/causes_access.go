@@ -20,8 +20,10 @@ var (
 		Severity: Critical,
 		Meaning: "bastide cannot reach the nodes, so it knows nothing of etcd and Kubernetes. The cluster itself may be " +
 			"well.",
-		Do: advice.Say("Read the reason in the message. Often this machine's address is not in `admin.cidrs`, its SSH " +
-			"key is not accepted, or the gateway is down."),
+		Do: advice.Sayf("Read the reason in the message. Often this machine's SSH key is not accepted, the gateway is "+
+			"down, or this machine's address is not in `admin.cidrs`. In the last case, write the address there and run "+
+			"`%s`, which repairs the access first.",
+			advice.Up()),
 	})
 
 	WrongCluster = define(Entry{

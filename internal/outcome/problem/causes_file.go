@@ -8,8 +8,10 @@ var (
 		Name:     "differs-from-file",
 		Topic:    OfFile,
 		Severity: Info,
-		Meaning: "A resource or an object is not as the file says. Either the file has a change that is not applied, or " +
-			"the estate was changed by hand.",
+		Meaning: "A resource or an object is not as the file says. Either the file has a change that is not applied, " +
+			"or the estate was changed by hand. The alert is a `warning` if the difference is in something that keeps " +
+			"people out: the rules for tenants, the access of people, a security group, the host firewall or the " +
+			"gateway. It then says which object differs.",
 		Do: advice.Sayf("Run `%s` to see the difference. Then run `%s`, or correct the file.",
 			advice.Bastide("plan", advice.Env),
 			advice.Up()),

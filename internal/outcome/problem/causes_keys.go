@@ -18,8 +18,9 @@ var (
 		Name:     "expires-soon",
 		Topic:    OfKeys,
 		Severity: Warning,
-		Meaning:  "`maintain` has found that one of those will expire soon. The message has the date.",
-		Do:       advice.Say("Renew it in the same way, before that date."),
+		Meaning: "`maintain` has found that a certificate authority, an API key, a person's credentials or a host's " +
+			"certificate will expire soon. The message has the date.",
+		Do: advice.Say("Renew it with the command of the message, before that date."),
 	})
 
 	RotationDue = define(Entry{

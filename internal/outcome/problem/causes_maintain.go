@@ -28,8 +28,10 @@ var (
 		Topic:    OfMaintain,
 		Severity: Warning,
 		Meaning:  "Another run has held the lock for two hours, and no upkeep is done meanwhile.",
-		Do: advice.Say("See whether that run waits for an answer, and stop it if it hangs. If nobody can reach it, " +
-			"run the `bastide unlock` of the message, which also ends that run."),
+		Do: advice.Sayf("Run `%s`, which changes nothing, and shows who holds the lock, on which machine and in which "+
+			"process. Stop that process if it hangs. If nobody can reach it, add the lock's ID to that command, which "+
+			"removes the lock and so ends the run.",
+			advice.Bastide("unlock", advice.Env)),
 	})
 
 	AutoscalerStopped = define(Entry{
@@ -57,7 +59,7 @@ var (
 		Name:     "test",
 		Topic:    OfMaintain,
 		Severity: Info,
-		Meaning:  "A person ran `bastide maintain ENV --test-alert SEVERITY`.",
+		Meaning:  "A person has tested the receivers with the flag `--test-alert`, which also chooses the severity.",
 		Do:       advice.Say("Nothing."),
 	})
 )

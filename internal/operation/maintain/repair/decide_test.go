@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
 
