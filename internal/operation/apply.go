@@ -213,7 +213,7 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 			}
 		}
 		if machine {
-			away, err := v.Cluster.LeaveEdge(ctx, node.Node, say)
+			away, err := v.Cluster.Edge.Leave(ctx, node.Node, say)
 			if err != nil {
 				return plan.Observed{}, err
 			}

@@ -21,13 +21,13 @@ func (s Env) guardEdge(v *session.Survey, layer run.Executor) run.Func {
 				o, _ := known.Get(step)
 				return blueprint.AddressIn(o.Spec)
 			})
-			err = v.Cluster.ChangeRecord(ctx, a.Step, at, say, func() error {
+			err = v.Cluster.Edge.ChangeRecord(ctx, a.Step, at, say, func() error {
 				seen, err = layer.Apply(ctx, a, known)
 				return err
 			})
 			return seen, err
-		case a.Installs() && v.Cluster.Listed(a.Step.Node):
-			away, err := v.Cluster.LeaveEdge(ctx, a.Step.Node, say)
+		case a.Installs() && v.Cluster.Edge.Listed(a.Step.Node):
+			away, err := v.Cluster.Edge.Leave(ctx, a.Step.Node, say)
 			if err != nil {
 				return seen, err
 			}

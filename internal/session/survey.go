@@ -173,7 +173,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 			return s.facts(ctx, v.Estate, known)
 		}}
 	if v.Cluster != nil {
-		l.API, l.RollProxy = v.Cluster.Kubernetes, v.Cluster.RollProxy
+		l.API, l.RollProxy = v.Cluster.Kubernetes, v.Cluster.Edge.RollProxy
 	}
 	return l
 }

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
@@ -84,7 +85,7 @@ type Options struct {
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
 	Rotation Rotation
 	// Edge is used around each reboot. Without it, visitors keep coming to the node.
-	Edge Edge
+	Edge edge.Cloud
 	// Warn receives what the user must still see when a step is over, from several goroutines; optional.
 	Warn func(texts []string)
 	// Checks lets Observe read what VerifyUnchanged needs, which saves a second visit of each node.
@@ -97,6 +98,7 @@ type Options struct {
 type Cluster struct {
 	Installers Installers        // what the nodes would be upgraded from, when they were observed
 	Drainer    *workload.Drainer // moves the pods of a node before it reboots or goes
+	Edge       edge.Router       // leads visitors away from a node before it reboots or goes
 
 	estate   *estate.Estate
 	nodes    []estate.Node
@@ -122,7 +124,6 @@ type Cluster struct {
 	kept     []string      // see Kept
 
 	roll        roll
-	edge        edge
 	running     running
 	workersLook firstLook
 	canaryLook  canaryLook
@@ -153,9 +154,10 @@ func New(o Options) (*Cluster, error) {
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
 		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
-		warn: o.Warn, checks: o.Checks, edge: edge{Edge: o.Edge, records: o.Graph.EdgeRecords()},
+		warn: o.Warn, checks: o.Checks,
 	}
 	c.Drainer = c.newDrainer()
+	c.Edge = c.newRouter(o.Edge, o.Graph)
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {
 		c.note = func(string, string) {}

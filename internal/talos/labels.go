@@ -40,7 +40,7 @@ func (c *Cluster) relabelling(k kube.Node) relabelling {
 	r := relabelling{node: k.Object, owned: map[string]any{}}
 	n, asked := c.node(k.Name)
 	back := map[string]any{}
-	if c.strandedOutside(k) {
+	if asked && c.Edge.Stranded(k) {
 		back[core.LabelNodeExcludeBalancers], r.labels = nil, back
 	}
 	rendered, known := c.renderer.Last(k.Name)

@@ -37,7 +37,7 @@ func (o outage) run(ctx context.Context) error {
 	if o.mode != config.WithReboot {
 		return o.disturb(ctx, before)
 	}
-	away, err := o.c.LeaveEdge(ctx, o.node.Name, o.say)
+	away, err := o.c.Edge.Leave(ctx, o.node.Name, o.say)
 	if err != nil {
 		return err
 	}

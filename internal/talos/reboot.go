@@ -63,7 +63,7 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 	case !repairs:
 		return c.Stop(ctx, name, say, func() error { return s.reboot(ctx, name, say) })
 	}
-	away, err := c.LeaveEdge(ctx, name, say)
+	away, err := c.Edge.Leave(ctx, name, say)
 	if err != nil {
 		return err
 	}

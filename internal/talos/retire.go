@@ -155,7 +155,7 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 			switch why, value := unrestartable(o), vault.Digest(because)[:16]; {
 			case why == onDelete && o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName:
 				if err = annotatePods(ctx, api, o, note, value); err == nil {
-					err = c.RollProxy(ctx, say)
+					err = c.Edge.RollProxy(ctx, say)
 				}
 			case why == isPaused || why == onDelete:
 				say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)

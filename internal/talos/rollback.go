@@ -28,7 +28,7 @@ func (c *Cluster) RollBack(ctx context.Context, r Rollback, say func(text string
 		b.boot = ""
 		err = c.waitRecovered(ctx, comeback{node: r.node, before: c.EtcdHealth(ctx), arrived: b.arrived, failed: lost})
 		if err == nil {
-			err = c.resumeEdge(ctx, name, say)
+			err = c.Edge.Resume(ctx, name, say)
 		}
 	} else {
 		err = outage{c: c, node: r.node, mode: config.WithReboot, repairs: true, say: say, arrived: b.arrived, lost: lost,

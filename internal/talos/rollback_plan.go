@@ -79,7 +79,7 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	if alone, remedy := h.Abandoned(); alone != "" && h.Evicts {
 		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
 	}
-	r.Detail = slices.Concat(r.Detail, h.Losses(), c.edgeLines(r.node.Name))
+	r.Detail = slices.Concat(r.Detail, h.Losses(), c.Edge.Consequences(r.node.Name))
 	return nil
 }
 

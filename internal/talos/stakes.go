@@ -50,7 +50,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		}
 	}
 	for i, a := range actions {
-		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.edgeLines(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
+		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.Edge.Consequences(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
 			Refusal: held[i].refusal, Remedy: advice.Say(held[i].remedy)}
 		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = held[i].Abandoned()
@@ -79,7 +79,7 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact,
 	if !slices.ContainsFunc(c.observed.known, kube.Node.CordonedHere) { // a check may need the end of that cordon
 		err = c.Drainer.Healthy(ctx, refusal)
 	}
-	return slices.Concat(h.Losses(), c.edgeLines(n.Name), c.Drainer.HealthLines()), err
+	return slices.Concat(h.Losses(), c.Edge.Consequences(n.Name), c.Drainer.HealthLines()), err
 }
 
 // nodeStakes are what a node has to lose, by Kubernetes's word and by its Talos configuration.

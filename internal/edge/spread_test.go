@@ -1,4 +1,4 @@
-package talos
+package edge
 
 import (
 	"testing"

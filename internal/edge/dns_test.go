@@ -1,0 +1,90 @@
+package edge
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	core "k8s.io/api/core/v1"
+)
+
+func TestWrongSettingOfTheProxyStaysOnOneNode(t *testing.T) {
+	e := newPublicEdge(t, "web-1", "web-2", "web-3")
+	e.revise(2, false)
+	for range 2 {
+		wantWords(t, fmt.Sprint(e.router(instant).RollProxy(t.Context(), e.say)), "web-1: it has no ready pod of the proxy", "correct that")
+		if fmt.Sprint(e.deleted, e.listed) != "[edge-web-1] [192.0.2.2 192.0.2.3]" {
+			t.Fatalf("deleted %v, in DNS %v", e.deleted, e.listed)
+		}
+	}
+	e.revise(3, true)
+	e.deleted = nil
+	if err := e.router(endless).RollProxy(t.Context(), e.say); err != nil || fmt.Sprint(e.deleted) != "[edge-web-1 edge-web-2 edge-web-3]" || len(e.listed) != 3 {
+		t.Errorf("after the correction: error %v, deleted %v, in DNS %v", err, e.deleted, e.listed)
+	}
+}
+
+func TestFailedReadLetsNoSecondNodeLeave(t *testing.T) {
+	e := newPublicEdge(t, "web-1", "web-2")
+	r := e.router(instant)
+	first, err := r.Leave(t.Context(), "web-1", e.say)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const nodes = "/api/v1/nodes"
+	refusal := `{"kind":"Status","apiVersion":"v1","status":"Failure","code":403,"reason":"Forbidden"}`
+	e.answers[nodes] = refusal
+	_, err = r.Leave(t.Context(), "web-2", e.say)
+	wantWords(t, fmt.Sprint(err), "web-2 is left alone", "web-1 is not back yet")
+
+	delete(e.answers, nodes)
+	if err := first.Return(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	e.answers[nodes] = refusal // the change of the second node may repair the API
+	if _, err := r.Leave(t.Context(), "web-2", e.say); err != nil || fmt.Sprint(e.listed) != "[192.0.2.1]" {
+		t.Errorf("error %v, in DNS %v", err, e.listed)
+	}
+}
+
+func TestANodeReturnsToDNSOnlyWithItsCilium(t *testing.T) {
+	e := newPublicEdge(t, "web-1", "web-2")
+	agent := readyPod("cilium", "web-1")
+	resume := func(patience time.Duration) error {
+		e.answers[systemPods] = asJSON(t, core.PodList{Items: []core.Pod{agent}})
+		r := e.router(patience)
+		r.Estate.Addons.Cilium.Enabled = new(true)
+		return r.Resume(t.Context(), "web-1", e.say)
+	}
+	ready := agent.Status.Conditions
+	agent.Status.Conditions = nil
+	e.listed = e.listed[1:]
+	wantWords(t, fmt.Sprint(resume(instant)), "its agent of Cilium is not ready")
+	if len(e.listed) != 1 {
+		t.Errorf("in DNS: %v", e.listed)
+	}
+	agent.Status.Conditions = ready
+	if err := resume(endless); err != nil || len(e.listed) != 2 {
+		t.Errorf("error %v, in DNS %v", err, e.listed)
+	}
+}
+
+func TestANodeIsDisturbedOnlyAfterClientsHaveForgottenItsAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := newPublicEdge(t, "web-1", "web-2")
+		e.ttl = time.Minute
+		e.revise(2, true)
+		done := make(chan error)
+		go func() { done <- e.router(endless).RollProxy(t.Context(), e.say) }()
+
+		time.Sleep(e.ttl) // the clock of synctest is simulated
+		synctest.Wait()
+		if len(e.deleted) > 0 || fmt.Sprint(e.listed) != "[192.0.2.2]" {
+			t.Errorf("while clients have the address: deleted %v, in DNS %v", e.deleted, e.listed)
+		}
+		if err := <-done; err != nil || len(e.deleted) != 2 || len(e.listed) != 2 {
+			t.Errorf("error %v, deleted %v, in DNS %v", err, e.deleted, e.listed)
+		}
+	})
+}
