@@ -7,16 +7,16 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// counted matches cobra's complaints about the number of arguments.
-var counted = regexp.MustCompile(`^(accepts|requires) .*arg\(s\)`)
+// argumentCountError matches cobra's complaints about the number of arguments.
+var argumentCountError = regexp.MustCompile(`^(accepts|requires) .*arg\(s\)`)
 
-// wanted says what an argument in a command's usage is.
-var wanted = map[string]string{"ENV": "the environment", "OTHER": "the other environment", "DIR": "a folder", "FILE": "a file", "NODE": "a node",
+// argumentNames say in words what the placeholders in a command's usage stand for.
+var argumentNames = map[string]string{"ENV": "the environment", "OTHER": "the other environment", "DIR": "a folder", "FILE": "a file", "NODE": "a node",
 	"NAME": "the add-on", "--": "a command after --", "COMMAND": "a command after --"}
 
 // wrongArguments names the argument that is missing or too much, with the command's first example.
 func wrongArguments(cmd *cobra.Command, args []string, err error) string {
-	if !counted.MatchString(err.Error()) {
+	if !argumentCountError.MatchString(err.Error()) {
 		return err.Error()
 	}
 	usage := strings.Fields(cmd.Use)[1:]
@@ -28,7 +28,7 @@ func wrongArguments(cmd *cobra.Command, args []string, err error) string {
 	}
 	next := strings.Trim(usage[len(args)], "[].")
 	text := "name " + next
-	if what, known := wanted[next]; known {
+	if what, known := argumentNames[next]; known {
 		text = "name " + what
 	}
 	if example, _, _ := strings.Cut(strings.TrimSpace(cmd.Example), "\n"); example != "" {

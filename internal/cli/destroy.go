@@ -77,7 +77,8 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 		}
 	}
 	var last *destroy.LastSnapshot
-	o.Unattended, o.Saved = a.yes || a.typed != "", func(saved destroy.LastSnapshot) { last = &saved }
+	o.Unattended = a.yes || a.typed != ""
+	o.Saved = func(saved destroy.LastSnapshot) { last = &saved }
 	d, err := destroy.Run(ctx, s, o)
 	if left := d.Left(); len(left) > 0 {
 		a.ui.Table(leftTable(name, left))
@@ -97,12 +98,15 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 }
 
 func (a *app) showLastSnapshot(last destroy.LastSnapshot) {
-	where := last.File
+	var places []string
+	if last.File != "" {
+		places = append(places, last.File)
+	}
 	if last.Replica != "" {
-		where += " and in the replica " + last.Replica
+		places = append(places, "the replica "+last.Replica)
 	}
 	a.ui.Result("last-snapshot", fmt.Sprintf("the last snapshot of etcd (revision %d) is in %s; keep secrets.age too\nbring the cluster back with: %s",
-		last.Revision, strings.TrimPrefix(where, " and in "), last.Restore), last)
+		last.Revision, strings.Join(places, " and in "), last.Restore), last)
 }
 
 // showKept lists what stays, why, and how to delete it.
@@ -214,7 +218,8 @@ func leftTable(name string, left []destroy.Item) ui.Table {
 			month = price.Monthly(it.Spec)
 		}
 		text := ""
-		if total += month; month > 0 {
+		total += month
+		if month > 0 {
 			text = month.Euros(2)
 		}
 		t.Rows = append(t.Rows, []string{string(it.Kind), it.Name, it.CloudID, it.Zone, it.Status, text})

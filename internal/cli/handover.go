@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/adopt"
 	"bastide/internal/operation/export"
 	"bastide/internal/operation/gitops"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
 	"bastide/internal/ui"
@@ -39,7 +40,9 @@ restarts nothing. If it is interrupted, run it again.`,
 				o.Show = func(i adopt.Import) { a.showImport(s, i) }
 				n, err := adopt.Run(ctx, s, o)
 				if err == nil && n > 0 {
-					a.ui.Result("imported", fmt.Sprintf(afterImport, ui.Plural(n, "resource", "resources"), s.Estate.Name, s.Path()), map[string]int{"resources": n})
+					text := fmt.Sprintf(afterImport, ui.Plural(n, "resource", "resources"), s.Estate.Name,
+						advice.Bastide("etcd", "snapshot", advice.Env), advice.Up())
+					a.ui.Result("imported", text, map[string]int{"resources": n})
 				}
 				return err
 			})
@@ -57,8 +60,8 @@ if OpenTofu created them, do not run tofu apply or tofu destroy again; make it f
   tofu state rm $(tofu state list)
 if a root also has resources that were left alone, name only the imported ones instead
 then delete the blocks of the imported resources, and run:
-  bastide etcd snapshot %s
-  bastide up %[3]s`
+  %s
+  %s`
 
 func (a *app) showImport(s operation.Env, i adopt.Import) {
 	matches := ui.Table{Title: "matches", Columns: []string{"step", "name", "ID", "why"}, Empty: "nothing to import"}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -103,9 +104,10 @@ func (a *app) showRuns(list runList) {
 		if r.Unread == "" {
 			continue
 		}
-		if unread[r.Unread] = append(unread[r.Unread], id); len(unread[r.Unread]) == 1 {
+		if !slices.Contains(reasons, r.Unread) {
 			reasons = append(reasons, r.Unread)
 		}
+		unread[r.Unread] = append(unread[r.Unread], id)
 	}
 	a.ui.Tables("history", list, t)
 	for _, why := range reasons {
@@ -123,7 +125,7 @@ func tookOf(r history.Run) string {
 	return r.Ended.Sub(r.Began).Round(time.Second).String()
 }
 
-// describeRun is a run in full.
+// describeRun is the text of one run: who ran what with which result, and then each step.
 func describeRun(r history.Run) string {
 	var b strings.Builder
 	who := r.Who()

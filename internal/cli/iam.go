@@ -8,7 +8,7 @@ import (
 
 	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // rights is the JSON output of iam.
@@ -59,7 +59,7 @@ bastide itself does not change IAM. This command only reads the file.`,
 			}
 			if len(needed) == 0 {
 				return outcome.Refuse("the estate needs no key for "+args[1], "the file does not use it",
-					"`bastide iam "+shell.Path(args[0])+"` lists the keys that it needs")
+					advice.Sayf("`%s` lists the keys that it needs", advice.Bastide("iam", advice.Env)))
 			}
 			if a.output != "json" {
 				_, err := io.WriteString(a.out, iam.Script(e, needed, newKey))

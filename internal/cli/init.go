@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/wizard"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/ui"
 )
@@ -64,7 +65,8 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 	if !yes {
 		if !a.questions().Interactive() {
 			return outcome.Refuse("nothing was done", "there is no terminal to answer on",
-				"run the command again with --yes; bastide init --help lists the defaults and their flags")
+				advice.Sayf("run the command again with --yes; %s lists the defaults and their flags",
+					advice.Bastide("init", "--help")))
 		}
 		c.Ask = a.questions().Choose
 		a.ui.Notice("type the number of a choice or your own value; Enter takes the one in brackets")

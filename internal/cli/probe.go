@@ -13,8 +13,8 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/probe"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/bugs"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/price"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
@@ -81,7 +81,8 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 			}
 			total := fmt.Sprintf("about %s euros for each started hour, for at most %.0f minutes", cents(hour), most.Minutes())
 			a.ui.Notice("together " + total)
-			a.ui.Notice("if this run is killed, also by a second Ctrl-C, `bastide probe ENV` deletes what is left")
+			a.ui.Notice(fmt.Sprintf("if this run is killed, also by a second Ctrl-C, `%s` deletes what is left",
+				advice.Bastide("probe", advice.Env)))
 			return a.Confirm(ctx, "Buy this for "+total+"?")
 		}})
 	if report == nil {
@@ -90,7 +91,8 @@ func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) erro
 	report.Version = Version
 	a.ui.Result("probe", probeText(report), report)
 	if len(report.NotRun) > 0 && err == nil {
-		a.ui.Notice("to run a set that costs money: bastide probe ENV --paid " + shell.Word(report.NotRun[0].Set))
+		paid := advice.Bastide("probe", advice.Env, "--paid", string(report.NotRun[0].Set))
+		a.ui.Notice("to run a set that costs money: " + paid.String())
 	}
 	for _, r := range report.Results {
 		if r.Blocks && err == nil {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/outcome/trace"
 	"bastide/internal/plan"
@@ -131,6 +133,7 @@ func (a *app) logCall(line string) { a.ui.Notice("debug: " + line) }
 // offerSupport says what to send after a change that failed halfway.
 func (a *app) offerSupport(code outcome.Code) {
 	if code == outcome.Failed && a.resume != "" && a.env != "" {
-		a.ui.Notice("if you need help, `bastide support " + shell.Word(a.env) + "` writes a masked archive to send")
+		a.ui.Notice(fmt.Sprintf("if you need help, `%s` writes a masked archive to send",
+			advice.Bastide("support", advice.Env)))
 	}
 }

@@ -14,8 +14,9 @@ import (
 	"bastide/internal/ui"
 )
 
-// ofValues needs no patch and no manifest, so a mistake in them cannot keep a secret from being set.
-var ofValues = session.Config{Need: estate.Layout, Quiet: true}
+// valuesConfig opens the file without its patches and manifests, so that a mistake in them cannot keep a secret from
+// being set.
+var valuesConfig = session.Config{Need: estate.Layout, Quiet: true}
 
 // storedValue is the JSON output of secrets set and secrets remove.
 type storedValue struct {
@@ -41,20 +42,22 @@ Declare NAME in secrets.values, commit both files, and run "bastide up".`,
 			}
 			return cobra.ExactArgs(2)(cmd, args)
 		},
-		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+		RunE: a.with(valuesConfig, func(_ context.Context, s operation.Env) error {
 			defer a.heartbeat.Pause()() // a program before the pipe may be asking for a passphrase
 			in.Prompt = s.Config().Ask
 			in.Piped = a.In
 			name := a.args[1]
 			path := s.Vault().Values().Path()
 			changed, err := secrets.Set(s.Session, name, in)
-			if text := name + " has this value already"; err == nil {
-				if changed {
-					text = "stored " + name + " in " + path
-				}
-				a.ui.Result("secret-value", text, storedValue{name, path, changed})
+			if err != nil {
+				return err
 			}
-			return err
+			text := name + " has this value already"
+			if changed {
+				text = "stored " + name + " in " + path
+			}
+			a.ui.Result("secret-value", text, storedValue{name, path, changed})
+			return nil
 		}),
 	}
 	cmd.Flags().StringVar(&in.File, "from-file", "", "read the value from this file")
@@ -68,7 +71,7 @@ func (a *app) secretsRemoveCommand() *cobra.Command {
 		Short:   "Remove a secret that no file refers to any more",
 		Example: "  bastide secrets remove envs/staging REGISTRY_TOKEN",
 		Args:    cobra.ExactArgs(2),
-		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+		RunE: a.with(valuesConfig, func(_ context.Context, s operation.Env) error {
 			name := a.args[1]
 			path := s.Vault().Values().Path()
 			err := secrets.Remove(s.Session, name)
@@ -86,7 +89,7 @@ func (a *app) secretsShowCommand() *cobra.Command {
 		Short:   "Print the value of one secret that files refer to",
 		Example: "  bastide secrets show envs/staging REGISTRY_TOKEN",
 		Args:    cobra.ExactArgs(2),
-		RunE: a.with(ofValues, func(ctx context.Context, s operation.Env) error {
+		RunE: a.with(valuesConfig, func(ctx context.Context, s operation.Env) error {
 			value, err := secrets.Show(ctx, s.Session, a.args[1])
 			if err != nil {
 				return err
@@ -104,7 +107,7 @@ func (a *app) secretsListCommand() *cobra.Command {
 		Use:     "list ENV",
 		Short:   "List the secrets that files refer to, without their values",
 		Example: "  bastide secrets list envs/staging",
-		RunE: a.with(ofValues, func(_ context.Context, s operation.Env) error {
+		RunE: a.with(valuesConfig, func(_ context.Context, s operation.Env) error {
 			all, err := secrets.List(s.Session)
 			if err != nil {
 				return err

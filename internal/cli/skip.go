@@ -9,7 +9,7 @@ import (
 	"bastide/internal/outcome"
 )
 
-// skips gives a command --skip-check. Call it when the command has its RunE.
+// skips gives a command the flag --skip-check. Call it after setting RunE, because it wraps that function.
 func skips(cmd *cobra.Command, into *[]string, checks []string) {
 	cmd.Flags().StringSliceVar(into, "skip-check", nil, "go on without a check: "+strings.Join(checks, ", "))
 	completes(cmd, "skip-check", checks...)

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/operation/up"
 	"bastide/internal/operation/upgrade"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/session"
 )
@@ -41,7 +42,9 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 				return outcome.Refuse(fmt.Sprintf("--try cannot be %s", o.Try), "", fmt.Sprintf("use a time between %s and %s, such as 2m", leastTry, mostTry))
 			}
 			if cmd.Flags().Changed("approved") && o.Approved == "" {
-				return outcome.Refuse("nothing was done", "--approved is empty", "give it the ID from an admin's `bastide plan ENV --output markdown`; a reader's plan has none")
+				return outcome.Refuse("nothing was done", "--approved is empty",
+					advice.Sayf("give it the ID from an admin's `%s`; a reader's plan has none",
+						advice.Bastide("plan", advice.Env, "--output", "markdown")))
 			}
 			if cmd.Flags().Changed("disk-position") && (o.DiskPosition < 1 || len(o.Reinstall) == 0) {
 				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall", "write for example --reinstall NODE --disk-position 2")

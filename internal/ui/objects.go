@@ -20,17 +20,19 @@ const (
 
 var objectLine = regexp.MustCompile(`^([A-Z]\S*) \S+: (` + isDeleted + `|` + isMissing + `|` + isTaken + `|` + staysFor + `.*)$`)
 
-// fateOf reads a detail. Both are empty if it is about something else.
-func fateOf(detail string) (kind, fate string) {
+// changeOf returns the kind of the object that a detail is about, and what happens to it. Both are empty if the detail
+// is not about a whole object.
+func changeOf(detail string) (kind, change string) {
 	if m := objectLine.FindStringSubmatch(detail); m != nil {
 		return m[1], m[2]
 	}
 	return "", ""
 }
 
-func having(a plan.Action, fate string) (n int) {
+// countObjects counts the objects of an add-on that have this change.
+func countObjects(a plan.Action, change string) (n int) {
 	for _, d := range a.Detail {
-		if _, has := fateOf(d); has == fate {
+		if _, has := changeOf(d); has == change {
 			n++
 		}
 	}
@@ -45,28 +47,28 @@ var ordinaryKinds = strings.Fields(`APIService ClusterRole ClusterRoleBinding Co
 	ReplicaSet ResourceQuota Role RoleBinding RuntimeClass Service ServiceAccount StatefulSet StorageClass ValidatingAdmissionPolicy
 	ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration`)
 
-// mostNamed is how many objects of one fate keep their own lines.
+// mostNamed is how many objects with the same change keep their own lines.
 const mostNamed = 3
 
 // foldKey is the same for details that one line can stand for; empty for one that keeps its own.
 func foldKey(detail string) string {
-	switch kind, fate := fateOf(detail); {
-	case strings.HasPrefix(fate, staysFor):
-		return kind + " " + fate
-	case fate == isTaken, slices.Contains(ordinaryKinds, kind):
-		return fate
+	switch kind, change := changeOf(detail); {
+	case strings.HasPrefix(change, staysFor):
+		return kind + " " + change
+	case change == isTaken, slices.Contains(ordinaryKinds, kind):
+		return change
 	}
 	return ""
 }
 
-// folded counts the objects of an add-on that have the same fate.
+// folded counts the objects of an add-on that have the same change.
 func folded(a plan.Action) (out []string) {
 	if a.Step.Kind != blueprint.KindAddOn {
 		return a.Detail
 	}
 	kinds := map[string][]string{}
 	for _, d := range a.Detail {
-		kind, _ := fateOf(d)
+		kind, _ := changeOf(d)
 		key := foldKey(d)
 		kinds[key] = append(kinds[key], kind)
 	}
@@ -76,8 +78,8 @@ func folded(a plan.Action) (out []string) {
 		case key == "" || len(kinds[key]) <= mostNamed:
 			out = append(out, d)
 		case !said[key]:
-			_, fate := fateOf(d)
-			out = append(out, foldedLine(fate, kinds[key]))
+			_, change := changeOf(d)
+			out = append(out, foldedLine(change, kinds[key]))
 			said[key] = true
 		}
 	}
@@ -86,12 +88,12 @@ func folded(a plan.Action) (out []string) {
 
 const areDeleted = " objects are deleted: "
 
-func foldedLine(fate string, kinds []string) string {
-	if why, stays := strings.CutPrefix(fate, staysFor); stays {
+func foldedLine(change string, kinds []string) string {
+	if why, stays := strings.CutPrefix(change, staysFor); stays {
 		return tally(kinds) + " stay, each because " + why
 	}
 	many := map[string]string{isDeleted: areDeleted, isMissing: " objects do not exist: ", isTaken: " objects exist, and become part of the add-on: "}
-	return fmt.Sprint(len(kinds), many[fate], tally(kinds))
+	return fmt.Sprint(len(kinds), many[change], tally(kinds))
 }
 
 // tally counts kinds, in the order in which they first occur.
@@ -124,11 +126,11 @@ func pluralOf(kind string) string {
 
 // onlyRemoves says that an add-on disrupts by what it deletes, and replaces no pods. JSON calls that a restart too.
 func onlyRemoves(a plan.Action) bool {
-	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && having(a, isDeleted) > 0 &&
+	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && countObjects(a, isDeleted) > 0 &&
 		!slices.ContainsFunc(a.Detail, func(d string) bool { return strings.Contains(d, " spec.template.") })
 }
 
 // deletesNothing says that an add-on leaves the file, and its objects stay or belong to another one.
 func deletesNothing(a plan.Action) bool {
-	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None && having(a, isDeleted) == 0
+	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None && countObjects(a, isDeleted) == 0
 }

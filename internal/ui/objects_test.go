@@ -33,7 +33,7 @@ func removal(name string, harm plan.Disruption, detail ...string) plan.Action {
 	return plan.Action{Step: step(blueprint.KindAddOn, name, "", nil), Op: plan.Delete, Disruption: harm, Reason: "it is not in the file any more", Detail: detail}
 }
 
-func TestObjectsOfOneFateAreCounted(t *testing.T) {
+func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
 	detail := numbered(21, "CustomResourceDefinition kind%d.example.org: stays, because deleting it deletes data")
 	detail = append(detail, "Namespace web: stays, because deleting it deletes data", "Ingress web/a: is deleted")
 	for _, kind := range []string{"Deployment", "NetworkPolicy", "Secret", "Gateway", "Service.serving.knative.dev"} {

@@ -13,10 +13,10 @@ import (
 
 // brief is the reason and the details of an action, without what only a program needs.
 func brief(a plan.Action) (why string, lines []string) {
-	taken := having(a, isTaken)
+	taken := countObjects(a, isTaken)
 	a.Detail = folded(a)
 	switch {
-	case plain(a):
+	case onlyCreates(a):
 		return newValues(a), a.Detail
 	case a.Op != plan.Update:
 		return reason(a), slices.DeleteFunc(details(a), func(l string) bool { return counts.MatchString(l) })
@@ -52,7 +52,7 @@ func isPassword(c plan.Change) bool {
 
 // newValues says what a new resource is.
 func newValues(a plan.Action) string {
-	only, chosen := telling[a.Step.Kind]
+	only, chosen := shownAttributes[a.Step.Kind]
 	var values []string
 	for _, c := range a.Changes {
 		if c.Attribute == blueprint.PasswordInDatabase {
@@ -132,7 +132,8 @@ func isHash(word string) bool { return strings.ContainsAny(word, "abcdef") }
 func readable(details []string) (out []string) {
 	var before strings.Builder
 	for _, l := range details {
-		if old, _, _ := strings.Cut(l, " -> "); !strings.HasPrefix(l, "+") {
+		if !strings.HasPrefix(l, "+") {
+			old, _, _ := strings.Cut(l, " -> ")
 			before.WriteString(old + "\n")
 		}
 	}

@@ -17,12 +17,13 @@ type line struct {
 	details []string
 }
 
-// plain says that an action only creates something. No other action is ever part of another line.
-func plain(a plan.Action) bool {
+// onlyCreates reports whether an action creates something and disrupts nothing. Only such an action is ever folded
+// into the line of another step.
+func onlyCreates(a plan.Action) bool {
 	return a.Op == plan.Create && (a.Disruption == plan.None || a.Disruption == "") && a.Reason == plan.Absent
 }
 
-// partOf lists the steps that go without saying when another one is created: by the name of a node, or for the estate.
+// partOf maps the kinds that need no line of their own to the kind that they are created with.
 var partOf = map[blueprint.Kind]blueprint.Kind{
 	blueprint.KindVPC: blueprint.KindPrivateNetwork, blueprint.KindAddress: blueprint.KindPrivateNetwork,
 	blueprint.KindGatewayIP: blueprint.KindGateway, blueprint.KindGatewayNetwork: blueprint.KindGateway,
@@ -32,11 +33,11 @@ var partOf = map[blueprint.Kind]blueprint.Kind{
 	blueprint.KindEtcdMembers: blueprint.KindEtcdBootstrap, blueprint.KindKubernetesNodes: blueprint.KindEtcdBootstrap,
 }
 
-// shorten has one line for a new node, and one for steps that read alike.
+// shorten folds the steps of each new node into one line, and so it does with steps whose lines would be alike.
 func shorten(actions []plan.Action) (lines []line) {
 	created := map[blueprint.Kind]bool{}
 	for _, a := range actions {
-		created[a.Step.Kind] = created[a.Step.Kind] || plain(a)
+		created[a.Step.Kind] = created[a.Step.Kind] || onlyCreates(a)
 	}
 	names, groups := grouped(actions)
 	fresh := map[string]bool{}
@@ -48,13 +49,13 @@ func shorten(actions []plan.Action) (lines []line) {
 			continue
 		}
 		for _, a := range groups[name] {
-			isPart := plain(a) && a.Step.Node == "" && len(a.Detail) == 0 && created[partOf[a.Step.Kind]]
+			isPart := onlyCreates(a) && a.Step.Node == "" && len(a.Detail) == 0 && created[partOf[a.Step.Kind]]
 			if isPart || onlyAwaits(a, fresh) || onlyRegisters(a, fresh) {
 				continue
 			}
 			l := lineOf(a)
 			key := strings.Join(slices.Concat([]string{string(l.op), l.kind, l.what}, l.details), "\n")
-			if at, seen := first[key]; seen && (a.Op == plan.Update || plain(a)) {
+			if at, seen := first[key]; seen && (a.Op == plan.Update || onlyCreates(a)) {
 				lines[at].names = append(lines[at].names, l.names...)
 				continue
 			}
@@ -80,29 +81,29 @@ func newNode(steps []plan.Action) (line, bool) {
 	l := line{op: plan.Create, kind: "node", names: []string{steps[0].Step.Node}}
 	of := map[blueprint.Kind][]plan.Action{}
 	for _, a := range steps {
-		if !plain(a) {
+		if !onlyCreates(a) {
 			return line{}, false
 		}
 		of[a.Step.Kind] = append(of[a.Step.Kind], a)
 		l.details = append(l.details, a.Detail...)
 	}
 	var words []string
-	add := func(kind blueprint.Kind, format, attribute string) {
+	add := func(kind blueprint.Kind, label, attribute string) {
 		for _, a := range of[kind] {
 			if v := wanted(a, attribute); v != "" {
-				words = append(words, strings.Replace(format, "_", v, 1))
+				words = append(words, label+v)
 			}
 		}
 	}
-	add(blueprint.KindServer, "_", "type")
-	add(blueprint.KindMetalServer, "_", "type")
-	add(blueprint.KindMetalServer, "billed _", "billing")
-	add(blueprint.KindMetalServer, "_", "bandwidth option")
-	add(blueprint.KindVolume, "_", "size")
-	add(blueprint.KindMetalDisk, "disk _", "disk")
-	add(blueprint.KindServer, "_", "zone")
-	add(blueprint.KindMetalServer, "_", "zone")
-	add(blueprint.KindAddress, "_", "address")
+	add(blueprint.KindServer, "", "type")
+	add(blueprint.KindMetalServer, "", "type")
+	add(blueprint.KindMetalServer, "billed ", "billing")
+	add(blueprint.KindMetalServer, "", "bandwidth option")
+	add(blueprint.KindVolume, "", "size")
+	add(blueprint.KindMetalDisk, "disk ", "disk")
+	add(blueprint.KindServer, "", "zone")
+	add(blueprint.KindMetalServer, "", "zone")
+	add(blueprint.KindAddress, "", "address")
 	if len(of[blueprint.KindPublicIP]) > 0 {
 		words = append(words, "public address")
 	}
@@ -159,8 +160,8 @@ func without(list, other string) []string {
 	return slices.DeleteFunc(strings.Fields(list), func(word string) bool { return slices.Contains(has, word) })
 }
 
-// telling are the attributes that a reader wants to know of a new resource. Other kinds show all.
-var telling = map[blueprint.Kind][]string{
+// shownAttributes are those that a reader wants to know of a new resource. Other kinds show all.
+var shownAttributes = map[blueprint.Kind][]string{
 	blueprint.KindSSHKey: {}, blueprint.KindPlacementGroup: {}, blueprint.KindAddOn: {}, blueprint.KindPower: {},
 	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"}, blueprint.KindGateway: {"type", "bastion ranges"},
 	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},
@@ -171,14 +172,14 @@ func lineOf(a plan.Action) line {
 	l := line{op: a.Op, kind: string(a.Step.Kind), names: []string{a.Step.Name}}
 	l.what, l.details = brief(a)
 	switch {
-	case plain(a) && a.Step.Kind == blueprint.KindSnapshot, plain(a) && a.Step.Kind == blueprint.KindImageObject: // their names have a hash
+	case onlyCreates(a) && a.Step.Kind == blueprint.KindSnapshot, onlyCreates(a) && a.Step.Kind == blueprint.KindImageObject: // their names have a hash
 		l.kind = "image"
 		l.names = []string{"Talos " + wanted(a, "talos")}
 		l.what = wanted(a, "zone")
 		if s, is := a.Step.Spec.(blueprint.Snapshot); is && s.Adds != "" {
 			l.names[0] += " with " + s.Adds
 		}
-	case plain(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
+	case onlyCreates(a) && a.Step.Kind == blueprint.KindEtcdBootstrap && l.what == "":
 		l.what = "starts the cluster"
 	case a.Op == plan.Refuse, a.Op == plan.Unknown, a.Disruption != plan.None && a.Disruption != "":
 		l.what = strings.TrimSpace(disruption(a) + "  " + l.what)

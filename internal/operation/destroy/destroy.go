@@ -148,7 +148,7 @@ func (s *Destroyer) askCluster(ctx context.Context, inv *scaleway.Inventory, dat
 		s.NoCluster = true
 		var told *outcome.Error
 		if errors.As(err, &told) {
-			err = errors.New(strings.TrimSuffix(told.What+": "+told.Why, ": ")) // its advice is for an estate that stays
+			err = errors.New(told.Summary()) // its advice is for an estate that stays
 		}
 		if created && ctx.Err() == nil {
 			s.Notice("the cluster cannot delete what it created at Scaleway, so bastide does it: " + err.Error())

@@ -14,7 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
@@ -22,8 +22,8 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// LastSnapshot says where the cluster's data is after a destroy. It is not in the estate's bucket, which
-// would then have to stay, or would take it along.
+// LastSnapshot says where the cluster's data is after a destroy. The snapshot is not put into the estate's bucket:
+// destroy would then either have to keep that bucket, or delete the snapshot with it.
 type LastSnapshot struct {
 	File     string `json:"file,omitempty"`
 	Replica  string `json:"replica,omitempty"` // the bucket there
@@ -34,13 +34,14 @@ type LastSnapshot struct {
 // How long destroy waits for the first byte of a snapshot, for one node, and for the replica's first answer. A
 // snapshot that flows may take any time.
 const (
-	forSnapshot = 15 * time.Second
-	forNode     = 4 * time.Second
-	forReplica  = 15 * time.Second
+	snapshotTimeout = 15 * time.Second
+	nodeTimeout     = 4 * time.Second
+	replicaTimeout  = 15 * time.Second
 )
 
-// needsSnapshot says that destroy does not go on without one. A file with protected: false is of an estate
-// that mattered. Other files may be those of scripts that rely on destroy to finish.
+// needsSnapshot reports whether destroy stops if it gets no last snapshot. It does if the file says protected: false,
+// because somebody once protected that estate. A file without the field may belong to a script that relies on destroy
+// to finish.
 func (s *Destroyer) needsSnapshot() bool { return s.Estate.Protected != nil }
 
 // lastSnapshot saves the cluster's data, before the cluster deletes its Services and claims.
@@ -67,11 +68,10 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 func reason(err error) string {
 	text := err.Error()
 	if told, is := errors.AsType[*outcome.Error](err); is {
-		why := told.Why
-		if why == "" && told.Err != nil {
-			why = told.Err.Error()
+		text = told.Summary()
+		if told.Why == "" && told.Err != nil {
+			text = told.What + ": " + told.Err.Error()
 		}
-		text = strings.TrimSuffix(told.What+": "+why, ": ")
 	}
 	return strings.Join(strings.Fields(text), " ")
 }
@@ -108,7 +108,7 @@ func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (las
 	switch err := backup.WriteFile(whole, database, path); {
 	case err == nil:
 		last.File = path
-		last.Restore = "bastide restore " + s.Path() + " --file " + shell.Word(path)
+		last.Restore = advice.Bastide("restore", advice.Env, "--file", path).String()
 	case last.Replica == "":
 		return last, err
 	default:
@@ -138,22 +138,25 @@ func (s *Destroyer) reach(ctx context.Context, inv *scaleway.Inventory, silent b
 	e.Talos.Patches = estate.Patches{}
 	e.Kubernetes.Admission = nil
 	e.Kubernetes.APIServer = estate.APIServer{}
-	c.Notice, c.Note = func(string) {}, func(_, _ string) {} // the first session has given the warnings
+	c.Notice = func(string) {} // the first session has given the warnings
+	c.Note = func(_, _ string) {}
 	whole := session.New(e, c)
 	if _, err := whole.Cloud(ctx); err != nil {
 		return whole, nil, err
 	}
-	limits := talos.Limits{Patience: forNode}
+	limits := talos.Limits{Patience: nodeTimeout}
 	if !s.needsSnapshot() {
-		limits.Contact = forNode
+		limits.Contact = nodeTimeout
 	}
 	v, err := whole.Around(inv, session.Request{Limits: limits})
 	if err != nil {
 		return whole, nil, err
 	}
 	v.Live = inv.Live(v.Graph)
-	if err = whole.Connect(ctx, v); err == nil && !e.Public() {
-		_, _, _ = whole.Signers() // a passphrase takes its time; the door reports a missing key
+	err = whole.Connect(ctx, v)
+	if err == nil && !e.Public() {
+		// Ask for the passphrase of the SSH key before the time limit begins. The door reports a missing key later.
+		_, _, _ = whole.Signers()
 	}
 	return whole, v.Cluster, err
 }
@@ -167,14 +170,14 @@ func runs(inv *scaleway.Inventory, node string) bool {
 
 // fetch gets a snapshot and checks it.
 func (s *Destroyer) fetch(ctx context.Context, cancel context.CancelCauseFunc, cluster *talos.Cluster, database *os.File) (snapshot.Facts, error) {
-	limit := forSnapshot
+	limit := snapshotTimeout
 	if s.needsSnapshot() {
 		limit *= 4
 	}
 	silent := fmt.Errorf("the cluster sent none within %s", limit)
 	waiting := time.AfterFunc(limit, func() { cancel(silent) })
 	defer waiting.Stop()
-	from, err := cluster.Snapshot(ctx, flowing{database, waiting})
+	from, err := cluster.Snapshot(ctx, timerStoppingWriter{database, waiting})
 	if err != nil {
 		if errors.Is(context.Cause(ctx), silent) {
 			err = silent
@@ -192,13 +195,13 @@ func (s *Destroyer) fetch(ctx context.Context, cancel context.CancelCauseFunc, c
 	return facts, err
 }
 
-// flowing stops a timer at the first byte.
-type flowing struct {
+// timerStoppingWriter stops the timer that limits the wait for the first byte of a snapshot.
+type timerStoppingWriter struct {
 	to      io.Writer
 	waiting *time.Timer
 }
 
-func (f flowing) Write(p []byte) (int, error) {
+func (f timerStoppingWriter) Write(p []byte) (int, error) {
 	f.waiting.Stop()
 	return f.to.Write(p)
 }
@@ -209,11 +212,11 @@ func (s *Destroyer) toReplica(ctx context.Context, whole *session.Session, datab
 	if err != nil {
 		return "", err
 	}
-	asking, cancel := context.WithTimeout(ctx, forReplica)
+	asking, cancel := context.WithTimeout(ctx, replicaTimeout)
 	defer cancel()
 	if _, err := replica.Snapshots(asking); err != nil {
 		return "", err
 	}
 	id, err := backup.WriteTo(ctx, whole, replica, database, facts, taken, "destroy")
-	return "bastide restore " + s.Path() + " --from replica --snapshot " + shell.Word(id), err
+	return advice.Bastide("restore", advice.Env, "--from", "replica", "--snapshot", id).String(), err
 }

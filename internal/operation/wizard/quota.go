@@ -36,8 +36,8 @@ func (w *wizard) allowance(ctx context.Context) preflight.Account {
 	return a
 }
 
-// affordable are the types of which the account may have enough, if one is written into a field. Workers count
-// only if their type is settled.
+// affordable returns the Instance types that fit the account's quotas if they are the answer in field. It counts the
+// workers too if workers is true, which is only right once their type is chosen.
 func (w *wizard) affordable(ctx context.Context, names []string, field func(*answers) *string, workers bool) []string {
 	a := w.allowance(ctx)
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
