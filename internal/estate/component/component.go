@@ -19,6 +19,8 @@ type Fault struct {
 	Path string // such as rules[0].level; empty for the whole object
 	What string // such as "is not a field of an audit policy"
 	Why  string
+
+	Unknown bool // the field does not exist
 }
 
 func (f *Fault) Error() string {
@@ -73,7 +75,7 @@ func misfit(path string, err error, what, why string) *Fault {
 	}
 	path = strings.ReplaceAll(path, ".[", "[")
 	if strings.Contains(err.Error(), "unknown field") {
-		return &Fault{path, "is not a field of " + what, why}
+		return &Fault{Path: path, What: "is not a field of " + what, Why: why, Unknown: true}
 	}
 	wanted := "another kind of value"
 	for _, kind := range []struct{ sign, name string }{
@@ -87,7 +89,7 @@ func misfit(path string, err error, what, why string) *Fault {
 			break
 		}
 	}
-	return &Fault{path, "has a value of the wrong kind: " + what + " takes " + wanted + " there", why}
+	return &Fault{Path: path, What: "has a value of the wrong kind: " + what + " takes " + wanted + " there", Why: why}
 }
 
 // refused turns the first error of a program's own validation into a fault.
@@ -103,5 +105,5 @@ func refused(list field.ErrorList, why string) *Fault {
 	case e.Type == field.ErrorTypeNotSupported, strings.HasPrefix(e.Detail, "must be one of"), strings.HasPrefix(e.Detail, "allowed "):
 		what += " (" + e.Detail + ")"
 	}
-	return &Fault{e.Field, what, why}
+	return &Fault{Path: e.Field, What: what, Why: why}
 }

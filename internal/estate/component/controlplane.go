@@ -21,7 +21,7 @@ const noStart = "the API server would not start"
 // AuditPolicy validates the API server's audit policy.
 func AuditPolicy(policy map[string]any) *Fault {
 	if policy["apiVersion"] != "audit.k8s.io/v1" || policy["kind"] != "Policy" {
-		return &Fault{"", "is not an audit policy", "the API server reads a Policy of audit.k8s.io/v1, and would not start"}
+		return &Fault{What: "is not an audit policy", Why: "the API server reads a Policy of audit.k8s.io/v1, and would not start"}
 	}
 	read, fault := decode[audit.Policy](policy, "an audit policy", noStart)
 	if fault != nil {
@@ -29,10 +29,10 @@ func AuditPolicy(policy map[string]any) *Fault {
 	}
 	var internal auditapi.Policy
 	if err := audit.Convert_v1_Policy_To_audit_Policy(read, &internal, nil); err != nil {
-		return &Fault{"", "cannot be read", noStart}
+		return &Fault{What: "cannot be read", Why: noStart}
 	}
 	if len(internal.Rules) == 0 {
-		return &Fault{"rules", "is missing or empty", noStart}
+		return &Fault{Path: "rules", What: "is missing or empty", Why: noStart}
 	}
 	return refused(auditvalidation.ValidatePolicy(&internal), noStart)
 }
@@ -45,8 +45,8 @@ func Admission(plugin string, config map[string]any) *Fault {
 	}
 	version, _ := config["apiVersion"].(string)
 	if config["kind"] != "PodSecurityConfiguration" || !strings.HasPrefix(version, "pod-security.admission.config.k8s.io/") {
-		return &Fault{"", "is not a configuration of PodSecurity",
-			"the API server reads a PodSecurityConfiguration of pod-security.admission.config.k8s.io/v1, and would not start"}
+		return &Fault{What: "is not a configuration of PodSecurity",
+			Why: "the API server reads a PodSecurityConfiguration of pod-security.admission.config.k8s.io/v1, and would not start"}
 	}
 	read := func(value any) error {
 		object := maps.Clone(value.(map[string]any))
@@ -63,11 +63,11 @@ func Admission(plugin string, config map[string]any) *Fault {
 	}
 	raw, err := json.Marshal(config)
 	if err != nil {
-		return &Fault{"", "cannot be read", noStart}
+		return &Fault{What: "cannot be read", Why: noStart}
 	}
 	internal, err := load.LoadFromData(raw)
 	if err != nil {
-		return &Fault{"", "cannot be read", noStart}
+		return &Fault{What: "cannot be read", Why: noStart}
 	}
 	return refused(podsvalidation.ValidatePodSecurityConfiguration(internal), noStart)
 }

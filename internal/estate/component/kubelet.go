@@ -39,7 +39,7 @@ func Dropped(asked, runs map[string]any) string {
 func Kubelet(config map[string]any) *Fault {
 	for _, key := range slices.Sorted(maps.Keys(config)) {
 		if slices.Contains(KubeletOwned, key) {
-			return &Fault{key, "cannot be set here", "Talos decides it and refuses or ignores another value"}
+			return &Fault{Path: key, What: "cannot be set here", Why: "Talos decides it and refuses or ignores another value"}
 		}
 	}
 	_, fault := decode[kubelet.KubeletConfiguration](config, "the kubelet's configuration", notTaken)

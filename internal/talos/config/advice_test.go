@@ -114,7 +114,8 @@ func TestTheAdviceOfNotesWorks(t *testing.T) {
 		{nested(proxyFlagsKey, "{ipvs-strict-arp: 'true'}"), "KubeProxyConfig", proxy, "strictARP:true"},
 	} {
 		e := talostest.Estate(t)
-		e.Talos.Version, e.Talos.Patches.ControlPlane = "v1.14.1", []string{talostest.Write(t, e, "p.yaml", "\n"+c.patch)}
+		e.Talos.Version = "v1.14.1"
+		e.Talos.Patches.ControlPlane = []string{talostest.Write(t, e, "p.yaml", "\n"+c.patch)}
 		notes := rendererOf(t, e).Notes()
 		if len(notes) != 1 || !strings.HasPrefix(notes[0], "p.yaml:2: ") || !strings.Contains(notes[0], c.says) {
 			t.Fatalf("%s has the notes %q", c.patch, notes)

@@ -24,20 +24,24 @@ var ciphers = []struct{ cipher, key, old string }{
 	{"secretbox", "key2", "cluster.secretboxEncryptionSecret"}, {"aescbc", "key1", "cluster.aescbcEncryptionSecret"},
 }
 
-// encryption encrypts Secrets in etcd as earlier versions of Talos do, so that an upgraded cluster can read its data.
+// encryption is the API server's EncryptionConfiguration. It encrypts Secrets in etcd as earlier versions of Talos do,
+// so that an upgraded cluster can read its data.
 // With kubernetes.encryption, a last rule writes all other resources plain and also reads them encrypted. So a resource
 // can leave the list, and API servers with different lists can run together.
 func (r *Renderer) encryption() map[string]any {
 	now := r.bundle.DataKeys()
 	other := r.bundle.OtherKeys()
 	var keyed []any
-	for i, secret := range []string{now.Secretbox, now.AESCBC, other.Secretbox, other.AESCBC} { // the API server tries all keys of one name
-		if c := ciphers[i%len(ciphers)]; secret != "" {
+	// Two keys can have the same name, because the API server tries all keys of a name.
+	for i, secret := range []string{now.Secretbox, now.AESCBC, other.Secretbox, other.AESCBC} {
+		if secret != "" {
+			c := ciphers[i%len(ciphers)]
 			keys := []any{map[string]any{"name": c.key, "secret": secret}}
 			keyed = append(keyed, map[string]any{c.cipher: map[string]any{"keys": keys}})
 		}
 	}
-	plain, names := []any{map[string]any{plainProvider: map[string]any{}}}, []any{secretsResource}
+	plain := []any{map[string]any{plainProvider: map[string]any{}}}
+	names := []any{secretsResource}
 	var last []any
 	if more := r.estate.Kubernetes.Encryption; more != nil {
 		for _, name := range more.Resources {
@@ -70,7 +74,8 @@ func (t tree) encryption(doc tree) {
 			if keys := itemsOf(part["keys"]); len(keys) == 1 {
 				if key, _ := keys[0].(tree); key["name"] == c.key {
 					t.set(c.old, key["secret"])
-					known, free = true, free[j+1:]
+					known = true
+					free = free[j+1:]
 					break
 				}
 			}
@@ -91,8 +96,8 @@ func (r rules) atRest(p config.Provider) *breach {
 	if want, _ := encryptionRules(r.renderer.encryption()); err == nil && reflect.DeepEqual(have, want) {
 		return nil
 	}
-	return &breach{k8s.KubeEtcdEncryptionConfig, "is changed", "the secrets bundle alone has to open the data and every snapshot of it",
-		"remove the document, and list what is to be encrypted in kubernetes.encryption.resources"}
+	return newBreach(k8s.KubeEtcdEncryptionConfig, "is changed", "the secrets bundle alone has to open the data and every snapshot of it",
+		"remove the document, and list what is to be encrypted in kubernetes.encryption.resources")
 }
 
 // encryptionRule is an item of Kubernetes's EncryptionConfiguration.
@@ -122,8 +127,8 @@ func encryptionRules(object map[string]any) ([]encryptionRule, error) {
 // AtRest is what an API server encrypts in etcd besides Secrets, and what it can decrypt.
 type AtRest struct {
 	Writes []string
-	reads  []string // also Secrets
-	keys   []string // names of those that are not the secrets bundle's
+	reads  []string // the resources that it can decrypt, Secrets included
+	keys   []string // the names of the keys that are not from the secrets bundle
 	// secrets are the keys themselves, all of them. A rotation changes them, but not their names.
 	secrets []string
 }
@@ -143,24 +148,7 @@ func AtRestOf(text []byte) (AtRest, error) {
 		return a, fmt.Errorf("%s has another form than Kubernetes reads", k8s.KubeEtcdEncryptionConfig) // the error may quote a key
 	}
 	for _, rule := range all {
-		for i, provider := range rule.Providers {
-			for kind, p := range provider {
-				if kind == plainProvider {
-					continue
-				}
-				a.reads = append(a.reads, rule.Resources...)
-				if i == 0 {
-					a.Writes = append(a.Writes, rule.Resources...)
-				}
-				if p.Name != "" {
-					a.keys = append(a.keys, kind+" "+p.Name)
-				}
-				for _, key := range p.Keys {
-					a.keys = append(a.keys, kind+" "+key.Name)
-					a.secrets = append(a.secrets, key.Secret)
-				}
-			}
-		}
+		a.add(rule)
 	}
 	a.Writes = slices.DeleteFunc(a.Writes, func(name string) bool { return name == secretsResource })
 	for _, c := range ciphers {
@@ -169,12 +157,34 @@ func AtRestOf(text []byte) (AtRest, error) {
 	return a, nil
 }
 
-// Reads says whether it can decrypt all these resources.
+// add records the resources and keys of one rule. The API server writes with the first provider, and reads with all.
+func (a *AtRest) add(rule encryptionRule) {
+	for i, provider := range rule.Providers {
+		for kind, p := range provider {
+			if kind == plainProvider {
+				continue
+			}
+			a.reads = append(a.reads, rule.Resources...)
+			if i == 0 {
+				a.Writes = append(a.Writes, rule.Resources...)
+			}
+			if p.Name != "" {
+				a.keys = append(a.keys, kind+" "+p.Name)
+			}
+			for _, key := range p.Keys {
+				a.keys = append(a.keys, kind+" "+key.Name)
+				a.secrets = append(a.secrets, key.Secret)
+			}
+		}
+	}
+}
+
+// Reads says whether the API server can decrypt all these resources.
 func (a AtRest) Reads(resources ...string) bool {
 	return slices.Contains(a.reads, allResources) || !slices.ContainsFunc(resources, func(name string) bool { return !slices.Contains(a.reads, name) })
 }
 
-// OnlySecrets says that it can decrypt nothing else.
+// OnlySecrets says whether the API server can decrypt nothing but Secrets.
 func (a AtRest) OnlySecrets() bool {
 	return !slices.ContainsFunc(a.reads, func(name string) bool { return name != secretsResource })
 }

@@ -83,7 +83,8 @@ func (r *Renderer) overlapOlder(c *v1alpha1.Config, o vault.Overlap) error {
 		at := path.Join(overlapFolder, name)
 		c.MachineConfig.MachineFiles = append(c.MachineConfig.MachineFiles, &v1alpha1.MachineFile{
 			FilePath: at, FileOp: "create", FileContent: string(content), FilePermissions: 0o444}) // the API server is not root
-		if api := c.ClusterConfig.APIServerConfig; mounted {
+		if mounted {
+			api := c.ClusterConfig.APIServerConfig
 			api.ExtraVolumesConfig = append(api.ExtraVolumesConfig, v1alpha1.VolumeMountConfig{
 				VolumeHostPath: at, VolumeMountPath: path.Join(constants.KubernetesAPIServerSecretsDir, name), VolumeReadOnly: true})
 		}

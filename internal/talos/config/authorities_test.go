@@ -6,9 +6,24 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/vault"
 )
+
+// renderedWith is the configuration of a node with a secrets bundle.
+func renderedWith(t *testing.T, e *estate.Estate, b *vault.Bundle, node string) []byte {
+	t.Helper()
+	r, err := NewRenderer(e, b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	made, err := r.Node(talostest.Node(e, node), testAddresses(e))
+	if err != nil {
+		t.Fatalf("%s, %q: %v", e.Talos.Version, b.Stage(), err)
+	}
+	return made.Bytes()
+}
 
 // Each stage of a whole rotation renders, reboots a node only where Talos needs that, and shows no secret in the plan.
 func TestStagesOfAWholeRotation(t *testing.T) {
@@ -24,17 +39,7 @@ func TestStagesOfAWholeRotation(t *testing.T) {
 		e := talostest.Estate(t)
 		b := talostest.Bundle(t)
 		e.Talos.Version = c.version
-		text := func(b *vault.Bundle) []byte {
-			r, err := NewRenderer(e, b)
-			if err != nil {
-				t.Fatal(err)
-			}
-			made, err := r.Node(talostest.Node(e, c.node), testAddresses(e))
-			if err != nil {
-				t.Fatalf("%s, %q: %v", c.version, b.Stage(), err)
-			}
-			return made.Bytes()
-		}
+		text := func(b *vault.Bundle) []byte { return renderedWith(t, e, b, c.node) }
 		first := b
 		have := text(b)
 		secrets := b.Secrets()

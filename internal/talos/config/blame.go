@@ -17,7 +17,7 @@ import (
 // Talos's validation judges the whole configuration, and its complaints have no lines. A complaint belongs
 // to the key without which it is gone.
 
-// source is a patch: all of it, and the rest without its refused keys.
+// source is a patch file. whole has all its documents, and rest has them without the keys that were refused.
 type source struct {
 	path        string
 	whole, rest []*yaml.Node
@@ -37,14 +37,15 @@ const mostSearched = 3 << 20
 func (r rules) blame(before draft, now []string, s source) map[string]func() culprit {
 	search := sync.OnceValue(func() map[string]culprit {
 		left := mostSearched
-		each := len(input.Encode(s.rest)) + 16<<10
+		perTry := len(input.Encode(s.rest)) + 16<<10
 		found := map[string]culprit{}
 		for _, complaint := range now {
 			if before.blamed[complaint] != nil {
 				continue
 			}
 			found[complaint] = s.culprit(func(gone *yaml.Node) bool {
-				if left -= each; left < 0 {
+				left -= perTry
+				if left < 0 {
 					return false
 				}
 				others, judged := r.complaintsWith(before.Provider, without(s.rest, gone))
@@ -55,13 +56,16 @@ func (r rules) blame(before draft, now []string, s source) map[string]func() cul
 	})
 	blamed := map[string]func() culprit{}
 	for _, complaint := range now {
-		if blamed[complaint] = before.blamed[complaint]; blamed[complaint] == nil {
+		blamed[complaint] = before.blamed[complaint]
+		if blamed[complaint] == nil {
 			blamed[complaint] = func() culprit { return search()[complaint] }
 		}
 	}
 	return blamed
 }
 
+// complaintsWith lists what Talos complains of when a configuration gets these documents as a patch. judged is false
+// if the patch cannot be applied.
 func (r rules) complaintsWith(p config.Provider, docs []*yaml.Node) (complaints []string, judged bool) {
 	if len(docs) > 0 {
 		patch := loadPatch(docs)
@@ -126,9 +130,11 @@ func (d draft) complaints(node string, onlyCertain bool) (refusals []error) {
 		do := "correct it, or remove it"
 		switch {
 		case c.path == "":
-			what, do = "the machine configuration of "+node+" is not valid", "correct the fields or patches that lead to it"
+			what = "the machine configuration of " + node + " is not valid"
+			do = "correct the fields or patches that lead to it"
 		case c.key == "":
-			what, do = c.path+" makes the machine configuration of "+node+" invalid", "correct the patch"
+			what = c.path + " makes the machine configuration of " + node + " invalid"
+			do = "correct the patch"
 		case strings.Contains(text, "v1alpha1"):
 			do = "remove it, or write the setting in the other form: Talos takes a key of machine: or cluster:, or its document, but not both"
 		}

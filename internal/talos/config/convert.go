@@ -40,7 +40,7 @@ func (r rules) apply(p, patch config.Provider, docs []*yaml.Node) (config.Provid
 // convert merges older keys, and then documents.
 func (r rules) convert(p config.Provider, keys, docs []documents.Document) (config.Provider, error) {
 	control := r.node.Role == estate.RoleControlPlane
-	s, err := sheetOf(p, control)
+	s, err := conversionOf(p, control)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (r rules) convert(p config.Provider, keys, docs []documents.Document) (conf
 		if p, err = merge(p, docs); err != nil {
 			return nil, err
 		}
-		if s, err = sheetOf(p, control); err != nil {
+		if s, err = conversionOf(p, control); err != nil {
 			return nil, err
 		}
 	}

@@ -161,18 +161,24 @@ cluster:
 			if lines = append(lines, upgradeChanges(t, old, next)...); len(lines) > 0 {
 				t.Error(strings.Join(lines, "\n"))
 			}
-			words := strings.Fields(string(next.Bytes()))
-			for _, word := range strings.Fields(c.has) {
-				if !slices.Contains(words, word) {
-					t.Errorf("the result lacks %s", word)
-				}
-			}
-			for _, word := range strings.Fields(c.lacks) {
-				if slices.Contains(words, word) {
-					t.Errorf("the result has %s", word)
-				}
-			}
+			checkWords(t, next, c.has, c.lacks)
 		})
+	}
+}
+
+// checkWords fails the test unless a configuration has each word of has, and no word of lacks.
+func checkWords(t *testing.T, c Rendered, has, lacks string) {
+	t.Helper()
+	words := strings.Fields(string(c.Bytes()))
+	for _, word := range strings.Fields(has) {
+		if !slices.Contains(words, word) {
+			t.Errorf("the result lacks %s", word)
+		}
+	}
+	for _, word := range strings.Fields(lacks) {
+		if slices.Contains(words, word) {
+			t.Errorf("the result has %s", word)
+		}
 	}
 }
 

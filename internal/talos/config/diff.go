@@ -61,7 +61,7 @@ func digestOf(p config.Provider) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if p, err = alike(v.Provider); err != nil {
+	if p, err = normalized(v.Provider); err != nil {
 		return "", err
 	}
 	c, err := canonical(p)
@@ -124,10 +124,10 @@ func Compare(have, want []byte, filled ...string) (Change, error) {
 		return Change{}, err
 	}
 	if was.newer != next.newer { // only one has the documents of Talos 1.14
-		if old, err = alike(was.Provider); err != nil {
+		if old, err = normalized(was.Provider); err != nil {
 			return Change{}, err
 		}
-		if wanted, err = alike(next.Provider); err != nil {
+		if wanted, err = normalized(next.Provider); err != nil {
 			return Change{}, err
 		}
 	}

@@ -65,7 +65,10 @@ func older(p config.Provider) (view, error) {
 				return view{}, fmt.Errorf("read the older form: %w", err)
 			}
 			stay = append(stay, read.Documents()...)
-		} else if doc.trim(); len(doc) > 0 {
+			continue
+		}
+		doc.trim()
+		if len(doc) > 0 {
 			rest[name] = doc
 		}
 	}

@@ -124,7 +124,8 @@ func differences(old, wanted config.Provider, filled []string) (string, error) {
 	rules := hiding(harmlessEncoded, filled, slices.Concat(both[:]...))
 	for i, docs := range both {
 		for _, f := range hide(rules, docs) {
-			if was, there := before[f.Place]; i == 0 {
+			was, there := before[f.Place]
+			if i == 0 {
 				before[f.Place] = append(was, f.Was)
 			} else if there && !slices.Contains(was, f.Was) {
 				f.Node.Value += mask.Changed

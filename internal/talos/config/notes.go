@@ -61,7 +61,7 @@ var notInName = regexp.MustCompile(`[^a-zA-Z0-9]+`)
 // longestVolumeName is Talos's limit.
 const longestVolumeName = 34
 
-// mountNotes replace each folder of the kubelet with a user volume, which the kubelet sees unasked.
+// mountNotes advise a user volume for each extra mount of the kubelet, because the kubelet sees those without a mount.
 func mountNotes(doc *yaml.Node) (notes []note) {
 	const key = "machine.kubelet.extraMounts"
 	for _, mount := range itemsIn(doc, key) {
@@ -109,9 +109,11 @@ func olderKeyNotes(doc *yaml.Node) (notes []note) {
 
 func apiFlagNotes(doc *yaml.Node) (notes []note) {
 	_, flags := lookup(doc, apiFlagsKey)
-	oidc, line := map[string]string{}, 0
+	oidc := map[string]string{}
+	line := 0 // of the first flag for OIDC
 	for _, pair := range pairsOf(flags) {
-		flag, do := pair[0].Value, "write its settings as configuration of a document of kind KubeAuthenticationConfig"
+		flag := pair[0].Value
+		do := "write its settings as configuration of a document of kind KubeAuthenticationConfig"
 		switch {
 		case !olderFlag(flag) || pair[1].Kind == yaml.MappingNode:
 			continue

@@ -19,11 +19,12 @@ func (r *Renderer) All(a Addresses) ([]Rendered, error) {
 		}
 		for _, refusal := range parts(err) {
 			text := refusal.Error()
-			ofAny := strings.ReplaceAll(refusal.Error(), n.Name, "")
+			ofAny := strings.ReplaceAll(text, n.Name, "")
 			if !said[text] && !said[ofAny] { // once, not for each node or pool
 				refusals = append(refusals, refusal)
 			}
-			said[text], said[ofAny] = true, true
+			said[text] = true
+			said[ofAny] = true
 		}
 		out = append(out, c)
 	}

@@ -37,6 +37,28 @@ type breach struct {
 	have string
 	why  string
 	do   string
+	kind breachKind
+}
+
+// breachKind marks the breaches that the search for more mistakes in a patch treats in their own way.
+type breachKind int
+
+const (
+	otherBreach breachKind = iota
+	missingDHCP
+	sharedDisk
+	selectedVirtualAddress
+	unknownField
+)
+
+func newBreach(path, have, why, do string) *breach {
+	return &breach{path: path, have: have, why: why, do: do}
+}
+
+// ofKind marks the breach, and returns it.
+func (b *breach) ofKind(kind breachKind) *breach {
+	b.kind = kind
+	return b
 }
 
 func (b *breach) Error() string { return b.path + " " + b.have }
@@ -49,7 +71,7 @@ func (r rules) refuse(b *breach, where string, docs []*yaml.Node) error {
 			b.path, line = place, there
 		}
 	}
-	return keyed{b.refusal(at(where, line), r.node.Name), b.path, b.have}
+	return keyed{b.refusal(at(where, line), r.node.Name), b.path, b.have, b.kind}
 }
 
 func (b *breach) refusal(where, node string) error {
@@ -76,7 +98,7 @@ func (r rules) check(d draft) *breach {
 func (r rules) first(p config.Provider) *breach {
 	c := p.RawV1Alpha1()
 	if c == nil || c.MachineConfig == nil || c.ClusterConfig == nil || c.MachineConfig.MachineKubelet == nil || c.MachineConfig.MachineInstall == nil {
-		return &breach{"machine", "is deleted", "a node needs it", "delete single keys instead"}
+		return newBreach("machine", "is deleted", "a node needs it", "delete single keys instead")
 	}
 	for _, rule := range []func(config.Provider, *v1alpha1.Config) *breach{
 		r.identity, r.names, r.networks, r.virtual, r.routes, r.discovery, r.install, r.roleOnly, r.certificates, r.volumes, r.claims, r.links, r.arguments, r.firewall, r.cilium,
@@ -94,31 +116,31 @@ func (r rules) identity(p config.Provider, c *v1alpha1.Config) *breach {
 	fromFile := "the environment file and the secrets bundle decide it"
 	switch {
 	case p.Machine().Type().IsControlPlane() != controlPlane:
-		return &breach{"machine.type", "is " + p.Machine().Type().String(), fromFile, "remove it"}
+		return newBreach("machine.type", "is "+p.Machine().Type().String(), fromFile, "remove it")
 	case c.ClusterConfig.ControlPlane == nil || c.ClusterConfig.ControlPlane.Endpoint == nil || c.ClusterConfig.ControlPlane.Endpoint.String() != r.endpoint:
-		return &breach{"cluster.controlPlane.endpoint", "is not " + r.endpoint,
-			"nodes find the cluster through the private load balancer", "remove it"}
+		return newBreach("cluster.controlPlane.endpoint", "is not "+r.endpoint,
+			"nodes find the cluster through the private load balancer", "remove it")
 	case c.ClusterConfig.ClusterName != r.renderer.estate.Name:
-		return &breach{"cluster.clusterName", "is " + c.ClusterConfig.ClusterName, fromFile, "remove it"}
+		return newBreach("cluster.clusterName", "is "+c.ClusterConfig.ClusterName, fromFile, "remove it")
 	}
 	if !controlPlane {
 		return r.workerIdentity(c)
 	}
 	if c.ClusterConfig.EtcdConfig == nil || c.ClusterConfig.APIServerConfig == nil || c.MachineConfig.MachineCA == nil || c.ClusterConfig.ClusterCA == nil ||
 		c.ClusterConfig.EtcdConfig.RootCA == nil || !strings.Contains(c.ClusterConfig.BootstrapToken, ".") {
-		return &breach{"cluster", "lacks a part that a control plane node needs", fromFile, "delete single keys instead"}
+		return newBreach("cluster", "lacks a part that a control plane node needs", fromFile, "delete single keys instead")
 	}
 	read, err := secrets.NewBundleFromConfig(secrets.NewClock(), p)
 	if err != nil {
-		return &breach{"cluster", "cannot be read", err.Error(), "correct it"}
+		return newBreach("cluster", "cannot be read", err.Error(), "correct it")
 	}
 	if d := vault.Differences(r.renderer.bundle, vault.FromMachine(read)); len(d) > 0 {
-		return &breach{"cluster", "has another " + strings.Join(d, " and "),
-			"secrets come from the bundle alone, or nodes could not join each other", "remove it"}
+		return newBreach("cluster", "has another "+strings.Join(d, " and "),
+			"secrets come from the bundle alone, or nodes could not join each other", "remove it")
 	}
 	if b, own := r.renderer.bundle, c.ClusterConfig.ClusterAESCBCEncryptionSecret; b.Whole() && !slices.Contains([]string{"", b.DataKeys().AESCBC, b.OtherKeys().AESCBC}, own) {
-		return &breach{"cluster.aescbcEncryptionSecret", "is not of the secrets bundle", "a rotation could neither replace that key nor keep it",
-			"write all Secrets again with `kubectl get secrets -A -o json | kubectl replace -f -`, then remove it"}
+		return newBreach("cluster.aescbcEncryptionSecret", "is not of the secrets bundle", "a rotation could neither replace that key nor keep it",
+			"write all Secrets again with `kubectl get secrets -A -o json | kubectl replace -f -`, then remove it")
 	}
 	return nil
 }
@@ -128,8 +150,8 @@ func (r rules) workerIdentity(c *v1alpha1.Config) *breach {
 	if c.MachineConfig.MachineToken != m.TrustdInfo.Token || b.BootstrapToken != m.Secrets.BootstrapToken || b.ClusterSecret != m.Cluster.Secret ||
 		c.MachineConfig.MachineCA == nil || string(c.MachineConfig.MachineCA.Crt) != string(m.Certs.OS.Crt) ||
 		b.ClusterCA == nil || string(b.ClusterCA.Crt) != string(m.Certs.K8s.Crt) {
-		return &breach{"machine", "has another token or certificate authority",
-			"secrets come from the bundle alone, or the node could not join", "remove it"}
+		return newBreach("machine", "has another token or certificate authority",
+			"secrets come from the bundle alone, or the node could not join", "remove it")
 	}
 	return nil
 }
@@ -138,10 +160,10 @@ func (r rules) workerIdentity(c *v1alpha1.Config) *breach {
 func (r rules) names(p config.Provider, c *v1alpha1.Config) *breach {
 	why := "a node that changes its name joins Kubernetes and etcd as another one"
 	if net := c.MachineConfig.MachineNetwork; net != nil && net.NetworkHostname != "" && net.NetworkHostname != r.node.Name {
-		return &breach{"machine.network.hostname", "is " + net.NetworkHostname, why, "remove it"}
+		return newBreach("machine.network.hostname", "is "+net.NetworkHostname, why, "remove it")
 	}
 	if name := p.NetworkHostnameConfig(); name == nil || name.Hostname() != r.node.Name {
-		return &breach{network.HostnameKind + ".hostname", "is not the node's name", why, "remove the document"}
+		return newBreach(network.HostnameKind+".hostname", "is not the node's name", why, "remove the document")
 	}
 	return nil
 }
@@ -150,8 +172,8 @@ func (r rules) names(p config.Provider, c *v1alpha1.Config) *breach {
 func (r rules) install(_ config.Provider, c *v1alpha1.Config) *breach {
 	want := Installer(r.renderer.estate.Talos.Of(r.node))
 	if have := c.MachineConfig.MachineInstall.InstallImage; have != want {
-		return &breach{"machine.install.image", "is " + have, "the next upgrade would drop the system extensions or change the version",
-			"remove it: " + want + " follows from talos.version, talos.kernelArgs and the extensions in the file"}
+		return newBreach("machine.install.image", "is "+have, "the next upgrade would drop the system extensions or change the version",
+			"remove it: "+want+" follows from talos.version, talos.kernelArgs and the extensions in the file")
 	}
 	return nil
 }
@@ -177,7 +199,7 @@ func (r rules) roleOnly(_ config.Provider, c *v1alpha1.Config) *breach {
 		{"machine.controlPlane", c.MachineConfig.MachineControlPlane != nil},
 	} {
 		if part.set {
-			return &breach{part.path, "is set", "it is for control plane nodes only", "move it to talos.patches.controlPlane"}
+			return newBreach(part.path, "is set", "it is for control plane nodes only", "move it to talos.patches.controlPlane")
 		}
 	}
 	return nil
@@ -188,11 +210,11 @@ func (r rules) certificates(_ config.Provider, c *v1alpha1.Config) *breach {
 	why := "clients reach the node by it and would reject its certificate"
 	for _, san := range r.sans {
 		if !slices.Contains(c.MachineConfig.MachineCertSANs, san) {
-			return &breach{"machine.certSANs", "lacks " + san, why, "add names instead of deleting them"}
+			return newBreach("machine.certSANs", "lacks "+san, why, "add names instead of deleting them")
 		}
 		own := san == r.address.String() // Talos adds it there
 		if r.node.Role == estate.RoleControlPlane && !own && !slices.Contains(c.ClusterConfig.APIServerConfig.ExtraCertSANs, san) {
-			return &breach{"cluster.apiServer.certSANs", "lacks " + san, why, "add names instead of deleting them"}
+			return newBreach("cluster.apiServer.certSANs", "lacks "+san, why, "add names instead of deleting them")
 		}
 	}
 	return nil
@@ -215,8 +237,8 @@ func (r rules) volumes(p config.Provider, _ *v1alpha1.Config) *breach {
 			}
 		}
 		if most != 0 && most < least {
-			return &breach{"VolumeConfig.provisioning.maxSize",
-				fmt.Sprintf("is below the least size of %s, %d MiB,", v.MetaName, least>>20), "the volume could never be made", "raise maxSize"}
+			return newBreach("VolumeConfig.provisioning.maxSize",
+				fmt.Sprintf("is below the least size of %s, %d MiB,", v.MetaName, least>>20), "the volume could never be made", "raise maxSize")
 		}
 	}
 	return nil
@@ -227,19 +249,19 @@ func (r rules) ephemeralDisk(v *block.VolumeConfigV1Alpha1) *breach {
 	if match := v.ProvisioningSpec.DiskSelectorSpec.Match; !match.IsZero() {
 		raw, err := match.MarshalText()
 		if err != nil {
-			return &breach{"VolumeConfig.provisioning.diskSelector", "cannot be read", err.Error(), "correct it"}
+			return newBreach("VolumeConfig.provisioning.diskSelector", "cannot be read", err.Error(), "correct it")
 		}
 		text = string(raw)
 	}
 	path, again := "VolumeConfig.provisioning.diskSelector", "a patch to provisioning replaces all of it: repeat the selector that `bastide render machines` shows"
 	switch {
 	case strings.Contains(text, "dev_path"):
-		return &breach{path, "names a device path", "paths change with the order in which disks appear", again}
+		return newBreach(path, "names a device path", "paths change with the order in which disks appear", again)
 	case r.node.Ephemeral == nil && text != "" && text != "system_disk":
-		return &breach{path, "is not system_disk", "the node has no other disk",
-			"ask for a second volume with ephemeral: in the environment file"}
+		return newBreach(path, "is not system_disk", "the node has no other disk",
+			"ask for a second volume with ephemeral: in the environment file")
 	case r.node.Ephemeral != nil && !strings.Contains(text, "!system_disk"):
-		return &breach{path, "does not select the second volume", "EPHEMERAL would go to the system disk", again}
+		return newBreach(path, "does not select the second volume", "EPHEMERAL would go to the system disk", again)
 	}
 	return nil
 }
@@ -254,8 +276,8 @@ func (r rules) arguments(_ config.Provider, c *v1alpha1.Config) *breach {
 			continue
 		}
 		if i := slices.IndexFunc(value, nowhere); i >= 0 {
-			return &breach{"cluster.apiServer.extraArgs.advertise-address", "is " + value[i],
-				"other components would be told to reach the API server at no address", "remove it"}
+			return newBreach("cluster.apiServer.extraArgs.advertise-address", "is "+value[i],
+				"other components would be told to reach the API server at no address", "remove it")
 		}
 	}
 	etcd := c.ClusterConfig.EtcdConfig.EtcdExtraArgs.ToMap()
@@ -263,9 +285,9 @@ func (r rules) arguments(_ config.Provider, c *v1alpha1.Config) *breach {
 		path := "cluster.etcd.extraArgs." + flag
 		switch {
 		case r.owned(flag):
-			return &breach{path, "is set", "Talos sets it and etcd would not start", "remove it"}
+			return newBreach(path, "is set", "Talos sets it and etcd would not start", "remove it")
 		case !r.known(flag):
-			return &breach{path, "is not a flag of etcd", "etcd would not start", "correct its name"}
+			return newBreach(path, "is not a flag of etcd", "etcd would not start", "correct its name")
 		}
 	}
 	return nil

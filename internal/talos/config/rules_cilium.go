@@ -23,27 +23,27 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 			return twoPlugIns(name)
 		}
 		if replaced := cilium.On(e, "kubeProxyReplacement"); replaced == p.K8sProxyConfig().Enabled() {
-			return &breach{"cluster.proxy.disabled", fmt.Sprint("is ", !replaced),
-				fmt.Sprintf("addons.cilium has kubeProxyReplacement: %t", replaced), "remove it, or change the value in addons.cilium.values"}
+			return newBreach("cluster.proxy.disabled", fmt.Sprint("is ", !replaced),
+				fmt.Sprintf("addons.cilium has kubeProxyReplacement: %t", replaced), "remove it, or change the value in addons.cilium.values")
 		}
 	}
 	if host := value("k8sServiceHost"); host == "localhost" || host == "127.0.0.1" {
 		const why = "Cilium looks for the Kubernetes API there (k8sServiceHost and k8sServicePort in addons.cilium)"
 		switch prism := p.K8sKubePrismConfig(); {
 		case prism == nil:
-			return &breach{"machine.features.kubePrism.enabled", "is false", why, "remove it"}
+			return newBreach("machine.features.kubePrism.enabled", "is false", why, "remove it")
 		case fmt.Sprint(prism.Port()) != fmt.Sprint(value("k8sServicePort")):
-			return &breach{"machine.features.kubePrism.port", fmt.Sprint("is ", prism.Port()), why, "use the same port in both"}
+			return newBreach("machine.features.kubePrism.port", fmt.Sprint("is ", prism.Port()), why, "use the same port in both")
 		}
 	}
 	if dns := p.NetworkHostDNSConfig(); cilium.On(e, "bpf.masquerade") && !cilium.On(e, "bpf.hostLegacyRouting") &&
 		dns != nil && dns.ForwardKubeDNSToHost() {
-		return &breach{"addons.cilium.values.bpf.masquerade", "is true", "CoreDNS would lose the node's DNS server",
-			"remove it, or set bpf.hostLegacyRouting to true too"}
+		return newBreach("addons.cilium.values.bpf.masquerade", "is true", "CoreDNS would lose the node's DNS server",
+			"remove it, or set bpf.hostLegacyRouting to true too")
 	}
 	return nil
 }
 
 func twoPlugIns(name string) *breach {
-	return &breach{plugInKey, "is " + name, "addons.cilium is the network plug-in, and two would fight", "remove it, or set addons.cilium.enabled to false"}
+	return newBreach(plugInKey, "is "+name, "addons.cilium is the network plug-in, and two would fight", "remove it, or set addons.cilium.enabled to false")
 }

@@ -34,11 +34,11 @@ func (r rules) whole(p config.Provider) *breach {
 			continue // its section has the older form
 		}
 		if !slices.ContainsFunc(docs, func(d documents.Document) bool { return documentName(d) == name }) {
-			return &breach{name, "is deleted", "a node needs it", "delete single keys instead"}
+			return newBreach(name, "is deleted", "a node needs it", "delete single keys instead")
 		}
 	}
 	if slices.ContainsFunc(docs, func(d documents.Document) bool { return d.Kind() == "DiscoveryServiceConfig" }) {
-		return &breach{"DiscoveryServiceConfig", "is there", "the discovery service would learn of every node", "remove the document"}
+		return newBreach("DiscoveryServiceConfig", "is there", "the discovery service would learn of every node", "remove the document")
 	}
 	if r.node.Role != estate.RoleControlPlane {
 		return nil
@@ -46,8 +46,8 @@ func (r rules) whole(p config.Provider) *breach {
 	api := p.K8sAPIServerConfig()
 	for _, flag := range apiServerOwned114 {
 		if _, set := api.ExtraArgs()[flag]; set && (api.UseAuthenticationConfig() || !olderFlag(flag)) {
-			return &breach{apiFlagsKey + "." + flag, "is set", "Talos decides it from 1.14 on, and would keep the API server's old flags",
-				"remove it; use KubeAuthenticationConfig for anonymous access"}
+			return newBreach(apiFlagsKey+"."+flag, "is set", "Talos decides it from 1.14 on, and would keep the API server's old flags",
+				"remove it; use KubeAuthenticationConfig for anonymous access")
 		}
 	}
 	return r.atRest(p)

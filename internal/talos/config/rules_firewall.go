@@ -27,7 +27,7 @@ func (r rules) firewall(p config.Provider, _ *v1alpha1.Config) *breach {
 		return nil // the security group filters
 	}
 	if p.NetworkRules().DefaultAction() != nethelpers.DefaultActionBlock {
-		return &breach{actionField, "is not block", unfiltered, "remove it, and " + ownRule}
+		return newBreach(actionField, "is not block", unfiltered, "remove it, and "+ownRule)
 	}
 	found := map[string]*network.RuleConfigV1Alpha1{}
 	for _, d := range p.Documents() {
@@ -42,8 +42,8 @@ func (r rules) firewall(p config.Provider, _ *v1alpha1.Config) *breach {
 		}
 		have := found[want.MetaName]
 		if have == nil || !sameOpening(have, want) {
-			return &breach{network.RuleConfigKind + ".name", want.MetaName + " differs from bastide's rule",
-				"nodes, tunnel and load balancer reach each other by it", ownRule}
+			return newBreach(network.RuleConfigKind+".name", want.MetaName+" differs from bastide's rule",
+				"nodes, tunnel and load balancer reach each other by it", ownRule)
 		}
 		delete(found, want.MetaName) // edge may open it to everybody
 	}
@@ -64,8 +64,8 @@ const (
 // everybody finds a range that is wider than any private network.
 func everybody(rule *network.RuleConfigV1Alpha1) *breach {
 	if len(rule.Ingress) == 0 {
-		return &breach{rangeField, "of " + rule.MetaName + " names no range", "it does not say who may come in",
-			"name the ranges that may come in"}
+		return newBreach(rangeField, "of "+rule.MetaName+" names no range", "it does not say who may come in",
+			"name the ranges that may come in")
 	}
 	for _, in := range rule.Ingress {
 		least := widest4
@@ -73,8 +73,8 @@ func everybody(rule *network.RuleConfigV1Alpha1) *breach {
 			least = widest6
 		}
 		if in.Subnet.IsValid() && in.Subnet.Bits() < least {
-			return &breach{rangeField, fmt.Sprintf("of %s holds %s, which is wider than any private network,", rule.MetaName, in.Subnet),
-				unfiltered, "name the ranges that may come in"}
+			return newBreach(rangeField, fmt.Sprintf("of %s holds %s, which is wider than any private network,", rule.MetaName, in.Subnet),
+				unfiltered, "name the ranges that may come in")
 		}
 	}
 	return nil
@@ -89,11 +89,11 @@ func sameOpening(a, b *network.RuleConfigV1Alpha1) bool {
 // the empty value.
 func accepts(patch config.Provider) *breach {
 	if c := patch.RawV1Alpha1(); c != nil && c.ClusterConfig != nil && c.ClusterConfig.APIServerConfig != nil && slices.Contains(c.ClusterConfig.APIServerConfig.AdmissionControlConfig, nil) {
-		return &breach{"cluster.apiServer.admissionControl", "has an empty element", "Talos's library cannot merge it", "remove it"}
+		return newBreach("cluster.apiServer.admissionControl", "has an empty element", "Talos's library cannot merge it", "remove it")
 	}
 	for _, d := range patch.Documents() {
 		if action, ok := d.(*network.DefaultActionConfigV1Alpha1); ok && action.Ingress == nethelpers.DefaultActionAccept {
-			return &breach{actionField, "is accept", unfiltered, "remove it, and " + ownRule}
+			return newBreach(actionField, "is accept", unfiltered, "remove it, and "+ownRule)
 		}
 	}
 	return nil

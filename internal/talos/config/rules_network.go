@@ -19,26 +19,26 @@ func (r rules) networks(_ config.Provider, c *v1alpha1.Config) *breach {
 		valid = c.MachineConfig.MachineKubelet.KubeletNodeIP.KubeletNodeIPValidSubnets
 	}
 	if why := r.selects(valid); why != "" {
-		return &breach{"machine.kubelet.nodeIP.validSubnets", why, "the kubelet's address must be the node's in " + r.cidr().String(),
-			"use only parts of that range that contain the node"}
+		return newBreach("machine.kubelet.nodeIP.validSubnets", why, "the kubelet's address must be the node's in "+r.cidr().String(),
+			"use only parts of that range that contain the node")
 	}
 	want := r.renderer.estate.Network
 	if got := c.ClusterConfig.ClusterNetwork; got == nil ||
 		!slices.Equal(got.PodSubnet, []string{want.Pods.String()}) || !slices.Equal(got.ServiceSubnet, []string{want.Services.String()}) {
-		return &breach{"cluster.network", "has other pod or service ranges", "bastide checks them in the environment file",
-			"set network.pods and network.services there"}
+		return newBreach("cluster.network", "has other pod or service ranges", "bastide checks them in the environment file",
+			"set network.pods and network.services there")
 	}
 	if r.node.Role != estate.RoleControlPlane {
 		return nil
 	}
 	if why := r.selects(c.ClusterConfig.EtcdConfig.EtcdAdvertisedSubnets); why != "" {
-		return &breach{"cluster.etcd.advertisedSubnets", why, "with a wrong selection etcd does not start, without an error",
-			"use only parts of " + r.cidr().String() + " that contain the node"}
+		return newBreach("cluster.etcd.advertisedSubnets", why, "with a wrong selection etcd does not start, without an error",
+			"use only parts of "+r.cidr().String()+" that contain the node")
 	}
 	if listen := c.ClusterConfig.EtcdConfig.EtcdListenSubnets; len(listen) > 0 {
 		if why := r.selects(listen); why != "" {
-			return &breach{"cluster.etcd.listenSubnets", why, "etcd would not listen where its peers look for it",
-				"use only parts of " + r.cidr().String() + " that contain the node"}
+			return newBreach("cluster.etcd.listenSubnets", why, "etcd would not listen where its peers look for it",
+				"use only parts of "+r.cidr().String()+" that contain the node")
 		}
 	}
 	return nil
@@ -107,14 +107,14 @@ func (r rules) discovery(p config.Provider, c *v1alpha1.Config) *breach {
 	off := func(b *bool) bool { return b != nil && *b }
 	switch {
 	case d == nil || d.DiscoveryEnabled == nil || *d.DiscoveryEnabled:
-		return &breach{"cluster.discovery.enabled", "is on",
-			"the hosted discovery service would learn of every node, and the registry in Kubernetes does not work since 1.32", "remove it"}
+		return newBreach("cluster.discovery.enabled", "is on",
+			"the hosted discovery service would learn of every node, and the registry in Kubernetes does not work since 1.32", "remove it")
 	case !off(d.DiscoveryRegistries.RegistryService.RegistryDisabled):
-		return &breach{"cluster.discovery.registries.service", "is on", "the hosted discovery service would learn of every node", "remove it"}
+		return newBreach("cluster.discovery.registries.service", "is on", "the hosted discovery service would learn of every node", "remove it")
 	case kubeSpan(p):
-		return &breach{"KubeSpanConfig.enabled", "is on", "KubeSpan finds its peers by discovery, which is off", "remove the document"}
+		return newBreach("KubeSpanConfig.enabled", "is on", "KubeSpan finds its peers by discovery, which is off", "remove the document")
 	case !off(d.DiscoveryRegistries.RegistryKubernetes.RegistryDisabled):
-		return &breach{"cluster.discovery.registries.kubernetes", "is on", "it does not work since Kubernetes 1.32", "remove it"}
+		return newBreach("cluster.discovery.registries.kubernetes", "is on", "it does not work since Kubernetes 1.32", "remove it")
 	}
 	return nil
 }
@@ -138,9 +138,9 @@ func (r rules) links(p config.Provider, _ *v1alpha1.Config) *breach {
 		}
 	}
 	if first != "" {
-		return &breach{first, "has no DHCPv4Config",
+		return newBreach(first, "has no DHCPv4Config",
 			"any document about a link switches the default DHCP off on every interface, and the node would lose its private address",
-			"add a DHCPv4Config for the private interface"}
+			"add a DHCPv4Config for the private interface").ofKind(missingDHCP)
 	}
 	return nil
 }

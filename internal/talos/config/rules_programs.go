@@ -16,7 +16,7 @@ func (r rules) programs(c *v1alpha1.Config) *breach {
 	kubelet := c.MachineConfig.MachineKubelet
 	for _, flag := range component.KubeletDenied {
 		if _, set := kubelet.KubeletExtraArgs.ToMap()[flag]; set {
-			return &breach{"machine.kubelet.extraArgs." + flag, "is set", "Talos decides it, and would keep the kubelet's old flags", "remove it"}
+			return newBreach("machine.kubelet.extraArgs."+flag, "is set", "Talos decides it, and would keep the kubelet's old flags", "remove it")
 		}
 	}
 	checks := []setting{
@@ -29,18 +29,18 @@ func (r rules) programs(c *v1alpha1.Config) *breach {
 		for i, p := range api.AdmissionControlConfig {
 			path := fmt.Sprintf("cluster.apiServer.admissionControl[%d]", i)
 			if p == nil {
-				return &breach{path, "is empty", "it names no admission plug-in", "remove it"}
+				return newBreach(path, "is empty", "it names no admission plug-in", "remove it")
 			}
 			if !component.IsAdmissionPlugin(p.PluginName) {
-				return &breach{path + ".name", "is not an admission plug-in", "the API server would ignore its configuration",
-					"write the name as Kubernetes documents it"}
+				return newBreach(path+".name", "is not an admission plug-in", "the API server would ignore its configuration",
+					"write the name as Kubernetes documents it")
 			}
 			checks = append(checks, setting{path + ".configuration", p.PluginConfiguration,
 				func(o map[string]any) *component.Fault { return component.Admission(p.PluginName, o) }})
 		}
 		for i, a := range api.AuthorizationConfigConfig {
 			if a == nil {
-				return &breach{fmt.Sprintf("cluster.apiServer.authorizationConfig[%d]", i), "is empty", "it names no authorizer", "remove it"}
+				return newBreach(fmt.Sprintf("cluster.apiServer.authorizationConfig[%d]", i), "is empty", "it names no authorizer", "remove it")
 			}
 			checks = append(checks, setting{fmt.Sprintf("cluster.apiServer.authorizationConfig[%d].webhook", i), a.AuthorizerWebhook,
 				component.Authorizer})
@@ -54,7 +54,11 @@ func (r rules) programs(c *v1alpha1.Config) *breach {
 			continue
 		}
 		if fault := s.judge(s.value.Object); fault != nil {
-			return &breach{strings.TrimSuffix(s.path+"."+fault.Path, "."), fault.What, fault.Why, "correct it"}
+			b := newBreach(strings.TrimSuffix(s.path+"."+fault.Path, "."), fault.What, fault.Why, "correct it")
+			if fault.Unknown {
+				b.kind = unknownField
+			}
+			return b
 		}
 	}
 	return nil

@@ -29,8 +29,9 @@ func (r rules) virtual(p config.Provider, c *v1alpha1.Config) *breach {
 	for _, vip := range vips {
 		for _, path := range []string{"machine.kubelet.nodeIP.validSubnets", "cluster.etcd.advertisedSubnets"} {
 			if filter := filters[path]; len(filter) > 0 && takes(filter, vip) {
-				return &breach{path, fmt.Sprintf("selects the virtual address %s", vip),
-					"it moves between nodes, and a node could mistake it for its own", fmt.Sprintf("add '!%s/%d' there", vip, vip.BitLen())}
+				return newBreach(path, fmt.Sprintf("selects the virtual address %s", vip),
+					"it moves between nodes, and a node could mistake it for its own",
+					fmt.Sprintf("add '!%s/%d' there", vip, vip.BitLen())).ofKind(selectedVirtualAddress)
 			}
 		}
 	}
@@ -61,15 +62,15 @@ func (r rules) routes(p config.Provider, _ *v1alpha1.Config) *breach {
 	for _, link := range p.NetworkCommonLinkConfigs() {
 		for _, route := range link.Routes() {
 			if to, ok := route.Destination().Get(); !ok || to.Bits() == 0 {
-				return &breach{"routes", "of " + link.Name() + " has a default route", why, "name the ranges that the route is for"}
+				return newBreach("routes", "of "+link.Name()+" has a default route", why, "name the ranges that the route is for")
 			}
 		}
 	}
 	for _, d := range p.Machine().Network().Devices() {
 		for _, route := range d.Routes() {
 			if to, err := netip.ParsePrefix(route.Network()); err != nil || to.Bits() == 0 {
-				return &breach{"machine.network.interfaces", "of " + d.Interface() + " has a default route", why,
-					"name the ranges that the route is for"}
+				return newBreach("machine.network.interfaces", "of "+d.Interface()+" has a default route", why,
+					"name the ranges that the route is for")
 			}
 		}
 	}

@@ -48,8 +48,8 @@ func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 			}
 			do = "limit EPHEMERAL with provisioning.maxSize, or select another disk with `match: '!system_disk'`"
 		}
-		return &breach{d.Kind() + ".provisioning.diskSelector", "needs a disk that EPHEMERAL uses completely",
-			"only one of the two volumes would get the disk", do}
+		return newBreach(d.Kind()+".provisioning.diskSelector", "needs a disk that EPHEMERAL uses completely",
+			"only one of the two volumes would get the disk", do).ofKind(sharedDisk)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (s Storage) OnSystemDisk() Storage {
 	return s
 }
 
-// UserVolumes names those that need room on a disk.
+// UserVolumes names the user volumes that need room on a disk.
 func (c Rendered) UserVolumes() (names []string) {
 	if c.provider == nil || c.frozen {
 		return nil

@@ -71,6 +71,77 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
+// createOnceKnown applies an object until the API server takes it. A new kind needs a moment.
+func createOnceKnown(t *testing.T, api *kube.Client, o *kube.Object) *kube.Object {
+	for ; ; time.Sleep(20 * time.Millisecond) {
+		have, err := api.Apply(t.Context(), o, kube.Applying{})
+		if err == nil {
+			return have
+		}
+		if kube.Refused(err) || t.Context().Err() != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// randomEdits changes one object, in the file or in the cluster.
+type randomEdits struct {
+	t         *testing.T
+	random    *rand.Rand
+	api       *kube.Client
+	transport http.RoundTripper
+	endpoint  string
+
+	first *kube.Object // as the test began with it
+	want  *kube.Object // as the file has it
+	story []string     // what was done since the object was created
+}
+
+// next makes one edit, and adds it to the story.
+func (e *randomEdits) next() {
+	ctx := e.t.Context()
+	have := must(e.api.Find(ctx, e.first))(e.t)
+	var did string
+	var err error // the server refuses many edits
+	switch e.random.IntN(8) {
+	case 0, 1:
+		e.want, did = edited(e.random, e.want)
+		did = "the file " + did
+	case 2, 3:
+		o, what := edited(e.random, have)
+		did = "kubectl edit " + what
+		err = put(e.transport, e.endpoint+must(e.api.URI(ctx, o))(e.t)+"?fieldManager=kubectl-edit", o)
+	case 4:
+		o, what := edited(e.random, e.want)
+		did = "kubectl apply " + what
+		_, err = e.api.Apply(ctx, o, kube.Applying{Force: true, As: "kubectl"})
+	case 5:
+		did = "up"
+		_, err = e.api.Apply(ctx, e.want, kube.Applying{Force: true})
+	default:
+		did = e.recreate()
+	}
+	e.story = append(e.story, fmt.Sprint(did, " ", err))
+}
+
+// recreate deletes the object and creates it again, which begins a new story. It returns the story's first line.
+func (e *randomEdits) recreate() string {
+	ctx := e.t.Context()
+	e.want = e.first
+	e.story = nil
+	if err := e.api.Remove(ctx, e.first); err != nil {
+		e.t.Fatal(err)
+	}
+	if e.random.IntN(2) == 0 { // the file had it in another way
+		o, what := edited(e.random, e.first)
+		if _, err := e.api.Apply(ctx, o, kube.Applying{Force: true}); err == nil {
+			return "it was created when the file " + what
+		}
+	}
+	must(e.api.Apply(ctx, e.first, kube.Applying{Force: true}))(e.t)
+	return "all is new"
+}
+
 // After random edits of the file and of the cluster, an object needs no dry run only if that would find nothing.
 func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 	ctx := t.Context()
@@ -80,59 +151,18 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 	objects := must(kube.Decode(append([]byte(widgets+"---\n"), must(os.ReadFile("testdata/applied.yaml"))(t)...)))(t)
 	answers := map[bool]int{}
 	for _, first := range objects {
-		var have *kube.Object
-		for ; have == nil; time.Sleep(20 * time.Millisecond) { // a new kind needs a moment
-			o, err := api.Apply(ctx, first, kube.Applying{})
-			if err == nil {
-				have = o
-			} else if kube.Refused(err) || ctx.Err() != nil {
-				t.Fatal(err)
-			}
-		}
-		if !applied.Already(have, first) {
+		if !applied.Already(createOnceKnown(t, api, first), first) {
 			t.Errorf("%s needs a dry run, although nothing has changed", first.GetKind())
 		}
-		want, story := first, []string{}
+		if first.GetKind() == "CustomResourceDefinition" {
+			continue // the widget needs it as it is
+		}
+		edits := randomEdits{t: t, random: random, api: api, transport: transport, endpoint: endpoint,
+			first: first, want: first}
 		for range tier.Pick(0, 15, 120) {
-			if first.GetKind() == "CustomResourceDefinition" {
-				break // the widget needs it as it is
-			}
-			have = must(api.Find(ctx, first))(t)
-			var did string
-			var err error // the server refuses many edits
-			switch random.IntN(8) {
-			case 0, 1:
-				want, did = edited(random, want)
-				did = "the file " + did
-			case 2, 3:
-				o, what := edited(random, have)
-				did = "kubectl edit " + what
-				err = put(transport, endpoint+must(api.URI(ctx, o))(t)+"?fieldManager=kubectl-edit", o)
-			case 4:
-				o, what := edited(random, want)
-				did = "kubectl apply " + what
-				_, err = api.Apply(ctx, o, kube.Applying{Force: true, As: "kubectl"})
-			case 5:
-				did = "up"
-				_, err = api.Apply(ctx, want, kube.Applying{Force: true})
-			default:
-				want = first
-				story = nil
-				did = "all is new"
-				if err := api.Remove(ctx, first); err != nil {
-					t.Fatal(err)
-				}
-				if random.IntN(2) == 0 { // the file had it in another way
-					o, what := edited(random, first)
-					if _, err := api.Apply(ctx, o, kube.Applying{Force: true}); err == nil {
-						did = "it was created when the file " + what
-						break
-					}
-				}
-				must(api.Apply(ctx, first, kube.Applying{Force: true}))(t)
-			}
-			story = append(story, fmt.Sprint(did, " ", err))
-			have = must(api.Find(ctx, first))(t)
+			edits.next()
+			want := edits.want
+			have := must(api.Find(ctx, first))(t)
 			already := applied.Already(have, want)
 			answers[already]++
 			if !already {
@@ -143,7 +173,7 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 				continue // a controller came between
 			}
 			if err != nil || !reflect.DeepEqual(bare(have), bare(would)) {
-				t.Fatalf("%s counts as applied after\n%s\nit is    %v\nwould be %v\n%v", first.GetKind(), strings.Join(story, "\n"), bare(have), bare(would), err)
+				t.Fatalf("%s counts as applied after\n%s\nit is    %v\nwould be %v\n%v", first.GetKind(), strings.Join(edits.story, "\n"), bare(have), bare(would), err)
 			}
 		}
 	}

@@ -20,11 +20,11 @@ type Keys struct {
 	Secretbox, AESCBC []byte
 	Token             string // the ID of the bootstrap token, before its dot; optional
 
-	Retired       []Keys   // of the time before each rotation
-	RetiredTokens []string // IDs too
+	Retired       []Keys   // the keys that each rotation replaced
+	RetiredTokens []string // the IDs of the tokens that rotations replaced
 }
 
-// Origin says what made a snapshot. One that is neither Own nor Foreign has nothing to tell it by.
+// Origin says which cluster made a snapshot. If Own and Foreign are both false, the snapshot has no evidence of that.
 type Origin struct {
 	Etcd    string // the version of its storage, such as 3.6.0; empty before that
 	Own     bool   // the keys open one of its Secrets
@@ -64,7 +64,8 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 			if opens {
 				o.Own = true
 			} else if tried {
-				o.Foreign, locked[name] = true, true
+				o.Foreign = true
+				locked[name] = true
 			}
 		})
 	})
@@ -75,14 +76,15 @@ func OriginOf(f *os.File, keys Keys) (o Origin, err error) {
 	slices.Sort(o.Encrypted)
 	o.Encrypted = slices.Compact(o.Encrypted)
 	if !o.Own && !o.Foreign && keys.Token != "" {
-		o.Own, o.Foreign = tokens[keys.Token] || slices.ContainsFunc(keys.RetiredTokens, func(id string) bool { return tokens[id] }), len(tokens) > 0
+		o.Own = tokens[keys.Token] || slices.ContainsFunc(keys.RetiredTokens, func(id string) bool { return tokens[id] })
+		o.Foreign = len(tokens) > 0
 	}
 	o.Foreign = o.Foreign && !o.Own
 	o.Locked = slices.Sorted(maps.Keys(locked))
 	return o, err
 }
 
-// try opens a value as the API server does.
+// try says whether the keys decrypt a value. tried is false if the value is not encrypted as Talos does it.
 func (k Keys) try(value []byte) (tried, opens bool) {
 	if box, is := bytes.CutPrefix(value, []byte(boxPrefix)); is {
 		const nonce = 24

@@ -66,6 +66,7 @@ func checkPages(file io.ReaderAt, length int64, tx *bolt.Tx) error {
 	return nil
 }
 
+// claim marks a page as used. It fails if the page does not exist, or if something else uses it.
 func (p pages) claim(id uint64) error {
 	switch {
 	case id >= uint64(len(p.used)):
@@ -188,23 +189,26 @@ func elements(page, low, high []byte) ([]element, error) {
 	}
 	all := make([]element, count)
 	for i := range all {
-		raw, e := page[pageHeader+i*elementSize:], &all[i]
+		raw := page[pageHeader+i*elementSize:]
+		e := &all[i]
 		field := func(n int) uint64 { return uint64(native.Uint32(raw[4*n:])) }
-		at := field(1)
-		key := field(2)
-		value := field(3)
-		if e.isBranch = kind == branchPage; e.isBranch {
+		var at, key, value uint64 // where the key begins, and the lengths of the key and of its value
+		e.isBranch = kind == branchPage
+		if e.isBranch {
 			at = field(0)
 			key = field(1)
-			value = 0
 			e.child = native.Uint64(raw[8:])
 		} else {
+			at = field(1)
+			key = field(2)
+			value = field(3)
 			e.isBucket = field(0)&1 != 0
 		}
 		if key == 0 || at+key+value > uint64(len(raw)) {
 			return nil, errors.New("has an entry outside of it")
 		}
-		e.key, e.value = raw[at:at+key], raw[at+key:at+key+value]
+		e.key = raw[at : at+key]
+		e.value = raw[at+key : at+key+value]
 		if bytes.Compare(e.key, low) < 0 || high != nil && bytes.Compare(e.key, high) >= 0 || i > 0 && bytes.Compare(e.key, all[i-1].key) <= 0 {
 			return nil, errors.New("has keys in the wrong order")
 		}

@@ -35,7 +35,7 @@ var resolverMoves = []move{
 var flannelKeys = []string{"extraArgs", "kubeNetworkPoliciesEnabled"}
 
 // lower moves settings to their older keys. The documents keep what has none.
-func (s *sheet) lower() {
+func (s *conversion) lower() {
 	flags, _ := s.docs[k8s.KubeProxyConfig]["extraArgs"].(tree)
 	s.proxyFlags = maps.Clone(flags)
 	for name := range s.docs {
@@ -66,7 +66,7 @@ func (s *sheet) lower() {
 }
 
 // lowerDocument moves the keys of one document that only have another place.
-func (s *sheet) lowerDocument(kind string) {
+func (s *conversion) lowerDocument(kind string) {
 	doc := s.docs[kind]
 	for _, m := range slices.Concat(moves, resolverMoves) {
 		if m.kind == kind && !empty(doc.get(m.key)) {
@@ -89,7 +89,7 @@ func noDiscovery() tree {
 }
 
 // lowerScheduling takes out the label and the taint that the older form implies. The document keeps the label.
-func (s *sheet) lowerScheduling() {
+func (s *conversion) lowerScheduling() {
 	const role = constants.LabelNodeRoleControlPlane
 	if labels := s.main.in("machine", "nodeLabels"); labels[role] == "" {
 		s.doc(k8s.KubeNodeConfig).in("labels")[role] = labels.pull(role)
@@ -103,7 +103,7 @@ func (s *sheet) lowerScheduling() {
 	}
 }
 
-func (s *sheet) lowerPlugIn() {
+func (s *conversion) lowerPlugIn() {
 	flannel := s.docs[k8s.KubeFlannelCNIConfig]
 	if flannel == nil {
 		s.main.set(plugInKey+".name", constants.NoneCNI)

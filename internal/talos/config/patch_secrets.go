@@ -16,11 +16,12 @@ import (
 
 // filled is what the references of patches were replaced with.
 type filled struct {
-	values []string       // secret
-	unread secretref.Uses // they got stand-ins
+	values []string       // the secrets themselves
+	unread secretref.Uses // the references that this run could not read, which got stand-ins
 }
 
-// filledIn has to run before the patches are read: a secret that is unknown here may become known, but not the reverse.
+// filledIn collects the secrets that the patches refer to. Call it before the patches are read: a secret can become
+// known at any time, and a patch that still has a stand-in must not count as complete.
 func filledIn(e *estate.Estate) filled {
 	uses := secretref.InPatches(e)
 	return filled{uses.Values(e), uses.Unread(e)}
@@ -74,6 +75,7 @@ func (c Rendered) present(want, have []byte) (text []byte, taken []string) {
 	return want, nil // then the node differs
 }
 
+// contains says whether a text has one of the secrets, in any case of letters.
 func contains(text string, secrets []string) bool {
 	return slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(strings.ToLower(text), strings.ToLower(s)) })
 }
@@ -98,7 +100,8 @@ func (c Rendered) Filled(have []byte) []string {
 	return slices.Concat(c.filled.values, taken)
 }
 
-// hiding also hides the fields that have a secret. The same field of the node has its old value.
+// hiding returns rules that also hide each field with one of the secrets. It hides the field by its path, because the
+// node's present configuration has the secret's old value there.
 func hiding(rules mask.Rules, secrets []string, docs []*yaml.Node) mask.Rules {
 	for _, f := range fieldsOf(docs) {
 		if contains(f.Was, secrets) {

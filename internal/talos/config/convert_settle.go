@@ -15,7 +15,7 @@ import (
 // Talos 1.14 reads the older section of a program if the program has no document. Only that section can hold
 // some settings, such as the kubelet's extraMounts. So a patch with one keeps the whole section there.
 
-// keepable are these sections, with their documents.
+// keepable are the sections that can stay in the older form, each with the kinds of documents that replace it.
 var keepable = []struct {
 	old   string
 	kinds []string
@@ -41,7 +41,7 @@ func olderFlag(flag string) bool {
 
 // cutOlderFlags takes out the flags that work only in the older form. With its document, kube-proxy
 // gets a file of settings, and then ignores most flags.
-func (s *sheet) cutOlderFlags() map[string]any {
+func (s *conversion) cutOlderFlags() map[string]any {
 	api := tree{}
 	flags, _ := s.main.get(apiFlagsKey).(tree)
 	for flag := range flags {
@@ -60,8 +60,9 @@ func (s *sheet) cutOlderFlags() map[string]any {
 	return older
 }
 
-// settle moves the rest of a section back if lift has left something in it.
-func (s *sheet) settle(oidc *estate.OIDC) *breach {
+// settle moves a program's documents back into its older section, if lift had to leave a setting in that section.
+// It returns a breach if a document has a setting that the older section cannot hold.
+func (s *conversion) settle(oidc *estate.OIDC) *breach {
 	for _, f := range features {
 		if s.docs[f.kind] != nil { // a document has switched it on again
 			s.main.cut(f.old)
@@ -99,13 +100,13 @@ func causeIn(old string, left tree) string {
 }
 
 func bothForms(newer, older string) *breach {
-	return &breach{older, "does not go with " + newer, "the first works only in the form of Talos 1.13, and the second only in that of 1.14",
-		"remove one of them"}
+	return newBreach(older, "does not go with "+newer, "the first works only in the form of Talos 1.13, and the second only in that of 1.14",
+		"remove one of them")
 }
 
 // settleAccess removes the documents that the older section of the API server would ignore or be overruled by.
 // It names a setting that would be lost.
-func (s *sheet) settleAccess(oidc *estate.OIDC) (lost string) {
+func (s *conversion) settleAccess(oidc *estate.OIDC) (lost string) {
 	if api := s.docs[k8s.KubeAPIServerConfig]; api["apiPort"] != nil && api.pull("apiPort") != constants.DefaultControlPlanePort {
 		return k8s.KubeAPIServerConfig + ".apiPort"
 	}
@@ -134,7 +135,7 @@ func (s *sheet) settleAccess(oidc *estate.OIDC) (lost string) {
 }
 
 // restoreAccess brings back the documents that settleAccess removes.
-func (s *sheet) restoreAccess() {
+func (s *conversion) restoreAccess() {
 	if s.docs[k8s.KubeAuthenticationConfig] == nil {
 		s.doc(k8s.KubeAuthenticationConfig)["configuration"] = k8s.DefaultAuthenticationConfig().AuthConfig.Object
 	}

@@ -46,58 +46,73 @@ func leastBytes(node *yaml.Node, depth int) (size int) {
 	return size
 }
 
-// oversize refuses a patch that no configuration has room for. One of few values is left to the exact check of the result.
-func (r *Renderer) oversize(path string, docs []*yaml.Node) error {
-	if valuesIn(docs...) <= manyValues || leastBytes(&yaml.Node{Kind: yaml.SequenceNode, Content: docs}, 0) <= MaxSize {
-		return nil
-	}
-	var later []*yaml.Node
-	used, seen := false, map[string]bool{}
-	for _, n := range r.nodes {
-		paths := r.allPatchesOf(n)
-		if i := slices.Index(paths, path); i >= 0 {
-			used = true
-			for _, other := range paths[i+1:] {
-				if !seen[other] {
-					later = append(later, r.parsed(other)...)
-					seen[other] = true
-				}
-			}
-		}
-	}
-	total := 0
-	most := 0
-	key := ""
-	line := 0
-	count := func(name string, at int, value *yaml.Node) {
-		if slices.ContainsFunc(slices.Concat(later, docs), func(doc *yaml.Node) bool { return mayReplace(doc, name, slices.Contains(docs, doc)) }) {
-			return
-		}
-		size := leastBytes(value, -1) // the documents of Talos 1.14 have fewer levels
-		total += size
-		if size > most {
-			most = size
-			key = name
-			line = at
-		}
-	}
+// section is a document of a patch, or a key directly under its machine: or cluster:.
+type section struct {
+	name  string // such as KubeletConfig or machine.files
+	line  int
+	value *yaml.Node
+}
+
+// growingSections are the sections of a patch that a merge cannot make smaller.
+func growingSections(docs []*yaml.Node) (out []section) {
 	for _, doc := range docs {
 		if kind, _ := scalar(doc, "kind"); kind != "" {
-			count(kind, doc.Line, doc)
+			out = append(out, section{kind, doc.Line, doc})
 			continue
 		}
 		for _, top := range pairsOf(doc) {
 			for _, pair := range pairsOf(top[1]) {
 				if !slices.Contains(shrinking, pair[0].Value) {
-					count(mask.Key(top[0].Value)+"."+mask.Key(pair[0].Value), pair[0].Line, pair[1])
+					name := mask.Key(top[0].Value) + "." + mask.Key(pair[0].Value)
+					out = append(out, section{name, pair[0].Line, pair[1]})
 				}
 			}
+		}
+	}
+	return out
+}
+
+// laterDocuments are those of the patches that any node gets after this patch. used is false if no node gets it.
+func (r *Renderer) laterDocuments(path string) (later []*yaml.Node, used bool) {
+	var others []string
+	for _, n := range r.nodes {
+		paths := r.allPatchesOf(n)
+		if i := slices.Index(paths, path); i >= 0 {
+			used = true
+			others = append(others, paths[i+1:]...)
+		}
+	}
+	for _, other := range unique(others) {
+		later = append(later, r.parsed(other)...)
+	}
+	return later, used
+}
+
+// oversize refuses a patch that is too large for any configuration, and names its largest section. A section does not
+// count if a later document may replace it. A patch with few values merges quickly, so its result is checked instead.
+func (r *Renderer) oversize(path string, docs []*yaml.Node) error {
+	if valuesIn(docs...) <= manyValues || leastBytes(&yaml.Node{Kind: yaml.SequenceNode, Content: docs}, 0) <= MaxSize {
+		return nil
+	}
+	later, used := r.laterDocuments(path)
+	var total, largestSize int
+	var largest section
+	for _, s := range growingSections(docs) {
+		replaces := func(doc *yaml.Node) bool { return mayReplace(doc, s.name, slices.Contains(docs, doc)) }
+		if slices.ContainsFunc(slices.Concat(later, docs), replaces) {
+			continue
+		}
+		size := leastBytes(s.value, -1) // the documents of Talos 1.14 have fewer levels
+		total += size
+		if size > largestSize {
+			largest = s
+			largestSize = size
 		}
 	}
 	if !used || total <= MaxSize {
 		return nil
 	}
-	return outcome.Refuse(at(path, line)+": "+key+" is too large",
+	return outcome.Refuse(at(path, largest.line)+": "+largest.name+" is too large",
 		fmt.Sprintf("with its aliases written out, the patch has %d bytes or more, and at most %d are sent to a node", total, MaxSize),
 		"make it smaller, or deliver large manifests another way")
 }
@@ -134,7 +149,8 @@ func dropCopies(nodes []*yaml.Node) {
 // manyValues is the size from which a patch is slow to merge.
 const manyValues = 20_000
 
-// patchWithLarge stops at the first mistake. It looks for unknown keys first, in a copy with short lists.
+// patchWithLarge is patchWith for a patch that is slow to merge, so it stops at the first mistake.
+// It looks for unknown keys first, in a copy with short lists.
 func (r *Renderer) patchWithLarge(d draft, path string, docs []*yaml.Node, rules rules) (draft, []error) {
 	short := make([]*yaml.Node, len(docs))
 	for i, doc := range docs {
@@ -142,7 +158,7 @@ func (r *Renderer) patchWithLarge(d draft, path string, docs []*yaml.Node, rules
 	}
 	if loaded := loadPatch(short); loaded != nil && valuesIn(short...) <= manyValues {
 		var k keyed
-		if _, err := rules.merged(d, loaded, source{path, docs, short}); errors.As(err, &k) && strings.HasPrefix(k.have, "is not a field") {
+		if _, err := rules.merged(d, loaded, source{path, docs, short}); errors.As(err, &k) && k.kind == unknownField {
 			return d, []error{err}
 		}
 	} else if loaded == nil {

@@ -21,8 +21,8 @@ import (
 // the configuration goes to the older form (lower), Talos's library merges the patch, and the result goes
 // back into documents (lift). What no document can hold keeps its section in the older form (settle).
 
-// sheet is a configuration of Talos 1.14 while its settings change places.
-type sheet struct {
+// conversion is a configuration of Talos 1.14 as plain maps, so that settings can move between older keys and documents.
+type conversion struct {
 	main    tree            // machine: and cluster:
 	docs    map[string]tree // the documents that have older keys, by name
 	others  []documents.Document
@@ -31,8 +31,8 @@ type sheet struct {
 	proxyFlags tree // of KubeProxyConfig, before lower
 }
 
-func sheetOf(p config.Provider, control bool) (*sheet, error) {
-	s := &sheet{main: tree{}, docs: map[string]tree{}, control: control}
+func conversionOf(p config.Provider, control bool) (*conversion, error) {
+	s := &conversion{main: tree{}, docs: map[string]tree{}, control: control}
 	for _, d := range p.Documents() {
 		if d.Kind() != mainKind && !converted(d.Kind()) {
 			s.others = append(s.others, d)
@@ -59,7 +59,7 @@ func converted(kind string) bool {
 }
 
 // doc is a document by its name, such as KernelModuleConfig/nbd. It is created if it is missing.
-func (s *sheet) doc(name string) tree {
+func (s *conversion) doc(name string) tree {
 	if s.docs[name] == nil {
 		kind, own, named := strings.Cut(name, "/")
 		s.docs[name] = tree{"apiVersion": "v1alpha1", "kind": kind}
@@ -71,12 +71,12 @@ func (s *sheet) doc(name string) tree {
 }
 
 // named are the names of the documents of one kind, in their order.
-func (s *sheet) named(kind string) []string {
+func (s *conversion) named(kind string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.docs)), func(name string) bool { return !strings.HasPrefix(name, kind+"/") })
 }
 
 // merge applies machine: and cluster: of a patch.
-func (s *sheet) merge(patch []documents.Document) error {
+func (s *conversion) merge(patch []documents.Document) error {
 	main, err := load(s.main)
 	if err != nil {
 		return err
@@ -91,7 +91,8 @@ func (s *sheet) merge(patch []documents.Document) error {
 	return err
 }
 
-func (s *sheet) provider() (config.Provider, error) {
+// provider turns the maps back into a configuration of Talos's library.
+func (s *conversion) provider() (config.Provider, error) {
 	all := []tree{s.main}
 	for _, name := range slices.Sorted(maps.Keys(s.docs)) {
 		all = append(all, s.docs[name])
@@ -121,7 +122,7 @@ func (q quotedText) MarshalYAML() (any, error) {
 	return &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: string(q)}, nil
 }
 
-// quoted is a copy of a value with such texts.
+// quoted is a copy of a value in which each text of several lines is a quotedText.
 func quoted(value any) any {
 	switch v := value.(type) {
 	case tree:
@@ -144,6 +145,7 @@ func quoted(value any) any {
 	return value
 }
 
+// merge applies the documents of a patch to a copy of a configuration, with Talos's library.
 func merge(p config.Provider, patch []documents.Document) (config.Provider, error) {
 	c, err := container.New(patch...)
 	if err != nil {

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
@@ -12,32 +11,33 @@ import (
 	"bastide/internal/input"
 )
 
-// A check stops at the first mistake. To name all of a patch, bastide leaves out the refused key and checks the rest.
+// The checks of a configuration stop at the first mistake. To name all mistakes of a patch in one run, bastide removes
+// the refused key from a copy of the patch, and checks the copy again.
 
-// mostRounds limits that search in one patch.
+// mostRounds limits how many keys are removed from one patch.
 const mostRounds = 20
 
 // keyed is the refusal of one key of a patch.
 type keyed struct {
 	error
 	key, have string
+	kind      breachKind
 }
 
 func (k keyed) Unwrap() error { return k.error }
 
-// supports are parts of a patch that other parts need, each with the breach that its absence causes.
-var supports = []struct{ part, have string }{
-	{"DHCPv4Config", "has no DHCPv4Config"},
-	{"VolumeConfig", "needs a disk that EPHEMERAL uses"},
-	{"machine.kubelet.nodeIP", "selects the virtual address"},
-	{"KubeNodeConfig", "selects the virtual address"},
-	{"cluster.etcd.advertisedSubnets", "selects the virtual address"},
+// neededParts has, for a kind of breach, the parts of a patch whose absence can cause it.
+var neededParts = map[breachKind][]string{
+	missingDHCP:            {"DHCPv4Config"},
+	sharedDisk:             {"VolumeConfig"},
+	selectedVirtualAddress: {"machine.kubelet.nodeIP", "KubeNodeConfig", "cluster.etcd.advertisedSubnets"},
 }
 
-// follows says whether a refusal may be due to what was left out of a patch.
-func (k keyed) follows(whole, rest []*yaml.Node) bool {
-	return slices.ContainsFunc(supports, func(s struct{ part, have string }) bool {
-		return strings.HasPrefix(k.have, s.have) && valuesAt(whole, s.part) != valuesAt(rest, s.part)
+// dueToRemoval says whether the refusal may exist only because bastide removed other keys from the patch. whole is
+// the patch as the user wrote it, and rest is what is left of it.
+func (k keyed) dueToRemoval(whole, rest []*yaml.Node) bool {
+	return slices.ContainsFunc(neededParts[k.kind], func(part string) bool {
+		return valuesAt(whole, part) != valuesAt(rest, part)
 	})
 }
 
@@ -50,7 +50,7 @@ func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, []error)
 	var wrong []error
 	rest := whole
 	last := keyed{}
-	said := false
+	reported := false // the last refusal is in wrong
 	loaded, _, err := r.read(path)
 	if err != nil {
 		wrong = append(wrong, err)
@@ -70,12 +70,14 @@ func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, []error)
 			return d, wrong
 		}
 		doc, key, _ := locate(rest, k.key)
-		switch again := k.key == last.key && k.have == last.have; {
+		again := k.key == last.key && k.have == last.have
+		switch {
 		case doc == nil && len(wrong) > 0:
-		case again && said && !isMain(doc):
+		case again && reported && !isMain(doc):
 			wrong[len(wrong)-1] = err // it is in a later document of that kind
 		case !again:
-			if said = !k.follows(whole, rest); said {
+			reported = !k.dueToRemoval(whole, rest)
+			if reported {
 				wrong = append(wrong, err)
 			}
 		}
@@ -105,6 +107,8 @@ func (r *Renderer) readable(path string, docs []*yaml.Node) (rest []*yaml.Node) 
 	return rest
 }
 
+// readablePart is a part of a document without the keys that read refuses; nil if nothing is left. steps lead from
+// the top of the document to that part.
 func (r *Renderer) readablePart(path string, doc, node *yaml.Node, steps []step) *yaml.Node {
 	alone := under(steps, node)
 	if errors.Join(slices.Concat(directives(path, alone), r.unfit(path, alone))...) == nil && probe(doc, steps, node) == nil {
@@ -159,7 +163,7 @@ func valuesIn(nodes ...*yaml.Node) int {
 	return count
 }
 
-// valuesAt counts those under a key of machine: or cluster:, or in the documents of a kind.
+// valuesAt counts the keys and values under a key of machine: or cluster:, or in the documents of a kind.
 func valuesAt(docs []*yaml.Node, part string) (count int) {
 	for _, doc := range docs {
 		if kind, _ := scalar(doc, "kind"); kind == part {

@@ -16,7 +16,7 @@ import (
 // bundleKeys hold secrets that Talos 1.14 has in documents.
 var bundleKeys = strings.Fields("ca aggregatorCA serviceAccount secretboxEncryptionSecret aescbcEncryptionSecret")
 
-// unfit finds all in a document of a patch that cannot work with the file's version of Talos.
+// unfit refuses each key in a document of a patch that cannot work with the file's version of Talos.
 func (r *Renderer) unfit(path string, doc *yaml.Node) (wrong []error) {
 	switch {
 	case !isMain(doc) && r.unknownKind(path, doc) != nil:
@@ -94,7 +94,8 @@ func notAddresses(path string, doc *yaml.Node) (wrong []*outcome.Error) {
 	return wrong
 }
 
-// ignored is notAddresses for the patches of a node before Talos 1.14. Such a configuration can be rendered.
+// ignored refuses the name servers in a node's patches that are no IP addresses. Before Talos 1.14, such a
+// configuration can be rendered, and Talos ignores them.
 func (r *Renderer) ignored(node string) (wrong []*outcome.Error) {
 	i := slices.IndexFunc(r.nodes, func(n estate.Node) bool { return n.Name == node })
 	if i < 0 || r.estate.Talos.Documents() {
@@ -108,7 +109,7 @@ func (r *Renderer) ignored(node string) (wrong []*outcome.Error) {
 	return wrong
 }
 
-// dropped is the first of them, if the configuration still has one.
+// dropped refuses the first name server that Talos would ignore, unless later patches have deleted all such servers.
 func (r *Renderer) dropped(c Rendered) *outcome.Error {
 	m := c.provider.RawV1Alpha1()
 	if net := m.MachineConfig.MachineNetwork; net == nil || len(net.NameServers) == len(m.Resolvers()) {

@@ -7,7 +7,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 )
 
-// OlderForm says whether a configuration lacks the documents of Talos 1.14. All nodes have that of the node.
+// OlderForm says whether a configuration lacks the documents of Talos 1.14. It looks for KubeNodeConfig, which
+// every node has in the newer form.
 func OlderForm(text []byte) bool {
 	return !bytes.Contains(text, []byte("kind: "+k8s.KubeNodeConfig+"\n"))
 }

@@ -14,17 +14,17 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/labels"
 )
 
-// optional are the documents that go when they have no settings.
+// optional are the kinds of documents that are deleted when they have no settings.
 var optional = strings.Fields("SysctlConfig SysfsConfig UdevRulesConfig ResolverConfig KubeCredentialProviderConfig KubeAuditPolicyConfig")
 
 // judge finds older settings whose mistakes the documents could not show.
-func (s *sheet) judge(cilium bool) *breach {
+func (s *conversion) judge(cilium bool) *breach {
 	for _, key := range []string{"cluster.network.podSubnets", "cluster.network.serviceSubnets"} {
 		for _, item := range itemsOf(s.main.get(key)) {
 			text, _ := item.(string)
 			if _, err := netip.ParsePrefix(text); err != nil {
-				return &breach{key, "holds what is not an address range", "bastide checks the ranges in the environment file",
-					"set network.pods and network.services there"}
+				return newBreach(key, "holds what is not an address range", "bastide checks the ranges in the environment file",
+					"set network.pods and network.services there")
 			}
 		}
 	}
@@ -33,9 +33,9 @@ func (s *sheet) judge(cilium bool) *breach {
 	}
 	switch name := cmp.Or(s.main.get(plugInKey+".name"), any("")); {
 	case !slices.Contains([]any{"", constants.FlannelCNI, constants.CustomCNI, constants.NoneCNI}, name):
-		return &breach{plugInKey + ".name", "is not a network plug-in", "Talos knows flannel, custom and none", "write one of them"}
+		return newBreach(plugInKey+".name", "is not a network plug-in", "Talos knows flannel, custom and none", "write one of them")
 	case name != constants.CustomCNI && !empty(s.main.get(plugInKey+".urls")):
-		return &breach{plugInKey + ".urls", "is set", "Talos reads it only with the name custom", "write name: custom, or remove it"}
+		return newBreach(plugInKey+".urls", "is set", "Talos reads it only with the name custom", "write name: custom, or remove it")
 	case name == constants.CustomCNI && cilium:
 		return twoPlugIns(constants.CustomCNI)
 	}
@@ -43,12 +43,12 @@ func (s *sheet) judge(cilium bool) *breach {
 }
 
 // lift moves older keys into documents. It leaves those that no document can hold.
-func (s *sheet) lift() {
+func (s *conversion) lift() {
 	s.liftPlugIn()
 	s.liftScheduling()
 	s.liftNameservers()
 	s.liftLists()
-	s.dropIdle()
+	s.dropRedundant()
 	flags := s.cutOlderFlags()
 	newServer := s.control && s.docs[k8s.KubeAPIServerConfig] == nil
 	for _, m := range slices.Concat(moves, resolverMoves) {
@@ -83,12 +83,12 @@ func (s *sheet) lift() {
 	}
 }
 
-// sections must not be there beside their documents, not even empty.
+// sections are the older keys that Talos 1.14 refuses beside their documents, even if they are empty.
 var sections = strings.Fields(`machine.kubelet machine.controlPlane machine.udev machine.kernel cluster.controlPlane cluster.network
 	cluster.apiServer cluster.controllerManager cluster.scheduler cluster.proxy cluster.coreDNS`)
 
-// dropIdle removes what says nothing, or what Talos 1.14 does anyway.
-func (s *sheet) dropIdle() {
+// dropRedundant removes the older keys that have no effect, or that only say what Talos 1.14 does anyway.
+func (s *conversion) dropRedundant() {
 	s.main.cut("cluster.apiServer.disablePodSecurityPolicy") // Kubernetes has none since 1.25
 	if reflect.DeepEqual(s.main.get(discoveryKey), noDiscovery()) {
 		s.main.cut(discoveryKey)
@@ -98,18 +98,20 @@ func (s *sheet) dropIdle() {
 	} else if s.main.get("machine.kubelet") != nil {
 		s.main.set(manifestsKey, false)
 	}
-	if flag := "cluster.apiServer.extraArgs.tls-min-version"; s.main.get(flag) == leastTLS {
-		s.main.cut(flag)
+	const tlsFlag = "cluster.apiServer.extraArgs.tls-min-version"
+	if s.main.get(tlsFlag) == leastTLS {
+		s.main.cut(tlsFlag)
 	}
-	if port := "cluster.controlPlane.localAPIServerPort"; !s.control {
-		s.main.cut(port)
+	if !s.control {
+		s.main.cut("cluster.controlPlane.localAPIServerPort")
 	}
 }
 
 // leastTLS is the value of tls-min-version that Talos 1.14 gives to the API server.
 const leastTLS = "VersionTLS13"
 
-func (s *sheet) liftFeatures() {
+// liftFeatures keeps the document of each feature that its older key switches on, and deletes the others.
+func (s *conversion) liftFeatures() {
 	for _, f := range features {
 		if s.main.get(f.old+".enabled") == true {
 			s.main.cut(f.old)
@@ -123,7 +125,8 @@ func (s *sheet) liftFeatures() {
 	}
 }
 
-func (s *sheet) liftScheduling() {
+// liftScheduling turns the older keys that keep pods off control plane nodes into the taint that does so.
+func (s *conversion) liftScheduling() {
 	if !s.control {
 		s.main.cut(mastersKey) // the rules refuse the other key
 		return
@@ -134,7 +137,7 @@ func (s *sheet) liftScheduling() {
 }
 
 // liftPlugIn keeps the document of flannel if that is the plug-in. Talos reads a custom one as further manifests.
-func (s *sheet) liftPlugIn() {
+func (s *conversion) liftPlugIn() {
 	cni, _ := s.main.cut(plugInKey).(tree)
 	if !s.control {
 		return // only the control plane installs it
@@ -149,7 +152,8 @@ func (s *sheet) liftPlugIn() {
 	isNew := s.docs[k8s.KubeFlannelCNIConfig] == nil
 	flannel := s.doc(k8s.KubeFlannelCNIConfig)
 	if isNew {
-		flannel["backendType"], flannel["backendPort"] = constants.FlannelDefaultBackend, constants.FlannelDefaultBackendPort
+		flannel["backendType"] = constants.FlannelDefaultBackend
+		flannel["backendPort"] = constants.FlannelDefaultBackendPort
 	}
 	for _, key := range flannelKeys {
 		flannel.put(key, cni.get("flannel."+key))
@@ -158,7 +162,7 @@ func (s *sheet) liftPlugIn() {
 
 // liftNameservers keeps the other settings of the servers that the document has. A patch can only add
 // servers after them, or delete all.
-func (s *sheet) liftNameservers() {
+func (s *conversion) liftNameservers() {
 	resolver := s.doc(network.ResolverKind)
 	had := itemsOf(resolver.pull("nameservers"))
 	for i, address := range itemsOf(s.main.cut(nameserversKey)) {
@@ -173,7 +177,7 @@ func (s *sheet) liftNameservers() {
 }
 
 // liftLists gives each item its document. Of two kernel modules with one name, Talos uses the last.
-func (s *sheet) liftLists() {
+func (s *conversion) liftLists() {
 	for _, l := range lists {
 		if l.kind == k8s.KubeInlineManifestConfig && !goodNames(itemsOf(s.main.get(l.old))) {
 			continue // Talos judges the older key
@@ -199,14 +203,14 @@ func goodNames(manifests []any) bool {
 }
 
 // liftAuthorities adds cluster.acceptedCAs to the document. Talos ignores that key if the document exists.
-func (s *sheet) liftAuthorities() *breach {
+func (s *conversion) liftAuthorities() *breach {
 	const old = "cluster.acceptedCAs"
 	for _, item := range itemsOf(s.main.cut(old)) {
 		entry, _ := item.(tree)
 		text, _ := entry["crt"].(string)
 		pem, err := base64.StdEncoding.DecodeString(text)
 		if err != nil || len(pem) == 0 {
-			return &breach{old, "has an item without a certificate", "each item needs crt", "write the certificate there, in base64"}
+			return newBreach(old, "has an item without a certificate", "each item needs crt", "write the certificate there, in base64")
 		}
 		s.doc(k8s.KubeAPIServerCAConfig).add("acceptedCAs", string(pem))
 	}

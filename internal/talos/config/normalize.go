@@ -15,9 +15,10 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 )
 
-// alike chooses one spelling where the older form has several and the documents have one. So a node
-// with patches for Talos 1.13 does not differ from their conversion. The result is only for comparing.
-func alike(p config.Provider) (config.Provider, error) {
+// normalized picks one spelling for each setting. The form of Talos 1.13 can say some settings in several ways, and the documents of
+// 1.14 in only one, so a node with patches for 1.13 would differ from their conversion. The result is only for
+// comparing.
+func normalized(p config.Provider) (config.Provider, error) {
 	p = p.Clone()
 	c := p.RawV1Alpha1()
 	if c == nil || c.MachineConfig == nil || c.ClusterConfig == nil {
@@ -29,8 +30,8 @@ func alike(p config.Provider) (config.Provider, error) {
 			docs = append(docs, resolver)
 		}
 	}
-	alikeMachine(c.MachineConfig)
-	alikeCluster(c.ClusterConfig, c.Machine().Type().IsControlPlane())
+	normalizeMachine(c.MachineConfig)
+	normalizeCluster(c.ClusterConfig, c.Machine().Type().IsControlPlane())
 	return container.New(docs...)
 }
 
@@ -52,7 +53,7 @@ func cutResolver(n *v1alpha1.NetworkConfig) *network.ResolverConfigV1Alpha1 {
 	return doc
 }
 
-func alikeMachine(m *v1alpha1.MachineConfig) {
+func normalizeMachine(m *v1alpha1.MachineConfig) {
 	if k := m.MachineKernel; k != nil {
 		slices.Reverse(k.KernelModules) // the last of a name counts
 		slices.SortStableFunc(k.KernelModules, func(a, b *v1alpha1.KernelModuleConfig) int { return strings.Compare(a.ModuleName, b.ModuleName) })
@@ -74,7 +75,7 @@ func alikeMachine(m *v1alpha1.MachineConfig) {
 	dropEmpty(&m.MachineUdev)
 }
 
-func alikeCluster(c *v1alpha1.ClusterConfig, control bool) {
+func normalizeCluster(c *v1alpha1.ClusterConfig, control bool) {
 	slices.SortStableFunc(c.ClusterInlineManifests, func(a, b v1alpha1.ClusterInlineManifest) int { return strings.Compare(a.Name(), b.Name()) })
 	if api := c.APIServerConfig; api != nil {
 		api.DisablePodSecurityPolicyConfig = nil
@@ -87,7 +88,8 @@ func alikeCluster(c *v1alpha1.ClusterConfig, control bool) {
 		dropFalse(&c.CoreDNSConfig.CoreDNSDisabled)
 	}
 	dropEmpty(&c.CoreDNSConfig)
-	switch n := c.ClusterNetwork; {
+	n := c.ClusterNetwork
+	switch {
 	case n == nil || n.CNI == nil:
 	case !control || n.CNI.CNIName == constants.FlannelCNI && n.CNI.CNIFlannel == nil:
 		n.CNI = nil
