@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/addons/edge"
+	"bastide/internal/edge"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
@@ -250,7 +250,7 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 		return Result{}, failure
 	}
 	unserved := sync.OnceValue(func() []string {
-		return edge.Lines(edge.Read(ctx, c.Last.Cluster.Kubernetes, c.Last.Estate, c.Target.Path()))
+		return edge.Lines(edge.CheckHosts(ctx, c.Last.Cluster.Kubernetes, c.Last.Estate))
 	})
 	if c.Last.Cluster != nil && !c.Last.Locked { // nothing restarts, so it need not wait for the checks
 		go unserved()

@@ -32,6 +32,3 @@ func (c *Cluster) newRouter(cloud edge.Cloud, graph *blueprint.Graph) edge.Route
 		Again:  advice.Of(c.again()),
 	}
 }
-
-// Listed says whether a record of the edge had the node's address when it was read.
-func (c *Cluster) Listed(node string) bool { return c.Edge.Listed(node) }

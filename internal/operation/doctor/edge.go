@@ -3,7 +3,7 @@ package doctor
 import (
 	"context"
 
-	"bastide/internal/addons/edge"
+	"bastide/internal/edge"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 )
@@ -14,14 +14,12 @@ func checkEdge(ctx context.Context, s *session.Session, v *session.Survey) []sca
 		return nil
 	}
 	c := scaleway.Check{Name: "unserved-hosts"}
-	troubles, err := edge.Read(ctx, v.Cluster.Kubernetes, s.Estate, s.Path())
+	report, err := edge.CheckHosts(ctx, v.Cluster.Kubernetes, s.Estate)
 	if err != nil {
 		c.Unread = err.Error()
 	}
-	for _, t := range troubles {
-		if t.Failed {
-			c.Findings = append(c.Findings, scaleway.Finding{What: t.What, Why: t.Why, Fix: t.Fix})
-		}
+	for _, p := range report.Failed {
+		c.Findings = append(c.Findings, scaleway.Finding{What: p.What, Why: p.Why, Fix: p.Advice.Text})
 	}
 	return []scaleway.Check{c}
 }

@@ -3,10 +3,9 @@ package status
 import (
 	"slices"
 
-	"bastide/internal/addons/edge"
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/problem"
 )
 
 // edgeExpiries are due halfway between a renewal and the end. If cert-manager does not run, nothing else says so.
@@ -27,11 +26,10 @@ func (st *Status) AddExpiries(more ...Expiry) {
 
 // edge makes a failed order a problem. One that may yet succeed leaves the estate healthy.
 func (j *judge) edge() {
-	for _, t := range j.Edge {
-		if t.Failed {
-			j.add(newFinding(rankRest, problem.HostUnserved, t.Subject, t.What+": "+t.Why).advise(advice.Say(t.Fix)))
-		} else {
-			j.out.Pending = append(j.out.Pending, t.String())
-		}
+	for _, p := range j.Edge.Failed {
+		j.add(newFinding(rankRest, p.Cause, p.Subject, p.Text()).advise(p.Advice))
+	}
+	for _, p := range j.Edge.Pending {
+		j.out.Pending = append(j.out.Pending, p.String())
 	}
 }

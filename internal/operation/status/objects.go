@@ -6,23 +6,22 @@ import (
 	"sync"
 
 	"bastide/internal/addons"
-	"bastide/internal/addons/edge"
+	"bastide/internal/edge"
 	"bastide/internal/session"
 )
 
 // objects is what status reads from Kubernetes besides its nodes.
 type objects struct {
 	uses                      []addons.Use
-	edge                      []edge.Trouble
-	certificates              []edge.Certificate
+	edge                      edge.Report
 	version                   string
 	noUses, noEdge, noVersion error
 }
 
-func readObjects(ctx context.Context, v *session.Survey, env string) (o objects) {
+func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	var all sync.WaitGroup
 	all.Go(func() { o.uses, o.noUses = Uses(ctx, v.Cluster) })
-	all.Go(func() { o.edge, o.certificates, o.noEdge = edge.Look(ctx, v.Cluster.Kubernetes, v.Estate, env) })
+	all.Go(func() { o.edge, o.noEdge = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.Estate) })
 	all.Go(func() { o.version, o.noVersion = v.Cluster.KubernetesVersion(ctx) })
 	all.Wait()
 	return o
@@ -30,7 +29,6 @@ func readObjects(ctx context.Context, v *session.Survey, env string) (o objects)
 
 // objectsAhead reads the objects while the survey still asks the nodes.
 type objectsAhead struct {
-	env     string
 	running sync.WaitGroup
 	once    sync.Once
 	read    chan objects // gets the first reading; nil if none began
@@ -40,7 +38,7 @@ type objectsAhead struct {
 func (a *objectsAhead) begin(ctx context.Context, v *session.Survey) {
 	a.once.Do(func() {
 		a.read = make(chan objects, 1)
-		a.running.Go(func() { a.read <- readObjects(ctx, v, a.env) })
+		a.running.Go(func() { a.read <- readObjects(ctx, v) })
 	})
 }
 
@@ -55,5 +53,5 @@ func (a *objectsAhead) get(ctx context.Context, v *session.Survey) objects {
 		case <-ctx.Done():
 		}
 	}
-	return readObjects(ctx, v, a.env)
+	return readObjects(ctx, v)
 }

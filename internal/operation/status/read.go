@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"bastide/internal/addons/edge"
+	"bastide/internal/edge"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
@@ -32,14 +32,12 @@ type Status struct {
 	APIErr       error             // why the Kubernetes API did not answer
 	Checks       []talos.Check     // the same as at the end of up
 	Deleted      []problem.Problem // objects in Kubernetes whose resources are gone
-	Edge         []edge.Trouble    // hosts that are not served
+	Edge         edge.Report       // hosts that are not served, and the certificates
 	Tight        []problem.Problem // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
 	Unchecked    []problem.Cause // causes that a failed call may hide
 	Backup       *Backup         // nil if there is nothing to say
-
-	certificates []edge.Certificate
 }
 
 // Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
@@ -53,7 +51,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	var snapshots diagnosis.Snapshots
 	var bucket sync.WaitGroup // it needs no survey
 	early, cancel := context.WithCancel(ctx)
-	ahead := &objectsAhead{env: s.Path()}
+	ahead := &objectsAhead{}
 	defer ahead.running.Wait()
 	defer bucket.Wait()
 	defer cancel()
@@ -103,7 +101,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if keyUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}
-	st.AddExpiries(edgeExpiries(st.certificates)...)
+	st.AddExpiries(edgeExpiries(st.Edge.Certificates)...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, outcome.CannotTell("the state of "+s.Estate.Name+" is not known",
 			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
@@ -138,7 +136,6 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		}
 		others.Wait()
 		st.Edge = o.edge
-		st.certificates = o.certificates
 		noEdge = o.noEdge
 		if st.APIErr == nil {
 			st.Version, st.APIErr = o.version, o.noVersion
@@ -157,7 +154,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		st.Pending = append(st.Pending, t.String())
 	}
 	if st.APIErr == nil {
-		st.Pending = append(st.Pending, edge.Lines(nil, noEdge)...)
+		st.Pending = append(st.Pending, edge.Lines(edge.Report{}, noEdge)...)
 	}
 	if noEdge != nil {
 		st.Unchecked = append(st.Unchecked, problem.HostUnserved, problem.Expired)

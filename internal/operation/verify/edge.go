@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"bastide/internal/addons/edge"
+	"bastide/internal/edge"
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"

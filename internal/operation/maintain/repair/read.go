@@ -216,7 +216,7 @@ func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string 
 	}
 	return first(p, func(a plan.Action) bool {
 		// A replacement takes the node's address out of the records of the edge, and puts it back.
-		if slices.Contains(a.Step.EdgeNodes(), of.Name) && !works && v.Cluster.Listed(of.Name) {
+		if slices.Contains(a.Step.EdgeNodes(), of.Name) && !works && v.Cluster.Edge.Listed(of.Name) {
 			return a.Op == plan.Update
 		}
 		return (a.Op == plan.Update || a.Op == plan.Refuse) && alike[a.Step.Node] && slices.Contains(settings, a.Step.Kind)

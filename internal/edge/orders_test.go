@@ -58,10 +58,12 @@ func TestCausesOfOrders(t *testing.T) {
 			return all
 		}
 		o := orders{parse("bastide-edge", c.issuer), parse("a.example.org", c.certificate), parse("x", c.order), parse("x", c.challenge),
-			"prod", time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)}
-		got := o.troubles([]estate.EdgeHost{{Name: "a.example.org"}})
-		if len(got) != min(1, len(c.says)) || len(got) == 1 && got[0].Failed != c.failed {
-			t.Errorf("%s: %#v", c.name, got)
+			time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)}
+		var report Report
+		report.checkCertificates([]estate.EdgeHost{{Name: "a.example.org"}}, o)
+		got := report.All
+		if len(got) != min(1, len(c.says)) || (len(report.Failed) == 1) != c.failed {
+			t.Errorf("%s: %#v", c.name, report)
 			continue
 		}
 		for _, words := range c.says {
@@ -74,8 +76,14 @@ func TestCausesOfOrders(t *testing.T) {
 
 func TestHostsThatLeadNowhere(t *testing.T) {
 	site := core.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: "site"}, Spec: core.ServiceSpec{Ports: []core.ServicePort{{Port: 80}}}}
-	got := Lines(backends([]estate.EdgeHost{{Name: "a", Service: "web/site:80"}, {Name: "b", Service: "web/site:8080"}, {Name: "c", Service: "shop/site:80"}, {Name: "d"}},
-		[]core.Service{site}), nil)
+	var report Report
+	report.checkServices([]estate.EdgeHost{
+		{Name: "a", Service: "web/site:80"},
+		{Name: "b", Service: "web/site:8080"},
+		{Name: "c", Service: "shop/site:80"},
+		{Name: "d"},
+	}, []core.Service{site})
+	got := Lines(report, nil)
 	if len(got) != 2 || !strings.Contains(got[0], "web/site has no port 8080") || !strings.Contains(got[1], "no Service shop/site") {
 		t.Errorf("%q", got)
 	}
