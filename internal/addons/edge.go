@@ -48,31 +48,11 @@ func edgeLacks(o *kube.Object) (text string, own bool) {
 	return "", false
 }
 
-// gatewaySupport is the value that lets cert-manager answer challenges through a Gateway.
-func gatewaySupport(e *estate.Estate) string {
-	var major, minor int
-	if _, err := fmt.Sscanf(strings.TrimPrefix(e.Addons.CertManager.Version, "v"), "%d.%d", &major, &minor); err == nil && major == 1 && minor < 21 {
-		return "config.enableGatewayAPI"
-	}
-	return "config.gatewayAPI.enabled"
-}
-
-// edgeSettings are the values of cert-manager that edge.hosts needs.
-func edgeSettings(e *estate.Estate) []estate.Setting {
-	if !e.Edge.Serves() {
-		return nil
-	}
-	return []estate.Setting{
-		estate.Set("config.apiVersion", "controller.config.cert-manager.io/v1alpha1", "older charts want it with any other key of config"),
-		estate.Set("config.kind", "ControllerConfiguration", "for the same reason"),
-		estate.Set(gatewaySupport(e), true, "the challenges of edge.hosts are answered through the Gateway"),
-	}
-}
-
 // checkEdge refuses values of cert-manager with which no host would get a certificate.
 func checkEdge(e *estate.Estate) error {
-	key := gatewaySupport(e)
-	if e.Edge.Serves() && fmt.Sprint(estate.ValueAt(estate.Values(edgeSettings(e), e.OwnValues(estate.CertManagerName)), key)) != "true" {
+	key := estate.CertManagerGatewayKey(e)
+	values := estate.Values(estate.CertManagerSettings(e), e.OwnValues(estate.CertManagerName))
+	if e.Edge.Serves() && fmt.Sprint(estate.ValueAt(values, key)) != "true" {
 		return outcome.Refuse("the values of addons.certManager switch "+key+" off", "cert-manager could not answer the challenges of edge.hosts", "remove the value")
 	}
 	return nil

@@ -1,6 +1,8 @@
 // Package addons is the layer of what runs in the cluster besides Kubernetes itself. It
 // applies the objects that the file names, keeps them as the file says, and deletes those
 // that left the file.
+//
+// To add a built-in add-on, follow the recipe in the comment of the package estate.
 package addons
 
 import (

@@ -28,23 +28,10 @@ func chartedProfiles(e *estate.Estate) []charted {
 	if e.Addons.Cilium.On() {
 		out = append(out, charted{cilium.Chart(e), cilium.Settings(e)})
 	}
-	if m := e.Addons.MetricsServer; m.On() {
-		var settings []estate.Setting
-		if !e.Addons.KubeletCertificates.On() {
-			settings = []estate.Setting{estate.Set("args", []any{"--kubelet-insecure-tls"},
-				"kubelets sign their own certificates; with addons.kubeletCertificates it checks them")}
+	for _, c := range estate.ChartAddons {
+		if c.Section(e).On() {
+			out = append(out, charted{c.Chart(e), c.Settings(e)})
 		}
-		out = append(out, charted{estate.Chart{Name: estate.MetricsServerName, Repository: "https://kubernetes-sigs.github.io/metrics-server",
-			Version: m.Version, Namespace: "kube-system", Values: estate.Values(settings, e.OwnValues(estate.MetricsServerName))}, settings})
-	}
-	if c := e.Addons.CertManager; c.On() {
-		settings := []estate.Setting{
-			estate.Set("crds.enabled", true, "the chart leaves its CustomResourceDefinitions out by default"),
-			estate.Set("startupapicheck.enabled", false, "it is a Job that only checks the installation, as up does"),
-		}
-		settings = append(settings, edgeSettings(e)...)
-		out = append(out, charted{estate.Chart{Name: estate.CertManagerName, Repository: "oci://quay.io/jetstack/charts/cert-manager",
-			Version: c.Version, Namespace: "cert-manager", Values: estate.Values(settings, e.OwnValues(estate.CertManagerName))}, settings})
 	}
 	return out
 }

@@ -94,6 +94,25 @@ func TestEachBuiltInChartHasAStandInOfAnyVersion(t *testing.T) {
 	}
 }
 
+// A rehearsal without a network fails for a built-in add-on that has no stand-in.
+func TestEachChartAddonRendersFromItsStandIn(t *testing.T) {
+	e := withAllCharts(t)
+	for _, c := range estate.ChartAddons {
+		c.Section(e).Enabled = new(true)
+	}
+	all, err := fromRegion(t, e, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range estate.ChartAddons {
+		isInNamespace := func(o *kube.Object) bool { return o.GetNamespace() == c.Namespace }
+		i := slices.IndexFunc(all, func(a addOn) bool { return a.name == c.Name })
+		if i < 0 || !slices.ContainsFunc(all[i].objects, isInNamespace) {
+			t.Errorf("%s has no object in the namespace %s", c.Name, c.Namespace)
+		}
+	}
+}
+
 func TestTheUsersOwnChartIsNotBuiltIn(t *testing.T) {
 	e := withAllCharts(t)
 	second := chartedProfiles(e)[1].Chart

@@ -51,9 +51,6 @@ func (k KubeletCertificates) On() bool { return is(k.Enabled) }
 // On says whether pods can run in gVisor.
 func (s Sandbox) On() bool { return is(s.Enabled) }
 
-// On says whether the estate has metrics-server.
-func (m MetricsServer) On() bool { return is(m.Enabled) }
-
 // On says whether the estate has cert-manager.
 func (c CertManager) On() bool { return is(c.Enabled) }
 
@@ -107,15 +104,7 @@ func (e *Estate) Profiles() []Profile {
 	if e.CiliumGateways() {
 		cilium.Needs = GatewayName // its operator looks for the kinds only when it starts
 	}
-	certManager := Profile{Name: CertManagerName}
-	if e.Edge.Serves() {
-		certManager.Needs = GatewayName // it does not start without the kinds
-	}
-	var out []Profile
-	for _, p := range []struct {
-		on bool
-		Profile
-	}{
+	beforeCharts := switchedOn([]optionalProfile{
 		{a.Gateway.On(), Profile{Name: GatewayName, First: true}},
 		{a.Cilium.On(), cilium},
 		{a.CloudController.On(), Profile{Name: CloudControllerName, First: true}},
@@ -125,14 +114,26 @@ func (e *Estate) Profiles() []Profile {
 		{e.Tenants != nil, Profile{Name: TenantsName, Needs: SandboxName}},
 		{a.Cilium.On() && e.HasMetal(), Profile{Name: HostFirewallName}}, // it names addresses that Scaleway assigns
 		{e.HasLocalVolumes(), Profile{Name: LocalVolumesName}},
-		{a.MetricsServer.On(), Profile{Name: MetricsServerName}},
-		{a.CertManager.On(), certManager},
+	})
+	afterCharts := switchedOn([]optionalProfile{
 		{e.Edge.Serves(), Profile{Name: EdgeName, Needs: GatewayName}},
 		{e.Edge.Serves(), Profile{Name: EdgeCertificatesName, Needs: CertManagerName}},
 		{e.Backup != nil, Profile{Name: BackupName}},
 		{a.SecretsKey != nil, Profile{Name: SecretsKeyName}},
 		{slices.ContainsFunc(e.Members(), hasRoleOrGroups), Profile{Name: PeopleName}},
-	} {
+	})
+	return slices.Concat(beforeCharts, e.chartAddonProfiles(), afterCharts)
+}
+
+// optionalProfile is a profile, and whether the estate has it.
+type optionalProfile struct {
+	on bool
+	Profile
+}
+
+func switchedOn(profiles []optionalProfile) []Profile {
+	var out []Profile
+	for _, p := range profiles {
 		if p.on {
 			out = append(out, p.Profile)
 		}

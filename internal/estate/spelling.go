@@ -45,7 +45,8 @@ var (
 )
 
 // forms are by type and field in Go. A field with a list of choices in constraints needs no row.
-var forms = map[string]form{
+// Neither do the fields of ChartAddons.
+var forms = withChartAddonForms(map[string]form{
 	"Estate.APIVersion": lower,
 	"Estate.Kind":       {spell: choice([]string{Kind}), written: caseless},
 	"Scaleway.Project":  fitting(canonicalUUID, strings.ToLower),
@@ -76,15 +77,13 @@ var forms = map[string]form{
 	}),
 
 	// Each version is kept as its publisher writes it. Only the repository knows that for the user's charts.
-	"Talos.Version":         version(talosVersion, "v"),
-	"Kubernetes.Version":    version(kubernetesVersion, ""),
-	"Cilium.Version":        version(chartVersion, ""),
-	"GatewayAPI.Version":    version(chartVersion, "v"),
-	"MetricsServer.Version": version(chartVersion, ""),
-	"CertManager.Version":   version(chartVersion, "v"),
-	"Traefik.Version":       version(traefikVersion, "v"),
-	"GitOps.Version":        version(chartVersion, ""),
-	"Chart.Version":         {spell: spellChartVersion, written: anyV},
+	"Talos.Version":      version(talosVersion, "v"),
+	"Kubernetes.Version": version(kubernetesVersion, ""),
+	"Cilium.Version":     version(chartVersion, ""),
+	"GatewayAPI.Version": version(chartVersion, "v"),
+	"Traefik.Version":    version(traefikVersion, "v"),
+	"GitOps.Version":     version(chartVersion, ""),
+	"Chart.Version":      {spell: spellChartVersion, written: anyV},
 
 	"EtcdBackup.Every":    duration,
 	"HealthCheck.Timeout": duration,
@@ -107,11 +106,9 @@ var forms = map[string]form{
 	"Bucket.Tags":         labelValues,
 	"Postgres.Settings":   labelValues,
 
-	"Cilium.Values":        chartValues,
-	"MetricsServer.Values": chartValues,
-	"CertManager.Values":   chartValues,
-	"Chart.Values":         chartValues,
-	"GitOps.Values":        chartValues,
+	"Cilium.Values": chartValues,
+	"Chart.Values":  chartValues,
+	"GitOps.Values": chartValues,
 
 	"Estate.Pools":           {blank: "it could be a mistake, and up would delete every worker", fill: "write pools: [] if you want none"},
 	"Estate.Backup":          {blank: "it could mean snapshots with the defaults, or none", fill: "write backup: {} for snapshots, or remove the line"},
@@ -119,7 +116,7 @@ var forms = map[string]form{
 	"Pool.Ephemeral":         secondDisk,
 	"DatabaseUser.Privileges": {spell: choice(permissions), written: caseless,
 		blank: "it could mean no rights, and a user without this key has all", fill: "name each database with its rights, or remove the line for all"},
-}
+})
 
 // formOf is the form of a field, such as Pool.Type.
 func formOf(name string) form {

@@ -1,6 +1,3 @@
-// Package estate is the environment file: its types, how it is decoded, its
-// defaults, its validation and its schema. It holds values only; it opens no
-// connection and reads nothing but the file that it is given.
 package estate
 
 import "net/netip"

@@ -1,5 +1,7 @@
 package estate
 
+// To add a chart to Addons, follow "Add a built-in add-on" in doc.go.
+
 // Addons is what the cluster runs besides Kubernetes itself.
 type Addons struct {
 	// Defaults switches on cilium, cloudController, storage and kubeletCertificates, and

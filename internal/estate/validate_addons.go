@@ -45,12 +45,12 @@ func (s *source) validateAddons(e *Estate) {
 		s.refuse("addons.gateway.version", quoted(a.Gateway.Version)+" is not one version", "bastide downloads the kinds of exactly one release",
 			"write all three numbers, such as v1.6.3")
 	}
-	for _, c := range []struct {
-		key, version string
-		on           bool
-	}{{"cilium", a.Cilium.Version, a.Cilium.On()}, {"metricsServer", a.MetricsServer.Version, a.MetricsServer.On()}, {"certManager", a.CertManager.Version, a.CertManager.On()}} {
-		if c.on {
-			s.validateChartVersion("addons."+c.key+".version", c.version)
+	if a.Cilium.On() {
+		s.validateChartVersion("addons.cilium.version", a.Cilium.Version)
+	}
+	for _, c := range ChartAddons {
+		if section := c.Section(e); section.On() {
+			s.validateChartVersion(c.path()+".version", section.Version)
 		}
 	}
 	for i, m := range a.Manifests {

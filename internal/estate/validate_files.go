@@ -64,8 +64,8 @@ func (e *Estate) fileLists() []fileList {
 	for i := range e.Addons.Charts {
 		add(namedFile{path: indexed("addons.charts", i) + ".valuesFiles", values: true}, &e.Addons.Charts[i].ValuesFiles)
 	}
-	for _, c := range e.builtInCharts() {
-		add(namedFile{path: c.path + ".valuesFiles", values: true, builtIn: c.name}, c.files)
+	for _, c := range e.BuiltInValues() {
+		add(namedFile{path: c.path + ".valuesFiles", values: true, builtIn: c.Name}, c.Files)
 	}
 	return lists
 }

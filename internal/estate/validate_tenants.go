@@ -18,8 +18,9 @@ var LinkLocal = netip.MustParsePrefix("169.254.0.0/16")
 
 // The namespaces of Kubernetes and of bastide's add-ons. None can be a tenant's.
 var (
-	SystemNamespaces = []string{"default", "cert-manager", "cilium-secrets", ArgoCDName, EdgeNamespace}
-	SystemPrefix     = "kube-"
+	SystemNamespaces = slices.Concat([]string{"default"}, chartAddonNamespaces(),
+		[]string{"cilium-secrets", ArgoCDName, EdgeNamespace})
+	SystemPrefix = "kube-"
 )
 
 func (s *source) validateTenants(e *Estate) {

@@ -6,23 +6,26 @@ import (
 	"bastide/internal/input"
 )
 
-// builtInChart is what the file says of the chart of a built-in add-on.
-type builtInChart struct {
-	name   string // of the add-on
-	path   string // of its section
-	files  *[]string
-	values map[string]any
+// BuiltInValues are the values that the file gives to the chart of a built-in add-on.
+type BuiltInValues struct {
+	Name   string         // of the add-on
+	On     bool           // whether the estate has the add-on
+	Inline map[string]any // the field values
+	Files  *[]string      // the field valuesFiles; loading the estate replaces its patterns by the files that match
+
+	path string // of the add-on's section
 }
 
-func (e *Estate) builtInCharts() []builtInChart {
-	a := &e.Addons
-	out := []builtInChart{
-		{CiliumName, "addons.cilium", &a.Cilium.ValuesFiles, a.Cilium.Values},
-		{MetricsServerName, "addons.metricsServer", &a.MetricsServer.ValuesFiles, a.MetricsServer.Values},
-		{CertManagerName, "addons.certManager", &a.CertManager.ValuesFiles, a.CertManager.Values},
+// BuiltInValues returns the values for Cilium, for each row of ChartAddons, and for Argo CD if the file has gitops.
+func (e *Estate) BuiltInValues() []BuiltInValues {
+	cilium := &e.Addons.Cilium
+	out := []BuiltInValues{{CiliumName, cilium.On(), cilium.Values, &cilium.ValuesFiles, "addons.cilium"}}
+	for _, c := range ChartAddons {
+		section := c.Section(e)
+		out = append(out, BuiltInValues{c.Name, section.On(), section.Values, &section.ValuesFiles, c.path()})
 	}
 	if g := e.GitOps; g != nil {
-		out = append(out, builtInChart{ArgoCDName, "gitops", &g.ValuesFiles, g.Values})
+		out = append(out, BuiltInValues{ArgoCDName, true, g.Values, &g.ValuesFiles, "gitops"})
 	}
 	return out
 }
@@ -30,14 +33,14 @@ func (e *Estate) builtInCharts() []builtInChart {
 // OwnValues are the user's values for the chart of a built-in add-on: those of its valuesFiles, and its
 // values over them. A nil value removes a default of the chart.
 func (e *Estate) OwnValues(name string) map[string]any {
-	for _, c := range e.builtInCharts() {
-		if c.name != name {
+	for _, c := range e.BuiltInValues() {
+		if c.Name != name {
 			continue
 		}
 		if files := e.FileValues[name]; files != nil {
-			return merge(files, c.values)
+			return merge(files, c.Inline)
 		}
-		return c.values
+		return c.Inline
 	}
 	return nil
 }

@@ -155,19 +155,19 @@ func sources(e *estate.Estate) []source {
 	for _, m := range a.Manifests {
 		out = append(out, read(e, Manifest, m.Name, m.Files)...)
 	}
-	chart := func(on bool, name string, files []string, values map[string]any) {
-		if text, err := json.Marshal(values); on && err == nil {
-			out = append(append(out, read(e, Values, name, files)...), source{Values, ValuesOf(name), name, text})
+	chart := func(name string, files []string, values map[string]any) {
+		if text, err := json.Marshal(values); err == nil {
+			out = append(out, read(e, Values, name, files)...)
+			out = append(out, source{Values, ValuesOf(name), name, text})
 		}
 	}
-	chart(a.Cilium.On(), estate.CiliumName, a.Cilium.ValuesFiles, a.Cilium.Values)
-	chart(a.MetricsServer.On(), estate.MetricsServerName, a.MetricsServer.ValuesFiles, a.MetricsServer.Values)
-	chart(a.CertManager.On(), estate.CertManagerName, a.CertManager.ValuesFiles, a.CertManager.Values)
-	if g := e.GitOps; g != nil {
-		chart(true, estate.ArgoCDName, g.ValuesFiles, g.Values)
+	for _, v := range e.BuiltInValues() {
+		if v.On {
+			chart(v.Name, *v.Files, v.Inline)
+		}
 	}
 	for _, c := range a.Charts {
-		chart(true, c.Name, c.ValuesFiles, c.Values)
+		chart(c.Name, c.ValuesFiles, c.Values)
 	}
 	return out
 }

@@ -1,0 +1,52 @@
+package estate
+
+import (
+	"fmt"
+	"strings"
+)
+
+// This file has the functions that the rows of ChartAddons name.
+
+func metricsServerSettings(e *Estate) []Setting {
+	if e.Addons.KubeletCertificates.On() {
+		return nil
+	}
+	return []Setting{Set("args", []any{"--kubelet-insecure-tls"},
+		"kubelets sign their own certificates; with addons.kubeletCertificates it checks them")}
+}
+
+// CertManagerSettings returns the values that bastide gives to the chart of cert-manager.
+func CertManagerSettings(e *Estate) []Setting {
+	settings := []Setting{
+		Set("crds.enabled", true, "the chart leaves its CustomResourceDefinitions out by default"),
+		Set("startupapicheck.enabled", false, "it is a Job that only checks the installation, as up does"),
+	}
+	if !e.Edge.Serves() {
+		return settings
+	}
+	return append(settings,
+		Set("config.apiVersion", "controller.config.cert-manager.io/v1alpha1",
+			"older charts want it with any other key of config"),
+		Set("config.kind", "ControllerConfiguration", "for the same reason"),
+		Set(CertManagerGatewayKey(e), true, "the challenges of edge.hosts are answered through the Gateway"),
+	)
+}
+
+// CertManagerGatewayKey is the key of the value that lets cert-manager answer challenges through a Gateway. Version
+// 1.21 of the chart renamed it.
+func CertManagerGatewayKey(e *Estate) string {
+	var major, minor int
+	_, err := fmt.Sscanf(strings.TrimPrefix(e.Addons.CertManager.Version, "v"), "%d.%d", &major, &minor)
+	if err == nil && major == 1 && minor < 21 {
+		return "config.enableGatewayAPI"
+	}
+	return "config.gatewayAPI.enabled"
+}
+
+// certManagerNeeds names the Gateway API if the edge has hosts, because cert-manager then does not start without it.
+func certManagerNeeds(e *Estate) string {
+	if e.Edge.Serves() {
+		return GatewayName
+	}
+	return ""
+}

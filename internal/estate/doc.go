@@ -1,0 +1,61 @@
+// Package estate is the environment file: its types, how it is decoded, its
+// defaults, its validation and its schema. It holds values only; it opens no
+// connection and reads nothing but the file that it is given.
+//
+// # Add a built-in add-on
+//
+// A built-in add-on that is one Helm chart needs its section in the file's type, and one row in [ChartAddons]. All
+// other code ranges over that table: validation, spellings, files of values, secrets, addons.lock, plan and up. The
+// steps add a chart called node-agent. Paths begin at the root of the repository.
+//
+// 1. In internal/estate/types_addons.go, give [Addons] a field, and give the field a type with exactly these four
+// fields in this order. The comments become descriptions in the JSON schema. Write the default version as the chart's
+// repository does, with or without a v.
+//
+//	NodeAgent NodeAgent `yaml:"nodeAgent"` // reports on each node
+//
+//	// NodeAgent reports what happens on each node.
+//	type NodeAgent struct {
+//		Enabled *bool          `yaml:"enabled" estate:"default=false"` // whether the estate has it
+//		Version string         `yaml:"version" estate:"default=1.2.3"` // of the chart at https://charts.example.org
+//		Values  map[string]any `yaml:"values"` // of the chart; they win over those that bastide sets
+//
+//		ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
+//	}
+//
+// 2. In internal/estate/chart_addons.go, add the row to the end of ChartAddons. If bastide has to give values to the
+// chart, also set the row's field settings to a function like those in chart_addons_settings.go. Prefer a namespace
+// that begins with kube-: any other is taken away from tenants, so a file whose tenant has that name becomes invalid.
+//
+//	{
+//		Name:       "node-agent",
+//		Key:        "nodeAgent",
+//		Repository: "https://charts.example.org",
+//		Namespace:  "kube-system",
+//	},
+//
+// 3. Give the simulated region a stand-in for the chart, so that a rehearsal works offline. The simulator shares no
+// table with the product. In internal/sim/charts/standin/standin.go, add the repository's host and the chart's name to
+// the map charts:
+//
+//	{"charts.example.org", "node-agent"}: nil,
+//
+// Beside it, write templates/node-agent.yaml, with one line for each main workload of the real chart:
+//
+//	{{- include "part" (list . "Deployment" "node-agent") }}
+//
+// 4. In docs/estate-file.md, add the four fields to the table that has addons.metricsServer. A test looks for each
+// field in backquotes, and for its default in the same row. Also name the add-on in docs/add-ons.md, under "Switch on a
+// built-in add-on", and among the stand-ins in docs/simulator.md.
+//
+//	| `addons.nodeAgent.enabled` | `false` | reports on each node |
+//	| `addons.nodeAgent.version` | `1.2.3` | chart version |
+//	| `addons.nodeAgent.values`, `addons.nodeAgent.valuesFiles` | | chart values, and files with more of them |
+//
+// 5. Run the tests. They range over the table, so only a function for settings needs a new test. The last command adds
+// the new fields to the list of what later releases have to keep.
+//
+//	go test ./internal/estate
+//	go test ./internal/addons -run TestEachChartAddon
+//	go test ./compat -run TestOffers -update
+package estate
