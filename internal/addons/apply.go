@@ -16,6 +16,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -88,9 +89,9 @@ type rollout struct {
 	all   []addOn    // of the file
 	steps plan.Known // of the run; nil without one
 
-	known    inventories
-	has      inventory // as save writes it
-	supplies supplies
+	known        inventories
+	has          inventory // as save writes it
+	dependencies dependencies
 }
 
 // run can be stopped anywhere: the inventory names an object before it is created, and
@@ -157,11 +158,11 @@ func (r *rollout) begin(ctx context.Context) error {
 			return err
 		}
 		r.has = r.known[r.name]
-		r.supplies = suppliesOf(r.Estate, r.all)
+		r.dependencies = dependenciesOf(r.Estate, r.all)
 		i := slices.IndexFunc(r.all, func(a addOn) bool { return a.name == r.name })
 		if i < 0 { // if it comes back, parts of it may be gone
 			if r.has.hooks.Release != "" {
-				r.has.hooks = progress{Due: install, AtRemoval: r.has.hooks.AtRemoval}
+				r.has.hooks = hookProgress{Due: install, AtRemoval: r.has.hooks.AtRemoval}
 			}
 			return nil
 		}
@@ -174,7 +175,7 @@ func (r *rollout) begin(ctx context.Context) error {
 }
 
 func (r *rollout) save(ctx context.Context) error {
-	return r.persist(ctx, inventoryOf(r.name), "was not written", func(ctx context.Context) error {
+	return r.applyWithRetries(ctx, inventoryOf(r.name), "was not written", func(ctx context.Context) error {
 		return r.known.write(ctx, r.api, r.name, r.has)
 	})
 }
@@ -187,7 +188,7 @@ func isFoundation(o *kube.Object) bool {
 // A program that runs before an upgrade may forbid it, so the old definitions stay until it has succeeded.
 func (r *rollout) prepareFor(ctx context.Context) error {
 	due := r.has.hooks.Due
-	guarded := due == upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.rest(r.addOn, due.before())), runsOnce)
+	guarded := due == upgrade && slices.ContainsFunc(chart.ObjectsOf(r.has.hooks.pending(r.addOn, due.before())), runsOnce)
 	var own, later []*kube.Object
 	for _, o := range r.objects {
 		if _, is := defines(o); is && guarded {
@@ -196,14 +197,14 @@ func (r *rollout) prepareFor(ctx context.Context) error {
 			own = append(own, o)
 		}
 	}
-	theirs, err := r.borrowed(ctx)
+	theirs, err := r.foundationsToCreate(ctx)
 	if err != nil {
 		return err
 	}
 	if err := r.save(ctx); err != nil {
 		return err
 	}
-	if err := r.supply(ctx, slices.Concat(theirs, later)); err != nil {
+	if err := r.createMissing(ctx, slices.Concat(theirs, later)); err != nil {
 		return err
 	}
 	if err := each(ctx, own, r.put); err != nil {
@@ -227,7 +228,7 @@ func (r *rollout) apply(ctx context.Context, wave []*kube.Object) error {
 }
 
 func (r *rollout) put(ctx context.Context, o *kube.Object) error {
-	return r.persist(ctx, o, "was not applied", func(ctx context.Context) error { return r.putOnce(ctx, o) })
+	return r.applyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error { return r.putOnce(ctx, o) })
 }
 
 func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
@@ -246,7 +247,7 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	if _, is := defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
 	}
-	if kind, has := r.supplies.kinds[refOf(o).groupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
+	if kind, has := r.dependencies.kinds[refOf(o).groupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
 		return errors.New(why(o, discreet(err, o, have))) // not final
 	}
 	if outdated(have, err) {
@@ -318,7 +319,8 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 		return false, nil
 	})
 	if errors.Is(last, errNoStorage) && !errors.Is(ctx.Err(), context.Canceled) {
-		return outcome.Fail("the add-on "+r.name+": "+failure, last.Error(), afterStorage).Because(context.Cause(ctx))
+		cause := errors.Join(errNoStorage, context.Cause(ctx))
+		return outcome.Fail("the add-on "+r.name+": "+failure, last.Error(), afterStorage).Because(cause)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) && told != "" {
 		return fmt.Errorf("%s: %w", told, ctx.Err())
@@ -329,9 +331,10 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 	if err == nil && last == nil {
 		return nil
 	}
-	do := "correct the add-on, then run `bastide up` again"
+	do := advice.Sayf("correct the add-on, then run `%s` again", advice.Up())
 	if none := (*kube.NoKindError)(nil); errors.As(last, &none) {
-		do = "correct its kind and apiVersion, or add the program that brings its CustomResourceDefinition to addons; then run `bastide up` again"
+		do = advice.Sayf("correct its kind and apiVersion, or add the program that brings its "+
+			"CustomResourceDefinition to addons; then run `%s` again", advice.Up())
 	}
 	if fixed := (*unchangeable)(nil); errors.As(last, &fixed) {
 		do = fixed.remedy

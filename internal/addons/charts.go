@@ -2,7 +2,6 @@ package addons
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -162,8 +161,12 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 				return nil, outcome.Refuse("cannot read "+file, err.Error(), "correct addons.charts")
 			}
 		}
-		name := cmp.Or(file, secretref.ValuesOf(c.Name))
-		if text, err = secretref.Fill(e, secretref.Values, name, text); err != nil {
+		if file == "" {
+			text, err = secretref.FillInline(e, c.Name, text)
+		} else {
+			text, err = secretref.Fill(e, secretref.Values, file, text)
+		}
+		if err != nil {
 			return nil, err
 		}
 		if file != "" {

@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
 )
 
 // claims says that an object asks for a new volume, itself or through a controller.
@@ -45,7 +46,8 @@ var classInText = regexp.MustCompile(`(?m)^\s*kind: StorageClass\s*$`)
 
 // provides says that an object can give a claim its volume. Longhorn creates its class from a ConfigMap.
 func provides(o *kube.Object) bool {
-	if data, _ := o.Object["data"].(map[string]any); o.GetKind() == "ConfigMap" {
+	if o.GetKind() == "ConfigMap" {
+		data, _ := o.Object["data"].(map[string]any)
 		for _, value := range data {
 			if text, _ := value.(string); classInText.MatchString(text) {
 				return true
@@ -97,7 +99,8 @@ func lacksStorage(ctx context.Context, api *kube.Client) bool {
 // errNoStorage is the cause of a wait that more time does not end.
 var errNoStorage = errors.New("the cluster has no StorageClass")
 
-const afterStorage = "give the cluster a StorageClass, then run `bastide up` again; more time alone does not help"
+var afterStorage = advice.Sayf("give the cluster a StorageClass, then run `%s` again; more time alone does not help",
+	advice.Up())
 
 // waiting is the reason of a wait. It adds the cause of a claim that neither the cluster nor this run will serve.
 func (r *rollout) waiting(ctx context.Context, reason string) error {

@@ -19,7 +19,7 @@ import (
 	"bastide/internal/kube"
 )
 
-// occasion is why hooks run.
+// occasion says whether hooks run for an installation or for an upgrade.
 type occasion string
 
 const (
@@ -30,38 +30,39 @@ const (
 func (o occasion) before() chart.Event { return chart.Event("pre-" + o) }
 func (o occasion) after() chart.Event  { return chart.Event("post-" + o) }
 
-// noHooks is the release of a chart without hooks, which needs no digest.
+// noHooks is what hookProgress.Release has for a chart without hooks, which needs no digest.
 const noHooks = "no hooks"
 
-// progress is what an inventory knows of a chart's hooks. The inventories of bastide's first release have none.
-type progress struct {
+// hookProgress is what an inventory knows of a chart's hooks. The inventories of bastide's first release have none.
+type hookProgress struct {
 	Release   string   `json:"release,omitempty"`   // digest of what the cluster has; empty while that changes
 	Namespace string   `json:"namespace,omitempty"` // UID of the one in which the hooks ran
 	AtRemoval []string `json:"atRemoval,omitempty"` // hooks that Helm would run when the chart has left the file
 
 	Due    occasion `json:"due,omitempty"`
-	Toward string   `json:"toward,omitempty"` // digest of what they are due for
-	Run    string   `json:"run,omitempty"`    // marks their objects
-	Done   []string `json:"done,omitempty"`   // events, and single hooks of them
+	Toward string   `json:"toward,omitempty"` // digest of the rendering for which the hooks are due
+	Run    string   `json:"run,omitempty"`    // a random text that marks the objects of this run's hooks
+	Done   []string `json:"done,omitempty"`   // the events and the single hooks that have finished
 }
 
 func hookName(event chart.Event, h chart.Hook) string {
 	return fmt.Sprintf("%s hook %s", event, refOf(h.Object))
 }
 
-// rest are the hooks of an event that still have to run.
-func (p progress) rest(a addOn, event chart.Event) []chart.Hook {
+// pending returns the hooks of an event that still have to run.
+func (p hookProgress) pending(a addOn, event chart.Event) []chart.Hook {
 	if p.Due == "" || slices.Contains(p.Done, string(event)) {
 		return nil
 	}
 	return slices.DeleteFunc(chart.At(a.hooks, event), func(h chart.Hook) bool { return slices.Contains(p.Done, hookName(event, h)) })
 }
 
-// lines say what a rollout still does about hooks. Objects that only serve a Job are counted.
-func (p progress) lines(a addOn) []string {
+// lines returns the lines of a plan for the hooks that still have to run. If an event has Jobs or Pods, its other hook
+// objects are not listed.
+func (p hookProgress) lines(a addOn) []string {
 	var out []string
 	for _, event := range []chart.Event{p.Due.before(), p.Due.after()} {
-		hooks := p.rest(a, event)
+		hooks := p.pending(a, event)
 		programs := slices.DeleteFunc(slices.Clone(hooks), func(h chart.Hook) bool { return !runsOnce(h.Object) })
 		if len(programs) > 0 {
 			hooks = programs
@@ -91,10 +92,10 @@ func (a addOn) hooksAt(events ...chart.Event) []*kube.Object {
 	return out
 }
 
-// usedEvents are those whose hooks bastide runs.
+// usedEvents are the events whose hooks bastide runs.
 var usedEvents = []chart.Event{chart.PreInstall, chart.PostInstall, chart.PreUpgrade, chart.PostUpgrade}
 
-// usedHooks are the objects of these hooks.
+// usedHooks returns the objects of the hooks that bastide runs.
 func (a addOn) usedHooks() []*kube.Object { return a.hooksAt(usedEvents...) }
 
 // withHookNamespaces gives a chart's Namespace what the chart has written for it in a hook, such as a level of
@@ -118,19 +119,19 @@ func withHookNamespaces(a addOn) []*kube.Object {
 	return objects
 }
 
-// everything is all that an add-on may have in the cluster.
+// everything returns the add-on's objects together with the objects of the hooks that bastide runs.
 func (a addOn) everything() []*kube.Object { return slices.Concat(a.objects, a.usedHooks()) }
 
 // due decides which hooks a rollout runs, and gives the progress with which it starts.
-func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventory) (p progress, err error) {
+func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventory) (p hookProgress, err error) {
 	p = has.hooks
 	switch {
 	case has.given: // Argo CD runs them
 		return p, nil
 	case len(a.hooks) == 0 && slices.ContainsFunc(l.Estate.Addons.Charts, func(c estate.Chart) bool { return c.Name == a.name }):
-		return progress{Release: noHooks}, nil
+		return hookProgress{Release: noHooks}, nil
 	case len(a.hooks) == 0:
-		return progress{}, nil
+		return hookProgress{}, nil
 	}
 	p.AtRemoval = nil
 	for _, event := range []chart.Event{chart.PreDelete, chart.PostDelete} {
@@ -152,9 +153,9 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 	case p.Due != "":
 		next = p.Due
 	case len(has.objects) == 0, p.Namespace == "" && a.moved(has):
-		next, err = a.arrival(ctx, api)
+		next, err = a.firstOccasion(ctx, api)
 	case p.Release == "":
-		next, err = a.differs(ctx, api, has)
+		next, err = a.occasionWithoutDigest(ctx, api, has)
 	default:
 		var namespace string
 		if namespace, err = l.namespaceOf(ctx, api, a); p.Namespace != "" && namespace != p.Namespace {
@@ -164,7 +165,7 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 		}
 	}
 	if next == "" {
-		return progress{Release: now, Namespace: p.Namespace, AtRemoval: p.AtRemoval}, err
+		return hookProgress{Release: now, Namespace: p.Namespace, AtRemoval: p.AtRemoval}, err
 	}
 	p.Due = next
 	p.Toward = now
@@ -176,7 +177,7 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 // digester gives a digest only when it is needed: few add-ons have hooks.
 type digester func() (string, error)
 
-// digest sums up what a chart has rendered. It has a key, or it would confirm guessed passwords.
+// digest returns an HMAC of what a chart has rendered. A hash without a key would let a reader confirm guessed passwords.
 func (a addOn) digest(f profile.Facts) (string, error) {
 	var key []byte
 	if f.Derived != nil {
@@ -233,9 +234,9 @@ func ofRelease(have *kube.Object, name string) bool {
 	return name != "" && have.GetAnnotations()["meta.helm.sh/release-name"] == name
 }
 
-// arrival is the occasion of a chart without an inventory. It is an upgrade if Helm or another program has
-// installed it. What stays after a removal does not count.
-func (a addOn) arrival(ctx context.Context, api *kube.Client) (occasion, error) {
+// firstOccasion decides which hooks run for a chart that has no inventory. It is an upgrade if Helm or another program has
+// already installed the chart. Objects that would stay after a removal do not count as an installation.
+func (a addOn) firstOccasion(ctx context.Context, api *kube.Client) (occasion, error) {
 	var found, missing, byHelm atomic.Bool
 	err := each(ctx, a.objects, func(ctx context.Context, o *kube.Object) error {
 		if stays(o) != "" {
@@ -258,9 +259,9 @@ func (a addOn) arrival(ctx context.Context, api *kube.Client) (occasion, error) 
 	return install, err
 }
 
-// differs decides without a digest, by the objects in the cluster. bastide's first release applied hooks
-// like other objects.
-func (a addOn) differs(ctx context.Context, api *kube.Client, has inventory) (occasion, error) {
+// occasionWithoutDigest decides whether upgrade hooks are due for an inventory that has no digest, by comparing the objects in the
+// cluster. Such an inventory comes from bastide's first release, which applied hooks like other objects.
+func (a addOn) occasionWithoutDigest(ctx context.Context, api *kube.Client, has inventory) (occasion, error) {
 	var changed atomic.Bool
 	listed := keysOf(has.objects)
 	ordinary := keysOf(refsOf(a.objects))

@@ -20,7 +20,6 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/secretref"
@@ -178,9 +177,11 @@ func (a *addOn) explainSecrets(twin addOn, names, values []string) {
 	switch {
 	case len(values) > 0 && a.files == nil && twin.missing == nil: // a template can quote them in any form
 		told.Why = "it does not take the values of " + strings.Join(names, ", ") + ", and its words could show them"
-		told.Do = advice.Say("correct the secrets; to see its words, run `bastide render addons ENV " + shell.Word(a.name) + " --show-secrets`")
+		told.Do = advice.Sayf("correct the secrets; to see its words, run `%s`",
+			advice.Bastide("render", "addons", advice.Env, a.name, "--show-secrets"))
 	case len(values) < len(names) && a.files == nil:
-		told.Do.Text += "; if it refuses the stand-in for " + strings.Join(names, " or ") + ", give that an example in secrets.values"
+		told.Do = told.Do.And(advice.Sayf("if it refuses the stand-in for %s, give that an example in secrets.values",
+			strings.Join(names, " or ")))
 	}
 }
 
@@ -190,7 +191,7 @@ func (a addOn) readable() error {
 		return nil
 	}
 	return outcome.Refuse("the add-on "+a.name+" was not changed", "it needs secrets that this run has not read: "+strings.Join(a.filled.unread, ", "),
-		"run `bastide plan`, which says how to get them")
+		advice.Run(advice.Bastide("plan", advice.Env), "says how to get them"))
 }
 
 // forGit refuses an add-on that has a secret outside of its Secrets: git would get the value or a stand-in.

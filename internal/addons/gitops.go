@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -37,8 +38,8 @@ type Gift struct {
 	addOn   addOn
 	all     []addOn // of the file
 	known   inventories
-	due     progress // when it is taken back
-	held    bool     // bastide still applies a field: an earlier run was stopped
+	due     hookProgress // when it is taken back
+	held    bool         // bastide still applies a field: an earlier run was stopped
 }
 
 // secrets are the objects that stay with bastide.
@@ -78,7 +79,7 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 		return nil, err
 	}
 	if len(g.known[name].objects) == 0 {
-		return nil, outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", "run `bastide up` first")
+		return nil, outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", advice.Sayf("run `%s` first", advice.Up()))
 	}
 	g.all = identify(ctx, api, all, g.known)
 	if g.addOn, err = g.all[i].drawn(ctx, api); err != nil {
@@ -94,7 +95,7 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	}
 	if has := g.known[name]; !has.given && has.hooks.Due != "" {
 		if p, err := l.due(ctx, api, g.addOn, has); err != nil || len(p.lines(g.addOn)) > 0 {
-			return nil, cmp.Or[error](err, outcome.Refuse("hooks of "+name+" are still due", "", "run `bastide up` first"))
+			return nil, cmp.Or[error](err, outcome.Refuse("hooks of "+name+" are still due", "", advice.Sayf("run `%s` first", advice.Up())))
 		}
 	}
 	for _, o := range g.addOn.public() {

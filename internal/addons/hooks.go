@@ -18,15 +18,15 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 )
 
-// hookRun is the annotation by which a rollout that continues knows the hooks that it has started.
+// hookRun is the annotation that marks the objects of hooks with their run. A rollout that continues after an
+// interruption reads it, so that it does not start a hook twice.
 const hookRun = "bastide/hook-run"
 
 func isHook(o *kube.Object) bool { return o != nil && o.GetAnnotations()[release.HookAnnotation] != "" }
 
-// runsOnce says that a hook is a program, whose end is waited for.
+// runsOnce reports whether a hook is a Job or a Pod. A rollout waits for the end of such a hook.
 func runsOnce(o *kube.Object) bool {
 	return (o.GetKind() == "Job" || o.GetKind() == "Pod") && !refOf(o).custom()
 }
@@ -39,7 +39,7 @@ func (r *rollout) runHooks(ctx context.Context, event chart.Event) error {
 	if p.Due == "" || slices.Contains(p.Done, string(event)) {
 		return nil
 	}
-	for _, h := range p.rest(r.addOn, event) {
+	for _, h := range p.pending(r.addOn, event) {
 		if err := r.startHook(ctx, event, h); err != nil {
 			return err
 		}
@@ -66,14 +66,14 @@ func (r *rollout) runHooks(ctx context.Context, event chart.Event) error {
 	return r.save(ctx)
 }
 
-// finishHooks runs the hooks that come after the objects. Helm does not wait for these, so some only become ready
-// through such a hook.
+// finishHooks runs the post-install or post-upgrade hooks. It waits only a while for the chart's objects first, because
+// Helm does not wait for them at all, and so some objects become ready only through such a hook.
 func (r *rollout) finishHooks(ctx context.Context) error {
 	p := &r.has.hooks
 	if len(r.hooks) == 0 {
 		return nil
 	}
-	if len(p.rest(r.addOn, p.Due.after())) > 0 {
+	if len(p.pending(r.addOn, p.Due.after())) > 0 {
 		if err := r.awaitAWhile(ctx, r.objects); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (r *rollout) finishHooks(ctx context.Context) error {
 	if err := r.runHooks(ctx, p.Due.after()); err != nil {
 		return err
 	}
-	*p = progress{Release: cmp.Or(p.Toward, p.Release), AtRemoval: p.AtRemoval}
+	*p = hookProgress{Release: cmp.Or(p.Toward, p.Release), AtRemoval: p.AtRemoval}
 	err := r.insist(ctx, inventoryOf(r.name), "was not written", forAnswer, func(ctx context.Context) (err error) {
 		p.Namespace, err = r.namespaceOf(ctx, r.api, r.addOn)
 		return err
@@ -92,7 +92,7 @@ func (r *rollout) finishHooks(ctx context.Context) error {
 	return r.save(ctx)
 }
 
-// ordinary says that the file has the object of a hook as one that stays too.
+// ordinary reports whether an add-on also has the hook's object as an ordinary object, which must not be deleted.
 func (r *rollout) ordinary(hook *kube.Object) bool {
 	key := refOf(hook).key()
 	return slices.ContainsFunc(r.all, func(a addOn) bool {
@@ -100,10 +100,11 @@ func (r *rollout) ordinary(hook *kube.Object) bool {
 	})
 }
 
-// startHook creates the object of a hook. One that this rollout has started before goes on, unless it has failed.
+// startHook creates the object of a hook. If an interrupted attempt has started the hook, it keeps running; if it
+// has failed, it is created again.
 func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook) error {
 	if r.ordinary(h.Object) {
-		return r.supply(ctx, []*kube.Object{h.Object})
+		return r.createMissing(ctx, []*kube.Object{h.Object})
 	}
 	o := h.Object.DeepCopy()
 	mark := string(event) + " " + r.has.hooks.Run
@@ -112,13 +113,14 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 		return err
 	}
 	err := r.deleteHook(ctx, h, func(have *kube.Object) bool {
-		if _, failed := ended(have); have.GetAnnotations()[hookRun] == mark {
+		if have.GetAnnotations()[hookRun] == mark {
+			_, failed := ended(have)
 			return failed || have.GetDeletionTimestamp() != nil
 		}
 		return renewed(h)
 	})
 	if err == nil {
-		err = r.awaitProviders(ctx, r.supplies.awaited(r.name, o))
+		err = r.awaitProviders(ctx, r.dependencies.awaited(r.name, o))
 	}
 	if err == nil {
 		err = r.put(ctx, o)
@@ -137,8 +139,8 @@ func renewed(h chart.Hook) bool {
 		slices.Contains(h.Policies, chart.BeforeCreation) && r.Kind != "Secret" && r.Kind != "ServiceAccount" && !r.custom()
 }
 
-// deleteHook deletes the object of a hook if it is spent, and waits until it is gone. It spares what holds
-// data, and what is neither bastide's nor a hook that Helm has left.
+// deleteHook deletes the object of a hook if spent returns true for it, and waits until it is gone. It never deletes an
+// object that holds data, or one that is neither bastide's nor a hook that Helm has left.
 func (r *rollout) deleteHook(ctx context.Context, h chart.Hook, spent func(have *kube.Object) bool) error {
 	return r.insist(ctx, h.Object, "was not deleted", forReady, func(ctx context.Context) error {
 		have, err := r.api.Find(ctx, h.Object)
@@ -161,7 +163,8 @@ func ended(have *kube.Object) (done, failed bool) {
 	if !runsOnce(have) {
 		return false, false
 	}
-	if phase := textAt(have, "status", "phase"); have.GetKind() == "Pod" {
+	if have.GetKind() == "Pod" {
+		phase := textAt(have, "status", "phase")
 		return phase == "Succeeded" || phase == "Failed", phase == "Failed"
 	}
 	conditions, _, _ := unstructured.NestedSlice(have.Object, "status", "conditions")
@@ -178,7 +181,8 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 	r.starting.Add(1)
 	defer r.starting.Add(-1)
 	o := refOf(h.Object)
-	logs := "read its logs with `bastide door ENV -- " + shell.Command("kubectl", "logs", "--namespace", o.Namespace, o.resource()+"/"+o.Name, "--all-containers") + "`"
+	logs := advice.Sayf("read its logs with `%s`",
+		advice.Kubectl("logs", "--namespace", o.Namespace, o.resource()+"/"+o.Name, "--all-containers"))
 	var failure error
 	err := r.insist(ctx, h.Object, "("+string(event)+" hook) has not finished", forReady, func(ctx context.Context) error {
 		have, err := r.api.Find(ctx, h.Object)
@@ -187,7 +191,8 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		}
 		what := fmt.Sprintf("the add-on %s: its %s failed", r.name, hookName(event, h))
 		if have == nil {
-			failure = outcome.Fail(what, "it was deleted before it had finished", "run `bastide up` again, which starts it again")
+			failure = outcome.Fail(what, "it was deleted before it had finished",
+				advice.Sayf("run `%s` again, which starts it again", advice.Up()))
 			return nil
 		}
 		done, failed := ended(have)
@@ -197,13 +202,15 @@ func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook
 		cause := r.hidden(r.everything()...).From(hookTrouble(ctx, r.api, have))
 		cause += r.podSecurityAdvice(have, cause)
 		if failed {
-			failure = outcome.Fail(what, cause, logs+"; correct the cause, then run `bastide up` again, which runs the hook again")
+			retry := advice.Sayf("correct the cause, then run `%s` again, which runs the hook again", advice.Up())
+			failure = outcome.Fail(what, cause, logs.And(retry))
 			return nil
 		}
 		return r.waiting(ctx, cause)
 	})
-	if late := (*outcome.Error)(nil); errors.As(err, &late) && late.Do.Text != afterStorage {
-		late.Do = advice.Say(logs + "; `bastide up` waits for it again, or starts it again if the add-on has changed")
+	if late := (*outcome.Error)(nil); errors.As(err, &late) && !errors.Is(err, errNoStorage) {
+		late.Do = logs.And(advice.Sayf("`%s` waits for it again, or starts it again if the add-on has changed",
+			advice.Up()))
 	}
 	if err != nil {
 		return err
@@ -231,7 +238,7 @@ func lastExit(ctx context.Context, api *kube.Client, have *kube.Object) (text st
 	if have.GetKind() == "Pod" {
 		query = url.Values{"fieldSelector": {"metadata.name=" + have.GetName()}}
 	}
-	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query) // it only adds to a reason
+	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query) // the pods only add detail, so an error is ignored
 	for _, p := range pods {
 		for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {

@@ -24,11 +24,11 @@ func temporary(hook *kube.Object) bool {
 }
 
 // staleHooks warns of Secrets and ConfigMaps that an installation has left, and that up does not put right.
-func staleHooks(ctx context.Context, api *kube.Client, a addOn, p progress) []string {
+func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) []string {
 	if len(a.filled.unread) > 0 {
 		return nil
 	}
-	applied := keysOf(refsOf(slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.rest(a, p.Due.before()), p.rest(a, p.Due.after()))))))
+	applied := keysOf(refsOf(slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.pending(a, p.Due.before()), p.pending(a, p.Due.after()))))))
 	hooks := slices.DeleteFunc(a.hooksAt(chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
 		return o.GetKind() != "Secret" && o.GetKind() != "ConfigMap" || temporary(o) || applied[refOf(o).key()]
 	})

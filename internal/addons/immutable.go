@@ -1,6 +1,7 @@
 package addons
 
 import (
+	"fmt"
 	"reflect"
 	"regexp"
 	"slices"
@@ -11,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // cannotChange has the words in which the API server's kinds refuse to change a field. The last ones are about
@@ -19,54 +20,58 @@ import (
 var cannotChange = regexp.MustCompile("is immutable|are immutable|updates to .* are forbidden|cannot change roleRef|may not change once set|" +
 	"may not be changed in an update|updates may not (change|add or remove)|may not be specified when strategy `type` is 'Recreate'")
 
-// immutable says that only a new object could have what the file says.
+// immutable reports whether the API server refused a change only because the fields cannot change.
 func immutable(err error) bool {
 	told := kube.Answer(err)
 	return apierrors.IsInvalid(err) && told != nil && told.Details != nil && len(told.Details.Causes) > 0 &&
 		!slices.ContainsFunc(told.Details.Causes, func(c metav1.StatusCause) bool { return !cannotChange.MatchString(c.Message) })
 }
 
-// unchangeable is such a refusal with its way on.
+// unchangeable is the API server's refusal to change an immutable field, with what the user can do about it.
 type unchangeable struct {
 	error
-	remedy string
+	remedy advice.Advice
 }
 
 func (u *unchangeable) Unwrap() error { return u.error }
 
-// replaceByHand is the way on for such an object. No command of it deletes data.
-func replaceByHand(o, have *kube.Object) string {
+// replaceByHand tells the user how to replace an object whose immutable field differs from the file. o is the object
+// of the file, and have that of the cluster. No command in the advice deletes data.
+func replaceByHand(o, have *kube.Object) advice.Advice {
 	const back = "write the old value or version back into the file"
 	r := refOf(o)
-	words := slices.Concat([]string{"kubectl", "delete"}, address(r), []string{r.Name})
+	remove := advice.Kubectl("delete").With(address(r)...).With(r.Name)
 	cost := "it is missing until then"
 	then := ""
 	old, reselected := oldSelector(o, have)
 	switch {
 	case kept(r):
-		return back + ", or give it another name: deleting it would delete its data"
+		return advice.Say(back + ", or give it another name: deleting it would delete its data")
 	case stays(have) != "":
-		return back + ", or give it another name: the old one then stays, as its annotation " + resourcePolicy + " asks"
+		return advice.Sayf("%s, or give it another name: the old one then stays, as its annotation %s asks",
+			back, resourcePolicy)
 	case r.custom():
-		return back + ", or keep it with `bastide door ENV -- " + shell.Command(slices.Concat([]string{"kubectl", "annotate"}, address(r), []string{r.Name, resourcePolicy + "=keep"})...) +
-			"` and give the new one another name: its operator may delete data with it"
+		keep := advice.Kubectl("annotate").With(address(r)...).With(r.Name, resourcePolicy+"=keep")
+		return advice.Sayf("%s, or keep it with `%s` and give the new one another name: "+
+			"its operator may delete data with it", back, keep)
 	case r.Kind == "StatefulSet" && reselected: // the new one would not adopt the pods, and needs their names
-		words = append(words, "--cascade=orphan")
+		remove = remove.With("--cascade=orphan")
 		cost = "its pods stop until then, and its volumes stay"
-		then = ", then its pods with `bastide door ENV -- " + shell.Command("kubectl", "delete", "--namespace", have.GetNamespace(), "pods", "--selector", old) + "`"
+		removePods := advice.Kubectl("delete", "--namespace", have.GetNamespace(), "pods", "--selector", old)
+		then = fmt.Sprintf(", then its pods with `%s`", removePods)
 	case r.Kind == "StatefulSet":
-		words = append(words, "--cascade=orphan")
+		remove = remove.With("--cascade=orphan")
 		cost = "its pods and volumes stay, and the volumes keep their size and class"
 	case (r.Kind == "Deployment" || r.Kind == "DaemonSet") && !reselected:
-		words = append(words, "--cascade=orphan")
+		remove = remove.With("--cascade=orphan")
 		cost = "its pods stay"
 	case r.Kind == "Deployment" || r.Kind == "DaemonSet":
 		cost = "its pods stop until then"
 	case r.Kind == "Service":
 		cost = "it loses its addresses"
 	}
-	return "Kubernetes cannot change that field: " + back + ", or delete the object with `bastide door ENV -- " + shell.Command(words...) + "`" + then +
-		", and run the command again, which creates it; " + cost
+	return advice.Sayf("Kubernetes cannot change that field: %s, or delete the object with `%s`%s, "+
+		"and run the command again, which creates it; %s", back, remove, then, cost)
 }
 
 // oldSelector is the selector of a workload's present pods, and says whether the file has another.

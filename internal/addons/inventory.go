@@ -28,7 +28,7 @@ const (
 type inventory struct {
 	objects []ref
 	given   bool // Argo CD keeps the objects, except Secrets
-	hooks   progress
+	hooks   hookProgress
 }
 
 type inventories map[string]inventory

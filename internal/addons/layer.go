@@ -103,7 +103,7 @@ const atOnce = 16
 func complete(g *blueprint.Graph, all []addOn) {
 	for _, a := range all {
 		if step, ok := g.Step(blueprint.ID(blueprint.KindAddOn, a.name)); ok {
-			step.Spec = blueprint.AddOn{Objects: len(a.objects), Install: strings.Join(progress{Due: install}.lines(a), "\n")}
+			step.Spec = blueprint.AddOn{Objects: len(a.objects), Install: strings.Join(hookProgress{Due: install}.lines(a), "\n")}
 			g.Replace(step)
 		}
 	}

@@ -2,6 +2,7 @@ package addons
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,7 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // Names that Scaleway's cloud controller and storage driver use in Kubernetes.
@@ -109,14 +110,16 @@ func (l *Layer) leftToArgoCD(known inventories) []string {
 	if !there || l.Estate.GitOps != nil {
 		return nil
 	}
+	takeBack := func(name string) advice.Command { return advice.Bastide("gitops", "takeback", advice.Env, name) }
 	if argocd.given {
-		return []string{"Argo CD manages itself, so it stays without gitops; to delete it, put gitops back, run `bastide gitops takeback ENV " +
-			shell.Word(estate.ArgoCDName) + "`, and remove gitops again"}
+		return []string{fmt.Sprintf("Argo CD manages itself, so it stays without gitops; to delete it, "+
+			"put gitops back, run `%s`, and remove gitops again", takeBack(estate.ArgoCDName))}
 	}
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(known)) {
 		if known[name].given {
-			out = append(out, "without gitops, nothing keeps the add-on "+name+" as it is; take it back first with `bastide gitops takeback ENV "+shell.Word(name)+"`")
+			out = append(out, fmt.Sprintf("without gitops, nothing keeps the add-on %s as it is; "+
+				"take it back first with `%s`", name, takeBack(name)))
 		}
 	}
 	return out

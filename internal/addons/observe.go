@@ -20,7 +20,6 @@ import (
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -100,8 +99,8 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 	})
 	group.Go(func() { troubles = l.repositoryTrouble(ctx) })
 	group.Wait()
-	afterMigrations(all, sights)
-	afterDefinitions(all, sights)
+	excuseBeforeMigrations(all, sights)
+	excuseBeforeNewDefinitions(all, sights)
 	for i, a := range all {
 		seen, err := sights[i], errs[i]
 		if err != nil {
@@ -110,21 +109,33 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 		}
 		out.Warnings = append(out.Warnings, leftAlone(a, seen)...)
 		out.Warnings = append(out.Warnings, l.strandedPods(ctx, api, a, seen)...)
-		if o, exists := describe(a, seen); exists || len(a.hooks) > 0 && len(known[a.name].objects) > 0 {
-			if known[a.name].given {
-				o.Owner = "Argo CD"
-			} else if a.name == estate.CiliumName {
-				l.judgeVersion(&o, seen)
-				closing, err := l.closing(ctx, api, a, live)
-				if err != nil {
-					out.Unreachable[o.Step] = err.Error()
-					continue
-				}
-				o.Detail = append(o.Detail, closing...)
-			}
-			out.Steps[o.Step] = o
+		o, exists := describe(a, seen)
+		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {
+			continue
 		}
+		if known[a.name].given {
+			o.Owner = "Argo CD"
+		} else if a.name == estate.CiliumName {
+			l.judgeVersion(&o, seen)
+			closing, err := l.closing(ctx, api, a, live)
+			if err != nil {
+				out.Unreachable[o.Step] = err.Error()
+				continue
+			}
+			o.Detail = append(o.Detail, closing...)
+		}
+		out.Steps[o.Step] = o
 	}
+	l.observeLeaving(ctx, api, known, all, out)
+	l.review(ctx, api, all, known, out)
+	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
+		troubles = append(troubles, unserved...)
+	}
+	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
+}
+
+// observeLeaving adds to the steps what the cluster still has although it has left the file.
+func (l *Layer) observeLeaving(ctx context.Context, api *kube.Client, known inventories, all []addOn, out *plan.Live) {
 	for name, has := range known {
 		inFile := slices.ContainsFunc(all, func(a addOn) bool { return a.name == name })
 		if has.given && !inFile {
@@ -136,11 +147,6 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 				Broken: "it could not be read: " + err.Error(), Remedy: advice.Say("run the command again")}
 		}
 	}
-	l.review(ctx, api, all, known, out)
-	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
-		troubles = append(troubles, unserved...)
-	}
-	out.Warnings = slices.Concat(out.Warnings, orphans, troubles)
 }
 
 func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]seen, error) {
@@ -262,9 +268,10 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
 			o.Remedy = advice.Say("correct " + cmp.Or(a.files[r], "the values of "+a.name))
 			if fixed := (*unchangeable)(nil); errors.As(s.refused, &fixed) {
-				o.Remedy = advice.Say(fixed.remedy)
+				o.Remedy = fixed.remedy
 			} else if apierrors.IsConflict(s.refused) {
-				o.Remedy.Text += fmt.Sprintf(", or let bastide manage the object: `kubectl annotate %s %s %s=yes`", shell.Command(address(r)...), shell.Word(r.Name), shell.Word(managed))
+				manage := advice.Kubectl("annotate").With(address(r)...).With(r.Name, managed+"=yes")
+				o.Remedy = advice.Sayf("%s, or let bastide manage the object: `%s`", o.Remedy, manage)
 			}
 		case !s.exists:
 			o.Detail = append(o.Detail, name+": does not exist")

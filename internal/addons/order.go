@@ -33,45 +33,58 @@ const forOthers = 2 * time.Minute
 
 var (
 	workloads = []string{"Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "Job", "CronJob", "Pod"}
-	// provisions are what the program behind a webhook may itself need. They do not wait for it.
-	provisions = []string{"Namespace", "CustomResourceDefinition", "Secret", "ConfigMap", "Service", "ServiceAccount", "Role", "RoleBinding",
+	// webhookPrerequisites are the kinds that the program behind a webhook may itself need, so they never wait for a webhook.
+	webhookPrerequisites = []string{"Namespace", "CustomResourceDefinition", "Secret", "ConfigMap", "Service", "ServiceAccount", "Role", "RoleBinding",
 		"ClusterRole", "ClusterRoleBinding", "StorageClass", "PersistentVolume", "PriorityClass"}
 )
 
-// brought is an object with the name of its add-on.
-type brought struct {
-	by string
+// ownedObject is an object together with the name of the add-on that has it.
+type ownedObject struct {
+	addOn string
 	*kube.Object
 }
 
-// supplies are what add-ons bring for each other.
-type supplies struct {
+// dependencies records which add-on has the Namespaces, CustomResourceDefinitions and webhooks that other add-ons need.
+type dependencies struct {
 	estate     *estate.Estate
-	namespaces map[string]brought
-	kinds      map[schema.GroupKind]brought
+	namespaces map[string]ownedObject                    // by the name of the Namespace
+	kinds      map[schema.GroupKind]ownedObject          // the CustomResourceDefinition of each kind
 	webhooks   map[string][]admission.RuleWithOperations // by add-on
-	needs      map[string][]string                       // the other add-ons that each has objects for
+	needs      map[string][]string                       // for each add-on, the others that provide for its objects
 }
 
-func suppliesOf(e *estate.Estate, all []addOn) supplies {
-	s := supplies{e, map[string]brought{}, map[schema.GroupKind]brought{}, map[string][]admission.RuleWithOperations{}, map[string][]string{}}
+// record notes an object of an add-on if it is a CustomResourceDefinition, a Namespace or a webhook configuration.
+func (s dependencies) record(name string, o *kube.Object) {
+	kind, isDefinition := defines(o)
+	switch {
+	case isDefinition:
+		s.kinds[kind] = ownedObject{name, o}
+	case o.GetKind() == "Namespace":
+		s.namespaces[o.GetName()] = ownedObject{name, o}
+	case isWebhook(o.GetKind()):
+		var config admission.ValidatingWebhookConfiguration // mutating ones have the same rules
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &config) != nil {
+			return // the API server says what is wrong
+		}
+		for _, w := range config.Webhooks {
+			if w.ClientConfig.Service != nil {
+				s.webhooks[name] = append(s.webhooks[name], w.Rules...)
+			}
+		}
+	}
+}
+
+func dependenciesOf(e *estate.Estate, all []addOn) dependencies {
+	s := dependencies{
+		estate:     e,
+		namespaces: map[string]ownedObject{},
+		kinds:      map[schema.GroupKind]ownedObject{},
+		webhooks:   map[string][]admission.RuleWithOperations{},
+		needs:      map[string][]string{},
+	}
 	for _, a := range all {
 		for _, o := range a.everything() {
-			if kind, is := defines(o); is {
-				s.kinds[kind] = brought{a.name, o}
-			} else if o.GetKind() == "Namespace" {
-				s.namespaces[o.GetName()] = brought{a.name, o}
-			} else if isWebhook(o.GetKind()) {
-				var both admission.ValidatingWebhookConfiguration // mutating ones have the same rules
-				if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &both) != nil {
-					continue // the API server says what is wrong
-				}
-				for _, w := range both.Webhooks {
-					if w.ClientConfig.Service != nil {
-						s.webhooks[a.name] = append(s.webhooks[a.name], w.Rules...)
-					}
-				}
-			}
+			s.record(a.name, o)
 		}
 	}
 	for _, a := range all {
@@ -90,9 +103,10 @@ func isWebhook(kind string) bool {
 	return kind == "ValidatingWebhookConfiguration" || kind == "MutatingWebhookConfiguration"
 }
 
-// providers are the other add-ons that bring the kind of an object, or a webhook for it. Nodes wait for some
-// built-in add-ons, and Argo CD for all, so no object may wait the other way.
-func (s supplies) providers(name string, o *kube.Object) []string {
+// providers returns the other add-ons that define the kind of an object, or have a webhook for it. To avoid a cycle,
+// nothing waits for Argo CD, which is applied last. Objects of built-in add-ons wait only if they are custom resources,
+// and never if nodes need their add-on to become ready.
+func (s dependencies) providers(name string, o *kube.Object) []string {
 	var out []string
 	for other := range s.webhooks {
 		if s.guards(other, o) {
@@ -100,7 +114,7 @@ func (s supplies) providers(name string, o *kube.Object) []string {
 		}
 	}
 	if kind, has := s.kinds[refOf(o).groupKind()]; has {
-		out = append(out, kind.by)
+		out = append(out, kind.addOn)
 	}
 	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), func(p estate.Profile) bool { return p.Name == name && (p.First || !refOf(o).custom()) }) {
 		return nil
@@ -110,8 +124,8 @@ func (s supplies) providers(name string, o *kube.Object) []string {
 }
 
 // guards says whether a webhook of an add-on sees an object, or its pods.
-func (s supplies) guards(name string, o *kube.Object) bool {
-	if slices.Contains(provisions, o.GetKind()) {
+func (s dependencies) guards(name string, o *kube.Object) bool {
+	if slices.Contains(webhookPrerequisites, o.GetKind()) {
 		return false
 	}
 	own, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
@@ -127,8 +141,9 @@ func (s supplies) guards(name string, o *kube.Object) bool {
 	})
 }
 
-// awaited are the providers of an object, except those that wait for its add-on in turn.
-func (s supplies) awaited(name string, o *kube.Object) []string {
+// awaited returns the providers of an object, except those that need the object's add-on themselves, directly or
+// through others. Waiting for those would be a cycle.
+func (s dependencies) awaited(name string, o *kube.Object) []string {
 	return slices.DeleteFunc(s.providers(name, o), func(other string) bool {
 		reached := []string{other}
 		for i := 0; i < len(reached); i++ {
@@ -142,13 +157,13 @@ func (s supplies) awaited(name string, o *kube.Object) []string {
 	})
 }
 
-// foundations are the Namespaces and CustomResourceDefinitions of other add-ons that an add-on needs. It
-// creates the missing ones itself, since their add-on may come later. Nothing ever deletes them.
-func (s supplies) foundations(a addOn, known inventories) []*kube.Object {
+// foundations returns the Namespaces and CustomResourceDefinitions of other add-ons that an add-on needs. Its rollout
+// creates the missing ones, because their own add-on may come later. Nothing ever deletes them.
+func (s dependencies) foundations(a addOn, known inventories) []*kube.Object {
 	var out []*kube.Object
 	for _, o := range a.everything() {
-		for _, b := range []brought{s.namespaces[o.GetNamespace()], s.kinds[refOf(o).groupKind()]} {
-			if b.Object != nil && b.by != a.name && !known[b.by].given && !slices.Contains(out, b.Object) {
+		for _, b := range []ownedObject{s.namespaces[o.GetNamespace()], s.kinds[refOf(o).groupKind()]} {
+			if b.Object != nil && b.addOn != a.name && !known[b.addOn].given && !slices.Contains(out, b.Object) {
 				out = append(out, b.Object)
 			}
 		}
@@ -156,9 +171,10 @@ func (s supplies) foundations(a addOn, known inventories) []*kube.Object {
 	return out
 }
 
-// borrowed are the foundations as their own add-ons would apply them: with random values, and never with a stand-in.
-func (r *rollout) borrowed(ctx context.Context) (out []*kube.Object, _ error) {
-	wanted := r.supplies.foundations(r.addOn, r.known)
+// foundationsToCreate returns the objects that the add-on needs from other add-ons, as those would apply them: with real random
+// values. It leaves out an object that has a stand-in for a secret.
+func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, _ error) {
+	wanted := r.dependencies.foundations(r.addOn, r.known)
 	for _, a := range r.all {
 		blank := a.everything()
 		drawn := a
@@ -180,8 +196,8 @@ func (r *rollout) borrowed(ctx context.Context) (out []*kube.Object, _ error) {
 	return out, nil
 }
 
-// supply creates the objects that do not exist, and leaves the others as they are.
-func (r *rollout) supply(ctx context.Context, objects []*kube.Object) error {
+// createMissing creates the objects that do not exist, and leaves the others as they are.
+func (r *rollout) createMissing(ctx context.Context, objects []*kube.Object) error {
 	return each(ctx, objects, func(ctx context.Context, o *kube.Object) error {
 		var have *kube.Object
 		err := r.insist(ctx, o, "was not read", forAnswer, func(ctx context.Context) (err error) {
@@ -195,13 +211,13 @@ func (r *rollout) supply(ctx context.Context, objects []*kube.Object) error {
 	})
 }
 
-// putInOrder applies objects, each after the add-ons that it waits for. Custom resources that the add-on's own
-// webhook sees come when the rest is ready.
+// putInOrder applies objects, each after the add-ons that it waits for. Custom resources that the add-on's own webhook
+// checks are applied last, when the other objects are ready.
 func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error {
 	var free, guarded []*kube.Object
 	waiting := map[string][]*kube.Object{} // by the names of the add-ons
 	for _, o := range objects {
-		others := r.supplies.awaited(r.name, o)
+		others := r.dependencies.awaited(r.name, o)
 		switch key := strings.Join(others, " "); {
 		case r.ownWebhook(o):
 			guarded = append(guarded, o)
@@ -233,14 +249,15 @@ func (r *rollout) putInOrder(ctx context.Context, objects []*kube.Object) error 
 }
 
 func (r *rollout) ownWebhook(o *kube.Object) bool {
-	return refOf(o).custom() && r.supplies.guards(r.name, o)
+	return refOf(o).custom() && r.dependencies.guards(r.name, o)
 }
 
 // awaitAWhile waits for objects that may only become ready through what comes after them.
 func (r *rollout) awaitAWhile(ctx context.Context, objects []*kube.Object) error {
 	limited, cancel := context.WithTimeout(ctx, forOthers/2)
 	defer cancel()
-	if err := r.await(limited, objects); limited.Err() == nil {
+	err := r.await(limited, objects)
+	if limited.Err() == nil {
 		return err
 	}
 	return ctx.Err()
@@ -277,40 +294,43 @@ func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
 	return ctx.Err()
 }
 
-// persist makes a change. It keeps trying while a program starts that may bring a missing kind or webhook.
-func (r *rollout) persist(ctx context.Context, o *kube.Object, failure string, change func(context.Context) error) error {
+// applyWithRetries makes a change. If a kind or a webhook is missing, it keeps trying while a program is starting that may add
+// it. failure is the end of the message, such as "was not applied".
+func (r *rollout) applyWithRetries(ctx context.Context, o *kube.Object, failure string, change func(context.Context) error) error {
 	for end := time.Now().Add(forReady); ; {
-		var hope bool
+		var mayPass bool
 		err := r.insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
 			err := change(ctx)
 			if !errors.Is(err, context.DeadlineExceeded) {
-				hope = tooEarly(err) && (hope || r.starting.Load() > 0 || r.ownWebhook(o))
+				mayPass = tooEarly(err) && (mayPass || r.starting.Load() > 0 || r.ownWebhook(o))
 			}
 			return err
 		})
-		if !hope || ctx.Err() != nil || time.Now().After(end) {
+		if !mayPass || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
 	}
 }
 
-// afterMigrations takes back the refusal of a definition that loses a stored version, if a hook may migrate that first.
-func afterMigrations(all []addOn, sights [][]seen) {
+// excuseBeforeMigrations excuses the failed dry run of a CustomResourceDefinition that loses a stored version, if its chart has
+// a pre-upgrade Job or Pod. That hook may migrate the stored objects before the definition is applied.
+func excuseBeforeMigrations(all []addOn, sights [][]seen) {
 	for i, a := range all {
 		if !slices.ContainsFunc(a.hooksAt(chart.PreUpgrade), runsOnce) {
 			continue
 		}
 		for j, s := range sights[i] {
 			if _, is := defines(a.objects[j]); is && apierrors.IsInvalid(s.refused) && strings.Contains(kube.Why(s.refused), "status.storedVersions") {
-				sights[i][j].refused, sights[i][j].changes = nil, []string{"is applied without a comparison, after the pre-upgrade hook: it loses a stored version"}
+				sights[i][j].refused = nil
+				sights[i][j].changes = []string{"is applied without a comparison, after the pre-upgrade hook: it loses a stored version"}
 			}
 		}
 	}
 }
 
-// afterDefinitions takes back the refusal of a custom resource whose definition changes first: the dry run
-// has met the old one.
-func afterDefinitions(all []addOn, sights [][]seen) {
+// excuseBeforeNewDefinitions excuses the failed dry run of a custom resource whose CustomResourceDefinition changes in the same
+// run, because the dry run was checked against the old definition.
+func excuseBeforeNewDefinitions(all []addOn, sights [][]seen) {
 	changing := map[schema.GroupKind]bool{}
 	for i, a := range all {
 		for j, s := range sights[i] {
@@ -322,7 +342,8 @@ func afterDefinitions(all []addOn, sights [][]seen) {
 	for i, a := range all {
 		for j, s := range sights[i] {
 			if s.refused != nil && changing[refOf(a.objects[j]).groupKind()] && !apierrors.IsConflict(s.refused) && !immutable(s.refused) {
-				sights[i][j].refused, sights[i][j].changes = nil, []string{"is applied without a comparison, after its CustomResourceDefinition has changed"}
+				sights[i][j].refused = nil
+				sights[i][j].changes = []string{"is applied without a comparison, after its CustomResourceDefinition has changed"}
 			}
 		}
 	}
@@ -332,12 +353,12 @@ func afterDefinitions(all []addOn, sights [][]seen) {
 const forDefinition = 15 * time.Second
 
 // redefined says that the definition of a kind is about to change, or has only just changed.
-func (r *rollout) redefined(ctx context.Context, kind brought) bool {
+func (r *rollout) redefined(ctx context.Context, kind ownedObject) bool {
 	if at, has := r.defined.Load(kind.GetName()); has {
 		return time.Since(at.(time.Time)) < forDefinition
 	}
 	s, err := look(ctx, r.api, kind.Object)
-	return err == nil && len(s.changes) > 0 && !r.known[kind.by].given
+	return err == nil && len(s.changes) > 0 && !r.known[kind.addOn].given
 }
 
 // noWebhook says that a webhook for an object gave no answer.
@@ -346,7 +367,7 @@ func noWebhook(err error) bool {
 	return told != nil && (strings.Contains(told.Message, "failed calling webhook") || strings.Contains(told.Message, "conversion webhook for"))
 }
 
-// tooEarly says that an object lacks what a program brings when it has started.
+// tooEarly reports whether an error comes from a missing kind or a silent webhook, which a starting program may cure.
 func tooEarly(err error) bool {
 	none := (*kube.NoKindError)(nil)
 	return errors.As(err, &none) || noWebhook(err)

@@ -51,7 +51,7 @@ func TestWhatAnObjectWaitsFor(t *testing.T) {
 		{"Argo CD is the last", "mine", issuer, addOnWith(t, estate.ArgoCDName, issuers), false},
 	} {
 		mine := addOnWith(t, c.addOn, c.object)
-		if got := suppliesOf(e, []addOn{mine, c.other}).awaited(mine.name, mine.objects[0]); slices.Contains(got, c.other.name) != c.waits {
+		if got := dependenciesOf(e, []addOn{mine, c.other}).awaited(mine.name, mine.objects[0]); slices.Contains(got, c.other.name) != c.waits {
 			t.Errorf("%s: it waits for %v", c.name, got)
 		}
 	}

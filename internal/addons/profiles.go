@@ -13,7 +13,6 @@ import (
 	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 )
 
@@ -100,7 +99,7 @@ func (l *Layer) judgeVersion(o *plan.Observed, all []seen) {
 			tag, _, _ = strings.Cut(tag, "@")
 			if why, do := cilium.Change(tag, l.Estate.Addons.Cilium.Version, s.backTo); why != "" {
 				o.Broken = why
-				o.Remedy = advice.Say(do)
+				o.Remedy = do
 			}
 		}
 	}

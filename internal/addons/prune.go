@@ -11,7 +11,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -35,8 +34,9 @@ func stays(o *kube.Object) string {
 	return ""
 }
 
-// fate reads an object that left the file, and says why it stays, if it does. have is nil if there is nothing to say.
-func fate(ctx context.Context, api *kube.Client, all []addOn, r ref) (have *kube.Object, spared string, err error) {
+// findLeftover reads an object that has left the file. If the object must not be deleted, spared says why. have is nil if
+// there is nothing to delete or to report.
+func findLeftover(ctx context.Context, api *kube.Client, all []addOn, r ref) (have *kube.Object, spared string, err error) {
 	if have, err = api.Find(ctx, r.object()); err != nil || have == nil {
 		return nil, "", err
 	}
@@ -84,7 +84,7 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 	}
 	o.Detail = append(o.Detail, freed...)
 	for _, r := range old {
-		have, spared, err := fate(ctx, api, all, r)
+		have, spared, err := findLeftover(ctx, api, all, r)
 		switch {
 		case api.Hidden(err) && !kept(r): // only its annotations could save it
 			o.Detail = append(o.Detail, r.distinct()+": is deleted")
@@ -153,7 +153,7 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
 	var held *kube.Object
 	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
-		have, spared, err := fate(ctx, r.api, r.all, refOf(o))
+		have, spared, err := findLeftover(ctx, r.api, r.all, refOf(o))
 		switch {
 		case err != nil || have == nil || spared != "":
 			return err
@@ -166,8 +166,10 @@ func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
 		return nil
 	})
 	if late := (*outcome.Error)(nil); held != nil && errors.As(err, &late) {
-		words := slices.Concat([]string{"kubectl", "patch"}, address(refOf(held)), []string{held.GetName(), "--type", "merge", "--patch", `{"metadata":{"finalizers":null}}`})
-		late.Do = advice.Say("run the command again, which waits longer; if that controller is gone, skip its cleanup with `bastide door ENV -- " + shell.Command(words...) + "`")
+		dropFinalizers := advice.Kubectl("patch").With(address(refOf(held))...).
+			With(held.GetName(), "--type", "merge", "--patch", `{"metadata":{"finalizers":null}}`)
+		late.Do = advice.Sayf("run the command again, which waits longer; "+
+			"if that controller is gone, skip its cleanup with `%s`", dropFinalizers)
 	}
 	return err
 }

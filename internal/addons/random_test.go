@@ -20,14 +20,14 @@ func randomValues(b *bench) {
 		return "{apiVersion: v1, kind: Secret, metadata: {name: " + name + "}, stringData: {" + fields + "}}"
 	}
 	data := func(kind, name, key string) string {
-		return textAt(b.find("/api/v1/namespaces/dice/"+kind+"/"+name), "data", key)
+		return textAt(b.find("/api/v1/namespaces/random/"+kind+"/"+name), "data", key)
 	}
 	migrate := hook(job("migrate-{{ randAlpha 5 | lower }}"), "pre-install,pre-upgrade", 0, "hook-succeeded")
 	pin := `{apiVersion: v1, kind: ConfigMap, metadata: {name: pin}, data: {pin: "{{ randNumeric 12 }}"}}`
 
 	// Helm has installed one of the Secrets.
-	b.applyAs("helm", "dice", namespace("dice"), `{apiVersion: v1, kind: Secret, metadata: {name: old}, data: {password: ZnJvbUhlbG0=}}`)
-	b.chart("dice", "dice", secret("db", "password: {{ randAlphaNum 16 }}"), secret("old", "password: {{ randAlphaNum 16 }}"), pin, configMap("plain", "1"), migrate)
+	b.applyAs("helm", "random", namespace("random"), `{apiVersion: v1, kind: Secret, metadata: {name: old}, data: {password: ZnJvbUhlbG0=}}`)
+	b.chart("random", "random", secret("db", "password: {{ randAlphaNum 16 }}"), secret("old", "password: {{ randAlphaNum 16 }}"), pin, configMap("plain", "1"), migrate)
 	b.up()
 	password := data("secrets", "db", "password")
 	number := data("configmaps", "pin", "pin")
@@ -38,21 +38,21 @@ func randomValues(b *bench) {
 	// The next version of the chart has other calls, and a Secret was lost.
 	next := []string{secret("first", "a: {{ uuidv4 }}"), secret("db", "added: {{ randAlphaNum 16 }}, password: {{ randAlphaNum 16 }}"),
 		secret("old", "password: {{ randAlphaNum 32 }}"), pin, configMap("plain", "1"), migrate}
-	b.chart("dice", "dice", next...)
-	succeed(b.t, b.api.Delete(ctx, "/api/v1/namespaces/dice/secrets/db"))
-	b.says(b.plan(), "Secret dice/first", "!Secret dice/old", "!ConfigMap")
+	b.chart("random", "random", next...)
+	succeed(b.t, b.api.Delete(ctx, "/api/v1/namespaces/random/secrets/db"))
+	b.says(b.plan(), "Secret random/first", "!Secret random/old", "!ConfigMap")
 	b.up()
 	if data("secrets", "db", "password") != password || data("secrets", "old", "password") != "ZnJvbUhlbG0=" {
 		b.t.Error("an upgrade has changed a password")
 	}
 
 	// Argo CD gets only the objects without a secret.
-	b.applyAs(argoCD, "dice", namespace("dice"), configMap("plain", "1"))
+	b.applyAs(argoCD, "random", namespace("random"), configMap("plain", "1"))
 	l, _, live := b.survey(ctx)
-	gift := must(l.Gift(ctx, live, "dice", false))(b.t)
-	b.says(strings.Join(gift.Missing, "\n"), "!dice/")
+	gift := must(l.Gift(ctx, live, "random", false))(b.t)
+	b.says(strings.Join(gift.Missing, "\n"), "!random/")
 	succeed(b.t, gift.HandOver(ctx))
-	succeed(b.t, b.api.Delete(ctx, "/api/v1/namespaces/dice/configmaps/pin"))
+	succeed(b.t, b.api.Delete(ctx, "/api/v1/namespaces/random/configmaps/pin"))
 	b.up()
 	if data("configmaps", "pin", "pin") != number {
 		b.t.Error("the ConfigMap has come back with another value")

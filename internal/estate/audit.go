@@ -3,6 +3,7 @@ package estate
 import (
 	"crypto/x509"
 	"encoding/json"
+	"fmt"
 	"net/url"
 	"regexp"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 
 	"bastide/internal/input"
+	"bastide/internal/outcome/advice"
 )
 
 // AuditPatchName stands for the name of a file in messages about the patch of AuditPatch.
@@ -79,7 +81,8 @@ func (s *source) validateAuditWebhook(e *Estate) {
 	}
 	if m := auditToken.FindStringSubmatch(w.Token); m == nil && w.Token != "" {
 		s.refuse(path+".token", "is not a reference to a secret", "everyone who can read the file would have the token",
-			"write \"${AUDIT_TOKEN}\", declare `AUDIT_TOKEN: {}` in secrets.values, and run `bastide secrets set ENV AUDIT_TOKEN`")
+			fmt.Sprintf("write \"${AUDIT_TOKEN}\", declare `AUDIT_TOKEN: {}` in secrets.values, and run `%s`",
+				advice.Bastide("secrets", "set", advice.Env, "AUDIT_TOKEN")))
 	} else if m != nil {
 		if _, declared := e.Secrets.Values[m[1]]; !declared {
 			s.refuse(path+".token", "refers to a secret that the file does not declare", "the receiver would get the reference as it is written",

@@ -36,7 +36,7 @@ func (s *source) compose(data []byte, o input.Options) *yaml.Node {
 	o.FewAliases = true // each value can become a problem with a long path
 	docs, err := o.Documents(data)
 	if wrong := new(input.Error); errors.As(err, &wrong) {
-		s.refuseAt(mark{first + max(wrong.Line, 1), max(wrong.Column, 1)}, "", strings.TrimPrefix(wrong.What, "it "),
+		s.refuseAt(mark{first + max(wrong.Line, 1), max(wrong.Column, 1)}, "", wrong.AfterName(),
 			"nothing after this place can be trusted", input.Hint(err))
 		return nil
 	}
@@ -89,18 +89,26 @@ func (s *source) acceptText(data []byte, first int) bool {
 	return place == nil
 }
 
-// refuseForm refuses a form of YAML. It reports the first place, because a file often uses
-// a form everywhere, and counts the others.
-func (s *source) refuseForm(m mark, path, what, why, hint string) {
-	if s.repeated[what]++; s.repeated[what] == 1 {
+// repeatedForm counts the uses of a form of YAML that was refused.
+type repeatedForm struct {
+	problem int // the index of its first use in source.problems
+	uses    int
+}
+
+// refuseForm refuses a form of YAML, which is a type tag or "depth". It reports the first place, because a file often
+// uses a form everywhere, and counts the others.
+func (s *source) refuseForm(form string, m mark, path, what, why, hint string) {
+	if s.repeated[form] == nil {
+		s.repeated[form] = &repeatedForm{problem: len(s.problems)}
 		s.refuseAt(m, path, what, why, hint)
 	}
+	s.repeated[form].uses++
 }
 
 func (s *source) countForms() {
-	for i, p := range s.problems {
-		if n := s.repeated[p.What]; n > 1 {
-			s.problems[i].What += fmt.Sprintf(", the first of %d", n)
+	for _, form := range s.repeated {
+		if form.uses > 1 {
+			s.problems[form.problem].What += fmt.Sprintf(", the first of %d", form.uses)
 		}
 	}
 }
@@ -111,13 +119,13 @@ func (s *source) checkSyntax(n *yaml.Node, first int, path string, depth int) {
 	here := mark{n.Line, n.Column}
 	switch {
 	case depth > maxDepth:
-		s.refuseForm(here, path, "is nested too deeply", fmt.Sprintf("no part of an estate is more than %d levels deep", maxDepth), "flatten it")
+		s.refuseForm("depth", here, path, "is nested too deeply", fmt.Sprintf("no part of an estate is more than %d levels deep", maxDepth), "flatten it")
 		return
 	case n.Style&yaml.TaggedStyle == 0:
 	case n.Kind == yaml.ScalarNode && n.Tag == "!!str": // it says what quotes say
 		n.Style = yaml.DoubleQuotedStyle
 	default:
-		s.refuseForm(here, path, "has the type tag "+brief(n.Tag), "the key decides the type", "remove the tag")
+		s.refuseForm(brief(n.Tag), here, path, "has the type tag "+brief(n.Tag), "the key decides the type", "remove the tag")
 	}
 	for i, child := range n.Content {
 		below := indexed(path, i)

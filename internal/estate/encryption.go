@@ -1,11 +1,12 @@
 package estate
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 var resourceName = regexp.MustCompile(`^[a-z][a-z0-9-]*(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$`)
@@ -21,7 +22,8 @@ func (s *source) validateEncryption(e *Estate) {
 	}
 	if m, known := MinorOf(e.Talos.Version); known && !m.Documents {
 		s.refuse(path, "needs Talos 1.14", "earlier versions encrypt Secrets, and have no setting for it",
-			"remove it, upgrade with `bastide upgrade ENV --to "+shell.Word(newestTalos().Newest)+"`, and then add it")
+			fmt.Sprintf("remove it, upgrade with `%s`, and then add it",
+				advice.Bastide("upgrade", advice.Env, "--to", newestTalos().Newest)))
 	}
 	names := e.Kubernetes.Encryption.Resources
 	for i, name := range names {
@@ -32,7 +34,7 @@ func (s *source) validateEncryption(e *Estate) {
 			s.refuse(here, name+" cannot be encrypted", "bastide reads them in a snapshot, to tell its cluster and its age", "remove it")
 		case !resourceName.MatchString(name):
 			s.refuse(here, quoted(name)+" is not one resource", "each is named in the plural and in lower case, without wildcards",
-				"write it as `kubectl api-resources -o name` does")
+				fmt.Sprintf("write it as `%s` does", advice.Kubectl("api-resources", "-o", "name")))
 		case group == "extensions" || group == "events.k8s.io":
 			s.refuse(here, "has the group "+group, "Kubernetes stores nothing under it, and the API server would not start", "write events, or the resource's present group")
 		case !grouped && !slices.Contains(coreResources, name):

@@ -1,12 +1,15 @@
 package estate
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"bastide/internal/outcome/advice"
 )
 
 // SecretName is the form of the name in ${NAME}.
@@ -29,7 +32,8 @@ func (s *source) holdsSecret(n *yaml.Node, path string) bool {
 		return false
 	}
 	s.refuseAt(mark{n.Line, n.Column}, path, "has a value", "the file only declares secrets, because everyone can read it",
-		"write {} here, and store the value with `bastide secrets set ENV NAME`")
+		fmt.Sprintf("write {} here, and store the value with `%s`",
+			advice.Bastide("secrets", "set", advice.Env, "NAME")))
 	return true
 }
 

@@ -19,17 +19,17 @@ type source struct {
 	at       map[string]mark // path -> where its value is (its key, for a list or mapping)
 	refused  map[string]bool
 	problems Problems
-	bare     []bare         // what was taken as text, though quotes lack
-	unfilled []unfilled     // variables in fields that take no secret
-	repeated map[string]int // how often a part of YAML that is not read was used
-	addons   Addons         // as written, without defaults
+	bare     []bare                   // what was taken as text, though quotes lack
+	unfilled []unfilled               // variables in fields that take no secret
+	repeated map[string]*repeatedForm // the forms of YAML that were refused
+	addons   Addons                   // as written, without defaults
 }
 
 // bare is a value that needs quotes to be text.
 type bare struct{ path, what, why, hint string }
 
 func newSource(file string) *source {
-	return &source{files: []string{file}, at: map[string]mark{"": {1, 1}}, refused: map[string]bool{}, repeated: map[string]int{}}
+	return &source{files: []string{file}, at: map[string]mark{"": {1, 1}}, refused: map[string]bool{}, repeated: map[string]*repeatedForm{}}
 }
 
 // refuse records a problem at a path, unless that path or a parent has one already, which

@@ -206,6 +206,10 @@ func (s *source) validateAllow(e *Estate, path string, a Allow) {
 	case a.CIDR.IsValid() && (InRange(a.CIDR.Prefix, e.Network.Pods.Prefix) || InRange(a.CIDR.Prefix, e.Network.Services.Prefix)):
 		s.refuse(path+".cidr", "has addresses of pods or Services", "Cilium knows those by their labels, so a range opens none", "write namespace: NAME instead")
 	}
+	s.validateAllowPorts(path, a)
+}
+
+func (s *source) validateAllowPorts(path string, a Allow) {
 	if a.Ports != nil && len(a.Ports) == 0 {
 		s.refuse(path+".ports", "is empty", noPorts.blank, noPorts.fill)
 	}

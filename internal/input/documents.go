@@ -28,7 +28,7 @@ type Options struct {
 // Aliases and merge keys are expanded, and no node is shared. The error is an *Error.
 func Documents(data []byte) ([]*yaml.Node, error) { return Options{}.Documents(data) }
 
-// Documents is the function of that name, with these options.
+// Documents reads a text as the function Documents does, but with these options.
 func (o Options) Documents(data []byte) ([]*yaml.Node, error) {
 	f, err := o.read(data)
 	return f.documents, err
@@ -40,13 +40,13 @@ func CheckAliases(data []byte) error {
 		return nil
 	}
 	_, err := Options{RepeatedKeys: true, ManyKeys: true}.read(data)
-	if e := new(Error); errors.As(err, &e) && e.Hint == fewerAliases {
+	if e := new(Error); errors.As(err, &e) && e.aliases {
 		return err
 	}
 	return nil
 }
 
-// file is a text that was read.
+// file is a text with the documents that it was parsed into.
 type file struct {
 	text      []byte
 	documents []*yaml.Node
@@ -113,9 +113,11 @@ func withoutMarkers(text []byte) []byte {
 }
 
 func yamlDocuments(text []byte) ([]*yaml.Node, error) {
+	tooDeep := false
 	depth := limit.DepthFunc(func(depth int, _ *limit.DepthContext) error {
 		if depth > mostDepth {
-			return errors.New(tooDeep)
+			tooDeep = true
+			return errors.New("too deep")
 		}
 		return nil
 	})
@@ -130,40 +132,44 @@ func yamlDocuments(text []byte) ([]*yaml.Node, error) {
 	if errors.Is(err, io.EOF) {
 		return all, nil
 	}
-	return nil, syntaxError(text, err)
+	return nil, syntaxError(text, err, tooDeep)
 }
 
 // aliasName is how the library quotes an alias. A password that begins with * looks like one.
 var aliasName = regexp.MustCompile(`unknown anchor .*`)
 
-func syntaxError(text []byte, err error) *Error {
-	e := &Error{What: "it is not valid YAML", Hint: "look at indentation (spaces, never tabs), brackets and quotes here and on the line above"}
+// syntaxError explains an error of the YAML library. tooDeep says that the limit of the depth caused it.
+func syntaxError(text []byte, err error, tooDeep bool) *Error {
+	hint := "look at indentation (spaces, never tabs), brackets and quotes here and on the line above"
 	at := new(yaml.LoadError)
 	if !errors.As(err, &at) {
-		return e
+		return errorOfText(0, 0, notYAML, hint)
 	}
+	var line, column int
 	if at.Mark.Line > 0 {
-		e.Line = at.Mark.Line
-		e.Column = max(at.Mark.Column, 1)
-		if line, column := Place(text, len(text)); e.Line > line {
-			e.Line, e.Column = line, column // the parser thinks of a line break after the last line
+		line = at.Mark.Line
+		column = max(at.Mark.Column, 1)
+		if lastLine, lastColumn := Place(text, len(text)); line > lastLine {
+			line = lastLine // the parser assumes a line break after the last line
+			column = lastColumn
 		}
 	}
-	if slip := slipNear(text, e.Line); slip != nil {
-		return slip
+	if mistake := pasteMistakeNear(text, line); mistake != nil {
+		return mistake
 	}
+	var detail string
 	switch {
-	case at.Message == tooDeep:
-		e.What, e.Hint = tooDeep, flatten
+	case tooDeep:
+		return tooDeepAt(line, column)
 	case aliasName.MatchString(at.Message):
-		e.What += ": an alias has no anchor before it"
-		e.Hint = "write the anchor first; put a text that begins with * in quotes"
+		detail = "an alias has no anchor before it"
+		hint = "write the anchor first; put a text that begins with * in quotes"
 	case at.ContextMsg == "":
-		e.What += ": " + at.Message
+		detail = at.Message
 	case at.ContextMark.Line > 0 && at.ContextMark.Line != at.Mark.Line:
-		e.What += fmt.Sprintf(": %s %s that starts on line %d", at.Message, at.ContextMsg, at.ContextMark.Line)
+		detail = fmt.Sprintf("%s %s that starts on line %d", at.Message, at.ContextMsg, at.ContextMark.Line)
 	default:
-		e.What += ": " + at.Message + " " + at.ContextMsg
+		detail = at.Message + " " + at.ContextMsg
 	}
-	return e
+	return errorOfText(line, column, notYAML+": "+detail, hint)
 }

@@ -19,33 +19,38 @@ const (
 	mostAliasBytes  = 8 << 20
 )
 
-const (
-	tooDeep = "it is nested more than 100 levels deep"
-	flatten = "flatten it"
-
-	fewerAliases = "use fewer aliases, or split the file"
-)
-
 // size is that of a node after expansion.
 type size struct{ values, bytes, depth int }
 
 // expansion replaces aliases and merge keys by copies, and checks the result.
 type expansion struct {
 	Options
-	forbidden string
-	anchors   map[*yaml.Node]size // those that are complete
-	added     size
-	changed   bool
+	forbidden string              // no key or value may contain it
+	anchors   map[*yaml.Node]size // the anchored nodes that are fully expanded
+	added     size                // by all aliases so far
+	changed   bool                // an alias, a merge key or a repeated key was resolved
 }
 
-func errorAt(n *yaml.Node, what, hint string) *Error { return &Error{n.Line, n.Column, what, hint} }
+func errorAt(n *yaml.Node, what, hint string) *Error {
+	return &Error{Line: n.Line, Column: n.Column, What: what, Hint: hint}
+}
+
+func tooDeepAt(line, column int) *Error {
+	return errorOfText(line, column, fmt.Sprintf("is nested more than %d levels deep", mostDepth), "flatten it")
+}
+
+func tooManyAliasesAt(n *yaml.Node, limit string) *Error {
+	e := errorAt(n, "its aliases add more than "+limit, "use fewer aliases, or split the file")
+	e.aliases = true
+	return e
+}
 
 func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 	if n.Kind == yaml.AliasNode {
 		return x.alias(n, depth)
 	}
 	if depth > mostDepth+1 { // the document counts too
-		return size{}, errorAt(n, tooDeep, flatten)
+		return size{}, tooDeepAt(n.Line, n.Column)
 	}
 	if x.forbidden != "" && strings.Contains(n.Value, x.forbidden) {
 		return size{}, errorAt(n, "a value has a forbidden character", "")
@@ -78,8 +83,8 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 
 func (x *expansion) alias(n *yaml.Node, depth int) (size, error) {
 	s, complete := x.anchors[n.Alias]
-	x.added.values = x.added.values + s.values
-	x.added.bytes = x.added.bytes + s.bytes
+	x.added.values += s.values
+	x.added.bytes += s.bytes
 	x.changed = true
 	most := mostAliasValues
 	if x.FewAliases {
@@ -89,11 +94,11 @@ func (x *expansion) alias(n *yaml.Node, depth int) (size, error) {
 	case !complete:
 		return s, errorAt(n, "an alias is inside the value that it stands for", "move it out of that value")
 	case depth+s.depth > mostDepth+1:
-		return s, errorAt(n, tooDeep, flatten)
+		return s, tooDeepAt(n.Line, n.Column)
 	case x.added.values > most:
-		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d values", most), fewerAliases)
+		return s, tooManyAliasesAt(n, fmt.Sprintf("%d values", most))
 	case x.added.bytes > mostAliasBytes:
-		return s, errorAt(n, fmt.Sprintf("its aliases add more than %d MiB", mostAliasBytes>>20), fewerAliases)
+		return s, tooManyAliasesAt(n, fmt.Sprintf("%d MiB", mostAliasBytes>>20))
 	}
 	*n = *clone(n.Alias)
 	return s, nil
@@ -144,7 +149,7 @@ func (x *expansion) mapping(n *yaml.Node) error {
 		n.Content = notReplaced(own, sources, above)
 	}
 	if !x.RepeatedKeys {
-		if err := x.once(n); err != nil {
+		if err := x.refuseRepeatedKeys(n); err != nil {
 			return err
 		}
 	}
@@ -194,8 +199,9 @@ func merge(n *yaml.Node, sources []*yaml.Node) {
 // word is a key that an error may name. Other text in a key's place could be a secret.
 var word = regexp.MustCompile(`^[A-Za-z][A-Za-z._/-]{0,40}$`)
 
-// once refuses repeated keys, unless each has the same value again: then no value is lost.
-func (x *expansion) once(n *yaml.Node) error {
+// refuseRepeatedKeys refuses a key that a mapping has twice with different values. If the values are the same, it drops
+// the second, because no value is lost.
+func (x *expansion) refuseRepeatedKeys(n *yaml.Node) error {
 	first := make(map[string]int, len(n.Content)/2)
 	var repeated *Error
 	kept := n.Content[:0]

@@ -66,7 +66,7 @@ func (r *jsonReader) node(depth int) (*yaml.Node, error) {
 		n.Style = yaml.DoubleQuotedStyle
 	case json.Delim:
 		if depth > mostDepth {
-			return nil, errorAt(n, tooDeep, flatten)
+			return nil, tooDeepAt(n.Line, n.Column)
 		}
 		n.Kind = yaml.SequenceNode
 		n.Tag = "!!seq"

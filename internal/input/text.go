@@ -4,6 +4,7 @@ package input
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,7 +22,18 @@ type Error struct {
 	Line, Column int // from 1; 0 if the place is not known
 	What         string
 	Hint         string // what to do
+
+	predicate string // What without its subject, if that subject is the whole text
+	aliases   bool   // the mistake is that aliases add too much
 }
+
+// errorOfText is a mistake whose subject is the whole text. The predicate is such as "is not UTF-8 text".
+func errorOfText(line, column int, predicate, hint string) *Error {
+	return &Error{Line: line, Column: column, What: "it " + predicate, Hint: hint, predicate: predicate}
+}
+
+// AfterName is What for a message that begins with the name of the file, where "it" would repeat that name.
+func (e *Error) AfterName() string { return cmp.Or(e.predicate, e.What) }
 
 func (e *Error) Error() string {
 	if e.Line == 0 {
@@ -89,17 +101,17 @@ func Whole(data []byte) []byte {
 
 const mark = "\ufeff"
 
-// decode is Text, but it leaves bytes that are not UTF-8.
+// decode converts a file to UTF-8 with Unix line ends, as Text does. Unlike Text, it accepts invalid bytes.
 func decode(data []byte) ([]byte, error) {
 	if wide := wideEncoding(data); wide != nil {
 		text, err := wide.NewDecoder().Bytes(data)
 		again, _ := wide.NewEncoder().Bytes(text) // the decoder replaces what it cannot read
 		if err != nil || !bytes.Equal(again, data) {
-			return nil, &Error{What: "it begins as UTF-16 or UTF-32, but does not go on so", Hint: "save it as UTF-8"}
+			return nil, errorOfText(0, 0, "begins as UTF-16 or UTF-32, but does not go on so", "save it as UTF-8")
 		}
 		data = text
 	}
-	// A mark begins a later line where files were joined with cat.
+	// A byte order mark begins a later line if files were joined with cat.
 	for _, pair := range [][2]string{{"\r\n", "\n"}, {"\r", "\n"}, {"\n" + mark, "\n"}} {
 		if bytes.Contains(data, []byte(pair[0])) {
 			data = bytes.ReplaceAll(data, []byte(pair[0]), []byte(pair[1]))
@@ -134,7 +146,7 @@ func notUTF8(text []byte) *Error {
 		at += size
 	}
 	line, column := Place(text, at)
-	return &Error{line, column, "it is not UTF-8 text", "save it as UTF-8"}
+	return errorOfText(line, column, "is not UTF-8 text", "save it as UTF-8")
 }
 
 // Place is the line and the column of an offset in what Text gave.

@@ -12,7 +12,7 @@ import (
 // Whole numbers are int64. Of a repeated key, the last counts.
 func JSON(n *yaml.Node) (any, error) { return scalars{}.value(n) }
 
-// scalars are the values of the texts that Kubernetes's parser has read.
+// scalars caches the value that Kubernetes's parser gives for each text, because that parser is slow to start.
 type scalars map[string]any
 
 func (known scalars) value(n *yaml.Node) (any, error) {

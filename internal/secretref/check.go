@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 )
 
 // Check reads the patches, values and manifests of an estate. It warns of what would reach the cluster as
@@ -19,13 +20,13 @@ import (
 func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 	used, seen := map[string]bool{}, map[string]bool{}
 	for _, s := range sources(e) {
-		if seen[s.file] {
+		if seen[s.from.name] {
 			continue
 		}
-		seen[s.file] = true
-		f := filler{secrets: e.Secrets, file: s.file}
-		if _, no := f.text(s.kind, s.data); no != nil {
-			err = errors.Join(err, no)
+		seen[s.from.name] = true
+		f := filler{secrets: e.Secrets, from: s.from}
+		if _, refusal := f.text(s.kind, s.data); refusal != nil {
+			err = errors.Join(err, refusal)
 			continue
 		}
 		for _, u := range f.uses {
@@ -45,14 +46,18 @@ func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 // suspicion is a kind of warning. A file gets each once, with all its places.
 type suspicion struct{ what, why, hint string }
 
+// storeAndRefer ends the advice that moves a value out of a file and into the estate's secrets.
+var storeAndRefer = fmt.Sprintf("`%s`, write ${NAME} here, and declare `NAME: {}` in secrets.values",
+	advice.Bastide("secrets", "set", advice.Env, "NAME"))
+
 var (
 	inTheClear = suspicion{"has a password in the clear", "everyone who can read the file has it",
-		"store it with `bastide secrets set ENV NAME`, write ${NAME} here, and declare `NAME: {}` in secrets.values"}
+		"store it with " + storeAndRefer}
 	undeclared = suspicion{"has a variable that bastide does not fill in", "it becomes the value as it is written",
 		"for a secret, declare its name in secrets.values; otherwise write the value itself"}
 	withoutBraces = suspicion{"names a secret without braces", "it becomes the value as it is written", "write ${NAME}"}
 	elsewhere     = suspicion{"refers to a secret of another tool", "bastide asks neither 1Password nor a vault, so the address becomes the value",
-		"pipe the secret into `bastide secrets set ENV NAME`, write ${NAME} here, and declare `NAME: {}` in secrets.values"}
+		"pipe the secret into " + storeAndRefer}
 	template = suspicion{"looks like a template", "bastide renders none, so its marks become values or are ignored as comments",
 		"name the file that your tool renders from it; " + declare}
 )
@@ -62,7 +67,7 @@ const mostPlaces = 5
 
 func suspicions(secrets estate.Secrets, s source) estate.Problems {
 	text := textOf(s.kind, s.data)
-	documents, _ := parse(s.kind, text) // its reader names mistakes
+	documents, _ := parse(s.kind, text) // the code that parses the file reports its mistakes
 	first, places := map[suspicion]*yaml.Node{}, map[suspicion][]string{}
 	note := func(kind suspicion, n *yaml.Node, place string) {
 		if first[kind] == nil {
@@ -95,12 +100,9 @@ func suspicions(secrets estate.Secrets, s source) estate.Problems {
 		if len(all) > mostPlaces {
 			all = append(all[:mostPlaces], fmt.Sprintf("%d more", len(all)-mostPlaces))
 		}
-		p := estate.Problem{File: s.file, Line: n.Line, Column: n.Column, What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
-		if strings.HasPrefix(s.file, ownValues) {
-			p.File = ""
-			p.Line = 0
-			p.Column = 0
-			p.Path = s.file
+		p := estate.Problem{File: s.from.name, Line: n.Line, Column: n.Column, What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
+		if s.from.inline {
+			p = estate.Problem{Path: s.from.name, What: p.What, Why: p.Why, Hint: p.Hint}
 		}
 		out = append(out, p)
 	}
@@ -116,7 +118,7 @@ var (
 	jinja              = regexp.MustCompile(`^\{\{\s*[A-Za-z_][\w.]*\s*(\|[^}]*)?\}\}$`)
 )
 
-// suspect looks at one key or value.
+// suspect calls note for each kind of warning that one key or value deserves.
 func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *yaml.Node, string)) {
 	if s.kind() == "CustomResourceDefinition" || s.kind() == "SopsSecret" {
 		return
@@ -161,7 +163,8 @@ func (s scalar) isProgram() bool {
 	return s.under("command", "args", "script") || strings.Contains(strings.TrimSpace(s.Value), "\n") || strings.HasSuffix(s.key(), ".json")
 }
 
-// isTemplate knows that Prometheus, Argo CD and many charts have {{ }} in their values on purpose.
+// isTemplate reports whether a value is probably a template that nobody has rendered. It is cautious, because
+// Prometheus, Argo CD and many charts have {{ }} in their values on purpose.
 func isTemplate(kind Kind, s scalar) bool {
 	switch {
 	case !strings.Contains(s.Value, "{") || s.isProgram():

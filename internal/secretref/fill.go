@@ -37,19 +37,25 @@ const (
 // variable is ${NAME} with its escape, and what a shell allows after the name.
 var variable = regexp.MustCompile(`(\$?)\$\{([A-Za-z_]\w*)([^\w{}][^{}\n]*)?\}`)
 
-// fallback is a default, as Flux writes it. It never counts, because a secret without a value is an error.
+// fallback matches a default as Flux writes it, such as :=x. bastide accepts and ignores it, because
+// a secret without a value is an error.
 var fallback = regexp.MustCompile(`^(:?[-=].*)?$`)
 
 // Fill gives the text of a file with the secrets in it, each value on its line. It returns the same bytes if the
 // file has no reference. It refuses a file of SOPS, and one that is no YAML because it is a template.
 func Fill(e *estate.Estate, kind Kind, file string, data []byte) ([]byte, error) {
-	return (&filler{secrets: e.Secrets, file: file}).text(kind, data)
+	return (&filler{secrets: e.Secrets, from: origin{name: file}}).text(kind, data)
 }
 
-// filler fills one file.
+// FillInline is Fill for the values that the estate file itself has for an add-on.
+func FillInline(e *estate.Estate, addOn string, data []byte) ([]byte, error) {
+	return (&filler{secrets: e.Secrets, from: inlineValues(addOn)}).text(Values, data)
+}
+
+// filler puts secrets into one text, and records each reference that it meets.
 type filler struct {
 	secrets estate.Secrets
-	file    string
+	from    origin
 	uses    []Use
 }
 
@@ -60,14 +66,14 @@ func (f *filler) text(kind Kind, data []byte) ([]byte, error) {
 		return data, nil
 	}
 	documents, err := parse(kind, text)
-	if no := cmp.Or(refuseSOPS(f.file, documents), refuseTemplate(f.file, text, documents, err)); no != nil {
-		return nil, no
+	if refusal := cmp.Or(refuseSOPS(f.from, documents), refuseTemplate(f.from, text, documents, err)); refusal != nil {
+		return nil, refusal
 	}
 	if !refers {
-		return data, nil // its reader names other mistakes
+		return data, nil // the code that parses the file reports its other mistakes
 	}
 	if err != nil {
-		return nil, outcome.Refuse(f.file+" cannot be read", err.Error(), input.Hint(err))
+		return nil, outcome.Refuse(f.from.name+" cannot be read", err.Error(), input.Hint(err))
 	}
 	if changed, err := f.documents(kind, documents); err != nil || !changed {
 		return data, err
@@ -126,7 +132,7 @@ func (f *filler) scalar(kind Kind, s scalar) (text string, err error) {
 			value = read
 		}
 		if inJSON {
-			quoted, _ := json.Marshal(value) // it is text
+			quoted, _ := json.Marshal(value) // a string always has a JSON form
 			return string(quoted[1 : len(quoted)-1])
 		}
 		return value
@@ -159,20 +165,23 @@ func (f *filler) manifest(s scalar) (string, error) {
 	return strings.Join(texts, "---\n"), nil
 }
 
-func (f *filler) at(s scalar) string { return at(f.file, s.Line) }
+func (f *filler) at(s scalar) string { return f.from.at(s.Line) }
 
-// at is a place in a file. Values of the estate file have a name with spaces, and no lines.
-func at(file string, line int) string {
-	if strings.HasPrefix(file, ownValues) {
-		return file
-	}
-	return fmt.Sprintf("%s:%d", file, line)
+// origin says where a text is written: in a file of its own, or as the values of an add-on in the estate file.
+type origin struct {
+	name   string // for messages; the path, if the text is a file
+	inline bool   // the text is in the estate file, so its own line numbers mean nothing to the user
 }
 
-const ownValues = "the values of "
+func inlineValues(addOn string) origin { return origin{name: "the values of " + addOn, inline: true} }
 
-// ValuesOf is the name that Fill takes for values that are in the estate file.
-func ValuesOf(addOn string) string { return ownValues + addOn }
+// at names a line of the text for a message.
+func (o origin) at(line int) string {
+	if o.inline {
+		return o.name
+	}
+	return fmt.Sprintf("%s:%d", o.name, line)
+}
 
 func valueOf(s estate.Secrets, name string) (value string, known bool) {
 	if s.Read == nil {

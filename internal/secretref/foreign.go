@@ -18,7 +18,7 @@ import (
 const sopsValue = "ENC[AES256_GCM,"
 
 // refuseSOPS refuses values that would be taken for their own ciphertext.
-func refuseSOPS(file string, documents []*yaml.Node) error {
+func refuseSOPS(from origin, documents []*yaml.Node) error {
 	var first *scalar
 	walk(documents, func(s scalar) {
 		// The operator of SopsSecret decrypts it in the cluster.
@@ -32,15 +32,15 @@ func refuseSOPS(file string, documents []*yaml.Node) error {
 	if first == nil {
 		return nil
 	}
-	word := shell.Path(file)
+	word := shell.Path(from.name)
 	path := `["KEY"]`
-	if strings.HasPrefix(file, ownValues) {
+	if from.inline {
 		word = "FILE"
 	}
 	if found, is := sopsPath(documents[0], first.Node); is {
 		path = found
 	}
-	return outcome.Refuse(at(file, first.Line)+" is encrypted with SOPS", "bastide does not decrypt it, and would use the encrypted text as the value",
+	return outcome.Refuse(from.at(first.Line)+" is encrypted with SOPS", "bastide does not decrypt it, and would use the encrypted text as the value",
 		fmt.Sprintf("in the environment's folder, store each secret with `sops decrypt --extract %s %s | bastide secrets set . NAME`, "+
 			"and declare it as `NAME: {}` in secrets.values; then run `sops decrypt --in-place %[2]s`, and write ${NAME} in its place before you commit",
 			shell.Word(path), word))
@@ -95,7 +95,7 @@ func templateLine(text []byte) int {
 
 // refuseTemplate refuses a text that is no YAML only because it is a template, or in which YAML reads
 // {{ name }} as a mapping. unread is the parser's error.
-func refuseTemplate(file string, text []byte, documents []*yaml.Node, unread error) error {
+func refuseTemplate(from origin, text []byte, documents []*yaml.Node, unread error) error {
 	line := mappingAsKey(documents)
 	if unread != nil {
 		if line = templateLine(text); line > 0 && !readsWithoutTemplate(text) {
@@ -105,12 +105,13 @@ func refuseTemplate(file string, text []byte, documents []*yaml.Node, unread err
 	if line == 0 {
 		return nil
 	}
-	return outcome.Refuse(at(file, line)+" is a template", "bastide renders none: not those of Helm, Jinja or Terraform",
+	return outcome.Refuse(from.at(line)+" is a template", "bastide renders none: not those of Helm, Jinja or Terraform",
 		"name the file that your tool renders from it, or write the values themselves; "+declare)
 }
 
 const declare = "for a secret, write ${NAME} and declare NAME in secrets.values"
 
+// mappingAsKey returns the first line in which YAML has read {{ name }} as a mapping whose key is a mapping, or 0.
 func mappingAsKey(nodes []*yaml.Node) int {
 	for _, n := range nodes {
 		if n.Kind == yaml.MappingNode && n.Style&yaml.FlowStyle != 0 && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode {
@@ -123,6 +124,7 @@ func mappingAsKey(nodes []*yaml.Node) int {
 	return 0
 }
 
+// readsWithoutTemplate reports whether a text is valid YAML once its statements and expressions are taken out.
 func readsWithoutTemplate(text []byte) bool {
 	var plain []byte
 	for line := range bytes.Lines(text) {

@@ -85,8 +85,9 @@ func standIn(name string, s shape) string {
 // another is a text of the same form that has no letter or digit in the same place.
 func another(text string) string {
 	scheme := ""
-	if i := strings.Index(text, "://"); i >= 0 {
-		scheme, text = text[:i+len("://")], text[i+len("://"):]
+	if before, rest, isAddress := strings.Cut(text, "://"); isAddress {
+		scheme = before + "://"
+		text = rest
 	}
 	return scheme + strings.Map(func(r rune) rune {
 		for _, of := range [][2]rune{{'a', 'z'}, {'A', 'Z'}, {'0', '9'}} {

@@ -14,10 +14,10 @@ type Use struct {
 	Name    string
 	StandIn string // what it gets if the value is not known
 	Patch   string // the file, if it is a patch
-	AddOn   string // otherwise
+	AddOn   string // the add-on, if the reference is not in a patch
 }
 
-// Uses are references.
+// Uses is a list of references to secrets.
 type Uses []Use
 
 // UsesOf finds the references of an estate, as far as its files can be read.
@@ -33,11 +33,11 @@ func usesIn(e *estate.Estate, list func(*estate.Estate) []source) Uses {
 	var out Uses
 	for _, s := range list(e) {
 		f := filler{secrets: estate.Secrets{Values: e.Secrets.Values}}
-		_, _ = f.text(s.kind, s.data) // the reader of the file refuses it
+		_, _ = f.text(s.kind, s.data) // the code that parses the file reports this error
 		for _, u := range f.uses {
 			u.AddOn = s.addOn
 			if s.kind == Patch {
-				u.Patch = s.file
+				u.Patch = s.from.name
 			}
 			out = append(out, u)
 		}
@@ -49,15 +49,15 @@ func (all Uses) where(keep func(Use) bool) Uses {
 	return slices.DeleteFunc(slices.Clone(all), func(u Use) bool { return !keep(u) })
 }
 
-// Of are the uses of one secret.
+// Of returns the references to one secret.
 func (all Uses) Of(name string) Uses { return all.where(func(u Use) bool { return u.Name == name }) }
 
-// OfAddOn are those in an add-on, or in any if the name is empty.
+// OfAddOn returns the references in an add-on, or in all add-ons if the name is empty.
 func (all Uses) OfAddOn(name string) Uses {
 	return all.where(func(u Use) bool { return u.AddOn != "" && (name == "" || u.AddOn == name) })
 }
 
-// OfNode are those in the patches of a node.
+// OfNode returns the references in the patches of a node.
 func (all Uses) OfNode(e *estate.Estate, n estate.Node) Uses {
 	p := e.Talos.Patches
 	role := p.Workers
@@ -68,7 +68,8 @@ func (all Uses) OfNode(e *estate.Estate, n estate.Node) Uses {
 	return all.where(func(u Use) bool { return slices.Contains(files, u.Patch) })
 }
 
-// Unread are those that get a stand-in. What has one must not be sent to a cluster.
+// Unread returns the references to secrets that this run has not read. They get a stand-in, so an object or a
+// configuration with such a reference must not be sent to a cluster.
 func (all Uses) Unread(e *estate.Estate) Uses {
 	return all.where(func(u Use) bool {
 		_, known := valueOf(e.Secrets, u.Name)
@@ -76,7 +77,7 @@ func (all Uses) Unread(e *estate.Estate) Uses {
 	})
 }
 
-// Names are those of the secrets, sorted.
+// Names returns the sorted names of the secrets that are referred to.
 func (all Uses) Names() []string {
 	var out []string
 	for _, u := range all {
@@ -86,7 +87,7 @@ func (all Uses) Names() []string {
 	return slices.Compact(out)
 }
 
-// Values are those that are known. They are secret.
+// Values returns the values of the secrets that this run has read. They must never be printed.
 func (all Uses) Values(e *estate.Estate) []string {
 	var out []string
 	for _, name := range all.Names() {
@@ -97,7 +98,8 @@ func (all Uses) Values(e *estate.Estate) []string {
 	return out
 }
 
-// StandIn is one value for all uses of a secret: that of a field which demands a form, if there is one.
+// StandIn returns one harmless value that fits all references to a secret. If a field demands a form, such as a URL,
+// the value has that form.
 func (all Uses) StandIn(name string) string {
 	plain := standIn(name, word)
 	for _, u := range all.Of(name) {
@@ -108,20 +110,21 @@ func (all Uses) StandIn(name string) string {
 	return plain
 }
 
-// Other is the estate with other harmless values. What it renders differently depends on a secret.
+// Other returns a copy of the estate in which each secret has a second harmless value. Whatever renders differently
+// with that copy depends on a secret.
 func (all Uses) Other(e *estate.Estate) *estate.Estate {
 	return e.Reading(func(name string) (string, bool) { return another(all.StandIn(name)), true })
 }
 
-// source is a text of the user in which secrets can be.
+// source is one of the user's texts that can refer to secrets.
 type source struct {
 	kind  Kind
-	file  string
+	from  origin
 	addOn string
 	data  []byte
 }
 
-// largest is more than the reader of any file takes.
+// largest is above the size limit of every kind of file, so that this package never refuses a file first.
 const largest = 16 << 20
 
 func read(e *estate.Estate, kind Kind, addOn string, files []string) []source {
@@ -131,7 +134,7 @@ func read(e *estate.Estate, kind Kind, addOn string, files []string) []source {
 			continue // a download is not the user's text
 		}
 		if data, err := input.ReadFile(e.Path(file), largest); err == nil {
-			out = append(out, source{kind, file, addOn, data})
+			out = append(out, source{kind, origin{name: file}, addOn, data})
 		}
 	}
 	return out
@@ -144,7 +147,7 @@ func patches(e *estate.Estate) []source {
 	slices.Sort(files)
 	out := read(e, Patch, "", slices.Compact(files))
 	if text, err := e.AuditPatch(); err == nil && text != nil {
-		out = append(out, source{kind: Patch, file: estate.AuditPatchName, data: text})
+		out = append(out, source{kind: Patch, from: origin{name: estate.AuditPatchName}, data: text})
 	}
 	return out
 }
@@ -158,7 +161,7 @@ func sources(e *estate.Estate) []source {
 	chart := func(name string, files []string, values map[string]any) {
 		if text, err := json.Marshal(values); err == nil {
 			out = append(out, read(e, Values, name, files)...)
-			out = append(out, source{Values, ValuesOf(name), name, text})
+			out = append(out, source{Values, inlineValues(name), name, text})
 		}
 	}
 	for _, v := range e.BuiltInValues() {

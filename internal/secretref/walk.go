@@ -67,7 +67,9 @@ func walk(documents []*yaml.Node, visit func(scalar)) {
 		case yaml.MappingNode:
 			s.parent = n
 			if s.object == nil || mask.Lookup(n, "apiVersion") != "" && mask.Lookup(n, "kind") != "" {
-				s.object, s.nested, s.keys = n, s.object != nil, nil
+				s.nested = s.object != nil
+				s.object = n
+				s.keys = nil
 			}
 			for pair := range slices.Chunk(n.Content, 2) {
 				key, value := s, s
@@ -87,7 +89,7 @@ func walk(documents []*yaml.Node, visit func(scalar)) {
 	}
 }
 
-// field is a text of the object, such as its kind.
+// field returns a top-level field of the object around the value, such as its kind.
 func (s scalar) field(key string) string {
 	if s.object == nil {
 		return ""
@@ -97,7 +99,7 @@ func (s scalar) field(key string) string {
 
 func (s scalar) kind() string { return s.field("kind") }
 
-// key is the last one above a value.
+// key returns the key that the value belongs to.
 func (s scalar) key() string {
 	if len(s.keys) == 0 {
 		return ""

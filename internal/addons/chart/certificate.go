@@ -20,14 +20,15 @@ import (
 // certificate is what templates get, in PEM.
 type certificate struct{ Cert, Key string }
 
-// authority is one that a template has drawn.
+// authority is a certificate authority that a template has created.
 type authority struct {
 	call    int
 	keyless bool // the cluster has its certificate and not its key, so it can sign nothing new
 	hidden  bool // no object has its certificate, so no program can ask for its signature
 }
 
-// A certificate is the same on every day, so it cannot last for the days that the chart asks for.
+// forEver ends each certificate. The number of days that a chart asks for is ignored, because a rendering has to give
+// the same certificate on every day.
 var forEver = time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // renewal is how long before its end a certificate in the cluster is replaced.
@@ -42,15 +43,15 @@ type request struct {
 	key        string       // empty if it gets its own
 }
 
-func (d *dice) certificates() template.FuncMap {
+func (d *randomFuncs) certificates() template.FuncMap {
 	return template.FuncMap{
 		"genPrivateKey": func(kind string) (string, error) {
 			l := d.next()
 			if usable(l.live[0]) {
-				return d.note("key", l.live[0]), nil
+				return d.record("key", l.live[0]), nil
 			}
 			key, err := l.privateKey(kind, 4096)
-			return d.note("key", key), err
+			return d.record("key", key), err
 		},
 		"genCA": func(name string, _ int) (certificate, error) { return d.issue(request{name: name, authority: true}) },
 		"genCAWithKey": func(name string, _ int, key string) (certificate, error) {
@@ -84,8 +85,9 @@ func custom(cert64, key64 string) (certificate, error) {
 	return certificate{string(cert), string(key)}, cmp.Or(certErr, keyErr)
 }
 
-// issue keeps the key that the cluster has, and its certificate as long as that fits.
-func (d *dice) issue(r request) (certificate, error) {
+// issue answers a call that creates a certificate. It keeps the key that the cluster has, and also the cluster's
+// certificate as long as its names, signature and expiry fit the request.
+func (d *randomFuncs) issue(r request) (certificate, error) {
 	want, err := r.template()
 	if err != nil {
 		return certificate{}, err
@@ -99,7 +101,7 @@ func (d *dice) issue(r request) (certificate, error) {
 	if have != nil && sameKey(blankKey, have) {
 		have = nil
 	}
-	keyless := out.Key == "" && r.authority && have != nil && !slices.Contains(d.renew, len(d.draws))
+	keyless := out.Key == "" && r.authority && have != nil && !slices.Contains(d.renew, len(d.calls))
 	if out.Key == "" {
 		made := l
 		made.probe = l.probe || keyless // a key that signs nothing may be cheap
@@ -114,18 +116,18 @@ func (d *dice) issue(r request) (certificate, error) {
 	if have != nil && d.fits(have, want, r.by) && (keyless || sameKey(key, have)) {
 		out.Cert = l.live[0]
 	} else if keyless {
-		d.renew = append(d.renew, len(d.draws))
+		d.renew = append(d.renew, len(d.calls))
 		out.Cert = l.live[0]
 	} else if out.Cert, err = d.sign(want, key, r.by); err != nil {
 		return out, err
 	}
 	if r.authority {
-		d.authorities[out.Cert] = authority{len(d.draws), keyless, !l.shown}
+		d.authorities[out.Cert] = authority{len(d.calls), keyless, !l.shown}
 	}
 	if r.key != "" {
-		d.note("certificate", out.Cert)
+		d.record("certificate", out.Cert)
 	} else {
-		d.note("certificate", out.Cert, out.Key)
+		d.record("certificate", out.Cert, out.Key)
 	}
 	return out, nil
 }
@@ -136,7 +138,7 @@ func sameKey(key crypto.Signer, c *x509.Certificate) bool {
 }
 
 // fits says whether a certificate in the cluster has the names and the signature that the chart asks for.
-func (d *dice) fits(have, want *x509.Certificate, by *certificate) bool {
+func (d *randomFuncs) fits(have, want *x509.Certificate, by *certificate) bool {
 	if have.Subject.CommonName != want.Subject.CommonName || !slices.Equal(have.DNSNames, want.DNSNames) ||
 		!slices.EqualFunc(have.IPAddresses, want.IPAddresses, net.IP.Equal) || have.NotAfter.Before(d.now.Add(renewal)) {
 		return false
@@ -148,7 +150,7 @@ func (d *dice) fits(have, want *x509.Certificate, by *certificate) bool {
 	return err == nil && parent.CheckSignature(have.SignatureAlgorithm, have.RawTBSCertificate, have.Signature) == nil
 }
 
-func (d *dice) sign(c *x509.Certificate, key crypto.Signer, by *certificate) (string, error) {
+func (d *randomFuncs) sign(c *x509.Certificate, key crypto.Signer, by *certificate) (string, error) {
 	parent, signer := c, key
 	if by != nil {
 		if a := d.authorities[by.Cert]; a.keyless { // the chart is rendered again, with a new authority

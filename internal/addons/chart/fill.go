@@ -29,15 +29,16 @@ func Fill(c *helm.Chart, release Release, random *Random, s Secrets) (*Rendered,
 	r.upgrades = random.Upgrades
 	var renew []int
 	for {
-		d := newDice(func(call int) luck {
+		d := newRandomFuncs(func(call int) callSource {
 			if call >= len(random.Calls) {
-				return luck{}
+				return callSource{}
 			}
-			return s.luck(random.Calls[call])
+			return s.sourceOf(random.Calls[call])
 		})
-		d.now, d.renew = s.Now, renew
+		d.now = s.Now
+		d.renew = renew
 		p, err := r.run(d)
-		if err != nil || !slices.EqualFunc(p.draws, random.Calls, func(d draw, c Call) bool { return d.function == c.Function }) {
+		if err != nil || !slices.EqualFunc(p.recorded, random.Calls, func(d recordedCall, c Call) bool { return d.function == c.Function }) {
 			return nil, outcome.Refuse("the chart "+c.Name()+" cannot be rendered with its random values",
 				"a template fails on one of them, and its words could show the secret", giveYourOwn)
 		}
@@ -55,11 +56,12 @@ func Fill(c *helm.Chart, release Release, random *Random, s Secrets) (*Rendered,
 	}
 }
 
-func (s Secrets) luck(c Call) luck {
+// sourceOf returns the source of a call's real value: its seed, and what the cluster has at the call's spots.
+func (s Secrets) sourceOf(c Call) callSource {
 	if c.Key == "" {
-		return luck{}
+		return callSource{}
 	}
-	l := luck{seed: s.Seed.Reveal() + " " + c.Key}
+	l := callSource{seed: s.Seed.Reveal() + " " + c.Key}
 	for _, spot := range c.Spots {
 		if c.Hidden {
 			break
@@ -99,8 +101,9 @@ func (s Spot) in(o *kube.Object) (f field, at span, found bool) {
 	return f, at, found
 }
 
-// keep writes into the objects what the cluster has of a value that a template has cut or hashed.
-// A field that is new gets what the others had.
+// keep copies the cluster's text at the spots into the rendered objects. It is for values that a template has cut or
+// hashed, so that the original cannot be read back. A spot that the cluster lacks gets the text that was kept at another
+// spot with the same rendered text.
 func (s Secrets) keep(spots []Spot, p *pass) {
 	kept := map[string]string{}
 	var missing []func()
@@ -121,7 +124,10 @@ func (s Secrets) keep(spots []Spot, p *pass) {
 				missing = append(missing, func() { replace(func(old string) string { return kept[old] }) })
 				continue
 			}
-			replace(func(old string) string { kept[old] = live; return live })
+			replace(func(old string) string {
+				kept[old] = live
+				return live
+			})
 		}
 	}
 	for _, replace := range missing {

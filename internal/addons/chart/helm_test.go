@@ -34,64 +34,77 @@ func TestCommonChartsAsHelm(t *testing.T) {
 	}
 	for _, file := range found {
 		path := filepath.Dir(file)
-		t.Run(filepath.Base(path), func(t *testing.T) {
-			values, _ := os.ReadFile(path + ".yaml")
-			r := withValues(t, string(values))
-			r.Name = filepath.Base(path)
-			r.Namespace = filepath.Base(path)
-			load := func() *helm.Chart {
-				c, err := loader.Load(path)
-				if err != nil {
-					t.Fatal(err)
-				}
-				return c
-			}
-			blank, err := Render(load(), r)
-			if err != nil {
+		t.Run(filepath.Base(path), func(t *testing.T) { compareWithHelm(t, path) })
+	}
+}
+
+func compareWithHelm(t *testing.T, path string) {
+	values, _ := os.ReadFile(path + ".yaml")
+	r := withValues(t, string(values))
+	r.Name = filepath.Base(path)
+	r.Namespace = filepath.Base(path)
+	load := func() *helm.Chart {
+		c, err := loader.Load(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	blank, err := Render(load(), r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	with := func(live map[Name]*kube.Object) map[Name]*kube.Object {
+		got := blank
+		if blank.Random != nil {
+			secrets := Secrets{Seed: vault.NewSecret("seed"), Live: live, Now: time.Now()}
+			if got, err = Fill(load(), r, blank.Random, secrets); err != nil {
 				t.Fatal(err)
 			}
-			with := func(live map[Name]*kube.Object) map[Name]*kube.Object {
-				got := blank
-				if blank.Random != nil {
-					if got, err = Fill(load(), r, blank.Random, Secrets{Seed: vault.NewSecret("seed"), Live: live, Now: time.Now()}); err != nil {
-						t.Fatal(err)
-					}
-				}
-				return byName(slices.Concat(got.Objects, ObjectsOf(slices.DeleteFunc(slices.Clone(got.Hooks), func(h Hook) bool { return h.Upgrade }))))
-			}
-			want := templated(t, r, path, values)
-			again := templated(t, r, path, values)
-			got := with(nil)
-			taken := with(want)
-			random := 0
-			if len(got) != len(want) {
-				t.Errorf("%d objects, and helm has %d", len(got), len(want))
-			}
-			for name, o := range want {
-				if got[name] == nil {
-					t.Errorf("%v is missing", name)
-					continue
-				}
-				drawn := differences(o, again[name])
-				for _, at := range cmp.Or(blank.Random, &Random{}).Times { // helm can run twice in a second
-					if at.Object == name {
-						drawn = append(drawn, at.Field)
-					}
-				}
-				random += len(drawn)
-				if other := slices.DeleteFunc(differences(o, got[name]), func(path string) bool { return slices.Contains(drawn, path) }); len(other) > 0 {
-					t.Errorf("%v differs in %q", name, other)
-				}
-				if lost := slices.DeleteFunc(differences(o, taken[name]), checksum.MatchString); len(lost) > 0 {
-					t.Errorf("%v loses what Helm had installed in %q", name, lost)
-				}
-			}
-			if !reflect.DeepEqual(with(got), got) {
-				t.Error("the chart changes after it is applied")
-			}
-			t.Logf("%d objects, of which %d are hooks; %d random fields; warnings %q", len(got), len(blank.Hooks), random, blank.Warnings)
-		})
+		}
+		installHooks := slices.DeleteFunc(slices.Clone(got.Hooks), func(h Hook) bool { return h.Upgrade })
+		return byName(slices.Concat(got.Objects, ObjectsOf(installHooks)))
 	}
+	want := templated(t, r, path, values)
+	again := templated(t, r, path, values)
+	got := with(nil)
+	taken := with(want)
+	random := 0
+	if len(got) != len(want) {
+		t.Errorf("%d objects, and helm has %d", len(got), len(want))
+	}
+	for name, o := range want {
+		if got[name] == nil {
+			t.Errorf("%v is missing", name)
+			continue
+		}
+		// Two runs of helm can be in the same second, so they need not differ in the fields that have the time.
+		varying := slices.Concat(differences(o, again[name]), timeFields(blank, name))
+		random += len(varying)
+		varies := func(path string) bool { return slices.Contains(varying, path) }
+		if other := slices.DeleteFunc(differences(o, got[name]), varies); len(other) > 0 {
+			t.Errorf("%v differs in %q", name, other)
+		}
+		if lost := slices.DeleteFunc(differences(o, taken[name]), checksum.MatchString); len(lost) > 0 {
+			t.Errorf("%v loses what Helm had installed in %q", name, lost)
+		}
+	}
+	if !reflect.DeepEqual(with(got), got) {
+		t.Error("the chart changes after it is applied")
+	}
+	t.Logf("%d objects, of which %d are hooks; %d random fields; warnings %q",
+		len(got), len(blank.Hooks), random, blank.Warnings)
+}
+
+// timeFields returns the fields of an object that depend on the time.
+func timeFields(rendered *Rendered, object Name) []string {
+	var fields []string
+	for _, at := range cmp.Or(rendered.Random, &Random{}).Times {
+		if at.Object == object {
+			fields = append(fields, at.Field)
+		}
+	}
+	return fields
 }
 
 func templated(t *testing.T, r Release, path string, values []byte) map[Name]*kube.Object {

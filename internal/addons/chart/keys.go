@@ -15,7 +15,7 @@ import (
 
 // privateKey gives a key in PEM, in the form that Helm gives it. Go's own generators take no source
 // of random numbers. Blanks and probes are Ed25519, which costs nothing.
-func (l luck) privateKey(kind string, bits int) (string, error) {
+func (l callSource) privateKey(kind string, bits int) (string, error) {
 	next := l.stream("key")
 	var block pem.Block
 	var err error

@@ -20,7 +20,7 @@ import (
 	"bastide/internal/outcome"
 )
 
-// renderer renders one release as often as it takes.
+// renderer renders one release, several times if its random values have to be traced.
 type renderer struct {
 	Release
 	chart        *helm.Chart
@@ -35,7 +35,7 @@ type renderer struct {
 type pass struct {
 	documents []document
 	leftOut   []string
-	draws     []draw
+	recorded  []recordedCall
 	installed int // how many of the draws the installation has
 }
 
@@ -60,7 +60,7 @@ func (r *renderer) values(upgrade, trusted bool) (common.Values, error) {
 }
 
 // run renders the chart with the random values of d.
-func (r *renderer) run(d *dice) (*pass, error) {
+func (r *renderer) run(d *randomFuncs) (*pass, error) {
 	r.passes++
 	p := &pass{}
 	if err := r.add(p, d, false); err != nil || !r.upgrades {
@@ -69,8 +69,8 @@ func (r *renderer) run(d *dice) (*pass, error) {
 	return p, r.add(p, d, true)
 }
 
-// add renders all templates. They can change values, so each rendering has its own.
-func (r *renderer) add(p *pass, d *dice, upgrade bool) error {
+// add renders all templates, and adds their objects to p. Templates can change values, so each call builds them anew.
+func (r *renderer) add(p *pass, d *randomFuncs, upgrade bool) error {
 	values, err := r.values(upgrade, true)
 	if err != nil {
 		return err
@@ -84,9 +84,9 @@ func (r *renderer) add(p *pass, d *dice, upgrade bool) error {
 		return outcome.Refuse("the chart "+r.chart.Name()+" cannot be rendered", hide(err.Error(), r.Values),
 			"correct values and valuesFiles of the add-on "+r.Name)
 	}
-	p.draws = d.draws
+	p.recorded = d.calls
 	if !upgrade {
-		p.installed = len(p.draws)
+		p.installed = len(p.recorded)
 	}
 	var broken, reasons []string
 	for _, template := range slices.Sorted(maps.Keys(files)) {
@@ -145,7 +145,8 @@ func (r *renderer) place(objects []*kube.Object) {
 	}
 }
 
-// lookup finds the Secrets of the installation. Many charts refuse an upgrade without them.
+// lookup replaces Helm's lookup in the rendering for an upgrade. It finds the Secrets that the rendering for an
+// installation gave, because many charts refuse an upgrade without them.
 func (p *pass) lookup(_, kind, namespace, name string) (map[string]any, error) {
 	for _, d := range p.documents {
 		if kind == "Secret" && nameOf(d.Object) == (Name{"v1", kind, namespace, name}) {
@@ -155,7 +156,11 @@ func (p *pass) lookup(_, kind, namespace, name string) (map[string]any, error) {
 	return map[string]any{}, nil
 }
 
-var moment, upgradeHook = regexp.MustCompile(`IsUpgrade|IsInstall`), regexp.MustCompile(`(pre|post)-upgrade`)
+// A chart whose templates have both of these may render other hooks for an upgrade than for an installation.
+var (
+	asksForUpgrade = regexp.MustCompile(`IsUpgrade|IsInstall`)
+	upgradeHook    = regexp.MustCompile(`(pre|post)-upgrade`)
+)
 
 // mentions says whether a template of a chart or its dependencies has some words.
 func mentions(c *helm.Chart, words *regexp.Regexp) bool {
@@ -163,7 +168,7 @@ func mentions(c *helm.Chart, words *regexp.Regexp) bool {
 		slices.ContainsFunc(c.Dependencies(), func(d *helm.Chart) bool { return mentions(d, words) })
 }
 
-// hooks are those of the rendering for an installation or an upgrade.
+// hooks returns the hooks of the rendering for an installation or an upgrade.
 func (p *pass) hooks(upgrade bool) []Hook {
 	var out []Hook
 	for _, d := range p.documents {

@@ -47,13 +47,13 @@ func Render(c *helm.Chart, release Release) (*Rendered, error) {
 	var refused error
 	var schema sync.WaitGroup // it takes as long as a rendering
 	schema.Go(func() { _, refused = r.values(false, false) })
-	d := newDice(blanks)
+	d := newRandomFuncs(blanks)
 	blank, err := r.run(d)
 	schema.Wait()
 	if err := cmp.Or(refused, err); err != nil {
 		return nil, err
 	}
-	if mentions(c, moment) {
+	if mentions(c, asksForUpgrade) {
 		both := *blank
 		err := r.add(&both, d, true)
 		if r.upgrades = err == nil && both.upgradeDiffers(); r.upgrades {
@@ -64,13 +64,13 @@ func Render(c *helm.Chart, release Release) (*Rendered, error) {
 	}
 	out := r.result(blank)
 	out.Warnings = warnings
-	if out.Random, err = r.trace(blank); err == nil && d.timed {
-		r.dated(blank, out)
+	if out.Random, err = r.trace(blank); err == nil && d.readClock {
+		r.findTimeFields(blank, out)
 	}
 	return out, err
 }
 
-func blanks(int) luck { return luck{} }
+func blanks(int) callSource { return callSource{} }
 
 // prepare decides which dependencies the chart has, and what it may know of the cluster.
 func (release Release) prepare(c *helm.Chart) (*renderer, error) {

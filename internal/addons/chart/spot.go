@@ -60,7 +60,7 @@ func (s Spot) find(text string) (at span, found bool) {
 	return at, false
 }
 
-// word is what a random value can be a part of.
+// word matches a run of characters without separators. A random value is a word, or a part of one.
 var word = regexp.MustCompile(`[^\s"',;:@&]+`)
 
 // spans are the parts of a text that are not as in another one.
@@ -96,7 +96,7 @@ func spans(other, text string) []span {
 	return out
 }
 
-// alike is the short rest of a word, with the padding of base64.
+// alike matches the last few characters of a word, which two random values can share by chance or as base64 padding.
 var alike = regexp.MustCompile(`^[A-Za-z0-9]{0,4}(=+$|\b|$)`)
 
 func reverse(s string) string {
@@ -111,7 +111,8 @@ var piece = regexp.MustCompile(`\x00|\w+`)
 // longest is how many words before a value are kept beyond those that it needs.
 const longest = 8
 
-// anchors describes the text before a value. Other random values in it can be any word.
+// anchors returns regular expressions for the text before the value that begins at from; see Spot.Before. In them, any
+// word matches where another random value is.
 func anchors(text string, random []span, from int) []string {
 	before, last := "", 0
 	for _, s := range random {

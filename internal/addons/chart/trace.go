@@ -29,11 +29,11 @@ type Call struct {
 	Hidden bool // the spots have something that a template makes of the value
 }
 
-// site is a field that has other text in two renderings.
-type site struct {
+// changedField is a field whose text differs between two renderings.
+type changedField struct {
 	document, index int
 	field
-	other string // its text in the first one
+	other string // its text in the first rendering; field has that of the second
 }
 
 // checksum finds the labels and annotations that only make pods start again.
@@ -42,20 +42,22 @@ var (
 	digest   = regexp.MustCompile(`^spec\..*metadata\.annotations\.[^\n]*\n[0-9a-f]{64}$`)
 )
 
-func (s site) isChecksum() bool {
+func (s changedField) isChecksum() bool {
 	return checksum.MatchString(s.path) || digest.MatchString(s.path+"\n"+s.text)
 }
-func (s site) isName() bool { return s.path == "metadata.name" || s.path == "metadata.namespace" }
+func (s changedField) isName() bool {
+	return s.path == "metadata.name" || s.path == "metadata.namespace"
+}
 
 // tracer finds out where random values end up: it renders the chart with blanks and with probes.
 type tracer struct {
 	*renderer
 	blank, probe *pass
-	sites        []site // between these two
+	sites        []changedField // the fields that differ between blank and probe
 	calls        []Call
 }
 
-// mostPasses limits the search.
+// mostPasses limits how often the search renders a chart.
 const mostPasses = 300
 
 // probing renders the chart with probes for some calls, and blanks for the others.
@@ -63,17 +65,17 @@ func (t *tracer) probing(calls func(int) bool) (*pass, error) {
 	if t.passes > mostPasses {
 		return nil, outcome.Refuse("the chart "+t.chart.Name()+" has too many random values", "bastide cannot find out where each ends up", giveYourOwn)
 	}
-	return t.run(newDice(func(call int) luck {
+	return t.run(newRandomFuncs(func(call int) callSource {
 		if !calls(call) {
-			return luck{}
+			return callSource{}
 		}
-		return luck{seed: strconv.Itoa(call), probe: true}
+		return callSource{seed: strconv.Itoa(call), probe: true}
 	}))
 }
 
-// trace gives nil for a chart whose objects need no secret.
+// trace finds out where the chart's random values end up. It returns nil if no object needs a secret value.
 func (r *renderer) trace(blank *pass) (*Random, error) {
-	if len(blank.draws) == 0 {
+	if len(blank.recorded) == 0 {
 		return nil, nil
 	}
 	t := &tracer{renderer: r, blank: blank}
@@ -85,21 +87,24 @@ func (r *renderer) trace(blank *pass) (*Random, error) {
 		return nil, err
 	}
 	var rest []int
-	for i, d := range t.probe.draws {
-		if t.calls = append(t.calls, Call{Function: d.function, Spots: t.locate(d)}); len(t.calls[i].Spots) == 0 {
+	for i, d := range t.probe.recorded {
+		spots := t.locate(d)
+		t.calls = append(t.calls, Call{Function: d.function, Spots: spots})
+		if len(spots) == 0 {
 			rest = append(rest, i)
 		}
 	}
 	if err := t.explore(rest); err != nil {
 		return nil, err
 	}
-	t.name()
+	t.assignKeys()
 	return t.random()
 }
 
-// compare lists the fields that differ. It refuses a chart in which chance decides more than values.
-func compare(a, b *pass) ([]site, error) {
-	var out []site
+// compare lists the fields that differ between two renderings. It refuses a chart in which chance also decides which
+// objects or fields exist.
+func compare(a, b *pass) ([]changedField, error) {
+	var out []changedField
 	for i := range max(len(a.documents), len(b.documents)) {
 		if i == len(a.documents) {
 			return nil, differs(b.documents[i])
@@ -118,11 +123,11 @@ func compare(a, b *pass) ([]site, error) {
 		for j, f := range ours {
 			f.path = theirs[j].path
 			if f.text != theirs[j].text {
-				out = append(out, site{i, j, f, theirs[j].text})
+				out = append(out, changedField{i, j, f, theirs[j].text})
 			}
 		}
 	}
-	if !slices.EqualFunc(a.draws, b.draws, func(a, b draw) bool { return a.function == b.function }) {
+	if !slices.EqualFunc(a.recorded, b.recorded, func(a, b recordedCall) bool { return a.function == b.function }) {
 		return nil, outcome.Refuse("chance decides how many random values the chart makes", "bastide cannot tell them apart", giveYourOwn)
 	}
 	return out, nil
@@ -133,8 +138,8 @@ var item = regexp.MustCompile(`\[[^]]*]`)
 // unmistakable is the length from which a text is not in a field by accident.
 const unmistakable = 8
 
-// locate finds the fields that have the values of a call as they are.
-func (t *tracer) locate(d draw) []Spot {
+// locate finds the fields that contain the values of a call unchanged, or only encoded in base64.
+func (t *tracer) locate(d recordedCall) []Spot {
 	var out []Spot
 	for which, value := range d.values {
 		if value = strings.TrimSpace(value); len(value) < unmistakable {
@@ -164,7 +169,7 @@ func (t *tracer) locate(d draw) []Spot {
 	return out
 }
 
-func (t *tracer) spot(s site, text string, random []span, at span) Spot {
+func (t *tracer) spot(s changedField, text string, random []span, at span) Spot {
 	out := Spot{Object: nameOf(t.blank.documents[s.document].Object), Field: s.path, Length: at.to - at.from, After: text[at.to:min(at.to+1, len(text))]}
 	if strings.HasPrefix(text[at.from:], pemBegin) {
 		out.Block = strings.Count(text[:at.from], pemBegin) + 1
@@ -174,8 +179,9 @@ func (t *tracer) spot(s site, text string, random []span, at span) Spot {
 	return out
 }
 
-// explore finds the fields that depend on calls whose values are nowhere as they are. It takes the
-// probes of some away, and looks at what changes. Most of them make only checksums.
+// explore finds the fields that depend on calls whose values a template changes, so that locate cannot find them. It
+// renders with blanks for these calls, and halves the list until one call explains the fields that change. Most such
+// calls only make checksums, which ends the search early.
 func (t *tracer) explore(calls []int) error {
 	if len(calls) == 0 {
 		return nil
@@ -185,7 +191,7 @@ func (t *tracer) explore(calls []int) error {
 		return err
 	}
 	changed, err := compare(without, t.probe)
-	changed = slices.DeleteFunc(changed, site.isChecksum)
+	changed = slices.DeleteFunc(changed, changedField.isChecksum)
 	switch half := len(calls) / 2; {
 	case err != nil || len(changed) == 0:
 		return err
@@ -201,7 +207,7 @@ func (t *tracer) explore(calls []int) error {
 	call.Hidden = true
 	for _, c := range changed {
 		whole := c // with all that is random in the field
-		if i := slices.IndexFunc(t.sites, func(s site) bool { return s.document == c.document && s.index == c.index }); i >= 0 {
+		if i := slices.IndexFunc(t.sites, func(s changedField) bool { return s.document == c.document && s.index == c.index }); i >= 0 {
 			whole = t.sites[i]
 		}
 		random := spans(whole.other, c.text)
@@ -223,18 +229,19 @@ func (t *tracer) explore(calls []int) error {
 }
 
 // onlyNames says whether a value is a part of an object's name, and elsewhere only repeats that part.
-func onlyNames(changed []site) bool {
-	i := slices.IndexFunc(changed, site.isName)
+func onlyNames(changed []changedField) bool {
+	i := slices.IndexFunc(changed, changedField.isName)
 	if i < 0 {
 		return false
 	}
 	name := changed[i]
 	at := spans(name.other, name.text)
-	return len(at) > 0 && !slices.ContainsFunc(changed, func(s site) bool { return !strings.Contains(s.text, name.text[at[0].from:at[0].to]) })
+	return len(at) > 0 && !slices.ContainsFunc(changed, func(s changedField) bool { return !strings.Contains(s.text, name.text[at[0].from:at[0].to]) })
 }
 
-// name gives each call the key of its best spot: a whole field of a Secret, if it has one.
-func (t *tracer) name() {
+// assignKeys sets the Key of each call, from which its value is derived. The key describes the most stable place of the
+// value, which is a whole field of a Secret if there is one.
+func (t *tracer) assignKeys() {
 	rank := func(s Spot) int {
 		n := 0
 		if s.Object.Kind != "Secret" {
@@ -264,7 +271,7 @@ func (t *tracer) name() {
 	}
 }
 
-// random finds the objects that depend on a secret value, be it only through a checksum.
+// random completes the result with the objects that depend on a secret value, even if only through a checksum.
 func (t *tracer) random() (*Random, error) {
 	if !slices.ContainsFunc(t.calls, func(c Call) bool { return c.Key != "" }) {
 		return nil, nil

@@ -22,7 +22,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/input"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // CacheDir is the folder of downloads in an environment.
@@ -113,8 +113,9 @@ func (c Chart) read(dir string) ([]byte, error) {
 		return nil, err
 	}
 	missing := func(from string) error {
+		render := advice.Bastide("render", "addons", advice.Env)
 		return outcome.CannotTell(c.String()+" is not downloaded yet", "it is not in "+from,
-			"run `bastide render addons "+shell.Path(dir)+"` where you can reach "+c.Repository).Because(ErrMissing)
+			advice.Sayf("run `%s` where you can reach %s", render, c.Repository)).Because(ErrMissing)
 	}
 	pinned := lock.find(c)
 	if pinned == nil {

@@ -94,7 +94,7 @@ func TestFieldReport30VersionsThatDoNotFollow(t *testing.T) {
 		{"my-build", "1.20.5", "", ""},
 	} {
 		why, do := Change(c.from, c.to, c.allowed)
-		if (why == "") != (c.refused == "") || !strings.Contains(why, c.refused) || (do == "") != (why == "") {
+		if (why == "") != (c.refused == "") || !strings.Contains(why, c.refused) || (do.IsZero()) != (why == "") {
 			t.Errorf("%s to %s: %q, %q", c.from, c.to, why, do)
 		}
 	}

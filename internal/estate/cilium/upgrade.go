@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // BackTo is the annotation of Cilium's DaemonSet that names the older version that it may go back to.
@@ -15,18 +15,20 @@ const BackTo = "bastide/back-to"
 // Change says why a running Cilium cannot get another version, and what to do. Both are empty if it
 // can. Its developers test only steps of one minor version, forwards and back. An older version is
 // mostly a mistake: a colleague has upgraded, and this file is old. allowed is the value of BackTo.
-func Change(from, to, allowed string) (why, do string) {
+func Change(from, to, allowed string) (why string, do advice.Advice) {
 	a, err := version.ParseGeneric(strings.TrimPrefix(from, "v"))
 	b, wrong := version.ParseGeneric(to)
 	switch {
 	case err != nil || wrong != nil: // an image of the user's own
-		return "", ""
+		return "", advice.Advice{}
 	case a.Major() != b.Major() || a.Minor()+1 < b.Minor() || b.Minor()+1 < a.Minor():
 		return fmt.Sprintf("the cluster runs %s, and Cilium supports steps of one minor version", a),
-			"set addons.cilium.version to a version of the next minor version first"
+			advice.Say("set addons.cilium.version to a version of the next minor version first")
 	case b.LessThan(a) && allowed != to:
+		allow := advice.Kubectl("--namespace", "kube-system", "annotate", "--overwrite", "daemonset", "cilium",
+			BackTo+"="+to)
 		return fmt.Sprintf("the cluster runs the newer version %s", a),
-			fmt.Sprintf("set addons.cilium.version to %s, or allow the older version: `kubectl --namespace kube-system annotate --overwrite daemonset cilium %s=%s`", a, BackTo, shell.Word(to))
+			advice.Sayf("set addons.cilium.version to %s, or allow the older version: `%s`", a, allow)
 	}
-	return "", ""
+	return "", advice.Advice{}
 }

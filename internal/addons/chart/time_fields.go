@@ -8,17 +8,18 @@ import (
 	"time"
 )
 
-// dated finds the values that are made of the time, which stands still. Names and annotations do no harm, and
-// all others get a warning. A field of a Secret keeps what the cluster has, because it can be a key.
-func (r *renderer) dated(blank *pass, out *Rendered) {
+// findTimeFields warns of the fields that depend on the time, because charts always see the same time. It finds them by
+// rendering once more with another time, and ignores those in metadata. Such a field of a Secret can be a key, so it is
+// also added to Random.Times and keeps the value that the cluster has.
+func (r *renderer) findTimeFields(blank *pass, out *Rendered) {
 	warn := func(what string) {
 		out.Warnings = append(out.Warnings, what+" depends on the time, which for a chart is always "+clock.Format(time.DateOnly)+
 			"; if that matters, set it in the values")
 	}
-	d := newDice(blanks)
+	d := newRandomFuncs(blanks)
 	d.clock = clock.AddDate(31, 9, 25).Add(13*time.Hour + 41*time.Minute + 53*time.Second)
 	later, err := r.run(d)
-	var changed []site
+	var changed []changedField
 	if err == nil {
 		changed, err = compare(blank, later)
 	}
@@ -43,10 +44,10 @@ func (r *renderer) dated(blank *pass, out *Rendered) {
 	}
 }
 
-// calls are those of a pass, all of which stay blanks.
+// calls returns the random calls of a rendering without keys, so that all of them stay blanks.
 func (p *pass) calls() []Call {
 	var out []Call
-	for _, d := range p.draws {
+	for _, d := range p.recorded {
 		out = append(out, Call{Function: d.function})
 	}
 	return out

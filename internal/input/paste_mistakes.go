@@ -6,6 +6,7 @@ import (
 )
 
 const (
+	notYAML    = "is not valid YAML"
 	notASpace  = "a character only looks like a space"
 	typeASpace = "type the space after the colon or the dash again; web pages often have a no-break space there"
 )
@@ -13,8 +14,9 @@ const (
 // falseSpace finds a key or an item that YAML reads as text, because no space follows its mark.
 var falseSpace = regexp.MustCompile(`^ *(- +)*(-|[\w./-]+:)\x{a0}`)
 
-// slips are what editors and web pages put into a text. The parser's words for them do not help.
-var slips = []struct {
+// pasteMistakes are what editors and web pages put into a text. They get messages of their own, because the parser's
+// do not help.
+var pasteMistakes = []struct {
 	line       *regexp.Regexp
 	what, hint string
 }{
@@ -23,8 +25,8 @@ var slips = []struct {
 	{falseSpace, notASpace, typeASpace},
 }
 
-// slipNear finds the cause of a syntax error in its line or in the one above; nil if it knows none.
-func slipNear(text []byte, line int) *Error {
+// pasteMistakeNear finds the cause of a syntax error in its line or in the one above; nil if it knows none.
+func pasteMistakeNear(text []byte, line int) *Error {
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) { // JSON may have tabs
 		return nil
 	}
@@ -34,9 +36,9 @@ func slipNear(text []byte, line int) *Error {
 		if number < line-1 || number > line {
 			continue
 		}
-		for _, s := range slips {
+		for _, s := range pasteMistakes {
 			if s.line.Match(each) {
-				return &Error{number, 1, "it is not valid YAML: " + s.what, s.hint}
+				return errorOfText(number, 1, notYAML+": "+s.what, s.hint)
 			}
 		}
 	}
