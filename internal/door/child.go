@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // grace is how long a cancelled child may take to end.
@@ -62,7 +63,7 @@ func (c Child) Run(ctx context.Context) (code int, err error) { return c.run(ctx
 func (c Child) run(ctx context.Context, open func(context.Context) (*Proxy, error)) (code int, err error) {
 	if len(c.Argv) == 0 {
 		return 0, outcome.Refuse("door needs a command to run", "none was given",
-			"write it after --, as in: bastide door ENV -- kubectl get nodes")
+			advice.Sayf("write it after --, as in: %s", advice.Kubectl("get", "nodes")))
 	}
 	program, err := exec.LookPath(c.Argv[0])
 	if err != nil {

@@ -8,15 +8,16 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
-// Issued is what an admin's run of up saw of the bastion. It can be out of date.
+// Issued is what a person's credentials say about the bastion. An admin's run of up wrote it, so it can be out of date.
 type Issued struct {
-	HostKey string // as in authorized_keys; if it is empty, Config.KnownHosts decides
-	Renew   string // how to get newer credentials
+	HostKey string        // as in authorized_keys; if it is empty, Config.KnownHosts decides
+	Renew   advice.Advice // how to get newer credentials
 }
 
-// trust returns the types of host keys to ask for, and the check of the key that comes.
+// trust returns the types of host keys to ask the bastion for, and a function that checks the key which it presents.
 func trust(cfg Config, hosts *hostKeys) (algorithms []string, check func(ssh.PublicKey) error, err error) {
 	if cfg.Issued == nil || cfg.Issued.HostKey == "" {
 		algorithms, err = hosts.algorithms(cfg.Gateway)
@@ -39,9 +40,10 @@ func trust(cfg Config, hosts *hostKeys) (algorithms []string, check func(ssh.Pub
 // explain is openError for a person who cannot look at the gateway.
 func (i *Issued) explain(what string, err error) error {
 	if errors.Is(err, ErrNotAccepted) {
-		return outcome.Refuse(what, "it accepted none of your SSH keys", "set "+IdentityVariable+
-			" to the private half of your sshKey in people, or add it to the SSH agent; if the key is new, ask an admin to run `bastide up`").Because(err)
+		return outcome.Refuse(what, "it accepted none of your SSH keys",
+			advice.Sayf("set %s to the private half of your sshKey in people, or add it to the SSH agent; "+
+				"if the key is new, ask an admin to run `%s`", IdentityVariable, advice.Up())).Because(err)
 	}
 	return outcome.CannotTell(what, "it does not admit your address, or the estate has another gateway by now",
-		"check that your public address is in admin.cidrs; if it is, "+i.Renew).Because(err)
+		advice.Sayf("check that your public address is in admin.cidrs; if it is, %s", i.Renew)).Because(err)
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"bastide/internal/outcome/advice"
 )
 
 func TestDoorFromCredentials(t *testing.T) {
@@ -20,7 +22,7 @@ func TestDoorFromCredentials(t *testing.T) {
 	}
 	issued := func(host ssh.PublicKey, key ssh.Signer) Config {
 		cfg := config(t, b, key)
-		cfg.Issued = &Issued{HostKey: string(ssh.MarshalAuthorizedKey(host)), Renew: "pull"}
+		cfg.Issued = &Issued{HostKey: string(ssh.MarshalAuthorizedKey(host)), Renew: advice.Say("pull")}
 		return cfg
 	}
 	cfg := issued(known[0].key, own)
@@ -40,7 +42,7 @@ func TestDoorFromCredentials(t *testing.T) {
 	}
 	refused(issued(newKey(t).PublicKey(), own), "is not the one in your credentials", "; pull")
 	refused(issued(known[0].key, newKey(t)), "accepted none of your SSH keys", "your sshKey in people")
-	cfg.Issued = &Issued{HostKey: "damaged", Renew: "pull"}
+	cfg.Issued = &Issued{HostKey: "damaged", Renew: advice.Say("pull")}
 	refused(cfg, "is damaged; pull")
 	cfg = issued(known[0].key, own)
 	cfg.Patience = 50 * time.Millisecond

@@ -70,7 +70,7 @@ func hardwareKey(file string) error {
 	return fmt.Errorf("%s is a hardware key, which bastide can use only through an SSH agent", file)
 }
 
-// none is the refusal if there is no key to offer.
+// none returns the refusal if there is no key to offer.
 func (k *Keys) none(agent string) *outcome.Error {
 	why := append([]string{"there is no usable private key in ~/.ssh or next to the files in admin.sshKeys, and " + agent}, k.Skipped...)
 	return outcome.Refuse("found no SSH key of admin.sshKeys", strings.Join(why, "; "),

@@ -35,20 +35,9 @@ func TestShellNamesTheEstate(t *testing.T) {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			program, err := exec.LookPath(c.shell)
-			if err != nil && tier.Soak {
-				t.Skip(err)
-			} else if err != nil {
-				t.Fatal(err)
-			}
-			home := t.TempDir()
+			program := findShell(t, c.shell)
+			home := homeWith(t, c.files)
 			l := &runDir{dir: filepath.Join(t.TempDir(), `it's a \ folder`)}
-			for name, text := range c.files {
-				path := filepath.Join(home, name)
-				if os.MkdirAll(filepath.Dir(path), 0o700) != nil || os.WriteFile(path, []byte(text+"\n"), 0o600) != nil {
-					t.Fatal("cannot write", path)
-				}
-			}
 			if err := os.Mkdir(l.dir, 0o700); err != nil {
 				t.Fatal(err)
 			}
@@ -71,12 +60,42 @@ func TestShellNamesTheEstate(t *testing.T) {
 			_ = cmd.Wait()
 			screen := string(out)
 			want := "<read|prod|" + filepath.Join(l.dir, kubeconfigFile) + "|>"
-			if marked := strings.Count(screen, "(prod) own>"); marked < 3 || marked != strings.Count(screen, "own>") || strings.Contains(screen, "(prod) (prod)") {
-				t.Errorf("each prompt has to name the estate once:\n%s", screen)
-			}
+			checkPrompts(t, screen)
 			if !strings.Contains(screen, want) || cmd.ProcessState.ExitCode() != 7 {
 				t.Errorf("want %s and exit code 7, got %d after:\n%s", want, cmd.ProcessState.ExitCode(), screen)
 			}
 		})
+	}
+}
+
+// findShell returns the path of a shell. Only the soak tier may lack one.
+func findShell(t *testing.T, name string) string {
+	t.Helper()
+	program, err := exec.LookPath(name)
+	if err != nil && tier.Soak {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	return program
+}
+
+// homeWith creates a home directory with these files.
+func homeWith(t *testing.T, files map[string]string) string {
+	t.Helper()
+	home := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(home, name)
+		if os.MkdirAll(filepath.Dir(path), 0o700) != nil || os.WriteFile(path, []byte(text+"\n"), 0o600) != nil {
+			t.Fatal("cannot write", path)
+		}
+	}
+	return home
+}
+
+func checkPrompts(t *testing.T, screen string) {
+	t.Helper()
+	if marked := strings.Count(screen, "(prod) own>"); marked < 3 || marked != strings.Count(screen, "own>") || strings.Contains(screen, "(prod) (prod)") {
+		t.Errorf("each prompt has to name the estate once:\n%s", screen)
 	}
 }

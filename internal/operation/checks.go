@@ -33,7 +33,7 @@ func (s Env) Obstacles(ctx context.Context, v *session.Survey, p plan.Plan) pref
 func (s Env) Preflight(ctx context.Context, v *Survey, p plan.Plan) error {
 	in := s.preflightInput(v.Survey, p)
 	withoutImage := in
-	withoutImage.Image = nil // Ask looks closer, but it registers the image at the Factory
+	withoutImage.Image = nil // Images.Ask checks it below, and only if all else is right: it registers the image
 	found := append(preflight.Run(ctx, withoutImage), v.SecretProblems(p, false)...)
 	s.Warn(found.Warnings(false))
 	if found.Err() != nil {
@@ -73,7 +73,8 @@ func (s Env) hasBundle() error {
 		return err
 	}
 	return outcome.Refuse("there is no secrets bundle yet", s.Vault().Path+" is missing",
-		"create it with `bastide secrets new ENV`; if the estate had one, get that back with `bastide secrets restore ENV`")
+		advice.Sayf("create it with `%s`; if the estate had one, get that back with `%s`",
+			advice.Bastide("secrets", "new", advice.Env), advice.Bastide("secrets", "restore", advice.Env)))
 }
 
 func (s Env) offeredKeys() (keys, skipped []string, err error) {

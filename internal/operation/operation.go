@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
@@ -112,7 +113,7 @@ func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context
 			}
 		case repeats == mostRepeats:
 			return outcome.Fail(p.Title+" makes no progress", "its steps report success, and the same plan is left each time",
-				"run `bastide plan` to see what still differs, and "+bugs.Report())
+				advice.Sayf("run `%s` to see what still differs, and %s", advice.Bastide("plan", advice.Env), bugs.Report()))
 		}
 		repeats, covered = repeats+1, covered || p.Covers
 		u.Resume(cmp.Or(p.Resume, l.Command()))

@@ -18,35 +18,15 @@ import (
 
 // orderEdge places the records of the edge, and says what they wait for.
 func (p *Plan) orderEdge(live Live) {
-	var early []string
+	var early []string // the records that change before the nodes do
 	for i, a := range p.Actions {
-		nodes := a.Step.EdgeNodes()
 		have, there := live.Steps[a.Step.ID].Spec.(blueprint.DNSRecord)
-		if len(nodes) == 0 || !there || a.Op == Refuse {
+		if len(a.Step.EdgeNodes()) == 0 || !there || a.Op == Refuse {
 			continue
 		}
-		want := a.Step.Spec.(blueprint.DNSRecord)
-		again := p.installs(nodes)
-		if len(again) > 0 && a.Op == Keep {
-			a.Op = Wait
-			a.Reason = "it gets the address of " + strings.Join(again, ", ") + " back when that serves"
-		}
-		if p.swapsEdge(live, have, want) {
-			a.Op = Refuse
-			a.Reason = "the old nodes of the edge would stop before the new ones serve"
-			a.Remedy = advice.Say("first add the new nodes to the edge and run up; then take the old ones out")
-			p.Actions[i] = a
-			continue
-		}
-		leave := len(want.Values) > 0 && !within(have.Values, want.Values)
-		if leave {
-			a.Detail = append(a.Detail, fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it", time.Duration(have.TTL)*time.Second))
-		}
-		if leave && within(want.Values, have.Values) && len(again) == 0 && have.Check == want.Check {
-			a.Step.Needs = want.Targets
+		if p.planRecord(&p.Actions[i], live, have) {
 			early = append(early, a.Step.ID)
 		}
-		p.Actions[i] = a
 	}
 	var reboots []string
 	for i, a := range p.Actions {
@@ -63,6 +43,32 @@ func (p *Plan) orderEdge(live Live) {
 		}
 	}
 	p.noteProxy(live)
+}
+
+// planRecord says what the change of an existing record waits for, or refuses it. It reports whether the record only
+// loses addresses, so that it changes before the nodes do.
+func (p *Plan) planRecord(a *Action, live Live, have blueprint.DNSRecord) (early bool) {
+	want := a.Step.Spec.(blueprint.DNSRecord)
+	reinstalled := p.installs(a.Step.EdgeNodes())
+	if len(reinstalled) > 0 && a.Op == Keep {
+		a.Op = Wait
+		a.Reason = "it gets the address of " + strings.Join(reinstalled, ", ") + " back when that serves"
+	}
+	if p.swapsEdge(live, have, want) {
+		a.Op = Refuse
+		a.Reason = "the old nodes of the edge would stop before the new ones serve"
+		a.Remedy = advice.Say("first add the new nodes to the edge and run up; then take the old ones out")
+		return false
+	}
+	losesAddress := len(want.Values) > 0 && !within(have.Values, want.Values)
+	if losesAddress {
+		a.Detail = append(a.Detail, fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it", time.Duration(have.TTL)*time.Second))
+	}
+	early = losesAddress && within(want.Values, have.Values) && len(reinstalled) == 0 && have.Check == want.Check
+	if early {
+		a.Step.Needs = want.Targets
+	}
+	return early
 }
 
 // swapsEdge says that a node leaves the edge and stays in the estate, while another one enters it.
@@ -85,11 +91,12 @@ func (p *Plan) swapsEdge(live Live, have, want blueprint.DNSRecord) bool {
 // closesPorts are the kinds of steps that can end the service of a node which is no longer in the edge.
 var closesPorts = []blueprint.Kind{blueprint.KindSecurityRules, blueprint.KindMachine, blueprint.KindServer, blueprint.KindKubernetesNodes, blueprint.KindAddOn}
 
+// within reports whether each of some is in all.
 func within(some, all []string) bool {
 	return !slices.ContainsFunc(some, func(v string) bool { return !slices.Contains(all, v) })
 }
 
-// installs are those of some nodes that get a new system.
+// installs returns those of the nodes that get a new server or a new system.
 func (p Plan) installs(nodes []string) (out []string) {
 	for _, a := range p.Actions {
 		if a.Installs() && slices.Contains(nodes, a.Step.Node) {

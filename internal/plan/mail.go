@@ -7,12 +7,12 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// mail names the security groups that allow outgoing mail now and are going to block it. Only public
+// mailNotes names the security groups that allow outgoing mail now and are going to block it. Only public
 // estates can keep it; their groups have their rules in steps of their own.
-func mail(actions []Action) []string {
+func mailNotes(actions []Action) []string {
 	var groups []string
 	for _, a := range actions {
-		if slices.ContainsFunc(a.Changes, func(c Change) bool { return c.Attribute == "blocks mail" && c.Have == "false" }) {
+		if slices.ContainsFunc(a.Changes, func(c Change) bool { return c.Attribute == blueprint.BlocksMailAttribute && c.Have == "false" }) {
 			groups = append(groups, a.Step.Name)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -83,7 +82,7 @@ func Make(g *blueprint.Graph, live Live) Plan {
 			p.Notes = append(p.Notes, PrivateTraffic)
 		}
 	}
-	p.Notes = slices.Concat(p.Notes, mail(p.Actions), unlocks(live, p.Actions), resize(live, p.Actions))
+	p.Notes = slices.Concat(p.Notes, mailNotes(p.Actions), unlockNotes(live, p.Actions), resize(live, p.Actions))
 	for _, kind := range rolled {
 		roll(p.Actions, kind)
 		p.Notes = append(p.Notes, order(p.Actions, kind)...)
@@ -328,14 +327,16 @@ func sizeOf(spec blueprint.Spec) estate.Size {
 func replacing(s blueprint.Step, o Observed, c Change) string {
 	switch s.Kind {
 	case blueprint.KindMetalDisk:
-		return ": write the old value again, or run bastide up ENV --reinstall " + shell.Word(s.Node)
+		return fmt.Sprintf(": write the old value again, or run %s", advice.Up("--reinstall", s.Node))
 	case blueprint.KindLoadBalancer:
 		if c.Attribute == "type" {
-			return fmt.Sprintf(": change it with scw lb lb migrate %s type=%s zone=%s, which may cut connections", shell.Word(o.CloudID), shell.Word(c.Want), shell.Word(o.Zone))
+			return fmt.Sprintf(": change it with %s, which may cut connections",
+				advice.Command{"scw", "lb", "lb", "migrate", o.CloudID, "type=" + c.Want, "zone=" + o.Zone})
 		}
 	case blueprint.KindGateway, blueprint.KindGatewayNetwork, blueprint.KindGatewayIP:
 		if s.Kind == blueprint.KindGateway && c.Attribute == "type" {
-			return fmt.Sprintf(": change it with scw vpc-gw gateway upgrade %s type=%s zone=%s, which interrupts all traffic through it", shell.Word(o.CloudID), shell.Word(c.Want), shell.Word(o.Zone))
+			return fmt.Sprintf(": change it with %s, which interrupts all traffic through it",
+				advice.Command{"scw", "vpc-gw", "gateway", "upgrade", o.CloudID, "type=" + c.Want, "zone=" + o.Zone})
 		}
 		return ": with another one every node loses its way out until it renews its lease or reboots"
 	}

@@ -41,7 +41,7 @@ func removals(g *blueprint.Graph, live Live, others []string) []Action {
 		a.After = others
 		if n.Votes() && n.Runs() && a.Op == Delete && g.Voters() < fewestVoters {
 			a.Op, a.Disruption, a.Reason = Refuse, None, fmt.Sprintf("with fewer than %d control plane nodes, etcd could not lose any", fewestVoters)
-			a.Remedy = advice.Say(fmt.Sprintf("write controlPlane.count: %d, or keep the present number", fewestVoters))
+			a.Remedy = advice.Sayf("write controlPlane.count: %d, or keep the present number", fewestVoters)
 		}
 		if why := live.Unreachable[id]; why != "" {
 			a.Op, a.Disruption, a.Reason = Unknown, None, why

@@ -22,8 +22,8 @@ type demand struct {
 	noun   string         // in the plural
 	names  []string       // of the quota
 	wanted map[string]int // by zone
-	who    string         // wants it, with a verb
-	less   string         // how to want less
+	who    string         // the subject and verb of the message, such as "the plan creates"
+	less   string         // the advice for needing less
 }
 
 // demands are by kind.
@@ -46,7 +46,7 @@ const (
 	otherNodes = "change type or count in the file"
 )
 
-// Fits says why the account may not have some more Instances.
+// Fits returns the quotas that the account would exceed with these nodes.
 func (a Account) Fits(nodes []estate.Node) List {
 	all := demands{}
 	for _, n := range nodes {

@@ -16,15 +16,15 @@ func (s *Session) begin(ctx context.Context, v *Survey) (stop func()) {
 	return v.AddOns.Begin(ctx, v.Live, v.reached)
 }
 
-// reach lets the add-ons begin. They never open the door themselves.
+// reach signals that the way to the nodes is open. The reading of the add-ons waits for that, and never opens the door.
 func (v *Survey) reach() {
 	if v.arrive != nil {
 		v.arrive()
 	}
 }
 
-// noting calls note after each connection.
-func noting(dial talos.Dialer, note func()) talos.Dialer {
+// afterEachDial calls note after each connection.
+func afterEachDial(dial talos.Dialer, note func()) talos.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err == nil {

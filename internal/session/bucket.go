@@ -22,7 +22,7 @@ import (
 func (s *Session) UnlockCommand() string { return "bastide unlock " + s.Path() }
 
 func (s *Session) lockRequest() store.Request {
-	return store.Request{Command: s.config.Command, Version: s.config.UserAgent, Unlock: s.UnlockCommand()}
+	return store.Request{Command: s.config.Command, Version: s.config.UserAgent}
 }
 
 // OrBusy returns err or, if another run holds the lock, an error that says so: what that run is

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session/member"
 	"bastide/internal/talos"
@@ -26,7 +27,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 		if v.Inventory.HasServers() {
 			return outcome.Refuse("servers of "+s.Estate.Name+" exist, its secrets bundle does not",
 				fmt.Sprintf("%s is missing, and a new bundle would not fit the cluster", s.Vault().Path),
-				fmt.Sprintf("restore it with bastide secrets restore %[1]s, or copy your backup back", s.Path()))
+				advice.Sayf("restore it with %s, or copy your backup back", advice.Bastide("secrets", "restore", advice.Env)))
 		}
 		return nil
 	}
@@ -49,7 +50,7 @@ func (s *Session) openCluster(ctx context.Context, v *Survey) error {
 			v.Request.Reached(v)
 		}
 	})
-	v.Cluster, err = s.clusterBy(noting(s.Dialer(ctx, v), v.arrive), v, bundle)
+	v.Cluster, err = s.clusterBy(afterEachDial(s.Dialer(ctx, v), v.arrive), v, bundle)
 	return err
 }
 
@@ -102,7 +103,7 @@ func (s *Session) Attach(ctx context.Context, v *Survey) error {
 	return err
 }
 
-// NewCluster is the cluster layer with some secrets.
+// NewCluster returns a cluster layer that uses the given bundle, which need not be the session's.
 func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
 	return s.clusterBy(s.Dialer(ctx, v), v, bundle)
 }
@@ -118,7 +119,7 @@ func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) 
 			o.Reader.Base, o.Reader.BaseGraph = v.Base.Estate, v.Base.Graph
 		}
 	}
-	if !s.Estate.Public() { // which has a load balancer
+	if !s.Estate.Public() { // only a private estate has a load balancer
 		o.Rotation = v.Cloud.Rotate
 	}
 	return talos.New(o)
@@ -130,7 +131,7 @@ func (s *Session) Reachable(v *Survey) error {
 		return v.NoAccess
 	}
 	if v.Cluster == nil || !v.Inventory.HasServers() {
-		return outcome.Refuse(s.Estate.Name+" has no nodes", "", "create them with bastide up "+s.Path())
+		return outcome.Refuse(s.Estate.Name+" has no nodes", "", advice.Sayf("create them with %s", advice.Up()))
 	}
 	return nil
 }
@@ -146,7 +147,8 @@ func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, er
 	}
 	gateway := v.Inventory.GatewayIP()
 	if !gateway.IsValid() && !v.Inventory.HasServers() {
-		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway", "create it with bastide up "+s.Path())
+		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway",
+			advice.Sayf("create it with %s", advice.Up()))
 	}
 	if a = config.AddressesOf(v.Graph, v.Estate, gateway); !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlaneAddresses(a)) == 0 {
 		err = cmp.Or(s.CheckAccess(v), s.Reachable(v))

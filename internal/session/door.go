@@ -114,7 +114,7 @@ func (s *Session) issuedDoor(ctx context.Context, c *vault.Credentials) (*door.D
 		return nil, err
 	}
 	return openDoor(ctx, door.Config{Gateway: c.Access.Bastion, GatewayID: c.Access.GatewayID, Network: s.Estate.Network.CIDR.Prefix,
-		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew(s.Path())}})
+		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew()}})
 }
 
 // findKeys finds the user's SSH keys, once. The caller holds mu.

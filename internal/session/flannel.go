@@ -12,13 +12,13 @@ import (
 // A file that does not choose a network plug-in has two meanings. A new cluster gets Cilium and the other
 // default add-ons. A cluster with flannel is older than those defaults, and gets none of them.
 
-// plugIn is what the nodes have told. It holds for the session, also while they are replaced.
+// plugIn is what the nodes said about their network plug-in. The session keeps it, also while nodes are replaced.
 type plugIn struct {
 	known   bool
 	flannel bool // the file means no default add-ons
 }
 
-// meant is the file with that meaning.
+// meant returns the file with the add-ons that fit the cluster's network plug-in.
 func (s *Session) meant() estate.Estate {
 	e := *s.Estate
 	if s.plugIn.flannel {
@@ -30,7 +30,8 @@ func (s *Session) meant() estate.Estate {
 	return e
 }
 
-// findsFlannel finds out which meaning the file has. The nodes tell. If none is left, the request does.
+// findsFlannel reports whether a file that chooses no network plug-in belongs to a cluster with flannel. It asks the
+// nodes. If no node is left, the request says which plug-in the restored data has.
 func (s *Session) findsFlannel(ctx context.Context, v *Survey) bool {
 	if v.Estate.FlannelAddons == nil || v.Cluster == nil || v.Request.Assumed != nil { // import asks the user to choose
 		return false

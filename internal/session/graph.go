@@ -8,6 +8,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 )
@@ -40,7 +41,8 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 			e.Extras = append(e.Extras, n.Name)
 		}
 	}
-	e.Leaving, e.Door = inv.Leaving(e), blueprint.DoorOf(e, inv.Booked())
+	e.Leaving = inv.Leaving(e)
+	e.Door = blueprint.DoorOf(e, inv.Booked())
 	if err := checkProcessors(e); err != nil {
 		return nil, err
 	}
@@ -64,7 +66,7 @@ func (s *Session) checkNames(inv *scaleway.Inventory) error {
 func (s *Session) checkImported(inv *scaleway.Inventory) error {
 	if inv.Importing {
 		return outcome.Refuse("the import of "+s.Estate.Name+" is not finished", "some resources still lack their tags, and up would create them again",
-			"run bastide import "+s.Path())
+			advice.Sayf("run %s", advice.Bastide("import", advice.Env)))
 	}
 	return nil
 }

@@ -84,7 +84,7 @@ type Session struct {
 	porter  *scaleway.Cloud // opened Talos's API for this run; see Admit
 	port    *door.Shared    // says who else needs that
 	opened  *door.Door
-	knock   *knock // before it is
+	early   *earlyDoor // the door while it opens ahead of time
 	sshKeys *door.Keys
 }
 
@@ -181,7 +181,9 @@ func (s *Session) Cloud(ctx context.Context, more ...api.Decorator) (*scaleway.C
 		if err != nil {
 			return nil, err
 		}
-		c.Answers, c.WriteKey, s.cloud = Answers, rescue.Keys{LookupEnv: s.config.LookupEnv}.Write, c
+		c.Answers = Answers
+		c.WriteKey = rescue.Keys{LookupEnv: s.config.LookupEnv}.Write
+		s.cloud = c
 	}
 	return s.cloud, nil
 }

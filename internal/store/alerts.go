@@ -11,7 +11,7 @@ import (
 // was due. A reader needs them, so they are not encrypted.
 const alertsPrefix = "alerts/"
 
-// AlertRecord reads one. It is nil if there is none.
+// AlertRecord reads a record of maintain. It is nil if there is none.
 func (s *Store) AlertRecord(ctx context.Context, name string) ([]byte, error) {
 	o, _, err := s.read(ctx, alertsPrefix+name)
 	if err != nil && !objects.Is(err, "NoSuchKey", "NoSuchBucket") {
@@ -20,7 +20,7 @@ func (s *Store) AlertRecord(ctx context.Context, name string) ([]byte, error) {
 	return o.body, nil
 }
 
-// KeepAlertRecord writes one, without the lock: an alert cannot wait for another run. It creates no bucket.
+// KeepAlertRecord writes a record, without the lock: an alert cannot wait for another run. It creates no bucket.
 func (s *Store) KeepAlertRecord(ctx context.Context, name string, text []byte) error {
 	if exists, err := s.Exists(ctx); err != nil {
 		return err
@@ -31,7 +31,7 @@ func (s *Store) KeepAlertRecord(ctx context.Context, name string, text []byte) e
 	if err != nil {
 		return s.objects.Failed("could not write "+alertsPrefix+" to the bucket "+s.Name, err)
 	}
-	// Versions after its own are those of another round. The next write tries again what fails here.
+	// Only older versions are deleted, because newer ones are another run's. The next write repeats what fails here.
 	all, _ := s.versions(ctx, alertsPrefix+name)
 	older := false
 	for _, v := range all {

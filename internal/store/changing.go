@@ -16,7 +16,7 @@ type Changing struct {
 	Steps []string `json:"steps,omitempty"`
 }
 
-// SetChanging gives the next renewal something else to say. The caller must not change c afterwards.
+// SetChanging sets what the next renewal writes into the lock. The caller must not change c afterwards.
 func (h *Held) SetChanging(c Changing) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

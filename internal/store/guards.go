@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/scaleway/objects"
 )
@@ -78,15 +79,15 @@ func (s *Store) SetPolicy(ctx context.Context, before, text string) error {
 	return outcome.Fail(what, why+", so the earlier one is back", "remove store.exclude, and "+bugs.Report())
 }
 
-// ownerDeletes always works: Scaleway lets no policy take that right from the owner.
+// ownerDeletes is advice that always works: no policy can take the right to delete it from the organization's owner.
 const ownerDeletes = "let the organization's owner delete the policy, in the console or with `aws s3api delete-bucket-policy`"
 
 // shutOut explains why a key that lists the project's buckets may not read this one. IAM gives both rights together.
 func (s *Store) shutOut(what string, refused error) error {
 	err := s.objects.CannotTell(what, refused)
 	if told, is := errors.AsType[*outcome.Error](err); is {
-		told.Do.Text += "; the policy of store.exclude lacks all who got their rights after the last up, so let an admin with access run bastide up ENV, " +
-			"or " + ownerDeletes + " and run up yourself"
+		told.Do = told.Do.And(advice.Sayf("the policy of store.exclude lacks all who got their rights after the last up, "+
+			"so let an admin with access run %s, or %s and run up yourself", advice.Up(), ownerDeletes))
 	}
 	return err
 }

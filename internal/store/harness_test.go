@@ -170,7 +170,7 @@ func (p *place) acquire(s *Store) *Held {
 	return h
 }
 
-var request = Request{Command: "bastide up envs/staging", Version: "bastide/test", Unlock: "bastide unlock envs/staging"}
+var request = Request{Command: "bastide up envs/staging", Version: "bastide/test"}
 
 // wantRefused wants an error with a code whose text holds all parts.
 func wantError(t testing.TB, err error, code outcome.Code, parts ...string) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/objects"
 )
 
@@ -120,7 +121,8 @@ func passed(t time.Time) bool {
 // lose ends what runs under the lock.
 func (h *Held) lose(why string) {
 	h.lost = outcome.Fail("the lock of "+h.s.o.Estate+" was lost", why,
-		"check who else works on the estate with `bastide unlock ENV`, then run the command again: it continues where this one stopped")
+		advice.Sayf("check who else works on the estate with `%s`, then run the command again: "+
+			"it continues where this one stopped", advice.Bastide("unlock", advice.Env)))
 	h.cancel(h.lost)
 }
 

@@ -11,7 +11,7 @@ import (
 // intentKey is the object that says what an unfinished restore was doing.
 const intentKey = "restore.json"
 
-// intentLife is how long a later run continues that.
+// intentLife is how long after its start a later run continues an unfinished restore.
 const intentLife = 24 * time.Hour
 
 // Intent is what a restore set out to do. The cluster alone does not show it to the next run.
@@ -35,7 +35,7 @@ func (i Intent) String() string {
 	return ""
 }
 
-// Intent reads it. It is empty if no restore of the last day is unfinished.
+// Intent reads what the last restore set out to do. It is empty if no restore of the last day is unfinished.
 func (s *Store) Intent(ctx context.Context) (i Intent, err error) {
 	o, err := s.get(ctx, intentKey)
 	switch {
@@ -50,7 +50,7 @@ func (s *Store) Intent(ctx context.Context) (i Intent, err error) {
 	return i, nil
 }
 
-// SetIntent writes it, or deletes an empty one.
+// SetIntent records what a restore sets out to do. An empty intent deletes the record.
 func (s *Store) SetIntent(ctx context.Context, i Intent) error {
 	text, err := json.Marshal(i)
 	if i == (Intent{}) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/objects"
 )
 
@@ -34,7 +35,6 @@ type Lock struct {
 type Request struct {
 	Command string // for people, such as "bastide up envs/staging"
 	Version string // of bastide
-	Unlock  string // the command that removes a lock, without the lock's id
 }
 
 // State is a lock as it is found.
@@ -176,7 +176,8 @@ func (s *Store) write(ctx context.Context, l Lock, when condition) (object, erro
 
 func (s *Store) taken(there *State, r Request) error {
 	return outcome.Refuse(s.o.Estate+" is locked", there.String(),
-		fmt.Sprintf("wait for it to end; if you are sure that it is dead, remove the lock with %s %s", r.Unlock, there.ID)).Because(ErrBusy)
+		advice.Sayf("wait for it to end; if you are sure that it is dead, remove the lock with %s",
+			UnlockCommand(there.ID))).Because(ErrBusy)
 }
 
 // String says who holds a lock, and for how long.
@@ -197,9 +198,12 @@ func (s *State) String() string {
 	return text
 }
 
+// UnlockCommand is the command that removes the lock with an ID.
+func UnlockCommand(id string) advice.Command { return advice.Bastide("unlock", advice.Env, id) }
+
 // Unlock removes the lock with this id and no other. It says
 // whose it was; nil if there is none.
-func (s *Store) Unlock(ctx context.Context, id, command string) (*State, error) {
+func (s *Store) Unlock(ctx context.Context, id string) (*State, error) {
 	there, err := s.Current(ctx)
 	if err != nil || there == nil {
 		return nil, err
@@ -212,7 +216,7 @@ func (s *Store) Unlock(ctx context.Context, id, command string) (*State, error) 
 		}
 		if there.ID != id {
 			return there, outcome.Refuse(s.o.Estate+" was not unlocked", fmt.Sprintf("%s is not the id of its lock; %s", id, there),
-				fmt.Sprintf("if you are sure that it is dead: %s %s", command, there.ID))
+				advice.Sayf("if you are sure that it is dead: %s", UnlockCommand(there.ID)))
 		}
 		if err := s.eraseLock(ctx, id, there.object.version); err != nil {
 			return was, err

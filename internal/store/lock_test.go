@@ -40,7 +40,7 @@ func TestALockIsHeldByOne(t *testing.T) {
 	}
 	me := self()
 	for _, err := range refused {
-		wantError(t, err, outcome.Refused, "staging is locked", winner.ID, me.Host, me.User, "bastide up envs/staging", "bastide unlock envs/staging "+winner.ID)
+		wantError(t, err, outcome.Refused, "staging is locked", winner.ID, me.Host, me.User, "bastide up envs/staging", "bastide unlock ENV "+winner.ID)
 	}
 	if err := winner.Check(t.Context()); err != nil {
 		t.Error(err)
@@ -126,7 +126,7 @@ func TestFieldReport60TheLockOfADeadProcess(t *testing.T) {
 			l := p.leave(s, c.holder)
 			h, err := s.Acquire(t.Context(), request)
 			if !c.takes {
-				wantError(t, err, outcome.Refused, l.ID, c.holder.Host, l.Command, "ago", "bastide unlock envs/staging "+l.ID)
+				wantError(t, err, outcome.Refused, l.ID, c.holder.Host, l.Command, "ago", "bastide unlock ENV "+l.ID)
 				return
 			}
 			if err != nil {
@@ -202,12 +202,12 @@ func TestALockExpires(t *testing.T) {
 func TestUnlockNeedsTheID(t *testing.T) {
 	p := newPlace(t)
 	s := p.store(Terms{})
-	if was, err := s.Unlock(t.Context(), "x", request.Unlock); was != nil || err != nil || len(p.writes()) != 0 {
+	if was, err := s.Unlock(t.Context(), "x"); was != nil || err != nil || len(p.writes()) != 0 {
 		t.Fatalf("without a bucket: %v, %v, %v", was, err, p.writes())
 	}
 	h := p.acquire(s)
 	for _, id := range []string{"", "x", h.ID[:15], h.ID + "0"} {
-		_, err := s.Unlock(t.Context(), id, request.Unlock)
+		_, err := s.Unlock(t.Context(), id)
 		wantError(t, err, outcome.Refused, "is not the id of its lock", h.ID)
 	}
 	if err := h.Check(t.Context()); err != nil {
@@ -217,7 +217,7 @@ func TestUnlockNeedsTheID(t *testing.T) {
 	if err != nil || st == nil || !strings.Contains(st.String(), h.ID) || !strings.Contains(st.String(), request.Command) {
 		t.Fatalf("%v, %v", st, err)
 	}
-	if _, err := s.Unlock(t.Context(), h.ID, request.Unlock); err != nil {
+	if _, err := s.Unlock(t.Context(), h.ID); err != nil {
 		t.Fatal(err)
 	}
 	p.acquire(s).Release(t.Context())
@@ -236,7 +236,7 @@ func TestALockOfAnotherVersion(t *testing.T) {
 	}
 	_, err = s.Acquire(t.Context(), request)
 	wantError(t, err, outcome.Refused, "cannot read", o.etag)
-	if _, err := s.Unlock(t.Context(), o.etag, request.Unlock); err != nil {
+	if _, err := s.Unlock(t.Context(), o.etag); err != nil {
 		t.Fatal(err)
 	}
 	p.acquire(s).Release(t.Context())

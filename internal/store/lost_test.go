@@ -14,7 +14,7 @@ import (
 func TestALostLockEndsTheRun(t *testing.T) {
 	for name, take := range map[string]func(*place, *Store, *Held){
 		"unlocked": func(p *place, s *Store, h *Held) {
-			if was, err := s.Unlock(p.Context(), h.ID, request.Unlock); err != nil || was.ID != h.ID {
+			if was, err := s.Unlock(p.Context(), h.ID); err != nil || was.ID != h.ID {
 				p.Fatalf("%v, %v", was, err)
 			}
 		},

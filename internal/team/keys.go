@@ -1,6 +1,7 @@
 package team
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 	"bastide/internal/vault"
 )
 
-// left is the public key of a leftover that is an SSH key of the estate, and not in the file. It is empty for others.
-func (t *Layer) left(s plan.Stray) string {
+// removedKey returns the public key of a leftover that is an SSH key which left the file. For others it is empty.
+func (t *Layer) removedKey(s plan.Stray) string {
 	key, is := s.Spec.(blueprint.SSHKey)
 	if _, wanted := t.graph.Step(s.Step); !is || wanted {
 		return ""
@@ -24,29 +25,30 @@ func (t *Layer) left(s plan.Stray) string {
 
 // keys turns the SSH keys that left the file from leftovers into steps.
 func (t *Layer) keys() {
-	if !slices.ContainsFunc(t.live.Strays, func(s plan.Stray) bool { return t.left(s) != "" }) {
+	if !slices.ContainsFunc(t.live.Strays, func(s plan.Stray) bool { return t.removedKey(s) != "" }) {
 		return
 	}
 	needed := t.lastKeys()
 	var strays []plan.Stray
 	for _, s := range t.live.Strays {
 		_, twice := t.seen[s.Step]
-		switch key := t.left(s); {
+		switch key := t.removedKey(s); {
 		case key == "" || twice:
 			strays = append(strays, s)
 		case slices.Contains(needed, key):
 			s.Why = "it is not in the file, but it is your only way in"
 			strays = append(strays, s)
-			t.pending("the SSH key " + s.Name + " still opens the bastion, because you have no other; an admin with a key of the file has to run `" + advice.Up().String() + "`")
+			t.pending(fmt.Sprintf("the SSH key %s still opens the bastion, because you have no other; "+
+				"an admin with a key of the file has to run `%s`", s.Name, advice.Up()))
 		case t.mayBeShared(s):
 			s.Why = "it is not in the file, but it may be a colleague's " + t.homeEntry()
 			strays = append(strays, s)
-			t.pending("the SSH key " + s.Name + " stays, because " + t.homeEntry() + " is another key on each machine; " +
-				"write the keys themselves into admin.sshKeys, and `" + advice.Up().String() + "` deletes all others")
+			t.pending(fmt.Sprintf("the SSH key %s stays, because %s is another key on each machine; "+
+				"write the keys themselves into admin.sshKeys, and `%s` deletes all others", s.Name, t.homeEntry(), advice.Up()))
 		default:
-			t.afterwards[s.Step] = t.shared(s.Name)
+			t.afterwards[s.Step] = t.otherEstatesWarning(s.Name)
 			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true, Spec: s.Spec,
-				Detail: slices.Concat(fingerprint(key), t.personal(), t.afterwards[s.Step])}
+				Detail: slices.Concat(fingerprint(key), t.homeEntryWarning(), t.afterwards[s.Step])}
 		}
 	}
 	t.live.Strays = strays
@@ -97,7 +99,7 @@ func (t *Layer) unknownKeys() []scaleway.ProjectKey {
 	})
 }
 
-// foreignKey says if the SSH key of a person who left is one of those.
+// foreignKey warns if the SSH key of a person who left stays in the project, because bastide did not register it.
 func (t *Layer) foreignKey(name string, have vault.Issued) (lines []string) {
 	for _, k := range t.unknownKeys() {
 		if vault.ShortDigest(k.PublicKey) == have.SSHKey {
@@ -113,12 +115,14 @@ func (t *Layer) unseenKey(name string) []string {
 	if !t.Inventory.KeysUnreadable || t.Estate.Public() {
 		return nil
 	}
-	return []string{"an SSH key of " + name + " still opens the bastion, because your API key may not read the project's keys; " +
-		"run `" + advice.Up().String() + "` with one that has SSHKeysFullAccess, and check `scw iam ssh-key list`"}
+	return []string{fmt.Sprintf("an SSH key of %s still opens the bastion, because your API key may not read the "+
+		"project's keys; run `%s` with one that has SSHKeysFullAccess, and check `%s`",
+		name, advice.Up(), advice.Command{"scw", "iam", "ssh-key", "list"})}
 }
 
-// shared says what the deletion of a key means for other estates. All keys of a project open all its bastions.
-func (t *Layer) shared(key string) []string {
+// otherEstatesWarning says what the deletion of a key means for other estates, because all keys of a project open all
+// its bastions.
+func (t *Layer) otherEstatesWarning(key string) []string {
 	others := slices.Compact(slices.Sorted(slices.Values(t.Inventory.Others)))
 	if len(others) == 0 {
 		return nil
@@ -144,8 +148,8 @@ func (t *Layer) mayBeShared(s plan.Stray) bool {
 	return t.homeEntry() != "" && !key.Disabled && len(t.Estate.People)+len(t.issued) == 0 && !t.adminLeft
 }
 
-// personal warns of such an entry.
-func (t *Layer) personal() []string {
+// homeEntryWarning says that a deleted key may be a colleague's, if admin.sshKeys has a path in the home directory.
+func (t *Layer) homeEntryWarning() []string {
 	if t.homeEntry() == "" {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"bastide/internal/vault"
 )
 
-// StillKnown says what admins who left may still have. env is quoted for a command.
+// StillKnown says what admins who left may still have.
 func StillKnown(t vault.Turnover) []string {
 	replace := fmt.Sprintf("to replace all of it, run `%s`", rotate)
 	switch {

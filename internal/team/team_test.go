@@ -101,7 +101,8 @@ type observed struct {
 // look gives the changes for a file with these people.
 func (p *place) look(people ...string) (observed, []plan.Action) {
 	s := p.open(people)
-	if e := s.Estate; p.home {
+	if p.home {
+		e := s.Estate
 		e.Secrets.Recipients = e.Recipients()
 		e.Admin.SSHKeys = []string{"~/.ssh/id_ed25519.pub"}
 		e.People = nil

@@ -21,6 +21,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // Client gives credentials for both APIs. A bundle signs new ones. Credentials have one pair, and ignore the lifetime.
@@ -174,8 +175,8 @@ func (c *Credentials) RequireTalos() error {
 	}
 	return outcome.Refuse(c.Name+" has no certificate for Talos",
 		"Talos shows its readers the token with which nodes join, and that token leads to all Secrets",
-		"use kubectl or `bastide status`; or ask an admin to add `talos: true` to "+c.Name+" in people, "+
-			"to run `bastide up`, and to commit "+PeopleFolder+"/"+c.Name+".age")
+		advice.Sayf("use kubectl or `%s`; or ask an admin to add `talos: true` to %s in people, "+
+			"to run `%s`, and to commit %s/%s.age", advice.Bastide("status", advice.Env), c.Name, advice.Up(), PeopleFolder, c.Name))
 }
 
 // TalosClient returns the person's certificate for the Talos API, which has the role os:reader.

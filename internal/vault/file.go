@@ -16,6 +16,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/input"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // FileName is the bundle's name in the environment's directory.
@@ -95,7 +96,8 @@ func (f File) Sealed() ([]byte, error) {
 	sealed, err := input.ReadFile(f.Path, maxSealed)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, outcome.Refuse("found no secrets bundle at "+f.Path, "it is the cluster's identity, so bastide creates it only when you ask",
-			"for a new cluster, run `bastide secrets new ENV`; for an existing one, run `bastide secrets restore ENV`, or copy your backup back")
+			advice.Sayf("for a new cluster, run `%s`; for an existing one, run `%s`, or copy your backup back",
+				advice.Bastide("secrets", "new", advice.Env), advice.Bastide("secrets", "restore", advice.Env)))
 	}
 	if errors.As(err, new(*input.TooLargeError)) {
 		return nil, outcome.Refuse("the secrets bundle "+f.Path+" cannot be used", "", restore).Because(err)
@@ -153,17 +155,23 @@ const restore = "restore the file from a copy, such as an earlier version in git
 
 // adviceOn is the advice for a wrong identity, a file that age did not write, or a damaged
 // one.
-func adviceOn(sealed []byte, err error) string {
+func adviceOn(sealed []byte, err error) advice.Advice {
 	switch {
 	case errors.As(err, new(passedError)):
-		return "install the plug-in and connect its key, or point " + IdentityVariable + " to the age key of another recipient"
+		return advice.Sayf("install the plug-in and connect its key, or point %s to the age key of another recipient",
+			IdentityVariable)
 	case errors.Is(err, errNoMatch):
-		return "point " + IdentityVariable + " to the age key of one of its recipients; if your key was added to secrets.recipients or people later, ask an admin to run `bastide secrets rekey ENV`"
+		return advice.Sayf("point %s to the age key of one of its recipients; if your key was added to "+
+			"secrets.recipients or people later, ask an admin to run `%s`", IdentityVariable, rekeyCommand)
 	case !encrypted(sealed):
-		return restore + "; if it is an unencrypted bundle, move it away and run `bastide secrets import ENV FILE`"
+		return advice.Sayf("%s; if it is an unencrypted bundle, move it away and run `%s`",
+			restore, advice.Bastide("secrets", "import", advice.Env, "FILE"))
 	}
-	return restore
+	return advice.Say(restore)
 }
+
+// rekeyCommand encrypts the bundle and the values to the recipients of the file.
+var rekeyCommand = advice.Bastide("secrets", "rekey", advice.Env)
 
 func (f File) vacant() error {
 	there, err := f.Exists()

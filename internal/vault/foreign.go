@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/input"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // Files that hold a bundle, but that another program has to open.
@@ -23,22 +23,28 @@ var (
 )
 
 // importAdvice says how to get a bundle from a file that Parse has refused.
-func importAdvice(name string, err error) string {
-	if name == StandardInput {
+func importAdvice(name string, err error) advice.Advice {
+	switch {
+	case name == StandardInput:
 		name = "FILE"
+	case strings.HasPrefix(name, "-"): // a program would take it for a flag
+		name = "./" + name
 	}
+	intoImport := advice.Command{advice.Pipe}.With(advice.Bastide("secrets", "import", advice.Env, "-")...)
 	switch {
 	case errors.Is(err, errSOPS):
-		return "run `sops -d " + shell.Path(name) + " | bastide secrets import ENV -`"
+		return advice.Sayf("run `%s`", advice.Command{"sops", "-d", name}.With(intoImport...))
 	case errors.Is(err, errAge):
-		return "run `age -d -i KEY " + shell.Path(name) + " | bastide secrets import ENV -`"
+		return advice.Sayf("run `%s`", advice.Command{"age", "-d", "-i", "KEY", name}.With(intoImport...))
 	case errors.Is(err, errMachine):
-		return "run `talosctl gen secrets --from-controlplane-config " + shell.Path(name) + " -o secrets.yaml`, and import secrets.yaml"
+		return advice.Sayf("run `%s`, and import secrets.yaml",
+			advice.Command{"talosctl", "gen", "secrets", "--from-controlplane-config", name, "-o", "secrets.yaml"})
 	}
-	return "give the file that `talosctl gen secrets` wrote for this cluster, or what `tofu output -json` or `tofu state pull` prints"
+	return advice.Say("give the file that `talosctl gen secrets` wrote for this cluster, " +
+		"or what `tofu output -json` or `tofu state pull` prints")
 }
 
-// StandardInput is the name of that source of Import.
+// StandardInput is the name to give Import for a bundle that comes from standard input.
 const StandardInput = "standard input"
 
 // asTalosctl gives the documents of a bundle in the form that talosctl writes, on the lines of the file.

@@ -49,17 +49,18 @@ func (f File) holders() (out []Holder) {
 func (f File) noted(to []age.Recipient) ([]age.Recipient, error) {
 	body, err := json.Marshal(note{f.holders(), f.issued})
 	if err == nil && len(to) > 0 {
-		to[0] = noting{to[0], &age.Stanza{Type: noteType, Body: body}}
+		to[0] = noteWriter{to[0], &age.Stanza{Type: noteType, Body: body}}
 	}
 	return to, err
 }
 
-type noting struct {
+// noteWriter is a recipient that adds the note to its own stanzas.
+type noteWriter struct {
 	age.Recipient
 	note *age.Stanza
 }
 
-func (n noting) WrapWithLabels(key []byte) (stanzas []*age.Stanza, labels []string, err error) {
+func (n noteWriter) WrapWithLabels(key []byte) (stanzas []*age.Stanza, labels []string, err error) {
 	if labelled, is := n.Recipient.(age.RecipientWithLabels); is {
 		stanzas, labels, err = labelled.WrapWithLabels(key)
 	} else {
@@ -68,7 +69,8 @@ func (n noting) WrapWithLabels(key []byte) (stanzas []*age.Stanza, labels []stri
 	return append(stanzas, n.note), labels, err
 }
 
-// header is an identity that opens nothing, and keeps what it is shown.
+// header reads the header of an encrypted file. It is an age identity that decrypts nothing, because age shows the
+// stanzas of a header only to identities.
 type header struct {
 	note *note // nil if the file has none
 	keys int   // stanzas of recipients
@@ -101,7 +103,7 @@ type Turnover struct {
 // Due says whether the files have to be encrypted again.
 func (t Turnover) Due() bool { return t.Untold || len(t.Joined)+len(t.Left) > 0 }
 
-// Turnover needs no key.
+// Turnover compares the recipients of the bundle and the values with those of the estate file. It needs no key.
 func (f File) Turnover() (Turnover, error) {
 	var t Turnover
 	bundle, err := f.Sealed()

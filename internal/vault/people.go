@@ -3,6 +3,7 @@ package vault
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,15 +14,16 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/input"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // PeopleFolder has the credentials of people, next to the bundle.
 const PeopleFolder = "people"
 
-// People is that folder.
+// People is the folder with the credentials of people.
 type People struct{ bundle File }
 
-// People is the folder people in the bundle's folder.
+// People returns the folder of credentials that is next to the bundle.
 func (f File) People() People { return People{f} }
 
 func (p People) dir() string { return filepath.Join(filepath.Dir(p.bundle.Path), PeopleFolder) }
@@ -49,12 +51,14 @@ const (
 	formatWithoutTalos = 2
 )
 
-func askAdmin(name string) string { return (&Credentials{Name: name}).Renew("ENV") }
-
-// Renew says how to get newer credentials. env is the environment, as a word of a command.
-func (c *Credentials) Renew(env string) string {
-	return "pull the newest " + PeopleFolder + "/" + c.Name + ".age from git; if there is none, ask an admin to run `bastide up " + env + "` and to commit it"
+// askAdmin says how a person gets newer credentials.
+func askAdmin(name string) advice.Advice {
+	return advice.Sayf("pull the newest %s/%s.age from git; if there is none, ask an admin to run `%s` and to commit it",
+		PeopleFolder, name, advice.Up())
 }
+
+// Renew says how to get newer credentials.
+func (c *Credentials) Renew() advice.Advice { return askAdmin(c.Name) }
 
 // Write encrypts credentials to an age key, and replaces the person's file in one step.
 func (p People) Write(c *Credentials, ageKey string) error {
@@ -100,7 +104,8 @@ func (p People) open(people []estate.Person, identities []age.Identity) (*Creden
 		case err == nil:
 			return parseCredentials(path, person.Name, plain)
 		case mine && errors.Is(err, fs.ErrNotExist):
-			return nil, outcome.Refuse("found no credentials at "+path, "an admin's `bastide up` writes them", askAdmin(person.Name))
+			return nil, outcome.Refuse("found no credentials at "+path, fmt.Sprintf("an admin's `%s` writes them", advice.Up()),
+				askAdmin(person.Name))
 		case mine:
 			return nil, outcome.Refuse("could not decrypt "+path, "", askAdmin(person.Name)).Because(err)
 		}
@@ -111,7 +116,8 @@ func (p People) open(people []estate.Person, identities []age.Identity) (*Creden
 func parseCredentials(path, name string, plain []byte) (*Credentials, error) {
 	var t credentialsText
 	if err := json.Unmarshal(plain, &t); err != nil || t.Format < formatWithTalos || t.Name != name { // the error could quote a key
-		return nil, outcome.Refuse(path+" cannot be used", "`bastide up` did not write it for "+name, askAdmin(name))
+		return nil, outcome.Refuse(path+" cannot be used", fmt.Sprintf("`%s` did not write it for %s", advice.Up(), name),
+			askAdmin(name))
 	}
 	if t.Format > formatWithoutTalos {
 		return nil, outcome.Refuse(path+" cannot be used", "a later version of bastide wrote it", "use that version")

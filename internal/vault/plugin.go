@@ -79,8 +79,10 @@ func (passedError) Unwrap() error   { return age.ErrIncorrectIdentity }
 // noMatch is errNoMatch with the reasons why keys were passed over.
 func noMatch(none *age.NoIdentityMatchError) error {
 	err := errNoMatch
+	seen := map[passedError]bool{}
 	for _, one := range none.Errors {
-		if passed := passedError(""); errors.As(one, &passed) && !strings.Contains(err.Error(), passed.Error()) {
+		if passed, is := errors.AsType[passedError](one); is && !seen[passed] {
+			seen[passed] = true
 			err = fmt.Errorf("%w; %w", err, passed)
 		}
 	}

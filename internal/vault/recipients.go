@@ -67,7 +67,8 @@ func (f File) SealJournal(plain []byte) ([]byte, error) {
 	return seal(plain, to)
 }
 
-// present gives the recipients to which this machine can encrypt. It leaves others out only if it can say so.
+// present returns the recipients to which this machine can encrypt. If it leaves one out, it gives a notice with the
+// consequence. It fails if it cannot give that notice.
 func (f File) present(consequence string) ([]age.Recipient, error) {
 	to, missing, err := f.recipients()
 	switch {

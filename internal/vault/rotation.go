@@ -88,7 +88,10 @@ func (b *Bundle) Accepted(controlPlane bool) (os, k8s []byte) {
 
 // Advance is the bundle of the next stage.
 func (b *Bundle) Advance(talosVersion string, now time.Time) (*Bundle, error) {
-	next, machine, certs, order := new(*b), *b.machine, *b.machine.Certs, b.rotation.order()
+	next := new(*b)
+	machine := *b.machine
+	certs := *b.machine.Certs
+	order := b.rotation.order()
 	machine.Certs = &certs
 	machine.Secrets = new(*machine.Secrets)
 	machine.Cluster = new(*machine.Cluster)

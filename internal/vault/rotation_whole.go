@@ -132,7 +132,7 @@ type Overlap struct {
 	Accounts []byte
 }
 
-// Overlap is that of the present stage.
+// Overlap returns what control plane nodes also accept in the present stage.
 func (b *Bundle) Overlap() (o Overlap, err error) {
 	r := b.rotation
 	if r.Etcd != nil {
@@ -181,7 +181,9 @@ func (b *Bundle) seed() *talosx509.PEMEncodedKey {
 func (r rotation) validateWhole(now time.Time) error {
 	first := r.Whole && slices.Contains(stages, r.Stage)
 	second := r.Stage == AcceptData || r.Stage == IssueData
-	if r.Whole && r.Stage == Settled || (first || r.Stage == AcceptData) != (r.Account != nil) || (first && r.Stage != Finish) != (r.Aggregator != nil) ||
+	needsAccount := first || r.Stage == AcceptData
+	needsAggregator := first && r.Stage != Finish
+	if r.Whole && r.Stage == Settled || needsAccount != (r.Account != nil) || needsAggregator != (r.Aggregator != nil) ||
 		second != (r.Etcd != nil) || second != (r.Data != nil) {
 		return errors.New("rotation does not have the keys of its stage")
 	}

@@ -51,14 +51,15 @@ func (u *User) Open(now time.Time) (*Bundle, *Credentials, error) {
 	}
 	keys := u.Keys
 	keys.read = &u.read
-	b, shut := u.File.Load(keys, now)
-	if shut == nil {
-		b.person, u.bundle = u.adminOf(b.identities), b
+	b, unopened := u.File.Load(keys, now)
+	if unopened == nil {
+		b.person = u.adminOf(b.identities)
+		u.bundle = b
 		return b, nil, nil
 	}
 	members := slices.DeleteFunc(slices.Clone(u.People), estate.Person.Admin)
 	if len(members) == 0 {
-		return nil, nil, shut
+		return nil, nil, unopened
 	}
 	if there, _ := u.File.Exists(); !there { // then no key was read; a member needs no bundle
 		beside := filepath.Join(filepath.Dir(u.File.Path), IdentityName)
@@ -66,12 +67,12 @@ func (u *User) Open(now time.Time) (*Bundle, *Credentials, error) {
 			keys.IdentityFile = beside
 		}
 		if _, err := keys.identities(); err != nil {
-			return nil, nil, shut
+			return nil, nil, unopened
 		}
 	}
 	c, err := u.File.People().open(members, u.read)
 	if c == nil {
-		return nil, nil, cmp.Or(err, shut)
+		return nil, nil, cmp.Or(err, unopened)
 	}
 	u.credentials = c
 	return nil, c, nil

@@ -11,12 +11,13 @@ import (
 
 	"bastide/internal/input"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // ValuesName is the file of the secrets that patches, chart values and manifests refer to.
 const ValuesName = "values.age"
 
-// Values is that file. It has the recipients of the bundle, and the bundle's identity opens it.
+// Values is the file values.age. It has the recipients of the bundle, and the bundle's identity opens it.
 type Values struct{ file File }
 
 // Values is values.age in the bundle's folder.
@@ -25,7 +26,7 @@ func (f File) Values() Values {
 	return Values{f}
 }
 
-// Path is where it is.
+// Path is the path of the file.
 func (v Values) Path() string { return v.file.Path }
 
 // valuesText is the file's content.
@@ -62,7 +63,8 @@ func (v Values) Load(bundle func() (*Bundle, error)) (map[string]Secret, error) 
 	const back = "take an earlier version from git; or move the file away, and set the secrets again"
 	plain, err := b.Unseal(sealed)
 	if errors.Is(err, errNoMatch) {
-		return nil, outcome.Refuse("could not decrypt "+v.Path(), "it is not encrypted to your key", "ask a colleague to run `bastide secrets rekey ENV`")
+		return nil, outcome.Refuse("could not decrypt "+v.Path(), "it is not encrypted to your key",
+			advice.Sayf("ask a colleague to run `%s`", rekeyCommand))
 	} else if err != nil {
 		return nil, outcome.Refuse("could not decrypt "+v.Path(), "", back).Because(err)
 	}

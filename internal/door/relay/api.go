@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 const (
@@ -21,7 +23,7 @@ const (
 	idleTimeout    = 30 * time.Second
 )
 
-// API is the far side of a relay.
+// API is an API of the cluster to which a relay passes requests.
 type API struct {
 	Name    string           // such as Kubernetes
 	GRPC    bool             // it needs HTTP/2. Otherwise it gets HTTP/1.1, whose upgrades exec and port-forward need.
@@ -29,12 +31,13 @@ type API struct {
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	// Login is called for each connection. It gives the user's certificate and the authorities of the servers.
 	Login  func(context.Context) (tls.Certificate, *x509.CertPool, error)
-	Renew  string       // what to do about credentials that do not fit the cluster
-	Failed func(string) // gets a failure once, until another one comes or a request succeeds; may be nil
+	Env    string        // the environment, quoted for a shell; answers to the client do not pass the printer
+	Renew  advice.Advice // what to do about credentials that do not fit the cluster
+	Failed func(string)  // gets a failure once, until another one comes or a request succeeds; may be nil
 
-	good atomic.Int64 // index of the server that answered last
-	mu   sync.Mutex
-	said string
+	lastGood   atomic.Int64 // index of the server that answered last
+	mu         sync.Mutex
+	lastReport string
 }
 
 // errStale marks credentials that do not fit the cluster.
@@ -60,7 +63,7 @@ func (a *API) connect(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	first := int(a.good.Load())
+	first := int(a.lastGood.Load())
 	last := errors.New("no control plane node has an address")
 	foreign := false
 	for i := range a.Servers {
@@ -70,8 +73,8 @@ func (a *API) connect(ctx context.Context) (net.Conn, error) {
 			config.NextProtos = []string{"h2"}
 		}
 		var conn net.Conn
-		if conn, last = a.shake(ctx, a.Servers[at], config); last == nil {
-			a.good.Store(int64(at))
+		if conn, last = a.handshake(ctx, a.Servers[at], config); last == nil {
+			a.lastGood.Store(int64(at))
 			return conn, nil
 		}
 		foreign = foreign || errors.As(last, new(x509.UnknownAuthorityError))
@@ -82,7 +85,7 @@ func (a *API) connect(ctx context.Context) (net.Conn, error) {
 	return nil, last
 }
 
-func (a *API) shake(ctx context.Context, server netip.AddrPort, config *tls.Config) (net.Conn, error) {
+func (a *API) handshake(ctx context.Context, server netip.AddrPort, config *tls.Config) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout/time.Duration(len(a.Servers)))
 	defer cancel()
 	raw, err := a.Dial(ctx, "tcp", server.String())
@@ -134,20 +137,22 @@ func (a *API) probe(ctx context.Context) error {
 	return nil
 }
 
-// report notes how a request went, and returns the text for the client. Clients repeat what fails.
+// report returns the text of a failed request for the client. It calls Failed only if the text is new, because clients
+// repeat the requests that fail.
 func (a *API) report(err error) string {
 	text := ""
 	var told *outcome.Error
 	if errors.As(err, &told) {
-		text = "bastide door: " + told.What + ": " + told.Why + "; " + told.Do.Text + "; then open the door again"
+		text = fmt.Sprintf("bastide door: %s: %s; %s; then open the door again", told.What, told.Why, told.Do)
 	} else if err != nil {
 		text = "bastide door: " + a.Name + " does not answer: " + err.Error()
 	}
+	text = advice.Fill(text, a.Env)
 	a.mu.Lock()
-	news := a.said != text
-	a.said = text
+	changed := a.lastReport != text
+	a.lastReport = text
 	a.mu.Unlock()
-	if news && err != nil && a.Failed != nil {
+	if changed && err != nil && a.Failed != nil {
 		a.Failed(text)
 	}
 	return text

@@ -17,7 +17,8 @@ func (k *Keys) Kubeconfig(own []byte, address string) ([]byte, error) {
 		return nil, err
 	}
 	for _, cluster := range c.Clusters {
-		cluster.Server, cluster.CertificateAuthorityData = "https://"+address, []byte(k.text.Authority)
+		cluster.Server = "https://" + address
+		cluster.CertificateAuthorityData = []byte(k.text.Authority)
 	}
 	for _, user := range c.AuthInfos {
 		user.ClientCertificateData = []byte(k.text.Client)
@@ -28,7 +29,7 @@ func (k *Keys) Kubeconfig(own []byte, address string) ([]byte, error) {
 
 // Talosconfig points the user's talosconfig at a relay, and replaces its credentials with the relay's.
 func (k *Keys) Talosconfig(own []byte, address string) ([]byte, error) {
-	c, context, err := pointed(own, address)
+	c, context, err := withEndpoint(own, address)
 	if err != nil {
 		return nil, err
 	}
@@ -45,9 +46,9 @@ func BareTalosconfig(cluster string, nodes []string) ([]byte, error) {
 }
 
 // Through points the user's talosconfig at a relay, but keeps its credentials, so that --endpoints can still name a node.
-// client is for Serve.
+// client is the user's certificate, which Serve has to accept.
 func (k *Keys) Through(own []byte, address string) (text, client []byte, err error) {
-	c, context, err := pointed(own, address)
+	c, context, err := withEndpoint(own, address)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -62,7 +63,8 @@ func (k *Keys) Through(own []byte, address string) (text, client []byte, err err
 	return text, block.Bytes, err
 }
 
-func pointed(own []byte, address string) (*talosconfig.Config, *talosconfig.Context, error) {
+// withEndpoint parses a talosconfig, and makes an address the only endpoint of its current context.
+func withEndpoint(own []byte, address string) (*talosconfig.Config, *talosconfig.Context, error) {
 	c, err := talosconfig.FromBytes(own)
 	if err != nil {
 		return nil, nil, err

@@ -21,13 +21,13 @@ func (f Folder) Keys(estate string, now time.Time) (*Keys, error) {
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.Chmod(string(f), 0o700); err != nil { // only its owner may
+	if err := os.Chmod(string(f), 0o700); err != nil { // this fails if the folder belongs to another user
 		return nil, err
 	}
 	if _, err := f.Write(".gitignore", []byte("*\n")); err != nil {
 		return nil, err
 	}
-	if k := f.kept(); k != nil && k.server.Leaf.Subject.CommonName == subject(estate).CommonName && k.validAt(now) && k.validAt(now.AddDate(0, 1, 0)) {
+	if k := f.savedKeys(); k != nil && k.server.Leaf.Subject.CommonName == subject(estate).CommonName && k.validAt(now) && k.validAt(now.AddDate(0, 1, 0)) {
 		return k, nil
 	}
 	k, err := NewKeys(estate, now)
@@ -41,7 +41,8 @@ func (f Folder) Keys(estate string, now time.Time) (*Keys, error) {
 	return k, err
 }
 
-func (f Folder) kept() *Keys {
+// savedKeys reads the keys of the last door. It returns nil if they are missing, damaged or readable by another user.
+func (f Folder) savedKeys() *Keys {
 	path := filepath.Join(string(f), keysFile)
 	info, err := os.Lstat(path)
 	if err != nil {

@@ -24,7 +24,9 @@ const (
 func forward(api *API, by http.RoundTripper, fail func(w http.ResponseWriter, text string)) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{Transport: by, FlushInterval: -1, ErrorLog: silent,
 		Rewrite: func(p *httputil.ProxyRequest) {
-			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.URL.RawQuery = "https", "127.0.0.1", p.In.URL.RawQuery // API.connect chooses the server
+			p.Out.URL.Scheme = "https"
+			p.Out.URL.Host = "127.0.0.1" // a placeholder, because API.connect chooses the server
+			p.Out.URL.RawQuery = p.In.URL.RawQuery
 		},
 		ErrorHandler: func(w http.ResponseWriter, req *http.Request, err error) {
 			if req.Context().Err() == nil { // otherwise the client has left

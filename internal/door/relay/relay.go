@@ -59,7 +59,7 @@ type Relay struct {
 	Kubernetes, Talos *API
 	Nodes             map[string]netip.Addr // by name
 
-	knockEvery time.Duration // 10 seconds by default, as talosctl pings
+	probeEvery time.Duration // between two requests of probeConnection; by default 10 seconds, like talosctl's pings
 }
 
 // Serve answers the one client that has this certificate (DER) and its key. stop closes the port and all connections.
@@ -69,7 +69,7 @@ func (r *Relay) Serve(l net.Listener, keys *Keys, client []byte) (stop func()) {
 	server := &http.Server{
 		Handler:           http.HandlerFunc(r.pass),
 		ReadHeaderTimeout: 10 * time.Second,
-		ErrorLog:          silent, // a stranger's failed handshake is no news
+		ErrorLog:          silent, // failed handshakes of other programs do not concern the user
 		TLSConfig: &tls.Config{Certificates: []tls.Certificate{keys.server}, MinVersion: tls.VersionTLS12, ClientAuth: tls.RequireAnyClientCert,
 			VerifyConnection: func(c tls.ConnectionState) error {
 				if len(c.PeerCertificates) == 0 || !bytes.Equal(c.PeerCertificates[0].Raw, client) {
@@ -109,7 +109,7 @@ func (r *Relay) Serve(l net.Listener, keys *Keys, client []byte) (stop func()) {
 var silent = log.New(io.Discard, "", 0)
 
 // caller has the connections of one client. A client that connects again gets new ones, so it does not wait for a node
-// that went away without a word.
+// that went away without closing its connections.
 type caller struct{ kubernetes, talos *http.Transport }
 
 type callerKey struct{}
@@ -117,19 +117,20 @@ type callerKey struct{}
 func (r *Relay) pass(w http.ResponseWriter, req *http.Request) {
 	own, _ := req.Context().Value(callerKey{}).(*caller) // Serve sets it
 	if req.ProtoMajor == 2 && strings.HasPrefix(req.Header.Get("Content-Type"), grpcType) {
-		go knock(req.Context(), own.talos, cmp.Or(r.knockEvery, 10*time.Second))
+		go probeConnection(req.Context(), own.talos, cmp.Or(r.probeEvery, 10*time.Second))
 		r.toTalos(own.talos).ServeHTTP(w, req)
 		return
 	}
 	r.toKubernetes(own.kubernetes).ServeHTTP(w, req)
 }
 
-// knock writes to a node until a call ends. A node that reboots can forget its connections without a word, and resets
-// them only when something arrives. talosctl 1.13 pings for that while it waits, but the relay answers those pings.
+// probeConnection sends requests to a node until a call ends. A node that reboots can forget its connections without
+// closing them, and resets them only when something arrives. talosctl 1.13 pings for that reason while it waits, but
+// its pings end at the relay.
 //
 // apid hangs up on a client that pings often, so this is a request that gRPC refuses before any service sees it. A late
 // answer means nothing, because it can be behind a download.
-func knock(ctx context.Context, by http.RoundTripper, every time.Duration) {
+func probeConnection(ctx context.Context, by http.RoundTripper, every time.Duration) {
 	for {
 		select {
 		case <-ctx.Done():

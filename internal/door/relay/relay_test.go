@@ -30,6 +30,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"bastide/internal/outcome/advice"
 )
 
 const ownKubeconfig = `{apiVersion: v1, kind: Config, current-context: c, clusters: [{name: c, cluster: {server: "https://172.16.0.3:6443"}}],
@@ -82,7 +84,7 @@ func start(t *testing.T, kubernetes http.HandlerFunc) *scene {
 
 	down := netip.MustParseAddrPort("192.0.2.1:1")
 	api := func(name string, at net.Addr) *API {
-		return &API{Name: name, GRPC: name == "Talos", Servers: []netip.AddrPort{down, netip.MustParseAddrPort(at.String())}, Renew: "pull",
+		return &API{Name: name, GRPC: name == "Talos", Servers: []netip.AddrPort{down, netip.MustParseAddrPort(at.String())}, Renew: advice.Say("pull"),
 			Failed: func(text string) { s.failures <- text },
 			Login: func(context.Context) (tls.Certificate, *x509.CertPool, error) {
 				return s.cluster.client, s.cluster.pool(), nil
@@ -197,13 +199,13 @@ func (c forgotten) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// knocks gets a value for each knock that the node has answered.
-type knocks struct {
+// probeRecorder sends the status code of each probe that the node has answered.
+type probeRecorder struct {
 	http.RoundTripper
 	answered chan int
 }
 
-func (k knocks) RoundTrip(req *http.Request) (*http.Response, error) {
+func (k probeRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	answer, err := k.RoundTripper.RoundTrip(req)
 	if err == nil {
 		select {
@@ -222,7 +224,7 @@ func TestQuietCallNoticesAReboot(t *testing.T) {
 		c, err := dial(ctx, network, address)
 		return forgotten{c, &rebooted}, err
 	}
-	s.knockEvery = time.Millisecond
+	s.probeEvery = time.Millisecond
 	events, err := s.talosctl(t).MachineClient.Events(t.Context(), &machineapi.EventsRequest{})
 	must(t, err)
 	_, err = events.Recv()
@@ -234,13 +236,13 @@ func TestQuietCallNoticesAReboot(t *testing.T) {
 }
 
 // gRPC's server would hang up at the fourth ping.
-func TestKnocksKeepTheConnection(t *testing.T) {
+func TestProbesKeepTheConnection(t *testing.T) {
 	s := start(t, nil)
-	by := knocks{s.Talos.transport(), make(chan int)}
-	go knock(t.Context(), by, time.Millisecond)
+	by := probeRecorder{s.Talos.transport(), make(chan int)}
+	go probeConnection(t.Context(), by, time.Millisecond)
 	for range 10 {
 		if code := <-by.answered; code != http.StatusUnsupportedMediaType {
-			t.Errorf("a knock got %d", code)
+			t.Errorf("a probe got %d", code)
 		}
 	}
 	if n := s.dials.Load(); n != 2 { // the first server is down

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"net/netip"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 	"bastide/internal/door/relay"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/vault"
@@ -62,7 +64,7 @@ func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 		t.balancer, _ = netip.ParseAddr(u.Hostname()) // a public estate has a name
 	}
 	if len(t.controlPlane) == 0 || !s.Estate.Public() && (!c.Access.Bastion.IsValid() || !s.Estate.Network.CIDR.Contains(t.balancer)) {
-		return nil, outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew(s.Path()))
+		return nil, outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew())
 	}
 	_, _, err := c.KubernetesClient(time.Now(), doorLife) // fails if they have expired
 	return t, err
@@ -82,7 +84,8 @@ func (t *target) open(ctx context.Context) (err error) {
 	r := t.relay(nil)
 	if t.Estate.Public() { // no bastion has shown that the addresses are right
 		r.Kubernetes.Failed = func(string) {
-			t.Notice("no control plane node answers; check that your public address is in admin.cidrs; if it is, " + r.Kubernetes.Renew)
+			t.Notice(fmt.Sprintf("no control plane node answers; check that your public address is in admin.cidrs; if it is, %s",
+				r.Kubernetes.Renew))
 		}
 	}
 	var talos error
@@ -138,16 +141,18 @@ func (t *target) relay(failed func(string)) *relay.Relay {
 		dial = t.door.DialContext
 		servers = []netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.APIPort)}
 	}
-	renew := "pull the newest " + vault.FileName + " from git"
+	renew := advice.Sayf("pull the newest %s from git", vault.FileName)
 	if t.member != nil {
-		renew = t.member.Renew(t.Path())
+		renew = t.member.Renew()
 	}
 	return &relay.Relay{Nodes: t.nodes,
-		Kubernetes: &relay.API{Name: "Kubernetes", Servers: servers, Dial: dial, Renew: renew, Failed: failed,
+		Kubernetes: &relay.API{Name: "Kubernetes", Servers: servers, Dial: dial, Failed: failed,
+			Renew: renew, Env: t.Path(),
 			Login: func(context.Context) (tls.Certificate, *x509.CertPool, error) {
 				return t.client.KubernetesClient(time.Now(), CredentialLife)
 			}},
-		Talos: &relay.API{Name: "Talos", GRPC: true, Servers: t.ports(blueprint.TalosPort), Dial: dial, Renew: renew, Failed: failed,
+		Talos: &relay.API{Name: "Talos", GRPC: true, Servers: t.ports(blueprint.TalosPort), Dial: dial, Failed: failed,
+			Renew: renew, Env: t.Path(),
 			Login: func(ctx context.Context) (tls.Certificate, *x509.CertPool, error) {
 				if err := t.admit(ctx); err != nil {
 					return tls.Certificate{}, nil, err

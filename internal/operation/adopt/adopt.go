@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -100,8 +100,9 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 	v, err := s.Survey(ctx, session.Request{Assumed: cloud.Assuming(i.Import)})
 	if v != nil && errors.Is(v.Shut, door.ErrNotAccepted) { // the usual advice is up, which would create a second estate
 		gateway, zone, _ := v.Inventory.Gateway()
+		refresh := advice.Command{"scw", "vpc-gw", "gateway", "refresh-ssh-keys", gateway, "zone=" + zone}
 		return i, outcome.Refuse("cannot reach the nodes", "the bastion accepted none of your SSH keys",
-			fmt.Sprintf("add your key to the project, run `scw vpc-gw gateway refresh-ssh-keys %s zone=%s`, and %s", shell.Word(gateway), shell.Word(zone), session.OwnKey))
+			advice.Sayf("add your key to the project, run `%s`, and %s", refresh, session.OwnKey))
 	}
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return i, err
@@ -123,7 +124,7 @@ func mayImport(s *session.Session) error {
 	there, err := s.Vault().Exists()
 	if err == nil && !there {
 		return outcome.Refuse("there is no secrets bundle", "import needs the secrets of the existing cluster to read its nodes",
-			"run bastide secrets import "+s.Path()+" FILE")
+			advice.Sayf("run %s", advice.Bastide("secrets", "import", advice.Env, "FILE")))
 	}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
@@ -22,6 +23,11 @@ import (
 
 // Snapshot is a copy of etcd's database in a store.
 type Snapshot = store.Snapshot
+
+// TakeOne is the advice for an estate without a snapshot.
+var TakeOne = advice.Sayf("take one with `%s`", advice.Bastide("etcd", "snapshot", advice.Env))
+
+var listAll = advice.Sayf("`%s` shows all", advice.Bastide("etcd", "list", advice.Env))
 
 // Bucket has the snapshots of an estate.
 type Bucket struct {
@@ -32,7 +38,8 @@ type Bucket struct {
 
 // Open chooses the store: secrets.FromReplica, or the estate's bucket. It makes no call.
 func Open(s *session.Session, from string) (b *Bucket, err error) {
-	switch b = (&Bucket{Session: s, replica: from == secrets.FromReplica}); {
+	b = &Bucket{Session: s, replica: from == secrets.FromReplica}
+	switch {
 	case from == secrets.FromBoth || from == secrets.FromStore:
 		b.store, err = s.Store()
 	case !b.replica:
@@ -62,10 +69,10 @@ func (s *Bucket) Find(ctx context.Context, id string) (Snapshot, error) {
 	}
 	if len(all) == 0 {
 		return Snapshot{}, outcome.Refuse("there is no snapshot of "+s.Estate.Name, "the bucket "+s.Estate.BucketName()+" has none",
-			"take one with `bastide etcd snapshot "+s.Path()+"`")
+			TakeOne)
 	}
 	return Snapshot{}, outcome.Refuse("there is no snapshot "+id, "the bucket "+s.Estate.BucketName()+" does not have it",
-		"`bastide etcd list "+s.Path()+"` shows all")
+		listAll)
 }
 
 // Download downloads and decrypts a snapshot and checks it whole. What it returns is the file that
@@ -81,10 +88,10 @@ func (s *Bucket) Download(ctx context.Context, snap Snapshot) (*os.File, snapsho
 		return f, facts, err
 	}
 	return nil, facts, outcome.Fail(fmt.Sprintf("the snapshot %s cannot be used", snap.ID), err.Error(),
-		"use another one; `bastide etcd list "+s.Path()+"` shows all").Because(damaged{err})
+		advice.Say("use another one").And(listAll)).Because(damaged{err})
 }
 
-// damaged is the cause of an error that another snapshot may not have.
+// damaged marks an error that is due to the content of one snapshot, so another snapshot may work.
 type damaged struct{ error }
 
 // Damaged says that Download got a snapshot, and could not open it.
@@ -188,11 +195,11 @@ func Take(ctx context.Context, s *session.Session) (snap Snapshot, err error) {
 	return b.take(ctx, store.TakenByCommand, b.retain)
 }
 
-// take takes a snapshot, and gives it to then with its database.
+// take takes a snapshot and saves it. Then it calls then with the snapshot and its database.
 func (s *Bucket) take(ctx context.Context, by string, then func(context.Context, Snapshot, *os.File) error) (snap Snapshot, err error) {
 	if there, err := s.store.Exists(ctx); err != nil || !there {
 		return snap, cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+s.store.Name+" does not exist",
-			"run bastide up "+s.Path()+", which creates it"))
+			advice.Sayf("run %s, which creates it", advice.Up())))
 	}
 	f, err := snapshot.Scratch()
 	if err != nil {
@@ -227,8 +234,8 @@ func fetchSnapshot(ctx context.Context, s *session.Session, f *os.File) error {
 		err = fmt.Errorf("it ends at entry %d of etcd's log, and the member was at %d before", facts.Index, from.Index)
 	}
 	if err != nil {
-		return outcome.Fail("the snapshot that "+from.Node+" sent is not good", err.Error(), "run the command again; if it fails again, "+
-			"run bastide status "+s.Path()).Because(err)
+		return outcome.Fail("the snapshot that "+from.Node+" sent is not good", err.Error(),
+			advice.Sayf("run the command again; if it fails again, run %s", advice.Bastide("status", advice.Env))).Because(err)
 	}
 	return nil
 }
@@ -247,7 +254,7 @@ func (s *Bucket) Check(ctx context.Context, id string) (Snapshot, error) {
 	return snap, s.retain(ctx, snap, f)
 }
 
-// retain gives the replica a copy of a good snapshot. Older ones may go then.
+// retain follows a snapshot that proved good: it deletes outdated snapshots, and copies the good one to the replica.
 func (s *Bucket) retain(ctx context.Context, snap Snapshot, f *os.File) error {
 	if err := s.pruneSnapshots(ctx, s.store); err != nil || s.replica || s.Estate.Store.Replica == nil {
 		return err
@@ -263,7 +270,7 @@ func (s *Bucket) replicate(ctx context.Context, snap Snapshot, f *os.File) error
 	}
 	if err != nil {
 		return outcome.Fail("the snapshot "+snap.ID+" is good, but it has no copy in the replica", "",
-			"when the replica works again, run bastide etcd check ENV").Because(err)
+			advice.Sayf("when the replica works again, run %s", advice.Bastide("etcd", "check", advice.Env))).Because(err)
 	}
 	if err := s.pruneSnapshots(ctx, replica); err != nil {
 		s.Notice("old snapshots stay in the replica: " + err.Error())

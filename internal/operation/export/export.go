@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/tofu"
@@ -58,7 +59,7 @@ func read(ctx context.Context, s *session.Session) (tofu.Configuration, error) {
 	c := tofu.Export(v.Estate, g, all)
 	if c.Resources == 0 {
 		return c, outcome.Refuse("there is nothing to export", "the project has no resource of "+s.Estate.Name,
-			"check name and scaleway.project in the file, or create the estate: bastide up "+s.Path())
+			advice.Sayf("check name and scaleway.project in the file, or create the estate: %s", advice.Up()))
 	}
 	noticeDifferences(s, plan.Make(g, v.Live))
 	return c, nil
@@ -77,8 +78,8 @@ func noticeDifferences(s *session.Session, p plan.Plan) {
 		differ = append(differ[:named], fmt.Sprintf("and %d more", len(differ)-named))
 	}
 	if len(differ) > 0 {
-		s.Notices([]string{fmt.Sprintf("the export has what exists, and that differs from the file in %s; to see how: bastide plan %s",
-			strings.Join(differ, ", "), s.Path())})
+		s.Notices([]string{fmt.Sprintf("the export has what exists, and that differs from the file in %s; to see how: %s",
+			strings.Join(differ, ", "), advice.Bastide("plan", advice.Env))})
 	}
 }
 

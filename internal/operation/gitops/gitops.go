@@ -13,7 +13,7 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/secretref"
 	"bastide/internal/session"
 	"bastide/internal/vault"
@@ -42,8 +42,8 @@ func changeOwner(question string, change func(*addons.Gift, context.Context) err
 	}
 }
 
-// between is the time between two looks at what Argo CD has applied.
-const between = 2 * time.Second
+// pollEvery is the time between two looks at what Argo CD has applied.
+const pollEvery = 2 * time.Second
 
 // readOwner reads how far an add-on is on its way to Argo CD, or back.
 func readOwner(ctx context.Context, s *session.Session, name string, back bool) (*addons.Gift, error) {
@@ -52,7 +52,7 @@ func readOwner(ctx context.Context, s *session.Session, name string, back bool) 
 		return nil, err
 	}
 	if !v.Inventory.HasServers() {
-		return nil, outcome.Refuse(s.Estate.Name+" has no cluster", "", "run `bastide up` first")
+		return nil, outcome.Refuse(s.Estate.Name+" has no cluster", "", advice.Sayf("run `%s` first", advice.Up()))
 	}
 	s.Values.Read(ctx, secretref.UsesOf(v.Estate).OfAddOn(name).Names()) // Gift refuses if it needs one that is unread
 	if err := s.Connect(ctx, v); err != nil {
@@ -68,7 +68,7 @@ func awaitArgoCD(ctx context.Context, s *session.Session, name string, limit tim
 	}
 	if limit > 0 {
 		s.Notice(fmt.Sprintf("waiting for Argo CD to apply %d fields of %s, such as %s", len(g.Missing), name, g.Missing[0]))
-		err = wait.PollUntilContextTimeout(ctx, between, limit, false, func(ctx context.Context) (bool, error) {
+		err = wait.PollUntilContextTimeout(ctx, pollEvery, limit, false, func(ctx context.Context) (bool, error) {
 			next, err := readOwner(ctx, s, name, false)
 			if err == nil {
 				g = next
@@ -81,13 +81,15 @@ func awaitArgoCD(ctx context.Context, s *session.Session, name string, limit tim
 	}
 	most := g.Missing[:min(len(g.Missing), 8)]
 	return nil, outcome.Refuse(fmt.Sprintf("Argo CD does not apply %d fields of %s", len(g.Missing), name), strings.Join(most, "; "),
-		"commit what `bastide render addons "+s.Path()+" "+shell.Word(name)+" --without-secrets` prints, and sync it with ServerSideApply=true")
+		advice.Sayf("commit what `%s` prints, and sync it with ServerSideApply=true",
+			advice.Bastide("render", "addons", advice.Env, name, "--without-secrets")))
 }
 
 // ArgoCDPassword is the password of Argo CD's admin.
 func ArgoCDPassword(s *session.Session) (vault.Secret, error) {
 	if s.Estate.GitOps == nil {
-		return vault.Secret{}, outcome.Refuse(s.Estate.Name+" has no Argo CD of bastide", "the file has no gitops", "add gitops.repository to it, and run `bastide up`")
+		return vault.Secret{}, outcome.Refuse(s.Estate.Name+" has no Argo CD of bastide", "the file has no gitops",
+			advice.Sayf("add gitops.repository to it, and run `%s`", advice.Up()))
 	}
 	bundle, err := s.Bundle()
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
@@ -25,19 +26,19 @@ type policy struct {
 type statement struct {
 	Sid       string
 	Effect    string
-	Principal struct{ SCW words }
-	Action    words
-	Resource  words
+	Principal struct{ SCW stringList }
+	Action    stringList
+	Resource  stringList
 	Condition map[string]json.RawMessage `json:",omitempty"`
 }
 
-// words is a list, which Scaleway may give back as its only item.
-type words []string
+// stringList is a list in a policy. Scaleway may return a list with one item as that item alone.
+type stringList []string
 
-func (w *words) UnmarshalJSON(text []byte) error {
+func (w *stringList) UnmarshalJSON(text []byte) error {
 	var one string
 	if json.Unmarshal(text, &one) == nil {
-		*w = words{one}
+		*w = stringList{one}
 		return nil
 	}
 	err := json.Unmarshal(text, (*[]string)(w))
@@ -60,10 +61,10 @@ const (
 )
 
 func newPolicy(bucket string, exclude []string, allowed []scaleway.Principal) policy {
-	whole := statement{Sid: wholeBucket, Effect: "Allow", Action: words{"s3:*"}, Resource: words{bucket, bucket + "/*"}}
+	whole := statement{Sid: wholeBucket, Effect: "Allow", Action: stringList{"s3:*"}, Resource: stringList{bucket, bucket + "/*"}}
 	// s3:PutObject also covers the calls of an upload in parts.
-	snapshots := statement{Sid: onlySnapshots, Effect: "Allow", Action: words{"s3:PutObject"},
-		Resource: words{bucket + "/" + store.SnapshotPrefix + "*"}}
+	snapshots := statement{Sid: onlySnapshots, Effect: "Allow", Action: stringList{"s3:PutObject"},
+		Resource: stringList{bucket + "/" + store.SnapshotPrefix + "*"}}
 	for _, p := range allowed {
 		if onlyWrites(p) {
 			snapshots.admit(p)
@@ -154,7 +155,7 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		return nil
 	default:
 		return outcome.Refuse("cannot write the policy for store.exclude", "it has to name all others who use the bucket, and "+err.Error(),
-			"give the key's application that permission set; `bastide iam "+c.session.Path()+"` prints the commands")
+			advice.Sayf("give the key's application that permission set; `%s` prints the commands", advice.Bastide("iam", advice.Env)))
 	}
 	if err != nil {
 		return err
@@ -191,7 +192,8 @@ func (c *Changes) allowed(ctx context.Context) ([]scaleway.Principal, error) {
 		switch {
 		case !slices.ContainsFunc(all, named):
 			return nil, outcome.Refuse("store.exclude names "+name+", which is no application of IAM", "a misspelt name would keep nobody out",
-				"correct or remove it; `bastide iam "+c.session.Path()+"` prints the commands that create "+c.session.Estate.Name+"-objects")
+				advice.Sayf("correct or remove it; `%s` prints the commands that create %s-objects",
+					advice.Bastide("iam", advice.Env), c.session.Estate.Name))
 		case slices.ContainsFunc(all, func(p scaleway.Principal) bool { return named(p) && p.Caller }):
 			return nil, outcome.Refuse("store.exclude names "+name+", whose API key this run uses", "the policy would shut it out",
 				"run the command with another application's key, or remove the name")

@@ -74,7 +74,8 @@ func (b *builder) build(ctx context.Context, s *session.Session) (*operation.Pro
 	if err != nil {
 		return nil, err
 	}
-	b.last, build.survey.Images.From = build, b.From
+	b.last = build
+	build.survey.Images.From = b.From
 	return &operation.Proposal{Title: "image of " + s.Estate.Name, Plan: build.Plan, Resume: b.resume(), Question: "Build this image?",
 		Show: func() { b.env.User.ShowPlan(s.Estate, build.Plan, nil) },
 		Apply: func(ctx context.Context, report operation.Report) error {

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
@@ -38,19 +39,21 @@ func Read(ctx context.Context, s *session.Session, name string) ([]Value, error)
 	if err != nil {
 		return nil, err
 	}
+	create := advice.Sayf("create it with %s", advice.Up())
 	if !slices.ContainsFunc(v.Graph.Steps, func(step blueprint.Step) bool { return exists(v, step.ID) }) {
-		return nil, outcome.Refuse(s.Estate.Name+" has no outputs", "the project has no resource of it", "create it with bastide up "+s.Path())
+		return nil, outcome.Refuse(s.Estate.Name+" has no outputs", "the project has no resource of it", create)
 	}
-	all := of(v)
+	all := valuesOf(v)
 	if name == "" {
 		return all, nil
 	}
 	i := slices.IndexFunc(all, func(v Value) bool { return v.Name == name })
 	switch {
 	case i < 0:
-		return nil, outcome.Refuse(fmt.Sprintf("%s has no output %q", s.Estate.Name, name), similar(all, name), "list them with bastide output "+s.Path())
+		return nil, outcome.Refuse(fmt.Sprintf("%s has no output %q", s.Estate.Name, name), similar(all, name),
+			advice.Sayf("list them with %s", advice.Bastide("output", advice.Env)))
 	case all[i].Items == nil:
-		return nil, outcome.Refuse(name+" has no value yet", "its resource does not exist", "create it with bastide up "+s.Path())
+		return nil, outcome.Refuse(name+" has no value yet", "its resource does not exist", create)
 	}
 	return all[i : i+1], nil
 }
@@ -70,15 +73,16 @@ func similar(all []Value, name string) string {
 	return "it has " + strings.Join(names, ", ")
 }
 
-// sheet collects the outputs of a survey.
-type sheet struct {
+// collector collects the outputs of a survey.
+type collector struct {
 	*session.Survey
 	at     Addresses
 	values []Value
 }
 
-func of(v *session.Survey) []Value {
-	s := &sheet{Survey: v, at: AddressesOf(v)}
+// valuesOf lists all outputs of a survey.
+func valuesOf(v *session.Survey) []Value {
+	s := &collector{Survey: v, at: AddressesOf(v)}
 	s.text("scaleway.project", v.Estate.Scaleway.Project, true)
 	s.text("scaleway.region", v.Estate.Scaleway.Region, true)
 	s.api()
@@ -95,7 +99,7 @@ func of(v *session.Survey) []Value {
 	return s.values
 }
 
-func (s *sheet) text(name, text string, exists bool) {
+func (s *collector) text(name, text string, exists bool) {
 	v := Value{Name: name}
 	if exists {
 		v.Items = []string{text}
@@ -103,13 +107,13 @@ func (s *sheet) text(name, text string, exists bool) {
 	s.values = append(s.values, v)
 }
 
-func (s *sheet) list(name string, items []string) {
+func (s *collector) list(name string, items []string) {
 	s.values = append(s.values, Value{Name: name, Items: items, List: true})
 }
 
-func (s *sheet) address(name string, at netip.Addr) { s.text(name, at.String(), at.IsValid()) }
+func (s *collector) address(name string, at netip.Addr) { s.text(name, at.String(), at.IsValid()) }
 
-func (s *sheet) addresses(name string, all []netip.Addr) {
+func (s *collector) addresses(name string, all []netip.Addr) {
 	var items []string
 	for _, at := range all {
 		if at.IsValid() {
@@ -124,17 +128,18 @@ func exists(v *session.Survey, step string) bool {
 	return slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool { return it.Step == step })
 }
 
-func (s *sheet) exists(kind blueprint.Kind, name string) bool {
+func (s *collector) exists(kind blueprint.Kind, name string) bool {
 	return exists(s.Survey, blueprint.ID(kind, name))
 }
 
-func (s *sheet) id(name string, kind blueprint.Kind, resource string) {
+func (s *collector) id(name string, kind blueprint.Kind, resource string) {
 	id := s.Live.Steps[blueprint.ID(kind, resource)].CloudID
 	s.text(name, id, id != "" && s.exists(kind, resource))
 }
 
-// existing lists the names that have a resource, if the file has any.
-func (s *sheet) existing(name string, kind blueprint.Kind) (there []string) {
+// existing adds a list of the resources of a kind that exist, and returns their names. It adds no list if the file
+// asks for no such resource.
+func (s *collector) existing(name string, kind blueprint.Kind) (there []string) {
 	wanted := false
 	for _, step := range s.Graph.Steps {
 		if step.Kind != kind {
@@ -151,8 +156,9 @@ func (s *sheet) existing(name string, kind blueprint.Kind) (there []string) {
 	return there
 }
 
-func (s *sheet) api() {
-	e, all := s.Estate, []netip.Addr{s.at.API}
+func (s *collector) api() {
+	e := s.Estate
+	all := []netip.Addr{s.at.API}
 	for _, n := range e.Nodes() {
 		if e.Public() && n.Role == estate.RoleControlPlane {
 			all = append(all, s.at.Nodes[n.Name])
@@ -169,8 +175,9 @@ func (s *sheet) api() {
 	s.addresses("api.addresses", all)
 }
 
-func (s *sheet) network() {
-	e, outgoing := s.Estate, []netip.Addr{s.at.Gateway}
+func (s *collector) network() {
+	e := s.Estate
+	outgoing := []netip.Addr{s.at.Gateway}
 	if !e.Public() {
 		s.id("network.vpcId", blueprint.KindVPC, e.Name)
 		s.id("network.id", blueprint.KindPrivateNetwork, e.Name)
@@ -187,7 +194,7 @@ func (s *sheet) network() {
 	}
 }
 
-func (s *sheet) edge() {
+func (s *collector) edge() {
 	e := s.Estate
 	reserved := e.Network.EdgeAddress == "reserved"
 	if reserved || e.Public() && (len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane) {
@@ -213,8 +220,9 @@ func (s *sheet) edge() {
 	}
 }
 
-func (s *sheet) postgres() {
-	e, at := s.Estate, s.at.Database
+func (s *collector) postgres() {
+	e := s.Estate
+	at := s.at.Database
 	if e.Services.Postgres == nil {
 		return
 	}
@@ -229,7 +237,7 @@ func (s *sheet) postgres() {
 	}
 }
 
-func (s *sheet) storage() {
+func (s *collector) storage() {
 	services, region := s.Estate.Services, s.Estate.Scaleway.Region
 	there := s.existing("buckets.names", blueprint.KindBucket)
 	if len(services.Buckets) > 0 {

@@ -43,24 +43,15 @@ var ErrFailed = errors.New("the rehearsal failed")
 // Run plays the life of an estate, or a disaster.
 func (a *Options) Run(ctx context.Context, e *estate.Estate) error { return a.rehearse(ctx, e, nil) }
 
+// rehearse builds a region for the estate, and plays a drill in it, or else a disaster, or else the estate's life.
 func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) error {
-	if err := CanSimulate(e.HasMetal()); err != nil {
+	if err := a.check(e); err != nil {
 		return err
 	}
-	if a.Nodes == "real" && !e.Public() && e.HasMetal() {
-		return outcome.Refuse("real nodes have no VLANs", "servers of Elastic Metal need one to join the private network of "+e.Name,
-			"remove --nodes real")
-	}
-	if err := a.CanRun(e); err != nil {
-		return err
-	}
-	if err := a.checkAlertmanager(); err != nil {
-		return err
-	}
-	var trouble rehearsal.Disaster
+	var disaster rehearsal.Disaster
 	if a.Fault != "" {
 		var err error
-		if trouble, err = rehearsal.DisasterNamed(a.Fault, e); err != nil {
+		if disaster, err = rehearsal.DisasterNamed(a.Fault, e); err != nil {
 			return err
 		}
 	}
@@ -89,19 +80,13 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 		}
 	}
 	a.UI.Notice(fmt.Sprintf("rehearsing %s in %s, %g times real speed", e.Name, dir, a.Speed))
-	a.reportStage(e, a.Speed, trouble.Story)
-	further := []string{"--nodes", a.Nodes, fmt.Sprint("--offline=", a.Offline)}
-	if d != nil && !a.Keep {
-		further = append(further, "--forget")
-	}
-	if a.Faults != "" {
-		further = append(further, "--faults", a.Faults)
-	}
-	p, err := rehearsal.Open(ctx, stage, program, a.Speed, further...)
+	a.reportStage(e, a.Speed, disaster.Story)
+	p, err := rehearsal.Open(ctx, stage, program, a.Speed, a.regionFlags(d != nil)...)
 	if err != nil {
 		return err
 	}
-	p.Debug, p.Alertmanager = a.Debug, a.Alertmanager
+	p.Debug = a.Debug
+	p.Alertmanager = a.Alertmanager
 	r := &rehearser{Options: a, file: e, play: p}
 	switch {
 	case d != nil:
@@ -110,31 +95,11 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 		}
 		d.run(ctx, r)
 	case a.Fault != "":
-		r.runDisaster(ctx, trouble)
+		r.runDisaster(ctx, disaster)
 	default:
 		r.runAll(ctx)
 	}
-	a.UI.Timeline(ui.Timeline{Title: "timeline", Bars: r.bars})
-	v := r.verdict(e.Name)
-	if d != nil {
-		d.report(r, &v, a.Speed)
-	}
-	r.reportEdge(&v)
-	r.reportAlerts()
-	v.NotRehearsed = standIns
-	if len(standIns) > 0 {
-		v.Sentence += ", with " + standInsFor(standIns)
-	}
-	v.NotRehearsed = append(v.NotRehearsed, r.unverified...)
-	if err := p.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
-		v.Sentence += "; what only containers can do was not checked"
-	}
-	if e.Edge.Serves() && a.Nodes != "real" {
-		v.NotChecked = append(v.NotChecked, ui.NotChecked{What: "HTTPS for edge.hosts",
-			Why: "no certificate was issued and no request was served, because simulated nodes run neither cert-manager nor the proxy"})
-	}
-	r.reportFaults(ctx, v.Sentence)
-	a.UI.Verdict(v)
+	v := r.conclude(ctx, d, standIns)
 	if a.Keep && p.Access.Alive() {
 		err = a.showAccess(stage, p.Access)
 	} else {
@@ -147,6 +112,59 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 		return ErrFailed
 	}
 	return err
+}
+
+// check refuses a rehearsal that this machine or these options cannot play.
+func (a *Options) check(e *estate.Estate) error {
+	if err := CanSimulate(e.HasMetal()); err != nil {
+		return err
+	}
+	if a.Nodes == "real" && !e.Public() && e.HasMetal() {
+		return outcome.Refuse("real nodes have no VLANs", "servers of Elastic Metal need one to join the private network of "+e.Name,
+			"remove --nodes real")
+	}
+	if err := a.CanRun(e); err != nil {
+		return err
+	}
+	return a.checkAlertmanager()
+}
+
+// regionFlags are the flags for the simulated region. The region of a drill has real data, so it forgets that.
+func (a *Options) regionFlags(isDrill bool) []string {
+	flags := []string{"--nodes", a.Nodes, fmt.Sprint("--offline=", a.Offline)}
+	if isDrill && !a.Keep {
+		flags = append(flags, "--forget")
+	}
+	if a.Faults != "" {
+		flags = append(flags, "--faults", a.Faults)
+	}
+	return flags
+}
+
+// conclude prints the timeline, the measurements and the verdict of a rehearsal. d is nil unless it was a drill.
+func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotRehearsed) ui.Verdict {
+	r.UI.Timeline(ui.Timeline{Title: "timeline", Bars: r.bars})
+	v := r.verdict(r.file.Name)
+	if d != nil {
+		d.report(r, &v, r.Speed)
+	}
+	r.reportEdge(&v)
+	r.reportAlerts()
+	v.NotRehearsed = standIns
+	if len(standIns) > 0 {
+		v.Sentence += ", with " + standInsFor(standIns)
+	}
+	v.NotRehearsed = append(v.NotRehearsed, r.unverified...)
+	if err := r.play.Page(ctx, "/sim/unchecked", &v.NotChecked); err == nil && len(v.NotChecked) > 0 {
+		v.Sentence += "; what only containers can do was not checked"
+	}
+	if r.file.Edge.Serves() && r.Nodes != "real" {
+		v.NotChecked = append(v.NotChecked, ui.NotChecked{What: "HTTPS for edge.hosts",
+			Why: "no certificate was issued and no request was served, because simulated nodes run neither cert-manager nor the proxy"})
+	}
+	r.reportFaults(ctx, v.Sentence)
+	r.UI.Verdict(v)
+	return v
 }
 
 // showAccess writes the exports for the region and prints how to use it. The commands name this
@@ -201,7 +219,7 @@ func (a *Options) Drill(ctx context.Context, s *session.Session) (err error) {
 	}
 	var ok bool
 	if d.snapshot, ok = store.Choose(all, time.Time{}); !ok {
-		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd", "take one with `bastide etcd snapshot "+s.Path()+"`")
+		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd", backup.TakeOne)
 	}
 	if d.database, _, err = bucket.Download(ctx, d.snapshot); err != nil {
 		return err

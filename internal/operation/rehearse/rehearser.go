@@ -197,7 +197,8 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 			r.check(act.Title, func() (bool, string) { return false, err.Error() })
 			return
 		}
-		r.play.Further, r.troubled = environ, act.Troubled
+		r.play.Further = environ
+		r.troubled = act.Troubled
 		if act.Kill > 0 {
 			r.runKilled(ctx, act, args)
 		} else if words := r.run(ctx, act.Title, act.Want, args...); !strings.Contains(words, act.Says) {

@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
@@ -14,7 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/image/images"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/rehearsal"
 	"bastide/internal/rehearsal/supply"
 	"bastide/internal/ui"
@@ -90,8 +91,9 @@ func (a *Options) offerCharts(ctx context.Context, stage *rehearsal.Stage, e *es
 	var out []ui.NotRehearsed
 	for _, s := range standIns {
 		out = append(out, ui.NotRehearsed{AddOn: s.AddOn, What: s.String(), Why: s.Why,
-			Do: "run `bastide render addons " + shell.Path(e.Dir) + "` where you can reach " + publisher(s.Chart) + " or a mirror in " + source.Variable +
-				"; bring addons.lock and .charts here, then rehearse again"})
+			Do: fmt.Sprintf("run `%s` where you can reach %s or a mirror in %s; "+
+				"bring addons.lock and .charts here, then rehearse again",
+				advice.Bastide("render", "addons", advice.Env), publisher(s.Chart), source.Variable)})
 	}
 	if len(out) > 0 {
 		a.UI.Notice("going on with " + standInsFor(out) + "; a stand-in checks neither the version nor your values, and --real-charts would refuse it")

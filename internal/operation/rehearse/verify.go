@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/operation/verify"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/rehearsal"
 	"bastide/internal/ui"
 )
@@ -61,7 +62,7 @@ func verified(code outcome.Code, v ui.Verdict, simulated bool) (passed bool, det
 			lines = append(lines, c.Name+": "+c.Detail)
 		}
 	}
-	const do = "run bastide verify on the real estate"
+	do := fmt.Sprintf("run %s on the real estate", advice.Bastide("verify", advice.Env))
 	var names []string
 	for _, n := range v.NotChecked {
 		if simulated && slices.Contains(verify.Checks(), n.What) { // a whole check, and not one of its lines

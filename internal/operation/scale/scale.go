@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -103,20 +104,21 @@ func planScale(s *session.Session, v *session.Survey, want Request) (plan.Plan, 
 		return p, nil
 	}
 	if nodes := v.Live.Steps[blueprint.ID(blueprint.KindKubernetesNodes, v.Estate.Name)]; !nodes.Settled {
-		return p, outcome.CannotTell("no node was added or removed", "the Kubernetes API does not answer", "see bastide status "+s.Path())
+		return p, outcome.CannotTell("no node was added or removed", "the Kubernetes API does not answer",
+			advice.Sayf("see %s", advice.Bastide("status", advice.Env)))
 	}
 	if len(join) > 0 {
-		return p, applied(s, whole)
+		return p, requireApplied(whole)
 	}
 	return p, nil
 }
 
-// applied refuses a file that the running nodes do not have: it may be outdated, or nobody has approved it yet.
-func applied(s *session.Session, p plan.Plan) error {
+// requireApplied refuses a file that the running nodes do not have: it may be outdated, or nobody has approved it yet.
+func requireApplied(p plan.Plan) error {
 	for _, a := range slices.Concat(p.Having(plan.Update), p.Having(plan.Refuse)) {
 		if a.Step.Kind == blueprint.KindMachine || a.Step.Kind == blueprint.KindServer {
 			return outcome.Refuse("no node was added: "+a.Step.Node+" differs from the file", "a new node would get settings that nobody has applied yet",
-				"get the newest version of the file, or apply this one with bastide up "+s.Path())
+				advice.Sayf("get the newest version of the file, or apply this one with %s", advice.Up()))
 		}
 	}
 	return nil

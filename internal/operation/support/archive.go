@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
 )
 
@@ -21,6 +22,8 @@ import (
 type Archive struct {
 	// Secrets are removed from all files. Add to them before Write.
 	Secrets mask.Secrets
+	// Env is the environment, quoted for a shell. It is filled into the commands that errors advise.
+	Env string
 
 	mu      sync.Mutex
 	files   []file
@@ -55,7 +58,7 @@ func (a *Archive) Missing(part string, err error) { a.Add(part, "", err) }
 func (a *Archive) Write(to io.Writer, folder string, at time.Time, redact func(string) string) ([]string, []Gap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	clean := func(text string) string { return mask.Log(a.Secrets.From(redact(text))) }
+	clean := func(text string) string { return mask.Log(a.Secrets.From(redact(advice.Fill(text, a.Env)))) }
 	gaps := make([]Gap, len(a.missing))
 	for i, g := range a.missing {
 		gaps[i] = Gap{g.Part, clean(g.Why)}

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/outcome/trace"
 	"bastide/internal/plan"
@@ -26,9 +27,9 @@ import (
 )
 
 const (
-	forPart      = 3 * time.Minute // so that a part that hangs leaves time for the others
+	partTimeout  = 3 * time.Minute // so that a part that hangs leaves time for the others
 	mostJournals = 10
-	mostNodes    = 10 // with logs; if all are ill, they have the same illness
+	mostNodes    = 10 // whose logs are read; if more nodes have a problem, it is most likely the same one
 )
 
 // Options say how to read an environment.
@@ -41,6 +42,7 @@ type Options struct {
 // Gather reads all that it can.
 func Gather(ctx context.Context, o Options) *Archive {
 	g := &gathering{Options: o, env: o.Config.Path}
+	g.archive.Env = shell.Path(g.env)
 	g.gather(trace.With(ctx, g.calls.add))
 	return &g.archive
 }
@@ -97,7 +99,7 @@ func (g *gathering) part(ctx context.Context, name string, read func(context.Con
 			g.archive.Missing(name, fmt.Errorf("bastide has a bug: %v\n%s", bug, debug.Stack()))
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, forPart)
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
 	g.archive.Missing(name, read(ctx))
 }
@@ -167,7 +169,7 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 		return
 	}
 	var v *session.Survey
-	var ill []string
+	var troubled []string
 	whole := false
 	g.part(ctx, "status and the cluster's part of the plan", func(ctx context.Context) error {
 		st, err := status.Read(ctx, operation.Env{Session: s})
@@ -178,7 +180,7 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 		shown.Verbose = true
 		g.printed("status", func(p ui.Printer) { p.Status(shown) })
 		v = st.Survey
-		ill = unwell(st, shown)
+		troubled = troubledNodes(st, shown)
 		whole = true
 		return nil
 	})
@@ -205,16 +207,16 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 		if err != nil {
 			return err
 		}
-		if !whole { // so any of them may be ill
-			ill = g.nodes(ctx, c, v.Live)
+		if !whole { // without a status, any node may have a problem
+			troubled = g.nodes(ctx, c, v.Live)
 		}
-		if len(ill) > mostNodes {
-			ill, err = ill[:mostNodes], fmt.Errorf("only %d nodes have logs here; these have none: %s", mostNodes, strings.Join(ill[mostNodes:], ", "))
+		if len(troubled) > mostNodes {
+			troubled, err = troubled[:mostNodes], fmt.Errorf("only %d nodes have logs here; these have none: %s", mostNodes, strings.Join(troubled[mostNodes:], ", "))
 		}
-		for _, e := range c.Evidence(ctx, ill) {
+		for _, e := range c.Evidence(ctx, troubled) {
 			if e.Err != nil && s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand {
-				err = fmt.Errorf("admin.talosApi is onDemand, and support opens no port; for logs, run `bastide door %[1]s -- bastide support %[1]s`",
-					shell.Word(g.env))
+				err = fmt.Errorf("admin.talosApi is onDemand, and support opens no port; for logs, run `%s`",
+					advice.Bastide("door", advice.Env, "--").With(advice.Bastide("support", advice.Env)...))
 			}
 			g.archive.Add("nodes/"+e.Name, e.Text, e.Err)
 		}
@@ -238,9 +240,9 @@ func (g *gathering) nodes(ctx context.Context, c *talos.Cluster, cloud plan.Live
 	return append(first, last...)
 }
 
-// unwell names the nodes that have a problem in Talos, etcd or Kubernetes, fail a check, or are
+// troubledNodes names the nodes that have a problem in Talos, etcd or Kubernetes, fail a check, or are
 // cordoned, as after a drain that failed.
-func unwell(st *status.Status, shown ui.Status) []string {
+func troubledNodes(st *status.Status, shown ui.Status) []string {
 	var out []string
 	for _, n := range shown.Nodes {
 		cordoned := slices.ContainsFunc(st.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == n.Name && !k.Schedulable })

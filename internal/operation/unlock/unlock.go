@@ -36,7 +36,7 @@ func Run(ctx context.Context, s *session.Session, id string) (text string, d Doc
 	if id == "" {
 		lock, err = kept.Current(ctx)
 	} else {
-		lock, err = kept.Unlock(ctx, id, s.UnlockCommand())
+		lock, err = kept.Unlock(ctx, id)
 	}
 	if err != nil {
 		return "", d, err
@@ -45,7 +45,8 @@ func Run(ctx context.Context, s *session.Session, id string) (text string, d Doc
 	switch {
 	case lock == nil:
 	case id == "":
-		text = lock.String() + "\nif you are sure that this run is dead, remove the lock with " + s.UnlockCommand() + " " + lock.ID
+		text = fmt.Sprintf("%s\nif you are sure that this run is dead, remove the lock with %s",
+			lock, store.UnlockCommand(lock.ID))
 	default:
 		text = fmt.Sprintf("%s is unlocked: the lock belonged to %s, of %s on %s",
 			s.Estate.Name, lock.Command, lock.Holder.User, lock.Holder.Host)

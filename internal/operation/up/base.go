@@ -6,7 +6,7 @@ import (
 	"bastide/internal/session"
 )
 
-// withBase gives a reader's survey an earlier version of the environment. A request may repair a file
+// withBase gives a reader's survey an earlier version of the environment. A pull request may repair a file
 // that has a mistake, so a base that cannot be used is only a warning.
 func withBase(s *session.Session, path string) func(*session.Survey) error {
 	return func(v *session.Survey) error {

@@ -29,6 +29,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/guard"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -99,7 +100,8 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	guards := guard.Ask(ctx, u.session)
 	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
 	var refused error
-	if u.guards, refused = guards(); err != nil || refused != nil {
+	u.guards, refused = guards()
+	if err != nil || refused != nil {
 		return nil, cmp.Or(refused, err)
 	}
 	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
@@ -128,7 +130,7 @@ func (u *up) checkApproval(_ context.Context, v *operation.Survey) (*operation.P
 	if u.Approved != "" && !v.Planned.Empty() && v.Planned.ID() != u.Approved {
 		u.Target.Show(v)
 		return nil, outcome.Refuse("this is not the approved plan "+u.Approved, "the ID is wrong, or the estate or the file has changed since",
-			"run `bastide plan ENV --output markdown` again, and approve its ID")
+			advice.Sayf("run `%s` again, and approve its ID", advice.Bastide("plan", advice.Env, "--output", "markdown")))
 	}
 	if v.Locked {
 		u.Approved = ""
@@ -175,12 +177,12 @@ func (u *up) forgetDisks(v *session.Survey) error {
 	return operation.RefuseFrozen(v.Estate, u.Reinstall...)
 }
 
-// permit refuses to try what Talos cannot undo.
+// permit refuses --try for a change that needs a reboot, because Talos cannot undo that.
 func (u *up) permit(p plan.Plan) error {
 	for _, a := range p.Having(plan.Update) {
 		if u.Try > 0 && a.Step.Kind == blueprint.KindMachine && a.Disruption == plan.Reboot {
 			return outcome.Refuse("--try does not work for this plan", "the change of "+a.Step.Node+" needs a reboot, and Talos cannot undo that",
-				"run bastide up ENV without --try; nothing was changed")
+				advice.Sayf("run %s without --try; nothing was changed", advice.Up()))
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -39,7 +40,8 @@ func (u upgrade) onlyVersions(v *operation.Survey) error {
 		return err
 	}
 	if others := Besides(v.Survey); len(others) > 0 {
-		return outcome.Refuse("the upgrade needs a person", "the plan also has "+strings.Join(others, "; "), "run `bastide upgrade "+u.env.Path()+"`")
+		return outcome.Refuse("the upgrade needs a person", "the plan also has "+strings.Join(others, "; "),
+			advice.Sayf("run `%s`", advice.Bastide("upgrade", advice.Env)))
 	}
 	return nil
 }

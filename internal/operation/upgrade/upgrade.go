@@ -41,7 +41,8 @@ type upgrade struct {
 // Run does what up does, brings the nodes to the file's versions, and checks them.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "upgrade")
-	if u := (upgrade{o, c, e}); err == nil {
+	if err == nil {
+		u := upgrade{o, c, e}
 		c.Permit = u.permit
 		c.Skip = o.SkipChecks
 		c.Upgrades = true
@@ -81,7 +82,8 @@ func upgrades(p plan.Plan, of ...blueprint.Kind) bool {
 // upgradeKinds are the steps that change the versions of running nodes, or follow from that.
 var upgradeKinds = []blueprint.Kind{blueprint.KindTalos, blueprint.KindKubernetes, blueprint.KindForm}
 
-// removeLeavingNodes is all of a plan except its upgrades if nodes leave, because these would keep their old versions.
+// removeLeavingNodes comes first if nodes leave the estate, because they would keep their old versions. It proposes
+// all of the plan except the upgrades.
 func (u upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	leaves := func(a plan.Action) bool { return a.Step.Kind == blueprint.KindRemovedNode && a.Op == plan.Delete }
 	if !upgrades(v.Planned, upgradeKinds...) || !slices.ContainsFunc(v.Planned.Actions, leaves) {
@@ -96,7 +98,7 @@ func (u upgrade) removeLeavingNodes(_ context.Context, v *operation.Survey) (*op
 
 func (u upgrade) upgrade(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
-	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // then settings change
+	p.More = p.More || upgrades(p.Plan, blueprint.KindTalos) // a node with a new Talos may need other settings
 	return p.After(u.prepare(v)), nil
 }
 

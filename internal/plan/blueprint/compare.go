@@ -59,7 +59,7 @@ func (s SecurityGroup) Attributes() []Attribute {
 	return []Attribute{
 		routine("name", s.Name), routine("description", s.Description), fixed("zone", s.Zone), inPlace("stateful", fmt.Sprint(s.Stateful)),
 		inPlace("inbound default", s.InboundDefault), inPlace("outbound default", s.OutboundDefault),
-		routine("blocks mail", fmt.Sprint(s.BlocksMail)), inPlace("rules", RulesText(s.Rules)),
+		routine(BlocksMailAttribute, fmt.Sprint(s.BlocksMail)), inPlace("rules", RulesText(s.Rules)),
 	}
 }
 
@@ -168,3 +168,6 @@ func (s KubernetesNodes) Attributes() []Attribute {
 	return []Attribute{inPlace("ready", strings.Join(s.Ready, " ")), routine("cordoned", strings.Join(s.Cordoned, " ")),
 		routine("labels or taints differ", strings.Join(s.Relabel, " "))}
 }
+
+// BlocksMailAttribute is the attribute of a security group that says whether it blocks outgoing mail.
+const BlocksMailAttribute = "blocks mail"

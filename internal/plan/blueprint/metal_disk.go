@@ -17,7 +17,7 @@ const (
 	tagDiskID       = "bastide:disk-id="
 	tagDiskPosition = "bastide:disk-position="
 	tagDiskAsked    = "bastide:disk-asked="
-	// TagBlank comes with the order, and goes before the server can have any data.
+	// TagBlank is set when bastide orders the server, and removed before the server can have any data.
 	TagBlank = "bastide:blank"
 )
 
@@ -93,7 +93,11 @@ func (n DiskNote) Disk() string {
 	if n.Position == 0 {
 		return n.Path
 	}
-	return strings.TrimSuffix(fmt.Sprintf("disk %d of %d (%s)", n.Position, n.Of, n.ID), " ()")
+	name := fmt.Sprintf("disk %d of %d", n.Position, n.Of)
+	if n.ID != "" {
+		name += " (" + n.ID + ")"
+	}
+	return name
 }
 
 // RescueLogin opens one boot of a rescue system. Its password is a secret, and empty if Scaleway has not told it.

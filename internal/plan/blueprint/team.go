@@ -27,7 +27,7 @@ func (r Recipients) Attributes() []Attribute {
 	return []Attribute{inPlace("admins", r.Names), inPlace("keys", r.Digest)}
 }
 
-// AddFile adds such a step, and returns its ID.
+// AddFile adds a step for credentials or recipients, and returns its ID.
 func (g *Graph) AddFile(name string, spec Spec, needs ...string) string {
 	return g.add(Step{Kind: spec.Kind(), Name: name, Needs: needs, Spec: spec})
 }

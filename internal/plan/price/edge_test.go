@@ -27,7 +27,9 @@ func TestTheEdgesBalancerIsNamedUntilItExists(t *testing.T) {
 		}
 		live := there(g)
 		live.Created = []plan.Stray{{Kind: blueprint.KindClusterBalancer, Spec: blueprint.LoadBalancer{Type: "LB-S"}}}
-		if before, after := named(g, nil), named(g, &live); before != private || after {
+		before := named(g, nil)
+		after := named(g, &live)
+		if before != private || after {
 			t.Errorf("%s: named before it exists: %t, and after: %t", example, before, after)
 		}
 	}

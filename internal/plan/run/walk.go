@@ -4,7 +4,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -165,7 +164,7 @@ func Blocked(p plan.Plan) error {
 		if len(a.Changes) == 0 { // the file is not the problem
 			do = "repair or delete it in the Scaleway console, then run the command again"
 		}
-		all = append(all, outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, cmp.Or(a.Remedy.Text, do)))
+		all = append(all, outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, a.Remedy.Or(advice.Say(do))))
 	}
 	if len(all) == 1 {
 		return all[0]

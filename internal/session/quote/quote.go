@@ -14,8 +14,8 @@ import (
 	"bastide/internal/store"
 )
 
-// forCatalogue limits the wait for Scaleway's price catalogue.
-const forCatalogue = 10 * time.Second
+// catalogueTimeout limits the wait for Scaleway's price catalogue.
+const catalogueTimeout = 10 * time.Second
 
 // Quote is a request for prices.
 type Quote struct {
@@ -36,7 +36,7 @@ func Ask(ctx context.Context, e *estate.Estate, cloud *scaleway.Cloud, bucket *s
 		q.askImageSize(ctx, e, bucket)
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(ctx, forCatalogue)
+		ctx, cancel := context.WithTimeout(ctx, catalogueTimeout)
 		defer cancel()
 		prices, err := cloud.Prices(ctx)
 		q.answer <- answer{prices, err}
@@ -50,7 +50,7 @@ func (q *Quote) askImageSize(ctx context.Context, e *estate.Estate, bucket *stor
 	disks := e.Disks()
 	q.files = make(chan map[string]int64, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(ctx, forCatalogue)
+		ctx, cancel := context.WithTimeout(ctx, catalogueTimeout)
 		defer cancel()
 		var all sync.WaitGroup
 		var mu sync.Mutex
@@ -87,10 +87,10 @@ func (q *Quote) wait(patience time.Duration) price.Book {
 		if a.err == nil {
 			book = book.Over(a.prices)
 		} else {
-			book.Note = alone + strings.ReplaceAll(strings.TrimSpace(a.err.Error()), "\n", "; ")
+			book.Note = tableOnly + strings.ReplaceAll(strings.TrimSpace(a.err.Error()), "\n", "; ")
 		}
 	case <-over.Done():
-		book.Note = alone + "it has not answered yet"
+		book.Note = tableOnly + "it has not answered yet"
 	}
 	if q.files == nil {
 		return book
@@ -102,4 +102,4 @@ func (q *Quote) wait(patience time.Duration) price.Book {
 	return book
 }
 
-const alone = "could not read the price list of Scaleway, so bastide uses its own table: "
+const tableOnly = "could not read the price list of Scaleway, so bastide uses its own table: "

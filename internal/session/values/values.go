@@ -13,7 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -23,7 +23,6 @@ import (
 
 // Source is the environment that has the secrets.
 type Source interface {
-	Path() string // quoted for a command
 	Vault() vault.File
 	Bundle() (*vault.Bundle, error)
 	Cloud(context.Context, ...api.Decorator) (*scaleway.Cloud, error)
@@ -56,7 +55,7 @@ func (r *Reader) Value(name string) (string, bool) {
 	return value.Reveal(), known
 }
 
-// Read reads the secrets that it has not tried yet, and returns those of them all that have no value.
+// Read reads the named secrets, unless it has tried before. It returns all of them that have no value.
 func (r *Reader) Read(ctx context.Context, names []string) []Unread {
 	r.mu.Lock()
 	untried := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -75,7 +74,7 @@ func (r *Reader) Read(ctx context.Context, names []string) []Unread {
 	return out
 }
 
-// Need is Read for a command that cannot do without one.
+// Need reads the named secrets, and fails if one of them has no value.
 func (r *Reader) Need(ctx context.Context, names []string) error {
 	var all []error
 	for _, u := range r.Read(ctx, names) {
@@ -84,8 +83,8 @@ func (r *Reader) Need(ctx context.Context, names []string) error {
 	return errors.Join(all...)
 }
 
-// forSecretManager is how long a command waits for Secret Manager. Most can do without it.
-const forSecretManager = 30 * time.Second
+// secretManagerTimeout is how long a command waits for Secret Manager. Most can do without it.
+const secretManagerTimeout = 30 * time.Second
 
 func (r *Reader) fetch(ctx context.Context, names []string) {
 	file := sync.OnceValues(func() (map[string]vault.Secret, error) { return r.Vault().Values().Load(r.Bundle) })
@@ -111,7 +110,7 @@ func (r *Reader) askSecretManager(ctx context.Context, place string) (scaleway.S
 	if err != nil {
 		return scaleway.SecretValue{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, forSecretManager)
+	ctx, cancel := context.WithTimeout(ctx, secretManagerTimeout)
 	defer cancel()
 	return cloud.SecretValue(ctx, place)
 }
@@ -139,9 +138,9 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", "", "run the command again").Because(err)
 	case all[name].Empty():
-		do := "run `bastide secrets set " + r.Path() + " " + shell.Word(name) + "`"
+		do := advice.Sayf("run `%s`", set(name))
 		if len(all) == 0 && r.Estate.KeepsCopies() {
-			do += "; if you lost the file, run `bastide secrets restore " + r.Path() + "`"
+			do = do.And(advice.Sayf("if you lost the file, run `%s`", advice.Bastide("secrets", "restore", advice.Env)))
 		}
 		u.Missing = true
 		u.Error = outcome.Refuse("the secret "+name+" is not set", r.Vault().Values().Path()+" does not have it", do)
@@ -149,20 +148,25 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 	return all[name], u
 }
 
+// set is the command that stores a secret in values.age.
+func set(name string) advice.Command { return advice.Bastide("secrets", "set", advice.Env, name) }
+
 func fromSecretManager(name string, from estate.SecretValue, read func() (scaleway.SecretValue, error)) (vault.Secret, Unread) {
-	u, where := Unread{Name: name}, from.SecretManager+" in Secret Manager: "
+	u := Unread{Name: name}
+	where := from.SecretManager + " in Secret Manager: "
 	found, err := read()
 	switch {
 	case errors.Is(err, scaleway.ErrSecretDenied):
 		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(),
-			"use the key from `bastide iam ENV bastide`, or give yours SecretManagerReadOnly and SecretManagerSecretAccess")
+			advice.Sayf("use the key from `%s`, or give yours SecretManagerReadOnly and SecretManagerSecretAccess",
+				advice.Bastide("iam", advice.Env, "bastide")))
 		return vault.Secret{}, u
 	case errors.Is(err, scaleway.ErrSecretOnce):
 		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(), "store it in a secret without that policy, and name that one in secrets.values")
 		return vault.Secret{}, u
 	case err != nil:
-		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), fmt.Sprintf(
-			"run the command again; if you cannot wait, write `%s: {}` in secrets.values, and run `bastide secrets set ENV %s`", name, shell.Word(name)))
+		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), advice.Sayf(
+			"run the command again; if you cannot wait, write `%s: {}` in secrets.values, and run `%s`", name, set(name)))
 		return vault.Secret{}, u
 	}
 	value, err := secretref.Value([]byte(found.Data.Reveal()), from.Key)
@@ -201,7 +205,7 @@ func (r *Reader) RenewPasswords(ctx context.Context) {
 	r.fetch(ctx, names)
 }
 
-// Known are those that were read.
+// Known returns the values of all secrets that this run has read.
 func (r *Reader) Known() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -3,9 +3,11 @@ package session
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -90,7 +92,7 @@ func (v *Survey) SecretProblems(p plan.Plan, missing bool) preflight.List {
 	return out
 }
 
-// sends says whether an action brings one of some uses into the cluster.
+// sends reports whether an action would send the value of a secret with these uses to the cluster.
 func (v *Survey) sends(a plan.Action, uses secretref.Uses) bool {
 	if a.Op != plan.Create && a.Op != plan.Update {
 		return false
@@ -106,7 +108,8 @@ func (v *Survey) sends(a plan.Action, uses secretref.Uses) bool {
 	return false
 }
 
-// leaving makes a layer pass over the add-ons that it cannot apply, and that sends lets through.
+// leaving wraps the layer of add-ons. It leaves an add-on as it is if one of its secrets has no value, and the
+// preflight did not refuse the plan for that, as after a restore.
 func (s *Session) leaving(v *Survey, addOns run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		uses := v.uses.OfAddOn(a.Step.Name)
@@ -114,7 +117,8 @@ func (s *Session) leaving(v *Survey, addOns run.Executor) run.Func {
 		if i < 0 || v.sends(a, uses) || a.Op == plan.Delete {
 			return addOns.Apply(ctx, a, known)
 		}
-		s.Warn([]string{"the add-on " + a.Step.Name + " stays as it is, because " + v.unread[i].What + "; run `bastide up " + s.Path() + "` when that is solved"})
+		s.Warn([]string{fmt.Sprintf("the add-on %s stays as it is, because %s; run `%s` when that is solved",
+			a.Step.Name, v.unread[i].What, advice.Up())})
 		return plan.Observed{Step: a.Step.ID, Status: "left as it is", Settled: true, Spec: a.Step.Spec}, nil
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// unlocks tells what it takes to start new servers from encrypted disks.
-func unlocks(live Live, actions []Action) []string {
+// unlockNotes tells the user how new servers get the key of encrypted disks that a deleted server left.
+func unlockNotes(live Live, actions []Action) []string {
 	locked := func(step string) bool {
 		v, _ := live.Steps[step].Spec.(blueprint.Volume)
 		return v.Key.Locked
