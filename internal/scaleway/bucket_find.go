@@ -2,13 +2,13 @@ package scaleway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 
@@ -42,7 +42,7 @@ func (c *Cloud) findBuckets(ctx context.Context) ([]*bucket, error) {
 			return found, nil
 		}
 		if time.Since(begun) > c.Pace.Settle {
-			return nil, outcome.CannotTell("the buckets could not be listed", odd+", so the listing may lack others too", api.ReadAgain)
+			return nil, api.Doubtful("the buckets could not be listed", errors.New(odd+", so the listing may lack others too"))
 		}
 		if err := api.Sleep(ctx, max(c.Pace.First, c.Pace.Settle/5)); err != nil {
 			return nil, err

@@ -96,13 +96,16 @@ func (c *Caller) Failed(what string, err error) error {
 	if errors.As(err, &o) {
 		said := *o
 		said.Code = outcome.Failed
-		said.Do = advice.Say(strings.Replace(said.Do.Text, ReadAgain, Again, 1))
+		var read *readError
+		if errors.As(o, &read) && read.reportedBy == o {
+			said.Do = read.afterChange
+		}
 		return &said
 	}
 	if errors.Is(err, context.Canceled) {
 		return err
 	}
-	why, do := c.explain(err)
+	why, do := c.explain(err, Again)
 	return outcome.Fail(what, why, do).Because(err)
 }
 
@@ -113,9 +116,32 @@ func (c *Caller) CannotTell(what string, err error) error {
 	if errors.As(err, &o) || errors.Is(err, context.Canceled) {
 		return err
 	}
-	why, do := c.explain(err)
-	return outcome.CannotTell(what, why, strings.Replace(do, Again, ReadAgain, 1)).Because(err)
+	why, do := c.explain(err, ReadAgain)
+	_, afterChange := c.explain(err, Again)
+	return AfterChange(outcome.CannotTell(what, why, do).Because(err), afterChange)
 }
+
+// Doubtful reports a reading whose answer cannot be trusted, and may be better next time.
+func Doubtful(what string, why error) error {
+	return AfterChange(outcome.CannotTell(what, "", ReadAgain).Because(why), advice.Say(Again))
+}
+
+// AfterChange gives the error of a reading a second advice. Its own may promise that nothing was changed. So Failed
+// uses the second one if the reading was part of a change.
+func AfterChange(e *outcome.Error, do advice.Advice) error {
+	e.Err = &readError{cause: e.Err, reportedBy: e, afterChange: do}
+	return e
+}
+
+// readError carries that second advice as the cause of an error.
+type readError struct {
+	cause       error
+	reportedBy  *outcome.Error // an error further out has advice of its own, which stays
+	afterChange advice.Advice
+}
+
+func (e *readError) Error() string { return e.cause.Error() }
+func (e *readError) Unwrap() error { return e.cause }
 
 // LostError is an attempt without a usable answer. Whether the server acted on
 // it is not known.

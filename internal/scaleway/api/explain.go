@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/outcome/advice"
 )
 
 // Access is how Scaleway is reached, for messages. The access key is no secret.
@@ -18,15 +20,15 @@ func (a Access) String() string {
 	return fmt.Sprintf("the API key %s of %s", cmp.Or(a.Key, "in use"), cmp.Or(a.From, "your settings"))
 }
 
-// Again is the advice for what may go better next time; readAgain is the same
+// Again is the advice for what may go better next time; ReadAgain is the same
 // before anything was changed.
 const (
 	Again     = "run the command again; it continues where this one stopped"
 	ReadAgain = "run the command again; nothing was changed"
 )
 
-// explain turns an error into what a person needs: the reason, and what to do.
-func (c *Caller) explain(err error) (why, do string) {
+// explain turns an error into what a person needs: the reason, and what to do. again is Again or ReadAgain.
+func (c *Caller) explain(err error, again string) (why string, do advice.Advice) {
 	var (
 		quota    *scw.QuotasExceededError
 		stock    *scw.OutOfStockError
@@ -41,10 +43,10 @@ func (c *Caller) explain(err error) (why, do string) {
 	)
 	switch {
 	case errors.As(err, &quota):
-		return quotas(quota), "delete what you do not need or ask Scaleway for a higher quota, then run the command again"
+		return quotas(quota), advice.Say("delete what you do not need or ask Scaleway for a higher quota, then run the command again")
 	case errors.As(err, &stock):
 		return fmt.Sprintf("%s is out of stock in %s", cmp.Or(stock.Resource, "it"),
-			c.Zone), "choose another type or zone in the file, or try again later"
+			c.Zone), advice.Say("choose another type or zone in the file, or try again later")
 	case errors.As(err, &denied):
 		var parts []string
 		for _, d := range denied.Details {
@@ -59,22 +61,23 @@ func (c *Caller) explain(err error) (why, do string) {
 		for _, d := range invalid.Details {
 			parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s (%s) %s", d.ArgumentName, d.Reason, d.HelpMessage)))
 		}
-		return "Scaleway refuses the value of " + cmp.Or(strings.Join(parts, ", "), "an argument"), "correct the file"
+		return "Scaleway refuses the value of " + cmp.Or(strings.Join(parts, ", "), "an argument"), advice.Say("correct the file")
 	case errors.As(err, &locked):
-		return "Scaleway locked it", "ask Scaleway's support to unlock it"
+		return "Scaleway locked it", advice.Say("ask Scaleway's support to unlock it")
 	case errors.As(err, &pre):
 		return "a precondition is not met: " + cmp.Or(pre.HelpMessage,
-			pre.Precondition), "check in the Scaleway console what uses it; then run the command again"
+			pre.Precondition), advice.Say("check in the Scaleway console what uses it; then run the command again")
 	case errors.As(err, &missing):
 		return fmt.Sprintf("Scaleway knows no %s in the project %s",
 				strings.TrimSpace(cmp.Or(missing.Resource, "such thing")+" "+missing.ResourceID), c.Project),
-			"run the command again; if that does not help, check scaleway.project in the file"
+			advice.Say("run the command again; if that does not help, check scaleway.project in the file")
 	case errors.As(err, &busy):
-		return fmt.Sprintf("the %s %s is still busy (%s)", cmp.Or(busy.Resource, "thing"), busy.ResourceID, busy.CurrentState), Again
+		return fmt.Sprintf("the %s %s is still busy (%s)", cmp.Or(busy.Resource, "thing"), busy.ResourceID, busy.CurrentState), advice.Say(again)
 	case errors.As(err, &response):
-		return c.answered(response)
+		return c.answered(response, again)
 	}
-	return c.unanswered(err)
+	why, text := c.unanswered(err, again)
+	return why, advice.Say(text)
 }
 
 func quotas(err *scw.QuotasExceededError) string {
@@ -86,21 +89,22 @@ func quotas(err *scw.QuotasExceededError) string {
 }
 
 // answered explains an answer without a type that the SDK knows.
-func (c *Caller) answered(r *scw.ResponseError) (why, do string) {
+func (c *Caller) answered(r *scw.ResponseError, again string) (string, advice.Advice) {
 	// Without a JSON body the SDK takes the status line for the message.
 	message := cmp.Or(strings.TrimSpace(strings.TrimPrefix(r.Message, fmt.Sprint(r.StatusCode))), http.StatusText(r.StatusCode))
-	why, do = fmt.Sprintf("Scaleway answered %d: %s", r.StatusCode, message), Again
+	why := fmt.Sprintf("Scaleway answered %d: %s", r.StatusCode, message)
+	do := again
 	switch {
 	case r.StatusCode >= 300 && r.StatusCode < 400:
 		// The API never redirects: a proxy's login page does, or the address of
 		// something else.
-		return why + ", which redirects the call; bastide does not follow, so that nobody else gets the key", "check " + c.where()
+		return why + ", which redirects the call; bastide does not follow, so that nobody else gets the key", advice.Say("check " + c.where())
 	case r.StatusCode == http.StatusUnauthorized:
 		return why + ", so it does not accept " + c.access.String(), c.otherKey()
 	case r.StatusCode == http.StatusForbidden:
 		return fmt.Sprintf("%s, so %s may not do this in the project %s", why, c.access, c.Project), c.permit(nil)
 	case r.StatusCode == http.StatusNotFound && !isObject(r.RawBody):
-		return why + ", which is not the API's usual answer", "check " + c.where()
+		return why + ", which is not the API's usual answer", advice.Say("check " + c.where())
 	case r.StatusCode == http.StatusConflict:
 		do = "find what is in the way in the Scaleway console and rename or delete it; then run the command again"
 	case r.StatusCode == http.StatusPreconditionFailed:
@@ -112,24 +116,24 @@ func (c *Caller) answered(r *scw.ResponseError) (why, do string) {
 	case r.StatusCode < 500:
 		do = "correct what it names in the file or in the Scaleway settings; then run the command again"
 	}
-	return why, do
+	return why, advice.Say(do)
 }
 
 // unanswered explains that there was no answer, or none that can be used.
-func (c *Caller) unanswered(err error) (why, do string) {
+func (c *Caller) unanswered(err error, again string) (why, do string) {
 	var nobody *UnreachableError
 	var lost *LostError
 	switch {
 	case errors.As(err, &nobody):
 		return nobody.Error(), "check the network and " + c.where()
 	case errors.As(err, &lost) && errors.Is(lost, context.DeadlineExceeded):
-		return lost.Error(), "give it more time with --timeout, or run the command again; it continues where this one stopped"
+		return lost.Error(), "give it more time with --timeout, or " + again
 	case errors.As(err, &lost):
-		return lost.Error(), Again
+		return lost.Error(), again
 	case misread(err):
-		return "could not understand the answer of the Scaleway API: " + strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), Again
+		return "could not understand the answer of the Scaleway API: " + strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), again
 	}
-	return strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), Again
+	return strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), again
 }
 
 // where names the setting of the endpoint.
@@ -140,8 +144,8 @@ func (c *Caller) where() string {
 	return "the API's address in " + c.access.Endpoint
 }
 
-func (c *Caller) otherKey() string {
-	return fmt.Sprintf("set %s to a valid key", cmp.Or(c.access.From, "SCW_ACCESS_KEY and SCW_SECRET_KEY"))
+func (c *Caller) otherKey() advice.Advice {
+	return advice.Sayf("set %s to a valid key", cmp.Or(c.access.From, "SCW_ACCESS_KEY and SCW_SECRET_KEY"))
 }
 
 // permissionSets are IAM's names for what may be done with the things that a
@@ -157,17 +161,17 @@ var permissionSets = []struct{ word, set string }{
 }
 
 // permit is the advice for a refusal. Repeating the command helps only a new key.
-func (c *Caller) permit(denied *scw.PermissionsDeniedError) string {
+func (c *Caller) permit(denied *scw.PermissionsDeniedError) advice.Advice {
 	set := ""
 	if denied != nil {
 		for _, d := range denied.Details {
 			set = cmp.Or(set, permissionSet(d.Resource))
 		}
 	}
-	do := fmt.Sprintf("give the key's IAM application %s in that project, or check scaleway.project in the file",
-		cmp.Or(set, "the permission sets that `bastide iam ENV` prints"))
+	needed := advice.Say(set).Or(advice.Sayf("the permission sets that `%s` prints", advice.Bastide("iam", advice.Env)))
+	do := advice.Sayf("give the key's IAM application %s in that project, or check scaleway.project in the file", needed)
 	if !c.letIn.Load() {
-		do += "; a new key may need two minutes until it works"
+		do = do.And(advice.Say("a new key may need two minutes until it works"))
 	}
 	return do
 }

@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"bastide/internal/outcome"
-
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
@@ -95,11 +93,10 @@ func (l listing[T]) all(ctx context.Context, c *Caller) ([]T, error) {
 			return items.items, nil
 		}
 		if err := Sleep(ctx, c.Retry.Pause(n)); err != nil {
-			return nil, OrLast(err, outcome.CannotTell(fmt.Sprintf("the %s could not be listed", l.what), doubt.Error(), ReadAgain))
+			return nil, OrLast(err, Doubtful(fmt.Sprintf("the %s could not be listed", l.what), doubt))
 		}
 	}
-	return nil, outcome.CannotTell(fmt.Sprintf("the %s could not be listed", l.what), doubt.Error(),
-		ReadAgain).Because(doubt)
+	return nil, Doubtful(fmt.Sprintf("the %s could not be listed", l.what), doubt)
 }
 
 // once reads the first page, then all others at the same time.

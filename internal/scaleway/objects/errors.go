@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/api"
 
 	"github.com/minio/minio-go/v7"
@@ -31,8 +32,9 @@ func (o *Storage) CannotTell(what string, err error) error {
 	if passes(err) {
 		return err
 	}
-	why, do := o.explain(err)
-	return outcome.CannotTell(what, why, strings.Replace(do, api.Again, api.ReadAgain, 1)).Because(err)
+	why, do := o.explain(err, api.ReadAgain)
+	_, afterChange := o.explain(err, api.Again)
+	return api.AfterChange(outcome.CannotTell(what, why, do).Because(err), advice.Say(afterChange))
 }
 
 // Refused says that object storage refused a call for good, with a status
@@ -47,7 +49,7 @@ func (o *Storage) Failed(what string, err error) error {
 	if passes(err) {
 		return err
 	}
-	why, do := o.explain(err)
+	why, do := o.explain(err, api.Again)
 	return outcome.Fail(what, why, do).Because(err)
 }
 
@@ -56,8 +58,8 @@ func passes(err error) bool {
 	return errors.As(err, &told) || errors.Is(err, context.Canceled)
 }
 
-// explain turns an error into the reason and what to do.
-func (o *Storage) explain(err error) (why, do string) {
+// explain turns an error into the reason and what to do. again is api.Again or api.ReadAgain.
+func (o *Storage) explain(err error, again string) (why, do string) {
 	var (
 		nobody *api.UnreachableError
 		lost   *api.LostError
@@ -68,23 +70,23 @@ func (o *Storage) explain(err error) (why, do string) {
 	case errors.As(err, &nobody):
 		return nobody.Error(), "check the network and " + o.where()
 	case errors.Is(err, context.DeadlineExceeded):
-		return err.Error(), "give it more time with --timeout, or run the command again; it continues where this one stopped"
+		return err.Error(), "give it more time with --timeout, or " + again
 	case errors.As(err, &lost):
-		return lost.Error(), api.Again
+		return lost.Error(), again
 	case errors.As(err, &denied) && o.Project != "":
 		return fmt.Sprintf("object storage answered %d %s: %s, so %s lacks the permission set %s in the project %s, "+
 				"or a bucket policy excludes it",
 				denied.answer.StatusCode, denied.answer.Code, strings.TrimSuffix(denied.answer.Message, "."), o.access, denied.right, o.Project),
 			denied.remedy()
 	case errors.As(err, &answer):
-		return o.refused(answer)
+		return o.refused(answer, again)
 	}
-	return err.Error(), api.Again
+	return err.Error(), again
 }
 
-func (o *Storage) refused(r minio.ErrorResponse) (why, do string) {
+func (o *Storage) refused(r minio.ErrorResponse, again string) (why, do string) {
 	if o.Project == "" {
-		return o.refusedElsewhere(r)
+		return o.refusedElsewhere(r, again)
 	}
 	why = fmt.Sprintf("object storage answered %d %s: %s", r.StatusCode, r.Code, r.Message)
 	switch r.Code {
@@ -98,7 +100,7 @@ func (o *Storage) refused(r minio.ErrorResponse) (why, do string) {
 		return why, "the store does not have this call; check " + o.where()
 	}
 	if r.StatusCode == http.StatusTooManyRequests || r.StatusCode >= 500 {
-		return why, api.Again
+		return why, again
 	}
 	return why, "check in the Scaleway console what is wrong; then run the command again"
 }

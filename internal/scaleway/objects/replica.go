@@ -107,7 +107,7 @@ func replicaKey(s *api.Settings, p api.Profile) (string, vault.Secret, error) {
 }
 
 // refusedElsewhere is refused for a store that is not Scaleway's.
-func (o *Storage) refusedElsewhere(r minio.ErrorResponse) (why, do string) {
+func (o *Storage) refusedElsewhere(r minio.ErrorResponse, again string) (why, do string) {
 	why = fmt.Sprintf("the replica's store answered %d %s: %s", r.StatusCode, r.Code, r.Message)
 	switch {
 	case r.Code == "AccessDenied":
@@ -123,7 +123,7 @@ func (o *Storage) refusedElsewhere(r minio.ErrorResponse) (why, do string) {
 	case r.StatusCode == http.StatusNotImplemented:
 		return why, "the store does not have this call; name another store in store.replica"
 	case r.StatusCode == http.StatusTooManyRequests || r.StatusCode >= 500:
-		return why, api.Again
+		return why, again
 	}
 	return why, "check at the replica's provider what is wrong; then run the command again"
 }
