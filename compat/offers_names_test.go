@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"testing"
 
+	"bastide/internal/operation/doctor"
 	"bastide/internal/operation/probe"
 	"bastide/internal/outcome/problem"
 )
@@ -40,8 +41,7 @@ func (o offers) names(t *testing.T) {
 		}
 	}
 
-	doctor := sourceBelow(t, "scaleway", "operation")
-	o.addNames(t, "check of doctor", rowNames(doctor, "ownership", "unused", "traps", "clusterChecks"))
+	o.addNames(t, "check of doctor", doctor.Names())
 
 	// No stored estate has every tag.
 	o.addNames(t, "tag", constantsNamed(sourceBelow(t, "plan/blueprint", "scaleway"), regexp.MustCompile(`^Tag[A-Z]`)))

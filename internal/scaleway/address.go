@@ -88,7 +88,7 @@ var addressHandler = handler{
 	claim:   (*reader).addresses,
 	apply:   applying((*Cloud).applyAddress),
 	remove:  (*Cloud).releaseAddress,
-	command: "scw ipam ip delete ID region=PLACE",
+	command: deleteInRegion("ipam", "ip"),
 }
 
 func (c *Cloud) listEdgeIPs(ctx context.Context, tags []string) ([]*lb.IP, error) {

@@ -1,13 +1,13 @@
 package scaleway
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
@@ -92,16 +92,16 @@ func (inv *Inventory) asideLine() []string {
 	}
 	slices.Sort(nodes)
 	return []string{fmt.Sprintf("old disks of %s were set aside, and you pay for them; `%s` lists them",
-		strings.Join(slices.Compact(nodes), ", "), shell.Command("bastide", "doctor", cmp.Or(inv.file.Dir, "ENV")))}
+		strings.Join(slices.Compact(nodes), ", "), advice.Bastide("doctor", advice.Env))}
 }
 
-func disksAside(p *Premises, _ *blueprint.Graph) []Finding {
-	return each(p.Inventory.Items, func(it Item) (bool, Finding) {
+func disksAside(p *Premises, _ *blueprint.Graph) []problem.Problem {
+	return each(p.Inventory.Items, func(it Item) (bool, problem.Problem) {
 		if it.aside == "" {
-			return false, Finding{}
+			return false, problem.Problem{}
 		}
-		return true, Finding{called("volume", it.Name, it.CloudID, it.Zone),
+		return true, finding(called("volume", it.Name, it.CloudID, it.Zone),
 			fmt.Sprintf("%s got new disks, and this one still has its old data; it costs %s euros a month", it.aside, price.Monthly(it.Spec).Euros(2)),
-			"when the cluster has all the data that you need: " + p.cloud.removal(it.Kind, it.CloudID, it.Zone)}
+			advice.Sayf("when the cluster has all the data that you need: %s", p.cloud.removal(it.Kind, it.CloudID, it.Zone)))
 	})
 }

@@ -171,5 +171,5 @@ var balancerHandler = handler{
 	claim:   (*reader).balancers,
 	apply:   applying((*Cloud).applyBalancer),
 	remove:  (*Cloud).removeBalancer,
-	command: "scw lb lb delete ID zone=PLACE",
+	command: deleteInZone("lb", "lb"),
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 
@@ -98,12 +98,13 @@ func (c *Cloud) allowed(removals []Removal) error {
 			class := r.Item.Kind.Data()
 			if r.Item.Kind == blueprint.KindMetalServer {
 				return outcome.Refuse("cannot delete the whole estate "+c.estate.Name, fmt.Sprintf("the server %s is protected", r.Item.Name),
-					fmt.Sprintf("if it may go: scw baremetal server update %s protected=false zone=%s", shell.Word(r.Item.CloudID), shell.Word(r.Item.Zone)))
+					advice.Sayf("if it may go: %s",
+						advice.Command{"scw", "baremetal", "server", "update", r.Item.CloudID, "protected=false", "zone=" + r.Item.Zone}))
 			}
+			unprotect := advice.Command{"scw", "secret", "secret", "unprotect", r.Item.CloudID, "region=" + string(c.Region)}
 			return outcome.Refuse(fmt.Sprintf("cannot delete the estate %s with its data of the class %s", c.estate.Name, class),
 				fmt.Sprintf("the secret %s is protected", r.Item.Name),
-				fmt.Sprintf("remove the protection (%s, or scw secret secret unprotect %s region=%s), or remove %s from --delete-data", how,
-					shell.Word(r.Item.CloudID), shell.Word(c.Region), class))
+				advice.Sayf("remove the protection (%s, or %s), or remove %s from --delete-data", how, unprotect, class))
 		}
 	}
 	return nil
@@ -111,16 +112,16 @@ func (c *Cloud) allowed(removals []Removal) error {
 
 // protected says that Scaleway refuses to delete a thing, and with what bastide
 // takes that away: a secret with a password is never wanted protected.
-func protected(it Item) (how string, is bool) {
+func protected(it Item) (how advice.Advice, is bool) {
 	switch s := it.Spec.(type) {
 	case blueprint.MetalServer:
-		return "", s.Protected
+		return advice.Advice{}, s.Protected
 	case blueprint.Secret:
-		return "protected: false for it in the file and bastide up", s.Protected
+		return advice.Sayf("protected: false for it in the file and %s", advice.Up()), s.Protected
 	case blueprint.PostgresSecret:
-		return "bastide up", s.Protected
+		return advice.Sayf("%s", advice.Up()), s.Protected
 	}
-	return "", false
+	return advice.Advice{}, false
 }
 
 func removalID(it Item) string { return blueprint.ID(it.Kind, it.CloudID) }
@@ -170,7 +171,7 @@ func (c *Cloud) addressesOf(b *lb.LB) []Kept {
 		}
 		address := Item{Kind: blueprint.KindClusterAddress, Name: ip.IPAddress, CloudID: ip.ID, Zone: zone, Spec: blueprint.EdgeIP{Zone: zone}}
 		out = append(out, Kept{Item: address, Why: "it may be reserved on purpose; " + addressCost,
-			With: c.removal(blueprint.KindClusterAddress, ip.ID, zone)})
+			With: c.removal(blueprint.KindClusterAddress, ip.ID, zone).Text})
 	}
 	return out
 }
@@ -182,7 +183,7 @@ func (r *reader) snapshotsOf(instance string) []Kept {
 		if s.InstanceID == instance {
 			out = append(out, Kept{Item: Item{Kind: blueprint.KindPostgresSnapshot, Name: s.Name, CloudID: s.ID, Status: string(s.Status)},
 				Why:  "snapshots stay when their database is deleted, and you pay for them until they expire or you delete them",
-				With: r.removal(blueprint.KindPostgresSnapshot, s.ID, string(s.Region))})
+				With: r.removal(blueprint.KindPostgresSnapshot, s.ID, string(s.Region)).Text})
 		}
 	}
 	return out

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
@@ -21,18 +23,20 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// Check is one named question about a project, and its answer.
+// Check is the result of one check of doctor.
 type Check struct {
-	Name     string    // such as unused-volumes; names are never changed
-	Findings []Finding // none: all is well
-	Unread   string    // why it could not be answered; empty when it could
+	Name     string            // such as unused-volumes; names are never changed
+	Findings []problem.Problem // none: all is well
+	Unread   string            // why it could not be answered; empty when it could
 }
 
-// Finding is one thing that a check found.
-type Finding struct {
-	What string // the thing, with its name, ID and zone
-	Why  string // what is wrong with it
-	Fix  string // the command or the act that puts it right
+// finding is a problem of a resource, which is named with its ID and zone. Checks adds the cause.
+func finding(resource, why string, fix advice.Advice) problem.Problem {
+	return problem.Problem{Subject: resource, What: resource, Why: why, Advice: fix}
+}
+
+func ifNotNeeded[T advice.Advice | advice.Command](removal T) advice.Advice {
+	return advice.Sayf("if you do not need it: %s", removal)
 }
 
 // Premises are a project as it was read for doctor: the estate, its neighbours
@@ -151,7 +155,7 @@ func (p *Premises) forgetLeaving() {
 func reasonOf(err error) string {
 	var o *outcome.Error
 	if errors.As(err, &o) {
-		return o.What + ": " + o.Why
+		return o.Summary()
 	}
 	return err.Error()
 }
@@ -184,17 +188,28 @@ func (c *Cloud) listPorts(ctx context.Context) ([]*vpcgw.PatRule, error) {
 
 // question is a check: what it leans on, and how it is answered from that.
 type question struct {
-	name  string
+	cause problem.Cause // also gives the check its name
 	needs []reading
-	find  func(p *Premises, g *blueprint.Graph) []Finding
+	find  func(p *Premises, g *blueprint.Graph) []problem.Problem
+}
+
+func questions() []question { return slices.Concat(ownership, unused, traps) }
+
+// CheckNames lists the names of what Checks returns, in the same order.
+func CheckNames() []string {
+	var names []string
+	for _, q := range questions() {
+		names = append(names, q.cause.String())
+	}
+	return append(names, problem.ClosedProducts.String())
 }
 
 // Checks answers every question from what was read. g is what the file asks for.
 // It makes no call.
 func (p *Premises) Checks(g *blueprint.Graph) []Check {
 	var out []Check
-	for _, q := range slices.Concat(ownership, unused, traps) {
-		c := Check{Name: q.name}
+	for _, q := range questions() {
+		c := Check{Name: q.cause.String()}
 		for _, need := range q.needs {
 			if c.Unread == "" {
 				c.Unread = p.unread[need]
@@ -202,6 +217,9 @@ func (p *Premises) Checks(g *blueprint.Graph) []Check {
 		}
 		if c.Unread == "" {
 			c.Findings = q.find(p, g)
+		}
+		for i := range c.Findings {
+			c.Findings[i].Cause = q.cause
 		}
 		out = append(out, c)
 	}
@@ -211,7 +229,7 @@ func (p *Premises) Checks(g *blueprint.Graph) []Check {
 // closed is the check that everything could be read in which the estate can have
 // something.
 func (p *Premises) closed() Check {
-	c := Check{Name: "closed-products", Unread: p.unread[readEstate]}
+	c := Check{Name: problem.ClosedProducts.String(), Unread: p.unread[readEstate]}
 	if c.Unread == "" && len(p.Inventory.Unread) > 0 {
 		c.Unread = "the API key may not read " + strings.Join(p.Inventory.Unread, ", ")
 	}

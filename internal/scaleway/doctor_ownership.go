@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
@@ -14,17 +15,23 @@ import (
 // ownership asks whose things are: what carries the estate's mark without a
 // reason, and what looks like the estate's without the mark.
 var ownership = []question{
-	{"unexplained-marks", []reading{readEstate}, unexplained},
-	{"in-the-way", []reading{readEstate}, inTheWay},
-	{"taken-names", []reading{readEstate}, takenNames},
-	{"names-without-mark",
+	{problem.UnexplainedMarks, []reading{readEstate}, unexplained},
+	{problem.InTheWay, []reading{readEstate}, inTheWay},
+	{problem.TakenNames, []reading{readEstate}, takenNames},
+	{problem.NamesWithoutMark,
 		[]reading{readServers, readVolumes, readVPCs, readNetworks, readGateways, readGatewayIPs, readBalancers, readGroups}, namesakes},
-	{"cluster-load-balancers", []reading{readEstate},
-		func(p *Premises, _ *blueprint.Graph) []Finding { return p.ofCluster(blueprint.KindClusterBalancer) }},
-	{"cluster-volumes", []reading{readEstate},
-		func(p *Premises, _ *blueprint.Graph) []Finding { return p.ofCluster(blueprint.KindClusterVolume) }},
-	{"cluster-snapshots", []reading{readEstate},
-		func(p *Premises, _ *blueprint.Graph) []Finding { return p.ofCluster(blueprint.KindClusterSnapshot) }},
+	{problem.ClusterLoadBalancers, []reading{readEstate},
+		func(p *Premises, _ *blueprint.Graph) []problem.Problem {
+			return p.ofCluster(blueprint.KindClusterBalancer)
+		}},
+	{problem.ClusterVolumes, []reading{readEstate},
+		func(p *Premises, _ *blueprint.Graph) []problem.Problem {
+			return p.ofCluster(blueprint.KindClusterVolume)
+		}},
+	{problem.ClusterSnapshots, []reading{readEstate},
+		func(p *Premises, _ *blueprint.Graph) []problem.Problem {
+			return p.ofCluster(blueprint.KindClusterSnapshot)
+		}},
 }
 
 func called(kind, name, id, zone string) string {
@@ -38,7 +45,7 @@ func called(kind, name, id, zone string) string {
 }
 
 // unexplained are things with the mark for which the file has no step.
-func unexplained(p *Premises, g *blueprint.Graph) []Finding {
+func unexplained(p *Premises, g *blueprint.Graph) []problem.Problem {
 	out, told := p.surplus(g)
 	for _, it := range p.Inventory.Items {
 		step, wanted := g.Step(it.Step)
@@ -62,27 +69,27 @@ func unexplained(p *Premises, g *blueprint.Graph) []Finding {
 		case !wanted || step.Kind != it.Kind:
 			why = "it has the estate's tags, but is not in the file"
 			if it.left.why != "" {
-				out = append(out, Finding{called(string(it.Kind), it.Name, it.CloudID, it.Zone), it.left.why, it.left.fix})
+				out = append(out, finding(called(string(it.Kind), it.Name, it.CloudID, it.Zone), it.left.why, it.left.fix))
 				continue
 			}
 		default:
 			continue
 		}
-		fix := "if you do not need it: " + p.cloud.removal(it.Kind, it.CloudID, it.Zone)
+		fix := ifNotNeeded(p.cloud.removal(it.Kind, it.CloudID, it.Zone))
 		if it.Kind == blueprint.KindSSHKey { // the bastion keeps a deleted key
-			fix += p.Inventory.thenRefresh()
+			fix = ifNotNeeded(p.Inventory.keyRemoval(it.CloudID))
 		}
 		if it.Kind == blueprint.KindVolume && it.on != "" && !p.Inventory.gone[it.on] {
-			fix += ", once the server " + it.on + " is gone or does not use it any more"
+			fix = advice.Sayf("%s, once the server %s is gone or does not use it any more", fix, it.on)
 		}
-		out = append(out, Finding{called(string(it.Kind), it.Name, it.CloudID, it.Zone), why, fix})
+		out = append(out, finding(called(string(it.Kind), it.Name, it.CloudID, it.Zone), why, fix))
 	}
 	return out
 }
 
 // surplus are the nodes that the file does not ask for, each told once. up removes
 // them, and nobody is advised to delete a control plane node.
-func (p *Premises) surplus(g *blueprint.Graph) (out []Finding, told map[string]bool) {
+func (p *Premises) surplus(g *blueprint.Graph) (out []problem.Problem, told map[string]bool) {
 	told = map[string]bool{}
 	leaving := p.Inventory.Live(g).Steps
 	for _, it := range p.Inventory.Items {
@@ -100,44 +107,48 @@ func (p *Premises) surplus(g *blueprint.Graph) (out []Finding, told map[string]b
 			if n.Votes() {
 				what = "control plane node "
 			}
-			out = append(out, Finding{what + name, "it is not in the file any more, but still exists: " + strings.Join(parts, ", "),
-				"bastide up ENV deletes it, and asks first"})
+			out = append(out, finding(what+name,
+				"it is not in the file any more, but still exists: "+strings.Join(parts, ", "),
+				advice.Sayf("%s deletes it, and asks first", advice.Up())))
 		} else if number, ok := strings.CutPrefix(name, g.Estate+"-cp-"); ok {
 			told[name] = true
-			out = append(out, Finding{"control plane node " + name, "it is not in the file any more, but etcd may need it",
-				"raise controlPlane.count to include number " + number + "; do not delete its server"})
+			out = append(out, finding("control plane node "+name,
+				"it is not in the file any more, but etcd may need it",
+				advice.Say("raise controlPlane.count to include number "+number+"; do not delete its server")))
 		}
 	}
 	return out, told
 }
 
 // inTheWay is what would stop a destroy.
-func inTheWay(p *Premises, _ *blueprint.Graph) []Finding {
-	var out []Finding
+func inTheWay(p *Premises, _ *blueprint.Graph) []problem.Problem {
+	var out []problem.Problem
 	for _, f := range p.Inventory.Foreign {
-		out = append(out, Finding{f.What, f.Why + " without the estate's tags, and would stop destroy",
-			"remove or detach it; if it is the estate's, add the tags that names-without-mark shows"})
+		out = append(out, finding(f.What,
+			f.Why+" without the estate's tags, and would stop destroy",
+			advice.Say("remove or detach it; if it is the estate's, add the tags that names-without-mark shows")))
 	}
 	return out
 }
 
 // takenNames are the steps in whose place something without the mark is, of the
 // kinds that can be there once only.
-func takenNames(p *Premises, g *blueprint.Graph) []Finding {
-	var out []Finding
+func takenNames(p *Premises, g *blueprint.Graph) []problem.Problem {
+	var out []problem.Problem
 	for _, step := range slices.Sorted(maps.Keys(p.Inventory.squatters)) {
 		if _, asked := g.Step(step); !asked {
 			continue // a name that the file does not want
 		}
-		out = append(out, Finding{step, p.Inventory.squatters[step],
-			"choose another name in the file; delete what has it only if you are sure that nobody needs it"})
+		out = append(out, finding(step,
+			p.Inventory.squatters[step],
+			advice.Say("choose another name in the file; delete what has it only if you are sure that nobody needs it")))
 	}
 	return out
 }
 
 // namesakes are things that have the name of something of the estate and no
 // mark of any estate: they may have lost it.
-func namesakes(p *Premises, g *blueprint.Graph) []Finding {
+func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 	names := map[blueprint.Kind]map[string]string{}
 	for _, s := range g.Steps {
 		if names[s.Kind] == nil {
@@ -145,15 +156,15 @@ func namesakes(p *Premises, g *blueprint.Graph) []Finding {
 		}
 		names[s.Kind][s.Name] = s.ID
 	}
-	var out []Finding
+	var out []problem.Problem
 	look := func(kind blueprint.Kind, name, id, zone string, tags []string) {
 		step, wanted := names[kind][name]
 		if !wanted || ofSomeEstate(tags) || slices.Contains(tags, tagCloudController) {
 			return
 		}
-		out = append(out, Finding{called(string(kind), name, id, zone),
-			"it has the name of " + step + " and no tags: bastide neither uses nor deletes it",
-			fmt.Sprintf("if it is the estate's, give it the tags %s%s and %s%s", blueprint.TagEstate, g.Estate, blueprint.TagStep, step)})
+		out = append(out, finding(called(string(kind), name, id, zone),
+			"it has the name of "+step+" and no tags: bastide neither uses nor deletes it",
+			advice.Sayf("if it is the estate's, give it the tags %s%s and %s%s", blueprint.TagEstate, g.Estate, blueprint.TagStep, step)))
 	}
 	for _, v := range p.servers {
 		look(blueprint.KindServer, v.Name, v.ID, string(v.Zone), v.Tags)
@@ -174,8 +185,8 @@ func namesakes(p *Premises, g *blueprint.Graph) []Finding {
 	for _, step := range slices.Sorted(maps.Keys(lost)) {
 		l := lost[step]
 		what := called(string(l.kind), l.name, l.id, l.zone)
-		if _, wanted := g.Step(step); wanted && l.fix != "" && !slices.ContainsFunc(out, func(f Finding) bool { return f.What == what }) {
-			out = append(out, Finding{what, "it " + l.how, l.fix})
+		if _, wanted := g.Step(step); wanted && l.fix != "" && !slices.ContainsFunc(out, func(f problem.Problem) bool { return f.Subject == what }) {
+			out = append(out, finding(what, "it "+l.how, advice.Say(l.fix)))
 		}
 	}
 	for _, v := range p.balancers {
@@ -195,12 +206,13 @@ func ofSomeEstate(tags []string) bool {
 
 // ofCluster are the things of one kind that a cluster made: those that nothing
 // ties to this one, and those of this one when it has no node any more.
-func (p *Premises) ofCluster(kind blueprint.Kind) []Finding {
-	var out []Finding
+func (p *Premises) ofCluster(kind blueprint.Kind) []problem.Problem {
+	var out []problem.Problem
 	for _, l := range p.Inventory.Lookalikes {
 		if l.Kind == kind && !p.Used.has(l.ID) {
-			out = append(out, Finding{called(string(kind), l.Name, l.ID, l.Zone), l.Why,
-				p.Used.deletion("if no cluster needs it: " + p.cloud.removal(kind, l.ID, l.Zone))})
+			out = append(out, finding(called(string(kind), l.Name, l.ID, l.Zone),
+				l.Why,
+				p.Used.deletion(advice.Sayf("if no cluster needs it: %s", p.cloud.removal(kind, l.ID, l.Zone)))))
 		}
 	}
 	if p.Inventory.HasServers() {
@@ -210,12 +222,13 @@ func (p *Premises) ofCluster(kind blueprint.Kind) []Finding {
 		if it.Kind != kind {
 			continue
 		}
-		fix := "bastide destroy ENV"
+		destroy := advice.Bastide("destroy", advice.Env)
 		if class := kind.Data(); class != "" {
-			fix += fmt.Sprintf(" --delete-data %s", shell.Word(class))
+			destroy = destroy.With("--delete-data", string(class))
 		}
-		out = append(out, Finding{called(string(kind), it.Name, it.CloudID, it.Zone), "the estate's cluster created it, and the cluster is gone",
-			"if you do not need it: " + fix})
+		out = append(out, finding(called(string(kind), it.Name, it.CloudID, it.Zone),
+			"the estate's cluster created it, and the cluster is gone",
+			ifNotNeeded(destroy)))
 	}
 	return out
 }

@@ -34,10 +34,13 @@ func (w *world) examine() map[string][]string {
 			w.Errorf("%s was not read: %s", c.Name, c.Unread)
 		}
 		for _, f := range c.Findings {
-			if f.What == "" || f.Why == "" || f.Fix == "" || strings.Contains(f.Fix, "PLACE") {
+			if f.What == "" || f.Why == "" || f.Advice.IsZero() || strings.Contains(f.Advice.Text, "PLACE") || f.Cause.String() != c.Name {
 				w.Errorf("%s found %+v", c.Name, f)
 			}
-			out[c.Name] = append(out[c.Name], f.What+": "+f.Why+"; "+f.Fix)
+			if named := strings.Contains(f.Advice.Text, "scw ") || strings.Contains(f.Advice.Text, " ENV"); named != (f.Advice.Command != nil) {
+				w.Errorf("%s advises %q, and has the command %q", c.Name, f.Advice, f.Advice.Command)
+			}
+			out[c.Name] = append(out[c.Name], f.What+": "+f.Why+"; "+f.Advice.Text)
 		}
 	}
 	return out

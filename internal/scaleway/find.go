@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
@@ -221,6 +222,6 @@ func ask[P ~string](ctx context.Context, c *Cloud, here P, places []P, count fun
 
 func (c *Cloud) moved(there, here any) error {
 	return outcome.Refuse(fmt.Sprintf("%s is in %s; an estate cannot move", c.estate.Name, there), fmt.Sprintf("the file says %s", here),
-		fmt.Sprintf("write %s in the file again; to move, run bastide destroy with that file first, or give the estate in %s another name",
-			there, here))
+		advice.Sayf("write %s in the file again; to move, run %s with that file first, or give the estate in %s another name",
+			there, advice.Bastide("destroy", advice.Env), here))
 }

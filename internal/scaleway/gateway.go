@@ -254,7 +254,7 @@ var gatewayIPHandler = handler{
 	remove: deleting(func(c *Cloud, zone scw.Zone, id string, with scw.RequestOption) error {
 		return c.gateways.DeleteIP(&vpcgw.DeleteIPRequest{Zone: zone, IPID: id}, with)
 	}),
-	command: "scw vpc-gw ip delete ID zone=PLACE",
+	command: deleteInZone("vpc-gw", "ip"),
 }
 
 var gatewayHandler = handler{
@@ -262,7 +262,7 @@ var gatewayHandler = handler{
 	claim:   (*reader).gateways,
 	apply:   applying((*Cloud).applyGateway),
 	remove:  (*Cloud).removeGateway,
-	command: "scw vpc-gw gateway delete ID zone=PLACE",
+	command: deleteInZone("vpc-gw", "gateway"),
 }
 
 var gatewayNetworkHandler = handler{

@@ -216,7 +216,7 @@ var securityGroupHandler = handler{
 	remove: deleting(func(c *Cloud, zone scw.Zone, id string, with scw.RequestOption) error {
 		return c.instances.DeleteSecurityGroup(&instance.DeleteSecurityGroupRequest{Zone: zone, SecurityGroupID: id}, with)
 	}),
-	command: "scw instance security-group delete ID zone=PLACE",
+	command: deleteInZone("instance", "security-group"),
 }
 
 var placementGroupHandler = handler{
@@ -229,5 +229,5 @@ var placementGroupHandler = handler{
 	remove: deleting(func(c *Cloud, zone scw.Zone, id string, with scw.RequestOption) error {
 		return c.instances.DeletePlacementGroup(&instance.DeletePlacementGroupRequest{Zone: zone, PlacementGroupID: id}, with)
 	}),
-	command: "scw instance placement-group delete ID zone=PLACE",
+	command: deleteInZone("instance", "placement-group"),
 }

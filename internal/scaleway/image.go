@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -220,5 +221,5 @@ var imageHandler = handler{
 	claim:   (*reader).images,
 	apply:   applying((*Cloud).applySnapshot),
 	remove:  (*Cloud).removeImage,
-	command: "bastide image prune ENV",
+	command: func(_, _ string) advice.Command { return advice.Bastide("image", "prune", advice.Env) },
 }

@@ -10,7 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -74,7 +74,8 @@ func (m *matcher) noServer(n estate.Node) error {
 func (m *matcher) checkServer(ctx context.Context, s *instance.Server) error {
 	if s.State != running {
 		return outcome.Refuse(fmt.Sprintf("the server %s is %s", s.Name, s.State), "import reads each node before it takes anything",
-			fmt.Sprintf("start it: scw instance server start %s zone=%s --wait", shell.Word(s.ID), shell.Word(s.Zone)))
+			advice.Sayf("start it: %s",
+				advice.Command{"scw", "instance", "server", "start", s.ID, "zone=" + string(s.Zone), "--wait"}))
 	}
 	err := m.in(s.Zone).checkUserData(ctx, s.Name, s.ID)
 	if has, ok := err.(*outcome.Error); ok && has.Code == outcome.Failed {

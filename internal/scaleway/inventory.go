@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 
 	metalnet "github.com/scaleway/scaleway-sdk-go/api/baremetal/v3"
@@ -49,7 +50,7 @@ type Item struct {
 	at       netip.Addr    // a database instance's in the private network
 	on       string        // the server of a volume or interface, the load balancer of a backend
 	tags     []string      // of what the cluster made
-	remedy   string        // what a person can do about Broken
+	remedy   advice.Advice // what a person can do about Broken
 	todo     string        // what a person should know about it, although nothing is wrong
 	aside    string        // of a volume that was set aside: the node that had it
 	unmarked bool          // it is the estate's by its node alone

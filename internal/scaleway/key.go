@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/vault"
@@ -144,12 +145,18 @@ func (c *Cloud) KeysLeft(ctx context.Context) []string {
 
 func (c *Cloud) noKey(program, name, id, why string) error {
 	if program != estate.ArgoCDName {
-		return outcome.Refuse("the add-on "+program+" has no API key", why, "run the commands that `bastide iam ENV "+shell.Word(program)+"` prints")
+		return outcome.Refuse("the add-on "+program+" has no API key", why,
+			advice.Sayf("run the commands that `%s` prints", advice.Bastide("iam", advice.Env, program)))
 	}
-	quotedID := shell.Word(id)
-	if id == "" {
-		quotedID = fmt.Sprintf("$(scw secret secret create name=%s project-id=%s region=%s -o template='{{ .ID }}')", shell.Word(name), shell.Word(c.estate.Scaleway.Project), shell.Word(c.Region))
+	const what = "Argo CD cannot open its repository"
+	region := "region=" + string(c.Region)
+	if id != "" {
+		return outcome.Refuse(what, why, advice.Sayf("write %s to FILE, then run `%s`", c.form(program),
+			advice.Command{"scw", "secret", "version", "create", id, region, "data=@FILE"}))
 	}
-	return outcome.Refuse("Argo CD cannot open its repository", why,
-		fmt.Sprintf("write %s to FILE, then run `scw secret version create %s region=%s data=@FILE`", c.form(program), quotedID, shell.Word(c.Region)))
+	// A Command cannot hold the output of another as an argument, so the outer command is text.
+	create := advice.Command{"scw", "secret", "secret", "create", "name=" + name, "project-id=" + c.estate.Scaleway.Project, region}
+	return outcome.Refuse(what, why,
+		fmt.Sprintf("write %s to FILE, then run `scw secret version create $(%s -o template='{{ .ID }}') %s data=@FILE`",
+			c.form(program), create, shell.Word(region)))
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -141,5 +142,5 @@ var keyHandler = handler{
 	remove: deleting(func(c *Cloud, _ scw.Zone, id string, with scw.RequestOption) error {
 		return c.iam.DeleteSSHKey(&iam.DeleteSSHKeyRequest{SSHKeyID: id}, with)
 	}),
-	command: "scw iam ssh-key delete ID",
+	command: func(id, _ string) advice.Command { return deleteKeyCommand(id) },
 }

@@ -2,10 +2,9 @@ package scaleway
 
 import (
 	"context"
-	"fmt"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -30,7 +29,8 @@ func (c *Cloud) withdrawKey(ctx context.Context, s blueprint.Step, known plan.Kn
 		err := c.Steady(ctx, api.ForVisible, change)
 		if api.Forbidden(err) {
 			return plan.Observed{}, outcome.Fail("could not delete the SSH key "+s.Name, "the API key has no permission for the project's SSH keys",
-				"give it SSHKeysFullAccess; or delete the key with another one: "+c.removal(s.Kind, key.CloudID, "")+c.thenRefresh(ctx)).Because(err)
+				advice.Sayf("give it SSHKeysFullAccess; or delete the key with another one: %s",
+					c.keyRemoval(ctx, key.CloudID))).Because(err)
 		}
 		if err == nil || api.NotFound(err) {
 			err = c.refreshBastions(ctx)
@@ -42,16 +42,23 @@ func (c *Cloud) withdrawKey(ctx context.Context, s blueprint.Step, known plan.Kn
 	return plan.Observed{Step: s.ID, Status: "removed", Settled: true}, nil
 }
 
-func (c *Cloud) thenRefresh(ctx context.Context) string {
-	all, _ := c.listGateways(ctx, []string{blueprint.TagEstate + c.estate.Name}) // only for advice
+// keyRemoval is the command that deletes an SSH key, and makes the estate's bastion forget it.
+func (c *Cloud) keyRemoval(ctx context.Context, id string) advice.Command {
+	all, _ := c.listGateways(ctx, []string{blueprint.TagEstate + c.estate.Name}) // after an error, the advice is only shorter
 	if len(all) == 0 {
-		return ""
+		return deleteKeyCommand(id)
 	}
-	return refreshCommand(all[0].ID, string(all[0].Zone))
+	return thenRefresh(deleteKeyCommand(id), all[0].ID, string(all[0].Zone))
 }
 
-func refreshCommand(gateway, zone string) string {
-	return fmt.Sprintf(" && scw vpc-gw gateway refresh-ssh-keys %s zone=%s", shell.Word(gateway), shell.Word(zone))
+func deleteKeyCommand(id string) advice.Command {
+	return advice.Command{"scw", "iam", "ssh-key", "delete", id}
+}
+
+// thenRefresh adds the command that makes a bastion read the project's SSH keys again. Without it, the bastion keeps
+// accepting a deleted key.
+func thenRefresh(first advice.Command, gateway, zone string) advice.Command {
+	return first.With(advice.OnSuccess, "scw", "vpc-gw", "gateway", "refresh-ssh-keys", gateway, "zone="+zone)
 }
 
 // RefreshBastions makes the estate's bastion read the project's SSH keys again.
@@ -71,20 +78,20 @@ type ProjectKey struct {
 
 // ProjectKeys are the enabled SSH keys of the project, also those that bastide did not register.
 func (inv *Inventory) ProjectKeys() (out []ProjectKey) {
-	quotedRefresh := inv.thenRefresh()
 	for _, k := range inv.keys {
 		if !k.Disabled {
-			out = append(out, ProjectKey{k.Name, k.ID, bareKey(k.PublicKey), "scw iam ssh-key delete " + shell.Word(k.ID) + quotedRefresh})
+			out = append(out, ProjectKey{k.Name, k.ID, bareKey(k.PublicKey), inv.keyRemoval(k.ID).String()})
 		}
 	}
 	return out
 }
 
-func (inv *Inventory) thenRefresh() string {
+// keyRemoval is the same command as that of the Cloud, for a caller that has already read the gateway.
+func (inv *Inventory) keyRemoval(id string) advice.Command {
 	for _, it := range inv.Items {
 		if it.Kind == blueprint.KindGateway {
-			return refreshCommand(it.CloudID, it.Zone)
+			return thenRefresh(deleteKeyCommand(id), it.CloudID, it.Zone)
 		}
 	}
-	return ""
+	return deleteKeyCommand(id)
 }

@@ -68,7 +68,7 @@ func wantRefreshAdvice(t *testing.T, w *world) {
 	var fixes string
 	for _, c := range w.checks() {
 		for _, f := range c.Findings {
-			fixes += f.Fix
+			fixes += f.Advice.Text
 		}
 	}
 	if !strings.Contains(fixes, "scw iam ssh-key delete ") || !strings.Contains(fixes, " && scw vpc-gw gateway refresh-ssh-keys ") {

@@ -5,10 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -23,7 +21,7 @@ type handler struct {
 	claim   func(*reader)                               // turns what is the estate's of that into items
 	apply   func(*Cloud, context.Context, job) (plan.Observed, error)
 	remove  func(*Cloud, context.Context, Item) error // nil for what goes with another thing, or stays
-	command string                                    // how a person removes one, by its ID in a zone or region
+	command deleteCommand                             // how a person removes one
 }
 
 var handlers = map[blueprint.Kind]handler{
@@ -60,8 +58,8 @@ var handlers = map[blueprint.Kind]handler{
 	blueprint.KindClusterBalancer:  clusterBalancerHandler,
 	blueprint.KindClusterVolume:    clusterVolumeHandler,
 	blueprint.KindClusterSnapshot:  clusterSnapshotHandler,
-	blueprint.KindClusterAddress:   {command: "scw lb ip delete ID zone=PLACE"},
-	blueprint.KindPostgresSnapshot: {command: "scw rdb snapshot delete ID region=PLACE"},
+	blueprint.KindClusterAddress:   {command: deleteInZone("lb", "ip")},
+	blueprint.KindPostgresSnapshot: {command: deleteInRegion("rdb", "snapshot")},
 }
 
 func (c *Cloud) apply(ctx context.Context, j job) (plan.Observed, error) {
@@ -76,12 +74,6 @@ func (c *Cloud) remove(ctx context.Context, it Item) error {
 		return remove(c, ctx, it)
 	}
 	return fmt.Errorf("a %s cannot be deleted alone", it.Kind)
-}
-
-// removal is how a person removes one thing.
-func (c *Cloud) removal(kind blueprint.Kind, id, zone string) string {
-	command := cmp.Or(handlers[kind].command, "remove it in the Scaleway console")
-	return strings.NewReplacer("ID", shell.Word(id), "PLACE", shell.Word(cmp.Or(zone, string(c.Region)))).Replace(command)
 }
 
 // applying makes a handler's apply of one that takes the kind's own spec.

@@ -23,7 +23,7 @@ func TestEveryKindOfTheCloudHasAHandler(t *testing.T) {
 			lacks("is a step and has no apply")
 		case step && alone && h.claim == nil:
 			lacks("is a step and has no claim, so no run finds what an earlier one made")
-		case alone && h.remove == nil && h.command == "":
+		case alone && h.remove == nil && h.command == nil:
 			lacks("has neither a remove nor a command, so nobody can remove it")
 		}
 	}

@@ -86,8 +86,11 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 	}
 	if len(f.databases) == 0 {
 		r.databaseSnapshots = nil
-	} else if listSnapshots(); unlisted != nil {
-		return nil, unlisted
+	} else {
+		listSnapshots()
+		if unlisted != nil {
+			return nil, unlisted
+		}
 	}
 	f.remains = r
 	return c.interpret(f), nil
@@ -323,7 +326,7 @@ func (c *Cloud) removeSnapshot(ctx context.Context, it Item) error {
 }
 
 var (
-	clusterBalancerHandler = handler{remove: (*Cloud).removeBalancer, command: "scw lb lb delete ID release-ip=false zone=PLACE"}
-	clusterVolumeHandler   = handler{remove: (*Cloud).removeVolume, command: "scw block volume delete ID zone=PLACE"}
-	clusterSnapshotHandler = handler{remove: (*Cloud).removeSnapshot, command: "scw block snapshot delete ID zone=PLACE"}
+	clusterBalancerHandler = handler{remove: (*Cloud).removeBalancer, command: deleteInZone("lb", "lb", "release-ip=false")}
+	clusterVolumeHandler   = handler{remove: (*Cloud).removeVolume, command: deleteInZone("block", "volume")}
+	clusterSnapshotHandler = handler{remove: (*Cloud).removeSnapshot, command: deleteInZone("block", "snapshot")}
 )

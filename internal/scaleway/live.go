@@ -97,7 +97,7 @@ func (it Item) created() []plan.Stray {
 
 func (inv *Inventory) observed(it Item, step blueprint.Step) plan.Observed {
 	o := plan.Observed{Step: it.Step, CloudID: it.CloudID, Zone: it.Zone, Status: it.Status, Settled: it.Settled, Broken: it.Broken,
-		Remedy: advice.Say(it.remedy), Spec: it.Spec}
+		Remedy: it.remedy, Spec: it.Spec}
 	switch spec := it.Spec.(type) {
 	case blueprint.PrivateNetwork:
 		if inv.sharedVPC != "" {

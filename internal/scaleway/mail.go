@@ -9,6 +9,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway/api"
 )
 
@@ -16,7 +17,8 @@ import (
 // mean nothing else. It reads the result, because Scaleway may also ignore the request.
 func (c *Cloud) allowMail(ctx context.Context, name, group string, fresh bool) error {
 	blocked := outcome.Fail(name+" still blocks outgoing mail", "Scaleway allows mail only after it has verified the account's identity",
-		"verify it in the Scaleway console, or remove network.allowMail from the file; then run `bastide up` again")
+		advice.Sayf("verify it in the Scaleway console, or remove network.allowMail from the file; then run `%s` again",
+			advice.Up()))
 	err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
 		return errOf(c.instances.UpdateSecurityGroup(&instance.UpdateSecurityGroupRequest{Zone: c.Zone, SecurityGroupID: group,
 			EnableDefaultSecurity: new(false)}, scw.WithContext(ctx)))

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -171,11 +170,12 @@ func (r *reader) metalServers() {
 			continue
 		}
 		v := metalVerdict(s.Server)
+		replace := replaceCommand(nodeOf(stepOf(s.Tags)))
 		if v.Failed != "" {
-			v.Failed += "; to get another server, run bastide node replace ENV " + shell.Word(nodeOf(stepOf(s.Tags))) + "; to go on without it, lower the pool's count"
+			v.Failed += fmt.Sprintf("; to get another server, run %s; to go on without it, lower the pool's count", replace)
 		}
 		if slices.Contains(s.Tags, tagCancelling) {
-			v.Failed = "a run may have cancelled it, and then Scaleway deletes it when its month ends; run bastide node replace ENV " + shell.Word(nodeOf(stepOf(s.Tags)))
+			v.Failed = fmt.Sprintf("a run may have cancelled it, and then Scaleway deletes it when its month ends; run %s", replace)
 		}
 		private, enabled := joins(s.Server)
 		it := Item{Name: s.Name, CloudID: s.ID, Zone: string(s.Zone), Status: v.Status, Settled: v.Done && enabled, Broken: v.Failed, offers: s.offers,
@@ -243,5 +243,5 @@ var metalHandler = handler{
 	claim:   (*reader).metalServers,
 	apply:   applying((*Cloud).applyMetalServer),
 	remove:  (*Cloud).removeMetal,
-	command: "scw baremetal server delete ID zone=PLACE",
+	command: deleteInZone("baremetal", "server"),
 }

@@ -10,7 +10,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
@@ -66,19 +65,19 @@ func (m metalOffers) compare(o *plan.Observed, have, want blueprint.MetalServer)
 		have.Bandwidth = "" // a person's option stays
 	}
 	o.Spec = have
-	replace := "get a new server, which loses all data on the disks: bastide node replace ENV " + shell.Word(want.Name)
+	replace := advice.Sayf("get a new server, which loses all data on the disks: %s", replaceCommand(want.Name))
 	offer := m.now
 	switch {
 	case o.Broken != "":
 		return
 	case have.Type != want.Type:
 		o.Broken = fmt.Sprintf("its type is %s, the file says %s, and it cannot change", have.Type, want.Type)
-		o.Remedy = advice.Say("write the old type again, or " + replace)
+		o.Remedy = advice.Sayf("write the old type again, or %s", replace)
 		return
 	case have.Billing == want.Billing:
 	case have.Billing == blueprint.Monthly:
 		o.Broken = "it is billed by the month, and Scaleway cannot change that to hourly"
-		o.Remedy = advice.Say("write billing: monthly again, or " + replace)
+		o.Remedy = advice.Sayf("write billing: monthly again, or %s", replace)
 		return
 	case m.monthly == nil:
 		o.Broken = "Scaleway does not offer " + have.Type + " with monthly billing"

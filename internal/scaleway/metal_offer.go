@@ -9,7 +9,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
@@ -46,7 +46,8 @@ func (c *Cloud) offer(ctx context.Context, want blueprint.MetalServer) (*baremet
 	})
 	if i < 0 {
 		return nil, outcome.Refuse(what, fmt.Sprintf("%s does not offer the type %s with %s billing", c.Zone, want.Type, want.Billing),
-			fmt.Sprintf("choose another type, billing or zone in the file; see: scw baremetal offer list subscription-period=%s zone=%s", shell.Word(want.Billing), shell.Word(c.Zone)))
+			advice.Sayf("choose another type, billing or zone in the file; see: %s",
+				listOffersCommand.With("subscription-period="+want.Billing, "zone="+string(c.Zone))))
 	}
 	o := all[i]
 	if !o.Enable || o.Stock == baremetal.OfferStockEmpty {
@@ -62,9 +63,11 @@ func (c *Cloud) offer(ctx context.Context, want blueprint.MetalServer) (*baremet
 	return o, fitting(what, o, want.Disk)
 }
 
+var listOffersCommand = advice.Command{"scw", "baremetal", "offer", "list"}
+
 func noNetworks(what, offer string) error {
 	return outcome.Refuse(what, offer+" cannot join a private network: Scaleway has no such option for it",
-		"choose another type in the file; see: scw baremetal offer list")
+		advice.Sayf("choose another type in the file; see: %s", listOffersCommand))
 }
 
 // fitting refuses an offer if the rule for the disk can match none or several of its disks. The

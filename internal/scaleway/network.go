@@ -126,7 +126,7 @@ var vpcHandler = handler{
 	remove: deleting(func(c *Cloud, _ scw.Zone, id string, with scw.RequestOption) error {
 		return c.vpc.DeleteVPC(&vpc.DeleteVPCRequest{Region: c.Region, VpcID: id}, with)
 	}),
-	command: "scw vpc vpc delete ID region=PLACE",
+	command: deleteInRegion("vpc", "vpc"),
 }
 
 var networkHandler = handler{
@@ -139,5 +139,5 @@ var networkHandler = handler{
 	remove: deleting(func(c *Cloud, _ scw.Zone, id string, with scw.RequestOption) error {
 		return c.vpc.DeletePrivateNetwork(&vpc.DeletePrivateNetworkRequest{Region: c.Region, PrivateNetworkID: id}, with)
 	}),
-	command: "scw vpc private-network delete ID region=PLACE",
+	command: deleteInRegion("vpc", "private-network"),
 }

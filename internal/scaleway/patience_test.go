@@ -97,7 +97,8 @@ func TestPostgresThatIsBusy(t *testing.T) {
 	w := newPostgresWorldAt(t, postgresEstate(), 100)
 	w.mustUp()
 	var a plan.Action
-	for id, tries := w.instanceID(), 0; tries < 50; tries++ { // on a busy machine, the restart can end before the plan reads it
+	id := w.instanceID()
+	for range 50 { // on a busy machine, the restart can end before the plan reads it
 		must(w.databases().RestartInstance(&rdb.RestartInstanceRequest{InstanceID: id}))(t)
 		a = w.action("postgres/staging-postgres")
 		if a.Op != plan.Keep || must(w.databases().GetInstance(&rdb.GetInstanceRequest{InstanceID: id}))(t).Status != rdb.InstanceStatusReady {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 
 	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
@@ -14,7 +14,10 @@ import (
 
 // leftover is what there is to say of a thing that the file asks for no more and
 // that bastide never deletes by itself: what it still does, and what removes it.
-type leftover struct{ why, fix string }
+type leftover struct {
+	why string
+	fix advice.Advice
+}
 
 // ofInstance is the database that each instance is made with.
 const ofInstance = "rdb"
@@ -38,8 +41,8 @@ func (r *reader) leftDatabases(i *postgresFound, step string) {
 		r.add(Item{Step: blueprint.ID(blueprint.KindPostgresDatabase, d.Name), Name: d.Name,
 			CloudID: i.ID + "/databases/" + d.Name,
 			Settled: true, Created: orZero(i.CreatedAt), Spec: blueprint.PostgresDatabase{Postgres: step}, on: i.ID, left: leftover{why,
-				fmt.Sprintf("add it to services.postgres.databases, or delete it with its data: "+
-					"scw rdb database delete instance-id=%s name=%s region=%s", shell.Word(i.ID), shell.Word(d.Name), shell.Word(i.Region))}})
+				advice.Sayf("add it to services.postgres.databases, or delete it with its data: %s",
+					rdbCommand(i, "database", "delete", "name="+d.Name))}})
 	}
 }
 
@@ -61,22 +64,28 @@ func (r *reader) leftUser(i *postgresFound, name string) leftover {
 	if r.estate.Services.Postgres == nil || r.names(name) || !slices.ContainsFunc(i.users, func(u *rdb.User) bool { return u.Name == name }) {
 		return leftover{}
 	}
-	var may, fix []string
+	var may []string
+	var fix advice.Command
 	for _, v := range i.privileges {
 		if v.UserName != name || v.Permission == rdb.PermissionNone {
 			continue
 		}
 		may = append(may, fmt.Sprintf("%s (%s)", v.DatabaseName, v.Permission))
-		fix = append(fix, fmt.Sprintf("scw rdb privilege set instance-id=%s database-name=%s user-name=%s permission=none region=%s", shell.Word(i.ID),
-			shell.Word(v.DatabaseName), shell.Word(name), shell.Word(i.Region)))
+		revoke := rdbCommand(i, "privilege", "set", "database-name="+v.DatabaseName, "user-name="+name, "permission=none")
+		fix = fix.With(revoke...).With(advice.OnSuccess)
 	}
 	slices.Sort(may)
 	why := "it is not in the file; it can still log in"
 	if len(may) > 0 {
 		why += ", and use " + strings.Join(may, " and ")
 	}
-	fix = append(fix, fmt.Sprintf("scw rdb user delete instance-id=%s name=%s region=%s", shell.Word(i.ID), shell.Word(name), shell.Word(i.Region)))
-	return leftover{why, strings.Join(fix, " && ")}
+	fix = fix.With(rdbCommand(i, "user", "delete", "name="+name)...)
+	return leftover{why, advice.Sayf("%s", fix)}
+}
+
+// rdbCommand is a command of scw for something in a database instance.
+func rdbCommand(i *postgresFound, resource, verb string, arguments ...string) advice.Command {
+	return advice.Command{"scw", "rdb", resource, verb, "instance-id=" + i.ID}.With(arguments...).With("region=" + string(i.Region))
 }
 
 // leftPassword is the place of a password whose user the file does not name.
@@ -86,7 +95,7 @@ func (r *reader) leftPassword(step, id string) leftover {
 		return leftover{}
 	}
 	return leftover{"it holds the password of " + user + ", who is not in the file",
-		fmt.Sprintf("when that user is gone: scw secret secret delete %s region=%s", shell.Word(id), shell.Word(r.Region))}
+		advice.Sayf("when that user is gone: %s", deleteInRegion("secret", "secret")(id, string(r.Region)))}
 }
 
 // names says whether the file names a user of the database.
@@ -104,5 +113,5 @@ func (it Item) unwanted() string {
 	if it.left.why == "" {
 		return "it is not in the file"
 	}
-	return it.left.why + ". " + it.left.fix
+	return it.left.why + ". " + it.left.fix.Text
 }

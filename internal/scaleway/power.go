@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -135,7 +135,8 @@ func (c *Cloud) checkUserData(ctx context.Context, name, id string) error {
 	return outcome.Fail(fmt.Sprintf("the server %s was not started", name),
 		fmt.Sprintf("it has %d bytes of cloud-init user data that bastide did not write, and Talos would use them as its configuration",
 			len(content)),
-		fmt.Sprintf("remove them: scw instance user-data delete server-id=%s key=cloud-init zone=%s", shell.Word(id), shell.Word(c.Zone)))
+		advice.Sayf("remove them: %s",
+			advice.Command{"scw", "instance", "user-data", "delete", "server-id=" + id, "key=cloud-init", "zone=" + string(c.Zone)}))
 }
 
 // powerSpec is a server's power in the blueprint's terms: what it is, or is on

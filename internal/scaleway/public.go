@@ -103,5 +103,5 @@ var publicIPHandler = handler{
 	remove: deleting(func(c *Cloud, zone scw.Zone, id string, with scw.RequestOption) error {
 		return c.instances.DeleteIP(&instance.DeleteIPRequest{Zone: zone, IP: id}, with)
 	}),
-	command: "scw instance ip delete ID zone=PLACE",
+	command: deleteInZone("instance", "ip"),
 }

@@ -53,7 +53,8 @@ func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) e
 	if err == nil {
 		err = api.Sleep(ctx, c.Pace.Settle) // a reading may still show the state before
 	}
-	switch wait := (api.Wait{What: "the server " + name, To: "reboot", Limit: forServer}); {
+	wait := api.Wait{What: "the server " + name, To: "reboot", Limit: forServer}
+	switch {
 	case err != nil:
 		return c.Failed("could not reboot the server "+name, err)
 	case metal:

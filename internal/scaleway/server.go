@@ -216,5 +216,5 @@ var serverHandler = handler{
 	claim:   (*reader).servers,
 	apply:   applying((*Cloud).applyServer),
 	remove:  (*Cloud).removeServer,
-	command: "scw instance server delete ID force-shutdown=true with-volumes=none zone=PLACE",
+	command: deleteInZone("instance", "server", "force-shutdown=true", "with-volumes=none"),
 }

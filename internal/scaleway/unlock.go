@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
@@ -84,8 +84,9 @@ func (c *Cloud) writeKey(ctx context.Context, node, kind string, disks nodeDisks
 		return encrypted, err
 	case errors.Is(err, blueprint.ErrWrongKey):
 		return false, outcome.Fail(what, fmt.Sprintf("their tag names the server %s, and that ID is not their key; nothing was written", disks.key()),
-			fmt.Sprintf("find the ID of their first server (%s), put it for OLD_ID in `%s`, then run the command again; if you do not need the node's data: %s; "+
-				"if etcd has no quorum: `bastide restore ENV --lost %s`", whereOldID, tagCommand(disks[0]), c.replaceCommand(node), shell.Word(node))).Because(err)
+			advice.Sayf("find the ID of their first server (%s), put it for OLD_ID in `%s`, then run the command again; if you do not need the node's data: %s; "+
+				"if etcd has no quorum: `%s`", whereOldID, tagCommand(disks[0]), replaceCommand(node),
+				advice.Bastide("restore", advice.Env, "--lost", node))).Because(err)
 	}
 	return false, outcome.Fail(what, err.Error(),
 		"the disks keep their data; make sure that admin.cidrs has your public address and that you may connect to port 22, then run the command again").Because(err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 
@@ -26,7 +27,8 @@ func (c *Cloud) Deleted(ctx context.Context, inv *Inventory, kind blueprint.Kind
 		return false, nil
 	}
 	var err error
-	switch with := scw.WithContext(ctx); kind {
+	with := scw.WithContext(ctx)
+	switch kind {
 	case blueprint.KindClusterBalancer:
 		_, err = c.readBalancer(zone, id)(ctx)
 	case blueprint.KindClusterAddress:
@@ -42,7 +44,7 @@ func (c *Cloud) Deleted(ctx context.Context, inv *Inventory, kind blueprint.Kind
 	return false, c.in(zone).CannotTell("could not read "+called(string(kind), "", id, string(zone)), err)
 }
 
-// Used is what a running cluster counts on at Scaleway. doctor offers to delete none of it.
+// Used lists the resources at Scaleway that a running cluster uses. doctor offers to delete none of it.
 type Used struct {
 	Names   []string // IDs and addresses
 	Unasked bool     // the cluster could not be asked
@@ -52,10 +54,11 @@ func (u Used) has(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(u.Names, name) })
 }
 
-// deletion is the advice to delete something that a cluster can use.
-func (u Used) deletion(advice string) string {
+// deletion returns the advice to delete a resource, unless the cluster could not be asked whether it uses it.
+func (u Used) deletion(do advice.Advice) advice.Advice {
 	if u.Unasked {
-		return "keep it for now: the cluster could not be asked whether it uses it; run doctor again when Kubernetes answers"
+		return advice.Say("keep it for now: the cluster could not be asked whether it uses it; " +
+			"run doctor again when Kubernetes answers")
 	}
-	return advice
+	return do
 }

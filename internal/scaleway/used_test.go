@@ -30,7 +30,7 @@ func TestDoctorKeepsWhatTheClusterUses(t *testing.T) {
 		fix := ""
 		for _, check := range p.Checks(g) {
 			if check.Name == "unused-load-balancer-addresses" && len(check.Findings) > 0 {
-				fix = check.Findings[0].Fix
+				fix = check.Findings[0].Advice.Text
 			}
 		}
 		if !strings.HasPrefix(fix, c.want) || c.want == "" && fix != "" {

@@ -250,5 +250,5 @@ var volumeHandler = handler{
 	claim:   (*reader).volumes,
 	apply:   applying((*Cloud).applyVolume),
 	remove:  (*Cloud).removeVolume,
-	command: "scw block volume delete ID zone=PLACE",
+	command: deleteInZone("block", "volume"),
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 )
@@ -89,12 +89,12 @@ func withKey(tags []string, id string) []string {
 }
 
 // tagCommand is how a person gives a volume the ID of its key. Scaleway replaces all tags at once.
-func tagCommand(v *block.Volume) string {
-	words := []string{"scw block volume update", shell.Word(v.ID), "zone=" + shell.Word(v.Zone)}
+func tagCommand(v *block.Volume) advice.Command {
+	command := advice.Command{"scw", "block", "volume", "update", v.ID, "zone=" + string(v.Zone)}
 	for i, tag := range withKey(v.Tags, "OLD_ID") {
-		words = append(words, shell.Word(fmt.Sprintf("tags.%d=%s", i, tag)))
+		command = command.With(fmt.Sprintf("tags.%d=%s", i, tag))
 	}
-	return strings.Join(words, " ")
+	return command
 }
 
 // whereOldID says how a person finds the ID of a deleted server.
@@ -126,9 +126,10 @@ func (r *reader) volumeKeys() {
 				}
 			case disks.unknownKey(v) && it.Broken == "" && (r.f.gone[it.on] || it.on == "" && v.LastDetachedAt != nil):
 				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
-				it.remedy = fmt.Sprintf("find the ID (%s), put it for OLD_ID in `%s`, then run `bastide up`", whereOldID, tagCommand(v))
+				it.remedy = advice.Sayf("find the ID (%s), put it for OLD_ID in `%s`, then run `%s`",
+					whereOldID, tagCommand(v), advice.Up())
 				if pool, _, _ := r.estate.ParseName(node); pool != estate.ControlPlanePool { // for the others, the diagnosis knows what helps
-					it.remedy += "; if you do not need the node's data: " + r.replaceCommand(node)
+					it.remedy = it.remedy.And(advice.Sayf("if you do not need the node's data: %s", replaceCommand(node)))
 				}
 			default:
 				spec.Key.Locked = disks.locked()
@@ -142,8 +143,8 @@ func serverStep(node string) blueprint.Step {
 	return blueprint.Step{ID: blueprint.ID(blueprint.KindServer, node)}
 }
 
-func (c *Cloud) replaceCommand(node string) string {
-	return shell.Command("bastide", "node", "replace", cmp.Or(c.estate.Dir, "ENV"), node)
+func replaceCommand(node string) advice.Command {
+	return advice.Bastide("node", "replace", advice.Env, node)
 }
 
 // keyAdvice is what a person should know about a node whose server is not the first one of its disks.
@@ -151,7 +152,7 @@ func (c *Cloud) keyAdvice(node string, disks nodeDisks, s *instance.Server) stri
 	switch {
 	case disks.keyOnDisk():
 		return fmt.Sprintf("the system disk of %s has its key in clear, since it lost its first server; for new disks with a new key: %s",
-			node, c.replaceCommand(node))
+			node, replaceCommand(node))
 	case disks.locked() && disks.key() != s.ID:
 		return fmt.Sprintf("the disks of %s are tagged with the key of another server, %s; if the node does not boot, run `%s`, then up",
 			node, disks.key(), c.removal(blueprint.KindServer, s.ID, string(s.Zone)))

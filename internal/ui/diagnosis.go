@@ -3,29 +3,66 @@ package ui
 import (
 	"fmt"
 	"strings"
+
+	"bastide/internal/outcome/problem"
 )
 
+// Diagnosis is the result of doctor.
 type Diagnosis struct {
-	Estate   string     `json:"estate"`
-	Sentence string     `json:"sentence"`
-	Checks   []Examined `json:"checks"`
+	Estate   string
+	Sentence string
+	Checks   []Examined
 
-	NotCompared []string `json:"notCompared,omitempty"` // what a reader's checks leave out
+	NotCompared []string // what a reader's checks leave out
 }
 
 // Examined is one check. If Unread says why it failed, the lack of findings means nothing.
 type Examined struct {
-	Name     string    `json:"name"`
-	State    string    `json:"state"` // well, found or unread
-	Findings []Finding `json:"findings"`
-	Unread   string    `json:"unread,omitempty"`
+	Name     string
+	State    string // well, found or unread
+	Findings []problem.Problem
+	Unread   string
 }
 
-// Finding is one problem and its fix.
-type Finding struct {
-	What string `json:"what"`
-	Why  string `json:"why"`
-	Fix  string `json:"fix"`
+// diagnosisDocument is a Diagnosis in JSON. Its findings have other fields than the problems of status.
+type diagnosisDocument struct {
+	Estate      string             `json:"estate"`
+	Sentence    string             `json:"sentence"`
+	Checks      []examinedDocument `json:"checks"`
+	NotCompared []string           `json:"notCompared,omitempty"`
+}
+
+type examinedDocument struct {
+	Name     string            `json:"name"`
+	State    string            `json:"state"`
+	Findings []findingDocument `json:"findings"`
+	Unread   string            `json:"unread,omitempty"`
+}
+
+type findingDocument struct {
+	What    string `json:"what"`
+	Why     string `json:"why"`
+	Fix     string `json:"fix"`
+	Cause   string `json:"cause"`
+	Command string `json:"command,omitempty"` // the one to run first
+}
+
+func diagnosisDocumentOf(d Diagnosis) diagnosisDocument {
+	checks := []examinedDocument{}
+	for _, c := range d.Checks {
+		findings := []findingDocument{}
+		for _, p := range c.Findings {
+			findings = append(findings, findingDocument{
+				What:    p.What,
+				Why:     p.Why,
+				Fix:     p.Advice.Text,
+				Cause:   p.Cause.String(),
+				Command: p.Advice.Command.String(),
+			})
+		}
+		checks = append(checks, examinedDocument{Name: c.Name, State: c.State, Findings: findings, Unread: c.Unread})
+	}
+	return diagnosisDocument{Estate: d.Estate, Sentence: d.Sentence, Checks: checks, NotCompared: d.NotCompared}
 }
 
 // Diagnosis prints each check on a line, with its findings below it.
@@ -42,7 +79,7 @@ func (t *text) Diagnosis(d Diagnosis) {
 		}
 		for _, f := range c.Findings {
 			fmt.Fprintf(&b, "    %s\n      why: %s\n      fix: %s\n", f.What, f.Why,
-				strings.ReplaceAll(strings.TrimSpace(f.Fix), "\n", "\n           "))
+				strings.ReplaceAll(strings.TrimSpace(f.Advice.Text), "\n", "\n           "))
 		}
 	}
 	if len(d.NotCompared) > 0 {

@@ -180,12 +180,7 @@ func (j *jsonPrinter) Verdict(v Verdict) {
 }
 
 func (j *jsonPrinter) Diagnosis(d Diagnosis) {
-	checks := append([]Examined{}, d.Checks...)
-	for i := range checks {
-		checks[i].Findings = append([]Finding{}, checks[i].Findings...)
-	}
-	d.Checks = checks
-	j.document(ResultDocument{"diagnosis", d})
+	j.document(ResultDocument{"diagnosis", diagnosisDocumentOf(d)})
 }
 
 func (j *jsonPrinter) Table(t Table) {

@@ -2,10 +2,8 @@ package doctor
 
 import (
 	"context"
-	"path"
 	"slices"
 
-	"bastide/internal/addons"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
@@ -16,10 +14,12 @@ import (
 	"bastide/internal/talos/diagnosis"
 )
 
+const theControlPlane = "the control plane"
+
 // checkCluster returns the check of the control plane, the other checks of the cluster, and what it uses at Scaleway.
 // Without the secrets bundle or a way to the nodes, it prints a notice and skips them.
 func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (first, last []scaleway.Check, used scaleway.Used) {
-	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
+	v.Reader, _ = s.Credentials() // Connect and Attach report this error
 	if !v.Inventory.HasServers() {
 		return checkRemains(ctx, s, v), nil, used
 	}
@@ -28,7 +28,7 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		return nil, nil, scaleway.Used{Unasked: true}
 	}
 	state, others := readControlPlane(ctx, s, v)
-	if v.Shut != nil { // then a silent node means nothing
+	if v.Shut != nil { // the door is closed, so a silent node may well be healthy
 		s.Notice("could not check the cluster: " + v.Shut.Error())
 		return nil, nil, scaleway.Used{Unasked: true}
 	}
@@ -46,33 +46,28 @@ func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (f
 		s.Notice("could not check Kubernetes, because " + why)
 		return first, nil, scaleway.Used{Unasked: true}
 	}
-	last = append(checkKubernetes(ctx, s, v), checkEdge(ctx, s, v)...)
-	last = append(last, checkTenants(ctx, s, v))
-	uses, err := status.Uses(ctx, v.Cluster)
-	if err != nil {
-		s.Notice("could not ask the cluster which load balancers and volumes it uses: " + err.Error())
-		return first, last, scaleway.Used{Unasked: true}
-	}
-	for _, u := range uses {
-		used.Names = slices.Concat(used.Names, []string{path.Base(u.Handle), u.Fixed}, u.Addresses, u.Reserved, u.Private)
-	}
-	return first, append(last, deletedResources(ctx, s, v, uses)), used
+	last, used = checkKubernetes(ctx, s, v)
+	return first, last, used
 }
 
-// readControlPlane asks etcd. A reader without Talos asks Kubernetes, and gets as findings what no diagnosis covers.
-func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey) (diagnosis.State, []scaleway.Finding) {
+// readControlPlane asks etcd for its state. For a reader without access to Talos it asks Kubernetes instead, and also
+// returns the problems that the state cannot express.
+func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey) (diagnosis.State, []problem.Problem) {
 	if !v.WithoutTalos() {
 		return v.Cluster.ControlPlane(v.Live, v.Cluster.EtcdHealth(ctx, v.Cluster.Off(v.Live)...)), nil
 	}
 	view := v.Cluster.LookInKubernetes(ctx, v.Live)
-	finding := scaleway.Finding{What: "the control plane", Fix: status.AskAdmin.Text}
+	finding := problem.Problem{Subject: theControlPlane, What: theControlPlane, Advice: status.AskAdmin}
 	if len(view.ControlPlane.Nodes) == 0 {
+		finding.Cause = problem.APIDown
 		finding.Why = status.APITrouble(view.Err)
-		return view.ControlPlane, []scaleway.Finding{finding}
+		return view.ControlPlane, []problem.Problem{finding}
 	}
-	var found []scaleway.Finding
+	var found []problem.Problem
 	for _, name := range view.ControlPlane.In(diagnosis.Voting) {
 		if !slices.ContainsFunc(view.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == name && k.Ready }) {
+			finding.Cause = problem.NodeNotReady
+			finding.Nodes = []string{name}
 			finding.Why = name + " is not Ready in Kubernetes, although its server runs"
 			found = append(found, finding)
 		}
@@ -104,23 +99,11 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 	return []scaleway.Check{c}
 }
 
+// controlPlane is the check for a diagnosis, which has no cause if all is well.
 func controlPlane(d problem.Problem) scaleway.Check {
-	c := scaleway.Check{Name: "control-plane"}
+	c := scaleway.Check{Name: controlPlaneName}
 	if d.Cause != problem.None {
-		c.Findings = []scaleway.Finding{{What: "the control plane", Why: d.What, Fix: d.Advice.Text}}
-	}
-	return c
-}
-
-func deletedResources(ctx context.Context, s *session.Session, v *session.Survey, uses []addons.Use) scaleway.Check {
-	c := scaleway.Check{Name: "deleted-resources"}
-	found, err := status.Deleted(ctx, v, uses)
-	if err != nil {
-		c.Unread = err.Error()
-		return c
-	}
-	for _, p := range found {
-		c.Findings = append(c.Findings, scaleway.Finding{What: p.Subject, Why: p.Text(), Fix: p.Advice.Text})
+		c.Findings = []problem.Problem{asFinding(theControlPlane, d)}
 	}
 	return c
 }

@@ -1,50 +1,115 @@
 // Package doctor finds leftovers and risky settings, each with its fix.
 //
+// A check returns findings, which are problem.Problem values. It has one cause in the catalogue, and the name of that
+// cause is also the name of the check. There are two kinds of check. Those of the cluster ask Kubernetes or Talos, and
+// are in the table clusterChecks in checks.go. Those of the cloud look at listings of the Scaleway project, and are in
+// the package scaleway.
+//
 // # Add a check
 //
-//  1. Write a function that returns findings, each with what, why and the command that fixes it. Checks
-//     of Kubernetes are here, and those of the cloud in internal/scaleway/doctor_*.go.
-//  2. Add it to the table at the top of that file, with every listing that it reads. Otherwise doctor
-//     says that all is well even if it could not read a listing.
-//  3. In internal/scaleway/doctor_test.go, add what causes the problem to ailments. If other checks find
-//     it too, add them to consequences.
-//  4. Add a row to "Checks of doctor" in docs/reference.md.
-//  5. Run go test ./internal/scaleway -run TestDoctor.
+// First define its cause in internal/outcome/problem/causes_doctor.go. Copy an entry there, keep Topic: OfDoctor, and
+// give it a new name, a severity, a meaning and what to do. A released name never changes. Then follow one of the next
+// two sections, and the last one.
+//
+// # Add a check of the cluster
+//
+// Write a method of examination in checks.go. In a finding, What names the object, Why says what is wrong with it, and
+// Advice is the fix. The file is e.survey.Estate.
+//
+//	func (e *examination) toyPods(ctx context.Context) ([]problem.Problem, error) {
+//		api, err := e.survey.Cluster.Kubernetes()
+//		if err != nil {
+//			return nil, err
+//		}
+//		defer api.Close()
+//		pods, err := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/toy/pods", nil) // core is k8s.io/api/core/v1
+//		var found []problem.Problem
+//		for _, pod := range pods {
+//			remove := advice.Kubectl("--namespace", "toy", "delete", "pod", pod.Name)
+//			found = append(found, problem.Problem{
+//				Cause: problem.ToyPods, Subject: pod.Name, What: "pod " + pod.Name,
+//				Why: "it is a toy", Advice: advice.Sayf("if you do not need it: %s", remove),
+//			})
+//		}
+//		return found, err
+//	}
+//
+// Add its row to clusterChecks. If the method returns an error, doctor shows the check as not known, and ends with
+// exit code 4.
+//
+//	{cause: problem.ToyPods, find: (*examination).toyPods},
+//
+// To test it, cause the problem in stories/testdata/scenes/cluster/doctor.txtar, and expect the finding there. Then run
+// go test -tags cluster ./stories -run TestScenes/doctor.
+//
+// # Add a check of the cloud
+//
+// Write a function in internal/scaleway: in doctor_traps.go for a risky setting, in doctor_unused.go for a resource
+// that nothing uses, or in doctor_ownership.go for one whose owner is unclear. It makes no call, because the fields of
+// Premises have the listings of the whole project.
+//
+//	func toyVolumes(p *Premises, _ *blueprint.Graph) (found []problem.Problem) {
+//		for _, v := range p.volumes {
+//			if v.Name == "toy" {
+//				what := called("volume", v.Name, v.ID, string(v.Zone))
+//				remove := p.cloud.removal(blueprint.KindVolume, v.ID, string(v.Zone))
+//				found = append(found, finding(what, "it is a toy", ifNotNeeded(remove)))
+//			}
+//		}
+//		return found
+//	}
+//
+// Add its row to the table at the top of that file. Name every listing that the function reads. Otherwise doctor says
+// that all is well even if it could not read one.
+//
+//	{problem.ToyVolumes, []reading{readVolumes}, toyVolumes},
+//
+// To test it, add what causes the problem to ailments in internal/scaleway/doctor_test.go. If other checks find it too,
+// add them to consequences. If the check reads a listing that TestDoctorSaysWhatItDidNotRead breaks, add its name
+// there. Then run go test ./internal/scaleway -run TestDoctor.
+//
+// # Record a new check
+//
+// For both kinds, end with these commands. The last one finds the scenes and pages that have the number of checks.
+//
+//	go test ./internal/cli -run TestReference -update   # writes docs/problems.md
+//	go test ./compat -run TestOffers -update            # records the name
+//	git grep -E '[0-9]+ checks' stories docs
 package doctor
 
 import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	"bastide/internal/addons/ports"
-	"bastide/internal/addons/profile"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
-	"bastide/internal/talos"
-	"bastide/internal/talos/config"
 	"bastide/internal/ui"
 )
 
+// Names lists the names of all checks, in the order in which doctor prints them.
+func Names() []string {
+	names := append([]string{controlPlaneName}, scaleway.CheckNames()...)
+	for _, c := range clusterChecks {
+		names = append(names, c.name())
+	}
+	return append(names, problem.BundleCopies.String())
+}
+
 // Run returns the findings, and the exit code that they deserve.
 func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.Code, err error) {
-	checks, leftOut, err := check(ctx, s)
+	checks, leftOut, err := runChecks(ctx, s)
 	if err != nil {
 		return d, code, err
 	}
-	d.Estate, d.NotCompared = s.Estate.Name, leftOut
-	found, unread := 0, 0
+	d = ui.Diagnosis{Estate: s.Estate.Name, NotCompared: leftOut}
+	var found, unread int
 	for _, c := range checks {
-		e := ui.Examined{Name: c.Name, State: "well", Unread: c.Unread}
-		for _, f := range c.Findings {
-			e.Findings = append(e.Findings, ui.Finding{What: f.What, Why: f.Why, Fix: f.Fix})
-		}
+		e := ui.Examined{Name: c.Name, State: "well", Findings: c.Findings, Unread: c.Unread}
 		switch {
 		case c.Unread != "":
 			e.State = "unread"
@@ -69,10 +134,9 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 	return d, code, nil
 }
 
-// check checks the Scaleway project for leftovers and risky settings, and the copies of the
-// secrets bundle if the file names a replica. If it can reach the cluster, it also checks Services
-// and nodes in Kubernetes. leftOut is what a reader without Talos cannot check.
-func check(ctx context.Context, s *session.Session) (_ []scaleway.Check, leftOut []string, _ error) {
+// runChecks checks the Scaleway project, and the copies of the secrets bundle if the file asks for any. If it can reach
+// the cluster, it checks that too. leftOut is what a reader without access to Talos cannot check.
+func runChecks(ctx context.Context, s *session.Session) (_ []scaleway.Check, leftOut []string, _ error) {
 	cloud, err := s.Cloud(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -96,7 +160,7 @@ func check(ctx context.Context, s *session.Session) (_ []scaleway.Check, leftOut
 		checks = append(checks, secrets.CheckCopies(ctx, s))
 	}
 	if v.WithoutTalos() {
-		leftOut = []string{plan.UnseenEtcd + " (the check " + fullEtcd + ", and a part of control-plane)"}
+		leftOut = []string{plan.UnseenEtcd + " (the check " + fullEtcdName + ", and a part of " + controlPlaneName + ")"}
 	}
 	return checks, leftOut, nil
 }
@@ -108,107 +172,4 @@ func survey(s *session.Session, inv *scaleway.Inventory) (*session.Survey, error
 	}
 	g, err := session.Draft(s.Estate)
 	return &session.Survey{Graph: g}, err
-}
-
-// fullEtcd is the one check of checkKubernetes that asks Talos.
-const fullEtcd = "full-etcd"
-
-// checkKubernetes asks a running cluster, and checks the ports of Services and pods. It prints a notice and skips
-// what it could not ask.
-func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey) []scaleway.Check {
-	out, err := checkPorts(ctx, s, v)
-	for _, check := range []struct {
-		name string
-		find func(context.Context) ([]problem.Problem, error)
-	}{
-		{"cordoned-nodes", v.Cluster.Drainer.CordonedNodes},
-		{"stuck-budgets", v.Cluster.Drainer.StuckBudgets},
-		{fullEtcd, v.Cluster.FullEtcd},
-	} {
-		if check.name == fullEtcd && v.WithoutTalos() {
-			continue
-		}
-		found, failed := check.find(ctx)
-		if failed != nil {
-			err = failed
-			continue
-		}
-		c := scaleway.Check{Name: check.name}
-		for _, t := range found {
-			c.Findings = append(c.Findings, scaleway.Finding{What: t.What, Why: t.Why, Fix: t.Advice.Text})
-		}
-		out = append(out, c)
-	}
-	if err != nil {
-		s.Notice("could not check everything in the cluster: " + err.Error())
-	}
-	return out
-}
-
-// checkPorts looks for ports of Services and pods that do not answer, and for those that answer the internet.
-func checkPorts(ctx context.Context, s *session.Session, v *session.Survey) ([]scaleway.Check, error) {
-	api, err := v.Cluster.Kubernetes()
-	if err != nil {
-		return nil, err
-	}
-	defer api.Close()
-	agents, err := ports.ReadAgents(ctx, api, s.Estate)
-	if err != nil {
-		return nil, err
-	}
-	metal := ports.Metal{Estate: v.Estate, Public: profile.PublicAddresses(v.Estate, v.Live)}
-	var shut []talos.ShutService
-	if !agents.Serve || !answersOnNodes(s, agents, metal) {
-		if shut, err = v.Cluster.ShutServices(ctx, v.Inventory.GatewayIP(), !agents.Serve); err != nil {
-			return nil, err
-		}
-	}
-	out := []scaleway.Check{shutServices(s, shut, agents)}
-	if !s.Estate.HasMetal() {
-		return out, nil
-	}
-	claims, err := ports.ReadClaims(ctx, api)
-	if err != nil {
-		return out, err
-	}
-	exposed := scaleway.Check{Name: "exposed-ports"}
-	for _, e := range metal.Exposed(agents, claims) {
-		exposed.Findings = append(exposed.Findings, scaleway.Finding{What: e.What, Why: e.Why, Fix: e.Advice.Text})
-	}
-	return append(out, exposed), nil
-}
-
-// answersOnNodes says whether Cilium serves node ports at an address that no security group filters.
-func answersOnNodes(s *session.Session, agents ports.Agents, metal ports.Metal) bool {
-	for _, at := range metal.Public {
-		if agents.At.Has(at) {
-			return true
-		}
-	}
-	return !s.Estate.Public() && agents.At.Overlaps(s.Estate.Network.CIDR.Prefix)
-}
-
-func shutServices(s *session.Session, shut []talos.ShutService, agents ports.Agents) scaleway.Check {
-	c := scaleway.Check{Name: "shut-node-ports"}
-	var names []string
-	for _, v := range shut {
-		names = append(names, fmt.Sprintf("%s (%s at %s)", v.Name, v.Type, strings.Join(v.Ports, ", ")))
-	}
-	if len(names) == 0 {
-		return c
-	}
-	f := scaleway.Finding{What: "Services in Kubernetes: " + strings.Join(names, ", ")}
-	switch {
-	case s.Estate.Public():
-		f.Why = "node ports are closed in a public estate"
-		f.Fix = "give them the type ClusterIP; to serve the internet, name them in edge.hosts"
-	case agents.Serve:
-		f.Why = "Cilium serves node ports at no address of the private network"
-		f.Fix = "remove nodePort.addresses from addons.cilium.values, and run " + shell.Command("bastide", "up", s.Config().Path)
-	default:
-		f.Why = "the nodes' firewall drops all traffic to these ports"
-		f.Fix = "write this to nodeports.yaml next to estate.yaml, add it to talos.patches.all, and run bastide up ENV:\n" + config.NodePortsPatch(s.Estate)
-	}
-	c.Findings = []scaleway.Finding{f}
-	return c
 }

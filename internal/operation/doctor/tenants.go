@@ -2,32 +2,29 @@ package doctor
 
 import (
 	"context"
+	"fmt"
 
 	"bastide/internal/addons"
 	"bastide/internal/outcome/problem"
-	"bastide/internal/scaleway"
-	"bastide/internal/session"
 )
 
-// checkTenants finds pods outside their sandbox, and what else is older than the rules for tenants.
-func checkTenants(ctx context.Context, s *session.Session, v *session.Survey) scaleway.Check {
-	c := scaleway.Check{Name: "unconfined-tenants"}
-	var found []problem.Problem
-	api, err := v.Cluster.Kubernetes()
-	if err == nil {
-		defer api.Close()
-		found, err = addons.FindUnconfined(ctx, api, s.Estate)
-	}
-	if err == nil {
-		var unlimited []problem.Problem
-		unlimited, err = addons.FindWithoutQuota(ctx, api, s.Estate)
-		found = append(found, unlimited...)
-	}
+// unconfinedTenants finds tenants' pods outside their sandbox, their open Services and NetworkPolicies, and tenants
+// without a quota.
+func (e *examination) unconfinedTenants(ctx context.Context) ([]problem.Problem, error) {
+	const unread = "the namespaces of tenants could not be read: %w"
+	api, err := e.survey.Cluster.Kubernetes()
 	if err != nil {
-		c.Unread = "the namespaces of tenants could not be read: " + err.Error()
+		return nil, fmt.Errorf(unread, err)
 	}
-	for _, f := range found {
-		c.Findings = append(c.Findings, scaleway.Finding{What: f.What, Why: f.Why, Fix: f.Advice.Text})
+	defer api.Close()
+	found, err := addons.FindUnconfined(ctx, api, e.survey.Estate)
+	if err != nil {
+		return found, fmt.Errorf(unread, err)
 	}
-	return c
+	withoutQuota, err := addons.FindWithoutQuota(ctx, api, e.survey.Estate)
+	found = append(found, withoutQuota...)
+	if err != nil {
+		return found, fmt.Errorf(unread, err)
+	}
+	return found, nil
 }

@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -160,14 +162,16 @@ func list(ctx context.Context, s *session.Session, shelves []*store.Shelf) ([][]
 
 // CheckCopies checks for doctor that the newest copy in each store is this bundle, byte for byte.
 func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
-	check := scaleway.Check{Name: "bundle-copies"}
-	found := func(what, why, fix string) {
-		check.Findings = append(check.Findings, scaleway.Finding{What: what, Why: why, Fix: fix})
+	check := scaleway.Check{Name: problem.BundleCopies.String()}
+	found := func(what, why string, fix advice.Advice) {
+		check.Findings = append(check.Findings,
+			problem.Problem{Cause: problem.BundleCopies, Subject: what, What: what, Why: why, Advice: fix})
 	}
 	path := s.Vault().Path
 	there, err := s.Vault().Exists()
 	if err == nil && !there {
-		found(path, "is missing", "restore it with bastide secrets restore ENV, or create it with bastide secrets new ENV for a new cluster")
+		found(path, "is missing", advice.Sayf("restore it with %s, or create it with %s for a new cluster",
+			advice.Bastide("secrets", "restore", advice.Env), advice.Bastide("secrets", "new", advice.Env)))
 		return check
 	}
 	sealed, err := s.Vault().Sealed()
@@ -179,17 +183,19 @@ func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
 	if s.Estate.Store.Replica != nil {
 		shelves = append(shelves, (*session.Session).Replica)
 	}
+	var unread []string
 	for _, open := range shelves {
 		if err := checkShelf(ctx, s, open, sealed, path, found); err != nil {
-			check.Unread = strings.TrimPrefix(check.Unread+"; "+err.Error(), "; ")
+			unread = append(unread, err.Error())
 		}
 	}
+	check.Unread = strings.Join(unread, "; ")
 	return check
 }
 
 // checkShelf checks the copies in one store.
 func checkShelf(ctx context.Context, s *session.Session, open func(*session.Session) (*store.Shelf, error), sealed []byte, path string,
-	found func(what, why, fix string)) error {
+	found func(what, why string, fix advice.Advice)) error {
 	shelf, err := open(s)
 	if err != nil {
 		return err
@@ -200,17 +206,18 @@ func checkShelf(ctx context.Context, s *session.Session, open func(*session.Sess
 	}
 	switch standing, number := store.Stand(copies, sealed); standing {
 	case store.Lacking:
-		found(shelf.Title, "has no current copy of "+path, "run bastide up ENV, which creates one")
+		found(shelf.Title, "has no current copy of "+path, advice.Sayf("run %s, which creates one", advice.Up()))
 		return nil
 	case store.Behind:
 		found(path, fmt.Sprintf("is older than the copy number %d in %s", number, shelf.Title),
-			"get the newer one with bastide secrets restore ENV --replace")
+			advice.Sayf("get the newer one with %s", advice.Bastide("secrets", "restore", advice.Env, "--replace")))
 		return nil
 	}
 	_, err = shelf.Fetch(ctx, copies[len(copies)-1])
 	var damaged *store.DamagedError
 	if errors.As(err, &damaged) {
-		found(shelf.Title, err.Error(), "delete that object with an S3 client, then run bastide up ENV, which creates it again")
+		found(shelf.Title, err.Error(),
+			advice.Sayf("delete that object with an S3 client, then run %s, which creates it again", advice.Up()))
 		return nil
 	}
 	return err
