@@ -55,7 +55,7 @@ var house = map[string]room{
 		"it speaks to object storage, here or at another provider, and knows nothing that is kept there"},
 	"store":  {[]string{"scaleway/api", "scaleway/objects", "plan/blueprint", "outcome"}, "it stores bytes in the estate's bucket; it knows no secret and no plan"},
 	"addons": {[]string{"secretref", "outcome/trace", "vault", "estate/cilium", "estate/firewall", "estate/rbac", "estate/tenant", "plan/blueprint", "plan", "estate", "kube", "outcome"}, "it applies objects to any cluster that it is given"},
-	"kube":   {[]string{"outcome/trace"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
+	"kube":   {[]string{"outcome/trace", "outcome/advice"}, "it speaks to any Kubernetes API, and knows neither who runs it nor what for"},
 	"talos":  {[]string{"outcome/trace", "estate/component", "plan/blueprint", "plan", "estate", "kube", "outcome", "talos/quorum", "talos/snapshot", "vault", "tier", "poll", "workload", "edge"}, "the cluster layer knows nothing of Scaleway"},
 	"edge": {[]string{"estate", "kube", "outcome", "plan", "plan/blueprint", "poll"},
 		"it asks any Kubernetes API and is given the cloud that leads visitors; it knows neither Talos nor Scaleway"},

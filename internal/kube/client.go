@@ -41,10 +41,10 @@ type Client struct {
 
 	reader       bool                     // see AsReader
 	transport    http.RoundTripper        // for exec
-	asking       singleflight.Group       // for the kinds of a group
+	discoveries  singleflight.Group       // shares the calls that ask for the kinds of a group
 	lists        map[place]func() listing // see Expect
-	definitions  func() map[string]string // also
-	calls, tries chan struct{}            // those under way
+	definitions  func() map[string]string // the versions of CustomResourceDefinitions; see Expect
+	calls, tries chan struct{}            // hold one value for each call, or dry run, that is under way
 }
 
 // New makes a client of a server such as https://172.16.0.3:6443.
@@ -64,7 +64,7 @@ const (
 	triesAtOnce = 16
 )
 
-// enter waits for a free place.
+// enter waits until fewer calls are under way than the channel holds, and counts one more until leave is called.
 func enter(ctx context.Context, places chan struct{}) (leave func()) {
 	select {
 	case places <- struct{}{}:

@@ -51,7 +51,8 @@ func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
 	refuse := func(what, hint string) error {
 		return &input.Error{Line: n.Line, Column: n.Column, What: what, Hint: hint}
 	}
-	if o.Object, _ = value.(map[string]any); o.Object == nil {
+	o.Object, _ = value.(map[string]any)
+	if o.Object == nil {
 		return refuse("this is not an object", "write each object as a mapping with apiVersion, kind and metadata, and --- between two")
 	}
 	if kind, typed := strings.CutSuffix(list.GetKind(), "List"); typed && kind != "" && o.GetKind() == "" {

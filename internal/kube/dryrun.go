@@ -19,13 +19,13 @@ func (c *Client) Try(ctx context.Context, t Trial, into any) ([]string, error) {
 	if t.Object == nil {
 		request = c.rest.Delete()
 	}
-	var heard warnings
+	var received warnings
 	request = request.RequestURI(t.URI).Param("dryRun", metav1.DryRunAll).SetHeader("Content-Type", "application/json")
 	if t.User != "" {
 		request = request.SetHeader("Impersonate-User", t.User)
 	}
-	err := c.send(ctx, request.WarningHandler(&heard), t.Object, into)
-	return heard, err
+	err := c.send(ctx, request.WarningHandler(&received), t.Object, into)
+	return received, err
 }
 
 type warnings []string

@@ -28,8 +28,8 @@ const (
 	streamStatus
 )
 
-// mostOutput bounds what Output reads, and each message.
-const mostOutput = 64 << 20
+// maxOutput bounds what Output reads, and each message.
+const maxOutput = 64 << 20
 
 // Output runs a program in a container, as kubectl exec does, and returns what it printed.
 func (c *Client) Output(ctx context.Context, in Container, argv ...string) ([]byte, error) {
@@ -51,26 +51,29 @@ func (c *Client) Pipe(ctx context.Context, in Container, argv ...string) (_ net.
 	if err != nil {
 		return nil, nil, err
 	}
-	near, far := net.Pipe()
+	caller, relay := net.Pipe()
 	var ended error
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		ended = receive(socket, far)
-		_ = far.Close()
+		ended = receive(socket, relay)
+		_ = relay.Close()
 	}()
 	go func() {
 		defer func() { _ = socket.Close() }()
 		message := make([]byte, 32<<10)
 		message[0] = streamIn
 		for {
-			n, err := far.Read(message[1:])
+			n, err := relay.Read(message[1:])
 			if err != nil || socket.WriteMessage(websocket.BinaryMessage, message[:1+n]) != nil {
 				return
 			}
 		}
 	}()
-	return near, func() error { <-done; return ended }, nil
+	return caller, func() error {
+		<-done
+		return ended
+	}, nil
 }
 
 // exec uses WebSockets itself, because client-go's package for that links most of Kubernetes's API.
@@ -92,7 +95,7 @@ func (c *Client) exec(ctx context.Context, in Container, input bool, argv []stri
 		defer func() { _ = answer.Body.Close() }()
 	}
 	if err == nil {
-		socket.SetReadLimit(mostOutput)
+		socket.SetReadLimit(maxOutput)
 		return socket, nil
 	}
 	if answer != nil {
@@ -106,8 +109,8 @@ func (c *Client) exec(ctx context.Context, in Container, input bool, argv []stri
 
 // receive copies a program's output until Kubernetes says how the program has ended.
 func receive(socket *websocket.Conn, out io.Writer) error {
-	var words []byte
-	for total := 0; total < mostOutput; {
+	var stderr []byte
+	for total := 0; total < maxOutput; {
 		_, message, err := socket.ReadMessage()
 		if err != nil {
 			return fmt.Errorf("the connection ended before the program: %w", err)
@@ -116,19 +119,20 @@ func receive(socket *websocket.Conn, out io.Writer) error {
 		if len(message) < 2 { // each stream begins with an empty message
 			continue
 		}
-		switch text := message[1:]; message[0] {
+		text := message[1:]
+		switch message[0] {
 		case streamOut:
 			if _, err := out.Write(text); err != nil {
 				return err
 			}
 		case streamErr:
-			words = append(words, text...)
+			stderr = append(stderr, text...)
 		case streamStatus:
 			var status metav1.Status
 			if err := json.Unmarshal(text, &status); err != nil || status.Status == metav1.StatusSuccess {
 				return err
 			}
-			return errors.New(cmp.Or(strings.TrimSpace(string(words[max(0, len(words)-300):])), status.Message))
+			return errors.New(cmp.Or(strings.TrimSpace(string(stderr[max(0, len(stderr)-300):])), status.Message))
 		}
 	}
 	return errors.New("the program's output is too long")

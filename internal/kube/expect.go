@@ -24,7 +24,7 @@ func placeOf(o *Object) place {
 // listing is what a list had of the wanted objects, by their URIs.
 type listing struct {
 	found map[string]*Object
-	whole bool // the others do not exist
+	whole bool // the list is complete, so an object that it lacks does not exist
 }
 
 // worthListing is how many objects make a list cheaper than a call for each.
@@ -33,16 +33,16 @@ const worthListing = 32
 // Expect says which objects Find will be asked for, so that it can list a kind of which it needs many. Find
 // then gives these as they were at that time. The lists end with ctx. No other call may run meanwhile.
 func (c *Client) Expect(ctx context.Context, wanted []*Object) {
-	near := map[place][]*Object{}
+	byNamespace := map[place][]*Object{}
 	c.definitions = nil
 	for _, o := range wanted {
 		if o.GetKind() == definition && c.definitions == nil {
 			c.definitions = sync.OnceValue(func() map[string]string { return c.definitionVersions(ctx) })
 		}
-		// The Secrets of others are not bastide's to read, and their definitions have megabytes.
+		// Two kinds are never listed: bastide must not read the Secrets of others, and definitions have megabytes.
 		if p := placeOf(o); p.kind != "Secret" && p.kind != definition {
 			p.name = ""
-			near[p] = append(near[p], o)
+			byNamespace[p] = append(byNamespace[p], o)
 		}
 	}
 	c.lists = map[place]func() listing{}
@@ -52,24 +52,25 @@ func (c *Client) Expect(ctx context.Context, wanted []*Object) {
 			c.lists[placeOf(o)] = list
 		}
 	}
-	spread := map[place][]*Object{}
-	for p, objects := range near {
+	byKind := map[place][]*Object{}
+	for p, objects := range byNamespace {
 		if len(objects) >= worthListing {
 			add(objects, false)
 			continue
 		}
 		p.namespace = ""
-		spread[p] = append(spread[p], objects...)
+		byKind[p] = append(byKind[p], objects...)
 	}
-	for _, objects := range spread {
+	for _, objects := range byKind {
 		if len(objects) >= worthListing {
 			add(objects, true)
 		}
 	}
 }
 
-// listed looks for an object in its list. It says whether that tells.
-func (c *Client) listed(o *Object, uri string) (found *Object, tells bool) {
+// listed looks for an object in the list that Expect has prepared. known is false if there is no such list, or if the
+// list is incomplete and lacks the object.
+func (c *Client) listed(o *Object, uri string) (found *Object, known bool) {
 	list, has := c.lists[placeOf(o)]
 	if !has {
 		return nil, false
@@ -100,7 +101,8 @@ func (c *Client) listOf(ctx context.Context, objects []*Object, everywhere bool)
 	}
 	out := listing{found: map[string]*Object{}}
 	query := url.Values{}
-	for left, pages := 2*len(objects), 0; left > 0 && len(out.found) < len(uris) && !out.whole && pages < maxPages; pages++ {
+	left := 2 * len(objects)
+	for pages := 0; left > 0 && len(out.found) < len(uris) && !out.whole && pages < maxPages; pages++ {
 		query.Set("limit", strconv.Itoa(min(left, 1000)))
 		var page content
 		if err := c.Get(ctx, collection+"?"+query.Encode(), &page); err != nil {
@@ -117,7 +119,7 @@ func (c *Client) listOf(ctx context.Context, objects []*Object, everywhere bool)
 		}
 		next, _, _ := unstructured.NestedString(page, "metadata", "continue")
 		query.Set("continue", next)
-		left = left - max(len(items), 1)
+		left -= max(len(items), 1)
 		out.whole = isList && next == ""
 	}
 	return out

@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// crowd is an API server with objects of two kinds, named by their namespaces and names.
-type crowd struct {
-	objects [][2]string
+// countingAPI is an API server with ConfigMaps and Secrets. It counts its calls, and the objects that it sends.
+type countingAPI struct {
+	objects [][2]string // the namespace and the name of each
 	noLists bool
 
 	mu          sync.Mutex
 	calls, sent int
 }
 
-func (c *crowd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (c *countingAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.calls++
@@ -41,7 +41,8 @@ func (c *crowd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case len(words) == 4 && len(items) == 0:
 		w.WriteHeader(http.StatusNotFound)
 	case len(words) == 4:
-		answer, c.sent = items[0], c.sent+1
+		answer = items[0]
+		c.sent++
 	case c.noLists:
 		w.WriteHeader(http.StatusForbidden)
 	default:
@@ -52,7 +53,8 @@ func (c *crowd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if to < len(items) {
 			next = strconv.Itoa(to)
 		}
-		answer, c.sent = map[string]any{"metadata": map[string]any{"continue": next}, "items": items[from:to]}, c.sent+to-from
+		answer = map[string]any{"metadata": map[string]any{"continue": next}, "items": items[from:to]}
+		c.sent += to - from
 	}
 	_ = json.NewEncoder(w).Encode(answer)
 }
@@ -81,7 +83,7 @@ func TestExpect(t *testing.T) {
 		"Secrets":            {kind: "Secret", wanted: named(40, 1, "a"), others: named(5, 1, "b"), calls: 41, sent: 39},
 	} {
 		t.Run(what, func(t *testing.T) {
-			cluster := &crowd{objects: slices.Concat(c.others, c.wanted[1:]), noLists: c.noLists}
+			cluster := &countingAPI{objects: slices.Concat(c.others, c.wanted[1:]), noLists: c.noLists}
 			server := httptest.NewServer(cluster)
 			defer server.Close()
 			api, err := New(server.URL, server.Client().Transport, time.Hour)

@@ -35,7 +35,8 @@ func NodeOf(item core.Node) Node {
 	for _, cond := range item.Status.Conditions {
 		switch {
 		case cond.Type == core.NodeReady:
-			n.Ready, n.Why = cond.Status == core.ConditionTrue, strings.TrimSpace(cond.Reason+": "+cond.Message)
+			n.Ready = cond.Status == core.ConditionTrue
+			n.Why = strings.TrimSpace(cond.Reason + ": " + cond.Message)
 		case strings.HasSuffix(string(cond.Type), "Pressure") && cond.Status == core.ConditionTrue:
 			n.Pressure = string(cond.Type)
 		}

@@ -56,20 +56,23 @@ func (c *Client) URI(ctx context.Context, o *Object) (string, error) {
 // discover asks for the kinds of a group. Callers at the same time share one call.
 func (c *Client) discover(ctx context.Context, root string) ([]metav1.APIResource, error) {
 	for {
-		answer := c.asking.DoChan(root, func() (any, error) {
+		answer := c.discoveries.DoChan(root, func() (any, error) {
 			var list metav1.APIResourceList
-			if err := c.Get(ctx, root, &list); ctx.Err() != nil {
-				return nil, errLeft
-			} else if err != nil && !apierrors.IsNotFound(err) {
+			err := c.Get(ctx, root, &list)
+			if ctx.Err() != nil {
+				return nil, errCallerLeft
+			}
+			if err != nil && !apierrors.IsNotFound(err) {
 				return nil, err
 			}
 			c.kinds.Store(root, list.APIResources)
 			return list.APIResources, nil
 		})
 		select {
-		case told := <-answer:
-			if resources, _ := told.Val.([]metav1.APIResource); !errors.Is(told.Err, errLeft) {
-				return resources, told.Err
+		case result := <-answer:
+			if !errors.Is(result.Err, errCallerLeft) {
+				resources, _ := result.Val.([]metav1.APIResource)
+				return resources, result.Err
 			}
 		case <-ctx.Done():
 		}
@@ -79,12 +82,12 @@ func (c *Client) discover(ctx context.Context, root string) ([]metav1.APIResourc
 	}
 }
 
-// errLeft tells those who shared a call to make their own.
-var errLeft = errors.New("the caller stopped waiting")
+// errCallerLeft says that the caller who began a shared call has stopped waiting. The others then make the call again.
+var errCallerLeft = errors.New("the caller stopped waiting")
 
 // Find reads an object; nil if it, or its kind, does not exist.
 func (c *Client) Find(ctx context.Context, o *Object) (*Object, error) {
-	if err := c.unasked(o); err != nil {
+	if err := c.refuseSecret(o); err != nil {
 		return nil, err
 	}
 	uri, err := c.URI(ctx, o)
@@ -94,7 +97,7 @@ func (c *Client) Find(ctx context.Context, o *Object) (*Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	if found, tells := c.listed(o, uri); tells {
+	if found, known := c.listed(o, uri); known {
 		return found, nil
 	}
 	found := &Object{}

@@ -16,8 +16,9 @@ func (c *Client) Reader() bool { return c.reader }
 // Hidden says that a reader was refused an object, which says nothing of that object.
 func (c *Client) Hidden(err error) bool { return c.reader && apierrors.IsForbidden(err) }
 
-// unasked refuses a reader's question for a Secret. The audit log would show it as an attempt.
-func (c *Client) unasked(o *Object) error {
+// refuseSecret refuses a reader's request for a Secret before it is sent, because the audit log would show it as an
+// attempt to read one.
+func (c *Client) refuseSecret(o *Object) error {
 	if !c.reader || o.GetKind() != "Secret" || o.GetAPIVersion() != "v1" {
 		return nil
 	}

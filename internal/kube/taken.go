@@ -22,7 +22,7 @@ type Taken struct {
 	path fieldpath.Path
 }
 
-// TakenFields lists those of an object.
+// TakenFields lists the fields of the live object to which other managers have given other values than those wanted.
 func TakenFields(have, want *Object) ([]Taken, error) {
 	var out []Taken
 	entries := have.GetManagedFields()
@@ -50,7 +50,7 @@ func TakenFields(have, want *Object) ([]Taken, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = slices.DeleteFunc(out, func(t Taken) bool { return ours.Has(t.path) }) // if both have it, the file has changed
+		out = slices.DeleteFunc(out, func(t Taken) bool { return ours.Has(t.path) }) // if bastide manages it too, the difference comes from the file
 	}
 	return out, nil
 }
@@ -76,7 +76,7 @@ func (c *Client) Disown(ctx context.Context, have *Object, manager string) error
 		return err
 	}
 	err = c.Patch(ctx, uri, map[string]metav1.ObjectMeta{"metadata": {ResourceVersion: have.GetResourceVersion(), ManagedFields: rest}})
-	if apierrors.IsConflict(err) { // not one about fields, so another try helps
+	if apierrors.IsConflict(err) { // the resourceVersion was old. Callers would take the error for a conflict about fields.
 		return errors.New("it has changed meanwhile")
 	}
 	return err

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Version is another text after each change of an object, also of its status.
+// Version is a text that differs after each change of an object, also after a change of its status.
 func Version(o metav1.Object) string {
 	return fmt.Sprint(o.GetUID(), " ", o.GetResourceVersion(), " ", o.GetGeneration())
 }

@@ -44,7 +44,7 @@ type Yielding struct {
 	have, rest *Object
 }
 
-// Yield leaves out the fields of an object that others have changed. It stores nothing.
+// Yield finds, by dry runs, what an owner can apply of the wanted object without undoing the changes of others.
 func (c *Client) Yield(ctx context.Context, owner Owner, have, want *Object) (Yielding, error) {
 	y := Yielding{owner: owner, have: have, rest: want.DeepCopy()}
 	would, err := c.Apply(ctx, y.rest, Applying{Try: true, As: owner.Applies})
@@ -52,12 +52,13 @@ func (c *Client) Yield(ctx context.Context, owner Owner, have, want *Object) (Yi
 		if err := y.leaveOut(Answer(err).Details); err != nil {
 			return y, err
 		}
-		would, err = c.Apply(ctx, y.rest, Applying{Try: true, Force: true, As: owner.Applies}) // the other conflicts are with itself
+		would, err = c.Apply(ctx, y.rest, Applying{Try: true, Force: true, As: owner.Applies}) // the remaining conflicts are with the owner's earlier names
 	}
 	y.Changes = err == nil && !reflect.DeepEqual(settings(have), settings(would))
 	return y, err
 }
 
+// leaveOut removes the fields that conflict with other managers from what is applied, and lists them in Kept.
 func (y *Yielding) leaveOut(conflicts *metav1.StatusDetails) error {
 	for _, e := range y.have.GetManagedFields() {
 		if y.owner.is(e) || e.FieldsV1 == nil || conflicts == nil {
@@ -77,8 +78,8 @@ func (y *Yielding) leaveOut(conflicts *metav1.StatusDetails) error {
 	return nil
 }
 
-// Carry applies it. The owner first takes over what it once created or updated: otherwise fields that the
-// object has lost since would stay.
+// Carry applies what Yield has found. The owner first takes over the fields that it set under its earlier
+// names. Otherwise those that the wanted object does not have any more would stay.
 func (c *Client) Carry(ctx context.Context, y Yielding) error {
 	taken := y.have.DeepCopy()
 	if err := csaupgrade.UpgradeManagedFields(taken, sets.New(y.owner.Updated...), y.owner.Applies); err != nil {

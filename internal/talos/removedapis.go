@@ -2,47 +2,12 @@ package talos
 
 import (
 	"context"
-	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
 )
-
-// oldAPI is a version of an API that will be removed, and that a client has asked for.
-type oldAPI struct{ group, version, resource, removed string }
-
-func (a oldAPI) String() string {
-	return strings.TrimPrefix(a.group+"/"+a.version, "/") + " " + a.resource
-}
-
-var (
-	requested = regexp.MustCompile(`(?m)^apiserver_requested_deprecated_apis\{(.*)\} 1$`)
-	label     = regexp.MustCompile(`([a-z_]+)="([^"]*)"`)
-)
-
-// requestedAPIs reads, from the metrics of an API server, which APIs clients have asked for since it
-// started that a version of Kubernetes does not have.
-func requestedAPIs(metrics, version string) []oldAPI {
-	var out []oldAPI
-	for _, line := range requested.FindAllStringSubmatch(metrics, -1) {
-		of := map[string]string{}
-		for _, l := range label.FindAllStringSubmatch(line[1], -1) {
-			of[l[1]] = l[2]
-		}
-		a := oldAPI{of["group"], of["version"], of["resource"], of["removed_release"]}
-		if a.removed != "" && !config.EarlierMinor(version, "v"+a.removed+".0") && !slices.Contains(out, a) {
-			out = append(out, a)
-		}
-	}
-	return out
-}
 
 func (c *Cluster) removedAPIs(ctx context.Context, p plan.Plan) ([]string, error) {
 	version := ""
@@ -58,12 +23,11 @@ func (c *Cluster) removedAPIs(ctx context.Context, p plan.Plan) ([]string, error
 			return nil, err
 		}
 		defer api.Close()
-		metrics, err := api.Text(ctx, "/metrics")
+		uses, err := api.RemovedAPIs(ctx, lacksAPIsOf(version))
 		if err != nil {
 			return nil, err
 		}
-		for _, a := range requestedAPIs(metrics, version) {
-			text := fmt.Sprintf("a client uses %s, which Kubernetes %s does not have: %s", a, a.removed, replacement(ctx, api, a))
+		for _, text := range uses {
 			if !slices.Contains(out, text) {
 				out = append(out, text)
 			}
@@ -72,20 +36,7 @@ func (c *Cluster) removedAPIs(ctx context.Context, p plan.Plan) ([]string, error
 	return out, nil
 }
 
-// replacement says which version of an API to use, as far as the API server has another one.
-func replacement(ctx context.Context, api *kube.Client, a oldAPI) string {
-	var group metav1.APIGroup
-	if err := api.Get(ctx, "/apis/"+a.group, &group); err != nil {
-		return "look for its replacement at https://kubernetes.io/docs/reference/using-api/deprecation-guide/"
-	}
-	for _, v := range group.Versions {
-		var list metav1.APIResourceList
-		if v.Version == a.version || api.Get(ctx, "/apis/"+v.GroupVersion, &list) != nil {
-			continue
-		}
-		if slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool { return r.Name == a.resource }) {
-			return "write " + v.GroupVersion + " in its manifests, or upgrade the client"
-		}
-	}
-	return "nothing replaces it in this cluster; see https://kubernetes.io/docs/reference/using-api/deprecation-guide/"
+// lacksAPIsOf returns whether a version of Kubernetes, such as v1.36.3, lacks what a release such as 1.32 removed.
+func lacksAPIsOf(version string) func(release string) bool {
+	return func(release string) bool { return !config.EarlierMinor(version, "v"+release+".0") }
 }

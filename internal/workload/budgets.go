@@ -26,20 +26,21 @@ type disruptionBudget struct {
 
 func (b disruptionBudget) String() string { return b.Metadata.Namespace + "/" + b.Metadata.Name }
 
-// shut says that a budget never lets the last pods go, however healthy they are: it wants all of them, or
+// blocksDrain says that a budget never lets the last pods go, however healthy they are: it wants all of them, or
 // there is no other worker on which new ones could start first.
-func (b disruptionBudget) shut(workers int) bool {
+func (b disruptionBudget) blocksDrain(workers int) bool {
 	return b.Status.ExpectedPods > 0 && (b.Status.DesiredHealthy >= b.Status.ExpectedPods || workers < 2 && b.Status.DesiredHealthy > 0)
 }
 
-// cure is what lets the pods go.
-func (b disruptionBudget) cure() string {
+// remedy is the end of a sentence about a budget that blocks a drain. It says what would let the pods go.
+func (b disruptionBudget) remedy() string {
 	if b.Status.DesiredHealthy >= b.Status.ExpectedPods {
 		return "; give the application more replicas than the budget needs, or let the budget allow one pod to go"
 	}
 	return ", and there is no other worker for them; add one"
 }
 
+// covers says whether the budget selects a pod.
 func (b disruptionBudget) covers(p pod) bool {
 	selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
 	return err == nil && p.Namespace == b.Metadata.Namespace && selector.Matches(labels.Set(p.Labels))
@@ -54,6 +55,7 @@ type budgetState struct {
 	tenants Tenants
 }
 
+// readBudgets reads the budgets that can stop a drain and, if there is any, all pods.
 func (dr *Drainer) readBudgets(ctx context.Context, api *kube.Client) (budgetState, error) {
 	t, err := dr.ReadTenants(ctx, api)
 	if err != nil {
@@ -76,8 +78,8 @@ func (s budgetState) of(p pod) []disruptionBudget {
 	return slices.DeleteFunc(slices.Clone(s.budgets), func(b disruptionBudget) bool { return !b.covers(p) })
 }
 
-// hostsFor is the number of nodes that could have the pods of a node, itself included.
-func (dr *Drainer) hostsFor(node string) int {
+// candidatesFor is the number of nodes that could have the pods of a node, itself included.
+func (dr *Drainer) candidatesFor(node string) int {
 	workers := dr.workers()
 	switch n, stays := dr.node(node); {
 	case !stays:
@@ -88,8 +90,8 @@ func (dr *Drainer) hostsFor(node string) int {
 	return workers
 }
 
-// EmptiedBy are the nodes that a plan drains, each with the number of nodes that could have its pods, itself
-// included. A node that is not Ready has nothing to save, and the only node has no other.
+// EmptiedBy returns the nodes that a plan drains, each with the number of nodes that could have its pods, itself
+// included. It leaves out a node that is not Ready, and the only node of a cluster, because neither is drained.
 func (dr *Drainer) EmptiedBy(p plan.Plan, known []kube.Node) map[string]int {
 	out := map[string]int{}
 	for _, a := range p.Actions {
@@ -97,7 +99,7 @@ func (dr *Drainer) EmptiedBy(p plan.Plan, known []kube.Node) map[string]int {
 			continue
 		}
 		if _, stays := dr.node(a.Step.Node); !stays || len(dr.Nodes) > 1 {
-			out[a.Step.Node] = dr.hostsFor(a.Step.Node)
+			out[a.Step.Node] = dr.candidatesFor(a.Step.Node)
 		}
 	}
 	return out
@@ -114,15 +116,15 @@ func (dr *Drainer) BlockingBudgets(ctx context.Context, nodes map[string]int) ([
 	if err != nil {
 		return nil, err
 	}
-	return dr.holdUps(state, nodes), nil
+	return dr.blockingBudgets(state, nodes), nil
 }
 
-// holdUps names the budgets because of which a pod could never leave one of the nodes. It only warns of those that
+// blockingBudgets names the budgets because of which a pod could never leave one of the nodes. It only warns of those that
 // an operator may open.
-func (dr *Drainer) holdUps(state budgetState, nodes map[string]int) (lines []string) {
-	said := map[string]bool{}
+func (dr *Drainer) blockingBudgets(state budgetState, nodes map[string]int) (lines []string) {
+	reported := map[string]bool{}
 	for _, p := range state.pods {
-		hosts, emptied := nodes[p.Spec.NodeName]
+		candidates, emptied := nodes[p.Spec.NodeName]
 		if !emptied || p.stays() || p.Status.Phase != core.PodRunning || p.DeletionTimestamp != nil {
 			continue // Kubernetes asks no budget for these
 		}
@@ -132,28 +134,28 @@ func (dr *Drainer) holdUps(state budgetState, nodes map[string]int) (lines []str
 			names = append(names, b.String())
 		}
 		all := strings.Join(names, " and ")
-		if len(own) == 0 || said[all] || len(own) == 1 && !own[0].shut(hosts) {
+		if len(own) == 0 || reported[all] || len(own) == 1 && !own[0].blocksDrain(candidates) {
 			continue
 		}
 		b := own[0]
-		if len(own) == 1 && b.mayOpen(p, state.pods, hosts) {
+		if len(own) == 1 && b.mayOpen(p, state.pods, candidates) {
 			dr.Warn(fmt.Sprintf("the PodDisruptionBudget %s lets no pod go now; the drain waits for an operator to change that after the cordon", b))
 			continue
 		}
-		said[all] = true
+		reported[all] = true
 		line := fmt.Sprintf("the PodDisruptionBudget %s would hold up the drain of %s: it wants %d of %d pods healthy%s",
-			b, p.Spec.NodeName, b.Status.DesiredHealthy, b.Status.ExpectedPods, b.cure())
+			b, p.Spec.NodeName, b.Status.DesiredHealthy, b.Status.ExpectedPods, b.remedy())
 		switch {
 		case len(own) > 1:
 			line = fmt.Sprintf("the PodDisruptionBudgets %s would hold up the drain of %s: Kubernetes evicts no pod that has more than one; "+
 				"keep one, for example with: %s", all, p.Spec.NodeName, b.deletion())
-		case b.setting(p) != "":
-			line += ", or " + b.setting(p)
+		case b.operatorSetting(p) != "":
+			line += ", or " + b.operatorSetting(p)
 		default:
 			line += ", or delete the budget for now: " + b.deletion().String()
 		}
 		lines = append(lines, line)
-		if lasting := state.tenants.advice(p.Namespace); lasting != "" && !slices.Contains(lines, lasting) {
+		if lasting := state.tenants.timeoutAdvice(p.Namespace).Text; lasting != "" && !slices.Contains(lines, lasting) {
 			lines = append(lines, lasting)
 		}
 	}
@@ -165,8 +167,8 @@ func (b disruptionBudget) deletion() advice.Command {
 	return advice.Kubectl("delete", "poddisruptionbudget", "--namespace", b.Metadata.Namespace, b.Metadata.Name)
 }
 
-// setting says how to do without a budget that an operator would create again. It is empty for other budgets.
-func (b disruptionBudget) setting(p pod) string {
+// operatorSetting says how to do without a budget that an operator would create again. It is empty for other budgets.
+func (b disruptionBudget) operatorSetting(p pod) string {
 	owner := cmp.Or(b.operator(), operatorOf(&p.Pod))
 	if owner == nil {
 		return ""

@@ -18,15 +18,15 @@ import (
 // Nothing in a budget announces that, so bastide goes by who owns the budget and its pods.
 
 // mayOpen says that an operator can let a pod go although its budget is shut now. pods are those of the cluster, and
-// hosts is the number of nodes that could have the pod.
-func (b disruptionBudget) mayOpen(p pod, pods []pod, hosts int) bool {
+// candidates is the number of nodes that could have the pod.
+func (b disruptionBudget) mayOpen(p pod, pods []pod, candidates int) bool {
 	var siblings []pod
 	for _, other := range pods {
 		if p.isSibling(other) {
 			siblings = append(siblings, other)
 		}
 	}
-	if hosts < 2 && !slices.ContainsFunc(siblings, func(s pod) bool { return s.Spec.NodeName != "" && s.Spec.NodeName != p.Spec.NodeName }) {
+	if candidates < 2 && !slices.ContainsFunc(siblings, func(s pod) bool { return s.Spec.NodeName != "" && s.Spec.NodeName != p.Spec.NodeName }) {
 		return false // no other node could take over
 	}
 	if !b.namesPods() && slices.ContainsFunc(siblings, func(s pod) bool { return !b.covers(s) }) {

@@ -80,17 +80,17 @@ func TestBudgetsThatAnOperatorOpens(t *testing.T) {
 				t.Fatal(err)
 			}
 			refusal := run.drainable(t.Context(), api, run.Nodes, "nothing is done")
-			troubles := run.stuckBudgets(state)
+			problems := run.stuckBudgets(state)
 			if c.advice != "" {
-				if outcome.CodeOf(refusal) != outcome.Refused || len(troubles) != 1 {
-					t.Fatalf("refusal %v, doctor %v", refusal, troubles)
+				if outcome.CodeOf(refusal) != outcome.Refused || len(problems) != 1 {
+					t.Fatalf("refusal %v, doctor %v", refusal, problems)
 				}
 				wantWords(t, refusal.Error(), c.advice)
-				wantWords(t, troubles[0].Advice.Text, c.advice)
+				wantWords(t, problems[0].Advice.Text, c.advice)
 				return
 			}
-			if refusal != nil || len(troubles) > 0 {
-				t.Fatalf("refusal %v, doctor %v", refusal, troubles)
+			if refusal != nil || len(problems) > 0 {
+				t.Fatalf("refusal %v, doctor %v", refusal, problems)
 			}
 			wantWords(t, strings.Join(k.said, "\n"), "shop/db lets no pod go now")
 

@@ -28,7 +28,7 @@ func TestBudgetsThatHoldUpADrain(t *testing.T) {
 	}
 	budgets := []disruptionBudget{budget("db", "db", 2, 2), budget("web", "web", 3, 2), budget("stays", "far", 1, 1), budget("a", "twice", 3, 1), budget("b", "twice", 3, 1)}
 	pods := []pod{on("w1", "db"), on("w1", "db"), on("w1", "web"), on("w2", "far"), on("w1", "twice"), on("w1", "free")}
-	got := (&Drainer{}).holdUps(budgetState{budgets: budgets, pods: pods}, map[string]int{"w1": 2})
+	got := (&Drainer{}).blockingBudgets(budgetState{budgets: budgets, pods: pods}, map[string]int{"w1": 2})
 	if len(got) != 2 || !strings.Contains(got[0], "shop/db would hold up the drain of w1") || !strings.Contains(got[1], "shop/a and shop/b") {
 		t.Errorf("found:\n%s", strings.Join(got, "\n"))
 	}
@@ -62,10 +62,10 @@ func TestFieldReport34BudgetsThatNeverOpen(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"metadata": {"name": "web"}, "status": `+status+`}`), &b); err != nil {
 			t.Fatal(err)
 		}
-		if b.shut(2) != shut {
+		if b.blocksDrain(2) != shut {
 			t.Errorf("%s: %v, want %v", status, !shut, shut)
 		}
-		if protects := b.Status.DesiredHealthy > 0; b.shut(1) != protects {
+		if protects := b.Status.DesiredHealthy > 0; b.blocksDrain(1) != protects {
 			t.Errorf("%s with one worker: %v, want %v", status, !protects, protects)
 		}
 	}
@@ -83,8 +83,8 @@ func TestBudgetsThatNeverOpen(t *testing.T) {
 	} {
 		var b disruptionBudget
 		b.Status.ExpectedPods, b.Status.DesiredHealthy = c.pods, c.healthy
-		if b.shut(c.workers) != (c.cure != "") || c.cure != "" && b.cure() != c.cure {
-			t.Errorf("%+v: %v %q", c, b.shut(c.workers), b.cure())
+		if b.blocksDrain(c.workers) != (c.cure != "") || c.cure != "" && b.remedy() != c.cure {
+			t.Errorf("%+v: %v %q", c, b.blocksDrain(c.workers), b.remedy())
 		}
 	}
 }

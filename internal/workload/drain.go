@@ -17,7 +17,6 @@ import (
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/poll"
 )
 
@@ -27,19 +26,19 @@ func (dr *Drainer) Drain(ctx context.Context, api *kube.Client, k kube.Node, say
 	if err := dr.awaitTurn(ctx, api, k, say); err != nil {
 		return err
 	}
-	defer dr.moves.back(k.Name)
+	defer dr.notes.back(k.Name)
 	if err := dr.empty(ctx, api, k, say); err != nil || !k.Ready { // the pods of a dead node can move only when it is gone
 		return err
 	}
 	return dr.giveBack(ctx, api, k, say, dr.awaitElsewhere(ctx, api, k.Name, say))
 }
 
-// empty cordons a node and evicts its pods, whatever comes next.
+// empty cordons a node and evicts its pods. It is the part that a reboot and a removal have in common.
 func (dr *Drainer) empty(ctx context.Context, api *kube.Client, k kube.Node, say func(text string)) error {
-	dr.moves.cordons.Lock()
+	dr.notes.cordons.Lock()
 	dr.emptied.Store(k.Name, true)
-	dr.moves.cordons.Unlock()
-	dr.moves.away(k.Name)
+	dr.notes.cordons.Unlock()
+	dr.notes.away(k.Name)
 	if k.Schedulable || k.CordonedHere() {
 		if err := cordon(ctx, api, k.Name, true); err != nil {
 			return err
@@ -85,7 +84,7 @@ type draining struct {
 	refused map[types.UID]error // pods that may not leave yet, and why
 	left    []pod
 	why     string // what holds them
-	last    error
+	apiErr  error
 	retry   time.Time // before which refused pods are not asked for once more
 	empty   time.Time // since when no pod is left
 
@@ -104,13 +103,14 @@ func (d *draining) look(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		for d.last = err; d.last == nil && len(d.remaining(pods)) == 0 && d.rounds < 2; {
+		d.apiErr = err
+		for d.apiErr == nil && len(d.remaining(pods)) == 0 && d.rounds < 2 {
 			if err := d.choose(ctx, pods); err != nil {
 				return err
 			}
 		}
-		if d.last != nil {
-			d.say("Kubernetes API: " + d.last.Error())
+		if d.apiErr != nil {
+			d.say("Kubernetes API: " + d.apiErr.Error())
 			return nil
 		}
 		d.left = d.remaining(pods)
@@ -127,7 +127,8 @@ func (d *draining) look(ctx context.Context) error {
 	if k, there, err := kube.ReadNode(ctx, d.api, d.node.Name); err == nil { // its kubelet may have stopped
 		d.node.Ready = there && k.Ready
 	}
-	if why := d.waiting(ctx); ctx.Err() == nil {
+	why := d.waiting(ctx)
+	if ctx.Err() == nil {
 		if p := d.first(); d.tenants.Limited(p.Namespace) && !d.overdue(p) {
 			why = and(why, fmt.Sprintf("a tenant's pod is deleted after %s", d.tenants.timeout))
 		}
@@ -154,8 +155,8 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 		return known || p.stays() || d.rounds > 0 && p.ignoresCordon()
 	})
 	if d.rounds == 0 {
-		d.tenants, d.last = d.drainer.ReadTenants(ctx, d.api)
-		if d.last != nil {
+		d.tenants, d.apiErr = d.drainer.ReadTenants(ctx, d.api)
+		if d.apiErr != nil {
 			return nil
 		}
 	}
@@ -163,7 +164,7 @@ func (d *draining) choose(ctx context.Context, pods []pod) error {
 		return outcome.Fail(d.node.Name+" was not emptied", alone, advice.Sayf("%s; then %s", remedy, d.drainer.again()))
 	}
 	if d.rounds == 0 && d.node.Ready {
-		if d.last = d.drainer.noteMove(ctx, d.api, d.node, chosen, d.say); d.last != nil {
+		if d.apiErr = d.drainer.noteWorkloads(ctx, d.api, d.node, chosen, d.say); d.apiErr != nil {
 			return nil
 		}
 	}
@@ -195,15 +196,18 @@ func (d *draining) evictAll(ctx context.Context) (accepted bool, err error) {
 			return false, nil
 		case err == nil, apierrors.IsNotFound(err):
 			delete(d.refused, p.UID)
-			d.asked[p.UID], accepted = true, true
+			d.asked[p.UID] = true
+			accepted = true
 		case d.tenants.Limited(p.Namespace): // whatever the reason is, it counts only until the tenant's time is over
 			d.refused[p.UID] = err
 		case strings.Contains(err.Error(), "more than one PodDisruptionBudget"):
 			return false, outcome.Fail(d.node.Name+" was not emptied", fmt.Sprintf("cannot evict %s: %s", p, kube.Why(err)),
-				"let only one of them select the pod (`kubectl get poddisruptionbudgets -n "+shell.Word(p.Namespace)+"`), then "+
-					and(d.drainer.again(), d.tenants.advice(p.Namespace)))
+				advice.Sayf("let only one of them select the pod (`%s`), then %s",
+					advice.Kubectl("get", "poddisruptionbudgets", "-n", p.Namespace),
+					d.drainer.again().And(d.tenants.timeoutAdvice(p.Namespace))))
 		case apierrors.IsForbidden(err) && !apierrors.HasStatusCause(err, core.NamespaceTerminatingCause):
-			return false, outcome.Fail(d.node.Name+" was not emptied", "", "check why the eviction was refused, then "+d.drainer.again()).Because(err)
+			return false, outcome.Fail(d.node.Name+" was not emptied", "",
+				advice.Sayf("check why the eviction was refused, then %s", d.drainer.again())).Because(err)
 		default:
 			d.refused[p.UID] = err
 		}
@@ -239,7 +243,11 @@ const forDetach = time.Minute
 func (d *draining) detached(ctx context.Context, pods []pod) error {
 	if d.empty.IsZero() {
 		d.empty = time.Now()
-		if back := namesOf(pods, func(p pod) bool { _, chosen := d.asked[p.UID]; return !chosen && !p.stays() && !p.finished() }); len(back) > 0 {
+		back := namesOf(pods, func(p pod) bool {
+			_, chosen := d.asked[p.UID]
+			return !chosen && !p.stays() && !p.finished()
+		})
+		if len(back) > 0 {
 			d.say("these pods came in spite of the cordon, and stop with the node: " + strings.Join(back, ", "))
 		}
 	}
@@ -284,33 +292,38 @@ func (d *draining) expired(ctx context.Context, after time.Duration) error {
 	if !d.empty.IsZero() {
 		return nil // only volumes were waited for
 	}
-	if d.last != nil || len(d.left) == 0 {
+	if d.apiErr != nil || len(d.left) == 0 {
 		why := "the Kubernetes API did not answer"
-		if d.last != nil {
-			why += ": " + d.last.Error()
+		if d.apiErr != nil {
+			why += ": " + d.apiErr.Error()
 		}
-		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why, d.drainer.again()).Because(d.last)
+		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why, d.drainer.again()).Because(d.apiErr)
 	}
 	p := d.first()
-	do := "look at it with `kubectl describe pod -n " + shell.Word(p.Namespace) + " " + shell.Word(p.Name) + "`"
+	do := advice.Sayf("look at it with `%s`", advice.Kubectl("describe", "pod", "-n", p.Namespace, p.Name))
 	if apierrors.IsTooManyRequests(d.refused[p.UID]) {
-		do = "give the application more replicas or change the budget (`kubectl get poddisruptionbudgets -A`)"
+		do = advice.Sayf("give the application more replicas or change the budget (`%s`)",
+			advice.Kubectl("get", "poddisruptionbudgets", "-A"))
 	}
 	if d.refused[p.UID] != nil && d.waitsForOperator(ctx, p) {
-		do = "bastide expected an operator to let this pod go after the cordon; check in its log that it moves pods off cordoned nodes, " +
-			"and that another instance is ready to take over (`kubectl get pods -n " + shell.Word(p.Namespace) + " -o wide --show-labels`), " +
-			"or switch over by hand"
+		do = advice.Sayf("bastide expected an operator to let this pod go after the cordon; check in its log that it "+
+			"moves pods off cordoned nodes, and that another instance is ready to take over (`%s`), "+
+			"or switch over by hand",
+			advice.Kubectl("get", "pods", "-n", p.Namespace, "-o", "wide", "--show-labels"))
 	}
 	what := fmt.Sprintf("%s was not emptied within %s", d.node.Name, after)
 	if len(d.deleted) == 0 {
 		what += "; nothing of it was deleted"
 	}
-	return outcome.Fail(what, d.why, and(do+", then "+d.drainer.again(), d.tenants.advice(p.Namespace)))
+	do = advice.Sayf("%s, then %s", do, d.drainer.again())
+	return outcome.Fail(what, d.why, do.And(d.tenants.timeoutAdvice(p.Namespace)))
 }
 
 // waitsForOperator says that a pod has a shut budget which an operator could have opened.
 func (d *draining) waitsForOperator(ctx context.Context, p pod) bool {
 	state, err := d.drainer.readBudgets(ctx, d.api)
-	hosts := d.drainer.hostsFor(d.node.Name)
-	return err == nil && slices.ContainsFunc(state.of(p), func(b disruptionBudget) bool { return b.shut(hosts) && b.mayOpen(p, state.pods, hosts) })
+	candidates := d.drainer.candidatesFor(d.node.Name)
+	return err == nil && slices.ContainsFunc(state.of(p), func(b disruptionBudget) bool {
+		return b.blocksDrain(candidates) && b.mayOpen(p, state.pods, candidates)
+	})
 }

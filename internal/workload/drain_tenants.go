@@ -23,7 +23,7 @@ func (d *draining) lookInTime(ctx context.Context) error {
 	if err := d.look(ctx); err != nil || d.tenants.timeout == 0 {
 		return err
 	}
-	if d.last == nil && slices.ContainsFunc(d.left, func(p pod) bool { return d.tenants.Limited(p.Namespace) }) {
+	if d.apiErr == nil && slices.ContainsFunc(d.left, func(p pod) bool { return d.tenants.Limited(p.Namespace) }) {
 		d.tenantSeen = time.Now()
 		return nil
 	}

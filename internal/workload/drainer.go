@@ -19,6 +19,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/poll"
 )
 
@@ -34,7 +35,7 @@ type Drainer struct {
 	Warn         func(text string) // prints a line that stays, unlike the progress of a step
 
 	emptied sync.Map // names of nodes that this run cordoned, and uncordons itself
-	moves   moves
+	notes   noteStore
 }
 
 // Limits are the deadlines of the drainer's waits.
@@ -67,9 +68,9 @@ func (dr *Drainer) workers() (count int) {
 }
 
 // again is the advice to repeat what the user ran.
-func (dr *Drainer) again() string {
+func (dr *Drainer) again() advice.Advice {
 	if dr.Command == "" {
-		return "run the command again"
+		return advice.Say("run the command again")
 	}
-	return "run `" + dr.Command + "` again"
+	return advice.Sayf("run `%s` again", dr.Command)
 }

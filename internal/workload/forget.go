@@ -7,7 +7,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/poll"
 )
 
@@ -45,7 +45,7 @@ func (dr *Drainer) forget(ctx context.Context, api *kube.Client, node string, go
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the Kubernetes node %s was not deleted within %s", node, after), why,
-			"look at it with `kubectl describe node "+shell.Word(node)+"`, then "+dr.again())
+			advice.Sayf("look at it with `%s`, then %s", advice.Kubectl("describe", "node", node), dr.again()))
 	})
 }
 

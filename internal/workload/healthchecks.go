@@ -17,6 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
@@ -35,7 +36,7 @@ func (f failedCheck) String() string { return f.HealthCheck.String() + "; " + f.
 func (dr *Drainer) failedChecks(ctx context.Context, api *kube.Client) []failedCheck {
 	var out []failedCheck
 	for _, h := range dr.HealthChecks {
-		if why, err := dr.against(ctx, api, h); err != nil {
+		if why, err := dr.whyCheckFails(ctx, api, h); err != nil {
 			out = append(out, failedCheck{h, err.Error(), true})
 		} else if why != "" {
 			out = append(out, failedCheck{h, why, false})
@@ -44,9 +45,9 @@ func (dr *Drainer) failedChecks(ctx context.Context, api *kube.Client) []failedC
 	return out
 }
 
-// against says why a check does not hold. One that finds no object does not: it may name a wrong one. The objects
-// of tenants count only if the check names their namespace.
-func (dr *Drainer) against(ctx context.Context, api *kube.Client, h estate.HealthCheck) (string, error) {
+// whyCheckFails says why a check fails, and is empty if it holds. A check that finds no object fails, because it may
+// name a wrong one. The objects of tenants count only if the check names their namespace.
+func (dr *Drainer) whyCheckFails(ctx context.Context, api *kube.Client, h estate.HealthCheck) (string, error) {
 	holds, err := h.Condition()
 	if err != nil {
 		return "", err
@@ -63,6 +64,7 @@ func (dr *Drainer) against(ctx context.Context, api *kube.Client, h estate.Healt
 	}
 	query := url.Values{}
 	if h.Namespace == "" {
+		// The URI of an object without a namespace names the default one, but the check means all namespaces.
 		uri = strings.Replace(uri, "/namespaces/default/", "/", 1)
 	}
 	if h.Name != "" {
@@ -81,18 +83,18 @@ func (dr *Drainer) against(ctx context.Context, api *kube.Client, h estate.Healt
 		if err := kubejson.Unmarshal(text, &o.Object); err != nil { // whole numbers stay whole
 			return "", err
 		}
-		advice := ""
+		var lasting advice.Advice
 		if h.Namespace == "" {
 			if tenants.Limited(o.GetNamespace()) {
 				continue
 			}
-			advice = tenants.advice(o.GetNamespace())
+			lasting = tenants.timeoutAdvice(o.GetNamespace())
 		}
 		name := strings.TrimPrefix(o.GetNamespace()+"/"+o.GetName(), "/")
 		if ok, err := holds(o.Object); err != nil {
-			return and(name+": "+err.Error(), advice), nil
+			return and(name+": "+err.Error(), lasting.Text), nil
 		} else if !ok {
-			return and(and("it is false for "+name, statusOf(o, string(h.Expr))), advice), nil
+			return and(and("it is false for "+name, statusOf(o, string(h.Expr))), lasting.Text), nil
 		}
 	}
 	if len(items) == 0 {
@@ -116,8 +118,11 @@ func statusOf(o kube.Object, expr string) (text string) {
 	for _, item := range conditions {
 		c, _ := item.(map[string]any)
 		if name, _ := c["type"].(string); name != "" && strings.Contains(expr, name) {
-			message, _ := c["message"].(string)
-			text = and(text, strings.TrimSuffix(fmt.Sprintf("%s is %v: %s", name, c["status"], message), ": "))
+			condition := fmt.Sprintf("%s is %v", name, c["status"])
+			if message, _ := c["message"].(string); message != "" {
+				condition += ": " + message
+			}
+			text = and(text, condition)
 		}
 	}
 	return text
@@ -131,8 +136,9 @@ func linesOf(failed []failedCheck) string {
 	return strings.Join(lines, "\n")
 }
 
-func afterHealth(again string) string {
-	return "when it holds, " + again + "; to go on without it, remove it from healthChecks in the file"
+// healthAdvice is the advice for a failed health check. again says how to repeat the command.
+func healthAdvice(again advice.Advice) advice.Advice {
+	return advice.Sayf("when it holds, %s; to go on without it, remove it from healthChecks in the file", again)
 }
 
 // awaitHealth waits until all health checks hold at the same time. Each has its own limit.
@@ -147,14 +153,15 @@ func (dr *Drainer) awaitHealth(ctx context.Context, api *kube.Client, node strin
 	}
 	begun := time.Now()
 	expired := func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after), linesOf(failed), afterHealth(dr.again()))
+		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after), linesOf(failed), healthAdvice(dr.again()))
 	}
 	return dr.Limits.Until(ctx, longest, func(ctx context.Context) error {
 		now := dr.failedChecks(ctx, api)
 		if ctx.Err() != nil {
 			return nil
 		}
-		if failed = now; len(failed) == 0 {
+		failed = now
+		if len(failed) == 0 {
 			return poll.ErrStop
 		}
 		say("waiting for a health check: " + failed[0].String())
@@ -180,13 +187,14 @@ func (dr *Drainer) Healthy(ctx context.Context, what string) error {
 		return err
 	}
 	defer api.Close()
+	do := healthAdvice(advice.Say("run the command again"))
 	switch failed := dr.failedChecks(ctx, api); {
 	case len(failed) == 0:
 		return nil
 	case slices.ContainsFunc(failed, func(f failedCheck) bool { return !f.unread }):
-		return outcome.Refuse(what+": a health check of the file fails", linesOf(failed), afterHealth("run the command again"))
+		return outcome.Refuse(what+": a health check of the file fails", linesOf(failed), do)
 	default:
-		return outcome.CannotTell(what+": a health check of the file got no answer", linesOf(failed), afterHealth("run the command again"))
+		return outcome.CannotTell(what+": a health check of the file got no answer", linesOf(failed), do)
 	}
 }
 

@@ -10,66 +10,99 @@ import (
 	core "k8s.io/api/core/v1"
 )
 
-// Losses says, in lines and by name, what the impact takes away.
-func (c Contents) Losses() (lines []string) {
-	list := func(text string, names []string) {
-		if len(names) > 0 {
-			lines = append(lines, text+" "+strings.Join(slices.Sorted(slices.Values(names)), ", "))
-		}
-	}
-	unknown := func(what string, err error) {
-		if err != nil {
-			lines = append(lines, fmt.Sprintf("not known, so this list is not complete: %s: %s", what, causeOf(err)))
-		}
-	}
-	leaves := func(p pod) bool { return c.Evicts && !p.stays() }
-	if c.Impact == Wiped {
-		list("lost: all data in the partitions", c.Disks.System)
-	}
-	if c.Impact > Drained {
-		list("lost: the data in the user volumes", c.userVolumes())
-		list("lost: the data in the local PersistentVolumes", c.lostVolumes())
-		list("lost: the data in hostPath volumes of", c.volumesOf(func(_ pod, v core.Volume) string {
-			if v.HostPath == nil || isSystemPath(*v.HostPath) || c.keeps(v.HostPath.Path) {
-				return ""
-			}
-			return v.HostPath.Path
-		}))
-	}
-	list("lost: the data in emptyDir volumes of", c.volumesOf(func(p pod, v core.Volume) string {
-		if v.EmptyDir == nil || p.finished() || c.Impact == Drained && !leaves(p) && v.EmptyDir.Medium != core.StorageMediumMemory {
-			return ""
-		}
-		return v.Name
-	}))
-	list("lost: the data in ephemeral volumes of", c.volumesOf(func(p pod, v core.Volume) string {
-		if v.Ephemeral == nil || !leaves(p) && c.Impact != Deleted {
-			return ""
-		}
-		return v.Name
-	}))
-	list("lost with their logs, because they have no controller: the pods", namesOf(c.pods, func(p pod) bool { return leaves(p) && p.controller() == "" }))
-	list("interrupted before their work is done: the pods", namesOf(c.pods, func(p pod) bool {
-		return !p.stays() && !p.finished() && p.Spec.RestartPolicy != core.RestartPolicyAlways && p.controller() != ""
-	}))
-	moves := func(p pod) bool { return leaves(p) && !p.finished() && p.controller() != "" }
-	list("no other node can run the pods", namesOf(c.pods, func(p pod) bool { return moves(p) && p.pinned(c.volumes) }))
+// Losses says, in lines and by name, what the impact takes from the node.
+func (c Contents) Losses() []string {
+	lines := slices.Concat(c.diskLosses(), c.podLosses())
 	if c.Evicts {
 		lines = append(lines, c.tenants.planLines(c.pods)...)
 	}
 	if c.Impact == Deleted {
-		list("lost, because the file does not set it:", c.byHand())
-		unknown("its labels and taints", c.nodeErr)
+		lines = append(lines, listLine("lost, because the file does not set it:", c.setByHand())...)
+		lines = append(lines, unknownLine("its labels and taints", c.nodeErr)...)
 	}
-	unknown("its pods could not be listed", c.PodsErr)
+	lines = append(lines, unknownLine("its pods could not be listed", c.PodsErr)...)
 	if c.Impact > Drained {
-		unknown("its PersistentVolumes", c.VolumesErr)
-		unknown("its user volumes", c.DisksErr)
+		lines = append(lines, unknownLine("its PersistentVolumes", c.VolumesErr)...)
+		lines = append(lines, unknownLine("its user volumes", c.DisksErr)...)
 	}
 	return lines
 }
 
-// volumesOf lists the pods that have some volumes, with those. name is empty for the others.
+// diskLosses lists the data that would outlast a reboot, and does not outlast the impact.
+func (c Contents) diskLosses() []string {
+	if c.Impact <= Drained {
+		return nil
+	}
+	var partitions []string
+	if c.Impact == Wiped {
+		partitions = c.Disks.System
+	}
+	hostPaths := c.volumesOf(func(_ pod, v core.Volume) string {
+		if v.HostPath == nil || isSystemPath(*v.HostPath) || c.keeps(v.HostPath.Path) {
+			return ""
+		}
+		return v.HostPath.Path
+	})
+	return slices.Concat(
+		listLine("lost: all data in the partitions", partitions),
+		listLine("lost: the data in the user volumes", c.userVolumes()),
+		listLine("lost: the data in the local PersistentVolumes", c.lostVolumes()),
+		listLine("lost: the data in hostPath volumes of", hostPaths),
+	)
+}
+
+// podLosses lists what ends with the pods of the node.
+func (c Contents) podLosses() []string {
+	leaves := func(p pod) bool { return c.Evicts && !p.stays() }
+	emptyDirs := c.volumesOf(func(p pod, v core.Volume) string {
+		if v.EmptyDir == nil || p.finished() {
+			return ""
+		}
+		if c.Impact == Drained && !leaves(p) && v.EmptyDir.Medium != core.StorageMediumMemory {
+			return "" // a pod that stays finds its folder on the disk again after the reboot
+		}
+		return v.Name
+	})
+	ephemeral := c.volumesOf(func(p pod, v core.Volume) string {
+		if v.Ephemeral == nil || !leaves(p) && c.Impact != Deleted {
+			return ""
+		}
+		return v.Name
+	})
+	uncontrolled := namesOf(c.pods, func(p pod) bool { return leaves(p) && p.controller() == "" })
+	interrupted := namesOf(c.pods, func(p pod) bool {
+		return !p.stays() && !p.finished() && p.Spec.RestartPolicy != core.RestartPolicyAlways && p.controller() != ""
+	})
+	pinned := namesOf(c.pods, func(p pod) bool {
+		return leaves(p) && !p.finished() && p.controller() != "" && p.pinned(c.volumes)
+	})
+	return slices.Concat(
+		listLine("lost: the data in emptyDir volumes of", emptyDirs),
+		listLine("lost: the data in ephemeral volumes of", ephemeral),
+		listLine("lost with their logs, because they have no controller: the pods", uncontrolled),
+		listLine("interrupted before their work is done: the pods", interrupted),
+		listLine("no other node can run the pods", pinned),
+	)
+}
+
+// listLine is a line with a text and the sorted names. Without names there is no line.
+func listLine(text string, names []string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{text + " " + strings.Join(slices.Sorted(slices.Values(names)), ", ")}
+}
+
+// unknownLine is a line that says what could not be read. Without an error there is no line.
+func unknownLine(what string, err error) []string {
+	if err == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("not known, so this list is not complete: %s: %s", what, causeOf(err))}
+}
+
+// volumesOf lists pods with some of their volumes, such as "shop/web (cache)". name returns what to call a volume, or
+// nothing to leave it out.
 func (c Contents) volumesOf(name func(pod, core.Volume) string) (out []string) {
 	for _, p := range c.pods {
 		var names []string
@@ -85,6 +118,7 @@ func (c Contents) volumesOf(name func(pod, core.Volume) string) (out []string) {
 	return out
 }
 
+// userVolumes names the user volumes whose data is lost. A reset keeps those that are partitions.
 func (c Contents) userVolumes() []string {
 	if c.Impact == Wiped {
 		return c.Disks.Directories
@@ -92,6 +126,7 @@ func (c Contents) userVolumes() []string {
 	return slices.Concat(c.Disks.Directories, c.Disks.Partitions)
 }
 
+// lostVolumes names the local PersistentVolumes whose data is lost, each with its claim and its folder.
 func (c Contents) lostVolumes() (out []string) {
 	for _, v := range c.volumes {
 		// A reset keeps the disks that a driver uses, and those that a volume names as devices.
@@ -108,7 +143,11 @@ func (c Contents) lostVolumes() (out []string) {
 		} else if c.Impact == Wiped {
 			about = append(about, "unless its driver has another disk")
 		}
-		out = append(out, strings.TrimSuffix(v.Name+" ("+strings.Join(about, ", ")+")", " ()"))
+		name := v.Name
+		if len(about) > 0 {
+			name += " (" + strings.Join(about, ", ") + ")"
+		}
+		out = append(out, name)
 	}
 	return out
 }
@@ -135,28 +174,28 @@ func isSystemPath(v core.HostPathVolumeSource) bool {
 	return path.Clean(v.Path) == "/" || slices.ContainsFunc(systemPaths, func(parent string) bool { return below(v.Path, parent) })
 }
 
-// automatic begins the keys of the labels and taints that programs give to each node.
-var automatic = []string{core.LabelHostname, core.LabelOSStable, core.LabelArchStable, "beta.kubernetes.io/", "failure-domain.beta.kubernetes.io/",
+// automaticPrefixes are the beginnings of the keys of the labels and taints that programs give to each node.
+var automaticPrefixes = []string{core.LabelHostname, core.LabelOSStable, core.LabelArchStable, "beta.kubernetes.io/", "failure-domain.beta.kubernetes.io/",
 	"node.kubernetes.io/", "topology.kubernetes.io/", "node.cloudprovider.kubernetes.io/", "k8s.scaleway.com/", "topology.csi.scaleway.com/",
 	"node.cilium.io/", autoscalerTaint, "DeletionCandidateOfClusterAutoscaler"}
 
-// byHand lists what the Kubernetes node has, and a new one would not get.
-func (c Contents) byHand() (out []string) {
+// setByHand lists what the Kubernetes node has, and a new one would not get.
+func (c Contents) setByHand() (out []string) {
 	n := c.Node.Object
-	prefixes := slices.Concat(automatic, c.Labelling.Prefixes)
-	returns := func(key, annotation string, wanted map[string]string) bool {
+	prefixes := slices.Concat(automaticPrefixes, c.Labelling.Prefixes)
+	comesBack := func(key, annotation string, wanted map[string]string) bool {
 		var owned []string
 		_ = json.Unmarshal([]byte(n.Annotations[annotation]), &owned) // none, if it is not a list
 		_, inFile := wanted[key]
 		return inFile || slices.Contains(owned, key) || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	}
 	for key, value := range n.Labels {
-		if !returns(key, c.Labelling.OwnedLabels, c.Labelling.Labels) {
+		if !comesBack(key, c.Labelling.OwnedLabels, c.Labelling.Labels) {
 			out = append(out, "label "+key+"="+value)
 		}
 	}
 	for _, t := range n.Spec.Taints {
-		if !returns(t.Key, c.Labelling.OwnedTaints, c.Labelling.Taints) {
+		if !comesBack(t.Key, c.Labelling.OwnedTaints, c.Labelling.Taints) {
 			out = append(out, "taint "+t.ToString())
 		}
 	}

@@ -137,7 +137,7 @@ func abandoned(pods []pod, t Tenants) (refused string, remedy advice.Advice) {
 	namespace, name, _ := strings.Cut(alone[0], "/")
 	remedy = advice.Sayf("delete it if you do not need it, with `%s`, or keep the node",
 		advice.Kubectl("delete", "pod", "-n", namespace, name))
-	return "no controller would start " + strings.Join(alone, ", ") + " on another node", remedy.And(advice.Say(t.advice(namespaces...)))
+	return "no controller would start " + strings.Join(alone, ", ") + " on another node", remedy.And(t.timeoutAdvice(namespaces...))
 }
 
 // writes says whether a container of the pod may write to a volume.

@@ -28,21 +28,21 @@ func (dr *Drainer) StuckBudgets(ctx context.Context) ([]problem.Problem, error) 
 
 func (dr *Drainer) stuckBudgets(state budgetState) (out []problem.Problem) {
 	for _, b := range state.budgets {
-		if !b.shut(dr.workers()) {
+		if !b.blocksDrain(dr.workers()) {
 			continue
 		}
 		fix := advice.Sayf("%s", b.deletion())
 		if i := slices.IndexFunc(state.pods, b.covers); i >= 0 {
 			p := state.pods[i]
-			if b.mayOpen(p, state.pods, dr.hostsFor(p.Spec.NodeName)) {
+			if b.mayOpen(p, state.pods, dr.candidatesFor(p.Spec.NodeName)) {
 				continue
 			}
-			fix = advice.Say(b.setting(p)).Or(fix)
+			fix = advice.Say(b.operatorSetting(p)).Or(fix)
 		}
 		why := fmt.Sprintf("it wants %d of %d pods healthy, so they never leave a node that reboots or is upgraded",
 			b.Status.DesiredHealthy, b.Status.ExpectedPods)
-		fix = advice.Sayf("%s\n           or keep it%s", fix, b.cure())
-		fix = fix.And(advice.Say(state.tenants.advice(b.Metadata.Namespace)))
+		fix = advice.Sayf("%s\n           or keep it%s", fix, b.remedy())
+		fix = fix.And(state.tenants.timeoutAdvice(b.Metadata.Namespace))
 		out = append(out, problem.Problem{What: "the PodDisruptionBudget " + b.String(), Why: why, Advice: fix})
 	}
 	return out

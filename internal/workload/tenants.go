@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
 )
 
 // Tenants are the namespaces with the label of tenants. If the file has tenants.drainTimeout, their objects delay the
@@ -42,12 +43,13 @@ func (t Tenants) Limited(namespace string) bool {
 	return t.timeout > 0 && slices.Contains(t.namespaces, namespace)
 }
 
-// advice is the lasting remedy if an object in one of these namespaces stops a drain. It is empty unless one is a tenant's.
-func (t Tenants) advice(namespaces ...string) string {
+// timeoutAdvice is the lasting remedy if an object in one of these namespaces stops a drain. It is empty unless one of
+// them is a tenant's, and the file has no tenants.drainTimeout.
+func (t Tenants) timeoutAdvice(namespaces ...string) advice.Advice {
 	if t.timeout > 0 || !slices.ContainsFunc(namespaces, func(name string) bool { return slices.Contains(t.namespaces, name) }) {
-		return ""
+		return advice.Advice{}
 	}
-	return "to keep tenants from stopping drains, set tenants.drainTimeout in the file, for example to 5m"
+	return advice.Say("to keep tenants from stopping drains, set tenants.drainTimeout in the file, for example to 5m")
 }
 
 // planLines say what a drain does with the tenants among some pods.

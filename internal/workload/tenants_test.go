@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"path"
@@ -113,15 +114,17 @@ func TestATenantOnlyDelaysADrain(t *testing.T) {
 			if took := time.Since(begun); took < timeout {
 				t.Errorf("the tenant got only %s", took)
 			}
-			if len(*deleted) == 0 || slices.Contains(*deleted, 0) {
-				t.Errorf("want a deletion that is not forced; the grace periods were %v", *deleted)
-			}
-			says := c.says
-			if says == "" {
-				says = "deleted the pods of tenants that had not left web-1 after 100ms (tenants.drainTimeout): shop/db-0"
-			}
-			wantWords(t, strings.Join(k.said, "\n"), says)
+			wantGracefulDeletion(t, *deleted)
+			const usual = "deleted the pods of tenants that had not left web-1 after 100ms (tenants.drainTimeout): shop/db-0"
+			wantWords(t, strings.Join(k.said, "\n"), cmp.Or(c.says, usual))
 		})
+	}
+}
+
+func wantGracefulDeletion(t *testing.T, gracePeriods []int64) {
+	t.Helper()
+	if len(gracePeriods) == 0 || slices.Contains(gracePeriods, 0) {
+		t.Errorf("want a deletion that is not forced; the grace periods were %v", gracePeriods)
 	}
 }
 
@@ -214,7 +217,7 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 	k.answers["/apis/apps/v1/statefulsets"] = `{"items":[{"kind":"StatefulSet","metadata":{"namespace":"shop","name":"db"},"status":{"ready":0}}]}`
 	k.answers["/apis/apps/v1/namespaces/shop/statefulsets"] = k.answers["/apis/apps/v1/statefulsets"]
 	check := estate.HealthCheck{APIVersion: "apps/v1", Kind: "StatefulSet", Expr: "status.ready > 0"}
-	ask := func(timeout string) (troubles []problem.Problem, plan Contents, refusal error) {
+	ask := func(timeout string) (problems []problem.Problem, plan Contents, refusal error) {
 		c, api := k.withTenant(timeout, instant)
 		c.HealthChecks = []estate.HealthCheck{check}
 		state, err := c.readBudgets(t.Context(), api)
@@ -225,19 +228,19 @@ func TestChecksBeforeADrainAndTenants(t *testing.T) {
 		return c.stuckBudgets(state), plan, c.drainable(t.Context(), api, c.Nodes, "nothing is done")
 	}
 
-	troubles, _, refusal := ask("")
-	if outcome.CodeOf(refusal) != outcome.Refused || len(troubles) != 1 {
-		t.Fatalf("without the field: %v, doctor %v", refusal, troubles)
+	problems, _, refusal := ask("")
+	if outcome.CodeOf(refusal) != outcome.Refused || len(problems) != 1 {
+		t.Fatalf("without the field: %v, doctor %v", refusal, problems)
 	}
 	wantWords(t, refusal.Error(), "no controller would start shop/shell", "shop/all would hold up the drain of web-1", "false for shop/db")
-	wantWords(t, troubles[0].Advice.Text, "set tenants.drainTimeout")
+	wantWords(t, problems[0].Advice.Text, "set tenants.drainTimeout")
 	if n := strings.Count(refusal.Error(), "set tenants.drainTimeout"); n != 3 {
 		t.Errorf("%d of 3 obstacles advise the field: %v", n, refusal)
 	}
 
-	troubles, plan, refusal := ask("5m")
-	if refusal != nil || len(troubles) > 0 {
-		t.Errorf("with the field: %v, doctor %v", refusal, troubles)
+	problems, plan, refusal := ask("5m")
+	if refusal != nil || len(problems) > 0 {
+		t.Errorf("with the field: %v, doctor %v", refusal, problems)
 	}
 	wantWords(t, strings.Join(plan.Losses(), "\n"), "no controller: the pods shop/shell", "get 5m0s to leave, and are then deleted whatever their budgets say: shop")
 

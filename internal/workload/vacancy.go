@@ -77,6 +77,6 @@ func (v *Vacancy) AwaitReturn(ctx context.Context) error {
 func (v *Vacancy) Close() {
 	if v.api != nil {
 		v.api.Close()
-		v.drainer.moves.back(v.node)
+		v.drainer.notes.back(v.node)
 	}
 }

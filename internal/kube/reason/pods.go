@@ -11,17 +11,15 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // OfPods says why one of the pods is not ready, or does not end. It is empty if nothing is known.
 func OfPods(ctx context.Context, api *kube.Client, pods []core.Pod) string {
-	if text := trouble(pods); text != "" {
+	if text := whyNotRunning(pods); text != "" {
 		return text
 	}
-	i := slices.IndexFunc(pods, func(p core.Pod) bool {
-		return !Ready(p) && p.Status.Phase != core.PodSucceeded && p.Status.Phase != core.PodFailed
-	})
+	i := slices.IndexFunc(pods, func(p core.Pod) bool { return !Ready(p) && !kube.Finished(p) })
 	if i < 0 {
 		return ""
 	}
@@ -29,8 +27,8 @@ func OfPods(ctx context.Context, api *kube.Client, pods []core.Pod) string {
 	text := ""
 	if p.DeletionTimestamp != nil {
 		text = Ending(ctx, api, p)
-	} else if text = Warning(ctx, api, About{Namespace: p.Namespace, UID: p.UID}); text == "" {
-		text = unmet(p)
+	} else {
+		text = cmp.Or(Warning(ctx, api, About{Namespace: p.Namespace, UID: p.UID}), unmet(p))
 	}
 	if text == "" && p.Spec.NodeName != "" && p.Status.Phase != "" {
 		return fmt.Sprintf("pod %s is %s on %s", p.Name, p.Status.Phase, p.Spec.NodeName)
@@ -62,9 +60,9 @@ func Unschedulable(p core.Pod) string {
 func Ending(ctx context.Context, api *kube.Client, p core.Pod) string {
 	var words []string
 	if len(p.Finalizers) > 0 {
-		words = append(words, held(p.Finalizers))
+		words = append(words, heldByFinalizers(p.Finalizers))
 	}
-	if text := Warning(ctx, api, About{Namespace: p.Namespace, UID: p.UID, Since: deleted(p)}); text != "" {
+	if text := Warning(ctx, api, About{Namespace: p.Namespace, UID: p.UID, Since: deletedAt(p)}); text != "" {
 		words = append(words, text)
 	}
 	if grace := p.DeletionGracePeriodSeconds; len(words) == 0 && grace != nil && *grace > 0 {
@@ -73,8 +71,8 @@ func Ending(ctx context.Context, api *kube.Client, p core.Pod) string {
 	return strings.Join(words, "; ")
 }
 
-// deleted is when a pod was asked to end. Its deletionTimestamp is the end of its grace period.
-func deleted(p core.Pod) time.Time {
+// deletedAt is when a pod was asked to end. Its deletionTimestamp is the end of its grace period.
+func deletedAt(p core.Pod) time.Time {
 	if p.DeletionTimestamp == nil || p.DeletionGracePeriodSeconds == nil {
 		return time.Time{}
 	}
@@ -94,17 +92,18 @@ func unmet(p core.Pod) string {
 // starting are reasons that pass by themselves.
 var starting = []string{"ContainerCreating", "PodInitializing"}
 
-// mostWords is how much of a container's last words is shown.
-const mostWords = 200
+// maxMessage is how many bytes of a container's termination message are shown.
+const maxMessage = 200
 
-// trouble is the first reason why a pod does not run.
-func trouble(pods []core.Pod) string {
+// whyNotRunning is the first reason why a pod does not run.
+func whyNotRunning(pods []core.Pod) string {
 	for _, p := range pods {
 		for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 			if w := c.State.Waiting; w != nil && w.Reason != "" && !slices.Contains(starting, w.Reason) {
 				text := fmt.Sprintf("%s in pod %s on %s: %s", c.Name, p.Name, p.Spec.NodeName, w.Reason)
 				if last := c.LastTerminationState.Terminated; last != nil {
-					text += fmt.Sprintf(": %s; its log: `kubectl --namespace %s logs %s --container %s --previous`", lastWords(last), shell.Word(p.Namespace), shell.Word(p.Name), shell.Word(c.Name))
+					logs := advice.Kubectl("--namespace", p.Namespace, "logs", p.Name, "--container", c.Name, "--previous")
+					text += fmt.Sprintf(": %s; its log: `%s`", exitReason(last), logs)
 				} else if w.Message != "" {
 					text += ": " + w.Message
 				}
@@ -118,10 +117,13 @@ func trouble(pods []core.Pod) string {
 	return ""
 }
 
-// lastWords says why a container ended.
-func lastWords(last *core.ContainerStateTerminated) string {
+// exitReason says why a container ended.
+func exitReason(last *core.ContainerStateTerminated) string {
 	if last.Message != "" {
-		return last.Message[max(0, len(last.Message)-mostWords):] // the end says why
+		return last.Message[max(0, len(last.Message)-maxMessage):] // the end says why
 	}
-	return strings.TrimSuffix(fmt.Sprintf("exit code %d (%s)", last.ExitCode, last.Reason), " ()")
+	if last.Reason == "" {
+		return fmt.Sprintf("exit code %d", last.ExitCode)
+	}
+	return fmt.Sprintf("exit code %d (%s)", last.ExitCode, last.Reason)
 }

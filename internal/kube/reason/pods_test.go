@@ -11,7 +11,7 @@ func TestWhyPodsDoNotRun(t *testing.T) {
 	pod := func(s core.PodStatus) core.Pod {
 		return core.Pod{ObjectMeta: metav1.ObjectMeta{Name: "web-1", Namespace: "shop"}, Spec: core.PodSpec{NodeName: "staging-system-1"}, Status: s}
 	}
-	const log = "; its log: `kubectl --namespace shop logs web-1 --container app --previous`"
+	const log = "; its log: `bastide door ENV -- kubectl --namespace shop logs web-1 --container app --previous`"
 	waits := func(reason, last string) []core.ContainerStatus {
 		c := core.ContainerStatus{Name: "app", State: core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: reason}}}
 		if reason == "CrashLoopBackOff" {
@@ -34,7 +34,7 @@ func TestWhyPodsDoNotRun(t *testing.T) {
 		{"no node", core.PodStatus{Conditions: []core.PodCondition{{Type: core.PodScheduled, Status: core.ConditionFalse, Reason: "Unschedulable",
 			Message: "0/2 nodes are available"}}}, "pod web-1: 0/2 nodes are available"},
 	} {
-		if got := trouble([]core.Pod{pod(c.status)}); got != c.want {
+		if got := whyNotRunning([]core.Pod{pod(c.status)}); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // Of says why an object is not ready, or not gone. It is empty if nothing is known.
@@ -29,7 +29,10 @@ func Of(ctx context.Context, api *kube.Client, o *kube.Object) string {
 		text = OfController(ctx, api, o)
 	}
 	if o.GetDeletionTimestamp() != nil && len(o.GetFinalizers()) > 0 {
-		text = strings.TrimSuffix(held(o.GetFinalizers())+"; "+text, "; ")
+		if text == "" {
+			return heldByFinalizers(o.GetFinalizers())
+		}
+		return heldByFinalizers(o.GetFinalizers()) + "; " + text
 	}
 	return text
 }
@@ -41,13 +44,14 @@ func OfController(ctx context.Context, api *kube.Client, o *kube.Object) string 
 		text = Warning(ctx, api, About{Namespace: o.GetNamespace(), UID: o.GetUID()})
 	}
 	if strings.Contains(text, "violates PodSecurity") {
-		text += fmt.Sprintf("; to allow such pods in that namespace, run `kubectl label namespace %s pod-security.kubernetes.io/enforce=privileged --overwrite`",
-			shell.Word(o.GetNamespace()))
+		text += fmt.Sprintf("; to allow such pods in that namespace, run `%s`", advice.Kubectl("label", "namespace",
+			o.GetNamespace(), "pod-security.kubernetes.io/enforce=privileged", "--overwrite"))
 	}
 	return text
 }
 
-func held(finalizers []string) string {
+// heldByFinalizers says that finalizers keep an object from being deleted.
+func heldByFinalizers(finalizers []string) string {
 	return "it stays until a controller removes its finalizer " + strings.Join(finalizers, ", ")
 }
 
@@ -71,6 +75,7 @@ func selected(ctx context.Context, api *kube.Client, o *kube.Object) []core.Pod 
 var failures = []string{"ReplicaFailure", "Failed", "NamespaceDeletionDiscoveryFailure", "NamespaceDeletionContentFailure",
 	"NamespaceFinalizersRemaining", "NamespaceContentRemaining"}
 
+// failedCondition is the reason and the message of the first of these conditions that is true; empty if none is.
 func failedCondition(o *kube.Object) string {
 	var status struct {
 		Conditions []metav1.Condition `json:"conditions"`
@@ -96,9 +101,10 @@ type About struct {
 
 // Warning is the newest event of the type Warning; empty if there is none.
 func Warning(ctx context.Context, api *kube.Client, about About) string {
-	chosen, in := fields.Set{"type": core.EventTypeWarning}, "/api/v1"
+	chosen := fields.Set{"type": core.EventTypeWarning}
+	root := "/api/v1"
 	if about.Namespace != "" {
-		in += "/namespaces/" + about.Namespace
+		root += "/namespaces/" + about.Namespace
 	}
 	if about.Kind != "" {
 		chosen["involvedObject.kind"] = about.Kind
@@ -106,7 +112,7 @@ func Warning(ctx context.Context, api *kube.Client, about About) string {
 	if about.UID != "" {
 		chosen["involvedObject.uid"] = string(about.UID)
 	}
-	events, err := kube.List[core.Event](ctx, api, path.Join(in, "events"), url.Values{"fieldSelector": {chosen.String()}})
+	events, err := kube.List[core.Event](ctx, api, path.Join(root, "events"), url.Values{"fieldSelector": {chosen.String()}})
 	if err != nil || len(events) == 0 {
 		return ""
 	}
@@ -117,7 +123,7 @@ func Warning(ctx context.Context, api *kube.Client, about About) string {
 	return newest.Reason + ": " + strings.Join(strings.Fields(newest.Message), " ")
 }
 
-// lastSeen reads both forms of events.
+// lastSeen is when an event last happened. The old and the new API of events keep that time in different fields.
 func lastSeen(e core.Event) time.Time {
 	switch {
 	case e.Series != nil:

@@ -42,14 +42,16 @@ func TestWhatHoldsTheNextNode(t *testing.T) {
 		holds         []string // nil if the next node may go
 	}{
 		"a pod that crashes": {holds: []string{"web-2 is not drained", "StatefulSet shop/db has 1 of 2 pods ready", "CrashLoopBackOff",
-			"run `bastide upgrade envs/staging` again", "kubectl delete configmap -n kube-system bastide-moved"}},
+			"run `bastide upgrade envs/staging` again", "bastide door ENV -- kubectl delete configmap -n kube-system bastide-moved"}},
 		"a pod without room": {after: func(k *fakeKube) { k.pods[1] = unplaced(k.pods[1]) }, holds: []string{"Insufficient cpu"}},
 		"a pod that is not created": {after: func(k *fakeKube) {
 			k.pods = k.pods[:1]
 			k.answers["/api/v1/namespaces/shop/events"] = `{"items":[{"reason":"FailedCreate","message":"exceeded quota"}]}`
 		}, holds: []string{"FailedCreate: exceeded quota"}},
-		"a pod that looks ready on a deleted node": {after: func(k *fakeKube) { k.pods[1], k.nodes = readyPod("db-0", "StatefulSet", "web-1"), k.nodes[1:] },
-			holds: []string{"db-0 is on web-1, which is not Ready or gone"}},
+		"a pod that looks ready on a deleted node": {after: func(k *fakeKube) {
+			k.pods[1] = readyPod("db-0", "StatefulSet", "web-1")
+			k.nodes = k.nodes[1:]
+		}, holds: []string{"db-0 is on web-1, which is not Ready or gone"}},
 		"an API that cannot say": {after: func(k *fakeKube) {
 			k.answers["/api/v1/namespaces/shop/pods"] = failure(http.StatusInternalServerError, "", "etcd is slow", "")
 		}, holds: []string{"etcd is slow"}},
@@ -122,7 +124,7 @@ func TestTheNextNodeEndsALeftCordon(t *testing.T) {
 
 func TestADrainGoesOnWithoutItsNote(t *testing.T) {
 	k := newKube(t, readyPod("db-0", "StatefulSet", "web-1"))
-	k.answers[movesURI] = failure(http.StatusInternalServerError, "", "failed calling webhook", "")
+	k.answers[configMapsURI] = failure(http.StatusInternalServerError, "", "failed calling webhook", "")
 	k.successor = func(next core.Pod) []core.Pod { return []core.Pod{crashing(next)} }
 	wantWords(t, fmt.Sprint(k.remove(instant, "web-1")), "web-1 is not deleted", "CrashLoopBackOff")
 	wantWords(t, strings.Join(k.said, "\n"), "a later run will not know", "failed calling webhook")
@@ -190,7 +192,9 @@ func TestWhichPlansAskTheHealthChecksFirst(t *testing.T) {
 		"a new node":                 {Action: action(blueprint.KindMachine, "web-3", plan.Create, plan.None), repairs: true},
 		"a changed add-on":           {Action: action(blueprint.KindAddOn, "", plan.Update, plan.Restart), repairs: true},
 	} {
-		if asks, repairs := AsksHealth(c.Action, nodes), mayRepair(plan.Plan{Actions: []plan.Action{c.Action}}); asks != c.asks || repairs != c.repairs {
+		asks := AsksHealth(c.Action, nodes)
+		repairs := mayRepair(plan.Plan{Actions: []plan.Action{c.Action}})
+		if asks != c.asks || repairs != c.repairs {
 			t.Errorf("%s: asks %v, may repair %v", name, asks, repairs)
 		}
 	}

@@ -49,6 +49,7 @@ type census struct {
 
 func newCensus(api *kube.Client) *census { return &census{api: api, pods: map[string][]core.Pod{}} }
 
+// podsOf lists the pods of a workload, on all nodes.
 func (s *census) podsOf(ctx context.Context, w workload) ([]core.Pod, error) {
 	all, read := s.pods[w.Namespace]
 	if !read {
@@ -58,9 +59,13 @@ func (s *census) podsOf(ctx context.Context, w workload) ([]core.Pod, error) {
 		}
 		s.pods[w.Namespace] = all
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(p core.Pod) bool { its, _ := workloadOf(pod{p}); return its != w }), nil
+	return slices.DeleteFunc(slices.Clone(all), func(p core.Pod) bool {
+		its, _ := workloadOf(pod{p})
+		return its != w
+	}), nil
 }
 
+// readNodes reads which nodes are Ready. It has to be called before ready and lacks.
 func (s *census) readNodes(ctx context.Context) error {
 	if s.nodes != nil {
 		return nil
@@ -76,7 +81,8 @@ func (s *census) readNodes(ctx context.Context) error {
 	return nil
 }
 
-// ready counts the pods that serve, except on one node. Those of a deleted node look ready for a minute.
+// ready counts the pods that serve, except those on one node. It asks whether their node is Ready too, because the
+// pods of a deleted node look ready for a minute.
 func (s *census) ready(pods []core.Pod, except string) (n int) {
 	for _, p := range pods {
 		if reason.Ready(p) && s.nodes[p.Spec.NodeName] && p.Spec.NodeName != except {
@@ -88,8 +94,8 @@ func (s *census) ready(pods []core.Pod, except string) (n int) {
 
 // shortage is what a workload lacks.
 type shortage struct {
-	why      string // empty if it lacks nothing
-	homeless bool   // no node that stays takes one of its pods
+	why         string // empty if it lacks nothing
+	unplaceable bool   // no node that stays takes one of its pods
 }
 
 // lacks compares the ready pods of a workload with a number. leaving is a node whose pods do not count. A
@@ -126,7 +132,7 @@ func (s *census) lacks(ctx context.Context, w workload, want int, leaving string
 	}
 	return shortage{
 		why: and(fmt.Sprintf("%s has %d of %s ready", w, ready, count(want, "pod")), cause),
-		homeless: slices.ContainsFunc(pods, func(p core.Pod) bool {
+		unplaceable: slices.ContainsFunc(pods, func(p core.Pod) bool {
 			return reason.Unschedulable(p) != "" || p.Spec.NodeName == leaving && leaving != ""
 		}),
 	}, nil

@@ -1,0 +1,179 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"bastide/internal/kube"
+	"bastide/internal/kube/reason"
+	"bastide/internal/outcome/advice"
+)
+
+// Before its first eviction, a drain notes how many ready pods each workload of the node has. The note is in a
+// ConfigMap until they are ready again. Without it, the run after a kill or a failure would take them for
+// workloads that were broken before, and go on with the next node.
+const (
+	notesName     = "bastide-moved"
+	configMapsURI = "/api/v1/namespaces/kube-system/configmaps"
+
+	// noteLifetime is how long a note counts. Later, a missing pod has other reasons than that drain.
+	noteLifetime = 24 * time.Hour
+)
+
+// forgetNotes is the command after which no run waits for the workloads of earlier drains.
+var forgetNotes = advice.Kubectl("delete", "configmap", "-n", "kube-system", notesName)
+
+// drainNote is the note about one node.
+type drainNote struct {
+	At        time.Time       `json:"at"`
+	Workloads []notedWorkload `json:"workloads"`
+}
+
+// notedWorkload is a workload that had a ready pod on the node.
+type notedWorkload struct {
+	workload
+	Ready  int `json:"ready"`            // its ready pods on all nodes, before the drain
+	Pinned int `json:"pinned,omitempty"` // those of them that only this node can run
+}
+
+// noteStore has the notes that a run knows. The run goes on with them even if the cluster does not store them.
+type noteStore struct {
+	cordons sync.Mutex // keeps uncordonBeforeTurn from undoing a cordon that this run is about to set
+
+	mu     sync.Mutex
+	loaded bool
+	notes  map[string]drainNote // by node
+	gone   map[string]bool      // nodes that this run has taken away, and not given back yet
+}
+
+// away records that this run empties a node. Until back is called, other drains do not wait for its workloads.
+func (m *noteStore) away(node string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.gone == nil {
+		m.gone = map[string]bool{}
+	}
+	m.gone[node] = true
+}
+
+// back records that this run is done with a node.
+func (m *noteStore) back(node string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.gone, node)
+}
+
+func (m *noteStore) isAway(node string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.gone[node]
+}
+
+// has says whether the note about a node names any workload.
+func (m *noteStore) has(node string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.notes[node].Workloads) > 0
+}
+
+// read returns the notes of this run and of earlier ones.
+func (m *noteStore) read(ctx context.Context, api *kube.Client) (map[string]drainNote, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.loaded {
+		return maps.Clone(m.notes), nil
+	}
+	var stored core.ConfigMap
+	if err := api.Get(ctx, configMapsURI+"/"+notesName, &stored); err != nil && !apierrors.IsNotFound(err) {
+		return nil, err
+	}
+	m.loaded = true
+	if m.notes == nil {
+		m.notes = map[string]drainNote{}
+	}
+	for node, text := range stored.Data {
+		var note drainNote
+		if _, newer := m.notes[node]; !newer && json.Unmarshal([]byte(text), &note) == nil && time.Since(note.At) < noteLifetime {
+			m.notes[node] = note
+		}
+	}
+	return maps.Clone(m.notes), nil
+}
+
+// write replaces the note about a node. One without workloads is deleted.
+func (m *noteStore) write(ctx context.Context, api *kube.Client, node string, note drainNote) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.notes == nil {
+		m.notes = map[string]drainNote{}
+	}
+	m.notes[node] = note
+	var value *string
+	if len(note.Workloads) > 0 {
+		text, err := json.Marshal(note)
+		if err != nil {
+			return err
+		}
+		value = new(string(text))
+	}
+	err := api.Patch(ctx, configMapsURI+"/"+notesName, map[string]map[string]*string{"data": {node: value}})
+	if !apierrors.IsNotFound(err) {
+		return err
+	}
+	if value == nil {
+		return nil
+	}
+	return api.Post(ctx, configMapsURI, core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: notesName}, Data: map[string]string{node: *value}})
+}
+
+// noteWorkloads notes the workloads of the ready pods that are about to leave a node. It fails only if they cannot
+// be counted: a webhook that refuses the ConfigMap must not keep a node from being replaced.
+func (dr *Drainer) noteWorkloads(ctx context.Context, api *kube.Client, k kube.Node, pods []pod, say func(text string)) error {
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p pod) bool {
+		_, has := workloadOf(p)
+		return !has || !reason.Ready(p.Pod)
+	})
+	notes, err := dr.notes.read(ctx, api)
+	if err != nil || len(pods) == 0 {
+		return err
+	}
+	counts := newCensus(api)
+	volumes, err := localVolumes(ctx, api, k.Object, pods)
+	if err == nil {
+		err = counts.readNodes(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	found := map[workload]notedWorkload{}
+	for _, p := range pods {
+		w, _ := workloadOf(p)
+		all, err := counts.podsOf(ctx, w)
+		if err != nil {
+			return err
+		}
+		m := notedWorkload{w, counts.ready(all, ""), found[w].Pinned}
+		if p.pinned(volumes) {
+			m.Pinned++
+		}
+		found[w] = m
+	}
+	for _, old := range notes[k.Name].Workloads { // an earlier drain of this node may have counted more ready pods
+		found[old.workload] = notedWorkload{old.workload, max(old.Ready, found[old.workload].Ready), max(old.Pinned, found[old.workload].Pinned)}
+	}
+	note := drainNote{At: time.Now().UTC().Truncate(time.Second)}
+	note.Workloads = slices.SortedFunc(maps.Values(found), func(a, b notedWorkload) int { return strings.Compare(a.String(), b.String()) })
+	if err := dr.notes.write(ctx, api, k.Name, note); err != nil {
+		say("a later run will not know which workloads moved: " + err.Error())
+	}
+	return nil
+}
