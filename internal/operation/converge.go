@@ -13,6 +13,7 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -50,7 +51,7 @@ type Converger struct {
 
 	Last   *Survey
 	opened bool     // the access was repaired
-	left   bool     // nodes were removed, and this is the rest of it
+	left   bool     // nodes were removed, so the next plan only takes them out of the firewalls
 	kept   []string // objects of manifests that the run could not renew
 
 	unchecked []string // checks that the run did without
@@ -77,9 +78,10 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	}
 	if at := v.Inventory.Expires; r.Expires.IsZero() && !at.IsZero() && time.Now().After(at) {
 		return nil, outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime), "`bastide destroy --expired` can delete it at any time",
-			"keep it with bastide up ENV --ttl 4h, or delete it with bastide destroy ENV")
+			advice.Sayf("keep it with %s, or delete it with %s", advice.Up("--ttl", "4h"), advice.Bastide("destroy", advice.Env)))
 	}
-	c.Last, v.SkipChecks = v, c.Skip
+	c.Last = v
+	v.SkipChecks = c.Skip
 	v.Copies, err = c.Target.Copies(ctx)
 	return v, err
 }
@@ -95,7 +97,8 @@ func (c *Converger) Propose(title string, v *Survey, part plan.Plan) *Proposal {
 // RepairAccess comes first: while a node cannot be read, nothing else changes.
 func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error) {
 	p := c.Propose("repair the access to "+v.Estate.Name, v, AccessRepair(v.Planned))
-	p.Check, p.Question = nil, "Apply these changes first?"
+	p.Check = nil
+	p.Question = "Apply these changes first?"
 	switch {
 	case !p.Plan.Empty() && !c.opened:
 		p.Preface = "cannot reach the nodes yet; up repairs the access first"
@@ -104,7 +107,8 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 			return c.Settle(ctx, v, p.Plan, report)
 		}
 	case v.StaleKeys: // the survey under the lock makes the bastion read the keys again
-		p.Plan, p.OtherWork = plan.Plan{}, true
+		p.Plan = plan.Plan{}
+		p.OtherWork = true
 		p.Preface = "cannot reach the nodes yet; the bastion accepted none of your SSH keys; up first makes it read the project's keys again"
 	default:
 		return nil, nil
@@ -155,7 +159,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	leaving := len(v.Estate.Leaving) > 0
 	p.OtherWork = len(v.Copies.Lacking()) > 0
 	p.Covers = leaving
-	p.More = leaving && !c.left // then firewalls forget nodes
+	p.More = leaving && !c.left // the next plan takes the removed nodes out of the firewalls
 	if v.RenewsSecret(part) || v.Copies != nil && team.Rekeys(part) {
 		p.More, p.Covers = true, true
 	}
@@ -216,7 +220,7 @@ func (c *Converger) mayBegin(ctx context.Context, p plan.Plan) error {
 	}
 	return outcome.Refuse("up would begin an empty cluster", fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
 		all[len(all)-1].Taken.Local().Format(time.DateTime)),
-		"bring it back with `bastide restore ENV`; if you want an empty one, add --new-cluster")
+		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster", advice.Bastide("restore", advice.Env)))
 }
 
 // Result is the state of the running nodes after a change.
@@ -272,7 +276,7 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 			r.Pending = append(r.Pending, line)
 		}
 	}
-	return r, ctx.Err() // what was not asked is no failure
+	return r, ctx.Err() // if the run was stopped, the checks failed for that reason alone
 }
 
 // Begins says whether a plan starts etcd.

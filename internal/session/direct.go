@@ -12,6 +12,7 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/talos"
@@ -61,7 +62,7 @@ func (s *Session) shutOut(ctx context.Context, v *Survey) error {
 		return nil
 	}
 	return outcome.CannotTell(CannotReach, "their firewall differs from the file, and none of them answers",
-		"run bastide up "+s.Path()+", which opens it to admin.cidrs first")
+		advice.Sayf("run %s, which opens it to admin.cidrs first", advice.Up()))
 }
 
 // Answers reports whether a port of a node answers a new connection. A firewall may accept one and

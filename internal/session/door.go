@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/door"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos"
@@ -82,13 +83,14 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 		// The plan registers the key, so the state of the nodes is only unknown for now.
 		err = outcome.CannotTell("cannot reach the nodes yet",
 			"the bastion accepted none of your SSH keys, and one of admin.sshKeys is not registered",
-			"run bastide up "+s.Path()+", which registers it first").Because(err)
+			advice.Sayf("run %s, which registers it first", advice.Up())).Because(err)
 	case s.lock.Load() == nil:
 		// If a run was killed after it registered a key, the gateway may not know the key. To make
 		// it read the keys again is a change, so that needs the lock.
 		v.StaleKeys = true
-		why, do := "the bastion accepted none of your SSH keys",
-			"run bastide up "+s.Path()+", which makes the bastion read the project's SSH keys again; if it still accepts none, "+OwnKey
+		why := "the bastion accepted none of your SSH keys"
+		do := advice.Sayf("run %s, which makes the bastion read the project's SSH keys again; if it still accepts none, %s",
+			advice.Up(), OwnKey)
 		if !s.config.Writes {
 			err = outcome.Refuse(CannotReach, why, do).Because(err)
 		} else {
@@ -186,15 +188,15 @@ func (s *Session) CheckAccess(v *Survey) error {
 		return nil
 	}
 	if !v.Inventory.HasServers() {
-		return outcome.Refuse(CannotReach, why, "repair it with bastide up "+s.Path())
+		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with %s", advice.Up()))
 	}
-	do := "run bastide up " + s.Path() + ", which repairs that first"
+	do := advice.Sayf("run %s, which repairs that first", advice.Up())
 	if person {
 		var act string
 		if why, act, _ = strings.Cut(why, "; "); act == "" {
 			act = "repair that"
 		}
-		do = act + "; then run the command again"
+		do = advice.Say(act + "; then run the command again")
 	}
 	return outcome.CannotTell(CannotReach, why, do)
 }

@@ -63,7 +63,7 @@ func TestAnotherProcessorNeedsAnotherNode(t *testing.T) {
 		if have := step.Spec.(blueprint.Server).Type; have != c.kind {
 			t.Errorf("replacing %v: the type is %s", c.replace, have)
 		}
-		if have := s.moves(v.Estate); len(have) != c.advice || c.advice > 0 && !strings.HasSuffix(have[0], ": bastide node replace envs/staging staging-cp-1") {
+		if have := moves(v.Estate); len(have) != c.advice || c.advice > 0 && !strings.HasSuffix(have[0], ": bastide node replace ENV staging-cp-1") {
 			t.Errorf("replacing %v: %q", c.replace, have)
 		}
 		s.Estate.Talos.Snapshot = "mine"

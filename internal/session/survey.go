@@ -15,7 +15,7 @@ import (
 	"bastide/internal/image/images"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -211,17 +211,18 @@ func (s *Session) SurveyCloud(ctx context.Context, r Request) (*Survey, error) {
 			v.Live.Steps[o.Step] = o
 		}
 	}
-	v.Live.Pending = append(v.Live.Pending, s.moves(v.Estate)...)
+	v.Live.Pending = append(v.Live.Pending, moves(v.Estate)...)
 	return v, s.observe(ctx, v, blueprint.LayerImages, v.Images)
 }
 
 // moves are the nodes that get the file's zone or processor only when they are replaced.
-func (s *Session) moves(e *estate.Estate) []string {
+func moves(e *estate.Estate) []string {
 	var out []string
 	for _, n := range e.Nodes() {
+		replace := advice.Bastide("node", "replace", advice.Env, n.Name)
 		if n.NextType != "" {
-			out = append(out, fmt.Sprintf("%s stays a %s, because its disk cannot boot on the processor of a %s; to change it: bastide node replace %s %s",
-				n.Name, n.Type, n.NextType, s.Path(), shell.Word(n.Name)))
+			out = append(out, fmt.Sprintf("%s stays a %s, because its disk cannot boot on the processor of a %s; to change it: %s",
+				n.Name, n.Type, n.NextType, replace))
 		}
 		switch {
 		case n.MovesTo == "":
@@ -229,8 +230,8 @@ func (s *Session) moves(e *estate.Estate) []string {
 			out = append(out, fmt.Sprintf("%s stays in %s, because its address or its server cannot leave that zone; for nodes in %s, add a pool",
 				n.Name, n.Zone, n.MovesTo))
 		default:
-			out = append(out, fmt.Sprintf("%s is in %s, and the file puts it into %s; to move it: bastide node replace %s %s",
-				n.Name, n.Zone, n.MovesTo, s.Path(), shell.Word(n.Name)))
+			out = append(out, fmt.Sprintf("%s is in %s, and the file puts it into %s; to move it: %s",
+				n.Name, n.Zone, n.MovesTo, replace))
 		}
 	}
 	return out

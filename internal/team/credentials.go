@@ -58,6 +58,8 @@ func (t *Layer) credentials() (err error) {
 	return nil
 }
 
+// compare adds the step of one person's credentials to the graph, and observes their present file. whole says that
+// Scaleway has assigned all addresses of access.
 func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 	have, there := t.issued[p.Name]
 	want := vault.IssuedFor(p, access)
@@ -124,8 +126,8 @@ func fromGroups(name string, have vault.Issued) []string {
 	return []string{name + " had the " + have.Role + "; replace the Secrets that these may read, and the service accounts that they may use: their tokens stay valid"}
 }
 
-// access is the way to the nodes, and whether Scaleway has assigned all of it. It leaves out the nodes of the
-// autoscaler, which come and go without an admin.
+// access returns the addresses that lead to the nodes, and whether Scaleway has assigned all of them. It leaves out
+// the nodes of the autoscaler, which come and go without an admin.
 func (t *Layer) access(known plan.Known) (a vault.Access, whole bool) {
 	e := t.Estate
 	at := config.AddressesOf(t.graph, e, netip.Addr{}).Now(e, known)

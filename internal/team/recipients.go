@@ -2,6 +2,7 @@ package team
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ func (t *Layer) recipients() error {
 	switch unsealable := file.Sealable(); {
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):
-		t.pending(stays + ", because your key is not among them; one of the others has to run `" + advice.Up().String() + "`")
+		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`", stays, advice.Up()))
 		return nil
 	case unsealable != nil:
 		t.pending(stays + ": " + unsealable.Error() + "; " + vault.SealAdvice(unsealable))

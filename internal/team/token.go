@@ -1,6 +1,7 @@
 package team
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -42,8 +43,8 @@ func (t *Layer) remindOfRotation(members []estate.Person) {
 	}
 	slices.Sort(names)
 	t.knowToken = names
-	t.pending("a rotation is due: " + strings.Join(names, ", ") + " could read the token with which nodes join, which leads to all Secrets; " +
-		"to end that token and their old certificates for Talos, run `" + rotate.String() + "`")
+	t.pending(fmt.Sprintf("a rotation is due: %s could read the token with which nodes join, which leads to all Secrets; "+
+		"to end that token and their old certificates for Talos, run `%s`", strings.Join(names, ", "), rotate))
 }
 
 // stillValid says what old credentials give without any binding.
@@ -59,5 +60,5 @@ func (t *Layer) stillValid(holder string, have vault.Issued) []string {
 	if have.Talos && have.Expires.After(t.now) {
 		line += ", and has a certificate that reads from Talos until " + day(have.Expires)
 	}
-	return t.adviseRotation([]string{line + "; that is of use " + way + "; to end it, run `" + rotate.String() + "`"})
+	return t.adviseRotation([]string{fmt.Sprintf("%s; that is of use %s; to end it, run `%s`", line, way, rotate)})
 }
