@@ -24,8 +24,8 @@ func (o offers) names(t *testing.T) {
 	o.addNames(t, "cause of status", status)
 
 	// maintain has all causes of status too. They are left out here, so that they cannot hide one that status has lost.
-	upkeep := sourceBelow(t, "operation/maintain")
-	ofUpkeep := append(causesUsedIn(t, upkeep), problem.EtcdSpace.String(), problem.TestAlert.String())
+	upkeep := sourceBelow(t, "operation/maintain", "alert")
+	ofUpkeep := append(causesUsedIn(t, upkeep), problem.EtcdSpace.String()) // the cluster layer finds this one
 	o.addNames(t, "cause of maintain", slices.DeleteFunc(ofUpkeep, func(name string) bool { return slices.Contains(status, name) }))
 	o.addNames(t, "task of maintain", rowNames(upkeep, "tasks"))
 	o.addNames(t, "task of maintain", fieldTexts(upkeep, "round.Task", "Name"))

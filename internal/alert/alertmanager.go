@@ -49,7 +49,7 @@ func (s *Sender) toAlertmanager(ctx context.Context, to receiver, r Round, memor
 
 // tellAlertmanager gives all times by Alertmanager's clock. It ignores an end that lies in its future and before
 // the one that it has.
-func (s *Sender) tellAlertmanager(ctx context.Context, to receiver, r Round, l *ledger) error {
+func (s *Sender) tellAlertmanager(ctx context.Context, to receiver, r Round, l *sharedRecord) error {
 	told := &l.record
 	arrived, now, unlisted := listed(ctx, to, r)
 	s.posted = slices.DeleteFunc(s.posted, told.hasEnded)      // by another machine's round

@@ -20,23 +20,23 @@ type Memory interface {
 	KeepAlertRecord(ctx context.Context, name string, text []byte) error
 }
 
-// ledger is the record of one receiver, with its copies.
-type ledger struct {
+// sharedRecord is the record of one receiver, with its copies.
+type sharedRecord struct {
 	name   string
 	to     receiver
 	record record
-	copies []recalled
+	copies []storedCopy
 }
 
-// recalled is the copy in one memory.
-type recalled struct {
+// storedCopy is the copy in one memory.
+type storedCopy struct {
 	Memory
 	record
 	unread error
 }
 
 // load merges the copies into the record. A damaged one counts as empty.
-func (l *ledger) load(ctx context.Context, to receiver, name string, memories []Memory) {
+func (l *sharedRecord) load(ctx context.Context, to receiver, name string, memories []Memory) {
 	if l.name != name {
 		l.name, l.record = name, nil
 	}
@@ -45,7 +45,7 @@ func (l *ledger) load(ctx context.Context, to receiver, name string, memories []
 		ctx, cancel := context.WithTimeout(ctx, to.patience)
 		text, err := m.AlertRecord(ctx, name)
 		cancel()
-		c := recalled{Memory: m, unread: err}
+		c := storedCopy{Memory: m, unread: err}
 		if json.Unmarshal(text, &c.record) != nil {
 			c.record = nil
 		}
@@ -54,19 +54,20 @@ func (l *ledger) load(ctx context.Context, to receiver, name string, memories []
 	}
 }
 
-// endsKept is how long the end of an alert outvotes an old copy in which it is open.
+// endsKept is how long an ended alert stays in the record, so that an old copy in which it is open cannot revive it.
 const endsKept = 30 * 24 * time.Hour
 
-// save writes the copies that lack the last entry of an alert on which any copy is wrong. A copy that is right can
-// still be older than a wrong one, which a reader cannot correct. It leaves those that it could not read.
-func (l *ledger) save(ctx context.Context, now time.Time) (notes []string) {
+// save brings the copies up to date. If they disagree about an alert, each copy gets its newest entry, even one that
+// is right already: a wrong copy that a reader cannot write might otherwise be newer, and win the next merge. A copy
+// that could not be read is not overwritten.
+func (l *sharedRecord) save(ctx context.Context, now time.Time) (notes []string) {
 	disputed := func(e entry) bool {
-		return slices.ContainsFunc(l.copies, func(c recalled) bool { return !c.agrees(e) })
+		return slices.ContainsFunc(l.copies, func(c storedCopy) bool { return !c.agrees(e) })
 	}
 	l.record = slices.DeleteFunc(l.record, func(e entry) bool {
 		return e.state() == stateEnded && now.Sub(e.At) > endsKept && !disputed(e)
 	})
-	var outdated []*recalled
+	var outdated []*storedCopy
 	for i, c := range l.copies {
 		if slices.ContainsFunc(l.record, func(e entry) bool { return disputed(e) && !c.has(e) }) {
 			outdated = append(outdated, &l.copies[i])
@@ -80,7 +81,7 @@ func (l *ledger) save(ctx context.Context, now time.Time) (notes []string) {
 	return notes
 }
 
-func (l *ledger) write(ctx context.Context, c *recalled) error {
+func (l *sharedRecord) write(ctx context.Context, c *storedCopy) error {
 	if c.unread != nil {
 		return c.unread
 	}

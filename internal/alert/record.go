@@ -108,10 +108,13 @@ func (r record) undelivered(present []Alert) (out []Alert) {
 	return out
 }
 
-// outvotes says which of two entries of an alert counts: the later one, except that news of an earlier occurrence of
-// the problem does not settle an undelivered alert. A machine that cannot read this one's record may have written it.
-func (e entry) outvotes(other entry) bool {
-	switch found, otherFound := e.alert().since, other.alert().since; {
+// supersedes reports whether an entry replaces another one of the same alert. Usually the later one does. But an
+// undelivered alert is not settled by an entry about an earlier occurrence of its problem, which a machine may have
+// written without reading this one's record.
+func (e entry) supersedes(other entry) bool {
+	found := e.alert().since
+	otherFound := other.alert().since
+	switch {
 	case e.state() == stateUndelivered && found.After(otherFound):
 		return true
 	case other.state() == stateUndelivered && otherFound.After(found):
@@ -125,7 +128,7 @@ func (r *record) merge(entries ...entry) {
 	for _, e := range entries {
 		if i := r.find(e.Identity); i < 0 {
 			*r = append(*r, e)
-		} else if e.outvotes((*r)[i]) {
+		} else if e.supersedes((*r)[i]) {
 			(*r)[i] = e
 		}
 	}

@@ -39,7 +39,7 @@ type Sender struct {
 	Sleep func(context.Context, time.Duration)
 
 	posted                []Alert // what this sender found, and Alertmanager has as open
-	webhook, alertmanager ledger
+	webhook, alertmanager sharedRecord
 }
 
 func (s *Sender) patience() time.Duration { return cmp.Or(s.Patience, 10*time.Second) }
@@ -78,8 +78,8 @@ func WithoutHeartbeat(all []Receiver) []Receiver {
 // Test sends an alert about nothing and, if that arrives, the heartbeat. It leaves the open alerts as they are.
 func (s *Sender) Test(ctx context.Context, r Round, severity problem.Severity, to []Receiver) []Delivery {
 	// With its time in the subject, Alertmanager does not take a second test for the first.
-	r.Alerts = []Alert{{Identity: Identity{"test", "the test of " + r.At.UTC().Format(time.RFC3339), severity},
-		Cause: "test", Summary: "this is a test of the alerts, and nothing is wrong", since: r.At}}
+	r.Alerts = []Alert{{Identity: Identity{problem.TestAlert.String(), "the test of " + r.At.UTC().Format(time.RFC3339), severity},
+		Cause: problem.TestAlert.String(), Summary: "this is a test of the alerts, and nothing is wrong", since: r.At}}
 	deliveries := s.each(WithoutHeartbeat(to), func(to receiver) ([]string, error) {
 		if to.kind == Alertmanager {
 			return nil, testAlertmanager(ctx, to, r)

@@ -45,7 +45,7 @@ func (s *Sender) toWebhook(ctx context.Context, to receiver, r Round, memories [
 	return l.save(ctx, r.At), err
 }
 
-func tellWebhook(ctx context.Context, to receiver, r Round, l *ledger) error {
+func tellWebhook(ctx context.Context, to receiver, r Round, l *sharedRecord) error {
 	told := &l.record
 	if began := told.undelivered(r.Alerts); len(began) > 0 {
 		if err := post(ctx, to, r.message(sourceRound, firing, began)); err != nil {

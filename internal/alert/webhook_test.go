@@ -39,7 +39,10 @@ func found(alerts ...alert.Alert) alert.Round {
 func night() (rounds []alert.Round, heard [][]string) {
 	reworded := node
 	reworded.Cause, reworded.Summary = "node-off", "w-1 is off"
-	add := func(r alert.Round, lines ...string) { rounds, heard = append(rounds, r), append(heard, lines) }
+	add := func(r alert.Round, lines ...string) {
+		rounds = append(rounds, r)
+		heard = append(heard, lines)
+	}
 	add(found())
 	add(found(node, node), "firing node-down w-1")
 	add(found(reworded))

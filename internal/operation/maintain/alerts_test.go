@@ -90,7 +90,7 @@ func TestAnAlertStaysOpenWhileItsCauseIsNotChecked(t *testing.T) {
 		for ends, st := range map[bool]status.Status{false: c.hiding, true: {Unchecked: []problem.Cause{problem.HostUnserved}, Etcd: roomy}} {
 			st.Survey = &session.Survey{}
 			read := func(_ context.Context, r *round.Round) error { r.Status = &st; return nil }
-			result := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
+			result := runTasks(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{{Name: "expiries", Run: expiries}, {Name: "space", Run: space}})
 			if sees(result, c.open) != ends {
 				t.Errorf("%s should end: %v", c.open.Cause, ends)
 			}
@@ -140,7 +140,7 @@ func TestAFailureLastsWhileItsTaskLeavesItsWork(t *testing.T) {
 	for _, busy := range []bool{true, false} {
 		r := roundOf(&estate.Estate{})
 		r.Busy = busy
-		result := play(t.Context(), r, func(context.Context, *round.Round) error { return nil }, []round.Task{task})
+		result := runTasks(t.Context(), r, func(context.Context, *round.Round) error { return nil }, []round.Task{task})
 		if ends := sees(result, alert.Alert{Cause: "task-failed", Task: task.Name}); ends == busy {
 			t.Errorf("another run holds the lock: %t; the alert ends: %t", busy, ends)
 		}

@@ -20,9 +20,9 @@ type scaling struct {
 	ended chan error
 }
 
-// drive runs the autoscaler while the file has pools for it. If it has ended, that is a problem of this round, and it
+// keepAutoscaler runs the autoscaler while the file has pools for it. If it has ended, that is a problem of this round, and it
 // starts again.
-func (k *Keeper) drive(ctx context.Context, s *session.Session, result *round.Result) {
+func (k *Keeper) keepAutoscaler(ctx context.Context, s *session.Session, result *round.Result) {
 	if len(s.Estate.ExtraNodes()) == 0 {
 		k.Close()
 		return

@@ -43,7 +43,7 @@ func defragment(ctx context.Context, r *round.Round) error {
 	if alarm {
 		what += ", and clear the alarm NOSPACE"
 	}
-	_, err := r.Act(ctx, what, patiently(r, 5*time.Second, func(ctx context.Context, s operation.Env) error {
+	_, err := r.Act(ctx, what, withPatience(r, 5*time.Second, func(ctx context.Context, s operation.Env) error {
 		done, err := etcd.DefragOnly(ctx, s, choose)
 		if err == nil && len(done.Members) == 0 && !done.Disarmed {
 			return round.ErrNothing
@@ -58,7 +58,8 @@ func sizesKnown(h *talos.EtcdHealth) bool {
 	return h != nil && !slices.ContainsFunc(h.Nodes, func(n talos.EtcdNode) bool { return n.Problem != "" || n.Quota == 0 })
 }
 
-// worthDefragmenting chooses by the gain, which is gone afterwards. So no member is defragmented again and again.
+// worthDefragmenting chooses the members whose database would shrink enough. A member has nothing left to gain
+// afterwards, so the next round does not choose it again.
 func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 	return func(h talos.EtcdHealth) (nodes []string, worth bool) {
 		alarm := h.Raised(quorum.NoSpace)

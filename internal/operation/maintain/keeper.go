@@ -38,7 +38,7 @@ type Keeper struct {
 func (k *Keeper) Round(ctx context.Context) round.Result {
 	c := k.Config
 	c.Writes, c.Quiet = !k.DryRun, k.last != nil
-	c.Notice = k.once(c.Notice)
+	c.Notice = k.withoutRepeats(c.Notice)
 	var result round.Result
 	defer k.early.Wait()
 	s, err := session.Open(c)
@@ -49,7 +49,7 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 		k.last = s.Estate
 		result = Round(ctx, operation.Env{Session: s, User: k.User}, k.options(ctx, s))
 		k.role = result.Origins.Role
-		k.drive(ctx, s, &result)
+		k.keepAutoscaler(ctx, s, &result)
 	}
 	if k.last != nil && !k.DryRun && !errors.Is(ctx.Err(), context.Canceled) {
 		k.announce(ctx, s, k.last, &result)
@@ -57,8 +57,8 @@ func (k *Keeper) Round(ctx context.Context) round.Result {
 	return result
 }
 
-// once leaves out the notices that the round before had too.
-func (k *Keeper) once(notice func(string)) func(string) {
+// withoutRepeats leaves out the notices that the round before had too.
+func (k *Keeper) withoutRepeats(notice func(string)) func(string) {
 	now := new(sync.Map)
 	before := cmp.Or(k.said, new(sync.Map))
 	k.said = now

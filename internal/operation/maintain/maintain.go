@@ -1,7 +1,11 @@
 // Package maintain looks after an estate between commands. A round reads it once, and gives that reading to each
 // task. A task reports what it finds, and changes what the section maintenance of the file allows.
 //
-// To add a task, write a function for [round.Task], and list it in tasks.go. It makes each change in [round.Round.Act].
+// # Add a task
+//
+// Write a function for [round.Task], and list it in tasks.go. The task passes each problem that it finds to
+// [round.Round.Report], with a cause from the catalogue in outcome/problem, and that sends the alert. It makes each
+// change inside [round.Round.Act], which honours --dry-run and the lock.
 package maintain
 
 import (
@@ -35,11 +39,11 @@ type Options struct {
 func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 	s.User = unattended{s.User}
 	r := &round.Round{Env: s, May: s.Estate.Maintenance, DryRun: o.DryRun, Announce: o.announce, Memories: o.memories}
-	return play(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
+	return runTasks(ctx, r, read, append(slices.Clip(tasks), releases(ctx, r, o.news)))
 }
 
-// play runs the tasks, and reads again after each that changed something.
-func play(ctx context.Context, r *round.Round, read func(context.Context, *round.Round) error, tasks []round.Task) round.Result {
+// runTasks runs the tasks, and reads again after each that changed something.
+func runTasks(ctx context.Context, r *round.Round, read func(context.Context, *round.Round) error, tasks []round.Task) round.Result {
 	err := read(ctx, r)
 	for _, task := range tasks {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -51,7 +55,8 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 			r.Unsure()
 		}
 		if r.Stale {
-			r.Stale, err = false, read(ctx, r)
+			r.Stale = false
+			err = read(ctx, r)
 		}
 	}
 	seen := status.Reading{Status: r.Seen, At: r.Now, Partial: r.Excuse.Any()}
@@ -72,8 +77,9 @@ func play(ctx context.Context, r *round.Round, read func(context.Context, *round
 
 func subjectOfTask(name string) string { return "the task " + name }
 
-// patiently gives a change a session of its own, which waits for nodes. That of the round asks each only once.
-func patiently(r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error) func(context.Context) error {
+// withPatience runs a change in a session of its own, which waits for nodes that do not answer at once. The round's
+// session asks each node only once, so that a dead one does not delay the alert.
+func withPatience(r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		bundle, err := r.Bundle()
 		if err != nil {

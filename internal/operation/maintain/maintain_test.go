@@ -30,7 +30,7 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 	readings := 0
 	read := func(context.Context, *round.Round) error { readings++; return nil }
 	idle := round.Task{Name: "idle", Run: func(context.Context, *round.Round) error { return nil }}
-	got := play(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{acts("one", outcome.Refuse("no", "because", advice.Sayf("run `%s`", advice.Up()))), idle, acts("two", nil)})
+	got := runTasks(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{acts("one", outcome.Refuse("no", "because", advice.Sayf("run `%s`", advice.Up()))), idle, acts("two", nil)})
 	want := "failed: one\ndone: two\nproblem: the task one failed: no: because; run `bastide up ENV`\nshop has 1 problem"
 	if got.String() != want || got.Problems[0].Advice.Command.String() != "bastide up ENV" || got.Code() != outcome.Failed || readings != 3 {
 		t.Errorf("exit code %d after %d readings:\n%s", got.Code(), readings, got)
@@ -38,7 +38,7 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 
 	unread := outcome.CannotTell("no answer", "", "")
 	for good, code := range []outcome.Code{outcome.Unknown, outcome.Failed} { // 4 promises that nothing was changed
-		got := play(t.Context(), roundOf(&estate.Estate{}), func(context.Context, *round.Round) error {
+		got := runTasks(t.Context(), roundOf(&estate.Estate{}), func(context.Context, *round.Round) error {
 			good--
 			if good < 0 {
 				return unread
@@ -190,7 +190,7 @@ func TestTheAutoscalerStartsAgain(t *testing.T) {
 		t.Errorf("after a crash: %v", err)
 	}
 	<-a.started
-	k.drive(t.Context(), roundOf(&estate.Estate{}).Session, new(round.Result))
+	k.keepAutoscaler(t.Context(), roundOf(&estate.Estate{}).Session, new(round.Result))
 	if k.scaling != nil {
 		t.Error("it still runs, and no pool has a maxCount")
 	}

@@ -153,7 +153,8 @@ func (n *night) drift() {
 	for _, in := range n.inboxes {
 		in.mood = willing
 		// With two receivers, the scheduler would decide how far the other one is at a kill.
-		if moods := []mood{busyOnce, down, down, revoked, mute, killsFirst, killsAfter}; n.oneIn(2) {
+		if n.oneIn(2) {
+			moods := []mood{busyOnce, down, down, revoked, mute, killsFirst, killsAfter}
 			in.mood = moods[n.random.IntN(len(moods)-2*(len(n.inboxes)-1))]
 		}
 	}
@@ -200,7 +201,7 @@ func (n *night) round(w *watcher) {
 	if !n.fileBroken {
 		s = session.New(n.estate, k.Config)
 		r := &round.Round{Env: operation.Env{Session: s}, Announce: k.options(ctx, s).announce}
-		result = play(ctx, r, n.read(w.role), []round.Task{{Name: "expiries", Run: expiries}, n.repair(k)})
+		result = runTasks(ctx, r, n.read(w.role), []round.Task{{Name: "expiries", Run: expiries}, n.repair(k)})
 	}
 	k.early.Wait()
 	if ctx.Err() == nil {
@@ -271,7 +272,7 @@ func TestRandomNights(t *testing.T) {
 func TestALostPolicyIsAWarningThatNamesIt(t *testing.T) {
 	s := newSite(t)
 	s.policyLost = true
-	result := play(t.Context(), roundOf(s.estate), s.read(alert.Reader), nil)
+	result := runTasks(t.Context(), roundOf(s.estate), s.read(alert.Reader), nil)
 	all := alertsOf(result, strings.Clone)
 	if len(all) != 1 || all[0].Severity != problem.Warning || !strings.HasSuffix(all[0].Summary, lostPolicy) {
 		t.Errorf("%+v", all)

@@ -58,7 +58,8 @@ func roleSees(result round.Result, open alert.Alert) bool {
 	return role.Covers(open.Role)
 }
 
-// sees says whether a round would have found an open alert again.
+// sees reports whether a round would have found the problem of an open alert, if it were still there. Only such a
+// round may end the alert.
 func sees(result round.Result, open alert.Alert) bool {
 	has := func(causes ...problem.Cause) bool {
 		return slices.ContainsFunc(result.Problems, func(p problem.Problem) bool { return slices.Contains(causes, p.Cause) })

@@ -67,7 +67,7 @@ type snapshotTask struct {
 // keep does what is due. Each part is tried, also if one before it fails.
 func (s *snapshotTask) keep(ctx context.Context) (err error) {
 	if s.May.Snapshots {
-		err = errors.Join(s.check(ctx), s.standIn(ctx), s.prune(ctx))
+		err = errors.Join(s.check(ctx), s.takeIfLate(ctx), s.prune(ctx))
 	} else if s.Status.Backup.Unproven(s.Now) {
 		s.Tell(problem.Problem{Cause: problem.SnapshotUnchecked, Subject: "the check of snapshots",
 			What:   "no snapshot of etcd was checked in the last 7 days",
@@ -102,8 +102,8 @@ func (s *snapshotTask) check(ctx context.Context) error {
 	return nil
 }
 
-// standIn takes one snapshot in each period, while those of the cluster's job are late or bad.
-func (s *snapshotTask) standIn(ctx context.Context) error {
+// takeIfLate takes one snapshot in each period, while those of the cluster's job are late or bad.
+func (s *snapshotTask) takeIfLate(ctx context.Context) error {
 	b := *s.Status.Backup
 	_, bad := newestBad(s.all)
 	due := func(all []store.Snapshot) bool {
@@ -189,7 +189,8 @@ func walk(ctx context.Context, p plan.Plan, report operation.Report, do func(con
 	return run.New(p, plan.Live{}).Run(ctx, func(blueprint.Kind) run.Executor { return step }, report)
 }
 
-// newest goes by the store's clock, because the names have the time of who took them.
+// newest returns the last snapshot that meets a condition, leaving out those that a restore has taken. It goes by the
+// store's clock, because a snapshot's name has the time of the machine that took it, which may be wrong.
 func newest(all []store.Snapshot, is func(store.Snapshot) bool) (found store.Snapshot, there bool) {
 	var written time.Time
 	for _, s := range all {

@@ -65,7 +65,7 @@ func (s *stores) Copy(_ context.Context, snap store.Snapshot) error {
 }
 
 // play does a round, and says what happened and which snapshots are left.
-func (s *stores) play(t *testing.T, l *lock, change func(*round.Round)) string {
+func (s *stores) runTasks(t *testing.T, l *lock, change func(*round.Round)) string {
 	t.Helper()
 	s.estate = &estate.Estate{Maintenance: estate.Maintenance{Snapshots: true},
 		Backup: &estate.Backup{Etcd: estate.EtcdBackup{Keep: estate.KeepSnapshots{Last: 1, Daily: 1, Weekly: 1}}}}
@@ -104,11 +104,11 @@ func TestSnapshotsAreKeptOnce(t *testing.T) {
 		"one was missed":        {new(stores).add("a", job, 2, true), "done:copy | a", "| a"},
 		"the job is back":       {new(stores).add("a", store.TakenInstead, 1, true).add("b", job, 0, false), "done:check done:delete done:copy | b", "| b"},
 	} {
-		if got := c.play(t, new(lock), nil); got != c.first {
+		if got := c.runTasks(t, new(lock), nil); got != c.first {
 			t.Errorf("%s: %q, want %q", name, got, c.first)
 		}
 		idle := new(lock)
-		if got := c.play(t, idle, nil); got != c.second || idle.taken > 0 {
+		if got := c.runTasks(t, idle, nil); got != c.second || idle.taken > 0 {
 			t.Errorf("%s, again: %q with %d locks, want %q", name, got, idle.taken, c.second)
 		}
 	}
@@ -133,24 +133,24 @@ func TestSnapshotsAreLeft(t *testing.T) {
 		"snapshot-unchecked replica-behind | a b":         func(r *round.Round) { r.May.Snapshots = false },
 		"busy:check busy:copy | a b":                      func(r *round.Round) { r.Busy = true },
 	} {
-		if l := new(lock); due().play(t, l, change) != want || l.taken > 0 {
-			t.Errorf("%q, want %q and no lock", due().play(t, l, change), want)
+		if l := new(lock); due().runTasks(t, l, change) != want || l.taken > 0 {
+			t.Errorf("%q, want %q and no lock", due().runTasks(t, l, change), want)
 		}
 	}
-	if got := due().play(t, &lock{refusal: store.ErrBusy}, nil); got != "busy:check busy:copy | a b" {
+	if got := due().runTasks(t, &lock{refusal: store.ErrBusy}, nil); got != "busy:check busy:copy | a b" {
 		t.Errorf("a lock that was taken after the reading: %q", got)
 	}
 	s := due()
-	if got := s.play(t, &lock{meanwhile: func() { s.all[len(s.all)-1].Checked = &saturday }}, nil); got != "done:delete done:copy | b" {
+	if got := s.runTasks(t, &lock{meanwhile: func() { s.all[len(s.all)-1].Checked = &saturday }}, nil); got != "done:delete done:copy | b" {
 		t.Errorf("another run checked it first: %q", got)
 	}
 	s = due()
 	s.fails = "prune"
-	if s.play(t, new(lock), nil) != "done:check failed:delete done:copy | a b" {
+	if s.runTasks(t, new(lock), nil) != "done:check failed:delete done:copy | a b" {
 		t.Error("a failure stops the copy")
 	}
 	down := func(r *round.Round) { r.InReplica = func() ([]store.Snapshot, error) { return nil, errors.New("503") } }
-	if got := due().play(t, new(lock), down); got != "done:check done:delete replica-behind | b" {
+	if got := due().runTasks(t, new(lock), down); got != "done:check done:delete replica-behind | b" {
 		t.Errorf("a replica that is down: %q", got)
 	}
 }

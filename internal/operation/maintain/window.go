@@ -51,8 +51,8 @@ func upgradeInWindow(ctx context.Context, r *round.Round) error {
 		return nil
 	}
 	u := dueUpgrade{Round: r, lag: l, besides: upgrade.Besides(r.Status.Survey),
-		rolledBack: r.Status.Survey.Cluster.RolledBack, carryOut: patiently(r, 3*time.Minute, carryOut)}
-	return u.tend(ctx)
+		rolledBack: r.Status.Survey.Cluster.RolledBack, carryOut: withPatience(r, 3*time.Minute, carryOut)}
+	return u.tryOrReport(ctx)
 }
 
 // dueUpgrade is an upgrade that the file asks for, during one round.
@@ -82,8 +82,8 @@ func (u *dueUpgrade) words() (work, name string) {
 	return work, "the " + work
 }
 
-// tend tries the upgrade if it may begin now. Otherwise it says why not, and whether that is a problem.
-func (u *dueUpgrade) tend(ctx context.Context) (err error) {
+// tryOrReport tries the upgrade if it may begin now. Otherwise it says why not, and whether that is a problem.
+func (u *dueUpgrade) tryOrReport(ctx context.Context) (err error) {
 	if u.history, err = recallUpgrade(ctx, u.Round); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ type upgradeRound struct {
 var errKilled = errors.New("killed")
 
 // play is on a fresh machine, which has only the bucket.
-func (c upgradeRound) play(ctx context.Context, bucket *memory) *round.Round {
+func (c upgradeRound) runTasks(ctx context.Context, bucket *memory) *round.Round {
 	e := &estate.Estate{Maintenance: estate.Maintenance{Window: &estate.Window{Start: "12:00", Hours: 2, TimeZone: "UTC"}}}
 	e.Talos.Version, e.Kubernetes.Version = "v1.14.2", "1.36.3"
 	r := roundOf(e)
@@ -42,7 +42,7 @@ func (c upgradeRound) play(ctx context.Context, bucket *memory) *round.Round {
 		bucket.frozen.Store(errors.Is(c.result, errKilled))
 		return c.result
 	}
-	if err := u.tend(ctx); err != nil {
+	if err := u.tryOrReport(ctx); err != nil {
 		r.Report(problem.Problem{Cause: problem.TaskFailed, Subject: subjectOfTask(r.Task)})
 	}
 	bucket.frozen.Store(false)
@@ -92,7 +92,7 @@ func TestAnUpgradeIsAProblemUntilItIsDone(t *testing.T) {
 	} {
 		bucket := &memory{}
 		for _, c := range rounds {
-			r := c.play(t.Context(), bucket)
+			r := c.runTasks(t.Context(), bucket)
 			if told(r) != c.want {
 				t.Errorf("%s, after %v hours: %q, want %q", name, c.hours, told(r), c.want)
 			}

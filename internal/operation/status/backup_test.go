@@ -15,8 +15,8 @@ func TestStatusOfSnapshots(t *testing.T) {
 	ago := func(hours int) time.Time { return now.Add(-time.Duration(hours) * time.Hour) }
 	snap := func(taken, checked int) *store.Snapshot {
 		s := &store.Snapshot{Taken: ago(taken), Written: ago(taken)}
-		if at := ago(checked); checked >= 0 {
-			s.Checked = &at
+		if checked >= 0 {
+			s.Checked = new(ago(checked))
 		}
 		return s
 	}

@@ -27,7 +27,7 @@ func (st *Status) AddExpiries(more ...Expiry) {
 // edge makes a failed order a problem. One that may yet succeed leaves the estate healthy.
 func (j *judge) edge() {
 	for _, p := range j.Edge.Failed {
-		j.add(newFinding(rankRest, p.Cause, p.Subject, p.Text()).advise(p.Advice))
+		j.add(ranked(rankRest, p))
 	}
 	for _, p := range j.Edge.Pending {
 		j.out.Pending = append(j.out.Pending, p.String())

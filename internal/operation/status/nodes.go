@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
@@ -47,7 +46,7 @@ func (j *judge) downNodes() {
 	j.anyNode = j.anyDown
 }
 
-// whyDown is nil if a node answers, or was not asked.
+// whyDown says why the node of a server does not answer. It returns nil if the node answers, or was not asked.
 func (j *judge) whyDown(server blueprint.Step) *finding {
 	node := server.Node
 	up := advice.Up()
@@ -147,6 +146,7 @@ func (j *judge) runningNodes() {
 	j.notReady(estate.RoleWorker, j.api)
 }
 
+// notReady adds the nodes of a role that are not Ready. If cause is not nil, it explains them.
 func (j *judge) notReady(role estate.Role, cause *finding) {
 	for i, n := range j.out.Nodes {
 		if n.Role != string(role) || n.OK || n.Kube == kubeUnknown && n.Note == "" {
@@ -168,12 +168,18 @@ func (j *judge) notReady(role estate.Role, cause *finding) {
 		default:
 			p.run(advice.Kubectl("describe", "node", n.Name), "shows its events")
 		}
-		own := j.Nodes[i].Staged || strings.HasPrefix(n.Kube, kubeReady+",") // no other problem causes these
+		own := j.Nodes[i].Staged || j.underPressure(n.Name) // no other problem causes these
 		j.unready[n.Name] = j.add(p, when(!own, cmp.Or(when(j.diagnosed(n.Name), j.control), j.stopped, cause)))
 		j.anyNode = cmp.Or(j.anyNode, j.unready[n.Name])
 	}
 }
 
+// underPressure reports whether a node is Ready, but short of a resource such as disk space.
+func (j *judge) underPressure(node string) bool {
+	return slices.ContainsFunc(j.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == node && k.Ready && k.Pressure != "" })
+}
+
+// describe says what Talos and Kubernetes report of a node.
 func describe(n ui.NodeItem) string {
 	text := n.Name + " is " + n.Stage
 	if n.Stage == string(talos.Unasked) {

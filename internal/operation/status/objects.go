@@ -12,17 +12,17 @@ import (
 
 // objects is what status reads from Kubernetes besides its nodes.
 type objects struct {
-	uses                      []addons.Use
-	edge                      edge.Report
-	version                   string
-	noUses, noEdge, noVersion error
+	uses                         []addons.Use
+	edge                         edge.Report
+	version                      string
+	usesErr, edgeErr, versionErr error
 }
 
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	var all sync.WaitGroup
-	all.Go(func() { o.uses, o.noUses = Uses(ctx, v.Cluster) })
-	all.Go(func() { o.edge, o.noEdge = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.Estate) })
-	all.Go(func() { o.version, o.noVersion = v.Cluster.KubernetesVersion(ctx) })
+	all.Go(func() { o.uses, o.usesErr = Uses(ctx, v.Cluster) })
+	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.Estate) })
+	all.Go(func() { o.version, o.versionErr = v.Cluster.KubernetesVersion(ctx) })
 	all.Wait()
 	return o
 }
@@ -44,10 +44,11 @@ func (a *objectsAhead) begin(ctx context.Context, v *session.Survey) {
 
 // get returns that reading. If it failed or never began, get reads now.
 func (a *objectsAhead) get(ctx context.Context, v *session.Survey) objects {
-	if a.once.Do(func() {}); a.read != nil {
+	a.once.Do(func() {}) // no reading may begin after this
+	if a.read != nil {
 		select {
 		case o := <-a.read:
-			if cmp.Or(o.noUses, o.noEdge, o.noVersion) == nil {
+			if cmp.Or(o.usesErr, o.edgeErr, o.versionErr) == nil {
 				return o
 			}
 		case <-ctx.Done():

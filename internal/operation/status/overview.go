@@ -31,7 +31,8 @@ func (o *Overview) Add(path string, s ui.Status, err error) {
 		state = fmt.Sprintf("%d problems, the first: %s", len(s.Causes), s.Causes[0].Text())
 		code = outcome.Failed
 	case len(s.Causes) == 1:
-		state, code = "problem: "+s.Causes[0].Text(), outcome.Failed
+		state = "problem: " + s.Causes[0].Text()
+		code = outcome.Failed
 	}
 	o.Rows = append(o.Rows, []string{path, s.Estate, nodes, state})
 	o.Code = max(o.Code, code)

@@ -1,4 +1,15 @@
 // Package status reads an estate, and says whether it is healthy.
+//
+// [Read] asks Scaleway, the nodes and Kubernetes, and returns what they said. [Judge] is a pure function that turns
+// those answers into problems. watch and maintain use both, so each problem of status is also an alert.
+//
+// # Add a problem
+//
+//  1. Define its cause in outcome/problem, as the comment of that package says.
+//  2. If [Status] lacks the facts, add a field, and fill it in Read. Make no further round of calls if you can avoid it.
+//  3. Write a method of judge that calls j.add(newFinding(...)), and call it in Judge. If another problem can explain
+//     yours, pass that to add, and yours becomes its consequence.
+//  4. Add a case to judge_test.go, where newWorld gives you a healthy estate to break.
 package status
 
 import (
@@ -114,13 +125,13 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	v := st.Survey
 	var wg sync.WaitGroup
 	var served []talos.Check
-	var unchecked, noEdge error
-	var well bool
+	var unchecked, edgeErr error
+	var recalled bool
 	if v.WithoutTalos() {
 		st.takeView()
 	} else {
-		st.Nodes, st.Etcd, st.Kubernetes, well = v.Cluster.Recall()
-		wg.Go(func() { st.askTalos(ctx, well) })
+		st.Nodes, st.Etcd, st.Kubernetes, recalled = v.Cluster.Recall()
+		wg.Go(func() { st.askTalos(ctx, recalled) })
 	}
 	wg.Go(func() {
 		var o objects
@@ -128,7 +139,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		others.Go(func() { o = ahead.get(ctx, v) })
-		if !well && !v.WithoutTalos() {
+		if !recalled && !v.WithoutTalos() {
 			st.Kubernetes, st.APIErr = v.Cluster.KubernetesNodes(ctx)
 		}
 		if st.APIErr != nil {
@@ -136,14 +147,14 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		}
 		others.Wait()
 		st.Edge = o.edge
-		noEdge = o.noEdge
+		edgeErr = o.edgeErr
 		if st.APIErr == nil {
-			st.Version, st.APIErr = o.version, o.noVersion
+			st.Version, st.APIErr = o.version, o.versionErr
 		}
 		if st.APIErr != nil {
 			return
 		}
-		if unchecked = o.noUses; unchecked == nil {
+		if unchecked = o.usesErr; unchecked == nil {
 			st.Deleted, unchecked = Deleted(ctx, v, o.uses)
 		}
 	})
@@ -154,9 +165,9 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		st.Pending = append(st.Pending, t.String())
 	}
 	if st.APIErr == nil {
-		st.Pending = append(st.Pending, edge.Lines(edge.Report{}, noEdge)...)
+		st.Pending = append(st.Pending, edge.Lines(edge.Report{}, edgeErr)...)
 	}
-	if noEdge != nil {
+	if edgeErr != nil {
 		st.Unchecked = append(st.Unchecked, problem.HostUnserved, problem.Expired)
 	}
 	if unchecked != nil {
@@ -166,12 +177,12 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 }
 
 // askTalos asks the nodes and etcd at the same time. If all was well in the survey, it asks only for what that lacks.
-func (st *Status) askTalos(ctx context.Context, well bool) {
+func (st *Status) askTalos(ctx context.Context, recalled bool) {
 	v := st.Survey
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { st.Checks = v.Cluster.VerifyUnchanged(ctx, v.Inventory.GatewayIP(), st.Off...) })
-	if !well {
+	if !recalled {
 		wg.Go(func() { st.Nodes = v.Cluster.Nodes(ctx, st.Off...) })
 		st.Etcd = new(v.Cluster.EtcdHealth(ctx, st.Off...))
 	}

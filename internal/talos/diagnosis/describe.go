@@ -23,8 +23,12 @@ var phrases = map[Condition][2]string{
 func (s State) describe(conditions ...Condition) string {
 	var parts []string
 	for _, c := range conditions {
-		if names, phrase := s.In(c), phrases[c]; len(names) > 0 {
-			part := fmt.Sprintf(cmp.Or(phrase[min(1, len(names)-1)], phrase[0]), and(names))
+		if names := s.In(c); len(names) > 0 {
+			phrase := phrases[c][0]
+			if len(names) > 1 {
+				phrase = cmp.Or(phrases[c][1], phrase)
+			}
+			part := fmt.Sprintf(phrase, and(names))
 			if why := s.node(names[0]).Locked.What; why != "" {
 				part += " (" + why + ")"
 			}

@@ -100,7 +100,7 @@ func (w World) unfinished(n Node) bool {
 // resume decides how an interrupted replacement goes on.
 func (d *decider) resume(n Node) {
 	switch {
-	case n.works() && (d.Blind != "" || slices.ContainsFunc(d.Nodes, func(other Node) bool { return !other.works() })):
+	case n.works() && (d.OtherFault != "" || slices.ContainsFunc(d.Nodes, func(other Node) bool { return !other.works() })):
 		// The rest can wait, and a node that works is no problem.
 	case !d.mayRepair(n):
 	case n.remains():
@@ -128,8 +128,8 @@ func (d *decider) mayRepair(n Node) bool {
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: it is frozen", advice.Sayf("remove it from frozen in the file, or run `%s`", byHand(n)))
 	case n.Handled != "":
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: "+n.Handled, advice.Sayf("end that, or run `%s`", byHand(n)))
-	case d.Blind != "":
-		return d.refuse(n, problem.RepairCannotSee, "is not repaired, because the cause may be elsewhere: "+d.Blind, solveFirst)
+	case d.OtherFault != "":
+		return d.refuse(n, problem.RepairCannotSee, "is not repaired, because the cause may be elsewhere: "+d.OtherFault, solveFirst)
 	case len(sick) > 0:
 		return d.refuse(n, problem.RepairSeveralSick, "is not repaired: other nodes are sick too, so they may have one cause: "+strings.Join(sick, ", "), solveFirst)
 	case !slices.ContainsFunc(d.Nodes, func(other Node) bool { return other.Name != n.Name && other.Zone == n.Zone }):

@@ -70,7 +70,10 @@ func TestDecide(t *testing.T) {
 		"its Lease is newer":            {20 * m, func(_ *World, n *Node) { n.Heard = midnight.Add(10 * m) }, Nothing, problem.None, "not Ready for 10m"},
 		"the clocks went back":          {-time.Hour, same, Nothing, problem.None, "not Ready for 0s"},
 		"Kubernetes has not noticed":    {day, func(_ *World, n *Node) { n.Kubelet = Ready }, Nothing, problem.None, ""},
-		"it is being created":           {day, func(w *World, n *Node) { n.Kubelet, n.UID, n.Changed = Absent, "", w.Now.Add(-m) }, Nothing, problem.None, ""},
+		"it is being created": {day, func(w *World, n *Node) {
+			n.Kubelet, n.UID = Absent, ""
+			n.Changed = w.Now.Add(-m)
+		}, Nothing, problem.None, ""},
 		"its Node was deleted":          {day, func(_ *World, n *Node) { n.Kubelet, n.UID = Absent, "" }, Nothing, problem.RepairNoNode, "$ scw instance server reboot"},
 		"a control plane node":          {day, func(_ *World, n *Node) { n.ControlPlane = true }, Nothing, problem.None, "only reports control plane nodes"},
 		"Talos answers":                 {day, func(_ *World, n *Node) { n.Answers = true }, Nothing, problem.RepairNotDead, "$ bastide node reboot ENV w-2"},
@@ -82,7 +85,7 @@ func TestDecide(t *testing.T) {
 		"frozen":                        {day, func(_ *World, n *Node) { n.Frozen = true }, Nothing, problem.RepairLeftAlone, "frozen"},
 		"cordoned":                      {day, func(_ *World, n *Node) { n.Handled = "kubectl cordoned it" }, Nothing, problem.RepairLeftAlone, "kubectl cordoned it"},
 		"an upgrade stopped there":      {day, func(_ *World, n *Node) { n.Emptied = true }, Nothing, problem.RepairLeftAlone, "interrupted run"},
-		"blind":                         {day, func(w *World, _ *Node) { w.Blind = "etcd is full" }, Nothing, problem.RepairCannotSee, "etcd is full"},
+		"blind":                         {day, func(w *World, _ *Node) { w.OtherFault = "etcd is full" }, Nothing, problem.RepairCannotSee, "etcd is full"},
 		"out of the network":            {day, func(_ *World, n *Node) { n.Unplugged = "no interface" }, Nothing, problem.RepairCannotSee, "no interface"},
 		"alone in its zone":             {day, func(_ *World, n *Node) { n.Zone = "fr-par-2" }, Nothing, problem.RepairCannotSee, "only node in fr-par-2"},
 		"another worker is silent":      {day, func(w *World, _ *Node) { w.Nodes[1].Answers = false }, Nothing, problem.RepairSeveralSick, "w-1"},
@@ -105,17 +108,23 @@ func TestDecide(t *testing.T) {
 		"replaced last week": {day, rebooted(func(_ *World, n *Node) {
 			n.Record.Replacement = Attempt{Server: "old", At: midnight.Add(-6 * day), Done: true}
 		}), Remove, problem.None, ""},
-		"killed when it was off":         {31 * m, killed(func(_ *World, n *Node) { n.Power = Off }), Remove, problem.None, ""},
-		"killed when its disk was left":  {31 * m, killed(func(_ *World, n *Node) { n.Power, n.Server, n.Parts, n.UID = Gone, "", n.Parts[:1], "" }), Remove, problem.None, ""},
+		"killed when it was off": {31 * m, killed(func(_ *World, n *Node) { n.Power = Off }), Remove, problem.None, ""},
+		"killed when its disk was left": {31 * m, killed(func(_ *World, n *Node) {
+			n.Power, n.Server = Gone, ""
+			n.Parts, n.UID = n.Parts[:1], ""
+		}), Remove, problem.None, ""},
 		"killed, and leave is withdrawn": {31 * m, killed(func(w *World, _ *Node) { w.May.ReplaceAfter = "" }), Nothing, problem.RepairRebootFailed, ""},
 		"killed, and it came back":       {40 * m, killed(func(_ *World, n *Node) { n.Kubelet, n.Answers = Ready, true }), Nothing, problem.None, ""},
-		"killed, back, and switched off": {2 * time.Hour, killed(func(_ *World, n *Node) { n.Since, n.Power = midnight.Add(time.Hour), Off }), Nothing, problem.RepairLeftAlone, "off"},
-		"killed, and up used its disk":   {31 * m, killed(func(_ *World, n *Node) { n.Server, n.Parts = "new", []string{n.Parts[0], "new"} }), Create, problem.None, ""},
-		"removed":                        {31 * m, removed(same), Create, problem.None, ""},
-		"removed, and blind":             {31 * m, removed(func(w *World, _ *Node) { w.Blind = "no quorum" }), Nothing, problem.RepairCannotSee, ""},
-		"removed, and the file changed":  {31 * m, removed(func(_ *World, n *Node) { n.Differs = "a patch" }), Nothing, problem.RepairFileDiffers, "$ bastide plan ENV"},
-		"removed two days ago":           {2 * day, removed(same), Nothing, problem.None, ""},
-		"joined, and not in DNS":         {40 * m, removed(func(_ *World, n *Node) { joined(n) }), Create, problem.None, ""},
+		"killed, back, and switched off": {2 * time.Hour, killed(func(_ *World, n *Node) {
+			n.Since = midnight.Add(time.Hour)
+			n.Power = Off
+		}), Nothing, problem.RepairLeftAlone, "off"},
+		"killed, and up used its disk":  {31 * m, killed(func(_ *World, n *Node) { n.Server, n.Parts = "new", []string{n.Parts[0], "new"} }), Create, problem.None, ""},
+		"removed":                       {31 * m, removed(same), Create, problem.None, ""},
+		"removed, and blind":            {31 * m, removed(func(w *World, _ *Node) { w.OtherFault = "no quorum" }), Nothing, problem.RepairCannotSee, ""},
+		"removed, and the file changed": {31 * m, removed(func(_ *World, n *Node) { n.Differs = "a patch" }), Nothing, problem.RepairFileDiffers, "$ bastide plan ENV"},
+		"removed two days ago":          {2 * day, removed(same), Nothing, problem.None, ""},
+		"joined, and not in DNS":        {40 * m, removed(func(_ *World, n *Node) { joined(n) }), Create, problem.None, ""},
 		"joined, and switched off": {2 * time.Hour, removed(func(_ *World, n *Node) {
 			joined(n)
 			n.Power = Off

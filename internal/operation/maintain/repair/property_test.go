@@ -40,7 +40,10 @@ func (m *model) changes(step Step) []func() {
 	case Reboot:
 		return []func(){
 			func() { n.Record.Reboot = Attempt{Server: n.Server, Outage: n.Since, At: m.Now} },
-			func() { n.Changed, m.reboots = m.Now, append(m.reboots, n.Record.Reboot) },
+			func() {
+				n.Changed = m.Now
+				m.reboots = append(m.reboots, n.Record.Reboot)
+			},
 			func() { n.Record.Reboot.Done = true }}
 	case Remove:
 		return append([]func(){
@@ -52,7 +55,10 @@ func (m *model) changes(step Step) []func() {
 			},
 			func() { n.Emptied = n.UID != "" },
 			func() { n.Power = min(n.Power, Off) },
-			func() { n.Power, n.Server, n.Parts = Gone, "", n.Parts[:1] },
+			func() {
+				n.Power, n.Server = Gone, ""
+				n.Parts = n.Parts[:1]
+			},
 			func() { n.Parts = nil }}, m.changes(Create)...)
 	case Create:
 		return []func(){
@@ -93,7 +99,7 @@ func (m *model) round(t *rapid.T, most int) {
 		}
 	}
 	must(d.Node.Name == n.Name, "it is for another node")
-	must(m.Blind == "" && m.Nodes[0].works() && m.Nodes[1].works(), "the cause may be elsewhere")
+	must(m.OtherFault == "" && m.Nodes[0].works() && m.Nodes[1].works(), "the cause may be elsewhere")
 	must(!n.Frozen && n.Handled == "", "a person has the node")
 	if d.Step != Create {
 		must(!n.Answers && n.Kubelet == Silent && m.Now.Sub(n.Since) >= 15*time.Minute, "it is not dead, or not for long")
@@ -128,7 +134,7 @@ func TestNoRoundBreaksARule(t *testing.T) {
 			n := m.worker()
 			trouble := rapid.IntRange(0, 15).Draw(t, fmt.Sprint("trouble ", i))
 			text := func(k int) string { return map[bool]string{true: "trouble"}[trouble == k] }
-			m.Blind = text(15)
+			m.OtherFault = text(15)
 			n.Handled = text(14)
 			n.Differs = text(13)
 			n.Frozen = trouble == 12

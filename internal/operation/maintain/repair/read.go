@@ -66,9 +66,9 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 	if !slices.ContainsFunc(w.Nodes, func(n Node) bool { return !n.ControlPlane && !n.works() || w.unfinished(n) }) {
 		return w, nil
 	}
-	if w.Blind = blind(v, p); w.Blind == "" {
+	if w.OtherFault = otherFault(v, p); w.OtherFault == "" {
 		for _, c := range talos.Failed(e.Served(ctx, v)) {
-			w.Blind = c.Node + ": " + c.Name + ": " + c.Have
+			w.OtherFault = c.Node + ": " + c.Name + ": " + c.Have
 		}
 	}
 	err = w.addData(ctx, v.Cluster.LocalData)
@@ -96,24 +96,24 @@ func leases(ctx context.Context, api *kube.Client) (map[string]time.Time, error)
 	return heard, err
 }
 
-// ways are the resources between the nodes, and between them and this machine.
-var ways = []blueprint.Kind{blueprint.KindVPC, blueprint.KindPrivateNetwork, blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork,
+// networkKinds are the resources between the nodes, and between them and this machine.
+var networkKinds = []blueprint.Kind{blueprint.KindVPC, blueprint.KindPrivateNetwork, blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork,
 	blueprint.KindSecurityGroup, blueprint.KindSecurityRules,
 	blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend}
 
-// blind names what else could silence a node, or keep Kubernetes from noting that it is back.
-func blind(v *session.Survey, p plan.Plan) string {
+// otherFault names what else could silence a node, or keep Kubernetes from noting that it is back.
+func otherFault(v *session.Survey, p plan.Plan) string {
 	if d := diagnosis.Of(v.Etcd); d.Cause != problem.None {
 		return d.What
 	}
 	if v.Stage != vault.Settled {
 		return "the secrets of the cluster are being replaced"
 	}
-	return first(p, func(a plan.Action) bool { return slices.Contains(ways, a.Step.Kind) })
+	return firstDifference(p, func(a plan.Action) bool { return slices.Contains(networkKinds, a.Step.Kind) })
 }
 
-// first describes the first of some steps that is not as the file says.
-func first(p plan.Plan, chosen func(plan.Action) bool) string {
+// firstDifference describes the first of some steps that is not as the file says.
+func firstDifference(p plan.Plan, chosen func(plan.Action) bool) string {
 	for _, a := range p.Actions {
 		if a.Op != plan.Keep && chosen(a) {
 			return a.Step.ID + ": " + a.Reason
@@ -135,9 +135,11 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 		product = "baremetal"
 	}
 	handling := v.Inventory.Handling(server.CloudID)
-	n.Server, n.Power, n.Changed = server.CloudID, powerOf(v, n, server), handling.Changed
+	n.Server = server.CloudID
+	n.Power = powerOf(v, n, server)
+	n.Changed = handling.Changed
 	n.Restart = advice.Command{"scw", product, "server", "reboot", server.CloudID, "zone=" + server.Zone}
-	n.Unplugged = first(p, func(a plan.Action) bool {
+	n.Unplugged = firstDifference(p, func(a plan.Action) bool {
 		return a.Step.Node == n.Name && slices.Contains([]blueprint.Kind{blueprint.KindPrivateNIC, blueprint.KindAddress, blueprint.KindPublicIP}, a.Step.Kind)
 	})
 	if seen.Node != nil {
@@ -214,7 +216,7 @@ func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string 
 			return n.Name + " does not run the file's Talos"
 		}
 	}
-	return first(p, func(a plan.Action) bool {
+	return firstDifference(p, func(a plan.Action) bool {
 		// A replacement takes the node's address out of the records of the edge, and puts it back.
 		if slices.Contains(a.Step.EdgeNodes(), of.Name) && !works && v.Cluster.Edge.Listed(of.Name) {
 			return a.Op == plan.Update

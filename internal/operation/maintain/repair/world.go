@@ -21,10 +21,10 @@ import (
 
 // World is all that a decision depends on.
 type World struct {
-	Now   time.Time // by the clock of the control plane
-	May   estate.Repair
-	Blind string // why silence proves nothing now; empty if it does
-	Nodes []Node
+	Now        time.Time // by the clock of the control plane
+	May        estate.Repair
+	OtherFault string // what else could explain a silent node; empty if nothing does
+	Nodes      []Node
 }
 
 // Node is what the witnesses say of one node.
