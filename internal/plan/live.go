@@ -31,6 +31,20 @@ type Observed struct {
 	Why    string // why it has to change, where the names of its attributes do not say it
 	// Uncompared are the parts that a reader could not compare.
 	Uncompared []string
+	// Damage and Repair are the two parts of Broken, if that also says how a person repairs the resource.
+	Damage string
+	Repair advice.Advice
+}
+
+// Damaged returns the observation as broken, with what a person has to do at the resource. repair may be empty.
+func (o Observed) Damaged(damage string, repair advice.Advice) Observed {
+	o.Damage = damage
+	o.Repair = repair
+	o.Broken = damage
+	if !repair.IsZero() {
+		o.Broken += "; " + repair.Text
+	}
+	return o
 }
 
 // Stray has the estate's tags although no step explains it: the file no longer has it, or two

@@ -177,7 +177,8 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 		return
 	}
 	if l, there := inv.lost[s.ID]; there {
-		live.Steps[s.ID] = plan.Observed{Step: s.ID, CloudID: l.id, Zone: l.zone, Status: "without its tags", Spec: l.spec, Broken: l.why()}
+		o := plan.Observed{Step: s.ID, CloudID: l.id, Zone: l.zone, Status: "without its tags", Spec: l.spec}
+		live.Steps[s.ID] = o.Damaged(l.why(), advice.Say(l.fix))
 		return
 	}
 	switch want := s.Spec.(type) {

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
@@ -25,13 +26,7 @@ type lostMark struct {
 }
 
 // why is what a plan says of it.
-func (l lostMark) why() string {
-	why := fmt.Sprintf("the %s %s (%s) %s", l.kind, l.name, l.id, l.how)
-	if l.fix != "" {
-		why += "; " + l.fix
-	}
-	return why
-}
+func (l lostMark) why() string { return fmt.Sprintf("the %s %s (%s) %s", l.kind, l.name, l.id, l.how) }
 
 // gatewayStep is the step of the estate's gateway of a kind: itself, its public
 // address or its place in the private network.
@@ -166,11 +161,14 @@ func (inv *Inventory) astray(g *blueprint.Graph, live *plan.Live) {
 			continue // nothing tells which
 		}
 		it, tag := alike[0], blueprint.TagStep+s.ID
-		why := fmt.Sprintf("the %s %s (%s) has lost the tag %s; add it again", s.Kind, it.Name, it.CloudID, tag)
+		why := fmt.Sprintf("the %s %s (%s) has lost the tag %s", s.Kind, it.Name, it.CloudID, tag)
+		repair := advice.Say("add it again")
 		if it.Step != "" {
-			why = fmt.Sprintf("the %s %s (%s) has the tag %s%s; change it to %s", s.Kind, it.Name, it.CloudID, blueprint.TagStep, it.Step, tag)
+			why = fmt.Sprintf("the %s %s (%s) has the tag %s%s", s.Kind, it.Name, it.CloudID, blueprint.TagStep, it.Step)
+			repair = advice.Sayf("change it to %s", tag)
 		}
-		live.Steps[s.ID] = plan.Observed{Step: s.ID, CloudID: it.CloudID, Zone: it.Zone, Status: "without its tag", Spec: it.Spec, Broken: why}
+		o := plan.Observed{Step: s.ID, CloudID: it.CloudID, Zone: it.Zone, Status: "without its tag", Spec: it.Spec}
+		live.Steps[s.ID] = o.Damaged(why, repair)
 		live.Strays = slices.DeleteFunc(live.Strays, func(stray plan.Stray) bool { return stray.Kind == it.Kind && stray.CloudID == it.CloudID })
 	}
 }

@@ -1,13 +1,13 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"net/netip"
 	"reflect"
 	"slices"
-	"strings"
 
 	"golang.org/x/crypto/ssh"
 
@@ -183,53 +183,49 @@ const CannotReach = "cannot reach the nodes"
 // CheckAccess returns an error if settings at Scaleway block the way to the nodes, so that bastide
 // does not wait for a door that cannot open.
 func (s *Session) CheckAccess(v *Survey) error {
-	why, person := s.accessProblem(v.Now())
-	if why == "" {
+	why, broken := s.accessProblem(v.Now())
+	switch {
+	case why == "":
 		return nil
-	}
-	if !v.Inventory.HasServers() {
+	case !v.Inventory.HasServers():
 		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with %s", advice.Up()))
+	case broken == nil:
+		return outcome.CannotTell(CannotReach, why, advice.Sayf("run %s, which repairs that first", advice.Up()))
 	}
-	do := advice.Sayf("run %s, which repairs that first", advice.Up())
-	if person {
-		var act string
-		if why, act, _ = strings.Cut(why, "; "); act == "" {
-			act = "repair that"
-		}
-		do = advice.Say(act + "; then run the command again")
-	}
-	return outcome.CannotTell(CannotReach, why, do)
+	repair := broken.Repair.Or(advice.Say("repair that"))
+	return outcome.CannotTell(CannotReach, cmp.Or(broken.Damage, why), repair.And(advice.Say("then run the command again")))
 }
 
-// accessProblem says what blocks the way to the nodes, and whether only a person can repair it.
-func (s *Session) accessProblem(known plan.Known) (why string, person bool) {
+// accessProblem says what blocks the way to the nodes. If only a person can repair that, it also returns the
+// broken resource.
+func (s *Session) accessProblem(known plan.Known) (why string, broken *plan.Observed) {
 	if s.Estate.Public() {
-		return "", false
+		return "", nil
 	}
 	name := blueprint.GatewayName(s.Estate.Name)
 	gateway, there := known.Get(blueprint.ID(blueprint.KindGateway, name))
 	switch {
 	case !there:
-		return "the estate has no gateway", false
+		return "the estate has no gateway", nil
 	case gateway.Broken != "":
-		return gateway.Broken, true
+		return gateway.Broken, &gateway
 	}
 	address, there := known.Get(blueprint.ID(blueprint.KindGatewayIP, name))
 	spec, _ := gateway.Spec.(blueprint.Gateway)
 	switch {
 	case !there:
-		return "the gateway " + name + " has no public address of the estate", false
+		return "the gateway " + name + " has no public address of the estate", nil
 	case address.Broken != "":
-		return address.Broken, true
+		return address.Broken, &address
 	case spec.BastionPort == 0:
-		return "the bastion of the gateway " + name + " is off", false
+		return "the bastion of the gateway " + name + " is off", nil
 	}
 	link, there := known.Get(blueprint.ID(blueprint.KindGatewayNetwork, name))
 	switch {
 	case !there:
-		return "the gateway " + name + " is not attached to the private network", false
+		return "the gateway " + name + " is not attached to the private network", nil
 	case link.Broken != "":
-		return link.Broken, true
+		return link.Broken, &link
 	}
-	return "", false
+	return "", nil
 }
