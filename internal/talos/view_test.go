@@ -11,6 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"bastide/internal/kube"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -38,12 +39,12 @@ func TestSilentKubelets(t *testing.T) {
 		"it takes none, and a node died before":     {a: unnoticed, b: dead, stalled: true},
 	} {
 		now := time.Now()
-		var nodes []KubernetesNode
+		var nodes []kube.Node
 		var leases []coordination.Lease
 		for node, k := range map[string]kubelet{"a": c.a, "b": c.b} {
 			meta := metav1.ObjectMeta{Name: node}
 			status := core.NodeStatus{Conditions: []core.NodeCondition{{Type: core.NodeReady, Status: k.ready}}}
-			nodes = append(nodes, nodeOf(core.Node{ObjectMeta: meta, Status: status}))
+			nodes = append(nodes, kube.NodeOf(core.Node{ObjectMeta: meta, Status: status}))
 			renewed := metav1.NewMicroTime(now.Add(-k.lease))
 			leases = append(leases, coordination.Lease{ObjectMeta: meta, Spec: coordination.LeaseSpec{RenewTime: &renewed}})
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
@@ -65,7 +66,7 @@ func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey
 	}
 	var found []problem.Problem
 	for _, name := range view.ControlPlane.In(diagnosis.Voting) {
-		if !slices.ContainsFunc(view.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == name && k.Ready }) {
+		if !slices.ContainsFunc(view.Kubernetes, func(k kube.Node) bool { return k.Name == name && k.Ready }) {
 			finding.Cause = problem.NodeNotReady
 			finding.Nodes = []string{name}
 			finding.Why = name + " is not Ready in Kubernetes, although its server runs"

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/alert"
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/problem"
@@ -120,7 +121,7 @@ func (s *site) status(role alert.Role) *status.Status {
 			st.Off = append(st.Off, n.Name)
 		}
 		st.Nodes = append(st.Nodes, node)
-		st.Kubernetes = append(st.Kubernetes, talos.KubernetesNode{Name: n.Name, Ready: !s.off[n.Name]})
+		st.Kubernetes = append(st.Kubernetes, kube.Node{Name: n.Name, Ready: !s.off[n.Name]})
 		if n.Role == estate.RoleControlPlane {
 			st.ControlPlane.Nodes = append(st.ControlPlane.Nodes, diagnosis.Node{Name: n.Name, Condition: diagnosis.Voting})
 		}

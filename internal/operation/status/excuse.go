@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
@@ -130,7 +131,7 @@ func subjectOfCheck(c talos.Check) string { return c.Node + ": " + c.Name }
 // alive says that a node's Talos answers, or that Kubernetes calls it Ready.
 func (st *Status) alive(node string) bool {
 	answers := slices.ContainsFunc(st.Nodes, func(n talos.NodeStatus) bool { return n.Name == node && n.State == talos.Ours })
-	return answers || slices.ContainsFunc(st.Kubernetes, func(n talos.KubernetesNode) bool { return n.Name == node && n.Ready })
+	return answers || slices.ContainsFunc(st.Kubernetes, func(n kube.Node) bool { return n.Name == node && n.Ready })
 }
 
 func (st *Status) controlPlaneNodes() (nodes []string) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bastide/internal/kube"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
@@ -81,7 +82,7 @@ func missedAPI(v *session.Survey) bool {
 }
 
 func nodesOf(st *Status) (out []ui.NodeItem) {
-	kube := map[string]talos.KubernetesNode{}
+	kube := map[string]kube.Node{}
 	for _, n := range st.Kubernetes {
 		kube[n.Name] = n
 	}

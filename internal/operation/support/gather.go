@@ -15,6 +15,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/status"
 	"bastide/internal/outcome/advice"
@@ -245,7 +246,7 @@ func (g *gathering) nodes(ctx context.Context, c *talos.Cluster, cloud plan.Live
 func troubledNodes(st *status.Status, shown ui.Status) []string {
 	var out []string
 	for _, n := range shown.Nodes {
-		cordoned := slices.ContainsFunc(st.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == n.Name && !k.Schedulable })
+		cordoned := slices.ContainsFunc(st.Kubernetes, func(k kube.Node) bool { return k.Name == n.Name && !k.Schedulable })
 		if !n.OK || cordoned || slices.ContainsFunc(talos.Failed(st.Checks), func(c talos.Check) bool { return c.Node == n.Name }) ||
 			shown.Etcd != nil && slices.ContainsFunc(shown.Etcd.Members, func(m ui.EtcdMember) bool { return m.Name == n.Name && !m.Healthy }) {
 			out = append(out, n.Name)

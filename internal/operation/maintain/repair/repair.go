@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/operation/node"
@@ -137,7 +138,7 @@ func (s *step) restart(ctx context.Context, v *session.Survey, w World, n Node, 
 	s.Say(id, "waiting until it is Ready")
 	for end := time.Now().Add(min(forReturn, w.grace())); time.Now().Before(end); {
 		nodes, _ := v.Cluster.KubernetesNodes(ctx) // the next reading reports a failure
-		if slices.ContainsFunc(nodes, func(k talos.KubernetesNode) bool { return k.Name == n.Name && k.Ready }) {
+		if slices.ContainsFunc(nodes, func(k kube.Node) bool { return k.Name == n.Name && k.Ready }) {
 			break
 		}
 		select {
