@@ -110,7 +110,7 @@ func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundl
 
 func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
 	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note, Step: s.config.Step,
-		Path: s.Path(), Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
+		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
 		Checks: v.Request.Checks, Edge: v.Cloud, Warn: s.Warn}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if v.Reader != nil {

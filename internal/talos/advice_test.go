@@ -15,7 +15,7 @@ func TestEachCommandNamesItsNode(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d files, %v", len(files), err)
 	}
-	command := regexp.MustCompile(`[\x60"]talosctl [a-z][^"\x60]*|-- talosctl [^"\x60]*`)
+	command := regexp.MustCompile(`[\x60"]talosctl [a-z][^"\x60]*|-- talosctl [^"\x60]*|advice\.Talosctl\(.*`)
 	found := 0
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
@@ -26,7 +26,7 @@ func TestEachCommandNamesItsNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, c := range command.FindAllString(string(text), -1) {
-			if found++; !strings.Contains(c, " -n ") {
+			if found++; !strings.Contains(c, " -n ") && !strings.Contains(c, `"-n"`) {
 				t.Errorf("%s: %s names no node", file, c)
 			}
 		}
@@ -43,7 +43,8 @@ func TestAdviceGoesThroughBastide(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d files, %v", len(files), err)
 	}
-	bare := regexp.MustCompile(`talosctl( -n \S+)? reboot|talosctl\([^)]*"reboot"\)|kubectl (un)?cordon `)
+	bare := regexp.MustCompile(`talosctl( -n \S+)? reboot|(?i:talosctl|throughDoor)\([^)]*"reboot"\)|` +
+		`kubectl (un)?cordon |Kubectl\("(un)?cordon"`)
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -119,9 +119,6 @@ func (c *Cluster) refuseAlarm(what string, h EtcdHealth) error {
 	return outcome.Refuse(what, why, advice.Sayf("%s; nothing was changed", do))
 }
 
-// env is the environment in a command to paste.
-func (c *Cluster) env() string { return cmp.Or(c.path, "ENV") }
-
 // Disarm clears the alarm NOSPACE if every member that answers has room, and says whether there was
 // one. Talos clears all alarms at once, so it sends nothing during CORRUPT.
 func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
@@ -138,7 +135,7 @@ func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
 	gone, refused := c.disarm(ctx, node)
 	if slices.Contains(gone, quorum.Corrupt) {
 		return false, outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE", "a member may serve wrong data",
-			advice.Sayf("read which one with `%s`, then run `%s` for its node", c.talosctlOn(node, "logs", "etcd"),
+			advice.Sayf("read which one with `%s`, then run `%s` for its node", c.talosctl(node, "logs", "etcd"),
 				advice.Bastide("node", "reset", advice.Env)))
 	}
 	h, err = c.readable(ctx, what) // etcd may have cleared the alarm although its answer was lost

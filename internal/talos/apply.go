@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
@@ -12,7 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -95,6 +94,7 @@ type machineStep struct {
 
 	again   time.Time // before which the configuration is not sent once more
 	last    string    // what was last seen
+	silence contact   // the last look, if the node did not let it in
 	differs bool      // it runs with another configuration
 	runs    []byte    // that one
 	tries   bool      // it was last seen with a configuration that it only tries
@@ -143,6 +143,7 @@ func (m *machineStep) look(ctx context.Context) error {
 		return m.configured(ctx, s)
 	}
 	m.saw(fmt.Sprintf("%s (%s)", seen.state, seen.why))
+	m.silence = seen
 	if outcome.CodeOf(seen.hopeless) == outcome.Refused {
 		return seen.hopeless
 	}
@@ -152,6 +153,7 @@ func (m *machineStep) look(ctx context.Context) error {
 // saw reports what a look saw, unless the look before saw the same. Each look reports one thing,
 // or two of them would alternate.
 func (m *machineStep) saw(text string) {
+	m.silence = contact{}
 	if text != m.last {
 		m.last = text
 		m.c.note(m.node.Name, text)
@@ -173,9 +175,10 @@ func (m *machineStep) maintained(ctx context.Context, s *session) error {
 	if named := m.c.estate.Talos.Snapshot; named != "" {
 		why = "the snapshot " + named + " holds another image"
 	}
-	do := "recreate the node with an image of " + want + ", or change talos.version"
+	do := advice.Say("recreate the node with an image of " + want + ", or change talos.version")
 	if m.node.Metal != nil {
-		why, do = "its disk has another image", m.writeAgain()
+		why = "its disk has another image"
+		do = m.writeAgain()
 	}
 	if version != want {
 		return outcome.Fail(m.node.Name+" runs another version of Talos",
@@ -230,7 +233,7 @@ func (m *machineStep) tolerate(ctx context.Context, err error) error {
 		m.saw("without a clear answer: " + err.Error())
 		return nil
 	}
-	return outcome.Fail(m.node.Name+" could not be configured", "", "run `bastide up` again").Because(err)
+	return outcome.Fail(m.node.Name+" could not be configured", "", advice.Sayf("run `%s` again", advice.Up())).Because(err)
 }
 
 // configured compares the configuration that a node has with the wanted one.
@@ -271,26 +274,29 @@ func (m *machineStep) expired(after time.Duration) error {
 		return outcome.Fail(m.node.Name+" is in the private network again, and does not answer",
 			"Scaleway may have given it another VLAN than the one that it knows", m.c.lostVLAN(m.node))
 	}
-	do, last := "look at its console, then run `bastide up` again", "its last state was "+m.last
+	do := advice.Sayf("look at its console, then run `%s` again", advice.Up())
+	last := "its last state was " + m.last
 	if m.last == "" {
 		last = "it has never answered"
 	}
-	if m.last == string(Refusing)+" (connection refused)" || m.last == "" {
-		do = "check that it boots the Talos image and has its default route, then run `bastide up` again"
+	if m.last == "" || m.silence.state == Refusing && m.silence.leaf == nil { // with a certificate, Talos did answer
+		do = advice.Sayf("check that it boots the Talos image and has its default route, then run `%s` again",
+			advice.Up())
 	}
-	if m.c.estate.Public() && strings.HasPrefix(m.last, string(Unreachable)) {
-		do = "make sure that admin.cidrs has your public address, then run `bastide up` again"
+	if m.c.estate.Public() && m.silence.state == Unreachable {
+		do = advice.Sayf("make sure that admin.cidrs has your public address, then run `%s` again", advice.Up())
 	}
-	if m.c.estate.GuardsFirstBoot() && strings.HasPrefix(m.last, string(Unreachable)) {
-		do += fmt.Sprintf("; if it waits for a configuration there, talos.firstBootFirewall keeps the bastion out: it admits only %s", m.c.estate.DoorAddress())
+	if m.c.estate.GuardsFirstBoot() && m.silence.state == Unreachable {
+		do = do.And(advice.Sayf("if it waits for a configuration there, talos.firstBootFirewall keeps the bastion out: "+
+			"it admits only %s", m.c.estate.DoorAddress()))
 	}
-	if m.node.Metal != nil && (m.last == "" || strings.HasPrefix(m.last, string(Refusing)) || strings.HasPrefix(m.last, string(Unreachable))) {
+	if m.node.Metal != nil && (m.last == "" || m.silence.state == Refusing || m.silence.state == Unreachable) {
 		do = m.silentMetal()
 	}
 	return outcome.Fail(fmt.Sprintf("%s was not configured within %s", m.node.Name, after), last, do)
 }
 
 // writeAgain is what helps a server of Elastic Metal that boots something else.
-func (m *machineStep) writeAgain() string {
-	return fmt.Sprintf("write it again: bastide up %s --reinstall %s", m.c.path, shell.Word(m.node.Name))
+func (m *machineStep) writeAgain(flags ...string) advice.Advice {
+	return advice.Sayf("write it again: %s", advice.Up("--reinstall", m.node.Name).With(flags...))
 }

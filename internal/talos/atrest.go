@@ -8,7 +8,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -36,7 +35,7 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 			o.Remedy = advice.Say("correct its KubeEtcdEncryptionConfig with talosctl")
 		} else {
 			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
-			judgeAtRest(&o, have, want, servers, c.path)
+			judgeAtRest(&o, have, want, servers)
 			if o.Broken == "" && have.Newer(want, c.bundle) {
 				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: the change would make them unreadable"
 				o.Remedy = advice.Say("get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it")
@@ -47,7 +46,7 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 }
 
 // judgeAtRest compares the encryption of one of some API servers with the file's.
-func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int, env string) {
+func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int) {
 	switch key, resources := have.Loses(want); {
 	case key != "":
 		o.Broken = "its API server has the key " + key + " for etcd, and the file has not: data and snapshots with that key would be unreadable"
@@ -57,11 +56,11 @@ func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int, env st
 		o.Remedy = advice.Say("write " + keepEncryption + ", which encrypts only Secrets and reads everything")
 	case servers > 1 && !have.Reads(want.Writes...):
 		o.Broken = "its API server cannot decrypt " + strings.Join(want.Writes, ", ") + " yet, which the first one to change would encrypt"
-		o.Remedy = advice.Say("first write " + keepEncryption + " and run `bastide up " + env + "`, then list the resources")
+		o.Remedy = advice.Sayf("first write %s and run `%s`, then list the resources", keepEncryption, advice.Up())
 	default:
 		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool { return slices.Contains(have.Writes, name) }); len(added) > 0 {
-			o.Detail = append(o.Detail, "objects that exist stay plain until they are written; after up, run: kubectl get "+
-				shell.Word(strings.Join(added, ","))+" -A -o json | kubectl replace -f -")
+			o.Detail = append(o.Detail, fmt.Sprintf("objects that exist stay plain until they are written; after up, run: %s",
+				config.WriteAgain(added...)))
 		}
 	}
 }

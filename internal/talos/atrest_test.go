@@ -39,7 +39,7 @@ func TestNoChangeMakesEtcdUnreadable(t *testing.T) {
 		"an imported key goes":     {kms, secrets + rest, 1, "the key kms vault"},
 	} {
 		var o plan.Observed
-		judgeAtRest(&o, read(c.have), read(c.want), c.servers, "env")
+		judgeAtRest(&o, read(c.have), read(c.want), c.servers)
 		if (o.Broken == "") != (c.refused == "") || !strings.Contains(o.Broken, c.refused) {
 			t.Errorf("%s: %q, want %q", name, o.Broken, c.refused)
 		}

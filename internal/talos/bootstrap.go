@@ -13,6 +13,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -132,7 +133,8 @@ func (b *bootstrap) send(ctx context.Context) error {
 		return nil
 	}
 	return outcome.Fail("etcd could not be bootstrapped on "+b.first.Name, "",
-		"check the node's log with "+b.c.talosctl(b.first.Name, "dmesg")+", then run `bastide up` again").Because(err)
+		advice.Sayf("check the node's log with `%s`, then run `%s` again", b.c.talosctl(b.first.Name, "dmesg"),
+			advice.Up())).Because(err)
 }
 
 // maxBootstraps is how often a run sends Bootstrap. A node that restarts in between has forgotten
@@ -142,7 +144,8 @@ const maxBootstraps = 2
 func (b *bootstrap) forgotten() error {
 	what := fmt.Sprintf("etcd does not stay on %s: it accepted Bootstrap %d times and lost the data each time", b.first.Name, b.accepted)
 	return outcome.Fail(what, strings.ReplaceAll(b.last.Describe(), "\n", "; "),
-		"check why the node restarts or loses /var with "+b.c.talosctl(b.first.Name, "dmesg")+", then run `bastide up` again")
+		advice.Sayf("check why the node restarts or loses /var with `%s`, then run `%s` again",
+			b.c.talosctl(b.first.Name, "dmesg"), advice.Up()))
 }
 
 func (b *bootstrap) expired(after time.Duration) error {
@@ -152,10 +155,11 @@ func (b *bootstrap) expired(after time.Duration) error {
 	}
 	if b.sent {
 		return outcome.Fail(fmt.Sprintf("etcd did not come up on %s within %s", b.first.Name, after), why,
-			"see "+b.c.talosctl(b.first.Name, "dmesg")+" and "+b.c.talosctl(b.first.Name, "logs etcd")+", then run `bastide up` again")
+			advice.Sayf("see `%s` and `%s`, then run `%s` again", b.c.talosctl(b.first.Name, "dmesg"),
+				b.c.talosctl(b.first.Name, "logs", "etcd"), advice.Up()))
 	}
 	return outcome.CannotTell("etcd was not bootstrapped", "a control plane node may already be part of an etcd cluster: "+why,
-		"repair the nodes that do not answer, then run `bastide up` again")
+		advice.Sayf("repair the nodes that do not answer, then run `%s` again", advice.Up()))
 }
 
 // applyMembers waits until every control plane node is a healthy voter of one etcd cluster. A
@@ -219,18 +223,18 @@ func voteless(h EtcdHealth, missing []string) (out []string) {
 }
 
 // remedy is what helps nodes that did not become voters. One that does not answer comes first.
-func (c *Cluster) remedy(h EtcdHealth, missing []string) string {
+func (c *Cluster) remedy(h EtcdHealth, missing []string) advice.Advice {
 	for _, n := range h.Nodes {
 		switch {
 		case !slices.Contains(missing, n.Node):
 		case n.Service == "":
-			return fmt.Sprintf("repair %s, then run `bastide up` again", n.Node)
+			return advice.Sayf("repair %s, then run `%s` again", n.Node, advice.Up())
 		case n.Learner:
-			return fmt.Sprintf("run `bastide up` again; if %s restarted after it joined, Talos does not promote it any more: %s", n.Node,
-				c.joinAnew(n.Node))
+			return advice.Sayf("run `%s` again; if %s restarted after it joined, Talos does not promote it any "+
+				"more: %s", advice.Up(), n.Node, c.joinAnew(n.Node))
 		}
 	}
-	return "see " + c.talosctl(missing[0], "logs etcd") + ", then run `bastide up` again"
+	return advice.Sayf("see `%s`, then run `%s` again", c.talosctl(missing[0], "logs", "etcd"), advice.Up())
 }
 
 func serviceOf(h EtcdHealth, name string) string {

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // canaryLook is the look at the canary pools before the first of the other nodes is upgraded.
@@ -34,7 +35,8 @@ func (c *Cluster) watchCanaries(ctx context.Context, say func(string)) error {
 	failed := func(time.Duration) error {
 		i := slices.IndexFunc(why, func(a ailment) bool { return !a.well() })
 		return outcome.Fail(canaries[i].Name+", of the canary pool, does not stay well after its upgrade", why[i].String(),
-			"no node of the other pools was upgraded; look at it with "+c.talosctl(canaries[i].Name, "dmesg")+", then run `bastide upgrade` again")
+			advice.Sayf("no node of the other pools was upgraded; look at it with `%s`, then run `%s` again",
+				c.talosctl(canaries[i].Name, "dmesg"), advice.Bastide("upgrade", advice.Env)))
 	}
 	return c.until(ctx, c.limits.Canary+c.limits.Reboot, func(ctx context.Context) error {
 		each(len(canaries), atOnce, func(i int) { why[i] = c.stays(ctx, canaries[i]) })

@@ -7,17 +7,15 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"bastide/internal/edge"
 	"bastide/internal/estate"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
@@ -79,7 +77,6 @@ type Options struct {
 	Note func(node, text string)
 	// Step receives the same for steps that concern more than one node.
 	Step     func(step, text string)
-	Path     string    // how the user calls the environment, for commands to paste
 	Command  string    // optional: what the user ran, for the advice to run it again
 	Recovery *Recovery // optional: the snapshot with which etcd starts
 	// Rotation is used while control plane nodes change. Without it the load balancer keeps them.
@@ -102,7 +99,6 @@ type Cluster struct {
 
 	estate   *estate.Estate
 	nodes    []estate.Node
-	path     string // how the user calls the environment
 	command  string // what the user ran
 	bundle   *vault.Bundle
 	reader   *Reader
@@ -123,12 +119,13 @@ type Cluster struct {
 	due      []string      // manifests that the planned step renews, besides Talos's own
 	kept     []string      // see Kept
 
-	roll        roll
-	running     running
-	workersLook firstLook
-	canaryLook  canaryLook
-	examined    func(context.Context, estate.Node) ailment                    // ails; tests without a Kubernetes API have their own
-	marked      func(context.Context, estate.Node) (map[string]string, error) // markOn, likewise
+	roll         roll
+	running      running
+	upgradeSteps atomic.Int32 // how many steps of an upgrade are being applied; see upOrUpgrade
+	workersLook  firstLook
+	canaryLook   canaryLook
+	examined     func(context.Context, estate.Node) ailment                    // ails; tests without a Kubernetes API have their own
+	marked       func(context.Context, estate.Node) (map[string]string, error) // markOn, likewise
 
 	fresh   sync.Map // nodes that this run configured for the first time
 	revived sync.Map // services that this run started again
@@ -153,7 +150,7 @@ func New(o Options) (*Cluster, error) {
 	c := &Cluster{
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
-		note: o.Note, noteStep: o.Step, path: o.Path, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
+		note: o.Note, noteStep: o.Step, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
 		warn: o.Warn, checks: o.Checks,
 	}
 	c.Drainer = c.newDrainer()
@@ -225,22 +222,8 @@ func (c *Cluster) Place(known plan.Known) config.Addresses {
 // errStop, returned by a look, ends the waiting with success.
 var errStop = poll.ErrStop
 
-// talosctl is a command for one node. Without -n, talosctl would restart all control plane nodes
-// at once.
-func (c *Cluster) talosctl(node, what string) string {
-	return fmt.Sprintf("`talosctl -n %s %s`", c.at().Nodes[node], shell.Command(strings.Fields(what)...))
-}
-
 // until is poll.Until with the pauses of the limits.
 func (c *Cluster) until(ctx context.Context, limit time.Duration, look func(context.Context) error,
 	expired func(after time.Duration) error) error {
 	return poll.Pauses{Min: c.limits.Poll, Max: c.limits.MaxPoll}.Until(ctx, limit, look, expired)
-}
-
-// again is the advice to repeat what the user ran.
-func (c *Cluster) again() string {
-	if c.command == "" {
-		return "run the command again"
-	}
-	return "run `" + c.command + "` again"
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/quorum"
 )
 
@@ -40,7 +41,8 @@ func (c *Cluster) Defragmentable(ctx context.Context) (Defragmentation, error) {
 	}
 	switch {
 	case !h.Bootstrapped():
-		return d, outcome.CannotTell(what+": no member answers", h.Describe(), "`bastide status "+c.env()+"` says what helps")
+		return d, outcome.CannotTell(what+": no member answers", h.Describe(),
+			advice.Sayf("`%s` says what helps", advice.Bastide("status", advice.Env)))
 	case len(d.Members) == 0:
 		return d, c.refusePause(h, h.Nodes[0].Node, what)
 	}
@@ -52,7 +54,7 @@ func (c *Cluster) Defragmentable(ctx context.Context) (Defragmentation, error) {
 		if free, known := c.freeDisk(ctx, n.Node); known && free < uint64(n.DBInUse) {
 			_, path := c.etcdVolume()
 			return d, outcome.Refuse(what, fmt.Sprintf("%s has %d MiB left on its disk, and etcd writes a copy of %d MiB", n.Node, free>>20, n.DBInUse>>20),
-				"raise "+path+", run `bastide up "+c.env()+"`, and reboot the node as it says")
+				advice.Sayf("raise %s, run `%s`, and reboot the node as it says", path, advice.Up()))
 		}
 	}
 	return d, nil
@@ -95,7 +97,9 @@ func (c *Cluster) Defragment(ctx context.Context, node string, say func(text str
 		return c.clean(err)
 	})
 	if err != nil {
-		return quorum.Space{}, outcome.Fail(what, "", "etcd finishes what it began; when `bastide status "+c.env()+"` shows the member healthy, run the command again").Because(err)
+		return quorum.Space{}, outcome.Fail(what, "",
+			advice.Sayf("etcd finishes what it began; when `%s` shows the member healthy, run the command again",
+				advice.Bastide("status", advice.Env))).Because(err)
 	}
 	var after EtcdHealth
 	last := "no answer yet"
@@ -110,7 +114,8 @@ func (c *Cluster) Defragment(ctx context.Context, node string, say func(text str
 		say(last)
 		return nil
 	}, func(time.Duration) error {
-		return outcome.Fail("etcd is not healthy after the defragmentation of "+node, last, "no other member was begun; look at "+c.talosctl(node, "logs etcd"))
+		return outcome.Fail("etcd is not healthy after the defragmentation of "+node, last,
+			advice.Sayf("no other member was begun; look at `%s`", c.talosctl(node, "logs", "etcd")))
 	})
 	if err != nil {
 		return quorum.Space{}, err

@@ -13,15 +13,16 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/resources/runtime"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // plainDisks names the nodes that are older than diskEncryption in the file: it is for new disks only.
-func (c *Cluster) plainDisks(seen Seen, env string) []string {
+func (c *Cluster) plainDisks(seen Seen) []string {
 	var out []string
 	for _, kind := range []struct {
 		metal bool
-		again string
-	}{{false, "bastide node replace " + env + " NODE"}, {true, "bastide up " + env + " --reinstall NODE"}} {
+		again advice.Command
+	}{{false, advice.Bastide("node", "replace", advice.Env, "NODE")}, {true, advice.Up("--reinstall", "NODE")}} {
 		var names []string
 		for _, s := range seen.sights {
 			if s.runs.plain && c.estate.Encrypts(s.node) && (s.node.Metal != nil && len(s.node.LocalVolumes()) == 0) == kind.metal { // --reinstall keeps local volumes
@@ -66,7 +67,7 @@ func (m *machineStep) keyStays(ctx context.Context, s *session) (wait string, er
 	}
 	return "", outcome.Fail("the disks of "+m.node.Name+" were not encrypted",
 		fmt.Sprintf("Talos makes the key from the machine's UUID, %s; this is not the server's ID, so it may change, and then the disks would not open again", info.TypedSpec().UUID),
-		"write `diskEncryption: false` under talos: in the file, then run `bastide up` again")
+		advice.Sayf("write `diskEncryption: false` under talos: in the file, then run `%s` again", advice.Up()))
 }
 
 // boardKey refuses a mainboard's UUID that Talos would refuse after it has taken its configuration.
@@ -76,7 +77,8 @@ func (m *machineStep) boardKey(id string) error {
 	}
 	return outcome.Fail("the disks of "+m.node.Name+" cannot be encrypted",
 		fmt.Sprintf("Talos makes the key from the mainboard's UUID, and refuses %q as too easy to guess", id),
-		"write `unencrypted: true` under metal: of the pool "+m.node.Pool+", then run `bastide up` again; nodes that are encrypted stay so")
+		advice.Sayf("write `unencrypted: true` under metal: of the pool %s, then run `%s` again; nodes that are "+
+			"encrypted stay so", m.node.Pool, advice.Up()))
 }
 
 // WeakUUID reports whether Talos makes no key from a UUID: it is empty, or one character fills more than half.

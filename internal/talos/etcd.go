@@ -12,6 +12,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/quorum"
 )
 
@@ -24,13 +25,13 @@ type EtcdNode struct {
 	MemberID uint64
 	Leader   bool
 	Learner  bool
-	DBSize   int64        // bytes
-	DBInUse  int64        // bytes
-	Quota    int64        // bytes, as its process has it; only read during the alarm NOSPACE
-	Errors   []string     // without the alarms
-	Alarms   []string     // that its member raised, or that have no member; any of them stops all writes
-	Members  []EtcdMember // the membership in its own eyes
-	Rejoin   string       // how to let it join again, if it does not become a voter by itself
+	DBSize   int64         // bytes
+	DBInUse  int64         // bytes
+	Quota    int64         // bytes, as its process has it; only read during the alarm NOSPACE
+	Errors   []string      // without the alarms
+	Alarms   []string      // that its member raised, or that have no member; any of them stops all writes
+	Members  []EtcdMember  // the membership in its own eyes
+	Rejoin   advice.Advice // how to let it join again, if it does not become a voter by itself
 
 	told     []alarm // of the whole cluster
 	empty    bool    // certain: it has never been part of any etcd cluster

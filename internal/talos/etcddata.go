@@ -95,7 +95,7 @@ func (s *session) bootTime(ctx context.Context) (time.Time, error) {
 }
 
 // joinAnew deletes a node's data, so that it becomes a new member.
-func (c *Cluster) joinAnew(node string) string {
+func (c *Cluster) joinAnew(node string) advice.Advice {
 	return advice.Sayf("let it join again; no vote and no data is lost: `%s`, then run `%s` again",
-		c.resetCommand(node), advice.Up()).Text
+		c.resetCommand(node), c.upOrUpgrade())
 }

@@ -26,7 +26,7 @@ func TestFieldReport07ARemovedMemberIsNamed(t *testing.T) {
 	s := newScene(t).up().expel("staging-cp-3")
 	h := s.cluster.EtcdHealth(context.Background())
 	for _, n := range h.Nodes {
-		if (n.Rejoin != "") != (n.Node == "staging-cp-3") {
+		if (!n.Rejoin.IsZero()) != (n.Node == "staging-cp-3") {
 			t.Errorf("%s: %+v", n.Node, n)
 		}
 	}
@@ -53,7 +53,7 @@ func TestFieldReport06NoResetWithoutAQuorum(t *testing.T) {
 		t.Fatal(h.Members.Bar())
 	}
 	for _, n := range h.Nodes {
-		if n.Rejoin != "" {
+		if !n.Rejoin.IsZero() {
 			t.Errorf("%s: %s", n.Node, n.Problem)
 		}
 	}

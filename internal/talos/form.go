@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -48,8 +49,9 @@ func (c *Cluster) observeForm(live *plan.Live, g *blueprint.Graph, seen Seen) {
 		live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true, Spec: blueprint.Form{Of: "Talos 1.13"},
 			Why: "the same settings in new documents; the programs of Kubernetes restart, on the control plane first", Detail: []string{some(names)}}
 	default:
-		live.Pending = append(live.Pending, fmt.Sprintf("the configuration of %s has the form of Talos 1.13, so any change restarts the programs of Kubernetes there; "+
-			"to change the form now, run: bastide upgrade %s", some(names), c.path))
+		live.Pending = append(live.Pending,
+			fmt.Sprintf("the configuration of %s has the form of Talos 1.13, so any change restarts the programs of "+
+				"Kubernetes there; to change the form now, run: %s", some(names), advice.Bastide("upgrade", advice.Env)))
 	}
 }
 
@@ -88,7 +90,8 @@ func (c *Cluster) reform(ctx context.Context, n estate.Node) error {
 	if err != nil {
 		return err
 	}
-	return inUpgrade(c.changeNow(ctx, n, wanted, func(m *machineStep) bool { return config.OlderForm(m.runs) }))
+	defer c.beginUpgradeStep()()
+	return c.changeNow(ctx, n, wanted, func(m *machineStep) bool { return config.OlderForm(m.runs) })
 }
 
 // notesTo shows what nodes do under a step of the whole cluster, until undo is called. No other step runs then.

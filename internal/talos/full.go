@@ -140,7 +140,7 @@ func (c *Cluster) refusePause(h EtcdHealth, node, what string) error {
 		return outcome.Refuse(what+": etcd has no quorum", h.Describe(),
 			advice.Sayf("`%s` says what brings it back", advice.Bastide("status", advice.Env)))
 	}
-	do := advice.Of(c.removeStrangers(h))
+	do := c.removeStrangers(h)
 	if i := slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return n.Problem != "" }); i >= 0 {
 		do = advice.Sayf("bring %s back: `%s` starts a node that is off, and `%s` replaces a broken one",
 			shell.Word(h.Nodes[i].Node), advice.Up(), advice.Bastide("node", "replace", advice.Env, h.Nodes[i].Node))
@@ -261,7 +261,7 @@ func (c *Cluster) votesAgain(ctx context.Context, n estate.Node, boot string, be
 	}, func(time.Duration) error {
 		return outcome.Fail(n.Name+" is not back in etcd after its reboot", last,
 			advice.Sayf("no other node was rebooted; look at it with `%s`, then run `%s`",
-				c.talosctlOn(n.Name, "logs", "etcd"), advice.Up()))
+				c.talosctl(n.Name, "logs", "etcd"), advice.Up()))
 	})
 }
 

@@ -2,6 +2,7 @@ package talos
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"bastide/internal/outcome"
@@ -12,9 +13,10 @@ import (
 // gate refuses a change that would cost quorum, or whose cost is unknown. With one control plane
 // node there is no quorum to keep through a reboot, and the user knows it.
 func (c *Cluster) gate(node string, h EtcdHealth, mode config.Mode) error {
-	what, do := "the configuration of "+node+" is not changed", "repair the other members first; nothing was changed"
-	if remove := c.removeStrangers(h); remove != "" {
-		do = remove + ", then run `bastide up` again; nothing was changed"
+	what := "the configuration of " + node + " is not changed"
+	do := advice.Say("repair the other members first; nothing was changed")
+	if remove := c.removeStrangers(h); !remove.IsZero() {
+		do = advice.Sayf("%s, then run `%s` again; nothing was changed", remove, c.upOrUpgrade())
 	}
 	ok, why := false, node+" is not a member of etcd yet"
 	if m, known := h.Members.On(node); known {
@@ -26,7 +28,8 @@ func (c *Cluster) gate(node string, h EtcdHealth, mode config.Mode) error {
 	case h.Split != "":
 		return outcome.Refuse(what, h.Split+"\n"+h.Picture(), do)
 	case !h.Members.Has():
-		return outcome.Refuse(what+": etcd has no quorum", "nothing can change until it has one; "+c.diagnose(h).What+"\n"+h.Picture(), c.repairFirst(h).And(advice.Say("nothing was changed")))
+		return outcome.Refuse(what+": etcd has no quorum", "nothing can change until it has one; "+c.diagnose(h).What+"\n"+h.Picture(),
+			advice.Sayf("%s; nothing was changed", c.repairFirst(h)))
 	case len(h.alarms()) > 0: // Kubernetes could not tell whether the node works afterwards
 		return c.refuseAlarm(what, h)
 	case mode == config.WithReboot && !ok && c.estate.ControlPlane.Count > 1:
@@ -37,28 +40,24 @@ func (c *Cluster) gate(node string, h EtcdHealth, mode config.Mode) error {
 
 // removeStrangers is how to remove the members without a node; empty if there are none that can
 // go.
-func (c *Cluster) removeStrangers(h EtcdHealth) string {
-	var commands []string
+func (c *Cluster) removeStrangers(h EtcdHealth) (do advice.Advice) {
 	for _, m := range h.Members.Strangers() {
-		if ok, _ := h.Members.CanRemove(m.ID); ok {
-			commands = append(commands, "`"+c.removeMember(h, m.ID)+"`")
+		switch ok, _ := h.Members.CanRemove(m.ID); {
+		case !ok:
+		case do.IsZero():
+			do = advice.Sayf("remove members of deleted nodes with `%s`", c.removeMember(h, m.ID))
+		default:
+			do = advice.Sayf("%s and `%s`", do, c.removeMember(h, m.ID))
 		}
 	}
-	if len(commands) == 0 {
-		return ""
-	}
-	return "remove members of deleted nodes with " + strings.Join(commands, " and ")
+	return do
 }
 
 // removeMember is the command that removes a member. It asks the leader if there is one: any
 // other node could be the one to go.
-func (c *Cluster) removeMember(h EtcdHealth, id uint64) string {
-	for _, n := range h.Nodes {
-		if n.Leader {
-			return fmt.Sprintf("talosctl -n %s etcd remove-member %x", c.at().Nodes[n.Node], id)
-		}
-	}
-	return fmt.Sprintf("talosctl -n %s etcd remove-member %x", c.at().Nodes[h.Nodes[0].Node], id)
+func (c *Cluster) removeMember(h EtcdHealth, id uint64) advice.Command {
+	asked := max(0, slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return n.Leader }))
+	return c.talosctl(h.Nodes[asked].Node, "etcd", "remove-member", fmt.Sprintf("%x", id))
 }
 
 // lost says what etcd has lost since before. A node that joined again has a new member, so

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // image is one that Kubernetes runs from, and the namespace in which containerd keeps it.
@@ -28,7 +29,7 @@ func imagesOf(p config.Provider) []image {
 	return out
 }
 
-const checkImages = "check kubernetes.version, patches that name images, and the way to the registry"
+const imageSources = "kubernetes.version, patches that name images, and the way to the registry"
 
 // unpulled says that a node cannot pull an image.
 type unpulled struct {
@@ -65,7 +66,7 @@ func (c *Cluster) fetch(ctx context.Context, s *session, m *machineStep) error {
 		cancel()
 		if err = c.clean(err); err != nil && code(err) != codes.Unimplemented {
 			return &unpulled{i.ref, outcome.Refuse(m.node.Name+" is not changed: it cannot pull "+i.ref, err.Error(),
-				"nothing was changed on it; "+checkImages+", then run `bastide up` again")}
+				advice.Sayf("nothing was changed on it; check %s, then run `%s` again", imageSources, c.upOrUpgrade()))}
 		}
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/common"
@@ -13,7 +12,7 @@ import (
 
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // attemptOn is what bastide notes on a Kubernetes node before Talos's installer runs there. The
@@ -53,9 +52,9 @@ func (u *upgrade) annotate(ctx context.Context, value any) error {
 }
 
 // tryAgain is what to do after a failed boot. bastide does not repeat such an upgrade by itself.
-func (c *Cluster) tryAgain(node string) string {
-	return fmt.Sprintf("correct talos.version or talos.extensions in the file, or allow another attempt with `bastide door %s -- kubectl annotate node %s %s-`",
-		c.path, shell.Word(node), attempted)
+func (c *Cluster) tryAgain(node string) advice.Advice {
+	return advice.Sayf("correct talos.version or talos.extensions in the file, or allow another attempt with `%s`",
+		advice.Kubectl("annotate", "node", node, attempted+"-"))
 }
 
 // inSystem is where Talos keeps its own images.
@@ -66,7 +65,8 @@ func (u *upgrade) pull(ctx context.Context, s *session) error {
 	u.say("pulling " + u.image)
 	if err := s.pullInstaller(ctx, u.image); err != nil {
 		return outcome.Refuse(u.node.Name+" is not upgraded: it cannot pull "+u.image, "",
-			"nothing was changed on it; check talos.version and the way to the registry, then run `bastide upgrade` again").Because(err)
+			advice.Sayf("nothing was changed on it; check talos.version and the way to the registry, "+
+				"then run `%s` again", advice.Bastide("upgrade", advice.Env))).Because(err)
 	}
 	return nil
 }
@@ -94,9 +94,11 @@ func (u *upgrade) install(ctx context.Context, s *session) error {
 		if run.wroteNothing() {
 			undo()
 		}
-		do := "it still runs its old Talos; correct what the message names, then run `bastide upgrade` again"
+		do := advice.Sayf("it still runs its old Talos; correct what the message names, then run `%s` again",
+			advice.Bastide("upgrade", advice.Env))
 		if !run.wroteNothing() || u.annotate(ctx, nil) != nil {
-			do += ": that reboots the node first, because a second installer in one boot could delete the system that works"
+			do = advice.Sayf("%s: that reboots the node first, because a second installer in one boot could delete "+
+				"the system that works", do)
 		}
 		return outcome.Fail(u.node.Name+" was not upgraded", "", do).Because(u.c.clean(err))
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
@@ -28,7 +29,7 @@ func (u *upgrade) nameDisk(ctx context.Context, s *session) error {
 	}
 	if err != nil {
 		return outcome.Fail(u.node.Name+" was not upgraded: its configuration could not be prepared for the installer", "",
-			"it still runs its old Talos; run `bastide upgrade` again").Because(u.c.clean(err))
+			advice.Sayf("it still runs its old Talos; run `%s` again", advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(err))
 	}
 	return nil
 }
@@ -124,7 +125,7 @@ func (u *upgrade) awaitInstaller(ctx context.Context, s *session) error {
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s was not upgraded: the installer of an earlier run has not ended after %s", u.node.Name, after), "",
-			"a reboot could interrupt it while it writes; look at the node with "+u.c.talosctl(u.node.Name, "dmesg")+
-				", then run `bastide upgrade` again").Because(u.c.clean(last))
+			advice.Sayf("a reboot could interrupt it while it writes; look at the node with `%s`, then run `%s` again",
+				u.c.talosctl(u.node.Name, "dmesg"), advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(last))
 	})
 }

@@ -57,7 +57,7 @@ func readyPod(name, kind, node string) core.Pod {
 
 // run is a new run of bastide, whose waits end after patience. stay are the nodes of its file.
 func (k *fakeKube) run(patience time.Duration, stay ...string) (*Cluster, *kube.Client) {
-	c := &Cluster{estate: &estate.Estate{}, path: "envs/staging", addresses: config.Addresses{API: netip.MustParseAddr("172.16.0.3")},
+	c := &Cluster{estate: &estate.Estate{}, addresses: config.Addresses{API: netip.MustParseAddr("172.16.0.3")},
 		limits: Limits{Drain: patience, Patience: patience, Silence: patience, Poll: time.Millisecond, MaxPoll: time.Millisecond}.withDefaults()}
 	for _, name := range stay {
 		c.nodes = append(c.nodes, estate.Node{Name: name, Role: estate.RoleWorker})

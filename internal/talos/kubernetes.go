@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -175,13 +176,13 @@ func unlessReady(n *kube.Node, s sight) {
 
 func (c *Cluster) nodesFailure(want []string, last []kube.Node, err error, after time.Duration) error {
 	if err != nil {
-		look := c.talosctl(c.controlPlaneNodes()[0].Name, "get staticpodstatus")
+		look := c.talosctl(c.controlPlaneNodes()[0].Name, "get", "staticpodstatus")
 		return outcome.Fail(fmt.Sprintf("the Kubernetes API did not answer within %s", after), "",
-			"look at an API server with "+look+", then run `bastide up` again").Because(err)
+			advice.Sayf("look at an API server with `%s`, then run `%s` again", look, advice.Up())).Because(err)
 	}
 	waiting := notReady(want, last)
 	return outcome.Fail(fmt.Sprintf("%d of %d nodes are not Ready after %s", len(waiting), len(want), after), reasons(waiting),
-		"look at them with `kubectl describe node`, then run `bastide up` again")
+		advice.Sayf("look at them with `%s`, then run `%s` again", advice.Kubectl("describe", "node"), advice.Up()))
 }
 
 func reasons(waiting map[string]string) string {

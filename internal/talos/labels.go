@@ -15,7 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -137,13 +137,15 @@ func final(err error) error {
 		return nil
 	}
 	return outcome.Fail("could not set the labels and taints of the file", "",
-		"correct them in the file, or what rejects them in the cluster, then run `bastide up` again").Because(err)
+		advice.Sayf("correct them in the file, or what rejects them in the cluster, then run `%s` again",
+			advice.Up())).Because(err)
 }
 
 // observeLabels adds which workers differ from the file, and how.
 func (c *Cluster) observeLabels(o *plan.Observed, nodes []kube.Node) {
 	spec := o.Spec.(blueprint.KubernetesNodes)
 	where := map[string][]string{} // by what changes
+	evicts := map[string]bool{}    // the changes that add a taint with the effect NoExecute
 	for _, k := range nodes {
 		r := c.relabelling(k)
 		if r.patch() == nil {
@@ -155,6 +157,8 @@ func (c *Cluster) observeLabels(o *plan.Observed, nodes []kube.Node) {
 				line := "- " + kind + " " + key
 				if value != nil {
 					line = "+ " + shown(kind, key, value.(string))
+					_, effect := labels.ParseTaint(value.(string))
+					evicts[line] = kind == "taint" && effect == string(core.TaintEffectNoExecute)
 				}
 				where[line] = append(where[line], k.Name)
 			}
@@ -165,7 +169,7 @@ func (c *Cluster) observeLabels(o *plan.Observed, nodes []kube.Node) {
 	}
 	for _, line := range slices.Sorted(maps.Keys(where)) {
 		o.Detail = append(o.Detail, line+" on "+strings.Join(where[line], ", "))
-		if strings.HasPrefix(line, "+ taint") && strings.HasSuffix(line, "NoExecute") {
+		if evicts[line] {
 			o.Cost = plan.Drain
 			o.Detail = append(o.Detail,
 				"  Kubernetes deletes the pods there that do not tolerate it, at once and without regard to disruption budgets")
@@ -183,13 +187,14 @@ func shown(kind, key, value string) string {
 
 // foreignLabels lists conflicting labels and taints that bastide did not set, each with the
 // command that removes it. env is the path of the environment.
-func (c *Cluster) foreignLabels(nodes []kube.Node, env string) []string {
+func (c *Cluster) foreignLabels(nodes []kube.Node) []string {
 	var out []string
 	for _, k := range nodes {
 		for _, f := range c.relabelling(k).foreign {
 			out = append(out,
-				fmt.Sprintf("%s has the %s, which bastide did not set; the file says %s. To use the value in the file, run this command, then `bastide up`: bastide door %s -- kubectl %s node %s %s-",
-					k.Name, shown(f.kind, f.key, f.have), shown(f.kind, f.key, f.want), env, shell.Word(f.kind), shell.Word(k.Name), shell.Word(f.key)))
+				fmt.Sprintf("%s has the %s, which bastide did not set; the file says %s. To use the value in the "+
+					"file, run this command, then `%s`: %s", k.Name, shown(f.kind, f.key, f.have),
+					shown(f.kind, f.key, f.want), advice.Up(), advice.Kubectl(f.kind, "node", k.Name, f.key+"-")))
 		}
 	}
 	return out

@@ -17,9 +17,14 @@ import (
 // Spare waits until the cluster can do without a control plane node: etcd keeps its quorum, and every
 // other control plane node works. If that does not come soon, it refuses and shows the numbers.
 func (c *Cluster) Spare(ctx context.Context, node string, say func(text string)) error {
+	return c.spare(ctx, node, node+" is not removed", say)
+}
+
+// spare is Spare for any command that deletes a member's data. what begins its refusals.
+func (c *Cluster) spare(ctx context.Context, node, what string, say func(text string)) error {
 	var refusal error
 	return c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		if refusal = c.spares(ctx, node); refusal == nil {
+		if refusal = c.spares(ctx, node, what); refusal == nil {
 			return errStop
 		}
 		say("waiting until the cluster can do without it: " + causeOf(refusal))
@@ -27,9 +32,9 @@ func (c *Cluster) Spare(ctx context.Context, node string, say func(text string))
 	}, func(time.Duration) error { return refusal })
 }
 
-func (c *Cluster) spares(ctx context.Context, node string) error {
+func (c *Cluster) spares(ctx context.Context, node, what string) error {
 	h := c.EtcdHealth(ctx)
-	m, err := c.removable(h, node)
+	m, err := c.removable(h, node, what)
 	if err != nil || !m.Healthy { // without a dead member, etcd is better off
 		return err
 	}
@@ -38,7 +43,7 @@ func (c *Cluster) spares(ctx context.Context, node string) error {
 			continue
 		}
 		if a := c.examined(ctx, other); !a.well() {
-			return outcome.Refuse(node+" is not removed: "+other.Name+" is not healthy", a.String(),
+			return outcome.Refuse(what+": "+other.Name+" is not healthy", a.String(),
 				"repair "+other.Name+", then run the command again; nothing of "+node+" was deleted")
 		}
 	}
@@ -47,15 +52,16 @@ func (c *Cluster) spares(ctx context.Context, node string) error {
 
 // removable finds the member of a node. It fails if etcd would suffer without it, or if that is not
 // known. If the node has no member, the result is empty.
-func (c *Cluster) removable(h EtcdHealth, node string) (quorum.Member, error) {
-	what, do := node+" is not removed", "repair the other members first, then run the command again; nothing of "+node+" was deleted"
+func (c *Cluster) removable(h EtcdHealth, node, what string) (quorum.Member, error) {
+	do := "repair the other members first, then run the command again; nothing of " + node + " was deleted"
 	switch {
 	case h.Divided != "":
 		return quorum.Member{}, c.refuseDivided(h)
 	case h.Split != "":
 		return quorum.Member{}, outcome.Refuse(what, h.Split+"\n"+h.Picture(), do)
 	case !h.Members.Has():
-		return quorum.Member{}, outcome.Refuse(what+": etcd has no quorum", h.Describe()+"\n"+h.Picture(), c.repairFirst(h).And(advice.Say("nothing of "+node+" was deleted")))
+		return quorum.Member{}, outcome.Refuse(what+": etcd has no quorum", h.Describe()+"\n"+h.Picture(),
+			advice.Sayf("%s; nothing of %s was deleted", c.repairFirst(h), node))
 	}
 	m, there := h.Members.On(node)
 	for _, left := range h.Members.Strangers() { // of a deleted server
@@ -78,7 +84,7 @@ func (c *Cluster) LeaveEtcd(ctx context.Context, node string, say func(text stri
 	var last error
 	return c.until(ctx, c.limits.Etcd, func(ctx context.Context) error {
 		h := c.EtcdHealth(ctx)
-		m, err := c.removable(h, node)
+		m, err := c.removable(h, node, node+" is not removed")
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -94,7 +100,8 @@ func (c *Cluster) LeaveEtcd(ctx context.Context, node string, say func(text stri
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("%s did not leave etcd within %s", node, after), "",
-			"look at etcd with `bastide status`, then run the command again; its server still exists").Because(last)
+			advice.Sayf("look at etcd with `%s`, then run the command again; its server still exists",
+				advice.Bastide("status", advice.Env))).Because(last)
 	})
 }
 

@@ -21,7 +21,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/kube/reason"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
@@ -150,19 +150,20 @@ func (c *Cluster) renew(ctx context.Context, ofPatches []string) error {
 	c.kept = nil
 	for _, o := range objects {
 		if err := c.renewOne(ctx, api, o); err != nil {
-			return outcome.Fail(o.String()+" does not have its new version", "", "look at it with `"+shell.Command(o.kubectl("describe")...)+"`, then "+again).Because(err)
+			return outcome.Fail(o.String()+" does not have its new version", "",
+				advice.Sayf("look at it with `%s`, then %s", o.kubectl("describe"), again)).Because(err)
 		}
 	}
 	return nil
 }
 
-// kubectl are the words of a command for the object.
-func (o manifested) kubectl(verb ...string) []string {
-	words := append([]string{"kubectl"}, verb...)
+// kubectl is a command for the object.
+func (o manifested) kubectl(verb ...string) advice.Command {
+	command := advice.Kubectl(verb...)
 	if o.GetNamespace() != "" {
-		words = append(words, "-n", o.GetNamespace())
+		command = command.With("-n", o.GetNamespace())
 	}
-	return append(words, strings.ToLower(o.GetKind())+"/"+o.GetName())
+	return command.With(strings.ToLower(o.GetKind()) + "/" + o.GetName())
 }
 
 // renewal is what would change of an object, and what stays as it is.
@@ -179,8 +180,8 @@ func (c *Cluster) renewalOf(ctx context.Context, api *kube.Client, o manifested)
 		return r, err
 	}
 	stays := func(why string) (renewal, error) {
-		return renewal{kept: []string{fmt.Sprintf("%s does not follow its manifest %s, because %s; look at it with: bastide door %s -- %s",
-			o, o.manifest, why, c.path, shell.Command(o.kubectl("get", "-o", "yaml")...))}}, nil
+		return renewal{kept: []string{fmt.Sprintf("%s does not follow its manifest %s, because %s; look at it with: %s",
+			o, o.manifest, why, o.kubectl("get", "-o", "yaml"))}}, nil
 	}
 	if !talosOwner.Owns(have) {
 		return stays("another program manages it")
@@ -209,8 +210,9 @@ func (c *Cluster) renewalOf(ctx context.Context, api *kube.Client, o manifested)
 		for name, image := range imagesIn(o.Object) {
 			if strings.HasSuffix(k.Field, fmt.Sprintf("[name=%q].image", name)) {
 				// With that manager, the image follows the manifest again.
-				r.kept = append(r.kept, fmt.Sprintf("%s keeps the image %s, because %s set it; for that of its manifest, run: bastide door %s -- %s %s",
-					o, imagesIn(have)[name], k.Manager, c.path, shell.Command(o.kubectl("set", "image", "--field-manager=talosctl")...), shell.Word(name+"="+image)))
+				set := o.kubectl("set", "image", "--field-manager=talosctl").With(name + "=" + image)
+				r.kept = append(r.kept, fmt.Sprintf("%s keeps the image %s, because %s set it; for that of its manifest, run: %s",
+					o, imagesIn(have)[name], k.Manager, set))
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -140,7 +141,8 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 		behind = []string{"manifests: " + strings.Join(c.due, ", ")}
 	case !upgrading(g):
 		for _, line := range behind {
-			live.Pending = append(live.Pending, fmt.Sprintf("%s; to change that, run: bastide upgrade %s", line, c.path))
+			live.Pending = append(live.Pending,
+				fmt.Sprintf("%s; to change that, run: %s", line, advice.Bastide("upgrade", advice.Env)))
 		}
 		live.Pending = append(live.Pending, kept...)
 		return

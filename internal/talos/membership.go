@@ -134,7 +134,7 @@ func (c *Cluster) refuseDivided(h EtcdHealth) error {
 func (c *Cluster) keepOne(h EtcdHealth) advice.Advice {
 	last := clusters(h.Nodes)[1][0].Node
 	return advice.Sayf("decide which cluster to keep: `%s` shows the size of each; then reset each node of the other, "+
-		"which deletes its etcd data and lets it join: `%s`", c.talosctlOn(last, "etcd", "status"), c.resetCommand(last))
+		"which deletes its etcd data and lets it join: `%s`", c.talosctl(last, "etcd", "status"), c.resetCommand(last))
 }
 
 // strangers are the members without a node. Voters among them raise the quorum and never vote.
@@ -146,7 +146,7 @@ func (c *Cluster) strangers(h EtcdHealth) []plan.Stray {
 			why += ", and it counts towards quorum"
 		}
 		if ok, not := h.Members.CanRemove(m.ID); ok {
-			why += "; remove it with `" + c.removeMember(h, m.ID) + "`"
+			why += fmt.Sprintf("; remove it with `%s`", c.removeMember(h, m.ID))
 		} else {
 			why += "; it cannot be removed yet: " + not
 		}

@@ -1,12 +1,12 @@
 package talos
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -23,13 +23,14 @@ func diskOf(known plan.Known, n estate.Node) blueprint.DiskNote {
 
 // silentMetal is what to do about a server of Elastic Metal whose Talos does not answer. No API says which disk
 // its firmware boots.
-func (m *machineStep) silentMetal() string {
-	const reach = "make sure that admin.cidrs has your public address, then run `bastide up` again; "
+func (m *machineStep) silentMetal() advice.Advice {
+	reach := advice.Sayf("make sure that admin.cidrs has your public address, then run `%s` again", advice.Up())
 	if m.disk.Of == 1 {
-		return reach + "if its disk has something else than Talos, " + m.writeAgain()
+		return reach.And(advice.Sayf("if its disk has something else than Talos, %s", m.writeAgain()))
 	}
 	next := m.disk.Position%max(m.disk.Of, 1) + 1 // the first, if the tags have no position
-	return fmt.Sprintf("%sif Talos has never answered, the firmware may boot another disk, so %s --disk-position %d", reach, m.writeAgain(), next)
+	return reach.And(advice.Sayf("if Talos has never answered, the firmware may boot another disk, so %s",
+		m.writeAgain("--disk-position", strconv.Itoa(next))))
 }
 
 // Joined says whether Kubernetes has a node of that name. sure is false if Kubernetes did not answer.
@@ -46,8 +47,9 @@ func (c *Cluster) outside(cloud plan.Live, n estate.Node) bool {
 }
 
 // lostVLAN is what to do about such a node.
-func (c *Cluster) lostVLAN(n estate.Node) string {
-	return "write its disk again, which deletes all data on the node: `bastide up " + c.path + " --reinstall " + shell.Word(n.Name) + "`"
+func (c *Cluster) lostVLAN(n estate.Node) advice.Advice {
+	return advice.Sayf("write its disk again, which deletes all data on the node: `%s`",
+		advice.Up("--reinstall", n.Name))
 }
 
 // metalRuns says whether a node on Elastic Metal has booted Talos. off says that the server is stopped.

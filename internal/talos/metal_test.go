@@ -13,9 +13,10 @@ func TestASilentServerIsAdvisedItsNextDisk(t *testing.T) {
 	for note, want := range map[blueprint.DiskNote]string{
 		{Position: 1, Of: 2}: " --disk-position 2", {Position: 2, Of: 2}: " --disk-position 1", {Path: "/dev/sda"}: " --disk-position 1", {Position: 1, Of: 1}: "",
 	} {
-		for _, last := range []string{"", string(Unreachable) + " (i/o timeout)", string(Refusing) + " (connection refused)"} {
-			m := &machineStep{c: &Cluster{estate: &estate.Estate{}, path: "prod"}, node: estate.Node{Name: "edge-1", Metal: &estate.Metal{}}, disk: note, last: last}
-			if err := m.expired(time.Minute); !strings.HasSuffix(err.Error(), "bastide up prod --reinstall edge-1"+want) {
+		for _, state := range []State{"", Unreachable, Refusing} {
+			m := &machineStep{c: &Cluster{estate: &estate.Estate{}}, node: estate.Node{Name: "edge-1", Metal: &estate.Metal{}},
+				disk: note, last: string(state), silence: contact{state: state}}
+			if err := m.expired(time.Minute); !strings.HasSuffix(err.Error(), "bastide up ENV --reinstall edge-1"+want) {
 				t.Errorf("%+v: %v", note, err)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
@@ -46,7 +46,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	if err != nil {
 		return live, err
 	}
-	live.Pending = append(c.pending(g, seen, c.path), c.otherVolumes(seen)...)
+	live.Pending = append(c.pending(g, seen), c.otherVolumes(seen)...)
 	c.observeForm(&live, g, seen)
 	c.observeManifests(ctx, &live, g, seen, manifests)
 	c.observeStakes(ctx, &live, g, cloud, seen)
@@ -152,13 +152,15 @@ func unread(sights []sight) error {
 }
 
 func (c *Cluster) stranger(n estate.Node, seen contact) error {
-	do := "check that you named the right environment and have its newest secrets bundle: replacing the certificate authorities changes it; nothing was changed"
+	do := advice.Say("check that you named the right environment and have its newest secrets bundle: " +
+		"replacing the certificate authorities changes it; nothing was changed")
 	if c.reader != nil {
 		return outcome.Refuse(n.Name+" belongs to another cluster", fmt.Sprintf("its certificate is from %s, and your credentials from %s", seen.fingerprint, c.user().Fingerprint()),
 			"check that you named the right environment, and pull its newest folder people from git: replacing the certificate authorities changes that").Because(ErrStranger)
 	}
 	if n.Metal != nil {
-		do += fmt.Sprintf("; if a stranger configured this server, write its disk again: bastide up %s --reinstall %s", c.path, shell.Word(n.Name))
+		do = do.And(advice.Sayf("if a stranger configured this server, write its disk again: %s",
+			advice.Up("--reinstall", n.Name)))
 	}
 	return outcome.Refuse(fmt.Sprintf("%s belongs to another cluster", n.Name),
 		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.fingerprint, c.user().Fingerprint()), do).Because(ErrStranger)

@@ -6,7 +6,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -43,7 +42,7 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			live.Unreachable[id] = s.err.Error()
 		case s.texts.tried:
 			broken, remedy := c.otherMinor(s)
-			live.Steps[id] = plan.Observed{Step: id, Status: onlyTries, Broken: broken, Remedy: advice.Say(remedy),
+			live.Steps[id] = plan.Observed{Step: id, Status: onlyTries, Broken: broken, Remedy: remedy,
 				Spec: blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest}}
 		case s.holding.staged:
 			live.Steps[id] = plan.Observed{Step: id, Status: "a change waits for a reboot",
@@ -52,7 +51,7 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 			broken, remedy := c.otherMinor(s)
 			live.Steps[id] = plan.Observed{Step: id, Status: s.stage.String(), Settled: true,
 				Spec:   blueprint.Machine{Node: s.node.Name, Role: s.node.Role, Digest: s.holding.digest},
-				Broken: broken, Remedy: advice.Say(remedy)}
+				Broken: broken, Remedy: remedy}
 		}
 	default:
 		joined := c.joined(s.node, health, known)
@@ -63,7 +62,7 @@ func (c *Cluster) observeMachine(live *plan.Live, g *blueprint.Graph, s sight, h
 		case joined:
 			live.Unreachable[id] = "it is part of the cluster and its Talos API does not answer: " + s.contact.why
 			if s.node.Metal != nil && !c.estate.Public() {
-				live.Unreachable[id] += "; if it was out of the private network, " + c.lostVLAN(s.node)
+				live.Unreachable[id] += "; if it was out of the private network, " + c.lostVLAN(s.node).Text
 			}
 		case s.contact.state == Refusing && s.node.Role == estate.RoleWorker:
 			// It is booting, or configured and waiting for the cluster: both look the same.
@@ -105,7 +104,7 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		}
 		if err != nil {
 			o.Broken = err.Error()
-			o.Remedy = advice.Say(c.upgradeFirst(s))
+			o.Remedy = c.upgradeFirst(s)
 			live.Steps[id] = o
 			continue
 		}
@@ -114,13 +113,9 @@ func (c *Cluster) explainChanges(live *plan.Live, g *blueprint.Graph, sights []s
 		if err != nil {
 			o.Detail = []string{"cannot show the difference: " + c.clean(err).Error()}
 		}
-		for _, k := range change.Conflicts {
-			undoes := k.TakesBack() && (anyAsWanted(g, sights) || etcd.blank())
-			if etcd.Bootstrapped() && (k.Upgrade() || s.node.Role == estate.RoleControlPlane && !undoes) {
-				o.Broken = k.Reason()
-				o.Remedy = advice.Say(k.Remedy(c.path))
-				break
-			}
+		if k, refused := refusedConflict(change.Conflicts, s.node, anyAsWanted(g, sights), etcd); refused {
+			o.Broken = k.Reason()
+			o.Remedy = k.Remedy()
 		}
 		o.Cost = cmp.Or(costs[change.Mode], plan.Restart)
 		if change.Idle {
@@ -167,4 +162,16 @@ func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []kube.Node) bo
 		return true
 	}
 	return slices.ContainsFunc(known, func(k kube.Node) bool { return k.Name == n.Name })
+}
+
+// refusedConflict finds the first setting of a node that a running cluster cannot change. othersAsWanted says that
+// some node has the file's configuration already.
+func refusedConflict(all []config.Conflict, n estate.Node, othersAsWanted bool, etcd EtcdHealth) (config.Conflict, bool) {
+	for _, k := range all {
+		undoes := k.TakesBack() && (othersAsWanted || etcd.blank())
+		if etcd.Bootstrapped() && (k.Upgrade() || n.Role == estate.RoleControlPlane && !undoes) {
+			return k, true
+		}
+	}
+	return config.Conflict{}, false
 }

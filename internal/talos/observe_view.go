@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
@@ -46,7 +47,7 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	c.observeLocalVolumes(&live, g, seen)
 	c.observeOldEtcd(&live, seen)
 	c.observeClusterInView(&live, g, cloud, seen)
-	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known, c.path),
+	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known),
 		c.otherVolumes(seen))
 	c.observeStakes(ctx, &live, g, cloud, seen)
 	c.markUncompared(&live, g)
@@ -138,6 +139,6 @@ func (c *Cluster) otherVersions() []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("the file says Talos %s, and these nodes run another one: %s; to upgrade, run: bastide upgrade %s",
-		c.estate.Talos.Version, strings.Join(names, ", "), c.path)}
+	return []string{fmt.Sprintf("the file says Talos %s, and these nodes run another one: %s; to upgrade, run: %s",
+		c.estate.Talos.Version, strings.Join(names, ", "), advice.Bastide("upgrade", advice.Env))}
 }

@@ -59,13 +59,14 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 
 // pending lists, for plan, up and status, what the user has to complete. env is the path of the
 // environment.
-func (c *Cluster) pending(g *blueprint.Graph, seen Seen, env string) []string {
-	return slices.Concat(c.upgrades(g, seen, env), c.growth(seen, env), c.plainDisks(seen, env), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known, env))
+func (c *Cluster) pending(g *blueprint.Graph, seen Seen) []string {
+	return slices.Concat(c.upgrades(g, seen), c.growth(seen), c.plainDisks(seen), c.frozen(),
+		c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known))
 }
 
 // growth names the nodes that do not use all of their disk: Talos grows the volume for /var only
 // when it boots.
-func (c *Cluster) growth(seen Seen, env string) []string {
+func (c *Cluster) growth(seen Seen) []string {
 	var out []string
 	for _, s := range seen.sights {
 		size := uint64(s.node.Disk.Size)
@@ -76,8 +77,9 @@ func (c *Cluster) growth(seen Seen, env string) []string {
 			continue
 		}
 		out = append(out,
-			fmt.Sprintf("%s uses %d GB of its disk of %d GB, and takes the rest at its next reboot: bastide node reboot %s %[1]s",
-				shell.Word(s.node.Name), s.runs.ephemeral/1e9, size/1e9, env))
+			fmt.Sprintf("%s uses %d GB of its disk of %d GB, and takes the rest at its next reboot: %s",
+				shell.Word(s.node.Name), s.runs.ephemeral/1e9, size/1e9,
+				advice.Bastide("node", "reboot", advice.Env, s.node.Name)))
 	}
 	return out
 }
@@ -143,7 +145,7 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 	defer func() { o.Detail = append(have.until(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
 	if !config.Upgrades(s.runs.talos) {
 		o.Broken = "bastide upgrades nodes from Talos 1.13 on"
-		o.Remedy = advice.Say(c.byHand(s))
+		o.Remedy = c.byHand(s)
 		return
 	}
 	i := slices.IndexFunc(known, func(k kube.Node) bool { return k.Name == s.node.Name })
@@ -153,13 +155,13 @@ func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight
 	image, err := config.InstallerFor(c.estate, s.node, want.Version)
 	if err == nil && attemptOn(known[i]).wentBack(image, s.runs.boot) {
 		o.Broken = "it was upgraded to this image and went back to its old system"
-		o.Remedy = advice.Say(c.tryAgain(s.node.Name))
+		o.Remedy = c.tryAgain(s.node.Name)
 	}
 }
 
 // upgrades says which nodes run another Talos image than the file says: up only writes the new
 // installer into their configuration.
-func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen, env string) []string {
+func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen) []string {
 	var names, changes []string
 	for _, s := range seen.sights {
 		_, planned := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
@@ -181,8 +183,8 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen, env string) []string {
 		slices.Reverse(changes) // losses first
 		image += ", which " + strings.Join(slices.Compact(changes), ", ")
 	}
-	return []string{fmt.Sprintf("%s %s another Talos image than the file says (%s): %s; to upgrade, run: bastide upgrade %s", count(len(names), "node"),
-		verb, image, strings.Join(names, ", "), env)}
+	return []string{fmt.Sprintf("%s %s another Talos image than the file says (%s): %s; to upgrade, run: %s",
+		count(len(names), "node"), verb, image, strings.Join(names, ", "), advice.Bastide("upgrade", advice.Env))}
 }
 
 func count(n int, what string) string {
@@ -201,19 +203,19 @@ func (c *Cluster) takesBack(r runs) bool {
 
 // otherMinor refuses to configure a node of another minor version, which may not understand the
 // configuration. Before its upgrade to 1.14, a node gets the older form.
-func (c *Cluster) otherMinor(s sight) (broken, remedy string) {
+func (c *Cluster) otherMinor(s sight) (broken string, remedy advice.Advice) {
 	runs, want := s.runs.talos, c.estate.Talos.Version
 	if runs == "" || config.Minor(runs) == config.Minor(want) {
-		return "", ""
+		return "", advice.Advice{}
 	}
 	broken = fmt.Sprintf("it runs Talos %s and the file says %s, ", runs, want)
 	if c.takesBack(s.runs) {
 		return broken + "an earlier minor version, which may understand neither its configuration nor etcd's data",
-			fmt.Sprintf("write %s back into the file; an earlier one needs a new cluster", runs)
+			advice.Sayf("write %s back into the file; an earlier one needs a new cluster", runs)
 	}
 	has, known := estate.MinorOf(runs)
 	if next, _ := estate.MinorOf(want); known && next.Documents && !has.Documents && next.Minor == has.Minor+1 {
-		return "", ""
+		return "", advice.Advice{}
 	}
 	return broken + "another minor version, which may not understand its configuration", c.upgradeFirst(s)
 }

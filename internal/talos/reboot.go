@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
@@ -98,7 +99,7 @@ func (c *Cluster) Stop(ctx context.Context, name string, say func(text string), 
 		arrived: c.rebooted(n, c.bootOf(ctx, n)),
 		lost: func(a ailment) error {
 			return outcome.Fail(name+" is not back after its reboot", a.String(),
-				"look at it with "+c.talosctl(name, "dmesg")+", then run `bastide up` again")
+				advice.Sayf("look at it with `%s`, then run `%s` again", c.talosctl(name, "dmesg"), advice.Up()))
 		}}.run(ctx)
 }
 

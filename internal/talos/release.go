@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,16 +39,8 @@ func (c *Cluster) applyRelease(ctx context.Context, a plan.Action) (plan.Observe
 	c.note = func(node, text string) {
 		c.noteStep(a.Step.ID, fmt.Sprintf("%d/%d programs, %s: %s", r.done.Load(), programs, node, text))
 	}
-	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, inUpgrade(r.run(ctx))
-}
-
-// inUpgrade corrects the advice of checks that upgrade shares with up, which does not continue it.
-func inUpgrade(err error) error {
-	var told *outcome.Error
-	if errors.As(err, &told) {
-		told.Do = advice.Say(strings.ReplaceAll(told.Do.Text, "`bastide up`", "`bastide upgrade`"))
-	}
-	return err
+	defer c.beginUpgradeStep()()
+	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, r.run(ctx)
 }
 
 func (r release) run(ctx context.Context) error {
@@ -91,7 +82,7 @@ func canaryRank(n estate.Node) int {
 
 func (r release) kubelets(ctx context.Context, nodes []estate.Node) error {
 	failed := make([]error, len(nodes))
-	each(len(nodes), atOnce, func(i int) { failed[i] = inUpgrade(r.bring(ctx, nodes[i], config.Kubelet)) })
+	each(len(nodes), atOnce, func(i int) { failed[i] = r.bring(ctx, nodes[i], config.Kubelet) })
 	return errors.Join(failed...)
 }
 
@@ -100,7 +91,7 @@ func (r release) pull(ctx context.Context) error {
 	failed := make([]error, len(r.c.nodes))
 	each(len(r.c.nodes), atOnce, func(i int) {
 		if !r.c.nodes[i].Frozen {
-			failed[i] = inUpgrade(r.pullOn(ctx, r.c.nodes[i]))
+			failed[i] = r.pullOn(ctx, r.c.nodes[i])
 		}
 	})
 	return r.unpulled(failed)
@@ -129,7 +120,9 @@ func (r release) unpulled(failed []error) error {
 		return errors.Join(others...)
 	}
 	return errors.Join(append([]error{outcome.Refuse("Kubernetes is not upgraded to "+r.version+": its images cannot be pulled on "+some(nodes),
-		first.ref+": "+first.told.Why, "no node was changed for it; "+checkImages+", then run `bastide upgrade "+r.c.path+"`").Because(ErrNotPulled)}, others...)...)
+		first.ref+": "+first.told.Why,
+		advice.Sayf("no node was changed for it; check %s, then run `%s`", imageSources,
+			advice.Bastide("upgrade", advice.Env))).Because(ErrNotPulled)}, others...)...)
 }
 
 func (r release) pullOn(ctx context.Context, n estate.Node) error {
@@ -240,7 +233,8 @@ func (r release) serves(ctx context.Context, n estate.Node) error {
 		return nil
 	}, func(after time.Duration) error {
 		return outcome.Fail(fmt.Sprintf("the API server of %s did not answer as %s within %s", n.Name, r.version, after), "it answers: "+last,
-			"no other node was changed; look at it with "+r.c.talosctl(n.Name, "get staticpodstatus")+", then run `bastide upgrade` again")
+			advice.Sayf("no other node was changed; look at it with `%s`, then run `%s` again",
+				r.c.talosctl(n.Name, "get", "staticpodstatus"), advice.Bastide("upgrade", advice.Env)))
 	})
 }
 
@@ -256,6 +250,7 @@ func serverVersion(ctx context.Context, k *kube.Client) (string, error) {
 type running struct {
 	images sync.Map // config.Images, by node
 	server string   // version of the oldest API server; empty if no upgrade is planned
+
 }
 
 // images are those that a node has now, while an upgrade of Kubernetes is still to come.

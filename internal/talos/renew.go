@@ -2,13 +2,13 @@ package talos
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
@@ -22,9 +22,9 @@ func (c *Cluster) CanReset(ctx context.Context, name string) (loses []string, er
 	}
 	if n.Role == estate.RoleControlPlane {
 		if len(c.controlPlaneNodes()) == 1 {
-			return nil, OnlyMember(name, c.path)
+			return nil, OnlyMember(name)
 		}
-		if err := inReset(c.Spare(ctx, name, func(string) {})); err != nil {
+		if err := c.spare(ctx, name, name+" is not reset", func(string) {}); err != nil {
 			return nil, err
 		}
 		loses = strings.Split(strings.TrimSpace(c.EtcdHealth(ctx).Picture()), "\n")
@@ -48,7 +48,8 @@ func (c *Cluster) Reset(ctx context.Context, name string, say func(text string))
 	defer s.close()
 	boot, err := s.bootID(ctx)
 	if err != nil {
-		return outcome.CannotTell(name+" was not reset", "its Talos API does not answer", "if it is broken, replace it with `bastide node replace`").Because(err)
+		return outcome.CannotTell(name+" was not reset", "its Talos API does not answer",
+			"if it is broken, replace it with `bastide node replace`").Because(err)
 	}
 	o := outage{c: c, node: n, mode: config.WithReboot, say: say,
 		change: func() error {
@@ -65,25 +66,18 @@ func (c *Cluster) Reset(ctx context.Context, name string, say func(text string))
 		arrived: c.rebooted(n, boot),
 		lost: func(a ailment) error {
 			return outcome.Fail(name+" is not back after its reset", a.String(),
-				"look at it with "+c.talosctl(name, "dmesg")+", then run `bastide up`, or replace it with `bastide node replace`")
+				advice.Sayf("look at it with `%s`, then run `%s`, or replace it with `bastide node replace`",
+					c.talosctl(name, "dmesg"), advice.Up()))
 		}}
 	if n.Role == estate.RoleControlPlane { // one that is no member of etcd any more has nothing to lose, and may need this
-		o.may = func(ctx context.Context) error { return inReset(c.Spare(ctx, name, say)) }
+		o.may = func(ctx context.Context) error { return c.spare(ctx, name, name+" is not reset", say) }
 	}
 	return o.run(ctx)
 }
 
-// inReset corrects the words of checks that reset shares with the removal of a node.
-func inReset(err error) error {
-	var told *outcome.Error
-	if errors.As(err, &told) {
-		told.What = strings.Replace(told.What, "is not removed", "is not reset", 1)
-	}
-	return err
-}
-
 // OnlyMember refuses to delete the data of a single control plane node.
-func OnlyMember(node, env string) error {
+func OnlyMember(node string) error {
 	return outcome.Refuse("nothing was deleted: "+node+" is the only control plane node", "no other node has the data of etcd",
-		"write controlPlane.count: 3 and run `bastide up "+env+"` first; if the node is broken, `bastide restore "+env+"` brings the cluster back")
+		advice.Sayf("write controlPlane.count: 3 and run `%s` first; if the node is broken, `%s` brings the "+
+			"cluster back", advice.Up(), advice.Bastide("restore", advice.Env)))
 }

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 )
 
@@ -95,7 +96,8 @@ func (r *resets) reset(ctx context.Context, n estate.Node) (why string, err erro
 		return "", nil
 	case len(before) == maxResets:
 		return "", outcome.Fail(fmt.Sprintf("%s has data of etcd again after %d resets", n.Name, maxResets),
-			"the snapshot was not restored", "look at "+r.c.talosctl(n.Name, "dmesg")+", then run the command again")
+			"the snapshot was not restored",
+			advice.Sayf("look at `%s`, then run the command again", r.c.talosctl(n.Name, "dmesg")))
 	}
 	labels, err := r.c.wipeable(ctx, s, n)
 	if outcome.CodeOf(err) == outcome.Refused {

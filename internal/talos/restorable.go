@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
@@ -30,12 +31,12 @@ func (c *Cluster) Restorable() error {
 func (c *Cluster) reads(node, talos, image string) error {
 	minor, _ := estate.MinorOf(talos)
 	etcd, with := "v"+minor.Etcd+".0", "Talos "+talos
-	do := "upgrade Talos first, or write the later version into the file if the nodes do not exist yet"
+	do := advice.Say("upgrade Talos first, or write the later version into the file if the nodes do not exist yet")
 	if image != "" {
 		name, _, _ := strings.Cut(image, "@")
 		etcd = "v" + strings.TrimPrefix(name[strings.LastIndexByte(name, ':')+1:], "v")
 		with = "the image of a patch"
-		do = "raise cluster.etcd.image in the patch and run `bastide up` first"
+		do = advice.Sayf("raise cluster.etcd.image in the patch and run `%s` first", advice.Up())
 	}
 	made := "v" + c.recovery.Etcd
 	if !config.EarlierMinor(etcd, made) {
@@ -43,5 +44,5 @@ func (c *Cluster) reads(node, talos, image string) error {
 	}
 	return outcome.Refuse(fmt.Sprintf("the snapshot %s is of etcd %s", c.recovery.Snapshot, config.Minor(made)),
 		fmt.Sprintf("%s has etcd %s with %s, which does not start with newer data", node, config.Minor(etcd), with),
-		"choose a snapshot from before the upgrade, or "+do+"; nothing was changed")
+		advice.Sayf("choose a snapshot from before the upgrade, or %s; nothing was changed", do))
 }

@@ -19,6 +19,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -226,7 +227,7 @@ func (c *Cluster) ProveRestore(ctx context.Context, now time.Time) error {
 			return errStop
 		}, func(after time.Duration) error {
 			return outcome.Fail(fmt.Sprintf("the API server of %s did not answer within %s", n.Name, after), "",
-				"see "+c.talosctl(n.Name, "dmesg")+", then run the command again").Because(last)
+				advice.Sayf("see `%s`, then run the command again", c.talosctl(n.Name, "dmesg"))).Because(last)
 		})
 		if err != nil {
 			return err

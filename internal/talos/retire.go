@@ -13,6 +13,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
 	"bastide/internal/workload"
@@ -38,7 +39,9 @@ func (c *Cluster) insist(ctx context.Context, what string, do func(context.Conte
 		}
 		return nil
 	}, func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("could not %s within %s", what, after), "", "look at the cluster with `bastide status "+c.path+"`, then run the command again").Because(last)
+		return outcome.Fail(fmt.Sprintf("could not %s within %s", what, after), "",
+			advice.Sayf("look at the cluster with `%s`, then run the command again",
+				advice.Bastide("status", advice.Env))).Because(last)
 	})
 }
 
@@ -48,7 +51,7 @@ func (c *Cluster) Rotatable(context.Context) error {
 	for _, s := range c.observed.sights {
 		if m, known := estate.MinorOf(s.runs.talos); known && m.Documents != c.estate.Talos.Documents() {
 			return outcome.Refuse(what+" during an upgrade", fmt.Sprintf("%s runs Talos %s, and the file says %s", s.node.Name, s.runs.talos, c.estate.Talos.Version),
-				"run `bastide upgrade "+c.path+"` first")
+				advice.Sayf("run `%s` first", advice.Bastide("upgrade", advice.Env)))
 		}
 	}
 	b, err := c.bundle.Begin(c.estate.Talos.Version, time.Now())
@@ -124,7 +127,6 @@ func (c *Cluster) RenewTokenSecrets(ctx context.Context) error {
 // RestartAddOns restarts the workloads that chosen accepts, once for each value of because. One that would not finish
 // a restart is left to the user. The proxy of a public edge restarts while its node is out of DNS.
 func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) bool, because []byte, say func(text string)) error {
-	const note = "bastide/secrets"
 	api, err := c.Kubernetes()
 	if err != nil {
 		return err
@@ -152,24 +154,37 @@ func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) b
 			if !chosen(o) {
 				continue
 			}
-			switch why, value := unrestartable(o), vault.Digest(because)[:16]; {
-			case why == onDelete && o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName:
-				if err = annotatePods(ctx, api, o, note, value); err == nil {
-					err = c.Edge.RollProxy(ctx, say)
-				}
-			case why == isPaused || why == onDelete:
-				say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
-			case tenants.Limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
-				if failed := annotatePods(ctx, api, o, note, value); failed != nil {
-					say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + causeOf(failed))
-				}
-			default:
-				err = c.restart(ctx, api, o, note, value, say)
-			}
+			err := c.restartAddOn(ctx, api, o, tenants, vault.Digest(because)[:16], say)
 			if err != nil {
 				return err
 			}
 		}
+	}
+	return nil
+}
+
+// restartAddOn restarts one workload, by writing a value into an annotation of its pods.
+func (c *Cluster) restartAddOn(ctx context.Context, api *kube.Client, o *kube.Object, tenants workload.Tenants,
+	value string, say func(text string)) error {
+	const annotation = "bastide/secrets"
+	leaveToUser := func(why string) {
+		say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
+	}
+	isEdgeProxy := o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName
+	switch mode := rolloutModeOf(o); {
+	case mode == onDelete && isEdgeProxy:
+		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
+			return err
+		}
+		return c.Edge.RollProxy(ctx, say)
+	case mode != automatic:
+		leaveToUser(unrestartable(o))
+	case tenants.Limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
+		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
+			leaveToUser(causeOf(err))
+		}
+	default:
+		return c.restart(ctx, api, o, annotation, value, say)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
@@ -21,7 +22,8 @@ func (c *Cluster) RollBack(ctx context.Context, r Rollback, say func(text string
 		if b.runs.is(r.old) {
 			what = name + " runs Talos " + r.To + " again, and does not work"
 		}
-		return outcome.Fail(what, a.String(), "look at it with "+c.throughDoor(r.node, "dmesg")+", or run "+c.nodeCommand("replace", name))
+		return outcome.Fail(what, a.String(), advice.Sayf("look at it with `%s`, or run `%s`",
+			c.throughDoor(r.node, "dmesg"), advice.Bastide("node", "replace", advice.Env, name)))
 	}
 	var err error
 	if r.Booted { // an earlier run ended before it was back
@@ -39,7 +41,8 @@ func (c *Cluster) RollBack(ctx context.Context, r Rollback, say func(text string
 		return err
 	}
 	return errors.Join(outcome.Fail(name+" has rebooted, and does not run the system that was expected", "it runs Talos "+b.runs.Talos+", and its older system should be "+r.To,
-		"Talos boots the other of its two systems at each rollback; "+c.throughDoor(r.node, "rollback")+" undoes this one"), err)
+		advice.Sayf("Talos boots the other of its two systems at each rollback; `%s` undoes this one",
+			c.throughDoor(r.node, "rollback"))), err)
 }
 
 type rollingBack struct {
@@ -66,7 +69,8 @@ func (b *rollingBack) call(ctx context.Context, say func(text string)) error {
 		return nil
 	}
 	return outcome.Fail(b.node.Name+" refused the rollback, and still runs Talos "+b.From, "",
-		"if it has no older system, write the version that you want into the file, and run `bastide upgrade "+b.c.path+"`").Because(s.clean(err))
+		advice.Sayf("if it has no older system, write the version that you want into the file, and run `%s`",
+			advice.Bastide("upgrade", advice.Env))).Because(s.clean(err))
 }
 
 // arrived says why the node has not finished its next boot. It ends a cordon that the failed upgrade or an earlier

@@ -10,7 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
@@ -42,7 +42,8 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 	have, err := s.runs(ctx)
 	if err != nil {
 		return Rollback{}, outcome.CannotTell(name+" is not rolled back: its Talos API does not answer", "",
-			"if it is rebooting, run the command again; otherwise choose the older entry of the boot menu at its console, or run "+c.nodeCommand("replace", name)).Because(err)
+			advice.Sayf("if it is rebooting, run the command again; otherwise choose the older entry of the boot menu "+
+				"at its console, or run `%s`", advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
 	entries, _, first := s.bootEntries(ctx)
 	texts, second := s.configurations(ctx)
@@ -83,10 +84,6 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	return nil
 }
 
-func (c *Cluster) nodeCommand(verb, node string) string {
-	return fmt.Sprintf("`bastide node %s %s %s`", shell.Word(verb), c.path, shell.Word(node))
-}
-
 // olderSystem is what the node ran before its last upgrade.
 func (c *Cluster) olderSystem(name string, e bootEntries, have runs, to string) (system, error) {
 	what := name + " is not rolled back"
@@ -95,7 +92,7 @@ func (c *Cluster) olderSystem(name string, e bootEntries, have runs, to string) 
 	switch {
 	case e.Boot == have.boot:
 		return system{}, outcome.Refuse(what+": its upgrade is not finished", "it still runs Talos "+have.talos+", and the installer has deleted any older system",
-			"run `bastide upgrade "+c.path+"` first")
+			advice.Sayf("run `%s` first", advice.Bastide("upgrade", advice.Env)))
 	case noted && to != "" && to != e.Old.Talos:
 		return system{}, outcome.Refuse(what+": its older system is Talos "+e.Old.Talos+", not "+to, "Talos keeps only one", "run the command without --to")
 	case noted:
@@ -130,7 +127,8 @@ func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, stored []byte)
 	}
 	if obstacles = slices.DeleteFunc(obstacles, func(why string) bool { return why == "" }); len(obstacles) > 0 {
 		return outcome.Refuse(name+" is not rolled back: Talos "+r.To+" would not work there", strings.Join(obstacles, "\n"),
-			"nothing was changed; write a later release or other extensions into the file, and run `bastide upgrade "+c.path+"`")
+			advice.Sayf("nothing was changed; write a later release or other extensions into the file, and run `%s`",
+				advice.Bastide("upgrade", advice.Env)))
 	}
 	if err := c.mayRollBack(ctx, r.node); err != nil || r.node.Role != estate.RoleControlPlane {
 		return err
@@ -164,7 +162,8 @@ func (c *Cluster) etcdVersion(ctx context.Context, of estate.Node, old estate.Ta
 	return version
 }
 
-// mayRollBack is etcd's gate. A rollback is a repair, so a worker does not wait for other nodes to be well, and
+// mayRollBack refuses a rollback whose reboot would cost etcd its quorum.
+// A rollback is a repair, so a worker does not wait for other nodes to be well, and
 // neither does a node whose etcd does not work: the quorum does not count on it.
 func (c *Cluster) mayRollBack(ctx context.Context, n estate.Node) error {
 	if n.Role != estate.RoleControlPlane {
@@ -193,9 +192,11 @@ func (c *Cluster) kubernetesNode(ctx context.Context, name string) (kube.Node, b
 
 // AfterRollback says what the file and later commands do with a node that runs its older system.
 func (c *Cluster) AfterRollback(ctx context.Context, r Rollback) []string {
-	name, file := r.node.Name, c.estate.Talos
+	name := r.node.Name
+	file := c.estate.Talos
 	if r.old.Talos == file.Version && (r.old.Schematic == "" || r.old.Schematic == c.wantedSchematic(r.node, r.old.Schematic)) {
-		return []string{"the file names that system, so `bastide upgrade " + c.path + "` leaves " + name + " as it is"}
+		return []string{fmt.Sprintf("the file names that system, so `%s` leaves %s as it is",
+			advice.Bastide("upgrade", advice.Env), name)}
 	}
 	next := "upgrades " + name + " again"
 	image, _ := config.InstallerFor(c.estate, r.node, file.Version)
@@ -214,5 +215,6 @@ func (c *Cluster) AfterRollback(ctx context.Context, r Rollback) []string {
 	if len(later) > 0 {
 		stay += ", after a rollback of " + some(later)
 	}
-	return []string{fmt.Sprintf("the file still names another system (Talos %s): up leaves that to `bastide upgrade %s`, which %s", file.Version, c.path, next), stay}
+	return []string{fmt.Sprintf("the file still names another system (Talos %s): up leaves that to `%s`, which %s",
+		file.Version, advice.Bastide("upgrade", advice.Env), next), stay}
 }

@@ -5,7 +5,6 @@ import (
 
 	"bastide/internal/edge"
 	"bastide/internal/kube"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/poll"
 )
@@ -29,6 +28,6 @@ func (c *Cluster) newRouter(cloud edge.Cloud, graph *blueprint.Graph) edge.Route
 		},
 		Limits: edge.Limits{Turn: c.limits.Ready, Service: c.limits.Drain, Steady: c.limits.Steady},
 		Pauses: poll.Pauses{Min: c.limits.Poll, Max: c.limits.MaxPoll},
-		Again:  advice.Of(c.again()),
+		Again:  c.again(),
 	}
 }

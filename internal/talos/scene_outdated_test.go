@@ -21,7 +21,7 @@ func TestFieldReport32NodesWithAnotherVersion(t *testing.T) {
 	if s.estate.Talos.Version != "v1.13.5" {
 		t.Fatal("the scene asks for another version")
 	}
-	s.cluster.path = "envs/staging"
+
 	pending := func() string {
 		t.Helper()
 		live, err := s.observe()
@@ -33,7 +33,7 @@ func TestFieldReport32NodesWithAnotherVersion(t *testing.T) {
 	text := pending()
 	for _, want := range []string{
 		"3 nodes run another Talos image than the file says", "staging-cp-2 v1.13.4",
-		"to upgrade, run: bastide upgrade envs/staging",
+		"to upgrade, run: bastide upgrade ENV",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("lacks %q:\n%s", want, text)

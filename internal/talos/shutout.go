@@ -44,7 +44,7 @@ func (c *Cluster) joinsNow(ctx context.Context, h EtcdHealth, node string) bool 
 // shutOut ends the wait for a node that does not become a voter by itself.
 func shutOut(h EtcdHealth) error {
 	for _, n := range h.Nodes {
-		if n.Rejoin != "" {
+		if !n.Rejoin.IsZero() {
 			return outcome.Fail(n.Node+" does not become a voter of etcd by itself", n.Problem+"\n"+h.Picture(), n.Rejoin)
 		}
 	}
@@ -56,7 +56,7 @@ func (c *Cluster) etcdMembers(ctx context.Context, _ plan.Plan) ([]string, error
 	h := c.EtcdHealth(ctx)
 	var out []string
 	for _, n := range h.Nodes {
-		if n.Rejoin != "" {
+		if !n.Rejoin.IsZero() {
 			out = append(out, fmt.Sprintf("etcd on %s: %s; %s\n%s", n.Node, n.Problem, n.Rejoin, h.Members.Bar()))
 		}
 	}

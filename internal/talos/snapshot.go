@@ -13,6 +13,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/quorum"
 )
 
@@ -69,7 +70,8 @@ func (c *Cluster) agreed(ctx context.Context) (h EtcdHealth, err error) {
 		}
 		return nil
 	}, func(time.Duration) error {
-		return outcome.CannotTell("could not take a snapshot of etcd", h.Split, "run the command again when `bastide status "+c.path+"` shows a healthy etcd")
+		return outcome.CannotTell("could not take a snapshot of etcd", h.Split,
+			advice.Sayf("run the command again when `%s` shows a healthy etcd", advice.Bastide("status", advice.Env)))
 	})
 	return h, err
 }

@@ -51,7 +51,7 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 	}
 	for i, a := range actions {
 		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.Edge.Consequences(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
-			Refusal: held[i].refusal, Remedy: advice.Say(held[i].remedy)}
+			Refusal: held[i].refusal, Remedy: held[i].remedy}
 		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = held[i].Abandoned()
 		}
@@ -85,7 +85,8 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact,
 // nodeStakes are what a node has to lose, by Kubernetes's word and by its Talos configuration.
 type nodeStakes struct {
 	workload.Contents
-	refusal, remedy string // why its local volumes would not outlast a new installation
+	refusal string // why its local volumes would not outlast a new installation
+	remedy  advice.Advice
 }
 
 // stakesOf reads as much of a node as an impact concerns.

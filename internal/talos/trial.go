@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 )
 
 // onTrial makes a node undo the change of an outage by itself, unless bastide confirms it in time. bastide does
@@ -75,7 +75,7 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 		return nil
 	}, func(time.Duration) error {
 		return outcome.Fail(m.node.Name+" does not work with its new configuration, and has not undone it", last+"; the change: "+failed.String(),
-			"a reboot undoes it: bastide node reboot "+c.path+" "+shell.Word(m.node.Name))
+			advice.Sayf("a reboot undoes it: %s", advice.Bastide("node", "reboot", advice.Env, m.node.Name)))
 	})
 	if err != nil {
 		return err

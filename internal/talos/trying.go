@@ -10,7 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
@@ -53,7 +53,8 @@ func (c *Cluster) lasting(ctx context.Context, s *session, n estate.Node) (texts
 	}
 	stays := func(time.Duration) error {
 		return outcome.Refuse(n.Name+" is not changed: it still runs a configuration that it only tries", "another change could make that one stay",
-			"wait for the end of the try, or end it with `bastide node reboot "+c.path+" "+shell.Word(n.Name)+"`; then run the command again").Because(err)
+			advice.Sayf("wait for the end of the try, or end it with `%s`; then run the command again",
+				advice.Bastide("node", "reboot", advice.Env, n.Name))).Because(err)
 	}
 	over := c.until(ctx, max(c.limits.Try, c.limits.Trial), ended, stays)
 	if over == nil || ctx.Err() != nil || err != nil || !have.told {
@@ -65,7 +66,7 @@ func (c *Cluster) lasting(ctx context.Context, s *session, n estate.Node) (texts
 	c.note(n.Name, "the try has not ended; going back to its stored configuration")
 	if err := s.send(ctx, have.persisted, machine.ApplyConfigurationRequest_NO_REBOOT); err != nil && !ambiguous(err) {
 		return have, outcome.Fail(n.Name+" did not go back to its stored configuration", "",
-			"a reboot does that: bastide node reboot "+c.path+" "+shell.Word(n.Name)).Because(err)
+			advice.Sayf("a reboot does that: %s", advice.Bastide("node", "reboot", advice.Env, n.Name))).Because(err)
 	}
 	over = c.until(ctx, c.limits.Patience, ended, stays)
 	return have, over

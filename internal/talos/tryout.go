@@ -9,6 +9,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // onlyDoor says whether a node's own firewall could shut bastide out for good. An Instance has a
@@ -31,7 +32,8 @@ func (c *Cluster) tryOut(ctx context.Context, s *session, m *machineStep) error 
 		return nil
 	}, func(time.Duration) error {
 		return outcome.Fail("the configuration of "+m.node.Name+" was not changed", "with the change, bastide no longer reaches the node, so the node undoes it",
-			"make sure that admin.cidrs has your public address, and that no patch closes port 50000; then run `bastide up` again").Because(last)
+			advice.Sayf("make sure that admin.cidrs has your public address, and that no patch closes port 50000; "+
+				"then run `%s` again", c.upOrUpgrade())).Because(last)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -105,7 +106,8 @@ func (c *Cluster) joins(ctx context.Context, waits, n estate.Node, fresh bool) e
 	var a ailment
 	failed := func(time.Duration) error {
 		return outcome.Fail(n.Name+" does not start", a.String(),
-			"the other control plane nodes were not changed; correct the setting in the file and run `bastide up` again")
+			advice.Sayf("the other control plane nodes were not changed; correct the setting in the file and run "+
+				"`%s` again", c.upOrUpgrade()))
 	}
 	limit, expired := c.limits.Etcd, failed
 	if !fresh {
@@ -160,7 +162,8 @@ func (r *room) look(ctx context.Context, h EtcdHealth) error {
 		brief.log = ""
 		r.c.note(r.node.Name, "waiting for "+other.Name+", which is not healthy yet: "+brief.String())
 		r.refusal = outcome.Refuse(r.node.Name+" is not changed: "+other.Name+" is not healthy", a.String(),
-			"nothing was changed; correct the setting in the file and run `bastide up` again: it starts with "+other.Name)
+			advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
+				r.c.upOrUpgrade(), other.Name))
 		return r.refusal
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // unstarted watches for a member that was added and never started, because its node lost power in
@@ -75,9 +76,10 @@ func (u *unstarted) of(n EtcdNode, h EtcdHealth) (EtcdMember, bool) {
 	return EtcdMember{}, false
 }
 
-func (c *Cluster) removeUnstarted(h EtcdHealth, node string, id uint64) string {
-	return fmt.Sprintf("if `talosctl -n %s service etcd` does not show that it is starting, remove the member, which has no vote and no data: `%s`, then run `bastide up` again",
-		c.at().Nodes[node], c.removeMember(h, id))
+func (c *Cluster) removeUnstarted(h EtcdHealth, node string, id uint64) advice.Advice {
+	return advice.Sayf("if `%s` does not show that it is starting, remove the member, which has no vote and no "+
+		"data: `%s`, then run `%s` again", c.talosctl(node, "service", "etcd"),
+		c.removeMember(h, id), advice.Up())
 }
 
 // peer is the address in a member's first peer URL.

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -63,7 +64,7 @@ func (c *Cluster) updateInLane(ctx context.Context, s *session, m *machineStep, 
 	}
 	if c.limits.Try > 0 && mode == config.WithReboot {
 		return outcome.Refuse(m.node.Name+" is not changed: its change needs a reboot, and Talos cannot undo that", "",
-			"run `bastide up` without --try")
+			advice.Sayf("run `%s` without --try", c.upOrUpgrade()))
 	}
 	o := outage{c: c, node: m.node, mode: mode, serves: m.filters && mode != config.WithReboot, admits: m.admits(),
 		say:     func(text string) { c.note(m.node.Name, text) },
@@ -129,7 +130,7 @@ func (m *machineStep) unreadable(err error) error {
 		return err
 	}
 	return outcome.CannotTell("the configuration of "+m.node.Name+" was not changed", "",
-		"repair the node, then run `bastide up` again").Because(err)
+		advice.Sayf("repair the node, then run `%s` again", m.c.upOrUpgrade())).Because(err)
 }
 
 // checkQuorum asks etcd whether a control plane node may change now. Before it refuses, it looks

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -92,19 +93,23 @@ func (c *Cluster) Upgradable(ctx context.Context, p plan.Plan, skip []string) er
 		}
 		problems = append(problems, found[i]...)
 	}
-	again := fmt.Sprintf("then run `bastide upgrade %s` again; to upgrade anyway, add --skip-check %s", c.path, strings.Join(names, ","))
+	again := advice.Sayf("then run `%s` again; to upgrade anyway, add --skip-check %s",
+		advice.Bastide("upgrade", advice.Env), strings.Join(names, ","))
 	what := c.estate.Name + " is not upgraded"
 	if !upgrades(p) {
-		what, again = "no node of "+c.estate.Name+" is drained", "then run the command again; to go on anyway, add --skip-check "+BudgetsCheck
+		what = "no node of " + c.estate.Name + " is drained"
+		again = advice.Say("then run the command again; to go on anyway, add --skip-check " + BudgetsCheck)
 		if c.bundle.Stage() != vault.Settled { // the commands that rotate secrets skip no check
-			again = "then run the command again: the rotation goes on where it stopped"
+			again = advice.Say("then run the command again: the rotation goes on where it stopped")
 		}
 	}
 	if err := errors.Join(unread...); err != nil {
-		return outcome.CannotTell(what+": a check before it got no answer", strings.Join(append(problems, err.Error()), "\n"), "repair the cluster, "+again).Because(err)
+		return outcome.CannotTell(what+": a check before it got no answer", strings.Join(append(problems, err.Error()), "\n"),
+			advice.Sayf("repair the cluster, %s", again)).Because(err)
 	}
 	if len(problems) > 0 {
-		return outcome.Refuse(what+" yet, and nothing was changed", strings.Join(problems, "\n"), "correct this, "+again)
+		return outcome.Refuse(what+" yet, and nothing was changed", strings.Join(problems, "\n"),
+			advice.Sayf("correct this, %s", again))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/talos/config"
 )
@@ -42,7 +43,8 @@ func (c *Cluster) applyImage(ctx context.Context, a plan.Action) (plan.Observed,
 		return plan.Observed{}, err
 	}
 	u := &upgrade{c: c, node: n, image: image, api: api, say: func(text string) { c.noteStep(a.Step.ID, text) }}
-	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, inUpgrade(u.run(ctx))
+	defer c.beginUpgradeStep()()
+	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, u.run(ctx)
 }
 
 // run pulls the image, empties the node, installs the image and reboots.
@@ -81,7 +83,7 @@ func (u *upgrade) run(ctx context.Context) error {
 		return u.annotate(ctx, nil)
 	case u.attempt.Done && u.attempt.Image == u.image:
 		return outcome.Fail(u.node.Name+" could not boot Talos "+u.c.estate.Talos.Version+" and went back to its old system", u.old,
-			"no other node was upgraded; "+u.c.tryAgain(u.node.Name))
+			advice.Sayf("no other node was upgraded; %s", u.c.tryAgain(u.node.Name)))
 	}
 	return u.run(ctx) // what an earlier run installed was not complete, or another image
 }
@@ -92,7 +94,8 @@ func (u *upgrade) look(ctx context.Context, s *session) (outdated bool, err erro
 		u.before, _, err = kube.ReadNode(ctx, u.api, u.node.Name)
 	}
 	if err != nil {
-		return false, outcome.CannotTell(u.node.Name+" was not upgraded", "", "repair the node, then run `bastide upgrade` again").Because(err)
+		return false, outcome.CannotTell(u.node.Name+" was not upgraded", "",
+			advice.Sayf("repair the node, then run `%s` again", advice.Bastide("upgrade", advice.Env))).Because(err)
 	}
 	u.boot = have.boot
 	u.runs = have.system()
@@ -130,11 +133,13 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 // lost says what to do about a node that does not work after its reboot. Talos returns to its old system only if its
 // first process fails, or 70 minutes after a boot whose services never come up.
 func (u *upgrade) lost(a ailment) error {
-	do := "no other node was upgraded; look at this one with " + u.c.throughDoor(u.node, "dmesg")
+	do := advice.Sayf("no other node was upgraded; look at this one with `%s`", u.c.throughDoor(u.node, "dmesg"))
 	if u.isNew {
-		do += ", and boot its old system with " + u.c.nodeCommand("rollback", u.node.Name) + ": Talos does that by itself only after 70 minutes, or never"
+		do = advice.Sayf("%s, and boot its old system with `%s`: Talos does that by itself only after 70 minutes, or never",
+			do, advice.Bastide("node", "rollback", advice.Env, u.node.Name))
 	} else if u.old == "" {
-		do += ", or at its console if it does not answer: Talos does not return from a kernel that hangs"
+		do = advice.Sayf("%s, or at its console if it does not answer: Talos does not return from a kernel that hangs", do)
 	}
-	return outcome.Fail(u.node.Name+" is not back after its upgrade to Talos "+u.c.estate.Talos.Version, a.String(), do+"; then run `bastide upgrade` again")
+	return outcome.Fail(u.node.Name+" is not back after its upgrade to Talos "+u.c.estate.Talos.Version, a.String(),
+		advice.Sayf("%s; then run `%s` again", do, advice.Bastide("upgrade", advice.Env)))
 }

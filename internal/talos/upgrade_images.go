@@ -47,7 +47,7 @@ func (c *Cluster) TryImages(ctx context.Context, p plan.Plan, skip []string, say
 		return ctx.Err()
 	}
 	return outcome.Refuse(c.estate.Name+" is not upgraded, and no node was changed: images cannot be pulled", strings.Join(missing, "\n"),
-		"check talos.version, talos.extensions, "+strings.TrimPrefix(checkImages, "check ")+", then run the command again; "+
+		"check talos.version, talos.extensions, "+imageSources+", then run the command again; "+
 			"if this run also brings the settings of that registry, add --skip-check "+imagesCheck).Because(ErrNotPulled)
 }
 

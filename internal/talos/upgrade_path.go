@@ -6,7 +6,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -38,37 +37,40 @@ func (c *Cluster) observeOldEtcd(live *plan.Live, seen Seen) {
 		stop := c.nextStop(s.runs.talos)
 		if o, observed := live.Steps[id]; observed && stop != want && config.Upgrades(s.runs.talos) {
 			o.Broken = fmt.Sprintf("it runs Talos %s, whose etcd is too old for an upgrade to that of %s", s.runs.talos, want)
-			o.Remedy = advice.Say(fmt.Sprintf("run `bastide upgrade %s --to %s` first, and only then write %s into the file", c.path, shell.Word(stop), want))
+			o.Remedy = advice.Sayf("run `%s` first, and only then write %s into the file",
+				advice.Bastide("upgrade", advice.Env, "--to", stop), want)
 			live.Steps[id] = o
 		}
 	}
 }
 
 // upgradeFirst is the way to a version whose configuration a node cannot use yet.
-func (c *Cluster) upgradeFirst(s sight) string {
+func (c *Cluster) upgradeFirst(s sight) advice.Advice {
 	if config.Upgrades(s.runs.talos) {
-		return fmt.Sprintf("remove what needs Talos %s from the file and its patches, run `bastide upgrade %s`, and add it again",
-			config.Minor(c.estate.Talos.Version), c.path)
+		return advice.Sayf("remove what needs Talos %s from the file and its patches, run `%s`, and add it again",
+			config.Minor(c.estate.Talos.Version), advice.Bastide("upgrade", advice.Env))
 	}
 	stop := c.nextStop(s.runs.talos)
-	way := fmt.Sprintf("write %s back into the file, %s, and only then write %s", s.runs.talos, c.byHand(s), stop)
+	way := advice.Sayf("write %s back into the file, %s, and only then write %s", s.runs.talos, c.byHand(s), stop)
 	if want := c.estate.Talos.Version; stop != want {
-		way += fmt.Sprintf("; Talos changes one minor version at a time, so `bastide upgrade %s --to %s` comes last", c.path, shell.Word(want))
+		way = way.And(advice.Sayf("Talos changes one minor version at a time, so `%s` comes last",
+			advice.Bastide("upgrade", advice.Env, "--to", want)))
 	}
 	return way
 }
 
 // byHand is how to upgrade a node whose Talos lacks the calls that bastide uses. up names a disk for the installer,
 // and registers its schematic.
-func (c *Cluster) byHand(s sight) string {
+func (c *Cluster) byHand(s sight) advice.Advice {
 	image, err := config.InstallerFor(c.estate, s.node, c.nextStop(s.runs.talos))
 	if err != nil {
-		return err.Error()
+		return advice.Say(err.Error())
 	}
-	return fmt.Sprintf("run `bastide up %s`, upgrade the nodes one by one, this one with %s", c.path, c.throughDoor(s.node, "upgrade", "--image", image))
+	return advice.Sayf("run `%s`, upgrade the nodes one by one, this one with `%s`", advice.Up(),
+		c.throughDoor(s.node, "upgrade", "--image", image))
 }
 
 // throughDoor is a command of talosctl for one node.
-func (c *Cluster) throughDoor(n estate.Node, command string, flags ...string) string {
-	return fmt.Sprintf("`bastide door %s -- %s`", c.path, shell.Command(append([]string{"talosctl", command, "-n", c.at().Nodes[n.Name].String()}, flags...)...))
+func (c *Cluster) throughDoor(n estate.Node, command string, flags ...string) advice.Command {
+	return advice.Talosctl(command, "-n", c.at().Nodes[n.Name].String()).With(flags...)
 }

@@ -191,7 +191,7 @@ func (v *verifier) judge(got *checked) {
 func (v *verifier) unsigned() advice.Advice {
 	return advice.Sayf("run `%s`, which adds the address to machine.certSANs; if it finds nothing to change, the "+
 		"node got no new certificate: `%s` says why (a worker needs a control plane node on port 50001), and `%s` makes it ask again",
-		advice.Up(), v.c.talosctlOn(v.node.Name, "logs", "controller-runtime"),
+		advice.Up(), v.c.talosctl(v.node.Name, "logs", "controller-runtime"),
 		advice.Bastide("node", "reboot", advice.Env, v.node.Name))
 }
 
@@ -219,7 +219,7 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	i := slices.IndexFunc(nodes, func(n kube.Node) bool { return n.Name == v.node.Name })
 	if i < 0 {
 		joined := v.add("Kubernetes node", false, "Ready", "it has not joined",
-			advice.Sayf("look at its kubelet with `%s`", v.c.talosctlOn(v.node.Name, "logs", "kubelet")))
+			advice.Sayf("look at its kubelet with `%s`", v.c.talosctl(v.node.Name, "logs", "kubelet")))
 		joined.passing, joined.elsewhere = true, true
 		return
 	}
@@ -232,7 +232,7 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 		advice.Sayf("look at it with `%s`", advice.Kubectl("describe", "node", n.Name)))
 	ready.passing, ready.elsewhere = true, true
 	// A kubelet reports its version some seconds after it started.
-	fix := advice.Sayf("look at its kubelet with `%s`", v.c.talosctlOn(v.node.Name, "service", "kubelet"))
+	fix := advice.Sayf("look at its kubelet with `%s`", v.c.talosctl(v.node.Name, "service", "kubelet"))
 	if config.EarlierMinor(n.KubeletVersion, version) {
 		fix = advice.Sayf("run `%s`", advice.Bastide("upgrade", advice.Env))
 	}
@@ -245,7 +245,7 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 		v.add("Kubernetes provider ID", have == want, want, have,
 			advice.Sayf("run `%s`, then `%s`: the cloud controller takes the node for another server, and may "+
 				"delete it", advice.Kubectl("delete", "node", n.Name),
-				v.c.talosctlOn(n.Name, "service", "kubelet", "restart")))
+				v.c.talosctl(n.Name, "service", "kubelet", "restart")))
 	}
 	if v.node.Role == estate.RoleWorker {
 		have := "as in the file"
@@ -265,6 +265,6 @@ func (v *verifier) etcd(h EtcdHealth) {
 		have = h.Split
 	}
 	votes := v.add("etcd voter", h.votes(v.node.Name), "a healthy voter", have,
-		advice.Sayf("look at it with `%s`", v.c.talosctlOn(v.node.Name, "logs", "etcd")))
+		advice.Sayf("look at it with `%s`", v.c.talosctl(v.node.Name, "logs", "etcd")))
 	votes.passing, votes.elsewhere = true, true
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -20,9 +19,9 @@ func (c *Cluster) otherVolumes(seen Seen) []string {
 		if len(other) == 0 || c.renderer.Rejected(wanted) != nil {
 			continue
 		}
-		do := fmt.Sprintf("bastide node replace %s %s", c.path, shell.Word(s.node.Name))
+		do := advice.Bastide("node", "replace", advice.Env, s.node.Name)
 		if s.node.Metal != nil {
-			do = fmt.Sprintf("bastide up %s --reinstall %s", c.path, shell.Word(s.node.Name))
+			do = advice.Up("--reinstall", s.node.Name)
 		}
 		out = append(out, fmt.Sprintf("%s keeps %s as it is, because only a new disk gets the file's partitions and their encryption; "+
 			"this deletes the node's data: %s", s.node.Name, strings.Join(other, ", "), do))
@@ -46,25 +45,27 @@ func (c *Cluster) observeLocalVolumes(live *plan.Live, g *blueprint.Graph, seen 
 	for _, s := range seen.sights {
 		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
 		if why, do := c.unlikeLocalVolumes(s.node.Name, s.texts.active, false); planned && why != "" {
-			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: why, Remedy: advice.Say(do)}
+			live.Steps[step.ID] = plan.Observed{Step: step.ID, Spec: step.Spec, Broken: why, Remedy: do}
 		}
 	}
 }
 
 // unlikeLocalVolumes says why the partitions of a node with a configuration cannot be the file's local volumes. A
 // running node keeps their encryption. A new installation gets the file's, and would not open them.
-func (c *Cluster) unlikeLocalVolumes(node string, active []byte, reinstalled bool) (why, do string) {
+func (c *Cluster) unlikeLocalVolumes(node string, active []byte, reinstalled bool) (why string, do advice.Advice) {
 	wanted, _ := c.renderer.Last(node)
 	resized, reencrypted := wanted.OtherLocalVolumes(active)
-	replace := fmt.Sprintf(", or get a new server, which loses all data on the disks: bastide node replace %s %s", c.path, shell.Word(node))
+	replace := advice.Sayf("get a new server, which loses all data on the disks: %s",
+		advice.Bastide("node", "replace", advice.Env, node))
 	switch {
 	case len(resized) > 0:
-		return "a local volume cannot change its size: " + strings.Join(resized, ", "), "write the old size again and add another volume" + replace
+		return "a local volume cannot change its size: " + strings.Join(resized, ", "),
+			advice.Sayf("write the old size again and add another volume, or %s", replace)
 	case len(reencrypted) > 0 && reinstalled:
 		return "a new installation would not open the local volumes " + strings.Join(reencrypted, ", ") + ", because their encryption is not the file's",
-			"write talos.diskEncryption and metal.unencrypted as they were" + replace
+			advice.Sayf("write talos.diskEncryption and metal.unencrypted as they were, or %s", replace)
 	}
-	return "", ""
+	return "", advice.Advice{}
 }
 
 // What Talos takes of a disk for itself is less than this.

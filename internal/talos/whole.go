@@ -17,7 +17,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 )
 
@@ -158,7 +158,8 @@ func (c *Cluster) inKubernetes(ctx context.Context, s *session, n estate.Node) a
 	case !strings.HasPrefix(tag, k.KubeletVersion):
 		return ailment{part: "kubelet", why: "Kubernetes still knows it as " + k.KubeletVersion}
 	case !k.Schedulable && !k.CordonedHere() && n.Role == estate.RoleControlPlane: // a worker may stay cordoned while it is changed
-		return ailment{why: "it is cordoned; `bastide node uncordon " + c.path + " " + shell.Word(n.Name) + "` lets it take pods again"}
+		return ailment{why: fmt.Sprintf("it is cordoned; `%s` lets it take pods again",
+			advice.Bastide("node", "uncordon", advice.Env, n.Name))}
 	}
 	return ailment{}
 }
@@ -228,13 +229,15 @@ func (v *vigil) hopeless(ctx context.Context, names []string) error {
 		return nil
 	}
 	return outcome.Fail(n.Name+" does not start", a.String(),
-		"correct the setting in the file, or what the message names, and run `bastide up` again")
+		advice.Sayf("correct the setting in the file, or what the message names, and run `%s` again", v.c.upOrUpgrade()))
 }
 
 func (c *Cluster) notBack(n estate.Node, how config.Mode, a ailment) error {
-	do := "no other node was changed; look at this one with " + c.talosctl(n.Name, "dmesg") + ", then run `bastide up` again"
+	do := advice.Sayf("no other node was changed; look at this one with `%s`, then run `%s` again",
+		c.talosctl(n.Name, "dmesg"), c.upOrUpgrade())
 	if a.part != "" {
-		do = "no other node was changed; correct the setting in the file, or take it back, and run `bastide up` again: it begins with this node"
+		do = advice.Sayf("no other node was changed; correct the setting in the file, or take it back, and run "+
+			"`%s` again: it begins with this node", c.upOrUpgrade())
 	}
 	return outcome.Fail(n.Name+" is not back after its configuration was changed "+string(how), a.String(), do)
 }

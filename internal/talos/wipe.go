@@ -16,7 +16,6 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/talos/config"
 )
 
@@ -123,9 +122,10 @@ func (c *Cluster) overwrites(n estate.Node, volume string, disks []*block.DiskSp
 	for _, d := range disks {
 		names = append(names, fmt.Sprintf("%s (%d GB)", d.DevPath, d.Size/1e9))
 	}
-	do := "detach that volume from the server in the Scaleway console, then run the command again"
+	do := advice.Say("detach that volume from the server in the Scaleway console, then run the command again")
 	if n.Role == estate.RoleWorker {
-		do += fmt.Sprintf("; or replace the node, which keeps such volumes: bastide node replace %s %s", c.path, shell.Word(n.Name))
+		do = do.And(advice.Sayf("or replace the node, which keeps such volumes: %s",
+			advice.Bastide("node", "replace", advice.Env, n.Name)))
 	}
 	return outcome.Refuse(n.Name+" was not reset: Talos could overwrite another volume",
 		fmt.Sprintf("it creates %s again on the first disk that fits, and %s fits too", volume, strings.Join(names, ", ")), do)
@@ -155,5 +155,5 @@ func (c *Cluster) resetCommand(node string) advice.Command {
 	if slices.ContainsFunc(volumes, func(v config.DataVolume) bool { return v.Name == constants.EtcdDataVolumeID }) {
 		labels += "," + constants.EtcdDataVolumeID
 	}
-	return c.talosctlOn(node, "reset", "--graceful=false", "--reboot", "--system-labels-to-wipe="+labels)
+	return c.talosctl(node, "reset", "--graceful=false", "--reboot", "--system-labels-to-wipe="+labels)
 }

@@ -7,6 +7,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // firstLook is the check before a run changes its first worker.
@@ -39,7 +40,8 @@ func (c *Cluster) passWorker(ctx context.Context, n estate.Node) error {
 		return nil
 	}
 	return outcome.Refuse(n.Name+" is not changed: "+look.broken+" is not healthy", look.why.String(),
-		"nothing was changed; correct the setting in the file and run `bastide up` again: it starts with "+look.broken)
+		advice.Sayf("nothing was changed; correct the setting in the file and run `%s` again: it starts with %s",
+			c.upOrUpgrade(), look.broken))
 }
 
 // frozen says which nodes bastide leaves alone.

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -75,7 +76,7 @@ func (r *replace) addRemovals(v *session.Survey) error {
 		}
 		if n := v.Inventory.Whole(node); len(n.Parts) > 0 || server.Kind == blueprint.KindMetalServer { // Kubernetes may still have its node
 			if n.Votes() && n.Runs() && v.Estate.ControlPlane.Count == 1 {
-				return talos.OnlyMember(node, r.Target.Path())
+				return talos.OnlyMember(node)
 			}
 			id := blueprint.ID(blueprint.KindRemovedNode, node)
 			v.Live.Steps[id] = plan.Observed{Step: id, Status: "to be replaced", Settled: true, Spec: n, Why: "it is replaced; up then creates it again"}
@@ -107,15 +108,15 @@ func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operat
 				r.nodes = nil
 			}
 			return err
-		}}, upgraded(r.replaced(v.Survey), r.Target.Path(), r.nodes)
+		}}, upgraded(r.replaced(v.Survey), r.nodes)
 }
 
 // upgraded refuses to replace a node while others wait for an upgrade of Kubernetes.
-func upgraded(after plan.Plan, env string, replace []string) error {
+func upgraded(after plan.Plan, replace []string) error {
 	for _, a := range after.Having(plan.Refuse) {
-		if a.Remedy.Text == config.UpgradeFirst(env) {
+		if config.IsUpgradeFirst(a.Remedy) {
 			return outcome.Refuse(strings.Join(replace, ", ")+" is not replaced: an upgrade of Kubernetes is not finished", a.Step.Node+" still waits for it",
-				"finish it first: "+a.Remedy.Text)
+				advice.Sayf("finish it first: %s", a.Remedy))
 		}
 	}
 	return nil

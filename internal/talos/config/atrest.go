@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/k8s"
 	"go.yaml.in/yaml/v4"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/vault"
 )
 
@@ -204,4 +206,12 @@ func (a AtRest) Loses(next AtRest) (key string, resources bool) {
 		key = a.keys[i]
 	}
 	return key, !next.Reads(a.reads...)
+}
+
+// WriteAgain is the command that writes all objects of these resources again, so that the API server encrypts them with
+// its current key.
+func WriteAgain(resources ...string) advice.Command {
+	read := advice.Command{"kubectl", "get", strings.Join(resources, ","), "-A", "-o", "json"}
+	pipeline := read.With(advice.Pipe, "kubectl", "replace", "-f", "-")
+	return advice.Bastide("door", advice.Env, "--", "sh", "-c", pipeline.String())
 }

@@ -8,7 +8,6 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
 )
 
@@ -61,7 +60,10 @@ func (r *Renderer) discreetly(err error) error {
 	var filled mask.Secrets // advice can repeat a part of a patch
 	filled.Add(r.files.filled.values...)
 	clean.What = filled.From(told.What)
-	clean.Do = advice.Say(filled.From(told.Do.Text))
+	clean.Do.Text = filled.From(told.Do.Text)
+	if filled.From(told.Do.Command.String()) != told.Do.Command.String() {
+		clean.Do.Command = nil
+	}
 	return &clean
 }
 

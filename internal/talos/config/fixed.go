@@ -3,10 +3,13 @@ package config
 import (
 	"fmt"
 	"net/netip"
+	"reflect"
 	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
+
+	"bastide/internal/outcome/advice"
 )
 
 // Conflict is a difference between a running control plane and the file that up must not remove.
@@ -31,14 +34,20 @@ func (c Conflict) Reason() string {
 }
 
 // UpgradeFirst is what to do about a node that an upgrade of Kubernetes has not reached.
-func UpgradeFirst(env string) string { return "run `bastide upgrade " + env + "`" }
+func UpgradeFirst() advice.Advice {
+	return advice.Sayf("run `%s`", advice.Bastide("upgrade", advice.Env))
+}
 
-// Remedy is what to do. env is the path of the environment.
-func (c Conflict) Remedy(env string) string {
+// IsUpgradeFirst recognises that advice. Its command alone does not identify it, because advice about the version of
+// Talos has the same one.
+func IsUpgradeFirst(do advice.Advice) bool { return reflect.DeepEqual(do, UpgradeFirst()) }
+
+// Remedy is what to do.
+func (c Conflict) Remedy() advice.Advice {
 	if c.Upgrade() {
-		return UpgradeFirst(env)
+		return UpgradeFirst()
 	}
-	return "write " + c.have + " back into the file" + c.where + "; " + c.do
+	return advice.Say("write " + c.have + " back into the file" + c.where + "; " + c.do)
 }
 
 // conflicts finds the settings that are decided when a cluster is created, and that differ.

@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
 	"bastide/internal/secretref"
 )
@@ -33,7 +34,7 @@ func (c Rendered) Sendable() error {
 		return nil
 	}
 	return outcome.Refuse(c.Node+" was not configured", "its patches need secrets that this run has not read: "+strings.Join(c.filled.unread.Names(), ", "),
-		"run `bastide plan`, which says how to get them")
+		advice.Run(advice.Bastide("plan", advice.Env), "says how to get them"))
 }
 
 func fieldsOf(docs []*yaml.Node) []mask.Field {

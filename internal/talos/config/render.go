@@ -21,6 +21,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/mask"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -279,7 +280,7 @@ func (r *Renderer) complete(n estate.Node, a Addresses) error {
 	}
 	if slices.ContainsFunc(needs, func(a netip.Addr) bool { return !a.IsValid() }) {
 		return outcome.CannotTell("the machine configuration of "+n.Name+" cannot be rendered",
-			"it contains addresses that are not all known yet", "run `bastide up`, which creates them first")
+			"it contains addresses that are not all known yet", advice.Run(advice.Up(), "creates them first"))
 	}
 	return nil
 }

@@ -140,7 +140,7 @@ func (r rules) identity(p config.Provider, c *v1alpha1.Config) *breach {
 	}
 	if b, own := r.renderer.bundle, c.ClusterConfig.ClusterAESCBCEncryptionSecret; b.Whole() && !slices.Contains([]string{"", b.DataKeys().AESCBC, b.OtherKeys().AESCBC}, own) {
 		return newBreach("cluster.aescbcEncryptionSecret", "is not of the secrets bundle", "a rotation could neither replace that key nor keep it",
-			"write all Secrets again with `kubectl get secrets -A -o json | kubectl replace -f -`, then remove it")
+			fmt.Sprintf("write all Secrets again with `%s`, then remove it", WriteAgain("secrets")))
 	}
 	return nil
 }
