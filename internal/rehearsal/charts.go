@@ -26,10 +26,10 @@ type Need struct {
 // StandIn is a need that the region meets with a stand-in.
 type StandIn struct {
 	Need
-	Why string // the real one cannot be had
+	Why string // why the real chart or manifest could not be downloaded
 }
 
-// patience is how long a rehearsal waits for a chart that has a stand-in.
+// patience is how long a rehearsal waits for the download of a chart before it takes the stand-in.
 const patience = 20 * time.Second
 
 // Offer puts charts and manifests into the region's repositories, unless the environment or the folder of tools

@@ -1,9 +1,8 @@
 package rehearsal
 
 import (
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,8 +18,10 @@ import (
 // agent and operator if this machine has them; otherwise lack says why they run stand-ins.
 func (s *Stage) RealCilium(e *estate.Estate, getenv func(string) string) (lack string, err error) {
 	version := strings.TrimPrefix(e.Addons.Cilium.Version, "v")
-	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(getenv, name) }) // the region names what nodes lack
-	agent, operator := metal.CiliumImage, metal.CiliumOperatorImage
+	// The error can be ignored here, because the region reports missing programs when it starts.
+	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(getenv, name) })
+	agent := metal.CiliumImage
+	operator := metal.CiliumOperatorImage
 	if err := metal.RunsCilium(programs, version); err != nil {
 		agent = "quay.io/cilium/cilium"
 		operator = "quay.io/cilium/operator-generic"
@@ -37,27 +38,20 @@ func (s *Stage) RealCilium(e *estate.Estate, getenv func(string) string) (lack s
 	return lack, s.setCiliumValues(settings)
 }
 
+// setCiliumValues writes settings below addons.cilium.values in the copy of the file.
 func (s *Stage) setCiliumValues(settings []estate.Setting) error {
-	path := filepath.Join(s.Env, estate.FileName)
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	var file yaml.Node
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		return err
-	}
-	for _, setting := range settings {
-		at := file.Content[0]
-		for key := range strings.SplitSeq("addons.cilium.values."+setting.Key, ".") {
-			at = value(at, key, yaml.MappingNode)
+	var encodeErr error
+	err := s.edit(func(root *yaml.Node) {
+		for _, setting := range settings {
+			at := root
+			for key := range strings.SplitSeq("addons.cilium.values."+setting.Key, ".") {
+				at = value(at, key, yaml.MappingNode)
+			}
+			if err := at.Encode(setting.Value); err != nil {
+				encodeErr = fmt.Errorf("setting %s: %w", setting.Key, err)
+				return
+			}
 		}
-		if err := at.Encode(setting.Value); err != nil {
-			return fmt.Errorf("setting %s: %w", setting.Key, err)
-		}
-	}
-	if text, err = yaml.Marshal(&file); err != nil {
-		return err
-	}
-	return os.WriteFile(path, text, 0o600)
+	})
+	return errors.Join(encodeErr, err)
 }

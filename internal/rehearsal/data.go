@@ -18,7 +18,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// The data of a disaster is one namespace.
+// To see whether a disaster loses data, a rehearsal creates one namespace, and looks for it afterwards.
 const (
 	namespaces = "/api/v1/namespaces"
 	newestData = "newest-data"
@@ -32,7 +32,7 @@ func (p *Play) writeData(ctx context.Context) error {
 	return nil
 }
 
-// findData fails unless the cluster still has that.
+// findData fails unless the cluster still has what writeData wrote.
 func (p *Play) findData(ctx context.Context) error {
 	if err := p.callKubernetes(ctx, http.MethodGet, namespaces+"/"+newestData, ""); err != nil {
 		return fmt.Errorf("could not find the newest data: %w", err)
@@ -40,18 +40,19 @@ func (p *Play) findData(ctx context.Context) error {
 	return nil
 }
 
-// callKubernetes makes one call.
+// callKubernetes opens the door for one call of the Kubernetes API, and discards the answer.
 func (p *Play) callKubernetes(ctx context.Context, method, path, body string) error {
 	return p.throughDoor(ctx, func(kubeconfig, proxy string) error {
 		return callAs(ctx, kubeconfig, proxy, method, path, body, io.Discard)
 	})
 }
 
-// throughDoor makes calls while a shell holds the door open. So a rehearsal needs no kubectl.
+// throughDoor runs calls while a shell under bastide door keeps the door open. The shell prints the path of the
+// kubeconfig and the address of the proxy, so a rehearsal needs no kubectl.
 func (p *Play) throughDoor(ctx context.Context, calls func(kubeconfig, proxy string) error) error {
 	door := p.Command(ctx, "door", p.Stage.Env, "--", "sh", "-c", `echo "$KUBECONFIG"; echo "$HTTPS_PROXY"; read -r end; true`)
-	var said strings.Builder
-	door.Stderr = &said
+	var stderr strings.Builder
+	door.Stderr = &stderr
 	in, err := door.StdinPipe()
 	if err != nil {
 		return err
@@ -63,17 +64,17 @@ func (p *Play) throughDoor(ctx context.Context, calls func(kubeconfig, proxy str
 	if err != nil {
 		return err
 	}
-	var told []string
-	for lines := bufio.NewScanner(out); len(told) < 2 && lines.Scan(); {
-		told = append(told, lines.Text())
+	var variables []string // KUBECONFIG and HTTPS_PROXY
+	for lines := bufio.NewScanner(out); len(variables) < 2 && lines.Scan(); {
+		variables = append(variables, lines.Text())
 	}
 	err = errors.New("the door did not open")
-	if len(told) == 2 {
-		err = calls(told[0], told[1])
+	if len(variables) == 2 {
+		err = calls(variables[0], variables[1])
 	}
 	_ = in.Close()
 	if failed := door.Wait(); failed != nil {
-		return fmt.Errorf("%w: %s", failed, strings.TrimSpace(said.String()))
+		return fmt.Errorf("%w: %s", failed, strings.TrimSpace(stderr.String()))
 	}
 	return err
 }
@@ -91,7 +92,8 @@ func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string, a
 	if err := yaml.Unmarshal(text, &config); err != nil {
 		return err
 	}
-	cluster, user := config.Clusters[0].Cluster, config.Users[0].User
+	cluster := config.Clusters[0].Cluster
+	user := config.Users[0].User
 	pem := func(encoded string) []byte {
 		decoded, wrong := base64.StdEncoding.DecodeString(encoded)
 		err = cmp.Or(err, wrong)

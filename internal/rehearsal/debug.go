@@ -2,8 +2,8 @@ package rehearsal
 
 import "strings"
 
-// withoutCalls passes the lines of --debug to Debug, and returns the other messages of a command.
-func (p *Play) withoutCalls(messages string) string {
+// withoutDebugLines passes the lines of --debug to Debug, and returns the other messages of a command.
+func (p *Play) withoutDebugLines(messages string) string {
 	var rest strings.Builder
 	for line := range strings.Lines(messages) {
 		if call, is := strings.CutPrefix(line, "bastide: debug: "); is && p.Debug != nil {

@@ -33,22 +33,22 @@ type Act struct {
 	Lose   []int    // control plane nodes whose servers and disks are deleted
 	Delete []int    // control plane nodes whose servers are deleted, and whose disks stay
 	Write  bool     // first of all, the cluster gets data that no snapshot has
-	Find   bool     // the cluster must have that data
+	Find   bool     // the cluster must still have the data of an earlier Write
 	Edit   bool     // the file asks for one more extension of Talos
 	Quota  string   // the file gets this kubernetes.etcd.quota
 	Kill   int      // the command is killed each time it has finished so many steps, until it succeeds
 	Env    []string // variables of the command; $DIR is the folder of the rehearsal
 	Args   []string // of bastide; $ENV is the environment
 	Want   outcome.Code
-	Says   string // text that its messages have; optional
+	Says   string // optional: words of its messages that show that it ended for the right reason
 
-	Pause    time.Duration // passes first
+	Pause    time.Duration // how long the rehearsal waits before this act
 	LoseEdge bool          // first, a node of the edge loses power under load; later acts know it as $EDGE
 
-	Before   func(context.Context, *Play) error                  // optional; comes before the faults
-	Troubled bool                                                // the exit code 1 is as good as 0
-	Shows    string                                              // what Then checks
-	Then     func(context.Context, *Play) (seen string, _ error) // optional; comes after the command
+	Before  func(context.Context, *Play) error                  // optional; comes before the faults
+	MayFail bool                                                // the command may also end with exit code 1
+	Shows   string                                              // the name of the check that Then makes
+	Then    func(context.Context, *Play) (seen string, _ error) // optional; comes after the command
 }
 
 var (

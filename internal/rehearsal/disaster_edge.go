@@ -17,10 +17,11 @@ import (
 	"bastide/internal/sim/visitors"
 )
 
-// LoseEdge is the name of the disaster that measures. It plays at real speed unless the user asks for another.
+// LoseEdge is the name of the disaster that counts failed requests. It plays at real speed unless the user asks for
+// another.
 const LoseEdge = "lose-edge"
 
-var loseEdge = Disaster{Name: LoseEdge, Story: "a node of the edge loses power while clients send requests", Refuse: survivesEdge, Acts: []Act{create,
+var loseEdge = Disaster{Name: LoseEdge, Story: "a node of the edge loses power while clients send requests", Refuse: checkLoseEdge, Acts: []Act{create,
 	{Title: "status names the lost node", LoseEdge: true, Args: status, Want: outcome.Failed},
 	{Title: "the node is back without any change", Args: up, Faults: `
 events: [{node: $EDGE, event: power-on}]`}, well}}
@@ -36,8 +37,8 @@ func edgeNodes(e *estate.Estate) (names []string) {
 	return names
 }
 
-// survivesEdge refuses an estate for which the result is known, or cannot be measured.
-func survivesEdge(e *estate.Estate) error {
+// checkLoseEdge refuses an estate that would certainly not survive the disaster, or whose edge the region cannot play.
+func checkLoseEdge(e *estate.Estate) error {
 	what := e.Name + " cannot rehearse " + LoseEdge
 	switch nodes := edgeNodes(e); {
 	case !e.Edge.Serves():
@@ -65,9 +66,9 @@ type EdgeLoss struct {
 }
 
 const (
-	forEdge = 5 * time.Minute  // until the edge serves all requests, before and after the loss
-	warm    = 5 * time.Second  // without a failure, before the loss
-	calm    = 30 * time.Second // without a failure, after it; the clients ask DNS a tenth of the TTL apart
+	forEdge     = 5 * time.Minute  // how long the edge may take to serve all requests, before and after the loss
+	quietBefore = 5 * time.Second  // how long no request may fail before the node loses power
+	quietAfter  = 30 * time.Second // the same afterwards; it covers the time between the DNS lookups of two clients
 )
 
 // loseEdge cuts the power of a node that serves, and counts until no request fails any more.
@@ -77,7 +78,7 @@ func (p *Play) loseEdge(ctx context.Context, e *estate.Estate) error {
 		return err
 	}
 	defer func() { _, _ = p.visitors(ctx, http.MethodDelete, "") }() // otherwise they end with the region
-	before, err := p.awaitCalm(ctx, visitors.Tally{}, warm)
+	before, err := p.awaitQuiet(ctx, visitors.Tally{}, quietBefore)
 	if err != nil {
 		return fmt.Errorf("before the loss: %w", err)
 	}
@@ -87,7 +88,7 @@ func (p *Play) loseEdge(ctx context.Context, e *estate.Estate) error {
 	if err := p.Break(ctx, fmt.Sprintf("events: [{node: %q, event: power-loss}]", loss.Node)); err != nil {
 		return err
 	}
-	after, err := p.awaitCalm(ctx, before, calm)
+	after, err := p.awaitQuiet(ctx, before, quietAfter)
 	if ctx.Err() == nil && after.Requests > 0 {
 		loss.Requests = after.Requests - before.Requests
 		loss.Failed = after.Failed - before.Failed
@@ -98,8 +99,8 @@ func (p *Play) loseEdge(ctx context.Context, e *estate.Estate) error {
 	return err
 }
 
-// awaitCalm waits until no request has failed for some time after since.
-func (p *Play) awaitCalm(ctx context.Context, since visitors.Tally, quiet time.Duration) (visitors.Tally, error) {
+// awaitQuiet waits until no request has failed for the time quiet, counted from the tally since at the earliest.
+func (p *Play) awaitQuiet(ctx context.Context, since visitors.Tally, quiet time.Duration) (visitors.Tally, error) {
 	for {
 		t, err := p.visitors(ctx, http.MethodGet, "")
 		switch {
@@ -116,6 +117,7 @@ func (p *Play) awaitCalm(ctx context.Context, since visitors.Tally, quiet time.D
 	}
 }
 
+// visitors starts, reads or stops the region's clients of a host, with the method POST, GET or DELETE.
 func (p *Play) visitors(ctx context.Context, method, host string) (t visitors.Tally, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, p.Access.URL+"/sim/visitors?name="+url.QueryEscape(host), nil)
 	if err != nil {

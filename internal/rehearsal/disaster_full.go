@@ -1,8 +1,6 @@
 package rehearsal
 
 import (
-	"os"
-
 	"go.yaml.in/yaml/v4"
 
 	"bastide/internal/outcome"
@@ -23,18 +21,8 @@ events: [{node: $1, event: etcd-full}]`},
 
 // setQuota writes kubernetes.etcd.quota into the copy of the estate file.
 func setQuota(path, quota string) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	var file yaml.Node
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		return err
-	}
-	etcd := value(value(file.Content[0], "kubernetes", yaml.MappingNode), "etcd", yaml.MappingNode)
-	value(etcd, "quota", yaml.ScalarNode).SetString(quota)
-	if text, err = yaml.Marshal(&file); err != nil {
-		return err
-	}
-	return os.WriteFile(path, text, 0o600)
+	return editYAML(path, func(root *yaml.Node) {
+		etcd := value(value(root, "kubernetes", yaml.MappingNode), "etcd", yaml.MappingNode)
+		value(etcd, "quota", yaml.ScalarNode).SetString(quota)
+	})
 }

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,20 +20,21 @@ import (
 	"bastide/internal/sim/api"
 )
 
-// BadNight is the name of the disaster that maintain meets alone.
+// BadNight is the name of the disaster in which only maintain looks after the estate.
 const BadNight = "a-bad-night"
 
 var badNight = Disaster{Name: BadNight, Story: "a worker dies, snapshots stop and etcd fills up, while only maintain looks after the estate",
 	Refuse: func(e *estate.Estate) error {
-		if victim(e) == "" {
+		if workerToKill(e) == "" {
 			return outcome.Refuse(e.Name+" cannot rehearse "+BadNight, "it has no worker", "add a pool, or choose another fault")
 		}
 		return nil
 	},
-	ActsFor: func(e *estate.Estate) []Act { return (&night{file: e, worker: victim(e)}).acts() }}
+	ActsFor: func(e *estate.Estate) []Act { return (&night{file: e, worker: workerToKill(e)}).acts() }}
 
-// victim is the worker for which maintain can do most; empty if there is none.
-func victim(e *estate.Estate) (name string) {
+// workerToKill prefers a worker that maintain may replace: an Instance that is not frozen. It is empty if the estate
+// has no worker.
+func workerToKill(e *estate.Estate) (name string) {
 	for _, n := range slices.Backward(e.Nodes()) {
 		if n.Role == estate.RoleWorker && (name == "" || n.Metal == nil && !n.Frozen) {
 			name = n.Name
@@ -44,58 +43,72 @@ func victim(e *estate.Estate) (name string) {
 	return name
 }
 
-// night is one rehearsal of it. What the file does not allow, a person does in the morning.
+// night is one rehearsal of the disaster a-bad-night. A person does by hand what the file does not allow maintain to
+// do.
 type night struct {
 	file   *estate.Estate
 	worker string
-	calls  int // of the region before the worker died
+	calls  int // the length of the region's log before the worker died
 }
 
 var maintain = []string{"maintain", "$ENV"}
 
+// acts depend on what the file allows maintain to do.
 func (n *night) acts() []Act {
-	may, snapshots := n.file.Maintenance, n.file.Backup != nil
-	var all []Act
-	add := func(when bool, a Act) {
-		if when {
-			all = append(all, a)
-		}
-	}
-	trouble, told := "a worker dies, and maintain sees it; the file has no backup that could stop", []string{"node-down"}
-	morning := "in the morning, "
-	if snapshots {
-		morning += "snapshots come again, and "
+	first := etcdFull.Acts[0] // it creates the estate with an etcd that is quick to fill
+	first.Before = n.prepare
+	acts := []Act{first}
+
+	trouble := "a worker dies, and maintain sees it; the file has no backup that could stop"
+	alerts := []string{"node-down"}
+	morning := "in the morning, maintain finds nothing wrong"
+	if n.file.Backup != nil {
+		acts = append(acts, Act{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}})
 		trouble = "a worker dies, snapshots stop, and maintain sees both"
-		told = append(told, "backup-late")
+		alerts = append(alerts, "backup-late")
+		morning = "in the morning, snapshots come again, and maintain finds nothing wrong"
 	}
-	full := etcdFull.Acts[0]
-	full.Before = n.prepare
-	add(true, full)
-	add(snapshots, Act{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}})
-	add(true, Act{Title: "in the evening, maintain finds nothing wrong", Args: maintain})
-	add(true, Act{Title: trouble, Before: n.strike, Args: maintain, Want: outcome.Failed, Shows: "that is alerted", Then: alerted(told...)})
-	add(may.Repair != nil, Act{Title: "rebootAfter passes", Before: n.hurry, Args: maintain, Troubled: true,
-		Shows: "maintain reboots the worker, or alerts why not", Then: n.did("rebooted", `^POST .*/servers/[^/]+/(action|reboot)$`)})
-	add(n.replaces(), Act{Title: "the reboot does not help, and replaceAfter passes", Args: maintain, Troubled: true,
-		Shows: "maintain replaces the worker, or alerts why not", Then: n.did("replaced", `^POST /instance/.*/servers$`)})
-	add(true, Act{Title: "the worker is back, and etcd fills up", Before: n.mend, Args: maintain, Troubled: true, Shows: "that is alerted", Then: alerted("etcd-full"),
-		Faults: "events: [{node: $1, event: etcd-full, params: {deleted: true}}]"})
-	add(!may.Defragment, Act{Title: "a person defragments etcd, because the file does not allow that", Args: []string{"etcd", "defrag", "$ENV", "--yes"}})
-	add(true, Act{Title: morning + "maintain finds nothing wrong", Before: n.resume,
-		Args: maintain, Shows: "each alert began once and ended once", Then: func(_ context.Context, p *Play) (string, error) {
-			alerts, _ := p.Inbox.Heard()
-			problems, err := paired(alerts)
-			return fmt.Sprintf("%d alerts", problems), errors.Join(err, setReceivers(p, nil)) // the inbox ends with the rehearsal
-		}})
-	return all
+	acts = append(acts,
+		Act{Title: "in the evening, maintain finds nothing wrong", Args: maintain},
+		Act{Title: trouble, Before: n.killWorker, Args: maintain, Want: outcome.Failed,
+			Shows: "that is alerted", Then: alertCheck(alerts...)})
+	if n.file.Maintenance.Repair != nil {
+		acts = append(acts, Act{Title: "rebootAfter passes", Before: n.shortenRepairTimes, Args: maintain, MayFail: true,
+			Shows: "maintain reboots the worker, or alerts why not",
+			Then:  n.repairCheck("rebooted", `^POST .*/servers/[^/]+/(action|reboot)$`)})
+	}
+	if n.mayReplace() {
+		acts = append(acts, Act{Title: "the reboot does not help, and replaceAfter passes", Args: maintain, MayFail: true,
+			Shows: "maintain replaces the worker, or alerts why not",
+			Then:  n.repairCheck("replaced", `^POST /instance/.*/servers$`)})
+	}
+	acts = append(acts, Act{Title: "the worker is back, and etcd fills up", Before: n.reviveWorker,
+		Faults: "events: [{node: $1, event: etcd-full, params: {deleted: true}}]",
+		Args:   maintain, MayFail: true, Shows: "that is alerted", Then: alertCheck("etcd-full")})
+	if !n.file.Maintenance.Defragment {
+		acts = append(acts, Act{Title: "a person defragments etcd, because the file does not allow that",
+			Args: []string{"etcd", "defrag", "$ENV", "--yes"}})
+	}
+	return append(acts, Act{Title: morning, Before: n.resumeSnapshots, Args: maintain,
+		Shows: "each alert began once and ended once", Then: endAlerts})
 }
 
-func (n *night) replaces() bool {
+// endAlerts checks that each alert has ended. It also takes the receivers out of the copy of the file, because the
+// inbox ends with the rehearsal.
+func endAlerts(_ context.Context, p *Play) (seen string, _ error) {
+	alerts, _ := p.Inbox.Heard()
+	problems, err := checkPairs(alerts)
+	return fmt.Sprintf("%d alerts", problems), errors.Join(err, setReceivers(p, nil))
+}
+
+// mayReplace says whether the file allows maintain to replace a dead worker.
+func (n *night) mayReplace() bool {
 	repair := n.file.Maintenance.Repair
 	return repair != nil && repair.Replace() > 0
 }
 
-// prepare gives the copy of the file the rehearsal's receivers, and times that do not pass by themselves.
+// prepare writes the rehearsal's receivers into the copy of the file, and repair times that are too long to pass during
+// the rehearsal.
 func (n *night) prepare(_ context.Context, p *Play) (err error) {
 	if p.Inbox, err = openInbox(); err != nil {
 		return err
@@ -104,24 +117,27 @@ func (n *night) prepare(_ context.Context, p *Play) (err error) {
 	if p.Alertmanager != "" {
 		receivers["alertmanager"] = p.Alertmanager
 	}
-	return errors.Join(setReceivers(p, receivers), n.times(p, "1h", "2h"))
+	return errors.Join(setReceivers(p, receivers), n.setRepairTimes(p, "1h", "2h"))
 }
 
-// hurry lets the times of a repair pass.
-func (n *night) hurry(_ context.Context, p *Play) error { return n.times(p, "1s", "2s") }
+// shortenRepairTimes makes rebootAfter and replaceAfter so short that they have passed at the next round.
+func (n *night) shortenRepairTimes(_ context.Context, p *Play) error {
+	return n.setRepairTimes(p, "1s", "2s")
+}
 
-func (n *night) times(p *Play, reboot, replace string) error {
+// setRepairTimes sets rebootAfter and replaceAfter, as far as the file allows these repairs.
+func (n *night) setRepairTimes(p *Play, reboot, replace string) error {
 	return editMaintenance(p, func(section *yaml.Node) {
 		if n.file.Maintenance.Repair != nil {
 			value(value(section, "repair", yaml.MappingNode), "rebootAfter", yaml.ScalarNode).SetString(reboot)
 		}
-		if n.replaces() {
+		if n.mayReplace() {
 			value(value(section, "repair", yaml.MappingNode), "replaceAfter", yaml.ScalarNode).SetString(replace)
 		}
 	})
 }
 
-// setReceivers replaces all of them.
+// setReceivers replaces all fields of maintenance.alerts in the copy of the file.
 func setReceivers(p *Play, fields map[string]string) error {
 	return editMaintenance(p, func(section *yaml.Node) {
 		part := value(section, "alerts", yaml.MappingNode)
@@ -132,35 +148,24 @@ func setReceivers(p *Play, fields map[string]string) error {
 	})
 }
 
+// editMaintenance changes the section maintenance in the copy of the file.
 func editMaintenance(p *Play, edit func(section *yaml.Node)) error {
-	path := filepath.Join(p.Stage.Env, estate.FileName)
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	var file yaml.Node
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		return err
-	}
-	edit(value(file.Content[0], "maintenance", yaml.MappingNode))
-	if text, err = yaml.Marshal(&file); err != nil {
-		return err
-	}
-	return os.WriteFile(path, text, 0o600)
+	return p.Stage.edit(func(root *yaml.Node) { edit(value(root, "maintenance", yaml.MappingNode)) })
 }
 
-// strike ends the worker and the snapshots. The worker needs the strongest repair that the file allows.
-func (n *night) strike(ctx context.Context, p *Play) error {
+// killWorker stops the worker and the snapshots of etcd. It breaks the worker so badly that only the strongest repair
+// that the file allows helps.
+func (n *night) killWorker(ctx context.Context, p *Play) error {
 	var log []api.Request
-	if err := errors.Join(p.Page(ctx, "/sim/requests", &log), n.suspend(ctx, p)); err != nil {
+	if err := errors.Join(p.Page(ctx, "/sim/requests", &log), n.suspendSnapshots(ctx, p)); err != nil {
 		return err
 	}
 	n.calls = len(log)
-	death := "power-loss"
-	if n.replaces() {
-		death = "hardware-fails"
+	event := "power-loss"
+	if n.mayReplace() {
+		event = "hardware-fails"
 	}
-	script := fmt.Sprintf("events:\n- {node: %q, event: %s}\n", n.worker, death)
+	script := fmt.Sprintf("events:\n- {node: %q, event: %s}\n", n.worker, event)
 	if b := n.file.Backup; b != nil {
 		script += fmt.Sprintf("- {node: %q, event: objects-age, params: {prefix: etcd/, for: %s}}\n", n.file.BucketName(), 3*b.Etcd.Period())
 	}
@@ -170,8 +175,8 @@ func (n *night) strike(ctx context.Context, p *Play) error {
 	return p.awaitCondition(ctx, "/api/v1/nodes/"+n.worker, condition{"Ready", "Unknown"})
 }
 
-// mend starts the worker if maintain has left it dead.
-func (n *night) mend(ctx context.Context, p *Play) error {
+// reviveWorker starts the worker if maintain has left it dead.
+func (n *night) reviveWorker(ctx context.Context, p *Play) error {
 	if err := p.Break(ctx, fmt.Sprintf("events: [{node: %q, event: hardware-fails, params: {off: true}}]", n.worker)); err != nil {
 		return err
 	}
@@ -179,20 +184,20 @@ func (n *night) mend(ctx context.Context, p *Play) error {
 }
 
 const (
-	batch    = "/apis/batch/v1/namespaces/kube-system"
-	schedule = batch + "/cronjobs/etcd-backup"
+	batchPath    = "/apis/batch/v1/namespaces/kube-system"
+	schedulePath = batchPath + "/cronjobs/etcd-backup"
 )
 
-// suspend stops the schedule of snapshots.
-func (n *night) suspend(ctx context.Context, p *Play) error {
+// suspendSnapshots stops the schedule of snapshots.
+func (n *night) suspendSnapshots(ctx context.Context, p *Play) error {
 	if n.file.Backup == nil {
 		return nil
 	}
-	return p.callKubernetes(ctx, http.MethodPatch, schedule, `{"spec": {"suspend": true}}`)
+	return p.callKubernetes(ctx, http.MethodPatch, schedulePath, `{"spec": {"suspend": true}}`)
 }
 
-// resume starts the schedule again, and runs its next job now.
-func (n *night) resume(ctx context.Context, p *Play) error {
+// resumeSnapshots starts the schedule again, and runs its next job now.
+func (n *night) resumeSnapshots(ctx context.Context, p *Play) error {
 	if n.file.Backup == nil {
 		return nil
 	}
@@ -203,19 +208,19 @@ func (n *night) resume(ctx context.Context, p *Play) error {
 	}
 	err := p.throughDoor(ctx, func(kubeconfig, proxy string) error {
 		var answer bytes.Buffer
-		if err := callAs(ctx, kubeconfig, proxy, http.MethodPatch, schedule, `{"spec": {"suspend": false}}`, &answer); err != nil {
+		if err := callAs(ctx, kubeconfig, proxy, http.MethodPatch, schedulePath, `{"spec": {"suspend": false}}`, &answer); err != nil {
 			return err
 		}
 		if err := json.Unmarshal(answer.Bytes(), &cron); err != nil {
 			return err
 		}
 		job := fmt.Sprintf(`{"metadata": {"name": "morning"}, "spec": %s}`, cron.Spec.JobTemplate.Spec)
-		return callAs(ctx, kubeconfig, proxy, http.MethodPost, batch+"/jobs", job, io.Discard)
+		return callAs(ctx, kubeconfig, proxy, http.MethodPost, batchPath+"/jobs", job, io.Discard)
 	})
 	if err != nil {
 		return err
 	}
-	return p.awaitCondition(ctx, batch+"/jobs/morning", condition{"Complete", "True"})
+	return p.awaitCondition(ctx, batchPath+"/jobs/morning", condition{"Complete", "True"})
 }
 
 // forCondition is how long Kubernetes may take, for example to notice that a node is gone.
@@ -223,7 +228,7 @@ const forCondition = 10 * time.Minute
 
 type condition struct{ Type, Status string }
 
-// awaitCondition waits until an object of Kubernetes has it.
+// awaitCondition waits until the object of Kubernetes at a path has a condition in its status.
 func (p *Play) awaitCondition(ctx context.Context, path string, want condition) error {
 	return p.throughDoor(ctx, func(kubeconfig, proxy string) (err error) {
 		for end := time.Now().Add(forCondition); time.Now().Before(end); {
@@ -247,28 +252,31 @@ func (p *Play) awaitCondition(ctx context.Context, path string, want condition) 
 	})
 }
 
-// did looks in the region's log for the call of a repair. Without it, an alert has to say why.
-func (n *night) did(what, call string) func(context.Context, *Play) (string, error) {
+// repairCheck returns a check that the region's log has the call of a repair. Without that call, an alert has to say
+// why maintain did not repair the worker.
+func (n *night) repairCheck(what, call string) func(context.Context, *Play) (string, error) {
 	return func(ctx context.Context, p *Play) (string, error) {
 		var log []api.Request
 		if err := p.Page(ctx, "/sim/requests", &log); err != nil {
 			return "", err
 		}
-		is := regexp.MustCompile(call)
-		if slices.ContainsFunc(log[n.calls:], func(r api.Request) bool { return is.MatchString(r.Method + " " + r.Path) }) {
+		pattern := regexp.MustCompile(call)
+		isRepair := func(r api.Request) bool { return pattern.MatchString(r.Method + " " + r.Path) }
+		if slices.ContainsFunc(log[n.calls:], isRepair) {
 			return n.worker + " was " + what, nil
 		}
-		if refusal, sent := p.Inbox.began("repair-", n.worker); sent {
+		if refusal, sent := p.Inbox.firstFiring("repair-", n.worker); sent {
 			return refusal.Summary + "; the rehearsal starts it again", nil
 		}
 		return "", errors.New(n.worker + " was not " + what + ", and no alert says why")
 	}
 }
 
-func alerted(names ...string) func(context.Context, *Play) (string, error) {
+// alertCheck returns a check that alerts with these names have fired.
+func alertCheck(names ...string) func(context.Context, *Play) (string, error) {
 	return func(_ context.Context, p *Play) (seen string, err error) {
 		for _, name := range names {
-			if _, sent := p.Inbox.began(name, ""); !sent {
+			if _, sent := p.Inbox.firstFiring(name, ""); !sent {
 				err = errors.Join(err, errors.New("no alert "+name+" has arrived"))
 			}
 		}

@@ -26,7 +26,7 @@ func TestAPersonDoesWhatTheFileDoesNotAllow(t *testing.T) {
 		return all
 	}
 	if got := commands(); !slices.Equal(got, append([]string{"up", "etcd snapshot"}, slices.Repeat([]string{"maintain"}, 6)...)) {
-		t.Errorf("with every leave: %q", got)
+		t.Errorf("with every permission: %q", got)
 	}
 	e.Maintenance = estate.Maintenance{}
 	if got := commands(); !slices.Equal(got, []string{"up", "etcd snapshot", "maintain", "maintain", "maintain", "etcd defrag", "maintain"}) {
@@ -50,12 +50,13 @@ func TestTheNightHasOnlyItsOwnReceivers(t *testing.T) {
 }
 
 func TestEachAlertBeginsOnceAndEndsOnce(t *testing.T) {
-	begin, end := Alert{Status: "firing", Name: "a"}, Alert{Status: "resolved", Name: "a"}
-	if n, err := paired([]Alert{begin, {Status: "firing", Name: "news", Severity: "info"}, end}); n != 1 || err != nil {
+	begin := Alert{Status: "firing", Name: "a"}
+	end := Alert{Status: "resolved", Name: "a"}
+	if n, err := checkPairs([]Alert{begin, {Status: "firing", Name: "news", Severity: "info"}, end}); n != 1 || err != nil {
 		t.Errorf("%d, %v", n, err)
 	}
 	for _, wrong := range [][]Alert{{begin}, {end}, {begin, begin, end}, {begin, end, begin, end}} {
-		if _, err := paired(wrong); err == nil {
+		if _, err := checkPairs(wrong); err == nil {
 			t.Errorf("%v passes", wrong)
 		}
 	}

@@ -39,7 +39,8 @@ func openInbox() (*Inbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, routes := &Inbox{url: "http://" + l.Addr().String()}, http.NewServeMux()
+	in := &Inbox{url: "http://" + l.Addr().String()}
+	routes := http.NewServeMux()
 	routes.HandleFunc("POST /alerts", in.receive)
 	routes.HandleFunc("/heartbeat", func(http.ResponseWriter, *http.Request) {
 		in.mu.Lock()
@@ -72,19 +73,27 @@ func (in *Inbox) receive(w http.ResponseWriter, r *http.Request) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, a := range message.Alerts {
-		in.alerts = append(in.alerts, Alert{a.Status, a.Labels["alertname"], a.Labels["subject"], a.Labels["severity"], a.Annotations["summary"], a.Annotations["command"]})
+		in.alerts = append(in.alerts, Alert{
+			Status:   a.Status,
+			Name:     a.Labels["alertname"],
+			Subject:  a.Labels["subject"],
+			Severity: a.Labels["severity"],
+			Summary:  a.Annotations["summary"],
+			Command:  a.Annotations["command"],
+		})
 	}
 }
 
-// Heard is what has arrived, in order.
+// Heard returns the alerts in the order of their arrival, and the number of heartbeats.
 func (in *Inbox) Heard() (alerts []Alert, heartbeats int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return slices.Clone(in.alerts), in.beats
 }
 
-// began finds the first alert about a subject whose name has a prefix. An empty subject is any.
-func (in *Inbox) began(prefix, subject string) (Alert, bool) {
+// firstFiring finds the first alert that fired about a subject, and whose name has a prefix. An empty subject matches
+// all.
+func (in *Inbox) firstFiring(prefix, subject string) (Alert, bool) {
 	alerts, _ := in.Heard()
 	for _, a := range alerts {
 		if a.Status == firing && strings.HasPrefix(a.Name, prefix) && (subject == "" || a.Subject == subject) {
@@ -94,18 +103,19 @@ func (in *Inbox) began(prefix, subject string) (Alert, bool) {
 	return Alert{}, false
 }
 
-// paired fails unless each problem began once and ended once. News has no end.
-func paired(alerts []Alert) (problems int, err error) {
-	stories := map[string]string{}
+// checkPairs fails unless the alert of each problem fired once and was resolved once. It skips alerts of the severity
+// info, which report news and are never resolved.
+func checkPairs(alerts []Alert) (problems int, err error) {
+	statuses := map[string]string{}
 	for _, a := range alerts {
 		if a.Severity != "info" {
-			stories[a.Name+" of "+a.Subject] += " " + a.Status
+			statuses[a.Name+" of "+a.Subject] += " " + a.Status
 		}
 	}
-	for name, story := range stories {
-		if story != " firing resolved" {
-			err = errors.Join(err, fmt.Errorf("%s was:%s", name, story))
+	for name, sequence := range statuses {
+		if sequence != " firing resolved" {
+			err = errors.Join(err, fmt.Errorf("%s was:%s", name, sequence))
 		}
 	}
-	return len(stories), err
+	return len(statuses), err
 }

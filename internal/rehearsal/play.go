@@ -37,7 +37,7 @@ type Play struct {
 	EdgeLoss *EdgeLoss // what lose-edge has measured
 
 	Alertmanager string // optional: also gets the alerts of a-bad-night
-	Inbox        *Inbox // has them; nil in other rehearsals
+	Inbox        *Inbox // receives the alerts of a-bad-night; nil in other rehearsals
 }
 
 // Event is a line that a command prints with --output json while it runs.
@@ -164,7 +164,7 @@ func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (out
 	if err != nil && !errors.As(err, &failed) {
 		return 0, "", err
 	}
-	return outcome.Code(cmd.ProcessState.ExitCode()), strings.TrimSpace(p.withoutCalls(words.String())), nil
+	return outcome.Code(cmd.ProcessState.ExitCode()), strings.TrimSpace(p.withoutDebugLines(words.String())), nil
 }
 
 // look is how often Run checks this machine.

@@ -8,8 +8,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// withoutReceivers is the file as one text, without maintenance.alerts. A rehearsal has the estate's name, so it
-// would wake people, end their real alerts, and beat for a watcher that may be dead.
+// withoutReceivers is the file as one text, without maintenance.alerts. A rehearsal has the estate's name, so it would
+// wake people and resolve their real alerts, and its heartbeat would hide that the real maintain has stopped.
 func withoutReceivers(whole estate.Whole) ([]byte, error) {
 	if i := keyIn(whole.Root, "maintenance"); i >= 0 {
 		section := whole.Root.Content[i+1]
@@ -21,6 +21,7 @@ func withoutReceivers(whole estate.Whole) ([]byte, error) {
 	return whole.Standalone()
 }
 
+// keyIn returns the index of a key in the content of a mapping, or -1.
 func keyIn(mapping *yaml.Node, key string) int {
 	for i := 0; i+1 < len(mapping.Content); i += 2 {
 		if mapping.Content[i].Value == key {

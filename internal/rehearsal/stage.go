@@ -26,7 +26,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/estate/iam"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/sim"
 	"bastide/internal/sim/metal"
@@ -136,7 +136,7 @@ func (s *Stage) clear() error {
 	}
 	if a, err := sim.ReadAccess(s.Region); err == nil && a.Alive() {
 		return outcome.Refuse("a rehearsal is still running in "+s.Dir, fmt.Sprintf("its region runs as process %d", a.PID),
-			"stop it with bastide sim stop --dir "+shell.Path(s.Region))
+			advice.Sayf("stop it with %s", advice.Bastide("sim", "stop", "--dir", s.Region)))
 	}
 	return os.RemoveAll(s.Dir)
 }

@@ -19,14 +19,14 @@ import (
 	"bastide/internal/vault"
 )
 
-// storedSecret is one that the user has put into Secret Manager before the first up.
+// storedSecret stands in for a secret that the user has put into Secret Manager before the first up.
 type storedSecret struct {
 	request secret.CreateSecretRequest
 	whole   string
 	keys    map[string]string
 }
 
-// typedKeys are those that the JSON of a typed secret needs.
+// typedKeys are the keys that Secret Manager requires in the JSON of a secret of each type.
 var typedKeys = map[secret.SecretType][]string{
 	secret.SecretTypeKeyValue:            {"key"},
 	secret.SecretTypeBasicCredentials:    {"username", "password"},
@@ -47,11 +47,12 @@ func (s *Stage) makeValues(e *estate.Estate) error {
 			inFile[name] = vault.NewSecret(uses.StandIn(name))
 			continue
 		case path.Dir(place) == blueprint.PasswordsPath(e.Name):
-			continue // up makes it
+			continue // up creates the passwords of databases itself
 		case s.secrets[place] == nil:
-			s.secrets[place] = &storedSecret{request: creation(e, place), keys: map[string]string{}}
+			s.secrets[place] = &storedSecret{request: createRequest(e, place), keys: map[string]string{}}
 		}
-		if stored := s.secrets[place]; from.Key == "" {
+		stored := s.secrets[place]
+		if from.Key == "" {
 			stored.whole = uses.StandIn(name)
 		} else {
 			stored.keys[from.Key] = uses.StandIn(name)
@@ -63,8 +64,8 @@ func (s *Stage) makeValues(e *estate.Estate) error {
 	return s.bundle.Values().Create(inFile)
 }
 
-// creation creates a secret as the advice of up does.
-func creation(e *estate.Estate, place string) secret.CreateSecretRequest {
+// createRequest is the request for a secret with the type and the tags that up advises the user to give it.
+func createRequest(e *estate.Estate, place string) secret.CreateSecretRequest {
 	r := secret.CreateSecretRequest{Name: path.Base(place), Path: new(path.Dir(place))}
 	name := strings.TrimPrefix(place, "/")
 	if i := slices.IndexFunc(e.Services.Secrets, func(c estate.SecretContainer) bool { return c.Name == name }); i >= 0 {
@@ -92,6 +93,7 @@ func (p *Play) giveValues(ctx context.Context) error {
 	return nil
 }
 
+// store creates the secret and its first version, unless the secret exists.
 func (s *storedSecret) store(ctx context.Context, secrets *secret.API) error {
 	with := scw.WithContext(ctx)
 	there, err := secrets.ListSecrets(&secret.ListSecretsRequest{Name: &s.request.Name}, with)

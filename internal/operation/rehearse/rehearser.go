@@ -198,7 +198,7 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 			return
 		}
 		r.play.Further = environ
-		r.troubled = act.Troubled
+		r.troubled = act.MayFail
 		if act.Kill > 0 {
 			r.runKilled(ctx, act, args)
 		} else if words := r.run(ctx, act.Title, act.Want, args...); !strings.Contains(words, act.Says) {

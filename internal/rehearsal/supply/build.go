@@ -68,8 +68,8 @@ func (k *Kubernetes) compile(ctx context.Context, work, name, stamps string, pro
 	if err != nil {
 		return err
 	}
-	said := &messages{note: progress.Note, total: len(strings.Fields(stale))}
-	_, err = k.runGo(ctx, work, said, slices.Concat([]string{"build", "-v", "-o", name}, target)...)
+	stderr := &messages{note: progress.Note, total: len(strings.Fields(stale))}
+	_, err = k.runGo(ctx, work, stderr, slices.Concat([]string{"build", "-v", "-o", name}, target)...)
 	return err
 }
 
@@ -99,18 +99,18 @@ func (k *Kubernetes) writeModule(ctx context.Context, work, version string) erro
 	return os.WriteFile(file, text, 0o644)
 }
 
-// runGo returns the standard output of the go command. Its error has all that go said, apart from its progress.
-func (k *Kubernetes) runGo(ctx context.Context, dir string, said *messages, args ...string) (string, error) {
+// runGo returns the standard output of the go command. Its error has all that go stderr, apart from its progress.
+func (k *Kubernetes) runGo(ctx context.Context, dir string, stderr *messages, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
-	cmd.Stderr = said
+	cmd.Stderr = stderr
 	cmd.WaitDelay = time.Second
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOOS=", "GOARCH=")
 	if k.Offline { // Go's cache may have the source, and has verified it before
 		cmd.Env = append(cmd.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off")
 	}
 	out, err := cmd.Output()
-	if text := said.others(); err != nil && text != "" {
+	if text := stderr.others(); err != nil && text != "" {
 		err = errors.New(text)
 	}
 	return strings.TrimSpace(string(out)), err

@@ -18,7 +18,11 @@ func (s *Stage) Unprotect() error {
 
 // edit changes the copy of the file.
 func (s *Stage) edit(change func(root *yaml.Node)) error {
-	path := filepath.Join(s.Env, estate.FileName)
+	return editYAML(filepath.Join(s.Env, estate.FileName), change)
+}
+
+// editYAML reads a YAML file, lets change alter its top mapping, and writes the file back.
+func editYAML(path string, change func(root *yaml.Node)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
