@@ -30,7 +30,8 @@ func (c *config) pinCharts(ctx context.Context) (from string, err error) {
 	if err := os.CopyFS(env, os.DirFS(c.env)); err != nil {
 		return "", err
 	}
-	c.env, from = env, "charts of their publishers"
+	c.env = env
+	from = "charts of their publishers"
 	cmd := exec.CommandContext(ctx, c.binary, "render", "addons", env)
 	if folder := os.Getenv(chartsVariable); folder != "" {
 		if err := useVersionsOf(folder, filepath.Join(env, estate.FileName)); err != nil {
@@ -47,6 +48,7 @@ func (c *config) pinCharts(ctx context.Context) (from string, err error) {
 	return from, nil
 }
 
+// unwatched lets the mirror of charts run without a region that logs its calls.
 type unwatched struct{ engine *fault.Engine }
 
 func (u unwatched) Faults() *fault.Engine                    { return u.engine }
@@ -80,7 +82,8 @@ func withAddOn(text []byte, field string) []byte {
 	return regexp.MustCompile(`(?m)^addons:.*\n`).ReplaceAll(text, []byte("${0}  "+field+":\n"))
 }
 
-// kinds are what fills an estate up. No controller has work with them.
+// kinds are the objects that withObjects adds to an estate. No controller acts on them, so they cost the cluster
+// nothing.
 var kinds = []string{
 	"apiVersion: v1, kind: ConfigMap, data: {color: blue, size: large}",
 	"apiVersion: v1, kind: Secret, stringData: {token: of-a-benchmark}",
@@ -93,7 +96,8 @@ var kinds = []string{
 // withObjects adds a manifest, so that the add-ons have so many objects, and measures a command.
 func (s *scene) withObjects(ctx context.Context, c config, total int, command func() (sample, error)) (median sample, err error) {
 	fmt.Fprintf(os.Stderr, "bench: applying %d objects\n", total)
-	const namespaces, entry = 20, "$0\n    - {name: filling, files: [filling.yaml]}"
+	const namespaces = 20
+	const entry = "$0\n    - {name: filling, files: [filling.yaml]}"
 	if s.shipped == 0 {
 		rendered, err := s.bastide(ctx, "render", "addons", s.Stage.Env)
 		if err != nil {
@@ -111,7 +115,8 @@ func (s *scene) withObjects(ctx context.Context, c config, total int, command fu
 	}
 	var text []byte
 	for i := range total - s.shipped {
-		if team := i % namespaces; i < namespaces {
+		team := i % namespaces
+		if i < namespaces {
 			text = fmt.Appendf(text, "---\napiVersion: v1\nkind: Namespace\nmetadata: {name: team-%d}\n", team)
 		} else {
 			text = fmt.Appendf(text, "---\n{metadata: {name: app-%d, namespace: team-%d, labels: {app: web}}, %s}\n", i, team, kinds[i/namespaces%len(kinds)])

@@ -17,9 +17,9 @@ import (
 // sample is a run of a command.
 type sample struct {
 	outcomeOf
-	calls map[string]int // by service
-	tries int            // dry runs
-	chain time.Duration
+	calls   map[string]int // by service
+	dryRuns int
+	chain   time.Duration
 }
 
 // sideBySide has the median runs on one estate with its add-ons. What was not measured is zero.
@@ -76,12 +76,13 @@ func measureSpeed(ctx context.Context, c config, nodes int, objects bool) (sideB
 	return r, err
 }
 
+// turn is a command to measure, and the place for its median run.
 type turn struct {
 	median *sample
 	run    func() (sample, error)
 }
 
-// inTurns measures with the delays, and takes them away again.
+// inTurns switches the region's delays on, runs the commands in turn several times, and switches the delays off again.
 func (s *scene) inTurns(ctx context.Context, c config, turns ...turn) error {
 	if err := s.slow(ctx, c.tableSpeed, added, 0, c.bastion); err != nil {
 		return err
@@ -134,7 +135,7 @@ func sampleOf(o outcomeOf) (sample, error) {
 		}
 		out.calls[line[2]]++
 		if strings.Contains(line[3], "dryRun=") {
-			out.tries++
+			out.dryRuns++
 		}
 		spans = append(spans, span{line[3], began, began.Add(max(took-time.Millisecond, 0))}) // both are rounded
 	}
@@ -156,7 +157,7 @@ func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
 			{fmt.Sprintf("plan, %d objects", fewObjects), r.few}, {fmt.Sprintf("plan, %d objects", manyObjects), r.many}, {"tofu plan", r.tofu}} {
 			if row.wall() > 0 {
 				line("%d\t%s\t%.2f s\t%.2f s\t%.2f s\t%d MB\t%d\t%d\t%d\t%d", r.nodes, row.what, row.wall().Seconds(), row.chain.Seconds(), row.cpu.Seconds(),
-					row.peak>>20, row.calls["scaleway"]+row.calls["storage"], row.calls["talos"], row.calls["kubernetes"], row.tries)
+					row.peak>>20, row.calls["scaleway"]+row.calls["storage"], row.calls["talos"], row.calls["kubernetes"], row.dryRuns)
 			}
 		}
 	}

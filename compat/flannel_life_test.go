@@ -92,7 +92,7 @@ func (r region) lose(name string) {
 	for _, s := range r.stop(name) {
 		check(r.T, instances.DeleteServer(&instance.DeleteServerRequest{ServerID: s.ID}))
 		for _, v := range s.Volumes {
-			_, err := disks.WaitForVolumeAndReferences(&block.WaitForVolumeAndReferencesRequest{VolumeID: v.ID, RetryInterval: &often,
+			_, err := disks.WaitForVolumeAndReferences(&block.WaitForVolumeAndReferencesRequest{VolumeID: v.ID, RetryInterval: &pollInterval,
 				VolumeTerminalStatus: new(block.VolumeStatusAvailable)})
 			check(r.T, err)
 			check(r.T, disks.DeleteVolume(&block.DeleteVolumeRequest{VolumeID: v.ID}))

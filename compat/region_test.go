@@ -81,7 +81,8 @@ func (r region) ends(want outcome.Code, args ...string) (stdout, stderr string) 
 	var out, messages bytes.Buffer
 	cmd := r.Command(r.Context(), args...)
 	cmd.Stdout, cmd.Stderr = &out, &messages
-	if err := cmd.Run(); cmd.ProcessState.ExitCode() != int(want) {
+	err := cmd.Run()
+	if cmd.ProcessState.ExitCode() != int(want) {
 		r.Fatalf("%s %v: %v, want exit code %d\n%s%s", r.Program, args, err, want, &out, &messages)
 	}
 	return out.String(), messages.String()
@@ -104,8 +105,8 @@ func (r region) cloud() *scw.Client {
 	return client
 }
 
-// often is the pause between two looks at a resource that changes.
-var often = 50 * time.Millisecond
+// pollInterval is the pause between two looks at a resource that changes.
+var pollInterval = 50 * time.Millisecond
 
 // stop switches off the servers whose names begin with a text.
 func (r region) stop(name string) (stopped []*instance.Server) {
@@ -116,7 +117,7 @@ func (r region) stop(name string) (stopped []*instance.Server) {
 	for _, s := range list.Servers {
 		if strings.HasPrefix(s.Name, name) {
 			check(r.T, instances.ServerActionAndWait(&instance.ServerActionAndWaitRequest{ServerID: s.ID, Zone: s.Zone,
-				Action: instance.ServerActionPoweroff, RetryInterval: &often}))
+				Action: instance.ServerActionPoweroff, RetryInterval: &pollInterval}))
 			stopped = append(stopped, s)
 		}
 	}

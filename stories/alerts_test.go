@@ -53,7 +53,10 @@ func TestAlertsReachAPerson(t *testing.T) {
 	heart := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { beats.Add(1); beat <- struct{}{} }))
 	defer heart.Close()
 	keys := r.secrets["staging"]
-	keys["ALERTMANAGER_URL"], keys["WEBHOOK_URL"], keys["HEARTBEAT_URL"], r.secrets["staging-upkeep"] = am.URL, hook.URL, heart.URL, keys
+	keys["ALERTMANAGER_URL"] = am.URL
+	keys["WEBHOOK_URL"] = hook.URL
+	keys["HEARTBEAT_URL"] = heart.URL
+	r.secrets["staging-upkeep"] = keys
 	r.edit("addons:", "maintenance: {alerts: {alertmanager: $ALERTMANAGER_URL, webhook: $WEBHOOK_URL, heartbeat: $HEARTBEAT_URL}}\naddons:")
 	r.ends(true, "scene is up")(r.shell(bastide+" up envs/staging --yes; cp ci/github-maintain.yml ci/github.yml", r.admin()))
 
@@ -77,7 +80,7 @@ func TestAlertsReachAPerson(t *testing.T) {
 	r.edit("100.7/32", "100.7/32, 198.51.100.8/32")
 	round(false, false, "scene has 1 problem", "firing differs-from-file gateway/scene-gateway")
 
-	// Scaleway refuses the key, so the bucket is no memory either.
+	// Scaleway refuses the key, so maintain cannot read the record of its alerts in the bucket either.
 	key := keys["SCW_SECRET_KEY"]
 	keys["SCW_SECRET_KEY"] = "11111111-2222-4333-8444-555555555555"
 	round(true, false, "the status could not be read", "firing status-unread reading the status")

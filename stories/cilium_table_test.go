@@ -42,16 +42,16 @@ func portsOf(o firewall.Opening) (s portRange) {
 	return s
 }
 
-// knock is one packet to a node. Its source port, or its ID of ICMP, is firstKnock plus its index.
-type knock struct {
+// probe is one packet to a node. Its source port, or its ID of ICMP, is firstProbe plus its index.
+type probe struct {
 	from     sender
 	protocol string
 	port     int
 	allowed  bool
 }
 
-// firstKnock is below node ports and the ports that Linux chooses.
-const firstKnock = 20000
+// firstProbe is below node ports and the ports that Linux chooses.
+const firstProbe = 20000
 
 // tryTable sends packets from each node and each other sender to a node of each pool: to the ends of all rows
 // of the report's table, and to a port that no row has. Exactly those must arrive that a row allows.
@@ -80,10 +80,10 @@ func (r *real) tryTable(e *estate.Estate, others ...sender) {
 			}
 		}
 		r.coversRows(rows, n.Pool, from)
-		knocks := knocksOf(rows, n.Pool, from)
-		arrived := r.knock(nodes[i], knocks)
+		probes := probesOf(rows, n.Pool, from)
+		arrived := r.sendProbes(nodes[i], probes)
 		open := 0
-		for j, k := range knocks {
+		for j, k := range probes {
 			if arrived[j] {
 				open++
 			}
@@ -91,7 +91,7 @@ func (r *real) tryTable(e *estate.Estate, others ...sender) {
 				r.t.Errorf("%s to %s, %s %d: it arrives: %t, but the table says %t", k.from.name, n.Name, k.protocol, k.port, arrived[j], k.allowed)
 			}
 		}
-		r.t.Logf("%s: %d ways are open, and %d are closed", n.Name, open, len(knocks)-open)
+		r.t.Logf("%s: %d ways are open, and %d are closed", n.Name, open, len(probes)-open)
 	}
 }
 
@@ -137,7 +137,7 @@ func (r *real) coversRows(rows []firewall.Opening, pool string, from []sender) {
 	}
 }
 
-func knocksOf(rows []firewall.Opening, pool string, from []sender) []knock {
+func probesOf(rows []firewall.Opening, pool string, from []sender) []probe {
 	ports := []portRange{{"tcp", 7777, 7777}, {"udp", 7777, 7777}}
 	for _, row := range rows {
 		s := portsOf(row)
@@ -147,10 +147,10 @@ func knocksOf(rows []firewall.Opening, pool string, from []sender) []knock {
 			}
 		}
 	}
-	var out []knock
+	var out []probe
 	for _, sender := range from {
 		for _, p := range ports {
-			out = append(out, knock{sender, p.protocol, p.first, slices.ContainsFunc(rows, func(row firewall.Opening) bool {
+			out = append(out, probe{sender, p.protocol, p.first, slices.ContainsFunc(rows, func(row firewall.Opening) bool {
 				s := portsOf(row)
 				return slices.Contains(row.Pools, pool) && slices.ContainsFunc(row.From, sender.is) && s.protocol == p.protocol && s.first <= p.first && p.first <= s.last
 			})})
@@ -159,13 +159,13 @@ func knocksOf(rows []firewall.Opening, pool string, from []sender) []knock {
 	return out
 }
 
-// knock says which packets arrive at a node. Raw sockets get them after all filters, even if nothing listens.
+// sendProbes says which packets arrive at a node. Raw sockets get them after all filters, even if nothing listens.
 // Each packet is sent at least three times, and more often while an allowed one is missing.
-func (r *real) knock(to sender, knocks []knock) []bool {
+func (r *real) sendProbes(to sender, probes []probe) []bool {
 	var mu sync.Mutex
 	var readers sync.WaitGroup
 	var sockets []net.PacketConn
-	arrived := make([]bool, len(knocks))
+	arrived := make([]bool, len(probes))
 	for _, protocol := range []string{"tcp", "udp", "icmp"} {
 		var c net.PacketConn
 		succeeds(r.t, inNetwork(to.network, func() (err error) {
@@ -180,7 +180,7 @@ func (r *real) knock(to sender, knocks []knock) []bool {
 				if err != nil {
 					return
 				}
-				if i := knockIn(protocol, packet); i >= 0 && i < len(knocks) && knocks[i].protocol == protocol && knocks[i].from.address.String() == from.String() {
+				if i := probeIn(protocol, packet); i >= 0 && i < len(probes) && probes[i].protocol == protocol && probes[i].from.address.String() == from.String() {
 					mu.Lock()
 					arrived[i] = true
 					mu.Unlock()
@@ -190,13 +190,13 @@ func (r *real) knock(to sender, knocks []knock) []bool {
 	}
 	for round, missing := 0, true; round < 3 || missing && round < 30; round++ {
 		missing = false
-		for i, k := range knocks {
+		for i, k := range probes {
 			mu.Lock()
 			there := arrived[i]
 			mu.Unlock()
 			if !there {
 				missing = missing || k.allowed
-				succeeds(r.t, inNetwork(k.from.network, func() error { return k.send(firstKnock+i, to.address) }))
+				succeeds(r.t, inNetwork(k.from.network, func() error { return k.send(firstProbe+i, to.address) }))
 			}
 		}
 		<-time.After(time.Second) // Talos limits ICMP
@@ -208,20 +208,20 @@ func (r *real) knock(to sender, knocks []knock) []bool {
 	return arrived
 }
 
-// knockIn is the index of the knock that a packet would be.
-func knockIn(protocol string, packet []byte) int {
+// probeIn is the index of the probe that a packet would be.
+func probeIn(protocol string, packet []byte) int {
 	if protocol != "icmp" {
-		return int(binary.BigEndian.Uint16(packet)) - firstKnock
+		return int(binary.BigEndian.Uint16(packet)) - firstProbe
 	}
 	if packet[0] != byte(ipv4.ICMPTypeEcho) {
 		return -1
 	}
-	return int(binary.BigEndian.Uint16(packet[4:])) - firstKnock
+	return int(binary.BigEndian.Uint16(packet[4:])) - firstProbe
 }
 
-func (k knock) send(id int, to netip.Addr) error {
+func (k probe) send(id int, to netip.Addr) error {
 	kind, protocol := unix.SOCK_STREAM, 0
-	data := []byte("knock")
+	data := []byte("probe")
 	switch k.protocol {
 	case "udp":
 		kind = unix.SOCK_DGRAM

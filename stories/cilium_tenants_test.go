@@ -46,7 +46,7 @@ func (r *real) tenants(e *estate.Estate) {
 	}
 	ordinary, near := r.webOn(node)
 	ordinary = "default/" + ordinary
-	if own, nodes := r.shell(acme, "uname -r"), r.shell(ordinary, "uname -r"); own == nodes {
+	if own := r.shell(acme, "uname -r"); own == r.shell(ordinary, "uname -r") {
 		r.t.Errorf("a tenant has its node's kernel, %s", own)
 	}
 	r.says(r.shell(acme, "dmesg"), "gVisor")

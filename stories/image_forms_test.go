@@ -29,7 +29,9 @@ func TestFieldReport58FormsOfZstd(t *testing.T) {
 	fetch(t, p, e, fetched)
 	whole := filepath.Join(t.TempDir(), "frames.zst")
 	frames(t, fetched, whole)
-	if one, two := content(t, p, fetched), content(t, p, whole); one != two {
+	one := content(t, p, fetched)
+	two := content(t, p, whole)
+	if one != two {
 		t.Errorf("two frames with a large window are another disk: %s and %s", one, two)
 	}
 	text, err := os.ReadFile(whole)

@@ -58,8 +58,8 @@ func (n *newcomer) must(script string) (stderr string) {
 	return stderr
 }
 
-// arrive starts a region with a seed.
-func arrive(t *testing.T, seed string) *newcomer {
+// startNewcomer starts a region with a seed.
+func startNewcomer(t *testing.T, seed string) *newcomer {
 	n := &newcomer{T: t, dir: t.TempDir()}
 	bin := t.TempDir()
 	succeeds(t, os.Symlink(bastide, filepath.Join(bin, "bastide")))
@@ -240,7 +240,7 @@ func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 	var seed sim.Prepared
 	succeeds(t, json.Unmarshal(recipe[1], &seed))
 	sets := seed.Permissions.Only
-	n := arrive(t, string(recipe[1]))
+	n := startNewcomer(t, string(recipe[1]))
 	n.must(string(recipe[2]))
 
 	all := n.problems(3, "stock quota quota stored-key stored-key stored-key rights rights secrets ssh-key clock")
@@ -288,7 +288,7 @@ func TestOnePlanNamesAllThatIsMissing(t *testing.T) {
 
 func TestInitOffersWhatTheAccountMayHave(t *testing.T) {
 	t.Parallel()
-	n := arrive(t, `{"project": "11111111-1111-4111-8111-111111111111", "zones": ["fr-par-1"],
+	n := startNewcomer(t, `{"project": "11111111-1111-4111-8111-111111111111", "zones": ["fr-par-1"],
 		"quotas": {"fr-par-1/PLAY2-NANO": 0, "fr-par-1/PLAY2-MICRO": 1, "PRO2-XXS": 5, "BASIC3-X4C-8G": 0, "BASIC3-X2C-4G": 0, "PRO2-XS": 2}}`)
 	const offline = "SCW_SECRET_KEY= "
 	for _, c := range []struct{ env, flags, types, warning string }{

@@ -77,14 +77,14 @@ func (k *killer) aim(p *os.Process) {
 // The rotation is killed at its first change of each object, also while it writes Secrets again with the new key.
 func TestKilledWhileARotationChangesKubernetes(t *testing.T) {
 	t.Parallel()
-	l := newLeaver(t, "simulated", "count: 3", "count: 1")
+	l := newRotationTest(t, "simulated", "count: 3", "count: 1")
 	k := &killer{seen: map[string]bool{}}
 	hook := httptest.NewTLSServer(k)
 	defer hook.Close()
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: hook.Certificate().Raw})
 	succeeds(t, os.WriteFile(l.dir+"/killer.yaml", fmt.Appendf(nil, killingWebhook, hook.URL, base64.StdEncoding.EncodeToString(authority)), 0o600))
 	l.kubectl("create", "-f", l.dir+"/killer.yaml")
-	end := l.writing()
+	end := l.startWriter()
 	for b := l.open(); b.Stage() != vault.Settled || len(b.RetiredKeys()) == 0; b = l.open() {
 		var said bytes.Buffer
 		cmd := l.Command(t.Context(), "secrets", "rotate", l.Stage.Env, "--yes")
@@ -104,5 +104,5 @@ func TestKilledWhileARotationChangesKubernetes(t *testing.T) {
 		t.Error("no kill came while the client's Secrets were written again")
 	}
 	l.bastide(0, "up", l.Stage.Env, "--yes")
-	l.shutOut()
+	l.checkOnlyNewCredentialsWork()
 }

@@ -21,8 +21,8 @@ import (
 	"bastide/internal/vault"
 )
 
-// leaver is an estate with data, and the credentials that an admin had before a rotation.
-type leaver struct {
+// rotationTest is an estate with data, and the credentials that an admin had before a rotation.
+type rotationTest struct {
 	*real
 	dir      string // has a kubeconfig and a talosconfig
 	bundle   *vault.Bundle
@@ -33,20 +33,21 @@ type leaver struct {
 const legacyToken = `{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
 	"metadata": {"name": "robot", "annotations": {"kubernetes.io/service-account.name": "robot"}}}`
 
-// newLeaver creates the estate of testdata/life, after some replacements in its file.
-func newLeaver(t *testing.T, nodes string, edits ...string) *leaver {
+// newRotationTest creates the estate of testdata/life, after some replacements in its file.
+func newRotationTest(t *testing.T, nodes string, edits ...string) *rotationTest {
 	t.Helper()
 	p, e := performWith(t, changed(t, "testdata/life", func(text []byte) []byte {
 		return []byte(strings.NewReplacer(edits...).Replace(string(text)))
 	}), nodes)
-	l := &leaver{real: &real{p, t, len(e.Nodes())}, dir: t.TempDir()}
+	l := &rotationTest{real: &real{p, t, len(e.Nodes())}, dir: t.TempDir()}
 	l.bastide(0, "up", p.Stage.Env, "--yes")
 	l.kubectl("create", "secret", "generic", "kept", "--from-literal=word=yes")
 	l.kubectl("create", "configmap", "kept", "--from-literal=word=plain")
 	l.kubectl("create", "serviceaccount", "robot")
 	succeeds(t, os.WriteFile(l.dir+"/robot.json", []byte(legacyToken), 0o600))
 	l.kubectl("create", "-f", l.dir+"/robot.json")
-	l.bundle, l.tokens = l.open(), map[string]string{"the token in a Secret": l.robot()}
+	l.bundle = l.open()
+	l.tokens = map[string]string{"the token in a Secret": l.robotToken()}
 	l.tokens["a signed token"] = l.value("create", "token", "robot", "--duration=24h")
 	l.tokens["the bootstrap token"] = l.bundle.Machine().Secrets.BootstrapToken
 	l.issue(l.dir)
@@ -59,15 +60,15 @@ func newLeaver(t *testing.T, nodes string, edits ...string) *leaver {
 }
 
 // value is what kubectl prints, without the words of the door.
-func (l *leaver) value(args ...string) string {
+func (l *rotationTest) value(args ...string) string {
 	l.t.Helper()
 	out, err := l.Command(l.t.Context(), append([]string{"door", l.Stage.Env, "--", program.Need(l.t, "kubectl")}, args...)...).Output()
 	succeeds(l.t, err)
 	return strings.TrimSpace(string(out))
 }
 
-// robot waits for the token that Kubernetes writes into a Secret.
-func (l *leaver) robot() string {
+// robotToken waits for the token that Kubernetes writes into a Secret.
+func (l *rotationTest) robotToken() string {
 	l.t.Helper()
 	l.kubectl("wait", "secret/robot", "--for=jsonpath={.data.token}", "--timeout=10m")
 	token, err := base64.StdEncoding.DecodeString(l.value("get", "secret", "robot", "-o", "jsonpath={.data.token}"))
@@ -75,7 +76,7 @@ func (l *leaver) robot() string {
 	return string(token)
 }
 
-func (l *leaver) open() *vault.Bundle {
+func (l *rotationTest) open() *vault.Bundle {
 	l.t.Helper()
 	var keys vault.Keys
 	for _, pair := range l.Stage.Environ(l.Access) {
@@ -89,14 +90,14 @@ func (l *leaver) open() *vault.Bundle {
 }
 
 // as asks Kubernetes whose a token is.
-func (l *leaver) as(token string, code int) string {
+func (l *rotationTest) as(token string, code int) string {
 	l.t.Helper()
 	return play(l.t, l.Play, code, "door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), "--kubeconfig", os.DevNull,
 		"--server", "https://172.16.0.3:6443", "--insecure-skip-tls-verify", "--token", token, "auth", "whoami")
 }
 
 // issue writes an admin's credentials that work.
-func (l *leaver) issue(dir string) {
+func (l *rotationTest) issue(dir string) {
 	l.t.Helper()
 	l.bastide(0, "kubeconfig", l.Stage.Env, "--out", dir+"/kubeconfig")
 	l.bastide(0, "talosconfig", l.Stage.Env, "--out", dir+"/talosconfig")
@@ -104,14 +105,14 @@ func (l *leaver) issue(dir string) {
 }
 
 // ask uses credentials at both APIs, and returns what kubectl says.
-func (l *leaver) ask(code int, dir string) string {
+func (l *rotationTest) ask(code int, dir string) string {
 	l.t.Helper()
 	l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "talosctl"), "--talosconfig", dir+"/talosconfig", "-e", "172.16.0.4", "-n", "172.16.0.4", "version")
 	return l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), "--kubeconfig", dir+"/kubeconfig", "--insecure-skip-tls-verify", "get", "secret", "kept")
 }
 
-// writing starts a client that writes Secrets. The function that it returns fails if one of them is lost.
-func (l *leaver) writing() (end func()) {
+// startWriter starts a client that writes Secrets. The function that it returns fails if one of them is lost.
+func (l *rotationTest) startWriter() (end func()) {
 	l.t.Helper()
 	bin := l.t.TempDir()
 	succeeds(l.t, standIns(bin))
@@ -135,7 +136,7 @@ func (l *leaver) writing() (end func()) {
 }
 
 // rotate runs the command to its end, and shows what it says meanwhile.
-func (l *leaver) rotate() string {
+func (l *rotationTest) rotate() string {
 	l.t.Helper()
 	var said bytes.Buffer
 	cmd := l.Command(l.t.Context(), "secrets", "rotate", l.Stage.Env, "--yes")
@@ -145,8 +146,8 @@ func (l *leaver) rotate() string {
 	return said.String()
 }
 
-// shutOut fails unless the data is there, new credentials work, and no old one does.
-func (l *leaver) shutOut() {
+// checkOnlyNewCredentialsWork fails unless the data is there, new credentials work, and no old one does.
+func (l *rotationTest) checkOnlyNewCredentialsWork() {
 	l.t.Helper()
 	fresh := l.t.TempDir()
 	l.issue(fresh)
@@ -162,7 +163,7 @@ func (l *leaver) shutOut() {
 			l.t.Errorf("%s is not refused:\n%s", name, said)
 		}
 	}
-	l.says(l.as(l.robot(), 0), "system:serviceaccount:default:robot")
+	l.says(l.as(l.robotToken(), 0), "system:serviceaccount:default:robot")
 	l.says(l.as(l.open().Machine().Secrets.BootstrapToken, 0), "system:bootstrap:")
 	if tokens := l.value("get", "secrets", "-A", "--field-selector=type=bootstrap.kubernetes.io/token", "-o", "name"); strings.Count(tokens, "secret/") != 1 {
 		l.t.Errorf("the cluster has the bootstrap tokens\n%s", tokens)
@@ -174,8 +175,8 @@ func (l *leaver) shutOut() {
 	l.bastide(0, "plan", l.Stage.Env, "--exit-code")
 }
 
-// mendProxies does what docs/simulator.md advises if a restarted kube-proxy has no Services with this machine's nft.
-func (l *leaver) mendProxies(ctx context.Context) {
+// restartStuckProxies does what docs/simulator.md advises if a restarted kube-proxy has no Services with this machine's nft.
+func (l *rotationTest) restartStuckProxies(ctx context.Context) {
 	kubectl := []string{"door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), "-n", "kube-system"}
 	for before := ""; ctx.Err() == nil; {
 		pods, _ := l.Command(ctx, append(kubectl, "get", "pods", "-l", "k8s-app=kube-dns", "--field-selector=status.phase=Running", "-o",
@@ -199,15 +200,15 @@ func TestWholeRotationOnRealNodes(t *testing.T) {
 	program.Need(t, "coredns")
 	for name, edits := range map[string][]string{"three": nil, "one": {"count: 3", "count: 1"}} {
 		t.Run(name, func(t *testing.T) {
-			l := newLeaver(t, "real", edits...)
+			l := newRotationTest(t, "real", edits...)
 			l.kubectl("create", "deployment", "web", "--image=registry.k8s.io/pause:3.10.1")
-			end := l.writing()
+			end := l.startWriter()
 			ctx, stop := context.WithCancel(t.Context())
-			go l.mendProxies(ctx)
+			go l.restartStuckProxies(ctx)
 			l.says(l.rotate(), "the old ones do not work any more")
 			stop()
 			end()
-			l.shutOut()
+			l.checkOnlyNewCredentialsWork()
 			l.works()
 		})
 	}
@@ -229,7 +230,7 @@ func TestKilledInWholeRotation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l := newLeaver(t, "simulated", c.edits...)
+			l := newRotationTest(t, "simulated", c.edits...)
 			l.snapshot = anyTime.FindString(l.bastide(0, "etcd", "snapshot", l.Stage.Env))
 			renewed := func() {}
 			if name == "one-1.14" {
@@ -237,12 +238,12 @@ func TestKilledInWholeRotation(t *testing.T) {
 				renewed = l.withReaderAndArgoCD()
 			}
 			l.says(l.bastide(3, "secrets", "rotate", l.Stage.Env), c.plan)
-			end := l.writing()
+			end := l.startWriter()
 			seen := len(changes(t, l.Play))
 			report(t, l.Play, "secrets rotate", l.killAgainAndAgain(c.calls), seen)
 			end()
 			l.bastide(0, "up", l.Stage.Env, "--yes") // the last kill may have come before the last copy
-			l.shutOut()
+			l.checkOnlyNewCredentialsWork()
 			renewed()
 
 			old, err := filepath.Glob(filepath.Join(l.Stage.Env, vault.FileName+".before-*"))
@@ -254,14 +255,14 @@ func TestKilledInWholeRotation(t *testing.T) {
 			if written := l.value("get", "secrets", "-o", "name"); written != "secret/kept\nsecret/robot" {
 				t.Errorf("the restored cluster has the Secrets\n%s", written)
 			}
-			l.shutOut()
+			l.checkOnlyNewCredentialsWork()
 		})
 	}
 }
 
 // withReaderAndArgoCD adds both to the estate. The function that it returns fails unless their credentials are new, and
 // the pods of the add-on, but not those of the user.
-func (l *leaver) withReaderAndArgoCD() (renewed func()) {
+func (l *rotationTest) withReaderAndArgoCD() (renewed func()) {
 	key, err := age.GenerateX25519Identity()
 	succeeds(l.t, err)
 	l.edit("\nnetwork:", "\ngitops: {repository: https://git.example.org/platform}\npeople: [{name: ada, role: reader, ageKey: "+key.Recipient().String()+"}]\nnetwork:")
@@ -301,7 +302,7 @@ func (l *leaver) withReaderAndArgoCD() (renewed func()) {
 const ofTheBuckets = "~^/(bastide-|copies/)"
 
 // killAgainAndAgain is chain for a command that makes the same calls in each stage.
-func (l *leaver) killAgainAndAgain(calls string) (kills int) {
+func (l *rotationTest) killAgainAndAgain(calls string) (kills int) {
 	const most = 500
 	nth := 1
 	been := map[string]bool{}

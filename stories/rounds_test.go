@@ -26,8 +26,8 @@ type footprint struct {
 	goroutines, files int
 }
 
-// settled is the least of some readings, because connections take a moment to close.
-func settled(b *testing.B) (least footprint) {
+// measureFootprint returns the least of some readings, because connections take a moment to close.
+func measureFootprint(b *testing.B) (least footprint) {
 	b.Helper()
 	for i := range 10 {
 		time.Sleep(100 * time.Millisecond)
@@ -85,7 +85,7 @@ func BenchmarkRounds(b *testing.B) {
 		rounds++
 		if rounds == 10 || rounds%100 == 0 {
 			b.StopTimer()
-			f := settled(b)
+			f := measureFootprint(b)
 			seen = append(seen, f)
 			_, _ = fmt.Printf("after %4d rounds: live heap %d kB, %d goroutines, %d open files\n", rounds, f.heap>>10, f.goroutines, f.files)
 			b.StartTimer()

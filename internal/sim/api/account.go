@@ -84,7 +84,7 @@ func listProjects(c *call) (any, error) {
 	ids := c.values("project_ids")
 	org := c.query("organization_id")
 	items := c.Projects.where(func(p *project) bool {
-		return oneOf(p.ID, ids) && c.named(p.Name, "name") && (org == "" || p.Organization == org)
+		return oneOf(p.ID, ids) && c.passesNameFilter(p.Name, "name") && (org == "" || p.Organization == org)
 	})
 	return paged(c, "projects", items, c.viewProject)
 }

@@ -2,9 +2,9 @@ package api
 
 import "strings"
 
-// named says whether a name passes a filter. No recording shows whether the filters of IAM, projects
-// and secrets compare whole names.
-func (c *call) named(name, filter string) bool {
+// passesNameFilter says whether a name passes the filter in a query. No recording shows whether the filters of IAM,
+// projects and secrets compare whole names, so the fault script chooses.
+func (c *call) passesNameFilter(name, filter string) bool {
 	want := c.query(filter)
 	if want != "" && c.region.faults.Account().WholeNames {
 		return name == want

@@ -109,7 +109,7 @@ func (c *call) rules(in []policyRuleInput) ([]policyRule, error) {
 func listPolicies(c *call) (any, error) {
 	apps, users := c.values("application_ids"), c.values("user_ids")
 	items := c.Policies.where(func(p *policy) bool {
-		return oneOf(p.ID, c.values("policy_ids")) && c.named(p.Name, "policy_name") &&
+		return oneOf(p.ID, c.values("policy_ids")) && c.passesNameFilter(p.Name, "policy_name") &&
 			oneOf(p.Application, apps) && oneOf(p.User, users) &&
 			len(c.values("group_ids")) == 0 && anyTag(p.Tags, c.values("tag"))
 	})

@@ -22,9 +22,9 @@ func migrateMetalServer(c *call, s *metalServer) error {
 	return nil
 }
 
-// outlasts says that a cancelled server stays until its month ends, as Scaleway's manual says. The manual does
-// not say what the API shows until then.
-func (c *call) outlasts(s *metalServer) bool {
+// keepsCancelled says whether a cancelled server stays until its month ends, as Scaleway's manual says. The manual does
+// not say which status the API shows until then, so this sets the one that the fault script chooses.
+func (c *call) keepsCancelled(s *metalServer) bool {
 	shown := c.region.faults.Metal().Cancelled
 	if shown == "" || !s.offer().Monthly {
 		return false

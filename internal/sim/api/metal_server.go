@@ -22,7 +22,7 @@ type metalServer struct {
 	Pings                    bool
 	MAC                      string
 	Turn                     int      // counts actions, so that an older one does not end a newer one
-	Boots                    int      // counts them
+	Boots                    int      // how often it has booted
 	Password                 string   // of the rescue system
 	RescueKeys               []string // ids of SSH keys, besides those of the installation
 }
@@ -262,7 +262,7 @@ func deleteMetalServer(c *call, s *metalServer) error {
 	if s.Protected {
 		return precondition("protected_resource", "cannot delete a protected server")
 	}
-	if s.Status == "deleting" || c.outlasts(s) {
+	if s.Status == "deleting" || c.keepsCancelled(s) {
 		return nil
 	}
 	s.Turn++

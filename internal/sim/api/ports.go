@@ -5,14 +5,14 @@ import (
 	"net/http"
 )
 
-// reacher is a farm whose nodes have public addresses.
-type reacher interface {
+// portLister is a farm whose nodes have public addresses.
+type portLister interface {
 	Reachable(ctx context.Context) (map[string][]string, error)
 }
 
 // portsPage lists by node the Services and pods that answer a stranger.
 func (r *Region) portsPage(w http.ResponseWriter, req *http.Request) {
-	farm, is := r.opts.Machines.(reacher)
+	farm, is := r.opts.Machines.(portLister)
 	if !is {
 		http.Error(w, "only simulated nodes list their ports", http.StatusNotImplemented)
 		return

@@ -45,8 +45,8 @@ const (
 	ruleQuota    = "security-rules"
 )
 
-// others are the quotas that are not of servers. Nobody has recorded their names; the titles are published.
-var others = map[string]quota{
+// otherQuotas are the quotas that are not of servers. Nobody has recorded their names; the titles are published.
+var otherQuotas = map[string]quota{
 	addressQuota: {name: "instances_ips", limit: 20},
 	ruleQuota:    {name: "security_rules", limit: 500},
 }
@@ -58,7 +58,7 @@ func (w *world) quota(kind string) (limit int, limited bool) {
 			return limit, true
 		}
 	}
-	if q, is := others[kind]; is {
+	if q, is := otherQuotas[kind]; is {
 		return q.limit, true
 	}
 	limit, limited = newAccount[kind]
@@ -122,13 +122,13 @@ func (c *call) withinAddresses(owner string) error {
 	})) < limit {
 		return nil
 	}
-	return quotaExceeded(others[addressQuota].name, limit)
+	return quotaExceeded(otherQuotas[addressQuota].name, limit)
 }
 
 // withinRules refuses a security group with so many rules.
 func (c *call) withinRules(n int) error {
 	if limit, _ := c.quota(ruleQuota); n > limit {
-		return quotaExceeded(others[ruleQuota].name, limit)
+		return quotaExceeded(otherQuotas[ruleQuota].name, limit)
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ type quota struct {
 func (w *world) allQuotas() []quota {
 	out := []quota{{name: "api_keys", limit: 50}, {name: "applications", limit: 100}, {name: "lb_backends", limit: 300},
 		{name: "lb_frontends", limit: 300}, {name: "projects", limit: 25}, {name: "ssh_keys", limit: 50}}
-	kinds := slices.Concat(slices.Collect(maps.Keys(newAccount)), slices.Collect(maps.Keys(others)))
+	kinds := slices.Concat(slices.Collect(maps.Keys(newAccount)), slices.Collect(maps.Keys(otherQuotas)))
 	for key := range w.Quotas {
 		if key != everyType {
 			kinds = append(kinds, path.Base(key))
@@ -152,7 +152,7 @@ func (w *world) allQuotas() []quota {
 	slices.Sort(kinds)
 	for _, kind := range slices.Compact(kinds) {
 		limit, _ := w.quota(kind)
-		out = append(out, quota{cmp.Or(others[kind].name, quotaName(kind)), limit, w.byZone(kind)})
+		out = append(out, quota{cmp.Or(otherQuotas[kind].name, quotaName(kind)), limit, w.byZone(kind)})
 	}
 	return out
 }

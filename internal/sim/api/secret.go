@@ -101,7 +101,7 @@ func listSecrets(c *call) (any, error) {
 	leaving, _ := c.flag("scheduled_for_deletion") // false when not given
 	path, kinds := c.query("path"), c.known("type")
 	items := c.visibleSecrets(func(s *secret) bool {
-		return c.matches(&s.record) && c.named(s.Name, "name") && (path == "" || s.Path == path) && oneOf(s.Type, kinds) &&
+		return c.matches(&s.record) && c.passesNameFilter(s.Name, "name") && (path == "" || s.Path == path) && oneOf(s.Type, kinds) &&
 			c.agrees("ephemeral", s.Policy != nil) && (s.Leaving != nil) == leaving
 	})
 	return pagedFrom(c, "secrets", items, viewSecret, "name_asc")

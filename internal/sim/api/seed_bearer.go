@@ -4,7 +4,8 @@ package api
 // permission sets. An owner's key would have all rights.
 const seedBearer = "5eed5eed-5eed-45ee-85ee-5eed5eed5eed"
 
-// showRights makes IAM say which permission sets the seed gives.
+// showRights replaces the application and the policy of the seed, so that a client can read from IAM which permission
+// sets its key has.
 func (w *world) showRights() {
 	remove(w, w.Policies, seedBearer)
 	remove(w, w.Applications, seedBearer)

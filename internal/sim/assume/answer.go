@@ -59,7 +59,8 @@ func (w *Webhook) Answer(ctx context.Context, c *kube.Client, conn net.Conn) err
 		for _, o := range r.Request.Objects {
 			o["apiVersion"] = r.Request.DesiredAPIVersion
 		}
-		r.Response.ConvertedObjects, r.Response.Result = r.Request.Objects, &metav1.Status{Status: metav1.StatusSuccess}
+		r.Response.ConvertedObjects = r.Request.Objects
+		r.Response.Result = &metav1.Status{Status: metav1.StatusSuccess}
 		w.book.note("the conversion webhook "+name, "the region changed only the version of each object")
 	} else {
 		r.Response.Allowed = true

@@ -52,8 +52,9 @@ func issue(template *x509.Certificate, signer *tls.Certificate) (tls.Certificate
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, err
 }
 
-// certificate is what the webhook shows. With a caBundle, that is its own from a Secret. Without one, it is the region's
-// if a controller would inject the bundle. In all other cases the API server refuses it, as it would the real one.
+// certificate is the serving certificate of a webhook. If its callers have a caBundle, it is the webhook's own from a
+// Secret. If a controller would inject the caBundle, the region's authority signs it. Otherwise it is self-signed, and
+// the API server refuses it, as it would refuse the real webhook.
 func (w *Webhook) certificate(ctx context.Context, c *kube.Client) (tls.Certificate, error) {
 	host := w.service.Name + "." + w.service.Namespace + ".svc"
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: w.service.Name}, DNSNames: []string{host}}
@@ -84,7 +85,7 @@ func (w *Webhook) injected(ctx context.Context, c *kube.Client, by caller) (bool
 	if notes := by.meta.Annotations; notes["cert-manager.io/inject-ca-from"] != "" || notes["cert-manager.io/inject-ca-from-secret"] != "" {
 		return true, nil
 	}
-	name, err := w.book.doer(ctx, c, w.service.Namespace, deed{by.group, by.resource, by.meta.Name, changes})
+	name, err := w.book.accountThatMay(ctx, c, w.service.Namespace, write{by.group, by.resource, by.meta.Name, changeVerbs})
 	return name != "", err
 }
 

@@ -17,15 +17,15 @@ type Missing struct {
 	Key                   string // set if the object exists, and lacks this key
 }
 
-// orders are the kinds with which a user orders a Secret from an operator.
-var orders = []struct{ kind, api, resource string }{
+// secretRequestKinds are the kinds with which a user asks an operator to create a Secret.
+var secretRequestKinds = []struct{ kind, api, resource string }{
 	{"Certificate", "cert-manager.io/v1", "certificates"},
 	{"ExternalSecret", "external-secrets.io/v1", "externalsecrets"},
 	{"SealedSecret", "bitnami.com/v1alpha1", "sealedsecrets"},
 }
 
-// order is an object of these kinds.
-type order struct {
+// secretRequest has the fields in which an object of these kinds names its Secret.
+type secretRequest struct {
 	Metadata struct{ Name string }
 	Spec     struct {
 		SecretName string
@@ -33,21 +33,21 @@ type order struct {
 	}
 }
 
-// Made says whether a program would have made what is missing: an object orders it from an operator, or a
-// pod of the namespace that runs or ran may write it.
-func (b *Book) Made(ctx context.Context, c *kube.Client, m Missing) (bool, error) {
+// WouldBeCreated says whether a program would have created what is missing. That is so if an object asks an operator
+// for it, or if a pod of the namespace that runs or ran may write it.
+func (b *Book) WouldBeCreated(ctx context.Context, c *kube.Client, m Missing) (bool, error) {
 	what := fmt.Sprintf("the %s %s/%s", m.Kind, m.Namespace, m.Name)
-	d := deed{resource: strings.ToLower(m.Kind) + "s", verbs: []string{"create"}}
+	w := write{resource: strings.ToLower(m.Kind) + "s", verbs: []string{"create"}}
 	verb := "create"
 	if m.Key != "" {
 		what = "the key " + m.Key + " of " + what
-		d.name = m.Name
-		d.verbs = changes
+		w.name = m.Name
+		w.verbs = changeVerbs
 		verb = "change"
 	}
 	if m.Kind == "Secret" {
-		for _, o := range orders {
-			all, err := kube.Items[order](ctx, c, "/apis/"+o.api+"/namespaces/"+m.Namespace+"/"+o.resource)
+		for _, o := range secretRequestKinds {
+			all, err := kube.Items[secretRequest](ctx, c, "/apis/"+o.api+"/namespaces/"+m.Namespace+"/"+o.resource)
 			if err != nil && !apierrors.IsNotFound(err) {
 				return false, err
 			}
@@ -59,7 +59,7 @@ func (b *Book) Made(ctx context.Context, c *kube.Client, m Missing) (bool, error
 			}
 		}
 	}
-	name, err := b.doer(ctx, c, m.Namespace, d)
+	name, err := b.accountThatMay(ctx, c, m.Namespace, w)
 	if name != "" {
 		b.note(what, fmt.Sprintf("pods started without it, because a pod with the account %s may %s it", name, verb))
 	}

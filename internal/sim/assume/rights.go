@@ -21,21 +21,21 @@ type account struct {
 	rules []rbac.PolicyRule
 }
 
-// deed is a write to one object. One of the verbs is enough.
-type deed struct {
+// write is the creation or the change of one object. The right to use one of the verbs is enough for it.
+type write struct {
 	group, resource, name string
 	verbs                 []string
 }
 
-var changes = []string{"update", "patch"}
+var changeVerbs = []string{"update", "patch"}
 
-func (a account) may(d deed) bool {
+func (a account) may(w write) bool {
 	has := func(list []string, word string) bool {
 		return slices.Contains(list, word) || slices.Contains(list, "*")
 	}
 	return slices.ContainsFunc(a.rules, func(r rbac.PolicyRule) bool {
-		return has(r.APIGroups, d.group) && has(r.Resources, d.resource) && (len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, d.name)) &&
-			slices.ContainsFunc(d.verbs, func(verb string) bool { return has(r.Verbs, verb) })
+		return has(r.APIGroups, w.group) && has(r.Resources, w.resource) && (len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, w.name)) &&
+			slices.ContainsFunc(w.verbs, func(verb string) bool { return has(r.Verbs, verb) })
 	})
 }
 
@@ -48,14 +48,14 @@ func accounts(ctx context.Context, c *kube.Client, namespace string, names []str
 	if err != nil {
 		return nil, err
 	}
-	wide, err := kube.Items[rbac.RoleBinding](ctx, c, rbacPath+"clusterrolebindings")
+	clusterBindings, err := kube.Items[rbac.RoleBinding](ctx, c, rbacPath+"clusterrolebindings")
 	if err != nil {
 		return nil, err
 	}
 	var out []account
 	for _, name := range names {
 		a := account{name: name}
-		for _, b := range slices.Concat(bindings, wide) {
+		for _, b := range slices.Concat(bindings, clusterBindings) {
 			if !slices.ContainsFunc(b.Subjects, func(s rbac.Subject) bool {
 				return s.Kind == rbac.ServiceAccountKind && s.Name == name && cmp.Or(s.Namespace, b.Namespace) == namespace
 			}) {
@@ -83,8 +83,8 @@ func namespaceID(ctx context.Context, c *kube.Client, name string) (types.UID, e
 	return ns.UID, err
 }
 
-// Ran remembers the rights of a pod that runs once. The client is an administrator's, here and below.
-func (b *Book) Ran(ctx context.Context, c *kube.Client, p *core.Pod) error {
+// RecordRun remembers the rights of a pod that runs once. The client has to be an administrator's.
+func (b *Book) RecordRun(ctx context.Context, c *kube.Client, p *core.Pod) error {
 	id, err := namespaceID(ctx, c, p.Namespace)
 	if err != nil {
 		return err
@@ -105,8 +105,9 @@ func (b *Book) Ran(ctx context.Context, c *kube.Client, p *core.Pod) error {
 	return nil
 }
 
-// doer names the account of a pod in the namespace that runs or ran, and has the right. It is empty if there is none.
-func (b *Book) doer(ctx context.Context, c *kube.Client, namespace string, d deed) (string, error) {
+// accountThatMay names the account of a pod in the namespace that runs or ran, and has the right to a write. It is
+// empty if there is none.
+func (b *Book) accountThatMay(ctx context.Context, c *kube.Client, namespace string, w write) (string, error) {
 	id, err := namespaceID(ctx, c, namespace)
 	if err != nil {
 		return "", err
@@ -129,7 +130,7 @@ func (b *Book) doer(ctx context.Context, c *kube.Client, namespace string, d dee
 	ended := slices.SortedFunc(maps.Values(b.ended[id]), func(x, y account) int { return cmp.Compare(x.name, y.name) })
 	b.mu.Unlock()
 	for _, a := range slices.Concat(ended, live) {
-		if a.may(d) {
+		if a.may(w) {
 			return a.name, nil
 		}
 	}

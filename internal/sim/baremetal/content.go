@@ -15,7 +15,8 @@ import (
 	"bastide/internal/sim/talosdisk"
 )
 
-// Of all that is not Talos, a disk has only the signatures by which programs recognise it.
+// Simulated disks hold no other system than Talos. Of file systems and RAIDs they have only the signatures, by which
+// programs recognise them.
 
 const (
 	raidMember = "linux_raid_member"
@@ -32,7 +33,8 @@ var signatures = []struct {
 	{raidMember, 4096, "\xfc\x4e\x2b\xa9"}, {"ext4", 1080, "\x53\xef"}, {"xfs", 0, "XFSB"}, {"vfat", 82, "FAT32"}, {"swap", 4086, "SWAPSPACE2"},
 }
 
-func sign(disk io.WriterAt, start int64, kind string) (err error) {
+// writeSignature marks the partition that begins at start as a file system or a RAID member.
+func writeSignature(disk io.WriterAt, start int64, kind string) (err error) {
 	for _, s := range signatures {
 		if s.kind == kind {
 			_, err = disk.WriteAt([]byte(s.magic), start+s.at)
@@ -41,8 +43,8 @@ func sign(disk io.WriterAt, start int64, kind string) (err error) {
 	return err
 }
 
-// signed says what begins at a place of a disk.
-func signed(disk io.ReaderAt, start int64) string {
+// signatureAt returns the kind of the signature in the partition that begins at start. It is empty if there is none.
+func signatureAt(disk io.ReaderAt, start int64) string {
 	for _, s := range signatures {
 		have := make([]byte, len(s.magic))
 		if _, err := disk.ReadAt(have, start+s.at); err == nil && string(have) == s.magic {
@@ -64,12 +66,13 @@ func edit(file string, change func(*os.File) error) error {
 // install is Scaleway's installer: it mirrors a system on the first two disks.
 func install(folder string, all []hardware.MetalDisk) (err error) {
 	for _, d := range all[:min(2, len(all))] {
-		err = errors.Join(err, edit(filepath.Join(disks(folder), d.Device), func(f *os.File) error { return mirror(f, d.SizeBytes) }))
+		err = errors.Join(err, edit(filepath.Join(disks(folder), d.Device), func(f *os.File) error { return writeMirroredSystem(f, d.SizeBytes) }))
 	}
 	return err
 }
 
-func mirror(f *os.File, size int64) error {
+// writeMirroredSystem gives one disk the partition table and the signatures that Scaleway's installer leaves.
+func writeMirroredSystem(f *os.File, size int64) error {
 	table := make([]byte, 34*sector)
 	copy(table[sector:], gptMagic)
 	start := int64(1 << 20)
@@ -85,7 +88,7 @@ func mirror(f *os.File, size int64) error {
 		for n, letter := range []byte(p.label) {
 			entry[56+2*n] = letter
 		}
-		err = errors.Join(err, sign(f, start, p.kind))
+		err = errors.Join(err, writeSignature(f, start, p.kind))
 		start += p.size
 	}
 	_, first := f.WriteAt(table, 0)
@@ -104,7 +107,7 @@ func (r *rescue) assemble() (err error) {
 	for _, d := range attach(r.machine) {
 		err = errors.Join(err, edit(r.file(d), func(f *os.File) error {
 			for _, p := range talosdisk.Partitions(f) {
-				if signed(f, p.Start) == raidMember {
+				if signatureAt(f, p.Start) == raidMember {
 					r.raid = append(r.raid, member{d, p.Start})
 				}
 			}
@@ -114,18 +117,18 @@ func (r *rescue) assemble() (err error) {
 	return err
 }
 
-func (r *rescue) mirrors() bool {
+func (r *rescue) hasRAID() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.raid) > 0
 }
 
-// stopRAID stops the RAID, which writes its superblocks once more, over whatever is there by now.
+// stopRAID stops the RAID. That writes its superblocks once more, even over an image that was written meanwhile.
 func (r *rescue) stopRAID() (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, m := range r.raid {
-		err = errors.Join(err, edit(r.file(m.disk), func(f *os.File) error { return sign(f, m.start, raidMember) }))
+		err = errors.Join(err, edit(r.file(m.disk), func(f *os.File) error { return writeSignature(f, m.start, raidMember) }))
 	}
 	r.raid = nil
 	return err
@@ -138,34 +141,42 @@ func (r *rescue) mdadm(hc interp.HandlerContext, args []string) error {
 	return r.stopRAID()
 }
 
-// wipefs erases the signatures of disks and partitions. Those of a disk are also at its end.
+// wipefs erases the signatures of disks and partitions.
 func (r *rescue) wipefs(hc interp.HandlerContext, args []string) error {
 	if len(args) < 2 || args[0] != "-afq" {
 		return failure(hc, "wipefs: the simulated one knows only -afq DEVICE...")
 	}
 	for _, path := range args[1:] {
-		found := false
-		for _, d := range attach(r.machine) {
-			if err := edit(r.file(d), func(f *os.File) error {
-				name := strings.TrimPrefix(path, "/dev/")
-				if name == d.name {
-					found = true
-					return errors.Join(punch(f, 0, 8192), punch(f, d.SizeBytes-sector, sector))
-				}
-				for _, p := range talosdisk.Partitions(f) {
-					if name == d.partition(p.Number) {
-						found = true
-						return punch(f, p.Start, 8192)
-					}
-				}
-				return nil
-			}); err != nil {
-				return err
-			}
+		found, err := r.wipeDevice(strings.TrimPrefix(path, "/dev/"))
+		if err != nil {
+			return err
 		}
 		if !found {
 			return failure(hc, "wipefs: error: "+path+": probing initialization failed: No such file or directory")
 		}
 	}
 	return nil
+}
+
+// wipeDevice erases the signatures of the disk or partition with a name. Those of a disk are also at its end.
+func (r *rescue) wipeDevice(name string) (found bool, err error) {
+	for _, d := range attach(r.machine) {
+		err = edit(r.file(d), func(f *os.File) error {
+			if name == d.name {
+				found = true
+				return errors.Join(punch(f, 0, 8192), punch(f, d.SizeBytes-sector, sector))
+			}
+			for _, p := range talosdisk.Partitions(f) {
+				if name == d.partition(p.Number) {
+					found = true
+					return punch(f, p.Start, 8192)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return found, err
+		}
+	}
+	return found, nil
 }

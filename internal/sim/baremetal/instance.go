@@ -19,8 +19,8 @@ import (
 // An Instance boots the same rescue system. Its disks are volumes, whose content belongs to simulated nodes: the
 // system sees their partitions, and the bytes of those that have some.
 
-// plugged is a partition of a volume during one boot.
-type plugged struct {
+// volumePartition is a partition of a volume during one boot.
+type volumePartition struct {
 	hardware.Partition
 	volume hardware.Volume
 	disk   string // sda
@@ -35,7 +35,7 @@ func volumeDisks(m hardware.Machine) (all []hardware.MetalDisk) {
 	return all
 }
 
-// plugVolumes gives each partition with content a file.
+// plugVolumes lists the partitions of the volumes, and copies each one that has content into a file.
 func (r *rescue) plugVolumes() error {
 	if r.volumes == nil {
 		return nil
@@ -47,7 +47,7 @@ func (r *rescue) plugVolumes() error {
 		}
 		for n, p := range all {
 			disk := r.machine.Disks[i].Device
-			part := plugged{p, v, disk, fmt.Sprint(disk, n+1)}
+			part := volumePartition{p, v, disk, fmt.Sprint(disk, n+1)}
 			r.parts = append(r.parts, part)
 			if p.Content == nil {
 				continue
@@ -60,7 +60,7 @@ func (r *rescue) plugVolumes() error {
 	return nil
 }
 
-// unplugVolumes gives the volumes what was written to those files.
+// unplugVolumes writes the files of partitions that have changed back to their volumes.
 func (r *rescue) unplugVolumes() (err error) {
 	for _, p := range r.parts {
 		if p.Content == nil {
@@ -75,12 +75,12 @@ func (r *rescue) unplugVolumes() (err error) {
 	return err
 }
 
-func (r *rescue) partFile(p plugged) string { return filepath.Join(disks(r.folder), p.name) }
+func (r *rescue) partFile(p volumePartition) string { return filepath.Join(disks(r.folder), p.name) }
 
-func (r *rescue) part(path string) (plugged, bool) {
-	i := slices.IndexFunc(r.parts, func(p plugged) bool { return "/dev/"+p.name == path })
+func (r *rescue) part(path string) (volumePartition, bool) {
+	i := slices.IndexFunc(r.parts, func(p volumePartition) bool { return "/dev/"+p.name == path })
 	if i < 0 {
-		return plugged{}, false
+		return volumePartition{}, false
 	}
 	return r.parts[i], true
 }

@@ -31,7 +31,9 @@ func (r *rescue) disk(d attached) row {
 		disk["hctl"] = fmt.Sprintf("%d:0:0:0", d.port)
 	}
 	own := crc32.ChecksumIEEE([]byte(r.machine.ServerID + d.Device))
-	disk["tran"], disk["rota"], disk["model"] = transport, d.Kind == "HDD", "Simulated_"+d.Kind // udev replaces spaces
+	disk["tran"] = transport
+	disk["rota"] = d.Kind == "HDD"
+	disk["model"] = "Simulated_" + d.Kind // udev replaces spaces
 	disk["serial"] = fmt.Sprintf("SIM%08X", own)
 	disk["wwn"] = fmt.Sprintf("0x5002538e%08x", own)
 	f, err := os.Open(r.file(d))
@@ -39,17 +41,17 @@ func (r *rescue) disk(d attached) row {
 		return disk
 	}
 	defer f.Close()
-	if kind := signed(f, 0); kind != "" {
+	if kind := signatureAt(f, 0); kind != "" {
 		disk["fstype"] = kind
 	}
 	parts := r.partRows(d)
 	for _, p := range talosdisk.Partitions(f) {
 		part := device(d.partition(p.Number), "part", p.Size)
 		part["partlabel"] = p.Name
-		if kind := signed(f, p.Start); kind != "" {
+		if kind := signatureAt(f, p.Start); kind != "" {
 			part["fstype"] = kind
 		}
-		if part["fstype"] == raidMember && r.mirrors() {
+		if part["fstype"] == raidMember && r.hasRAID() {
 			array := device(fmt.Sprint("md", 130-p.Number), "raid1", p.Size)
 			array["fstype"] = "ext4"
 			part["children"] = []row{array}

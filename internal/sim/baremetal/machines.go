@@ -145,7 +145,7 @@ func (s *Machines) plugIn(m hardware.Metal) error {
 		}
 		err = create(filepath.Join(disks(s.folder(m.ServerID)), d.Device), d.SizeBytes, m.Used)
 	}
-	return errors.Join(err, describe(memory, m))
+	return errors.Join(err, writeSystemFiles(memory, m))
 }
 
 func disks(folder string) string { return filepath.Join(folder, "disks") }
@@ -160,7 +160,7 @@ func create(path string, size int64, used bool) error {
 		return err
 	}
 	if used {
-		err = sign(f, 0, "ext4")
+		err = writeSignature(f, 0, "ext4")
 	}
 	if err := errors.Join(err, f.Truncate(size), f.Close()); err != nil {
 		return fmt.Errorf("a disk of %d bytes: %w", size, err)

@@ -35,7 +35,7 @@ type rescue struct {
 	machine  hardware.Metal
 	folder   string
 	volumes  hardware.Volumes
-	parts    []plugged // of an Instance
+	parts    []volumePartition // of an Instance
 	log      *slog.Logger
 	server   *ssh.ServerConfig // for the next client
 	listener net.Listener
@@ -45,7 +45,7 @@ type rescue struct {
 
 	mu    sync.Mutex
 	open  map[net.Conn]struct{}
-	lacks []string // programs
+	lacks []string // the programs that are not installed
 	raid  []member
 }
 

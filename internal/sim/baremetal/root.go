@@ -17,8 +17,8 @@ import (
 // boardUUID is a file that only root may read.
 const boardUUID = "/sys/class/dmi/id/product_uuid"
 
-// describe writes the files in which a rescue system tells of itself and of its machine.
-func describe(memory string, m hardware.Metal) (err error) {
+// writeSystemFiles writes the files that describe a rescue system and its machine.
+func writeSystemFiles(memory string, m hardware.Metal) (err error) {
 	for name, text := range map[string]string{
 		boardUUID:                        m.UUID,
 		"/sys/class/dmi/id/product_name": "Simulated " + m.CommercialType,
@@ -36,18 +36,19 @@ func failure(hc interp.HandlerContext, text string) error {
 	return interp.ExitStatus(1)
 }
 
-// sudo runs a command as root. It asks for the password each time, unless it never does.
+// sudo runs a command as root. It asks for the password each time, unless the machine has FreeSudo.
 func (r *rescue) sudo(ctx context.Context, hc interp.HandlerContext, args []string) error {
-	var never, reads bool
+	var nonInteractive, fromStdin bool
 	prompt := "[sudo] password for " + r.machine.Rescue.User + ": "
 	for ; len(args) > 0 && strings.HasPrefix(args[0], "-"); args = args[1:] {
 		switch {
 		case args[0] == "-n":
-			never = true
+			nonInteractive = true
 		case args[0] == "-S":
-			reads = true
+			fromStdin = true
 		case args[0] == "-p" && len(args) > 1:
-			prompt, args = args[1], args[1:]
+			prompt = args[1]
+			args = args[1:]
 		case args[0] != "-k" && args[0] != "--":
 			return failure(hc, "sudo: the simulated one does not know "+args[0])
 		}
@@ -56,9 +57,9 @@ func (r *rescue) sudo(ctx context.Context, hc interp.HandlerContext, args []stri
 	case len(args) == 0:
 		return failure(hc, "sudo: a command is missing")
 	case r.machine.Rescue.FreeSudo || isRoot(ctx):
-	case never:
+	case nonInteractive:
 		return failure(hc, "sudo: a password is required")
-	case !reads:
+	case !fromStdin:
 		return failure(hc, "sudo: a terminal is required to read the password; either use the -S option to read from standard input or configure an askpass helper")
 	default:
 		_, _ = io.WriteString(hc.Stderr, prompt)

@@ -55,7 +55,7 @@ func (s *Machines) volume(id string, d hardware.MetalDisk) (hardware.Volume, err
 	v.ID = fmt.Sprintf("%s-%s-%d", id, d.Device, info.ModTime().UnixNano())
 	label, err := talosdisk.Read(f)
 	if err != nil {
-		v.Full = signed(f, 0) != "" || len(talosdisk.Partitions(f)) > 0
+		v.Full = signatureAt(f, 0) != "" || len(talosdisk.Partitions(f)) > 0
 		return v, err
 	}
 	v.Image = &hardware.TalosImage{Version: label.Version, Schematic: label.Schematic, Extensions: label.Extensions,

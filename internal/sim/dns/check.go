@@ -33,7 +33,7 @@ const (
 
 const (
 	shortestPeriod = 200 * time.Millisecond
-	unasked        = 10 * time.Minute // after which an address is not checked any more
+	forgetAfter    = 10 * time.Minute // without a question for so long, the checks of an address end
 )
 
 // target is one address of a check.
@@ -42,14 +42,15 @@ type target struct {
 	url, text, agent string
 }
 
+// watch is the state of the health checks of one target.
 type watch struct {
 	checked chan struct{} // closed after the first check
 	up      atomic.Bool
 	asked   time.Time // under the server's lock
 }
 
-// healthy are the records that stand for one with a check. If no address passes, the record's own is the
-// answer. If that one fails too, any of them is.
+// healthy returns the records to answer for a record with a health check: the addresses that pass it. If none passes,
+// the answer is the record's own address. If that one fails too, the answer is any of them.
 func (s *Server) healthy(r Record) []Record {
 	c := r.Check
 	fallback, _ := netip.ParseAddr(r.Data)
@@ -88,16 +89,16 @@ func (s *Server) watch(t target) *watch {
 	if w == nil {
 		w = &watch{checked: make(chan struct{})}
 		s.watches[t] = w
-		go s.repeat(t, w)
+		go s.checkRepeatedly(t, w)
 	}
 	w.asked = time.Now()
 	return w
 }
 
-func (s *Server) repeat(t target, w *watch) {
+func (s *Server) checkRepeatedly(t target, w *watch) {
 	w.up.Store(s.passes(t))
 	close(w.checked)
-	for s.wanted(t, w) {
+	for s.keepWatching(t, w) {
 		select {
 		case <-s.ctx.Done():
 			return
@@ -107,11 +108,11 @@ func (s *Server) repeat(t target, w *watch) {
 	}
 }
 
-// wanted forgets a target that no question has needed for long.
-func (s *Server) wanted(t target, w *watch) bool {
+// keepWatching says whether the checks of a target go on. It forgets a target that no question has needed for long.
+func (s *Server) keepWatching(t target, w *watch) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Since(w.asked) > unasked {
+	if time.Since(w.asked) > forgetAfter {
 		delete(s.watches, t)
 	}
 	return s.watches[t] == w

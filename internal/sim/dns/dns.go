@@ -72,7 +72,7 @@ func (s *Server) Close() error {
 	return nil
 }
 
-// longestChain ends a loop of aliases.
+// longestChain is how many aliases one answer follows, so that a loop of them ends.
 const longestChain = 8
 
 // Resolve answers a question for records of one type, such as A. It follows aliases inside the region's zones.

@@ -15,7 +15,8 @@ import (
 // newest is the last patch of each minor version at the Factory, from 1.10 on.
 var newest = []struct{ minor, patch int }{{10, 9}, {11, 6}, {12, 9}, {13, 9}, {14, 1}}
 
-// broken are versions that the Factory marks as broken: none is known. It sends an empty list as null.
+// broken are the versions that the Factory marks as broken. None is known, and the Factory sends the empty list as
+// null.
 var broken []string
 
 // kubernetes is the last patch of each minor version of Kubernetes.

@@ -4,7 +4,7 @@ import "fmt"
 
 // Account chooses how the API treats the account where the evidence is divided.
 type Account struct {
-	// Mail is the fate of a request to unblock a security group's mail without a verified identity:
+	// Mail is what happens to a request to unblock a security group's mail without a verified identity:
 	// ignored or allowed. Empty refuses it.
 	Mail string `yaml:"mail" json:"mail,omitempty"`
 	// WholeNames keeps the name filters of IAM, projects and secrets from finding longer names.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Bastion puts the gateways' bastions at a distance.
+// Bastion delays the connections to the gateways' bastions, as a long distance does.
 type Bastion struct {
 	// RoundTrip, in the region's time, is how long bytes take to a bastion and back. It holds for new
 	// connections, and so for all calls of Talos and Kubernetes in them.

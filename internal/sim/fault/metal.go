@@ -6,8 +6,8 @@ import "fmt"
 type Metal struct {
 	// FreeSudo lets sudo in the rescue system ask for no password.
 	FreeSudo bool `yaml:"freeSudo" json:"freeSudo,omitempty"`
-	// Uninstalled is the fate of a rescue boot before any installation: refused, or shut to everybody.
-	// Empty lets it work.
+	// Uninstalled is what happens to a rescue boot before any installation: it is refused, or its system is shut
+	// to everybody. Empty lets it work.
 	Uninstalled string `yaml:"uninstalled" json:"uninstalled,omitempty"`
 	// KeysIgnored lets only the password log in to the rescue system.
 	KeysIgnored bool `yaml:"keysIgnored" json:"keysIgnored,omitempty"`

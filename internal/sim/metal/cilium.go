@@ -44,13 +44,13 @@ func RunsCilium(programs map[string]string, version string) error {
 	if minor(version) != ciliumMinor {
 		return fmt.Errorf("real nodes run Cilium %s, and not %s", ciliumMinor, version)
 	}
-	if missing := ciliumLacks(programs); len(missing) > 0 {
+	if missing := missingForCilium(programs); len(missing) > 0 {
 		return fmt.Errorf("this machine lacks %s: run `make cilium`", strings.Join(missing, ", "))
 	}
 	return nil
 }
 
-func ciliumLacks(programs map[string]string) []string {
+func missingForCilium(programs map[string]string) []string {
 	return slices.DeleteFunc(slices.Concat(ciliumBuilt, ciliumPackaged), func(name string) bool { return programs[name] != "" })
 }
 

@@ -30,7 +30,7 @@ var iptablesNames = []string{"iptables", "iptables-save", "iptables-restore", "i
 
 // realCilium are the images of the real agent and operator; none if a program is missing.
 func (o Options) realCilium() map[string]image {
-	if len(ciliumLacks(o.Programs)) > 0 {
+	if len(missingForCilium(o.Programs)) > 0 {
 		return nil
 	}
 	const operator = "cilium-operator-generic"
@@ -77,10 +77,11 @@ func iptablesExtensions() []string {
 // ciliumRoot is what a node's root file system needs for the real Cilium: a way to its plug-in, and iptables
 // for portmap, as Talos has.
 func (o Options) ciliumRoot() (files, links map[string]string) {
-	if len(ciliumLacks(o.Programs)) > 0 {
+	if len(missingForCilium(o.Programs)) > 0 {
 		return nil, nil
 	}
-	files, links = map[string]string{"usr/bin/" + xtables: o.Programs[xtables]}, map[string]string{}
+	files = map[string]string{"usr/bin/" + xtables: o.Programs[xtables]}
+	links = map[string]string{}
 	for _, file := range slices.Concat(iptablesExtensions(), linked(o.Programs[xtables])) {
 		files[file] = file
 	}

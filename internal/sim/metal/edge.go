@@ -2,7 +2,7 @@ package metal
 
 const pebble = "pebble"
 
-// EdgePrograms serve HTTPS on real nodes. A cluster is well without them.
+// EdgePrograms serve HTTPS on real nodes. A cluster without an edge does not need them.
 var EdgePrograms = []string{"traefik", "busybox", pebble,
 	"cert-manager-controller", "cert-manager-webhook", "cert-manager-cainjector", "cert-manager-acmesolver"}
 

@@ -24,18 +24,18 @@ type Farm struct {
 // New fails.
 func New(Options) (*Farm, error) { return nil, errLinux }
 
-// Network is empty.
+// Network is empty, because real nodes need Linux.
 func (*Farm) Network() string { return "" }
 
-// Share fails.
+// Share fails, because real nodes need Linux.
 func (*Farm) Share(string) error { return errLinux }
 
-// Dial fails.
+// Dial fails, because real nodes need Linux.
 func Dial(context.Context, string, netip.Addr, netip.AddrPort) (net.Conn, error) {
 	return nil, errLinux
 }
 
-// Enter fails.
+// Enter fails, because real nodes need Linux.
 func Enter(string) error { return errLinux }
 
 // Boot fails.

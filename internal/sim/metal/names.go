@@ -17,11 +17,13 @@ func (o *outside) resolve(question []byte) []byte {
 	if m.Unpack(question) != nil || len(m.Questions) != 1 {
 		return nil
 	}
-	reply, ours := m, false
+	var reply dnsmessage.Message
+	var ours bool
 	if o.names != nil {
 		reply, ours = o.names.Reply(m)
 	}
-	if q := m.Questions[0]; !ours {
+	if !ours {
+		q := m.Questions[0]
 		reply = dnsmessage.Message{Header: dnsmessage.Header{ID: m.ID, Response: true, RecursionDesired: true}, Questions: m.Questions}
 		if q.Type == dnsmessage.TypeA {
 			reply.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: q.Class, TTL: 60},
@@ -49,7 +51,7 @@ func (o *outside) answer(c net.PacketConn) {
 	}
 }
 
-// answerStream is the same for one question by TCP.
+// answerStream is a name server for one question by TCP.
 func (o *outside) answerStream(c net.Conn) {
 	defer func() { _ = c.Close() }()
 	var size uint16

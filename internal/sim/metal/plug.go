@@ -22,13 +22,14 @@ func (m *machine) plug(ns *namespace, hw hardware.Machine) (unplug func(), err e
 			do()
 		}
 	}
-	f, first := m.farm, 0
+	f := m.farm
+	publicDevices := 0
 	attach := func(network string, a netip.Addr, dial fabric.Real) {
 		f.opt.Fabric.Attach(network, a, dial)
 		undo = append(undo, func() { f.opt.Fabric.HostDown(network, a) })
 	}
 	if addresses := routed(hw); len(addresses) > 0 {
-		first = 1
+		publicDevices = 1
 		if err := m.filter(); err != nil {
 			return unplug, err
 		}
@@ -53,10 +54,10 @@ func (m *machine) plug(ns *namespace, hw hardware.Machine) (unplug func(), err e
 		if err != nil {
 			return unplug, err
 		}
-		if first > 0 {
+		if publicDevices > 0 {
 			nic.Gateway = netip.Addr{}
 		}
-		if err := l.plug(ns, fmt.Sprintf("eth%d", first+i), nic.MAC, nic.Address, nic.Gateway); err != nil {
+		if err := l.plug(ns, fmt.Sprintf("eth%d", publicDevices+i), nic.MAC, nic.Address, nic.Gateway); err != nil {
 			return unplug, err
 		}
 		undo = append(undo, func() { l.unplug(nic.Address.Addr()) })

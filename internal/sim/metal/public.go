@@ -55,9 +55,9 @@ func newPublic(opt Options) (*public, error) {
 	return p, nil
 }
 
-// answerFor makes an address the router's own, unless a machine has it. The admin reaches such an address
+// claimAddress makes an address the router's own, unless a machine has it. The admin reaches such an address
 // as fabric.Operator, as in a region without real nodes.
-func (p *public) answerFor(a netip.Addr) error {
+func (p *public) claimAddress(a netip.Addr) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
 	if p.nodes[a] {
@@ -73,7 +73,7 @@ func (p *public) answerFor(a netip.Addr) error {
 
 // Listen implements fabric.Router.
 func (p *public) Listen(at netip.AddrPort) (net.Listener, error) {
-	if err := p.answerFor(at.Addr()); err != nil {
+	if err := p.claimAddress(at.Addr()); err != nil {
 		return nil, err
 	}
 	return p.listen(at.String())
@@ -84,7 +84,7 @@ func (p *public) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) (
 	if from == fabric.Operator {
 		return p.ns.dial(ctx, netip.Addr{}, to) // the routes have the admin's address
 	}
-	if err := p.answerFor(from); err != nil {
+	if err := p.claimAddress(from); err != nil {
 		return nil, err
 	}
 	return p.ns.dial(ctx, from, to)
@@ -111,7 +111,8 @@ func (p *public) plugIn(machine *namespace, addresses []netip.Addr) error {
 		if p.local[a] { // its rescue system had it
 			here = append(here, "route del local "+a.String()+" dev lo")
 		}
-		p.local[a], p.nodes[a] = false, true
+		p.local[a] = false
+		p.nodes[a] = true
 		here = append(here, fmt.Sprintf("route add %s dev %s src %s", a, port, p.admin))
 		there = append(there, "addr add "+a.String()+"/32 dev eth0")
 	}

@@ -34,8 +34,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// bare is a farm whose machines are only networks.
-func bare(t *testing.T) *Farm {
+// networkOnlyFarm is a farm whose machines are only networks.
+func networkOnlyFarm(t *testing.T) *Farm {
 	nft, err := exec.LookPath("nft")
 	if err = errors.Join(err, Able()); err != nil {
 		t.Skipf("this machine cannot run real Talos nodes: %v", err)
@@ -60,8 +60,8 @@ func plugged(t *testing.T, f *Farm, hw hardware.Machine) (ns *namespace, unplug 
 	return ns, unplug
 }
 
-// tell sends each client its own address, and then what it sends.
-func tell(t *testing.T, l net.Listener) {
+// echoSource sends each client its own address, and then what it sends.
+func echoSource(t *testing.T, l net.Listener) {
 	t.Cleanup(func() { _ = l.Close() })
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
@@ -77,7 +77,7 @@ func tell(t *testing.T, l net.Listener) {
 func serve(t *testing.T, ns *namespace, port int) {
 	l, err := (&lan{ns: ns}).listen(fmt.Sprintf(":%d", port))
 	must(t, err)
-	tell(t, l)
+	echoSource(t, l)
 }
 
 // seenAs returns a check of the source that the server of a new connection tells.
@@ -97,7 +97,7 @@ func seenAs(t *testing.T, want netip.Addr) func(net.Conn, error) net.Conn {
 }
 
 func TestSecurityGroupsFilterPackets(t *testing.T) {
-	f := bare(t)
+	f := networkOnlyFarm(t)
 	ctx := t.Context()
 	from := func(a netip.Addr, port int) hardware.SecurityRule {
 		return hardware.SecurityRule{From: netip.PrefixFrom(a, 32), First: port, Last: port}
@@ -176,7 +176,7 @@ func dropped(t *testing.T, f *Farm, from netip.Addr, to netip.AddrPort) {
 }
 
 func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
-	f := bare(t)
+	f := networkOnlyFarm(t)
 	ctx := t.Context()
 	inner := netip.MustParseAddr("172.16.0.2")
 	l, err := newLAN("pn", f.opt.Fabric, f.opt.Log)
@@ -187,7 +187,7 @@ func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
 	for _, at := range []netip.AddrPort{netip.AddrPortFrom(balancer, 443), netip.AddrPortFrom(gate, 61000)} {
 		listener, err := f.opt.Fabric.ListenPublic(at)
 		must(t, err)
-		tell(t, listener)
+		echoSource(t, listener)
 	}
 	node, _ := plugged(t, f, hardware.Machine{ServerID: "private", NICs: []hardware.NIC{{NetworkID: "pn", Address: netip.MustParsePrefix("172.16.0.4/22"), Gateway: inner, Masquerade: gate}}})
 	public, _ := plugged(t, f, hardware.Machine{ServerID: "public", PublicIPs: []netip.Addr{first}})
@@ -205,13 +205,13 @@ func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
 
 // A server's address moves from its rescue system to its node, and back.
 func TestAnAddressChangesItsHost(t *testing.T) {
-	f := bare(t)
+	f := networkOnlyFarm(t)
 	ssh := netip.AddrPortFrom(first, 22)
 	dropped(t, f, fabric.Operator, ssh)
 	for range 2 {
 		rescue, err := f.opt.Fabric.ListenPublic(ssh)
 		must(t, err)
-		tell(t, rescue)
+		echoSource(t, rescue)
 		seenAs(t, fabric.Operator)(f.opt.Fabric.DialPublic(t.Context(), fabric.Operator, first, 22))
 		must(t, rescue.Close())
 		node, unplug := plugged(t, f, hardware.Machine{ServerID: "metal", PublicIPs: []netip.Addr{first}})

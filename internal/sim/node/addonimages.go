@@ -6,9 +6,9 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 )
 
-// brought are the versions of CoreDNS and flannel in Talos's manifests, from a release of Talos on. The newest
-// comes first. This program has the library of that one.
-var brought = []struct {
+// manifestVersions are the versions of CoreDNS and flannel in Talos's manifests, each from a release of Talos on. The
+// newest release comes first, and takes its versions from the library of Talos that this program links.
+var manifestVersions = []struct {
 	minor, patch     int
 	coreDNS, flannel string
 }{
@@ -20,17 +20,17 @@ var brought = []struct {
 	{0, 0, "v1.13.2", "v0.27.4"},
 }
 
-// ownImages are those of CoreDNS and flannel on this node.
-func (n *node) ownImages() (coreDNS, flannel string) {
+// manifestImages are the images of CoreDNS and flannel that the node's version of Talos puts into its manifests.
+func (n *node) manifestImages() (coreDNS, flannel string) {
 	var minor, patch int
 	_, _ = fmt.Sscanf(n.version(), "v1.%d.%d", &minor, &patch)
 	coreDNS = n.config().K8sCoreDNSConfig().Image()
-	for _, b := range brought {
-		if minor > b.minor || minor == b.minor && patch >= b.patch {
+	for _, v := range manifestVersions {
+		if minor > v.minor || minor == v.minor && patch >= v.patch {
 			if coreDNS == constants.CoreDNSImage+":"+constants.DefaultCoreDNSVersion {
-				coreDNS = constants.CoreDNSImage + ":" + b.coreDNS
+				coreDNS = constants.CoreDNSImage + ":" + v.coreDNS
 			}
-			return coreDNS, "ghcr.io/siderolabs/flannel:" + b.flannel
+			return coreDNS, "ghcr.io/siderolabs/flannel:" + v.flannel
 		}
 	}
 	return coreDNS, flannel

@@ -103,7 +103,7 @@ func (n *node) launchPod(ctx context.Context, name string, flags, env []string) 
 	if err != nil {
 		return nil, err
 	}
-	older, err := emulation(ctx, dir, name, imageTag(n.podImage(name)))
+	older, err := emulationFlags(ctx, dir, name, imageTag(n.podImage(name)))
 	if err != nil {
 		return nil, err
 	}

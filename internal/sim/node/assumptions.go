@@ -12,8 +12,9 @@ import (
 	"bastide/internal/sim/kube"
 )
 
-// overseer is the region's own view of the node's cluster. A kubelet may not read what the region needs for its assumptions.
-func (n *node) overseer() (*kube.Client, error) {
+// assumptionClient is an administrator's client of the node's cluster. The package assume needs it, because a kubelet
+// may not read roles and other objects that are evidence for an assumption.
+func (n *node) assumptionClient() (*kube.Client, error) {
 	n.farm.mu.Lock()
 	all := slices.Collect(maps.Values(n.farm.machines))
 	n.farm.mu.Unlock()
@@ -44,11 +45,11 @@ func (a *apiserver) admin() (*kube.Client, error) {
 	return a.client, nil
 }
 
-// ran remembers what a pod that runs once could have done.
-func (k *kubelet) ran(ctx context.Context, p *core.Pod) error {
-	admin, err := k.node.overseer()
+// recordRun remembers the rights of a pod that runs once, such as that of a Job.
+func (k *kubelet) recordRun(ctx context.Context, p *core.Pod) error {
+	admin, err := k.node.assumptionClient()
 	if err != nil {
 		return err
 	}
-	return k.node.farm.Assumed.Ran(ctx, admin, p)
+	return k.node.farm.Assumed.RecordRun(ctx, admin, p)
 }

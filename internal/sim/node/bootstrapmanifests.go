@@ -112,7 +112,7 @@ current-context: local
 }
 
 func (n *node) coreDNS() []object {
-	image, _ := n.ownImages()
+	image, _ := n.manifestImages()
 	dns := k8sres.DNSServiceAddrs(n.ranges().ServiceCIDRs())[0].String()
 	labels := object{"k8s-app": "kube-dns", "kubernetes.io/name": "CoreDNS"}
 	service := system("kube-dns")
@@ -149,7 +149,7 @@ func (n *node) coreDNS() []object {
 }
 
 func (n *node) flannel() []object {
-	_, image := n.ownImages()
+	_, image := n.manifestImages()
 	net, _ := json.Marshal(object{"Network": strings.Join(texts(n.ranges().PodCIDRs()), ","), "Backend": object{"Type": "vxlan", "Port": 4789}})
 	return []object{
 		clusterRole("flannel", reads("", "pods", "nodes"), object{"apiGroups": []any{""}, "resources": []any{"nodes/status"}, "verbs": []any{"patch"}}),

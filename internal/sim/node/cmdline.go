@@ -30,8 +30,8 @@ func (i installed) cmdline() []string {
 	return args
 }
 
-// cannotWrite says whether writes to the disks fail: those of the HP chassis among the types EM-A11* do while
-// the IOMMU translates their addresses.
+// cannotWrite says whether writes to the disks fail. They do on the HP chassis among the types EM-A11*, unless an
+// argument of the kernel keeps the IOMMU from translating their addresses.
 func (n *node) cannotWrite() bool {
 	return strings.HasPrefix(n.hw.CommercialType, "EM-A11") && !n.quirks.OtherChassis &&
 		!slices.ContainsFunc(n.disks.system().running.cmdline(), func(arg string) bool {

@@ -19,13 +19,14 @@ import (
 // From Talos 1.14 on, ETCD, CRI, KUBELET and LOG are folders of EPHEMERAL or partitions of their own. A
 // partition outlives a reset of EPHEMERAL. Only that of ETCD has content here.
 
-// partition is one of them.
+// partition is the partition of ETCD, CRI, KUBELET or LOG.
 type partition struct {
 	Size int64    `json:"size"`
 	Keys []string `json:"keys,omitempty"`
 }
 
-// provisionDedicated finds or creates these partitions. They come before EPHEMERAL, which grows.
+// provisionDedicated finds or creates the partitions that the configuration asks for. They come before EPHEMERAL,
+// because that grows to fill the disk.
 func (n *node) provisionDedicated(cfg config.Provider) error {
 	if !n.documents() {
 		return nil
@@ -33,7 +34,8 @@ func (n *node) provisionDedicated(cfg config.Provider) error {
 	for i, label := range kinds.PromotableSystemVolumeNames {
 		r := block.NewVolumeStatus(block.NamespaceName, label)
 		s := r.TypedSpec()
-		s.Type, s.Phase = block.VolumeTypeDirectory, block.VolumePhaseReady
+		s.Type = block.VolumeTypeDirectory
+		s.Phase = block.VolumePhaseReady
 		if v, _ := cfg.Volumes().ByName(label); volumes.ProvisioningRequested(v.Provisioning()) {
 			keys := keysOf(keySources(cfg, label), n.disks.system().uuid)
 			d, err := n.disks.dedicate(label, v.Provisioning(), keys)
@@ -55,9 +57,10 @@ func (n *node) provisionDedicated(cfg config.Provider) error {
 	return nil
 }
 
-// dedicate returns the disk with a partition, and creates that if none has it.
+// dedicate returns the disk that has the partition with a label. If none has it, it creates the partition on the first
+// disk that fits.
 func (ds disks) dedicate(label string, how kinds.VolumeProvisioningConfig, keys []string) (*disk, error) {
-	if d := ds.holding(label); d != nil {
+	if d := ds.withPartition(label); d != nil {
 		return d, nil
 	}
 	for _, d := range ds {
@@ -84,8 +87,8 @@ func (ds disks) dedicate(label string, how kinds.VolumeProvisioningConfig, keys 
 	return nil, errors.New("no disks matched for volume")
 }
 
-// holding is the disk with a dedicated partition; nil if there is none.
-func (ds disks) holding(label string) *disk {
+// withPartition is the disk with a dedicated partition; nil if there is none.
+func (ds disks) withPartition(label string) *disk {
 	if i := slices.IndexFunc(ds, func(d *disk) bool { return d.Dedicated[label].Size > 0 }); i >= 0 {
 		return ds[i]
 	}
@@ -94,7 +97,7 @@ func (ds disks) holding(label string) *disk {
 
 // etcdFolder is where etcd's data is on this host, below the folder of EPHEMERAL or on its own partition.
 func (ds disks) etcdFolder(ephemeral string) string {
-	if d := ds.holding(constants.EtcdDataVolumeID); d != nil {
+	if d := ds.withPartition(constants.EtcdDataVolumeID); d != nil {
 		return filepath.Join(d.dir, constants.EtcdDataVolumeID, "etcd")
 	}
 	return filepath.Join(ephemeral, "etcd")
@@ -109,11 +112,13 @@ func (d *disk) wipeDedicated(labels ...string) error {
 	return errors.Join(append(failed, d.save())...)
 }
 
-// dedicable says whether a label is of such a volume.
-func dedicable(label string) bool { return slices.Contains(kinds.PromotableSystemVolumeNames, label) }
+// mayBeDedicated says whether the volume with a label can have a partition of its own.
+func mayBeDedicated(label string) bool {
+	return slices.Contains(kinds.PromotableSystemVolumeNames, label)
+}
 
-// knowsVolumes refuses their documents before Talos 1.14.
-func knowsVolumes(version string, cfg config.Provider) error {
+// checkDedicatedVolumes refuses a VolumeConfig for ETCD, CRI, KUBELET or LOG before Talos 1.14.
+func checkDedicatedVolumes(version string, cfg config.Provider) error {
 	for _, label := range kinds.PromotableSystemVolumeNames {
 		if _, there := cfg.Volumes().ByName(label); there && !documents(version) {
 			return fmt.Errorf(`VolumeConfig/%s: only ["STATE" "EPHEMERAL" "IMAGECACHE"] volumes are supported`, label)

@@ -263,7 +263,7 @@ func (d *disk) wipe(label string) error {
 		return errors.Join(os.RemoveAll(filepath.Dir(d.stateFile())), os.RemoveAll(d.ephemeralDir()),
 			os.RemoveAll(filepath.Join(d.dir, userVolumesFile)), d.wipeDedicated(labels...))
 	}
-	if dedicable(label) {
+	if mayBeDedicated(label) {
 		return d.wipeDedicated(label)
 	}
 	return nil

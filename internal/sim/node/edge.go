@@ -49,8 +49,8 @@ func (k *kubelet) standIn(life context.Context, p *core.Pod) {
 	}
 }
 
-// servePages answers until the context ends. by names the node whose proxy gets a request; if that is dead, the
-// request gets no answer.
+// servePages answers requests until the context ends. The function by names the node whose proxy gets a request. If
+// that proxy does not live, the request gets no answer.
 func servePages(ctx context.Context, l net.Listener, secure bool, by func() (node string, lives bool)) {
 	s := &http.Server{ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0),
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -60,7 +60,10 @@ func (n *node) refuseContainers() (flag string, end func(), err error) {
 			go n.refuseContainer(c)
 		}
 	}()
-	return "--egress-selector-config-file=" + n.runFile("egress.json"), func() { _, _ = l.Close(), dir.Close() }, nil
+	return "--egress-selector-config-file=" + n.runFile("egress.json"), func() {
+		_ = l.Close()
+		_ = dir.Close()
+	}, nil
 }
 
 // refuseContainer answers one call. A firewall on the way, or a node that is down, comes first.

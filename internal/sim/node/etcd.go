@@ -107,7 +107,7 @@ func (e *etcdService) live(ctx context.Context) {
 func (e *etcdService) once(ctx context.Context, args []string) error {
 	n := e.node
 	argsFile := filepath.Join(n.runDir, "etcd.args")
-	if err := os.WriteFile(argsFile, []byte(strings.Join(e.scaled(args), "\n")), 0o600); err != nil {
+	if err := os.WriteFile(argsFile, []byte(strings.Join(e.scaledArgs(args), "\n")), 0o600); err != nil {
 		return err
 	}
 	proxy, err := n.startEtcdProxy()
@@ -119,7 +119,7 @@ func (e *etcdService) once(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	defer e.show(c.cmd.Process.Pid, args)()
+	defer e.listProcess(c.cmd.Process.Pid, args)()
 	defer n.serve(etcdClientPort)()
 	defer n.serve(etcdPeerPort)()
 	n.services.run("etcd", c.cmd.Process.Pid)

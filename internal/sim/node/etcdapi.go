@@ -167,7 +167,7 @@ func (a *talosAPI) EtcdSnapshot(_ *machine.EtcdSnapshotRequest, s grpc.ServerStr
 	return a.node.withEtcd(s.Context(), "etcd snapshot", true, func(ctx context.Context, c *clientv3.Client) error {
 		r, err := c.Snapshot(ctx)
 		if err == nil {
-			r, err = a.node.asSent(r)
+			r, err = a.node.snapshotAsSent(r)
 		}
 		if err != nil {
 			return fmt.Errorf("failed reading etcd snapshot: %w", err)

@@ -24,7 +24,7 @@ func (n *node) snapshotPath() string { return n.varPath("etcd.snapshot") }
 // own, so that a power loss ends it.
 func (e *etcdService) restore(ctx context.Context, skipHash bool) error {
 	n := e.node
-	if err := n.readsSnapshot(); err != nil {
+	if err := n.checkSnapshotVersion(); err != nil {
 		return err
 	}
 	peers := n.etcdURLs(etcdPeerPort)

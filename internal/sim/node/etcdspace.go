@@ -28,8 +28,8 @@ func (a *talosAPI) Processes(context.Context, *emptypb.Empty) (*machine.Processe
 	return &machine.ProcessesResponse{Messages: []*machine.Process{out}}, nil
 }
 
-// show lists the member among the processes until the result is called.
-func (e *etcdService) show(pid int, args []string) (hide func()) {
+// listProcess lets the node list etcd among its processes, until hide is called.
+func (e *etcdService) listProcess(pid int, args []string) (hide func()) {
 	const program = "/usr/local/bin/etcd"
 	shown := strings.Replace(strings.Join(args, " "), "--data-dir="+e.dataDir(), "--data-dir=/var/lib/etcd", 1)
 	e.process.Store(&machine.ProcessInfo{Pid: int32(pid), Ppid: 1, State: "S", Command: "etcd", Executable: program, Args: program + " " + shown})
@@ -47,8 +47,9 @@ func scaleEtcd(f *Farm, _ *instance, e hardware.NodeEvent) error {
 	return nil
 }
 
-// scaled are the flags that the process really gets. The member keeps the factor until it ends.
-func (e *etcdService) scaled(args []string) []string {
+// scaledArgs are the flags that the process really gets: its quota is divided by the factor of scaleEtcd. The member
+// keeps that factor until it ends.
+func (e *etcdService) scaledArgs(args []string) []string {
 	const flag = "--quota-backend-bytes="
 	factor := max(1, e.node.farm.etcdScale.Load())
 	quota := storage.DefaultQuotaBytes

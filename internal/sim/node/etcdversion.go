@@ -18,8 +18,8 @@ import (
 
 const olderStorage = "3.6.0"
 
-// asSent is a snapshot as the etcd of the node's Talos sends it. The caller closes it.
-func (n *node) asSent(r io.ReadCloser) (io.ReadCloser, error) {
+// snapshotAsSent is a snapshot as the etcd of the node's Talos sends it. The caller closes it.
+func (n *node) snapshotAsSent(r io.ReadCloser) (io.ReadCloser, error) {
 	if n.documents() {
 		return r, nil
 	}
@@ -73,8 +73,8 @@ func backdate(f *os.File, size int64) error {
 	return err
 }
 
-// readsSnapshot fails if the uploaded snapshot is too new for the node.
-func (n *node) readsSnapshot() error {
+// checkSnapshotVersion fails if the uploaded snapshot is too new for the etcd of the node's Talos.
+func (n *node) checkSnapshotVersion() error {
 	if n.documents() {
 		return nil
 	}

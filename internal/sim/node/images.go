@@ -42,7 +42,7 @@ func (n *node) fetch(ctx context.Context, ref string) error {
 	n.mu.Lock()
 	have := slices.Contains(n.images, ref)
 	n.mu.Unlock()
-	switch _, registered := n.installs(ref); {
+	switch _, registered := n.systemOfImage(ref); {
 	case have:
 		return nil
 	case !n.defaultRoute():

@@ -30,7 +30,11 @@ func (n *node) lockInstaller() (unlock func(), err error) {
 		return nil, status.Error(codes.FailedPrecondition, "another installation/upgrade is already in progress")
 	}
 	n.upgrading = true
-	return func() { n.mu.Lock(); n.upgrading = false; n.mu.Unlock() }, nil
+	return func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.upgrading = false
+	}, nil
 }
 
 // Install refuses: the disk image is an installed system.
@@ -93,8 +97,8 @@ type metalMode struct{ cloudMode }
 func (metalMode) String() string        { return "metal" }
 func (metalMode) RequiresInstall() bool { return true }
 
-// judgeForInstaller is the first thing that the installer of a version does with the node's configuration.
-func (n *node) judgeForInstaller(version string) error {
+// validateForInstaller checks the node's configuration as the installer of a version does before it writes anything.
+func (n *node) validateForInstaller(version string) error {
 	cfg := n.config()
 	if cfg == nil {
 		return nil
@@ -114,8 +118,8 @@ func (n *node) judgeForInstaller(version string) error {
 
 var factoryImage = regexp.MustCompile(`^factory\.talos\.dev/(?:(\w+)-)?installer/([0-9a-f]{64}):`)
 
-// installs is the system that an installer image writes. known is false if the Image Factory lacks its schematic.
-func (n *node) installs(image string) (next *installed, known bool) {
+// systemOfImage is the system that an installer image writes. known is false if the Image Factory lacks its schematic.
+func (n *node) systemOfImage(image string) (next *installed, known bool) {
 	now := n.disks.system().running
 	next = &installed{Version: imageTag(image), Platform: now.Platform, Arch: now.Arch}
 	m := factoryImage.FindStringSubmatch(image)
@@ -125,7 +129,8 @@ func (n *node) installs(image string) (next *installed, known bool) {
 	var has hardware.TalosImage
 	switch find := n.farm.opt.Schematic; {
 	case m[2] == now.Schematic:
-		has, known = hardware.TalosImage{Extensions: now.Extensions, KernelArgs: now.KernelArgs, Text: now.Text}, true
+		has = hardware.TalosImage{Extensions: now.Extensions, KernelArgs: now.KernelArgs, Text: now.Text}
+		known = true
 	case find != nil:
 		has, known = find(m[2])
 	default:
@@ -141,11 +146,11 @@ func (n *node) installs(image string) (next *installed, known bool) {
 
 // writeBootEntry makes an installer image the next boot.
 func (n *node) writeBootEntry(image string) error {
-	next, _ := n.installs(image)
+	next, _ := n.systemOfImage(image)
 	if !strings.HasPrefix(next.Version, "v1.") {
 		return fmt.Errorf("image %q has no Talos version as its tag", image)
 	}
-	if err := n.judgeForInstaller(next.Version); err != nil {
+	if err := n.validateForInstaller(next.Version); err != nil {
 		return err
 	}
 	if failure := n.live().InstallerSays; failure != "" {

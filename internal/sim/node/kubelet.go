@@ -275,7 +275,7 @@ func (k *kubelet) serve(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		names, err := k.ownNames(ctx, c)
+		names, err := k.certificateNames(ctx, c)
 		if err != nil {
 			return err
 		}

@@ -9,9 +9,9 @@ import (
 	"bastide/internal/sim/kube"
 )
 
-// ownNames are those of the kubelet's serving certificate: all that its Node has, also from the cloud controller.
-// It waits until the node is registered.
-func (k *kubelet) ownNames(ctx context.Context, c *kube.Client) (names x509.CertificateRequest, _ error) {
+// certificateNames are the names and addresses for the kubelet's serving certificate: all that its Node object has,
+// also those from the cloud controller. It waits until the node is registered.
+func (k *kubelet) certificateNames(ctx context.Context, c *kube.Client) (names x509.CertificateRequest, _ error) {
 	for {
 		if o, err := c.Nodes().Get(ctx, k.node.hostname()); err == nil {
 			for _, a := range o.Status.Addresses {

@@ -21,57 +21,71 @@ type need struct {
 	volume     string // empty for the environment
 }
 
-// needsOf lists them as the kubelet meets them: volumes first.
-func needsOf(p *core.Pod) []need {
-	var all []need
-	add := func(n need, optional *bool, items ...core.KeyToPath) {
-		for _, item := range items {
-			n.keys = append(n.keys, item.Key)
-		}
-		// Every pod has this ConfigMap, and the controller manager creates it in every namespace.
-		if !isTrue(optional) && n.name != "kube-root-ca.crt" {
-			all = append(all, n)
-		}
-	}
+// needs collects what a pod cannot start without.
+type needs []need
+
+// needsOf lists the needs of a pod in the order in which the kubelet meets them: volumes first.
+func needsOf(p *core.Pod) needs {
+	var all needs
 	for _, v := range mounted(p) {
-		switch {
-		case v.Secret != nil:
-			add(need{kind: "Secret", name: v.Secret.SecretName, volume: v.Name}, v.Secret.Optional, v.Secret.Items...)
-		case v.ConfigMap != nil:
-			add(need{kind: "ConfigMap", name: v.ConfigMap.Name, volume: v.Name}, v.ConfigMap.Optional, v.ConfigMap.Items...)
-		case v.Projected != nil:
-			for _, from := range v.Projected.Sources {
-				if s := from.Secret; s != nil {
-					add(need{kind: "Secret", name: s.Name, volume: v.Name}, s.Optional, s.Items...)
-				}
-				if m := from.ConfigMap; m != nil {
-					add(need{kind: "ConfigMap", name: m.Name, volume: v.Name}, m.Optional, m.Items...)
-				}
-			}
-		}
+		all.addVolume(v)
 	}
-	for _, at := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
-		for _, from := range at.EnvFrom {
-			if s := from.SecretRef; s != nil {
-				add(need{kind: "Secret", name: s.Name}, s.Optional)
-			}
-			if m := from.ConfigMapRef; m != nil {
-				add(need{kind: "ConfigMap", name: m.Name}, m.Optional)
-			}
-		}
-		for _, v := range at.Env {
-			if v.ValueFrom == nil {
-				continue
-			}
-			if s := v.ValueFrom.SecretKeyRef; s != nil {
-				add(need{kind: "Secret", name: s.Name, keys: []string{s.Key}}, s.Optional)
-			}
-			if m := v.ValueFrom.ConfigMapKeyRef; m != nil {
-				add(need{kind: "ConfigMap", name: m.Name, keys: []string{m.Key}}, m.Optional)
-			}
-		}
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		all.addEnvironment(c)
 	}
 	return all
+}
+
+// add adds an object with the keys of some items, unless the pod calls it optional.
+func (all *needs) add(n need, optional *bool, items ...core.KeyToPath) {
+	for _, item := range items {
+		n.keys = append(n.keys, item.Key)
+	}
+	// Every pod has this ConfigMap, and the controller manager creates it in every namespace.
+	if !isTrue(optional) && n.name != "kube-root-ca.crt" {
+		*all = append(*all, n)
+	}
+}
+
+func (all *needs) addVolume(v core.Volume) {
+	switch {
+	case v.Secret != nil:
+		all.add(need{kind: "Secret", name: v.Secret.SecretName, volume: v.Name}, v.Secret.Optional, v.Secret.Items...)
+	case v.ConfigMap != nil:
+		m := v.ConfigMap
+		all.add(need{kind: "ConfigMap", name: m.Name, volume: v.Name}, m.Optional, m.Items...)
+	case v.Projected != nil:
+		for _, from := range v.Projected.Sources {
+			if s := from.Secret; s != nil {
+				all.add(need{kind: "Secret", name: s.Name, volume: v.Name}, s.Optional, s.Items...)
+			}
+			if m := from.ConfigMap; m != nil {
+				all.add(need{kind: "ConfigMap", name: m.Name, volume: v.Name}, m.Optional, m.Items...)
+			}
+		}
+	}
+}
+
+func (all *needs) addEnvironment(c core.Container) {
+	for _, from := range c.EnvFrom {
+		if s := from.SecretRef; s != nil {
+			all.add(need{kind: "Secret", name: s.Name}, s.Optional)
+		}
+		if m := from.ConfigMapRef; m != nil {
+			all.add(need{kind: "ConfigMap", name: m.Name}, m.Optional)
+		}
+	}
+	for _, v := range c.Env {
+		if v.ValueFrom == nil {
+			continue
+		}
+		if s := v.ValueFrom.SecretKeyRef; s != nil {
+			all.add(need{kind: "Secret", name: s.Name, keys: []string{s.Key}}, s.Optional)
+		}
+		if m := v.ValueFrom.ConfigMapKeyRef; m != nil {
+			all.add(need{kind: "ConfigMap", name: m.Name, keys: []string{m.Key}}, m.Optional)
+		}
+	}
 }
 
 // mounted are the volumes that a container uses. The kubelet ignores the others.
@@ -85,8 +99,8 @@ func mounted(p *core.Pod) []core.Volume {
 	return slices.DeleteFunc(slices.Clone(p.Spec.Volumes), func(v core.Volume) bool { return !used[v.Name] })
 }
 
-// complaint is the kubelet's text for a missing object, or for a missing key of it.
-func (n need) complaint(namespace, key string) string {
+// missingMessage is the kubelet's text for a missing object, or for a missing key of it.
+func (n need) missingMessage(namespace, key string) string {
 	var text string
 	switch secret := n.kind == "Secret"; {
 	case key == "" && secret:
@@ -106,8 +120,8 @@ func (n need) complaint(namespace, key string) string {
 	return fmt.Sprintf("MountVolume.SetUp failed for volume %q : %s", n.volume, text)
 }
 
-// absent returns the keys that the object lacks, or one empty key if it does not exist.
-func (n need) absent(ctx context.Context, c *kube.Client, namespace string) ([]string, error) {
+// missingKeys returns the keys that the object lacks, or one empty key if it does not exist.
+func (n need) missingKeys(ctx context.Context, c *kube.Client, namespace string) ([]string, error) {
 	resource := map[string]string{"Secret": "secrets", "ConfigMap": "configmaps"}[n.kind]
 	o, err := kube.Read[struct{ Data, BinaryData map[string]string }](ctx, c, "/api/v1/namespaces/"+namespace+"/"+resource+"/"+n.name)
 	if isNotFound(err) {
@@ -120,10 +134,10 @@ func (n need) absent(ctx context.Context, c *kube.Client, namespace string) ([]s
 	}), err
 }
 
-// supplied says whether a pod has its Secrets and ConfigMaps. If not, it reports that as a kubelet does.
-func (k *kubelet) supplied(ctx context.Context, c *kube.Client, p *core.Pod) (bool, error) {
+// hasNeeds says whether a pod has its Secrets and ConfigMaps. If not, it reports that as a kubelet does.
+func (k *kubelet) hasNeeds(ctx context.Context, c *kube.Client, p *core.Pod) (bool, error) {
 	for _, n := range needsOf(p) {
-		absent, err := n.absent(ctx, c, p.Namespace)
+		absent, err := n.missingKeys(ctx, c, p.Namespace)
 		if err != nil { // for a moment, the API server does not know that the pod is this node's
 			return false, ignore(err, apierrors.IsForbidden)
 		}
@@ -132,28 +146,30 @@ func (k *kubelet) supplied(ctx context.Context, c *kube.Client, p *core.Pod) (bo
 				if err != nil { // the other pods go on
 					k.node.logOf("kubelet").add("looking for what makes " + n.name + ": " + err.Error())
 				}
-				return false, k.lacks(ctx, c, p, n, n.complaint(p.Namespace, key))
+				return false, k.reportMissing(ctx, c, p, n, n.missingMessage(p.Namespace, key))
 			}
 		}
 	}
 	return true, nil
 }
 
-// assumed says whether a pod may start without something. A program that the region plays needs the real thing.
+// assumed says whether a pod may start without a missing object, because a program would have created it. The pod of a
+// program that the region plays needs the object itself.
 func (k *kubelet) assumed(ctx context.Context, p *core.Pod, m assume.Missing) (bool, error) {
 	if k.plays(p) {
 		return false, nil
 	}
-	admin, err := k.node.overseer()
+	admin, err := k.node.assumptionClient()
 	if err != nil {
 		return false, err
 	}
-	return k.node.farm.Assumed.Made(ctx, admin, m)
+	return k.node.farm.Assumed.WouldBeCreated(ctx, admin, m)
 }
 
-// lacks reports what a pod waits for. A volume shows only in an event.
-func (k *kubelet) lacks(ctx context.Context, c *kube.Client, p *core.Pod, n need, text string) error {
-	waiting, reason := core.ContainerStateWaiting{Reason: "ContainerCreating"}, "FailedMount"
+// reportMissing reports what a pod waits for. A volume shows only in an event.
+func (k *kubelet) reportMissing(ctx context.Context, c *kube.Client, p *core.Pod, n need, text string) error {
+	waiting := core.ContainerStateWaiting{Reason: "ContainerCreating"}
+	reason := "FailedMount"
 	if n.volume == "" {
 		waiting = core.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: text}
 		reason = "Failed"

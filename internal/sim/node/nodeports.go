@@ -33,7 +33,7 @@ type nodePort struct {
 // portsPeriod is how often the ports follow the cluster.
 const portsPeriod = 500 * time.Millisecond
 
-// keepNodePorts serves them in the cluster of a node, while that has nodes.
+// keepNodePorts serves the node ports of the edge in the cluster of a node, as long as that cluster has nodes.
 func (f *Farm) keepNodePorts(n *node) {
 	p := &nodePorts{farm: f, cluster: n.config().Cluster().Token().ID(), open: map[nodePort]context.CancelFunc{}}
 	if _, kept := f.portKeepers.LoadOrStore(p.cluster, true); kept {
@@ -46,7 +46,7 @@ func (f *Farm) keepNodePorts(n *node) {
 			if c == nil {
 				c, _ = nodes[0].clusterClient() // without an API server, the ports stay as they are
 			}
-			if c != nil && p.follow(c, nodes) != nil {
+			if c != nil && p.reconcile(c, nodes) != nil {
 				c = nil
 			}
 			time.Sleep(portsPeriod)
@@ -58,7 +58,8 @@ func (p *nodePorts) nodes() []*node {
 	return slices.DeleteFunc(p.farm.configured(), func(n *node) bool { return n.config().Cluster().Token().ID() != p.cluster })
 }
 
-func (p *nodePorts) follow(c *kube.Client, nodes []*node) error {
+// reconcile reads the edge's Service and pods, opens the ports that lead to a ready pod, and closes the others.
+func (p *nodePorts) reconcile(c *kube.Client, nodes []*node) error {
 	ctx, cancel := context.WithTimeout(p.farm.ctx, 5*time.Second)
 	defer cancel()
 	service, err := c.Services(estate.EdgeNamespace).Get(ctx, estate.EdgeName)
@@ -75,7 +76,8 @@ func (p *nodePorts) follow(c *kube.Client, nodes []*node) error {
 	for _, n := range nodes {
 		for _, port := range service.Spec.Ports {
 			at := nodePort{n, int(port.NodePort), port.Port == 443, service.Spec.ExternalTrafficPolicy == core.ServiceExternalTrafficPolicyLocal}
-			if wanted[at] = at.port != 0 && n.kubelet.hasCNI() && len(p.endpoints(at)) > 0; wanted[at] && p.open[at] == nil {
+			wanted[at] = at.port != 0 && n.kubelet.hasCNI() && len(p.endpoints(at)) > 0
+			if wanted[at] && p.open[at] == nil {
 				p.open[at] = p.serve(at)
 			}
 		}
@@ -110,10 +112,13 @@ func (p *nodePorts) serve(at nodePort) context.CancelFunc {
 	return end
 }
 
-// choose picks a pod. One that ended on a node that runs is left out: the real proxy serves for some seconds
-// more, until all nodes know.
+// choose picks the pod for a request. It leaves out a pod that has ended on a running node, because the real proxy
+// serves until all nodes know that it ends. A pod on a dead node is still chosen, and then lives is false.
 func (p *nodePorts) choose(at nodePort) (node string, lives bool) {
-	runs := func(pod core.Pod) bool { _, runs := p.farm.proxies.Load(pod.UID); return runs }
+	runs := func(pod core.Pod) bool {
+		_, runs := p.farm.proxies.Load(pod.UID)
+		return runs
+	}
 	nodes := p.nodes()
 	pods := slices.DeleteFunc(p.endpoints(at), func(pod core.Pod) bool { return !runs(pod) && isUp(nodes, pod.Spec.NodeName) })
 	if len(pods) == 0 {

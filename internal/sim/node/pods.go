@@ -127,7 +127,7 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 		return err
 	}
 	p = p.DeepCopy()
-	if ready, err := k.supplied(ctx, c, p); err != nil || !ready {
+	if ready, err := k.hasNeeds(ctx, c, p); err != nil || !ready {
 		k.tryAgain()
 		return err
 	}
@@ -141,7 +141,7 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 		return k.refuse(ctx, c, p, err)
 	}
 	if k.markRunning(p); p.Spec.RestartPolicy != core.RestartPolicyAlways && !k.plays(p) {
-		if err := k.ran(ctx, p); err != nil {
+		if err := k.recordRun(ctx, p); err != nil {
 			return err
 		}
 		markDone(p)

@@ -32,8 +32,8 @@ func (f *Farm) Reachable(ctx context.Context) (map[string][]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		d := datapath{mapped: &n.mapped, admits: func(port int) bool { return admits(n.machine.hardware().Group, stranger, port) },
-			lets: func(port int) bool { return n.lets(stranger, port) }}
+		d := datapath{mapped: &n.mapped, groupAdmits: func(port int) bool { return admits(n.machine.hardware().Group, stranger, port) },
+			firewallAdmits: func(port int) bool { return n.lets(stranger, port) }}
 		if d.cilium, err = ciliumConfig(ctx, c); err != nil {
 			return nil, err
 		}
@@ -121,14 +121,15 @@ func hostPorts(p *core.Pod) []core.ContainerPort {
 // Talos's firewall, and only then kube-proxy, portmap and the host's own sockets (bpf_host.c of Cilium, and the
 // chain prerouting in nftables_chain_config.go of Talos).
 type datapath struct {
-	admits, lets func(port int) bool // the security group, and Talos's firewall
-	cilium       map[string]string
-	mapped       *sync.Map // pods that portmap knows
+	groupAdmits, firewallAdmits func(port int) bool // the security group, and Talos's firewall
+	cilium                      map[string]string
+	mapped                      *sync.Map // pods that portmap knows
 }
 
-// expands says whether Cilium serves what names no address at this one. Without ranges it takes an address of
-// each device. With ranges it takes those in them, even if that leaves none (node_address.go of Cilium).
-func (d datapath) expands(at netip.Addr) bool {
+// servesAddress says whether Cilium serves a node port or a host port that names no address at this address. Without
+// ranges in nodeport-addresses it takes an address of each device. With ranges it takes only those in them, even if
+// that leaves none (node_address.go of Cilium).
+func (d datapath) servesAddress(at netip.Addr) bool {
 	ranges := strings.FieldsFunc(d.cilium["nodeport-addresses"], func(r rune) bool { return r == ',' || r == ' ' })
 	return len(ranges) == 0 || slices.ContainsFunc(ranges, func(text string) bool {
 		p, err := netip.ParsePrefix(text)
@@ -136,37 +137,64 @@ func (d datapath) expands(at netip.Addr) bool {
 	})
 }
 
+// reachable lists the ports of Services and pods that a stranger reaches at an address of the node.
 func (d datapath) reachable(at netip.Addr, services []core.Service, pods []core.Pod) []string {
 	var out []string
-	ebpf := d.cilium["kube-proxy-replacement"] == "true"
-	add := func(kind string, o metav1.Object, port int32, early, late bool) {
-		if d.admits(int(port)) && (ebpf && early || late && d.lets(int(port))) {
-			out = append(out, fmt.Sprintf("%d %s %s/%s", port, kind, o.GetNamespace(), o.GetName()))
-		}
-	}
 	for _, s := range services {
-		named := slices.Contains(s.Spec.ExternalIPs, at.String()) ||
-			slices.ContainsFunc(s.Status.LoadBalancer.Ingress, func(in core.LoadBalancerIngress) bool { return in.IP == at.String() })
-		for _, p := range s.Spec.Ports {
-			if p.Protocol != core.ProtocolTCP {
-				continue
-			}
-			if p.NodePort != 0 {
-				add("Service", &s, p.NodePort, d.expands(at), !ebpf)
-			}
-			if named {
-				add("Service", &s, p.Port, true, !ebpf)
-			}
+		for _, port := range d.servicePorts(at, s) {
+			out = append(out, fmt.Sprintf("%d Service %s/%s", port, s.Namespace, s.Name))
 		}
 	}
 	for _, p := range pods {
-		_, mapped := d.mapped.Load(p.UID)
-		for _, port := range hostPorts(&p) {
-			named := port.HostIP == at.String()
-			if p.Status.Phase == core.PodRunning && (named || port.HostIP == "" || port.HostIP == "0.0.0.0") {
-				add("Pod", &p, port.HostPort, !p.Spec.HostNetwork && (named || d.expands(at)), p.Spec.HostNetwork || mapped)
-			}
+		for _, port := range d.podPorts(at, p) {
+			out = append(out, fmt.Sprintf("%d Pod %s/%s", port, p.Namespace, p.Name))
 		}
 	}
 	return out
+}
+
+func (d datapath) replacesKubeProxy() bool { return d.cilium["kube-proxy-replacement"] == "true" }
+
+// open says whether a packet arrives at a port. Cilium may serve the port before Talos's firewall, and another program
+// may serve it behind that firewall.
+func (d datapath) open(port int32, byCilium, behindFirewall bool) bool {
+	served := d.replacesKubeProxy() && byCilium || behindFirewall && d.firewallAdmits(int(port))
+	return d.groupAdmits(int(port)) && served
+}
+
+// servicePorts are the open node ports of a Service, and its own ports if it names the address.
+func (d datapath) servicePorts(at netip.Addr, s core.Service) (ports []int32) {
+	isAddress := func(in core.LoadBalancerIngress) bool { return in.IP == at.String() }
+	named := slices.Contains(s.Spec.ExternalIPs, at.String()) ||
+		slices.ContainsFunc(s.Status.LoadBalancer.Ingress, isAddress)
+	kubeProxy := !d.replacesKubeProxy()
+	for _, p := range s.Spec.Ports {
+		if p.Protocol != core.ProtocolTCP {
+			continue
+		}
+		if p.NodePort != 0 && d.open(p.NodePort, d.servesAddress(at), kubeProxy) {
+			ports = append(ports, p.NodePort)
+		}
+		if named && d.open(p.Port, true, kubeProxy) {
+			ports = append(ports, p.Port)
+		}
+	}
+	return ports
+}
+
+// podPorts are the open host ports of a pod.
+func (d datapath) podPorts(at netip.Addr, p core.Pod) (ports []int32) {
+	if p.Status.Phase != core.PodRunning {
+		return nil
+	}
+	_, mapped := d.mapped.Load(p.UID)
+	for _, port := range hostPorts(&p) {
+		named := port.HostIP == at.String()
+		listens := named || port.HostIP == "" || port.HostIP == "0.0.0.0"
+		byCilium := !p.Spec.HostNetwork && (named || d.servesAddress(at))
+		if listens && d.open(port.HostPort, byCilium, p.Spec.HostNetwork || mapped) {
+			ports = append(ports, port.HostPort)
+		}
+	}
+	return ports
 }

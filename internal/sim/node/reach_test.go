@@ -23,7 +23,8 @@ func TestCiliumComesBeforeTheFirewall(t *testing.T) {
 	for _, name := range []types.UID{"mapped", "other", "bound"} {
 		mapped.Store(name, true)
 	}
-	edge, all := func(port int) bool { return port == 80 || port == 443 }, func(int) bool { return true }
+	edge := func(port int) bool { return port == 80 || port == 443 }
+	all := func(int) bool { return true }
 	cilium := func(addresses string) map[string]string {
 		return map[string]string{"kube-proxy-replacement": "true", "nodeport-addresses": addresses}
 	}

@@ -34,5 +34,5 @@ func knows(version string, cfg config.Provider) error {
 			return fmt.Errorf("error decoding document %s/%s/: %q %q: not registered", d.APIVersion(), d.Kind(), d.Kind(), d.APIVersion())
 		}
 	}
-	return knowsVolumes(version, cfg)
+	return checkDedicatedVolumes(version, cfg)
 }

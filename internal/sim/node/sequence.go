@@ -117,9 +117,9 @@ func (n *node) resetTargets(in *machine.ResetRequest) ([]string, error) {
 		return nil, errors.New("reset failed: invalid input, wipe mode USER_DISKS doesn't support SystemPartitionsToWipe parameter")
 	}
 	for _, p := range in.SystemPartitionsToWipe {
-		if dedicable(p.Label) && n.documents() {
+		if mayBeDedicated(p.Label) && n.documents() {
 			withEphemeral := slices.ContainsFunc(in.SystemPartitionsToWipe, func(o *machine.ResetPartitionSpec) bool { return o.Label == "EPHEMERAL" && o.Wipe })
-			if n.disks.holding(p.Label) == nil && !withEphemeral {
+			if n.disks.withPartition(p.Label) == nil && !withEphemeral {
 				return nil, fmt.Errorf(`failed to reset: volume %[1]q resides on volume "EPHEMERAL", and therefore %[1]q cannot be wiped without wiping "EPHEMERAL"`, p.Label)
 			}
 		} else if !slices.Contains([]string{"STATE", "EPHEMERAL", "META"}, p.Label) {
@@ -158,8 +158,8 @@ func (n *node) resetSequence(actor string, in *machine.ResetRequest, labels []st
 		d := n.disks.system()
 		if label == "EPHEMERAL" {
 			d = n.disks.ephemeral()
-		} else if dedicable(label) {
-			d = n.disks.holding(label)
+		} else if mayBeDedicated(label) {
+			d = n.disks.withPartition(label)
 		}
 		if d == nil {
 			continue

@@ -40,30 +40,7 @@ func TestTroubleInAClusterOfThree(t *testing.T) {
 		}
 	})
 
-	t.Run("its data can be listed", func(t *testing.T) {
-		stream, err := c.MachineClient.List(short(t), &machine.ListRequest{Root: "/var/lib/etcd"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var names []string
-		for {
-			info, err := stream.Recv()
-			if errors.Is(err, io.EOF) {
-				break
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			names = append(names, info.RelativeName)
-			if info.Modified == 0 {
-				t.Errorf("%s was never modified", info.RelativeName)
-			}
-		}
-		if strings.Join(names, " ") != ". member" {
-			t.Errorf("etcd's data is %v", names)
-		}
-	})
-
+	t.Run("its data can be listed", func(t *testing.T) { checkEtcdDataIsListed(t, c) })
 	t.Run("power loss keeps the member", func(t *testing.T) {
 		r.event("cp-2", "power-loss", nil)
 		if _, err := r.talos("172.16.0.12").Version(short(t)); client.StatusCode(err) != codes.Unavailable {
@@ -117,6 +94,30 @@ func TestTroubleInAClusterOfThree(t *testing.T) {
 		r.apply("172.16.0.13", r.machineConfig(machinetype.TypeControlPlane, nil))
 		r.voters(c, 3)
 	})
+}
+
+func checkEtcdDataIsListed(t *testing.T, c *client.Client) {
+	stream, err := c.MachineClient.List(short(t), &machine.ListRequest{Root: "/var/lib/etcd"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for {
+		info, err := stream.Recv()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, info.RelativeName)
+		if info.Modified == 0 {
+			t.Errorf("%s was never modified", info.RelativeName)
+		}
+	}
+	if strings.Join(names, " ") != ". member" {
+		t.Errorf("etcd's data is %v", names)
+	}
 }
 
 func TestThreeControlPlanesAndWorkers(t *testing.T) {

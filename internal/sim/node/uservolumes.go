@@ -19,13 +19,13 @@ import (
 // User volumes take room on a disk and have a status, but no content. Talos finds one by its label on any
 // disk, also after its own disk was written again. A volume that fails does not stop the node.
 
-// userVolumesFile has their sizes by label, in the folder of a disk.
+// userVolumesFile has the sizes of the user volumes by label, in the folder of a disk.
 const userVolumesFile = "user-volumes.json"
 
-// partitioning lets one change of a configuration at a time create them.
+// partitioning keeps two changes of a configuration from creating user volumes at the same time.
 var partitioning sync.Mutex
 
-// provisionUserVolumes finds or creates those that are no folders. They come after EPHEMERAL.
+// provisionUserVolumes finds or creates the user volumes, except those that are folders. They come after EPHEMERAL.
 func (n *node) provisionUserVolumes(cfg config.Provider) {
 	partitioning.Lock()
 	defer partitioning.Unlock()
@@ -40,7 +40,8 @@ func (n *node) provisionUserVolumes(cfg config.Provider) {
 				s.Phase = block.VolumePhaseFailed
 				s.ErrorMessage = err.Error()
 			} else {
-				s.ParentLocation, s.Filesystem = d.dev, block.FilesystemTypeXFS
+				s.ParentLocation = d.dev
+				s.Filesystem = block.FilesystemTypeXFS
 				s.SetSize(uint64(size))
 				if e := v.Encryption(); e != nil {
 					s.EncryptionProvider = e.Provider()
@@ -73,7 +74,7 @@ func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*d
 		if err != nil {
 			return nil, 0, fmt.Errorf("error evaluating disk locator: %w", err)
 		}
-		size := d.room(sizes[i])
+		size := d.freeAfter(sizes[i])
 		if !matches || d.vol.Full || size < int64(how.MinSize().ValueOr(uint64(mib))) {
 			continue
 		}
@@ -90,8 +91,8 @@ func (ds disks) userVolume(label string, how kinds.VolumeProvisioningConfig) (*d
 	return nil, 0, errors.New("no disks matched for volume")
 }
 
-// room is what the partitions of a disk leave.
-func (d *disk) room(userVolumes map[string]int64) int64 {
+// freeAfter is the space of a disk that Talos's own partitions and these user volumes leave.
+func (d *disk) freeAfter(userVolumes map[string]int64) int64 {
 	bare := disk{table: table{Dedicated: d.Dedicated}, vol: d.vol, boot: d.boot}
 	size := bare.free() - d.EphemeralSize
 	for _, taken := range userVolumes {

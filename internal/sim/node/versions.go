@@ -56,9 +56,9 @@ func kubernetesMinor(version string) (minor int) {
 	return minor
 }
 
-// emulation are the flags with which a newer controller manager or scheduler plays a version. Without them it
-// waits for ever for kinds that the API server does not serve yet, such as those of resource.k8s.io/v1.
-func emulation(ctx context.Context, dir, name, version string) ([]string, error) {
+// emulationFlags are the flags with which a newer controller manager or scheduler plays an older version. Without them
+// it waits for ever for kinds that the API server does not serve yet, such as those of resource.k8s.io/v1.
+func emulationFlags(ctx context.Context, dir, name, version string) ([]string, error) {
 	if name == k8sres.APIServerID || kubernetesMinor(version) >= program.SameKinds {
 		return nil, nil
 	}

@@ -22,20 +22,8 @@ func TestANodeJudgesKubernetesByItsOwnVersion(t *testing.T) {
 			e.Talos.Version = fmt.Sprintf("v1.%d.11", talos.Minor)
 			e.Kubernetes.Version = fmt.Sprintf("1.%d.5", minor)
 			e.ControlPlane.Count, e.Pools[0].Count = 1, 1
-			r, err := talosconfig.NewRenderer(e, talostest.Bundle(t))
-			if err != nil {
-				t.Fatal(err)
-			}
-			g, err := blueprint.Build(e, nil, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			all, err := r.Assumed(talosconfig.AddressesOf(g, e, netip.Addr{}))
-			if err != nil || len(all) != 2 {
-				t.Fatalf("%s, %s: %d configurations, %v", e.Talos.Version, e.Kubernetes.Version, len(all), err)
-			}
 			runs := talos.Oldest <= e.Kubernetes.Version[:4] && e.Kubernetes.Version[:4] <= talos.Latest
-			for _, c := range all {
+			for _, c := range assumedConfigs(t, e) {
 				cfg, err := configloader.NewFromBytes(c.Bytes())
 				if err != nil {
 					t.Fatal(err)
@@ -46,4 +34,21 @@ func TestANodeJudgesKubernetesByItsOwnVersion(t *testing.T) {
 			}
 		}
 	}
+}
+
+// assumedConfigs renders the configurations of an estate with one control plane node and one worker.
+func assumedConfigs(t *testing.T, e *estate.Estate) []talosconfig.Rendered {
+	r, err := talosconfig.NewRenderer(e, talostest.Bundle(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, err := blueprint.Build(e, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := r.Assumed(talosconfig.AddressesOf(g, e, netip.Addr{}))
+	if err != nil || len(all) != 2 {
+		t.Fatalf("%s, %s: %d configurations, %v", e.Talos.Version, e.Kubernetes.Version, len(all), err)
+	}
+	return all
 }

@@ -41,9 +41,9 @@ func follow(ctx context.Context, log io.Writer, port int, own func(pods string) 
 	if err != nil {
 		return err
 	}
-	ways := &ways{port: port, tunnels: map[string]string{}}
+	routes := &routing{port: port, tunnels: map[string]string{}}
 	for last := ""; ; {
-		if err := once(ctx, client, name, ways, own); err != nil && err.Error() != last {
+		if err := once(ctx, client, name, routes, own); err != nil && err.Error() != last {
 			last = err.Error()
 			fmt.Fprintln(log, last)
 		}
@@ -55,7 +55,7 @@ func follow(ctx context.Context, log io.Writer, port int, own func(pods string) 
 	}
 }
 
-func once(ctx context.Context, client *kube.Client, name string, w *ways, own func(string) error) error {
+func once(ctx context.Context, client *kube.Client, name string, w *routing, own func(string) error) error {
 	nodes, err := client.Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
@@ -65,7 +65,8 @@ func once(ctx context.Context, client *kube.Client, name string, w *ways, own fu
 	for _, n := range nodes.Items {
 		address, badAddress := netip.ParseAddr(internal(n))
 		pods, badPods := netip.ParsePrefix(n.Spec.PodCIDR)
-		switch m := (member{n.Name, address, pods}); {
+		m := member{n.Name, address, pods}
+		switch {
 		case badAddress != nil || badPods != nil: // it has not got them yet
 		case n.Name == name:
 			self = m

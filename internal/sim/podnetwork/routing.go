@@ -21,15 +21,15 @@ type member struct {
 	pods    netip.Prefix
 }
 
-// ways are the routes and rules that lead out of a node's pods.
-type ways struct {
+// routing has the tunnels and the rules of nftables by which a node's pods reach other pods and the internet.
+type routing struct {
 	port    int
 	tunnels map[string]string // the pods behind each device
 	rules   string
 }
 
-// route leads to the pods of another node.
-func (w *ways) route(ctx context.Context, self, to member) error {
+// route adds a route to the pods of another node. Between public nodes it leads through a tunnel.
+func (r *routing) route(ctx context.Context, self, to member) error {
 	if to.address.IsPrivate() {
 		return ip(ctx, "route replace %s via %s", to.pods, to.address)
 	}
@@ -38,12 +38,12 @@ func (w *ways) route(ctx context.Context, self, to member) error {
 	b := to.address.As4()
 	number := int(a[1]^b[1])<<16 | int(a[2]^b[2])<<8 | int(a[3]^b[3])
 	device := fmt.Sprintf("vxlan%d", number)
-	if w.tunnels[device] == to.pods.String() {
+	if r.tunnels[device] == to.pods.String() {
 		return nil
 	}
 	_ = ip(ctx, "link del %s", device) // an earlier container may have left it
 	for _, line := range []string{
-		fmt.Sprintf("link add %s mtu 1450 up type vxlan id %d local %s remote %s dstport %d nolearning", device, number, self.address, to.address, w.port),
+		fmt.Sprintf("link add %s mtu 1450 up type vxlan id %d local %s remote %s dstport %d nolearning", device, number, self.address, to.address, r.port),
 		fmt.Sprintf("addr add %s/32 dev %s", self.pods.Addr(), device),
 		fmt.Sprintf("route replace %s via %s dev %s onlink", to.pods, to.pods.Addr(), device),
 	} {
@@ -51,12 +51,12 @@ func (w *ways) route(ctx context.Context, self, to member) error {
 			return err
 		}
 	}
-	w.tunnels[device] = to.pods.String()
+	r.tunnels[device] = to.pods.String()
 	return nil
 }
 
 // masquerade gives the node's address to what its pods send to anything but pods.
-func (w *ways) masquerade(ctx context.Context, self member, others []member) error {
+func (r *routing) masquerade(ctx context.Context, self member, others []member) error {
 	pods := []string{self.pods.String()}
 	for _, m := range others {
 		pods = append(pods, m.pods.String())
@@ -67,7 +67,7 @@ table ip pods {
 	chain out { type nat hook postrouting priority 101; ip saddr %s ip daddr != { %s } masquerade; }
 }
 `, self.pods, strings.Join(pods, ", "))
-	if rules == w.rules {
+	if rules == r.rules {
 		return nil
 	}
 	cmd := exec.CommandContext(ctx, "/usr/sbin/nft", "-f", "-")
@@ -75,7 +75,7 @@ table ip pods {
 	if err := run(cmd); err != nil {
 		return err
 	}
-	w.rules = rules
+	r.rules = rules
 	return nil
 }
 

@@ -128,7 +128,7 @@ func (b *bastion) serve(c net.Conn) {
 		return
 	}
 	_ = c.SetDeadline(time.Now().Add(loginGrace))
-	far, end := atDistance(b.ctx, c, b.gateway.trip())
+	far, end := withDelay(b.ctx, c, b.gateway.trip())
 	defer end()
 	conn, channels, requests, err := xssh.NewServerConn(far, b.config())
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// distant is a connection whose answers arrive a round trip late. Many can be on their way at once.
-type distant struct {
+// delayedConn is a connection whose answers arrive a round trip late. Many can be on their way at once.
+type delayedConn struct {
 	net.Conn
 	ctx       context.Context // ends with the connection
 	roundTrip time.Duration
@@ -21,13 +21,13 @@ type packet struct {
 	data []byte
 }
 
-// atDistance delays a connection until end is called.
-func atDistance(ctx context.Context, c net.Conn, roundTrip time.Duration) (_ net.Conn, end func()) {
+// withDelay delays a connection until end is called.
+func withDelay(ctx context.Context, c net.Conn, roundTrip time.Duration) (_ net.Conn, end func()) {
 	if roundTrip <= 0 {
 		return c, func() {}
 	}
 	ctx, end = context.WithCancel(ctx)
-	d := &distant{c, ctx, roundTrip, time.Now().Add(roundTrip), make(chan packet, 4096)}
+	d := &delayedConn{c, ctx, roundTrip, time.Now().Add(roundTrip), make(chan packet, 4096)}
 	go func() {
 		defer end()
 		d.deliver()
@@ -35,7 +35,7 @@ func atDistance(ctx context.Context, c net.Conn, roundTrip time.Duration) (_ net
 	return d, end
 }
 
-func (d *distant) Write(data []byte) (int, error) {
+func (d *delayedConn) Write(data []byte) (int, error) {
 	due := time.Now().Add(d.roundTrip + max(time.Until(d.accepted), 0))
 	select {
 	case d.onTheWay <- packet{due, bytes.Clone(data)}:
@@ -45,7 +45,7 @@ func (d *distant) Write(data []byte) (int, error) {
 	}
 }
 
-func (d *distant) deliver() {
+func (d *delayedConn) deliver() {
 	for {
 		select {
 		case p := <-d.onTheWay:

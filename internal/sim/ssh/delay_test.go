@@ -9,11 +9,11 @@ import (
 )
 
 // The first answer also waits for TCP's handshake, and answers do not wait for each other.
-func TestDistance(t *testing.T) {
+func TestDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const trip = 30 * time.Millisecond
 		client, near := net.Pipe()
-		server, end := atDistance(t.Context(), near, trip)
+		server, end := withDelay(t.Context(), near, trip)
 		defer end()
 		for _, want := range []time.Duration{2 * trip, trip} {
 			began := time.Now()

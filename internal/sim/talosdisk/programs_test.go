@@ -82,7 +82,9 @@ func sameAsRaw(t *testing.T, i *Image, args ...string) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if have, want := digest(t, out), digest(t, io.NewSectionReader(i, 0, i.size)); have != want {
+	have := digest(t, out)
+	want := digest(t, io.NewSectionReader(i, 0, i.size))
+	if have != want {
 		t.Errorf("%s gives another disk: %x, %x", args[0], have, want)
 	}
 	if err := cmd.Wait(); err != nil {

@@ -47,6 +47,7 @@ type Crowd struct {
 	run *run
 }
 
+// run is one start of the clients, with what they have seen since.
 type run struct {
 	name  string
 	names *dns.Server
@@ -93,11 +94,11 @@ func (c *Crowd) Close() error {
 	return nil
 }
 
-// longest ends clients that were forgotten.
-const longest = time.Hour
+// maxRunTime ends clients that nobody has stopped.
+const maxRunTime = time.Hour
 
 func start(names *dns.Server, name string) *run {
-	ctx, stop := context.WithTimeout(context.Background(), longest)
+	ctx, stop := context.WithTimeout(context.Background(), maxRunTime)
 	r := &run{name: name, names: names, began: time.Now(), stop: stop, tally: Tally{Nodes: map[string]int{}}}
 	for i := range Clients {
 		go r.client(ctx, i)
@@ -105,17 +106,19 @@ func start(names *dns.Server, name string) *run {
 	return r
 }
 
-// client number i has had its first answer for a part of the TTL already, so that the clients ask DNS at
-// different times.
+// client sends one request a period until the context ends. Client number i begins a part of a period late, and keeps
+// its first answer for only a part of the TTL, so that the clients do not all act at the same time.
 func (r *run) client(ctx context.Context, i int) {
 	var addresses []netip.Addr
 	var expires time.Time
-	for n, wait := 0, period*time.Duration(i)/Clients; ; n, wait = n+1, period {
+	wait := period * time.Duration(i) / Clients
+	for n := 0; ; n++ {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
 		}
+		wait = period
 		ttl := 0
 		if !time.Now().Before(expires) {
 			answer := r.names.Resolve(r.name, "A")
