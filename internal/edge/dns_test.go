@@ -13,14 +13,16 @@ func TestWrongSettingOfTheProxyStaysOnOneNode(t *testing.T) {
 	e := newPublicEdge(t, "web-1", "web-2", "web-3")
 	e.revise(2, false)
 	for range 2 {
-		wantWords(t, fmt.Sprint(e.router(instant).RollProxy(t.Context(), e.say)), "web-1: it has no ready pod of the proxy", "correct that")
+		err := e.router(instant).RollProxy(t.Context(), e.say)
+		wantWords(t, fmt.Sprint(err), "web-1: it has no ready pod of the proxy", "correct that")
 		if fmt.Sprint(e.deleted, e.listed) != "[edge-web-1] [192.0.2.2 192.0.2.3]" {
 			t.Fatalf("deleted %v, in DNS %v", e.deleted, e.listed)
 		}
 	}
 	e.revise(3, true)
 	e.deleted = nil
-	if err := e.router(endless).RollProxy(t.Context(), e.say); err != nil || fmt.Sprint(e.deleted) != "[edge-web-1 edge-web-2 edge-web-3]" || len(e.listed) != 3 {
+	err := e.router(endless).RollProxy(t.Context(), e.say)
+	if err != nil || fmt.Sprint(e.deleted) != "[edge-web-1 edge-web-2 edge-web-3]" || len(e.listed) != 3 {
 		t.Errorf("after the correction: error %v, deleted %v, in DNS %v", err, e.deleted, e.listed)
 	}
 }

@@ -85,7 +85,8 @@ func (e *publicEdge) revise(n int64, works bool) {
 	}
 }
 
-func (e *publicEdge) Point(_ context.Context, _ []blueprint.Step, in []netip.Addr, out netip.Addr) (time.Duration, error) {
+func (e *publicEdge) Point(_ context.Context, _ []blueprint.Step, in []netip.Addr,
+	out netip.Addr) (time.Duration, error) {
 	rest := slices.DeleteFunc(slices.Concat(e.listed, in), func(a netip.Addr) bool { return a == out })
 	slices.SortFunc(rest, netip.Addr.Compare)
 	if len(rest) > 0 {

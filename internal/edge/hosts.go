@@ -128,12 +128,14 @@ func (r *Report) checkServices(hosts []estate.EdgeHost, services []core.Service)
 			continue
 		}
 		p := problem.Problem{Subject: h.Name, What: h.Name + " leads nowhere"}
-		i := slices.IndexFunc(services, func(s core.Service) bool { return s.Namespace == b.Namespace && s.Name == b.Name })
+		isService := func(s core.Service) bool { return s.Namespace == b.Namespace && s.Name == b.Name }
+		isPort := func(port core.ServicePort) bool { return int(port.Port) == b.Port }
+		i := slices.IndexFunc(services, isService)
 		switch {
 		case i < 0:
 			p.Why = fmt.Sprintf("there is no Service %s/%s", b.Namespace, b.Name)
 			p.Advice = advice.Say("create it, or correct edge.hosts")
-		case !slices.ContainsFunc(services[i].Spec.Ports, func(p core.ServicePort) bool { return int(p.Port) == b.Port }):
+		case !slices.ContainsFunc(services[i].Spec.Ports, isPort):
 			p.Why = fmt.Sprintf("the Service %s/%s has no port %d", b.Namespace, b.Name, b.Port)
 			p.Advice = advice.Say("write its port, not its targetPort, in edge.hosts")
 		default:

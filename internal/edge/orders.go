@@ -172,8 +172,9 @@ func (o orders) explain(certificate object) (p problem.Problem, failed bool) {
 	}
 	if ended {
 		remove := advice.Kubectl("delete", "certificate", "--namespace", estate.EdgeNamespace, host)
-		p.Advice = p.Advice.And(
-			advice.Sayf("cert-manager tries again within 32 hours, or at once after `%s` and `%s`", remove, advice.Up()))
+		retry := advice.Sayf("cert-manager tries again within 32 hours, or at once after `%s` and `%s`",
+			remove, advice.Up())
+		p.Advice = p.Advice.And(retry)
 	}
 	return p, ended || overdue
 }
@@ -211,7 +212,8 @@ func orderAdvice(message, host string) advice.Advice {
 			"DNS may need an hour; if `%s` gives no address then, set Scaleway's name servers at your registrar", dig)
 	case mentions(message, "wrong status code", "did not get expected response", "acme:error:unauthorized",
 		"acme:error:incorrectResponse"):
-		return advice.Sayf("if that lasts, another server answers: check that `%s` gives only the edge's addresses", dig)
+		return advice.Sayf(
+			"if that lasts, another server answers: check that `%s` gives only the edge's addresses", dig)
 	case mentions(message, "failed to perform self check", "acme:error:connection"):
 		return advice.Sayf("port 80 has to answer: try `%s`, and check that `%s` gives the edge's addresses",
 			advice.Command{"curl", "--head", host}, dig)

@@ -90,7 +90,8 @@ func (r *Router) podsOnTheWay(ctx context.Context, api *kube.Client) (proxies, a
 
 func (r *Router) proxyPods(ctx context.Context, api *kube.Client) ([]core.Pod, error) {
 	namespace, selector := r.Estate.Edge.ProxyPods()
-	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+namespace+"/pods", url.Values{"labelSelector": {selector}})
+	query := url.Values{"labelSelector": {selector}}
+	return kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+namespace+"/pods", query)
 }
 
 // whyNoProxy says why none of a node's pods of the proxy serves. It is empty if one does.
