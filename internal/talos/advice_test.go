@@ -1,11 +1,17 @@
 package talos
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/talos/config"
 )
 
 // Behind the door talosctl acts on all control plane nodes unless it gets their names:
@@ -26,7 +32,8 @@ func TestEachCommandNamesItsNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, c := range command.FindAllString(string(text), -1) {
-			if found++; !strings.Contains(c, " -n ") && !strings.Contains(c, `"-n"`) {
+			found++
+			if !strings.Contains(c, " -n ") && !strings.Contains(c, `"-n"`) {
 				t.Errorf("%s: %s names no node", file, c)
 			}
 		}
@@ -53,5 +60,22 @@ func TestAdviceGoesThroughBastide(t *testing.T) {
 		if c := bare.Find(text); c != nil && !strings.HasSuffix(file, "_test.go") {
 			t.Errorf("%s: %s: there is a command of `bastide node` for that", file, c)
 		}
+	}
+}
+
+// up does not continue an upgrade, so the checks that both share advise the command whose step is running.
+func TestSharedChecksAdviseTheCommandThatContinues(t *testing.T) {
+	c := &Cluster{}
+	advised := func() advice.Command {
+		failure, _ := errors.AsType[*outcome.Error](c.notBack(estate.Node{}, config.WithReboot, ailment{part: "kubelet"}))
+		return failure.Do.Command
+	}
+	end := c.beginUpgradeStep()
+	if got := advised(); !got.Is("bastide", "upgrade", advice.Env) {
+		t.Errorf("during an upgrade: %s", got)
+	}
+	end()
+	if got := advised(); !got.Is(advice.Up()...) {
+		t.Errorf("after the upgrade: %s", got)
 	}
 }

@@ -115,7 +115,7 @@ func (m *machineStep) await(ctx context.Context, limit time.Duration) error {
 		return err
 	}
 	defer s.close()
-	if _, err := m.c.lasting(ctx, s, m.node); err != nil {
+	if _, err := m.c.awaitEndOfTry(ctx, s, m.node); err != nil {
 		return m.unreadable(err)
 	}
 	m.differs = false

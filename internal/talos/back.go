@@ -104,7 +104,7 @@ func (c *Cluster) arrived(ctx context.Context, m *machineStep, mode config.Mode,
 	}
 	if mode == config.WithReboot {
 		if now, err := s.bootID(ctx); err != nil || now == boot {
-			return and("has not rebooted yet", s.holdup(ctx))
+			return and("has not rebooted yet", s.delays(ctx))
 		}
 	}
 	return ""

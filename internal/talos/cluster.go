@@ -1,5 +1,3 @@
-// Package talos is the cluster layer: it configures every node, bootstraps etcd once, and reads
-// what the nodes really run. It reaches them only through the dialer that it gets.
 package talos
 
 import (

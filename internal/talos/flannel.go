@@ -9,9 +9,9 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// HasFlannel says whether the cluster runs flannel. told is false if no node showed its configuration.
+// HasFlannel says whether the cluster runs flannel. known is false if no node showed its configuration.
 // Control plane nodes come first among the nodes, so a worker counts only if none of them answers.
-func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, told bool) {
+func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, known bool) {
 	if c.reader != nil {
 		return c.runsFlannel(ctx)
 	}
@@ -31,7 +31,7 @@ func (c *Cluster) HasFlannel(ctx context.Context, cloud plan.Live) (flannel, tol
 }
 
 // runsFlannel asks Kubernetes, because a reader gets no configuration.
-func (c *Cluster) runsFlannel(ctx context.Context) (flannel, told bool) {
+func (c *Cluster) runsFlannel(ctx context.Context) (flannel, known bool) {
 	api, err := c.Kubernetes()
 	if err != nil {
 		return false, false

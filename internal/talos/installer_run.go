@@ -18,7 +18,7 @@ import (
 
 // nameDisk adds a disk to a configuration that has none, because the installer would refuse it. Nothing restarts.
 func (u *upgrade) nameDisk(ctx context.Context, s *session) error {
-	have, err := u.c.lasting(ctx, s, u.node)
+	have, err := u.c.awaitEndOfTry(ctx, s, u.node)
 	var text []byte
 	if err == nil {
 		text, err = config.ForInstaller(have.active)
@@ -38,8 +38,8 @@ func (u *upgrade) nameDisk(ctx context.Context, s *session) error {
 type installerRun struct {
 	output string // it comes in pieces that need not be lines
 	exit   int32
-	ended  bool  // with that exit code
-	broke  error // of the call
+	ended  bool  // the node has sent the exit code
+	broke  error // why the call to the node failed
 }
 
 func (u *upgrade) runInstaller(ctx context.Context, s *session) (run installerRun) {
@@ -56,7 +56,8 @@ func (u *upgrade) runInstaller(ctx context.Context, s *session) (run installerRu
 				}
 				run.output += p.Message
 			case *machine.LifecycleServiceInstallProgress_ExitCode:
-				run.exit, run.ended = p.ExitCode, true
+				run.exit = p.ExitCode
+				run.ended = true
 			}
 		})
 	}
@@ -77,7 +78,7 @@ func (r installerRun) failure() error {
 	return errors.New("the node did not say how its installer ended")
 }
 
-// beforeComplaint is all up to the last line of the installer's log, or of the usage that it prints until Talos 1.13.
+// beforeComplaint matches what the installer prints before its error: its log, and until Talos 1.13 its usage.
 var beforeComplaint = regexp.MustCompile(`(?s)\A(.*\n)?(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d | +--)[^\n]*\n`)
 
 // complaint is the error that the installer prints last, on one line.

@@ -156,7 +156,7 @@ func (c *Cluster) stageOf(ctx context.Context, n estate.Node) sight {
 			s.stage = s.stage.unless(a)
 		}
 		if s.err == nil && !s.stage.ready {
-			s.stage.holdup = session.holdup(ctx)
+			s.stage.holdup = session.delays(ctx)
 		}
 	}
 	return s

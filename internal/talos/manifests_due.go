@@ -39,8 +39,8 @@ func readDue(ctx context.Context, api *kube.Client) ([]string, error) {
 	return strings.FieldsFunc(note.Data[dueKey], func(r rune) bool { return r == '\n' }), nil
 }
 
-// noteDue notes the manifests that a node's change alters. The change may be the repair of the API, so
-// it does not depend on this.
+// noteDue notes the manifests that a node's change alters. A failure does not stop the change, because the
+// change may be what repairs the Kubernetes API.
 func (c *Cluster) noteDue(ctx context.Context, m *machineStep) {
 	if m.node.Role != estate.RoleControlPlane {
 		return
@@ -79,8 +79,10 @@ var anyDeployment = &kube.Object{Object: map[string]any{"apiVersion": "apps/v1",
 
 // manifestState is what the cluster says of its manifests.
 type manifestState struct {
-	noted, behind, kept []string
-	unread              error
+	noted  []string // the manifests that an earlier run noted as due
+	behind []string // a line for each object that differs from its manifest
+	kept   []string // a line for each object that differs, and that an upgrade would leave as it is
+	unread error    // why some of this could not be read
 }
 
 // readManifests reads which manifests are noted as due. With compare, it also finds objects that are behind.
@@ -106,7 +108,7 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 }
 
 // manifestsAhead reads the manifests while the nodes are asked. The function that it returns waits for that.
-// It gives false if there is no whole reading.
+// It returns false if the manifests were not read, or not all of them.
 func (c *Cluster) manifestsAhead(ctx context.Context, g *blueprint.Graph, cloud plan.Live) func() (manifestState, bool) {
 	if c.recovery != nil || upgrading(g) || !c.powered(cloud, c.source()) {
 		return func() (manifestState, bool) { return manifestState{}, false }
@@ -125,16 +127,15 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 		return
 	}
 	coming := c.willBeDue(*live, g, seen)
-	m, whole := manifestState{}, false
+	var m manifestState
+	var readAhead bool
 	if len(coming) == 0 && !slices.ContainsFunc(seen.sights, func(s sight) bool { return s.looks > 1 }) {
-		m, whole = ahead()
+		m, readAhead = ahead()
 	}
-	if !whole {
+	if !readAhead {
 		m = c.readManifests(ctx, len(coming) == 0, upgrading(g))
 	}
 	behind := m.behind
-	kept := m.kept
-	unread := m.unread
 	c.due = union(m.noted, coming)
 	switch {
 	case len(c.due) > 0:
@@ -144,13 +145,13 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 			live.Pending = append(live.Pending,
 				fmt.Sprintf("%s; to change that, run: %s", line, advice.Bastide("upgrade", advice.Env)))
 		}
-		live.Pending = append(live.Pending, kept...)
+		live.Pending = append(live.Pending, m.kept...)
 		return
-	case unread != nil: // applying looks again
-		behind = []string{"they could not be compared: " + c.clean(unread).Error()}
+	case m.unread != nil: // the step compares them again
+		behind = []string{"they could not be compared: " + c.clean(m.unread).Error()}
 	case len(behind) == 0:
-		live.Pending = append(live.Pending, kept...)
-		c.kept = kept
+		live.Pending = append(live.Pending, m.kept...)
+		c.kept = m.kept
 		return
 	}
 	id := g.Finish(blueprint.Manifests{State: "current"})
@@ -185,7 +186,8 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 	return union(names, altered)
 }
 
-// behindManifests names Talos's own objects that differ from their manifests: in any way, or only in an image.
+// behindManifests names Talos's own objects that differ from their manifests. With whole, any difference
+// counts; otherwise only another image does.
 func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole bool) (behind, kept []string, err error) {
 	objects, err := c.manifests(ctx, c.source(), nil)
 	if !whole {
@@ -196,12 +198,14 @@ func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole b
 	unread := make([]error, len(objects))
 	each(len(objects), atOnce, func(i int) {
 		if !whole {
-			if lines[i], unread[i] = otherImage(ctx, api, objects[i]); lines[i] == "" {
+			lines[i], unread[i] = otherImage(ctx, api, objects[i])
+			if lines[i] == "" {
 				return
 			}
 		}
 		r, err := c.renewalOf(ctx, api, objects[i])
-		stay[i], unread[i] = r.kept, err
+		stay[i] = r.kept
+		unread[i] = err
 		switch {
 		case whole && r.Changes:
 			lines[i] = objects[i].String()
@@ -212,6 +216,7 @@ func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole b
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" }), slices.Concat(stay...), cmp.Or(err, cmp.Or(unread...))
 }
 
+// otherImage describes the first container of an object whose image is not that of its manifest; empty if there is none.
 func otherImage(ctx context.Context, api *kube.Client, o manifested) (string, error) {
 	have, err := api.Find(ctx, o.Object)
 	if err != nil || have == nil || !talosOwner.Owns(have) {

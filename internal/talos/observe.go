@@ -40,7 +40,8 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 		return plan.Live{Warnings: warnings}, err
 	}
 	seen := <-looked
-	c.observed, warnings = seen, append(warnings, c.presume(seen)...)
+	c.observed = seen
+	warnings = append(warnings, c.assumeConfigurations(seen)...)
 	live, err := c.interpret(ctx, g, cloud, seen)
 	live.Warnings = warnings
 	if err != nil {

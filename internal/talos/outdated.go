@@ -137,12 +137,12 @@ func (s Seen) anyRuns(version string) bool {
 func (c *Cluster) observeOutdated(ctx context.Context, o *plan.Observed, s sight, known []kube.Node) {
 	want := o.Spec.(blueprint.TalosImage)
 	have := s.runs.system()
-	if have.named() { // then the lists show the difference, and no IDs
+	if have.matchesSchematic() { // then the lists show the difference, and no IDs
 		have.Schematic = want.Schematic
 	}
 	o.Spec = blueprint.TalosImage{Node: want.Node, Role: want.Role, Version: have.Talos, Schematic: have.Schematic,
 		Extensions: strings.Join(have.Extensions, ", "), KernelArgs: strings.Join(have.KernelArgs, " ")}
-	defer func() { o.Detail = append(have.until(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
+	defer func() { o.Detail = append(have.changesTo(systemOf(c.estate.Talos.For(s.node))), o.Detail...) }()
 	if !config.Upgrades(s.runs.talos) {
 		o.Broken = "bastide upgrades nodes from Talos 1.13 on"
 		o.Remedy = c.byHand(s)
@@ -167,7 +167,7 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen) []string {
 		_, planned := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
 		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs) && !c.takesBack(s.runs) {
 			names = append(names, s.node.Name+" "+s.runs.talos)
-			changes = append(changes, s.runs.system().until(systemOf(c.estate.Talos.For(s.node)))...)
+			changes = append(changes, s.runs.system().changesTo(systemOf(c.estate.Talos.For(s.node)))...)
 		}
 	}
 	if len(names) == 0 {

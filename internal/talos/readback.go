@@ -78,7 +78,9 @@ func (s *session) configurations(ctx context.Context) (texts, error) {
 	if t.active == nil {
 		return t, errors.New("read machine configuration: the node has none that is active")
 	}
-	t.told, t.tried, t.changed = persisted != nil, t.tries(active, persisted), active.Updated()
+	t.told = persisted != nil
+	t.tried = t.tries(active, persisted)
+	t.changed = active.Updated()
 	if !t.told {
 		t.persisted = t.active
 	}

@@ -115,7 +115,7 @@ func (c *Cluster) rebooted(n estate.Node, boot string) func(context.Context) str
 		case err != nil:
 			return "does not answer yet: " + err.Error()
 		case now == boot:
-			return and("has not rebooted yet", s.holdup(ctx))
+			return and("has not rebooted yet", s.delays(ctx))
 		}
 		return ""
 	}

@@ -178,7 +178,8 @@ func (c *Cluster) forgetOldServers(ctx context.Context, known []kube.Node) error
 	}
 	defer k.Close()
 	for _, n := range known {
-		want, have := c.at().Instances[n.Name], n.Object.Spec.ProviderID
+		want := c.at().Instances[n.Name]
+		have := n.Object.Spec.ProviderID
 		if want == "" || have == "" || want == have {
 			continue
 		}

@@ -87,9 +87,9 @@ func (b *rollingBack) arrived(ctx context.Context) string {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == b.boot:
-		return and("has not rebooted yet", s.holdup(ctx))
+		return and("has not rebooted yet", s.delays(ctx))
 	case !have.system().is(b.old) && g.name != "running":
-		return and("it is "+g.String(), s.holdup(ctx)) // its extensions may not be listed yet
+		return and("it is "+g.String(), s.delays(ctx)) // its extensions may not be listed yet
 	}
 	b.runs = have.system()
 	api, err := b.c.Kubernetes()

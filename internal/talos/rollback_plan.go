@@ -18,7 +18,7 @@ import (
 // Rollback is the way of one node back to the system that it ran before its last upgrade.
 type Rollback struct {
 	From, To string   // versions of Talos
-	Detail   []string // what else changes, and etcd's arithmetic
+	Detail   []string // what else changes, and how many votes etcd has
 	Booted   bool     // the node runs that system already
 	Works    bool     // it also works and takes pods, so nothing is left to do
 
@@ -45,10 +45,10 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 			advice.Sayf("if it is rebooting, run the command again; otherwise choose the older entry of the boot menu "+
 				"at its console, or run `%s`", advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
-	entries, _, first := s.bootEntries(ctx)
-	texts, second := s.configurations(ctx)
-	g, third := s.stage(ctx)
-	if err := errors.Join(first, second, third); err != nil {
+	entries, _, entriesErr := s.bootEntries(ctx)
+	texts, textsErr := s.configurations(ctx)
+	g, stageErr := s.stage(ctx)
+	if err := errors.Join(entriesErr, textsErr, stageErr); err != nil {
 		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it could not be read", "", "run the command again").Because(err)
 	}
 	if g.name != "running" && g.name != "booting" { // a second call would choose the newer system again
@@ -64,7 +64,7 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 		r.Works = err == nil && !k.CordonedHere() && c.examined(ctx, n).well()
 		return r, nil
 	}
-	r.Detail = have.system().until(old)
+	r.Detail = have.system().changesTo(old)
 	err = errors.Join(c.checkRollback(ctx, &r, texts.persisted), c.checkPods(ctx, &r))
 	return r, err
 }

@@ -32,7 +32,11 @@ func fullScene(t *testing.T, members int, inUse int64) *scene {
 	}
 	s.must(etcdUp, "etcd-members/staging")
 	for _, n := range s.farm.order {
-		s.farm.with(n.name, func(n *fakeNode) { n.size, n.inUse, n.farm.log = 2047<<20, inUse, nil })
+		s.farm.with(n.name, func(n *fakeNode) {
+			n.size = 2047 << 20
+			n.inUse = inUse
+			n.farm.log = nil
+		})
 	}
 	s.farm.with(s.farm.order[members-1].name, func(n *fakeNode) { n.alarm = machine.EtcdMemberAlarm_NOSPACE })
 	return s

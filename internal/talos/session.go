@@ -110,7 +110,7 @@ func (c *Cluster) connect(address netip.Addr, config *tls.Config, first *tls.Con
 		grpc.WithTransportCredentials(shaken{credentials.NewTLS(config)}),
 		grpc.WithContextDialer(dialAfter(first, dial)),
 		grpc.WithNoProxy(),
-		grpc.WithStatsHandler(calls{target}),
+		grpc.WithStatsHandler(callLogger{target}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(constants.GRPCMaxMessageSize), grpc.MaxCallSendMsgSize(constants.GRPCMaxMessageSize)),
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: c.limits.Contact,
 			Backoff: backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 3 * time.Second}}),

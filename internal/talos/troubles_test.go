@@ -63,7 +63,11 @@ func TestAFullEtcd(t *testing.T) {
 		{8192, 8100, machine.EtcdMemberAlarm_NOSPACE, "in a patch"},
 		{12288, 12200, machine.EtcdMemberAlarm_NOSPACE, "into the patch"},
 	} {
-		s.farm.with("staging-cp-1", func(n *fakeNode) { n.size, n.inUse, n.alarm = c.size<<20, c.inUse<<20, c.alarm })
+		s.farm.with("staging-cp-1", func(n *fakeNode) {
+			n.size = c.size << 20
+			n.inUse = c.inUse << 20
+			n.alarm = c.alarm
+		})
 		found, _ := s.cluster.FullEtcd(t.Context())
 		if (len(found) == 0) != (c.says == "") || !strings.Contains(fmt.Sprint(found), c.says) {
 			t.Fatalf("%+v: %v", c, found)

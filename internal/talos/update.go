@@ -95,7 +95,7 @@ func (c *Cluster) chooseMode(ctx context.Context, s *session, m *machineStep) (m
 		return m.unreadable(err)
 	}
 	err = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
-		have, err := c.lasting(ctx, s, m.node) // its turn may have come late
+		have, err := c.awaitEndOfTry(ctx, s, m.node) // its turn may have come late
 		if err != nil {
 			return again(err)
 		}

@@ -118,12 +118,12 @@ func (u *upgrade) booted(ctx context.Context) (why string) {
 	case err != nil:
 		return "not readable: " + err.Error()
 	case have.boot == u.boot:
-		return and("has not rebooted yet", s.holdup(ctx))
+		return and("has not rebooted yet", s.delays(ctx))
 	case !u.c.outdated(u.node, have):
 		u.isNew = true
 		return ""
 	case g.name != "running":
-		return and("it is "+g.String(), s.holdup(ctx)) // its extensions may not be listed yet
+		return and("it is "+g.String(), s.delays(ctx)) // its extensions may not be listed yet
 	}
 	u.isNew = false
 	u.old = fmt.Sprintf("it runs Talos %s, schematic %.8s", have.talos, schematicOf(have.schematic, ""))

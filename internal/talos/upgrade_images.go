@@ -19,8 +19,8 @@ import (
 // imagesCheck is the name with which a user skips TryImages.
 const imagesCheck = "images"
 
-// needed is an image of an upgrade, and the node that tries to pull it.
-type needed struct {
+// neededImage is an image of an upgrade, and the node that tries to pull it.
+type neededImage struct {
 	image
 	on        sight
 	installer bool
@@ -51,39 +51,50 @@ func (c *Cluster) TryImages(ctx context.Context, p plan.Plan, skip []string, say
 			"if this run also brings the settings of that registry, add --skip-check "+imagesCheck).Because(ErrNotPulled)
 }
 
-// pullsAtOnce is small, because one node has most of them.
+// pullsAtOnce is small, because one node pulls most of the images.
 const pullsAtOnce = 4
 
-func (c *Cluster) neededImages(p plan.Plan) (all []needed, err error) {
-	add := func(n needed) {
-		if !slices.ContainsFunc(all, func(have needed) bool { return have.ref == n.ref && have.on.node.Arch() == n.on.node.Arch() }) {
-			all = append(all, n)
+// neededImages lists each image of a plan once for each architecture, with the first node that needs it.
+func (c *Cluster) neededImages(p plan.Plan) (all []neededImage, err error) {
+	for _, s := range c.observed.sights {
+		ofNode, err := c.neededOn(s, p)
+		if err != nil {
+			return nil, err
+		}
+		for _, n := range ofNode {
+			same := func(have neededImage) bool { return have.ref == n.ref && have.on.node.Arch() == n.on.node.Arch() }
+			if !slices.ContainsFunc(all, same) {
+				all = append(all, n)
+			}
 		}
 	}
-	for _, s := range c.observed.sights {
-		wanted, rendered := c.renderer.Last(s.node.Name)
-		if !rendered || s.node.Frozen || s.contact.state != Ours || s.err != nil {
-			continue
-		}
-		have, err := config.ImagesOf(s.texts.active)
-		if err != nil {
-			return nil, c.clean(err)
-		}
-		for _, a := range p.Having(plan.Update) {
-			switch spec := a.Step.Spec.(type) {
-			case blueprint.TalosImage:
-				if spec.Node != s.node.Name {
-					continue
-				}
-				ref, err := config.InstallerFor(c.estate, s.node, spec.Version)
-				if err != nil {
-					return nil, err
-				}
-				add(needed{image{ref, common.ContainerdNamespace_NS_SYSTEM}, s, true})
-			case blueprint.KubernetesRelease:
-				for _, i := range releaseImages(have, wanted.Images(), "v"+spec.Version) {
-					add(needed{i, s, false})
-				}
+	return all, nil
+}
+
+// neededOn lists the images that a plan brings to one node. It has none for a node that is frozen or did not answer.
+func (c *Cluster) neededOn(s sight, p plan.Plan) (all []neededImage, err error) {
+	wanted, rendered := c.renderer.Last(s.node.Name)
+	if !rendered || s.node.Frozen || s.contact.state != Ours || s.err != nil {
+		return nil, nil
+	}
+	have, err := config.ImagesOf(s.texts.active)
+	if err != nil {
+		return nil, c.clean(err)
+	}
+	for _, a := range p.Having(plan.Update) {
+		switch spec := a.Step.Spec.(type) {
+		case blueprint.TalosImage:
+			if spec.Node != s.node.Name {
+				continue
+			}
+			ref, err := config.InstallerFor(c.estate, s.node, spec.Version)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, neededImage{image: image{ref, common.ContainerdNamespace_NS_SYSTEM}, on: s, installer: true})
+		case blueprint.KubernetesRelease:
+			for _, i := range releaseImages(have, wanted.Images(), "v"+spec.Version) {
+				all = append(all, neededImage{image: i, on: s})
 			}
 		}
 	}
@@ -106,7 +117,7 @@ func releaseImages(have, wanted config.Images, version string) (out []image) {
 	return out
 }
 
-func (c *Cluster) pullNeeded(ctx context.Context, n needed) error {
+func (c *Cluster) pullNeeded(ctx context.Context, n neededImage) error {
 	s, err := c.open(n.on.node)
 	if err != nil {
 		return err

@@ -68,7 +68,7 @@ func (c *Cluster) ails(ctx context.Context, n estate.Node) ailment {
 		a.log = s.lastWords(ctx, n, a.part)
 	}
 	if !a.well() && !a.broken() && !a.crashed {
-		a.why = and(a.why, s.holdup(ctx))
+		a.why = and(a.why, s.delays(ctx))
 	}
 	return a.byItsLog()
 }

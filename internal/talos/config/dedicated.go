@@ -102,7 +102,7 @@ func (r *Renderer) Rejected(c Rendered) *outcome.Error {
 		return nil
 	}
 	if namedVolume(c.provider) == "" {
-		return r.dropped(c)
+		return r.refuseDroppedNameserver(c)
 	}
 	return outcome.Refuse(fmt.Sprintf("the %s of %s is not for Talos %s", namedVolume(c.provider), c.Node, r.estate.Talos.Version),
 		"it is new in Talos 1.14, and earlier nodes reject it", "remove that document from talos.patches")

@@ -41,7 +41,7 @@ func (r *Renderer) Node(n estate.Node, a Addresses) (Rendered, error) {
 		return out, nil
 	}
 	all := parts(err)
-	for _, no := range r.ignored(n.Name) {
+	for _, no := range r.invalidNameservers(n.Name) {
 		all = append(all, no)
 	}
 	for i, part := range all {

@@ -92,7 +92,7 @@ func keepEncryption(want, have config.Provider) (kept config.Provider, changed b
 
 // keepIn is keep for texts.
 func (c Rendered) keepIn(want, have []byte) ([]byte, error) {
-	want, _ = c.present(want, have)
+	want, _ = c.withNodeSecrets(want, have)
 	old, err := configloader.NewFromBytes(have)
 	if err != nil {
 		return nil, fmt.Errorf("read the node's configuration: %w", err)

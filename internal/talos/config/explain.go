@@ -25,7 +25,7 @@ func (r *Renderer) read(path string) (config.Provider, []*yaml.Node, error) {
 	docs := r.parsed(path)
 	var wrong []error
 	for _, doc := range docs {
-		wrong = slices.Concat(wrong, directives(path, doc), r.unfit(path, doc))
+		wrong = slices.Concat(wrong, directives(path, doc), r.refuseForVersion(path, doc))
 	}
 	loaded, err := configloader.NewFromBytes(text, configloader.WithAllowPatchDelete())
 	if errors.Is(err, configloader.ErrNoConfig) {
@@ -88,7 +88,7 @@ func (r *Renderer) explain(path string, docs []*yaml.Node) (wrong []error) {
 		case first[name] > 0:
 			wrong = append(wrong, outcome.Refuse(where+" repeats the document of line "+fmt.Sprint(first[name]),
 				"Talos takes each document once in a file", "join the two, or move one to a file of its own"))
-		case r.unknownKind(path, doc) == nil && (r.estate.Talos.Documents() || r.tooNew(path, doc) == nil): // unfit names those
+		case r.unknownKind(path, doc) == nil && (r.estate.Talos.Documents() || r.tooNew(path, doc) == nil): // refuseForVersion names those
 			first[name] = doc.Line
 			for _, m := range mistakes(doc, doc, nil) {
 				wrong = append(wrong, r.refuseMistake(path, m))

@@ -276,7 +276,7 @@ func (r rules) unapplied(path string, docs []*yaml.Node, err error) error {
 	if m := deleted.FindStringSubmatch(err.Error()); m != nil && errors.Is(err, configloader.ErrLookupFailed) {
 		key := strings.TrimPrefix(m[2]+"."+m[1], mainKind+".")
 		line, _ := lineOf(docs, key)
-		return keyed{outcome.Refuse(at(path, line)+" does not apply to "+r.node.Name,
+		return keyRefusal{outcome.Refuse(at(path, line)+" does not apply to "+r.node.Name,
 			"it deletes a key that the configuration does not have: "+strings.ReplaceAll(key, ".[", "["),
 			"remove that part, or move it to the patches of the nodes that have it").Because(err), key, "is missing", otherBreach}
 	}

@@ -17,14 +17,14 @@ import (
 // mostRounds limits how many keys are removed from one patch.
 const mostRounds = 20
 
-// keyed is the refusal of one key of a patch.
-type keyed struct {
+// keyRefusal is the refusal of one key of a patch.
+type keyRefusal struct {
 	error
 	key, have string
 	kind      breachKind
 }
 
-func (k keyed) Unwrap() error { return k.error }
+func (k keyRefusal) Unwrap() error { return k.error }
 
 // neededParts has, for a kind of breach, the parts of a patch whose absence can cause it.
 var neededParts = map[breachKind][]string{
@@ -35,7 +35,7 @@ var neededParts = map[breachKind][]string{
 
 // dueToRemoval says whether the refusal may exist only because bastide removed other keys from the patch. whole is
 // the patch as the user wrote it, and rest is what is left of it.
-func (k keyed) dueToRemoval(whole, rest []*yaml.Node) bool {
+func (k keyRefusal) dueToRemoval(whole, rest []*yaml.Node) bool {
 	return slices.ContainsFunc(neededParts[k.kind], func(part string) bool {
 		return valuesAt(whole, part) != valuesAt(rest, part)
 	})
@@ -49,7 +49,7 @@ func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, []error)
 	}
 	var wrong []error
 	rest := whole
-	last := keyed{}
+	last := keyRefusal{}
 	reported := false // the last refusal is in wrong
 	loaded, _, err := r.read(path)
 	if err != nil {
@@ -59,7 +59,7 @@ func (r *Renderer) patchWith(d draft, path string, rules rules) (draft, []error)
 	}
 	for round := 0; loaded != nil && round < mostRounds; round++ {
 		next, err := rules.merged(d, loaded, source{path, whole, rest})
-		var k keyed
+		var k keyRefusal
 		switch {
 		case err == nil:
 			return next, wrong
@@ -111,7 +111,7 @@ func (r *Renderer) readable(path string, docs []*yaml.Node) (rest []*yaml.Node) 
 // the top of the document to that part.
 func (r *Renderer) readablePart(path string, doc, node *yaml.Node, steps []step) *yaml.Node {
 	alone := under(steps, node)
-	if errors.Join(slices.Concat(directives(path, alone), r.unfit(path, alone))...) == nil && probe(doc, steps, node) == nil {
+	if errors.Join(slices.Concat(directives(path, alone), r.refuseForVersion(path, alone))...) == nil && probe(doc, steps, node) == nil {
 		return node
 	}
 	if !isMain(doc) || node.Kind != yaml.MappingNode || slices.ContainsFunc(node.Content, isDirective) {

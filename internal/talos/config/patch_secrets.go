@@ -45,9 +45,9 @@ func fieldsOf(docs []*yaml.Node) []mask.Field {
 	return out
 }
 
-// present puts the node's own values into the fields that have a stand-in, so that all else can be compared.
+// withNodeSecrets puts the node's own values into the fields that have a stand-in, so that all else can be compared.
 // It also returns these values.
-func (c Rendered) present(want, have []byte) (text []byte, taken []string) {
+func (c Rendered) withNodeSecrets(want, have []byte) (text []byte, taken []string) {
 	if len(c.filled.unread) == 0 {
 		return want, nil
 	}
@@ -64,7 +64,7 @@ func (c Rendered) present(want, have []byte) (text []byte, taken []string) {
 	}
 	docs := documentsOf(want)
 	for _, f := range fieldsOf(docs) {
-		if value, has := there[f.Place]; has && contains(f.Was, standIns) {
+		if value, has := there[f.Place]; has && containsSecret(f.Was, standIns) {
 			f.Node.Value = value
 			f.Node.Style = yaml.DoubleQuotedStyle
 			taken = append(taken, value)
@@ -76,8 +76,8 @@ func (c Rendered) present(want, have []byte) (text []byte, taken []string) {
 	return want, nil // then the node differs
 }
 
-// contains says whether a text has one of the secrets, in any case of letters.
-func contains(text string, secrets []string) bool {
+// containsSecret says whether a text has one of the secrets, in any case of letters.
+func containsSecret(text string, secrets []string) bool {
 	return slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(strings.ToLower(text), strings.ToLower(s)) })
 }
 
@@ -97,7 +97,7 @@ func (c Rendered) heldBy(have []byte) bool {
 
 // Filled are the secrets in the configuration of a node that has another one now, for Compare.
 func (c Rendered) Filled(have []byte) []string {
-	_, taken := c.present(c.bytes, have)
+	_, taken := c.withNodeSecrets(c.bytes, have)
 	return slices.Concat(c.filled.values, taken)
 }
 
@@ -105,7 +105,7 @@ func (c Rendered) Filled(have []byte) []string {
 // node's present configuration has the secret's old value there.
 func hiding(rules mask.Rules, secrets []string, docs []*yaml.Node) mask.Rules {
 	for _, f := range fieldsOf(docs) {
-		if contains(f.Was, secrets) {
+		if containsSecret(f.Was, secrets) {
 			rules = rules.Except(f.Path())
 		}
 	}

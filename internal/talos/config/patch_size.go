@@ -157,7 +157,7 @@ func (r *Renderer) patchWithLarge(d draft, path string, docs []*yaml.Node, rules
 		short[i] = shortened(doc)
 	}
 	if loaded := loadPatch(short); loaded != nil && valuesIn(short...) <= manyValues {
-		var k keyed
+		var k keyRefusal
 		if _, err := rules.merged(d, loaded, source{path, docs, short}); errors.As(err, &k) && k.kind == unknownField {
 			return d, []error{err}
 		}

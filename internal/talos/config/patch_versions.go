@@ -16,8 +16,8 @@ import (
 // bundleKeys hold secrets that Talos 1.14 has in documents.
 var bundleKeys = strings.Fields("ca aggregatorCA serviceAccount secretboxEncryptionSecret aescbcEncryptionSecret")
 
-// unfit refuses each key in a document of a patch that cannot work with the file's version of Talos.
-func (r *Renderer) unfit(path string, doc *yaml.Node) (wrong []error) {
+// refuseForVersion refuses each key in a document of a patch that cannot work with the file's version of Talos.
+func (r *Renderer) refuseForVersion(path string, doc *yaml.Node) (wrong []error) {
 	switch {
 	case !isMain(doc) && r.unknownKind(path, doc) != nil:
 		return []error{r.unknownKind(path, doc)}
@@ -94,9 +94,9 @@ func notAddresses(path string, doc *yaml.Node) (wrong []*outcome.Error) {
 	return wrong
 }
 
-// ignored refuses the name servers in a node's patches that are no IP addresses. Before Talos 1.14, such a
+// invalidNameservers refuses the name servers in a node's patches that are no IP addresses. Before Talos 1.14, such a
 // configuration can be rendered, and Talos ignores them.
-func (r *Renderer) ignored(node string) (wrong []*outcome.Error) {
+func (r *Renderer) invalidNameservers(node string) (wrong []*outcome.Error) {
 	i := slices.IndexFunc(r.nodes, func(n estate.Node) bool { return n.Name == node })
 	if i < 0 || r.estate.Talos.Documents() {
 		return nil
@@ -109,13 +109,14 @@ func (r *Renderer) ignored(node string) (wrong []*outcome.Error) {
 	return wrong
 }
 
-// dropped refuses the first name server that Talos would ignore, unless later patches have deleted all such servers.
-func (r *Renderer) dropped(c Rendered) *outcome.Error {
+// refuseDroppedNameserver refuses the first name server that Talos would ignore, unless later patches have deleted
+// all such servers.
+func (r *Renderer) refuseDroppedNameserver(c Rendered) *outcome.Error {
 	m := c.provider.RawV1Alpha1()
 	if net := m.MachineConfig.MachineNetwork; net == nil || len(net.NameServers) == len(m.Resolvers()) {
 		return nil
 	}
-	return cmp.Or(r.ignored(c.Node)...)
+	return cmp.Or(r.invalidNameservers(c.Node)...)
 }
 
 // allPatchesOf lists the patches of a node in their order.

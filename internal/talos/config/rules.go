@@ -71,7 +71,7 @@ func (r rules) refuse(b *breach, where string, docs []*yaml.Node) error {
 			b.path, line = place, there
 		}
 	}
-	return keyed{b.refusal(at(where, line), r.node.Name), b.path, b.have, b.kind}
+	return keyRefusal{b.refusal(at(where, line), r.node.Name), b.path, b.have, b.kind}
 }
 
 func (b *breach) refusal(where, node string) error {

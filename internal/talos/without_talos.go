@@ -38,10 +38,10 @@ var errNoControlPlane = errors.New("no control plane node runs")
 // Kubernetes itself calls a node unknown after fifty.
 const longestSilence = 90 * time.Second
 
-// View is that of the last Observe.
+// View returns the view that the last Observe read.
 func (c *Cluster) View() View { return c.view }
 
-// LookInKubernetes reads a view.
+// LookInKubernetes finds the state of each node from Kubernetes and Scaleway alone.
 func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 	v := View{Err: errNoControlPlane}
 	var silent map[string]string
@@ -59,9 +59,11 @@ func (c *Cluster) LookInKubernetes(ctx context.Context, cloud plan.Live) View {
 			status.Stage = "off"
 			status.Problem = machineOff
 		case !c.powered(cloud, n):
-			status.State, status.Problem = Unreachable, "its machine does not run in the estate's network"
+			status.State = Unreachable
+			status.Problem = "its machine does not run in the estate's network"
 		case silent[n.Name] != "":
-			status.State, status.Problem = Unreachable, silent[n.Name]
+			status.State = Unreachable
+			status.Problem = silent[n.Name]
 		}
 		v.Nodes = append(v.Nodes, status)
 	}

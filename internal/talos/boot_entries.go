@@ -37,13 +37,13 @@ func (s system) is(other system) bool {
 	return s.Talos == other.Talos && (s.Schematic == other.Schematic || s.Schematic == "" || other.Schematic == "")
 }
 
-// named says that the lists are all that its schematic has.
-func (s system) named() bool {
+// matchesSchematic says whether the system's extensions and kernel arguments are the whole content of its schematic.
+func (s system) matchesSchematic() bool {
 	return estate.Talos{Extensions: s.Extensions, KernelArgs: s.KernelArgs}.SchematicID() == s.Schematic
 }
 
-// until names what a node loses and gains when it boots another system.
-func (s system) until(next system) (lines []string) {
+// changesTo names what a node loses and gains when it boots another system.
+func (s system) changesTo(next system) (lines []string) {
 	if next.Schematic == "" {
 		return nil
 	}
@@ -89,7 +89,8 @@ func (s *session) contents(ctx context.Context, into *runs) error {
 		} `yaml:"customization"`
 	}
 	if text != "" && yaml.Unmarshal([]byte(text), &schematic) == nil {
-		into.extensions, into.kernelArgs = schematic.Customization.Extensions.Official, schematic.Customization.KernelArgs
+		into.extensions = schematic.Customization.Extensions.Official
+		into.kernelArgs = schematic.Customization.KernelArgs
 		return nil
 	}
 	official := into.system()
@@ -97,7 +98,7 @@ func (s *session) contents(ctx context.Context, into *runs) error {
 	for _, name := range into.extensions {
 		official.Extensions = append(official.Extensions, "siderolabs/"+name)
 	}
-	if official.named() {
+	if official.matchesSchematic() {
 		into.extensions = official.Extensions
 	}
 	return nil
@@ -123,7 +124,8 @@ func (s *session) bootEntries(ctx context.Context) (e bootEntries, foreign bool,
 	if err != nil {
 		return e, false, err
 	}
-	if text := key.TypedSpec().Value; json.Unmarshal([]byte(text), &e) != nil || !strings.HasPrefix(text, `{"old":`) {
+	text := key.TypedSpec().Value
+	if json.Unmarshal([]byte(text), &e) != nil || !strings.HasPrefix(text, `{"old":`) {
 		return bootEntries{}, true, nil
 	}
 	return e, false, nil
@@ -140,8 +142,9 @@ func (s *session) noteEntries(ctx context.Context, e bootEntries) error {
 	return s.clean(err)
 }
 
-// noteEntries comes before the installer, which writes META too. undo is for an installer that wrote nothing. An
-// upgrade does not depend on the note: without one, a rollback asks for the version.
+// noteEntries records the node's old and new system in META. It runs before the installer, which writes META too. Call
+// undo if the installer wrote nothing. An upgrade does not depend on the note: without one, a rollback
+// asks for the version.
 func (u *upgrade) noteEntries(ctx context.Context, s *session) (undo func()) {
 	before, foreign, err := s.bootEntries(ctx)
 	if err == nil && !foreign {

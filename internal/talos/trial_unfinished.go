@@ -17,7 +17,7 @@ import (
 // A node that tries a configuration goes back only while its timer runs. Any other change stops the timer, until
 // Talos 1.13 even a dry run, and a second try goes back to the first. So bastide sends nothing to such a node.
 
-// onlyTries is what plan and status say of it.
+// onlyTries is what plan and status say of a node that tries a configuration.
 const onlyTries = "running a configuration that it only tries, and undoes when the time is over"
 
 // tries says whether the active configuration came from a try. A node that has booted tells what it has stored only
@@ -37,9 +37,9 @@ func (t texts) settled() texts {
 	return t
 }
 
-// lasting reads the configurations of a node when it tries none. If a try lasts longer than one of this run would,
-// bastide does what its timer would do: that may have been stopped.
-func (c *Cluster) lasting(ctx context.Context, s *session, n estate.Node) (texts, error) {
+// awaitEndOfTry waits until a node tries no configuration, and returns its configurations. If the try lasts longer than
+// one of this run would, the node's timer may have been stopped, so bastide sends it the stored configuration again.
+func (c *Cluster) awaitEndOfTry(ctx context.Context, s *session, n estate.Node) (texts, error) {
 	have, err := s.configurations(ctx)
 	if err != nil || !have.tried {
 		return have, err
@@ -72,7 +72,8 @@ func (c *Cluster) lasting(ctx context.Context, s *session, n estate.Node) (texts
 	return have, over
 }
 
-// storeActive makes a node tell the configuration to which a try goes back. Nothing restarts.
+// storeActive stores a node's active configuration again. A node shows its stored configuration only after a change,
+// and bastide needs that one to recognise a try. Nothing restarts.
 func (s *session) storeActive(ctx context.Context, have texts) error {
 	if have.told && bytes.Equal(have.active, have.persisted) {
 		return nil

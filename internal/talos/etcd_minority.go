@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// stillStarts is EtcdHealth.Starts for one wait. Members that run, and are too few for a quorum, will never
-// answer. They still get a short wait, because etcd may have fewer members than the file has nodes.
+// stillStarts returns a function that says, during one wait, whether etcd may still be starting. Members that run and
+// are too few for a quorum will never answer. They still get a short wait, because etcd may have fewer members than
+// the file has nodes.
 func (c *Cluster) stillStarts() func(EtcdHealth) bool {
 	var since time.Time
 	return func(h EtcdHealth) bool {

@@ -115,7 +115,7 @@ func TestReader(t *testing.T) {
 	live := plan.Live{Steps: cloud(s.estate)}
 	seen := s.cluster.Look(t.Context(), live)
 	seen.known = []kube.Node{{Name: "staging-cp-1", Ready: true, KubeletVersion: "v1.36.2"}, {Name: "staging-cp-2", Ready: true, KubeletVersion: "v1.36.3"}}
-	s.cluster.presume(seen)
+	s.cluster.assumeConfigurations(seen)
 	live, err := s.cluster.interpret(t.Context(), s.graph, live, seen)
 	if old, current := live.Steps[first].Detail, live.Steps["machine/staging-cp-2"].Detail; !strings.Contains(strings.Join(old, " "), "v1.36.2") || len(current) > 0 {
 		t.Errorf("an old kubelet: %q, a current one: %q, %v", old, current, err)

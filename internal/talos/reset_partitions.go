@@ -50,13 +50,13 @@ func (c *Cluster) wipeable(ctx context.Context, s *session, n estate.Node) (labe
 			return nil, unread(err)
 		}
 		if len(disks) > 1 {
-			return nil, c.overwrites(n, v.Name, slices.DeleteFunc(disks, func(d *block.DiskSpec) bool { return d.DevPath == own }))
+			return nil, c.refuseOverwrite(n, v.Name, slices.DeleteFunc(disks, func(d *block.DiskSpec) bool { return d.DevPath == own }))
 		}
 	}
 	return labels, nil
 }
 
-// mayWipe is the refusal of wipeable. A node that does not answer now is asked again before its reset.
+// mayWipe refuses early what wipeable would refuse. A node that does not answer now is asked again before its reset.
 func (c *Cluster) mayWipe(ctx context.Context, n estate.Node) error {
 	s, err := c.open(n)
 	if err != nil {
@@ -117,7 +117,8 @@ func (s *session) candidates(ctx context.Context, v config.DataVolume, own strin
 	return out, nil
 }
 
-func (c *Cluster) overwrites(n estate.Node, volume string, disks []*block.DiskSpec) error {
+// refuseOverwrite is the refusal of a reset after which Talos could create a volume on one of these other disks.
+func (c *Cluster) refuseOverwrite(n estate.Node, volume string, disks []*block.DiskSpec) error {
 	var names []string
 	for _, d := range disks {
 		names = append(names, fmt.Sprintf("%s (%d GB)", d.DevPath, d.Size/1e9))

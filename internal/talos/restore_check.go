@@ -20,17 +20,19 @@ func (c *Cluster) Restorable() error {
 		}
 		wanted, _ := c.renderer.Last(s.node.Name)
 		talos := cmp.Or(s.runs.talos, c.estate.Talos.Version)
-		if err := cmp.Or(c.reads(s.node.Name, talos, config.EtcdImage(wanted.Bytes())), c.decrypts(wanted)); err != nil {
+		if err := cmp.Or(c.refuseNewerSnapshot(s.node.Name, talos, config.EtcdImage(wanted.Bytes())), c.decrypts(wanted)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// reads compares the snapshot with the etcd of a version of Talos, or with an image of a patch.
-func (c *Cluster) reads(node, talos, image string) error {
+// refuseNewerSnapshot refuses a snapshot that is newer than a node's etcd. That is the etcd of its version of
+// Talos, unless a patch names an image.
+func (c *Cluster) refuseNewerSnapshot(node, talos, image string) error {
 	minor, _ := estate.MinorOf(talos)
-	etcd, with := "v"+minor.Etcd+".0", "Talos "+talos
+	etcd := "v" + minor.Etcd + ".0"
+	with := "Talos " + talos
 	do := advice.Say("upgrade Talos first, or write the later version into the file if the nodes do not exist yet")
 	if image != "" {
 		name, _, _ := strings.Cut(image, "@")

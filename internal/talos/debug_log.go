@@ -10,9 +10,9 @@ import (
 	"bastide/internal/outcome/trace"
 )
 
-// calls logs the calls to one node, for --debug. It logs only the code of an error: Talos quotes
+// callLogger logs the calls to one node, for --debug. It logs only the code of an error: Talos quotes
 // configurations in the text.
-type calls struct{ target string }
+type callLogger struct{ target string }
 
 type callKey struct{}
 
@@ -21,14 +21,14 @@ type call struct {
 	resource chan string // the type that the call reads, if it does
 }
 
-func (calls) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
+func (callLogger) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
 	if !trace.On(ctx) {
 		return ctx
 	}
 	return context.WithValue(ctx, callKey{}, call{strings.TrimPrefix(info.FullMethodName, "/"), make(chan string, 1)})
 }
 
-func (c calls) HandleRPC(ctx context.Context, event stats.RPCStats) {
+func (c callLogger) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	this, on := ctx.Value(callKey{}).(call)
 	if !on {
 		return
@@ -52,6 +52,6 @@ func (c calls) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	}
 }
 
-func (calls) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (callLogger) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
 
-func (calls) HandleConn(context.Context, stats.ConnStats) {}
+func (callLogger) HandleConn(context.Context, stats.ConnStats) {}

@@ -47,12 +47,12 @@ func (c *Cluster) MemberData(ctx context.Context, node string, to *os.File) (fro
 	if err != nil {
 		return false, fmt.Errorf("its services could not be read: %w", err)
 	}
-	unserved := s.served(ctx, etcd, to)
+	unserved := s.askForSnapshot(ctx, etcd, to)
 	if unserved == nil {
 		return false, nil
 	}
 	err = snapshot.Copy(to, func() (io.ReadCloser, error) { return s.download(ctx, memberDatabase) })
-	if absent(err) {
+	if isMissingFile(err) {
 		err = s.noDatabase(ctx, etcd)
 	}
 	if err != nil && !errors.Is(err, ErrNoData) {
@@ -61,8 +61,8 @@ func (c *Cluster) MemberData(ctx context.Context, node string, to *os.File) (fro
 	return err == nil, err
 }
 
-// served writes the snapshot that the member sends.
-func (s *session) served(ctx context.Context, etcd service, to *os.File) error {
+// askForSnapshot writes the snapshot that the member sends.
+func (s *session) askForSnapshot(ctx context.Context, etcd service, to *os.File) error {
 	if etcd.state != "Running" {
 		return errors.New("it does not run")
 	}
@@ -94,7 +94,8 @@ func (s *session) briefly(ctx context.Context, etcd service) (context.Context, c
 	return context.WithTimeout(ctx, s.limits.Call/3)
 }
 
-func absent(err error) bool {
+// isMissingFile says whether a node answered that a file does not exist.
+func isMissingFile(err error) bool {
 	return err != nil && (code(err) == codes.NotFound || strings.Contains(err.Error(), "no such file"))
 }
 
@@ -107,7 +108,7 @@ func (s *session) noDatabase(ctx context.Context, etcd service) error {
 	}
 	entries, err := s.etcdData(ctx, true)
 	switch {
-	case err != nil && !absent(err):
+	case err != nil && !isMissingFile(err):
 		return err
 	case slices.ContainsFunc(entries, func(e dataEntry) bool { return !e.folder }):
 		return errors.New(constants.EtcdDataPath + " has files, but no database")

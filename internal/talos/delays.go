@@ -11,9 +11,9 @@ import (
 	"bastide/internal/outcome"
 )
 
-// holdup is what a node says of volumes that fail, and of services that have not started or stopped yet. Its
-// stage only names those services.
-func (s *session) holdup(ctx context.Context) string {
+// delays describes what delays a node: volumes that fail, and services that have not started or stopped yet. The
+// node's stage names those services, but gives no reasons.
+func (s *session) delays(ctx context.Context) string {
 	text := s.failedVolumes(ctx)
 	list, _ := ask(ctx, s, s.machine.ServiceList) // without an answer, there is nothing to add
 	for _, m := range list.GetMessages() {

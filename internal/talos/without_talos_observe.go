@@ -36,7 +36,7 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	}
 	seen := c.seenInView(cloud)
 	c.observed = seen
-	live.Warnings = append(live.Warnings, c.presume(seen)...)
+	live.Warnings = append(live.Warnings, c.assumeConfigurations(seen)...)
 	c.readTexts(seen.sights)
 	for _, s := range seen.sights {
 		c.observeMachineInView(&live, g, s)

@@ -16,13 +16,12 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/talos/config"
 	"bastide/internal/vault"
-	"bastide/internal/workload"
 )
 
 const systemURI = "/api/v1/namespaces/kube-system/"
 
-// insist repeats something with the Kubernetes API until it succeeds: an API server may have just restarted.
-func (c *Cluster) insist(ctx context.Context, what string, do func(context.Context, *kube.Client) error) error {
+// retryKubernetes repeats something with the Kubernetes API until it succeeds: an API server may have just restarted.
+func (c *Cluster) retryKubernetes(ctx context.Context, what string, do func(context.Context, *kube.Client) error) error {
 	api, err := c.Kubernetes()
 	if err != nil {
 		return err
@@ -70,7 +69,7 @@ func (c *Cluster) Rotatable(context.Context) error {
 // RetireTokens deletes the Secrets of earlier bootstrap tokens, once Talos has created that of the present one. Talos deletes none.
 func (c *Cluster) RetireTokens(ctx context.Context) error {
 	const secret = systemURI + "secrets/bootstrap-token-"
-	return c.insist(ctx, "replace the bootstrap token", func(ctx context.Context, api *kube.Client) error {
+	return c.retryKubernetes(ctx, "replace the bootstrap token", func(ctx context.Context, api *kube.Client) error {
 		if err := api.Get(ctx, secret+c.bundle.TokenID(), &named{}); err != nil {
 			return err
 		}
@@ -87,15 +86,15 @@ func (c *Cluster) RetireTokens(ctx context.Context) error {
 // themselves they only add to that list, until a certificate expires.
 func (c *Cluster) RetireAuthorities(ctx context.Context) error {
 	const list, what = systemURI + "configmaps/extension-apiserver-authentication", "renew the ConfigMap extension-apiserver-authentication"
-	if err := c.insist(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Delete(ctx, list) }); err != nil {
+	if err := c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Delete(ctx, list) }); err != nil {
 		return err
 	}
-	return c.insist(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Get(ctx, list, &named{}) })
+	return c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Get(ctx, list, &named{}) })
 }
 
 // TokenSecrets names the Secrets that hold a token of a service account, as NAMESPACE/NAME.
 func (c *Cluster) TokenSecrets(ctx context.Context) (names []string, err error) {
-	err = c.insist(ctx, "list the Secrets with tokens of service accounts", func(ctx context.Context, api *kube.Client) error {
+	err = c.retryKubernetes(ctx, "list the Secrets with tokens of service accounts", func(ctx context.Context, api *kube.Client) error {
 		all, err := kube.List[named](ctx, api, "/api/v1/secrets", url.Values{"fieldSelector": {"type=" + string(core.SecretTypeServiceAccountToken)}})
 		names = nil
 		for _, s := range all {
@@ -111,7 +110,7 @@ func (c *Cluster) RenewTokenSecrets(ctx context.Context) error {
 	names, err := c.TokenSecrets(ctx)
 	for _, both := range names {
 		namespace, name, _ := strings.Cut(both, "/")
-		if err := c.insist(ctx, "renew the token in the Secret "+both, func(ctx context.Context, api *kube.Client) error {
+		if err := c.retryKubernetes(ctx, "renew the token in the Secret "+both, func(ctx context.Context, api *kube.Client) error {
 			err := api.Patch(ctx, "/api/v1/namespaces/"+namespace+"/secrets/"+name, map[string]any{"data": map[string]any{core.ServiceAccountTokenKey: nil}})
 			if apierrors.IsNotFound(err) || apierrors.IsInvalid(err) { // an immutable one is named at the end, as all are
 				return nil
@@ -122,69 +121,4 @@ func (c *Cluster) RenewTokenSecrets(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-// RestartAddOns restarts the workloads that chosen accepts, once for each value of because. One that would not finish
-// a restart is left to the user. The proxy of a public edge restarts while its node is out of DNS.
-func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) bool, because []byte, say func(text string)) error {
-	api, err := c.Kubernetes()
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	var tenants workload.Tenants
-	if err := c.insist(ctx, "list the namespaces of tenants", func(ctx context.Context, api *kube.Client) (err error) {
-		tenants, err = c.Drainer.ReadTenants(ctx, api)
-		return err
-	}); err != nil {
-		return err
-	}
-	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
-		var all []map[string]any
-		if err := c.insist(ctx, "list the "+kind+"s", func(ctx context.Context, api *kube.Client) (err error) {
-			all, err = kube.List[map[string]any](ctx, api, "/apis/apps/v1/"+strings.ToLower(kind)+"s", nil)
-			return err
-		}); err != nil {
-			return err
-		}
-		for _, item := range all {
-			o := &kube.Object{Object: item}
-			o.SetAPIVersion("apps/v1") // a list leaves both out
-			o.SetKind(kind)
-			if !chosen(o) {
-				continue
-			}
-			err := c.restartAddOn(ctx, api, o, tenants, vault.Digest(because)[:16], say)
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// restartAddOn restarts one workload, by writing a value into an annotation of its pods.
-func (c *Cluster) restartAddOn(ctx context.Context, api *kube.Client, o *kube.Object, tenants workload.Tenants,
-	value string, say func(text string)) error {
-	const annotation = "bastide/secrets"
-	leaveToUser := func(why string) {
-		say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
-	}
-	isEdgeProxy := o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName
-	switch mode := rolloutModeOf(o); {
-	case mode == onDelete && isEdgeProxy:
-		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
-			return err
-		}
-		return c.Edge.RollProxy(ctx, say)
-	case mode != automatic:
-		leaveToUser(unrestartable(o))
-	case tenants.Limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
-		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
-			leaveToUser(causeOf(err))
-		}
-	default:
-		return c.restart(ctx, api, o, annotation, value, say)
-	}
-	return nil
 }

@@ -25,7 +25,11 @@ func interruptedTry(t *testing.T, rebooted bool) (s *scene, good []byte) {
 	s.with(limits)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	s.farm.with(tryingNode, func(n *fakeNode) { good, n.unsaid, n.sickened = n.active, rebooted, broken })
+	s.farm.with(tryingNode, func(n *fakeNode) {
+		good = n.active
+		n.unsaid = rebooted
+		n.sickened = broken
+	})
 	s.cluster.examined = func(context.Context, estate.Node) ailment {
 		if s.count("TRY") > 0 {
 			stop()

@@ -17,15 +17,15 @@ import (
 var oddFolders = map[string]string{"nodes": "minions", "services": "services/specs", "endpoints": "services/endpoints",
 	"replicationcontrollers": "controllers", "ingresses": "ingress"}
 
-// stored is a resource of the Kubernetes API.
-type stored struct {
+// apiResource is a resource of the Kubernetes API.
+type apiResource struct {
 	root string // such as /apis/apps/v1
 	metav1.APIResource
 }
 
 // uri is that of the object with a key in etcd; empty if that is of another resource. Custom resources and a few of
 // Kubernetes have their group in the key.
-func (r stored) uri(key string) string {
+func (r apiResource) uri(key string) string {
 	folder := r.Name
 	if odd, is := oddFolders[r.Name]; is && (r.Group == "" || r.Group == "networking.k8s.io") {
 		folder = odd
@@ -44,19 +44,19 @@ func (r stored) uri(key string) string {
 }
 
 // storedResources lists the resources that can be written, the core group first.
-func storedResources(ctx context.Context, api *kube.Client) ([]stored, error) {
+func storedResources(ctx context.Context, api *kube.Client) ([]apiResource, error) {
 	var groups metav1.APIGroupList
 	if err := api.Get(ctx, "/apis", &groups); err != nil {
 		return nil, err
 	}
-	var out []stored
+	var out []apiResource
 	add := func(root, group string) error {
 		var list metav1.APIResourceList
 		err := api.Get(ctx, root, &list)
 		for _, r := range list.APIResources {
 			r.Group = group
 			if slices.Contains(r.Verbs, "patch") && !strings.Contains(r.Name, "/") {
-				out = append(out, stored{root, r})
+				out = append(out, apiResource{root, r})
 			}
 		}
 		return err
@@ -73,8 +73,8 @@ func storedResources(ctx context.Context, api *kube.Client) ([]stored, error) {
 // Rewrite makes the API server write the objects with these keys in etcd again. It does so for an empty change, if an
 // object is not encrypted with its first key. An empty change cannot undo that of another client.
 func (c *Cluster) Rewrite(ctx context.Context, keys []string) error {
-	var resources []stored
-	if err := c.insist(ctx, "list the resources of Kubernetes", func(ctx context.Context, api *kube.Client) (err error) {
+	var resources []apiResource
+	if err := c.retryKubernetes(ctx, "list the resources of Kubernetes", func(ctx context.Context, api *kube.Client) (err error) {
 		resources, err = storedResources(ctx, api)
 		return err
 	}); err != nil {
@@ -87,7 +87,7 @@ func (c *Cluster) Rewrite(ctx context.Context, keys []string) error {
 	defer api.Close()
 	refused := make([]error, len(keys))
 	each(len(keys), atOnce, func(i int) {
-		if j := slices.IndexFunc(resources, func(r stored) bool { return r.uri(keys[i]) != "" }); j >= 0 {
+		if j := slices.IndexFunc(resources, func(r apiResource) bool { return r.uri(keys[i]) != "" }); j >= 0 {
 			refused[i] = api.Patch(ctx, resources[j].uri(keys[i]), struct{}{})
 		}
 	})

@@ -12,15 +12,15 @@ import (
 
 // Vitals is what Observe saw of one node.
 type Vitals struct {
-	Answers  bool       // its Talos API does, in any state
+	Answers  bool       // its Talos API answers, with or without a configuration
 	Outdated bool       // it runs another system than the file's
 	Node     *core.Node // nil if Kubernetes has none, or did not answer
 	Cordoner string     // who cordoned it; empty if it takes pods
-	Emptied  bool       // a run of bastide did that
+	Emptied  bool       // a run of bastide cordoned it
 	Unwanted bool       // the cluster autoscaler removes it
 }
 
-// Vitals asks nobody.
+// Vitals returns what the last Observe saw of a node. It makes no request.
 func (c *Cluster) Vitals(name string) (v Vitals) {
 	for _, s := range c.observed.sights {
 		if s.node.Name == name {

@@ -68,8 +68,8 @@ func (c *Cluster) baseRenderer() (_ *config.Renderer, warnings []string) {
 	return r, nil
 }
 
-// presume gives each node that answered the configuration that it has, as far as a reader can know.
-func (c *Cluster) presume(seen Seen) (warnings []string) {
+// assumeConfigurations gives each node that answered the configuration that it has, as far as a reader can know.
+func (c *Cluster) assumeConfigurations(seen Seen) (warnings []string) {
 	if c.reader == nil {
 		return nil
 	}
@@ -83,7 +83,8 @@ func (c *Cluster) presume(seen Seen) (warnings []string) {
 		}
 		if base != nil {
 			if before, was := base.Last(s.node.Name); was {
-				has, file = before, c.reader.Base
+				has = before
+				file = c.reader.Base
 			}
 		}
 		images := has.Images()
@@ -103,7 +104,7 @@ const (
 	another  = "another"
 )
 
-// markUncompared ends a reader's Observe.
+// markUncompared replaces the digests in a reader's plan with words, and marks each node's configuration as not compared.
 func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
 	if c.reader == nil {
 		return
@@ -127,7 +128,8 @@ func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
 					o.Why = "differs from --base, or from the version of its kubelet"
 				}
 			}
-			o.Spec, o.Uncompared = have, []string{"the configuration that it has"}
+			o.Spec = have
+			o.Uncompared = []string{"the configuration that it has"}
 			if c.withoutTalos() {
 				o.Uncompared = append(o.Uncompared, plan.UnseenTalos)
 			}

@@ -7,10 +7,10 @@ import (
 )
 
 func TestKeysInEtcdLeadToTheirObjects(t *testing.T) {
-	resource := func(root, group, name string, namespaced bool) stored {
-		return stored{root, metav1.APIResource{Group: group, Name: name, Namespaced: namespaced}}
+	resource := func(root, group, name string, namespaced bool) apiResource {
+		return apiResource{root, metav1.APIResource{Group: group, Name: name, Namespaced: namespaced}}
 	}
-	all := []stored{resource("/api/v1", "", "secrets", true), resource("/api/v1", "", "services", true), resource("/api/v1", "", "nodes", false),
+	all := []apiResource{resource("/api/v1", "", "secrets", true), resource("/api/v1", "", "services", true), resource("/api/v1", "", "nodes", false),
 		resource("/apis/apps/v1", "apps", "deployments", true), resource("/apis/example.org/v1", "example.org", "secrets", true),
 		resource("/apis/rbac.authorization.k8s.io/v1", "rbac.authorization.k8s.io", "clusterroles", false)}
 	for key, want := range map[string]string{

@@ -13,8 +13,9 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// Talos 1.14 also reads the form of configuration of 1.13, and both have one digest. But its programs
-// get other arguments from the new one. So upgrade changes the form in a step of its own.
+// Talos 1.14 reads a configuration in the form of 1.13 too, and bastide gives both forms the same digest. But Talos
+// starts the programs of Kubernetes with other arguments for the newer form, so upgrade changes the form in a step of
+// its own.
 
 // upgrading says whether a graph is that of upgrade.
 func upgrading(g *blueprint.Graph) bool {
@@ -28,14 +29,15 @@ func (c *Cluster) inOlderForm(seen Seen) []sight {
 	})
 }
 
-// observeForm plans the change for upgrade, and advises it otherwise.
+// observeForm adds the step that changes the form to the plan of upgrade. Other commands only advise an upgrade.
 func (c *Cluster) observeForm(live *plan.Live, g *blueprint.Graph, seen Seen) {
 	var names []string
 	for _, s := range c.inOlderForm(seen) {
 		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 		runs, _ := estate.MinorOf(s.runs.talos)
-		switch o := live.Steps[id]; {
+		switch {
 		case runs.Documents && changes(*live, g, id):
+			o := live.Steps[id]
 			o.Detail = append(o.Detail, "it also gets the form of Talos 1.14, which restarts its programs of Kubernetes")
 			live.Steps[id] = o
 		case runs.Documents || upgrading(g):
@@ -76,16 +78,17 @@ func (c *Cluster) applyForm(ctx context.Context, a plan.Action) (plan.Observed, 
 	slices.SortStableFunc(workers, func(a, b estate.Node) int { return canaryRank(a) - canaryRank(b) })
 	first := min(1, len(workers)) // a mistake costs one worker
 	for _, n := range slices.Concat(control, workers[:first]) {
-		if err := c.reform(ctx, n); err != nil {
+		if err := c.changeForm(ctx, n); err != nil {
 			return plan.Observed{}, err
 		}
 	}
 	failed := make([]error, len(workers)-first)
-	each(len(failed), atOnce, func(i int) { failed[i] = c.reform(ctx, workers[first+i]) })
+	each(len(failed), atOnce, func(i int) { failed[i] = c.changeForm(ctx, workers[first+i]) })
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, errors.Join(failed...)
 }
 
-func (c *Cluster) reform(ctx context.Context, n estate.Node) error {
+// changeForm sends a node its configuration in the newer form, if it still has the older one.
+func (c *Cluster) changeForm(ctx context.Context, n estate.Node) error {
 	wanted, err := c.renderer.Node(n, c.at())
 	if err != nil {
 		return err

@@ -8,8 +8,11 @@ import (
 	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/vault"
+	"bastide/internal/workload"
 )
 
 // Restartable refuses a rotation that TrustNext could not finish: all programs in kube-system have to restart then.
@@ -105,4 +108,70 @@ func unrestartable(o *kube.Object) string {
 		return r.Message
 	}
 	return ""
+}
+
+// RestartAddOns restarts the workloads that chosen accepts. because identifies the new secrets, so that a repeated run
+// restarts nothing twice. A workload that would not finish a restart is left to the user. The proxy of a public edge
+// restarts while its node is out of DNS.
+func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) bool, because []byte, say func(text string)) error {
+	api, err := c.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	var tenants workload.Tenants
+	if err := c.retryKubernetes(ctx, "list the namespaces of tenants", func(ctx context.Context, api *kube.Client) (err error) {
+		tenants, err = c.Drainer.ReadTenants(ctx, api)
+		return err
+	}); err != nil {
+		return err
+	}
+	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
+		var all []map[string]any
+		if err := c.retryKubernetes(ctx, "list the "+kind+"s", func(ctx context.Context, api *kube.Client) (err error) {
+			all, err = kube.List[map[string]any](ctx, api, "/apis/apps/v1/"+strings.ToLower(kind)+"s", nil)
+			return err
+		}); err != nil {
+			return err
+		}
+		for _, item := range all {
+			o := &kube.Object{Object: item}
+			o.SetAPIVersion("apps/v1") // a list leaves both out
+			o.SetKind(kind)
+			if !chosen(o) {
+				continue
+			}
+			err := c.restartAddOn(ctx, api, o, tenants, vault.Digest(because)[:16], say)
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// restartAddOn restarts one workload, by writing a value into an annotation of its pods.
+func (c *Cluster) restartAddOn(ctx context.Context, api *kube.Client, o *kube.Object, tenants workload.Tenants,
+	value string, say func(text string)) error {
+	const annotation = "bastide/secrets"
+	leaveToUser := func(why string) {
+		say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
+	}
+	isEdgeProxy := o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName
+	switch mode := rolloutModeOf(o); {
+	case mode == onDelete && isEdgeProxy:
+		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
+			return err
+		}
+		return c.Edge.RollProxy(ctx, say)
+	case mode != automatic:
+		leaveToUser(unrestartable(o))
+	case tenants.Limited(o.GetNamespace()): // a tenant can keep it from ever being ready, so nobody waits for it
+		if err := annotatePods(ctx, api, o, annotation, value); err != nil {
+			leaveToUser(causeOf(err))
+		}
+	default:
+		return c.restart(ctx, api, o, annotation, value, say)
+	}
+	return nil
 }

@@ -9,11 +9,11 @@ import (
 	"bastide/internal/kube"
 )
 
-// A command that has changed nothing since Observe need not ask the same again. It does if anything was amiss,
-// because that may have passed.
+// A command that has changed nothing since Observe uses Observe's answers again. It asks anew only if something was
+// wrong then, because that may have passed.
 
-// calm says that all nodes and Kubernetes answered Observe, and that all members of etcd vote.
-func (c *Cluster) calm() bool {
+// allWasWell says that all nodes and Kubernetes answered Observe, and that all members of etcd vote.
+func (c *Cluster) allWasWell() bool {
 	seen := c.observed
 	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.alarms()) == 0 &&
 		!slices.ContainsFunc(seen.known, func(n kube.Node) bool { return !n.Ready }) &&
@@ -24,7 +24,7 @@ func (c *Cluster) calm() bool {
 
 // Recall gives what Nodes, EtcdHealth and KubernetesNodes would have given during Observe, if all was well then.
 func (c *Cluster) Recall() (nodes []NodeStatus, etcd *EtcdHealth, known []kube.Node, well bool) {
-	if !c.calm() {
+	if !c.allWasWell() {
 		return nil, nil, nil, false
 	}
 	for _, s := range c.observed.sights {
@@ -35,7 +35,7 @@ func (c *Cluster) Recall() (nodes []NodeStatus, etcd *EtcdHealth, known []kube.N
 
 // VerifyUnchanged is Verify for a cluster that nothing has changed since Observe.
 func (c *Cluster) VerifyUnchanged(ctx context.Context, gateway netip.Addr, off ...string) []Check {
-	if c.calm() {
+	if c.allWasWell() {
 		checks := c.verify(ctx, gateway, off, &c.observed)
 		if !slices.ContainsFunc(checks, func(k Check) bool { return k.passing && !k.OK }) {
 			return checks
