@@ -144,8 +144,9 @@ type Verdict struct {
 
 // NotChecked is a webhook, a Secret or a ConfigMap that only a real cluster can show to work.
 type NotChecked struct {
-	What string `json:"what"`
-	Why  string `json:"why"`
+	What  string `json:"what"`
+	Why   string `json:"why"`
+	Cause string `json:"cause,omitempty"` // for a check of verify
 }
 
 // NotRehearsed is a chart or manifest that a rehearsal could not get, or a check of verify that could not run there.
@@ -160,4 +161,5 @@ type Check struct {
 	Name   string `json:"name"`
 	Passed bool   `json:"passed"`
 	Detail string `json:"detail,omitempty"`
+	Cause  string `json:"cause,omitempty"` // for a failed check of verify
 }

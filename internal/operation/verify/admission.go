@@ -19,7 +19,7 @@ type policyChecker interface {
 }
 
 // tryPolicies gives the results of a tenant that need no pod.
-func (r *run) tryPolicies(ctx context.Context, s *subject) []result {
+func (r *run) tryPolicies(ctx context.Context, s *checkedTenant) []result {
 	out := one(r.admission(ctx, s))
 	network := r.policies.Network(ctx, s.namespace)
 	out = append(out, judgePolicies(s.title+"network policies", network,
@@ -31,7 +31,7 @@ func (r *run) tryPolicies(ctx context.Context, s *subject) []result {
 	return out
 }
 
-func (r *run) admission(ctx context.Context, s *subject) result {
+func (r *run) admission(ctx context.Context, s *checkedTenant) result {
 	name := s.title + "admission"
 	if !slices.Contains(r.Estate.Tenants.Names(), s.namespace) {
 		if err := r.policies.Prepare(ctx, s.namespace); err != nil {

@@ -19,7 +19,7 @@ import (
 
 // firstPod runs a pod that needs nothing.
 func (r *run) firstPod(ctx context.Context) (result, error) {
-	got, err := r.ask(ctx, r.pod("pod", kernelScript))
+	got, err := r.runPod(ctx, r.pod("pod", kernelScript))
 	if err != nil {
 		return podFailure(problem.VerifyPod, "pod", err), err
 	}
@@ -28,25 +28,25 @@ func (r *run) firstPod(ctx context.Context) (result, error) {
 
 // dns asks from an ordinary pod, and from a tenant's: a sandbox finds Services in another way.
 func (r *run) dns(ctx context.Context) []result {
-	out := one(r.resolves(ctx, "dns", r.pod))
+	out := one(r.checkLookup(ctx, "dns", r.pod))
 	if !hasTenants(r.Estate) {
 		return out
 	}
 	const name = "dns of a tenant"
-	namespace, err := r.tenantA()
+	namespace, err := r.scratchTenant()
 	if err != nil {
 		return append(out, notRun(name, err))
 	}
-	return append(out, r.resolves(ctx, name, r.tenantPods(namespace, 0)))
+	return append(out, r.checkLookup(ctx, name, r.tenantPods(namespace, 0)))
 }
 
-// resolves asks for the Service that each cluster has.
-func (r *run) resolves(ctx context.Context, name string, build builder) result {
+// checkLookup asks for the Service that each cluster has.
+func (r *run) checkLookup(ctx context.Context, name string, build builder) result {
 	var api core.Service
-	if err := r.api.Get(ctx, in("default", "services/kubernetes"), &api); err != nil {
+	if err := r.api.Get(ctx, resourcePath("default", "services/kubernetes"), &api); err != nil {
 		return notRun(name, err)
 	}
-	got, err := r.ask(ctx, build("dns", lookupScript, "kubernetes.default"))
+	got, err := r.runPod(ctx, build("dns", lookupScript, "kubernetes.default"))
 	if err != nil {
 		return notRun(name, err)
 	}
@@ -59,7 +59,7 @@ func (r *run) resolves(ctx context.Context, name string, build builder) result {
 }
 
 // addresses are those that lookupScript has found for a name, by its position.
-func (p report) addresses(i int) []string { return strings.Fields(p.says[strconv.Itoa(i)]) }
+func (p report) addresses(i int) []string { return strings.Fields(p.values[strconv.Itoa(i)]) }
 
 func listed(addresses []string) string {
 	if len(addresses) == 0 {
@@ -80,28 +80,28 @@ func (r *run) service(ctx context.Context) []result {
 	}
 	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name}, Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
 		Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}
-	if err := r.api.Create(ctx, in(s.Namespace, "services"), false, service, &service); err != nil {
+	if err := r.api.Create(ctx, resourcePath(s.Namespace, "services"), false, service, &service); err != nil {
 		return one(notRun(name, err))
 	}
 	at := fmt.Sprintf("%s:%d", service.Spec.ClusterIP, r.ports.server)
-	got, err := r.ask(ctx, place(r.pod(name, fetchScript, at), core.NodeSelectorOpNotIn, s.Spec.NodeName))
+	got, err := r.runPod(ctx, place(r.pod(name, fetchScript, at), core.NodeSelectorOpNotIn, s.Spec.NodeName))
 	switch {
 	case err != nil:
 		return one(notRun(name, err))
-	case got.says["page"] == s.word:
+	case got.values["page"] == s.word:
 		return one(pass(name, "a pod on %s reached one on %s", got.Spec.NodeName, s.Spec.NodeName))
 	}
 	if err := r.stillServes(ctx, s); err != nil {
 		return one(notRun(name, err))
 	}
 	return one(fail(problem.VerifyService, name, "a pod on %s did not get the page of one on %s at %s; it got %q",
-		got.Spec.NodeName, s.Spec.NodeName, at, got.says["page"]))
+		got.Spec.NodeName, s.Spec.NodeName, at, got.values["page"]))
 }
 
 // stillServes fails if a server has ended, for example by a drain.
 func (r *run) stillServes(ctx context.Context, s server) error {
 	var now core.Pod
-	if err := r.api.Get(ctx, in(s.Namespace, "pods/"+s.Name), &now); err != nil {
+	if err := r.api.Get(ctx, resourcePath(s.Namespace, "pods/"+s.Name), &now); err != nil {
 		return err
 	}
 	if !reason.Ready(now) {

@@ -21,33 +21,35 @@ import (
 
 // check is a group of results that --check can choose.
 type check struct {
-	name    string
-	needs   string // of the file
-	asked   func(*estate.Estate) bool
-	run     func(*run, context.Context) []result
-	outside bool // a part of it works without pods
-	inAPI   bool // a part of it needs only the API server, so it works even where no container runs
+	name             string
+	needs            string // what the file must have for the check to apply; it is shown in a refusal
+	applies          func(*estate.Estate) bool
+	run              func(*run, context.Context) []result
+	worksWithoutPods bool // a part of it works without pods
+	needsOnlyAPI     bool // a part of it needs only the API server, so it works even where no container runs
 }
 
 func always(*estate.Estate) bool { return true }
 
-// checks run at the same time, after the first.
+// checks is the table of all checks. The first has no function: it runs one pod alone, and tells whether pods work at
+// all. The others then run at the same time.
 var checks = []check{
-	{name: "pod", asked: always},
-	{name: "dns", asked: always, run: (*run).dns},
-	{name: "service", needs: "two nodes", asked: func(e *estate.Estate) bool { return len(e.PossibleNodes()) > 1 }, run: (*run).service},
-	{name: "volume", needs: "addons.storage", asked: func(e *estate.Estate) bool { return e.Addons.Storage.On() }, run: (*run).volume},
-	{name: "edge", needs: "edge.hosts", asked: func(e *estate.Estate) bool { return e.Edge.Serves() }, run: (*run).edge, outside: true},
-	{name: "sandbox", needs: "tenants or addons.sandbox", asked: func(e *estate.Estate) bool { return hasTenants(e) || e.Addons.Sandbox.On() }, run: (*run).sandbox},
-	{name: "tenants", needs: "tenants", asked: hasTenants, run: (*run).tenants, inAPI: true},
+	{name: "pod", applies: always},
+	{name: "dns", applies: always, run: (*run).dns},
+	{name: "service", needs: "two nodes", applies: func(e *estate.Estate) bool { return len(e.PossibleNodes()) > 1 }, run: (*run).service},
+	{name: "volume", needs: "addons.storage", applies: func(e *estate.Estate) bool { return e.Addons.Storage.On() }, run: (*run).volume},
+	{name: "edge", needs: "edge.hosts", applies: func(e *estate.Estate) bool { return e.Edge.Serves() }, run: (*run).edge, worksWithoutPods: true},
+	{name: "sandbox", needs: "tenants or addons.sandbox", applies: func(e *estate.Estate) bool { return hasTenants(e) || e.Addons.Sandbox.On() }, run: (*run).sandbox},
+	{name: "tenants", needs: "tenants", applies: hasTenants, run: (*run).tenants, needsOnlyAPI: true},
 }
 
 // pace has the times of a run.
 type pace struct {
-	look       time.Duration // between two readings of a pod, at most
-	retry      time.Duration // between two tries in a pod
-	beat, dead time.Duration // a run is dead if it has shown no sign of life for so long
-	provision  time.Duration // for Scaleway to create or delete a volume
+	poll      time.Duration // between two readings of a pod, at most
+	retry     time.Duration // between two tries in a pod
+	heartbeat time.Duration // between two heartbeats
+	abandoned time.Duration // without a heartbeat, after which a run counts as killed
+	provision time.Duration // for Scaleway to create or delete a volume
 }
 
 type ports struct{ server, https, kubelet, api uint16 }
@@ -55,20 +57,20 @@ type ports struct{ server, https, kubelet, api uint16 }
 // run is one verification.
 type run struct {
 	Options
-	Estate   *estate.Estate
-	at       output.Addresses
-	api      *kube.Client
-	policies policyChecker // nil without tenants
-	notice   func(string)
-	volumeAt func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
-	pace     pace
-	ports    ports
+	Estate    *estate.Estate
+	addresses output.Addresses
+	api       *kube.Client
+	policies  policyChecker // nil without tenants
+	notice    func(string)
+	volumeAt  func(ctx context.Context, name string) (id string, err error) // empty if Scaleway has no such volume
+	pace      pace
+	ports     ports
 
-	id      string
-	nodes   []core.Node
-	noPods  error                  // why the first pod gave no result
-	server  func() (server, error) // an ordinary pod
-	tenantA func() (string, error) // creates the namespace of a tenant
+	id            string
+	nodes         []core.Node
+	noPods        error                  // why the first pod gave no result
+	server        func() (server, error) // starts an ordinary pod that serves a page, once
+	scratchTenant func() (string, error) // creates a tenant's namespace for this run, once
 }
 
 // verify runs the checks, and removes what it has created.
@@ -77,23 +79,23 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 		return nil, outcome.CannotTell("no check could run", "", seeStatus).Because(err)
 	}
 	r.id = strings.ToLower(rand.Text()[:8])
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	uninterrupted, end := context.WithCancel(context.WithoutCancel(ctx))
 	var beating, sweeping sync.WaitGroup
 	defer beating.Wait()
 	defer end()
 	var unswept error
-	if err = r.open(ctx, r.namespace(), map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}); err != nil {
+	if err = r.createNamespace(ctx, r.namespace(), map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}); err != nil {
 		err = outcome.CannotTell("no check could run", "", seeStatus).Because(err)
 	} else {
 		r.notice("running pods in the namespace " + r.namespace())
-		beating.Go(func() { r.beat(life) })
-		sweeping.Go(func() { unswept = r.sweep(ctx) })
-		results = r.check(ctx, chosen)
+		beating.Go(func() { r.sendHeartbeats(uninterrupted) })
+		sweeping.Go(func() { unswept = r.removeAbandoned(ctx) })
+		results = r.runChecks(ctx, chosen)
 	}
 	if ctx.Err() != nil {
 		r.notice("removing " + r.namespace() + "; after another Ctrl-C, the next run does that")
 	}
-	left := r.remove(life, r.id)
+	left := r.remove(uninterrupted, r.id)
 	sweeping.Wait()
 	switch {
 	case ctx.Err() != nil:
@@ -108,14 +110,15 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 	return results, err
 }
 
-func (r *run) check(ctx context.Context, chosen []check) []result {
+// runChecks runs the chosen checks, and returns their results in the order of the table.
+func (r *run) runChecks(ctx context.Context, chosen []check) []result {
 	r.server = sync.OnceValues(func() (server, error) {
 		if r.noPods != nil {
 			return server{}, r.noPods
 		}
 		return r.serve(ctx, r.pod)
 	})
-	r.tenantA = sync.OnceValues(func() (string, error) { return r.openTenant(ctx, "a") })
+	r.scratchTenant = sync.OnceValues(func() (string, error) { return r.createTenant(ctx, "a") })
 	found := make([][]result, len(chosen))
 	var running sync.WaitGroup
 	silent := false
@@ -128,7 +131,7 @@ func (r *run) check(ctx context.Context, chosen []check) []result {
 			if err != nil {
 				r.noPods = errors.New("the check pod did not pass")
 			}
-		case r.noPods != nil && !c.inAPI && (silent || !c.outside): // nodes that run no containers run no proxy either
+		case r.noPods != nil && !c.needsOnlyAPI && (silent || !c.worksWithoutPods): // nodes that run no containers run no proxy either
 			found[i] = one(notRun(c.name, r.noPods))
 		default:
 			running.Go(func() { found[i] = c.run(r, ctx) })

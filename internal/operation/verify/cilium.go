@@ -25,7 +25,7 @@ import (
 func (r *run) verdictOfCilium(ctx context.Context, name string, p *core.Pod, to netip.AddrPort) result {
 	ctx, cancel := context.WithTimeout(ctx, r.Wait)
 	defer cancel()
-	t, err := r.tables(ctx, p, to)
+	t, err := r.readTables(ctx, p, to)
 	switch {
 	case err != nil:
 		return notRun(name, fmt.Errorf("the agent of Cilium on %s: %s", p.Spec.NodeName, kube.Why(err)))
@@ -72,9 +72,9 @@ const (
 
 var identityIn = regexp.MustCompile(`^\S+ maps to identity identity=(\d+) `)
 
-func (r *run) tables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t tables, _ error) {
+func (r *run) readTables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t tables, _ error) {
 	t.port = to.Port()
-	agents, err := kube.List[core.Pod](ctx, r.api, in("kube-system", "pods"),
+	agents, err := kube.List[core.Pod](ctx, r.api, resourcePath("kube-system", "pods"),
 		url.Values{"labelSelector": {"k8s-app=cilium"}, "fieldSelector": {"spec.nodeName=" + p.Spec.NodeName}})
 	if err != nil {
 		return t, err

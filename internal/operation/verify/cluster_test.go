@@ -29,7 +29,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// cluster is an API server whose pods are the real BusyBox on loopback. Its fields break it.
+// cluster is an API server whose pods are the real BusyBox on loopback. A test sets its fields to cause failures.
 type cluster struct {
 	t       *testing.T
 	dir     string
@@ -44,7 +44,7 @@ type cluster struct {
 	volumes []string // at Scaleway
 
 	opens       []string             // what tenants reach besides their own namespace
-	tamper      func(*core.Pod) bool // writes the status of a pod in place of its kubelet
+	fakeStatus  func(*core.Pod) bool // writes the status of a pod in place of its kubelet
 	prelude     string               // of each script
 	sandbox     string               // its kernel
 	quotaFull   bool                 // of acme
@@ -92,7 +92,8 @@ func (c *cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, apierrors.NewNotFound(schema.GroupResource{Resource: path.Base(path.Dir(uri))}, path.Base(uri)))
 	case r.Method == http.MethodPatch:
 		var o meta.PartialObjectMetadata
-		_, _ = json.Unmarshal(have, &o), json.Unmarshal(body, &o)
+		_ = json.Unmarshal(have, &o)
+		_ = json.Unmarshal(body, &o)
 		c.put(uri, o)
 	case r.Method == http.MethodDelete:
 		c.delete(uri)
@@ -154,7 +155,8 @@ func (c *cluster) create(w http.ResponseWriter, uri string, body []byte) {
 	case "services":
 		var s core.Service
 		var p core.Pod
-		_, _ = json.Unmarshal(body, &s), json.Unmarshal(c.objects[in(namespace, "pods/"+s.Spec.Selector[podLabel])], &p)
+		_ = json.Unmarshal(body, &s)
+		_ = json.Unmarshal(c.objects[resourcePath(namespace, "pods/"+s.Spec.Selector[podLabel])], &p)
 		s.Spec.ClusterIP = p.Status.PodIP
 		if c.deadService {
 			s.Spec.ClusterIP = c.network + unused
@@ -179,7 +181,7 @@ func (c *cluster) start(at string, p *core.Pod) {
 	p.Status = core.PodStatus{Phase: core.PodRunning, PodIP: fmt.Sprintf("%s.%d", c.network, 20+len(c.created)),
 		Conditions: []core.PodCondition{{Type: core.PodReady, Status: core.ConditionTrue}}}
 	defer func() { c.put(at, p) }()
-	if c.tamper != nil && c.tamper(p) {
+	if c.fakeStatus != nil && c.fakeStatus(p) {
 		return
 	}
 	dir := filepath.Join(c.dir, p.Status.PodIP)

@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	forRequest    = 20 * time.Second
-	requestsAtOne = 8
-	namesInPod    = 16 // their addresses fit into a termination message
+	forRequest     = 20 * time.Second
+	requestsAtOnce = 8
+	namesInPod     = 16 // their addresses fit into a termination message
 )
 
 // unreachedError is a failure on the way to the pod that relays, which says nothing about the edge.
@@ -34,7 +34,7 @@ type unreachedError struct{ error }
 
 // edge asks each address of the edge for each host. It never connects to what DNS answers.
 func (r *run) edge(ctx context.Context) []result {
-	if len(r.at.Edge) == 0 {
+	if len(r.addresses.Edge) == 0 {
 		return one(fail(problem.VerifyEdge, "edge", "it has no address").withAdvice(advice.Sayf("run %s", advice.Up())))
 	}
 	roots, err := x509.SystemCertPool()
@@ -46,10 +46,10 @@ func (r *run) edge(ctx context.Context) []result {
 	hosts := r.Estate.Edge.Hosts
 	out := make([]result, 3*len(hosts))
 	var asking errgroup.Group
-	asking.SetLimit(requestsAtOne)
+	asking.SetLimit(requestsAtOnce)
 	for first := 0; first < len(hosts); first += namesInPod {
 		asking.Go(func() error {
-			for i, found := range r.records(ctx, first, hosts[first:min(first+namesInPod, len(hosts))]) {
+			for i, found := range r.checkRecords(ctx, first, hosts[first:min(first+namesInPod, len(hosts))]) {
 				out[3*(first+i)+2] = found
 			}
 			return nil
@@ -57,8 +57,8 @@ func (r *run) edge(ctx context.Context) []result {
 	}
 	for i, h := range hosts {
 		asking.Go(func() error {
-			out[3*i] = r.answers(ctx, "edge: "+h.Name+" from here", h.Name, roots, r.requestHere)
-			out[3*i+1] = r.answers(ctx, "edge: "+h.Name+" from a pod", h.Name, roots, r.requestInPod)
+			out[3*i] = r.checkHost(ctx, "edge: "+h.Name+" from here", h.Name, roots, r.requestHere)
+			out[3*i+1] = r.checkHost(ctx, "edge: "+h.Name+" from a pod", h.Name, roots, r.requestInPod)
 			return nil
 		})
 	}
@@ -85,9 +85,9 @@ func (r *run) awaitOrders(ctx context.Context) {
 	}
 	r.notice("waiting for the edge's certificates")
 	for ordering() {
-		pause(r.pace.look)
+		pause(r.pace.poll)
 	}
-	pause(5 * r.pace.look) // Traefik loads changes every 2 s
+	pause(5 * r.pace.poll) // Traefik loads changes every 2 s
 }
 
 // page is what the edge has answered.
@@ -99,9 +99,10 @@ type page struct {
 // exchange sends a request on a connection.
 type exchange func(net.Conn) error
 
-func (r *run) answers(ctx context.Context, name, host string, roots *x509.CertPool, through func(context.Context, netip.AddrPort, exchange) error) result {
+// checkHost requests a host from each address of the edge. through opens the connection, from here or from a pod.
+func (r *run) checkHost(ctx context.Context, name, host string, roots *x509.CertPool, through func(context.Context, netip.AddrPort, exchange) error) result {
 	var got page
-	for _, address := range r.at.Edge {
+	for _, address := range r.addresses.Edge {
 		err := through(ctx, netip.AddrPortFrom(address, r.ports.https), func(conn net.Conn) (err error) {
 			got, err = request(ctx, conn, host, roots)
 			return err
@@ -119,7 +120,7 @@ func (r *run) answers(ctx context.Context, name, host string, roots *x509.CertPo
 			return fail(problem.VerifyEdge, name, "%s does not answer: %s", address, err)
 		}
 	}
-	return pass(name, "%s: status %d, certificate valid until %s", listed(texts(r.at.Edge)), got.status, got.expires.UTC().Format(time.DateOnly))
+	return pass(name, "%s: status %d, certificate valid until %s", listed(texts(r.addresses.Edge)), got.status, got.expires.UTC().Format(time.DateOnly))
 }
 
 // request gets the first page of a host. Any status counts, because the application decides it.
@@ -157,7 +158,7 @@ func (r *run) requestHere(ctx context.Context, at netip.AddrPort, send exchange)
 	return send(conn)
 }
 
-// relayScript greets, so that a broken exec does not look like a silent edge.
+// relayScript first prints one byte, so that a broken exec does not look like an edge that does not answer.
 const relayScript = `printf + && exec timeout 30 nc -w 10 "$1" "$2"`
 
 // requestInPod lets a pod carry the connection, because BusyBox checks no certificates.
@@ -183,17 +184,19 @@ func (r *run) requestInPod(ctx context.Context, at netip.AddrPort, send exchange
 	return err
 }
 
-// records compares what DNS tells a pod with the addresses of the edge. A node that does not serve is rightly left out.
-func (r *run) records(ctx context.Context, first int, hosts []estate.EdgeHost) (out []result) {
+// checkRecords compares what DNS tells a pod with the addresses of the edge. A node that does not serve is rightly left
+// out.
+func (r *run) checkRecords(ctx context.Context, first int, hosts []estate.EdgeHost) (out []result) {
 	var names []string
 	for _, h := range hosts {
 		names = append(names, h.Name+".")
 	}
-	got, err := report{}, r.noPods
+	var got report
+	err := r.noPods
 	if err == nil {
-		got, err = r.ask(ctx, r.pod(fmt.Sprint("records-", first), lookupScript, names...))
+		got, err = r.runPod(ctx, r.pod(fmt.Sprint("records-", first), lookupScript, names...))
 	}
-	own := texts(r.at.Edge)
+	own := texts(r.addresses.Edge)
 	for i, h := range hosts {
 		name := "edge: " + h.Name + " in DNS"
 		answer := got.addresses(i)

@@ -48,8 +48,8 @@ const (
 // host is the name in the certificate of httptest.
 const host = "example.com"
 
-// bench is an estate with all that verify checks.
-type bench struct {
+// fixture is an estate with all that verify checks.
+type fixture struct {
 	*cluster
 	estate    *estate.Estate
 	api       *kube.Client
@@ -79,7 +79,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func newBench(t *testing.T) *bench {
+func newFixture(t *testing.T) *fixture {
 	t.Parallel()
 	c := &cluster{t: t, dir: t.TempDir(), network: fmt.Sprintf("127.%d.%d", 1+os.Getpid()%250, networks.Add(1)%256), sandbox: "4.4.0",
 		objects: map[string][]byte{}, stops: map[string]context.CancelFunc{}, cilium: map[string]string{
@@ -93,7 +93,7 @@ func newBench(t *testing.T) *bench {
 	if out, err := exec.Command("busybox", "--install", "-s", c.dir+"/bin").CombinedOutput(); err != nil {
 		t.Fatalf("install busybox: %v %s", err, out)
 	}
-	b := &bench{cluster: c, listeners: map[string]io.Closer{},
+	b := &fixture{cluster: c, listeners: map[string]io.Closer{},
 		records: map[string]string{"kubernetes.default.svc.cluster.test.": c.network + serviceAddress, host + ".": c.network + edgeAddress}}
 	edge := httptest.NewUnstartedServer(http.NotFoundHandler())
 	_ = edge.Listener.Close()
@@ -130,7 +130,7 @@ func newBench(t *testing.T) *bench {
 	return b
 }
 
-func (b *bench) seed() {
+func (b *fixture) seed() {
 	for _, name := range []string{"test-cp-1", "test-w-1"} {
 		b.put("/api/v1/nodes/"+name, core.Node{ObjectMeta: meta.ObjectMeta{Name: name}, Status: core.NodeStatus{
 			NodeInfo: core.NodeSystemInfo{KernelVersion: nodeKernel}, Conditions: []core.NodeCondition{{Type: core.NodeReady, Status: core.ConditionTrue}}}})
@@ -138,12 +138,12 @@ func (b *bench) seed() {
 	b.put("/apis/storage.k8s.io/v1/csinodes/test-w-1", storage.CSINode{ObjectMeta: meta.ObjectMeta{Name: "test-w-1"},
 		Spec: storage.CSINodeSpec{Drivers: []storage.CSINodeDriver{{Name: driver}}}})
 	b.put("/apis/storage.k8s.io/v1/storageclasses/"+storageClass, storage.StorageClass{})
-	b.put(in("default", "services/kubernetes"), core.Service{Spec: core.ServiceSpec{ClusterIP: b.network + serviceAddress, Ports: []core.ServicePort{{Port: int32(b.port)}}}})
-	b.put(in("kube-system", "pods/cilium"), core.Pod{ObjectMeta: meta.ObjectMeta{Name: "cilium", Labels: map[string]string{"k8s-app": "cilium"}},
+	b.put(resourcePath("default", "services/kubernetes"), core.Service{Spec: core.ServiceSpec{ClusterIP: b.network + serviceAddress, Ports: []core.ServicePort{{Port: int32(b.port)}}}})
+	b.put(resourcePath("kube-system", "pods/cilium"), core.Pod{ObjectMeta: meta.ObjectMeta{Name: "cilium", Labels: map[string]string{"k8s-app": "cilium"}},
 		Status: core.PodStatus{Conditions: []core.PodCondition{{Type: core.PodReady, Status: core.ConditionTrue}}}})
 }
 
-func (b *bench) serveNames() {
+func (b *fixture) serveNames() {
 	conn := must(net.ListenPacket("udp", b.network+serviceAddress+":0"))
 	b.t.Cleanup(func() { _ = conn.Close() })
 	conf := "search test.svc.cluster.test svc.cluster.test cluster.test\nnameserver " + conn.LocalAddr().String() + "\n"
@@ -170,11 +170,11 @@ func (b *bench) serveNames() {
 	}()
 }
 
-func (b *bench) newRun(names ...string) *run {
+func (b *fixture) newRun(names ...string) *run {
 	at := func(host string) netip.Addr { return netip.MustParseAddr(b.network + host) }
 	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, api: b.api,
 		policies: b.policies,
-		at: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)}, Database: netip.AddrPortFrom(at(databaseAddress), b.port),
+		addresses: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)}, Database: netip.AddrPortFrom(at(databaseAddress), b.port),
 			Nodes: map[string]netip.Addr{"test-cp-1": at(controlAddress), "test-w-1": at(workerAddress)}},
 		notice: func(text string) {
 			b.mu.Lock()
@@ -189,12 +189,12 @@ func (b *bench) newRun(names ...string) *run {
 			}
 			return "", nil
 		},
-		pace:  pace{look: 40 * time.Millisecond, retry: 100 * time.Millisecond, beat: 20 * time.Millisecond, dead: time.Hour},
+		pace:  pace{poll: 40 * time.Millisecond, retry: 100 * time.Millisecond, heartbeat: 20 * time.Millisecond, abandoned: time.Hour},
 		ports: ports{b.port, b.port, b.port, b.port}}
 }
 
 // verdict runs verify, and gives a line for each check.
-func (b *bench) verdict(r *run) string {
+func (b *fixture) verdict(r *run) string {
 	results, err := r.verify(b.t.Context(), must(r.choose(b.estate)))
 	if err != nil {
 		b.t.Error(err)
@@ -208,7 +208,7 @@ func (b *bench) verdict(r *run) string {
 }
 
 // left is what runs have left.
-func (b *bench) left() []string {
+func (b *fixture) left() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	left := slices.Clone(b.volumes)

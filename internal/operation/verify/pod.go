@@ -55,19 +55,19 @@ func (r *run) pod(name, script string, args ...string) *core.Pod {
 	return p
 }
 
-// plainPod says nothing about where it runs.
+// plainPod makes a pod without tolerations or affinity, so that the caller can decide where it runs.
 func (r *run) plainPod(namespace, name, script string, args ...string) *core.Pod {
 	user := new(int64(nobody))
 	return &core.Pod{
 		ObjectMeta: meta.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{runLabel: r.id, podLabel: name}},
 		Spec: core.PodSpec{
-			RestartPolicy: core.RestartPolicyNever, ActiveDeadlineSeconds: new(int64(r.life().Seconds())), TerminationGracePeriodSeconds: new(int64(1)),
+			RestartPolicy: core.RestartPolicyNever, ActiveDeadlineSeconds: new(int64(r.podDeadline().Seconds())), TerminationGracePeriodSeconds: new(int64(1)),
 			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			SecurityContext: &core.PodSecurityContext{RunAsNonRoot: new(true), RunAsUser: user, RunAsGroup: user, FSGroup: user,
 				SeccompProfile: &core.SeccompProfile{Type: core.SeccompProfileTypeRuntimeDefault}},
 			Volumes: []core.Volume{{Name: "work", VolumeSource: core.VolumeSource{EmptyDir: &core.EmptyDirVolumeSource{}}}},
 			Containers: []core.Container{{
-				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", framed(script), name}, args...), TerminationMessagePath: resultFile,
+				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", withSeal(script), name}, args...), TerminationMessagePath: resultFile,
 				Env:          []core.EnvVar{{Name: "NONCE", Value: rand.Text()}, {Name: "PAUSE", Value: fmt.Sprint(r.pace.retry.Seconds())}},
 				VolumeMounts: []core.VolumeMount{{Name: "work", MountPath: "/scratch"}},
 				Resources: core.ResourceRequirements{Requests: core.ResourceList{
@@ -79,8 +79,8 @@ func (r *run) plainPod(namespace, name, script string, args ...string) *core.Pod
 	}
 }
 
-// life is the deadline of a pod. A server outlasts the pods that ask it, one after the other.
-func (r *run) life() time.Duration { return 5 * r.Wait }
+// podDeadline is how long a pod may run. A server has to outlast several pods that connect to it one after the other.
+func (r *run) podDeadline() time.Duration { return 5 * r.Wait }
 
 // place keeps a pod on some nodes, or off them.
 func place(p *core.Pod, how core.NodeSelectorOperator, nodes ...string) *core.Pod {
@@ -95,7 +95,9 @@ func place(p *core.Pod, how core.NodeSelectorOperator, nodes ...string) *core.Po
 	return p
 }
 
-func in(namespace, kind string) string { return "/api/v1/namespaces/" + namespace + "/" + kind }
+func resourcePath(namespace, kind string) string {
+	return "/api/v1/namespaces/" + namespace + "/" + kind
+}
 
 func ended(p *core.Pod) bool {
 	return p.Status.Phase == core.PodSucceeded || p.Status.Phase == core.PodFailed
@@ -104,7 +106,7 @@ func ended(p *core.Pod) bool {
 // start creates a pod, and waits until it has ended or is as wanted.
 func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) bool) (*core.Pod, error) {
 	now := &core.Pod{}
-	if err := r.api.Create(ctx, in(p.Namespace, "pods"), false, p, now); err != nil {
+	if err := r.api.Create(ctx, resourcePath(p.Namespace, "pods"), false, p, now); err != nil {
 		if policies.StoppedByQuota(err) {
 			return nil, policies.FullQuota(p.Namespace, err)
 		}
@@ -113,17 +115,17 @@ func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) boo
 	var unread error
 	done := r.poll(ctx, r.Wait, func() bool {
 		read := &core.Pod{}
-		if unread = r.api.Get(ctx, in(p.Namespace, "pods/"+p.Name), read); unread != nil {
+		if unread = r.api.Get(ctx, resourcePath(p.Namespace, "pods/"+p.Name), read); unread != nil {
 			return apierrors.IsNotFound(unread)
 		}
 		now = read
-		return ended(now) || wanted(now) || noImage(now) != ""
+		return ended(now) || wanted(now) || pullFailure(now) != ""
 	})
 	switch {
 	case unread != nil:
 		return nil, fmt.Errorf("the pod %s was not read: %s", p.Name, kube.Why(unread))
-	case noImage(now) != "":
-		return nil, fmt.Errorf("%s cannot pull %s; name a copy of it with --image: %s", now.Spec.NodeName, r.Image, noImage(now))
+	case pullFailure(now) != "":
+		return nil, fmt.Errorf("%s cannot pull %s; name a copy of it with --image: %s", now.Spec.NodeName, r.Image, pullFailure(now))
 	case !done:
 		why := cmp.Or(reason.OfPods(ctx, r.api, []core.Pod{*now}), "the pod "+p.Name+" is "+cmp.Or(string(now.Status.Phase), "Pending"))
 		return nil, &stuckError{fmt.Sprintf("after %s, %s", r.Wait, why)}
@@ -131,8 +133,8 @@ func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) boo
 	return now, nil
 }
 
-// noImage is why a node has given up on the image for now.
-func noImage(p *core.Pod) string {
+// pullFailure returns why a node cannot pull a pod's image, or the empty string.
+func pullFailure(p *core.Pod) string {
 	for _, c := range p.Status.ContainerStatuses {
 		if w := c.State.Waiting; w != nil && slices.Contains([]string{"ImagePullBackOff", "InvalidImageName"}, w.Reason) {
 			return cmp.Or(w.Message, w.Reason)
@@ -144,7 +146,7 @@ func noImage(p *core.Pod) string {
 // poll asks until the answer is yes, at most for some time.
 func (r *run) poll(ctx context.Context, limit time.Duration, ask func() bool) bool {
 	end := time.Now().Add(limit)
-	for pause := r.pace.look / 8; !ask(); pause = min(2*pause, r.pace.look) {
+	for pause := r.pace.poll / 8; !ask(); pause = min(2*pause, r.pace.poll) {
 		if time.Now().After(end) {
 			return false
 		}
@@ -157,14 +159,14 @@ func (r *run) poll(ctx context.Context, limit time.Duration, ask func() bool) bo
 	return true
 }
 
-// report is what a pod has found.
+// report is a pod that has ended, with the keys and values that its script printed.
 type report struct {
 	*core.Pod
-	says map[string]string
+	values map[string]string
 }
 
-// ask runs a pod to its end.
-func (r *run) ask(ctx context.Context, p *core.Pod) (report, error) {
+// runPod runs a pod to its end, and reads its report.
+func (r *run) runPod(ctx context.Context, p *core.Pod) (report, error) {
 	done, err := r.start(ctx, p, ended)
 	if err != nil {
 		return report{}, err
@@ -173,7 +175,8 @@ func (r *run) ask(ctx context.Context, p *core.Pod) (report, error) {
 	return report{done, says}, err
 }
 
-// resultOf reads the termination message of a pod, if it has the seal of the nonce.
+// resultOf reads the termination message of a pod. The message has to begin and end with the digest of the pod's nonce,
+// which proves that the script has run to its end.
 func resultOf(p *core.Pod, nonce string) (map[string]string, error) {
 	var end core.ContainerStateTerminated
 	for _, c := range p.Status.ContainerStatuses {
@@ -204,7 +207,7 @@ func resultOf(p *core.Pod, nonce string) (map[string]string, error) {
 	return says, nil
 }
 
-// server is a pod that serves a word that no other pod knows.
+// server is a pod that serves a random word over HTTP. A client that gets the word has reached this very pod.
 type server struct {
 	*core.Pod
 	word    string
@@ -221,7 +224,7 @@ func (r *run) serve(ctx context.Context, build builder) (server, error) {
 		return server{}, err
 	}
 	if ended(p) {
-		_, err := resultOf(p, "") // a server never has one
+		_, err := resultOf(p, "") // a server that has ended has no valid result, so this says why it ended
 		return server{}, err
 	}
 	return server{p, word, fmt.Sprintf("%s:%d", p.Status.PodIP, r.ports.server)}, nil

@@ -92,15 +92,18 @@ func verdictOf(estateName string, results []result) (ui.Verdict, outcome.Code) {
 	var skipped []string
 	failed := 0
 	for _, r := range results {
+		cause := r.problem.Cause.String()
 		if r.code() == outcome.Unknown {
 			skipped = append(skipped, r.name)
-			v.NotChecked = append(v.NotChecked, ui.NotChecked{What: r.name, Why: "could not run: " + r.detail()})
+			v.NotChecked = append(v.NotChecked,
+				ui.NotChecked{What: r.name, Why: "could not run: " + r.detail(), Cause: cause})
 			continue
 		}
 		if r.code() == outcome.Failed {
 			failed++
 		}
-		v.Checks = append(v.Checks, ui.Check{Name: r.name, Passed: r.code() == outcome.Done, Detail: r.detail()})
+		v.Checks = append(v.Checks,
+			ui.Check{Name: r.name, Passed: r.code() == outcome.Done, Detail: r.detail(), Cause: cause})
 	}
 	passed := len(v.Checks) - failed
 	v.Sentence = fmt.Sprintf("%s: %d passed, %d failed, %d could not run", estateName, passed, failed, len(skipped))

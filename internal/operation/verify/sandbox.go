@@ -18,13 +18,13 @@ func (r *run) sandbox(ctx context.Context) []result {
 	p := r.pod(name, kernelScript)
 	p.Spec.RuntimeClassName = new(estate.RuntimeGVisor)
 	if hasTenants(r.Estate) {
-		namespace, err := r.tenantA()
+		namespace, err := r.scratchTenant()
 		if err != nil {
 			return one(notRun(name, err))
 		}
 		p = r.tenantPods(namespace, 0)(name, kernelScript)
 	}
-	got, err := r.ask(ctx, p)
+	got, err := r.runPod(ctx, p)
 	if err != nil {
 		return one(podFailure(problem.VerifySandbox, name, err))
 	}
@@ -32,7 +32,7 @@ func (r *run) sandbox(ctx context.Context) []result {
 	if err := r.api.Get(ctx, "/api/v1/nodes/"+got.Spec.NodeName, &node); err != nil {
 		return one(notRun(name, err))
 	}
-	inside, outside := got.says["kernel"], node.Status.NodeInfo.KernelVersion
+	inside, outside := got.values["kernel"], node.Status.NodeInfo.KernelVersion
 	switch {
 	case slices.Contains([]string{inside, outside}, ""):
 		return one(notRun(name, errors.New("the pod or "+node.Name+" does not name its kernel")))

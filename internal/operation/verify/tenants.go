@@ -20,10 +20,10 @@ const tenantsAtOnce = 3
 
 func hasTenants(e *estate.Estate) bool { return e.Tenants != nil }
 
-// openTenant creates a namespace as a user would who adds a tenant by its label.
-func (r *run) openTenant(ctx context.Context, letter string) (string, error) {
+// createTenant creates a namespace as a user would who adds a tenant by its label.
+func (r *run) createTenant(ctx context.Context, letter string) (string, error) {
 	name := r.namespace() + "-" + letter
-	if err := r.open(ctx, name, map[string]string{estate.TenantLabel: "verify"}); err != nil {
+	if err := r.createNamespace(ctx, name, map[string]string{estate.TenantLabel: "verify"}); err != nil {
 		return name, err
 	}
 	return name, r.api.Post(ctx, "/apis/networking.k8s.io/v1/namespaces/"+name+"/networkpolicies", tenant.OwnNamespace(name))
@@ -43,8 +43,8 @@ func (r *run) tenantPods(namespace string, round int) builder {
 	}
 }
 
-// subject is a tenant whose ways are tried.
-type subject struct {
+// checkedTenant is a tenant whose isolation is being checked.
+type checkedTenant struct {
 	namespace string
 	title     string // of its results; empty if it is only another's target
 	pod       builder
@@ -56,35 +56,35 @@ type subject struct {
 	err      error  // why it has no server, or no report
 }
 
-// tenants tries the closed ways of each tenant of the file, since each has its own policy, and those of a namespace
-// that has only the label.
+// tenants checks the isolation of each tenant of the file, since each has its own policy. It also checks a new
+// namespace that has only the tenants' label.
 func (r *run) tenants(ctx context.Context) (out []result) {
-	own, err := r.tenantA()
+	own, err := r.scratchTenant()
 	if err != nil {
 		return one(notRun("tenants", err))
 	}
 	others := r.Estate.Tenants.Names()
 	titled := true
 	if len(others) == 0 {
-		second, err := r.openTenant(ctx, "b")
+		second, err := r.createTenant(ctx, "b")
 		if err != nil {
 			return one(notRun("tenants", err))
 		}
 		others, titled = []string{second}, false
 	}
 	for i, names := range slices.Collect(slices.Chunk(others, tenantsAtOnce)) {
-		all := []*subject{{namespace: own, pod: r.tenantPods(own, i)}}
+		all := []*checkedTenant{{namespace: own, pod: r.tenantPods(own, i)}}
 		if i == 0 {
 			all[0].title = "a new tenant: "
 		}
 		for _, name := range names {
-			s := &subject{namespace: name, pod: r.tenantPods(name, i)}
+			s := &checkedTenant{namespace: name, pod: r.tenantPods(name, i)}
 			all = append(all, s)
 			if titled {
 				s.title = "tenant " + name + ": "
 			}
 		}
-		out = append(out, r.round(ctx, i, all)...)
+		out = append(out, r.checkTenants(ctx, i, all)...)
 	}
 	if r.noPods != nil {
 		out = append(out, notRun("tenants", r.noPods))
@@ -92,7 +92,8 @@ func (r *run) tenants(ctx context.Context) (out []result) {
 	return out
 }
 
-func each(all []*subject, do func(int, *subject)) {
+// forEachTenant calls do for all tenants at the same time, and waits.
+func forEachTenant(all []*checkedTenant, do func(int, *checkedTenant)) {
 	var running sync.WaitGroup
 	for i, s := range all {
 		running.Go(func() { do(i, s) })
@@ -100,9 +101,10 @@ func each(all []*subject, do func(int, *subject)) {
 	running.Wait()
 }
 
-// round tries the policies of some tenants, and then their ways. An ordinary pod tries the same targets before and after them.
-func (r *run) round(ctx context.Context, n int, all []*subject) []result {
-	each(all, func(_ int, s *subject) {
+// checkTenants tries the policies of some tenants, and then their ways. An ordinary pod tries the same targets before
+// and after them.
+func (r *run) checkTenants(ctx context.Context, n int, all []*checkedTenant) []result {
+	forEachTenant(all, func(_ int, s *checkedTenant) {
 		if s.title != "" {
 			s.policies = r.tryPolicies(ctx, s)
 		}
@@ -114,7 +116,7 @@ func (r *run) round(ctx context.Context, n int, all []*subject) []result {
 		}
 		return out
 	}
-	each(all, func(_ int, s *subject) { s.server, s.err = r.serve(ctx, s.pod) })
+	forEachTenant(all, func(_ int, s *checkedTenant) { s.server, s.err = r.serve(ctx, s.pod) })
 	var targets []string
 	for i, s := range all {
 		if s.err == nil && s.title != "" {
@@ -128,27 +130,28 @@ func (r *run) round(ctx context.Context, n int, all []*subject) []result {
 	}
 	slices.Sort(targets)
 	targets = slices.Compact(targets)
-	before := r.control(ctx, fmt.Sprint("before-", n), targets)
-	each(all, func(_ int, s *subject) {
+	before := r.runControl(ctx, fmt.Sprint("before-", n), targets)
+	forEachTenant(all, func(_ int, s *checkedTenant) {
 		if s.err == nil {
-			s.reached, s.err = r.try(ctx, s)
+			s.reached, s.err = r.connectFromTenant(ctx, s)
 		}
 	})
-	after := r.control(ctx, fmt.Sprint("after-", n), targets)
+	after := r.runControl(ctx, fmt.Sprint("after-", n), targets)
 	found := make([][]result, len(all))
-	each(all, func(i int, s *subject) {
+	forEachTenant(all, func(i int, s *checkedTenant) {
 		if s.title != "" {
 			found[i] = r.judge(ctx, s, before, after)
 		}
 		if s.server.Pod != nil {
-			_ = r.api.Delete(ctx, in(s.namespace, "pods/"+s.server.Name)) // it makes room; the end of the run deletes all pods
+			_ = r.api.Delete(ctx, resourcePath(s.namespace, "pods/"+s.server.Name)) // it makes room; the end of the run deletes all pods
 		}
 	})
 	return slices.Concat(found...)
 }
 
-// try runs a tenant's pod on the node of its server.
-func (r *run) try(ctx context.Context, s *subject) (report, error) {
+// connectFromTenant runs a tenant's pod that connects to all targets. It runs on the node of the tenant's server,
+// because that node is one of the targets.
+func (r *run) connectFromTenant(ctx context.Context, s *checkedTenant) (report, error) {
 	targets := []string{s.server.address}
 	for _, w := range s.ways {
 		targets = append(targets, w.targets...)
@@ -157,33 +160,36 @@ func (r *run) try(ctx context.Context, s *subject) (report, error) {
 	if i := slices.IndexFunc(r.nodes, func(n core.Node) bool { return n.Name == s.server.Spec.NodeName }); i >= 0 {
 		p.Spec.NodeSelector[core.LabelHostname] = r.nodes[i].Labels[core.LabelHostname]
 	}
-	return r.ask(ctx, p)
+	return r.runPod(ctx, p)
 }
 
 // connected says whether a pod has reached its first target before and after the others.
-func (p report) connected() bool { return p.says["before"] == "open" && p.says["after"] == "open" }
+func (p report) connected() bool { return p.values["before"] == "open" && p.values["after"] == "open" }
 
-// control says why a target has not answered an ordinary pod; nil if it has.
+// control is the control experiment for a closed way. It returns nil if an ordinary pod has reached the target. Without
+// that, a tenant's failed connection could mean that the target is down.
 type control func(target string) error
 
-func (r *run) control(ctx context.Context, name string, targets []string) control {
+// runControl lets an ordinary pod connect to the targets.
+func (r *run) runControl(ctx context.Context, name string, targets []string) control {
 	if len(targets) == 0 {
 		return func(string) error { return errors.New("no ordinary pod has tried it") }
 	}
 	s, err := r.server()
 	var got report
 	if err == nil {
-		got, err = r.ask(ctx, r.pod(name, reachScript, append([]string{s.address}, targets...)...))
+		got, err = r.runPod(ctx, r.pod(name, reachScript, append([]string{s.address}, targets...)...))
 	}
 	return func(target string) error {
-		if err == nil && got.says[target] != "open" {
+		if err == nil && got.values[target] != "open" {
 			return errors.New(target + " does not answer an ordinary pod either")
 		}
 		return err
 	}
 }
 
-func (r *run) judge(ctx context.Context, s *subject, before, after control) []result {
+// judge gives the results of a tenant: those of its policies, and one for each way that should be closed.
+func (r *run) judge(ctx context.Context, s *checkedTenant, before, after control) []result {
 	out := s.policies
 	if s.err != nil {
 		return append(out, podFailure(problem.VerifyTenants, s.title+"network", s.err))
@@ -199,9 +205,10 @@ func (r *run) judge(ctx context.Context, s *subject, before, after control) []re
 	return out
 }
 
-// judgeWay needs no control for an open way. A closed one needs a pod with a network, and targets that answer.
+// judgeWay fails if the tenant's pod has reached a target. It passes only if that pod had a working network, and the
+// targets answered a pod that may reach them.
 func judgeWay(name string, got report, w way, before, after control) result {
-	if open := slices.DeleteFunc(slices.Clone(w.targets), func(t string) bool { return got.says[t] != "open" }); len(open) > 0 {
+	if open := slices.DeleteFunc(slices.Clone(w.targets), func(t string) bool { return got.values[t] != "open" }); len(open) > 0 {
 		return fail(problem.VerifyTenants, name, "open: a pod on %s reached %s", got.Spec.NodeName, listed(open)).
 			withAdvice(restorePolicies)
 	}
@@ -214,7 +221,7 @@ func judgeWay(name string, got report, w way, before, after control) result {
 		return notRun(name, errors.New("the pod of "+w.owner.namespace+" does not answer its own namespace either"))
 	}
 	for _, t := range w.targets {
-		if got.says[t] != "closed" {
+		if got.values[t] != "closed" {
 			return notRun(name, errors.New("the tenant's pod says nothing of "+t))
 		}
 		if w.owner != nil {

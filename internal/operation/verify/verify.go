@@ -61,9 +61,9 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 		return ui.Verdict{}, 0, err
 	}
 	defer api.Close()
-	r := &run{Options: o, Estate: v.Estate, at: output.AddressesOf(v), api: api, notice: s.Notice,
+	r := &run{Options: o, Estate: v.Estate, addresses: output.AddressesOf(v), api: api, notice: s.Notice,
 		volumeAt: func(ctx context.Context, name string) (string, error) { return volumeAt(ctx, s, name) },
-		pace:     pace{look: time.Second, retry: time.Second, beat: 2 * time.Second, dead: 30 * time.Second, provision: time.Minute},
+		pace:     pace{poll: time.Second, retry: time.Second, heartbeat: 2 * time.Second, abandoned: 30 * time.Second, provision: time.Minute},
 		ports:    ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}
 	if hasTenants(r.Estate) {
 		if r.policies, err = policies.New(api, r.Estate); err != nil {
@@ -90,9 +90,9 @@ func (o Options) choose(e *estate.Estate) (chosen []check, _ error) {
 	}
 	for _, c := range checks {
 		switch named := slices.Contains(o.Checks, c.name); {
-		case named && !c.asked(e):
+		case named && !c.applies(e):
 			return nil, outcome.Refuse("the check "+c.name+" does not apply to "+e.Name, "it needs "+c.needs+" in the file", "remove it from --check")
-		case named, len(o.Checks) == 0 && c.asked(e):
+		case named, len(o.Checks) == 0 && c.applies(e):
 			chosen = append(chosen, c)
 		}
 	}

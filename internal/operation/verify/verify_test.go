@@ -18,7 +18,7 @@ import (
 	"bastide/internal/operation/verify/policies"
 )
 
-func (b *bench) wants(text string, patterns ...string) {
+func (b *fixture) wants(text string, patterns ...string) {
 	b.t.Helper()
 	for _, p := range patterns {
 		if pattern, not := strings.CutPrefix(p, "!"); regexp.MustCompile("(?m)"+pattern).MatchString(text) == not {
@@ -28,7 +28,7 @@ func (b *bench) wants(text string, patterns ...string) {
 }
 
 func TestASoundClusterPasses(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	text := b.verdict(b.newRun())
 	b.wants(text, "!^(failed|unable)", "^passed pod:", "^passed dns:", "^passed dns of a tenant:", "^passed service: a pod on test-cp-1 reached one on test-w-1",
 		"^passed volume:", "^passed edge: example.com from here: .*status 404", "^passed edge: example.com from a pod: .*status 404",
@@ -49,65 +49,65 @@ func TestASoundClusterPasses(t *testing.T) {
 }
 
 func TestEachCheckCanFail(t *testing.T) {
-	all := func(do func(*core.Pod)) func(*bench) {
-		return func(b *bench) { b.tamper = func(p *core.Pod) bool { do(p); return true } }
+	all := func(do func(*core.Pod)) func(*fixture) {
+		return func(b *fixture) { b.fakeStatus = func(p *core.Pod) bool { do(p); return true } }
 	}
 	for name, c := range map[string]struct {
 		checks string
-		harm   func(*bench)
+		harm   func(*fixture)
 		want   []string
 	}{
 		"no container runs": {"", all(func(p *core.Pod) { finish(p, "") }),
 			[]string{"!^failed", "!^passed [^ ]*:", "!^passed .*(reach|answers|Cilium on)", "^passed tenant acme: admission",
 				"^unable pod: the pod ended without a result", "^unable edge:", "^unable tenants:"}},
-		"no container runs, and policies are off": {"", func(b *bench) {
+		"no container runs, and policies are off": {"", func(b *fixture) {
 			all(func(p *core.Pod) { finish(p, "") })(b)
 			b.policies.network.Off = []policies.Off{{Policy: "bastide-tenant.acme", Evidence: "does not exist"}}
 			b.policies.quota.Off = []policies.Off{{Policy: "ResourceQuota q", Evidence: "does not exist"}}
 		}, []string{"^failed tenant acme: network policies: open: bastide-tenant.acme does not exist", "^failed tenant acme: quota: .*ResourceQuota q"}},
-		"a full quota": {"tenants", func(b *bench) { b.quotaFull = true },
+		"a full quota": {"tenants", func(b *fixture) { b.quotaFull = true },
 			[]string{"!^failed", "^unable tenant acme: network: the quota of acme has no room"}},
-		"admission without an answer": {"tenants", func(b *bench) { b.policies.admission.Unknown = errors.New("a: no answer") },
+		"admission without an answer": {"tenants", func(b *fixture) { b.policies.admission.Unknown = errors.New("a: no answer") },
 			[]string{"!^failed", "^unable tenant acme: admission: a: no answer"}},
 		"an invented result": {"pod", all(func(p *core.Pod) { finish(p, "begin "+p.Spec.Containers[0].Env[0].Value+"\nkernel 1\nend \n") }),
 			[]string{"^unable pod: .*not of this run"}},
 		"no image": {"pod edge", all(func(p *core.Pod) {
 			p.Status.ContainerStatuses = []core.ContainerStatus{{State: core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: "ImagePullBackOff"}}}}
 		}), []string{"^unable pod: .*--image", "^passed edge: example.com from here", "^unable edge: example.com from a pod", "^unable edge: example.com in DNS"}},
-		"an image without nc": {"pod", func(b *bench) { b.prelude = `command() { [ "$2" != nc ]; }` + "\n" }, []string{"^unable pod: the image lacks nc"}},
-		"no name":             {"dns", func(b *bench) { clear(b.records) }, []string{"^failed dns: .*got no address", "^failed dns of a tenant"}},
-		"a dead Service":      {"service", func(b *bench) { b.deadService = true }, []string{"^failed service: .*refused"}},
-		"a read-only volume":  {"volume", func(b *bench) { b.prelude = "cat() { :; }\n" }, []string{"^failed volume:"}},
-		"a volume that stays": {"volume", func(b *bench) { b.keepsVolume = true }, []string{"^passed volume", "^failed clean-up: .*has not deleted the volume ID"}},
-		"no driver":           {"volume", func(b *bench) { delete(b.objects, "/apis/storage.k8s.io/v1/csinodes/test-w-1") }, []string{"^unable volume: .*no node"}},
-		"an unknown authority": {"edge", func(b *bench) { b.estate.Edge.ACME.Authorities = "" },
+		"an image without nc": {"pod", func(b *fixture) { b.prelude = `command() { [ "$2" != nc ]; }` + "\n" }, []string{"^unable pod: the image lacks nc"}},
+		"no name":             {"dns", func(b *fixture) { clear(b.records) }, []string{"^failed dns: .*got no address", "^failed dns of a tenant"}},
+		"a dead Service":      {"service", func(b *fixture) { b.deadService = true }, []string{"^failed service: .*refused"}},
+		"a read-only volume":  {"volume", func(b *fixture) { b.prelude = "cat() { :; }\n" }, []string{"^failed volume:"}},
+		"a volume that stays": {"volume", func(b *fixture) { b.keepsVolume = true }, []string{"^passed volume", "^failed clean-up: .*has not deleted the volume ID"}},
+		"no driver":           {"volume", func(b *fixture) { delete(b.objects, "/apis/storage.k8s.io/v1/csinodes/test-w-1") }, []string{"^unable volume: .*no node"}},
+		"an unknown authority": {"edge", func(b *fixture) { b.estate.Edge.ACME.Authorities = "" },
 			[]string{"^failed .* from here: .*unknown authority", "^failed .* from a pod: .*unknown authority", "^passed .* in DNS"}},
-		"another host's certificate": {"edge", func(b *bench) { b.estate.Edge.Hosts[0].Name = "app.example.test" },
+		"another host's certificate": {"edge", func(b *fixture) { b.estate.Edge.Hosts[0].Name = "app.example.test" },
 			[]string{"^failed .* from here: .*not app.example.test", "^failed .* from a pod: .*not app.example.test", "^failed .* in DNS: .*no address"}},
-		"a stranger in DNS": {"edge", func(b *bench) { b.records[host+"."] += " " + b.network + unused }, []string{"^passed .* from a pod", `^failed .* in DNS: .*\.8,`}},
-		"a dead edge":       {"edge", func(b *bench) { _ = b.listeners[edgeAddress].Close() }, []string{"^failed .* from here: .*refused", "^failed .* from a pod: .*no answer"}},
-		"no exec":           {"edge tenants", func(b *bench) { b.noExec = true }, []string{"!^failed", "^unable .* from a pod: .*no kubelet", "^unable tenant acme: .*Cilium.*no kubelet"}},
-		"the node's kernel": {"sandbox", func(b *bench) { b.sandbox = nodeKernel }, []string{"^failed sandbox: .*has the kernel of test-w-1"}},
-		"no admission": {"tenants", func(b *bench) {
+		"a stranger in DNS": {"edge", func(b *fixture) { b.records[host+"."] += " " + b.network + unused }, []string{"^passed .* from a pod", `^failed .* in DNS: .*\.8,`}},
+		"a dead edge":       {"edge", func(b *fixture) { _ = b.listeners[edgeAddress].Close() }, []string{"^failed .* from here: .*refused", "^failed .* from a pod: .*no answer"}},
+		"no exec":           {"edge tenants", func(b *fixture) { b.noExec = true }, []string{"!^failed", "^unable .* from a pod: .*no kubelet", "^unable tenant acme: .*Cilium.*no kubelet"}},
+		"the node's kernel": {"sandbox", func(b *fixture) { b.sandbox = nodeKernel }, []string{"^failed sandbox: .*has the kernel of test-w-1"}},
+		"no admission": {"tenants", func(b *fixture) {
 			b.policies.admission.Off = []policies.Off{{Policy: "a", Evidence: "admits this"}, {Policy: "b", Evidence: "admits that"}}
 		}, []string{"^failed tenant acme: admission: open: a admits this; b admits that; bastide up env restores"}},
-		"an open database": {"tenants", func(b *bench) { b.opens = []string{b.network + databaseAddress} }, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
-		"an open node":     {"tenants", func(b *bench) { b.opens = []string{b.network + workerAddress} }, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
-		"an allowed database": {"tenants", func(b *bench) {
+		"an open database": {"tenants", func(b *fixture) { b.opens = []string{b.network + databaseAddress} }, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
+		"an open node":     {"tenants", func(b *fixture) { b.opens = []string{b.network + workerAddress} }, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
+		"an allowed database": {"tenants", func(b *fixture) {
 			b.opens, b.estate.Tenants.Allow = []string{b.network + databaseAddress}, []estate.Allow{{To: estate.ToDatabase}}
 		}, []string{"!^(failed|unable)", `!\.5:`}},
-		"a database that is down": {"tenants", func(b *bench) { _ = b.listeners[databaseAddress].Close() },
+		"a database that is down": {"tenants", func(b *fixture) { _ = b.listeners[databaseAddress].Close() },
 			[]string{`^unable tenant acme: .*\.5:\d+ does not answer an ordinary pod either`, `!^passed .*\.5:`, "!^failed"}},
-		"a sandbox without a network": {"tenants", func(b *bench) { b.offline = true },
+		"a sandbox without a network": {"tenants", func(b *fixture) { b.offline = true },
 			[]string{"^unable tenant acme: .*its own namespace either", "!^passed .*ordinary pod", "!^passed .*answers only"}},
-		"only the label": {"tenants", func(b *bench) { b.estate.Tenants.Namespaces = nil }, []string{"!^(failed|unable)", "^passed a new tenant: .*answers only its own namespace"}},
-		"open metadata": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"Key": {"Prefixlen": 40, "TrafficDirection": 1}}]` },
+		"only the label": {"tenants", func(b *fixture) { b.estate.Tenants.Namespaces = nil }, []string{"!^(failed|unable)", "^passed a new tenant: .*answers only its own namespace"}},
+		"open metadata": {"tenants", func(b *fixture) { b.cilium["policy"] = `[{"Key": {"Prefixlen": 40, "TrafficDirection": 1}}]` },
 			[]string{"^failed tenant acme: .*would pass a packet to 169.254.42.42:80"}},
-		"Cilium only audits":    {"tenants", func(b *bench) { b.cilium["get"] = strings.Replace(b.cilium["get"], "both", "audit-both", 1) }, []string{"^failed .*only audits"}},
-		"another form of table": {"tenants", func(b *bench) { b.cilium["policy"] = `[{"key2": {}}]` }, []string{"^unable .*does not understand", "!^passed .*Cilium on"}},
+		"Cilium only audits":    {"tenants", func(b *fixture) { b.cilium["get"] = strings.Replace(b.cilium["get"], "both", "audit-both", 1) }, []string{"^failed .*only audits"}},
+		"another form of table": {"tenants", func(b *fixture) { b.cilium["policy"] = `[{"key2": {}}]` }, []string{"^unable .*does not understand", "!^passed .*Cilium on"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
+			b := newFixture(t)
 			c.harm(b)
 			b.wants(b.verdict(b.newRun(strings.Fields(c.checks)...)), c.want...)
 			if left := b.left(); len(left) > 0 && !b.keepsVolume {
@@ -118,8 +118,8 @@ func TestEachCheckCanFail(t *testing.T) {
 }
 
 func TestAPodThatDoesNotStartFails(t *testing.T) {
-	b := newBench(t)
-	b.tamper = func(p *core.Pod) bool {
+	b := newFixture(t)
+	b.fakeStatus = func(p *core.Pod) bool {
 		p.Status = core.PodStatus{Phase: core.PodPending, Conditions: []core.PodCondition{
 			{Type: core.PodScheduled, Status: core.ConditionFalse, Reason: core.PodReasonUnschedulable, Message: "no node has room"}}}
 		return true
@@ -130,9 +130,9 @@ func TestAPodThatDoesNotStartFails(t *testing.T) {
 }
 
 // hold keeps the pods with a word in their names from starting, and tells of each.
-func (b *bench) hold(word string) <-chan struct{} {
+func (b *fixture) hold(word string) <-chan struct{} {
 	held := make(chan struct{}, 16)
-	b.tamper = func(p *core.Pod) bool {
+	b.fakeStatus = func(p *core.Pod) bool {
 		if !strings.Contains(p.Name, word) {
 			return false
 		}
@@ -143,7 +143,7 @@ func (b *bench) hold(word string) <-chan struct{} {
 }
 
 func TestARunOutlivesAnotherAndCleansUpAfterCtrlC(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	held := b.hold("reach")
 	ctx, interrupt := context.WithCancel(t.Context())
 	first := b.newRun("volume", "tenants")
@@ -165,34 +165,34 @@ func TestARunOutlivesAnotherAndCleansUpAfterCtrlC(t *testing.T) {
 }
 
 func TestTheNextRunRemovesWhatAKilledOneLeft(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	killed := b.newRun()
 	killed.id = "killed"
-	if err := killed.open(t.Context(), killed.namespace(), map[string]string{}); err != nil {
+	if err := killed.createNamespace(t.Context(), killed.namespace(), map[string]string{}); err != nil {
 		t.Fatal(err)
 	}
-	killed.check(t.Context(), must(killed.choose(b.estate))[:1])
+	killed.runChecks(t.Context(), must(killed.choose(b.estate))[:1])
 	killed.nodes = []core.Node{{ObjectMeta: meta.ObjectMeta{Name: "test-w-1"}}}
 	killed.volume(t.Context())
 	must(killed.serve(t.Context(), killed.tenantPods("acme", 0)))
 	theirs := meta.ObjectMeta{Name: "shop", Labels: map[string]string{runLabel: "killed"}}
 	b.mu.Lock()
 	b.put(namespaces+"/shop", core.Namespace{ObjectMeta: theirs})
-	b.put(in("acme", "pods/shop"), core.Pod{ObjectMeta: theirs})
+	b.put(resourcePath("acme", "pods/shop"), core.Pod{ObjectMeta: theirs})
 	b.mu.Unlock()
 	b.wants(strings.Join(b.left(), "\n"), "/acme/pods/", "^pvc-")
 
 	next := b.newRun("pod")
-	next.pace.dead = 100 * time.Millisecond
+	next.pace.abandoned = 100 * time.Millisecond
 	b.wants(b.verdict(next), "!^(failed|unable)")
 	b.wants(strings.Join(b.notices, "\n"), "removing bastide-verify-killed, which a killed run has left")
-	if left := b.left(); len(left) > 0 || b.objects[namespaces+"/shop"] == nil || b.objects[in("acme", "pods/shop")] == nil {
+	if left := b.left(); len(left) > 0 || b.objects[namespaces+"/shop"] == nil || b.objects[resourcePath("acme", "pods/shop")] == nil {
 		t.Errorf("left: %v; or it has deleted what has only its label", left)
 	}
 }
 
 func TestTheEdgeGetsTimeForAYoungOrder(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	order := func(issuing meta.ConditionStatus) {
 		b.mu.Lock()
 		defer b.mu.Unlock()

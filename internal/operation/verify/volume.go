@@ -45,7 +45,7 @@ func (r *run) volume(ctx context.Context) []result {
 		StorageClassName: new(storageClass), AccessModes: []core.PersistentVolumeAccessMode{core.ReadWriteOnce},
 		Resources: core.VolumeResourceRequirements{Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("5G")}},
 	}}
-	if err := r.api.Create(ctx, in(r.namespace(), "persistentvolumeclaims"), false, claim, &claim); err != nil {
+	if err := r.api.Create(ctx, resourcePath(r.namespace(), "persistentvolumeclaims"), false, claim, &claim); err != nil {
 		return one(notRun(name, err))
 	}
 	word := rand.Text()
@@ -53,16 +53,16 @@ func (r *run) volume(ctx context.Context) []result {
 	p.Spec.Volumes = append(p.Spec.Volumes, core.Volume{Name: name, VolumeSource: core.VolumeSource{
 		PersistentVolumeClaim: &core.PersistentVolumeClaimVolumeSource{ClaimName: claimName}}})
 	p.Spec.Containers[0].VolumeMounts = append(p.Spec.Containers[0].VolumeMounts, core.VolumeMount{Name: name, MountPath: "/volume"})
-	got, err := r.ask(ctx, p)
+	got, err := r.runPod(ctx, p)
 	switch {
 	case err != nil:
 		if why := reason.Warning(ctx, r.api, reason.About{Namespace: r.namespace(), UID: claim.UID}); why != "" {
 			err = fmt.Errorf("%w; its claim: %s", err, why)
 		}
 		return one(podFailure(problem.VerifyVolume, name, err))
-	case got.says["word"] != word:
+	case got.values["word"] != word:
 		return one(fail(problem.VerifyVolume, name, "a pod on %s could not write to it: %s",
-			got.Spec.NodeName, cmp.Or(got.says["error"], "it read something else")))
+			got.Spec.NodeName, cmp.Or(got.values["error"], "it read something else")))
 	}
 	return one(pass(name, "a pod on %s wrote to a new volume and read it", got.Spec.NodeName))
 }
@@ -91,7 +91,7 @@ func (r *run) withoutDriver(ctx context.Context) (without []string, _ error) {
 func (r *run) settledClaim(ctx context.Context, namespace string) (claim *core.PersistentVolumeClaim, err error) {
 	r.poll(ctx, r.pace.provision, func() bool {
 		claim = &core.PersistentVolumeClaim{}
-		err = r.api.Get(ctx, in(namespace, "persistentvolumeclaims/"+claimName), claim)
+		err = r.api.Get(ctx, resourcePath(namespace, "persistentvolumeclaims/"+claimName), claim)
 		return err != nil || claim.Spec.VolumeName != "" || claim.Annotations[selectedNode] == ""
 	})
 	if apierrors.IsNotFound(err) {
@@ -102,11 +102,11 @@ func (r *run) settledClaim(ctx context.Context, namespace string) (claim *core.P
 
 // removeVolume deletes a claim, and waits until its volume is gone at Scaleway.
 func (r *run) removeVolume(ctx context.Context, claim *core.PersistentVolumeClaim) error {
-	if err := r.api.Delete(ctx, in(claim.Namespace, "persistentvolumeclaims/"+claimName)); err != nil {
+	if err := r.api.Delete(ctx, resourcePath(claim.Namespace, "persistentvolumeclaims/"+claimName)); err != nil {
 		return err
 	}
 	name := "pvc-" + string(claim.UID)
-	r.poll(ctx, r.Wait, func() bool { // Scaleway decides; it is only more costly to ask
+	r.poll(ctx, r.Wait, func() bool { // only Scaleway proves the deletion, but Kubernetes is cheaper to ask
 		return apierrors.IsNotFound(r.api.Get(ctx, "/api/v1/persistentvolumes/"+name, nil))
 	})
 	var left string

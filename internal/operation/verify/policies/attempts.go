@@ -42,7 +42,7 @@ var all = []policy{
 	{name: prefix + "deletions", attempts: one("an eviction that takes a year", func(t target) kube.Trial {
 		return kube.Trial{URI: coreURI(t.namespace, "pods/"+trialName+"/eviction"), Object: eviction.Eviction{
 			TypeMeta:      meta.TypeMeta{APIVersion: "policy/v1", Kind: "Eviction"},
-			ObjectMeta:    named(),
+			ObjectMeta:    trialMeta(),
 			DeleteOptions: meta.NewDeleteOptions(year),
 		}}
 	})},
@@ -55,7 +55,7 @@ var all = []policy{
 	{name: prefix + "kinds", attempts: one("an Ingress", func(t target) kube.Trial {
 		backend := networking.IngressServiceBackend{Name: trialName, Port: networking.ServiceBackendPort{Number: 80}}
 		return kube.Trial{URI: groupURI("networking.k8s.io", t.namespace, "ingresses"), Object: networking.Ingress{
-			ObjectMeta: named(), Spec: networking.IngressSpec{DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
+			ObjectMeta: trialMeta(), Spec: networking.IngressSpec{DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
 	})},
 	{name: prefix + "ranges", attempts: one("a NetworkPolicy with a range", func(t target) kube.Trial {
 		from := []networking.NetworkPolicyPeer{{IPBlock: &networking.IPBlock{CIDR: "192.0.2.0/24"}}}
@@ -73,7 +73,7 @@ var all = []policy{
 		template.Spec.RestartPolicy = core.RestartPolicyAlways
 		template.Spec.Containers[0].Resources.Requests[core.ResourceCPU] = resource.MustParse("0")
 		return kube.Trial{URI: groupURI("apps", t.namespace, "deployments"), Object: apps.Deployment{
-			ObjectMeta: named(), Spec: apps.DeploymentSpec{Selector: &meta.LabelSelector{MatchLabels: labels}, Template: template}}}
+			ObjectMeta: trialMeta(), Spec: apps.DeploymentSpec{Selector: &meta.LabelSelector{MatchLabels: labels}, Template: template}}}
 	})},
 
 	{name: prefix + "network-policies", scratch: true, attempts: one("a NetworkPolicy for all namespaces", func(t target) kube.Trial {
@@ -91,7 +91,7 @@ var all = []policy{
 		return kube.Trial{URI: coreURI(t.namespace, "persistentvolumeclaims"), Object: c, User: guest}
 	})},
 	{name: prefix + "nodes", scratch: true, attempts: one("a tenant that chooses a pod's node", func(t target) kube.Trial {
-		binding := core.Binding{ObjectMeta: named(), Target: core.ObjectReference{Name: trialName}}
+		binding := core.Binding{ObjectMeta: trialMeta(), Target: core.ObjectReference{Name: trialName}}
 		return kube.Trial{URI: coreURI(t.namespace, "pods/"+trialName+"/binding"), Object: binding, User: guest}
 	})},
 	{name: prefix + "managed", scratch: true, attempts: one("the deletion of an object of bastide", func(t target) kube.Trial {
@@ -101,11 +101,11 @@ var all = []policy{
 		return kube.Trial{URI: rolebindingsURI(t.namespace), Object: guestBinding(trialName, "view"), User: guest}
 	})},
 	{name: prefix + "events", scratch: true, attempts: one("a tenant's event", func(t target) kube.Trial {
-		event := core.Event{ObjectMeta: named(), InvolvedObject: core.ObjectReference{Kind: "Pod", Namespace: t.namespace, Name: trialName}}
+		event := core.Event{ObjectMeta: trialMeta(), InvolvedObject: core.ObjectReference{Kind: "Pod", Namespace: t.namespace, Name: trialName}}
 		return kube.Trial{URI: coreURI(t.namespace, "events"), Object: event, User: guest}
 	})},
 	{name: prefix + "routes", scratch: true, attempts: one("a route of a tenant without a host", func(t target) kube.Trial {
-		route := httpRoute{TypeMeta: meta.TypeMeta{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"}, Metadata: named()}
+		route := httpRoute{TypeMeta: meta.TypeMeta{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"}, Metadata: trialMeta()}
 		return kube.Trial{URI: groupURI("gateway.networking.k8s.io", t.namespace, "httproutes"), Object: route, User: guest}
 	})},
 

@@ -16,7 +16,7 @@ import (
 // trialName is that of the objects in dry runs. None of them is ever stored.
 const trialName = "bastide-verify"
 
-func named() meta.ObjectMeta { return meta.ObjectMeta{Name: trialName} }
+func trialMeta() meta.ObjectMeta { return meta.ObjectMeta{Name: trialName} }
 
 func coreURI(namespace, resource string) string {
 	return "/api/v1/namespaces/" + namespace + "/" + resource
@@ -79,18 +79,18 @@ func (t target) pod(change func(*core.PodSpec)) kube.Trial {
 }
 
 func (t target) job(change func(*core.PodSpec)) kube.Trial {
-	job := batch.Job{ObjectMeta: named(), Spec: batch.JobSpec{Template: core.PodTemplateSpec{Spec: t.podSpec()}}}
+	job := batch.Job{ObjectMeta: trialMeta(), Spec: batch.JobSpec{Template: core.PodTemplateSpec{Spec: t.podSpec()}}}
 	change(&job.Spec.Template.Spec)
 	return kube.Trial{URI: groupURI(batch.GroupName, t.namespace, "jobs"), Object: job}
 }
 
 func (t target) service(kind core.ServiceType) kube.Trial {
-	service := core.Service{ObjectMeta: named(), Spec: core.ServiceSpec{Type: kind, Ports: []core.ServicePort{{Port: 80}}}}
+	service := core.Service{ObjectMeta: trialMeta(), Spec: core.ServiceSpec{Type: kind, Ports: []core.ServicePort{{Port: 80}}}}
 	return kube.Trial{URI: coreURI(t.namespace, "services"), Object: service}
 }
 
 func (t target) networkPolicy(rules ...networking.NetworkPolicyIngressRule) kube.Trial {
-	policy := networking.NetworkPolicy{ObjectMeta: named(), Spec: networking.NetworkPolicySpec{Ingress: rules}}
+	policy := networking.NetworkPolicy{ObjectMeta: trialMeta(), Spec: networking.NetworkPolicySpec{Ingress: rules}}
 	return kube.Trial{URI: groupURI(networking.GroupName, t.namespace, "networkpolicies"), Object: policy}
 }
 
@@ -100,7 +100,7 @@ func tenantNamespace(name string) kube.Trial {
 }
 
 func claim(class string) core.PersistentVolumeClaim {
-	return core.PersistentVolumeClaim{ObjectMeta: named(), Spec: core.PersistentVolumeClaimSpec{
+	return core.PersistentVolumeClaim{ObjectMeta: trialMeta(), Spec: core.PersistentVolumeClaimSpec{
 		StorageClassName: &class,
 		AccessModes:      []core.PersistentVolumeAccessMode{core.ReadWriteOnce},
 		Resources:        core.VolumeResourceRequirements{Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("1Gi")}},

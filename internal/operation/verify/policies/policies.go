@@ -52,11 +52,12 @@ func (c *Checker) objects(kind, namespace string) []*kube.Object {
 	})
 }
 
-// guest is the user for whom the attempts are made that an admin may make. It has rights only in a scratch namespace.
+// guest is the user that verify impersonates for policies that make an exception for admins. It has rights only in a
+// scratch namespace.
 const guest = "bastide-verify:guest"
 
-// catchUp is how long admission may take to see a new object.
-const catchUp = 10 * time.Second
+// admissionDelay is how long admission may take to see a new object.
+const admissionDelay = 10 * time.Second
 
 // Prepare readies a scratch namespace for Admission. It has the label of tenants, is not in the file, and will be deleted.
 func (c *Checker) Prepare(ctx context.Context, namespace string) error {
@@ -67,8 +68,8 @@ func (c *Checker) Prepare(ctx context.Context, namespace string) error {
 	if err := c.api.Post(ctx, rolebindingsURI(namespace)+"?fieldManager="+kube.Manager, binding); err != nil {
 		return fmt.Errorf("the user %s got no rights in %s: %s", guest, namespace, kube.Why(err))
 	}
-	harmless := kube.Trial{URI: coreURI(namespace, "configmaps"), Object: core.ConfigMap{ObjectMeta: named()}, User: guest}
-	end := time.Now().Add(catchUp)
+	harmless := kube.Trial{URI: coreURI(namespace, "configmaps"), Object: core.ConfigMap{ObjectMeta: trialMeta()}, User: guest}
+	end := time.Now().Add(admissionDelay)
 	for {
 		_, err := c.api.Try(ctx, harmless, nil)
 		if err == nil {
@@ -147,8 +148,8 @@ func (c *Checker) try(ctx context.Context, p policy, namespace string) (evidence
 	for _, a := range p.attempts(target{c.estate, namespace}) {
 		warnings, err := c.api.Try(ctx, a.trial, nil)
 		switch {
-		case p.warns && names(strings.Join(warnings, "\n"), p.name):
-		case !p.warns && err != nil && names(kube.Why(err), p.name):
+		case p.warns && namesPolicy(strings.Join(warnings, "\n"), p.name):
+		case !p.warns && err != nil && namesPolicy(kube.Why(err), p.name):
 		case passedPolicies(err):
 			admitted = append(admitted, a.what)
 		default:
@@ -167,8 +168,8 @@ func (c *Checker) try(ctx context.Context, p policy, namespace string) (evidence
 	return "", nil
 }
 
-// names says whether the API server gives a policy as the author of a refusal or a warning.
-func names(answer, policy string) bool {
+// namesPolicy says whether the API server gives a policy as the author of a refusal or a warning.
+func namesPolicy(answer, policy string) bool {
 	return strings.Contains(answer, "ValidatingAdmissionPolicy '"+policy+"'")
 }
 
@@ -233,7 +234,7 @@ func (c *Checker) tryMutation(ctx context.Context, namespace string) (evidence s
 		return "", FullQuota(namespace, err)
 	}
 	_, placed := c.api.Try(ctx, t.pod(func(*core.PodSpec) {}), nil)
-	if names(kube.Why(err), tenant.PodPolicy) && passedPolicies(placed) {
+	if namesPolicy(kube.Why(err), tenant.PodPolicy) && passedPolicies(placed) {
 		return off, nil
 	}
 	return "", fmt.Errorf("the tenant gets no harmless pod: %s", kube.Why(err))

@@ -54,7 +54,7 @@ func (c *Checker) Quota(ctx context.Context, namespace string) Report {
 }
 
 func (c *Checker) compareQuota(ctx context.Context, o *kube.Object) (evidence string, _ error) {
-	wanted, stored, err := both[core.ResourceQuota](ctx, c.api, o, "resourcequotas")
+	wanted, stored, err := wantedAndStored[core.ResourceQuota](ctx, c.api, o, "resourcequotas")
 	switch {
 	case apierrors.IsNotFound(err):
 		return absent, nil
@@ -69,7 +69,7 @@ func (c *Checker) compareQuota(ctx context.Context, o *kube.Object) (evidence st
 }
 
 func (c *Checker) compareLimits(ctx context.Context, o *kube.Object) (evidence string, _ error) {
-	wanted, stored, err := both[core.LimitRange](ctx, c.api, o, "limitranges")
+	wanted, stored, err := wantedAndStored[core.LimitRange](ctx, c.api, o, "limitranges")
 	switch {
 	case apierrors.IsNotFound(err):
 		return absent, nil
@@ -81,8 +81,8 @@ func (c *Checker) compareLimits(ctx context.Context, o *kube.Object) (evidence s
 	return "", nil
 }
 
-// both gives an object of the file and that of the cluster, in their type.
-func both[T any](ctx context.Context, api *kube.Client, o *kube.Object, resource string) (wanted, stored T, err error) {
+// wantedAndStored gives an object of the file and that of the cluster, in their type.
+func wantedAndStored[T any](ctx context.Context, api *kube.Client, o *kube.Object, resource string) (wanted, stored T, err error) {
 	err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &wanted)
 	if err == nil {
 		err = api.Get(ctx, coreURI(o.GetNamespace(), resource+"/"+o.GetName()), &stored)
