@@ -68,8 +68,8 @@ left, then 1. An unknown answer does not change the exit code.`,
 func (a *app) probe(ctx context.Context, s operation.Env, sets []probe.Set) error {
 	ctx, stop := outliveTerminal(ctx)
 	defer stop()
-	report, err := probe.Run(ctx, s.Session, probe.Options{Paid: sets, Learnt: a.ui.Redact, Note: s.Say,
-		Account: func(title string, steps int) (func(run.Event), func()) {
+	report, err := probe.Run(ctx, s.Session, probe.Options{Paid: sets, Redact: a.ui.Redact, Note: s.Say,
+		Progress: func(title string, steps int) (func(run.Event), func()) {
 			a.resume = s.Command()
 			return a.Progress(title, steps)
 		},
@@ -141,7 +141,7 @@ func probeText(r *probe.Report) string {
 
 // sweepProbe deletes what a killed probe of the estate left, as a part of destroy.
 func (a *app) sweepProbe(ctx context.Context, s operation.Env, expired bool) error {
-	swept, err := probe.Sweep(ctx, s.Session, probe.Sweeping{Expired: expired, Account: a.Progress,
+	swept, err := probe.Sweep(ctx, s.Session, probe.Sweeping{Expired: expired, Progress: a.Progress,
 		Consent: func(ctx context.Context) error {
 			return a.Confirm(ctx, "A probe of "+s.Estate.Name+" did not end. Delete what it left?")
 		}})

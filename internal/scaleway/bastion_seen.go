@@ -9,13 +9,13 @@ import (
 
 type bastionKey struct{}
 
-// OnBastion returns a context in which an inventory tells of the estate's running bastion as soon as it sees it,
-// which is before it is complete. seen must not wait.
+// OnBastion returns a context for reading an inventory. The reading calls seen as soon as it finds the estate's running
+// bastion, so that the caller can connect while the rest is being read. seen must not block.
 func OnBastion(ctx context.Context, seen func(gateway string, at netip.AddrPort)) context.Context {
 	return context.WithValue(ctx, bastionKey{}, seen)
 }
 
-func tellBastion(ctx context.Context, all []*vpcgw.Gateway) {
+func reportBastion(ctx context.Context, all []*vpcgw.Gateway) {
 	seen, asked := ctx.Value(bastionKey{}).(func(string, netip.AddrPort))
 	if !asked || len(all) != 1 || all[0].Status != vpcgw.GatewayStatusRunning || !all[0].BastionEnabled || all[0].IPv4 == nil {
 		return

@@ -60,7 +60,7 @@ type Cloud struct {
 	domains   *domain.API
 	objects   *objects.Storage // nil where nothing says where it is
 	learnt    func(secrets ...string)
-	also      []string         // see Also
+	extraTags []string         // see AddTags
 	assumed   map[string]Match // by ID; see Assuming
 }
 
@@ -120,7 +120,7 @@ func (c *Cloud) ours(tags []string, step blueprint.Step) bool {
 }
 
 func (c *Cloud) tags(s blueprint.Step) []string {
-	return slices.Concat(blueprint.Tags(c.estate.Name, s), deadline(c.estate, s.ID), c.also)
+	return slices.Concat(blueprint.Tags(c.estate.Name, s), deadline(c.estate, s.ID), c.extraTags)
 }
 
 // stepTag filters a listing on the server. The answer is checked again here:

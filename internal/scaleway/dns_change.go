@@ -114,7 +114,7 @@ func (c *Cloud) correctRecord(ctx context.Context, name, zone string, want bluep
 // ones. Each names a record by its ID: naming them by their fields would take
 // those of others along.
 func (c *Cloud) recordChanges(own []*domain.Record, relative string, want blueprint.DNSRecord) []*domain.RecordChange {
-	missing := c.wanted(relative, want)
+	missing := c.wantedRecords(relative, want)
 	var wrong []*domain.Record
 	for _, r := range own {
 		if i := slices.IndexFunc(missing, func(w *domain.Record) bool { return sameRecord(r, w) }); i >= 0 {

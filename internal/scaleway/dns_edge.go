@@ -61,9 +61,9 @@ func checkText(r *domain.Record) string {
 	return c.URL
 }
 
-// wanted are the records of a name: one for each address, or one with a health check of all. Its strategy
+// wantedRecords are the records of a name: one for each address, or one with a health check of all. Its strategy
 // answers with all healthy addresses, so that a client can try the next one.
-func (c *Cloud) wanted(relative string, want blueprint.DNSRecord) (out []*domain.Record) {
+func (c *Cloud) wantedRecords(relative string, want blueprint.DNSRecord) (out []*domain.Record) {
 	comment := c.comment()
 	if want.Host {
 		comment += " " + hostWord
@@ -94,7 +94,7 @@ func (c *Cloud) Point(ctx context.Context, records []blueprint.Step, in []netip.
 	var changes []*domain.RecordChange
 	look := func(ctx context.Context) (time.Duration, bool, error) {
 		all, err := c.listRecords(ctx, zone)
-		changes, ttl = c.pointing(all, records, in, out)
+		changes, ttl = c.edgeRecordChanges(all, records, in, out)
 		return ttl, err == nil && len(changes) == 0, err
 	}
 	_, done, err := look(ctx)
@@ -119,7 +119,9 @@ func (c *Cloud) Point(ctx context.Context, records []blueprint.Step, in []netip.
 	return ttl, nil
 }
 
-func (c *Cloud) pointing(all []*domain.Record, records []blueprint.Step, in []netip.Addr, out netip.Addr) (changes []*domain.RecordChange, ttl time.Duration) {
+// edgeRecordChanges computes the changes for Point, and the longest TTL among the records that then lack the address
+// out.
+func (c *Cloud) edgeRecordChanges(all []*domain.Record, records []blueprint.Step, in []netip.Addr, out netip.Addr) (changes []*domain.RecordChange, ttl time.Duration) {
 	zone := c.dnsZone()
 	for _, step := range records {
 		set := c.setOf(all, step.Name, zone)

@@ -104,7 +104,7 @@ func (c *Cloud) findGateways(ctx context.Context, f *found) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	tellBastion(ctx, f.gateways)
+	reportBastion(ctx, f.gateways)
 	f.attached, err = c.listGatewayNetworks(ctx, ids)
 	return err
 }

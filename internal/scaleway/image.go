@@ -192,7 +192,7 @@ func (c *Cloud) importImage(ctx context.Context, j job, want blueprint.Snapshot,
 		return nil, fmt.Errorf("%s does not exist yet", want.Object)
 	}
 	return c.blocks.ImportSnapshotFromObjectStorage(&block.ImportSnapshotFromObjectStorageRequest{Zone: c.Zone, ProjectID: c.Project,
-		Bucket: file.Bucket, Key: file.Key, Name: want.Name, Tags: append(blueprint.ImageTags(c.estate.Name, j.step, file.Arch, digest), c.also...)}, scw.WithContext(ctx))
+		Bucket: file.Bucket, Key: file.Key, Name: want.Name, Tags: append(blueprint.ImageTags(c.estate.Name, j.step, file.Arch, digest), c.extraTags...)}, scw.WithContext(ctx))
 }
 
 // removeImage waits for an import that still runs: until it ends it cannot be

@@ -13,8 +13,8 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// speed writes bits a second as the file does.
-func speed(bps uint64) string {
+// formatBandwidth formats a bandwidth in bits a second as the file does, such as 1Gbps.
+func formatBandwidth(bps uint64) string {
 	if bps%1e9 == 0 {
 		return fmt.Sprintf("%dGbps", bps/1e9)
 	}
@@ -33,7 +33,7 @@ func bandwidthOptions(o *baremetal.Offer) []*baremetal.OfferOptionOffer {
 // bandwidthOption is nil if the offer has none of that speed.
 func bandwidthOption(o *baremetal.Offer, want string) *baremetal.OfferOptionOffer {
 	for _, option := range bandwidthOptions(o) {
-		if speed(option.PublicBandwidth.BandwidthInBps) == want {
+		if formatBandwidth(option.PublicBandwidth.BandwidthInBps) == want {
 			return option
 		}
 	}
@@ -45,7 +45,7 @@ func bandwidthOf(s *baremetal.Server) string {
 	for _, o := range s.Options {
 		if o != nil && o.PublicBandwidth != nil && (o.Status == baremetal.ServerOptionOptionStatusOptionStatusEnable ||
 			o.Status == baremetal.ServerOptionOptionStatusOptionStatusEnabling) {
-			return speed(o.PublicBandwidth.BandwidthInBps)
+			return formatBandwidth(o.PublicBandwidth.BandwidthInBps)
 		}
 	}
 	return ""
@@ -73,7 +73,7 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 		}
 	}
 	for _, o := range s.Options {
-		if o != nil && o.PublicBandwidth != nil && (option != nil || speed(o.PublicBandwidth.BandwidthInBps) != want) {
+		if o != nil && o.PublicBandwidth != nil && (option != nil || formatBandwidth(o.PublicBandwidth.BandwidthInBps) != want) {
 			if s, err = c.removeOption(ctx, s, o); err != nil {
 				return nil, err
 			}

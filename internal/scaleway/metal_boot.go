@@ -51,7 +51,7 @@ func (c *Cloud) Disk(ctx context.Context, id string) (blueprint.DiskNote, error)
 // diskNote reads a server's tags. A server is not blank, whatever they say, if a person has installed a system.
 func diskNote(s *baremetal.Server) blueprint.DiskNote {
 	note := blueprint.DiskNoteIn(s.Tags)
-	note.Blank = note.Blank && !note.Written() && (s.Install == nil || s.Install.Hostname == passingHost)
+	note.Blank = note.Blank && !note.Written() && (s.Install == nil || s.Install.Hostname == temporaryHostname)
 	note.Installed = note.Blank && s.Install != nil
 	return note
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// passingHost is the host name of the Ubuntu that bastide installs. Scaleway remembers it, so a later run can
+// temporaryHostname is the host name of the Ubuntu that bastide installs. Scaleway remembers it, so a later run can
 // tell that installation from a person's.
-const passingHost = "bastide-will-erase-this"
+const temporaryHostname = "bastide-will-erase-this"
 
 func installing(s *baremetal.Server) bool {
 	return s.Install != nil && (s.Install.Status == baremetal.ServerInstallStatusToInstall || s.Install.Status == baremetal.ServerInstallStatusInstalling)
@@ -59,7 +59,7 @@ func (c *Cloud) InstallUbuntu(ctx context.Context, id string, public []string) e
 	}
 	if _, err := c.bringMetal(ctx, s, "begin to install Ubuntu", func(s *baremetal.Server) bool { return installing(s) || installed(s) },
 		func(ctx context.Context, _ *baremetal.Server) error {
-			return errOf(c.metal.InstallServer(&baremetal.InstallServerRequest{Zone: c.Zone, ServerID: id, OsID: system, Hostname: passingHost, SSHKeyIDs: keys},
+			return errOf(c.metal.InstallServer(&baremetal.InstallServerRequest{Zone: c.Zone, ServerID: id, OsID: system, Hostname: temporaryHostname, SSHKeyIDs: keys},
 				scw.WithContext(ctx)))
 		}); err != nil {
 		return err

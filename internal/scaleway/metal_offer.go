@@ -103,9 +103,9 @@ func lacking(o *baremetal.Offer, want blueprint.MetalServer) (why, do string) {
 	if want.Bandwidth != "" && bandwidthOption(o, want.Bandwidth) == nil {
 		var offered []string
 		for _, option := range bandwidthOptions(o) {
-			offered = append(offered, speed(option.PublicBandwidth.BandwidthInBps))
+			offered = append(offered, formatBandwidth(option.PublicBandwidth.BandwidthInBps))
 		}
-		do = "remove metal.bandwidth of the pool for the " + speed(o.Bandwidth) + " that are included"
+		do = "remove metal.bandwidth of the pool for the " + formatBandwidth(o.Bandwidth) + " that are included"
 		if len(offered) > 0 {
 			do += ", or write one of these: " + strings.Join(offered, ", ")
 		}
@@ -174,7 +174,7 @@ func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, er
 				add(price.MetalNetwork(o.Name), unitOf(option), option.Price)
 			}
 			for _, option := range bandwidthOptions(o) {
-				add(price.MetalBandwidth(o.Name, speed(option.PublicBandwidth.BandwidthInBps)), unitOf(option), option.Price)
+				add(price.MetalBandwidth(o.Name, formatBandwidth(option.PublicBandwidth.BandwidthInBps)), unitOf(option), option.Price)
 			}
 			if billing == "hourly" {
 				add(price.Metal(o.Name), price.Hour, o.PricePerHour)

@@ -18,8 +18,8 @@ import (
 // probe, so that no version of bastide takes it for the estate's.
 const TagProbe = "bastide:probe="
 
-// Also adds tags to everything that this Cloud creates. Call it before any other method.
-func (c *Cloud) Also(tags []string) { c.also = tags }
+// AddTags adds tags to everything that this Cloud creates. Call it before any other method.
+func (c *Cloud) AddTags(tags []string) { c.extraTags = tags }
 
 // Declined reports whether Scaleway understood a call and said no.
 func Declined(err error) bool {
@@ -33,24 +33,26 @@ func OverQuota(err error) bool { return errors.As(err, new(*scw.QuotasExceededEr
 
 // DropUntagged deletes what a probe creates and tags cannot find. Call it only for the estate of a probe.
 func (c *Cloud) DropUntagged(ctx context.Context) error {
-	if err := c.dropTexts(ctx); err != nil {
+	if err := c.deleteProbeRecords(ctx); err != nil {
 		return c.Failed("could not delete the DNS record of the probe", err)
 	}
-	if err := c.dropLent(ctx); err != nil {
+	if err := c.deleteBalancersAndAddresses(ctx); err != nil {
 		return c.Failed("could not delete the load balancers of the probe", err)
 	}
 	return nil
 }
 
-// texts are the records of TryComment. Their name and data say whose they are, because the comment may be lost.
-func (c *Cloud) texts(records []*domain.Record, zone string) []*domain.Record {
+// probeRecords picks the TXT records that TryComment added. It goes by their name and data, because Scaleway may have
+// dropped their comment.
+func (c *Cloud) probeRecords(records []*domain.Record, zone string) []*domain.Record {
 	return slices.DeleteFunc(records, func(r *domain.Record) bool {
 		return r.Type != domain.RecordTypeTXT || fullName(r.Name, zone) != c.estate.Name+"."+zone ||
 			r.Data != c.comment() && r.Data != `"`+c.comment()+`"`
 	})
 }
 
-func (c *Cloud) dropTexts(ctx context.Context) error {
+// deleteProbeRecords deletes those records from all zones.
+func (c *Cloud) deleteProbeRecords(ctx context.Context) error {
 	zones, err := c.findZones(ctx)
 	if api.Forbidden(err) && c.dnsZone() == "" {
 		return nil
@@ -59,7 +61,7 @@ func (c *Cloud) dropTexts(ctx context.Context) error {
 		return err
 	}
 	for _, z := range zones {
-		for _, r := range c.texts(z.records, z.name) {
+		for _, r := range c.probeRecords(z.records, z.name) {
 			read := func(ctx context.Context) ([]*domain.Record, error) {
 				all, err := c.listRecords(ctx, z.name)
 				if err == nil && !slices.ContainsFunc(all, func(left *domain.Record) bool { return left.ID == r.ID }) {
@@ -78,9 +80,9 @@ func (c *Cloud) dropTexts(ctx context.Context) error {
 	return nil
 }
 
-// dropLent deletes the load balancers, then the addresses that Scaleway chose for them in the private
-// network: those have no tags and may outlive them.
-func (c *Cloud) dropLent(ctx context.Context) error {
+// deleteBalancersAndAddresses deletes the load balancers, then the addresses that Scaleway chose for them in the
+// private network: those have no tags and may outlive them.
+func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
 	balancers, err := c.listBalancers(ctx, c.markTags())
 	if err != nil {
 		return err

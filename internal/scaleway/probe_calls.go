@@ -42,13 +42,14 @@ func (c *Cloud) TryMail(ctx context.Context, step blueprint.Step) (blocked bool,
 		return false, err
 	}
 	if g, err = c.waitGroup(ctx, "the security group "+step.Name, g.ID, true); err != nil {
-		return false, unread(err)
+		return false, notAnAnswer(err)
 	}
 	return g.EnableDefaultSecurity, nil
 }
 
-// unread keeps the failure of a call that is not the experiment from counting as its refusal.
-func unread(err error) error {
+// notAnAnswer strips the type from the error of a call that only prepares or observes an experiment. Otherwise Declined
+// would take it for Scaleway's answer to the experiment itself.
+func notAnAnswer(err error) error {
 	if !Declined(err) {
 		return err
 	}
@@ -87,10 +88,10 @@ func (c *Cloud) OthersHaveRules(ctx context.Context) (bool, error) {
 // TryComment adds a TXT record with a comment to the file's zone, and reads whether it has the comment.
 func (c *Cloud) TryComment(ctx context.Context) (kept bool, err error) {
 	zone := c.dnsZone()
-	comment := strings.Join(append([]string{c.comment()}, c.also...), " ")
+	comment := strings.Join(append([]string{c.comment()}, c.extraTags...), " ")
 	find := func(ctx context.Context) (*domain.Record, bool, error) {
 		all, err := c.listRecords(ctx, zone)
-		if own := c.texts(all, zone); err == nil && len(own) > 0 {
+		if own := c.probeRecords(all, zone); err == nil && len(own) > 0 {
 			return own[0], true, nil
 		}
 		return nil, false, err
@@ -110,13 +111,13 @@ func (c *Cloud) TryComment(ctx context.Context) (kept bool, err error) {
 // TrySecretName deletes the secret of a step, and creates one with the same name.
 func (c *Cloud) TrySecretName(ctx context.Context, step blueprint.Step, id string) error {
 	if err := c.Delete(ctx, Removal{Item: Item{Kind: blueprint.KindSecret, Name: step.Name, CloudID: id}}); err != nil {
-		return unread(err)
+		return notAnAnswer(err)
 	}
 	want := step.Spec.(blueprint.Secret)
 	return errOf(api.Ensure(ctx, c.Caller, forFree,
 		claimed(c, step, stepTag(step), func(ctx context.Context, tags []string) ([]*secret.Secret, error) {
 			all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: tags})
-			return slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.ID == id }), unread(err)
+			return slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.ID == id }), notAnAnswer(err)
 		}, func(v *secret.Secret) []string { return v.Tags }),
 		func(ctx context.Context) (*secret.Secret, error) {
 			return c.secrets.CreateSecret(&secret.CreateSecretRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name, Path: &want.Path,
@@ -158,9 +159,9 @@ func (c *Cloud) TryAttach(ctx context.Context, balancer, network string) error {
 	})
 }
 
-// Checked waits until a server behind a load balancer passes its health check. If none does in time, it
+// AwaitHealthCheck waits until a server behind a load balancer passes its health check. If none does in time, it
 // reports whether a check has failed.
-func (c *Cloud) Checked(ctx context.Context, balancer string, patience time.Duration) (passed, failed bool, err error) {
+func (c *Cloud) AwaitHealthCheck(ctx context.Context, balancer string, patience time.Duration) (passed, failed bool, err error) {
 	for begun := time.Now(); ; {
 		stats, err := c.listBackendStats(ctx, balancer)
 		if err != nil {
@@ -196,7 +197,7 @@ func (c *Cloud) TryDemotion(ctx context.Context, database, user string) (admin b
 		admin = found && u.IsAdmin
 		return u, !admin, err
 	})
-	return admin, unread(err)
+	return admin, notAnAnswer(err)
 }
 
 // Bastion reads the bastion of the estate's gateway. found is false if there is no gateway.

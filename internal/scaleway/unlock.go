@@ -31,7 +31,7 @@ const rescueSuffix = "_rescue"
 
 // unlock lets a new server open the encrypted disks of a deleted one. Talos has no API while its disk is locked,
 // and a node has no SSH port and may have no public address. So a temporary Instance does it, in Scaleway's rescue
-// system. The tags change last: after a kill, all begins again.
+// system. The tags change last, so that a run after a kill starts from the beginning.
 func (c *Cloud) unlock(ctx context.Context, j job, want blueprint.Server) error {
 	ids, err := j.ids(want.Volumes)
 	if err != nil || !j.encrypted(want.Volumes) {
@@ -46,8 +46,8 @@ func (c *Cloud) unlock(ctx context.Context, j job, want blueprint.Server) error 
 		return err
 	}
 	encrypted, err := c.writeKey(ctx, node, want.Type, disks)
-	if left := c.removeRescue(ctx, node); err != nil || left != nil {
-		return cmp.Or(err, left)
+	if err := cmp.Or(err, c.removeRescue(ctx, node)); err != nil {
+		return err
 	}
 	key := disks.key()
 	if !encrypted { // the old server never got a configuration, so the next one makes the key
@@ -65,7 +65,8 @@ func (c *Cloud) unlock(ctx context.Context, j job, want blueprint.Server) error 
 	return nil
 }
 
-func (c *Cloud) writeKey(ctx context.Context, node, kind string, disks nodeDisks) (encrypted bool, err error) {
+// writeKey boots the temporary Instance, and lets WriteKey work on the disks there.
+func (c *Cloud) writeKey(ctx context.Context, node, serverType string, disks nodeDisks) (encrypted bool, err error) {
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return false, err
@@ -74,12 +75,13 @@ func (c *Cloud) writeKey(ctx context.Context, node, kind string, disks nodeDisks
 	if err != nil {
 		return false, err
 	}
-	at, err := c.bootRescue(ctx, node, kind, disks, login.PublicKey())
+	at, err := c.bootRescue(ctx, node, serverType, disks, login.PublicKey())
 	if err != nil {
 		return false, err
 	}
 	what := "could not open the encrypted disks of " + node
-	switch encrypted, err = c.WriteKey(ctx, at, login, disks.key()); {
+	encrypted, err = c.WriteKey(ctx, at, login, disks.key())
+	switch {
 	case err == nil || ctx.Err() != nil:
 		return encrypted, err
 	case errors.Is(err, blueprint.ErrWrongKey):
@@ -98,14 +100,14 @@ func rescueStep(kind blueprint.Kind, node string) blueprint.Step {
 
 // bootRescue starts the temporary Instance with a node's disks, and returns its address. The node's type fits the
 // disks, and is within the quota that the lost server left.
-func (c *Cloud) bootRescue(ctx context.Context, node, kind string, disks nodeDisks, login ssh.PublicKey) (netip.Addr, error) {
+func (c *Cloud) bootRescue(ctx context.Context, node, serverType string, disks nodeDisks, login ssh.PublicKey) (netip.Addr, error) {
 	group, err := c.rescueGroup(ctx, node)
 	if err != nil {
 		return netip.Addr{}, err
 	}
 	step := rescueStep(blueprint.KindServer, node)
 	key := "AUTHORIZED_KEY=" + strings.ReplaceAll(strings.TrimSpace(string(ssh.MarshalAuthorizedKey(login))), " ", "_")
-	req := &instance.CreateServerRequest{Zone: c.Zone, Project: &c.Project, Name: step.Name, Tags: append(c.tags(step), key), CommercialType: kind,
+	req := &instance.CreateServerRequest{Zone: c.Zone, Project: &c.Project, Name: step.Name, Tags: append(c.tags(step), key), CommercialType: serverType,
 		BootType: new(instance.BootTypeRescue), DynamicIPRequired: new(true), SecurityGroup: &group, Volumes: map[string]*instance.VolumeServerTemplate{}}
 	for i, v := range disks {
 		if err := c.volumeFree(ctx, "the volume "+v.Name, v.ID); err != nil {

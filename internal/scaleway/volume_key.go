@@ -35,7 +35,7 @@ func isSystem(v *block.Volume) bool {
 	return step == blueprint.ID(blueprint.KindVolume, nodeOf(step))
 }
 
-// system is nil if that volume is gone.
+// system returns the volume that Talos boots from, or nil if it is gone.
 func (ds nodeDisks) system() *block.Volume {
 	if i := slices.IndexFunc(ds, isSystem); i >= 0 {
 		return ds[i]
@@ -43,7 +43,8 @@ func (ds nodeDisks) system() *block.Volume {
 	return nil
 }
 
-// key prefers the system volume: that one decides which UUID Talos has.
+// key is the ID of the server from which the disks' key is made. The tag of the system volume comes first, because that
+// volume decides which UUID Talos has.
 func (ds nodeDisks) key() (id string) {
 	for _, v := range ds {
 		if key := keyOf(v); key != "" && (id == "" || isSystem(v)) {
@@ -53,6 +54,7 @@ func (ds nodeDisks) key() (id string) {
 	return id
 }
 
+// keyOnDisk says that unlock has written the ID of the key to the system volume, so any server can open the disks.
 func (ds nodeDisks) keyOnDisk() bool {
 	return ds.system() != nil && slices.Contains(ds.system().Tags, blueprint.TagKeyOnDisk)
 }
@@ -102,7 +104,8 @@ const whereOldID = "Scaleway's Audit Trail, the node's providerID in Kubernetes 
 
 // volumeKeys notes on each volume of a node what its tags say about its key.
 func (r *reader) volumeKeys() {
-	nodes, items := map[string]nodeDisks{}, map[string]*Item{}
+	nodes := map[string]nodeDisks{}
+	items := map[string]*Item{}
 	for i, it := range r.inv.Items {
 		if at := slices.IndexFunc(r.f.volumes, func(v *block.Volume) bool { return v.ID == it.CloudID }); at >= 0 && it.Kind == blueprint.KindVolume &&
 			it.Step != "" && !it.Second {

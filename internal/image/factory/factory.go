@@ -19,6 +19,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/trace"
 )
 
@@ -129,7 +130,8 @@ func (f *Factory) explain(what string, err error) error {
 		where = "check " + f.from
 	}
 	return outcome.CannotTell(what, fmt.Sprintf("could not ask the Image Factory %s: %v", f.base, err),
-		where+", or build the image from a file that you downloaded elsewhere: bastide image build ENV --from FILE").Because(err)
+		advice.Sayf("%s, or build the image from a file that you downloaded elsewhere: %s",
+			where, advice.Bastide("image", "build", advice.Env, "--from", "FILE"))).Because(err)
 }
 
 // attempt is the time limit of one call.

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/image/fetch"
 	"bastide/internal/image/format"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // What to do after a reading was interrupted.
@@ -50,7 +51,8 @@ func notRead(what, shown, again string, err error) error {
 		return outcome.Fail(what, strings.ReplaceAll(err.Error(), shown, "the file"),
 			"run the command again when nothing changes the file").Because(err)
 	case errors.As(err, &status):
-		return outcome.Fail(what, why, "check the server's answer, or use a file: bastide image build ENV --from FILE").Because(err)
+		return outcome.Fail(what, why, advice.Sayf("check the server's answer, or use a file: %s",
+			advice.Bastide("image", "build", advice.Env, "--from", "FILE"))).Because(err)
 	case errors.Is(err, fetch.ErrRedirect), errors.Is(err, fetch.ErrNoLength):
 		return outcome.Fail(what, why, elsewhere).Because(err)
 	case errors.Is(err, syscall.ECONNREFUSED), errors.As(err, &name):

@@ -11,7 +11,7 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Wish is what the user asks for one server, besides the file.
+// Wish is what the user's flags ask for one server.
 type Wish struct {
 	Again    bool     // write the disk although it has Talos
 	Position int      // of the disk for Talos, instead of the file's choice; 0 for none
@@ -26,12 +26,12 @@ func (d Disk) fits(rule estate.MetalDisk) bool {
 }
 
 func fitting(disks []Disk, rule estate.MetalDisk) []Disk {
-	return only(disks, func(d Disk) bool { return d.fits(rule) })
+	return filterDisks(disks, func(d Disk) bool { return d.fits(rule) })
 }
 
 // choose returns the only disk that matches the rule of the file.
 func choose(disks []Disk, rule estate.MetalDisk) (Disk, error) {
-	fit := only(fitting(disks, rule), func(d Disk) bool { return rule.Path == "" || rule.Path == d.name })
+	fit := filterDisks(fitting(disks, rule), func(d Disk) bool { return rule.Path == "" || rule.Path == d.name })
 	switch {
 	case len(disks) == 0:
 		return Disk{}, errors.New("the server shows no disk")
@@ -66,19 +66,20 @@ type choice struct {
 	clear   []Disk // the target, and what might boot instead
 	foreign []Disk // of these, the ones that need consent and lack it
 	kept    []Disk // others with data
-	// before is the note while disks are cleared, and after is that of the written disk.
-	before, after blueprint.DiskNote
+
+	before blueprint.DiskNote // for the server's tags while the disks are cleared
+	after  blueprint.DiskNote // for its tags once Talos is written
 }
 
-// ours is the disk to which bastide wrote, or an empty one. A path identifies no disk, so without an ID in the
-// note only a server's one Talos does.
-func ours(disks []Disk, note blueprint.DiskNote, wish Wish) Disk {
+// previousDisk finds the disk to which bastide wrote Talos, and returns the zero Disk if it cannot tell. Paths can
+// change with each boot. So if the note has no ID, it takes the disk with Talos, provided that there is only one.
+func previousDisk(disks []Disk, note blueprint.DiskNote, wish Wish) Disk {
 	var found []Disk
 	switch {
 	case note.ID != "":
 		found = withID(disks, note.ID)
 	case note.Path != "" || wish.Again:
-		found = only(disks, Disk.hasTalos)
+		found = filterDisks(disks, Disk.hasTalos)
 	}
 	if len(found) != 1 {
 		return Disk{}
@@ -86,9 +87,9 @@ func ours(disks []Disk, note blueprint.DiskNote, wish Wish) Disk {
 	return found[0]
 }
 
-// stands reports whether the file asks for the disk that it asked for when the note was made. Now it asks for
-// this position.
-func stands(note blueprint.DiskNote, rule estate.MetalDisk, position int) bool {
+// sameRequest reports whether the file still asks for the disk that it asked for when the note was made. position is
+// that of the disk which the rule chooses in this boot, or 0 if it chooses none.
+func sameRequest(note blueprint.DiskNote, rule estate.MetalDisk, position int) bool {
 	switch {
 	case rule.Position > 0:
 		return rule.Position == note.Asked
@@ -98,18 +99,18 @@ func stands(note blueprint.DiskNote, rule estate.MetalDisk, position int) bool {
 	return note.Asked > 0 && (position == 0 || position == note.Asked)
 }
 
-// decide chooses the disk for Talos: that of the wish, or else the one that had it, unless the file asks for
-// another by now.
+// decide chooses the disk for Talos, and the disks to clear. A position in the flags comes first. Otherwise Talos stays
+// on the disk that had it, unless the file has changed and asks for another.
 func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish Wish) (c choice, err error) {
 	fit := fitting(disks, rule)
-	old := ours(disks, note, wish)
+	old := previousDisk(disks, note, wish)
 	asked, err := choose(disks, rule)
 	switch {
 	case wish.Position > 0:
 		moved := rule
 		moved.Path, moved.Position = "", wish.Position
 		c.target, err = choose(disks, moved)
-	case positionOf(fit, old) > 0 && stands(note, rule, positionOf(fit, asked)):
+	case positionOf(fit, old) > 0 && sameRequest(note, rule, positionOf(fit, asked)):
 		c.target, err = old, nil
 	default:
 		c.target = asked
@@ -125,13 +126,15 @@ func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish W
 		c.before = note
 		c.before.ID = old.ID
 	}
-	c.before.Path, c.before.Blank = blueprint.DiskWriting, note.Installed
+	c.before.Path = blueprint.DiskWriting
+	c.before.Blank = note.Installed
 	for _, d := range disks {
-		agreed := note.Installed || slices.Contains(wish.Erase, d.called())
+		agreed := note.Installed || slices.Contains(wish.Erase, d.label())
 		switch {
 		case d.Path == c.target.Path || d.hasTalos() || d.sharesRAID(c.target) || agreed && d.hasData():
 			c.clear = append(c.clear, d)
-			if own := d.Path == old.Path && (wish.Again || d.hasTalos()); d.hasData() && !own && !agreed {
+			own := d.Path == old.Path && (wish.Again || d.hasTalos())
+			if d.hasData() && !own && !agreed {
 				c.foreign = append(c.foreign, d)
 			}
 		case d.hasData():

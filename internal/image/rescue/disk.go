@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -13,11 +12,11 @@ import (
 	"strings"
 )
 
-// look lists the disks and what is on them. The lsblk of Ubuntu 20.04 has all these columns.
-const look = "lsblk --json --bytes --output NAME,PATH,SIZE,TYPE,RO,RM,TRAN,MODEL,SERIAL,WWN,HCTL,PARTLABEL,FSTYPE,LABEL"
+// listDisksCommand lists the disks and what is on them. The lsblk of Ubuntu 20.04 has all these columns.
+const listDisksCommand = "lsblk --json --bytes --output NAME,PATH,SIZE,TYPE,RO,RM,TRAN,MODEL,SERIAL,WWN,HCTL,PARTLABEL,FSTYPE,LABEL"
 
-// lookAtPorts lists links from the ports to the disks.
-const lookAtPorts = "ls -l /dev/disk/by-path"
+// listPortsCommand lists links from the ports to the disks.
+const listPortsCommand = "ls -l /dev/disk/by-path"
 
 // Disk is a disk as lsblk shows it.
 type Disk struct {
@@ -33,7 +32,7 @@ type Disk struct {
 	Port string `json:"-"`
 	// ID is its serial number, WWN or port: the first that no other disk of the server has. It may be empty.
 	ID string `json:"-"`
-	// name is its path if Linux named equal disks in the order of their ports.
+	// name is the path that it would have if Linux named equal disks in the order of their ports.
 	name string
 }
 
@@ -67,19 +66,19 @@ var device = regexp.MustCompile(`^/dev/[a-z]+[a-z0-9]*$`)
 
 // Disks lists the disks that can be written, in the order of their ports.
 func (s *System) Disks(ctx context.Context) ([]Disk, error) {
-	text, err := s.Root(ctx, look, nil) // without udev, only root learns what is on a disk
+	text, err := s.Root(ctx, listDisksCommand, nil) // without udev, only root learns what is on a disk
 	if err != nil {
 		return nil, fmt.Errorf("lsblk failed: %w", err)
 	}
-	links, err := s.Run(ctx, lookAtPorts)
-	if err != nil && !failed(err) { // the folder may be missing
+	links, err := s.Run(ctx, listPortsCommand)
+	if err != nil && !commandFailed(err) { // the folder may be missing
 		return nil, err
 	}
-	return parse(text, links)
+	return parseDisks(text, links)
 }
 
-// parse reads what lsblk and ls say. It leaves out what is no disk or cannot be written.
-func parse(text, links []byte) ([]Disk, error) {
+// parseDisks reads what lsblk and ls say. It leaves out what is no disk or cannot be written.
+func parseDisks(text, links []byte) ([]Disk, error) {
 	var list struct {
 		All []Disk `json:"blockdevices"`
 	}
@@ -102,7 +101,7 @@ func parse(text, links []byte) ([]Disk, error) {
 		disks[i].ID = identify(disks, disks[i])
 	}
 	slices.SortStableFunc(disks, func(a, b Disk) int {
-		return cmp.Or(natural(cmp.Or(a.Port, "~"), cmp.Or(b.Port, "~")), strings.Compare(a.ID, b.ID))
+		return cmp.Or(compareNatural(cmp.Or(a.Port, "~"), cmp.Or(b.Port, "~")), strings.Compare(a.ID, b.ID))
 	})
 	for i := range disks {
 		disks[i].name = nameByPort(disks, disks[i])
@@ -115,9 +114,9 @@ var (
 	notInTag = regexp.MustCompile(`[^A-Za-z0-9._:-]+`)
 )
 
-// natural orders texts such that port 2 comes before port 10. It leaves addresses on the PCI bus as they are:
+// compareNatural orders texts such that port 2 comes before port 10. It leaves addresses on the PCI bus as they are:
 // those are hexadecimal, and have one length.
-func natural(a, b string) int {
+func compareNatural(a, b string) int {
 	key := func(text string) string {
 		bus := ""
 		if n := len("pci-0000:00:00.0"); strings.HasPrefix(text, "pci-") && len(text) >= n {
@@ -140,9 +139,10 @@ func (d Disk) ids() (out []string) {
 
 // withID are the disks that have an ID. The volumes of a RAID controller share its serial number.
 func withID(disks []Disk, id string) []Disk {
-	return only(disks, func(d Disk) bool { return slices.Contains(d.ids(), id) })
+	return filterDisks(disks, func(d Disk) bool { return slices.Contains(d.ids(), id) })
 }
 
+// identify returns the first ID of a disk that no other disk has, or the empty string.
 func identify(disks []Disk, d Disk) string {
 	for _, id := range d.ids() {
 		if len(withID(disks, id)) == 1 {
@@ -152,7 +152,8 @@ func identify(disks []Disk, d Disk) string {
 	return ""
 }
 
-// nameByPort hands out the paths of equal disks in the order of their ports.
+// nameByPort gives a disk a path that is the same after each boot. Linux names disks in the order in which they answer,
+// so this sorts the paths of all disks of the same size and transport, and assigns them in the order of the ports.
 func nameByPort(disks []Disk, d Disk) string {
 	var paths []string
 	for _, other := range disks {
@@ -165,21 +166,21 @@ func nameByPort(disks []Disk, d Disk) string {
 	return paths[place]
 }
 
-func only(disks []Disk, keep func(Disk) bool) []Disk {
+func filterDisks(disks []Disk, keep func(Disk) bool) []Disk {
 	return slices.DeleteFunc(slices.Clone(disks), func(d Disk) bool { return !keep(d) })
 }
 
-// called is how a user names a disk.
-func (d Disk) called() string { return cmp.Or(d.ID, d.Path) }
+// label is how a user names a disk.
+func (d Disk) label() string { return cmp.Or(d.ID, d.Path) }
 
 // String describes a disk such that a rule can be written for it.
 func (d Disk) String() string {
-	return fmt.Sprintf("disk %s (%s)", d.called(), printable(fmt.Sprintf("%s %s %s, now %s", size(d.Size), d.Transport, d.Model, d.Path)))
+	return fmt.Sprintf("disk %s (%s)", d.label(), printable(fmt.Sprintf("%s %s %s, now %s", size(d.Size), d.Transport, d.Model, d.Path)))
 }
 
 var unprintable = regexp.MustCompile(`[\s\pC]+`)
 
-// printable is one line: labels come from the last owner of a disk.
+// printable turns a text into one line without control characters, because a disk's labels come from its last owner.
 func printable(text string) string { return strings.TrimSpace(unprintable.ReplaceAllString(text, " ")) }
 
 func size(n number) string {
@@ -230,10 +231,4 @@ func (v volume) describe() string {
 		text += " with " + v.Parts[0].describe()
 	}
 	return text
-}
-
-// failed reports whether a command ran and did not succeed.
-func failed(err error) bool {
-	var command *commandError
-	return errors.As(err, &command)
 }

@@ -20,7 +20,7 @@ const listing = `{"blockdevices": [
 ]}`
 
 func TestChoose(t *testing.T) {
-	disks, err := parse([]byte(listing), nil)
+	disks, err := parseDisks([]byte(listing), nil)
 	if err != nil || len(disks) != 2 || !disks[0].hasTalos() || disks[1].hasTalos() {
 		t.Fatalf("%+v, %v", disks, err)
 	}
@@ -55,7 +55,7 @@ func equal(t *testing.T, links string, columns ...string) []Disk {
 	for i, c := range columns {
 		rows = append(rows, fmt.Sprintf(`{"path":"/dev/sd%c","size":1000000000000,"type":"disk","tran":"sata",%s}`, 'a'+i, c))
 	}
-	disks, err := parse([]byte(`{"blockdevices":[`+strings.Join(rows, ",")+`]}`), []byte(links))
+	disks, err := parseDisks([]byte(`{"blockdevices":[`+strings.Join(rows, ",")+`]}`), []byte(links))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func equal(t *testing.T, links string, columns ...string) []Disk {
 func called(disks []Disk) string {
 	var out []string
 	for _, d := range disks {
-		out = append(out, d.called())
+		out = append(out, d.label())
 	}
 	return strings.Join(out, " ")
 }
@@ -142,7 +142,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(listing))
 	f.Add([]byte(`{"blockdevices":[{"path":"/dev/sda; reboot","size":1,"type":"disk"}]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		disks, err := parse(text, text)
+		disks, err := parseDisks(text, text)
 		for _, d := range disks {
 			if err != nil || strings.ContainsAny(d.Path, " ;'\"$`\\\n|&") || d.Size <= 0 {
 				t.Fatalf("%+v, %v", d, err)

@@ -19,14 +19,14 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Keys opens encrypted disks for another machine, in the rescue system of an Instance.
+// Keys lets a new server open the encrypted disks of a deleted one. It works in the rescue system of an Instance.
 type Keys struct {
 	LookupEnv func(string) (string, bool)
 	Limits    Limits
 }
 
-// rejected is the exit status of cryptsetup for a wrong passphrase.
-const rejected = 2
+// wrongPassphrase is the exit status of cryptsetup for a wrong passphrase.
+const wrongPassphrase = 2
 
 // Write puts the UUID of a deleted server into the partition META of its disks. Talos then takes it for its own, and
 // makes the old keys from it. Write changes nothing if no partition is encrypted, or if the ID does not open them.
@@ -58,7 +58,7 @@ func (k Keys) Write(ctx context.Context, at netip.Addr, login ssh.Signer, id str
 	if len(locked) == 0 {
 		return false, nil
 	}
-	key, err := s.keyAmong(ctx, spellings(id), locked)
+	key, err := s.keyAmong(ctx, uuidForms(id), locked)
 	if err != nil {
 		return true, err
 	}
@@ -66,9 +66,9 @@ func (k Keys) Write(ctx context.Context, at netip.Addr, login ssh.Signer, id str
 	return true, s.overrideUUID(ctx, metas[0], key, hasState)
 }
 
-// spellings are the UUIDs that a server with an ID may have shown. Some firmware writes the bytes of the first three
+// uuidForms are the UUIDs that a server with an ID may have shown. Some firmware writes the bytes of the first three
 // groups in reverse order.
-func spellings(id string) []string {
+func uuidForms(id string) []string {
 	turned, err := uuid.Parse(id)
 	if err != nil {
 		return nil
@@ -83,7 +83,7 @@ func spellings(id string) []string {
 // keyAmong finds the UUID that opens all partitions. Talos's passphrase is the UUID followed by the partition's label.
 func (s *System) keyAmong(ctx context.Context, uuids []string, locked []volume) (string, error) {
 	_, err := s.Root(ctx, shell.Command("command", "-v", "cryptsetup"), nil)
-	if failed(err) {
+	if commandFailed(err) {
 		_, err = s.Root(ctx, install("cryptsetup-bin"), nil)
 	}
 	if err != nil {
@@ -93,7 +93,7 @@ next:
 	for _, id := range uuids {
 		for _, p := range locked {
 			_, err := s.Root(ctx, shell.Command("cryptsetup", "luksOpen", "--test-passphrase", "--key-file=-", p.Path), strings.NewReader(id+p.Name))
-			if exit := (*commandError)(nil); errors.As(err, &exit) && exit.status == rejected {
+			if exit := (*commandError)(nil); errors.As(err, &exit) && exit.status == wrongPassphrase {
 				continue next
 			}
 			if err != nil {

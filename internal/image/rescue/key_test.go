@@ -61,15 +61,9 @@ func TestKeyIsWrittenOnlyWhereItOpensSomething(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			data := func(label, uuid string) hardware.Partition {
-				if uuid == "" {
-					return hardware.Partition{Label: label, Format: "xfs"}
-				}
-				return hardware.Partition{Label: label, Format: "crypto_LUKS", Passphrases: []string{uuid + label}}
-			}
-			disks := volumes{"second": {data("EPHEMERAL", c.ephemeral)}}
+			disks := volumes{"second": {dataPartition("EPHEMERAL", c.ephemeral)}}
 			if c.meta != nil {
-				disks["system"] = []hardware.Partition{{Label: "META", SizeBytes: 1 << 20, Content: c.meta}, data("STATE", c.state)}
+				disks["system"] = []hardware.Partition{{Label: "META", SizeBytes: 1 << 20, Content: c.meta}, dataPartition("STATE", c.state)}
 			}
 			l := newLab(t)
 			all := baremetal.New(baremetal.Options{Dir: t.TempDir(), Volumes: disks})
@@ -97,15 +91,29 @@ func TestKeyIsWrittenOnlyWhereItOpensSomething(t *testing.T) {
 			if c.state != "" {
 				maps.Copy(want, values)
 			}
-			for _, from := range []int{0, adv.Length} {
-				got, err := adv.NewADV(bytes.NewReader(now[from : from+adv.Length]))
-				if err != nil || !maps.EqualFunc(got.Tags, want, func(a, b adv.Value) bool { return bytes.Equal(a, b) }) {
-					t.Errorf("the copy at %d is %v, %v", from, got, err)
-				}
-			}
-			if !bytes.Equal(now[adv.Size:], rest) {
-				t.Error("the end of META has changed")
-			}
+			wantMeta(t, now, want, rest)
 		})
+	}
+}
+
+// dataPartition is a partition that Talos has encrypted with the key of a UUID, or a plain one if uuid is empty.
+func dataPartition(label, uuid string) hardware.Partition {
+	if uuid == "" {
+		return hardware.Partition{Label: label, Format: "xfs"}
+	}
+	return hardware.Partition{Label: label, Format: "crypto_LUKS", Passphrases: []string{uuid + label}}
+}
+
+// wantMeta checks that both copies in META have exactly some values, and that rest follows them.
+func wantMeta(t *testing.T, content []byte, want map[adv.Tag]adv.Value, rest []byte) {
+	t.Helper()
+	for _, from := range []int{0, adv.Length} {
+		got, err := adv.NewADV(bytes.NewReader(content[from : from+adv.Length]))
+		if err != nil || !maps.EqualFunc(got.Tags, want, func(a, b adv.Value) bool { return bytes.Equal(a, b) }) {
+			t.Errorf("the copy at %d is %v, %v", from, got, err)
+		}
+	}
+	if !bytes.Equal(content[adv.Size:], rest) {
+		t.Error("the end of META has changed")
 	}
 }

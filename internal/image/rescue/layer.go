@@ -52,7 +52,7 @@ type Layer struct {
 
 // Apply writes Talos to a server's disk, unless it is there, and boots it.
 func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-	w := &writing{Layer: l, step: a.Step, want: a.Step.Spec.(blueprint.MetalDisk)}
+	w := &diskWriter{Layer: l, step: a.Step, want: a.Step.Spec.(blueprint.MetalDisk)}
 	if err := w.apply(ctx, known); err != nil {
 		var told *outcome.Error
 		if errors.As(err, &told) || errors.Is(err, context.Canceled) {
@@ -64,8 +64,8 @@ func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 	return plan.Observed{Step: a.Step.ID, CloudID: w.server, Status: "Talos is on " + w.note.Disk(), Settled: true, Spec: w.want}, nil
 }
 
-// writing is one disk being written.
-type writing struct {
+// diskWriter is the state of Apply for one server.
+type diskWriter struct {
 	*Layer
 	step   blueprint.Step
 	want   blueprint.MetalDisk
@@ -75,11 +75,11 @@ type writing struct {
 	*System
 }
 
-func (w *writing) advice() string {
+func (w *diskWriter) advice() string {
 	return cmp.Or(w.do, "run the command again: it boots the rescue system again, and starts from the beginning")
 }
 
-func (w *writing) apply(ctx context.Context, known plan.Known) (err error) {
+func (w *diskWriter) apply(ctx context.Context, known plan.Known) (err error) {
 	server, ok := known.Get(w.want.Server)
 	if !ok || server.CloudID == "" {
 		return fmt.Errorf("%s does not exist yet", w.want.Server)
@@ -100,10 +100,10 @@ func (w *writing) apply(ctx context.Context, known plan.Known) (err error) {
 	return w.Cloud.Boot(ctx, w.server)
 }
 
-func (w *writing) say(text string) { w.Step(w.step.ID, text) }
+func (w *diskWriter) say(text string) { w.Step(w.step.ID, text) }
 
-// remember changes the server's tags.
-func (w *writing) remember(ctx context.Context, note blueprint.DiskNote) error {
+// saveNote changes the server's tags.
+func (w *diskWriter) saveNote(ctx context.Context, note blueprint.DiskNote) error {
 	if note == w.note {
 		return nil
 	}
@@ -111,8 +111,8 @@ func (w *writing) remember(ctx context.Context, note blueprint.DiskNote) error {
 	return w.Cloud.NoteDisk(ctx, w.server, note)
 }
 
-// boot gets into the rescue system. If that fails on a blank server, it has Ubuntu installed and tries again.
-func (w *writing) boot(ctx context.Context, address netip.Addr) error {
+// boot boots the rescue system and logs in. If that fails on a blank server, it has Ubuntu installed and tries again.
+func (w *diskWriter) boot(ctx context.Context, address netip.Addr) error {
 	if _, err := sshPort(w.LookupEnv); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (w *writing) boot(ctx context.Context, address netip.Addr) error {
 		keys = append(keys, string(ssh.MarshalAuthorizedKey(s.PublicKey())))
 	}
 	if !w.note.Installed {
-		err := w.enter(ctx, address, keys)
+		err := w.bootAndLogIn(ctx, address, keys)
 		switch {
 		case err == nil && w.note.Blank: // it needs no installation, and its disks may have data
 			w.note.Blank = false
@@ -142,19 +142,20 @@ func (w *writing) boot(ctx context.Context, address netip.Addr) error {
 		return err
 	}
 	w.note.Installed = true
-	return w.enter(ctx, address, keys)
+	return w.bootAndLogIn(ctx, address, keys)
 }
 
 // reason is an error without its advice.
 func reason(err error) string {
-	if told := (*outcome.Error)(nil); errors.As(err, &told) {
-		return told.What + ": " + told.Why
+	var explained *outcome.Error
+	if errors.As(err, &explained) {
+		return explained.Summary()
 	}
 	return err.Error()
 }
 
 // withoutInstallation explains a rescue system that fails on a server that may hold data.
-func (w *writing) withoutInstallation(err error) error {
+func (w *diskWriter) withoutInstallation(err error) error {
 	if w.note.Path != "" { // it has worked before
 		return err
 	}
@@ -163,8 +164,8 @@ func (w *writing) withoutInstallation(err error) error {
 			"if they have no data, install Ubuntu in the Scaleway console, then run the command again").Because(err)
 }
 
-// enter boots the rescue system and waits until it answers.
-func (w *writing) enter(ctx context.Context, address netip.Addr, keys []string) error {
+// bootAndLogIn boots the rescue system and waits until it answers.
+func (w *diskWriter) bootAndLogIn(ctx context.Context, address netip.Addr, keys []string) error {
 	w.say("booting the rescue system, which takes some minutes")
 	login, err := w.Cloud.Rescue(ctx, w.server, keys)
 	if err != nil {
@@ -176,7 +177,7 @@ func (w *writing) enter(ctx context.Context, address netip.Addr, keys []string) 
 }
 
 // write chooses a disk, clears it, writes the image, reads it back and compares it.
-func (w *writing) write(ctx context.Context) error {
+func (w *diskWriter) write(ctx context.Context) error {
 	disks, err := w.Disks(ctx)
 	if err != nil {
 		return err
@@ -190,13 +191,13 @@ func (w *writing) write(ctx context.Context) error {
 		return err
 	}
 	if len(c.foreign) > 0 {
-		return w.askFor(c.foreign)
+		return w.refuseForeign(c.foreign)
 	}
 	for _, d := range c.kept {
 		w.say(fmt.Sprintf("leaving %s as it is: it has %s", d, d.content()))
 	}
-	if err = w.need(ctx, "curl"); err == nil && hasRAID(c.clear) {
-		err = w.need(ctx, "mdadm")
+	if err = w.ensureProgram(ctx, "curl"); err == nil && hasRAID(c.clear) {
+		err = w.ensureProgram(ctx, "mdadm")
 	}
 	if err != nil {
 		return err
@@ -204,22 +205,22 @@ func (w *writing) write(ctx context.Context) error {
 	if err := w.fetch(ctx); err != nil {
 		return err
 	}
-	if err := w.empty(ctx, c); err != nil {
+	if err := w.clearDisks(ctx, c); err != nil {
 		return err
 	}
 	if err := w.copy(ctx, c.target); err != nil {
 		return err
 	}
-	return w.remember(ctx, c.after)
+	return w.saveNote(ctx, c.after)
 }
 
-// askFor says what is on disks that bastide may not clear, and how to allow it.
-func (w *writing) askFor(foreign []Disk) error {
+// refuseForeign says what is on disks that bastide may not clear, and how to allow it.
+func (w *diskWriter) refuseForeign(foreign []Disk) error {
 	var found []string
 	ids := slices.Clone(w.Wish.Erase)
 	for _, d := range foreign {
 		found = append(found, fmt.Sprintf("%s has %s", d, d.content()))
-		ids = append(ids, d.called())
+		ids = append(ids, d.label())
 	}
 	var flags []string
 	if w.Wish.Again {
@@ -232,22 +233,23 @@ func (w *writing) askFor(foreign []Disk) error {
 	return errors.New(strings.Join(found, "; "))
 }
 
-// need installs a program in the rescue system, unless it is there.
-func (w *writing) need(ctx context.Context, program string) error {
+// ensureProgram installs a program in the rescue system, unless it is there.
+func (w *diskWriter) ensureProgram(ctx context.Context, program string) error {
 	_, err := w.Root(ctx, shell.Command("command", "-v", program), nil)
-	if !failed(err) {
+	if !commandFailed(err) {
 		return err
 	}
 	w.say("installing " + program + " in the rescue system")
 	if _, err := w.Root(ctx, install(program), nil); err != nil {
-		return fmt.Errorf("the rescue system has no %s, and cannot install it: %w", program, err)
+		return missingProgramError{fmt.Errorf("the rescue system has no %s, and cannot install it: %w", program, err)}
 	}
 	return nil
 }
 
-// empty clears disks. At each moment the tags name what a later run may clear without asking.
-func (w *writing) empty(ctx context.Context, c choice) error {
-	if err := w.remember(ctx, c.before); err != nil {
+// clearDisks clears disks. It changes the tags before and after, so that a run after a kill knows which disks it may
+// clear without asking.
+func (w *diskWriter) clearDisks(ctx context.Context, c choice) error {
+	if err := w.saveNote(ctx, c.before); err != nil {
 		return err
 	}
 	w.say("clearing " + listed(c.clear))
@@ -260,12 +262,12 @@ func (w *writing) empty(ctx context.Context, c choice) error {
 	}
 	begun := c.after
 	begun.Path = blueprint.DiskWriting
-	return w.remember(ctx, begun)
+	return w.saveNote(ctx, begun)
 }
 
 // fetch downloads and unpacks the image to the memory of the rescue system. That can be tried again,
 // and the disk is as it was if it fails.
-func (w *writing) fetch(ctx context.Context) error {
+func (w *diskWriter) fetch(ctx context.Context) error {
 	u, err := w.unpacker(ctx)
 	if err != nil {
 		return err
@@ -274,12 +276,15 @@ func (w *writing) fetch(ctx context.Context) error {
 	if err == nil {
 		err = f.Register(ctx, w.Estate.Talos) // for upgrades
 	}
-	talos, wrong := w.Talos()
-	talos.Image.Source = u.form
-	if err = cmp.Or(err, wrong); err == nil {
-		err = f.Register(ctx, talos)
-	}
 	if err != nil {
+		return err
+	}
+	talos, err := w.Talos()
+	if err != nil {
+		return err
+	}
+	talos.Image.Source = u.form
+	if err := f.Register(ctx, talos); err != nil {
 		return err
 	}
 	url := f.Image(talos)
@@ -295,25 +300,26 @@ func (w *writing) fetch(ctx context.Context) error {
 			return nil
 		}
 		if n == tries || ctx.Err() != nil || errors.Is(err, errHostKey) {
-			return fmt.Errorf("could not download %s: %w", url, err)
+			return fmt.Errorf("%w %s: %w", errDownload, url, err)
 		}
 		w.say("the download broke off; trying again")
 	}
 }
 
 // unpacker finds a program that the rescue system has.
-func (w *writing) unpacker(ctx context.Context) (unpacker, error) {
+func (w *diskWriter) unpacker(ctx context.Context) (unpacker, error) {
 	for _, u := range unpackers {
 		_, err := w.Run(ctx, u.test)
-		if !failed(err) {
+		if !commandFailed(err) {
 			return u, err
 		}
 	}
-	return unpacker{}, errors.New("the rescue system has neither zstd nor xz")
+	return unpacker{}, missingProgramError{errors.New("the rescue system has neither zstd nor xz")}
 }
 
-// copy writes what is not zeros to a disk, which is zeros now, and compares both.
-func (w *writing) copy(ctx context.Context, disk Disk) error {
+// copy writes the image to a disk, reads it back and compares it. It skips the zeros of the image, because the disk has
+// just been cleared.
+func (w *diskWriter) copy(ctx context.Context, disk Disk) error {
 	w.say("writing " + disk.String())
 	archive, err := w.Run(ctx, listParts)
 	if err != nil {
@@ -326,7 +332,7 @@ func (w *writing) copy(ctx context.Context, disk Disk) error {
 	if _, err := w.Root(ctx, write(disk.Path, parts), nil); err != nil {
 		return fmt.Errorf("could not write %s: %w", disk, err)
 	}
-	w.say("reading disk " + disk.called() + " back")
+	w.say("reading disk " + disk.label() + " back")
 	if _, err := w.Root(ctx, compare(disk.Path, parts), nil); err != nil {
 		return fmt.Errorf("%s does not have what was written to it: %w", disk, err)
 	}

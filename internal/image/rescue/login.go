@@ -43,13 +43,13 @@ type Target struct {
 	Limits    Limits
 }
 
-// errHostKey is another host key within one boot: another machine answers.
+// errHostKey means that the host key changed within one boot, so another machine answers at the address.
 var errHostKey = errors.New("its SSH host key changed although it did not boot")
 
-// shutError is a blueprint.ErrNoRescue with its reason.
-type shutError struct{ error }
+// noLoginError is a blueprint.ErrNoRescue with its reason.
+type noLoginError struct{ error }
 
-func (e shutError) Unwrap() []error { return []error{e.error, blueprint.ErrNoRescue} }
+func (e noLoginError) Unwrap() []error { return []error{e.error, blueprint.ErrNoRescue} }
 
 func sshPort(lookup func(string) (string, bool)) (uint16, error) {
 	text, _ := lookup(PortVariable)
@@ -69,10 +69,10 @@ func Open(ctx context.Context, t Target) (*System, error) {
 	}
 	s := &System{target: t, address: netip.AddrPortFrom(t.Address, port)}
 	l := Limits{Boot: cmp.Or(t.Limits.Boot, 20*time.Minute), Keys: cmp.Or(t.Limits.Keys, 2*time.Minute), Pause: cmp.Or(t.Limits.Pause, 3*time.Second)}
-	if err := s.answers(ctx, l); err != nil {
+	if err := s.waitForLogin(ctx, l); err != nil {
 		return nil, fmt.Errorf("the rescue system at %s does not let bastide in: %w", s.address, err)
 	}
-	if _, err = s.Root(ctx, "true", nil); failed(err) {
+	if _, err = s.Root(ctx, "true", nil); commandFailed(err) {
 		if !s.hasPassword(ctx) {
 			return nil, fmt.Errorf("sudo fails in the rescue system, and Scaleway tells no password for it: %w", err)
 		}
@@ -94,8 +94,8 @@ func (s *System) hasPassword(ctx context.Context) bool {
 	return s.target.Login.Password != ""
 }
 
-// answers waits until the system lets bastide in.
-func (s *System) answers(ctx context.Context, l Limits) error {
+// waitForLogin waits until the system lets bastide in.
+func (s *System) waitForLogin(ctx context.Context, l Limits) error {
 	begun := time.Now()
 	var refused time.Time
 	for {
@@ -115,10 +115,10 @@ func (s *System) answers(ctx context.Context, l Limits) error {
 			return context.Cause(ctx)
 		case errors.Is(err, door.ErrNotAccepted):
 			if refused = cmp.Or(refused, time.Now()); time.Since(refused) > l.Keys {
-				return shutError{err}
+				return noLoginError{err}
 			}
 		case time.Since(begun) > l.Boot:
-			return shutError{fmt.Errorf("it did not answer within %s: %w", l.Boot, err)}
+			return noLoginError{fmt.Errorf("it did not answer within %s: %w", l.Boot, err)}
 		default:
 			refused = time.Time{} // that was the system before the reboot
 		}
@@ -129,8 +129,8 @@ func (s *System) answers(ctx context.Context, l Limits) error {
 	}
 }
 
-// offer gives a connection the user's keys, or the password.
-func (s *System) offer(config *ssh.ClientConfig) *ssh.ClientConfig {
+// withAuth gives a connection the user's keys, or the password.
+func (s *System) withAuth(config *ssh.ClientConfig) *ssh.ClientConfig {
 	if !s.ByPassword {
 		door.Offer(config, s.target.Signers)
 		return config
@@ -155,7 +155,7 @@ func (s *System) connect(ctx context.Context) (*ssh.Client, func(), error) {
 	late := context.AfterFunc(dialing, func() { _ = raw.Close() })
 	known := s.host
 	shown := make(chan ssh.PublicKey, 1)
-	conn, channels, requests, err := ssh.NewClientConn(raw, s.address.String(), s.offer(&ssh.ClientConfig{
+	conn, channels, requests, err := ssh.NewClientConn(raw, s.address.String(), s.withAuth(&ssh.ClientConfig{
 		User: s.target.Login.User, ClientVersion: "SSH-2.0-bastide",
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
 			if known == nil {

@@ -16,11 +16,11 @@ import (
 	"bastide/internal/outcome/shell"
 )
 
-// System is a rescue system after one boot. It has a new host key after each, which nobody vouches
-// for, so that of the first login counts until the next boot.
+// System is a rescue system after one boot. Each boot gives it a new host key, which Scaleway does not publish. So
+// bastide trusts the key of the first login, and accepts no other until the next boot.
 type System struct {
 	ByPassword bool // it refuses the SSH keys, and takes the password
-	SudoAsks   bool // for the password
+	SudoAsks   bool // sudo asks for the password
 
 	target  Target
 	address netip.AddrPort
@@ -51,16 +51,6 @@ func (s *System) Root(ctx context.Context, script string, input io.Reader) ([]by
 	return s.run(ctx, shell.Command("sudo", "-k", "-S", "-p", "", "sh", "-ec", script), typed, nil)
 }
 
-// commandError is a command that failed, with its last words.
-type commandError struct {
-	status int
-	said   string
-}
-
-func (e *commandError) Error() string {
-	return strings.TrimSuffix(fmt.Sprintf("exit status %d: %s", e.status, e.said), ": ")
-}
-
 // run runs a command and returns what it printed. progress gets the number of bytes that dd counts.
 func (s *System) run(ctx context.Context, command string, input io.Reader, progress func(int64)) ([]byte, error) {
 	client, hangUp, err := s.connect(ctx)
@@ -74,14 +64,14 @@ func (s *System) run(ctx context.Context, command string, input io.Reader, progr
 	}
 	var out bytes.Buffer
 	session.Stdin, session.Stdout = input, &out
-	said, err := session.StderrPipe()
+	stderr, err := session.StderrPipe()
 	if err == nil {
 		err = session.Start(command)
 	}
 	if err != nil {
 		return nil, err
 	}
-	last := follow(bufio.NewScanner(said), progress)
+	last := readStderr(bufio.NewScanner(stderr), progress)
 	if password := s.target.Login.Password; password != "" {
 		last = strings.ReplaceAll(last, password, "***")
 	}
@@ -98,9 +88,10 @@ func (s *System) run(ctx context.Context, command string, input io.Reader, progr
 	return out.Bytes(), nil
 }
 
-// follow reads the errors of a command: progress of dd, and words. It returns the last words.
-func follow(lines *bufio.Scanner, progress func(int64)) string {
-	lines.Split(eitherLine)
+// readStderr reads the standard error of a command. It passes dd's byte counts to progress, and returns the last three
+// other lines.
+func readStderr(lines *bufio.Scanner, progress func(int64)) string {
+	lines.Split(scanLinesOrProgress)
 	var words []string
 	for lines.Scan() {
 		var n int64
@@ -117,8 +108,8 @@ func follow(lines *bufio.Scanner, progress func(int64)) string {
 	return strings.Join(words[max(0, len(words)-3):], "; ")
 }
 
-// eitherLine ends lines at a line feed or, as progress does, at a carriage return.
-func eitherLine(data []byte, end bool) (int, []byte, error) {
+// scanLinesOrProgress ends lines at a line feed or, as progress does, at a carriage return.
+func scanLinesOrProgress(data []byte, end bool) (int, []byte, error) {
 	if i := slices.IndexFunc(data, func(b byte) bool { return b == '\n' || b == '\r' }); i >= 0 {
 		return i + 1, data[:i], nil
 	}

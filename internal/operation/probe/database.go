@@ -8,20 +8,20 @@ import (
 
 func databaseUser(ctx context.Context, l *lab) (answer, error) {
 	b := l.private
-	database, err := b.need(ctx, b.database())
+	database, err := b.ensure(ctx, b.database())
 	if err != nil {
 		return answer{}, err
 	}
 	admin, err := b.Cloud.TryDemotion(ctx, database.CloudID, firstUser)
 	switch {
 	case err != nil:
-		return refusal(b.Cloud, "could not change the first user", err)
+		return judgeRefusal(b.Cloud, "could not change the first user", err)
 	case admin:
 		return wrong("Scaleway accepted the change, and the user is still an admin")
 	}
 	return holds("the first user is no admin any more")
 }
 
-func (b *bench) database() blueprint.Step {
+func (b *variant) database() blueprint.Step {
 	return b.step(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(b.estate.Name)))
 }

@@ -29,9 +29,9 @@ const (
 // firstUser is the user with which the probe's database is created.
 const firstUser = "probe"
 
-// small is the probe's estate with what some sets of experiments buy: a pool of one node for each, named as
-// the set. It has no control plane. From the file it takes the place, the image and the admins' ranges.
-func small(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
+// probeEstate builds the probe's estate for some sets of experiments. Each set gets a pool of one node with the set's
+// name, or a database. It has no control plane. From the file it takes the place, the image and the admins' ranges.
+func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 	off := false
 	e := &estate.Estate{
 		Name: Name(file.Name), Dir: folder(file), Scaleway: file.Scaleway, Secrets: file.Secrets, Kubernetes: estate.Kubernetes{Version: file.Kubernetes.Version},
@@ -69,7 +69,8 @@ func small(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 		e.Pools = append(e.Pools, pool)
 	}
 	estate.Default(e)
-	e.ControlPlane.Count, e.Network.Mode = 0, mode
+	e.ControlPlane.Count = 0
+	e.Network.Mode = mode
 	return e
 }
 

@@ -5,17 +5,18 @@ import (
 	"fmt"
 
 	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 )
 
-// Experiment settles one belief.
+// Experiment tests one belief: something that bastide assumes about Scaleway, and that no simulation can confirm.
 type Experiment struct {
 	Name   string
 	Set    Set
 	Belief string
 
-	// ask returns an error if it cannot tell.
-	ask func(context.Context, *lab) (answer, error)
+	// run returns an error if it cannot tell.
+	run func(context.Context, *lab) (answer, error)
 	// relies says whether a file needs the belief; nil if bastide works either way.
 	relies func(*estate.Estate) bool
 	// otherwise is what follows if the belief is wrong.
@@ -40,12 +41,14 @@ var Experiments = []Experiment{
 		"nothing changes: the commands that bastide prints compare whole names"},
 	{"backup-upload", Free, "the key for backups, which can only write, may upload in parts", backupUpload,
 		func(e *estate.Estate) bool { return e.Backup != nil },
-		"scheduled snapshots fail once they exceed 16 MB; take them with `bastide etcd snapshot ENV`"},
+		fmt.Sprintf("scheduled snapshots fail once they exceed 16 MB; take them with `%s`",
+			advice.Bastide("etcd", "snapshot", advice.Env))},
 	{"backup-acl", Free, "the key for backups may also set the ACL of an object, and so make it public", backupACL, nil,
 		"nothing changes: the key allows less than `bastide iam` warns of"},
 	{"secret-condition", Free, "the key of addons.secretsKey reads the file's secrets, and no other", secretCondition,
 		func(e *estate.Estate) bool { return e.Addons.SecretsKey != nil },
-		"the key reads too much or too little; run `bastide iam ENV secrets | sh`, and if that changes nothing, remove addons.secretsKey and delete its key"},
+		fmt.Sprintf("the key reads too much or too little; run `%s`, and if that changes nothing, "+
+			"remove addons.secretsKey and delete its key", advice.Bastide("iam", advice.Env, "secrets", advice.Pipe, "sh"))},
 
 	{"image-import", Instance, "Scaleway imports the qcow2 files that bastide writes", imageImport,
 		func(e *estate.Estate) bool { return e.Talos.MakesImage() },
@@ -72,7 +75,8 @@ var Experiments = []Experiment{
 		"nodes may not reach the internet; use network.mode: public"},
 	{"controller-rights", Private, "the key of the cloud controller may create a load balancer and attach it to the private network", controllerRights,
 		func(e *estate.Estate) bool { return e.Addons.CloudController.On() },
-		"Services of the type LoadBalancer stay pending; run the commands that `bastide iam ENV` prints"},
+		fmt.Sprintf("Services of the type LoadBalancer stay pending; run the commands that `%s` prints",
+			advice.Bastide("iam", advice.Env))},
 	{"health-checks", Private, "health checks come from the private network or from 100.64.0.0/10", healthChecks, private,
 		"the nodes' firewall shuts out the load balancer of the Kubernetes API; use network.mode: public"},
 	{"bastion-source", Private, "the bastion connects from the gateway's private address", bastionSource, (*estate.Estate).GuardsFirstBoot,
@@ -116,14 +120,14 @@ func wrong(format string, args ...any) (answer, error) {
 	return answer{false, fmt.Sprintf(format, args...)}, nil
 }
 
-// cannot is why an experiment cannot ask.
-type cannot string
+// inconclusiveError is the reason why an experiment gives no answer.
+type inconclusiveError string
 
-func (c cannot) Error() string { return string(c) }
+func (c inconclusiveError) Error() string { return string(c) }
 
-// refusal is the result of a call that failed: the belief is wrong if Scaleway said no. A quota says nothing
-// about a belief.
-func refusal(c *scaleway.Cloud, what string, err error) (answer, error) {
+// judgeRefusal turns a failed call into an answer. The belief is wrong if Scaleway declined the call. After another
+// error, or if a quota is the reason, the experiment has no answer.
+func judgeRefusal(c *scaleway.Cloud, what string, err error) (answer, error) {
 	if scaleway.Declined(err) && !scaleway.OverQuota(err) {
 		return wrong("%s", reason(c.Failed(what, err)))
 	}

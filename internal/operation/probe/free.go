@@ -17,7 +17,7 @@ import (
 
 func dnsComments(ctx context.Context, l *lab) (answer, error) {
 	if l.file.DNS == nil {
-		return answer{}, cannot("the file has no dns.zone in which to try it")
+		return answer{}, inconclusiveError("the file has no dns.zone in which to try it")
 	}
 	c := l.private.Cloud
 	kept, err := c.TryComment(ctx)
@@ -33,10 +33,10 @@ func dnsComments(ctx context.Context, l *lab) (answer, error) {
 func secretNames(ctx context.Context, l *lab) (answer, error) {
 	b := l.private
 	// An earlier probe's name may still be taken.
-	step := b.extra(strings.ToLower(rand.Text()[:8]), func(name string) blueprint.Spec {
+	step := b.extraStep(strings.ToLower(rand.Text()[:8]), func(name string) blueprint.Spec {
 		return blueprint.Secret{Name: name, Path: "/", Type: "opaque"}
 	})
-	first, err := b.need(ctx, step)
+	first, err := b.ensure(ctx, step)
 	if err != nil {
 		return answer{}, err
 	}

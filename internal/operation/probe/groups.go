@@ -8,9 +8,9 @@ import (
 )
 
 // group is a closed security group that no server uses.
-func (b *bench) group(suffix string) blueprint.Step {
-	return b.extra(suffix, func(name string) blueprint.Spec {
-		spec := b.named(blueprint.KindSecurityGroup, "nodes").Spec.(blueprint.SecurityGroup)
+func (b *variant) group(suffix string) blueprint.Step {
+	return b.extraStep(suffix, func(name string) blueprint.Spec {
+		spec := b.namedStep(blueprint.KindSecurityGroup, "nodes").Spec.(blueprint.SecurityGroup)
 		spec.Name = name
 		return spec
 	})
@@ -19,12 +19,12 @@ func (b *bench) group(suffix string) blueprint.Step {
 func mail(ctx context.Context, l *lab) (answer, error) {
 	b := l.private
 	// If an ordinary group can be created, a refusal is about mail.
-	if _, err := b.need(ctx, b.group("first")); err != nil {
+	if _, err := b.ensure(ctx, b.group("first")); err != nil {
 		return answer{}, err
 	}
 	switch blocked, err := b.Cloud.TryMail(ctx, b.group("mail")); {
 	case err != nil:
-		return refusal(b.Cloud, "could not create a security group that lets mail out", err)
+		return judgeRefusal(b.Cloud, "could not create a security group that lets mail out", err)
 	case blocked:
 		return wrong("Scaleway accepted the group, and blocks its mail anyway")
 	}
@@ -40,11 +40,11 @@ func rulesPerGroup(ctx context.Context, l *lab) (answer, error) {
 	case err != nil:
 		return answer{}, err
 	case others:
-		return answer{}, cannot("an estate of the project has rules, and a full quota could make its next change fail")
+		return answer{}, inconclusiveError("an estate of the project has rules, and a full quota could make its next change fail")
 	}
 	const each = ruleQuota * 3 / 5
 	for i, suffix := range []string{"first", "second"} {
-		group, err := b.need(ctx, b.group(suffix))
+		group, err := b.ensure(ctx, b.group(suffix))
 		if err != nil {
 			return answer{}, err
 		}

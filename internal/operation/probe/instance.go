@@ -18,13 +18,14 @@ import (
 type machine struct {
 	talos.Unconfigured
 	talos.Hardware
-	server  string // its ID
-	filters bool   // it has taken a firewall
+	server      string // its ID
+	hasFirewall bool   // an experiment has given it a firewall
 }
 
-// booted creates the Instance of a set, once, and waits until Talos answers.
-func (l *lab) booted(ctx context.Context, set Set) (*machine, error) {
-	b := l.bench(set)
+// bootInstance creates the Instance of a set, and waits until Talos answers there. All its experiments share one
+// result.
+func (l *lab) bootInstance(ctx context.Context, set Set) (*machine, error) {
+	b := l.variantFor(set)
 	m := l.machines[set]
 	return m, l.once("boot "+string(set), func() error {
 		if err := b.inStock(ctx, set); err != nil {
@@ -34,40 +35,41 @@ func (l *lab) booted(ctx context.Context, set Set) (*machine, error) {
 		if set != Private {
 			address = blueprint.KindPublicIP
 		}
-		power, err := b.need(ctx, b.of(blueprint.KindPower, set))
+		power, err := b.ensure(ctx, b.nodeStep(blueprint.KindPower, set))
 		if err == nil {
-			err = b.letIn(ctx, set)
+			err = b.makeReachable(ctx, set)
 		}
 		if err != nil {
 			return err
 		}
-		at, _ := l.Get(b.of(address, set).ID)
+		at, _ := l.Get(b.nodeStep(address, set).ID)
 		m.server = power.CloudID
 		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(at.Spec)}
-		m.Hardware, err = l.read(ctx, m, l.Limits.Boot)
+		m.Hardware, err = l.readHardware(ctx, m, l.Limits.Boot)
 		return err
 	})
 }
 
 // inStock keeps a set from buying an image for an Instance that it cannot get.
-func (b *bench) inStock(ctx context.Context, set Set) error {
-	step := b.of(blueprint.KindServer, set)
+func (b *variant) inStock(ctx context.Context, set Set) error {
+	step := b.nodeStep(blueprint.KindServer, set)
 	server := step.Spec.(blueprint.Server)
 	stock, err := b.Cloud.Of(step.Node).Stock(ctx)
 	if has := stock[server.Type]; err == nil && (has == "" || has == "shortage") {
-		return cannot(server.Zone + " has no " + server.Type)
+		return inconclusiveError(server.Zone + " has no " + server.Type)
 	}
 	return err
 }
 
-// letIn opens the way to the Instance of a set.
-func (b *bench) letIn(ctx context.Context, set Set) error {
+// makeReachable makes the Instance of a set reachable: through the bastion if it is private, or else by the rules of
+// its group.
+func (b *variant) makeReachable(ctx context.Context, set Set) error {
 	if set == Private {
-		return b.door(ctx)
+		return b.openDoor(ctx)
 	}
 	for _, s := range b.graph.Steps {
 		if rules, ok := s.Spec.(blueprint.SecurityRules); ok && rules.Pool == string(set) {
-			if _, err := b.need(ctx, s); err != nil {
+			if _, err := b.ensure(ctx, s); err != nil {
 				return err
 			}
 		}
@@ -75,18 +77,18 @@ func (b *bench) letIn(ctx context.Context, set Set) error {
 	return nil
 }
 
-// read asks a machine until it answers.
-func (l *lab) read(ctx context.Context, m *machine, limit time.Duration) (h talos.Hardware, err error) {
-	err = l.until(ctx, limit, func() (err error) {
+// readHardware reads a machine's hardware from Talos, and tries again until Talos answers.
+func (l *lab) readHardware(ctx context.Context, m *machine, limit time.Duration) (h talos.Hardware, err error) {
+	err = l.retry(ctx, limit, func() (err error) {
 		h, err = m.Unconfigured.Hardware(ctx)
 		return err
 	})
 	return h, err
 }
 
-// until repeats a call of Talos until it works or the time is over.
-func (l *lab) until(ctx context.Context, limit time.Duration, call func() error) error {
-	say(ctx, fmt.Sprintf("waiting for Talos, at most %s", limit))
+// retry repeats a call of Talos until it works or the time is over.
+func (l *lab) retry(ctx context.Context, limit time.Duration, call func() error) error {
+	showProgress(ctx, fmt.Sprintf("waiting for Talos, at most %s", limit))
 	for begun := time.Now(); ; {
 		err := call()
 		switch {
@@ -101,21 +103,21 @@ func (l *lab) until(ctx context.Context, limit time.Duration, call func() error)
 	}
 }
 
-// silence is the result for a public address at which Talos did not answer. Firewalls admit only admin.cidrs,
+// judgeSilence is the result for a public address at which Talos did not answer. Firewalls admit only admin.cidrs,
 // so the belief is wrong only if another experiment shows that this machine is in them.
-func (l *lab) silence(ctx context.Context, set Set, err error) (answer, error) {
+func (l *lab) judgeSilence(ctx context.Context, set Set, err error) (answer, error) {
 	if !errors.Is(err, talos.ErrSilent) {
 		return answer{}, err
 	}
-	admitted := slices.Contains(l.Paid, Private) && l.private.door(ctx) == nil
+	admitted := slices.Contains(l.Paid, Private) && l.private.openDoor(ctx) == nil
 	if !admitted && set != Instance && slices.Contains(l.Paid, Instance) {
-		_, other := l.booted(ctx, Instance)
+		_, other := l.bootInstance(ctx, Instance)
 		admitted = other == nil
 	}
 	if admitted {
 		return wrong("%v, although this machine is in admin.cidrs", err)
 	}
-	return answer{}, cannot(err.Error() + "; admin.cidrs may lack this machine's address, which the set private would show")
+	return answer{}, inconclusiveError(err.Error() + "; admin.cidrs may lack this machine's address, which the set private would show")
 }
 
 func imageImport(ctx context.Context, l *lab) (answer, error) {
@@ -123,8 +125,8 @@ func imageImport(ctx context.Context, l *lab) (answer, error) {
 	if err := b.inStock(ctx, Instance); err != nil {
 		return answer{}, err
 	}
-	snapshot := b.step(b.of(blueprint.KindVolume, Instance).Spec.(blueprint.Volume).Image)
-	switch _, err := b.need(ctx, snapshot); {
+	snapshot := b.step(b.nodeStep(blueprint.KindVolume, Instance).Spec.(blueprint.Volume).Image)
+	switch _, err := b.ensure(ctx, snapshot); {
 	case errors.Is(err, scaleway.ErrImport):
 		return wrong("the snapshot ended in the state error")
 	case err != nil:
@@ -133,23 +135,23 @@ func imageImport(ctx context.Context, l *lab) (answer, error) {
 	return holds("the snapshot became available")
 }
 
-func publicBoot(ctx context.Context, l *lab) (answer, error) { return l.boots(ctx, Instance) }
-func armBoot(ctx context.Context, l *lab) (answer, error)    { return l.boots(ctx, ARM) }
+func publicBoot(ctx context.Context, l *lab) (answer, error) { return l.judgeBoot(ctx, Instance) }
+func armBoot(ctx context.Context, l *lab) (answer, error)    { return l.judgeBoot(ctx, ARM) }
 
-func (l *lab) boots(ctx context.Context, set Set) (answer, error) {
-	if _, err := l.booted(ctx, set); err != nil {
-		return l.silence(ctx, set, err)
+func (l *lab) judgeBoot(ctx context.Context, set Set) (answer, error) {
+	if _, err := l.bootInstance(ctx, set); err != nil {
+		return l.judgeSilence(ctx, set, err)
 	}
-	return holds("Talos answered on a %s", l.bench(set).estate.Pools[0].Type)
+	return holds("Talos answered on a %s", l.variantFor(set).estate.Pools[0].Type)
 }
 
 func instanceUUID(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.booted(ctx, Instance)
+	m, err := l.bootInstance(ctx, Instance)
 	if err != nil {
 		return answer{}, err
 	}
-	say(ctx, "stopping the Instance, and starting it again")
-	start := l.x86.of(blueprint.KindPower, Instance)
+	showProgress(ctx, "stopping the Instance, and starting it again")
+	start := l.x86.nodeStep(blueprint.KindPower, Instance)
 	stop := start
 	stop.Spec = blueprint.Power{Server: start.Spec.(blueprint.Power).Server, State: "stopped"}
 	for _, step := range []blueprint.Step{stop, start} {
@@ -157,7 +159,7 @@ func instanceUUID(ctx context.Context, l *lab) (answer, error) {
 			return answer{}, err
 		}
 	}
-	again, err := l.read(ctx, m, l.Limits.Boot)
+	again, err := l.readHardware(ctx, m, l.Limits.Boot)
 	switch {
 	case err != nil:
 		return answer{}, err
@@ -171,12 +173,12 @@ func instanceUUID(ctx context.Context, l *lab) (answer, error) {
 
 // console cannot read the console itself: the API has no call for that.
 func console(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.booted(ctx, Instance)
+	m, err := l.bootInstance(ctx, Instance)
 	switch {
 	case err != nil:
 		return answer{}, err
 	case m.Cmdline == "":
-		return answer{}, cannot("Talos did not tell its kernel's arguments")
+		return answer{}, inconclusiveError("Talos did not tell its kernel's arguments")
 	case !strings.Contains(m.Cmdline, "console=ttyS0"):
 		return wrong("the kernel's arguments lack console=ttyS0")
 	}

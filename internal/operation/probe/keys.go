@@ -57,7 +57,7 @@ func secretCondition(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, theirs.Cloud.CannotTell("could not try a secret that the file does not list", err)
 	}
 	if permitted == "" {
-		return answer{}, cannot("no secret of the file has a value yet; run the probe again when one has")
+		return answer{}, inconclusiveError("no secret of the file has a value yet; run the probe again when one has")
 	}
 	switch err := theirs.Cloud.TryValue(ctx, permitted); {
 	case api.Forbidden(err):

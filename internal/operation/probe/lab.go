@@ -23,14 +23,14 @@ import (
 // needs, so a failure stops only those that depend on it.
 type lab struct {
 	Options
-	own    *session.Session // of the file; it only reads
-	file   *estate.Estate
-	cloud  *scaleway.Cloud // of the file; it only reads
-	lock   *session.Lock
-	tags   []string
-	signer ssh.Signer
+	userSession *session.Session // of the user's estate; it only reads
+	file        *estate.Estate
+	cloud       *scaleway.Cloud // of the user's estate; it only reads
+	lock        *session.Lock
+	tags        []string
+	signer      ssh.Signer
 
-	private, x86, arm *bench
+	private, x86, arm *variant
 	machines          map[Set]*machine         // each is filled by one task
 	ended             map[string]chan struct{} // by the name of an experiment
 
@@ -39,10 +39,11 @@ type lab struct {
 	tasks map[string]func() error
 }
 
-// bench is one shape of the probe's estate. Steps with the same ID are one resource on all benches.
-type bench struct {
+// variant is the probe's estate in one form: private, public with x86_64, or public with arm64. A blueprint has only
+// one network mode, so the experiments need several. Steps with the same ID are one resource in all forms.
+type variant struct {
 	*lab
-	*beside
+	*probeSession
 	estate *estate.Estate
 	graph  *blueprint.Graph
 }
@@ -50,7 +51,7 @@ type bench struct {
 // newLab makes no call. The probe has an SSH key of its own, which exists only in memory: if it registered
 // the user's, up could come to rely on a key that the probe deletes.
 func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (*lab, error) {
-	l := &lab{Options: o, own: s, file: s.Estate, tags: tags, known: map[string]plan.Observed{}, tasks: map[string]func() error{}}
+	l := &lab{Options: o, userSession: s, file: s.Estate, tags: tags, known: map[string]plan.Observed{}, tasks: map[string]func() error{}}
 	l.machines = map[Set]*machine{Instance: {}, ARM: {}, Private: {}, Metal: {}}
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -66,14 +67,14 @@ func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (
 	if l.cloud, err = s.Cloud(ctx); err != nil {
 		return nil, err
 	}
-	for place, e := range map[**bench]*estate.Estate{
-		&l.private: small(l.file, estate.ModePrivate, Private, Metal, Database),
-		&l.x86:     small(l.file, estate.ModePublic, Instance),
-		&l.arm:     small(l.file, estate.ModePublic, ARM),
+	for place, e := range map[**variant]*estate.Estate{
+		&l.private: probeEstate(l.file, estate.ModePrivate, Private, Metal, Database),
+		&l.x86:     probeEstate(l.file, estate.ModePublic, Instance),
+		&l.arm:     probeEstate(l.file, estate.ModePublic, ARM),
 	} {
 		e.Admin.PublicKeys = []string{strings.TrimSpace(string(ssh.MarshalAuthorizedKey(l.signer.PublicKey())))}
-		b := &bench{lab: l, estate: e}
-		if b.beside, err = openBeside(ctx, s, e, tags, map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))}); err != nil {
+		b := &variant{lab: l, estate: e}
+		if b.probeSession, err = openProbeSession(ctx, s, e, tags, map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))}); err != nil {
 			return nil, err
 		}
 		if b.graph, err = session.Draft(b.Estate); err != nil {
@@ -84,7 +85,7 @@ func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (
 	return l, nil
 }
 
-func (l *lab) bench(set Set) *bench {
+func (l *lab) variantFor(set Set) *variant {
 	switch set {
 	case Instance:
 		return l.x86
@@ -102,7 +103,7 @@ func (l *lab) Get(step string) (plan.Observed, bool) {
 	return o, ok
 }
 
-// once does the task of a name for the first caller, and gives all callers its error.
+// once runs a task for the first caller with that name. Later callers wait for it, and get the same error.
 func (l *lab) once(name string, task func() error) error {
 	l.mu.Lock()
 	if l.tasks[name] == nil {
@@ -113,20 +114,20 @@ func (l *lab) once(name string, task func() error) error {
 	return do()
 }
 
-// after waits until other experiments of this run have ended.
-func (l *lab) after(ctx context.Context, names ...string) {
+// waitFor waits until other experiments of this run have ended.
+func (l *lab) waitFor(ctx context.Context, names ...string) {
 	for _, name := range names {
-		say(ctx, "waiting for "+name)
+		showProgress(ctx, "waiting for "+name)
 		<-l.ended[name]
 	}
 }
 
-// need creates a step's resource, and what that needs, unless this run has done so.
-func (b *bench) need(ctx context.Context, step blueprint.Step) (plan.Observed, error) {
-	if err := b.before(ctx, step); err != nil {
+// ensure creates a step's resource, and what that needs, unless this run has done so.
+func (b *variant) ensure(ctx context.Context, step blueprint.Step) (plan.Observed, error) {
+	if err := b.ensureDependencies(ctx, step); err != nil {
 		return plan.Observed{}, err
 	}
-	say(ctx, "waiting for "+step.ID)
+	showProgress(ctx, "waiting for "+step.ID)
 	err := b.once(step.ID, func() error {
 		seen, err := b.Apply(ctx, step, b.lab)
 		if err == nil {
@@ -140,18 +141,19 @@ func (b *bench) need(ctx context.Context, step blueprint.Step) (plan.Observed, e
 	return seen, err
 }
 
-// before creates what a step needs. It always waits for all of it, so nothing is created during the teardown.
-func (b *bench) before(ctx context.Context, step blueprint.Step) error {
+// ensureDependencies creates what a step needs. It always waits for all of it, so nothing is created during the
+// teardown.
+func (b *variant) ensureDependencies(ctx context.Context, step blueprint.Step) error {
 	errs := make([]error, len(step.Needs))
 	var wg sync.WaitGroup
 	for i, id := range step.Needs {
-		wg.Go(func() { _, errs[i] = b.need(ctx, b.step(id)) })
+		wg.Go(func() { _, errs[i] = b.ensure(ctx, b.step(id)) })
 	}
 	wg.Wait()
 	return cmp.Or(errs...)
 }
 
-func (b *bench) step(id string) blueprint.Step {
+func (b *variant) step(id string) blueprint.Step {
 	s, ok := b.graph.Step(id)
 	if !ok {
 		panic("probe: the blueprint has no step " + id)
@@ -159,18 +161,18 @@ func (b *bench) step(id string) blueprint.Step {
 	return s
 }
 
-// of is a step of the node of a set.
-func (b *bench) of(kind blueprint.Kind, set Set) blueprint.Step {
+// nodeStep is a step of the node of a set.
+func (b *variant) nodeStep(kind blueprint.Kind, set Set) blueprint.Step {
 	return b.step(blueprint.ID(kind, b.estate.NodeName(string(set), 1)))
 }
 
-// named is a step whose name is the estate's and a suffix.
-func (b *bench) named(kind blueprint.Kind, suffix string) blueprint.Step {
+// namedStep is a step whose name is the estate's and a suffix.
+func (b *variant) namedStep(kind blueprint.Kind, suffix string) blueprint.Step {
 	return b.step(blueprint.ID(kind, b.estate.Name+"-"+suffix))
 }
 
-// extra is a step that the blueprint lacks. spec gets its name.
-func (b *bench) extra(suffix string, spec func(name string) blueprint.Spec) blueprint.Step {
+// extraStep builds a step that the blueprint lacks. It passes the name of the step to spec.
+func (b *variant) extraStep(suffix string, spec func(name string) blueprint.Spec) blueprint.Step {
 	name := b.estate.Name + "-" + suffix
 	s := spec(name)
 	return blueprint.Step{ID: blueprint.ID(s.Kind(), name), Kind: s.Kind(), Name: name, Spec: s}
@@ -192,17 +194,17 @@ func (l *lab) created() (ids []string) {
 }
 
 // withKey opens the probe's estate with the stored API key of a program in the cluster.
-func (l *lab) withKey(ctx context.Context, program string) (*beside, error) {
+func (l *lab) withKey(ctx context.Context, program string) (*probeSession, error) {
 	name := l.file.KeySecrets()[program]
 	if name == "" {
-		return nil, cannot("the file has no add-on " + program + ", so no key for it")
+		return nil, inconclusiveError("the file has no add-on " + program + ", so no key for it")
 	}
 	key, err := l.cloud.Key(ctx, program, name)
 	if err != nil {
 		return nil, err
 	}
-	l.Learnt(key.Secret.Reveal())
-	b, err := openBeside(ctx, l.own, l.private.estate, l.tags, map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
+	l.Redact(key.Secret.Reveal())
+	b, err := openProbeSession(ctx, l.userSession, l.private.estate, l.tags, map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
 	if err != nil {
 		return nil, err
 	}
@@ -210,11 +212,12 @@ func (l *lab) withKey(ctx context.Context, program string) (*beside, error) {
 	return b, nil
 }
 
-type sayer struct{}
+// progressKey is the key of the function in a context that shows the progress of its experiment.
+type progressKey struct{}
 
-// say tells what the experiment of a context waits for.
-func say(ctx context.Context, text string) {
-	if f, ok := ctx.Value(sayer{}).(func(string)); ok {
+// showProgress shows the user what an experiment waits for.
+func showProgress(ctx context.Context, text string) {
+	if f, ok := ctx.Value(progressKey{}).(func(string)); ok {
 		f(text)
 	}
 }

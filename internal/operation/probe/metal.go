@@ -4,38 +4,40 @@ import (
 	"context"
 	"regexp"
 	"slices"
-	"strings"
 
+	"bastide/internal/image/rescue"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/talos"
 )
 
-// written orders the server, joins it to the private network, and lets the step of its disk do what it always does.
-func (l *lab) written(ctx context.Context) (delivered bool, err error) {
+// writeMetalDisk orders the server, joins it to the private network, and writes Talos to its disk as up does. delivered
+// says that all steps before the writing have succeeded.
+func (l *lab) writeMetalDisk(ctx context.Context) (delivered bool, err error) {
 	b := l.private
-	if _, err := b.need(ctx, b.of(blueprint.KindMetalServer, Metal)); err != nil {
+	if _, err := b.ensure(ctx, b.nodeStep(blueprint.KindMetalServer, Metal)); err != nil {
 		return false, err
 	}
-	_, _ = b.need(ctx, b.of(blueprint.KindPrivateNIC, Metal)) // only metalMAC needs it
-	disk := b.of(blueprint.KindMetalDisk, Metal)
-	if err := b.before(ctx, disk); err != nil {
+	_, _ = b.ensure(ctx, b.nodeStep(blueprint.KindPrivateNIC, Metal)) // only metalMAC needs it
+	disk := b.nodeStep(blueprint.KindMetalDisk, Metal)
+	if err := b.ensureDependencies(ctx, disk); err != nil {
 		return false, err
 	}
-	_, err = b.need(ctx, disk)
+	_, err = b.ensure(ctx, disk)
 	return true, err
 }
 
-// metal waits until Talos answers on the server, once.
-func (l *lab) metal(ctx context.Context) (*machine, error) {
+// bootMetal prepares the server of Elastic Metal, and waits until Talos answers there. All its experiments share one
+// result.
+func (l *lab) bootMetal(ctx context.Context) (*machine, error) {
 	b, m := l.private, l.machines[Metal]
 	return m, l.once("boot metal", func() (err error) {
-		if _, err := l.written(ctx); err != nil {
+		if _, err := l.writeMetalDisk(ctx); err != nil {
 			return err
 		}
-		server, _ := l.Get(b.of(blueprint.KindMetalServer, Metal).ID)
+		server, _ := l.Get(b.nodeStep(blueprint.KindMetalServer, Metal).ID)
 		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(server.Spec)}
-		m.Hardware, err = l.read(ctx, m, l.Limits.Metal)
+		m.Hardware, err = l.readHardware(ctx, m, l.Limits.Metal)
 		return err
 	})
 }
@@ -43,27 +45,25 @@ func (l *lab) metal(ctx context.Context) (*machine, error) {
 // metalRescue calls the belief wrong only if the rescue system itself answered with a failure. A download
 // or a network between may fail for other reasons.
 func metalRescue(ctx context.Context, l *lab) (answer, error) {
-	delivered, err := l.written(ctx)
+	delivered, err := l.writeMetalDisk(ctx)
 	switch {
 	case err == nil:
-		return holds("bastide wrote Talos to a disk of a new %s, and read it back", l.private.of(blueprint.KindMetalServer, Metal).Spec.(blueprint.MetalServer).Type)
-	case delivered && ofRescueSystem.MatchString(reason(err)) && !strings.Contains(reason(err), "could not download"):
+		return holds("bastide wrote Talos to a disk of a new %s, and read it back", l.private.nodeStep(blueprint.KindMetalServer, Metal).Spec.(blueprint.MetalServer).Type)
+	case delivered && rescue.SystemFailed(err):
 		return wrong("%s", reason(err))
 	}
 	return answer{}, err
 }
 
-var ofRescueSystem = regexp.MustCompile(`exit status \d+|the rescue system (has|lacks) `)
-
 func metalBoot(ctx context.Context, l *lab) (answer, error) {
-	if _, err := l.metal(ctx); err != nil {
-		return l.silence(ctx, Metal, err)
+	if _, err := l.bootMetal(ctx); err != nil {
+		return l.judgeSilence(ctx, Metal, err)
 	}
 	return holds("Talos answered")
 }
 
 func metalUUID(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.metal(ctx)
+	m, err := l.bootMetal(ctx)
 	if err != nil {
 		return answer{}, err
 	}
@@ -77,7 +77,7 @@ func metalUUID(ctx context.Context, l *lab) (answer, error) {
 var iommuFault = regexp.MustCompile(`DMAR: \[DMA (Read|Write).*|AMD-Vi: Event logged \[IO_PAGE_FAULT.*`)
 
 func metalIOMMU(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.metal(ctx)
+	m, err := l.bootMetal(ctx)
 	if err == nil {
 		err = api.Sleep(ctx, l.Limits.Late)
 	}
@@ -95,11 +95,11 @@ func metalIOMMU(ctx context.Context, l *lab) (answer, error) {
 }
 
 func metalMAC(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.metal(ctx)
+	m, err := l.bootMetal(ctx)
 	if err != nil {
 		return answer{}, err
 	}
-	nic, err := l.private.need(ctx, l.private.of(blueprint.KindPrivateNIC, Metal))
+	nic, err := l.private.ensure(ctx, l.private.nodeStep(blueprint.KindPrivateNIC, Metal))
 	if err != nil {
 		return answer{}, err
 	}

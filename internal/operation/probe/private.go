@@ -12,10 +12,10 @@ import (
 	"bastide/internal/talos/config"
 )
 
-// door creates the gateway and logs in to its bastion, once.
-func (b *bench) door(ctx context.Context) error {
+// openDoor creates the gateway and logs in to its bastion, once.
+func (b *variant) openDoor(ctx context.Context) error {
 	return b.once("door", func() error {
-		if _, err := b.need(ctx, b.named(blueprint.KindGatewayNetwork, "gateway")); err != nil {
+		if _, err := b.ensure(ctx, b.namedStep(blueprint.KindGatewayNetwork, "gateway")); err != nil {
 			return err
 		}
 		_, err := b.Door(ctx, b.survey(b.graph, b.lab))
@@ -23,22 +23,22 @@ func (b *bench) door(ctx context.Context) error {
 	})
 }
 
-// bastionRanges lets the gateway's step do what it always does: create it with the bastion off, set the
-// ranges, and switch it on.
+// bastionRanges creates the gateway as up does: with the bastion off. It then sets the ranges, and switches the bastion
+// on.
 func bastionRanges(ctx context.Context, l *lab) (answer, error) {
 	b := l.private
-	_, err := b.need(ctx, b.named(blueprint.KindGateway, "gateway"))
+	_, err := b.ensure(ctx, b.namedStep(blueprint.KindGateway, "gateway"))
 	if err == nil {
 		return holds("the gateway took the ranges, and kept them when the bastion was switched on")
 	}
 	if on, found, unread := b.Cloud.Bastion(ctx); unread != nil || !found || on {
 		return answer{}, err
 	}
-	return refusal(b.Cloud, "could not set the ranges", err)
+	return judgeRefusal(b.Cloud, "could not set the ranges", err)
 }
 
 func privateBoot(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.booted(ctx, Private)
+	m, err := l.bootInstance(ctx, Private)
 	switch {
 	case errors.Is(err, talos.ErrSilent):
 		return wrong("the bastion let bastide in, and %v", err)
@@ -56,7 +56,7 @@ func privateBoot(ctx context.Context, l *lab) (answer, error) {
 }
 
 func oneLease(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.booted(ctx, Private)
+	m, err := l.bootInstance(ctx, Private)
 	if err != nil {
 		return answer{}, err
 	}
@@ -70,19 +70,19 @@ func oneLease(ctx context.Context, l *lab) (answer, error) {
 	return holds("Talos has no second default route")
 }
 
-// defaultRoutes counts them when all interfaces have had time for a lease.
+// defaultRoutes counts a machine's default routes, after all its interfaces have had time to get a DHCP lease.
 func (l *lab) defaultRoutes(ctx context.Context, m *machine) (int, error) {
 	if err := api.Sleep(ctx, l.Limits.Late); err != nil {
 		return 0, err
 	}
-	h, err := l.read(ctx, m, l.Limits.Boot)
+	h, err := l.readHardware(ctx, m, l.Limits.Boot)
 	return h.DefaultRoutes, err
 }
 
 // controllersBalancer is the load balancer that the key of the cloud controller creates.
-func (b *bench) controllersBalancer() blueprint.Step {
-	return b.extra("service", func(name string) blueprint.Spec {
-		spec := b.named(blueprint.KindLoadBalancer, "api").Spec.(blueprint.LoadBalancer)
+func (b *variant) controllersBalancer() blueprint.Step {
+	return b.extraStep("service", func(name string) blueprint.Spec {
+		spec := b.namedStep(blueprint.KindLoadBalancer, "api").Spec.(blueprint.LoadBalancer)
 		spec.Name = name
 		return spec
 	})
@@ -94,10 +94,10 @@ func controllerRights(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	network, err := b.need(ctx, b.step(blueprint.ID(blueprint.KindPrivateNetwork, b.estate.Name)))
+	network, err := b.ensure(ctx, b.step(blueprint.ID(blueprint.KindPrivateNetwork, b.estate.Name)))
 	// Scaleway takes any free address for this load balancer, so all others are booked first.
 	if err == nil {
-		err = b.before(ctx, b.database())
+		err = b.ensureDependencies(ctx, b.database())
 	}
 	if err != nil {
 		return answer{}, err
@@ -108,7 +108,7 @@ func controllerRights(ctx context.Context, l *lab) (answer, error) {
 	}
 	switch {
 	case api.Forbidden(err):
-		return refusal(theirs.Cloud, "could not attach the load balancer", err)
+		return judgeRefusal(theirs.Cloud, "could not attach the load balancer", err)
 	case err != nil:
 		return answer{}, theirs.Cloud.Failed("could not attach the load balancer", err)
 	}
@@ -118,7 +118,7 @@ func controllerRights(ctx context.Context, l *lab) (answer, error) {
 // healthChecks closes Talos's API to all but the expected ranges, and has a load balancer check that port.
 func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	b := l.private
-	m, err := l.booted(ctx, Private)
+	m, err := l.bootInstance(ctx, Private)
 	if err != nil {
 		return answer{}, err
 	}
@@ -126,35 +126,36 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	expected.Admin.CIDRs = []estate.Prefix{b.estate.Network.CIDR, {Prefix: netip.MustParsePrefix("100.64.0.0/10")}}
 	firewall, err := config.First(&expected)
 	if err == nil {
-		err = l.until(ctx, l.Limits.Boot, func() error { return m.Apply(ctx, firewall) })
+		err = l.retry(ctx, l.Limits.Boot, func() error { return m.Apply(ctx, firewall) })
 	}
 	if err != nil {
 		return answer{}, err
 	}
-	m.filters = true
-	backend := b.named(blueprint.KindLBBackend, "api")
-	frontend := b.named(blueprint.KindLBFrontend, "api")
+	m.hasFirewall = true
+	backend := b.namedStep(blueprint.KindLBBackend, "api")
+	frontend := b.namedStep(blueprint.KindLBFrontend, "api")
 	to := backend.Spec.(blueprint.LBBackend)
-	to.Port, to.Servers = talos.APIPort, []netip.Addr{m.Address}
+	to.Port = talos.APIPort
+	to.Servers = []netip.Addr{m.Address}
 	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout, blueprint.CheckRetries)
 	backend.Spec = to
 	for _, step := range []blueprint.Step{backend, frontend} {
-		if _, err := b.need(ctx, step); err != nil {
+		if _, err := b.ensure(ctx, step); err != nil {
 			return answer{}, err
 		}
 	}
-	say(ctx, "waiting for a health check")
+	showProgress(ctx, "waiting for a health check")
 	balancer, _ := l.Get(to.LoadBalancer)
-	passed, failed, err := b.Cloud.Checked(ctx, balancer.CloudID, l.Limits.Health)
+	passed, failed, err := b.Cloud.AwaitHealthCheck(ctx, balancer.CloudID, l.Limits.Health)
 	switch {
 	case err != nil:
 		return answer{}, err
 	case passed:
 		return holds("the check passed a firewall that admits only these ranges")
 	case !failed:
-		return answer{}, cannot("the load balancer reported no health check")
+		return answer{}, inconclusiveError("the load balancer reported no health check")
 	}
-	if _, err := l.read(ctx, m, l.Limits.Boot); err != nil { // the node itself may be the reason
+	if _, err := l.readHardware(ctx, m, l.Limits.Boot); err != nil { // the node itself may be the reason
 		return answer{}, err
 	}
 	return wrong("the check failed behind a firewall that admits only these ranges, while Talos answered through the bastion")
@@ -163,22 +164,22 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 // bastionSource gives the machine the firewall of a first boot. That can shut the probe out for good, so the other
 // experiments with this machine end first.
 func bastionSource(ctx context.Context, l *lab) (answer, error) {
-	m, err := l.booted(ctx, Private)
+	m, err := l.bootInstance(ctx, Private)
 	if err != nil {
 		return answer{}, err
 	}
-	l.after(ctx, "private-boot", "one-lease", "health-checks")
-	gateway, _ := l.Get(l.private.named(blueprint.KindAddress, "gateway").ID)
+	l.waitFor(ctx, "private-boot", "one-lease", "health-checks")
+	gateway, _ := l.Get(l.private.namedStep(blueprint.KindAddress, "gateway").ID)
 	firewall := estate.FirstBootFirewall(blueprint.AddressIn(gateway.Spec))
-	if err = l.until(ctx, l.Limits.Shut, func() error { return m.Apply(ctx, firewall) }); err == nil {
-		m.filters = true
+	if err = l.retry(ctx, l.Limits.Shut, func() error { return m.Apply(ctx, firewall) }); err == nil {
+		m.hasFirewall = true
 		err = api.Sleep(ctx, l.Limits.Late) // Talos answers before it has loaded the rules
 	}
 	if err == nil {
-		_, err = l.read(ctx, m, l.Limits.Shut)
+		_, err = l.readHardware(ctx, m, l.Limits.Shut)
 	}
 	switch {
-	case m.filters && errors.Is(err, talos.ErrSilent): // the firewall of healthChecks admits the gateway too
+	case m.hasFirewall && errors.Is(err, talos.ErrSilent): // the firewall of healthChecks admits the gateway too
 		return wrong("Talos answered without a firewall, and not behind one that admits the gateway's address")
 	case err != nil:
 		return answer{}, err

@@ -20,18 +20,18 @@ import (
 	"bastide/internal/session"
 )
 
-// Account reports steps to the user. The second function ends the report.
-type Account func(title string, steps int) (func(run.Event), func())
+// ProgressFunc reports steps to the user. The second function ends the report.
+type ProgressFunc func(title string, steps int) (func(run.Event), func())
 
 // Options says what to ask, and how to reach the user.
 type Options struct {
 	Paid []Set
 	// Consent gets the paid sets and the longest time that they run, before anything is created.
-	Consent func(context.Context, []Offer, time.Duration) error
-	Account Account
-	Note    func(experiment, text string) // gets what an experiment waits for
-	Learnt  func(secrets ...string)       // gets the secrets that no output may have
-	Limits  Limits
+	Consent  func(context.Context, []Offer, time.Duration) error
+	Progress ProgressFunc
+	Note     func(experiment, text string) // gets what an experiment waits for
+	Redact   func(secrets ...string)       // gets the secrets that no output may have
+	Limits   Limits
 }
 
 // Limits are the times of the experiments. Zero fields take their defaults.
@@ -40,13 +40,13 @@ type Limits struct {
 	Boot   time.Duration // until Talos answers
 	Metal  time.Duration // the same on Elastic Metal
 	Health time.Duration // until a health check passes
-	Shut   time.Duration // until a firewall is believed to keep the bastion out
+	Shut   time.Duration // until silence counts as proof that a firewall keeps the bastion out
 	Late   time.Duration // how long a second lease, a firewall or a fault of a disk is waited for
 	Pause  time.Duration // between two tries
 }
 
 func (l Limits) orDefaults(sets []Set) Limits {
-	return Limits{Life: cmp.Or(l.Life, life(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute), Metal: cmp.Or(l.Metal, 25*time.Minute),
+	return Limits{Life: cmp.Or(l.Life, maxDuration(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute), Metal: cmp.Or(l.Metal, 25*time.Minute),
 		Health: cmp.Or(l.Health, 2*time.Minute), Shut: cmp.Or(l.Shut, time.Minute),
 		Late: cmp.Or(l.Late, 20*time.Second), Pause: cmp.Or(l.Pause, 2*time.Second)}
 }
@@ -59,7 +59,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	k, err := look(ctx, s, o.Paid, o.Account)
+	k, err := newCleaner(ctx, s, o.Paid, o.Progress)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	report, err := l.agree(ctx)
+	report, err := l.askConsent(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -77,19 +77,19 @@ func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
 	if l, err = newLab(ctx, s, o, tags); err != nil {
 		return nil, err
 	}
-	held, err := k.take(ctx)
+	held, err := k.takeLock(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer k.release(ctx)
 	if k.found || len(before.Items) > 0 {
-		if err := k.clear(held, "delete what an earlier probe left", nil); err != nil {
-			return nil, k.explain(err)
+		if err := k.deleteResources(held, "delete what an earlier probe left", nil); err != nil {
+			return nil, k.leftoverError(err)
 		}
 	}
-	if err = k.label(held, tags); err == nil {
+	if err = k.writeTags(held, tags); err == nil {
 		l.lock = k.lock
-		report.Results = l.askAll(ctx, held, deadline)
+		report.Results = l.runExperiments(ctx, held, deadline)
 	}
 	left := k.finish(held, l.created())
 	if err != nil {
@@ -99,8 +99,8 @@ func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
 	return report, cmp.Or(left, context.Cause(ctx))
 }
 
-// agree prices the paid sets, and asks for consent to those that the user named.
-func (l *lab) agree(ctx context.Context) (*Report, error) {
+// askConsent prices the paid sets, and asks for consent to those that the user named.
+func (l *lab) askConsent(ctx context.Context) (*Report, error) {
 	r := &Report{Region: l.file.Scaleway.Region, Zone: l.file.Home(), Talos: l.file.Talos.Version, Network: l.file.Network.Mode, NotRun: []Offer{}}
 	var chosen []Offer
 	for _, set := range Paid {
@@ -118,19 +118,19 @@ func (l *lab) agree(ctx context.Context) (*Report, error) {
 	return r, ctx.Err()
 }
 
-// askAll runs the experiments until they end, the user interrupts, the lock is lost or the deadline comes.
-func (l *lab) askAll(user, held context.Context, deadline time.Time) []Result {
-	ctx, cancel := context.WithDeadlineCause(held, deadline, cannot("the probe reached its deadline"))
+// runExperiments runs the experiments until they end, the user interrupts, the lock is lost or the deadline comes.
+func (l *lab) runExperiments(user, held context.Context, deadline time.Time) []Result {
+	ctx, cancel := context.WithDeadlineCause(held, deadline, inconclusiveError("the probe reached its deadline"))
 	defer cancel()
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	defer context.AfterFunc(user, func() { stop(cannot("the probe was stopped")) })()
-	for _, b := range []*bench{l.private, l.x86, l.arm} {
+	defer context.AfterFunc(user, func() { stop(inconclusiveError("the probe was stopped")) })()
+	for _, b := range []*variant{l.private, l.x86, l.arm} {
 		b.Under(l.lock)
 		defer func() { _ = b.Close() }()
 	}
 	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool { return x.Set != Free && !slices.Contains(l.Paid, x.Set) })
-	tell, end := l.Account("probe "+l.file.Name, len(chosen))
+	tell, end := l.Progress("probe "+l.file.Name, len(chosen))
 	defer end()
 	results := make([]Result, len(chosen))
 	l.ended = map[string]chan struct{}{}
@@ -144,8 +144,8 @@ func (l *lab) askAll(user, held context.Context, deadline time.Time) []Result {
 		tell(run.Event{Step: step, Phase: run.Started, At: begun})
 		wg.Go(func() {
 			defer close(l.ended[x.Name])
-			a, err := x.ask(context.WithValue(ctx, sayer{}, func(text string) { l.Note(x.Name, text) }), l)
-			if err != nil && ctx.Err() != nil && !errors.As(err, new(cannot)) {
+			a, err := x.run(context.WithValue(ctx, progressKey{}, func(text string) { l.Note(x.Name, text) }), l)
+			if err != nil && ctx.Err() != nil && !errors.As(err, new(inconclusiveError)) {
 				err = context.Cause(ctx)
 			}
 			results[i] = l.result(x, a, err)

@@ -179,7 +179,7 @@ func TestProbeAndEstateKeepApart(t *testing.T) {
 	a.create("/vpc/v2/regions/fr-par/vpcs", `{"project_id": "`+project+`", "name": "staging", "tags": ["bastide:estate=staging", "bastide:step=vpc/staging"]}`)
 	a.before = a.resources()
 	looked := false
-	o.Account = func(title string, steps int) (func(run.Event), func()) {
+	o.Progress = func(title string, steps int) (func(run.Event), func()) {
 		if looked = strings.HasPrefix(title, "delete"); !looked {
 			return quiet(title, steps)
 		}

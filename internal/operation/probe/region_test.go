@@ -77,7 +77,7 @@ func open(dir string, lookup func(string) (string, bool), writes bool) (*session
 func quiet(string, int) (func(run.Event), func()) { return func(run.Event) {}, func() {} }
 
 func options(sets ...probe.Set) probe.Options {
-	return probe.Options{Paid: sets, Account: quiet, Note: func(string, string) {}, Learnt: func(...string) {},
+	return probe.Options{Paid: sets, Progress: quiet, Note: func(string, string) {}, Redact: func(...string) {},
 		Consent: func(context.Context, []probe.Offer, time.Duration) error { return nil },
 		Limits:  probe.Limits{Late: time.Nanosecond, Pause: 100 * time.Millisecond}}
 }
@@ -261,5 +261,5 @@ func (a *account) probe(o probe.Options) *probe.Report {
 }
 
 func (a *account) sweep(expired bool) (bool, error) {
-	return probe.Sweep(a.t.Context(), a.open(true), probe.Sweeping{Expired: expired, Account: quiet, Consent: func(context.Context) error { return nil }})
+	return probe.Sweep(a.t.Context(), a.open(true), probe.Sweeping{Expired: expired, Progress: quiet, Consent: func(context.Context) error { return nil }})
 }

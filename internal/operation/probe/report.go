@@ -59,15 +59,15 @@ func (l *lab) result(x Experiment, a answer, err error) Result {
 	if x.relies != nil && !relies {
 		r.Meaning = "nothing: the file does not rely on it"
 	}
-	r.Seen = l.anonymous(r.Seen)
+	r.Seen = l.anonymize(r.Seen)
 	return r
 }
 
-// reason is an error without its advice, which is for up.
+// reason is the text of an error without its advice, because that advice is meant for a run of up.
 func reason(err error) string {
-	var told *outcome.Error
-	if errors.As(err, &told) {
-		return strings.TrimSuffix(told.What+": "+told.Why, ": ")
+	var explained *outcome.Error
+	if errors.As(err, &explained) {
+		return explained.Summary()
 	}
 	return strings.TrimPrefix(err.Error(), "scaleway-sdk-go: ")
 }
@@ -87,8 +87,8 @@ var identifiers = []struct {
 // perhapsIPv6 also matches times of day.
 var perhapsIPv6 = regexp.MustCompile(`(?i)[0-9a-f]*(:[0-9a-f]*){2,}`)
 
-// anonymous removes names, IDs and addresses from a text, and makes it one line.
-func (l *lab) anonymous(text string) string {
+// anonymize removes names, IDs and addresses from a text, and makes it one line.
+func (l *lab) anonymize(text string) string {
 	names := []string{bucket(l.file), "BUCKET", l.file.BucketName(), "BUCKET", Name(l.file.Name), "PROBE"}
 	if l.file.DNS != nil && l.file.DNS.Zone != "" {
 		names = append(names, l.file.DNS.Zone, "ZONE")

@@ -53,9 +53,9 @@ func join(sets []Set, between string) string {
 	return strings.Join(names, between)
 }
 
-// life is after how long a probe stops its experiments and deletes everything. Users report more than an hour
+// maxDuration is after how long a probe stops its experiments and deletes everything. Users report more than an hour
 // for the delivery of Elastic Metal.
-func life(sets []Set) time.Duration {
+func maxDuration(sets []Set) time.Duration {
 	if slices.Contains(sets, Metal) {
 		return 170 * time.Minute
 	}
@@ -74,14 +74,14 @@ type Offer struct {
 
 // offer prices a set. With ask, the prices are those of Scaleway's catalogue if that can be read.
 func (l *lab) offer(ctx context.Context, set Set, ask bool) Offer {
-	b := l.bench(set)
+	b := l.variantFor(set)
 	book := price.Table()
 	if ask {
 		if newer, err := b.Cloud.Prices(ctx); err == nil {
 			book = book.Over(newer)
 		}
 	}
-	bill := price.Make(&blueprint.Graph{Steps: b.bought(set)}, nil, book)
+	bill := price.Make(&blueprint.Graph{Steps: b.paidSteps(set)}, nil, book)
 	o := Offer{Set: set, Hour: bill.Want.Hour, Minutes: minutes[set]}
 	for _, x := range Experiments {
 		if x.Set == set {
@@ -100,8 +100,8 @@ func (l *lab) offer(ctx context.Context, set Set, ask bool) Offer {
 	return o
 }
 
-// bought are the steps that the experiments of a set apply.
-func (b *bench) bought(set Set) []blueprint.Step {
+// paidSteps are the steps that the experiments of a set apply.
+func (b *variant) paidSteps(set Set) []blueprint.Step {
 	var all []blueprint.Step
 	var add func(blueprint.Step)
 	add = func(s blueprint.Step) {
@@ -115,15 +115,15 @@ func (b *bench) bought(set Set) []blueprint.Step {
 	}
 	switch set {
 	case Metal:
-		add(b.of(blueprint.KindMetalServer, set))
+		add(b.nodeStep(blueprint.KindMetalServer, set))
 	case Database:
 		add(b.database())
 	case Private:
-		add(b.of(blueprint.KindPower, set))
-		add(b.named(blueprint.KindLoadBalancer, "api"))
+		add(b.nodeStep(blueprint.KindPower, set))
+		add(b.namedStep(blueprint.KindLoadBalancer, "api"))
 		add(b.controllersBalancer())
 	default:
-		add(b.of(blueprint.KindPower, set))
+		add(b.nodeStep(blueprint.KindPower, set))
 	}
 	return all
 }

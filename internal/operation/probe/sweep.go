@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/operation/destroy"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -25,29 +26,30 @@ const tagPaid = "bastide:paid="
 // ErrRunning means that another probe of the estate runs. It deletes its own resources.
 var ErrRunning = errors.New("another probe runs")
 
-// keeper has the probe's lock and deletes its resources.
-type keeper struct {
-	*beside
-	own     *session.Session
-	account Account
-	sets    []Set
-	found   bool      // the bucket existed before this run
-	expires time.Time // zero if it does not say
-	lock    *session.Lock
-	left    []scaleway.Item
+// cleaner holds the probe's lock and deletes its resources.
+type cleaner struct {
+	*probeSession
+	userSession *session.Session
+	progress    ProgressFunc
+	sets        []Set
+	found       bool      // the bucket existed before this run
+	expires     time.Time // zero if it does not say
+	lock        *session.Lock
+	left        []scaleway.Item
 }
 
-// look finds out whether a probe runs or has left something. sets are those that this run will add.
-func look(ctx context.Context, s *session.Session, sets []Set, account Account) (*keeper, error) {
-	k := &keeper{own: s, account: account, sets: sets}
-	if err := k.read(ctx); err != nil || !k.found {
+// newCleaner returns a cleaner that knows whether an earlier probe has left something. It refuses if another probe
+// runs. sets are those that this run will add.
+func newCleaner(ctx context.Context, s *session.Session, sets []Set, account ProgressFunc) (*cleaner, error) {
+	k := &cleaner{userSession: s, progress: account, sets: sets}
+	if err := k.readTags(ctx); err != nil || !k.found {
 		return k, err
 	}
-	return k, k.free(ctx)
+	return k, k.refuseIfRunning(ctx)
 }
 
-// read reads the bucket's tags.
-func (k *keeper) read(ctx context.Context) error {
+// readTags learns from the bucket's tags which paid sets an earlier probe ran, and when it expires.
+func (k *cleaner) readTags(ctx context.Context) error {
 	if err := k.open(ctx); err != nil {
 		return err
 	}
@@ -71,60 +73,61 @@ func (k *keeper) read(ctx context.Context) error {
 	return k.open(ctx)
 }
 
-func (k *keeper) open(ctx context.Context) (err error) {
-	if k.beside, err = openBeside(ctx, k.own, small(k.own.Estate, anyMode, k.sets...), nil, nil); err == nil {
+// open opens the session for the resources of k.sets.
+func (k *cleaner) open(ctx context.Context) (err error) {
+	if k.probeSession, err = openProbeSession(ctx, k.userSession, probeEstate(k.userSession.Estate, anyMode, k.sets...), nil, nil); err == nil {
 		k.Under(k.lock)
 	}
 	return err
 }
 
-// free refuses while another probe runs.
-func (k *keeper) free(ctx context.Context) error {
+// refuseIfRunning refuses while another probe runs.
+func (k *cleaner) refuseIfRunning(ctx context.Context) error {
 	holder, err := k.Busy(ctx)
 	if err != nil || holder == "" {
 		return err
 	}
-	return outcome.Refuse("another probe of "+k.own.Estate.Name+" runs", holder,
+	return outcome.Refuse("another probe of "+k.userSession.Estate.Name+" runs", holder,
 		"wait until it ends; if it was killed, its lock expires after two minutes").Because(ErrRunning)
 }
 
-// take takes the lock. The context that it returns ends only if that is lost: an interrupted probe still has
+// takeLock takes the lock. The context that it returns ends only if that is lost: an interrupted probe still has
 // to delete its resources.
-func (k *keeper) take(ctx context.Context) (context.Context, error) {
+func (k *cleaner) takeLock(ctx context.Context) (context.Context, error) {
 	ctx = context.WithoutCancel(ctx)
 	held, lock, err := k.Lock(ctx)
 	if err != nil {
-		if busy := k.free(ctx); errors.Is(busy, ErrRunning) {
+		if busy := k.refuseIfRunning(ctx); errors.Is(busy, ErrRunning) {
 			return nil, busy
 		}
 		return nil, err
 	}
 	k.lock = lock
-	if err := k.read(held); err != nil { // another probe may have come and been killed since the look
+	if err := k.readTags(held); err != nil { // another probe may have come and been killed since the first reading
 		k.release(ctx)
-		return nil, k.explain(err)
+		return nil, k.leftoverError(err)
 	}
 	return held, nil
 }
 
 // release does nothing if the bucket is deleted.
-func (k *keeper) release(ctx context.Context) {
+func (k *cleaner) release(ctx context.Context) {
 	if k.lock != nil {
 		k.lock.Release(ctx, nil)
 	}
 }
 
-// label writes into the bucket's tags what a later run has to know.
-func (k *keeper) label(ctx context.Context, tags []string) error {
+// writeTags writes into the bucket's tags what a later run has to know.
+func (k *cleaner) writeTags(ctx context.Context, tags []string) error {
 	if len(k.sets) > 0 {
 		tags = append(slices.Clone(tags), tagPaid+join(k.sets, " "))
 	}
 	return k.TagBucket(ctx, tags)
 }
 
-// clear deletes all resources but the bucket, and reads that they are gone. created are IDs that a listing
-// has to show, once it has caught up.
-func (k *keeper) clear(ctx context.Context, title string, created []string) error {
+// deleteResources deletes all resources but the bucket, and checks that they are gone. Listings can lag behind, so it
+// first waits for them to show the IDs in created.
+func (k *cleaner) deleteResources(ctx context.Context, title string, created []string) error {
 	if err := k.Cloud.DropUntagged(ctx); err != nil {
 		return err
 	}
@@ -137,7 +140,7 @@ func (k *keeper) clear(ctx context.Context, title string, created []string) erro
 	if err != nil || d.Plan.Empty() {
 		return err
 	}
-	tell, end := k.account(title, len(d.Plan.Actions))
+	tell, end := k.progress(title, len(d.Plan.Actions))
 	defer end()
 	err = k.DeleteAll(ctx, &d, tell)
 	k.left = d.Left()
@@ -145,29 +148,29 @@ func (k *keeper) clear(ctx context.Context, title string, created []string) erro
 }
 
 // finish deletes everything. If the lock was lost, such as on a suspended laptop, it takes it again.
-func (k *keeper) finish(held context.Context, created []string) error {
+func (k *cleaner) finish(held context.Context, created []string) error {
 	const title = "delete the resources of the probe"
-	err := k.clear(held, title, created)
+	err := k.deleteResources(held, title, created)
 	if err != nil && held.Err() != nil {
 		k.release(held)
-		if held, err = k.take(held); err == nil {
-			err = k.clear(held, title, nil)
+		if held, err = k.takeLock(held); err == nil {
+			err = k.deleteResources(held, title, nil)
 		}
 	}
 	if err == nil {
 		err = k.Retire(held)
 	}
 	if err != nil {
-		return k.explain(err)
+		return k.leftoverError(err)
 	}
-	dir := folder(k.own.Estate)
+	dir := folder(k.userSession.Estate)
 	_ = os.RemoveAll(dir)            // it has only the public key of a bastion that is gone
 	_ = os.Remove(filepath.Dir(dir)) // only if that is empty now
 	return nil
 }
 
-// explain says what may still cost money.
-func (k *keeper) explain(err error) error {
+// leftoverError turns a failed deletion into an error that names what may still cost money.
+func (k *cleaner) leftoverError(err error) error {
 	what := "resources of the probe may be left"
 	if len(k.left) > 0 {
 		var names []string
@@ -178,27 +181,28 @@ func (k *keeper) explain(err error) error {
 		}
 		what = "resources of the probe are left: " + strings.Join(names, ", ")
 	}
-	return outcome.Fail(what, reason(err), "correct that, then run `bastide probe ENV`: it deletes them first").Because(err)
+	return outcome.Fail(what, reason(err),
+		advice.Sayf("correct that, then run `%s`: it deletes them first", advice.Bastide("probe", advice.Env))).Because(err)
 }
 
 // Sweeping says when the leftovers of a probe are deleted.
 type Sweeping struct {
-	Expired bool // only after their deadline
-	Consent func(context.Context) error
-	Account Account
+	Expired  bool // only after their deadline
+	Consent  func(context.Context) error
+	Progress ProgressFunc
 }
 
 // Sweep deletes what a killed probe left, and reports whether there was anything. If there is nothing, it
 // makes one call.
 func Sweep(ctx context.Context, s *session.Session, o Sweeping) (swept bool, err error) {
-	k, err := look(ctx, s, nil, o.Account)
+	k, err := newCleaner(ctx, s, nil, o.Progress)
 	if err != nil || !k.found || o.Expired && time.Now().Before(k.expires) {
 		return false, err
 	}
 	if err := o.Consent(ctx); err != nil {
 		return false, err
 	}
-	held, err := k.take(ctx)
+	held, err := k.takeLock(ctx)
 	if err != nil {
 		return false, err
 	}

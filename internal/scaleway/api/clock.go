@@ -9,7 +9,7 @@ import (
 // Clock compares this machine's clock with the Date header of answers. It makes no call of its own.
 type Clock struct {
 	mu    sync.Mutex
-	known bool
+	known bool          // an answer has been seen
 	took  time.Duration // of the quickest answer, which is the most exact
 	ahead time.Duration
 }
@@ -35,7 +35,8 @@ func (c *Clock) see(sent, received, date time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if took := received.Sub(sent); !c.known || took < c.took {
-		c.known, c.took = true, took
+		c.known = true
+		c.took = took
 		c.ahead = max(0, sent.Sub(date)-time.Second) + min(0, received.Sub(date))
 	}
 }

@@ -21,17 +21,17 @@ import (
 	"bastide/internal/store"
 )
 
-// beside is a session for an estate without a file and without a cluster. Its caller applies single steps.
+// probeSession is a session for an estate without a file and without a cluster. Its caller applies single steps.
 // Sessions of one such estate share its lock.
-type beside struct {
+type probeSession struct {
 	*destroy.Destroyer
-	Cloud  *scaleway.Cloud // changes nothing without the lock, like all else here
+	Cloud  *scaleway.Cloud // it refuses changes unless the session holds the lock
 	bucket *store.Store
 }
 
-// openBeside opens another estate with a session's credentials. It makes no call. What it creates has further
-// tags, and some variables have other values.
-func openBeside(ctx context.Context, s *session.Session, e *estate.Estate, also []string, variables map[string]string) (b *beside, err error) {
+// openProbeSession opens another estate with a session's credentials. It makes no call. Each resource that the new
+// session creates gets extraTags, and variables overrides the environment variables.
+func openProbeSession(ctx context.Context, s *session.Session, e *estate.Estate, extraTags []string, variables map[string]string) (b *probeSession, err error) {
 	c := s.Config()
 	c.Writes = true
 	c.Ask = nil
@@ -42,20 +42,20 @@ func openBeside(ctx context.Context, s *session.Session, e *estate.Estate, also 
 		}
 		return s.Config().LookupEnv(name)
 	}
-	b = &beside{Destroyer: &destroy.Destroyer{Session: session.New(e, c), NoCluster: true}} // the only cluster is that of the file
-	if b.Cloud, err = b.Session.Cloud(ctx, func(next http.RoundTripper) http.RoundTripper { return answered{next} }); err != nil {
+	b = &probeSession{Destroyer: &destroy.Destroyer{Session: session.New(e, c), NoCluster: true}} // the only cluster is that of the file
+	if b.Cloud, err = b.Session.Cloud(ctx, func(next http.RoundTripper) http.RoundTripper { return finishingTransport{next} }); err != nil {
 		return nil, err
 	}
-	b.Cloud.Also(also)
+	b.Cloud.AddTags(extraTags)
 	b.bucket, err = b.Store()
 	return b, err
 }
 
-// answered lets a change that is on its way get its answer after an interruption. Otherwise a resource could
-// appear after the teardown has looked for it.
-type answered struct{ next http.RoundTripper }
+// finishingTransport is a transport that still waits for the answer to a change after an interruption. Otherwise a
+// resource could appear after the teardown has looked for it.
+type finishingTransport struct{ next http.RoundTripper }
 
-func (a answered) RoundTrip(req *http.Request) (*http.Response, error) {
+func (a finishingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err := req.Context().Err(); err != nil {
 		return nil, err
 	}
@@ -64,16 +64,16 @@ func (a answered) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(req.Context()))
 	context.AfterFunc(req.Context(), func() {
-		time.AfterFunc(forAnswer, func() { cancel(context.DeadlineExceeded) })
+		time.AfterFunc(answerTimeout, func() { cancel(context.DeadlineExceeded) })
 	})
 	return a.next.RoundTrip(req.WithContext(ctx))
 }
 
-// forAnswer is how long such a change is waited for.
-const forAnswer = 30 * time.Second
+// answerTimeout is how long such a change is waited for.
+const answerTimeout = 30 * time.Second
 
 // Busy returns who holds the lock; empty if no living run does.
-func (b *beside) Busy(ctx context.Context) (string, error) {
+func (b *probeSession) Busy(ctx context.Context) (string, error) {
 	lock, err := b.bucket.Current(ctx)
 	if err != nil || lock == nil || lock.Expired || lock.Ended {
 		return "", err
@@ -81,27 +81,27 @@ func (b *beside) Busy(ctx context.Context) (string, error) {
 	return lock.String(), nil
 }
 
-// survey is what the steps so far have created.
-func (b *beside) survey(g *blueprint.Graph, known plan.Known) *session.Survey {
+// survey wraps what the steps so far have created in a Survey, which the layers and the door need.
+func (b *probeSession) survey(g *blueprint.Graph, known plan.Known) *session.Survey {
 	images := b.ImageLayer(b.Estate)
 	return &session.Survey{Estate: b.Estate, Inventory: &scaleway.Inventory{}, Graph: g, Known: known, Cloud: b.Cloud, Images: images,
 		Layers: map[blueprint.Layer]run.Executor{blueprint.LayerCloud: b.Cloud, blueprint.LayerImages: images}}
 }
 
 // Apply creates the resource of a step.
-func (b *beside) Apply(ctx context.Context, step blueprint.Step, known plan.Known) (plan.Observed, error) {
+func (b *probeSession) Apply(ctx context.Context, step blueprint.Step, known plan.Known) (plan.Observed, error) {
 	layer := operation.Env{Session: b.Session}.Executor(&operation.Survey{Survey: b.survey(nil, known)}, step.Kind)
 	return layer.Apply(ctx, plan.Action{Step: step, Op: plan.Create}, known)
 }
 
 // Objects is object storage.
-func (b *beside) Objects() (*objects.Storage, error) {
+func (b *probeSession) Objects() (*objects.Storage, error) {
 	storage, _, err := objects.New(b.API())
 	return storage, err
 }
 
 // BucketTags reads the tags of the estate's bucket, as KEY=VALUE. A bucket that a killed run left may have none.
-func (b *beside) BucketTags(ctx context.Context) (all []string, exists bool, err error) {
+func (b *probeSession) BucketTags(ctx context.Context) (all []string, exists bool, err error) {
 	storage, err := b.Objects()
 	if err != nil {
 		return nil, false, err
@@ -122,9 +122,9 @@ func (b *beside) BucketTags(ctx context.Context) (all []string, exists bool, err
 }
 
 // TagBucket gives the estate's bucket these tags besides the estate's.
-func (b *beside) TagBucket(ctx context.Context, also []string) error {
+func (b *probeSession) TagBucket(ctx context.Context, extraTags []string) error {
 	all := map[string]string{}
-	for _, tag := range append([]string{blueprint.TagEstate + b.Estate.Name}, also...) {
+	for _, tag := range append([]string{blueprint.TagEstate + b.Estate.Name}, extraTags...) {
 		key, value, _ := strings.Cut(tag, "=")
 		all[key] = value
 	}
@@ -143,7 +143,7 @@ func (b *beside) TagBucket(ctx context.Context, also []string) error {
 }
 
 // Retire releases the lock, deletes the bucket, and reads that it is gone.
-func (b *beside) Retire(ctx context.Context) error {
+func (b *probeSession) Retire(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx) // the lock's context ends with the lock
 	taken, err := b.Held().Retire(ctx, true)
 	if err != nil || taken { // by the next run, which deletes it
