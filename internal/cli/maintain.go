@@ -11,6 +11,7 @@ import (
 	"bastide/internal/operation/maintain"
 	"bastide/internal/operation/maintain/round"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/session"
 )
@@ -66,7 +67,8 @@ func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 	case repeats && m.keeper.Every < time.Second:
 		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", m.keeper.Every), "each round asks all nodes", "give one second or more, such as 5m")
 	case !repeats && m.listen != "":
-		return outcome.Refuse("--listen needs --every", "one round ends before Prometheus asks", "add --every 5m, or use bastide status --metrics")
+		return outcome.Refuse("--listen needs --every", "one round ends before Prometheus asks",
+			advice.Sayf("add --every 5m, or use %s", advice.Bastide("status", advice.Env, "--metrics")))
 	case len(scaling) > 0 && (!repeats || m.noAutoscaler):
 		return outcome.Refuse("the flags after -- have no use", "they are for the autoscaler, which runs only with --every and without --no-autoscaler", "remove them")
 	}

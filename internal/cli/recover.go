@@ -83,7 +83,11 @@ checks the newest one.`,
 			if err != nil {
 				return err
 			}
-			snap, err := bucket.Check(ctx, append(a.args, "")[1])
+			id := "" // the newest snapshot
+			if len(a.args) > 1 {
+				id = a.args[1]
+			}
+			snap, err := bucket.Check(ctx, id)
 			if err == nil {
 				a.ui.Result("snapshot", "good: "+describe(snap), resultOf(snap))
 			}

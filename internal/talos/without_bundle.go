@@ -122,11 +122,8 @@ func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
 			} else if have.Digest != "" {
 				have.Digest = another
 			}
-			if have.Digest == another && want.Digest != "" {
+			if have.Digest == another && want.Digest != "" && c.reader.Base == nil { // a base shows other causes too
 				o.Why = "its kubelet has another version"
-				if c.reader.Base != nil {
-					o.Why = "differs from --base, or from the version of its kubelet"
-				}
 			}
 			o.Spec = have
 			o.Uncompared = []string{"the configuration that it has"}

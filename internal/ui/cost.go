@@ -42,11 +42,11 @@ func (t *text) Cost(b price.Bill) {
 	out.WriteString(totals(b))
 	if open := b.NotPriced(); len(open) > 0 {
 		out.WriteString("\n" + t.paint.bold("not in the total") + "\n")
-		var rows [][]string
+		rows := [][]string{{"item", "what", "why"}}
 		for _, l := range open {
 			rows = append(rows, []string{string(l.Kind) + " " + l.Name, l.What, l.NotPriced})
 		}
-		out.WriteString(columns(rows, "  "))
+		out.WriteString(strings.Join(t.fitTable(rows, "  ")[1:], "")) // without the row of headings
 	}
 	out.WriteString("\n")
 	for _, n := range b.Notes {

@@ -130,7 +130,7 @@ func (a *textProgress) say(mark, text string) {
 }
 
 func (a *textProgress) sayAlways(mark, text string) {
-	a.t.print(a.t.err, mark+" "+text+"\n")
+	a.t.print(a.t.err, a.t.wrap(mark+" "+text, 4)+"\n")
 	a.draw()
 }
 

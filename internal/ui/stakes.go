@@ -114,16 +114,16 @@ func (s *stakes) deleted(a plan.Action) bool {
 
 // losses are the beginnings of details that name a loss on a node, and their summaries.
 var losses = [][2]string{
-	{"lost: all data in the partitions", "all data in the partitions of"},
-	{"lost: the data in the user volumes", "user volumes of"},
-	{"lost: the data in the local PersistentVolumes", "local PersistentVolumes on"},
-	{"lost: the data in hostPath", "hostPath volumes on"},
-	{"lost: the data in emptyDir", "emptyDir volumes on"},
-	{"lost: the data in ephemeral", "ephemeral volumes on"},
-	{"lost with their logs", "pods without a controller on"},
-	{"lost, because the file does not set it", "what was set by hand on"},
-	{"not known, so this list is not complete", "perhaps more, which could not be read, on"},
-	{"interrupted before their work is done", "the work of unfinished pods on"},
+	{plan.LostPartitions, "all data in the partitions of"},
+	{plan.LostUserVolumes, "user volumes of"},
+	{plan.LostLocalVolumes, "local PersistentVolumes on"},
+	{plan.LostHostPaths, "hostPath volumes on"},
+	{plan.LostEmptyDirs, "emptyDir volumes on"},
+	{plan.LostEphemeralVolumes, "ephemeral volumes on"},
+	{plan.LostBarePods, "pods without a controller on"},
+	{plan.LostManualSettings, "what was set by hand on"},
+	{plan.LostUnknown, "perhaps more, which could not be read, on"},
+	{plan.LostWork, "the work of unfinished pods on"},
 }
 
 // lost reads a line of details. It repeats a loss that it does not know.

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	core "k8s.io/api/core/v1"
+
+	"bastide/internal/plan"
 )
 
 // Losses says, in lines and by name, what the impact takes from the node.
@@ -17,7 +19,7 @@ func (c Contents) Losses() []string {
 		lines = append(lines, c.tenants.planLines(c.pods)...)
 	}
 	if c.Impact == Deleted {
-		lines = append(lines, listLine("lost, because the file does not set it:", c.setByHand())...)
+		lines = append(lines, listLine(plan.LostManualSettings, c.setByHand())...)
 		lines = append(lines, unknownLine("its labels and taints", c.nodeErr)...)
 	}
 	lines = append(lines, unknownLine("its pods could not be listed", c.PodsErr)...)
@@ -44,10 +46,10 @@ func (c Contents) diskLosses() []string {
 		return v.HostPath.Path
 	})
 	return slices.Concat(
-		listLine("lost: all data in the partitions", partitions),
-		listLine("lost: the data in the user volumes", c.userVolumes()),
-		listLine("lost: the data in the local PersistentVolumes", c.lostVolumes()),
-		listLine("lost: the data in hostPath volumes of", hostPaths),
+		listLine(plan.LostPartitions, partitions),
+		listLine(plan.LostUserVolumes, c.userVolumes()),
+		listLine(plan.LostLocalVolumes, c.lostVolumes()),
+		listLine(plan.LostHostPaths, hostPaths),
 	)
 }
 
@@ -77,10 +79,10 @@ func (c Contents) podLosses() []string {
 		return leaves(p) && !p.finished() && p.controller() != "" && p.pinned(c.volumes)
 	})
 	return slices.Concat(
-		listLine("lost: the data in emptyDir volumes of", emptyDirs),
-		listLine("lost: the data in ephemeral volumes of", ephemeral),
-		listLine("lost with their logs, because they have no controller: the pods", uncontrolled),
-		listLine("interrupted before their work is done: the pods", interrupted),
+		listLine(plan.LostEmptyDirs, emptyDirs),
+		listLine(plan.LostEphemeralVolumes, ephemeral),
+		listLine(plan.LostBarePods, uncontrolled),
+		listLine(plan.LostWork, interrupted),
 		listLine("no other node can run the pods", pinned),
 	)
 }
@@ -98,7 +100,7 @@ func unknownLine(what string, err error) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("not known, so this list is not complete: %s: %s", what, causeOf(err))}
+	return []string{fmt.Sprintf("%s %s: %s", plan.LostUnknown, what, causeOf(err))}
 }
 
 // volumesOf lists pods with some of their volumes, such as "shop/web (cache)". name returns what to call a volume, or
@@ -213,4 +215,9 @@ func (c Contents) setByHand() (out []string) {
 		out = append(out, "its cordon")
 	}
 	return out
+}
+
+// isDriverSocket reports whether a volume only has the socket between the containers of the storage driver.
+func isDriverSocket(p pod, v core.Volume) bool {
+	return p.Namespace == "kube-system" && v.Name == "socket"
 }

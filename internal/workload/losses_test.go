@@ -30,6 +30,8 @@ pods:
     spec: {restartPolicy: Always, volumes: [{name: queue, emptyDir: {}}, {name: a, hostPath: {path: /proc}}, {name: b, hostPath: {path: /var/lib/agent}}]}
   - metadata: {name: db-0, namespace: shop, ownerReferences: [{kind: StatefulSet, controller: true}]}
     spec: {restartPolicy: Always, volumes: [{name: a, persistentVolumeClaim: {claimName: db}}, {name: b, persistentVolumeClaim: {claimName: floating}}]}
+  - metadata: {name: scaleway-csi-controller, namespace: kube-system, ownerReferences: [{kind: ReplicaSet, controller: true}]}
+    spec: {restartPolicy: Always, volumes: [{name: socket, emptyDir: {}}]}
   - metadata: {name: import, namespace: shop, ownerReferences: [{kind: Job, controller: true}]}
     spec: {restartPolicy: Never}
   - metadata: {name: once, namespace: shop}

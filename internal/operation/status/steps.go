@@ -20,7 +20,7 @@ func inCloud(a plan.Action) bool {
 // ofStep is the problem of a step that nothing else explains.
 func (j *judge) ofStep(a plan.Action) *finding {
 	found := func(r rank, cause problem.Cause) *finding {
-		return newFinding(r, cause, a.Step.ID, a.Step.ID+": "+a.Reason)
+		return newFinding(r, cause, a.Step.ID, j.describeStep(a))
 	}
 	switch a.Op {
 	case plan.Refuse:
@@ -37,6 +37,24 @@ func (j *judge) ofStep(a plan.Action) *finding {
 		return differs.run(j.finishRotation(), "finishes replacing the certificate authorities")
 	}
 	return differs.run(advice.Bastide("plan", advice.Env), "shows what up would change")
+}
+
+// describeStep says what is wrong with a step. The reason in a plan does that too, except where it names no person or
+// says what up would do.
+func (j *judge) describeStep(a plan.Action) string {
+	if a.Step.Kind == blueprint.KindRecipients && a.Op == plan.Update {
+		return "the file's admins differ from those of secrets.age"
+	}
+	key, isKey := a.Step.Spec.(blueprint.SSHKey)
+	if !isKey || a.Op != plan.Create {
+		return a.Step.ID + ": " + a.Reason
+	}
+	for _, person := range j.Survey.Estate.People {
+		if person.PublicKey == key.PublicKey {
+			return person.Name + "'s SSH key is not registered"
+		}
+	}
+	return "the SSH key " + a.Step.Name + " of admin.sshKeys is not registered"
 }
 
 // addStep adds the problem of a step. It follows from one of causes, or from a step that it needs.

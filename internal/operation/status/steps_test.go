@@ -1,0 +1,29 @@
+package status
+
+import (
+	"testing"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+func TestKeysAndAdminsAreDescribedByName(t *testing.T) {
+	w := newWorld(t)
+	w.Survey.Estate.People = []estate.Person{{Name: "ada", PublicKey: "ssh-ed25519 A"}}
+	j := &judge{Status: w.Status}
+	missingKey := func(key string) plan.Action {
+		step := blueprint.Step{Kind: blueprint.KindSSHKey, Name: "shop-1", Spec: blueprint.SSHKey{PublicKey: key}}
+		return plan.Action{Step: step, Op: plan.Create}
+	}
+	otherAdmins := plan.Action{Step: blueprint.Step{Kind: blueprint.KindRecipients}, Op: plan.Update}
+	for want, a := range map[string]plan.Action{
+		"ada's SSH key is not registered":                       missingKey("ssh-ed25519 A"),
+		"the SSH key shop-1 of admin.sshKeys is not registered": missingKey("ssh-ed25519 B"),
+		"the file's admins differ from those of secrets.age":    otherAdmins,
+	} {
+		if got := j.describeStep(a); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
