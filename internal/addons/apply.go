@@ -127,6 +127,7 @@ func (r *rollout) run(ctx context.Context) error {
 	r.has.objects = slices.Concat(now, old)
 	for _, step := range []func() error{
 		func() error { return r.prepareFor(ctx) },
+		func() error { return r.limitOperatorsFirst(ctx) },
 		func() error { return r.apply(ctx, secret) },
 		func() error { return r.putInOrder(ctx, slices.Concat(others, custom)) },
 		func() error { return r.finishHooks(ctx) },

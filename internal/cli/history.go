@@ -38,7 +38,7 @@ func (a *app) historyCommand() *cobra.Command {
 		Long: `List the runs that took the estate's lock, the newest first: who, when, which command,
 and the result. With a run's ID, or the beginning of it, show its plan and each step.
 
-The journals are in the estate's bucket, encrypted to the recipients of their time.
+The journals are in the estate's bucket, encrypted to the admins and operators of their time.
 history lists one that your age key does not open with the result unknown.`,
 		Example: "  bastide history envs/staging\n  bastide history envs/staging --since 7d\n  bastide history envs/staging 1f2e3d4c",
 		Args:    cobra.RangeArgs(1, 2),

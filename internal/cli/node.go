@@ -111,7 +111,7 @@ func (a *app) nodeCordonCommand(on bool) *cobra.Command {
 		Args:    oneNode,
 		Short:   short,
 		Example: "  bastide node " + shell.Word(verb) + " envs/staging staging-web-2",
-		RunE: a.with(session.Config{Writes: true, Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
+		RunE: a.with(session.Config{Need: estate.Door, Quiet: true}, func(ctx context.Context, s operation.Env) error {
 			err := node.Cordon(ctx, s.Session, a.args[1], on)
 			if err == nil {
 				a.ui.Notice(a.args[1] + said)

@@ -184,7 +184,7 @@ func (s *Session) bucket(o api.Options) (*store.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name, Seal: s.Vault().SealJournal,
+	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name, Seal: s.Vault().SealJournalForTeam,
 		Notice: o.Notice}), nil
 }
 

@@ -35,6 +35,18 @@ func (s *Session) Credentials() (*vault.Credentials, error) {
 	return c, err
 }
 
+// JournalUnsealer opens journals with the user's age key. It refuses people who are neither admins nor operators.
+func (s *Session) JournalUnsealer() (vault.Unsealer, error) {
+	if member, _ := s.Credentials(); member != nil { // Bundle reports the error too
+		return s.user().JournalUnsealer(time.Now())
+	}
+	bundle, err := s.Bundle()
+	if err != nil {
+		return nil, err
+	}
+	return bundle.Unseal, nil
+}
+
 // Person is the user's name in the file. It is empty if people does not have their age key, or that cannot be read.
 func (s *Session) Person() string {
 	if len(s.Estate.People) == 0 {

@@ -7,6 +7,7 @@ package rbac
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,6 +25,8 @@ const (
 	operator = "bastide:operator"
 	view     = "view" // of Kubernetes; charts add their own kinds to it
 	limits   = "bastide-operator"
+
+	personPrefix = "bastide:person:" // as in estate.Person.Group
 )
 
 func rule(verbs, groups, resources string) rbac.PolicyRule {
@@ -48,13 +51,14 @@ var reads = []rbac.PolicyRule{
 	{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
 }
 
-// operates is narrowed by the policy of limitsOf.
+// operates is narrowed by the policies of limitsOf and restartPolicy.
 var operates = []rbac.PolicyRule{
 	rule("delete deletecollection", "", "pods"),
 	rule("create", "", "pods/eviction"),
 	rule("create get", "", "pods/portforward"),
 	rule("patch update", "", "nodes"),
 	rule("patch update", "apps", "deployments/scale replicasets/scale statefulsets/scale"),
+	rule("patch", "apps", restartable), // not update, by which restartPolicy knows whom to limit
 	rule("delete", "batch", "jobs"),
 }
 
@@ -64,7 +68,7 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 	var operators []string
 	readers := false
 	for _, p := range e.Members() {
-		own := "bastide:person:" + p.Name
+		own := personPrefix + p.Name
 		if len(p.Groups) > 0 {
 			user := rule("impersonate", "", "users")
 			groups := rule("impersonate", "", "groups")
@@ -87,7 +91,8 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 		roles = append(roles, role(reader, reads...))
 	}
 	if len(operators) > 0 {
-		roles = append(append(limitsOf(operators), roles...), role(operator, operates...))
+		// Objects are deleted in the reverse order, so the policies outlast the role.
+		roles = slices.Concat(limitsOf(operators), restartPolicy(), roles, []runtime.Object{role(operator, operates...)})
 	}
 	var out []*unstructured.Unstructured
 	var failed error
@@ -119,27 +124,45 @@ func limitsOf(groups []string) []runtime.Object {
 		"spec.?taints spec.?providerID spec.?podCIDR spec.?podCIDRs") {
 		same = append(same, fmt.Sprintf("object.%[1]s == oldObject.%[1]s", field))
 	}
-	on := func(op admission.OperationType, resource string) admission.NamedRuleWithOperations {
-		return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{Operations: []admission.OperationType{op},
-			Rule: admission.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}}}}
-	}
+	return policyWithBinding(limits, admission.ValidatingAdmissionPolicySpec{
+		FailurePolicy: new(admission.Fail),
+		MatchConstraints: &admission.MatchResources{ResourceRules: []admission.NamedRuleWithOperations{
+			operationOn(admission.Update, "", "nodes"), operationOn(admission.Connect, "", "pods/portforward")}},
+		MatchConditions: []admission.MatchCondition{{Name: "operator",
+			Expression: "request.userInfo.?groups.orValue([]).exists(g, g in [" + strings.Join(groups, ", ") + "])"}},
+		Validations: []admission.Validation{
+			{Expression: "request.operation != 'UPDATE' || " + strings.Join(same, " && "),
+				Message: "an operator may only cordon and uncordon a node", Reason: new(metav1.StatusReasonForbidden)},
+			{Expression: "request.operation != 'CONNECT' || !request.namespace.matches('^(kube-.*|bastide-.*|argocd|cert-manager)$')",
+				Message: "an operator may not forward ports of the cluster's own programs", Reason: new(metav1.StatusReasonForbidden)},
+		}})
+}
+
+// operationOn matches an operation on some resources of an API group, which are separated by spaces.
+func operationOn(op admission.OperationType, group, resources string) admission.NamedRuleWithOperations {
+	return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{
+		Operations: []admission.OperationType{op},
+		Rule:       admission.Rule{APIGroups: []string{group}, APIVersions: []string{"v1"}, Resources: strings.Fields(resources)},
+	}}
+}
+
+// policyWithBinding is an admission policy that refuses, in the whole cluster, what its validations do not pass.
+func policyWithBinding(name string, spec admission.ValidatingAdmissionPolicySpec) []runtime.Object {
 	version := admission.SchemeGroupVersion.String()
-	meta := metav1.ObjectMeta{Name: limits}
+	meta := metav1.ObjectMeta{Name: name}
 	return []runtime.Object{
-		&admission.ValidatingAdmissionPolicy{TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicy"}, ObjectMeta: meta,
-			Spec: admission.ValidatingAdmissionPolicySpec{
-				FailurePolicy: new(admission.Fail),
-				MatchConstraints: &admission.MatchResources{
-					ResourceRules: []admission.NamedRuleWithOperations{on(admission.Update, "nodes"), on(admission.Connect, "pods/portforward")}},
-				MatchConditions: []admission.MatchCondition{{Name: "operator",
-					Expression: "request.userInfo.?groups.orValue([]).exists(g, g in [" + strings.Join(groups, ", ") + "])"}},
-				Validations: []admission.Validation{
-					{Expression: "request.operation != 'UPDATE' || " + strings.Join(same, " && "),
-						Message: "an operator may only cordon and uncordon a node", Reason: new(metav1.StatusReasonForbidden)},
-					{Expression: "request.operation != 'CONNECT' || !request.namespace.matches('^(kube-.*|bastide-.*|argocd|cert-manager)$')",
-						Message: "an operator may not forward ports of the cluster's own programs", Reason: new(metav1.StatusReasonForbidden)},
-				}}},
-		&admission.ValidatingAdmissionPolicyBinding{TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicyBinding"}, ObjectMeta: meta,
-			Spec: admission.ValidatingAdmissionPolicyBindingSpec{PolicyName: limits, ValidationActions: []admission.ValidationAction{admission.Deny}}},
+		&admission.ValidatingAdmissionPolicy{
+			TypeMeta:   metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicy"},
+			ObjectMeta: meta,
+			Spec:       spec,
+		},
+		&admission.ValidatingAdmissionPolicyBinding{
+			TypeMeta:   metav1.TypeMeta{APIVersion: version, Kind: "ValidatingAdmissionPolicyBinding"},
+			ObjectMeta: meta,
+			Spec: admission.ValidatingAdmissionPolicyBindingSpec{
+				PolicyName:        name,
+				ValidationActions: []admission.ValidationAction{admission.Deny},
+			},
+		},
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/vault"
@@ -45,7 +46,7 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 	})
 	if q.ID != "" && len(all) != 1 {
 		return nil, 0, outcome.Refuse(q.ID+" does not name one run of "+s.Estate.Name, fmt.Sprintf("%d IDs begin with it", len(all)),
-			"`bastide history "+s.Path()+"` lists them")
+			advice.Sayf("`%s` lists them", advice.Bastide("history", advice.Env)))
 	}
 	if q.Max > 0 {
 		older = max(len(all)-q.Max, 0)
@@ -59,7 +60,7 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 
 // open decrypts journals.
 func open(ctx context.Context, s *session.Session, bucket *store.Store, all []store.SealedJournal) ([]Run, error) {
-	bundle, err := s.Bundle()
+	unseal, err := s.JournalUnsealer()
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +69,7 @@ func open(ctx context.Context, s *session.Session, bucket *store.Store, all []st
 	bucket.ReadJournals(ctx, all)
 	var runs []Run
 	for _, j := range slices.Backward(all) {
-		r := unseal(bundle, j)
+		r := runOf(j, unseal)
 		switch {
 		case r.Result != Killed:
 		case lockErr != nil:
@@ -86,13 +87,14 @@ func open(ctx context.Context, s *session.Session, bucket *store.Store, all []st
 const otherKey = "your age key does not open it, so it was probably written before you became a recipient; ask a recipient of that time, " +
 	"or add your former key to the file in " + vault.IdentityVariable
 
-func unseal(bundle *vault.Bundle, j store.SealedJournal) Run {
+// runOf decrypts and parses a journal. If that fails, the run says why in Unread.
+func runOf(j store.SealedJournal, unseal vault.Unsealer) Run {
 	unread := Run{ID: j.ID, Began: j.Began, Result: Unknown}
 	if j.Err != nil {
 		unread.Unread = j.Err.Error()
 		return unread
 	}
-	lines, err := bundle.Unseal(j.Sealed)
+	lines, err := unseal(j.Sealed)
 	if vault.ForOthers(err) {
 		unread.Unread = otherKey
 		return unread

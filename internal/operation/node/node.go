@@ -75,15 +75,3 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 			}}, err
 	})
 }
-
-// Cordon decides whether a node takes new pods.
-func Cordon(ctx context.Context, s *session.Session, node string, on bool) error {
-	v, err := s.Survey(ctx, session.Request{})
-	if err != nil {
-		return err
-	}
-	if err := s.Reachable(v); err != nil {
-		return err
-	}
-	return v.Cluster.Drainer.Cordon(ctx, node, on)
-}

@@ -1,0 +1,119 @@
+//go:build cluster || soak
+
+package addons
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"bastide/internal/estate"
+	"bastide/internal/estate/rbac"
+	"bastide/internal/sim/program"
+)
+
+const workloadSpec = `selector: {matchLabels: {app: web}},
+	template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: web}]}}`
+
+// changesBeyondARestart are merge patches that an operator may not send.
+var changesBeyondARestart = []string{
+	`{"spec":{"template":{"spec":{"containers":[{"name":"web","image":"other"}]}}}}`,
+	`{"spec":{"template":{"spec":{"serviceAccountName":"other"}}}}`,
+	`{"spec":{"template":{"spec":{"volumes":[{"name":"key","secret":{"secretName":"key"}}]}}}}`,
+	`{"spec":{"template":{"metadata":{"labels":{"other":"label"}}}}}`,
+	`{"spec":{"template":{"metadata":{"annotations":{"other":"annotation"}}}}}`,
+	`{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":"now"}},"spec":{"hostPID":true}}}}`,
+	`{"spec":{"minReadySeconds":5}}`,
+	`{"metadata":{"labels":null}}`,
+	`{"metadata":{"annotations":{"other":"annotation"}}}`,
+	`{"metadata":{"finalizers":["example.org/keep"]}}`,
+}
+
+func TestAnOperatorOnlyRestartsWorkloads(t *testing.T) {
+	t.Parallel()
+	c := tenancy{startServer(t, "--authorization-mode=RBAC").bench(t)}
+	ben := estate.Person{Name: "ben", Role: estate.PersonOperator, AgeKey: "of ben"}
+	ada := estate.Person{Name: "ada", Role: estate.PersonReader, AgeKey: "of ada"}
+	c.estate.People = []estate.Person{ada, ben}
+	c.create("/api/v1/namespaces", "{metadata: {name: shop}}")
+	kinds := []string{"deployments", "statefulsets", "daemonsets"}
+	for _, kind := range kinds {
+		c.create("/apis/apps/v1/namespaces/shop/"+kind, "{metadata: {name: web, labels: {app: web}}, spec: {"+workloadSpec+"}}")
+	}
+
+	const probe = "{metadata: {name: " + rbac.RestartPolicy + "}}"
+	c.after = func(change string) {
+		if change != "create clusterroles/bastide:operator" {
+			return
+		}
+		if _, admitted := c.send("", http.MethodPost, "/api/v1/namespaces/shop/configmaps"+dry, probe); admitted {
+			t.Error("the operators' role exists before its policy is in force")
+		}
+	}
+	if changes := c.up(); !slices.Contains(changes, "create clusterroles/bastide:operator") {
+		t.Fatalf("up did not create the role: %q", changes)
+	}
+	c.until(func() bool {
+		_, allowed := c.kubectlAs(ben, "auth", "can-i", "patch", "deployments")
+		return allowed
+	})
+
+	for _, kind := range kinds {
+		c.onlyRestarts(ben, kind+"/web")
+		if said, done := c.kubectlAs(ada, "rollout", "restart", kind+"/web"); done {
+			t.Errorf("a reader restarts %s: %s", kind, said)
+		}
+		c.admit("", http.MethodPatch, "/apis/apps/v1/namespaces/shop/"+kind+"/web", changesBeyondARestart[0])
+	}
+	if said, done := c.kubectlAs(ben, "scale", "deployments/web", "--replicas=2"); !done {
+		t.Errorf("an operator cannot scale: %s", said)
+	}
+
+	c.estate.People = []estate.Person{ada}
+	changes := c.up()
+	role := slices.Index(changes, "delete clusterroles/bastide:operator")
+	limit := slices.Index(changes, "delete validatingadmissionpolicybindings/"+rbac.RestartPolicy)
+	if role < 0 || limit < role {
+		t.Errorf("the role must go before its policy: %q", changes)
+	}
+}
+
+// onlyRestarts checks that a person can restart a workload, and can change nothing else of it.
+func (c tenancy) onlyRestarts(p estate.Person, workload string) {
+	c.t.Helper()
+	const earlier = `{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":"earlier"}}}}}`
+	for _, args := range [][]string{
+		{"rollout", "restart", workload}, // adds the annotation
+		{"patch", workload, "--patch", earlier},
+		{"rollout", "restart", workload}, // changes it
+	} {
+		if said, done := c.kubectlAs(p, args...); !done {
+			c.t.Errorf("%q: %s", args, said)
+		}
+	}
+	for _, patch := range changesBeyondARestart {
+		said, done := c.kubectlAs(p, "patch", workload, "--type=merge", "--patch", patch)
+		if done || !strings.Contains(said, "an operator may only restart a workload") {
+			c.t.Errorf("%s with %s: %s", workload, patch, said)
+		}
+	}
+}
+
+// kubectlAs runs the real kubectl in the namespace shop, with a person's name and group.
+func (c tenancy) kubectlAs(p estate.Person, args ...string) (said string, done bool) {
+	c.t.Helper()
+	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(c.address))(c.t))
+	proxy.Transport = c.transport
+	front := httptest.NewServer(proxy)
+	defer front.Close()
+	flags := []string{"--server", front.URL, "--namespace=shop", "--as", p.Name, "--as-group", p.Group()}
+	cmd := exec.CommandContext(c.t.Context(), program.Need(c.t, "kubectl"), append(flags, args...)...)
+	cmd.Env = []string{"HOME=" + c.estate.Dir}
+	output, err := cmd.CombinedOutput()
+	return string(output), err == nil
+}
