@@ -84,7 +84,7 @@ var house = map[string]room{
 	"session": {[]string{"team", "secretref", "preflight", "addons", "outcome", "estate", "plan/blueprint", "plan", "plan/price", "plan/run", "talos/quorum", "vault", "door",
 		"scaleway", "store", "image/factory", "image/images", "image/rescue", "talos"},
 		"it holds the connections and reads the estate; it knows no command and prints nothing"},
-	"operation": {[]string{"team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome", "outcome/trace", "estate", "estate/tenant", "plan/blueprint", "plan", "plan/price", "plan/run", "vault", "door",
+	"operation": {[]string{"workload", "team", "edge", "alert", "autoscaler", "kube", "secretref", "session", "preflight", "addons", "outcome", "outcome/trace", "estate", "estate/tenant", "plan/blueprint", "plan", "plan/price", "plan/run", "vault", "door",
 		"scaleway", "scaleway/tofu", "store", "image", "image/factory", "image/images", "image/rescue", "talos", "talos/quorum", "talos/snapshot", "rehearsal", "sim", "rehearsal/supply", "ui", "ui/picture", "ui/report"},
 		"each command has its folder here; it gets its flags as options, and knows no command line"},
 	"cli": {[]string{"operation", "session", "estate", "outcome", "outcome/trace", "vault/keyvar", "ui", "ui/picture", "ui/report",

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/door/relay"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 )
@@ -22,8 +23,8 @@ import (
 // CredentialLife is how long exported credentials are valid.
 const CredentialLife = 365 * 24 * time.Hour
 
-// doorLife is how long the credentials of a command behind the door are valid. It is longer than
-// any sitting.
+// doorLife is how long the credentials of a command behind the door are valid. A day is longer than
+// anybody works in one shell.
 const doorLife = 24 * time.Hour
 
 // Kubeconfig returns the user's kubeconfig, which is secret.
@@ -51,12 +52,12 @@ func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)
 	case t.onDemand():
-		s.Notice("admin.talosApi is onDemand, so Talos's API is open only while bastide runs; use bastide door " + s.Path() + " -- talosctl")
+		s.Notice("admin.talosApi is onDemand, so Talos's API is open only while bastide runs; use " + advice.Talosctl().String())
 	}
 	return t.client.Talosconfig(s.Estate.Name, t.hosts(), t.hosts(), time.Now(), life)
 }
 
-// tellExpiry says that a member cannot choose the lifetime.
+// tellExpiry warns a person who is no admin that --valid has no effect, because their certificate is already issued.
 func (t *target) tellExpiry(asked time.Duration) {
 	if t.member != nil && asked != CredentialLife {
 		t.Notice("--valid is for admins; your certificate is valid until " + t.member.Expires.UTC().Format(time.DateOnly))
@@ -70,7 +71,8 @@ func Enter(ctx context.Context, s *session.Session, argv []string, in, out, errs
 	if child.Shell {
 		if child.Argv = door.UserShell(s.Getenv, in, out); child.Argv == nil {
 			return 0, outcome.Refuse("door cannot open a shell", "its input or its output is not a terminal",
-				"name a command, as in `bastide door "+s.Path()+" -- kubectl get nodes`, or keep a port open with `bastide door "+s.Path()+" --stay`")
+				advice.Sayf("name a command, as in `%s`, or keep a port open with `%s`",
+					advice.Kubectl("get", "nodes"), advice.Bastide("door", advice.Env, "--stay")))
 		}
 	}
 	return enter(ctx, context.WithoutCancel(ctx), s, child)

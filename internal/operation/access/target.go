@@ -52,6 +52,7 @@ func locate(ctx context.Context, s *session.Session) (*target, error) {
 	return &target{Session: s, client: bundle, survey: v, endpoint: a.Endpoint(), balancer: a.API, controlPlane: v.ControlPlaneAddresses(a), nodes: a.Nodes}, err
 }
 
+// issuedTo finds the cluster by the addresses in the credentials of a person who is no admin.
 func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 	t := &target{Session: s, client: c, member: c, endpoint: c.Access.API, nodes: map[string]netip.Addr{}}
 	for _, n := range c.Access.Nodes {
@@ -129,7 +130,7 @@ func (t *target) admit(ctx context.Context) error {
 	return t.Admit(ctx)
 }
 
-// closedToMembers is what a member has to know about admin.talosApi.
+// closedToMembers tells a person who is no admin why talosctl may fail: only an admin can open the port.
 const closedToMembers = "admin.talosApi is onDemand, so talosctl works only while an admin has opened Talos's API, such as with bastide door"
 
 // relay leads to both APIs. The certificates that it presents never leave this process, so they may last as long as a

@@ -48,7 +48,7 @@ var (
 	}
 )
 
-// Run does it. drain is how long the node's pods may take to leave.
+// Run shows the action as a plan, asks, and carries it out. drain is how long the node's pods may take to leave.
 func (a Action) Run(ctx context.Context, e operation.Env, node string, drain time.Duration) error {
 	look := func(ctx context.Context) (*session.Survey, error) {
 		return e.Survey(ctx, session.Request{Command: e.Command() + " " + shell.Word(node), Limits: talos.Limits{Drain: drain}})
@@ -57,8 +57,9 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 		if err := cmp.Or(operation.RefuseFrozen(v.Estate, node), e.Reachable(v)); err != nil {
 			return nil, err
 		}
-		if d := diagnosis.Of(v.Etcd); !v.Etcd.Has(diagnosis.Voting) && !slices.Contains(v.Etcd.In(diagnosis.Conditions...), node) {
-			// Nobody could move the pods of a worker, or tell that it is back.
+		if !v.Etcd.Has(diagnosis.Voting) && !slices.Contains(v.Etcd.In(diagnosis.Conditions...), node) {
+			// Without etcd, Kubernetes can neither move a worker's pods nor report that the worker is back.
+			d := diagnosis.Of(v.Etcd)
 			return nil, outcome.Refuse(node+" is left alone", d.What, d.Advice.And(advice.Say("nothing was changed")))
 		}
 		detail, err := a.Can(v.Cluster, ctx, node)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/shell"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
@@ -49,7 +49,8 @@ func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) e
 		have, _ := old.Spec.(blueprint.MetalServer)
 		if have.Protected {
 			return outcome.Refuse("nothing was deleted: "+want.Name+" is protected", "Scaleway does not cancel such a server",
-				"lift that with "+shell.Command("scw", "baremetal", "server", "update", old.CloudID, "protected=false", "zone="+old.Zone))
+				advice.Sayf("lift that with %s",
+					advice.Command{"scw", "baremetal", "server", "update", old.CloudID, "protected=false", "zone=" + old.Zone}))
 		}
 		offer, err := v.Cloud.Offer(ctx, want)
 		if err != nil {

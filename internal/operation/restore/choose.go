@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan/blueprint"
@@ -37,7 +38,8 @@ func (o Options) check(e *estate.Estate) error {
 	}
 	for _, node := range o.Lost {
 		if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Name == node && n.Role == estate.RoleControlPlane }) {
-			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is no control plane node of "+e.Name, "`bastide status ENV` shows their names")
+			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is no control plane node of "+e.Name,
+				advice.Sayf("`%s` shows their names", advice.Bastide("status", advice.Env)))
 		}
 	}
 	_, err := moment(o.At)
@@ -104,14 +106,14 @@ func (r *restore) useSnapshot(ctx context.Context, id string) error {
 	return r.use(d)
 }
 
-// use makes later surveys plan with some data.
+// use makes d the data with which etcd starts, so that later surveys plan with it.
 func (r *restore) use(d *Data) error {
 	r.source.close()
 	r.source = d
 	return r.target.Prepare(d)
 }
 
-// look reads the estate, and again whenever that changes what the restore is about.
+// look reads the estate. It reads again if a reading changes the chosen data, or the nodes to set aside.
 func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 	r.aside = nil // a node may have come back while the user was asked
 	r.announceLostCheck()
@@ -147,6 +149,8 @@ func (r *restore) announceLostCheck() {
 	r.User.Notice(fmt.Sprintf("%s %s came back, for about %s", check, strings.Join(r.Lost, " or "), talos.Defaults().Patience))
 }
 
+// reconsider adapts the restore to a reading of the estate: it may choose other data, notice that the cluster came
+// back, or set nodes aside. again says that the reading no longer fits, and has to be repeated.
 func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bool, err error) {
 	bootstrap, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
 	switch have := bootstrap.Snapshot; {
@@ -198,7 +202,8 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 	for _, node := range s.In(diagnosis.Voting) {
 		if s.Works() && !r.rescue && slices.Contains(r.Lost, node) {
 			return false, outcome.Refuse("nothing was restored", "--lost names "+node+", which works, and etcd has its quorum",
-				"see `bastide status ENV`; to take the cluster back to a snapshot, run the command without that node")
+				advice.Sayf("see `%s`; to take the cluster back to a snapshot, run the command without that node",
+					advice.Bastide("status", advice.Env)))
 		}
 	}
 	if r.rescue && r.unusable != nil {
@@ -207,7 +212,7 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 	return false, nil
 }
 
-// noteIntent lets a later run go on as this one began.
+// noteIntent records the chosen data in the estate's bucket, so that a run after an interruption chooses the same.
 func (r *restore) noteIntent(ctx context.Context) error {
 	i := store.Intent{Newest: true}
 	switch {

@@ -161,7 +161,9 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 				m.changed()
 			}
 		case kind == blueprint.KindEtcdBootstrap && !slices.ContainsFunc(m.nodes[:], func(n machine) bool { return n.revision > 0 }):
-			m.committed, m.alarm, m.mark = 1, "", "" // an empty cluster
+			m.committed = 1 // an empty cluster
+			m.alarm = ""
+			m.mark = ""
 			if r := v.Request.Recovery; r != nil {
 				m.committed, _ = strconv.ParseInt(r.Etcd, 10, 64)
 				m.mark = r.Snapshot

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -127,14 +128,15 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 }
 
 func (r *restore) noData() error {
-	do := "`bastide etcd list ENV` shows all; --file restores a file"
+	do := advice.Sayf("`%s` shows all; --file restores a file", advice.Bastide("etcd", "list", advice.Env))
 	if r.rescue {
-		do = "if you have a file, name it with --file; otherwise run `bastide up ENV --new-cluster`, which begins an empty cluster"
+		do = advice.Sayf("if you have a file, name it with --file; otherwise run `%s`, which begins an empty cluster",
+			advice.Up("--new-cluster"))
 	}
 	return outcome.Refuse("there is no snapshot to restore", "the bucket has none that fits", do)
 }
 
-// setAside makes room for new nodes. It deletes no disk.
+// setAside deletes the servers of lost nodes and keeps their disks, so that new nodes can take their names.
 func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if len(r.aside) == 0 {
 		return nil, nil
@@ -151,7 +153,8 @@ func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation
 	})
 }
 
-// createMachines comes before the resets, because the disks of these may have the newest data.
+// createMachines creates and starts the missing servers. It comes before the resets, because their old disks may have
+// the newest data.
 func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	machines := v.Planned.Machines()
 	if machines.Empty() {
@@ -171,7 +174,7 @@ func (r *restore) saveNewest(ctx context.Context, v *operation.Survey) (*operati
 	return r.propose(ctx, v, "save the data of etcd", plan.Plan{}, func(ctx context.Context, _ operation.Report) error { return r.save(ctx, v) })
 }
 
-// mostResets is how often the control plane nodes may have data again.
+// mostResets is how often a restore resets the control plane nodes before it gives up, if data of etcd keeps appearing.
 const mostResets = 3
 
 // reset deletes etcd's data. After that, the estate is like a new one.
@@ -188,7 +191,8 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 	return r.propose(ctx, v, "reset the control plane nodes of "+v.Estate.Name, resets, func(ctx context.Context, report operation.Report) error {
 		r.resets++
 		if r.resets > mostResets {
-			return outcome.Fail("the control plane nodes have data of etcd again and again", "", "look at them with bastide status ENV, then run the command again")
+			return outcome.Fail("the control plane nodes have data of etcd again and again", "",
+				advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
 		}
 		if !r.saved {
 			if err := r.save(ctx, v); err != nil {
@@ -208,7 +212,7 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	if r.source == nil {
 		return nil, r.noData()
 	}
-	r.NewCluster = true // it is not empty
+	r.NewCluster = true // the guard against an empty cluster does not apply, because etcd starts with data
 	whole := r.ConvergeTo(v, v.Planned)
 	if whole.Plan.Empty() && !whole.OtherWork {
 		return &operation.Proposal{}, nil
@@ -216,7 +220,8 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
 		r.committed = true
 		return whole.Apply(ctx, func(e run.Event) {
-			// From now on the mark tells what goes on. The user may finish with up, and then the intent would stay.
+			// Once etcd runs, a ConfigMap in it names the restored snapshot. The intent is deleted here, because
+			// the user may finish with up, which would leave it.
 			report(e)
 			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue && r.target.SetIntent(ctx, store.Intent{}) == nil {
 				r.intent = store.Intent{}

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/store"
 	"bastide/internal/talos/diagnosis"
@@ -22,9 +23,27 @@ type members struct {
 	good   *Data // the newest that etcd does not call corrupt; nil if there is none
 }
 
-func (m members) close(but *Data) {
+// add keeps a member's data if it is the newest so far, or the newest that is not suspected of corruption. It closes
+// the data that it does not keep.
+func (m *members) add(d *Data, suspect bool) {
+	before := *m
+	if m.newest == nil || d.NewerThan(m.newest.Data) {
+		m.newest = d
+	}
+	if !suspect && (m.good == nil || d.NewerThan(m.good.Data)) {
+		m.good = d
+	}
+	for _, other := range []*Data{before.newest, before.good, d} {
+		if other != m.newest && other != m.good {
+			other.close()
+		}
+	}
+}
+
+// close closes the data, except the one that the caller still uses.
+func (m *members) close(inUse *Data) {
 	for _, d := range []*Data{m.newest, m.good} {
-		if d != but {
+		if d != inUse {
 			d.close()
 		}
 	}
@@ -51,36 +70,35 @@ func (r *restore) readMembers(ctx context.Context, v *operation.Survey) (m membe
 		if v.Etcd.Works() {
 			return members{d, d}, nil
 		}
-		before := m
-		if m.newest == nil || d.NewerThan(m.newest.Data) {
-			m.newest = d
-		}
 		// The alarm is in the data of all members. Only a member that answers says whose data it is about.
 		suspect := n.Corrupt || d.corrupt && len(v.Etcd.Corrupt()) == 0
-		if !suspect && (m.good == nil || d.NewerThan(m.good.Data)) {
-			m.good = d
-		}
-		for _, other := range []*Data{before.newest, before.good, d} {
-			if other != m.newest && other != m.good {
-				other.close()
-			}
-		}
+		m.add(d, suspect)
 	}
 	if len(unread) == 0 {
 		return m, nil
 	}
-	do := "run the command again; to lose that data, add --no-last-snapshot"
-	if env := r.Target.Path(); !v.Etcd.Works() {
-		do = "run the command again; to go on without that data and keep its disks, run `bastide restore " + env + shell.ListFlag("--lost", slices.Concat(r.Lost, unread)) + "`"
-		if r.named() {
-			do = "run the command again; to go on without that data and keep its disks, add" + shell.ListFlag("--lost", slices.Concat(r.Lost, unread))
-		}
+	failure := "the data of etcd could not be read: " + strings.Join(why, "; ")
+	return m, r.unlessUnsaved(ctx, failure, r.adviceForUnread(v.Etcd, unread))
+}
+
+// loseUnsavedData is the advice for data that could not be read or saved.
+var loseUnsavedData = advice.Say("run the command again; to lose that data, add --no-last-snapshot")
+
+// adviceForUnread says how to go on if the data of some nodes cannot be read.
+func (r *restore) adviceForUnread(etcd diagnosis.State, unread []string) advice.Advice {
+	const goOn = "run the command again; to go on without that data and keep its disks, "
+	lost := slices.Concat(r.Lost, unread)
+	switch {
+	case etcd.Works():
+		return loseUnsavedData
+	case r.named():
+		return advice.Say(goOn + "add" + shell.ListFlag("--lost", lost))
 	}
-	return m, r.unlessUnsaved(ctx, "the data of etcd could not be read: "+strings.Join(why, "; "), do)
+	return advice.Sayf(goOn+"run `%s`", advice.Bastide("restore", advice.Env).WithList("--lost", lost))
 }
 
 // unlessUnsaved ends the restore, unless the user has said that the present data may be lost.
-func (r *restore) unlessUnsaved(ctx context.Context, why, do string) error {
+func (r *restore) unlessUnsaved(ctx context.Context, why string, do advice.Advice) error {
 	if !r.Unsaved || ctx.Err() != nil {
 		return cmp.Or[error](ctx.Err(), outcome.Fail("nothing was deleted", why, do))
 	}
@@ -88,8 +106,8 @@ func (r *restore) unlessUnsaved(ctx context.Context, why, do string) error {
 	return nil
 }
 
-// better is the data of a member with which a rescue goes on; nil if that is the source. Corrupt data is
-// better than none.
+// better returns the data of a member if a rescue should use it instead of the snapshot, and otherwise nil. Without a
+// snapshot it also takes corrupt data.
 func (r *restore) better(m members) *Data {
 	switch {
 	case !r.rescue:
@@ -130,6 +148,7 @@ func (r *restore) save(ctx context.Context, v *operation.Survey) error {
 	return err
 }
 
+// copy saves data as a snapshot in the estate's bucket, and gives the data that snapshot's ID.
 func (r *restore) copy(ctx context.Context, d *Data, by string) error {
 	at := time.Now()
 	if at.Before(r.newest.Add(time.Second)) { // a later run takes the last one in the list, whatever this machine's clock says
@@ -137,7 +156,7 @@ func (r *restore) copy(ctx context.Context, d *Data, by string) error {
 	}
 	snap, err := r.target.Save(ctx, d, at, by)
 	if err != nil {
-		return r.unlessUnsaved(ctx, "the data that etcd has now could not be saved: "+err.Error(), "run the command again; to lose that data, add --no-last-snapshot")
+		return r.unlessUnsaved(ctx, "the data that etcd has now could not be saved: "+err.Error(), loseUnsavedData)
 	}
 	r.User.Notice(fmt.Sprintf("saved the present data of %s as the snapshot %s", d.Name, snap.ID))
 	d.ID = snap.ID

@@ -43,11 +43,11 @@ type Target interface {
 // Data is a database of etcd that was read and checked.
 type Data struct {
 	diagnosis.Data
-	ID   string    // in the mark; it has an @ unless the data is a snapshot in a store
+	ID   string    // the restored cluster records it; it has an @ unless the data is a snapshot in a store
 	Name string    // of the snapshot, the file or the node
 	Time time.Time // of its last change
 
-	corrupt  bool   // it has that alarm
+	corrupt  bool   // etcd had raised the alarm CORRUPT
 	path     string // of the user's file
 	note     string // what the user has to know of it
 	file     *os.File
@@ -56,7 +56,7 @@ type Data struct {
 	flannel  bool // it is of a cluster with flannel
 }
 
-// newData takes the time from the data itself, if that tells.
+// newData describes a database. Its time is that of the last write in it, or taken if the data does not show one.
 func newData(name string, f *os.File, facts snapshot.Facts, taken time.Time) *Data {
 	return &Data{Data: diagnosis.Data{Revision: facts.Revision, Written: facts.Written, Cluster: facts.Cluster},
 		ID: filepath.Base(name) + "@" + facts.Digest[:12], Name: name, Time: cmp.Or(facts.Written, taken),

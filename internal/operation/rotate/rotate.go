@@ -45,7 +45,7 @@ func Run(ctx context.Context, e operation.Env, brief func()) (_ operation.Result
 }
 
 func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
-	if err := operation.RefuseFrozen(r.env.Estate, r.env.Estate.Frozen...); err != nil { // it would accept nobody any more
+	if err := operation.RefuseFrozen(r.env.Estate, r.env.Estate.Frozen...); err != nil { // a frozen node would not get the new authorities
 		return nil, err
 	}
 	v, err := r.Look(ctx, session.Request{})
@@ -93,11 +93,11 @@ func position(stages []vault.Stage, stage vault.Stage) string {
 	return fmt.Sprintf("step %d of %d", slices.Index(stages, stage)+1, len(stages))
 }
 
-// step completes a stage in the cluster, and returns the bundle of the next one.
-type step func(ctx context.Context, have *vault.Bundle) (*vault.Bundle, error)
+// stageStep completes a stage in the cluster, and returns the bundle of the next one.
+type stageStep func(ctx context.Context, have *vault.Bundle) (*vault.Bundle, error)
 
 // authorities is the step of rotate-ca.
-func authorities(s operation.Env, v *session.Survey) step {
+func authorities(s operation.Env, v *session.Survey) stageStep {
 	return func(ctx context.Context, have *vault.Bundle) (_ *vault.Bundle, err error) {
 		if have.Stage() == vault.Settled {
 			err = v.Cluster.Restartable(ctx)
@@ -113,7 +113,8 @@ func authorities(s operation.Env, v *session.Survey) step {
 	}
 }
 
-// restartAddOns gives the new authority to those that TrustNext leaves out. Traefik, for one, reads it only when it starts.
+// restartAddOns restarts the add-ons that TrustNext leaves out, so that they trust the new authority. Traefik, for one,
+// reads the authority only when it starts.
 func restartAddOns(ctx context.Context, s operation.Env, c *talos.Cluster, have *vault.Bundle) error {
 	installed := addons.Installed(s.Estate)
 	return c.RestartAddOns(ctx, func(o *kube.Object) bool {
@@ -121,9 +122,9 @@ func restartAddOns(ctx context.Context, s operation.Env, c *talos.Cluster, have 
 	}, have.Machine().Certs.K8s.Crt, s.Detail)
 }
 
-// advance begins the next stage, once every node has the present one. Of that it changes only the secrets bundle: the
-// next plan changes the nodes.
-func advance(ctx context.Context, s operation.Env, v *session.Survey, following step) (vault.Stage, error) {
+// advance begins the next stage, once every node has the present one. It writes only the secrets bundle, and the next
+// plan brings that to the nodes.
+func advance(ctx context.Context, s operation.Env, v *session.Survey, following stageStep) (vault.Stage, error) {
 	have, err := s.Bundle()
 	if err != nil {
 		return "", err

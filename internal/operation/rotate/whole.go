@@ -69,7 +69,7 @@ func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operati
 	if err != nil {
 		return nil, err
 	}
-	if have.Stage() == vault.Settled && !r.done { // one that has begun must go on, and each of its plans checks its own drains
+	if have.Stage() == vault.Settled && !r.done { // later, each plan of the rotation checks its own drains
 		if err := v.Cluster.Drainer.Drainable(ctx, rebooting(v.Estate), "the secrets are not replaced"); err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operati
 			return following(v.Estate, have)
 		})
 		r.done = err == nil && stage == vault.Settled
-		if r.done { // the command itself would begin again
+		if r.done { // to resume with secrets rotate would begin another rotation
 			r.Resume = func() string { return "bastide up " + r.env.Path() }
 			r.User.Resume(r.Resume())
 		}

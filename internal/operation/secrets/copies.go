@@ -27,15 +27,15 @@ import (
 // them, and a plan would fail if a store is down that it does not change.
 type Copies struct {
 	session *session.Session
-	shelf   []shelved
+	states  []copyState
 }
 
-// shelved is one store and the state of its copies.
-type shelved struct {
+// copyState says whether one store has a current copy of one file.
+type copyState struct {
 	*store.Shelf
 	standing store.Standing
-	number   int // of the current copy, or of the next one
-	what     string
+	number   int    // of the current copy, or of the next one
+	what     string // the file, for messages
 	sealed   []byte
 }
 
@@ -43,7 +43,7 @@ type shelved struct {
 func (c *Copies) Lacking() []string {
 	var out []string
 	if c != nil {
-		for _, s := range c.shelf {
+		for _, s := range c.states {
 			if s.standing == store.Lacking {
 				out = append(out, s.Title+" has no current copy of "+s.what)
 			}
@@ -63,28 +63,28 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 	if err != nil {
 		return nil, err
 	}
-	shelves, err := allShelves(s)
+	stores, err := allStores(s)
 	if err != nil {
 		return nil, err
 	}
-	lists, err := list(ctx, s, shelves)
+	lists, err := list(ctx, s, stores)
 	if err != nil {
 		return nil, err
 	}
 	c := &Copies{session: s}
-	for i, shelf := range shelves {
+	for i, place := range stores {
 		standing, number := store.Stand(lists[i], sealed)
 		if standing == store.Behind {
 			return nil, outcome.Refuse(fmt.Sprintf("%s is older than its newest copy", s.Vault().Path),
-				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", shelf.Title, number,
+				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", place.Title, number,
 					lists[i][len(lists[i])-1].Digest[:12]),
-				fmt.Sprintf("get the newer one with bastide secrets restore %s --replace; or, if yours is right, run bastide secrets rekey %[1]s",
-					s.Path()))
+				advice.Sayf("get the newer one with %s; or, if yours is right, run %s",
+					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env)))
 		}
-		c.shelf = append(c.shelf, shelved{shelf, standing, number, "the secrets bundle", sealed})
+		c.states = append(c.states, copyState{place, standing, number, "the secrets bundle", sealed})
 	}
-	values, err := listValues(ctx, s, shelves)
-	c.shelf = append(c.shelf, values...)
+	values, err := listValues(ctx, s, stores)
+	c.states = append(c.states, values...)
 	return c, err
 }
 
@@ -94,7 +94,7 @@ func CheckReplica(s *session.Session) error {
 	if s.Estate.Store.Replica == nil {
 		return nil
 	}
-	_, err := allShelves(s)
+	_, err := allStores(s)
 	return err
 }
 
@@ -104,25 +104,25 @@ func (c *Copies) Keep(ctx context.Context) error {
 	if c == nil {
 		return nil
 	}
-	for _, shelf := range c.shelf {
-		if shelf.standing != store.Lacking {
+	for _, place := range c.states {
+		if place.standing != store.Lacking {
 			continue
 		}
 		// The client of the estate's bucket does not check the lock, because the lock is in that bucket.
 		if err := c.session.BeforeChange(ctx); err != nil {
 			return err
 		}
-		if err := shelf.Keep(ctx, shelf.number, shelf.sealed); err != nil {
+		if err := place.Keep(ctx, place.number, place.sealed); err != nil {
 			return err
 		}
-		c.session.Detail(fmt.Sprintf("copied %s to %s, as number %d", shelf.what, shelf.Title, shelf.number))
+		c.session.Detail(fmt.Sprintf("copied %s to %s, as number %d", place.what, place.Title, place.number))
 	}
 	return nil
 }
 
-// allShelves are the stores for copies: the estate's bucket, then the replica.
-func allShelves(s *session.Session) ([]*store.Shelf, error) {
-	own, err := ownShelf(s)
+// allStores are the stores for copies: the estate's bucket, then the replica.
+func allStores(s *session.Session) ([]*store.Shelf, error) {
+	own, err := ownStore(s)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func allShelves(s *session.Session) ([]*store.Shelf, error) {
 	return []*store.Shelf{own, replica}, err
 }
 
-func ownShelf(s *session.Session) (*store.Shelf, error) {
+func ownStore(s *session.Session) (*store.Shelf, error) {
 	kept, err := s.Store()
 	if err != nil {
 		return nil, err
@@ -143,16 +143,16 @@ func ownShelf(s *session.Session) (*store.Shelf, error) {
 
 // list reads all stores at once. If the estate's own bucket cannot be read because it belongs to
 // another account, it reports that instead.
-func list(ctx context.Context, s *session.Session, shelves []*store.Shelf) ([][]store.Copy, error) {
-	lists := make([][]store.Copy, len(shelves))
-	errs := make([]error, len(shelves))
+func list(ctx context.Context, s *session.Session, stores []*store.Shelf) ([][]store.Copy, error) {
+	lists := make([][]store.Copy, len(stores))
+	errs := make([]error, len(stores))
 	var all sync.WaitGroup
-	for i, shelf := range shelves {
-		all.Go(func() { lists[i], errs[i] = shelf.List(ctx) })
+	for i, place := range stores {
+		all.Go(func() { lists[i], errs[i] = place.List(ctx) })
 	}
 	all.Wait()
 	if errs[0] != nil {
-		kept, _ := s.Store() // the shelves are of it
+		kept, _ := s.Store() // it has been opened before
 		if _, err := kept.Exists(ctx); err != nil {
 			return nil, err
 		}
@@ -179,13 +179,13 @@ func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
 		check.Unread = err.Error()
 		return check
 	}
-	shelves := []func(*session.Session) (*store.Shelf, error){ownShelf}
+	stores := []func(*session.Session) (*store.Shelf, error){ownStore}
 	if s.Estate.Store.Replica != nil {
-		shelves = append(shelves, (*session.Session).Replica)
+		stores = append(stores, (*session.Session).Replica)
 	}
 	var unread []string
-	for _, open := range shelves {
-		if err := checkShelf(ctx, s, open, sealed, path, found); err != nil {
+	for _, open := range stores {
+		if err := checkStore(ctx, s, open, sealed, path, found); err != nil {
 			unread = append(unread, err.Error())
 		}
 	}
@@ -193,30 +193,30 @@ func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
 	return check
 }
 
-// checkShelf checks the copies in one store.
-func checkShelf(ctx context.Context, s *session.Session, open func(*session.Session) (*store.Shelf, error), sealed []byte, path string,
+// checkStore checks the copies in one store.
+func checkStore(ctx context.Context, s *session.Session, open func(*session.Session) (*store.Shelf, error), sealed []byte, path string,
 	found func(what, why string, fix advice.Advice)) error {
-	shelf, err := open(s)
+	place, err := open(s)
 	if err != nil {
 		return err
 	}
-	copies, err := shelf.List(ctx)
+	copies, err := place.List(ctx)
 	if err != nil {
 		return err
 	}
 	switch standing, number := store.Stand(copies, sealed); standing {
 	case store.Lacking:
-		found(shelf.Title, "has no current copy of "+path, advice.Sayf("run %s, which creates one", advice.Up()))
+		found(place.Title, "has no current copy of "+path, advice.Sayf("run %s, which creates one", advice.Up()))
 		return nil
 	case store.Behind:
-		found(path, fmt.Sprintf("is older than the copy number %d in %s", number, shelf.Title),
+		found(path, fmt.Sprintf("is older than the copy number %d in %s", number, place.Title),
 			advice.Sayf("get the newer one with %s", advice.Bastide("secrets", "restore", advice.Env, "--replace")))
 		return nil
 	}
-	_, err = shelf.Fetch(ctx, copies[len(copies)-1])
+	_, err = place.Fetch(ctx, copies[len(copies)-1])
 	var damaged *store.DamagedError
 	if errors.As(err, &damaged) {
-		found(shelf.Title, err.Error(),
+		found(place.Title, err.Error(),
 			advice.Sayf("delete that object with an S3 client, then run %s, which creates it again", advice.Up()))
 		return nil
 	}

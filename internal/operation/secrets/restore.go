@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/vault"
@@ -31,21 +32,21 @@ const (
 // other, nor its credentials.
 func Restore(ctx context.Context, s *session.Session, from string, replace bool) (Restored, error) {
 	path := s.Vault().Path
-	shelves, err := source(s, from)
+	stores, err := source(s, from)
 	if err != nil {
 		return Restored{}, err
 	}
-	lists := make([][]store.Copy, len(shelves))
-	for i, shelf := range shelves {
-		if lists[i], err = shelf.List(ctx); err != nil {
+	lists := make([][]store.Copy, len(stores))
+	for i, place := range stores {
+		if lists[i], err = place.List(ctx); err != nil {
 			return Restored{}, otherSource(s, err, from, i)
 		}
 	}
-	at, newest, err := newestCopy(s, shelves, lists)
+	at, newest, err := newestCopy(s, stores, lists)
 	if err != nil {
 		return Restored{}, err
 	}
-	sealed, err := shelves[at].Fetch(ctx, newest)
+	sealed, err := stores[at].Fetch(ctx, newest)
 	var damaged *store.DamagedError
 	if errors.As(err, &damaged) {
 		err = outcome.Refuse(path+" was not restored", err.Error(), "look at the other copies with an S3 client").Because(err)
@@ -55,16 +56,16 @@ func Restore(ctx context.Context, s *session.Session, from string, replace bool)
 	}
 	aside, err := s.Vault().Restore(sealed, replace)
 	if err == nil {
-		err = restoreValues(ctx, s, shelves[at])
+		err = restoreValues(ctx, s, stores[at])
 	}
-	return Restored{Path: path, From: shelves[at].Title, Digest: vault.Digest(sealed), Aside: aside}, err
+	return Restored{Path: path, From: stores[at].Title, Digest: vault.Digest(sealed), Aside: aside}, err
 }
 
 func source(s *session.Session, from string) ([]*store.Shelf, error) {
 	named := s.Estate.Store.Replica != nil
 	switch {
 	case from == FromBoth:
-		return allShelves(s)
+		return allStores(s)
 	case from == FromReplica && !named:
 		return nil, outcome.Refuse(s.Vault().Path+" was not restored", "the file names no store.replica",
 			"add it to the file, or take the copy in the estate's bucket with --from "+FromStore)
@@ -72,7 +73,7 @@ func source(s *session.Session, from string) ([]*store.Shelf, error) {
 		replica, err := s.Replica()
 		return []*store.Shelf{replica}, err
 	case from == FromStore:
-		own, err := ownShelf(s)
+		own, err := ownStore(s)
 		return []*store.Shelf{own}, err
 	}
 	return nil, outcome.Refuse("nothing was restored", fmt.Sprintf("--from does not know %s", from), "write "+FromStore+" or "+FromReplica)
@@ -85,12 +86,12 @@ func otherSource(s *session.Session, err error, from string, failed int) error {
 		return err
 	}
 	said := *told
-	said.Do.Text += "; or take the other copy with --from " + []string{FromReplica, FromStore}[failed]
+	said.Do = said.Do.And(advice.Say("or take the other copy with --from " + []string{FromReplica, FromStore}[failed]))
 	return &said
 }
 
 // newestCopy finds the newest copy. It refuses if the stores disagree.
-func newestCopy(s *session.Session, shelves []*store.Shelf, lists [][]store.Copy) (at int, c store.Copy, err error) {
+func newestCopy(s *session.Session, stores []*store.Shelf, lists [][]store.Copy) (at int, c store.Copy, err error) {
 	at = -1
 	for i, copies := range lists {
 		if len(copies) == 0 {
@@ -99,8 +100,8 @@ func newestCopy(s *session.Session, shelves []*store.Shelf, lists [][]store.Copy
 		last := copies[len(copies)-1]
 		if at >= 0 && last.Digest != c.Digest {
 			return at, c, outcome.Refuse(s.Vault().Path+" was not restored",
-				fmt.Sprintf("the newest copy in %s (digest %s...) differs from the one in %s (digest %s...)", shelves[at].Title,
-					c.Digest[:12], shelves[i].Title, last.Digest[:12]),
+				fmt.Sprintf("the newest copy in %s (digest %s...) differs from the one in %s (digest %s...)", stores[at].Title,
+					c.Digest[:12], stores[i].Title, last.Digest[:12]),
 				"choose one with --from "+FromStore+" or --from "+FromReplica)
 		}
 		if at < 0 {
@@ -109,8 +110,8 @@ func newestCopy(s *session.Session, shelves []*store.Shelf, lists [][]store.Copy
 	}
 	if at < 0 {
 		var titles []string
-		for _, shelf := range shelves {
-			titles = append(titles, shelf.Title)
+		for _, place := range stores {
+			titles = append(titles, place.Title)
 		}
 		return at, c, outcome.Refuse(s.Vault().Path+" was not restored", "there is no copy in "+strings.Join(titles, " and "),
 			"use your own backup")

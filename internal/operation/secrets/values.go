@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/secretref"
 	"bastide/internal/session"
 	"bastide/internal/team"
@@ -47,11 +48,11 @@ func (in Input) read(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(from, largestValue+1))
 }
 
-// checkName quotes nothing, because the argument may be NAME=VALUE.
+// checkName refuses what is not the name of a secret. Its error does not repeat the argument, which may be NAME=VALUE.
 func checkName(name string) error {
 	if !estate.SecretName.MatchString(name) {
 		return outcome.Refuse("that is not the name of a secret", "a name has letters, digits and underscores; a value is never an argument, which other users could see",
-			"pipe the value into `bastide secrets set ENV NAME`")
+			advice.Sayf("pipe the value into `%s`", advice.Bastide("secrets", "set", advice.Env, "NAME")))
 	}
 	return nil
 }
@@ -114,7 +115,8 @@ func Remove(s *session.Session, name string) error {
 }
 
 func notStored(s *session.Session, name string) error {
-	return outcome.Refuse("there is no secret "+name, s.Vault().Values().Path()+" does not have it", "see the names with `bastide secrets list "+s.Path()+"`")
+	return outcome.Refuse("there is no secret "+name, s.Vault().Values().Path()+" does not have it",
+		advice.Sayf("see the names with `%s`", advice.Bastide("secrets", "list", advice.Env)))
 }
 
 // Show reads one secret, from where the file declares it.

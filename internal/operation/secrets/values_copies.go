@@ -10,46 +10,46 @@ import (
 
 // listValues compares the file of values with its copies. An older file is no mistake, as an older bundle is:
 // a change may have been reverted. It becomes the newest copy.
-func listValues(ctx context.Context, s *session.Session, shelves []*store.Shelf) ([]shelved, error) {
+func listValues(ctx context.Context, s *session.Session, stores []*store.Shelf) ([]copyState, error) {
 	sealed, err := s.Vault().Values().Sealed()
 	if sealed == nil {
 		return nil, err
 	}
 	var beside []*store.Shelf
-	for _, shelf := range shelves {
-		beside = append(beside, shelf.Values())
+	for _, place := range stores {
+		beside = append(beside, place.Values())
 	}
 	lists, err := list(ctx, s, beside)
 	if err != nil {
 		return nil, err
 	}
-	var out []shelved
-	for i, shelf := range beside {
+	var out []copyState
+	for i, place := range beside {
 		standing, number := store.Stand(lists[i], sealed)
 		if standing == store.Behind {
 			standing, number = store.Lacking, number+1
 		}
-		out = append(out, shelved{shelf, standing, number, vault.ValuesName, sealed})
+		out = append(out, copyState{place, standing, number, vault.ValuesName, sealed})
 	}
 	return out, nil
 }
 
 // restoreValues brings the file of values back if it is missing here and has a copy.
-func restoreValues(ctx context.Context, s *session.Session, shelf *store.Shelf) error {
+func restoreValues(ctx context.Context, s *session.Session, place *store.Shelf) error {
 	file := s.Vault().Values()
 	if have, err := file.Sealed(); have != nil || err != nil {
 		return err
 	}
-	copies, err := shelf.Values().List(ctx)
+	copies, err := place.Values().List(ctx)
 	if err != nil || len(copies) == 0 {
 		return err
 	}
-	sealed, err := shelf.Fetch(ctx, copies[len(copies)-1])
+	sealed, err := place.Fetch(ctx, copies[len(copies)-1])
 	if err == nil {
 		err = file.Restore(sealed)
 	}
 	if err == nil {
-		s.Notice(file.Path() + " was missing; it is the newest copy in " + shelf.Title + " again")
+		s.Notice(file.Path() + " was missing; it is the newest copy in " + place.Title + " again")
 	}
 	return err
 }
