@@ -42,7 +42,7 @@ func (r Renewal) Remove(v *operation.Survey) *operation.Proposal {
 	return &operation.Proposal{Title: "remove " + r.node, Plan: removal, More: true,
 		Check: func(ctx context.Context) error {
 			after := r.all.replaced(v.Survey)
-			if err := upgraded(after, r.all.nodes); err != nil {
+			if err := refuseDuringUpgrade(after, r.all.nodes); err != nil {
 				return err
 			}
 			after = r.joining(after)

@@ -72,7 +72,8 @@ func (r *replace) addRemovals(v *session.Survey) error {
 	for _, node := range r.nodes {
 		server, ok := v.Graph.ServerOf(node)
 		if !ok {
-			return outcome.Refuse("cannot replace "+node, "the file has no such node", "see the nodes with bastide status "+r.Target.Path())
+			return outcome.Refuse("cannot replace "+node, "the file has no such node",
+				advice.Sayf("see the nodes with %s", advice.Bastide("status", advice.Env)))
 		}
 		if n := v.Inventory.Whole(node); len(n.Parts) > 0 || server.Kind == blueprint.KindMetalServer { // Kubernetes may still have its node
 			if n.Votes() && n.Runs() && v.Estate.ControlPlane.Count == 1 {
@@ -85,7 +86,7 @@ func (r *replace) addRemovals(v *session.Survey) error {
 	return nil
 }
 
-// removeNodes comes first. Creating them is part of the next plan.
+// removeNodes proposes to delete the nodes. The plan after that creates them again.
 func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	removal := v.Planned.Only(func(a plan.Action) bool {
 		return a.Step.Kind == blueprint.KindRemovedNode && slices.Contains(r.nodes, a.Step.Node)
@@ -104,15 +105,15 @@ func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operat
 			// Add-ons may need the node that is missing now, so only the next plan waits for them.
 			err := r.Apply(ctx, v, removal, report)
 			if err == nil {
-				r.User.Notice("deleted " + strings.Join(r.nodes, ", ") + "; bastide reads the estate again, and then creates what is missing")
+				r.User.Notice("deleted " + strings.Join(r.nodes, ", ") + "; reading the estate again, to create what is missing")
 				r.nodes = nil
 			}
 			return err
-		}}, upgraded(r.replaced(v.Survey), r.nodes)
+		}}, refuseDuringUpgrade(r.replaced(v.Survey), r.nodes)
 }
 
-// upgraded refuses to replace a node while others wait for an upgrade of Kubernetes.
-func upgraded(after plan.Plan, replace []string) error {
+// refuseDuringUpgrade refuses to replace a node while others wait for an upgrade of Kubernetes.
+func refuseDuringUpgrade(after plan.Plan, replace []string) error {
 	for _, a := range after.Having(plan.Refuse) {
 		if config.IsUpgradeFirst(a.Remedy) {
 			return outcome.Refuse(strings.Join(replace, ", ")+" is not replaced: an upgrade of Kubernetes is not finished", a.Step.Node+" still waits for it",
@@ -129,7 +130,7 @@ func (r *replace) replaced(v *session.Survey) plan.Plan {
 
 // replaceable checks, before a node is removed, that up can create it again.
 func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
-	if err := cmp.Or(r.oneMember(v.Survey), r.servesOthers(v.Survey)); err != nil {
+	if err := cmp.Or(r.refuseSeveralMembers(v.Survey), r.requireOthersServed(v.Survey)); err != nil {
 		return err
 	}
 	p := r.replaced(v.Survey)
@@ -141,7 +142,8 @@ func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
 	}
 	if len(silent) > 0 && v.Cluster.EtcdHealth(ctx).Members.Has() {
 		return outcome.CannotTell("nothing was deleted", "other nodes do not answer: "+strings.Join(silent, ", "),
-			"if they are broken, replace them too: bastide node replace "+r.Target.Path()+" "+shell.Command(slices.Concat(r.nodes, silent)...))
+			advice.Sayf("if they are broken, replace them too: %s",
+				advice.Bastide("node", "replace", advice.Env).With(r.nodes...).With(silent...)))
 	}
 	if err := run.Blocked(p); err != nil {
 		return errors.Join(err, v.Cluster.Upgradable(ctx, p, r.Skip))
@@ -149,9 +151,9 @@ func (r *replace) replaceable(ctx context.Context, v *operation.Survey) error {
 	return r.Target.Preflight(ctx, v, p)
 }
 
-// oneMember refuses to remove a control plane node that answers together with another one. All are removed
+// refuseSeveralMembers refuses to remove a control plane node that answers together with another one. All are removed
 // before any is created, so etcd would have too few members for minutes.
-func (r *replace) oneMember(v *session.Survey) error {
+func (r *replace) refuseSeveralMembers(v *session.Survey) error {
 	members := slices.DeleteFunc(slices.Clone(r.nodes), func(node string) bool {
 		pool, _, _ := v.Estate.ParseName(node)
 		return pool != estate.ControlPlanePool
@@ -165,9 +167,9 @@ func (r *replace) oneMember(v *session.Survey) error {
 	return nil
 }
 
-// servesOthers refuses to remove a control plane node while another one is not behind the load balancer, for
+// requireOthersServed refuses to remove a control plane node while another one is not behind the load balancer, for
 // example because it was just created.
-func (r *replace) servesOthers(v *session.Survey) error {
+func (r *replace) requireOthersServed(v *session.Survey) error {
 	at := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes
 	for _, step := range v.Graph.Steps {
 		want, is := step.Spec.(blueprint.LBBackend)
@@ -180,7 +182,7 @@ func (r *replace) servesOthers(v *session.Survey) error {
 				return nil // workers are not behind it
 			}
 			return outcome.Refuse("nothing was deleted: the load balancer does not serve "+n.Name+" yet", "the other control plane nodes would have its work too",
-				"run `bastide up "+r.Target.Path()+"` first")
+				advice.Sayf("run `%s` first", advice.Up()))
 		}
 	}
 	return nil

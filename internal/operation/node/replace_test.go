@@ -16,12 +16,12 @@ func TestNoReplacementDuringAnUpgrade(t *testing.T) {
 	waits := func(remedy advice.Advice) plan.Plan {
 		return plan.Plan{Actions: []plan.Action{{Op: plan.Refuse, Remedy: remedy, Step: blueprint.Step{ID: "machine/a-cp-1", Node: "a-cp-1"}}}}
 	}
-	err := upgraded(waits(config.UpgradeFirst()), []string{"a-web-1"})
+	err := refuseDuringUpgrade(waits(config.UpgradeFirst()), []string{"a-web-1"})
 	if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "a-web-1 is not replaced: an upgrade of Kubernetes is not finished") ||
 		!strings.Contains(err.Error(), "`bastide upgrade ENV`") {
 		t.Errorf("got %v", err)
 	}
-	if err := upgraded(waits(advice.Say("write 1.36.3 back into the file")), []string{"a-web-1"}); err != nil {
+	if err := refuseDuringUpgrade(waits(advice.Say("write 1.36.3 back into the file")), []string{"a-web-1"}); err != nil {
 		t.Errorf("another reason: %v", err)
 	}
 }
