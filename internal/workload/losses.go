@@ -57,7 +57,7 @@ func (c Contents) diskLosses() []string {
 func (c Contents) podLosses() []string {
 	leaves := func(p pod) bool { return c.Evicts && !p.stays() }
 	emptyDirs := c.volumesOf(func(p pod, v core.Volume) string {
-		if v.EmptyDir == nil || p.finished() {
+		if v.EmptyDir == nil || isDriverSocket(p, v) || p.finished() {
 			return ""
 		}
 		if c.Impact == Drained && !leaves(p) && v.EmptyDir.Medium != core.StorageMediumMemory {
