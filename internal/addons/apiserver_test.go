@@ -201,7 +201,8 @@ func (b *bench) finish(uri string) {
 	var o kube.Object
 	err := b.api.Get(b.t.Context(), uri, &o)
 	status := `{"startTime":` + at + `,"completionTime":` + at + `,"conditions":[{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]}`
-	if n, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas"); o.GetKind() == "Deployment" {
+	n, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
+	if o.GetKind() == "Deployment" {
 		status = fmt.Sprintf(`{"observedGeneration":%d,"replicas":%d,"updatedReplicas":%[2]d,"readyReplicas":%[2]d,"availableReplicas":%[2]d,"conditions":[`+
 			`{"type":"Available","status":"True"},{"type":"Progressing","status":"True","reason":"NewReplicaSetAvailable"}]}`, o.GetGeneration(), n)
 	} else if o.GetName() == b.fails {

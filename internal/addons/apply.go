@@ -97,7 +97,7 @@ type rollout struct {
 // run can be stopped anywhere: the inventory names an object before it is created, and
 // until it is deleted. It names the hooks that are due before the first change.
 func (r *rollout) run(ctx context.Context) error {
-	if err := r.readable(); err != nil {
+	if err := r.refuseUnreadSecrets(); err != nil {
 		return err
 	}
 	if err := r.begin(ctx); err != nil {
@@ -167,7 +167,7 @@ func (r *rollout) begin(ctx context.Context) error {
 			}
 			return nil
 		}
-		if r.addOn, err = r.all[i].drawn(ctx, r.api); err != nil {
+		if r.addOn, err = r.all[i].withRandomValues(ctx, r.api); err != nil {
 			return err
 		}
 		r.has.hooks, err = r.due(ctx, r.api, r.addOn, r.has)
@@ -237,7 +237,7 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	if err != nil {
 		return err
 	}
-	offered, _, err := offer(ctx, r.api, o, have)
+	offered, _, err := toApply(ctx, r.api, o, have)
 	if err != nil {
 		return err
 	}
@@ -249,14 +249,14 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 		r.defined.Store(o.GetName(), time.Now())
 	}
 	if kind, has := r.dependencies.kinds[refOf(o).groupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
-		return errors.New(why(o, discreet(err, o, have))) // not final
+		return errors.New(why(o, withoutSecrets(err, o, have))) // not final
 	}
 	if outdated(have, err) {
 		err = r.clear(ctx, have)
 	} else if have != nil && immutable(err) {
 		err = &unchangeable{err, replaceByHand(o, have)}
 	}
-	return discreet(err, o, have)
+	return withoutSecrets(err, o, have)
 }
 
 // await waits until objects are ready.

@@ -28,8 +28,9 @@ func cacheOf(e *estate.Estate, f profile.Facts) *cache.Cache {
 // results has what this process has computed, by its input: a run asks for the same many times.
 var results sync.Map
 
-// once computes something only if neither this process nor the cache has it. All callers get the same result.
-func once[T any](c *cache.Cache, compute func() (T, error), input ...any) (result T, err error) {
+// memoized returns the result of compute for an input, from this process's memory or from the cache if either has it.
+// All callers share the result, so they must not change it.
+func memoized[T any](c *cache.Cache, compute func() (T, error), input ...any) (result T, err error) {
 	sum := sha256.New()
 	if err := json.NewEncoder(sum).Encode(input); err != nil {
 		return result, err
@@ -44,8 +45,8 @@ func once[T any](c *cache.Cache, compute func() (T, error), input ...any) (resul
 	return result, err
 }
 
-// contentOf identifies all files of a chart. It does not unpack a downloaded one.
-func contentOf(e *estate.Estate, c estate.Chart) (string, error) {
+// chartDigest returns a digest of all files of a chart. It does not unpack a downloaded one.
+func chartDigest(e *estate.Estate, c estate.Chart) (string, error) {
 	if c.Path == "" {
 		return source.Digest(e, source.Of(c))
 	}
@@ -60,9 +61,10 @@ func contentOf(e *estate.Estate, c estate.Chart) (string, error) {
 	return fmt.Sprintf("%x", sum.Sum(nil)), nil
 }
 
-// render gives the objects of a chart with some content. The caller must not change them.
+// render renders a chart, or takes the result from the cache. content is the chart's digest. The caller must not
+// change the objects.
 func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r chart.Release) (*chart.Rendered, error) {
-	return once(cacheOf(e, f), func() (*chart.Rendered, error) {
+	return memoized(cacheOf(e, f), func() (*chart.Rendered, error) {
 		loaded, err := load(e, c)
 		if err != nil {
 			return nil, err
@@ -71,7 +73,7 @@ func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r
 		if err != nil {
 			return nil, err
 		}
-		if now, err := contentOf(e, c); err != nil || now != content {
+		if now, err := chartDigest(e, c); err != nil || now != content {
 			return nil, outcome.CannotTell("the chart "+r.Name+" changed while it was read", "", "run the command again").Because(err)
 		}
 		all := slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks))
@@ -89,12 +91,12 @@ func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r
 // longManifest is the size from which a manifest takes longer to read than a file of the cache.
 const longManifest = 32 << 10
 
-// manifestObjects is decodeManifest, once for each text.
+// manifestObjects decodes a manifest. The objects of a long one come from the cache, as copies.
 func manifestObjects(e *estate.Estate, f profile.Facts, file string, text []byte) ([]*kube.Object, error) {
 	if len(text) < longManifest {
 		return decodeManifest(e, file, text)
 	}
-	shared, err := once(cacheOf(e, f), func() ([]*kube.Object, error) { return decodeManifest(e, file, text) },
+	shared, err := memoized(cacheOf(e, f), func() ([]*kube.Object, error) { return decodeManifest(e, file, text) },
 		"manifest", sha256.Sum256(text), e.Kubernetes.Version)
 	objects := make([]*kube.Object, len(shared))
 	for i, o := range shared {

@@ -64,7 +64,7 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	if err != nil {
 		return a, err
 	}
-	content, err := contentOf(e, c)
+	content, err := chartDigest(e, c)
 	if errors.Is(err, source.ErrMissing) {
 		a.missing = err
 		return a, nil

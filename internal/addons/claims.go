@@ -16,8 +16,8 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// claims says that an object asks for a new volume, itself or through a controller.
-func claims(o *kube.Object) bool {
+// claimsVolume says that an object asks for a new volume, itself or through a controller.
+func claimsVolume(o *kube.Object) bool {
 	if o.GetKind() == "PersistentVolumeClaim" {
 		return textAt(o, "spec", "volumeName") == ""
 	}
@@ -44,8 +44,8 @@ func hasClaimTemplate(value any) bool {
 
 var classInText = regexp.MustCompile(`(?m)^\s*kind: StorageClass\s*$`)
 
-// provides says that an object can give a claim its volume. Longhorn creates its class from a ConfigMap.
-func provides(o *kube.Object) bool {
+// providesStorage says that an object can give a claim its volume. Longhorn creates its class from a ConfigMap.
+func providesStorage(o *kube.Object) bool {
 	if o.GetKind() == "ConfigMap" {
 		data, _ := o.Object["data"].(map[string]any)
 		for _, value := range data {
@@ -57,10 +57,11 @@ func provides(o *kube.Object) bool {
 	return o.GetKind() == "StorageClass" || o.GetKind() == "PersistentVolume"
 }
 
-// mayBringStorage is also true if an add-on of the user's could not be read.
+// mayBringStorage reports whether an add-on can give claims their volumes. It is also true if an add-on of the user's
+// could not be read.
 func mayBringStorage(e *estate.Estate, all []addOn) bool {
 	return e.Addons.Storage.On() || slices.ContainsFunc(all, func(a addOn) bool {
-		return a.missing != nil && supplied(e, a.name) || slices.ContainsFunc(a.everything(), provides)
+		return a.missing != nil && hasUserValues(e, a.name) || slices.ContainsFunc(a.everything(), providesStorage)
 	})
 }
 
@@ -78,7 +79,7 @@ func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
 	}
 	for _, a := range all {
 		objects := a.everything()
-		if i := slices.IndexFunc(objects, claims); i >= 0 {
+		if i := slices.IndexFunc(objects, claimsVolume); i >= 0 {
 			out = append(out, "the add-on "+a.name+": "+refOf(objects[i]).String()+" needs a volume, and no add-on brings a StorageClass or a PersistentVolume; "+
 				"unless the cluster has one, "+storageAdvice(e))
 		}
@@ -102,7 +103,8 @@ var errNoStorage = errors.New("the cluster has no StorageClass")
 var afterStorage = advice.Sayf("give the cluster a StorageClass, then run `%s` again; more time alone does not help",
 	advice.Up())
 
-// waiting is the reason of a wait. It adds the cause of a claim that neither the cluster nor this run will serve.
+// waiting returns the error for an object that is not ready. If it waits for a volume, and neither the cluster nor
+// this run has storage, the error says so and wraps errNoStorage.
 func (r *rollout) waiting(ctx context.Context, reason string) error {
 	if strings.Contains(reason, "unbound immediate PersistentVolumeClaims") && !mayBringStorage(r.Estate, r.all) && lacksStorage(ctx, r.api) {
 		return fmt.Errorf("%s; %w: %s", reason, errNoStorage, storageAdvice(r.Estate))

@@ -24,12 +24,15 @@ func TestClaimsWithoutStorageGetAWarning(t *testing.T) {
 		own, other, want string
 		change           func(*estate.Estate)
 	}{
-		"a claim":              {own: claim, want: field},
-		"a StatefulSet":        {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{spec: {}}]}}", want: "StatefulSet db"},
-		"an operator's claim":  {own: "{apiVersion: example.org/v1, kind: Store, metadata: {name: a}, spec: {storage: {volumeClaimTemplate: {spec: {}}}}}", want: field},
-		"no templates":         {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: []}}"},
-		"a public estate":      {own: claim, want: "addons.charts or addons.manifests", change: func(e *estate.Estate) { e.Network.Mode = estate.ModePublic }},
-		"the storage driver":   {own: claim, change: func(e *estate.Estate) { e.Addons.Storage.Enabled, e.Scaleway.Zones = new(true), []string{"fr-par-1"} }},
+		"a claim":             {own: claim, want: field},
+		"a StatefulSet":       {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{spec: {}}]}}", want: "StatefulSet db"},
+		"an operator's claim": {own: "{apiVersion: example.org/v1, kind: Store, metadata: {name: a}, spec: {storage: {volumeClaimTemplate: {spec: {}}}}}", want: field},
+		"no templates":        {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: []}}"},
+		"a public estate":     {own: claim, want: "addons.charts or addons.manifests", change: func(e *estate.Estate) { e.Network.Mode = estate.ModePublic }},
+		"the storage driver": {own: claim, change: func(e *estate.Estate) {
+			e.Addons.Storage.Enabled = new(true)
+			e.Scaleway.Zones = []string{"fr-par-1"}
+		}},
 		"a class":              {own: claim, other: class},
 		"a volume":             {own: claim, other: "{apiVersion: v1, kind: PersistentVolume, metadata: {name: a}}"},
 		"a class in a setting": {own: claim, other: `{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {class.yaml: "kind: StorageClass\n"}}`},

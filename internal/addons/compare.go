@@ -52,7 +52,9 @@ func compare(have, want *kube.Object) []string {
 		if text(have) == text(want) {
 			return
 		}
-		switch a, b := text(rules.Value(keys, have, nil)), text(rules.Value(keys, want, nil)); {
+		a := text(rules.Value(keys, have, nil))
+		b := text(rules.Value(keys, want, nil))
+		switch {
 		case secret:
 			lines = append(lines, path+": (secret) -> (another secret)")
 		case a == b:

@@ -51,7 +51,7 @@ func TestPlansShowOnlyHarmlessValues(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	refused := apierrors.NewInvalid(schema.GroupKind{Kind: "Deployment"}, "a", field.ErrorList{field.Invalid(field.NewPath("value"), "hush", "is too short")})
-	if err := discreet(refused, deployment(1, "one", "hush", ""), nil); !kube.Refused(err) || !strings.HasSuffix(err.Error(), `"******": is too short`) {
+	if err := withoutSecrets(refused, deployment(1, "one", "hush", ""), nil); !kube.Refused(err) || !strings.HasSuffix(err.Error(), `"******": is too short`) {
 		t.Error(err)
 	}
 }

@@ -10,14 +10,15 @@ import (
 	"bastide/internal/kube"
 )
 
-// CustomResourceDefinitions are most of the bytes of a plan, and seldom change. So the cache notes each version
-// that was as the file says, and the next plan reads only the metadata.
+// CustomResourceDefinitions are most of the bytes of a plan, and seldom change. So the cache records each version
+// of one that matched the file, and the next plan reads only its metadata.
 
 // errNotKept keeps a result out of the cache.
 var errNotKept = errors.New("it is not as the file says")
 
-// glance is look, with that short cut.
-func glance(ctx context.Context, api *kube.Client, c *cache.Cache, o *kube.Object) (s seen, err error) {
+// lookCached compares an object with the cluster, as look does. It does not download a CustomResourceDefinition whose
+// version is known to match the file.
+func lookCached(ctx context.Context, api *kube.Client, c *cache.Cache, o *kube.Object) (s seen, err error) {
 	if _, is := defines(o); !is || c == nil {
 		return look(ctx, api, o)
 	}
@@ -27,7 +28,7 @@ func glance(ctx context.Context, api *kube.Client, c *cache.Cache, o *kube.Objec
 	}
 	fine := seen{exists: true}
 	s = fine
-	_, err = once(c, func() (bool, error) {
+	_, err = memoized(c, func() (bool, error) {
 		have, err := api.Find(ctx, o)
 		if err != nil || have == nil {
 			s = seen{}

@@ -54,7 +54,7 @@ func TestDefinitionsAreReadOnce(t *testing.T) {
 		if listed = i%2 == 1; listed {
 			api.Expect(t.Context(), []*kube.Object{o})
 		}
-		s, err := glance(t.Context(), api, cache.Open(dir, "key"), o)
+		s, err := lookCached(t.Context(), api, cache.Open(dir, "key"), o)
 		if err != nil || !s.exists || (len(s.changes) > 0) != (live != file) || whole != step.whole {
 			t.Errorf("plan %d reads it %d times, and finds %+v, %v", i+1, whole, s, err)
 		}

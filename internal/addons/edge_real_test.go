@@ -98,7 +98,11 @@ contexts: [{name: x, context: {cluster: c, user: u}}], current-context: x, apiVe
 	cmd.Stderr = log
 	cmd.Env = []string{"KUBECONFIG=kubeconfig", "HTTP_PROXY=" + backends.URL}
 	succeed(t, cmd.Start())
-	go func() { _, _ = cmd.Wait(), log.Close(); close(r.ended) }()
+	go func() {
+		_ = cmd.Wait()
+		_ = log.Close()
+		close(r.ended)
+	}()
 	t.Cleanup(func() { _ = cmd.Process.Kill(); <-r.ended })
 	return cmd
 }

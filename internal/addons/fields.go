@@ -30,9 +30,10 @@ const horizontalScaler = "kube-controller-manager"
 // know. A program that changes such a field again is a controller.
 const putBack = "bastide/put-back"
 
-// offer is an object as it is applied: without the fields that controllers have taken. left warns of those
-// for which the file has a value that counts.
-func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube.Object, left []string, _ error) {
+// toApply returns the object o of the file as bastide applies it over have, the object in the cluster. Fields that
+// controllers have taken over are left out. left has a warning for each such field whose value in the file would
+// matter.
+func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube.Object, left []string, _ error) {
 	o = marked(o, have)
 	if have == nil {
 		return o, nil, nil
@@ -41,11 +42,11 @@ func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube
 	if err != nil {
 		return nil, nil, err
 	}
-	var theirs []kube.Taken
-	fought := slices.Collect(strings.Lines(have.GetAnnotations()[putBack]))
+	var leftOut []kube.Taken
+	reverted := slices.Collect(strings.Lines(have.GetAnnotations()[putBack]))
 	for _, t := range taken {
 		program := !tool.MatchString(t.Manager)
-		fight := t.Manager + " " + t.Field + "\n"
+		entry := t.Manager + " " + t.Field + "\n"
 		scaled := false
 		if t.Field == ".spec.replicas" {
 			if scaled, err = autoscaled(ctx, api, have); err != nil {
@@ -59,21 +60,21 @@ func offer(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *kube
 		case t.Subresource == "scale" && t.Manager == horizontalScaler: // its autoscaler is gone
 			continue
 		case program && appliedBefore(have) && (controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret" ||
-			isWebhook(o.GetKind()) || slices.Contains(fought, fight)):
+			isWebhook(o.GetKind()) || slices.Contains(reverted, entry)):
 			left = append(left, fmt.Sprintf("the controller %s has changed %s of %s, so the file's value is not applied", t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
 		default:
 			if program && appliedBefore(have) {
-				fought = append(fought, fight)
+				reverted = append(reverted, entry)
 			}
 			continue
 		}
-		theirs = append(theirs, t)
+		leftOut = append(leftOut, t)
 	}
-	if len(theirs)+len(fought) > 0 {
-		o = kube.Without(o, theirs)
+	if len(leftOut)+len(reverted) > 0 {
+		o = kube.Without(o, leftOut)
 	}
-	if len(fought) > 0 {
-		err = unstructured.SetNestedField(o.Object, strings.Join(fought, ""), "metadata", "annotations", putBack)
+	if len(reverted) > 0 {
+		err = unstructured.SetNestedField(o.Object, strings.Join(reverted, ""), "metadata", "annotations", putBack)
 	}
 	return o, left, err
 }
@@ -89,8 +90,8 @@ func autoscaled(ctx context.Context, api *kube.Client, have *kube.Object) (bool,
 	}), err
 }
 
-// leftAlone are the warnings of offer for an add-on.
-func leftAlone(a addOn, all []seen) []string {
+// takenFieldWarnings returns the warnings about the fields of an add-on that bastide leaves to controllers.
+func takenFieldWarnings(a addOn, all []seen) []string {
 	var out []string
 	for _, s := range all {
 		a.notes = s.left

@@ -63,10 +63,10 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if why := cmp.Or(l.needed(name), all[i].secretHook()); why != "" && !back {
 		return nil, outcome.Refuse("bastide has to keep "+name, why, "hand over other add-ons")
 	}
-	if err := all[i].forGit(); err != nil && !back {
+	if err := all[i].refuseSecretsInGit(); err != nil && !back {
 		return nil, err
 	}
-	if err := all[i].readable(); err != nil && back {
+	if err := all[i].refuseUnreadSecrets(); err != nil && back {
 		return nil, err
 	}
 	api, err := l.API()
@@ -81,8 +81,8 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	if len(g.known[name].objects) == 0 {
 		return nil, outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", advice.Sayf("run `%s` first", advice.Up()))
 	}
-	g.all = identify(ctx, api, all, g.known)
-	if g.addOn, err = g.all[i].drawn(ctx, api); err != nil {
+	g.all = withClusterScopes(ctx, api, all, g.known)
+	if g.addOn, err = g.all[i].withRandomValues(ctx, api); err != nil {
 		return nil, err
 	}
 	if back {
@@ -230,12 +230,12 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 		have, err := api.Find(ctx, o)
 		offered := o
 		if err == nil {
-			offered, _, err = offer(ctx, api, marked(o, nil), have)
+			offered, _, err = toApply(ctx, api, marked(o, nil), have)
 		}
 		if err == nil {
 			_, err = api.Apply(ctx, offered, kube.Applying{Force: true})
 		}
-		if discreet(err, o, have) != nil {
+		if withoutSecrets(err, o, have) != nil {
 			return outcome.Fail(refOf(o).String()+" was not taken back", why(o, err), "correct the add-on, then run the command again")
 		}
 	}

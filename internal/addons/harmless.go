@@ -48,7 +48,7 @@ var harmless = mask.Allow(map[string]string{
 
 const ciliumSettings = "cilium-config"
 
-// rootOf is the beginning of an object's paths in the rules.
+// rootOf returns the first part of the paths by which the rules in harmless name the fields of an object.
 func rootOf(o *kube.Object) []string {
 	if o.GetKind() == "ConfigMap" && o.GetName() == ciliumSettings {
 		return []string{ciliumSettings}
@@ -56,14 +56,14 @@ func rootOf(o *kube.Object) []string {
 	return []string{o.GetKind()}
 }
 
-// shown is an object with only its harmless values.
-func shown(o *kube.Object, found *mask.Secrets) *kube.Object {
+// onlyHarmless returns a copy of an object with only its harmless values. It adds the hidden values to found.
+func onlyHarmless(o *kube.Object, found *mask.Secrets) *kube.Object {
 	fields, _ := rulesOf(o).Value(rootOf(o), o.Object, found).(map[string]any) // a map gives a map
 	return &kube.Object{Object: fields}
 }
 
-// supplied says whether values of the user can be in the objects of an add-on.
-func supplied(e *estate.Estate, name string) bool {
+// hasUserValues reports whether the objects of an add-on can contain values that the user wrote.
+func hasUserValues(e *estate.Estate, name string) bool {
 	return len(e.OwnValues(name)) > 0 ||
 		slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == name }) ||
 		slices.ContainsFunc(e.Addons.Manifests, func(m estate.Manifests) bool { return m.Name == name })
@@ -76,16 +76,16 @@ func secretsOf(objects ...*kube.Object) mask.Secrets {
 		if o != nil {
 			o = &kube.Object{Object: maps.Clone(o.Object)}
 			delete(o.Object, "status") // the cluster wrote it, with names that messages need
-			shown(o, &found)
+			onlyHarmless(o, &found)
 			found.Spare(namesOf(o)...)
 		}
 	}
 	return found
 }
 
-// discreet removes the hidden values of objects from an answer of the API server, which quotes what
-// it refuses. It changes the error in place.
-func discreet(err error, objects ...*kube.Object) error {
+// withoutSecrets removes the hidden values of objects from an error of the API server, which quotes what it refuses.
+// It changes the error in place.
+func withoutSecrets(err error, objects ...*kube.Object) error {
 	if told := (*apierrors.StatusError)(nil); errors.As(err, &told) {
 		found := secretsOf(objects...)
 		told.ErrStatus.Message = found.From(told.ErrStatus.Message)

@@ -14,7 +14,8 @@ import (
 // Argo CD reads Helm's hooks in its own way. It runs delete hooks when the Application is deleted, even
 // without a cascade. It runs the others at each sync, and first deletes what they have left.
 
-// forArgoCD is an add-on with the hooks among its objects, as git may have them.
+// forArgoCD returns the add-on as it may be written into git. Its hooks become objects with only the events that
+// bastide runs. Hooks that hold data lose their hook annotations, so that Argo CD does not delete them.
 func (a addOn) forArgoCD() addOn {
 	objects, ordinary := slices.Clone(a.objects), keysOf(refsOf(a.objects))
 	for _, h := range a.hooks {
@@ -50,5 +51,5 @@ func (a addOn) forArgoCD() addOn {
 	return a
 }
 
-// holdsData says that a hook is never deleted to run again.
+// holdsData reports whether the object of a hook must never be deleted in order to run the hook again.
 func holdsData(hook *kube.Object) bool { return !runsOnce(hook) && stays(hook) != "" }

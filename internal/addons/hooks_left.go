@@ -19,11 +19,13 @@ func outlasts(o *kube.Object) bool {
 	return isHook(o) && (o.GetKind() == "Secret" || refOf(o).custom()) && !temporary(o)
 }
 
+// temporary reports whether Helm deletes the object of a hook after the hook has succeeded.
 func temporary(hook *kube.Object) bool {
 	return strings.Contains(strings.ToLower(hook.GetAnnotations()[release.HookDeleteAnnotation]), string(chart.Succeeded))
 }
 
-// staleHooks warns of Secrets and ConfigMaps that an installation has left, and that up does not put right.
+// staleHooks warns of the Secrets and ConfigMaps of install hooks that are missing or differ from the chart. up does
+// not correct them, because it applies them only at an installation.
 func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) []string {
 	if len(a.filled.unread) > 0 {
 		return nil

@@ -30,7 +30,7 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		refused := apierrors.NewInvalid(schema.GroupKind{Kind: c.kind}, "a", field.ErrorList{c.refusal})
-		s, err := unaccepted(objects[0], objects[0], refused)
+		s, err := afterFailedDryRun(objects[0], objects[0], refused)
 		if err != nil {
 			t.Fatal(err)
 		}

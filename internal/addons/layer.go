@@ -34,10 +34,10 @@ type Layer struct {
 	// Reader says that the user has no secrets bundle, and that API is a reader's.
 	Reader bool
 
-	ahead    *ahead       // see Begin
-	starting atomic.Int32 // how many rollouts wait for their programs
-	defined  sync.Map     // when each CustomResourceDefinition was changed, by its name
-	failed   sync.Map     // names of the add-ons whose last rollout failed
+	ahead    *earlyReading // see Begin
+	starting atomic.Int32  // how many rollouts wait for their programs
+	defined  sync.Map      // when each CustomResourceDefinition was changed, by its name
+	failed   sync.Map      // names of the add-ons whose last rollout failed
 }
 
 // read gives the add-ons with all that they need. It also downloads charts that are not there yet.

@@ -100,7 +100,7 @@ func (l *Layer) orphans(ctx context.Context, api *kube.Client, known inventories
 				": pods that use them do not start again; delete these claims first if you do not need their data")
 		}
 	}
-	renamed, err := l.renamed(ctx, api, known)
+	renamed, err := l.prefixWarnings(ctx, api, known)
 	return slices.Concat(out, renamed, l.leftToArgoCD(known)), err
 }
 

@@ -32,7 +32,8 @@ func namesOf(o *kube.Object) []string {
 	return names
 }
 
-// distinct is String, with the group if Kubernetes has a kind of the same name, as for Knative's Service.
+// distinct names an object as String does, but adds the group if Kubernetes has a kind of the same name, as for
+// Knative's Service.
 func (r ref) distinct() string {
 	if r.custom() {
 		for known := range scheme.Scheme.AllKnownTypes() {
@@ -45,7 +46,8 @@ func (r ref) distinct() string {
 	return r.String()
 }
 
-// hidden is secretsOf for the messages of a rollout, which also name its other objects and the estate's nodes.
+// hidden returns the values of objects that a rollout's messages must hide. The names of the add-on's objects and of
+// the estate's nodes stay visible, because the messages need them.
 func (r *rollout) hidden(objects ...*kube.Object) mask.Secrets {
 	found := secretsOf(objects...)
 	found.Spare(r.name, r.Estate.Name)

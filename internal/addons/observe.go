@@ -86,7 +86,7 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 	var group sync.WaitGroup
 	for i, a := range all {
 		group.Go(func() {
-			if all[i], errs[i] = a.drawn(ctx, api); errs[i] == nil {
+			if all[i], errs[i] = a.withRandomValues(ctx, api); errs[i] == nil {
 				sights[i], errs[i] = lookAll(ctx, api, all[i], known[a.name])
 			}
 		})
@@ -107,7 +107,7 @@ func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known invento
 			out.Unreachable[blueprint.ID(blueprint.KindAddOn, a.name)] = err.Error()
 			continue
 		}
-		out.Warnings = append(out.Warnings, leftAlone(a, seen)...)
+		out.Warnings = append(out.Warnings, takenFieldWarnings(a, seen)...)
 		out.Warnings = append(out.Warnings, l.strandedPods(ctx, api, a, seen)...)
 		o, exists := describe(a, seen)
 		if !exists && (len(a.hooks) == 0 || len(known[a.name].objects) == 0) {
@@ -157,14 +157,14 @@ func lookAll(ctx context.Context, api *kube.Client, a addOn, has inventory) ([]s
 	for i, o := range a.objects {
 		group.Go(func() (err error) {
 			if api.Reader() {
-				all[i], err = a.peek(ctx, api, o, listed.Has(refOf(o)), has.given)
+				all[i], err = a.lookAsReader(ctx, api, o, listed.Has(refOf(o)), has.given)
 				return err
 			}
 			if has.given && !a.private(o) {
 				all[i], err = watch(ctx, api, o)
 				return err
 			}
-			all[i], err = glance(ctx, api, a.cache, o)
+			all[i], err = lookCached(ctx, api, a.cache, o)
 			all[i].listed = listed.Has(refOf(o))
 			return err
 		})
@@ -189,7 +189,7 @@ type seen struct {
 func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	have, err := api.Find(ctx, o)
 	if noWebhook(err) { // that converts it
-		return unaccepted(o, nil, err)
+		return afterFailedDryRun(o, nil, err)
 	}
 	if err != nil || have == nil {
 		return seen{}, err
@@ -199,7 +199,7 @@ func look(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 
 // judge compares an object with the one in the cluster.
 func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, error) {
-	offered, left, err := offer(ctx, api, o, have)
+	offered, left, err := toApply(ctx, api, o, have)
 	if err != nil {
 		return seen{}, err
 	}
@@ -208,11 +208,11 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 		return s, nil
 	}
 	if api.Reader() {
-		return foreseen(s, have, offered).unlessRewritten(ctx, api, o)
+		return withPredictedChanges(s, have, offered).unlessRewritten(ctx, api, o)
 	}
 	want, err := api.Apply(ctx, offered, kube.Applying{Try: true, Force: overrides(have)})
 	if err != nil {
-		return unaccepted(o, have, err)
+		return afterFailedDryRun(o, have, err)
 	}
 	s.changes = compare(have, want)
 	return s, nil

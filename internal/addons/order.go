@@ -180,7 +180,7 @@ func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, 
 		drawn := a
 		if i := slices.IndexFunc(blank, func(o *kube.Object) bool { return slices.Contains(wanted, o) && a.isRandom(o) }); i >= 0 {
 			err := r.insist(ctx, blank[i], "was not read", forAnswer, func(ctx context.Context) (err error) {
-				drawn, err = a.drawn(ctx, r.api)
+				drawn, err = a.withRandomValues(ctx, r.api)
 				return err
 			})
 			if err != nil {
@@ -188,7 +188,7 @@ func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, 
 			}
 		}
 		for i, o := range drawn.everything() {
-			if slices.Contains(wanted, blank[i]) && (a.readable() == nil || o.GetAnnotations()[secretFields] == "") {
+			if slices.Contains(wanted, blank[i]) && (a.refuseUnreadSecrets() == nil || o.GetAnnotations()[secretFields] == "") {
 				out = append(out, o)
 			}
 		}

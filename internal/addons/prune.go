@@ -78,7 +78,7 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 		steps[id] = o
 		return nil
 	}
-	freed, err := unconfined(ctx, api, old)
+	freed, err := leavingTenantsWarnings(ctx, api, old)
 	if err != nil {
 		return err
 	}

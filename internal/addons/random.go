@@ -14,17 +14,18 @@ import (
 	"bastide/internal/outcome"
 )
 
-// random is what a chart with random values needs to get them. Until then its objects have blanks.
-type random struct {
+// randomFiller is what a chart with random values needs to fill them in. Until then its objects have blanks in their
+// place.
+type randomFiller struct {
 	*chart.Random
 	fill func(live map[chart.Name]*kube.Object) (*chart.Rendered, error)
 }
 
-func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release, places *chart.Random) *random {
+func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release, places *chart.Random) *randomFiller {
 	if places == nil {
 		return nil
 	}
-	return &random{places, func(live map[chart.Name]*kube.Object) (*chart.Rendered, error) {
+	return &randomFiller{places, func(live map[chart.Name]*kube.Object) (*chart.Rendered, error) {
 		if f.Derived == nil {
 			return nil, outcome.Refuse("the chart "+c.Name+" makes random values", "they come from the secrets bundle, which is not open",
 				"put secrets.age into the folder of the estate file")
@@ -37,14 +38,15 @@ func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release
 	}}
 }
 
-// names says whether a rendering's name is that of an object, which has lost its namespace if it is cluster-wide.
-func names(n chart.Name, o *kube.Object) bool {
+// refersTo reports whether a name from a rendering is that of an object. A cluster-wide object has lost its namespace
+// since.
+func refersTo(n chart.Name, o *kube.Object) bool {
 	return n.APIVersion == o.GetAPIVersion() && n.Kind == o.GetKind() && n.Name == o.GetName() && (n.Namespace == o.GetNamespace() || o.GetNamespace() == "")
 }
 
 // isRandom says whether an object depends on a secret that its chart makes.
 func (a addOn) isRandom(o *kube.Object) bool {
-	return a.random != nil && slices.ContainsFunc(a.random.Objects, func(n chart.Name) bool { return names(n, o) })
+	return a.random != nil && slices.ContainsFunc(a.random.Objects, func(n chart.Name) bool { return refersTo(n, o) })
 }
 
 // private says that an object does not belong in git, and so stays with bastide.
@@ -60,8 +62,9 @@ func (a addOn) secretHook() string {
 	return ""
 }
 
-// drawn is the add-on with its random values: those that the cluster has, or else derived ones.
-func (a addOn) drawn(ctx context.Context, api *kube.Client) (addOn, error) {
+// withRandomValues returns the add-on with real random values in place of the blanks. A value that the cluster has is
+// kept, and the others are derived from the secrets bundle.
+func (a addOn) withRandomValues(ctx context.Context, api *kube.Client) (addOn, error) {
 	if a.random == nil || api.Reader() {
 		return a, nil
 	}
@@ -81,10 +84,11 @@ func (a addOn) drawn(ctx context.Context, api *kube.Client) (addOn, error) {
 	if err != nil {
 		return a, err
 	}
-	return a.drawnWith(live)
+	return a.withRandomValuesFrom(live)
 }
 
-func (a addOn) drawnWith(live map[chart.Name]*kube.Object) (addOn, error) {
+// withRandomValuesFrom fills in the random values, and keeps those that the objects in live have.
+func (a addOn) withRandomValuesFrom(live map[chart.Name]*kube.Object) (addOn, error) {
 	if a.random == nil {
 		return a, nil
 	}
@@ -104,14 +108,14 @@ func (a addOn) drawnWith(live map[chart.Name]*kube.Object) (addOn, error) {
 	a.objects = slices.Clone(a.objects)
 	a.hooks = slices.Clone(a.hooks)
 	for _, filled := range slices.DeleteFunc(done.Objects, func(o *kube.Object) bool { return !a.isRandom(o) }) {
-		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return names(chart.Name(refOf(filled)), o) }); i >= 0 {
+		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return refersTo(chart.Name(refOf(filled)), o) }); i >= 0 {
 			a.objects[i] = a.filled.keep(take(a.objects[i], filled), live[chart.Name(refOf(filled))])
 			lasting(a.objects[i])
 		}
 	}
 	for i, h := range a.hooks {
 		j := slices.IndexFunc(done.Hooks, func(filled chart.Hook) bool {
-			return names(chart.Name(refOf(filled.Object)), h.Object) && slices.ContainsFunc(h.Events, func(e chart.Event) bool { return slices.Contains(filled.Events, e) })
+			return refersTo(chart.Name(refOf(filled.Object)), h.Object) && slices.ContainsFunc(h.Events, func(e chart.Event) bool { return slices.Contains(filled.Events, e) })
 		})
 		if j >= 0 && a.isRandom(h.Object) {
 			a.hooks[i].Object = take(h.Object, done.Hooks[j].Object)
@@ -132,7 +136,7 @@ func merged(first, second map[string]string) map[string]string {
 func (a addOn) inForm(form Form) (addOn, error) {
 	if form == WithSecrets {
 		var err error
-		if a, err = a.drawnWith(nil); err != nil {
+		if a, err = a.withRandomValuesFrom(nil); err != nil {
 			return a, err
 		}
 	}

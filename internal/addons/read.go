@@ -34,9 +34,9 @@ type addOn struct {
 	files   map[ref]string // the path of the file that has an object; empty for charts
 	notes   []string       // what a person should know of a chart
 	leftOut []string       // hooks of a chart that are not applied
-	random  *random        // of a chart that makes secrets; see drawn
+	random  *randomFiller  // of a chart that makes secrets; see drawn
 	missing error          // why there are no objects: they are not downloaded, or have a mistake
-	filled  filled
+	filled  secretFill
 }
 
 // Check refuses an estate whose add-ons are not Kubernetes objects. It returns warnings. It
@@ -114,10 +114,10 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 		out = append(out, a)
 	}
 	out, err := renderCharts(e, f, out, first)
-	houseSecretsKey(e, out, first)
+	addSecretsKeyNamespace(e, out, first)
 	houseRoutes(e, out)
 	out = definedScopes(out).apply(out)
-	if wrong := twice(out); wrong != nil && err == nil {
+	if wrong := findDuplicate(out); wrong != nil && err == nil {
 		err = wrong
 	}
 	kept := cacheOf(e, f)

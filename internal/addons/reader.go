@@ -20,10 +20,11 @@ import (
 	"bastide/internal/vault"
 )
 
-// A reader has no secrets bundle, gets no Secret and may ask for no dry run. It compares the rest, and the step
-// names what is left.
+// A person with the role reader has no secrets bundle, may read no Secret and may ask for no dry run. Their plan
+// compares all that they can read, and each step lists what was not compared.
 
-// readAsReader is read. What profiles make of API keys and of the bundle stays as the cluster has it.
+// readAsReader reads the add-ons for a reader. Fields that built-in add-ons derive from API keys or from the secrets
+// bundle keep the values that the cluster has.
 func (l *Layer) readAsReader(ctx context.Context, f profile.Facts, known plan.Known) ([]addOn, error) {
 	all, err := read(l.Estate, standIns(l.Estate, f, "one"))
 	for i, a := range all {
@@ -40,7 +41,8 @@ func (l *Layer) readAsReader(ctx context.Context, f profile.Facts, known plan.Kn
 		}
 		for _, o := range others {
 			if o.GetKind() != "Secret" && !reflect.DeepEqual(o, twins[refOf(o)]) {
-				twins[refOf(o)], all[i].filled = o, filled{unread: []string{"the keys of " + a.name}, twins: twins}
+				twins[refOf(o)] = o
+				all[i].filled = secretFill{unread: []string{"the keys of " + a.name}, twins: twins}
 			}
 		}
 	}
@@ -51,7 +53,8 @@ func (l *Layer) readAsReader(ctx context.Context, f profile.Facts, known plan.Kn
 // standIns are facts with a text in the place of each key that is not known.
 func standIns(e *estate.Estate, f profile.Facts, text string) profile.Facts {
 	known := f.Keys
-	f.SnapshotKey, f.Keys = text, map[string]profile.Key{}
+	f.SnapshotKey = text
+	f.Keys = map[string]profile.Key{}
 	for name := range e.KeySecrets() {
 		f.Keys[name] = profile.Key{Access: vault.NewSecret(text), Secret: vault.NewSecret(text)}
 	}
@@ -59,8 +62,9 @@ func standIns(e *estate.Estate, f profile.Facts, text string) profile.Facts {
 	return f
 }
 
-// peek is a reader's look at an object. listed says that the inventory has it.
-func (a addOn) peek(ctx context.Context, api *kube.Client, o *kube.Object, listed, given bool) (s seen, err error) {
+// lookAsReader compares an object with the cluster as far as a reader may. listed says that the inventory has the
+// object, and given that Argo CD manages the add-on.
+func (a addOn) lookAsReader(ctx context.Context, api *kube.Client, o *kube.Object, listed, given bool) (s seen, err error) {
 	switch {
 	case given && !a.private(o):
 		s, err = watch(ctx, api, o)
@@ -72,7 +76,7 @@ func (a addOn) peek(ctx context.Context, api *kube.Client, o *kube.Object, liste
 		}
 	default:
 		s, err = look(ctx, api, o)
-		s.uncompared = s.uncompared || s.exists && a.filled.stoodIn(o)
+		s.uncompared = s.uncompared || s.exists && a.filled.hasStandIn(o)
 	}
 	if api.Hidden(err) {
 		s, err = seen{exists: listed, uncompared: listed}, nil
@@ -81,21 +85,22 @@ func (a addOn) peek(ctx context.Context, api *kube.Client, o *kube.Object, liste
 	return s, err
 }
 
-// stoodIn says whether an object has a field whose value this run could not read.
-func (f filled) stoodIn(o *kube.Object) bool {
+// hasStandIn says whether an object has a field whose value this run could not read.
+func (f secretFill) hasStandIn(o *kube.Object) bool {
 	twin := f.twins[refOf(o)]
 	return len(f.unread) > 0 && (o.GetAnnotations()[secretFields] != "" || twin != nil && !reflect.DeepEqual(o, twin))
 }
 
-// foreseen takes the place of a dry run. If it finds no change, only a dry run could tell.
-func foreseen(s seen, have, offered *kube.Object) seen {
+// withPredictedChanges predicts the changes of an apply without a dry run. If it finds none, it marks the object as
+// not compared, because only a dry run could be sure.
+func withPredictedChanges(s seen, have, offered *kube.Object) seen {
 	s.changes = compare(have, applied.Foresee(have, offered))
 	s.uncompared = len(s.changes) == 0
 	return s
 }
 
-// unlessRewritten takes back the foreseen changes of an object that a webhook or a policy may rewrite. Its values
-// can differ from the file's for good.
+// unlessRewritten drops the predicted changes of an object that a mutating webhook or policy matches, and marks it as
+// not compared. Such an object can differ from the file permanently.
 func (s seen) unlessRewritten(ctx context.Context, api *kube.Client, o *kube.Object) (seen, error) {
 	if len(s.changes) == 0 {
 		return s, nil
@@ -127,18 +132,21 @@ func (s seen) unlessRewritten(ctx context.Context, api *kube.Client, o *kube.Obj
 				rules = append(rules, webhook.Rules...)
 			}
 			if slices.ContainsFunc(rules, matches) {
-				s.changes, s.uncompared = nil, true
+				s.changes = nil
+				s.uncompared = true
 			}
 		}
 	}
 	return s, nil
 }
 
-// reviewAsReader says of hooks only that a run has begun them. Whether they are due is in a digest with a key.
+// reviewAsReader adds to a reader's plan that an earlier run has left hooks unfinished. A reader cannot tell whether
+// new hooks are due, because that takes a digest with a key from the secrets bundle.
 func reviewAsReader(a addOn, has inventory, out *plan.Live) {
 	id := blueprint.ID(blueprint.KindAddOn, a.name)
 	o := out.Steps[id]
-	if spec, _ := o.Spec.(blueprint.AddOn); has.hooks.Due != "" && !has.given {
+	spec, _ := o.Spec.(blueprint.AddOn)
+	if has.hooks.Due != "" && !has.given {
 		spec.Hooks = 1
 		o.Spec = spec
 		o.Detail = append([]string{"finishes the " + string(has.hooks.Due) + " that a run has begun"}, o.Detail...)

@@ -31,7 +31,7 @@ func TestAReaderForeseesOnlyCertainChanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := foreseen(seen{}, both[0], both[1])
+		s := withPredictedChanges(seen{}, both[0], both[1])
 		fits := slices.EqualFunc(s.changes, want, func(line, field string) bool { return len(line) > len(field) && line[:len(field)+1] == field+":" })
 		if !fits || s.uncompared != (want == nil) {
 			t.Errorf("%s\nchanges %q, want %q; not compared: %t", text, s.changes, want, s.uncompared)

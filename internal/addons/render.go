@@ -52,10 +52,10 @@ func Render(e *estate.Estate, f profile.Facts, name string, form Form, mask stri
 		if a.missing != nil {
 			return nil, a.missing
 		}
-		if err := a.forGit(); err != nil && form == WithoutSecrets {
+		if err := a.refuseSecretsInGit(); err != nil && form == WithoutSecrets {
 			return nil, err
 		}
-		text, err := a.text(form, mask, supplied(e, a.name))
+		text, err := a.text(form, mask, hasUserValues(e, a.name))
 		if err != nil {
 			return nil, err
 		}
@@ -93,7 +93,7 @@ func (a addOn) text(form Form, mask string, supplied bool) ([]byte, error) {
 			if o.GetKind() == "Secret" && form == Masked {
 				o = masked(o, mask)
 			} else if supplied && form == Masked {
-				o = shown(o, nil)
+				o = onlyHarmless(o, nil)
 			}
 			texts[i], err = yaml.Marshal(o.Object)
 			return err

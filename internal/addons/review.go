@@ -11,7 +11,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// review adds to what was observed of the objects: the hooks that are due, and an object that two add-ons have.
+// review completes the observed steps with the hooks that are due, and marks an add-on as broken if another one has
+// the same object.
 func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known inventories, out *plan.Live) {
 	for _, a := range all {
 		id := blueprint.ID(blueprint.KindAddOn, a.name)
@@ -40,13 +41,14 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 		out.Warnings = append(out.Warnings, stale...)
 	}
 	var refusal *outcome.Error
-	if wrong := twice(all); wrong != nil && errors.As(wrong, &refusal) {
+	if wrong := findDuplicate(all); wrong != nil && errors.As(wrong, &refusal) {
 		id := blueprint.ID(blueprint.KindAddOn, wrong.addOn)
 		out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{}, Broken: refusal.What + ": " + refusal.Why, Remedy: refusal.Do}
 	}
 }
 
-// hookLines say what up does about the hooks of an add-on, and what it leaves as it is.
+// hookLines returns the plan's lines for the hooks of an add-on, and warnings about stale hook objects that up leaves
+// alone.
 func (l *Layer) hookLines(ctx context.Context, api *kube.Client, a addOn, has inventory) (out, stale []string, _ error) {
 	if !has.given {
 		p, err := l.due(ctx, api, a, has)
@@ -68,15 +70,17 @@ func (l *Layer) hookLines(ctx context.Context, api *kube.Client, a addOn, has in
 	return out, nil, nil
 }
 
-// hookSecrets stay with bastide after a hand-over, as all Secrets do.
+// hookSecrets returns the Secrets among the hooks. bastide keeps applying them after Argo CD has taken over the
+// add-on, as it does all Secrets.
 func (a addOn) hookSecrets() []*kube.Object {
 	ordinary := keysOf(refsOf(a.objects))
 	return slices.DeleteFunc(a.secrets(a.usedHooks()), func(o *kube.Object) bool { return ordinary[refOf(o).key()] })
 }
 
-// unaccepted is what is seen of an object whose dry run has failed.
-func unaccepted(o, have *kube.Object, err error) (seen, error) {
-	switch err = discreet(err, o, have); {
+// afterFailedDryRun turns the error of an object's dry run into a change or a refusal for the plan. It returns any
+// other error.
+func afterFailedDryRun(o, have *kube.Object, err error) (seen, error) {
+	switch err = withoutSecrets(err, o, have); {
 	case outdated(have, err):
 		return seen{exists: true, changes: []string{"is replaced and runs again, because Kubernetes cannot change a Job"}}, nil
 	case immutable(err):

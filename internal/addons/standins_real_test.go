@@ -57,7 +57,11 @@ func TestStandInsFitTheRealCharts(t *testing.T) {
 	for name, o := range standIns {
 		if published[name] == nil {
 			t.Errorf("the real charts have no %s", name)
-		} else if got, want := fixedOf(t, o), fixedOf(t, published[name]); !reflect.DeepEqual(got, want) {
+			continue
+		}
+		got := fixedOf(t, o)
+		want := fixedOf(t, published[name])
+		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s has\n%+v, and the real one\n%+v", name, got, want)
 		}
 	}

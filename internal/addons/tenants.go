@@ -53,14 +53,15 @@ func keepTenants(all []addOn, tenants []core.Namespace) []addOn {
 	return all
 }
 
-// inCluster is identify and keepTenants in one round of calls. With an error, only the tenants' labels are missing.
+// inCluster adapts the add-ons to the cluster: it corrects the scopes of their objects, and keeps the labels of
+// tenants' namespaces. It asks for both at the same time. If it returns an error, the result lacks only those labels.
 func (l *Layer) inCluster(ctx context.Context, api *kube.Client, all []addOn, known inventories) (_ []addOn, err error) {
 	var tenants []core.Namespace
 	var asked sync.WaitGroup
 	if l.Estate.Tenants != nil {
 		asked.Go(func() { tenants, err = tenantNamespaces(ctx, api) })
 	}
-	all = identify(ctx, api, all, known)
+	all = withClusterScopes(ctx, api, all, known)
 	asked.Wait()
 	return keepTenants(all, tenants), err
 }
@@ -74,8 +75,9 @@ func TenantPods(ctx context.Context, api *kube.Client, namespaces []string) ([]c
 // podPolicy is the policy that keeps tenants in the sandbox.
 var podPolicy = ref{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingAdmissionPolicy", Name: tenant.PodPolicy}
 
-// unconfined says which tenants have pods, if their policies are among the objects that leave.
-func unconfined(ctx context.Context, api *kube.Client, leaving []ref) ([]string, error) {
+// leavingTenantsWarnings warns of the tenants that still have pods, if the policies that confine them are among the
+// objects that leave.
+func leavingTenantsWarnings(ctx context.Context, api *kube.Client, leaving []ref) ([]string, error) {
 	if !slices.Contains(leaving, podPolicy) {
 		return nil, nil
 	}

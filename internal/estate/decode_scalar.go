@@ -186,7 +186,8 @@ func (s *source) plainValue(n *yaml.Node, path string, f form) any {
 		}
 		return list
 	}
-	if on, _ := truthOf(n.Value); oldTruth(n) {
+	if oldTruth(n) {
+		on, _ := truthOf(n.Value)
 		return on
 	}
 	if isNull(n) && f.helm {

@@ -39,8 +39,8 @@ type differ struct {
 }
 
 func (d *differ) compare(path string, keys []string, a, b reflect.Value) {
-	a = behind(a)
-	b = behind(b)
+	a = dereference(a)
+	b = dereference(b)
 	both := a.IsValid() && b.IsValid() && a.Type() == b.Type()
 	switch {
 	case both && hasParts(a.Type()):
@@ -87,8 +87,8 @@ func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
 	}
 }
 
-// behind is the value behind a pointer or an interface; not valid for a nil pointer.
-func behind(v reflect.Value) reflect.Value {
+// dereference is the value behind a pointer or an interface; not valid for a nil pointer.
+func dereference(v reflect.Value) reflect.Value {
 	if v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface && !v.IsNil() {
 		return v.Elem()
 	}
@@ -138,7 +138,7 @@ func asItIs(_ []string, text string, _ bool) string { return text }
 // text is a value on one line, without the fields that have their defaults. It is empty if there is no value.
 func (show Show) text(keys []string, v reflect.Value) string {
 	var items []string
-	if v = behind(v); !v.IsValid() {
+	if v = dereference(v); !v.IsValid() {
 		return ""
 	}
 	if _, scalar := scalars[v.Type()]; scalar {

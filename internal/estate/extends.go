@@ -60,7 +60,7 @@ func (s *source) extend(root *yaml.Node) *yaml.Node {
 		return nil
 	}
 	if own {
-		s.ownName(root, base)
+		s.requireOwnName(root, base)
 	}
 	deleteKeys(base, func(key string) bool { return own && key == "name" })
 	return s.overlay(base, root, reflect.TypeFor[Estate](), "")
@@ -115,8 +115,9 @@ func absolute(name string) string {
 	return name
 }
 
-// ownName refuses a file that would be its base's estate: up would change that cluster.
-func (s *source) ownName(root, base *yaml.Node) {
+// requireOwnName refuses a file that has no name, or the name and the project of its base, because up would then
+// change the base's cluster.
+func (s *source) requireOwnName(root, base *yaml.Node) {
 	name := valueAt(root, "name")
 	theirs := valueAt(base, "name")
 	project := valueAt(root, "scaleway", "project")

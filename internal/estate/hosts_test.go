@@ -115,7 +115,9 @@ func TestHostsSwitchOnWhatTheyNeed(t *testing.T) {
 		}
 		return pools
 	}
-	if with, without := labelled(parsed(ModePublic)), labelled(parsed(ModePublic, "edge.hosts", "(removed)")); !slices.Equal(with, []string{"web"}) || without != nil {
+	with := labelled(parsed(ModePublic))
+	without := labelled(parsed(ModePublic, "edge.hosts", "(removed)"))
+	if !slices.Equal(with, []string{"web"}) || without != nil {
 		t.Errorf("labelled with hosts: %v, without: %v", with, without)
 	}
 	for version, want := range map[string]bool{"{version: v3.7.5}": true, "{version: v3.7.6}": false, "{version: v3.8.0}": false, "{}": false} {

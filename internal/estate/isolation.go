@@ -1,6 +1,6 @@
 package estate
 
-// isolationWarning is for a version of Talos that has no workload isolation.
+// isolationWarning warns if the file asks for workload isolation with a version of Talos that does not have it.
 func (t Talos) isolationWarning(warn func(path, what, why, hint string)) {
 	if t.WorkloadIsolation && !t.Documents() {
 		warn("talos.workloadIsolation", "has no effect with Talos "+t.Version,

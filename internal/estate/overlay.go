@@ -43,7 +43,8 @@ func (s *source) overlayMapping(base, over *yaml.Node, t reflect.Type, path stri
 		key, value := pair[0], pair[1]
 		i := indexOfKey(&out, key.Value)
 		below := typeBelow(t, key.Value)
-		switch removes := isRemoval(value) && len(value.Content) == 2; {
+		removes := isRemoval(value) && len(value.Content) == 2
+		switch {
 		case removes && i >= 0:
 			out.Content = slices.Delete(out.Content, i, i+2)
 		case removes && below != untyped: // values of a chart can have patches of their own
@@ -51,7 +52,8 @@ func (s *source) overlayMapping(base, over *yaml.Node, t reflect.Type, path stri
 		case i < 0:
 			out.Content = append(out.Content, key, value)
 		default:
-			out.Content[i], out.Content[i+1] = key, s.overlay(out.Content[i+1], value, below, keyed(path, key.Value))
+			out.Content[i] = key
+			out.Content[i+1] = s.overlay(out.Content[i+1], value, below, keyed(path, key.Value))
 		}
 	}
 	return &out

@@ -50,7 +50,8 @@ func (s *source) expandFiles(e *Estate) []namedFile {
 				if many && listed[entry.file] {
 					continue
 				}
-				listed[entry.file], taken[filepath.Clean(entry.file)] = true, true
+				listed[entry.file] = true
+				taken[filepath.Clean(entry.file)] = true
 				names = append(names, entry.file)
 				if !list.remote(name) {
 					all = append(all, entry)
@@ -119,6 +120,8 @@ type matcher struct {
 	entries int
 }
 
+// match collects what the remaining steps of a pattern match below dir. A step is a part of the pattern between
+// slashes.
 func (m *matcher) match(dir string, steps []string) error {
 	step, rest := steps[0], steps[1:]
 	if len(rest) > 0 && (!isPattern(step) || m.isFolder(filepath.Join(dir, step))) {
@@ -129,17 +132,19 @@ func (m *matcher) match(dir string, steps []string) error {
 	}
 	if step == "**" {
 		real, err := filepath.EvalSymlinks(m.e.Path(dir))
-		if real = fmt.Sprint(len(rest), real); err != nil || m.seen[real] {
+		visit := fmt.Sprint(len(rest), real) // each ** of a pattern may enter a folder once
+		if err != nil || m.seen[visit] {
 			return err
 		}
-		m.seen[real] = true
+		m.seen[visit] = true
 		if err := m.match(dir, rest); err != nil {
 			return err
 		}
 		rest = steps
 	}
 	entries, err := os.ReadDir(m.e.Path(dir))
-	if m.entries += len(entries); err != nil || m.entries > mostEntries {
+	m.entries += len(entries)
+	if err != nil || m.entries > mostEntries {
 		return cmp.Or(err, errTooMany)
 	}
 	for _, entry := range entries {
@@ -163,7 +168,8 @@ func (m *matcher) match(dir string, steps []string) error {
 	return nil
 }
 
-// add sorts a match. anyEnding says that the pattern asks for no ending.
+// add records a match as a folder, as a file to use, or as a file that is passed over. anyEnding says that the pattern
+// asks for no particular ending.
 func (m *matcher) add(name string, anyEnding bool) {
 	switch {
 	case m.isFolder(name):
@@ -181,12 +187,14 @@ func (m *matcher) isFolder(name string) bool {
 	return err == nil && info.IsDir()
 }
 
-// checkLeftOut tells of all that a folder or pattern does not take, unless the estate names it elsewhere.
+// checkLeftOut refuses or warns of the files that a folder or a pattern does not take, unless the estate names them
+// elsewhere. It also refuses a kustomization, a Helm chart, and a pattern without a match.
 func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 	at := x.entry.path
 	written := brief(x.entry.file)
 	for _, file := range x.files {
-		switch dir := filepath.Dir(file); {
+		dir := filepath.Dir(file)
+		switch {
 		case e.isKustomization(file):
 			s.refuse(at, written+" has "+brief(file), "bastide does not run kustomize, so it would use the files without their changes",
 				"run `kubectl kustomize "+shell.Path(e.Path(dir))+"`, save its output in a file outside that folder, and name that file here")
@@ -195,8 +203,8 @@ func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 		}
 	}
 	for _, dir := range x.folders {
-		if file := e.untaken(dir, taken); file != "" {
-			s.refuse(at, written+" has a folder with "+brief(file), "it is not clear whether you want the files of that folder", x.levels(filepath.Dir(dir)))
+		if file := e.unusedFileBelow(dir, taken); file != "" {
+			s.refuse(at, written+" has a folder with "+brief(file), "it is not clear whether you want the files of that folder", x.patternHint(filepath.Dir(dir)))
 		}
 	}
 	others := slices.DeleteFunc(x.others, func(name string) bool { return taken[name] })
@@ -217,8 +225,8 @@ func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 	}
 }
 
-// levels offers patterns for a folder with and without its own folders.
-func (x expansion) levels(dir string) string {
+// patternHint suggests one pattern that includes the subfolders of dir, and patterns that do not.
+func (x expansion) patternHint(dir string) string {
 	hint := fmt.Sprintf("write %q for all levels", filepath.Join(dir, "**"))
 	var top []string
 	for _, file := range x.files {
@@ -232,8 +240,8 @@ func (x expansion) levels(dir string) string {
 	return hint
 }
 
-// untaken finds a file of YAML below a folder that the estate does not use.
-func (e *Estate) untaken(dir string, taken map[string]bool) string {
+// unusedFileBelow returns a YAML file below a folder that the estate does not use, or "" if there is none.
+func (e *Estate) unusedFileBelow(dir string, taken map[string]bool) string {
 	m := matcher{e: e, seen: map[string]bool{}}
 	if err := m.match(dir, []string{"**", "*"}); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return dir + "/…"

@@ -19,7 +19,8 @@ func (e *Estate) controlPlaneSchedules() bool {
 	})
 }
 
-// schedulesAfter follows that setting through patches. It passes over wrong ones, which rendering refuses.
+// schedulesAfter reports whether control plane nodes may run applications after the patches. allowed is the setting
+// before them. It ignores invalid patches, which rendering refuses.
 func (e *Estate) schedulesAfter(allowed bool, patches []string) bool {
 	keys := []string{"allowSchedulingOnControlPlanes"}
 	if e.Talos.Documents() {
@@ -31,32 +32,19 @@ func (e *Estate) schedulesAfter(allowed bool, patches []string) bool {
 		for _, doc := range docs {
 			root := doc.Content[0]
 			for _, key := range keys {
-				if value := valueUnder(root, "cluster", key); value != nil && value.Decode(&allowed) != nil {
+				if value := valueAt(root, "cluster", key); value != nil && value.Decode(&allowed) != nil {
 					allowed = false // it is deleted
 				}
 			}
-			if kind := valueUnder(root, "kind"); kind == nil || kind.Value != "KubeNodeConfig" {
+			if kind := valueAt(root, "kind"); kind == nil || kind.Value != "KubeNodeConfig" {
 				continue
 			}
-			if taint := valueUnder(root, "taints", controlPlaneTaint); taint != nil {
+			if taint := valueAt(root, "taints", controlPlaneTaint); taint != nil {
 				allowed = taint.Kind == yaml.MappingNode || taint.Value == "PreferNoSchedule"
-			} else if valueUnder(root, "taints", "$patch") != nil {
+			} else if valueAt(root, "taints", "$patch") != nil {
 				allowed = true
 			}
 		}
 	}
 	return allowed
-}
-
-// valueUnder is the value under a path of keys; nil if there is none.
-func valueUnder(node *yaml.Node, keys ...string) *yaml.Node {
-	if len(keys) == 0 {
-		return node
-	}
-	for i := 0; node.Kind == yaml.MappingNode && i+1 < len(node.Content); i += 2 {
-		if node.Content[i].Value == keys[0] {
-			return valueUnder(node.Content[i+1], keys[1:]...)
-		}
-	}
-	return nil
 }

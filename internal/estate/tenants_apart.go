@@ -21,7 +21,7 @@ func (e *Estate) ProxyNodes() (n int) {
 		n = e.ControlPlane.Count
 	}
 	for _, p := range e.Pools {
-		if e.Edge.On(p.Name) || !chosen && !p.repels() && (!e.ProxyApart() || !slices.Contains(e.Tenants.Pools, p.Name)) {
+		if e.Edge.On(p.Name) || !chosen && !p.keepsPodsAway() && (!e.ProxyApart() || !slices.Contains(e.Tenants.Pools, p.Name)) {
 			n += p.Count
 		}
 	}
@@ -33,18 +33,18 @@ func (e *Estate) poolsWithoutTenants() []Pool {
 	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool { return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name) })
 }
 
-// repels says whether a pool's taints keep ordinary pods away.
-func (p Pool) repels() bool {
+// keepsPodsAway says whether a pool's taints keep ordinary pods away.
+func (p Pool) keepsPodsAway() bool {
 	return slices.ContainsFunc(p.Taints, func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
 }
 
 // taintWarnings are for pools of tenants that take other pods too, although those have somewhere else to go.
 func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
-	if e.Tenants == nil || !e.ControlPlane.Workloads && !slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.repels() }) {
+	if e.Tenants == nil || !e.ControlPlane.Workloads && !slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.keepsPodsAway() }) {
 		return
 	}
 	for i, p := range e.Pools {
-		if slices.Contains(e.Tenants.Pools, p.Name) && !p.repels() {
+		if slices.Contains(e.Tenants.Pools, p.Name) && !p.keepsPodsAway() {
 			warn(indexed("pools", i), "runs your own pods next to those of tenants",
 				"add-ons such as cert-manager and the storage driver can read all Secrets, and so can a pod that escapes its sandbox there",
 				"give the pool `taints: [{key: dedicated, value: tenants, effect: NoSchedule}]`")
@@ -60,7 +60,7 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	}
 	anywhere := !e.Public() && len(g.Pools) == 0
 	i := slices.IndexFunc(e.Pools, func(p Pool) bool {
-		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || anywhere && !p.repels())
+		return slices.Contains(e.Tenants.Pools, p.Name) && (g.On(p.Name) || anywhere && !p.keepsPodsAway())
 	})
 	if i < 0 {
 		return

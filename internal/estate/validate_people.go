@@ -96,7 +96,8 @@ func (s *source) validateRights(e *Estate, path string, p Person) {
 		s.refuse(path+".talos", "is false for an admin", "the secrets bundle opens Talos too", "remove the line, or write another role")
 	}
 	for i, group := range p.Groups {
-		switch here := indexed(path+".groups", i); {
+		here := indexed(path+".groups", i)
+		switch {
 		case !groupName.MatchString(group):
 			s.refuse(here, quoted(group)+" cannot be a group's name", "a name has at most 128 letters, digits and : . _ @ / -", "write a name such as developers")
 		case strings.HasPrefix(group, "system:"), strings.HasPrefix(group, "kubeadm:"):

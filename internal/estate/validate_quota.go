@@ -58,7 +58,8 @@ func (s *source) validateQuota(path string, q *Quota) {
 		s.between(path+".pods", *q.Pods, 0, mostObjects, "it is a number of pods", fmt.Sprintf("write 0 to %d", mostObjects))
 	}
 	for _, class := range slices.Sorted(maps.Keys(q.Storage)) {
-		switch here := keyed(path+".storage", class); {
+		here := keyed(path+".storage", class)
+		switch {
 		case len(validation.IsDNS1123Subdomain(class)) > 0 || len(class) > longestClass:
 			s.refuse(here, "has a key that cannot be a storage class", "a class has small letters, digits, dashes and dots, and there is no wildcard",
 				"name each class, such as "+BlockClass)

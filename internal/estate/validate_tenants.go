@@ -100,7 +100,8 @@ func (s *source) validatePriorityClasses(names []string) {
 	const path = "tenants.priorityClasses"
 	s.noRepeat(path, names)
 	for i, name := range names {
-		switch here := indexed(path, i); {
+		here := indexed(path, i)
+		switch {
 		case len(validation.IsDNS1123Subdomain(name)) > 0:
 			s.refuse(here, quoted(name)+" cannot be a PriorityClass", "a class has small letters, digits, dashes and dots, and there is no wildcard",
 				"name each class, such as batch")

@@ -101,7 +101,8 @@ func TestValuesAreThoseOfKubectl(t *testing.T) {
 			if (err != nil) != (wantErr != nil) || got != string(want) {
 				t.Errorf("%q gives %s, %v; kubectl has %s, %v", text, got, err, want, wantErr)
 			}
-			if plain, err := Plain([]byte(text)); wantErr == nil {
+			plain, err := Plain([]byte(text))
+			if wantErr == nil {
 				if again, _ := kubernetes.YAMLToJSON(plain); err != nil || !bytes.Equal(again, want) {
 					t.Errorf("%q becomes %q, %v", text, plain, err)
 				}

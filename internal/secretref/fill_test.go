@@ -157,7 +157,8 @@ func TestCheckNamesWhatIsProbablyNotMeant(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(e.Dir, "f.yaml"), []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		switch files := []string{"f.yaml"}; c.kind {
+		files := []string{"f.yaml"}
+		switch c.kind {
 		case Patch:
 			e.Talos.Patches.Nodes = map[string][]string{"a": files}
 		case Values:

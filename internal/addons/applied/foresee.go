@@ -8,8 +8,9 @@ import (
 	"bastide/internal/kube"
 )
 
-// Foresee is an object with the changes that an apply certainly makes, for a user who may ask for no dry run.
-// It leaves out what the API server's defaults could undo. So if it equals have, an apply may still change it.
+// Foresee returns the object have with the changes that applying want certainly makes, for a user who may ask for no
+// dry run. It leaves out changes that the API server's defaults could undo. So if the result equals have, an apply may
+// still change the object.
 func Foresee(have, want *kube.Object) *kube.Object {
 	sent := content(want.Object)
 	stored := sent
@@ -20,7 +21,8 @@ func Foresee(have, want *kube.Object) *kube.Object {
 	return &kube.Object{Object: c.nextKeys(ownedOf(have, want.GetAPIVersion()), "", sent, stored, have.Object)}
 }
 
-// next is the value of the key name after an apply.
+// next returns the value of the key name after an apply. sent is the file's value, stored is that value as the API
+// server would keep it, and live is the cluster's. owned are the fields below it that bastide has applied before.
 func (c comparison) next(owned fields, name string, sent, stored, live any) any {
 	switch sent := sent.(type) {
 	case nil:
@@ -54,6 +56,8 @@ func (c comparison) next(owned fields, name string, sent, stored, live any) any 
 // plainMaps have no defaults, so a key that is no longer sent goes.
 var plainMaps = []string{"annotations", "binaryData", "data", "hard", "labels", "limits", "matchLabels", "nodeSelector", "parameters", "requests"}
 
+// nextKeys returns a mapping after an apply. Keys that bastide owned and no longer sends are removed where no default
+// can bring them back.
 func (c comparison) nextKeys(owned fields, parent string, sent, stored, live map[string]any) map[string]any {
 	out := map[string]any{}
 	maps.Copy(out, live)
@@ -85,6 +89,8 @@ func (c comparison) nextKeys(owned fields, parent string, sent, stored, live map
 	return out
 }
 
+// nextItems returns a list after an apply. If bastide owns single items, they are merged by their keys; otherwise the
+// list is replaced.
 func (c comparison) nextItems(owned fields, name string, sent, stored, live []any) []any {
 	if len(owned) == 0 { // an apply replaces the list
 		out := slices.Clone(stored)
@@ -98,7 +104,9 @@ func (c comparison) nextItems(owned fields, name string, sent, stored, live []an
 	gone := map[int]bool{}
 	for key, below := range owned {
 		below, _ := below.(fields)
-		switch i, j := find(sent, key), find(live, key); {
+		i := find(sent, key)
+		j := find(live, key)
+		switch {
 		case j < 0:
 		case i < 0:
 			gone[j] = true

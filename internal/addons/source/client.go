@@ -54,7 +54,7 @@ func newClient(o Options) (*client, error) {
 	}
 	d.mirror = strings.TrimRight(d.mirror, "/")
 	if u, err := url.Parse(d.mirror); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.User != nil {
-		return nil, outcome.Refuse("charts cannot be downloaded", bare(d.mirror)+" is not a valid address, or has a login or parameters", "correct "+Variable+" or unset it")
+		return nil, outcome.Refuse("charts cannot be downloaded", withoutLogins(d.mirror)+" is not a valid address, or has a login or parameters", "correct "+Variable+" or unset it")
 	}
 	return d, nil
 }
@@ -142,7 +142,7 @@ func (d *client) once(ctx context.Context, address string, header http.Header, l
 		return readAtMost(res.Body, limit)
 	}
 	answer := &answerError{status: res.StatusCode}
-	if header == nil && bare(address) == address { // otherwise its text may repeat a login
+	if header == nil && withoutLogins(address) == address { // otherwise its text may repeat a login
 		text, _ := io.ReadAll(io.LimitReader(res.Body, 4096))
 		answer.text = words(res.Header, text)
 	}
@@ -178,7 +178,7 @@ func (d *client) explain(c Chart, err error) error {
 	if c.Name == "" {
 		do, other = "check its address", "or download it yourself, and write its path instead"
 	}
-	why := c.Repository + ": " + bare(err.Error())
+	why := c.Repository + ": " + withoutLogins(err.Error())
 	var closed *deniedError
 	switch {
 	case errors.As(err, &closed):

@@ -148,9 +148,9 @@ func (d *client) registryLogin(ctx context.Context, host string) (login, error) 
 	return login{}, failed
 }
 
-// added is a repository as `helm repo add` stores it. Its pass_credentials_all does not count: an edit of
+// helmRepository is a repository as `helm repo add` stores it. Its pass_credentials_all does not count: an edit of
 // addons.lock could then send the password anywhere.
-type added struct {
+type helmRepository struct {
 	Name     string `yaml:"name"`
 	URL      string `yaml:"url"`
 	Username string `yaml:"username"`
@@ -162,26 +162,26 @@ type added struct {
 }
 
 // added finds a repository among those of Helm. It is empty if Helm does not know it.
-func (d *client) added(repository string) (added, error) {
+func (d *client) added(repository string) (helmRepository, error) {
 	file := d.helmFile("HELM_REPOSITORY_CONFIG", "repositories.yaml")
 	if file == "" || d.mirror != "" {
-		return added{}, nil
+		return helmRepository{}, nil
 	}
 	text, err := input.ReadFile(file, 1<<20)
 	if errors.Is(err, fs.ErrNotExist) {
-		return added{}, nil
+		return helmRepository{}, nil
 	}
 	var documents []*yaml.Node
 	if err == nil {
 		documents, err = input.Documents(text)
 	}
 	var all struct {
-		Repositories []added `yaml:"repositories"`
+		Repositories []helmRepository `yaml:"repositories"`
 	}
 	if err != nil || len(documents) > 0 && documents[0].Decode(&all) != nil {
-		return added{}, errors.New(file + " cannot be read as Helm's list of repositories")
+		return helmRepository{}, errors.New(file + " cannot be read as Helm's list of repositories")
 	}
-	var found added
+	var found helmRepository
 	for _, a := range all.Repositories {
 		if placeOf(a.URL) == placeOf(repository) && found.login().empty() { // it can be there under two names
 			found, found.file = a, file
@@ -199,7 +199,7 @@ func placeOf(address string) string {
 	return u.Scheme + "://" + hostOf(address) + path.Clean("/"+u.Path)
 }
 
-func (a added) login() login {
+func (a helmRepository) login() login {
 	if u, err := url.Parse(a.URL); err == nil && u.User != nil && a.Username == "" {
 		a.Username = u.User.Username()
 		a.Password, _ = u.User.Password()
@@ -208,7 +208,7 @@ func (a added) login() login {
 }
 
 // transport adds the repository's authority and client certificate to base. It is nil if there are none.
-func (a added) transport(base http.RoundTripper) (*http.Transport, error) {
+func (a helmRepository) transport(base http.RoundTripper) (*http.Transport, error) {
 	plain, can := cmp.Or(base, http.DefaultTransport).(*http.Transport)
 	if !can || a.CAFile == "" && a.CertFile == "" {
 		return nil, nil

@@ -52,7 +52,8 @@ func newPrivate(t *testing.T) *private {
 	p.server = httptest.NewTLSServer(p)
 	t.Cleanup(p.storage.Close)
 	t.Cleanup(p.server.Close)
-	p.host, p.env = strings.TrimPrefix(p.server.URL, "https://"), map[string]string{"HOME": p.home}
+	p.host = strings.TrimPrefix(p.server.URL, "https://")
+	p.env = map[string]string{"HOME": p.home}
 	return p
 }
 

@@ -39,13 +39,13 @@ func (d *client) chart(ctx context.Context, c Chart, pinned *entry) (address str
 	if r.lookup != nil && untrusted(err) {
 		err = fmt.Errorf("%w; %w", err, r.lookup)
 	}
-	return bare(address), archive, err
+	return withoutLogins(address), archive, err
 }
 
 // repository is a client with what Helm knows of one repository.
 type repository struct {
 	*client
-	known  added
+	known  helmRepository
 	lookup error // why that may be incomplete; it matters only if the repository is private
 }
 

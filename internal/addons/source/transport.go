@@ -16,7 +16,7 @@ type route struct {
 
 func (t route) RoundTrip(asked *http.Request) (*http.Response, error) {
 	if asked.URL.Scheme != "https" {
-		return nil, fmt.Errorf("%s does not begin with https://", bare(asked.URL.String()))
+		return nil, fmt.Errorf("%s does not begin with https://", withoutLogins(asked.URL.String()))
 	}
 	r := asked.Clone(asked.Context())
 	r.Header.Set("User-Agent", t.UserAgent)
@@ -76,7 +76,7 @@ func redirect(r *http.Request, via []*http.Request) error {
 
 var privateParts = regexp.MustCompile(`(://)(?:[^/\s"]*@)?([^?\s"]*)(?:\?[^\s"]*)?`)
 
-// bare removes logins and parameters from the addresses in a text. An index or a redirect may sign them.
-func bare(text string) string {
+// withoutLogins removes logins and parameters from the addresses in a text. An index or a redirect may sign them.
+func withoutLogins(text string) string {
 	return privateParts.ReplaceAllString(text, "$1$2")
 }

@@ -91,8 +91,8 @@ func confine(s ciliumSpec, e *estate.Estate, t estate.Tenant, database netip.Add
 	return s
 }
 
-// strangers selects the pods outside some namespaces. For tenants that the file does not list, it leaves out all like them.
-func strangers(e *estate.Estate, t estate.Tenant, friends []string) []selector {
+// podsOutside selects the pods outside some namespaces. For tenants that the file does not list, it leaves out all like them.
+func podsOutside(e *estate.Estate, t estate.Tenant, friends []string) []selector {
 	if t.Name != "" {
 		return []selector{pods(notIn(append(friends, t.Name)...))}
 	}
@@ -112,7 +112,7 @@ func (s *ciliumSpec) toPods(e *estate.Estate, t estate.Tenant) {
 	for _, name := range friends {
 		s.open(egress{Pods: []selector{pods(in(name))}}, open[name])
 	}
-	s.denyBut(egress{Pods: strangers(e, t, append(friends, metav1.NamespaceSystem))}, opening{})
+	s.denyBut(egress{Pods: podsOutside(e, t, append(friends, metav1.NamespaceSystem))}, opening{})
 }
 
 // toNodes names entities, because no range matches a node. A control plane node is both remote-node and kube-apiserver.
@@ -143,7 +143,7 @@ func (s *ciliumSpec) toRanges(e *estate.Estate, all []region) {
 			return same
 		})
 		s.open(to, open)
-		if shut := slices.DeleteFunc(doors(e), func(p port) bool { return slices.Contains(open.ports, p) }); open.all && len(shut) > 0 {
+		if shut := slices.DeleteFunc(guardedNodePorts(e), func(p port) bool { return slices.Contains(open.ports, p) }); open.all && len(shut) > 0 {
 			s.EgressDeny = append(s.EgressDeny, to.on(single(shut)))
 		}
 	}
@@ -165,7 +165,7 @@ func (s *ciliumSpec) fromPods(e *estate.Estate, t estate.Tenant) {
 	if len(friends) > 0 {
 		admitted = append(admitted, pods(in(friends...)))
 	}
-	denied := strangers(e, t, friends)
+	denied := podsOutside(e, t, friends)
 	if opensIt("") { // to all tenants
 		admitted = append(admitted, pods(ofTenant))
 		denied = []selector{pods(ofNoTenant, notIn(friends...))}
@@ -182,7 +182,8 @@ func (s *ciliumSpec) fromProxies(e *estate.Estate) {
 		entity string
 		open   bool
 	}{{"ingress", e.CiliumGateways()}, {"remote-node", e.Public() && (len(e.Edge.Pools) > 0 || e.Edge.OnControlPlane)}} {
-		if rule := (ingress{Entities: []string{from.entity}}); from.open {
+		rule := ingress{Entities: []string{from.entity}}
+		if from.open {
 			s.Ingress = append(s.Ingress, rule)
 		} else {
 			s.IngressDeny = append(s.IngressDeny, rule)

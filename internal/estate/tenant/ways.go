@@ -63,7 +63,7 @@ func Reaches(e *estate.Estate, namespace string, database, to netip.AddrPort) bo
 		}
 	}
 	p := port{tcp, int(to.Port())}
-	return slices.Contains(nearest.open.ports, p) || nearest.open.all && !slices.Contains(doors(e), p)
+	return slices.Contains(nearest.open.ports, p) || nearest.open.all && !slices.Contains(guardedNodePorts(e), p)
 }
 
 // ReachesNamespace says whether the file opens a TCP port of another namespace's pods to a tenant.
@@ -108,9 +108,9 @@ func (o opening) and(other opening) opening {
 
 func (o opening) closed() bool { return !o.all && len(o.ports) == 0 }
 
-// doors are ports of nodes that stay closed at every address, unless a rule names them. Cilium knows a node only
+// guardedNodePorts are ports of nodes that stay closed at every address, unless a rule names them. Cilium knows a node only
 // when it has joined. Until then it is a host like any other, whose firewall admits the address of the tenant's node.
-func doors(e *estate.Estate) []port {
+func guardedNodePorts(e *estate.Estate) []port {
 	if e.Public() {
 		return tcpPorts(constants.ApidPort, constants.TrustdPort, constants.DefaultControlPlanePort).ports
 	}

@@ -25,20 +25,22 @@ import (
 	"bastide/internal/secretref"
 )
 
-// A chart can make anything of a secret: a digest, a part, another case. So an add-on with references is read
-// a second time with other values, and each field that differs counts as secret.
+// A chart can turn a secret into anything: a digest, a part of it, another letter case. So an add-on that refers to
+// secrets is rendered a second time with other values. The second rendering is its twin, and each field that differs
+// between the two counts as secret.
 
 // secretFields is the annotation that lists these fields. The object in the cluster has it too, so its old
 // value stays hidden when the file no longer has the reference.
 const secretFields = "bastide/secret-fields"
 
-// filled is what references have done to an add-on.
-type filled struct {
+// secretFill records what filling in secrets has done to an add-on.
+type secretFill struct {
 	unread []string             // secrets that got a stand-in; such an add-on is never applied
 	twins  map[ref]*kube.Object // the same objects with other values
 }
 
-// readFilled is readPresent, with the secret fields marked and with errors that quote no secret.
+// readFilled reads the add-ons as readPresent does. It also marks the fields that depend on secrets, and removes
+// secrets from the errors.
 func readFilled(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	if len(e.Secrets.Values) == 0 {
 		return readPresent(e, f)
@@ -67,6 +69,8 @@ func readFilled(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	return all, err
 }
 
+// markSecrets annotates the objects and hooks with the fields in which they differ from the twin, and hides the secret
+// values in the add-on's notes.
 func (a *addOn) markSecrets(twin addOn, values []string) {
 	a.filled.twins = map[ref]*kube.Object{}
 	for _, o := range twin.objects {
@@ -74,7 +78,10 @@ func (a *addOn) markSecrets(twin addOn, values []string) {
 	}
 	var known mask.Secrets
 	known.Add(values...)
-	a.objects, a.hooks, a.notes = slices.Clone(a.objects), slices.Clone(a.hooks), slices.Clone(a.notes) // renderings are shared
+	// Renderings are shared, so only copies may change.
+	a.objects = slices.Clone(a.objects)
+	a.hooks = slices.Clone(a.hooks)
+	a.notes = slices.Clone(a.notes)
 	for i, note := range a.notes {
 		a.notes[i] = known.From(note)
 	}
@@ -136,7 +143,8 @@ func differing(path string, one, other any) []string {
 	return out
 }
 
-// rulesOf are the harmless fields of some versions of an object, which may be nil.
+// rulesOf returns the rules for which fields of an object may be shown: the harmless ones, without those that any of
+// the versions marks as secret. A version may be nil.
 func rulesOf(versions ...*kube.Object) mask.Rules {
 	rules := harmless
 	for _, o := range versions {
@@ -165,7 +173,8 @@ func unencoded(o *kube.Object, values []string) []string {
 	return out
 }
 
-// explainSecrets changes the add-on's mistake in place.
+// explainSecrets removes secret values from the error of an add-on that could not be read, and adds advice about its
+// secrets. It changes the error in place.
 func (a *addOn) explainSecrets(twin addOn, names, values []string) {
 	told, is := errors.AsType[*outcome.Error](a.missing)
 	if _, wrong := errors.AsType[*mistake](a.missing); !is || !wrong {
@@ -185,8 +194,9 @@ func (a *addOn) explainSecrets(twin addOn, names, values []string) {
 	}
 }
 
-// readable refuses an add-on that has a stand-in.
-func (a addOn) readable() error {
+// refuseUnreadSecrets returns an error if the add-on has a stand-in for a secret, because such an add-on must not be
+// applied.
+func (a addOn) refuseUnreadSecrets() error {
 	if len(a.filled.unread) == 0 {
 		return nil
 	}
@@ -194,8 +204,8 @@ func (a addOn) readable() error {
 		advice.Run(advice.Bastide("plan", advice.Env), "says how to get them"))
 }
 
-// forGit refuses an add-on that has a secret outside of its Secrets: git would get the value or a stand-in.
-func (a addOn) forGit() error {
+// refuseSecretsInGit refuses an add-on that has a secret outside of its Secrets: git would get the value or a stand-in.
+func (a addOn) refuseSecretsInGit() error {
 	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
 		if fields := o.GetAnnotations()[secretFields]; fields != "" && !a.private(o) {
 			return outcome.Refuse("the add-on "+a.name+" cannot go into git", fmt.Sprintf("%s has a secret, or something made of one, in %s", refOf(o), fields),
@@ -205,8 +215,8 @@ func (a addOn) forGit() error {
 	return nil
 }
 
-// keepPresent replaces stand-ins with what the cluster has in these fields, so that all else can be compared.
-// If it cannot, the add-on differs, and is not applied either.
+// keepPresent replaces the stand-ins for unread secrets by what the cluster has in those fields, so that all other
+// fields can be compared. If the cluster cannot be read, the stand-ins stay; such an add-on is never applied.
 func (l *Layer) keepPresent(ctx context.Context, all []addOn, known plan.Known) {
 	nodes, _ := known.Get(blueprint.ID(blueprint.KindKubernetesNodes, l.Estate.Name))
 	if !nodes.Settled || !slices.ContainsFunc(all, func(a addOn) bool { return len(a.filled.unread) > 0 }) {
@@ -229,18 +239,19 @@ func (l *Layer) keepPresent(ctx context.Context, all []addOn, known plan.Known) 
 	}
 }
 
-// keep is keepPresent for one object. have is nil if the cluster lacks it.
-func (f filled) keep(o, have *kube.Object) *kube.Object {
+// keep returns o with the cluster's values in the fields that depend on an unread secret. have is the object in the
+// cluster, or nil.
+func (f secretFill) keep(o, have *kube.Object) *kube.Object {
 	twin := f.twins[refOf(o)]
 	if len(f.unread) == 0 || twin == nil || have == nil {
 		return o
 	}
-	fields, _ := present(o.DeepCopy().Object, twin.Object, have.Object).(map[string]any) // a map gives a map
+	fields, _ := withClusterValues(o.DeepCopy().Object, twin.Object, have.Object).(map[string]any) // a map gives a map
 	return &kube.Object{Object: fields}
 }
 
-// present gives want with the values of have where its twin differs.
-func present(want, twin, have any) any {
+// withClusterValues returns want, with the values of have in each place where want differs from its twin.
+func withClusterValues(want, twin, have any) any {
 	if twin == nil || have == nil || reflect.DeepEqual(want, twin) {
 		return want
 	}
@@ -249,14 +260,14 @@ func present(want, twin, have any) any {
 		twin, _ := twin.(map[string]any)
 		have, _ := have.(map[string]any)
 		for key, value := range want {
-			want[key] = present(value, twin[key], have[key])
+			want[key] = withClusterValues(value, twin[key], have[key])
 		}
 		return want
 	case []any:
 		twin, _ := twin.([]any)
 		have, _ := have.([]any)
 		for i, item := range want {
-			want[i] = present(item, at(twin, i), at(have, i))
+			want[i] = withClusterValues(item, at(twin, i), at(have, i))
 		}
 		return want
 	}

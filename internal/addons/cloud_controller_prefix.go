@@ -11,9 +11,9 @@ import (
 	"bastide/internal/kube"
 )
 
-// renamed warns if the cloud controller gets another prefix while Services have load balancers. It
+// prefixWarnings warns if the cloud controller gets another prefix while Services have load balancers. It
 // renames none, and deletes only those that have the name that it would give them.
-func (l *Layer) renamed(ctx context.Context, api *kube.Client, known inventories) ([]string, error) {
+func (l *Layer) prefixWarnings(ctx context.Context, api *kube.Client, known inventories) ([]string, error) {
 	want := l.Estate.Addons.CloudController
 	if _, on := known[estate.CloudControllerName]; !on || !want.On() {
 		return nil, nil

@@ -11,8 +11,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Add-ons need nothing of the nodes but that Kubernetes answers. So they are read while the nodes are asked,
-// and Observe uses that reading if the cluster turns out to run.
+// Reading the add-ons needs only a Kubernetes API that answers. To save time, it begins while the cluster's layer is
+// still asking the nodes. Observe uses that early reading if the cluster turns out to run.
 
 // reading is the add-ons of the file, and what the cluster has of them.
 type reading struct {
@@ -22,8 +22,8 @@ type reading struct {
 	unread  string // why the cluster could not be read
 }
 
-// ahead is a reading that began before Observe.
-type ahead struct {
+// earlyReading is a reading that Begin has started before Observe.
+type earlyReading struct {
 	stop     func()        // cancels it, and waits
 	answered chan struct{} // closed when Kubernetes has answered
 	done     chan *reading // gets nil if there is none
@@ -35,7 +35,14 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 	cloud = plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: maps.Clone(cloud.Unreachable)}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	a := &ahead{func() { cancel(); running.Wait() }, make(chan struct{}), make(chan *reading, 1)}
+	a := &earlyReading{
+		stop: func() {
+			cancel()
+			running.Wait()
+		},
+		answered: make(chan struct{}),
+		done:     make(chan *reading, 1),
+	}
 	prepared := sync.OnceValues(func() ([]addOn, bool) { return l.prepare(ctx, cloud) })
 	running.Go(func() { prepared() })
 	running.Go(func() { a.done <- l.readAhead(ctx, cloud, reached, a.answered, prepared) })
@@ -43,8 +50,8 @@ func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struc
 	return a.stop
 }
 
-// prepare reads the keys and renders the charts, which the process keeps. It downloads nothing, and says
-// whether nothing is missing. Errors are left to the reading.
+// prepare reads the keys and renders the charts, so that the process has them cached. It downloads nothing. whole is
+// true if each add-on could be read. It drops errors, because the later reading reports them.
 func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (all []addOn, whole bool) {
 	f, err := l.Facts(ctx, cloud)
 	if err != nil {
@@ -54,6 +61,8 @@ func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (all []addOn, whol
 	return all, err == nil && !slices.ContainsFunc(all, func(a addOn) bool { return a.missing != nil })
 }
 
+// readAhead waits until the nodes can be reached, and then reads the file and the cluster. It closes answered when
+// Kubernetes has answered. It returns nil if Observe has to read by itself.
 func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan struct{}, answered chan<- struct{}, prepared func() ([]addOn, bool)) *reading {
 	select {
 	case <-reached:
@@ -97,14 +106,15 @@ func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan s
 	return &r
 }
 
-// readFile begins a reading.
+// readFile returns a reading with the add-ons of the file, and nothing of the cluster yet.
 func (l *Layer) readFile(ctx context.Context, live plan.Live) reading {
 	all, err := l.read(ctx, live)
 	return reading{all: all, mistake: err,
 		out: plan.Live{Steps: map[string]plan.Observed{}, Unreachable: map[string]string{}, Warnings: warnings(all)}}
 }
 
-// reading reads the file and, if its API answers, the cluster.
+// reading returns the early reading if it can be used. Otherwise it reads the file, and also the cluster if answers is
+// true.
 func (l *Layer) reading(ctx context.Context, live plan.Live, answers bool) reading {
 	if a := l.ahead; a != nil {
 		l.ahead = nil

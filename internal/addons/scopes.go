@@ -74,7 +74,7 @@ func kindsOf(all []addOn, known inventories) map[ref]bool {
 	return kinds
 }
 
-// askScopes leaves out the kinds that cannot be asked for.
+// askScopes asks the cluster which kinds are cluster-wide. A kind for which it gets no answer is left out.
 func askScopes(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes {
 	s := scopes{}
 	var mu sync.Mutex
@@ -92,9 +92,9 @@ func askScopes(ctx context.Context, api *kube.Client, kinds map[ref]bool) scopes
 	return s
 }
 
-// identify gives objects and inventories the scope that their kinds have in the cluster. A kind that
-// cannot be asked for stays as it is: its objects cannot be read or deleted either.
-func identify(ctx context.Context, api *kube.Client, all []addOn, known inventories) []addOn {
+// withClusterScopes removes the namespace from the objects and inventory entries whose kind is cluster-wide in the
+// cluster. A kind whose scope cannot be read stays as it is, because its objects cannot be read or deleted either.
+func withClusterScopes(ctx context.Context, api *kube.Client, all []addOn, known inventories) []addOn {
 	s := definedScopes(all)
 	maps.Copy(s, askScopes(ctx, api, kindsOf(all, known)))
 	for _, has := range known {
@@ -113,7 +113,8 @@ func (s scopes) ref(r ref) ref {
 	return r
 }
 
-// apply changes copies, because runs share what a chart has rendered.
+// apply returns the add-ons without the namespaces of their cluster-wide objects. It changes only copies, because runs
+// share what a chart has rendered.
 func (s scopes) apply(all []addOn) []addOn {
 	all = slices.Clone(all)
 	for i := range all {
@@ -146,8 +147,9 @@ func (s scopes) apply(all []addOn) []addOn {
 	return all
 }
 
-// twice finds a cluster-wide object that the file has with two namespaces.
-func twice(all []addOn) *mistake {
+// findDuplicate returns an error if the add-ons have one cluster-wide object twice, as happens when they wrote it with
+// two namespaces.
+func findDuplicate(all []addOn) *mistake {
 	first := map[ref]string{}
 	for _, a := range all {
 		for _, o := range a.objects {
@@ -162,7 +164,8 @@ func twice(all []addOn) *mistake {
 	return nil
 }
 
-// stillWanted says by its UID that an object is one of the file's, which has it under another group or namespace.
+// stillWanted reports whether the file still has an object of the cluster under another group or namespace. It
+// compares UIDs with the namesakes, which are the file's objects of the same kind and name.
 func stillWanted(ctx context.Context, api *kube.Client, namesakes []*kube.Object, have *kube.Object) (bool, error) {
 	for _, o := range namesakes {
 		other, err := api.Find(ctx, o)
