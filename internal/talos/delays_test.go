@@ -1,6 +1,7 @@
 package talos
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cosi-project/runtime/pkg/resource"
@@ -17,5 +18,14 @@ func TestWaitsShowWhatTalosSays(t *testing.T) {
 	ctx := t.Context()
 	for _, text := range []string{s.cluster.ails(ctx, n).String(), s.cluster.stageOf(ctx, n).stage.String(), s.cluster.rebooted(n, s.cluster.bootOf(ctx, n))(ctx)} {
 		wantWords(t, text, "volume EPHEMERAL: no disks matched for volume", "etcd: Running pre state")
+	}
+}
+
+func wantWords(t *testing.T, text string, words ...string) {
+	t.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			t.Errorf("%q lacks %q", text, w)
+		}
 	}
 }

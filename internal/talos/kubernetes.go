@@ -20,9 +20,6 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// KubernetesNode is a Node object.
-type KubernetesNode = kube.Node
-
 // uninitialized is the taint of a node that a cloud controller has to see first.
 const uninitialized = "node.cloudprovider.kubernetes.io/uninitialized"
 

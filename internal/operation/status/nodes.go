@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
@@ -176,7 +177,7 @@ func (j *judge) notReady(role estate.Role, cause *finding) {
 
 // underPressure reports whether a node is Ready, but short of a resource such as disk space.
 func (j *judge) underPressure(node string) bool {
-	return slices.ContainsFunc(j.Kubernetes, func(k talos.KubernetesNode) bool { return k.Name == node && k.Ready && k.Pressure != "" })
+	return slices.ContainsFunc(j.Kubernetes, func(k kube.Node) bool { return k.Name == node && k.Ready && k.Pressure != "" })
 }
 
 // describe says what Talos and Kubernetes report of a node.

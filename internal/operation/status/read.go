@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"bastide/internal/edge"
+	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
@@ -38,7 +39,7 @@ type Status struct {
 	Nodes        []talos.NodeStatus
 	Etcd         *talos.EtcdHealth
 	Endpoint     string
-	Kubernetes   []talos.KubernetesNode
+	Kubernetes   []kube.Node
 	Version      string            // of Kubernetes
 	APIErr       error             // why the Kubernetes API did not answer
 	Checks       []talos.Check     // the same as at the end of up

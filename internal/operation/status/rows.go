@@ -82,9 +82,9 @@ func missedAPI(v *session.Survey) bool {
 }
 
 func nodesOf(st *Status) (out []ui.NodeItem) {
-	kube := map[string]kube.Node{}
+	known := map[string]kube.Node{}
 	for _, n := range st.Kubernetes {
-		kube[n.Name] = n
+		known[n.Name] = n
 	}
 	for _, n := range st.Nodes {
 		item := ui.NodeItem{Name: n.Name, Role: string(n.Role), Power: power(st, n.Name),
@@ -95,7 +95,7 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 		if st.APIErr != nil {
 			item.Kube = kubeUnknown
 		}
-		if k, ok := kube[n.Name]; ok {
+		if k, ok := known[n.Name]; ok {
 			item.Kube, item.Kubelet = kubeReady, k.KubeletVersion
 			switch {
 			case !k.Ready:
