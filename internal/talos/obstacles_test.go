@@ -39,7 +39,9 @@ func TestImagesOfTheLastVersionAreTriedFirst(t *testing.T) {
 		return s.cluster.TryImages(t.Context(), p, skip, func(string) {})
 	}
 	s.refuses(try("1.36.1"), outcome.Refused, "no node was changed", "kube-apiserver:v1.36.1", "kube-scheduler:v1.36.1", "--skip-check images")
-	if first, second := try("1.36.1", "images"), try("1.36.3"); first != nil || second != nil {
+	first := try("1.36.1", "images")
+	second := try("1.36.3")
+	if first != nil || second != nil {
 		t.Errorf("without the check: %v; with images that exist: %v", first, second)
 	}
 }

@@ -241,8 +241,10 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	v.add("Kubernetes address", slices.Equal(n.InternalIPs, []string{address}), address, strings.Join(n.InternalIPs, " "),
 		advice.Sayf("run `%s`: machine.kubelet.nodeIP.validSubnets binds the kubelet", advice.Up()))
 	// Kubernetes never changes the ID. Without one, the cloud controller finds the server by its name.
-	if want, have := v.c.at().Instances[n.Name], n.Object.Spec.ProviderID; v.c.estate.Addons.CloudController.On() && want != "" && have != "" {
-		v.add("Kubernetes provider ID", have == want, want, have,
+	wantID := v.c.at().Instances[n.Name]
+	haveID := n.Object.Spec.ProviderID
+	if v.c.estate.Addons.CloudController.On() && wantID != "" && haveID != "" {
+		v.add("Kubernetes provider ID", haveID == wantID, wantID, haveID,
 			advice.Sayf("run `%s`, then `%s`: the cloud controller takes the node for another server, and may "+
 				"delete it", advice.Kubectl("delete", "node", n.Name),
 				v.c.talosctl(n.Name, "service", "kubelet", "restart")))
