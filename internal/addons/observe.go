@@ -274,7 +274,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 				o.Remedy = advice.Sayf("%s, or let bastide manage the object: `%s`", o.Remedy, manage)
 			}
 		case !s.exists:
-			o.Detail = append(o.Detail, name+": does not exist")
+			o.Detail = append(o.Detail, name+": "+plan.ObjectMissing)
 		case len(s.changes) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
 			for _, change := range s.changes {
@@ -284,7 +284,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 				o.Cost = plan.Restart
 			}
 		case !s.listed:
-			o.Detail = append(o.Detail, name+": exists, and becomes part of the add-on")
+			o.Detail = append(o.Detail, name+": "+plan.ObjectTakenOver)
 		default:
 			spec.Objects++
 		}

@@ -87,16 +87,16 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 		have, spared, err := findLeftover(ctx, api, all, r)
 		switch {
 		case api.Hidden(err) && !kept(r): // only its annotations could save it
-			o.Detail = append(o.Detail, r.distinct()+": is deleted")
+			o.Detail = append(o.Detail, r.distinct()+": "+plan.ObjectDeleted)
 			o.Cost = plan.Restart
 			o.Uncompared = append(o.Uncompared, r.String())
 		case err != nil:
 			return err
 		case have == nil:
 		case spared != "":
-			o.Detail = append(o.Detail, r.String()+": stays, because "+spared)
+			o.Detail = append(o.Detail, r.String()+": "+plan.ObjectStays+spared)
 		default:
-			o.Detail = append(o.Detail, r.distinct()+": is deleted")
+			o.Detail = append(o.Detail, r.distinct()+": "+plan.ObjectDeleted)
 			o.Cost = plan.Restart
 		}
 	}

@@ -10,15 +10,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// What the details of an add-on say of a whole object.
-const (
-	isDeleted = "is deleted"
-	isMissing = "does not exist"
-	isTaken   = "exists, and becomes part of the add-on"
-	staysFor  = "stays, because "
-)
-
-var objectLine = regexp.MustCompile(`^([A-Z]\S*) \S+: (` + isDeleted + `|` + isMissing + `|` + isTaken + `|` + staysFor + `.*)$`)
+var objectLine = regexp.MustCompile(`^([A-Z]\S*) \S+: (` + plan.ObjectDeleted + `|` + plan.ObjectMissing + `|` +
+	plan.ObjectTakenOver + `|` + plan.ObjectStays + `.*)$`)
 
 // changeOf returns the kind of the object that a detail is about, and what happens to it. Both are empty if the detail
 // is not about a whole object.
@@ -53,9 +46,9 @@ const mostNamed = 3
 // foldKey is the same for details that one line can stand for; empty for one that keeps its own.
 func foldKey(detail string) string {
 	switch kind, change := changeOf(detail); {
-	case strings.HasPrefix(change, staysFor):
+	case strings.HasPrefix(change, plan.ObjectStays):
 		return kind + " " + change
-	case change == isTaken, slices.Contains(ordinaryKinds, kind):
+	case change == plan.ObjectTakenOver, slices.Contains(ordinaryKinds, kind):
 		return change
 	}
 	return ""
@@ -89,10 +82,10 @@ func folded(a plan.Action) (out []string) {
 const areDeleted = " objects are deleted: "
 
 func foldedLine(change string, kinds []string) string {
-	if why, stays := strings.CutPrefix(change, staysFor); stays {
+	if why, stays := strings.CutPrefix(change, plan.ObjectStays); stays {
 		return tally(kinds) + " stay, each because " + why
 	}
-	many := map[string]string{isDeleted: areDeleted, isMissing: " objects do not exist: ", isTaken: " objects exist, and become part of the add-on: "}
+	many := map[string]string{plan.ObjectDeleted: areDeleted, plan.ObjectMissing: " objects do not exist: ", plan.ObjectTakenOver: " objects exist, and become part of the add-on: "}
 	return fmt.Sprint(len(kinds), many[change], tally(kinds))
 }
 
@@ -126,11 +119,11 @@ func pluralOf(kind string) string {
 
 // onlyRemoves says that an add-on disrupts by what it deletes, and replaces no pods. JSON calls that a restart too.
 func onlyRemoves(a plan.Action) bool {
-	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && countObjects(a, isDeleted) > 0 &&
+	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && countObjects(a, plan.ObjectDeleted) > 0 &&
 		!slices.ContainsFunc(a.Detail, func(d string) bool { return strings.Contains(d, " spec.template.") })
 }
 
 // deletesNothing says that an add-on leaves the file, and its objects stay or belong to another one.
 func deletesNothing(a plan.Action) bool {
-	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None && countObjects(a, isDeleted) == 0
+	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None && countObjects(a, plan.ObjectDeleted) == 0
 }

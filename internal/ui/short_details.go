@@ -13,7 +13,7 @@ import (
 
 // brief is the reason and the details of an action, without what only a program needs.
 func brief(a plan.Action) (why string, lines []string) {
-	taken := countObjects(a, isTaken)
+	taken := countObjects(a, plan.ObjectTakenOver)
 	a.Detail = folded(a)
 	switch {
 	case onlyCreates(a):

@@ -129,7 +129,7 @@ var losses = [][2]string{
 // lost reads a line of details. It repeats a loss that it does not know.
 func (s *stakes) lost(a plan.Action, detail string) {
 	i := slices.IndexFunc(losses, func(l [2]string) bool { return strings.HasPrefix(detail, l[0]) })
-	object, deleted := strings.CutSuffix(detail, ": "+isDeleted)
+	object, deleted := strings.CutSuffix(detail, ": "+plan.ObjectDeleted)
 	if n, _, many := strings.Cut(detail, areDeleted); many {
 		object, deleted = n+" objects of "+a.Step.Name, true
 	}

@@ -4,6 +4,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -85,8 +86,12 @@ func breakLine(line string, width, indent int) string {
 	return b.String()
 }
 
-// unbreakable counts the first words that have to stay on one line: all words of a command, or else one.
+// unbreakable counts the first words that have to stay on one line: all words of a command, a count and its
+// noun, or else one.
 func unbreakable(words []string) int {
+	if _, err := strconv.Atoi(strings.TrimSpace(words[0])); err == nil && len(words) > 1 && !isProgram(words[1]) {
+		return 2
+	}
 	if !isProgram(words[0]) {
 		return 1
 	}

@@ -36,12 +36,15 @@ type Teardown struct {
 // a step: it holds the lock, so it goes last.
 func (d Teardown) takesStore() bool { return slices.Contains(d.data, blueprint.DataStore) }
 
-// AtStake is the plan with the estate's own bucket, if that is deleted with its data.
+// AtStake is the plan in the order of its names, with the estate's own bucket, if that is deleted with its data.
 func (d Teardown) AtStake() plan.Plan {
 	p := d.Plan
+	p.Actions = slices.SortedFunc(slices.Values(p.Actions), func(a, b plan.Action) int {
+		return strings.Compare(a.Step.ID, b.Step.ID)
+	})
 	if d.Stored && d.takesStore() {
 		bucket := blueprint.Step{Kind: blueprint.KindStore, Name: d.bucket + " (snapshots of etcd, copies of the secrets bundle)"}
-		p.Actions = append(slices.Clone(p.Actions), plan.Action{Step: bucket, Op: plan.Delete})
+		p.Actions = append(p.Actions, plan.Action{Step: bucket, Op: plan.Delete})
 	}
 	return p
 }
