@@ -4,6 +4,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -153,4 +154,65 @@ func allowed(from string, r room, to string) bool {
 	return slices.ContainsFunc(r.may, func(m string) bool {
 		return to == m || row == m || strings.HasSuffix(m, "/") && strings.HasPrefix(to, m)
 	})
+}
+
+// folders are all folders of internal, the lowest first. A package imports only from its own folder and lower ones.
+var folders = []string{
+	"tier", "input", "outcome", "poll",
+	"estate", "sim", "secretref", "vault", "plan",
+	"kube", "alert", "autoscaler", "door",
+	"workload", "edge",
+	"scaleway", "store", "preflight", "addons", "talos", "image", "team",
+	"ui", "rehearsal", "session", "operation", "cli",
+}
+
+func TestNoImportRunsToAHigherFolder(t *testing.T) {
+	entries, err := os.ReadDir("internal")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var existing []string
+	for _, entry := range entries {
+		existing = append(existing, entry.Name())
+	}
+	if listed := slices.Sorted(slices.Values(folders)); !slices.Equal(listed, existing) {
+		t.Fatalf("the list folders has to name each folder of internal once\nlisted:   %v\nexisting: %v", listed, existing)
+	}
+	for _, folder := range folders {
+		for file, imports := range internalImports(t, filepath.Join("internal", folder)) {
+			for _, imported := range imports {
+				target, _, _ := strings.Cut(imported, "/")
+				if slices.Index(folders, target) > slices.Index(folders, folder) {
+					t.Errorf("%s imports %s, but %s is above %s", file, imported, target, folder)
+				}
+			}
+		}
+	}
+}
+
+// internalImports returns the packages of internal that each file below a folder imports. It leaves out tests, which
+// may use higher packages to set up their subject.
+func internalImports(t *testing.T, folder string) map[string][]string {
+	t.Helper()
+	imports := map[string][]string{}
+	err := filepath.WalkDir(folder, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+			return err
+		}
+		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
+		if err != nil {
+			return err
+		}
+		for _, spec := range parsed.Imports {
+			target, _ := strconv.Unquote(spec.Path.Value)
+			if imported, internal := strings.CutPrefix(target, "bastide/internal/"); internal {
+				imports[file] = append(imports[file], imported)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return imports
 }
