@@ -18,9 +18,6 @@ import (
 	"bastide/internal/vault"
 )
 
-// UnlockCommand removes the lock, once the lock's ID is added.
-func (s *Session) UnlockCommand() string { return "bastide unlock " + s.Path() }
-
 func (s *Session) lockRequest() store.Request {
 	return store.Request{Command: s.config.Command, Version: s.config.UserAgent}
 }
