@@ -119,7 +119,8 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 // StartMachines only starts the servers, if the rest of the plan depends on what their disks have.
 func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, error) {
 	d := diagnosis.Of(v.Etcd)
-	switch p, blocked := v.Planned, ControlPlaneBlocks(v); {
+	p := v.Planned
+	switch blocked := ControlPlaneBlocks(v); {
 	case d.Cause == problem.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) && !p.Machines().Empty():
 	case blocked != nil:
 		c.Target.Show(v)
