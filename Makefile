@@ -67,16 +67,17 @@ test: needs check size cluster-tools ## everything that CI runs: check, size, un
 needs: ## the packages that make test needs; root installs them, and others get the command
 	@tools/needs.sh test
 
-# The linter reads only lines that are newer than this commit.
+# The linters read only lines that are newer than this commit.
 UNLINTED := 56530c70
 
-check: ## formatting, go.mod, vet, golangci-lint on new code, and the workflows
+check: ## formatting, go.mod, vet, the linters on new code, and the workflows
 	@tools/needs.sh history $(UNLINTED)
 	@bad=$$(git ls-files -z '*.go' | xargs -0 gofmt -l); test -z "$$bad" || { echo "run gofmt -w on:" $$bad; exit 1; }
 	tools/go.sh mod tidy -diff
 	go vet -tags soak ./...
 	@tools/build.sh golangci-lint "$(TOOLS)"
 	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED)
+	go run ./lint $(UNLINTED)
 	@$(MAKE) workflows
 
 # actionlint would also call shellcheck and pyflakes where they are installed, and so differ between machines.

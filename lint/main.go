@@ -1,5 +1,9 @@
-// Command lint finds statements that do several things at once, for which golangci-lint has no rule. Like that
-// linter, it reads only the lines that are newer than a commit:
+// Command lint finds statements that do several things at once, for which golangci-lint has no rule:
+//
+//   - a statement in the head of an if or a switch, whose result the condition does not ask about;
+//   - an assignment of three values or more, or of two of which one has a call.
+//
+// Like that linter, it reads only the lines that are newer than a commit:
 //
 //	go run ./lint COMMIT
 package main

@@ -2,17 +2,12 @@ package ui
 
 import (
 	"encoding/json"
-	"go/ast"
-	"go/parser"
-	gotoken "go/token"
-	"io/fs"
-	"path/filepath"
-	"slices"
-	"strconv"
+	"fmt"
 	"strings"
 	"testing"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 )
 
 // Commands in messages can be pasted, because they name the environment.
@@ -23,9 +18,9 @@ func TestMessagesNameTheEnvironment(t *testing.T) {
 		p := New(Options{Out: &out, Err: &err, JSON: inJSON, Environment: folder})
 		p.Error(outcome.Refuse("there is no bundle", "ENV is a word", "run `bastide secrets import ENV FILE` or bastide up ENV"), "")
 		p.Notice("see bastide image prune ENV")
-		p.Notice("then run `bastide up` again")
-		p.Notice("then run `bastide upgrade` again")
-		p.Notice("run `talosctl -n 172.16.0.4 dmesg` or `kubectl get nodes`")
+		p.Notice(fmt.Sprintf("then run `%s` again", advice.Up()))
+		p.Notice(fmt.Sprintf("then run `%s` again", advice.Bastide("upgrade", advice.Env)))
+		p.Notice(fmt.Sprintf("run `%s` or `%s`", advice.Talosctl("-n", "172.16.0.4", "dmesg"), advice.Kubectl("get", "nodes")))
 		p.Notice("run `kubectl kustomize apps`")
 		if !strings.Contains(err.String(), "run `kubectl kustomize apps`") {
 			t.Errorf("Kustomize needs no door: %s", err.String())
@@ -44,36 +39,5 @@ func TestMessagesNameTheEnvironment(t *testing.T) {
 		if e := json.Unmarshal([]byte(out.String()), &d); e != nil || d.Errors[0].Do != want {
 			t.Errorf("%v: %s", e, out.String())
 		}
-	}
-}
-
-// Each ENV in a message of this program is replaced when it is printed.
-func TestNoMessageKeepsThePlaceholder(t *testing.T) {
-	help := []string{"Use", "Long", "Example"}
-	err := filepath.WalkDir("..", func(file string, d fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
-			return err
-		}
-		parsed, err := parser.ParseFile(gotoken.NewFileSet(), file, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return err
-		}
-		ast.Inspect(parsed, func(n ast.Node) bool {
-			if field, ok := n.(*ast.KeyValueExpr); ok {
-				key, named := field.Key.(*ast.Ident)
-				return !named || !slices.Contains(help, key.Name)
-			}
-			if text, ok := n.(*ast.BasicLit); ok && text.Kind == gotoken.STRING {
-				said, _ := strconv.Unquote(text.Value)
-				if strings.TrimSpace(said) != "ENV" && slices.Contains(strings.Fields(fillEnvironment(said, "it")), "ENV") {
-					t.Errorf("%s has the message %q, in which ENV is not replaced", file, said)
-				}
-			}
-			return true
-		})
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -136,7 +137,7 @@ func (j *jsonPrinter) document(v any) {
 		j.text.Error(err, "") // a bug in the command's result; the run goes on
 		return
 	}
-	j.print(j.out, fillEnvironment(string(line), escaped(j.environment))+"\n")
+	j.print(j.out, advice.Fill(string(line), escaped(j.environment))+"\n")
 }
 
 func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocument(p, bill)) }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
 )
@@ -134,7 +135,7 @@ func (m *markdown) lines(sign string, texts ...string) (out []string) {
 		sign = "   "
 	}
 	for _, text := range texts {
-		for line := range strings.Lines(Visible(m.o.Redactor.String(fillEnvironment(text, m.environment)))) {
+		for line := range strings.Lines(Visible(m.o.Redactor.String(advice.Fill(text, m.environment)))) {
 			out = append(out, sign+" "+cut(strings.TrimSuffix(line, "\n"), longestLine)+"\n")
 		}
 	}

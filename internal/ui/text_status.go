@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 )
 
@@ -59,7 +60,7 @@ var colourCode = regexp.MustCompile("\x1b\\[[0-9]+m")
 
 // lines counts the lines that a text takes on the terminal.
 func (t *text) lines(text string) (n int) {
-	for line := range strings.Lines(colourCode.ReplaceAllString(fillEnvironment(text, t.environment), "")) {
+	for line := range strings.Lines(colourCode.ReplaceAllString(advice.Fill(text, t.environment), "")) {
 		n += 1 + max(utf8.RuneCountInString(line)-2, 0)/t.o.Width
 	}
 	return n

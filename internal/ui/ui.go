@@ -42,6 +42,7 @@ import (
 
 	"golang.org/x/term"
 
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/price"
 )
@@ -219,7 +220,7 @@ func (s *screen) print(to io.Writer, text string) {
 	s.beginOutput(isResult)
 	s.buried = true
 	// The streams remember errors themselves.
-	_, _ = io.WriteString(to, escapeControls(fillEnvironment(text, s.environment), s.painted))
+	_, _ = io.WriteString(to, escapeControls(advice.Fill(text, s.environment), s.painted))
 	s.live = s.stepsLine
 	if s.live != "" {
 		_, _ = io.WriteString(s.err, s.live)

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"bastide/internal/outcome/advice"
 )
 
 // narrowestColumn is the least room in which a wrapped text is still easy to read.
@@ -42,7 +44,7 @@ func (t *text) breakLines(s string, breakOne func(string) string) string {
 	if !t.o.Wrap {
 		return s
 	}
-	return mapLines(t.o.Redactor.String(fillEnvironment(s, t.environment)), breakOne)
+	return mapLines(t.o.Redactor.String(advice.Fill(s, t.environment)), breakOne)
 }
 
 func mapLines(s string, f func(string) string) string {
