@@ -30,12 +30,3 @@ type RecordCheck struct {
 	IPs                        []net.IP
 	URL, Text, Agent, Strategy string
 }
-
-// Each of these follows the name of an object in the Detail of an add-on, after a colon. A plan counts the objects
-// that have the same one.
-const (
-	ObjectDeleted   = "is deleted"
-	ObjectMissing   = "does not exist"
-	ObjectTakenOver = "exists, and becomes part of the add-on"
-	ObjectStays     = "stays, because " // the reason follows
-)

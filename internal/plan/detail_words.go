@@ -14,3 +14,12 @@ const (
 	LostUnknown          = "not known, so this list is not complete:"
 	LostWork             = "interrupted before their work is done: the pods"
 )
+
+// Each of these follows the name of an object in the Detail of an add-on, after a colon. A plan counts the objects
+// that have the same one.
+const (
+	ObjectDeleted   = "is deleted"
+	ObjectMissing   = "does not exist"
+	ObjectTakenOver = "exists, and becomes part of the add-on"
+	ObjectStays     = "stays, because " // the reason follows
+)
