@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -108,6 +109,20 @@ func TestLostNodesThatComeBackStay(t *testing.T) {
 	m.meanwhile = func() { m.each(names, func(n *machine) { n.server = "running" }) }
 	if err := m.run("bastide restore ENV --lost cp-1,cp-2,cp-3"); err != nil || m.committed != 4 || m.aside != 0 {
 		t.Errorf("%v: %+v", err, m.world)
+	}
+}
+
+func TestTheWaitForLostNodesIsShortAndAnnounced(t *testing.T) {
+	m := &model{world: newWorld([]string{"running", "hung", "hung"}, 0, 3)}
+	must(t, m.run("bastide restore ENV --lost cp-2,cp-3"))
+	for _, check := range []string{"checking", "checking once more"} {
+		if want := check + " whether cp-2 or cp-3 came back, for about 20s"; !slices.Contains(m.said, want) {
+			t.Errorf("%q is not in %q", want, m.said)
+		}
+	}
+	r := restore{Options: Options{Lost: []string{"cp-2"}}}
+	if patience := r.request().Limits.Patience; patience != 20*time.Second {
+		t.Errorf("the survey waits for %s", patience)
 	}
 }
 
