@@ -15,6 +15,7 @@ import (
 	"bastide/internal/image/images"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -96,6 +97,7 @@ func factoryQuestion(v *session.Survey, p plan.Plan) images.Question {
 
 // Verify checks the running nodes against the file, and that the load balancer uses them.
 func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
+	defer activity.Begin(ctx, "checking the running nodes")()
 	now := v.Now()
 	gateway := v.Inventory.GatewayIP()
 	v.Cluster.Place(now)

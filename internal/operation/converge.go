@@ -13,6 +13,7 @@ import (
 	"bastide/internal/edge"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
@@ -200,6 +201,7 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	if err := c.Apply(ctx, v, p, report); err != nil || v.Cluster == nil {
 		return err
 	}
+	defer activity.Begin(ctx, "waiting for add-ons and workloads")()
 	if err := announceLate(ctx, v.Survey, p); err != nil {
 		return err
 	}

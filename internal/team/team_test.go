@@ -238,7 +238,13 @@ func TestAdminsChange(t *testing.T) {
 	p.want("", "your key is not among them", ben.as("ben", "admin"))
 	p.user = ben
 	p.want("update recipients/shop", "the old key of me still opens", ben.as("ben", "admin"))
-	p.want("update recipients/shop, create credentials/me", "bastide secrets rotate ", me.as("me", "reader"), ben.as("ben", "admin"))
+	team, changes := p.want("update recipients/shop, create credentials/me", "bastide secrets rotate ", me.as("me", "reader"), ben.as("ben", "admin"))
+
+	team.ForgetRotationAdvice()
+	lines := strings.Join(team.Afterwards(plan.Plan{Actions: changes}), "\n")
+	if strings.Contains(lines, "secrets rotate") || !strings.Contains(lines, "commit") {
+		t.Errorf("a rotation ends with %q", lines)
+	}
 }
 
 func TestNobodyLosesTheirLastSSHKey(t *testing.T) {

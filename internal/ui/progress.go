@@ -192,7 +192,11 @@ func (a *textProgress) Skipped(step, why string) {
 	a.say("-", step+why)
 }
 
+// forget removes a step that has ended, and what the heartbeat knows of its wait.
 func (a *textProgress) forget(step string) {
+	if heartbeat := a.t.o.Heartbeat; heartbeat != nil {
+		heartbeat.Note("")
+	}
 	a.running = slices.DeleteFunc(a.running, func(r running) bool { return r.step == step })
 }
 
