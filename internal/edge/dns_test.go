@@ -2,6 +2,7 @@ package edge
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 func TestWrongSettingOfTheProxyStaysOnOneNode(t *testing.T) {
 	e := newPublicEdge(t, "web-1", "web-2", "web-3")
+	slices.Reverse(e.pods) // the order of the API's list does not count
 	e.revise(2, false)
 	for range 2 {
 		err := e.router(instant).RollProxy(t.Context(), e.say)

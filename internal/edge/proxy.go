@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,6 +78,8 @@ func (r *Router) outdatedProxies(ctx context.Context, api *kube.Client) (_ []cor
 	}
 	newest := slices.MaxFunc(revisions, func(a, b apps.ControllerRevision) int { return int(a.Revision - b.Revision) })
 	pods, err := r.proxyPods(ctx, api)
+	// The API lists pods by their random names. The order of the nodes is the same in each run.
+	slices.SortStableFunc(pods, func(a, b core.Pod) int { return cmp.Compare(a.Spec.NodeName, b.Spec.NodeName) })
 	var broken, working []core.Pod
 	for _, p := range pods {
 		switch {
