@@ -80,8 +80,12 @@ func TestAPlanNamesExtensionsAndKernelArguments(t *testing.T) {
 
 func TestWhatARunLeftBehind(t *testing.T) {
 	c := &Cluster{nodes: []estate.Node{{Name: "new"}, {Name: "old", Frozen: true}}}
-	checks := []Check{{Node: "new", Name: talosCheck, OK: true, Have: "v1.14.1"}, {Node: "new", Name: kubernetesCheck, OK: true, Have: "v1.36.3"},
-		{Node: "old", Name: talosCheck, Pending: true, Have: "v1.13.5"}, {Node: "old", Name: kubernetesCheck, OK: true, Have: "v1.36.3"}}
+	checks := []Check{
+		{Node: "new", Name: talosCheck, About: TalosVersion, OK: true, Have: "v1.14.1"},
+		{Node: "new", Name: kubernetesCheck, About: KubernetesVersion, OK: true, Have: "v1.36.3"},
+		{Node: "old", Name: talosCheck, About: TalosVersion, Pending: true, Have: "v1.13.5"},
+		{Node: "old", Name: kubernetesCheck, About: KubernetesVersion, OK: true, Have: "v1.36.3"},
+	}
 	if got := Reached(checks); got != "Talos v1.13.5/v1.14.1 and Kubernetes v1.36.3" {
 		t.Errorf("reached %s", got)
 	}

@@ -63,7 +63,8 @@ func TestAMetalNodeTriesAChangeFirst(t *testing.T) {
 
 // Without its address in admin.cidrs, a first up never reaches a node.
 func TestSilenceOfAPublicNode(t *testing.T) {
-	m := &machineStep{c: &Cluster{estate: &estate.Estate{Network: estate.Network{Mode: estate.ModePublic}}}, last: string(Unreachable)}
+	m := &machineStep{c: &Cluster{estate: &estate.Estate{Network: estate.Network{Mode: estate.ModePublic}}},
+		last: string(Unreachable), silence: contact{state: Unreachable}}
 	if err := m.expired(time.Minute); !strings.Contains(err.Error(), "make sure that admin.cidrs has your public address") {
 		t.Error(err)
 	}
