@@ -30,7 +30,9 @@ func TestABuildShowsProgressAndWholeErrors(t *testing.T) {
 	if code := cmd.ProcessState.ExitCode(); code != 3 {
 		t.Errorf("the exit code is %d, and that of go was 3", code)
 	}
-	for _, want := range []string{"building c, for a test\n", "modules: 2 so far", "package 2 of 3", "\n# example.org/b\nb.go:1:1: wrong\n\thave (int)\n"} {
+	for _, want := range []string{
+		"building c, for a test\n", "modules: 2 so far", "package 2 of 3", "\n# example.org/b\nb.go:1:1: wrong\n\thave (int)\n",
+	} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)
 		}

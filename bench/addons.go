@@ -21,7 +21,8 @@ import (
 
 const chartsVariable = "BASTIDE_TEST_CHARTS"
 
-// pinCharts replaces the environment by a copy that has downloaded its charts, as a user's has. It says where they are from.
+// pinCharts replaces the environment by a copy that has downloaded its charts, as a user's has. It says where they are
+// from.
 func (c *config) pinCharts(ctx context.Context) (from string, err error) {
 	env := filepath.Join(c.dir, "pinned")
 	if err := os.RemoveAll(env); err != nil {
@@ -37,7 +38,9 @@ func (c *config) pinCharts(ctx context.Context) (from string, err error) {
 		if err := useVersionsOf(folder, filepath.Join(env, estate.FileName)); err != nil {
 			return "", err
 		}
-		mirror := httptest.NewServer(&charts.Server{Folders: []string{folder}, Watch: unwatched{fault.NewEngine(clock.New(1))}})
+		mirror := httptest.NewServer(&charts.Server{
+			Folders: []string{folder}, Watch: unwatched{fault.NewEngine(clock.New(1))},
+		})
 		defer mirror.Close()
 		cmd.Env = append(os.Environ(), sim.ChartsVariable+"="+mirror.URL)
 		from = "charts of " + chartsVariable
@@ -60,16 +63,19 @@ func useVersionsOf(folder, file string) error {
 	if err != nil {
 		return err
 	}
-	for field, pattern := range map[string]string{"cilium": "cilium-*.tgz", "metricsServer": "metrics-server-*.tgz", "certManager": "cert-manager-*.tgz",
-		"gateway": "github.com/kubernetes-sigs/gateway-api/releases/download/*"} {
+	for field, pattern := range map[string]string{"cilium": "cilium-*.tgz", "metricsServer": "metrics-server-*.tgz",
+		"certManager": "cert-manager-*.tgz",
+		"gateway":     "github.com/kubernetes-sigs/gateway-api/releases/download/*"} {
 		found, err := filepath.Glob(filepath.Join(folder, pattern))
 		if err != nil || len(found) == 0 {
 			return fmt.Errorf("the folder in %s has no %s", chartsVariable, pattern)
 		}
 		before, after, _ := strings.Cut(filepath.Base(pattern), "*")
 		version := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[len(found)-1]), before), after)
-		text = regexp.MustCompile(`(?m)^  `+field+`: \{enabled`).ReplaceAll(text, []byte("  "+field+": {version: "+version+", enabled"))
-		text = regexp.MustCompile(`(?m)^  `+field+`:$`).ReplaceAll(withAddOn(text, field), []byte("$0\n    version: "+version))
+		text = regexp.MustCompile(`(?m)^  `+field+`: \{enabled`).ReplaceAll(text,
+			[]byte("  "+field+": {version: "+version+", enabled"))
+		text = regexp.MustCompile(`(?m)^  `+field+`:$`).ReplaceAll(withAddOn(text, field),
+			[]byte("$0\n    version: "+version))
 	}
 	return os.WriteFile(file, text, 0o600)
 }
@@ -89,12 +95,16 @@ var kinds = []string{
 	"apiVersion: v1, kind: Secret, stringData: {token: of-a-benchmark}",
 	"apiVersion: v1, kind: ServiceAccount",
 	"apiVersion: v1, kind: Service, spec: {ports: [{name: http, port: 80}]}",
-	"apiVersion: rbac.authorization.k8s.io/v1, kind: Role, rules: [{apiGroups: [apps], resources: [deployments], verbs: [get, list]}]",
-	"apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, spec: {podSelector: {matchLabels: {app: web}}, ingress: [{ports: [{port: 80}]}]}",
+	"apiVersion: rbac.authorization.k8s.io/v1, kind: Role, rules: [{apiGroups: [apps], resources: [deployments], verbs: " +
+		"[get, list]}]",
+	"apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, spec: {podSelector: {matchLabels: {app: web}}, ingress: " +
+		"[{ports: [{port: 80}]}]}",
 }
 
 // withObjects adds a manifest, so that the add-ons have so many objects, and measures a command.
-func (s *scene) withObjects(ctx context.Context, c config, total int, command func() (sample, error)) (median sample, err error) {
+func (s *scene) withObjects(
+	ctx context.Context, c config, total int, command func() (sample, error),
+) (median sample, err error) {
 	fmt.Fprintf(os.Stderr, "bench: applying %d objects\n", total)
 	const namespaces = 20
 	const entry = "$0\n    - {name: filling, files: [filling.yaml]}"
@@ -109,7 +119,8 @@ func (s *scene) withObjects(ctx context.Context, c config, total int, command fu
 		if err != nil {
 			return median, err
 		}
-		if err := os.WriteFile(file, regexp.MustCompile(`(?m)^  manifests:$`).ReplaceAll(withAddOn(text, "manifests"), []byte(entry)), 0o600); err != nil {
+		if err := os.WriteFile(file, regexp.MustCompile(`(?m)^  manifests:$`).ReplaceAll(withAddOn(text, "manifests"),
+			[]byte(entry)), 0o600); err != nil {
 			return median, err
 		}
 	}
@@ -119,7 +130,8 @@ func (s *scene) withObjects(ctx context.Context, c config, total int, command fu
 		if i < namespaces {
 			text = fmt.Appendf(text, "---\napiVersion: v1\nkind: Namespace\nmetadata: {name: team-%d}\n", team)
 		} else {
-			text = fmt.Appendf(text, "---\n{metadata: {name: app-%d, namespace: team-%d, labels: {app: web}}, %s}\n", i, team, kinds[i/namespaces%len(kinds)])
+			text = fmt.Appendf(text, "---\n{metadata: {name: app-%d, namespace: team-%d, labels: {app: web}}, %s}\n", i, team,
+				kinds[i/namespaces%len(kinds)])
 		}
 	}
 	if err := os.WriteFile(filepath.Join(s.Stage.Env, "filling.yaml"), text, 0o600); err != nil {

@@ -1,4 +1,5 @@
-// Bench measures bastide in the simulated region: plan with add-ons against OpenTofu, status and up, plan against its slowest chain of calls
+// Bench measures bastide in the simulated region: plan with add-ons against OpenTofu, status and up, plan against its
+// slowest chain of calls
 // with 5, 50 and 200 nodes, up against the longest chain of simulated delays, and the size
 // and start time of the binary. It prints tables and fails only if it cannot measure
 // something.

@@ -36,7 +36,8 @@ const (
 	manyObjects = 3000
 )
 
-// measureSpeed creates the environment with its add-ons, and runs the commands in turns, so that the same load meets all.
+// measureSpeed creates the environment with its add-ons, and runs the commands in turns, so that the same load meets
+// all.
 func measureSpeed(ctx context.Context, c config, nodes int, objects bool) (sideBySide, error) {
 	r := sideBySide{nodes: nodes}
 	s, err := open(ctx, c, size{3, nodes - 3}, c.tableSpeed)
@@ -115,7 +116,8 @@ func (s *scene) sampler(ctx context.Context, args ...string) func() (sample, err
 			return sample{}, err
 		}
 		if os.Getenv("BENCH_CHAIN") != "" {
-			fmt.Fprintf(os.Stderr, "%s began %s\n%s%s ended\n", o.begin.UTC().Format(time.RFC3339Nano), args[0], o.output, o.end.UTC().Format(time.RFC3339Nano))
+			fmt.Fprintf(os.Stderr, "%s began %s\n%s%s ended\n", o.begin.UTC().Format(time.RFC3339Nano), args[0], o.output,
+				o.end.UTC().Format(time.RFC3339Nano))
 		}
 		return sampleOf(o)
 	}
@@ -144,7 +146,8 @@ func sampleOf(o outcomeOf) (sample, error) {
 }
 
 func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
-	_, _ = fmt.Fprintf(w, "\n%s with its add-ons (%s): %s added to every call of Scaleway, a round trip of %s to the bastion, medians of %d\n",
+	_, _ = fmt.Fprintf(w,
+		"\n%s with its add-ons (%s): %s added to every call of Scaleway, a round trip of %s to the bastion, medians of %d\n",
 		c.env, charts, added, c.bastion, c.runs)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	line := func(format string, values ...any) { _, _ = fmt.Fprintf(t, format+"\n", values...) }
@@ -153,10 +156,13 @@ func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
 		for _, row := range []struct {
 			what string
 			sample
-		}{{"plan", r.plan}, {"plan, cold cache", r.cold}, {"status", r.status}, {"maintain, nothing to do", r.maintain}, {"up, nothing to do", r.up},
-			{fmt.Sprintf("plan, %d objects", fewObjects), r.few}, {fmt.Sprintf("plan, %d objects", manyObjects), r.many}, {"tofu plan", r.tofu}} {
+		}{{"plan", r.plan}, {"plan, cold cache", r.cold}, {"status", r.status}, {"maintain, nothing to do", r.maintain},
+			{"up, nothing to do", r.up},
+			{fmt.Sprintf("plan, %d objects", fewObjects), r.few}, {fmt.Sprintf("plan, %d objects", manyObjects), r.many},
+			{"tofu plan", r.tofu}} {
 			if row.wall() > 0 {
-				line("%d\t%s\t%.2f s\t%.2f s\t%.2f s\t%d MB\t%d\t%d\t%d\t%d", r.nodes, row.what, row.wall().Seconds(), row.chain.Seconds(), row.cpu.Seconds(),
+				line("%d\t%s\t%.2f s\t%.2f s\t%.2f s\t%d MB\t%d\t%d\t%d\t%d", r.nodes, row.what, row.wall().Seconds(),
+					row.chain.Seconds(), row.cpu.Seconds(),
 					row.peak>>20, row.calls["scaleway"]+row.calls["storage"], row.calls["talos"], row.calls["kubernetes"], row.dryRuns)
 			}
 		}
@@ -175,7 +181,8 @@ func printSpeed(w io.Writer, c config, charts string, results []sideBySide) {
 		ratio("status / plan", r.status.wall(), r.plan.wall(), "at most 1.3")
 		ratio("maintain with nothing to do / status", r.maintain.wall(), r.status.wall(), "at most 1.3")
 		ratio("up with nothing to do / plan", r.up.wall(), r.plan.wall(), "at most 1.3")
-		ratio(fmt.Sprintf("plan with %d objects / with %d", manyObjects, fewObjects), r.many.wall(), r.few.wall(), "at most 5")
+		ratio(fmt.Sprintf("plan with %d objects / with %d", manyObjects, fewObjects), r.many.wall(),
+			r.few.wall(), "at most 5")
 		if r.many.peak > 0 {
 			line("memory with %d objects\t%d MB\tunder 400 MB", manyObjects, r.many.peak>>20)
 		}

@@ -18,7 +18,8 @@ const providerVariable = "BASTIDE_TOFU_PROVIDER"
 func (s *scene) openTofu(ctx context.Context) (func() (sample, error), error) {
 	provider := os.Getenv(providerVariable)
 	if _, err := exec.LookPath("tofu"); err != nil || provider == "" {
-		fmt.Fprintln(os.Stderr, "bench: no comparison with OpenTofu: it needs tofu, and the path of Scaleway's provider in "+providerVariable)
+		fmt.Fprintln(os.Stderr,
+			"bench: no comparison with OpenTofu: it needs tofu, and the path of Scaleway's provider in "+providerVariable)
 		return nil, nil
 	}
 	out := filepath.Join(s.Stage.Dir, "tofu")
@@ -27,13 +28,16 @@ func (s *scene) openTofu(ctx context.Context) (func() (sample, error), error) {
 	// A mirror needs a version, and the binary does not say its own.
 	dir := filepath.Join(mirror, "registry.opentofu.org/scaleway/scaleway/2.999.0", runtime.GOOS+"_"+runtime.GOARCH)
 	provider, err := filepath.Abs(provider)
-	if err := errors.Join(err, os.MkdirAll(dir, 0o700), os.Symlink(provider, filepath.Join(dir, "terraform-provider-scaleway")),
-		os.WriteFile(settings, fmt.Appendf(nil, "provider_installation {\n  filesystem_mirror { path = %q }\n}\n", mirror), 0o600)); err != nil {
+	if err := errors.Join(err, os.MkdirAll(dir, 0o700),
+		os.Symlink(provider, filepath.Join(dir, "terraform-provider-scaleway")),
+		os.WriteFile(settings, fmt.Appendf(nil, "provider_installation {\n  filesystem_mirror { path = %q }\n}\n", mirror),
+			0o600)); err != nil {
 		return nil, err
 	}
 	environ := append(s.Command(ctx).Env, "TF_CLI_CONFIG_FILE="+settings, "TF_CLI_ARGS=-no-color", "TF_INPUT=0")
 	for _, variable := range s.Access.Shell() {
-		environ = slices.DeleteFunc(environ, func(have string) bool { return strings.HasPrefix(have, variable+"=") }) // a name alone is unset
+		// a name alone is unset
+		environ = slices.DeleteFunc(environ, func(have string) bool { return strings.HasPrefix(have, variable+"=") })
 		if strings.Contains(variable, "=") {
 			environ = append(environ, variable)
 		}

@@ -63,7 +63,8 @@ func TestFlannelWithDefaultAddOnsIsRefused(t *testing.T) {
 		t.Errorf("restore does not name the line:\n%s", said)
 	}
 	r.edit("# no addons\n", line)
-	if out, _ := r.ends(outcome.Done, "door", r.env, "--", "kubectl", "get", "deployments", "--all-namespaces"); !strings.Contains(out, "cloud-controller") {
+	out, _ := r.ends(outcome.Done, "door", r.env, "--", "kubectl", "get", "deployments", "--all-namespaces")
+	if !strings.Contains(out, "cloud-controller") {
 		t.Errorf("the restore deleted add-ons:\n%s", out)
 	}
 	r.ends(outcome.Done, "up", r.env, "--yes")

@@ -140,7 +140,8 @@ func succeeds(t *testing.T, command ...string) {
 // buildCommit builds the binary of a commit of this repository.
 func buildCommit(t *testing.T, commit string) string {
 	if out, err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
-		t.Skipf("this copy of the repository lacks the commit %s; in a shallow clone, run git fetch --unshallow (%v: %s)", commit, err, bytes.TrimSpace(out))
+		t.Skipf("this copy of the repository lacks the commit %s; in a shallow clone, run git fetch --unshallow (%v: %s)", commit, err,
+			bytes.TrimSpace(out))
 	}
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "source.tar")

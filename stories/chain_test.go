@@ -114,7 +114,8 @@ func report(t *testing.T, p *rehearsal.Play, command string, kills int, from ...
 		}
 	}
 	slices.Sort(missed)
-	t.Logf("%s: %d kills survived (in a chain, %d of %d operations hit; landed on their own: %s)", command, kills, len(struck), len(all), strings.Join(missed, ", "))
+	t.Logf("%s: %d kills survived (in a chain, %d of %d operations hit; landed on their own: %s)", command, kills, len(struck), len(all),
+		strings.Join(missed, ", "))
 }
 
 func nothingLeft(t *testing.T, p *rehearsal.Play, empty string) {

@@ -131,7 +131,9 @@ func (r *real) coversRows(rows []firewall.Opening, pool string, from []sender) {
 				r.t.Errorf("no sender tries %s of %s as %s", row.Name, pool, party)
 			}
 		}
-		if !slices.Contains(row.From, firewall.Everybody) && !slices.ContainsFunc(from, func(s sender) bool { return !slices.ContainsFunc(row.From, s.is) }) {
+		if !slices.Contains(row.From, firewall.Everybody) && !slices.ContainsFunc(from, func(s sender) bool {
+			return !slices.ContainsFunc(row.From, s.is)
+		}) {
 			r.t.Errorf("no sender tries %s of %s without the right", row.Name, pool)
 		}
 	}
@@ -152,7 +154,8 @@ func probesOf(rows []firewall.Opening, pool string, from []sender) []probe {
 		for _, p := range ports {
 			out = append(out, probe{sender, p.protocol, p.first, slices.ContainsFunc(rows, func(row firewall.Opening) bool {
 				s := portsOf(row)
-				return slices.Contains(row.Pools, pool) && slices.ContainsFunc(row.From, sender.is) && s.protocol == p.protocol && s.first <= p.first && p.first <= s.last
+				return slices.Contains(row.Pools, pool) && slices.ContainsFunc(row.From, sender.is) && s.protocol == p.protocol && s.first <= p.first &&
+					p.first <= s.last
 			})})
 		}
 	}
@@ -180,7 +183,8 @@ func (r *real) sendProbes(to sender, probes []probe) []bool {
 				if err != nil {
 					return
 				}
-				if i := probeIn(protocol, packet); i >= 0 && i < len(probes) && probes[i].protocol == protocol && probes[i].from.address.String() == from.String() {
+				if i := probeIn(protocol, packet); i >= 0 && i < len(probes) && probes[i].protocol == protocol &&
+					probes[i].from.address.String() == from.String() {
 					mu.Lock()
 					arrived[i] = true
 					mu.Unlock()

@@ -159,7 +159,8 @@ func (r *real) apply(objects string) {
 // webOn is the name and the address of a node's web server.
 func (r *real) webOn(node string) (pod, address string) {
 	r.t.Helper()
-	pod, address, _ = strings.Cut(r.field("pods", "{.items[0].metadata.name} {.items[0].status.podIP}", "-l", "app=web", "--field-selector", "spec.nodeName="+node), " ")
+	pod, address, _ = strings.Cut(r.field("pods", "{.items[0].metadata.name} {.items[0].status.podIP}", "-l", "app=web", "--field-selector",
+		"spec.nodeName="+node), " ")
 	return pod, address
 }
 

@@ -33,7 +33,8 @@ func TestDisasters(t *testing.T) {
 			if name == rehearsal.LoseEdge {
 				env = "testdata/estates/failover"
 			}
-			cmd := exec.Command(bastide, "rehearse", env, "--offline", "--speed", "20", "--fault", name, "--report", report, "--dir", filepath.Join(t.TempDir(), "stage"))
+			cmd := exec.Command(bastide, "rehearse", env, "--offline", "--speed", "20", "--fault", name, "--report", report, "--dir",
+				filepath.Join(t.TempDir(), "stage"))
 			out, err := cmd.CombinedOutput()
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
 				t.Errorf("%v\n%s", err, out)

@@ -55,7 +55,8 @@ func forRealNodes(t *testing.T, example string) string {
 		text = regexp.MustCompile(`(?m)^(controlPlane:.*\n  count:) 3`).ReplaceAll(text, []byte("$1 1"))
 		text = regexp.MustCompile(`(?m)^  (cilium:\n.*|gateway: .*|metricsServer: .*|certManager: .*)\n`).ReplaceAll(text, nil)
 		addOns := regexp.MustCompile(`(?m)^addons:.*\n`)
-		return addOns.ReplaceAll(text, []byte("addons:\n  cilium: {version: "+cilium+"}\n  gateway: {version: "+tier.GatewayAPI(t)+"}\n  certManager: {version: "+certManager+"}\n"))
+		return addOns.ReplaceAll(text,
+			[]byte("addons:\n  cilium: {version: "+cilium+"}\n  gateway: {version: "+tier.GatewayAPI(t)+"}\n  certManager: {version: "+certManager+"}\n"))
 	})
 }
 
@@ -120,7 +121,8 @@ func (r *real) renews(host string) {
 		r.t.Fatal("curl does not show the certificate")
 	}
 	r.kubectl("patch", "--namespace", estate.EdgeNamespace, "certificate/"+host, "--subresource=status", "--type=json",
-		`--patch=[{"op": "add", "path": "/status/conditions/-", "value": {"type": "Issuing", "status": "True", "reason": "ManuallyTriggered"}}]`) // as cmctl renew does
+		// as cmctl renew does
+		`--patch=[{"op": "add", "path": "/status/conditions/-", "value": {"type": "Issuing", "status": "True", "reason": "ManuallyTriggered"}}]`)
 	for serial() == before {
 		<-time.After(2 * time.Second)
 	}

@@ -71,7 +71,9 @@ func TestFieldReport58FormsOfZstd(t *testing.T) {
 func fetch(t *testing.T, p *rehearsal.Play, e *estate.Estate, to string) {
 	t.Helper()
 	var body io.Reader = bytes.NewReader(e.Disks()[0].Schematic())
-	for _, call := range [][2]string{{http.MethodPost, "/schematics"}, {http.MethodGet, "/image/" + e.Disks()[0].SchematicID() + "/" + e.Talos.Version + "/metal-amd64.raw.zst"}} {
+	for _, call := range [][2]string{
+		{http.MethodPost, "/schematics"}, {http.MethodGet, "/image/" + e.Disks()[0].SchematicID() + "/" + e.Talos.Version + "/metal-amd64.raw.zst"},
+	} {
 		req, err := http.NewRequestWithContext(t.Context(), call[0], p.Access.Factory+call[1], body)
 		if err != nil {
 			t.Fatal(err)

@@ -107,8 +107,10 @@ func (l *rotationTest) issue(dir string) {
 // ask uses credentials at both APIs, and returns what kubectl says.
 func (l *rotationTest) ask(code int, dir string) string {
 	l.t.Helper()
-	l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "talosctl"), "--talosconfig", dir+"/talosconfig", "-e", "172.16.0.4", "-n", "172.16.0.4", "version")
-	return l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), "--kubeconfig", dir+"/kubeconfig", "--insecure-skip-tls-verify", "get", "secret", "kept")
+	l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "talosctl"), "--talosconfig", dir+"/talosconfig", "-e", "172.16.0.4", "-n",
+		"172.16.0.4", "version")
+	return l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), "--kubeconfig", dir+"/kubeconfig", "--insecure-skip-tls-verify",
+		"get", "secret", "kept")
 }
 
 // startWriter starts a client that writes Secrets. The function that it returns fails if one of them is lost.
@@ -165,11 +167,13 @@ func (l *rotationTest) checkOnlyNewCredentialsWork() {
 	}
 	l.says(l.as(l.robotToken(), 0), "system:serviceaccount:default:robot")
 	l.says(l.as(l.open().Machine().Secrets.BootstrapToken, 0), "system:bootstrap:")
-	if tokens := l.value("get", "secrets", "-A", "--field-selector=type=bootstrap.kubernetes.io/token", "-o", "name"); strings.Count(tokens, "secret/") != 1 {
+	if tokens := l.value("get", "secrets", "-A", "--field-selector=type=bootstrap.kubernetes.io/token", "-o", "name"); strings.Count(tokens,
+		"secret/") != 1 {
 		l.t.Errorf("the cluster has the bootstrap tokens\n%s", tokens)
 	}
 	l.says(l.kubectl("get", "secret,configmap", "kept", "-o", "jsonpath={.items[*].data.word}"), "eWVz plain")
-	if trusted := l.value("get", "-n", "kube-system", "configmap", "extension-apiserver-authentication", "-o", "jsonpath={.data}"); strings.Count(trusted, "BEGIN CERTIFICATE") != 2 {
+	trusted := l.value("get", "-n", "kube-system", "configmap", "extension-apiserver-authentication", "-o", "jsonpath={.data}")
+	if strings.Count(trusted, "BEGIN CERTIFICATE") != 2 {
 		l.t.Errorf("other API servers are told to trust more than the two present authorities:\n%s", trusted)
 	}
 	l.bastide(0, "plan", l.Stage.Env, "--exit-code")
@@ -223,8 +227,9 @@ func TestKilledInWholeRotation(t *testing.T) {
 		calls, plan string
 		edits       []string
 	}{
-		"one-1.14": {ofTheEstate + `|/secrets/`, "outage: the only control plane node reboots 2 times", []string{"count: 3", "count: 1", "network:", replica,
-			"v1.13.5", "v1.14.1", "kubernetes: {", "kubernetes: {encryption: {resources: [configmaps, services, deployments.apps]}, "}},
+		"one-1.14": {ofTheEstate + `|/secrets/`, "outage: the only control plane node reboots 2 times",
+			[]string{"count: 3", "count: 1", "network:", replica,
+				"v1.13.5", "v1.14.1", "kubernetes: {", "kubernetes: {encryption: {resources: [configmaps, services, deployments.apps]}, "}},
 		"three-1.13": {ofTheEstate, "each control plane node reboots 4 times", nil},
 		"buckets":    {ofTheBuckets, "outage: the only control plane node reboots 3 times", []string{"count: 3", "count: 1", "network:", replica}},
 	} {
@@ -265,7 +270,8 @@ func TestKilledInWholeRotation(t *testing.T) {
 func (l *rotationTest) withReaderAndArgoCD() (renewed func()) {
 	key, err := age.GenerateX25519Identity()
 	succeeds(l.t, err)
-	l.edit("\nnetwork:", "\ngitops: {repository: https://git.example.org/platform}\npeople: [{name: ada, role: reader, ageKey: "+key.Recipient().String()+"}]\nnetwork:")
+	l.edit("\nnetwork:",
+		"\ngitops: {repository: https://git.example.org/platform}\npeople: [{name: ada, role: reader, ageKey: "+key.Recipient().String()+"}]\nnetwork:")
 	l.bastide(0, "up", l.Stage.Env, "--yes")
 	l.kubectl("create", "deployment", "web", "--image=registry.k8s.io/pause:3.10.1")
 	ada := func(file string) string {
@@ -275,7 +281,8 @@ func (l *rotationTest) withReaderAndArgoCD() (renewed func()) {
 		return "--kubeconfig=" + filepath.Join(l.dir, file)
 	}
 	reads := func(code int, kubeconfig string) {
-		l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), kubeconfig, "--server=https://172.16.0.3:6443", "--insecure-skip-tls-verify", "get", "pods")
+		l.bastide(code, "door", l.Stage.Env, "--", program.Need(l.t, "kubectl"), kubeconfig, "--server=https://172.16.0.3:6443",
+			"--insecure-skip-tls-verify", "get", "pods")
 	}
 	password := func() string {
 		return l.value("get", "-n", "argocd", "secret", "argocd-redis", "-o", "jsonpath={.data.auth}")

@@ -48,7 +48,9 @@ func askVersion(talosconfig, address string) (string, error) {
 		return "", err
 	}
 	// Without the function, Go would withhold a certificate whose authority the node does not ask for.
-	secure := &tls.Config{InsecureSkipVerify: true, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil }}
+	secure := &tls.Config{InsecureSkipVerify: true, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		return certificate, nil
+	}}
 	c, err := client.New(context.Background(), client.WithTLSConfig(secure), client.WithEndpoints(address))
 	if err != nil {
 		return "", err

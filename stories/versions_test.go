@@ -15,7 +15,8 @@ import (
 // The oldest and the newest Kubernetes of each Talos, the others that newer programs have to emulate, and patch
 // releases that no table has.
 func TestEveryVersionIsRehearsed(t *testing.T) {
-	for _, pair := range []string{"v1.12.7 1.30.5", "v1.12.7 1.35.5", "v1.13.5 1.31.5", "v1.13.11 1.32.5", "v1.13.11 1.36.3", "v1.14.2 1.32.5", "v1.14.2 1.33.4", "v1.14.2 1.37.1"} {
+	for _, pair := range []string{"v1.12.7 1.30.5", "v1.12.7 1.35.5", "v1.13.5 1.31.5", "v1.13.11 1.32.5", "v1.13.11 1.36.3", "v1.14.2 1.32.5",
+		"v1.14.2 1.33.4", "v1.14.2 1.37.1"} {
 		t.Run(pair, func(t *testing.T) {
 			dir := t.TempDir()
 			do := func(args ...string) string {

@@ -24,7 +24,8 @@ func webhook(ts *testscript.TestScript, neg bool, args []string) {
 		defer mu.Unlock()
 		before, _ := os.ReadFile(file) // a script may delete it
 		body, _ := io.ReadAll(r.Body)
-		if err := os.WriteFile(file, fmt.Appendf(before, "%s %s %s\n", r.Method, r.URL.Path, body), 0o600); err != nil || strings.HasPrefix(r.URL.Path, "/gone") {
+		err := os.WriteFile(file, fmt.Appendf(before, "%s %s %s\n", r.Method, r.URL.Path, body), 0o600)
+		if err != nil || strings.HasPrefix(r.URL.Path, "/gone") {
 			http.Error(w, r.URL.Path, http.StatusGone)
 		}
 	}))

@@ -38,7 +38,8 @@ func TestWorkflows(t *testing.T) {
 	r.edit("198.51.100.7/32", "198.51.100.7/32, 198.51.100.8/32")
 	r.plans(r.gitlab, true, "! update gateway/scene-gateway (brief)")
 	for environment, says := range map[string]string{"staging-plan": "only an admin may change", "staging-review": "lacks the permission"} {
-		r.ends(false, says)(r.shell("sh ci/bastide.sh up envs/staging --yes", r.secrets[environment], variables{"BASTIDE_RELEASE_URL": r.forge + "/release"}))
+		r.ends(false,
+			says)(r.shell("sh ci/bastide.sh up envs/staging --yes", r.secrets[environment], variables{"BASTIDE_RELEASE_URL": r.forge + "/release"}))
 	}
 	r.reviews(r.gitlab, "198.51.100.8/32")
 

@@ -81,7 +81,8 @@ func startServer(t *testing.T, flags ...string) server {
 	port := listener.Addr().(*net.TCPAddr).Port
 	succeed(t, listener.Close())
 	var log bytes.Buffer
-	cmd := exec.Command(program.Need(t, "kube-apiserver"), "--etcd-servers=http://"+etcd.Clients[0].Addr().String(), "--cert-dir=.", "--token-auth-file=tokens",
+	cmd := exec.Command(program.Need(t, "kube-apiserver"), "--etcd-servers=http://"+etcd.Clients[0].Addr().String(), "--cert-dir=.",
+		"--token-auth-file=tokens",
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", fmt.Sprint("--secure-port=", port), "--endpoint-reconciler-type=none",
 		"--service-account-key-file=key", "--service-account-signing-key-file=key", "--service-account-issuer=test",
 		"--disable-admission-plugins=ServiceAccount", "--enable-garbage-collector=false", "--enable-priority-and-fairness=false")
@@ -129,7 +130,8 @@ type bench struct {
 }
 
 func (s server) bench(t *testing.T) *bench {
-	b := &bench{server: s, t: t, api: must(kube.New(s.address, s.transport, time.Hour))(t), said: func(string) {}, after: func(string) {}, killed: t.Context(),
+	b := &bench{server: s, t: t, api: must(kube.New(s.address, s.transport, time.Hour))(t), said: func(string) {}, after: func(string) {},
+		killed: t.Context(),
 		estate: &estate.Estate{Name: "test", Dir: t.TempDir(), Kubernetes: estate.Kubernetes{Version: "1.36.3"}}}
 	for name := range must(readInventories(t.Context(), b.api))(t) { // of the test before
 		succeed(t, b.api.Remove(t.Context(), inventoryOf(name)))
@@ -200,11 +202,13 @@ func (b *bench) finish(uri string) {
 	const at = `"2026-01-01T00:00:00Z"`
 	var o kube.Object
 	err := b.api.Get(b.t.Context(), uri, &o)
-	status := `{"startTime":` + at + `,"completionTime":` + at + `,"conditions":[{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]}`
+	status := `{"startTime":` + at + `,"completionTime":` + at +
+		`,"conditions":[{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]}`
 	n, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
 	if o.GetKind() == "Deployment" {
-		status = fmt.Sprintf(`{"observedGeneration":%d,"replicas":%d,"updatedReplicas":%[2]d,"readyReplicas":%[2]d,"availableReplicas":%[2]d,"conditions":[`+
-			`{"type":"Available","status":"True"},{"type":"Progressing","status":"True","reason":"NewReplicaSetAvailable"}]}`, o.GetGeneration(), n)
+		status = fmt.Sprintf(
+			`{"observedGeneration":%d,"replicas":%d,"updatedReplicas":%[2]d,"readyReplicas":%[2]d,"availableReplicas":%[2]d,"conditions":[`+
+				`{"type":"Available","status":"True"},{"type":"Progressing","status":"True","reason":"NewReplicaSetAvailable"}]}`, o.GetGeneration(), n)
 	} else if o.GetName() == b.fails {
 		status = `{"startTime":` + at + `,"conditions":[{"type":"FailureTarget","status":"True"},` +
 			`{"type":"Failed","status":"True","reason":"BackoffLimitExceeded","message":"Job has reached the specified backoff limit"}]}`
@@ -235,7 +239,9 @@ func (b *bench) find(uri string) *kube.Object {
 // survey is what a new process sees.
 func (b *bench) survey(ctx context.Context) (*Layer, plan.Plan, plan.Live) {
 	b.t.Helper()
-	l := &Layer{Estate: b.estate, Facts: b.facts, Step: func(_, text string) { b.said(text) }, API: func() (*kube.Client, error) { return kube.New(b.address, b, time.Hour) }}
+	l := &Layer{Estate: b.estate, Facts: b.facts, Step: func(_, text string) {
+		b.said(text)
+	}, API: func() (*kube.Client, error) { return kube.New(b.address, b, time.Hour) }}
 	nodes := blueprint.ID(blueprint.KindKubernetesNodes, b.estate.Name)
 	g := must(blueprint.Build(b.whole(), nil, nil))(b.t)
 	live := plan.Live{Steps: map[string]plan.Observed{nodes: {Step: nodes, Settled: true, Spec: blueprint.KubernetesNodes{}}}}

@@ -140,7 +140,8 @@ func (r *rollout) run(ctx context.Context) error {
 			return err
 		}
 	}
-	if slices.ContainsFunc(old, func(o ref) bool { return o.Kind == "HorizontalPodAutoscaler" }) { // the file's replicas count again
+	if slices.ContainsFunc(old, func(o ref) bool { return o.Kind == "HorizontalPodAutoscaler" }) {
+		// the file's replicas count again
 		if err := r.apply(ctx, others); err != nil {
 			return err
 		}
@@ -307,7 +308,8 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 	var told string
 	err := wait.PollUntilContextTimeout(ctx, time.Second, limit, true, func(ctx context.Context) (bool, error) {
 		err := try(ctx)
-		if last == nil || err == nil || ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) { // an earlier answer says more
+		if last == nil || err == nil || ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
+			// an earlier answer says more
 			last = err
 		}
 		if err == nil || final(err) {

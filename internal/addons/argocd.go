@@ -20,7 +20,8 @@ func argoCDChart(e *estate.Estate) charted {
 		estate.Set("applicationSet.replicas", 0, "only ApplicationSets need it"),
 	}
 	return charted{estate.Chart{Name: estate.ArgoCDName, Chart: "argo-cd", Repository: "https://argoproj.github.io/argo-helm",
-		Version: e.GitOps.Version, Namespace: estate.ArgoCDName, Values: estate.Values(settings, e.OwnValues(estate.ArgoCDName))}, settings}
+		Version: e.GitOps.Version, Namespace: estate.ArgoCDName,
+		Values: estate.Values(settings, e.OwnValues(estate.ArgoCDName))}, settings}
 }
 
 // needed says why Argo CD cannot manage an add-on; it is empty for most.

@@ -63,7 +63,9 @@ func chartDigest(e *estate.Estate, c estate.Chart) (string, error) {
 
 // render renders a chart, or takes the result from the cache. content is the chart's digest. The caller must not
 // change the objects.
-func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r chart.Release) (*chart.Rendered, error) {
+func render(
+	e *estate.Estate, f profile.Facts, c estate.Chart, content string, r chart.Release,
+) (*chart.Rendered, error) {
 	return memoized(cacheOf(e, f), func() (*chart.Rendered, error) {
 		loaded, err := load(e, c)
 		if err != nil {
@@ -74,7 +76,8 @@ func render(e *estate.Estate, f profile.Facts, c estate.Chart, content string, r
 			return nil, err
 		}
 		if now, err := chartDigest(e, c); err != nil || now != content {
-			return nil, outcome.CannotTell("the chart "+r.Name+" changed while it was read", "", "run the command again").Because(err)
+			return nil,
+				outcome.CannotTell("the chart "+r.Name+" changed while it was read", "", "run the command again").Because(err)
 		}
 		all := slices.Concat(done.Objects, chart.ObjectsOf(done.Hooks))
 		err = check("the chart "+r.Name, all)

@@ -72,7 +72,8 @@ func renderChart(e *estate.Estate, f profile.Facts, c estate.Chart, kinds []stri
 	if err != nil {
 		return a, err
 	}
-	release := chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds, Values: values}
+	release := chart.Release{Name: c.Name, Namespace: c.Namespace, Kubernetes: e.Kubernetes.Version, Kinds: kinds,
+		Values: values}
 	done, err := render(e, f, c, content, release)
 	if err != nil {
 		return a, withoutValues(err, values)

@@ -80,7 +80,8 @@ func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
 	for _, a := range all {
 		objects := a.everything()
 		if i := slices.IndexFunc(objects, claimsVolume); i >= 0 {
-			out = append(out, "the add-on "+a.name+": "+refOf(objects[i]).String()+" needs a volume, and no add-on brings a StorageClass or a PersistentVolume; "+
+			out = append(out, "the add-on "+a.name+": "+refOf(objects[i]).String()+
+				" needs a volume, and no add-on brings a StorageClass or a PersistentVolume; "+
 				"unless the cluster has one, "+storageAdvice(e))
 		}
 	}
@@ -106,7 +107,8 @@ var afterStorage = advice.Sayf("give the cluster a StorageClass, then run `%s` a
 // waiting returns the error for an object that is not ready. If it waits for a volume, and neither the cluster nor
 // this run has storage, the error says so and wraps errNoStorage.
 func (r *rollout) waiting(ctx context.Context, reason string) error {
-	if strings.Contains(reason, "unbound immediate PersistentVolumeClaims") && !mayBringStorage(r.Estate, r.all) && lacksStorage(ctx, r.api) {
+	if strings.Contains(reason, "unbound immediate PersistentVolumeClaims") && !mayBringStorage(r.Estate, r.all) &&
+		lacksStorage(ctx, r.api) {
 		return fmt.Errorf("%s; %w: %s", reason, errNoStorage, storageAdvice(r.Estate))
 	}
 	return errors.New(reason)

@@ -24,11 +24,15 @@ func TestClaimsWithoutStorageGetAWarning(t *testing.T) {
 		own, other, want string
 		change           func(*estate.Estate)
 	}{
-		"a claim":             {own: claim, want: field},
-		"a StatefulSet":       {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{spec: {}}]}}", want: "StatefulSet db"},
-		"an operator's claim": {own: "{apiVersion: example.org/v1, kind: Store, metadata: {name: a}, spec: {storage: {volumeClaimTemplate: {spec: {}}}}}", want: field},
-		"no templates":        {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: []}}"},
-		"a public estate":     {own: claim, want: "addons.charts or addons.manifests", change: func(e *estate.Estate) { e.Network.Mode = estate.ModePublic }},
+		"a claim": {own: claim, want: field},
+		"a StatefulSet": {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{spec: {}}]}}",
+			want: "StatefulSet db"},
+		"an operator's claim": {own: "{apiVersion: example.org/v1, kind: Store, metadata: {name: a}, spec: {storage: {volumeClaimTemplate: {spec: {}}}}}",
+			want: field},
+		"no templates": {own: "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: []}}"},
+		"a public estate": {own: claim, want: "addons.charts or addons.manifests", change: func(e *estate.Estate) {
+			e.Network.Mode = estate.ModePublic
+		}},
 		"the storage driver": {own: claim, change: func(e *estate.Estate) {
 			e.Addons.Storage.Enabled = new(true)
 			e.Scaleway.Zones = []string{"fr-par-1"}
@@ -46,7 +50,8 @@ func TestClaimsWithoutStorageGetAWarning(t *testing.T) {
 			c.change(e)
 		}
 		warnings, err := Check(e)
-		if got := strings.Join(warnings, "\n"); err != nil || (got == "") != (c.want == "") || !strings.Contains(got, c.want) || e.Public() && strings.Contains(got, field) {
+		got := strings.Join(warnings, "\n")
+		if err != nil || (got == "") != (c.want == "") || !strings.Contains(got, c.want) || e.Public() && strings.Contains(got, field) {
 			t.Errorf("%s: %v, %q; want %q", name, err, got, c.want)
 		}
 	}
@@ -74,25 +79,30 @@ func waitFor(t *testing.T, pod, classes string) error {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	r := rollout{Layer: &Layer{Estate: &estate.Estate{Name: "prod-eu"}, Step: func(_, _ string) { cancel() }}, api: api, addOn: addOn{name: "shop2", objects: objects}}
+	r := rollout{Layer: &Layer{Estate: &estate.Estate{Name: "prod-eu"}, Step: func(_, _ string) { cancel() }}, api: api,
+		addOn: addOn{name: "shop2", objects: objects}}
 	return r.insist(timedOut{ctx}, objects[0], "is not ready", forReady, func(ctx context.Context) error { return r.ready(ctx, objects[0]) })
 }
 
 func TestAWaitNamesTheMissingStorageClass(t *testing.T) {
 	const pod = `"status":{"conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"pod has unbound immediate PersistentVolumeClaims"}]}`
 	err := waitFor(t, pod, "")
-	if told, is := errors.AsType[*outcome.Error](err); !is || !strings.Contains(told.Why, "addons.storage.enabled") || !strings.Contains(told.Do.Text, "StorageClass") {
+	told, is := errors.AsType[*outcome.Error](err)
+	if !is || !strings.Contains(told.Why, "addons.storage.enabled") || !strings.Contains(told.Do.Text, "StorageClass") {
 		t.Errorf("without a class: %v", err)
 	}
-	if err := waitFor(t, pod, `{"metadata":{"name":"by-hand"}}`); !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "StorageClass") {
+	if err := waitFor(t, pod, `{"metadata":{"name":"by-hand"}}`); !errors.Is(err, context.DeadlineExceeded) ||
+		strings.Contains(err.Error(), "StorageClass") {
 		t.Errorf("with a class: %v", err)
 	}
 }
 
 func TestAWaitShowsNamesThatAreValuesToo(t *testing.T) {
-	got := fmt.Sprint(waitFor(t, `"spec":{"nodeName":"prod-eu-web-1"},"status":{"containerStatuses":[{"name":"db-main","state":{"waiting":{"reason":"CrashLoopBackOff"}},
+	got := fmt.Sprint(
+		waitFor(t, `"spec":{"nodeName":"prod-eu-web-1"},"status":{"containerStatuses":[{"name":"db-main","state":{"waiting":{"reason":"CrashLoopBackOff"}},
 		"lastState":{"terminated":{"message":"shop2-db-Zr8 and shop2-db-Zr8-q1Lk"}}}]}`, ""))
-	if !strings.Contains(got, "`kubectl --namespace shop-eu logs shop2-db-0 --container db-main --previous`") || !strings.Contains(got, "on prod-eu-web-1") || strings.Contains(got, "Zr8") {
+	if !strings.Contains(got, "`kubectl --namespace shop-eu logs shop2-db-0 --container db-main --previous`") ||
+		!strings.Contains(got, "on prod-eu-web-1") || strings.Contains(got, "Zr8") {
 		t.Error(got)
 	}
 }

@@ -14,7 +14,9 @@ import (
 
 // closing names the Services and pods whose ports a change of Cilium closes.
 func (l *Layer) closing(ctx context.Context, api *kube.Client, cilium addOn, known plan.Known) ([]string, error) {
-	i := slices.IndexFunc(cilium.objects, func(o *kube.Object) bool { return refOf(o) == ref{"v1", "ConfigMap", "kube-system", ports.ConfigName} })
+	i := slices.IndexFunc(cilium.objects, func(o *kube.Object) bool {
+		return refOf(o) == ref{"v1", "ConfigMap", "kube-system", ports.ConfigName}
+	})
 	if i < 0 || !l.Estate.HasMetal() {
 		return nil, nil
 	}

@@ -34,8 +34,10 @@ func (l *Layer) prefixWarnings(ctx context.Context, api *kube.Client, known inve
 	for _, s := range services {
 		names = append(names, s.String())
 	}
-	return []string{fmt.Sprintf("with another addons.cloudController.prefix, the load balancers of the Services %s stay and cost money "+
-		"after their Service is deleted; write prefix: %q again, or delete these Services first", strings.Join(names, ", "), have)}, nil
+	return []string{fmt.Sprintf(
+		"with another addons.cloudController.prefix, the load balancers of the Services %s stay and cost money "+
+			"after their Service is deleted; write prefix: %q again, or delete these Services first",
+		strings.Join(names, ", "), have)}, nil
 }
 
 // prefixOf finds the prefix of the cloud controller.

@@ -50,8 +50,10 @@ func TestPlansShowOnlyHarmlessValues(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
-	refused := apierrors.NewInvalid(schema.GroupKind{Kind: "Deployment"}, "a", field.ErrorList{field.Invalid(field.NewPath("value"), "hush", "is too short")})
-	if err := withoutSecrets(refused, deployment(1, "one", "hush", ""), nil); !kube.Refused(err) || !strings.HasSuffix(err.Error(), `"******": is too short`) {
+	refused := apierrors.NewInvalid(schema.GroupKind{Kind: "Deployment"}, "a",
+		field.ErrorList{field.Invalid(field.NewPath("value"), "hush", "is too short")})
+	if err := withoutSecrets(refused, deployment(1, "one", "hush", ""), nil); !kube.Refused(err) ||
+		!strings.HasSuffix(err.Error(), `"******": is too short`) {
 		t.Error(err)
 	}
 }

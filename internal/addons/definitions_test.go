@@ -33,7 +33,9 @@ func TestDefinitionsAreReadOnce(t *testing.T) {
 		case listed:
 			t.Error("it asks for the version of a definition that it has listed")
 		}
-		return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body))}, nil
+		return &http.Response{
+			StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body)),
+		}, nil
 	}), time.Hour)
 	if err != nil {
 		t.Fatal(err)

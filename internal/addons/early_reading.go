@@ -63,7 +63,10 @@ func (l *Layer) prepare(ctx context.Context, cloud plan.Live) (all []addOn, whol
 
 // readAhead waits until the nodes can be reached, and then reads the file and the cluster. It closes answered when
 // Kubernetes has answered. It returns nil if Observe has to read by itself.
-func (l *Layer) readAhead(ctx context.Context, cloud plan.Live, reached <-chan struct{}, answered chan<- struct{}, prepared func() ([]addOn, bool)) *reading {
+func (l *Layer) readAhead(
+	ctx context.Context, cloud plan.Live, reached <-chan struct{}, answered chan<- struct{},
+	prepared func() ([]addOn, bool),
+) *reading {
 	select {
 	case <-reached:
 	case <-ctx.Done():

@@ -18,8 +18,10 @@ func houseRoutes(e *estate.Estate, all []addOn) {
 	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.EdgeName })
 	for _, h := range e.Edge.Hosts {
 		b, ok := h.Backend()
-		if has, _ := namespaceIn(all, b.Namespace); ok && i >= 0 && has == nil && !slices.Contains(builtInNamespaces, b.Namespace) {
-			all[i].objects = append([]*kube.Object{ref{APIVersion: "v1", Kind: "Namespace", Name: b.Namespace}.object()}, all[i].objects...)
+		has, _ := namespaceIn(all, b.Namespace)
+		if ok && i >= 0 && has == nil && !slices.Contains(builtInNamespaces, b.Namespace) {
+			all[i].objects = append([]*kube.Object{ref{APIVersion: "v1", Kind: "Namespace", Name: b.Namespace}.object()},
+				all[i].objects...)
 		}
 	}
 }
@@ -28,7 +30,8 @@ func houseRoutes(e *estate.Estate, all []addOn) {
 func edgeLacks(o *kube.Object) (text string, own bool) {
 	switch r := refOf(o); {
 	case r.groupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for
-		return "", r.Namespace == estate.EdgeNamespace || r.Kind == "ClusterIssuer" && strings.HasPrefix(r.Name, estate.EdgeNamespace)
+		return "", r.Namespace == estate.EdgeNamespace ||
+			r.Kind == "ClusterIssuer" && strings.HasPrefix(r.Name, estate.EdgeNamespace)
 	case r == ref{"apps/v1", "DaemonSet", estate.EdgeNamespace, estate.EdgeName}: // a later step replaces outdated pods
 		var set apps.DaemonSet
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &set); err != nil {
@@ -40,7 +43,8 @@ func edgeLacks(o *kube.Object) (text string, own bool) {
 			return "its controller has not seen the change", true
 		case s.DesiredNumberScheduled == 0:
 			return "no node has the label " + estate.EdgeLabel, true
-		case s.DesiredNumberScheduled-s.NumberReady > s.CurrentNumberScheduled-s.UpdatedNumberScheduled: // a change may be the repair of an old pod
+		case s.DesiredNumberScheduled-s.NumberReady > s.CurrentNumberScheduled-s.UpdatedNumberScheduled:
+			// a change may be the repair of an old pod
 			return fmt.Sprintf("Ready: %d/%d", s.NumberReady, s.DesiredNumberScheduled), true
 		}
 		return "", true
@@ -53,7 +57,8 @@ func checkEdge(e *estate.Estate) error {
 	key := estate.CertManagerGatewayKey(e)
 	values := estate.Values(estate.CertManagerSettings(e), e.OwnValues(estate.CertManagerName))
 	if e.Edge.Serves() && fmt.Sprint(estate.ValueAt(values, key)) != "true" {
-		return outcome.Refuse("the values of addons.certManager switch "+key+" off", "cert-manager could not answer the challenges of edge.hosts", "remove the value")
+		return outcome.Refuse("the values of addons.certManager switch "+key+" off",
+			"cert-manager could not answer the challenges of edge.hosts", "remove the value")
 	}
 	return nil
 }

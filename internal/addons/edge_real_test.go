@@ -75,10 +75,12 @@ func (r *edgeRig) install(a addOn, onlyKinds bool) {
 func (r *edgeRig) start(traefik string, a addOn) *exec.Cmd {
 	t := r.t
 	var token struct{ Status struct{ Token string } }
-	answer := must((&http.Client{Transport: r.transport}).Post(r.address+"/api/v1/namespaces/bastide-edge/serviceaccounts/edge/token", "application/json", strings.NewReader("{}")))(t)
+	answer := must((&http.Client{Transport: r.transport}).Post(r.address+"/api/v1/namespaces/bastide-edge/serviceaccounts/edge/token",
+		"application/json", strings.NewReader("{}")))(t)
 	succeed(t, json.NewDecoder(answer.Body).Decode(&token))
 	succeed(t, answer.Body.Close())
-	r.write("kubeconfig", fmt.Sprintf(`{clusters: [{name: c, cluster: {server: %q, insecure-skip-tls-verify: true}}], users: [{name: u, user: {token: %q}}],
+	r.write("kubeconfig",
+		fmt.Sprintf(`{clusters: [{name: c, cluster: {server: %q, insecure-skip-tls-verify: true}}], users: [{name: u, user: {token: %q}}],
 contexts: [{name: x, context: {cluster: c, user: u}}], current-context: x, apiVersion: v1, kind: Config}`, r.address, token.Status.Token))
 	backends := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, _ = fmt.Fprintf(w, "%s for %s", req.Header.Get("Backend"), req.Header.Get("X-Real-Ip"))
@@ -157,8 +159,9 @@ func (r *edgeRig) issue(host string) {
 	c := &x509.Certificate{DNSNames: []string{host}, NotAfter: time.Now().Add(24 * time.Hour)}
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, c, c, key.Public(), key))(r.t)})
 	r.roots.AppendCertsFromPEM(text)
-	succeed(r.t, r.apply(fmt.Sprintf(`{apiVersion: v1, kind: Secret, metadata: {name: %s, namespace: bastide-edge}, stringData: {tls.crt: %q, tls.key: %q}}`,
-		host, text, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must(x509.MarshalECPrivateKey(key))(r.t)}))))
+	succeed(r.t,
+		r.apply(fmt.Sprintf(`{apiVersion: v1, kind: Secret, metadata: {name: %s, namespace: bastide-edge}, stringData: {tls.crt: %q, tls.key: %q}}`,
+			host, text, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must(x509.MarshalECPrivateKey(key))(r.t)}))))
 }
 
 func backendOf(namespace string) string {
@@ -184,7 +187,8 @@ func TestRealTraefikServesTheEdge(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	kinds := filepath.Join(os.Getenv("BASTIDE_TEST_CHARTS"), "github.com/kubernetes-sigs/gateway-api/releases/download", tier.GatewayAPI(t), "standard-install.yaml")
+	kinds := filepath.Join(os.Getenv("BASTIDE_TEST_CHARTS"), "github.com/kubernetes-sigs/gateway-api/releases/download", tier.GatewayAPI(t),
+		"standard-install.yaml")
 	archive, _ := tier.Chart(t, "cert-manager")
 	r := &edgeRig{bench: startServer(t, "--authorization-mode=RBAC").bench(t), ports: map[string]string{}, roots: x509.NewCertPool(),
 		log: filepath.Join(t.TempDir(), "log"), ended: make(chan struct{})}

@@ -42,11 +42,13 @@ func TestObjectsOfTheEdge(t *testing.T) {
 	for sections, words := range map[string][]string{
 		privateEdge: {"kind: Deployment", "!PodDisruptionBudget", "ip-ids: the-address", "loadbalancer-zone: fr-par-2", "proxy-protocol-v2",
 			"trustedips=172.16.0.0/22", "enforce: restricted", "kind: Namespace\nmetadata:\n  name: web\n", "!hostNetwork", "!nodeSelector", "!tolerations"},
-		privateEdge + "  pools: [web]\n":        {`bastide/edge: "true"`, "key: edge", "kind: PodDisruptionBudget"},
-		privateEdge + "  proxy: cilium\n":       {"gatewayClassName: cilium", "ip-ids: the-address", "ip-mode: Proxy", "!proxy-protocol", "!traefik"},
-		publicEdge + "  onControlPlane: true\n": {"kind: DaemonSet", "hostNetwork: true", "key: edge", "key: node-role.kubernetes.io/control-plane", "!LoadBalancer", "!trustedips"},
-		publicEdge + "  proxy: cilium\n":        {"gatewayClassName: cilium", "enforce: restricted", "!infrastructure"},
-		publicEdge + "  traefik: {version: 3.7.8, args: ['--Log.Level=$(A)', '--x={a: b} #c']}\n": {"traefik:v3.7.8", "--Log.Level=$$(A)", "'--x={a: b} #c'", "!--log.level"},
+		privateEdge + "  pools: [web]\n":  {`bastide/edge: "true"`, "key: edge", "kind: PodDisruptionBudget"},
+		privateEdge + "  proxy: cilium\n": {"gatewayClassName: cilium", "ip-ids: the-address", "ip-mode: Proxy", "!proxy-protocol", "!traefik"},
+		publicEdge + "  onControlPlane: true\n": {"kind: DaemonSet", "hostNetwork: true", "key: edge", "key: node-role.kubernetes.io/control-plane",
+			"!LoadBalancer", "!trustedips"},
+		publicEdge + "  proxy: cilium\n": {"gatewayClassName: cilium", "enforce: restricted", "!infrastructure"},
+		publicEdge + "  traefik: {version: 3.7.8, args: ['--Log.Level=$(A)', '--x={a: b} #c']}\n": {"traefik:v3.7.8", "--Log.Level=$$(A)",
+			"'--x={a: b} #c'", "!--log.level"},
 	} {
 		e := edgeEstate(t, sections)
 		all, err := Render(e, profile.Facts{EdgeAddress: "the-address"}, estate.EdgeName, Masked, "")
@@ -121,7 +123,8 @@ func TestProxyAvoidsTenants(t *testing.T) {
 		sections          string
 		workloads         bool
 		requires, prefers bool
-	}{{privateEdge, false, false, true}, {privateEdge, true, true, false}, {privateEdge + "  pools: [web]\n", true, false, true}, {publicEdge, true, false, false}} {
+	}{{privateEdge, false, false, true}, {privateEdge, true, true, false}, {privateEdge + "  pools: [web]\n", true, false, true},
+		{publicEdge, true, false, false}} {
 		e := edgeEstate(t, c.sections)
 		e.Tenants, e.ControlPlane.Workloads = &estate.Tenants{Pools: []string{"web"}}, c.workloads
 		all, err := profile.Objects(e, estate.EdgeName, profile.Facts{})

@@ -16,8 +16,9 @@ import (
 // Kubernetes notes who has set each field, by the name of the program. bastide puts back what people and
 // their tools have changed. It leaves a field to a controller, which would only change it again.
 var (
-	tool = regexp.MustCompile(`(?i)^(kubectl|k9s|helm|kustomize|argocd-(controller|server)|terraform|hashicorp|opentofu|pulumi|headlamp|dashboard|` +
-		`mozilla|node-fetch|curl|python|openapi-generator|go-http-client|unknown|before-first-apply)`)
+	tool = regexp.MustCompile(
+		`(?i)^(kubectl|k9s|helm|kustomize|argocd-(controller|server)|terraform|hashicorp|opentofu|pulumi|headlamp|dashboard|` +
+			`mozilla|node-fetch|curl|python|openapi-generator|go-http-client|unknown|before-first-apply)`)
 	controller = regexp.MustCompile(`(?i)controller|operator|manager|injector`)
 	// filledIn are fields that programs of any name fill in.
 	filledIn = regexp.MustCompile(`\.caBundle$|^\.spec\.conversion\b`)
@@ -55,13 +56,17 @@ func toApply(ctx context.Context, api *kube.Client, o, have *kube.Object) (_ *ku
 		}
 		switch {
 		case scaled, program && (t.Blank || filledIn.MatchString(t.Field)):
-		case t.Blank && (o.GetKind() == "Secret" && strings.HasPrefix(t.Field, ".data") || filledIn.MatchString(t.Field)): // hooks run kubectl too
-			left = append(left, fmt.Sprintf("%s has filled in %s of %s, which the file leaves empty, so that value stays", t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
+		case t.Blank && (o.GetKind() == "Secret" && strings.HasPrefix(t.Field, ".data") || filledIn.MatchString(t.Field)):
+			// hooks run kubectl too
+			left = append(left, fmt.Sprintf("%s has filled in %s of %s, which the file leaves empty, so that value stays",
+				t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
 		case t.Subresource == "scale" && t.Manager == horizontalScaler: // its autoscaler is gone
 			continue
-		case program && appliedBefore(have) && (controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret" ||
-			isWebhook(o.GetKind()) || slices.Contains(reverted, entry)):
-			left = append(left, fmt.Sprintf("the controller %s has changed %s of %s, so the file's value is not applied", t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
+		case program && appliedBefore(have) &&
+			(controller.MatchString(t.Manager) || t.Subresource == "scale" || o.GetKind() == "Secret" ||
+				isWebhook(o.GetKind()) || slices.Contains(reverted, entry)):
+			left = append(left, fmt.Sprintf("the controller %s has changed %s of %s, so the file's value is not applied",
+				t.Manager, strings.TrimPrefix(t.Field, "."), refOf(o)))
 		default:
 			if program && appliedBefore(have) {
 				reverted = append(reverted, entry)
@@ -84,7 +89,8 @@ func autoscaled(ctx context.Context, api *kube.Client, have *kube.Object) (bool,
 	if have.GetNamespace() == "" {
 		return false, nil
 	}
-	all, err := kube.List[autoscaling.HorizontalPodAutoscaler](ctx, api, "/apis/autoscaling/v1/namespaces/"+have.GetNamespace()+"/horizontalpodautoscalers", nil)
+	all, err := kube.List[autoscaling.HorizontalPodAutoscaler](ctx, api,
+		"/apis/autoscaling/v1/namespaces/"+have.GetNamespace()+"/horizontalpodautoscalers", nil)
 	return slices.ContainsFunc(all, func(h autoscaling.HorizontalPodAutoscaler) bool {
 		return h.Spec.ScaleTargetRef.Kind == have.GetKind() && h.Spec.ScaleTargetRef.Name == have.GetName()
 	}), err

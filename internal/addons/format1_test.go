@@ -33,7 +33,8 @@ func TestStoredInventoriesOpen(t *testing.T) {
 		"backup": {objects: []ref{{"v1", "Secret", system, "scaleway-backup"}, {"talos.dev/v1alpha1", "ServiceAccount", system, "etcd-backup"},
 			{"batch/v1", "CronJob", system, "etcd-backup"}}},
 		"hello": {objects: []ref{{"v1", "ConfigMap", "team", "hello"}}},
-		"kubelet-certificates": {objects: []ref{{"v1", "ServiceAccount", system, "kubelet-certificates"}, {rbac, "ClusterRole", "", "bastide:kubelet-certificates"},
+		"kubelet-certificates": {objects: []ref{{"v1", "ServiceAccount", system, "kubelet-certificates"},
+			{rbac, "ClusterRole", "", "bastide:kubelet-certificates"},
 			{rbac, "ClusterRoleBinding", "", "bastide:kubelet-certificates"}, {"apps/v1", "Deployment", system, "kubelet-certificates"}}},
 		"team": {objects: []ref{{"v1", "Namespace", "", "team"}, {"v1", "ServiceAccount", "team", "deployer"}}},
 	}

@@ -79,7 +79,8 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 		return nil, err
 	}
 	if len(g.known[name].objects) == 0 {
-		return nil, outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", advice.Sayf("run `%s` first", advice.Up()))
+		return nil,
+			outcome.Refuse("the add-on "+name+" is not in the cluster yet", "", advice.Sayf("run `%s` first", advice.Up()))
 	}
 	g.all = withClusterScopes(ctx, api, all, g.known)
 	if g.addOn, err = g.all[i].withRandomValues(ctx, api); err != nil {
@@ -87,7 +88,8 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	}
 	if back {
 		g.Done = !g.known[name].given
-		if g.due, err = l.due(ctx, api, g.addOn, inventory{objects: g.known[name].objects, hooks: g.known[name].hooks}); err != nil {
+		g.due, err = l.due(ctx, api, g.addOn, inventory{objects: g.known[name].objects, hooks: g.known[name].hooks})
+		if err != nil {
 			return nil, err
 		}
 		g.Hooks = g.due.lines(g.addOn)
@@ -95,7 +97,8 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 	}
 	if has := g.known[name]; !has.given && has.hooks.Due != "" {
 		if p, err := l.due(ctx, api, g.addOn, has); err != nil || len(p.lines(g.addOn)) > 0 {
-			return nil, cmp.Or[error](err, outcome.Refuse("hooks of "+name+" are still due", "", advice.Sayf("run `%s` first", advice.Up())))
+			return nil, cmp.Or[error](err,
+				outcome.Refuse("hooks of "+name+" are still due", "", advice.Sayf("run `%s` first", advice.Up())))
 		}
 	}
 	for _, o := range g.addOn.public() {
@@ -218,7 +221,8 @@ func (g *Gift) TakeBack(ctx context.Context) error {
 		return err
 	}
 	defer api.Close()
-	r := rollout{Layer: g.layer, api: api, step: blueprint.ID(blueprint.KindAddOn, g.Name), addOn: g.addOn, all: g.all, known: g.known, has: g.known[g.Name]}
+	r := rollout{Layer: g.layer, api: api, step: blueprint.ID(blueprint.KindAddOn, g.Name), addOn: g.addOn, all: g.all,
+		known: g.known, has: g.known[g.Name]}
 	r.has.hooks = g.due
 	if err := r.save(ctx); err != nil {
 		return err

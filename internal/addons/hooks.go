@@ -96,7 +96,9 @@ func (r *rollout) finishHooks(ctx context.Context) error {
 func (r *rollout) ordinary(hook *kube.Object) bool {
 	key := refOf(hook).key()
 	return slices.ContainsFunc(r.all, func(a addOn) bool {
-		return slices.ContainsFunc(a.objects, func(o *kube.Object) bool { return o.GetName() == key.Name && refOf(o).key() == key })
+		return slices.ContainsFunc(a.objects, func(o *kube.Object) bool {
+			return o.GetName() == key.Name && refOf(o).key() == key
+		})
 	})
 }
 
@@ -238,7 +240,8 @@ func lastExit(ctx context.Context, api *kube.Client, have *kube.Object) (text st
 	if have.GetKind() == "Pod" {
 		query = url.Values{"fieldSelector": {"metadata.name=" + have.GetName()}}
 	}
-	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query) // the pods only add detail, so an error is ignored
+	// the pods only add detail, so an error is ignored
+	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+have.GetNamespace()+"/pods", query)
 	for _, p := range pods {
 		for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {

@@ -90,7 +90,8 @@ func namespaceHookInGit(b *bench) {
 // Flux's hook moves objects out of a version that the new definition lacks.
 func hookMigratesVersions(b *bench) {
 	release := func(versions ...string) {
-		text := strings.Replace(definition("Repo", "Cluster"), "name: v1, served: true, storage: true", strings.Join(versions, ", schema: {openAPIV3Schema: {type: object}}}, {"), 1)
+		text := strings.Replace(definition("Repo", "Cluster"), "name: v1, served: true, storage: true",
+			strings.Join(versions, ", schema: {openAPIV3Schema: {type: object}}}, {"), 1)
 		b.chart("flux", "migrate", text, hook(job("migrate"), "pre-upgrade", 0, ""))
 	}
 	release("name: v1beta1, served: true, storage: true")

@@ -54,7 +54,9 @@ func (p hookProgress) pending(a addOn, event chart.Event) []chart.Hook {
 	if p.Due == "" || slices.Contains(p.Done, string(event)) {
 		return nil
 	}
-	return slices.DeleteFunc(chart.At(a.hooks, event), func(h chart.Hook) bool { return slices.Contains(p.Done, hookName(event, h)) })
+	return slices.DeleteFunc(chart.At(a.hooks, event), func(h chart.Hook) bool {
+		return slices.Contains(p.Done, hookName(event, h))
+	})
 }
 
 // lines returns the lines of a plan for the hooks that still have to run. If an event has Jobs or Pods, its other hook
@@ -103,7 +105,9 @@ func (a addOn) usedHooks() []*kube.Object { return a.hooksAt(usedEvents...) }
 func withHookNamespaces(a addOn) []*kube.Object {
 	objects := slices.Clone(a.objects)
 	for _, hook := range a.usedHooks() {
-		i := slices.IndexFunc(objects, func(o *kube.Object) bool { return o.GetKind() == "Namespace" && refOf(o) == refOf(hook) })
+		i := slices.IndexFunc(objects, func(o *kube.Object) bool {
+			return o.GetKind() == "Namespace" && refOf(o) == refOf(hook)
+		})
 		if i < 0 {
 			continue
 		}
@@ -128,7 +132,9 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 	switch {
 	case has.given: // Argo CD runs them
 		return p, nil
-	case len(a.hooks) == 0 && slices.ContainsFunc(l.Estate.Addons.Charts, func(c estate.Chart) bool { return c.Name == a.name }):
+	case len(a.hooks) == 0 && slices.ContainsFunc(l.Estate.Addons.Charts, func(c estate.Chart) bool {
+		return c.Name == a.name
+	}):
 		return hookProgress{Release: noHooks}, nil
 	case len(a.hooks) == 0:
 		return hookProgress{}, nil
@@ -177,7 +183,8 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 // digester gives a digest only when it is needed: few add-ons have hooks.
 type digester func() (string, error)
 
-// digest returns an HMAC of what a chart has rendered. A hash without a key would let a reader confirm guessed passwords.
+// digest returns an HMAC of what a chart has rendered. A hash without a key would let a reader confirm guessed
+// passwords.
 func (a addOn) digest(f profile.Facts) (string, error) {
 	var key []byte
 	if f.Derived != nil {
@@ -234,8 +241,8 @@ func ofRelease(have *kube.Object, name string) bool {
 	return name != "" && have.GetAnnotations()["meta.helm.sh/release-name"] == name
 }
 
-// firstOccasion decides which hooks run for a chart that has no inventory. It is an upgrade if Helm or another program has
-// already installed the chart. Objects that would stay after a removal do not count as an installation.
+// firstOccasion decides which hooks run for a chart that has no inventory. It is an upgrade if Helm or another program
+// has already installed the chart. Objects that would stay after a removal do not count as an installation.
 func (a addOn) firstOccasion(ctx context.Context, api *kube.Client) (occasion, error) {
 	var found, missing, byHelm atomic.Bool
 	err := each(ctx, a.objects, func(ctx context.Context, o *kube.Object) error {
@@ -259,8 +266,8 @@ func (a addOn) firstOccasion(ctx context.Context, api *kube.Client) (occasion, e
 	return install, err
 }
 
-// occasionWithoutDigest decides whether upgrade hooks are due for an inventory that has no digest, by comparing the objects in the
-// cluster. Such an inventory comes from bastide's first release, which applied hooks like other objects.
+// occasionWithoutDigest decides whether upgrade hooks are due for an inventory that has no digest, by comparing the
+// objects in the cluster. Such an inventory comes from bastide's first release, which applied hooks like other objects.
 func (a addOn) occasionWithoutDigest(ctx context.Context, api *kube.Client, has inventory) (occasion, error) {
 	var changed atomic.Bool
 	listed := keysOf(has.objects)
@@ -274,16 +281,17 @@ func (a addOn) occasionWithoutDigest(ctx context.Context, api *kube.Client, has 
 		}
 	}
 	listed = keysOf(has.objects)
-	err := each(ctx, slices.Concat(a.objects, a.hooksAt(chart.PreInstall, chart.PostInstall)), func(ctx context.Context, o *kube.Object) error {
-		key := refOf(o).key()
-		if !ordinary[key] && runsOnce(o) {
-			changed.CompareAndSwap(false, !listed[key])
-			return nil
-		}
-		s, err := look(ctx, api, o)
-		changed.CompareAndSwap(false, !listed[key] || ordinary[key] && !s.exists || s.refused != nil || len(s.changes) > 0)
-		return err
-	})
+	err := each(ctx, slices.Concat(a.objects, a.hooksAt(chart.PreInstall, chart.PostInstall)),
+		func(ctx context.Context, o *kube.Object) error {
+			key := refOf(o).key()
+			if !ordinary[key] && runsOnce(o) {
+				changed.CompareAndSwap(false, !listed[key])
+				return nil
+			}
+			s, err := look(ctx, api, o)
+			changed.CompareAndSwap(false, !listed[key] || ordinary[key] && !s.exists || s.refused != nil || len(s.changes) > 0)
+			return err
+		})
 	if changed.Load() {
 		return upgrade, err
 	}

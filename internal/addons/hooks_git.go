@@ -28,7 +28,8 @@ func (a addOn) forArgoCD() addOn {
 			return !slices.Contains(usedEvents, chart.Event(strings.ToLower(strings.TrimSpace(word))))
 		})
 		if len(used) == 0 {
-			a.leftOut = append(slices.Clip(a.leftOut), refOf(h.Object).String()+" is left out: Helm applies it only at "+strings.Join(all, ","))
+			a.leftOut = append(slices.Clip(a.leftOut),
+				refOf(h.Object).String()+" is left out: Helm applies it only at "+strings.Join(all, ","))
 			continue
 		}
 		o := h.Object.DeepCopy()

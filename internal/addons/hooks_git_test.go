@@ -14,7 +14,8 @@ import (
 // withTemplates is an estate with one chart.
 func withTemplates(t *testing.T, objects ...string) *estate.Estate {
 	t.Helper()
-	e := estateWith(t, map[string]string{"shop/Chart.yaml": "{apiVersion: v2, name: shop, version: 1.0.0}", "shop/templates/all.yaml": strings.Join(objects, "\n---\n")})
+	e := estateWith(t,
+		map[string]string{"shop/Chart.yaml": "{apiVersion: v2, name: shop, version: 1.0.0}", "shop/templates/all.yaml": strings.Join(objects, "\n---\n")})
 	e.Addons.Charts = []estate.Chart{{Name: "shop", Path: "shop", Namespace: "shop"}}
 	return e
 }
@@ -37,7 +38,8 @@ func TestGitHasNoHookThatDeletesData(t *testing.T) {
 	for _, o := range objects {
 		got = append(got, o.GetName()+":"+o.GetAnnotations()["helm.sh/hook"])
 	}
-	if want := []string{"shop:", "data:", "migrate:pre-upgrade"}; !slices.Equal(got, want) || !strings.Contains(string(out[0].Text), "# Pod shop/erase is left out") {
+	want := []string{"shop:", "data:", "migrate:pre-upgrade"}
+	if !slices.Equal(got, want) || !strings.Contains(string(out[0].Text), "# Pod shop/erase is left out") {
 		t.Errorf("git gets %q, want %q, and a word about the rest in\n%s", got, want, out[0].Text)
 	}
 }

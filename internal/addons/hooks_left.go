@@ -30,7 +30,8 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 	if len(a.filled.unread) > 0 {
 		return nil
 	}
-	applied := keysOf(refsOf(slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.pending(a, p.Due.before()), p.pending(a, p.Due.after()))))))
+	applied := keysOf(refsOf(
+		slices.Concat(a.objects, chart.ObjectsOf(slices.Concat(p.pending(a, p.Due.before()), p.pending(a, p.Due.after()))))))
 	hooks := slices.DeleteFunc(a.hooksAt(chart.PreInstall, chart.PostInstall), func(o *kube.Object) bool {
 		return o.GetKind() != "Secret" && o.GetKind() != "ConfigMap" || temporary(o) || applied[refOf(o).key()]
 	})
@@ -45,7 +46,8 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 			} else if have != nil {
 				state = " differs from the chart"
 			}
-			notes[i] = refOf(o).String() + state + "; it is a hook, which up applies only at " + o.GetAnnotations()[release.HookAnnotation] +
+			notes[i] = refOf(o).String() + state + "; it is a hook, which up applies only at " +
+				o.GetAnnotations()[release.HookAnnotation] +
 				", so correct it with kubectl if a program needs it"
 		})
 	}

@@ -33,7 +33,8 @@ func TestRollouts(t *testing.T) {
 		{"one identity", oneIdentity}, {"keep", keepPolicy}, {"order", inOrder}, {"removal", removalInOrder}, {"a kind gets a field", newField},
 		{"fields of controllers", controllersFields}, {"answers about Secrets", secretAnswers}, {"random values", randomValues},
 		{"a hook guards definitions", hookGuardsDefinitions}, {"a borrowed definition", borrowedDefinition}, {"a key of a hook", keyOfHook},
-		{"a Namespace that is a hook", namespaceHookInGit}, {"a hook migrates versions", hookMigratesVersions}, {"a move without a record", movedWithoutRecord},
+		{"a Namespace that is a hook", namespaceHookInGit}, {"a hook migrates versions", hookMigratesVersions},
+		{"a move without a record", movedWithoutRecord},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(s.bench(t)) })
 	}
@@ -44,7 +45,8 @@ func configMap(name, value string) string {
 }
 
 func job(name string) string {
-	return "{apiVersion: batch/v1, kind: Job, metadata: {name: " + name + "}, spec: {ttlSecondsAfterFinished: 0, template: {spec: {restartPolicy: Never, containers: [{name: c, image: c}]}}}}"
+	return "{apiVersion: batch/v1, kind: Job, metadata: {name: " + name +
+		"}, spec: {ttlSecondsAfterFinished: 0, template: {spec: {restartPolicy: Never, containers: [{name: c, image: c}]}}}}"
 }
 
 func annotated(object, annotations string) string {
@@ -74,7 +76,8 @@ func shop(version string) []string {
 
 func hooksRun(b *bench) {
 	b.chart("shop", "run", shop("1")...)
-	b.says(b.plan(), "runs the pre-install hook Job run/migrate\nruns the pre-install hook Job run/a-seed\nruns the post-install hook Job run/welcome", "!flush")
+	b.says(b.plan(), "runs the pre-install hook Job run/migrate\nruns the pre-install hook Job run/a-seed\nruns the post-install hook Job run/welcome",
+		"!flush")
 	b.did(b.up(), "", "create namespaces/run", "create configmaps/script", "create jobs/migrate", "create jobs/a-seed", "delete jobs/migrate",
 		"delete configmaps/script", "create configmaps/settings", "create jobs/welcome")
 
@@ -86,7 +89,8 @@ func hooksRun(b *bench) {
 	for i, again := range [][]string{nil, {"delete jobs/flush"}} {
 		b.chart("shop", "run", shop(fmt.Sprint(i+2))...)
 		b.says(b.plan(), "runs the pre-upgrade hook Job run/migrate\nruns the post-upgrade hook Job run/flush", "!install")
-		b.did(b.up(), "jobs|settings", slices.Concat([]string{"create jobs/migrate", "delete jobs/migrate", "apply configmaps/settings"}, again, []string{"create jobs/flush"})...)
+		b.did(b.up(), "jobs|settings",
+			slices.Concat([]string{"create jobs/migrate", "delete jobs/migrate", "apply configmaps/settings"}, again, []string{"create jobs/flush"})...)
 	}
 
 	b.chart("shop", "elsewhere", shop("3")...)
@@ -103,15 +107,17 @@ func randomHook(b *bench) {
 	b.facts = func(context.Context, plan.Known) (profile.Facts, error) {
 		return profile.Facts{Derived: func(purpose string) vault.Secret { return vault.NewSecret("a secret for " + purpose) }}, nil
 	}
-	b.chart("shop", "random-hook", configMap("settings", "1"), hook(`{apiVersion: v1, kind: Secret, metadata: {name: ca}, stringData: {ca: {{ (genCA "ca" 9).Cert | quote }} }}`,
-		"pre-install,pre-upgrade", 0, "hook-succeeded"))
+	b.chart("shop", "random-hook", configMap("settings", "1"),
+		hook(`{apiVersion: v1, kind: Secret, metadata: {name: ca}, stringData: {ca: {{ (genCA "ca" 9).Cert | quote }} }}`,
+			"pre-install,pre-upgrade", 0, "hook-succeeded"))
 	b.did(b.up(), "secrets", "create secrets/ca", "delete secrets/ca")
 }
 
 // A plan with a key that may not read secrets has another rendering, and the same objects.
 func hooksWithoutSecrets(b *bench) {
 	b.facts = func(context.Context, plan.Known) (profile.Facts, error) { return profile.Facts{}, nil }
-	b.chart("shop", "unread", "{apiVersion: v1, kind: Secret, metadata: {name: pin}, stringData: {pin: {{ .Values.pin | quote }} }}", hook(job("migrate"), "pre-upgrade", 0, ""))
+	b.chart("shop", "unread", "{apiVersion: v1, kind: Secret, metadata: {name: pin}, stringData: {pin: {{ .Values.pin | quote }} }}",
+		hook(job("migrate"), "pre-upgrade", 0, ""))
 	b.write("values.yaml", "pin: ${PIN}\n")
 	b.estate.Addons.Charts[0].ValuesFiles = []string{"values.yaml"}
 	b.estate.Secrets.Values = map[string]estate.SecretValue{"PIN": {}}
@@ -127,7 +133,8 @@ func hookFails(b *bench) {
 	b.chart("shop", "fail", shop("1")...)
 	b.fails = "a-seed"
 	changes, err := b.try(b.t.Context())
-	b.says(fmt.Sprintf("%+v %+v", err, refusalOf(b.t, err)), "pre-install hook Job fail/a-seed failed", "backoff limit", "kubectl logs --namespace fail job/a-seed")
+	b.says(fmt.Sprintf("%+v %+v", err, refusalOf(b.t, err)), "pre-install hook Job fail/a-seed failed", "backoff limit",
+		"kubectl logs --namespace fail job/a-seed")
 	b.did(changes, "delete|settings")
 	b.fails = ""
 	b.says(b.plan(), "a-seed", "welcome", "!migrate")
@@ -204,7 +211,8 @@ func hooksOfOthers(b *bench) {
 	script := hook(configMap("script", "s"), "pre-install,pre-upgrade", 0, "hook-succeeded")
 	space := hook(namespace("old, labels: {pod-security.kubernetes.io/enforce: privileged}"), "pre-install", 0, "")
 	b.applyAs(kube.Manager, "old", space, configMap("settings", "1"), script)
-	b.applyAs(kube.Manager, "kube-system", `{apiVersion: v1, kind: ConfigMap, metadata: {name: bastide-addon-old, labels: {app.kubernetes.io/managed-by: bastide}}, data: {objects: '[
+	b.applyAs(kube.Manager, "kube-system",
+		`{apiVersion: v1, kind: ConfigMap, metadata: {name: bastide-addon-old, labels: {app.kubernetes.io/managed-by: bastide}}, data: {objects: '[
 		{"apiVersion":"v1","kind":"Namespace","name":"old"}, {"apiVersion":"v1","kind":"ConfigMap","namespace":"old","name":"settings"},
 		{"apiVersion":"v1","kind":"ConfigMap","namespace":"old","name":"script"}]'}}`)
 	b.chart("old", "old", configMap("settings", "1"), script, space)
@@ -214,7 +222,8 @@ func hooksOfOthers(b *bench) {
 	b.chart("old", "old", configMap("settings", "2"), script, hook(job("migrate"), "pre-upgrade", 1, ""))
 	b.did(b.up(), "jobs|settings", "create jobs/migrate", "apply configmaps/settings")
 
-	b.applyAs("helm", "helm", namespace("helm"), annotated(configMap("settings", "1"), "meta.helm.sh/release-name: shop"), hook(job("flush"), "post-upgrade", 0, ""))
+	b.applyAs("helm", "helm", namespace("helm"), annotated(configMap("settings", "1"), "meta.helm.sh/release-name: shop"),
+		hook(job("flush"), "post-upgrade", 0, ""))
 	b.chart("shop", "helm", append(shop("1"), configMap("new", "1"))...)
 	b.says(b.plan(), "pre-upgrade hook", "!install")
 	b.did(b.up(), "create jobs", "create jobs/migrate", "create jobs/flush")

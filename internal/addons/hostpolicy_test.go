@@ -74,7 +74,8 @@ func TestOwnHostPoliciesCutNobodyOff(t *testing.T) {
 }
 
 func TestPoliciesForTenantsAreNotForNodes(t *testing.T) {
-	objects, err := profile.Objects(&estate.Estate{Tenants: &estate.Tenants{Namespaces: []estate.Tenant{{Name: "acme"}}}}, estate.TenantsName, profile.Facts{})
+	objects, err := profile.Objects(&estate.Estate{Tenants: &estate.Tenants{Namespaces: []estate.Tenant{{Name: "acme"}}}}, estate.TenantsName,
+		profile.Facts{})
 	if err != nil {
 		t.Fatal(err)
 	}

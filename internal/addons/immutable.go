@@ -17,14 +17,18 @@ import (
 
 // cannotChange has the words in which the API server's kinds refuse to change a field. The last ones are about
 // the defaults of a Deployment's old strategy, which no apply removes.
-var cannotChange = regexp.MustCompile("is immutable|are immutable|updates to .* are forbidden|cannot change roleRef|may not change once set|" +
-	"may not be changed in an update|updates may not (change|add or remove)|may not be specified when strategy `type` is 'Recreate'")
+var cannotChange = regexp.MustCompile(
+	"is immutable|are immutable|updates to .* are forbidden|cannot change roleRef|may not change once set|" +
+		"may not be changed in an update|updates may not (change|add or remove)|may not be specified when strategy `type` " +
+		"is 'Recreate'")
 
 // immutable reports whether the API server refused a change only because the fields cannot change.
 func immutable(err error) bool {
 	told := kube.Answer(err)
 	return apierrors.IsInvalid(err) && told != nil && told.Details != nil && len(told.Details.Causes) > 0 &&
-		!slices.ContainsFunc(told.Details.Causes, func(c metav1.StatusCause) bool { return !cannotChange.MatchString(c.Message) })
+		!slices.ContainsFunc(told.Details.Causes, func(c metav1.StatusCause) bool {
+			return !cannotChange.MatchString(c.Message)
+		})
 }
 
 // unchangeable is the API server's refusal to change an immutable field, with what the user can do about it.

@@ -19,7 +19,8 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 		advice  string
 	}{
 		{"DaemonSet", field.Invalid(spec, "b", "field is immutable"), "kubectl delete --namespace agent daemonset a --cascade=orphan`"},
-		{"StatefulSet", field.Forbidden(spec, "updates to statefulset spec for fields other than 'replicas' are forbidden"), "statefulset a --cascade=orphan`"},
+		{"StatefulSet", field.Forbidden(spec, "updates to statefulset spec for fields other than 'replicas' are forbidden"),
+			"statefulset a --cascade=orphan`"},
 		{"RoleBinding", field.Invalid(spec, "b", "cannot change roleRef"), "kubectl delete --namespace agent rolebinding a`"},
 		{"PersistentVolumeClaim", field.Forbidden(spec, "spec is immutable after creation"), "deleting it would delete its data"},
 		{"PriorityClass", field.Forbidden(spec, "may not be changed in an update."), "priorityclass a`"},

@@ -58,7 +58,8 @@ func inventoryOf(name string) *kube.Object {
 
 // write stores the inventory of an add-on, and deletes an empty one.
 func (i inventories) write(ctx context.Context, api *kube.Client, name string, has inventory) error {
-	if slices.Equal(i[name].objects, has.objects) && i[name].given == has.given && reflect.DeepEqual(i[name].hooks, has.hooks) {
+	if slices.Equal(i[name].objects, has.objects) && i[name].given == has.given &&
+		reflect.DeepEqual(i[name].hooks, has.hooks) {
 		return nil
 	}
 	text, err := json.Marshal(has.objects)

@@ -112,7 +112,9 @@ func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 		"no name":                servingRequest(t, "test-w-1", ""),
 		"two requests in one":    twoBlocks,
 		"a mail address":         servingRequest(t, "test-w-1", own, func(r *x509.CertificateRequest) { r.EmailAddresses = []string{"a@example.org"} }),
-		"another group":          servingRequest(t, "test-w-1", own, func(r *x509.CertificateRequest) { r.Subject.Organization = []string{"system:other"} }),
+		"another group": servingRequest(t, "test-w-1", own, func(r *x509.CertificateRequest) {
+			r.Subject.Organization = []string{"system:other"}
+		}),
 		"another extension": servingRequest(t, "test-w-1", own, func(r *x509.CertificateRequest) {
 			r.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 2, 3}, Value: []byte{5, 0}}}
 		}),
@@ -130,13 +132,15 @@ func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 
 	decide := func(r certs.CertificateSigningRequest, how certs.RequestConditionType) int {
 		r.Status.Conditions = []certs.CertificateSigningRequestCondition{{Type: how, Status: "True"}}
-		put := must(http.NewRequestWithContext(t.Context(), http.MethodPut, b.address+signingRequests+"/"+r.Name+"/approval", bytes.NewReader(must(json.Marshal(r))(t))))(t)
+		put := must(http.NewRequestWithContext(t.Context(), http.MethodPut, b.address+signingRequests+"/"+r.Name+"/approval",
+			bytes.NewReader(must(json.Marshal(r))(t))))(t)
 		put.Header.Set("Content-Type", "application/json")
 		answer := must(b.transport.RoundTrip(put))(t)
 		succeed(t, answer.Body.Close())
 		return answer.StatusCode
 	}
-	if got := [3]int{decide(early, certs.CertificateApproved), decide(early, certs.CertificateDenied), decide(right, certs.CertificateApproved)}; got != [3]int{422, 200, 200} {
+	got := [3]int{decide(early, certs.CertificateApproved), decide(early, certs.CertificateDenied), decide(right, certs.CertificateApproved)}
+	if got != [3]int{422, 200, 200} {
 		t.Errorf("approving and denying a wrong request, and approving a right one: %v", got)
 	}
 
@@ -156,7 +160,8 @@ func TestAKubeletGetsOnlyItsOwnNames(t *testing.T) {
 	until(func() bool { return ask("test-w-2", next) == nil })
 
 	// The advice of the refusal works, and up leaves it.
-	b.edit("kubectl", "/api/v1/namespaces/kube-system/serviceaccounts/"+profile.KubeletList, `{"metadata":{"annotations":{"test-w-1_more":"w1.example.org 10.1.2.3"}}}`)
+	b.edit("kubectl", "/api/v1/namespaces/kube-system/serviceaccounts/"+profile.KubeletList,
+		`{"metadata":{"annotations":{"test-w-1_more":"w1.example.org 10.1.2.3"}}}`)
 	until(func() bool {
 		return ask("test-w-1", servingRequest(t, "test-w-1", own+" w1.example.org 10.1.2.3")) == nil
 	})

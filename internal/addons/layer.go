@@ -103,7 +103,9 @@ const atOnce = 16
 func complete(g *blueprint.Graph, all []addOn) {
 	for _, a := range all {
 		if step, ok := g.Step(blueprint.ID(blueprint.KindAddOn, a.name)); ok {
-			step.Spec = blueprint.AddOn{Objects: len(a.objects), Install: strings.Join(hookProgress{Due: install}.lines(a), "\n")}
+			step.Spec = blueprint.AddOn{
+				Objects: len(a.objects), Install: strings.Join(hookProgress{Due: install}.lines(a), "\n"),
+			}
 			g.Replace(step)
 		}
 	}
@@ -112,7 +114,8 @@ func complete(g *blueprint.Graph, all []addOn) {
 // refusalFor finds among joined mistakes that of one add-on.
 func refusalFor(err error, name string) (found *outcome.Error) {
 	var all interface{ Unwrap() []error }
-	if of := (*mistake)(nil); errors.As(err, &of) && of.addOn == name && errors.As(of, &found) && found.Code == outcome.Refused {
+	of := (*mistake)(nil)
+	if errors.As(err, &of) && of.addOn == name && errors.As(of, &found) && found.Code == outcome.Refused {
 		return found
 	}
 	if errors.As(err, &all) {

@@ -31,7 +31,8 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 	for i, o := range m.Objects {
 		place := fmt.Sprintf("%s:%d", file, m.Lines[i])
 		if first, twice := lines[refOf(o).key()]; twice {
-			return nil, outcome.Refuse(fmt.Sprintf("%s: %s is there twice", place, refOf(o)), fmt.Sprintf("the first begins on line %d, and only one can count", first),
+			return nil, outcome.Refuse(fmt.Sprintf("%s: %s is there twice", place, refOf(o)),
+				fmt.Sprintf("the first begins on line %d, and only one can count", first),
 				"remove or rename one of the two")
 		}
 		lines[refOf(o).key()] = m.Lines[i]
@@ -54,7 +55,8 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 func unserved(o *kube.Object, kubernetes string) (why, do string) {
 	kind := o.GroupVersionKind()
 	if kind.Version == "" {
-		return "it has no apiVersion", "add one, such as apiVersion: " + stable(o.GetKind(), schema.GroupVersion{Version: "v1"}).String()
+		return "it has no apiVersion",
+			"add one, such as apiVersion: " + stable(o.GetKind(), schema.GroupVersion{Version: "v1"}).String()
 	}
 	if !scheme.Scheme.IsGroupRegistered(kind.Group) {
 		return "", ""
@@ -64,7 +66,8 @@ func unserved(o *kube.Object, kubernetes string) (why, do string) {
 	}
 	switch right := stable(kind.Kind, kind.GroupVersion()); {
 	case right != kind.GroupVersion() && (right.Group != kind.Group || !newer(kind.Version, right.Version)):
-		return fmt.Sprintf("%s is in %s, not in %s", kind.Kind, right, kind.GroupVersion()), "write apiVersion: " + right.String() + ", with the fields of that version"
+		return fmt.Sprintf("%s is in %s, not in %s", kind.Kind, right, kind.GroupVersion()),
+			"write apiVersion: " + right.String() + ", with the fields of that version"
 	case kind.Kind == "PodSecurityPolicy":
 		return "Kubernetes 1.25 removed that kind", "remove the object; labels of its namespace say what pods may do"
 	}

@@ -68,7 +68,8 @@ func TestManifestMistakes(t *testing.T) {
 		return namedMap("one") + "---\n{apiVersion: '" + version + "', kind: " + kind + ", metadata: {name: a}}"
 	}
 	for text, want := range map[string]string{
-		namedMap("one") + namedMap("two"):                                    "line 5, column 1: the key apiVersion is written twice, the first time on line 1",
+		namedMap("one") +
+			namedMap("two"): "line 5, column 1: the key apiVersion is written twice, the first time on line 1",
 		namedMap("one") + "---\n" + namedMap("two") + "\tdata: CANARY":       "line 10",
 		namedMap("one") + "---\n" + namedMap("two") + "dat: {a: CANARY}":     "m.yaml:6: Kubernetes would refuse ConfigMap two",
 		namedMap("one") + "---\nKind: Secret\nstringData: {a: CANARY}":       "line 6, column 1: an object has no kind",

@@ -40,8 +40,11 @@ func addNamespace(all []addOn, own *addOn, c estate.Chart) error {
 	labels := map[string]string{security.EnforceLevelLabel: c.PodSecurity}
 	maps.Copy(labels, a.objects[i].GetLabels())
 	if level := labels[security.EnforceLevelLabel]; level != c.PodSecurity {
-		return &mistake{c.Name, outcome.Refuse(fmt.Sprintf("the chart %s has podSecurity: %s, and its namespace %s already has the level %s", c.Name, c.PodSecurity, c.Namespace, level),
-			"a namespace has one level, from another chart's podSecurity or from the labels of its Namespace", "choose one level, or give the chart a namespace of its own")}
+		return &mistake{c.Name,
+			outcome.Refuse(fmt.Sprintf("the chart %s has podSecurity: %s, and its namespace %s already has the level %s", c.Name,
+				c.PodSecurity, c.Namespace, level),
+				"a namespace has one level, from another chart's podSecurity or from the labels of its Namespace",
+				"choose one level, or give the chart a namespace of its own")}
 	}
 	a.objects = slices.Clone(a.objects) // runs share what a chart has rendered
 	a.objects[i] = a.objects[i].DeepCopy()

@@ -73,7 +73,9 @@ func (l *Layer) observe(ctx context.Context, all []addOn, live plan.Live, out *p
 }
 
 // observeWith reads all add-ons at the same time.
-func (l *Layer) observeWith(ctx context.Context, api *kube.Client, known inventories, all []addOn, live plan.Live, out *plan.Live) {
+func (l *Layer) observeWith(
+	ctx context.Context, api *kube.Client, known inventories, all []addOn, live plan.Live, out *plan.Live,
+) {
 	all, _ = l.inCluster(ctx, api, all, known) // the plan may then drop a tenant's label, but up asks again
 	var objects []*kube.Object
 	for _, a := range all {
@@ -203,7 +205,8 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 	if err != nil {
 		return seen{}, err
 	}
-	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo], waits: cmp.Or(lacks(have), unrolled(have)), left: left}
+	s := seen{exists: true, image: imageOf(have), backTo: have.GetAnnotations()[cilium.BackTo],
+		waits: cmp.Or(lacks(have), unrolled(have)), left: left}
 	if applied.Already(have, offered) {
 		return s, nil
 	}

@@ -33,8 +33,10 @@ const forOthers = 2 * time.Minute
 
 var (
 	workloads = []string{"Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "Job", "CronJob", "Pod"}
-	// webhookPrerequisites are the kinds that the program behind a webhook may itself need, so they never wait for a webhook.
-	webhookPrerequisites = []string{"Namespace", "CustomResourceDefinition", "Secret", "ConfigMap", "Service", "ServiceAccount", "Role", "RoleBinding",
+	// webhookPrerequisites are the kinds that the program behind a webhook may itself need, so they never wait for a
+	// webhook.
+	webhookPrerequisites = []string{"Namespace", "CustomResourceDefinition", "Secret", "ConfigMap", "Service",
+		"ServiceAccount", "Role", "RoleBinding",
 		"ClusterRole", "ClusterRoleBinding", "StorageClass", "PersistentVolume", "PriorityClass"}
 )
 
@@ -116,11 +118,15 @@ func (s dependencies) providers(name string, o *kube.Object) []string {
 	if kind, has := s.kinds[refOf(o).groupKind()]; has {
 		out = append(out, kind.addOn)
 	}
-	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), func(p estate.Profile) bool { return p.Name == name && (p.First || !refOf(o).custom()) }) {
+	if len(out) == 0 || slices.ContainsFunc(s.estate.Profiles(), func(p estate.Profile) bool {
+		return p.Name == name && (p.First || !refOf(o).custom())
+	}) {
 		return nil
 	}
 	slices.Sort(out)
-	return slices.DeleteFunc(slices.Compact(out), func(other string) bool { return other == name || other == estate.ArgoCDName && s.estate.GitOps != nil })
+	return slices.DeleteFunc(slices.Compact(out), func(other string) bool {
+		return other == name || other == estate.ArgoCDName && s.estate.GitOps != nil
+	})
 }
 
 // guards says whether a webhook of an add-on sees an object, or its pods.
@@ -133,7 +139,9 @@ func (s dependencies) guards(name string, o *kube.Object) bool {
 		own.Resource = textAt(kind.Object, "spec", "names", "plural")
 	}
 	names := func(list []string, name string) bool {
-		return slices.ContainsFunc(list, func(item string) bool { return item == name || item == "*" || item == "*/*" || item == name+"/*" })
+		return slices.ContainsFunc(list, func(item string) bool {
+			return item == name || item == "*" || item == "*/*" || item == name+"/*"
+		})
 	}
 	return slices.ContainsFunc(s.webhooks[name], func(r admission.RuleWithOperations) bool {
 		return names(r.APIGroups, own.Group) && names(r.Resources, own.Resource) ||
@@ -171,14 +179,16 @@ func (s dependencies) foundations(a addOn, known inventories) []*kube.Object {
 	return out
 }
 
-// foundationsToCreate returns the objects that the add-on needs from other add-ons, as those would apply them: with real random
-// values. It leaves out an object that has a stand-in for a secret.
+// foundationsToCreate returns the objects that the add-on needs from other add-ons, as those would apply them: with
+// real random values. It leaves out an object that has a stand-in for a secret.
 func (r *rollout) foundationsToCreate(ctx context.Context) (out []*kube.Object, _ error) {
 	wanted := r.dependencies.foundations(r.addOn, r.known)
 	for _, a := range r.all {
 		blank := a.everything()
 		drawn := a
-		if i := slices.IndexFunc(blank, func(o *kube.Object) bool { return slices.Contains(wanted, o) && a.isRandom(o) }); i >= 0 {
+		if i := slices.IndexFunc(blank, func(o *kube.Object) bool {
+			return slices.Contains(wanted, o) && a.isRandom(o)
+		}); i >= 0 {
 			err := r.insist(ctx, blank[i], "was not read", forAnswer, func(ctx context.Context) (err error) {
 				drawn, err = a.withRandomValues(ctx, r.api)
 				return err
@@ -277,7 +287,8 @@ func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
 			if _, failed := r.failed.Load(a.name); failed {
 				return false, fmt.Errorf("it needs the add-on %s: %w", a.name, plan.ErrNotBegun)
 			}
-			if o, _ := r.steps.Get(blueprint.ID(blueprint.KindAddOn, a.name)); o.Settled && o.Spec == (blueprint.AddOn{Objects: len(a.objects)}) {
+			o, _ := r.steps.Get(blueprint.ID(blueprint.KindAddOn, a.name))
+			if o.Settled && o.Spec == (blueprint.AddOn{Objects: len(a.objects)}) {
 				continue
 			}
 			if told != a.name {
@@ -294,9 +305,11 @@ func (r *rollout) awaitProviders(ctx context.Context, names []string) error {
 	return ctx.Err()
 }
 
-// applyWithRetries makes a change. If a kind or a webhook is missing, it keeps trying while a program is starting that may add
-// it. failure is the end of the message, such as "was not applied".
-func (r *rollout) applyWithRetries(ctx context.Context, o *kube.Object, failure string, change func(context.Context) error) error {
+// applyWithRetries makes a change. If a kind or a webhook is missing, it keeps trying while a program is starting that
+// may add it. failure is the end of the message, such as "was not applied".
+func (r *rollout) applyWithRetries(
+	ctx context.Context, o *kube.Object, failure string, change func(context.Context) error,
+) error {
 	for end := time.Now().Add(forReady); ; {
 		var mayPass bool
 		err := r.insist(ctx, o, failure, forAnswer, func(ctx context.Context) error {
@@ -312,24 +325,27 @@ func (r *rollout) applyWithRetries(ctx context.Context, o *kube.Object, failure 
 	}
 }
 
-// excuseBeforeMigrations excuses the failed dry run of a CustomResourceDefinition that loses a stored version, if its chart has
-// a pre-upgrade Job or Pod. That hook may migrate the stored objects before the definition is applied.
+// excuseBeforeMigrations excuses the failed dry run of a CustomResourceDefinition that loses a stored version, if its
+// chart has a pre-upgrade Job or Pod. That hook may migrate the stored objects before the definition is applied.
 func excuseBeforeMigrations(all []addOn, sights [][]seen) {
 	for i, a := range all {
 		if !slices.ContainsFunc(a.hooksAt(chart.PreUpgrade), runsOnce) {
 			continue
 		}
 		for j, s := range sights[i] {
-			if _, is := defines(a.objects[j]); is && apierrors.IsInvalid(s.refused) && strings.Contains(kube.Why(s.refused), "status.storedVersions") {
+			_, is := defines(a.objects[j])
+			if is && apierrors.IsInvalid(s.refused) && strings.Contains(kube.Why(s.refused), "status.storedVersions") {
 				sights[i][j].refused = nil
-				sights[i][j].changes = []string{"is applied without a comparison, after the pre-upgrade hook: it loses a stored version"}
+				sights[i][j].changes = []string{
+					"is applied without a comparison, after the pre-upgrade hook: it loses a stored version",
+				}
 			}
 		}
 	}
 }
 
-// excuseBeforeNewDefinitions excuses the failed dry run of a custom resource whose CustomResourceDefinition changes in the same
-// run, because the dry run was checked against the old definition.
+// excuseBeforeNewDefinitions excuses the failed dry run of a custom resource whose CustomResourceDefinition changes in
+// the same run, because the dry run was checked against the old definition.
 func excuseBeforeNewDefinitions(all []addOn, sights [][]seen) {
 	changing := map[schema.GroupKind]bool{}
 	for i, a := range all {
@@ -341,7 +357,8 @@ func excuseBeforeNewDefinitions(all []addOn, sights [][]seen) {
 	}
 	for i, a := range all {
 		for j, s := range sights[i] {
-			if s.refused != nil && changing[refOf(a.objects[j]).groupKind()] && !apierrors.IsConflict(s.refused) && !immutable(s.refused) {
+			if s.refused != nil && changing[refOf(a.objects[j]).groupKind()] && !apierrors.IsConflict(s.refused) &&
+				!immutable(s.refused) {
 				sights[i][j].refused = nil
 				sights[i][j].changes = []string{"is applied without a comparison, after its CustomResourceDefinition has changed"}
 			}
@@ -364,7 +381,8 @@ func (r *rollout) redefined(ctx context.Context, kind ownedObject) bool {
 // noWebhook says that a webhook for an object gave no answer.
 func noWebhook(err error) bool {
 	told := kube.Answer(err)
-	return told != nil && (strings.Contains(told.Message, "failed calling webhook") || strings.Contains(told.Message, "conversion webhook for"))
+	return told != nil &&
+		(strings.Contains(told.Message, "failed calling webhook") || strings.Contains(told.Message, "conversion webhook for"))
 }
 
 // tooEarly reports whether an error comes from a missing kind or a silent webhook, which a starting program may cure.

@@ -25,13 +25,16 @@ func addOnWith(t *testing.T, name string, objects ...string) addOn {
 
 func TestWhatAnObjectWaitsFor(t *testing.T) {
 	const (
-		issuers = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: a}, spec: {group: example.org, names: {kind: Issuer}}}"
-		apps    = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: b}, spec: {group: example.org, names: {kind: Application}}}"
-		issuer  = "{apiVersion: example.org/v1, kind: Issuer, metadata: {name: a}}"
-		web     = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}"
+		issuers = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: a}, spec: {group: example.org, names: " +
+			"{kind: Issuer}}}"
+		apps = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: b}, spec: {group: example.org, names: {kind: " +
+			"Application}}}"
+		issuer = "{apiVersion: example.org/v1, kind: Issuer, metadata: {name: a}}"
+		web    = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}"
 	)
 	guard := func(group, resource string) string {
-		return "{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: a}, webhooks: [{clientConfig: {service: {name: a}}, " +
+		return "{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: a}, webhooks: [{clientConfig: " +
+			"{service: {name: a}}, " +
 			"rules: [{apiGroups: ['" + group + "'], resources: ['" + resource + "']}]}]}"
 	}
 	on := true
@@ -42,11 +45,13 @@ func TestWhatAnObjectWaitsFor(t *testing.T) {
 		waits               bool
 	}{
 		{"its kind", "mine", issuer, addOnWith(t, "other", issuers), true},
-		{"a webhook for its kind", "mine", "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}}", addOnWith(t, "other", guard("networking.k8s.io", "ingresses")), true},
+		{"a webhook for its kind", "mine", "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}}",
+			addOnWith(t, "other", guard("networking.k8s.io", "ingresses")), true},
 		{"a webhook for its pods", "mine", web, addOnWith(t, "other", guard("", "pods")), true},
 		{"a webhook for others", "mine", web, addOnWith(t, "other", guard("example.org", "*")), false},
 		{"what the webhook may need", "mine", "{apiVersion: v1, kind: Secret, metadata: {name: a}}", addOnWith(t, "other", guard("*", "*")), false},
-		{"a cycle", "mine", issuer + "\n---\n" + apps, addOnWith(t, "other", issuers, "{apiVersion: example.org/v1, kind: Application, metadata: {name: a}}"), false},
+		{"a cycle", "mine", issuer + "\n---\n" + apps,
+			addOnWith(t, "other", issuers, "{apiVersion: example.org/v1, kind: Application, metadata: {name: a}}"), false},
 		{"before the nodes", estate.CiliumName, issuer, addOnWith(t, "other", issuers), false},
 		{"Argo CD is the last", "mine", issuer, addOnWith(t, estate.ArgoCDName, issuers), false},
 	} {
@@ -78,12 +83,15 @@ func TestAnObjectIsTriedWhileOthersStart(t *testing.T) {
 				if time.Since(start) > 7*time.Minute {
 					body = `{"apiVersion":"example.org/v1","kind":"Team","resources":[{"name":"teams","kind":"Team"}]}`
 				}
-				return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body))}, nil
+				return &http.Response{
+					StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body)),
+				}, nil
 			}), time.Minute)
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := rollout{Layer: &Layer{Step: func(string, string) {}}, api: api, addOn: addOnWith(t, "teams", "{apiVersion: example.org/v1, kind: Team, metadata: {name: a}}")}
+			r := rollout{Layer: &Layer{Step: func(string, string) {}}, api: api,
+				addOn: addOnWith(t, "teams", "{apiVersion: example.org/v1, kind: Team, metadata: {name: a}}")}
 			r.starting.Add(starting)
 			if err := r.put(t.Context(), r.objects[0]); (err == nil) != (starting > 0) {
 				t.Errorf("while %d others start, after %s: %v", starting, time.Since(start), err)

@@ -47,7 +47,8 @@ func appliedBefore(have *kube.Object) bool {
 
 // Parts of the API server's answers that only have names. What follows them is in the words of another program.
 var (
-	denial   = regexp.MustCompile(`admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request`)
+	denial = regexp.MustCompile(
+		`admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request`)
 	noAnswer = regexp.MustCompile(`failed calling webhook "[^"]*"(: failed to call webhook: Post "[^"]*": [^\n]*)?`)
 )
 
@@ -63,7 +64,8 @@ func why(o *kube.Object, err error) string {
 		return denial.FindString(told.Message) + hidden
 	case noAnswer.MatchString(told.Message):
 		return noAnswer.FindString(told.Message)
-	case apierrors.IsNotFound(err), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err), apierrors.IsConflict(err), apierrors.IsTimeout(err),
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err), apierrors.IsConflict(err),
+		apierrors.IsTimeout(err),
 		apierrors.IsTooManyRequests(err), apierrors.IsServiceUnavailable(err), apierrors.IsRequestEntityTooLargeError(err),
 		strings.HasPrefix(told.Message, "etcdserver: "):
 		return secretsOf(o).From(told.Message)

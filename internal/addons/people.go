@@ -21,7 +21,9 @@ func (r *rollout) limitOperatorsFirst(ctx context.Context) error {
 	if r.name != estate.PeopleName {
 		return nil
 	}
-	policy := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return o.GetName() != rbac.RestartPolicy })
+	policy := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool {
+		return o.GetName() != rbac.RestartPolicy
+	})
 	if len(policy) == 0 {
 		return nil
 	}

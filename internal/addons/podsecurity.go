@@ -27,8 +27,9 @@ import (
 // podTemplates says where the kinds that make pods describe them.
 var podTemplates = map[string][]string{
 	"Pod": {}, "CronJob.batch": {"spec", "jobTemplate", "spec", "template"}, "Job.batch": {"spec", "template"},
-	"Deployment.apps": {"spec", "template"}, "DaemonSet.apps": {"spec", "template"}, "StatefulSet.apps": {"spec", "template"},
-	"ReplicaSet.apps": {"spec", "template"}, "ReplicationController": {"spec", "template"},
+	"Deployment.apps": {"spec", "template"}, "DaemonSet.apps": {"spec", "template"},
+	"StatefulSet.apps": {"spec", "template"},
+	"ReplicaSet.apps":  {"spec", "template"}, "ReplicationController": {"spec", "template"},
 }
 
 func podOf(o *kube.Object) (pod core.PodTemplateSpec, has bool) {
@@ -87,12 +88,14 @@ func (j podJudge) judge(all []addOn, a addOn) map[string]*violation {
 	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(hooks)) {
 		pod, has := podOf(o)
 		namespace := cmp.Or(o.GetNamespace(), core.NamespaceDefault)
-		if !has || slices.Contains(j.exempt.Namespaces, namespace) || pod.Spec.RuntimeClassName != nil && slices.Contains(j.exempt.RuntimeClasses, *pod.Spec.RuntimeClassName) {
+		if !has || slices.Contains(j.exempt.Namespaces, namespace) ||
+			pod.Spec.RuntimeClassName != nil && slices.Contains(j.exempt.RuntimeClasses, *pod.Spec.RuntimeClassName) {
 			continue
 		}
 		rules, _ := security.PolicyToEvaluate(labelsOf(all, namespace), j.defaults) // a wrong label means restricted
 		at := func(level security.Level) policy.AggregateCheckResult {
-			return policy.AggregateCheckResults(j.EvaluatePod(security.LevelVersion{Level: level, Version: rules.Enforce.Version}, &pod.ObjectMeta, &pod.Spec))
+			return policy.AggregateCheckResults(
+				j.EvaluatePod(security.LevelVersion{Level: level, Version: rules.Enforce.Version}, &pod.ObjectMeta, &pod.Spec))
 		}
 		result := at(rules.Enforce.Level)
 		if result.Allowed {
@@ -133,8 +136,10 @@ func CheckPods(e *estate.Estate, configuration map[string]any) (warnings []strin
 		found := j.judge(all, a)
 		for _, namespace := range slices.Sorted(maps.Keys(found)) {
 			v := found[namespace]
-			what := fmt.Sprintf("the add-on %s: Pod Security refuses the pods of %s", a.name, strings.Join(slices.Compact(v.objects), ", "))
-			why := fmt.Sprintf("the namespace %s has the level %s (%s)", namespace, v.level, strings.Join(slices.Compact(slices.Sorted(slices.Values(v.reasons))), ", "))
+			what := fmt.Sprintf("the add-on %s: Pod Security refuses the pods of %s", a.name,
+				strings.Join(slices.Compact(v.objects), ", "))
+			why := fmt.Sprintf("the namespace %s has the level %s (%s)", namespace, v.level,
+				strings.Join(slices.Compact(slices.Sorted(slices.Values(v.reasons))), ", "))
 			do, own := levelAdvice(e, all, a.name, namespace, v.needs)
 			if own && len(j.exempt.Usernames) == 0 {
 				refused = append(refused, outcome.Refuse(what, why, do))
@@ -169,7 +174,9 @@ func levelAdvice(e *estate.Estate, all []addOn, name, namespace string, level se
 // podSecurityAdvice names the field of a chart whose pods a cluster refuses.
 func (r *rollout) podSecurityAdvice(o *kube.Object, cause string) string {
 	if !strings.Contains(cause, "violates PodSecurity") ||
-		!slices.ContainsFunc(r.Estate.Addons.Charts, func(c estate.Chart) bool { return c.Name == r.name && c.Namespace == o.GetNamespace() }) {
+		!slices.ContainsFunc(r.Estate.Addons.Charts, func(c estate.Chart) bool {
+			return c.Name == r.name && c.Namespace == o.GetNamespace()
+		}) {
 		return ""
 	}
 	do, _ := levelAdvice(r.Estate, r.all, r.name, o.GetNamespace(), security.LevelPrivileged)

@@ -38,7 +38,8 @@ func estateOfCharts(t *testing.T, namespace, manifest string, templates ...strin
 
 func TestPodSecurityIsJudgedOffline(t *testing.T) {
 	pod := func(metadata, spec string) string {
-		return "{apiVersion: batch/v1, kind: CronJob, metadata: {name: x, " + metadata + "}, spec: {schedule: '@daily', jobTemplate: {spec: {template: {spec: {" +
+		return "{apiVersion: batch/v1, kind: CronJob, metadata: {name: x, " + metadata +
+			"}, spec: {schedule: '@daily', jobTemplate: {spec: {template: {spec: {" +
 			"containers: [{name: c, image: c}], " + spec + "}}}}}}"
 	}
 	labelled := func(level string) string {
@@ -67,7 +68,8 @@ func TestPodSecurityIsJudgedOffline(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := estateOfCharts(t, "shop", c.manifest, c.template)
 			e.Addons.Charts[0].PodSecurity = c.field
-			configuration := map[string]any{"apiVersion": "pod-security.admission.config.k8s.io/v1", "kind": "PodSecurityConfiguration", "defaults": map[string]any{"enforce": "baseline"}}
+			configuration := map[string]any{"apiVersion": "pod-security.admission.config.k8s.io/v1", "kind": "PodSecurityConfiguration",
+				"defaults": map[string]any{"enforce": "baseline"}}
 			if err := yaml.Unmarshal([]byte("{"+c.configuration+"}"), &configuration); err != nil {
 				t.Fatal(err)
 			}

@@ -20,7 +20,8 @@ const resourcePolicy = "helm.sh/resource-policy"
 
 // kept says that bastide does not delete an object, because data would go with it.
 func kept(r ref) bool {
-	return slices.Contains([]string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"}, r.Kind)
+	return slices.Contains([]string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"},
+		r.Kind)
 }
 
 // stays says why an object is never deleted; it is empty for most.
@@ -34,9 +35,11 @@ func stays(o *kube.Object) string {
 	return ""
 }
 
-// findLeftover reads an object that has left the file. If the object must not be deleted, spared says why. have is nil if
-// there is nothing to delete or to report.
-func findLeftover(ctx context.Context, api *kube.Client, all []addOn, r ref) (have *kube.Object, spared string, err error) {
+// findLeftover reads an object that has left the file. If the object must not be deleted, spared says why. have is nil
+// if there is nothing to delete or to report.
+func findLeftover(
+	ctx context.Context, api *kube.Client, all []addOn, r ref,
+) (have *kube.Object, spared string, err error) {
 	if have, err = api.Find(ctx, r.object()); err != nil || have == nil {
 		return nil, "", err
 	}
@@ -62,7 +65,9 @@ func findLeftover(ctx context.Context, api *kube.Client, all []addOn, r ref) (ha
 }
 
 // leaving adds to the steps what happens to the objects of an add-on that left the file.
-func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]plan.Observed, name string, all []addOn, known inventories) error {
+func (l *Layer) leaving(
+	ctx context.Context, api *kube.Client, steps map[string]plan.Observed, name string, all []addOn, known inventories,
+) error {
 	id := blueprint.ID(blueprint.KindAddOn, name)
 	o, exists := steps[id]
 	if !exists {
@@ -102,7 +107,8 @@ func (l *Layer) leaving(ctx context.Context, api *kube.Client, steps map[string]
 	}
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {
 		for _, hook := range known[name].hooks.AtRemoval {
-			o.Detail = append(o.Detail, "the "+hook+" does not run, because such hooks can delete data; what it would clean up stays")
+			o.Detail = append(o.Detail,
+				"the "+hook+" does not run, because such hooks can delete data; what it would clean up stays")
 		}
 	}
 	steps[id] = o

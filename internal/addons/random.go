@@ -27,21 +27,24 @@ func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release
 	}
 	return &randomFiller{places, func(live map[chart.Name]*kube.Object) (*chart.Rendered, error) {
 		if f.Derived == nil {
-			return nil, outcome.Refuse("the chart "+c.Name+" makes random values", "they come from the secrets bundle, which is not open",
-				"put secrets.age into the folder of the estate file")
+			return nil,
+				outcome.Refuse("the chart "+c.Name+" makes random values", "they come from the secrets bundle, which is not open",
+					"put secrets.age into the folder of the estate file")
 		}
 		loaded, err := load(e, c) // a rendering changes the chart
 		if err != nil {
 			return nil, err
 		}
-		return chart.Fill(loaded, r, places, chart.Secrets{Seed: f.Derived("random values of charts"), Live: live, Now: time.Now()})
+		return chart.Fill(loaded, r, places,
+			chart.Secrets{Seed: f.Derived("random values of charts"), Live: live, Now: time.Now()})
 	}}
 }
 
 // refersTo reports whether a name from a rendering is that of an object. A cluster-wide object has lost its namespace
 // since.
 func refersTo(n chart.Name, o *kube.Object) bool {
-	return n.APIVersion == o.GetAPIVersion() && n.Kind == o.GetKind() && n.Name == o.GetName() && (n.Namespace == o.GetNamespace() || o.GetNamespace() == "")
+	return n.APIVersion == o.GetAPIVersion() && n.Kind == o.GetKind() && n.Name == o.GetName() &&
+		(n.Namespace == o.GetNamespace() || o.GetNamespace() == "")
 }
 
 // isRandom says whether an object depends on a secret that its chart makes.
@@ -108,14 +111,17 @@ func (a addOn) withRandomValuesFrom(live map[chart.Name]*kube.Object) (addOn, er
 	a.objects = slices.Clone(a.objects)
 	a.hooks = slices.Clone(a.hooks)
 	for _, filled := range slices.DeleteFunc(done.Objects, func(o *kube.Object) bool { return !a.isRandom(o) }) {
-		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool { return refersTo(chart.Name(refOf(filled)), o) }); i >= 0 {
+		if i := slices.IndexFunc(a.objects, func(o *kube.Object) bool {
+			return refersTo(chart.Name(refOf(filled)), o)
+		}); i >= 0 {
 			a.objects[i] = a.filled.keep(take(a.objects[i], filled), live[chart.Name(refOf(filled))])
 			lasting(a.objects[i])
 		}
 	}
 	for i, h := range a.hooks {
 		j := slices.IndexFunc(done.Hooks, func(filled chart.Hook) bool {
-			return refersTo(chart.Name(refOf(filled.Object)), h.Object) && slices.ContainsFunc(h.Events, func(e chart.Event) bool { return slices.Contains(filled.Events, e) })
+			return refersTo(chart.Name(refOf(filled.Object)), h.Object) &&
+				slices.ContainsFunc(h.Events, func(e chart.Event) bool { return slices.Contains(filled.Events, e) })
 		})
 		if j >= 0 && a.isRandom(h.Object) {
 			a.hooks[i].Object = take(h.Object, done.Hooks[j].Object)
@@ -141,13 +147,15 @@ func (a addOn) inForm(form Form) (addOn, error) {
 		}
 	}
 	if form != WithoutSecrets {
-		a.objects = slices.Concat(a.objects, chart.ObjectsOf(slices.DeleteFunc(slices.Clone(a.hooks), func(h chart.Hook) bool { return h.Upgrade })))
+		a.objects = slices.Concat(a.objects,
+			chart.ObjectsOf(slices.DeleteFunc(slices.Clone(a.hooks), func(h chart.Hook) bool { return h.Upgrade })))
 		return a, nil
 	}
 	a = a.forArgoCD()
 	for _, o := range a.objects {
 		if a.isRandom(o) && o.GetKind() != "Secret" {
-			a.leftOut = append(slices.Clip(a.leftOut), refOf(o).String()+" is left out: it depends on a secret that the chart makes")
+			a.leftOut = append(slices.Clip(a.leftOut),
+				refOf(o).String()+" is left out: it depends on a secret that the chart makes")
 		}
 	}
 	a.objects = slices.DeleteFunc(a.objects, a.private)

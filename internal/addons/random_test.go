@@ -27,7 +27,8 @@ func randomValues(b *bench) {
 
 	// Helm has installed one of the Secrets.
 	b.applyAs("helm", "random", namespace("random"), `{apiVersion: v1, kind: Secret, metadata: {name: old}, data: {password: ZnJvbUhlbG0=}}`)
-	b.chart("random", "random", secret("db", "password: {{ randAlphaNum 16 }}"), secret("old", "password: {{ randAlphaNum 16 }}"), pin, configMap("plain", "1"), migrate)
+	b.chart("random", "random", secret("db", "password: {{ randAlphaNum 16 }}"), secret("old", "password: {{ randAlphaNum 16 }}"), pin,
+		configMap("plain", "1"), migrate)
 	b.up()
 	password := data("secrets", "db", "password")
 	number := data("configmaps", "pin", "pin")

@@ -47,7 +47,8 @@ func Check(e *estate.Estate) ([]string, error) {
 		return nil, err
 	}
 	for i, a := range all {
-		own := a.files != nil || len(e.OwnValues(a.name)) > 0 || slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == a.name })
+		own := a.files != nil || len(e.OwnValues(a.name)) > 0 ||
+			slices.ContainsFunc(e.Addons.Charts, func(c estate.Chart) bool { return c.Name == a.name })
 		if a.missing != nil && own { // a built-in chart with bastide's values has nothing to check
 			what := "its values are"
 			if a.files != nil {

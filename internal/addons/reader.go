@@ -64,7 +64,9 @@ func standIns(e *estate.Estate, f profile.Facts, text string) profile.Facts {
 
 // lookAsReader compares an object with the cluster as far as a reader may. listed says that the inventory has the
 // object, and given that Argo CD manages the add-on.
-func (a addOn) lookAsReader(ctx context.Context, api *kube.Client, o *kube.Object, listed, given bool) (s seen, err error) {
+func (a addOn) lookAsReader(
+	ctx context.Context, api *kube.Client, o *kube.Object, listed, given bool,
+) (s seen, err error) {
 	switch {
 	case given && !a.private(o):
 		s, err = watch(ctx, api, o)

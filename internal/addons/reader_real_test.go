@@ -68,7 +68,8 @@ func TestAReaderSeesWhatAnAdminSeesOrSaysSo(t *testing.T) {
 	}
 	b.up()
 	got := b.asReader()
-	if got["web"].Shown() != plan.Keep || got["hidden"].Shown() != plan.NotCompared || len(got["hidden"].Uncompared) != 2 || got["random"].Shown() != plan.NotCompared {
+	if got["web"].Shown() != plan.Keep || got["hidden"].Shown() != plan.NotCompared || len(got["hidden"].Uncompared) != 2 ||
+		got["random"].Shown() != plan.NotCompared {
 		t.Fatalf("after up, a reader sees %+v", got)
 	}
 	for _, edit := range [][2]string{{"web:1", "web:2"}, {"replicas: 1", "replicas: 2"}, {"team: a", "owner: b"}, {"[a, b]", "[a]"}, {`"0.5"`, `"1"`},

@@ -20,11 +20,12 @@ func TestAReaderForeseesOnlyCertainChanges(t *testing.T) {
 	const limit, same = "revisionHistoryLimit: 10, ", `image: "web:1", args: [a], resources: {limits: {cpu: "0.5"}}`
 	const container = "spec.template.spec.containers[1]."
 	for text, want := range map[string][]string{
-		object("team: a", limit, same):                                                       nil,
-		object("team: a", "", same):                                                          nil, // the default may be the same
-		object("", limit, same):                                                              {"metadata.labels.team"},
-		object("team: a", limit+"replicas: 2, ", same):                                       {"spec.replicas"},
-		object("team: a", limit, `image: "web:2", resources: {limits: {cpu: 1}}`):            {container + "args[0]", container + "image", container + "resources.limits.cpu"},
+		object("team: a", limit, same):                 nil,
+		object("team: a", "", same):                    nil, // the default may be the same
+		object("", limit, same):                        {"metadata.labels.team"},
+		object("team: a", limit+"replicas: 2, ", same): {"spec.replicas"},
+		object("team: a", limit, `image: "web:2", resources: {limits: {cpu: 1}}`): {container + "args[0]", container + "image",
+			container + "resources.limits.cpu"},
 		object("team: a", limit, same+`, env: [{name: A, value: b}], ports: [], tty: false`): {container + "env"},
 	} {
 		both, err := kube.Decode([]byte("---\n" + live + "\n---\n" + text))

@@ -43,13 +43,16 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 	var refusal *outcome.Error
 	if wrong := findDuplicate(all); wrong != nil && errors.As(wrong, &refusal) {
 		id := blueprint.ID(blueprint.KindAddOn, wrong.addOn)
-		out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{}, Broken: refusal.What + ": " + refusal.Why, Remedy: refusal.Do}
+		out.Steps[id] = plan.Observed{Step: id, Spec: blueprint.AddOn{}, Broken: refusal.What + ": " + refusal.Why,
+			Remedy: refusal.Do}
 	}
 }
 
 // hookLines returns the plan's lines for the hooks of an add-on, and warnings about stale hook objects that up leaves
 // alone.
-func (l *Layer) hookLines(ctx context.Context, api *kube.Client, a addOn, has inventory) (out, stale []string, _ error) {
+func (l *Layer) hookLines(
+	ctx context.Context, api *kube.Client, a addOn, has inventory,
+) (out, stale []string, _ error) {
 	if !has.given {
 		p, err := l.due(ctx, api, a, has)
 		lines := p.lines(a)
@@ -82,13 +85,16 @@ func (a addOn) hookSecrets() []*kube.Object {
 func afterFailedDryRun(o, have *kube.Object, err error) (seen, error) {
 	switch err = withoutSecrets(err, o, have); {
 	case outdated(have, err):
-		return seen{exists: true, changes: []string{"is replaced and runs again, because Kubernetes cannot change a Job"}}, nil
+		return seen{exists: true, changes: []string{"is replaced and runs again, because Kubernetes cannot change a Job"}},
+			nil
 	case immutable(err):
 		return seen{exists: true, refused: &unchangeable{err, replaceByHand(o, have)}}, nil
 	case final(err):
 		return seen{exists: true, refused: err}, nil
 	case noWebhook(err): // this run may be the one that repairs it
-		return seen{exists: true, changes: []string{"is applied without a comparison, when its webhook answers: " + why(o, err)}}, nil
+		return seen{
+			exists: true, changes: []string{"is applied without a comparison, when its webhook answers: " + why(o, err)},
+		}, nil
 	}
 	return seen{}, err
 }

@@ -13,8 +13,10 @@ import (
 )
 
 func definition(kind, scope string) string {
-	return fmt.Sprintf("{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %ss.example.org}, spec: {group: example.org, scope: %s, "+
-		"names: {kind: %s, plural: %[1]ss}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}",
+	return fmt.Sprintf(
+		"{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %ss.example.org}, spec: {group: example.org, scope: %s, "+
+			"names: {kind: %s, plural: %[1]ss}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, "+
+			"x-kubernetes-preserve-unknown-fields: true}}}]}}",
 		strings.ToLower(kind), scope, kind)
 }
 
@@ -29,9 +31,10 @@ func deployment(name string) string {
 
 // webhook names a Service that does not exist, so nothing is called.
 func webhook(name, group, resource, policy string) string {
-	return fmt.Sprintf("{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: %s}, webhooks: [{name: a.example.org, "+
-		`clientConfig: {caBundle: "", service: {namespace: default, name: missing}}, sideEffects: None, admissionReviewVersions: [v1], failurePolicy: %s, `+
-		"rules: [{operations: [CREATE, UPDATE], apiGroups: [%q], apiVersions: [v1], resources: [%s]}]}]}", name, policy, group, resource)
+	return fmt.Sprintf(
+		"{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: %s}, webhooks: [{name: a.example.org, "+
+			`clientConfig: {caBundle: "", service: {namespace: default, name: missing}}, sideEffects: None, admissionReviewVersions: [v1], failurePolicy: %s, `+
+			"rules: [{operations: [CREATE, UPDATE], apiGroups: [%q], apiVersions: [v1], resources: [%s]}]}]}", name, policy, group, resource)
 }
 
 func oneIdentity(b *bench) {
@@ -72,7 +75,8 @@ func keepPolicy(b *bench) {
 
 func inOrder(b *bench) {
 	// The operator needs the Secret of the add-on that needs the operator.
-	b.manifest("settings", resource("Issuer", "name: main, namespace: operator"), "{apiVersion: v1, kind: Secret, metadata: {name: key, namespace: operator}}")
+	b.manifest("settings", resource("Issuer", "name: main, namespace: operator"),
+		"{apiVersion: v1, kind: Secret, metadata: {name: key, namespace: operator}}")
 	b.chart("operator", "operator", definition("Issuer", "Namespaced"), deployment("operator"), webhook("operator", "example.org", "issuers", "Ignore"))
 	b.stalls = "operator"
 	waits := map[bool]bool{}
@@ -120,7 +124,8 @@ func inOrder(b *bench) {
 
 func newField(b *bench) {
 	release := func(field string) {
-		b.chart("queue", "default", strings.Replace(definition("Queue", "Namespaced"), "x-kubernetes-preserve-unknown-fields: true", "properties: {"+field+": {type: string}}", 1),
+		b.chart("queue", "default",
+			strings.Replace(definition("Queue", "Namespaced"), "x-kubernetes-preserve-unknown-fields: true", "properties: {"+field+": {type: string}}", 1),
 			"{apiVersion: example.org/v1, kind: Queue, metadata: {name: a}, "+field+": a}")
 	}
 	release("size")
@@ -148,7 +153,8 @@ func removalInOrder(b *bench) {
 	l, _, live := b.survey(b.t.Context())
 	b.changes = nil
 	must(l.Apply(b.t.Context(), plan.Action{Step: blueprint.Step{Name: "operator"}}, live))(b.t) // its step happens to be the first
-	b.did(b.changes, "databases|clean|removal|deployments", "delete databases/main", "cleaned up", "delete validatingwebhookconfigurations/removal", "delete deployments/operator")
+	b.did(b.changes, "databases|clean|removal|deployments", "delete databases/main", "cleaned up", "delete validatingwebhookconfigurations/removal",
+		"delete deployments/operator")
 	b.up()
 }
 
@@ -160,10 +166,12 @@ func controllersFields(b *bench) {
 		role   = "/apis/rbac.authorization.k8s.io/v1/clusterroles/sum"
 		kind   = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/olds.example.org"
 	)
-	scaler := "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {maxReplicas: 9, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}}"
+	scaler := "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {maxReplicas: 9, scaleTargetRef: {apiVersion: " +
+		"apps/v1, kind: Deployment, name: web}}}"
 	objects := []string{deployment("web"), webhook("fields", "example.org", "none", "Ignore"),
 		"{apiVersion: v1, kind: Secret, metadata: {name: tls}, stringData: {cert: '', token: first, own: mine}}",
-		"{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: sum}, rules: [], aggregationRule: {clusterRoleSelectors: [{matchLabels: {a: b}}]}}",
+		"{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: sum}, rules: [], aggregationRule: {clusterRoleSelectors: " +
+			"[{matchLabels: {a: b}}]}}",
 		strings.Replace(definition("Old", "Cluster"), "spec: {", "spec: {conversion: {strategy: None}, ", 1)}
 	b.chart("app", "fields", append(objects, scaler)...)
 	b.up()
@@ -174,12 +182,14 @@ func controllersFields(b *bench) {
 	b.edit("kube-webhook-certgen", hooks, text(map[string]any{"webhooks": o.Object["webhooks"]}))
 	b.edit("rotator", secret, `{"data":{"cert":"Y2E=","token":"Y2E="}}`)
 	b.edit("clusterrole-aggregation-controller", role, `{"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["get"]}]}`)
-	b.edit("olds", kind, `{"spec":{"conversion":{"strategy":"Webhook","webhook":{"conversionReviewVersions":["v1"],"clientConfig":{"service":{"namespace":"default","name":"missing"}}}}}}`)
+	b.edit("olds", kind,
+		`{"spec":{"conversion":{"strategy":"Webhook","webhook":{"conversionReviewVersions":["v1"],"clientConfig":{"service":{"namespace":"default","name":"missing"}}}}}}`)
 	if text := b.plan(); text != "" {
 		b.t.Errorf("the plan fights controllers:\n%s", text)
 	}
 	_, _, live := b.survey(b.t.Context())
-	if want := "the add-on app: the controller rotator has changed data.token of Secret fields/tls, so the file's value is not applied"; !slices.Equal(live.Warnings, []string{want}) {
+	want := "the add-on app: the controller rotator has changed data.token of Secret fields/tls, so the file's value is not applied"
+	if !slices.Equal(live.Warnings, []string{want}) {
 		b.t.Errorf("the warnings are %q", live.Warnings)
 	}
 
@@ -218,7 +228,8 @@ func secretAnswers(b *bench) {
 		return ""
 	}
 	b.says(answer("name: a, namespace: nowhere", ""), `namespaces "nowhere" not found`)
-	b.says(answer("name: a, labels: {a: hunter2-hunter2!}", ", type: kubernetes.io/tls"), "data[tls.crt]: Required value", "metadata.labels: Invalid value", "!hunter2")
+	b.says(answer("name: a, labels: {a: hunter2-hunter2!}", ", type: kubernetes.io/tls"), "data[tls.crt]: Required value",
+		"metadata.labels: Invalid value", "!hunter2")
 	b.says(answer("name: a", ", immutable: hunter2-hunter2"), "does not accept it", "!hunter2")
 
 	b.manifest("secret", "{apiVersion: v1, kind: Secret, metadata: {name: guarded}, stringData: {a: one}}")

@@ -155,8 +155,9 @@ func findDuplicate(all []addOn) *mistake {
 		for _, o := range a.objects {
 			r := refOf(o)
 			if other, has := first[r.key()]; has {
-				return &mistake{a.name, outcome.Refuse(fmt.Sprintf("the add-on %s has %s, and so does the add-on %s", a.name, r, other),
-					"its kind has no namespace, so they are one object", "remove one of the two")}
+				return &mistake{a.name,
+					outcome.Refuse(fmt.Sprintf("the add-on %s has %s, and so does the add-on %s", a.name, r, other),
+						"its kind has no namespace, so they are one object", "remove one of the two")}
 			}
 			first[r.key()] = a.name
 		}

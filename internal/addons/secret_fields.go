@@ -103,7 +103,9 @@ func withSecretFields(o, twin *kube.Object) *kube.Object {
 	if twin == nil {
 		twin = refOf(o).object()
 	}
-	fields := slices.DeleteFunc(differing("", o.Object, twin.Object), func(f string) bool { return f == "metadata.name" || f == "metadata.namespace" })
+	fields := slices.DeleteFunc(differing("", o.Object, twin.Object), func(f string) bool {
+		return f == "metadata.name" || f == "metadata.namespace"
+	})
 	if len(fields) == 0 || o.GetKind() == "Secret" {
 		return o
 	}
@@ -167,7 +169,10 @@ func unencoded(o *kube.Object, values []string) []string {
 			continue
 		}
 		if plain, _ := base64.StdEncoding.DecodeString(data[key]); !utf8.Valid(plain) {
-			out = append(out, fmt.Sprintf("%s gets bytes that are not text in data.%s; unless the secret is in base64, write stringData in place of data", refOf(o), key))
+			out = append(out,
+				fmt.Sprintf(
+					"%s gets bytes that are not text in data.%s; unless the secret is in base64, write stringData in place of data",
+					refOf(o), key))
 		}
 	}
 	return out
@@ -200,7 +205,8 @@ func (a addOn) refuseUnreadSecrets() error {
 	if len(a.filled.unread) == 0 {
 		return nil
 	}
-	return outcome.Refuse("the add-on "+a.name+" was not changed", "it needs secrets that this run has not read: "+strings.Join(a.filled.unread, ", "),
+	return outcome.Refuse("the add-on "+a.name+" was not changed",
+		"it needs secrets that this run has not read: "+strings.Join(a.filled.unread, ", "),
 		advice.Run(advice.Bastide("plan", advice.Env), "says how to get them"))
 }
 
@@ -208,7 +214,8 @@ func (a addOn) refuseUnreadSecrets() error {
 func (a addOn) refuseSecretsInGit() error {
 	for _, o := range slices.Concat(a.objects, chart.ObjectsOf(a.hooks)) {
 		if fields := o.GetAnnotations()[secretFields]; fields != "" && !a.private(o) {
-			return outcome.Refuse("the add-on "+a.name+" cannot go into git", fmt.Sprintf("%s has a secret, or something made of one, in %s", refOf(o), fields),
+			return outcome.Refuse("the add-on "+a.name+" cannot go into git",
+				fmt.Sprintf("%s has a secret, or something made of one, in %s", refOf(o), fields),
 				"write ${NAME} only into a Secret of addons.manifests, and give the object or the chart that Secret's name")
 		}
 	}

@@ -7,7 +7,8 @@ import (
 	"bastide/internal/kube"
 )
 
-// addSecretsKeyNamespace gives the add-on of addons.secretsKey its namespace, unless the cluster or another add-on has it.
+// addSecretsKeyNamespace gives the add-on of addons.secretsKey its namespace, unless the cluster or another add-on has
+// it.
 func addSecretsKeyNamespace(e *estate.Estate, all []addOn, first owners) {
 	k := e.Addons.SecretsKey
 	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.SecretsKeyName })

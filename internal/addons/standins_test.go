@@ -76,12 +76,14 @@ func TestEachBuiltInChartHasAStandInOfAnyVersion(t *testing.T) {
 	a.MetricsServer.Version = "4.0.0-rc.1"
 	a.CertManager.Version = "v2.0.0+b"
 	e.GitOps.Version = "99.0.0"
-	if got := slices.Sorted(maps.Values(BuiltIn(e))); len(got) != len(Remote(e)) || strings.Join(got, " ") != "argocd cert-manager cilium gateway metrics-server" {
+	got := slices.Sorted(maps.Values(BuiltIn(e)))
+	if len(got) != len(Remote(e)) || strings.Join(got, " ") != "argocd cert-manager cilium gateway metrics-server" {
 		t.Errorf("built in are %q of %v", got, Remote(e))
 	}
 	objects := objectsFromRegion(t, e, t.TempDir())
 	for _, name := range []string{
-		"DaemonSet kube-system/cilium", "Deployment kube-system/hubble-relay", "GatewayClass cilium", "CustomResourceDefinition httproutes.gateway.networking.k8s.io",
+		"DaemonSet kube-system/cilium", "Deployment kube-system/hubble-relay", "GatewayClass cilium",
+		"CustomResourceDefinition httproutes.gateway.networking.k8s.io",
 		"Deployment kube-system/metrics-server", "Deployment cert-manager/cert-manager", "CustomResourceDefinition clusterissuers.cert-manager.io",
 		"Deployment argocd/argocd-server", "CustomResourceDefinition applications.argoproj.io",
 	} {

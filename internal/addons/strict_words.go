@@ -13,7 +13,8 @@ import (
 
 var wrongType = regexp.MustCompile(`^json: cannot unmarshal (\w+).* into Go struct field \w*\.(\S+) of type (\S+)$`)
 
-var typeWords = map[string]string{"string": "text", "number": "a number", "bool": "a boolean", "array": "a list", "object": "a mapping"}
+var typeWords = map[string]string{"string": "text", "number": "a number", "bool": "a boolean", "array": "a list",
+	"object": "a mapping"}
 
 // inPlainWords says without Go's types which field has a value of another type. Other errors stay as they are.
 func inPlainWords(o *kube.Object, err error) error {

@@ -32,8 +32,8 @@ func tenantNamespaces(ctx context.Context, api *kube.Client) ([]core.Namespace, 
 	return kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
 }
 
-// keepTenants gives the Namespaces of add-ons the labels that they have as tenants. All add-ons apply as one manager, so
-// the namespace of a route or a chart would lose them when its tenant leaves the file.
+// keepTenants gives the Namespaces of add-ons the labels that they have as tenants. All add-ons apply as one manager,
+// so the namespace of a route or a chart would lose them when its tenant leaves the file.
 func keepTenants(all []addOn, tenants []core.Namespace) []addOn {
 	all = slices.Clone(all)
 	for _, n := range tenants {
@@ -55,7 +55,9 @@ func keepTenants(all []addOn, tenants []core.Namespace) []addOn {
 
 // inCluster adapts the add-ons to the cluster: it corrects the scopes of their objects, and keeps the labels of
 // tenants' namespaces. It asks for both at the same time. If it returns an error, the result lacks only those labels.
-func (l *Layer) inCluster(ctx context.Context, api *kube.Client, all []addOn, known inventories) (_ []addOn, err error) {
+func (l *Layer) inCluster(
+	ctx context.Context, api *kube.Client, all []addOn, known inventories,
+) (_ []addOn, err error) {
 	var tenants []core.Namespace
 	var asked sync.WaitGroup
 	if l.Estate.Tenants != nil {
@@ -68,12 +70,14 @@ func (l *Layer) inCluster(ctx context.Context, api *kube.Client, all []addOn, kn
 
 // TenantPods lists the pods of some namespaces that have not ended.
 func TenantPods(ctx context.Context, api *kube.Client, namespaces []string) ([]core.Pod, error) {
-	all, err := kube.List[core.Pod](ctx, api, "/api/v1/pods", url.Values{"fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}})
+	all, err := kube.List[core.Pod](ctx, api, "/api/v1/pods",
+		url.Values{"fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}})
 	return slices.DeleteFunc(all, func(p core.Pod) bool { return !slices.Contains(namespaces, p.Namespace) }), err
 }
 
 // podPolicy is the policy that keeps tenants in the sandbox.
-var podPolicy = ref{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingAdmissionPolicy", Name: tenant.PodPolicy}
+var podPolicy = ref{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingAdmissionPolicy",
+	Name: tenant.PodPolicy}
 
 // leavingTenantsWarnings warns of the tenants that still have pods, if the policies that confine them are among the
 // objects that leave.
@@ -97,12 +101,14 @@ func leavingTenantsWarnings(ctx context.Context, api *kube.Client, leaving []ref
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		names = append(names, fmt.Sprintf("%s (%d)", name, counts[name]))
 	}
-	return []string{"tenants still have pods: " + strings.Join(names, ", ") + "; these then reach everything, and new ones start outside the sandbox; " +
+	return []string{"tenants still have pods: " + strings.Join(names,
+		", ") + "; these then reach everything, and new ones start outside the sandbox; " +
 		"delete those namespaces first, or keep tenants in the file"}, nil
 }
 
-// dropEarlyMutation takes the mutation of tenants' pods out of the add-ons while the cluster lacks its kind: upgrade applies
-// add-ons before it brings the file's Kubernetes. Pods that do not name the sandbox are refused until the next up.
+// dropEarlyMutation takes the mutation of tenants' pods out of the add-ons while the cluster lacks its kind: upgrade
+// applies add-ons before it brings the file's Kubernetes. Pods that do not name the sandbox are refused until the next
+// up.
 func dropEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) {
 	mutates := func(o *kube.Object) bool {
 		return o.GetName() == tenant.PodPolicy && strings.HasPrefix(o.GetKind(), "MutatingAdmissionPolicy")

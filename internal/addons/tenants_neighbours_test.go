@@ -47,7 +47,8 @@ func (c tenancy) sparesNeighbours() {
 	c.refuses("eve", http.MethodDelete, pods+"/there", "{dryRun: [All], gracePeriodSeconds: 601}", "at most 600 seconds")
 	c.admit("eve", http.MethodDelete, pods+"/there", "{dryRun: [All], gracePeriodSeconds: 600}")
 	const eviction = "{apiVersion: policy/v1, kind: Eviction, metadata: {name: there}, %s}"
-	c.refuses("eve", http.MethodPost, pods+"/there/eviction"+dry, fmt.Sprintf(eviction, "deleteOptions: {gracePeriodSeconds: 601}"), "at most 600 seconds")
+	c.refuses("eve", http.MethodPost, pods+"/there/eviction"+dry, fmt.Sprintf(eviction, "deleteOptions: {gracePeriodSeconds: 601}"),
+		"at most 600 seconds")
 	c.admit("eve", http.MethodPost, pods+"/there/eviction"+dry, fmt.Sprintf(eviction, ""))
 
 	const warning = "this NetworkPolicy closes nothing"

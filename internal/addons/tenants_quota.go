@@ -23,7 +23,9 @@ func (r *rollout) awaitQuotas(ctx context.Context) error {
 	if r.name != estate.TenantsName {
 		return nil
 	}
-	quotas := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return o.GetKind() != "ResourceQuota" })
+	quotas := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool {
+		return o.GetKind() != "ResourceQuota"
+	})
 	return each(ctx, quotas, func(ctx context.Context, o *kube.Object) error {
 		return r.insist(ctx, o, "is not in force", forAnswer, func(ctx context.Context) error {
 			return completeQuota(ctx, r.api, "/api/v1/namespaces/"+o.GetNamespace()+"/resourcequotas/"+o.GetName())
@@ -61,8 +63,8 @@ func completeQuota(ctx context.Context, api *kube.Client, uri string) error {
 	return nil
 }
 
-// outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its namespace
-// stays, and its pods keep running, so they must not get more than they had.
+// outlivesTenant says whether an object is the quota or the default limits of a tenant that has left the file. Its
+// namespace stays, and its pods keep running, so they must not get more than they had.
 func outlivesTenant(all []addOn, r ref) bool {
 	if r.Name != tenant.OwnName || r.Kind != "ResourceQuota" && r.Kind != "LimitRange" {
 		return false

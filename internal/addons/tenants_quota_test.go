@@ -331,13 +331,16 @@ func (c quotaCluster) keepsMembersInside() {
 	}
 	const own = "{kind: ServiceAccount, name: app}"
 	c.as("acme-team").create(acmeBindings, binding("app", own))
-	for _, subject := range []string{"{kind: User, name: dev}", "{kind: Group, name: acme-team}", "{kind: ServiceAccount, name: app, namespace: rival}"} {
+	for _, subject := range []string{
+		"{kind: User, name: dev}", "{kind: Group, name: acme-team}", "{kind: ServiceAccount, name: app, namespace: rival}",
+	} {
 		c.refuses(http.MethodPost, acmeBindings, binding("x", subject), tenant.BindingsPolicy)
 		c.refuses(http.MethodPatch, acmeBindings+"/app", "{subjects: ["+subject+"]}", tenant.BindingsPolicy)
 	}
 	c.refuses(http.MethodPost, acmeBindings+dry, binding(tenant.OwnName, own), "denied request")
 	c.refuses(http.MethodDelete, acmeBindings+"/"+tenant.OwnName, "{}", fromFile)
-	for _, uri := range []string{"/api/v1/namespaces/rival/secrets", "/api/v1/namespaces/kube-system/configmaps", "/api/v1/nodes", "/api/v1/namespaces"} {
+	for _, uri := range []string{"/api/v1/namespaces/rival/secrets", "/api/v1/namespaces/kube-system/configmaps", "/api/v1/nodes",
+		"/api/v1/namespaces"} {
 		c.refuses(http.MethodGet, uri, "", "is forbidden")
 	}
 	c.refuses(http.MethodPatch, "/api/v1/namespaces/acme", "{metadata: {labels: {a: b}}}", "is forbidden")
@@ -383,7 +386,8 @@ func (c quotaCluster) endsWhatLeavesTheFile() {
 	c.until(func() bool { return !c.reads(ada.Group(), "acme") })
 
 	tenants.Namespaces = tenants.Namespaces[1:]
-	c.says(c.upTenants(), "ResourceQuota acme/bastide-tenant: stays, because the tenant's namespace stays", "RoleBinding acme/bastide-tenant: is deleted")
+	c.says(c.upTenants(), "ResourceQuota acme/bastide-tenant: stays, because the tenant's namespace stays",
+		"RoleBinding acme/bastide-tenant: is deleted")
 	c.until(func() bool { return !c.reads("acme-team", "acme") })
 	answer, _ := c.send("", http.MethodPost, acmeCore+"persistentvolumeclaims", claimOf("name: x", "1G", "storageClassName: scw-bssd-retain"))
 	c.says(answer, tenant.StoragePolicy)

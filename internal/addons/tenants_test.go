@@ -83,9 +83,11 @@ func (c tenancy) prepare() {
 		{"cilium.io", "CiliumNetworkPolicy", "ciliumnetworkpolicies", "Namespaced"}, {"cilium.io", "CiliumEndpoint", "ciliumendpoints", "Namespaced"},
 		{"cert-manager.io", "Issuer", "issuers", "Namespaced"}, {"gateway.networking.k8s.io", "Gateway", "gateways", "Namespaced"},
 		{"gateway.networking.k8s.io", "BackendTLSPolicy", "backendtlspolicies", "Namespaced"}} {
-		c.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", fmt.Sprintf(`{metadata: {name: %[3]s.%[1]s, annotations: {api-approved.kubernetes.io: unapproved}},
+		c.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+			fmt.Sprintf(`{metadata: {name: %[3]s.%[1]s, annotations: {api-approved.kubernetes.io: unapproved}},
 			spec: {group: %[1]s, scope: %[4]s, names: {kind: %[2]s, plural: %[3]s},
-			versions: [{name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`, kind[0], kind[1], kind[2], kind[3]))
+			versions: [{name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`,
+				kind[0], kind[1], kind[2], kind[3]))
 	}
 	c.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", `{metadata: {name: httproutes.gateway.networking.k8s.io,
 		annotations: {api-approved.kubernetes.io: unapproved}},
@@ -150,7 +152,8 @@ func (c tenancy) settle() {
 		{"mutatingadmissionpolicies", `{metadata: {name: NAME}, spec: {` + match + `, reinvocationPolicy: Never,
 			mutations: [{patchType: JSONPatch, jsonPatch: {expression: "[JSONPatch{op: 'add', path: '/immutable', value: true}]"}}]}}`},
 		{"mutatingadmissionpolicybindings", `{metadata: {name: NAME}, spec: {policyName: NAME}}`},
-		{"validatingadmissionpolicies", `{metadata: {name: NAME}, spec: {` + match + `, validations: [{expression: "!has(object.immutable)", message: loaded}]}}`},
+		{"validatingadmissionpolicies",
+			`{metadata: {name: NAME}, spec: {` + match + `, validations: [{expression: "!has(object.immutable)", message: loaded}]}}`},
 		{"validatingadmissionpolicybindings", `{metadata: {name: NAME}, spec: {policyName: NAME, validationActions: [Deny]}}`},
 	} {
 		c.create(root+o[0], strings.ReplaceAll(o[1], "NAME", name))
@@ -188,12 +191,14 @@ func (c tenancy) refusesWays() {
 			c.t.Errorf("%s is refused without the label: %s", w.body, answer)
 		}
 		users := []string{"eve", ""}
-		if strings.Contains(w.uri, "binding") || strings.HasSuffix(w.uri, "/status") || strings.HasSuffix(w.uri, "claims") { // an admin may do the work of Kubernetes
+		if strings.Contains(w.uri, "binding") || strings.HasSuffix(w.uri, "/status") || strings.HasSuffix(w.uri, "claims") {
+			// an admin may do the work of Kubernetes
 			users = users[:1]
 		}
 		for _, user := range users {
 			answer, admitted := c.send(user, method, strings.Replace(uri, "NS", "hand", 1), w.body)
-			if admitted || !strings.Contains(answer, "ValidatingAdmissionPolicy 'bastide-tenants-") || !strings.Contains(answer, w.says) || strings.Contains(answer, "resulted in error") {
+			if admitted || !strings.Contains(answer, "ValidatingAdmissionPolicy 'bastide-tenants-") || !strings.Contains(answer, w.says) ||
+				strings.Contains(answer, "resulted in error") {
 				c.t.Errorf("%s %s as %s: want a refusal with %q, got %s", w.uri, w.body, cmp.Or(user, "admin"), w.says, answer)
 			}
 		}
@@ -205,19 +210,24 @@ func (c tenancy) admitsOrdinary() {
 	placement := tenant.Placement(c.estate)
 	for _, namespace := range []string{"acme", "hand"} {
 		for body, runtime := range map[string]string{
-			podWith("", ""): "gvisor", podWith("runtimeClassName: kata", ""): "kata", podWith("nodeSelector: {a: b}, tolerations: [{key: dedicated, value: tenants}]", ""): "gvisor",
-			podWith(ordinarySpec, ordinaryContainer): "gvisor", podWith(placement[1:len(placement)-1], ""): "gvisor",
+			podWith("", ""): "gvisor", podWith("runtimeClassName: kata", ""): "kata",
+			podWith("nodeSelector: {a: b}, tolerations: [{key: dedicated, value: tenants}]", ""): "gvisor",
+			podWith(ordinarySpec, ordinaryContainer):                                             "gvisor",
+			podWith(placement[1:len(placement)-1], ""):                                           "gvisor",
 		} {
 			p := c.pod(namespace, dry, body)
 			extension := map[string]string{"gvisor": estate.GVisorExtension, "kata": estate.KataExtension}[runtime]
 			tolerated := slices.DeleteFunc(p.Spec.Tolerations, func(t core.Toleration) bool { return t.Key != "dedicated" || t.Effect == "" })
-			if why := tenant.Outside(p); why != "" || *p.Spec.RuntimeClassName != runtime || p.Spec.NodeSelector[estate.ExtensionLabel(extension)] != "true" || len(tolerated) != 1 {
+			why := tenant.Outside(p)
+			if why != "" || *p.Spec.RuntimeClassName != runtime || p.Spec.NodeSelector[estate.ExtensionLabel(extension)] != "true" || len(tolerated) != 1 {
 				c.t.Errorf("%s became %+v: %s", body, p.Spec, why)
 			}
 		}
 		for _, w := range append(workloadsWith(ordinarySpec), way{uri: servicesURI, body: serviceWith("clusterIP: None")},
 			way{uri: policiesURI, body: string(must(yaml.YAMLToJSON(must(yaml.Marshal(tenant.OwnNamespace(namespace)))(c.t)))(c.t))},
-			way{uri: policiesURI, body: policyWith("egress: [{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}, {ipBlock: {cidr: 0.0.0.0/0}}]}]")}) {
+			way{uri: policiesURI,
+				body: policyWith(
+					"egress: [{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}, {ipBlock: {cidr: 0.0.0.0/0}}]}]")}) {
 			c.create(strings.Replace(w.uri, "NS", namespace, 1)+dry, w.body)
 		}
 	}
@@ -229,7 +239,8 @@ func (c tenancy) admitsOrdinary() {
 	c.admit("system:kube-scheduler", http.MethodPost, "/api/v1/namespaces/hand/pods/there/binding", binding)
 	c.admit("", http.MethodPatch, "/api/v1/namespaces/hand/pods/there/status", podAddress)
 	c.admit("eve", http.MethodPatch, "/api/v1/namespaces/hand/pods/there", "{spec: {containers: "+c.containersOf("hand", "there", "newest")+"}}")
-	c.admit("system:serviceaccount:kube-system:endpointslice-controller", http.MethodPost, "/apis/discovery.k8s.io/v1/namespaces/hand/endpointslices"+dry, endpointSlice)
+	c.admit("system:serviceaccount:kube-system:endpointslice-controller", http.MethodPost,
+		"/apis/discovery.k8s.io/v1/namespaces/hand/endpointslices"+dry, endpointSlice)
 	c.admit("system:serviceaccount:kube-system:endpoint-controller", http.MethodPost, "/api/v1/namespaces/hand/endpoints"+dry, endpoints)
 	debug := advice.Kubectl("--namespace", "hand", "debug", "there", "--copy-to", "copy",
 		"--profile", "baseline", "--image", "i")
@@ -239,7 +250,8 @@ func (c tenancy) admitsOrdinary() {
 	c.estate.Tenants.Runtime = estate.RuntimeKata // Kubernetes refuses a pod without the overhead of its class
 	c.up()
 	c.settle()
-	if p := c.pod("acme", dry, podWith("", "")); *p.Spec.RuntimeClassName != "kata" || p.Spec.Overhead == nil || p.Spec.NodeSelector[estate.KVMLabel] != "yes" {
+	if p := c.pod("acme", dry, podWith("", "")); *p.Spec.RuntimeClassName != "kata" || p.Spec.Overhead == nil ||
+		p.Spec.NodeSelector[estate.KVMLabel] != "yes" {
 		c.t.Errorf("with Kata, a pod became %+v", p.Spec)
 	}
 	c.estate.Tenants.Runtime = estate.RuntimeGVisor
@@ -267,16 +279,20 @@ func (c tenancy) keepsLabel() {
 		answer, _ := c.send("", http.MethodPatch, "/api/v1/namespaces/"+name+dry, "{metadata: {labels: {bastide/tenant: x}}}")
 		c.says(answer, "give the tenant another namespace")
 	}
-	_, spec, warned := strings.Cut(c.create("/api/v1/namespaces"+dry, "{metadata: {name: new, labels: {bastide/tenant: x}}}"), "a NetworkPolicy with the spec ")
+	_, spec, warned := strings.Cut(c.create("/api/v1/namespaces"+dry, "{metadata: {name: new, labels: {bastide/tenant: x}}}"),
+		"a NetworkPolicy with the spec ")
 	if !warned {
 		c.t.Fatal("a tenant that the file does not list gets no warning")
 	}
-	c.admit("eve", http.MethodPost, "/apis/networking.k8s.io/v1/namespaces/hand/networkpolicies", "{metadata: {name: own}, spec: "+strings.TrimSuffix(spec, `"`)+"}")
+	c.admit("eve", http.MethodPost, "/apis/networking.k8s.io/v1/namespaces/hand/networkpolicies",
+		"{metadata: {name: own}, spec: "+strings.TrimSuffix(spec, `"`)+"}")
 }
 
 // follow runs the command of each piece of advice.
 func (c tenancy) follow(found []problem.Problem) {
-	front := httptest.NewServer(&httputil.ReverseProxy{Transport: c.transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(must(url.Parse(c.address))(c.t)) }})
+	front := httptest.NewServer(&httputil.ReverseProxy{Transport: c.transport, Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(must(url.Parse(c.address))(c.t))
+	}})
 	defer front.Close()
 	for _, f := range found {
 		door := advice.Kubectl()
@@ -311,13 +327,15 @@ func (c tenancy) findsUnconfined() {
 		_, admitted := c.send("", http.MethodPost, "/api/v1/namespaces/old/pods"+dry, podWith("hostPID: true", ""))
 		return !admitted
 	})
-	answer, _ := c.send("eve", http.MethodPatch, "/api/v1/namespaces/old/pods/early", "{spec: {containers: "+c.containersOf("old", "early", "other")+"}}")
+	answer, _ := c.send("eve", http.MethodPatch, "/api/v1/namespaces/old/pods/early",
+		"{spec: {containers: "+c.containersOf("old", "early", "other")+"}}")
 	c.says(answer, "runs only in gvisor or kata")
 	c.admit("eve", http.MethodPatch, "/api/v1/namespaces/old/pods/early", "{metadata: {annotations: {a: b}}}")
 	c.admit("eve", http.MethodPatch, "/apis/apps/v1/namespaces/old/deployments/x", "{spec: {replicas: 0}}")
 
 	found := c.unconfined()
-	c.says(fmt.Sprint(found), "Pod old/early: it runs on its node's own kernel; delete it, and create it again", "Service old/x", "NetworkPolicy old/x", "NetworkPolicy old/ranges", "!plain/")
+	c.says(fmt.Sprint(found), "Pod old/early: it runs on its node's own kernel; delete it, and create it again", "Service old/x", "NetworkPolicy old/x",
+		"NetworkPolicy old/ranges", "!plain/")
 	c.follow(found)
 	c.pod("old", "", named("early", podWith("", "")))
 	c.create("/api/v1/namespaces/old/services", serviceWith(""))

@@ -84,7 +84,8 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 		return err
 	}
 	for _, i := range ingresses {
-		add(ref{"networking.k8s.io/v1", "Ingress", i.Namespace, i.Name}, "the edge does not serve it, and another controller would let it take any host",
+		add(ref{"networking.k8s.io/v1", "Ingress", i.Namespace, i.Name},
+			"the edge does not serve it, and another controller would let it take any host",
 			"name its host in edge.hosts, write an HTTPRoute, and delete the Ingress")
 	}
 	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
@@ -93,7 +94,8 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 	}
 	for _, s := range services {
 		if s.Spec.Type != core.ServiceTypeClusterIP || len(s.Spec.ExternalIPs) > 0 {
-			add(ref{"v1", "Service", s.Namespace, s.Name}, "it has a node port, a load balancer, or an external address or name", "delete it, and create it as a plain ClusterIP")
+			add(ref{"v1", "Service", s.Namespace, s.Name}, "it has a node port, a load balancer, or an external address or name",
+				"delete it, and create it as a plain ClusterIP")
 		}
 	}
 	policies, err := kube.List[networking.NetworkPolicy](ctx, api, "/apis/networking.k8s.io/v1/networkpolicies", nil)
@@ -101,9 +103,11 @@ func findUnconfinedTraffic(ctx context.Context, api *kube.Client, e *estate.Esta
 		policy := ref{"networking.k8s.io/v1", "NetworkPolicy", p.Namespace, p.Name}
 		switch {
 		case tenant.HasRanges(p):
-			add(policy, "its ranges open nothing, and fill Cilium's tables for all tenants", "name the ranges in tenants.allow, and delete the policy")
+			add(policy, "its ranges open nothing, and fill Cilium's tables for all tenants",
+				"name the ranges in tenants.allow, and delete the policy")
 		case tenant.Opens(e, p):
-			add(policy, "it opens a way between tenants that the file does not list", "list the namespace in tenants.namespaces, or delete the policy")
+			add(policy, "it opens a way between tenants that the file does not list",
+				"list the namespace in tenants.namespaces, or delete the policy")
 		}
 	}
 	return err
@@ -132,7 +136,8 @@ func harmAdvice(p core.Pod, harms []tenant.Harm) (why, fix string) {
 	if len(p.OwnerReferences) == 0 {
 		return why, "in its manifest, " + change + "; then delete the pod, and create it again"
 	}
-	return why + "; its workload gets no new pod like it", "in its workload, " + change + "; then delete the pod if it is still there"
+	return why + "; its workload gets no new pod like it",
+		"in its workload, " + change + "; then delete the pod if it is still there"
 }
 
 func podAdvice(e *estate.Estate, p core.Pod) string {
@@ -146,8 +151,8 @@ func podAdvice(e *estate.Estate, p core.Pod) string {
 	return fix
 }
 
-// strandedPods warns of tenants' pods that break a rule, if the plan changes an admission policy. Such pods keep running,
-// so without the warning the user would first notice at the next drain, when they do not come back.
+// strandedPods warns of tenants' pods that break a rule, if the plan changes an admission policy. Such pods keep
+// running, so without the warning the user would first notice at the next drain, when they do not come back.
 func (l *Layer) strandedPods(ctx context.Context, api *kube.Client, a addOn, sights []seen) []string {
 	if a.name != estate.TenantsName || l.Estate.Tenants == nil {
 		return nil

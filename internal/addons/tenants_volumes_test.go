@@ -15,7 +15,10 @@ import (
 // guardsLocalVolumes keeps a namespace that is no tenant's from the local volume of another one.
 func (c tenancy) guardsLocalVolumes() {
 	e := *c.estate
-	e.Pools = []estate.Pool{{Name: "edge", Count: 1, Type: "EM-A116X-SSD", Metal: &estate.Metal{Volumes: []estate.LocalVolume{{Name: "acme", Size: estate.GB, Namespace: "acme"}}}}}
+	e.Pools = []estate.Pool{
+		{Name: "edge", Count: 1, Type: "EM-A116X-SSD",
+			Metal: &estate.Metal{Volumes: []estate.LocalVolume{{Name: "acme", Size: estate.GB, Namespace: "acme"}}}},
+	}
 	for _, o := range must(profile.Objects(&e, estate.LocalVolumesName, profile.Facts{}))(c.t) {
 		must(c.api.Apply(c.t.Context(), o, kube.Applying{}))(c.t)
 	}
@@ -27,7 +30,8 @@ func (c tenancy) guardsLocalVolumes() {
 	)
 	volume := "volumeName: " + e.NodeName("edge", 1) + ".acme"
 	claim := func(name, metadata, spec string) string {
-		return fmt.Sprintf("{metadata: {name: %s, %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1M}}, %s}}", name, metadata, spec)
+		return fmt.Sprintf("{metadata: {name: %s, %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1M}}, %s}}", name,
+			metadata, spec)
 	}
 	c.admit("eve", http.MethodPost, claims, claim("named", "", volume)) // Kubernetes compares the class of this one
 	c.create(claims, claim("lost", bound, ""))

@@ -87,7 +87,8 @@ func affinitiesWith(choices ...string) (out []string) {
 // specWays are fields of a pod, by words of their refusal.
 var specWays = map[string][]string{
 	"shares no namespace": {"hostNetwork: true", "hostPID: true", "hostIPC: true"},
-	"mounts nothing": {"volumes: [{name: v, hostPath: {path: /}}]", "volumes: [{name: v, nfs: {server: 10.0.0.9, path: /}}]", "volumes: [{name: v, csi: {driver: d.example.org}}]",
+	"mounts nothing": {"volumes: [{name: v, hostPath: {path: /}}]", "volumes: [{name: v, nfs: {server: 10.0.0.9, path: /}}]",
+		"volumes: [{name: v, csi: {driver: d.example.org}}]",
 		"volumes: [{name: v, iscsi: {targetPortal: 10.0.0.9, iqn: 'iqn.2001-04.org.example:a', lun: 0}}]", "volumes: [{name: v, gitRepo: {repository: r}}]",
 		"volumes: [{name: a, emptyDir: {}}, {name: v, flexVolume: {driver: d}}]"},
 	"no port of its node": {"initContainers: [{name: i, image: i, restartPolicy: Always, ports: [{containerPort: 80, hostPort: 80}]}]"},
@@ -106,15 +107,17 @@ var specWays = map[string][]string{
 	"runs only in":         {"runtimeClassName: runc"},
 	"only on the pools":    {"nodeSelector: {bastide/tenants: 'false'}"},
 	"tolerates only": {"tolerations: [{operator: Exists}]", "tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]",
-		"tolerations: [{key: dedicated, value: system}]", "tolerations: [{key: dedicated, operator: Exists}]", "tolerations: [{key: node.kubernetes.io/unschedulable, operator: Exists}]"},
+		"tolerations: [{key: dedicated, value: system}]", "tolerations: [{key: dedicated, operator: Exists}]",
+		"tolerations: [{key: node.kubernetes.io/unschedulable, operator: Exists}]"},
 }
 
 // containerWays are fields of a container.
 var containerWays = map[string][]string{
-	"no port of its node":     {"ports: [{containerPort: 80, hostPort: 8080}]"},
-	"no privileges":           {"securityContext: {privileged: true}"},
-	"only these capabilities": {"securityContext: {capabilities: {add: [SYS_ADMIN]}}", "securityContext: {capabilities: {add: [NET_RAW]}}", "securityContext: {capabilities: {add: [ALL]}}"},
-	"runtime's profiles":      {"securityContext: {seccompProfile: {type: Localhost, localhostProfile: p}}"},
+	"no port of its node": {"ports: [{containerPort: 80, hostPort: 8080}]"},
+	"no privileges":       {"securityContext: {privileged: true}"},
+	"only these capabilities": {"securityContext: {capabilities: {add: [SYS_ADMIN]}}", "securityContext: {capabilities: {add: [NET_RAW]}}",
+		"securityContext: {capabilities: {add: [ALL]}}"},
+	"runtime's profiles": {"securityContext: {seccompProfile: {type: Localhost, localhostProfile: p}}"},
 	"remove host from": {"livenessProbe: {httpGet: {host: 10.0.0.9, port: 80}}", "readinessProbe: {tcpSocket: {host: 10.0.0.9, port: 80}}",
 		"startupProbe: {httpGet: {host: localhost, port: 80}}", "lifecycle: {postStart: {httpGet: {host: 10.0.0.9, port: 80}}}",
 		"lifecycle: {preStop: {httpGet: {host: 10.0.0.9, port: 80}}}"},
@@ -167,13 +170,15 @@ func ways() []way {
 		{policiesURI, policyWith("egress: [{to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: hand}}, " +
 			"podSelector: {matchLabels: {io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name: old}}}]}]"), between},
 	}
-	for _, kind := range [][4]string{{"cilium.io", "CiliumNetworkPolicy", "ciliumnetworkpolicies", "tenants.allow"}, {"cilium.io", "CiliumEndpoint", "ciliumendpoints", "tenants.allow"},
+	for _, kind := range [][4]string{{"cilium.io", "CiliumNetworkPolicy", "ciliumnetworkpolicies", "tenants.allow"},
+		{"cilium.io", "CiliumEndpoint", "ciliumendpoints", "tenants.allow"},
 		{"cert-manager.io", "Issuer", "issuers", "cert-manager would call"}, {"gateway.networking.k8s.io", "Gateway", "gateways", "no listener"},
 		{"gateway.networking.k8s.io", "BackendTLSPolicy", "backendtlspolicies", "would read any file"}} {
 		uri, body := custom(kind[0], kind[1], kind[2])
 		out = append(out, way{uri, body, kind[3]})
 	}
-	for _, key := range []string{"dev.gvisor.spec.mount.v.source", "io.katacontainers.config.hypervisor.path", "policy.cilium.io/no-track-port", "io.cilium.no-track-port",
+	for _, key := range []string{"dev.gvisor.spec.mount.v.source", "io.katacontainers.config.hypervisor.path", "policy.cilium.io/no-track-port",
+		"io.cilium.no-track-port",
 		"config.cilium.io/disable-source-ip-verification", "k8s.v1.cni.cncf.io/networks"} {
 		out = append(out, way{podsURI, named("x, annotations: {"+key+": v}", podWith("", "")), "remove the annotations"})
 	}

@@ -68,7 +68,8 @@ func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 		}
 	}
 	for _, v := range volumes {
-		goes := v.Status.Phase == core.VolumeReleased && v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimDelete
+		goes := v.Status.Phase == core.VolumeReleased &&
+			v.Spec.PersistentVolumeReclaimPolicy == core.PersistentVolumeReclaimDelete
 		if v.Spec.CSI == nil || v.Spec.CSI.Driver != storageDriver || v.DeletionTimestamp != nil || goes {
 			continue
 		}
@@ -90,7 +91,8 @@ func useOfService(s core.Service) Use {
 	list := func(annotation string) []string {
 		return strings.FieldsFunc(s.Annotations[annotation], func(r rune) bool { return r == ',' || r == ' ' })
 	}
-	u := Use{Kind: blueprint.KindClusterBalancer, Handle: strings.ToLower(s.Annotations[balancerAnnotation+"id"]), Namespace: s.Namespace, Name: s.Name,
+	u := Use{Kind: blueprint.KindClusterBalancer, Handle: strings.ToLower(s.Annotations[balancerAnnotation+"id"]),
+		Namespace: s.Namespace, Name: s.Name,
 		Reserved: list(ReservedAddresses), Private: list(balancerAnnotation + "private-ip-ids"), Fixed: s.Spec.LoadBalancerIP,
 		External: strings.EqualFold(s.Annotations[balancerAnnotation+"externally-managed"], "true")}
 	for _, at := range s.Status.LoadBalancer.Ingress {

@@ -67,7 +67,8 @@ func (l *Layer) Vacate(ctx context.Context, step string, data bool) error {
 	} else if err != nil {
 		return err
 	}
-	if err := r.vacate(ctx, "the cloud controller", "scaleway-cloud-controller-manager", "Service", r.deleteServices); err != nil || !data {
+	if err := r.vacate(ctx, "the cloud controller", "scaleway-cloud-controller-manager", "Service",
+		r.deleteServices); err != nil || !data {
 		return err
 	}
 	return r.vacate(ctx, "the storage driver", "scaleway-csi", "PersistentVolume", r.deleteClaims)
@@ -90,7 +91,9 @@ func enforced(ctx context.Context, api *kube.Client) error {
 
 // vacate repeats a deletion until a program has done its part. The deletion returns what is left.
 // The program reports its failures as events about objects of a kind.
-func (r *rollout) vacate(ctx context.Context, who, image, kind string, again func(context.Context) ([]string, error)) error {
+func (r *rollout) vacate(
+	ctx context.Context, who, image, kind string, again func(context.Context) ([]string, error),
+) error {
 	if on, err := runs(ctx, r.api, image); err != nil || !on {
 		return err
 	}

@@ -20,7 +20,9 @@ func plainValues(text []byte) ([]byte, error) {
 // checkDefaults limits the aliases in the values.yaml of a chart's folder and of its sub-charts. Helm counts
 // aliases, but not their size.
 func checkDefaults(e *estate.Estate, chart string) error {
-	for _, file := range slices.DeleteFunc(e.FilesOf(chart), func(file string) bool { return filepath.Base(file) != "values.yaml" }) {
+	for _, file := range slices.DeleteFunc(e.FilesOf(chart), func(file string) bool {
+		return filepath.Base(file) != "values.yaml"
+	}) {
 		text, _ := input.ReadFile(e.Path(file), largestValues) // Helm says why it cannot be read
 		if err := input.CheckAliases(text); err != nil {
 			return outcome.Refuse(file+" does not have values for a chart", err.Error(), input.Hint(err))

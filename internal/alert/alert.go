@@ -131,7 +131,8 @@ func (r Round) item(source string, a Alert, ends time.Time) Item {
 	it.Labels["subject"] = a.Subject
 	it.Labels["severity"] = string(a.Severity)
 	annotations := map[string]string{
-		"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task, "role": string(a.Role),
+		"cause": a.Cause, "summary": a.Summary, "advice": a.Advice, "command": a.Command, "task": a.Task,
+		"role": string(a.Role),
 	}
 	if cause, known := problem.Named(cmp.Or(a.Cause, a.Name)); known {
 		annotations["runbook_url"] = cause.Link()

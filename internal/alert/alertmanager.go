@@ -38,7 +38,9 @@ func (r receiver) api() receiver {
 
 // toAlertmanager repeats what is open, and ends what is solved. Alertmanager itself says which alerts are open, so
 // its record only serves to find those that have not arrived.
-func (s *Sender) toAlertmanager(ctx context.Context, to receiver, r Round, memories []Memory) (notes []string, err error) {
+func (s *Sender) toAlertmanager(
+	ctx context.Context, to receiver, r Round, memories []Memory,
+) (notes []string, err error) {
 	l := &s.alertmanager
 	l.load(ctx, to, digest(r.Project, r.Estate, Alertmanager, to.url.Host, to.api().url.RequestURI())+".json", memories)
 	l.record.expect(r.Alerts, r.At)

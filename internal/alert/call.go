@@ -41,7 +41,9 @@ func post[T Message | []Item](ctx context.Context, r receiver, content T) error 
 }
 
 // callOnce returns at most so many bytes of the answer, and the time by the receiver's clock if it tells it.
-func (r receiver) callOnce(ctx context.Context, method string, body []byte, most int64) (answer []byte, date time.Time, err error) {
+func (r receiver) callOnce(
+	ctx context.Context, method string, body []byte, most int64,
+) (answer []byte, date time.Time, err error) {
 	began := time.Now()
 	status := ""
 	defer func() {

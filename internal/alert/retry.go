@@ -25,7 +25,9 @@ type temporary struct {
 }
 
 // call is callOnce, repeated after temporary failures.
-func (r receiver) call(ctx context.Context, method string, body []byte, most int64) (answer []byte, date time.Time, err error) {
+func (r receiver) call(
+	ctx context.Context, method string, body []byte, most int64,
+) (answer []byte, date time.Time, err error) {
 	pause := firstPause
 	for try := 1; ; try++ {
 		answer, date, err = r.callOnce(ctx, method, body, most)
@@ -40,7 +42,8 @@ func (r receiver) call(ctx context.Context, method string, body []byte, most int
 
 // refusal makes the error of an answer temporary if its status says that the receiver is busy or broken.
 func refusal(res *http.Response, date time.Time, err error) error {
-	if res.StatusCode < 500 && res.StatusCode != http.StatusTooManyRequests && res.StatusCode != http.StatusRequestTimeout {
+	if res.StatusCode < 500 && res.StatusCode != http.StatusTooManyRequests &&
+		res.StatusCode != http.StatusRequestTimeout {
 		return err
 	}
 	return temporary{err, retryAfter(res.Header.Get("Retry-After"), cmp.Or(date, time.Now()))}

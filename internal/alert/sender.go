@@ -63,7 +63,8 @@ func (s *Sender) beatAfter(ctx context.Context, to []Receiver, deliveries []Deli
 		return deliveries
 	}
 	if slices.ContainsFunc(deliveries, func(d Delivery) bool { return d.Err != nil }) {
-		return append(deliveries, Delivery{Kind: Heartbeat, Notes: []string{"no heartbeat was sent, because a receiver of alerts failed"}})
+		return append(deliveries,
+			Delivery{Kind: Heartbeat, Notes: []string{"no heartbeat was sent, because a receiver of alerts failed"}})
 	}
 	return append(deliveries, s.each(to[i:i+1], func(to receiver) ([]string, error) { return nil, beat(ctx, to) })...)
 }
@@ -78,7 +79,9 @@ func WithoutHeartbeat(all []Receiver) []Receiver {
 // Test sends an alert about nothing and, if that arrives, the heartbeat. It leaves the open alerts as they are.
 func (s *Sender) Test(ctx context.Context, r Round, severity problem.Severity, to []Receiver) []Delivery {
 	// With its time in the subject, Alertmanager does not take a second test for the first.
-	r.Alerts = []Alert{{Identity: Identity{problem.TestAlert.String(), "the test of " + r.At.UTC().Format(time.RFC3339), severity},
+	r.Alerts = []Alert{{Identity: Identity{
+		problem.TestAlert.String(), "the test of " + r.At.UTC().Format(time.RFC3339), severity,
+	},
 		Cause: problem.TestAlert.String(), Summary: "this is a test of the alerts, and nothing is wrong", since: r.At}}
 	deliveries := s.each(WithoutHeartbeat(to), func(to receiver) ([]string, error) {
 		if to.kind == Alertmanager {

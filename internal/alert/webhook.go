@@ -73,7 +73,8 @@ func digest(parts ...string) string {
 const maxLines, maxLine = 8, 480
 
 func (r Round) message(source, status string, all []Alert) Message {
-	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.Project + "/" + r.Estate, GroupLabels: r.labels(source)}
+	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.Project + "/" + r.Estate,
+		GroupLabels: r.labels(source)}
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b Alert) int {
 		return slices.Index(problem.Severities, b.Severity) - slices.Index(problem.Severities, a.Severity)

@@ -215,7 +215,8 @@ func TestMessage(t *testing.T) {
 	if !strings.HasPrefix(m.Text, first) || !strings.HasSuffix(m.Text, "\nand 4 more") || len(m.Alerts) != 12 || m.Status != "firing" {
 		t.Errorf("%d alerts, %s:\n%s", len(m.Alerts), m.Status, m.Text)
 	}
-	if a := m.Alerts[1].Annotations; a["cause"] != "node-down" || a["command"] != "bastide up x" || m.CommonLabels["estate"] != "staging" || m.CommonLabels["severity"] != "" {
+	a := m.Alerts[1].Annotations
+	if a["cause"] != "node-down" || a["command"] != "bastide up x" || m.CommonLabels["estate"] != "staging" || m.CommonLabels["severity"] != "" {
 		t.Errorf("%v, %v", a, m.CommonLabels)
 	}
 }
@@ -232,7 +233,8 @@ func TestErrorsNameNoAddress(t *testing.T) {
 	defer untrusted.Close()
 	closed.Close()
 	for address, want := range map[string]string{
-		plain.URL + "/moved": "follows no redirect", plain.URL + "/echo": "404 Not Found", untrusted.URL: "its certificate", closed.URL: "connection refused",
+		plain.URL + "/moved": "follows no redirect", plain.URL + "/echo": "404 Not Found", untrusted.URL: "its certificate",
+		closed.URL: "connection refused",
 		strings.Replace(plain.URL, "http", "https", 1): "not HTTPS", plain.URL + "/%zz": "not valid",
 	} {
 		for _, kind := range []string{alert.Alertmanager, alert.Webhook, alert.Heartbeat} {
@@ -266,11 +268,13 @@ func TestSlowReceiverStopsNoOther(t *testing.T) {
 	mux.HandleFunc("/silent", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	d := (&alert.Sender{Patience: time.Hour}).Send(t.Context(), found(node), append([]alert.Receiver{{Kind: alert.Alertmanager, URL: server.URL}}, hook(server.URL+"/endless")...))
+	d := (&alert.Sender{Patience: time.Hour}).Send(t.Context(), found(node),
+		append([]alert.Receiver{{Kind: alert.Alertmanager, URL: server.URL}}, hook(server.URL+"/endless")...))
 	if !strings.Contains(fmt.Sprint(d[0].Err), "not that of an Alertmanager") || d[1].Err != nil {
 		t.Errorf("%+v", d)
 	}
-	d = (&alert.Sender{Patience: time.Millisecond, Sleep: hurried().Sleep}).Send(t.Context(), found(), []alert.Receiver{{Kind: alert.Heartbeat, URL: server.URL + "/silent"}})
+	d = (&alert.Sender{Patience: time.Millisecond, Sleep: hurried().Sleep}).Send(t.Context(), found(),
+		[]alert.Receiver{{Kind: alert.Heartbeat, URL: server.URL + "/silent"}})
 	if !strings.Contains(fmt.Sprint(d[0].Err), "did not answer within 1ms") {
 		t.Errorf("%+v", d)
 	}

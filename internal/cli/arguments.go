@@ -11,7 +11,8 @@ import (
 var argumentCountError = regexp.MustCompile(`^(accepts|requires) .*arg\(s\)`)
 
 // argumentNames say in words what the placeholders in a command's usage stand for.
-var argumentNames = map[string]string{"ENV": "the environment", "OTHER": "the other environment", "DIR": "a folder", "FILE": "a file", "NODE": "a node",
+var argumentNames = map[string]string{"ENV": "the environment", "OTHER": "the other environment", "DIR": "a folder",
+	"FILE": "a file", "NODE": "a node",
 	"NAME": "the add-on", "--": "a command after --", "COMMAND": "a command after --"}
 
 // wrongArguments names the argument that is missing or too much, with the command's first example.

@@ -136,7 +136,8 @@ func TestBucketPolicyKeepsOnlyTheApplicationOut(t *testing.T) {
 
 	// A policy that the user has written or extended stays.
 	ours := s.policy()
-	s.setPolicy(strings.Replace(ours, `"Statement":[`, `"Statement":[{"Effect":"Allow","Principal":{"SCW":"user_id:x"},"Action":"s3:ListBucket","Resource":"`+s.estate.BucketName()+`"},`, 1))
+	s.setPolicy(strings.Replace(ours, `"Statement":[`,
+		`"Statement":[{"Effect":"Allow","Principal":{"SCW":"user_id:x"},"Action":"s3:ListBucket","Resource":"`+s.estate.BucketName()+`"},`, 1))
 	theirs := s.policy()
 	up(outcome.Refused, "has a policy that bastide did not write")
 	s.edit("[shop]", "[]")

@@ -50,7 +50,8 @@ gives none, destroy says so and goes on, unless the file says protected: false.`
 		RunE: a.with(session.Config{Writes: true, Need: estate.Place},
 			func(ctx context.Context, s operation.Env) error { return a.destroy(ctx, s, o) }),
 	})
-	cmd.Flags().BoolVar(&o.Expired, "expired", false, "delete it only if it was created with up --ttl and that time is over")
+	cmd.Flags().BoolVar(&o.Expired, "expired", false,
+		"delete it only if it was created with up --ttl and that time is over")
 	cmd.Flags().BoolVar(&o.NoSnapshot, "no-last-snapshot", false, "do not take a last snapshot of etcd")
 	cmd.Flags().StringSliceVar(&o.Data, "delete-data", nil, "classes of data to delete as well, such as postgres,buckets")
 	completes(cmd, "delete-data", blueprint.DataClasses...)
@@ -65,7 +66,8 @@ func (a *app) destroy(ctx context.Context, s operation.Env, o destroy.Options) e
 		return err
 	}
 	if a.typed == "" && len(o.Data) > 0 && !a.questions().Interactive() {
-		return outcome.Refuse("nothing was done", "bastide deletes data only if you type the estate's name, and there is no terminal",
+		return outcome.Refuse("nothing was done",
+			"bastide deletes data only if you type the estate's name, and there is no terminal",
 			"check what would be deleted, then add --confirm with the estate's name")
 	}
 	if o.Expired {
@@ -105,8 +107,9 @@ func (a *app) showLastSnapshot(last destroy.LastSnapshot) {
 	if last.Replica != "" {
 		places = append(places, "the replica "+last.Replica)
 	}
-	a.ui.Result("last-snapshot", fmt.Sprintf("the last snapshot of etcd (revision %d) is in %s; keep secrets.age too\nbring the cluster back with: %s",
-		last.Revision, strings.Join(places, " and in "), last.Restore), last)
+	a.ui.Result("last-snapshot",
+		fmt.Sprintf("the last snapshot of etcd (revision %d) is in %s; keep secrets.age too\nbring the cluster back with: %s",
+			last.Revision, strings.Join(places, " and in "), last.Restore), last)
 }
 
 // showKept lists what stays, why, and how to delete it.

@@ -92,7 +92,8 @@ func (a *app) support(ctx context.Context, env, out string) error {
 		return outcome.Refuse("cannot write the archive to "+out, "", "name a new file with --out").Because(err)
 	}
 	a.ui.Notice("reading " + env + "; Ctrl-C ends that and keeps what was read")
-	archive := support.Gather(ctx, support.Options{Config: a.configure(env, statusConfig), Redactor: a.redactor, Version: Version})
+	archive := support.Gather(ctx,
+		support.Options{Config: a.configure(env, statusConfig), Redactor: a.redactor, Version: Version})
 	files, missing, err := archive.Write(f, folder, now, a.redactor.String)
 	if err = errors.Join(err, f.Close()); err != nil {
 		_ = os.Remove(out)
@@ -103,7 +104,8 @@ func (a *app) support(ctx context.Context, env, out string) error {
 		why, _, _ := strings.Cut(gap.Why, "\n")
 		fmt.Fprintf(&text, "missing: %s: %s\n", gap.Part, why)
 	}
-	fmt.Fprintf(&text, "wrote %s with %d files; it is masked, but has names and addresses, so read it before you send it", filepath.Clean(out), len(files))
+	fmt.Fprintf(&text, "wrote %s with %d files; it is masked, but has names and addresses, so read it before you send it",
+		filepath.Clean(out), len(files))
 	a.ui.Result("support", text.String(), supported{out, files, missing})
 	return nil
 }

@@ -55,7 +55,8 @@ door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names,
 			case dash == 0 || len(args) > 1 && dash != 1:
 				return errNoDashes
 			case chosen && port == 0:
-				return outcome.Refuse("--port 0 is not possible", "the door's files need a fixed port", "give one from 1024 to 65535, or omit --port")
+				return outcome.Refuse("--port 0 is not possible", "the door's files need a fixed port",
+					"give one from 1024 to 65535, or omit --port")
 			case (stay || chosen) && len(args) > 1:
 				return outcome.Refuse("a door with a fixed port runs no command", "it stays open for other programs",
 					"omit --stay and --port, or the command")
@@ -78,7 +79,8 @@ door looks for the command in PATH, then in the folder that BASTIDE_TOOLS names,
 		},
 	}
 	cmd.Flags().BoolVar(&stay, "stay", false, "keep the door open at a fixed port, until you stop it")
-	cmd.Flags().Uint16Var(&port, "port", 0, "stay at this port (default: one from 20000 to 29999, by the estate's project and name)")
+	cmd.Flags().Uint16Var(&port, "port",
+		0, "stay at this port (default: one from 20000 to 29999, by the estate's project and name)")
 	return cmd
 }
 
@@ -87,12 +89,15 @@ func (a *app) stay(ctx context.Context, s operation.Env, port uint16) error {
 	ctx, stop := outliveTerminal(ctx) // to close Talos's API again
 	defer stop()
 	return access.Stay(ctx, s.Session, port, func(open access.Open) {
-		a.ui.Notice("the door to " + s.Estate.Name + " is open at " + open.Address + " until you press Ctrl-C; in another terminal, run:")
-		a.ui.Verbatim("door", strings.TrimSpace(shell.Exports([]string{"KUBECONFIG=" + open.Kubeconfig, "TALOSCONFIG=" + open.Talosconfig})), open)
+		a.ui.Notice("the door to " + s.Estate.Name + " is open at " + open.Address +
+			" until you press Ctrl-C; in another terminal, run:")
+		a.ui.Verbatim("door",
+			strings.TrimSpace(shell.Exports([]string{"KUBECONFIG=" + open.Kubeconfig, "TALOSCONFIG=" + open.Talosconfig})), open)
 	})
 }
 
-var errNoDashes = outcome.Refuse("-- is missing before the command", "the environment and bastide's options come before --, and the command with its own after it",
+var errNoDashes = outcome.Refuse("-- is missing before the command",
+	"the environment and bastide's options come before --, and the command with its own after it",
 	advice.Sayf("write %s", advice.Bastide("door", advice.Env, "--", "COMMAND")))
 
 // addTools appends the folder of `make tools` to PATH, for the command and its children.

@@ -108,7 +108,8 @@ Without an API key, or with --offline, graph draws only the file.`,
 					"use svg, mermaid, dot or json")
 			}
 			if of != "file" && of != "plan" && of != "live" {
-				return outcome.Refuse(fmt.Sprintf("--of %s is not known", of), "there are three things to draw", "use file, plan or live")
+				return outcome.Refuse(fmt.Sprintf("--of %s is not known", of), "there are three things to draw",
+					"use file, plan or live")
 			}
 			if offline && of != "file" && cmd.Flags().Changed("of") {
 				return outcome.Refuse(fmt.Sprintf("--of %s cannot be drawn with --offline", of),

@@ -36,20 +36,22 @@ restarts nothing. If it is interrupted, run it again.`,
   bastide import envs/staging
   bastide import envs/staging --match edge-ip/staging-edge=none`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.in(cmd.Context(), args[0], session.Config{Writes: !o.Dry}, func(ctx context.Context, s operation.Env) error {
-				o.Show = func(i adopt.Import) { a.showImport(s, i) }
-				n, err := adopt.Run(ctx, s, o)
-				if err == nil && n > 0 {
-					text := fmt.Sprintf(afterImport, ui.Plural(n, "resource", "resources"), s.Estate.Name,
-						advice.Bastide("etcd", "snapshot", advice.Env), advice.Up())
-					a.ui.Result("imported", text, map[string]int{"resources": n})
-				}
-				return err
-			})
+			return a.in(cmd.Context(), args[0], session.Config{Writes: !o.Dry},
+				func(ctx context.Context, s operation.Env) error {
+					o.Show = func(i adopt.Import) { a.showImport(s, i) }
+					n, err := adopt.Run(ctx, s, o)
+					if err == nil && n > 0 {
+						text := fmt.Sprintf(afterImport, ui.Plural(n, "resource", "resources"), s.Estate.Name,
+							advice.Bastide("etcd", "snapshot", advice.Env), advice.Up())
+						a.ui.Result("imported", text, map[string]int{"resources": n})
+					}
+					return err
+				})
 		},
 	})
 	cmd.Flags().BoolVar(&o.Dry, "dry-run", false, "only show; a key that can only read is enough")
-	cmd.Flags().StringToStringVar(&o.Chosen, "match", nil, "the resource of a step, as `STEP=ID`, where import cannot tell")
+	cmd.Flags().StringToStringVar(&o.Chosen, "match", nil,
+		"the resource of a step, as `STEP=ID`, where import cannot tell")
 	completes(cmd, "match") // no names of files
 	return a.asks(a.plans(cmd))
 }

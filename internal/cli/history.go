@@ -47,20 +47,21 @@ history lists one that your age key does not open with the result unknown.`,
 			if err != nil {
 				return err
 			}
-			return a.in(cmd.Context(), args[0], session.Config{Need: estate.Place}, func(ctx context.Context, s operation.Env) error {
-				runs, older, err := history.Page(ctx, s.Session, q)
-				switch {
-				case err != nil:
-					return err
-				case q.ID == "":
-					a.showRuns(runList{s.Estate.Name, runs, older})
-				case runs[0].Unread != "":
-					return outcome.CannotTell("cannot read the journal of the run "+oneLine(runs[0].ID), oneLine(runs[0].Unread), "")
-				default:
-					a.ui.Result("run", describeRun(runs[0]), runs[0])
-				}
-				return nil
-			})
+			return a.in(cmd.Context(), args[0], session.Config{Need: estate.Place},
+				func(ctx context.Context, s operation.Env) error {
+					runs, older, err := history.Page(ctx, s.Session, q)
+					switch {
+					case err != nil:
+						return err
+					case q.ID == "":
+						a.showRuns(runList{s.Estate.Name, runs, older})
+					case runs[0].Unread != "":
+						return outcome.CannotTell("cannot read the journal of the run "+oneLine(runs[0].ID), oneLine(runs[0].Unread), "")
+					default:
+						a.ui.Result("run", describeRun(runs[0]), runs[0])
+					}
+					return nil
+				})
 		},
 	}
 	cmd.Flags().IntVar(&most, "max", 20, "list at most this many runs; 0 for all")
@@ -84,7 +85,8 @@ func historyQuery(id []string, most int, since string) (history.Query, error) {
 		q.Since = time.Now().Add(-d)
 		return q, nil
 	}
-	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime,
+		"2006-01-02 15:04", time.DateOnly} {
 		if at, err := time.Parse(form, since); err == nil {
 			q.Since = at
 			return q, nil
@@ -94,12 +96,14 @@ func historyQuery(id []string, most int, since string) (history.Query, error) {
 }
 
 func (a *app) showRuns(list runList) {
-	t := ui.Table{Kind: "history", Columns: []string{"run", "began (UTC)", "who", "took", "result", "command"}, Empty: list.Estate + " has no such run"}
+	t := ui.Table{Kind: "history", Columns: []string{"run", "began (UTC)", "who", "took", "result", "command"},
+		Empty: list.Estate + " has no such run"}
 	unread := map[string][]string{}
 	var reasons []string
 	for i, r := range list.Runs {
 		id := oneLine(r.ID)
-		t.Rows = append(t.Rows, []string{id, r.Began.UTC().Format(time.DateTime), cmp.Or(oneLine(r.Who()), "-"), tookOf(r), string(r.Result), cmp.Or(oneLine(r.Command), "-")})
+		t.Rows = append(t.Rows, []string{id, r.Began.UTC().Format(time.DateTime), cmp.Or(oneLine(r.Who()), "-"), tookOf(r),
+			string(r.Result), cmp.Or(oneLine(r.Command), "-")})
 		list.Runs[i].Steps = nil
 		if r.Unread == "" {
 			continue
@@ -137,7 +141,8 @@ func describeRun(r history.Run) string {
 		result += "; the journal has no end, and may lack the last 30 seconds"
 	}
 	const unknown = "not in this journal"
-	for _, field := range [][2]string{{"run", r.ID}, {"began", r.Began.UTC().Format(time.DateTime) + " UTC"}, {"took", tookOf(r)}, {"who", cmp.Or(who, unknown)},
+	for _, field := range [][2]string{{"run", r.ID}, {"began", r.Began.UTC().Format(time.DateTime) + " UTC"},
+		{"took", tookOf(r)}, {"who", cmp.Or(who, unknown)},
 		{"bastide", cmp.Or(r.Version, unknown)}, {"command", r.Command}, {"result", result}, {"error", r.Error}} {
 		if field[1] != "" {
 			fmt.Fprintf(&b, "%-9s%s\n", field[0]+":", oneLine(field[1]))

@@ -37,7 +37,9 @@ func (s *stage) storage() *objects.Storage {
 func (s *stage) putJournal(name string, sealed []byte) {
 	s.Helper()
 	o := minio.PutObjectOptions{UserMetadata: map[string]string{"Bastide-Sha256": fmt.Sprintf("%x", sha256.Sum256(sealed))}}
-	if _, err := s.storage().Client.Client.PutObject(s.Context(), s.estate.BucketName(), "journal/"+name+".jsonl.age", bytes.NewReader(sealed), int64(len(sealed)), o); err != nil {
+	_, err := s.storage().Client.Client.PutObject(s.Context(), s.estate.BucketName(), "journal/"+name+".jsonl.age", bytes.NewReader(sealed),
+		int64(len(sealed)), o)
+	if err != nil {
 		s.Fatal(err)
 	}
 }
@@ -124,12 +126,14 @@ func TestHistoryOfOldKilledAndForeignJournals(t *testing.T) {
 	defer j.Close(t.Context(), nil, false)
 
 	text := s.want(outcome.Done, "add your former key to the file in "+vault.IdentityVariable, "history", s.Env)
-	s.matches(text, `eve\\u001b\[31m\\u001b\]0;title\\u0007 ffff  done +- +running +bastide node reboot\n0+2 .* unknown .*\n0+1 +2026-12-25 20:33:12 +- +- +unknown`,
+	s.matches(text,
+		`eve\\u001b\[31m\\u001b\]0;title\\u0007 ffff  done +- +running +bastide node reboot\n0+2 .* unknown .*\n0+1 +2026-12-25 20:33:12 +- +- +unknown`,
 		`journal of 0+2: it is not a file that age has encrypted`)
 	s.want(outcome.Unknown, "your age key does not open it", "history", s.Env, "0000000000000001")
 	s.want(outcome.Refused, "2 IDs begin with it", "history", s.Env, "000000000000000")
 	s.want(outcome.Done, "older runs that are not listed: 2", "history", s.Env, "--max", "1")
-	if soon := time.Now().Add(time.Hour).UTC().Format(time.RFC3339); len(s.runs("--since", soon)) != 0 || len(s.runs("--since", "7d", "--max", "0")) != 3 {
+	soon := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+	if len(s.runs("--since", soon)) != 0 || len(s.runs("--since", "7d", "--max", "0")) != 3 {
 		t.Error("--since does not choose by the time")
 	}
 
@@ -141,5 +145,6 @@ func TestHistoryOfOldKilledAndForeignJournals(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv(vault.IdentityVariable, keys)
-	s.matches(s.want(outcome.Done, "", "history", s.Env, "0000000000000001"), `^command: +bastide up env$`, `^who: +not in this journal$`, `^steps:\n  finished +\w+ +\S+`)
+	s.matches(s.want(outcome.Done, "", "history", s.Env, "0000000000000001"), `^command: +bastide up env$`, `^who: +not in this journal$`,
+		`^steps:\n  finished +\w+ +\S+`)
 }

@@ -73,7 +73,8 @@ bastide itself does not change IAM. This command only reads the file.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&newKey, "new-key", false, "create a key even if the application has one that lasts for another month")
+	cmd.Flags().BoolVar(&newKey, "new-key", false,
+		"create a key even if the application has one that lasts for another month")
 	return cmd
 }
 
@@ -82,7 +83,8 @@ func ownSecrets(all []iam.Application) error {
 	owner := map[string]string{}
 	for _, v := range all {
 		if other, taken := owner[v.Secret]; taken && v.Secret != "" {
-			return outcome.Refuse(other+" and "+v.Name+" share the secret "+v.Secret, "each key has other rights, and one would replace the other",
+			return outcome.Refuse(other+" and "+v.Name+" share the secret "+v.Secret,
+				"each key has other rights, and one would replace the other",
 				"remove `key` from these add-ons in the file, or give each another name")
 		}
 		owner[v.Secret] = v.Name

@@ -157,7 +157,8 @@ func (a *app) showImages(name string, i *image.List) {
 		snapshots.Rows = append(snapshots.Rows, []string{s.Name, s.CloudID, s.Status, s.Talos, s.Schematic, kept(s.Pins)})
 	}
 	objects := ui.Table{Kind: "objects", Title: "files in the bucket of " + name,
-		Columns: []string{"key", "size", "written", "content", "from", "used by"}, Empty: "no image file in the bucket of " + name}
+		Columns: []string{"key", "size", "written", "content", "from", "used by"},
+		Empty:   "no image file in the bucket of " + name}
 	for _, o := range i.Objects {
 		content, from := "not verified, so not used", "-"
 		if o.Image != nil {
@@ -223,9 +224,11 @@ type ListedNode struct {
 
 // listed never returns null for a list, so that scripts can iterate without a check.
 func listed(name string, i *image.List) ImageList {
-	l := ImageList{Estate: name, Snapshots: []ListedSnapshot{}, Objects: []ListedObject{}, Nodes: []ListedNode{}, NotAsked: i.NotAsked}
+	l := ImageList{Estate: name, Snapshots: []ListedSnapshot{}, Objects: []ListedObject{}, Nodes: []ListedNode{},
+		NotAsked: i.NotAsked}
 	for _, s := range i.Snapshots {
-		l.Snapshots = append(l.Snapshots, ListedSnapshot{s.Name, s.CloudID, s.Status, s.Talos, s.Schematic, append([]string{}, s.Pins...)})
+		l.Snapshots = append(l.Snapshots,
+			ListedSnapshot{s.Name, s.CloudID, s.Status, s.Talos, s.Schematic, append([]string{}, s.Pins...)})
 	}
 	for _, o := range i.Objects {
 		entry := ListedObject{Key: o.Key, Size: o.Size, Written: o.Written.UTC().Format(time.RFC3339), Unproven: o.Unproven,

@@ -187,7 +187,9 @@ func TestImport(t *testing.T) {
 	looks(outcome.Done, "nothing to import", command...)
 
 	foreseen, _, whole := strings.Cut(foreseen, " up to date")
-	if again := regexp.MustCompile(`\+ (vpc|private-n\w+|gateway\S*|address|volume|server|node|load-balancer|postgres|registry|secret) `).FindString(foreseen); !whole || again != "" {
+	again := regexp.MustCompile(`\+ (vpc|private-n\w+|gateway\S*|address|volume|server|node|load-balancer|postgres|registry|secret) `).
+		FindString(foreseen)
+	if !whole || again != "" {
 		t.Errorf("up would create %q again:\n%s", again, shown)
 	}
 	s.await(gateways+"/"+id["gateway"], "running")

@@ -45,9 +45,11 @@ credential is wrong, 4 if the estate could not be read.`,
 			return m.run(cmd.Context(), args[0], args[1:])
 		},
 	}
-	cmd.Flags().BoolVar(&m.keeper.DryRun, "dry-run", false, "show what a round would do; change nothing, and send no alert")
+	cmd.Flags().BoolVar(&m.keeper.DryRun, "dry-run", false,
+		"show what a round would do; change nothing, and send no alert")
 	cmd.Flags().DurationVar(&m.keeper.Every, "every", 0, "keep running, with this time between two rounds")
-	cmd.Flags().StringVar(&m.listen, "listen", "", "with --every: address and port for Prometheus; nothing listens without it")
+	cmd.Flags().StringVar(&m.listen, "listen", "",
+		"with --every: address and port for Prometheus; nothing listens without it")
 	cmd.Flags().BoolVar(&m.noAutoscaler, "no-autoscaler", false, "with --every: leave the autoscaler to bastide autoscale")
 	m.testAlertFlag(cmd)
 	return a.reports(cmd)
@@ -65,12 +67,14 @@ type maintainer struct {
 func (m *maintainer) checkFlags(repeats bool, scaling []string) error {
 	switch {
 	case repeats && m.keeper.Every < time.Second:
-		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", m.keeper.Every), "each round asks all nodes", "give one second or more, such as 5m")
+		return outcome.Refuse(fmt.Sprintf("--every %s is not possible", m.keeper.Every), "each round asks all nodes",
+			"give one second or more, such as 5m")
 	case !repeats && m.listen != "":
 		return outcome.Refuse("--listen needs --every", "one round ends before Prometheus asks",
 			advice.Sayf("add --every 5m, or use %s", advice.Bastide("status", advice.Env, "--metrics")))
 	case len(scaling) > 0 && (!repeats || m.noAutoscaler):
-		return outcome.Refuse("the flags after -- have no use", "they are for the autoscaler, which runs only with --every and without --no-autoscaler", "remove them")
+		return outcome.Refuse("the flags after -- have no use",
+			"they are for the autoscaler, which runs only with --every and without --no-autoscaler", "remove them")
 	}
 	return nil
 }

@@ -9,7 +9,8 @@ import (
 
 func (m *maintainer) testAlertFlag(cmd *cobra.Command) {
 	const name = "test-alert"
-	cmd.Flags().StringVar(&m.test, name, "", "do no round; send an alert of this severity to each receiver: info, warning or critical")
+	cmd.Flags().StringVar(&m.test, name, "",
+		"do no round; send an alert of this severity to each receiver: info, warning or critical")
 	completes(cmd, name, "info", "warning", "critical")
 	cmd.MarkFlagsMutuallyExclusive(name, "dry-run")
 	cmd.MarkFlagsMutuallyExclusive(name, "every")

@@ -23,7 +23,8 @@ func (a *app) nodeCommand() *cobra.Command {
 		Use:   "node",
 		Short: "Reboot, roll back, reset, replace or cordon one node",
 	}
-	cmd.AddCommand(a.nodeRebootCommand(), a.nodeRollbackCommand(), a.nodeResetCommand(), a.nodeReplaceCommand(), a.nodeCordonCommand(true), a.nodeCordonCommand(false))
+	cmd.AddCommand(a.nodeRebootCommand(), a.nodeRollbackCommand(), a.nodeResetCommand(), a.nodeReplaceCommand(),
+		a.nodeCordonCommand(true), a.nodeCordonCommand(false))
 	return cmd
 }
 
@@ -75,7 +76,8 @@ func (a *app) actionCommand(cmd *cobra.Command, action node.Action) *cobra.Comma
 }
 
 func drainFlag(cmd *cobra.Command) *time.Duration {
-	return cmd.Flags().Duration("drain-timeout", 10*time.Minute, "time to evict the pods of the node, and again for their workloads to be ready")
+	return cmd.Flags().Duration("drain-timeout", 10*time.Minute,
+		"time to evict the pods of the node, and again for their workloads to be ready")
 }
 
 func (a *app) nodeReplaceCommand() *cobra.Command {
@@ -94,9 +96,10 @@ one has another public address.`,
 	drain := drainFlag(cmd)
 	again := cmd.Flags().Bool("again", false, "also replace a server of Elastic Metal that has not joined the cluster yet")
 	var skip []string
-	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute}, func(ctx context.Context, s operation.Env) error {
-		return a.verdict(node.Replace(ctx, s, a.args[1:], *drain, skip, *again))
-	})
+	cmd.RunE = a.with(session.Config{Writes: true, Patience: time.Minute},
+		func(ctx context.Context, s operation.Env) error {
+			return a.verdict(node.Replace(ctx, s, a.args[1:], *drain, skip, *again))
+		})
 	skips(cmd, &skip, operation.DrainChecks())
 	return a.converges(cmd)
 }

@@ -109,7 +109,8 @@ func cents(a price.Amount) string {
 }
 
 func offerText(o probe.Offer) string {
-	text := fmt.Sprintf("%s: about %d minutes, %s euros for each started hour (%s)", o.Set, o.Minutes, cents(o.Hour), strings.Join(o.Buys, ", "))
+	text := fmt.Sprintf("%s: about %d minutes, %s euros for each started hour (%s)", o.Set, o.Minutes, cents(o.Hour),
+		strings.Join(o.Buys, ", "))
 	if len(o.NotPriced) > 0 {
 		text += ", and an unknown price for " + strings.Join(o.NotPriced, ", ")
 	}
@@ -123,7 +124,8 @@ func probeText(r *probe.Report) string {
 	count := map[probe.Answer]int{}
 	for _, x := range r.Results {
 		count[x.Answer]++
-		fmt.Fprintf(&b, "- %s: %s\n  - belief: %s\n  - seen: %s\n  - for this file: %s\n", x.Name, x.Answer, x.Belief, x.Seen, x.Meaning)
+		fmt.Fprintf(&b, "- %s: %s\n  - belief: %s\n  - seen: %s\n  - for this file: %s\n", x.Name, x.Answer, x.Belief,
+			x.Seen, x.Meaning)
 	}
 	if len(r.NotRun) > 0 {
 		b.WriteString("\nNot run, because they cost money:\n\n")
@@ -135,7 +137,8 @@ func probeText(r *probe.Report) string {
 	if !r.Clean {
 		end = "Resources of the probe may be left."
 	}
-	fmt.Fprintf(&b, "\n%s, %d wrong, %d unknown. %s\n", ui.Plural(count[probe.Holds], "belief holds", "beliefs hold"), count[probe.Wrong], count[probe.Unknown], end)
+	fmt.Fprintf(&b, "\n%s, %d wrong, %d unknown. %s\n", ui.Plural(count[probe.Holds], "belief holds", "beliefs hold"),
+		count[probe.Wrong], count[probe.Unknown], end)
 	return b.String()
 }
 
@@ -147,7 +150,8 @@ func (a *app) sweepProbe(ctx context.Context, s operation.Env, expired bool) err
 		}})
 	switch {
 	case errors.Is(err, probe.ErrRunning):
-		a.ui.Notice("a probe of " + s.Estate.Name + " runs, or was killed within two minutes, so its resources stay; if it was killed, run the command again")
+		a.ui.Notice("a probe of " + s.Estate.Name +
+			" runs, or was killed within two minutes, so its resources stay; if it was killed, run the command again")
 		return nil
 	case err == nil && swept:
 		a.ui.Notice("deleted what a probe of " + s.Estate.Name + " left")

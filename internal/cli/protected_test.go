@@ -48,8 +48,10 @@ func TestOldCheckoutCannotDestroy(t *testing.T) {
 func TestDestroyWithoutLastSnapshot(t *testing.T) {
 	s := newStage(t)
 	server := func() {
-		s.create("/instance/v1/zones/fr-par-1/servers", `{"name": "%[1]s-cp-1", "project": "$P", "commercial_type": "PLAY2-NANO", "dynamic_ip_required": false,
-			"volumes": {"0": {"volume_type": "sbs_volume", "size": 10000000000}}, "tags": ["bastide:estate=%[1]s", "bastide:step=server/%[1]s-cp-1"]}`, s.estate.Name)
+		s.create("/instance/v1/zones/fr-par-1/servers",
+			`{"name": "%[1]s-cp-1", "project": "$P", "commercial_type": "PLAY2-NANO", "dynamic_ip_required": false,
+			"volumes": {"0": {"volume_type": "sbs_volume", "size": 10000000000}}, "tags": ["bastide:estate=%[1]s", "bastide:step=server/%[1]s-cp-1"]}`,
+			s.estate.Name)
 	}
 	server()
 	s.want(outcome.Done, "no last snapshot of etcd was taken: no control plane node runs", "destroy", s.Env, "--yes")

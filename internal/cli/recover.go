@@ -148,10 +148,14 @@ func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 
 func (a *app) restoreCommand() *cobra.Command {
 	o := restore.Options{Restored: func(r restore.Restored) {
-		a.ui.Result("restored", fmt.Sprintf("every control plane node has the data of the snapshot %s, which was %s old; the restore took %s", r.Snapshot,
-			seconds(r.AgeMS), seconds(r.TookMS)), r)
+		a.ui.Result("restored",
+			fmt.Sprintf("every control plane node has the data of the snapshot %s, which was %s old; the restore took %s",
+				r.Snapshot,
+				seconds(r.AgeMS), seconds(r.TookMS)), r)
 	}, CameBack: func() {
-		a.ui.Result("came-back", "the cluster came back with its own data, so nothing was restored; to take it back to a snapshot, name one with --snapshot", nil)
+		a.ui.Result("came-back",
+			"the cluster came back with its own data, so nothing was restored; to take it back to a snapshot, "+
+				"name one with --snapshot", nil)
 	}}
 	cmd := a.converges(env(&cobra.Command{
 		Use:   "restore ENV",
@@ -179,13 +183,17 @@ data, another restore begins from the start.`,
 		}),
 	}))
 	cmd.Flags().StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
-	cmd.Flags().StringVar(&o.At, "at", "", "restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
+	cmd.Flags().StringVar(&o.At, "at", "",
+		"restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
 	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that destroy or talosctl etcd snapshot wrote")
-	cmd.Flags().BoolVar(&o.NoDigest, "no-digest", false, "with --file: it is a copy from a member's disk, so it lacks etcd's digest")
-	cmd.Flags().StringSliceVar(&o.Lost, "lost", nil, "control plane node to go on without: its server is deleted, and its disks are set aside")
+	cmd.Flags().BoolVar(&o.NoDigest, "no-digest", false,
+		"with --file: it is a copy from a member's disk, so it lacks etcd's digest")
+	cmd.Flags().StringSliceVar(&o.Lost, "lost", nil,
+		"control plane node to go on without: its server is deleted, and its disks are set aside")
 	completesFrom(cmd, "lost", nodeNames)
 	fromFlag(cmd, &o.From)
-	cmd.Flags().BoolVar(&o.Unsaved, "no-last-snapshot", false, "go on even if the data that etcd still has cannot be saved")
+	cmd.Flags().BoolVar(&o.Unsaved, "no-last-snapshot", false,
+		"go on even if the data that etcd still has cannot be saved")
 	cmd.Flag("yes").Usage = "do not ask, unless data of etcd would be deleted"
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
 	return cmd

@@ -78,11 +78,13 @@ estate uses no stand-ins.`,
 	flags.StringVar(&f.Fault, "fault", "", "disaster to rehearse")
 	completes(cmd, "fault", rehearsal.DisasterNames()...)
 	flags.StringVar(&f.Faults, "faults", "", "file with a fault script (see docs/simulator.md)")
-	flags.StringVar(&f.Alertmanager, "alertmanager", "", "also send the alerts of "+rehearsal.BadNight+" to an Alertmanager on this machine, such as http://127.0.0.1:9093")
+	flags.StringVar(&f.Alertmanager, "alertmanager", "",
+		"also send the alerts of "+rehearsal.BadNight+" to an Alertmanager on this machine, such as http://127.0.0.1:9093")
 	flags.StringVar(&f.Nodes, "nodes", "simulated", nodesUsage)
 	completes(cmd, "nodes", "simulated", "real")
 	flags.Float64Var(&f.Speed, "speed", 20, "how much faster than the real region")
-	flags.BoolVar(&drill, "restore-drill", false, "restore your newest snapshot of etcd there, and print the recovery time and the age of the data")
+	flags.BoolVar(&drill, "restore-drill", false,
+		"restore your newest snapshot of etcd there, and print the recovery time and the age of the data")
 	flags.BoolVar(&f.Keep, "keep", false, "keep the cluster and its region running, and print how to use them")
 	flags.BoolVar(&f.Offline, "offline", false, offlineUsage)
 	flags.BoolVar(&f.RealCharts, "real-charts", false, "use no stand-ins: a chart that cannot be had is an error")
@@ -93,7 +95,9 @@ estate uses no stand-ins.`,
 
 func (a *app) rehearse(ctx context.Context, f *rehearse.Options, drill bool) error {
 	if drill {
-		return a.in(ctx, a.env, session.Config{}, func(ctx context.Context, s operation.Env) error { return f.Drill(ctx, s.Session) })
+		return a.in(ctx, a.env, session.Config{}, func(ctx context.Context, s operation.Env) error {
+			return f.Drill(ctx, s.Session)
+		})
 	}
 	e, err := a.loadEstate(a.env)
 	if err != nil {

@@ -167,7 +167,9 @@ func (a *app) validateCommand() *cobra.Command {
 				a.ui.Warn(p.Error())
 			}
 			a.ui.Result("validated", fmt.Sprintf("%s is valid: %d nodes", e.Name, len(e.Nodes())),
-				validated{e.Name, len(e.Nodes()), append(estate.Problems{}, slices.Concat(e.Warnings(), e.Placeholders(), suspect)...)})
+				validated{
+					e.Name, len(e.Nodes()), append(estate.Problems{}, slices.Concat(e.Warnings(), e.Placeholders(), suspect)...),
+				})
 			return nil
 		},
 	})
@@ -196,7 +198,8 @@ func (a *app) schemaCommand() *cobra.Command {
 			}
 			schema, err := generate()
 			if err == nil {
-				_, err = a.out.Write(append(schema, '\n')) // also with --output json: it is JSON, and editors expect only the schema
+				// also with --output json: it is JSON, and editors expect only the schema
+				_, err = a.out.Write(append(schema, '\n'))
 			}
 			return err
 		},

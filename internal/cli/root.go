@@ -1,5 +1,5 @@
-// Package cli is the command line, with one file for each command or a few that belong together. Commands parse flags, call
-// an operation and print its result.
+// Package cli is the command line, with one file for each command or a few that belong together. Commands parse flags,
+// call an operation and print its result.
 package cli
 
 import (
@@ -184,7 +184,8 @@ Exit codes:
 	flags.BoolVar(&a.showQuorum, "show-quorum", false, "print each answer of etcd, for the report of a rehearsal")
 	flags.Lookup("show-quorum").Hidden = true
 	root.Flags().BoolVar(&version, "version", false, "print the version of this build")
-	flags.BoolVar(&a.debug, "debug", false, "log each call with its status, time and request ID to stderr, without secrets")
+	flags.BoolVar(&a.debug, "debug", false,
+		"log each call with its status, time and request ID to stderr, without secrets")
 	flags.BoolVar(&a.noColor, "no-color", false, "turn off colours; NO_COLOR does the same")
 	flags.DurationVar(&a.timeout, "timeout", 0, "stop after this time, such as 30m (default: each step has its own limit)")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -214,8 +215,10 @@ Exit codes:
 
 // groups are the tasks. The help and the reference list the commands under their titles.
 var groups = []struct{ id, title string }{
-	{"start", "Write and rehearse an environment"}, {"create", "Create and delete"}, {"access", "Reach the cluster"}, {"inspect", "Inspect"},
-	{"maintain", "Maintain"}, {"recover", "Back up and recover"}, {"move", "Take over and hand over"}, {"about", "About bastide"},
+	{"start", "Write and rehearse an environment"}, {"create", "Create and delete"}, {"access", "Reach the cluster"},
+	{"inspect", "Inspect"},
+	{"maintain", "Maintain"}, {"recover", "Back up and recover"}, {"move", "Take over and hand over"},
+	{"about", "About bastide"},
 }
 
 var commands = map[string][]func(*app) *cobra.Command{}

@@ -112,7 +112,8 @@ func (a *app) secretsListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.Table{Kind: "secret-values", Columns: []string{"NAME", "SOURCE", "STATE", "USED BY"}, Empty: "no secret is declared or stored"}
+			t := ui.Table{Kind: "secret-values", Columns: []string{"NAME", "SOURCE", "STATE", "USED BY"},
+				Empty: "no secret is declared or stored"}
 			for _, l := range all {
 				t.Rows = append(t.Rows, []string{l.Name, l.Source, l.State, l.UsedBy})
 			}

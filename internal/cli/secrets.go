@@ -136,7 +136,8 @@ the existing one. The copy stays encrypted, so you do not need the age key here.
 			return nil
 		}),
 	})
-	cmd.Flags().StringVar(&from, "from", secrets.FromBoth, "take the copy only from store (the estate's bucket) or replica")
+	cmd.Flags().StringVar(&from, "from", secrets.FromBoth,
+		"take the copy only from store (the estate's bucket) or replica")
 	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace another secrets bundle, which is renamed")
 	return a.reports(cmd)
@@ -156,7 +157,8 @@ node changes. You can stop or kill the command at any moment: run it again and i
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
 			r, done, err := rotate.Run(ctx, s, a.ui.Brief)
 			if err = a.verdict(r, err); err == nil && done {
-				a.ui.Notice("the certificate authorities are new. Store " + s.Vault().Path + " where the old one was, give it to your colleagues, and " +
+				a.ui.Notice("the certificate authorities are new. Store " + s.Vault().Path +
+					" where the old one was, give it to your colleagues, and " +
 					renewCredentials.Text)
 			}
 			return err

@@ -36,7 +36,8 @@ or workers cannot renew their certificates.`,
 			if byHand != nil {
 				a.ui.Notice("all secrets in " + s.Vault().Path + " are new. Commit the files in " + s.Path() + ", and " +
 					renewCredentials.Text)
-				a.ui.Notice("restart your own pods that call the Kubernetes API: they may still have the old authority or an old token")
+				a.ui.Notice(
+					"restart your own pods that call the Kubernetes API: they may still have the old authority or an old token")
 				a.ui.Notice(fmt.Sprintf("replace these by hand, then run `%s`:\n  %s", advice.Up(), strings.Join(byHand, "\n  ")))
 			}
 			return err

@@ -86,12 +86,16 @@ func env(cmd *cobra.Command) *cobra.Command {
 }
 
 // with runs f in the environment that a command names.
-func (a *app) with(c session.Config, f func(context.Context, operation.Env) error) func(*cobra.Command, []string) error {
+func (a *app) with(
+	c session.Config, f func(context.Context, operation.Env) error,
+) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error { return a.in(cmd.Context(), args[0], c, f) }
 }
 
 // in opens an environment and runs f. If f has changed something, an error is a failure and not a refusal.
-func (a *app) in(ctx context.Context, path string, c session.Config, f func(context.Context, operation.Env) error) error {
+func (a *app) in(
+	ctx context.Context, path string, c session.Config, f func(context.Context, operation.Env) error,
+) error {
 	s, err := session.Open(a.configure(path, c))
 	if err != nil {
 		return err
@@ -197,7 +201,8 @@ func interrupted(err error) error {
 
 // converges is asks for a command that ends with the checks of up.
 func (a *app) converges(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolVar(&a.verbose, "verbose", false, "show each step of the plan with all values, and the checks that passed")
+	cmd.Flags().BoolVar(&a.verbose, "verbose", false,
+		"show each step of the plan with all values, and the checks that passed")
 	return a.asks(cmd)
 }
 

@@ -67,11 +67,14 @@ func child(ctx context.Context, s Streams, args []string) (outcome.Code, bool) {
 // send packets for the region's public addresses to the internet.
 func enterRegion(args []string) error {
 	network := os.Getenv(sim.NetworkVariable)
-	if network == "" || len(args) > 0 && (args[0] == "sim" || args[0] == "rehearse" || strings.HasPrefix(args[0], "sim-")) {
+	if network == "" ||
+		len(args) > 0 && (args[0] == "sim" || args[0] == "rehearse" || strings.HasPrefix(args[0], "sim-")) {
 		return nil
 	}
 	if err := metal.Enter(network); err != nil {
-		return fmt.Errorf("cannot enter the network of the simulated region: %w\nRun the command as root. If the region has ended, run `unset %s`", err, sim.NetworkVariable)
+		return fmt.Errorf(
+			"cannot enter the network of the simulated region: %w\nRun the command as root. If the region has ended, "+
+				"run `unset %s`", err, sim.NetworkVariable)
 	}
 	return nil
 }

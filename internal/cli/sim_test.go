@@ -41,7 +41,8 @@ func TestRealNodesAreCheckedFirst(t *testing.T) {
 		}
 	}
 	private := &estate.Estate{Name: "edge", Pools: []estate.Pool{{Name: "big", Count: 1, Type: "EM-A116X-SSD", Metal: &estate.Metal{}}}}
-	if err := (&rehearse.Options{Nodes: "real"}).Run(t.Context(), private); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "no VLANs") {
+	if err := (&rehearse.Options{Nodes: "real"}).Run(t.Context(), private); outcome.CodeOf(err) != outcome.Refused ||
+		!strings.Contains(err.Error(), "no VLANs") {
 		t.Errorf("Elastic Metal in a private estate on real nodes: %v", err)
 	}
 	path := os.Getenv("PATH")

@@ -46,7 +46,8 @@ Exit codes: 0 if the estate is healthy, 1 if something is wrong or nothing of it
 				return a.oneStatus(cmd.Context(), args[0], metrics)
 			}
 			if metrics != "" {
-				return outcome.Refuse("--metrics needs one environment", fmt.Sprintf("there are %d", len(args)), "run status for each, with a file of its own")
+				return outcome.Refuse("--metrics needs one environment", fmt.Sprintf("there are %d", len(args)),
+					"run status for each, with a file of its own")
 			}
 			return a.overview(cmd.Context(), args)
 		},

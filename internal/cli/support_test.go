@@ -122,7 +122,8 @@ func TestDebugLogsEachCall(t *testing.T) {
 	text := plan + unlock
 	for _, r := range served {
 		// plan hardly waits for prices, so it may end before they come.
-		line := regexp.MustCompile(`(?m)^bastide: debug: \S+Z \w+ ` + r.Method + ` \S+` + regexp.QuoteMeta(r.Path) + `\S* -> \d{3} request-id=\S+ \(\S+s\)$`)
+		line := regexp.MustCompile(`(?m)^bastide: debug: \S+Z \w+ ` + r.Method + ` \S+` + regexp.QuoteMeta(r.Path) +
+			`\S* -> \d{3} request-id=\S+ \(\S+s\)$`)
 		if !line.MatchString(text) && !strings.Contains(r.Path, "catalog") {
 			t.Errorf("%s %s is not logged", r.Method, r.Path)
 		}
@@ -139,7 +140,9 @@ func TestKeyGivenAsAnArgumentIsNotShown(t *testing.T) {
 	s := newStage(t)
 	for _, key := range []string{"AGE-SECRET-KEY-1CANARY" + strings.Repeat("Q", 52),
 		"-----BEGIN OPENSSH PRIVATE KEY-----\nCANARY" + strings.Repeat("Q", 64) + "\n-----END OPENSSH PRIVATE KEY-----\n"} {
-		for _, args := range [][]string{{"plan", "--", key}, {"plan", s.Env, "--timeout=" + key}, {"init", filepath.Join(s.Dir, "new"), "--yes", "--ssh-key=" + key}} {
+		for _, args := range [][]string{
+			{"plan", "--", key}, {"plan", s.Env, "--timeout=" + key}, {"init", filepath.Join(s.Dir, "new"), "--yes", "--ssh-key=" + key},
+		} {
 			if code, text := s.run(args...); code != outcome.Refused || strings.Contains(text, "CANARY") || strings.Contains(text, "unknown flag") {
 				t.Errorf("%q: exit code %d\n%s", args, code, text)
 			}
@@ -151,7 +154,8 @@ func TestKeyGivenAsAnArgumentIsNotShown(t *testing.T) {
 // of report. A report has the command line, so those that could get a secret there by mistake have none either.
 var withoutReport = strings.Split("secrets set,secrets remove,secrets list,secrets show,"+
 	"validate,schema,diff,render estate,render machines,render addons,sim env,sim serve,sim stop,iam,cost,door,kubeconfig,"+
-	"history,talosconfig,watch,doctor,output,graph,support,probe,image check,image list,etcd list,secrets fingerprint,export tofu,gitops password,version,help", ",")
+	"history,talosconfig,watch,doctor,output,graph,support,probe,image check,image list,etcd list,secrets fingerprint,export tofu,gitops "+
+	"password,version,help", ",")
 
 func TestEveryChangeReportsItsFailure(t *testing.T) {
 	s := &stage{T: t, Stage: &rehearsal.Stage{Dir: t.TempDir()}}
@@ -178,7 +182,8 @@ func TestEveryChangeReportsItsFailure(t *testing.T) {
 		code, text := s.run(args...)
 		html, err := os.ReadFile(page)
 		if code == outcome.Done || err != nil || !regexp.MustCompile(`<title>(Refused|Failed|Unknown): bastide `+name).Match(html) {
-			t.Errorf("bastide %s writes no report of its failure (exit code %d, %v); give it one with a.asks or a.reports, or to withoutReport\n%s", name, code, err, text)
+			t.Errorf("bastide %s writes no report of its failure (exit code %d, %v); give it one with a.asks or a.reports, or to withoutReport\n%s", name,
+				code, err, text)
 		}
 	}
 	visit(cli.Commands())

@@ -25,13 +25,14 @@ sure that the run is really dead. If it is not, it stops before its next change.
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := append(args, "")[1]
-			return a.with(session.Config{Writes: id != "", Need: estate.Place}, func(ctx context.Context, s operation.Env) error {
-				text, document, err := unlock.Run(ctx, s.Session, id)
-				if err == nil {
-					a.ui.Result("lock", text, document)
-				}
-				return err
-			})(cmd, args)
+			return a.with(session.Config{Writes: id != "", Need: estate.Place},
+				func(ctx context.Context, s operation.Env) error {
+					text, document, err := unlock.Run(ctx, s.Session, id)
+					if err == nil {
+						a.ui.Result("lock", text, document)
+					}
+					return err
+				})(cmd, args)
 		},
 	})
 }

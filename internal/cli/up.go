@@ -39,7 +39,8 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 				return outcome.Refuse("nothing was done", "--ttl is less than a minute", "write a time such as 4h")
 			}
 			if cmd.Flags().Changed("try") && (o.Try < leastTry || o.Try > mostTry) {
-				return outcome.Refuse(fmt.Sprintf("--try cannot be %s", o.Try), "", fmt.Sprintf("use a time between %s and %s, such as 2m", leastTry, mostTry))
+				return outcome.Refuse(fmt.Sprintf("--try cannot be %s", o.Try), "",
+					fmt.Sprintf("use a time between %s and %s, such as 2m", leastTry, mostTry))
 			}
 			if cmd.Flags().Changed("approved") && o.Approved == "" {
 				return outcome.Refuse("nothing was done", "--approved is empty",
@@ -47,22 +48,32 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 						advice.Bastide("plan", advice.Env, "--output", "markdown")))
 			}
 			if cmd.Flags().Changed("disk-position") && (o.DiskPosition < 1 || len(o.Reinstall) == 0) {
-				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall", "write for example --reinstall NODE --disk-position 2")
+				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall",
+					"write for example --reinstall NODE --disk-position 2")
 			}
 			a.yes = a.yes || o.Approved != ""
-			return a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
-				return a.verdict(up.Run(ctx, s, o))
-			})
+			return a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait},
+				func(ctx context.Context, s operation.Env) error {
+					return a.verdict(up.Run(ctx, s, o))
+				})
 		},
 	})
-	cmd.Flags().StringVar(&o.Approved, "approved", "", "do not ask, and apply only the plan with this ID, from plan --output markdown or json")
-	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node, and again for their workloads to be ready")
-	cmd.Flags().DurationVar(&o.Try, "try", 0, "nodes undo a change of their configuration that does not work within this time, such as 2m")
-	cmd.Flags().DurationVar(&o.TTL, "ttl", 0, "create a throw-away estate, which destroy --expired deletes after this time")
-	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false, "begin an empty cluster although there are snapshots of an earlier one")
-	cmd.Flags().StringSliceVar(&o.Reinstall, "reinstall", nil, "node on Elastic Metal whose disk is written again, with the loss of all its data")
-	cmd.Flags().IntVar(&o.DiskPosition, "disk-position", 0, "with --reinstall: write Talos to this disk, counted from 1 in the order of the ports")
-	cmd.Flags().StringSliceVar(&o.EraseDisks, "erase-disk", nil, "serial number of a disk of Elastic Metal whose data may be erased when Talos is written")
+	cmd.Flags().StringVar(&o.Approved, "approved", "",
+		"do not ask, and apply only the plan with this ID, from plan --output markdown or json")
+	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute,
+		"time to evict the pods of a node, and again for their workloads to be ready")
+	cmd.Flags().DurationVar(&o.Try, "try", 0,
+		"nodes undo a change of their configuration that does not work within this time, such as 2m")
+	cmd.Flags().DurationVar(&o.TTL, "ttl", 0,
+		"create a throw-away estate, which destroy --expired deletes after this time")
+	cmd.Flags().BoolVar(&o.NewCluster, "new-cluster", false,
+		"begin an empty cluster although there are snapshots of an earlier one")
+	cmd.Flags().StringSliceVar(&o.Reinstall, "reinstall", nil,
+		"node on Elastic Metal whose disk is written again, with the loss of all its data")
+	cmd.Flags().IntVar(&o.DiskPosition, "disk-position", 0,
+		"with --reinstall: write Talos to this disk, counted from 1 in the order of the ports")
+	cmd.Flags().StringSliceVar(&o.EraseDisks, "erase-disk", nil,
+		"serial number of a disk of Elastic Metal whose data may be erased when Talos is written")
 	completesFrom(cmd, "reinstall", nodeNames)
 	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	return a.converges(cmd)
@@ -101,7 +112,8 @@ With a reader's credentials, plan names what it could not compare, and has no ID
 		}),
 	})
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
-	cmd.Flags().StringVar(&base, "base", "", "for a reader: a copy of the environment before the change, to show how machine configurations change")
+	cmd.Flags().StringVar(&base, "base", "",
+		"for a reader: a copy of the environment before the change, to show how machine configurations change")
 	return a.reports(a.plans(cmd))
 }
 
@@ -132,17 +144,20 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 			if err != nil {
 				return err
 			}
-			err = a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
-				return a.verdict(upgrade.Run(ctx, s, o))
-			})
+			err = a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait},
+				func(ctx context.Context, s operation.Env) error {
+					return a.verdict(upgrade.Run(ctx, s, o))
+				})
 			if to != "" && a.unbegun(err) {
 				err = a.undo(edit, to, err)
 			}
 			return err
 		},
 	})
-	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute, "time to evict the pods of a node, and again for their workloads to be ready")
-	cmd.Flags().StringVar(&to, "to", "", "first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
+	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute,
+		"time to evict the pods of a node, and again for their workloads to be ready")
+	cmd.Flags().StringVar(&to, "to", "",
+		"first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
 	completes(cmd, "to") // no names of files
 	skips(cmd, &o.SkipChecks, upgrade.Checks())
 	return a.converges(cmd)

@@ -6,7 +6,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// warningCommands print the warnings about the file. A person runs them after changing it; others would only repeat them.
+// warningCommands print the warnings about the file. A person runs them after changing it; others would only repeat
+// them.
 var warningCommands = []string{
 	"bastide init", "bastide validate", "bastide rehearse", "bastide plan", "bastide up", "bastide upgrade",
 }

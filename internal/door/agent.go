@@ -46,7 +46,9 @@ func Offer(config *ssh.ClientConfig, signers func() ([]ssh.Signer, error)) {
 		if failed == nil {
 			return nil, nil
 		}
-		return nil, outcome.Refuse("none of your SSH keys could be used", "the SSH agent did not sign with the key "+ssh.FingerprintSHA256(failed),
-			"if it is a hardware key, plug it in and touch it; or set "+IdentityVariable+" to another private key of admin.sshKeys")
+		return nil, outcome.Refuse("none of your SSH keys could be used",
+			"the SSH agent did not sign with the key "+ssh.FingerprintSHA256(failed),
+			"if it is a hardware key, plug it in and touch it; or set "+IdentityVariable+
+				" to another private key of admin.sshKeys")
 	}
 }

@@ -79,7 +79,9 @@ func TestHardwareKeyInTheAgent(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			home, dir := sshFolder(t)
 			socket, hardware := token{private: ed(t), plugged: c.plugged}.serve(t)
-			src := KeySource{Getenv: env(map[string]string{"SSH_AUTH_SOCK": socket}), Home: home, Allowed: []string{string(ssh.MarshalAuthorizedKey(hardware))}}
+			src := KeySource{
+				Getenv: env(map[string]string{"SSH_AUTH_SOCK": socket}), Home: home, Allowed: []string{string(ssh.MarshalAuthorizedKey(hardware))},
+			}
 			b := startBastion(t)
 			b.allowed[string(hardware.Marshal())] = true
 			if c.other {

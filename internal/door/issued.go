@@ -25,14 +25,16 @@ func trust(cfg Config, hosts *hostKeys) (algorithms []string, check func(ssh.Pub
 	}
 	want, _, _, _, err := ssh.ParseAuthorizedKey([]byte(cfg.Issued.HostKey))
 	if err != nil {
-		return nil, nil, outcome.Refuse("your credentials cannot be used", "the bastion's host key in them is damaged", cfg.Issued.Renew)
+		return nil, nil,
+			outcome.Refuse("your credentials cannot be used", "the bastion's host key in them is damaged", cfg.Issued.Renew)
 	}
 	return algorithmsOf(want), func(key ssh.PublicKey) error {
 		if bytes.Equal(key.Marshal(), want.Marshal()) {
 			return nil
 		}
 		return outcome.Refuse(fmt.Sprintf("the bastion at %s is not the one in your credentials", cfg.Gateway),
-			fmt.Sprintf("its host key is %s, and they have %s; the gateway may have been replaced", ssh.FingerprintSHA256(key), ssh.FingerprintSHA256(want)),
+			fmt.Sprintf("its host key is %s, and they have %s; the gateway may have been replaced", ssh.FingerprintSHA256(key),
+				ssh.FingerprintSHA256(want)),
 			cfg.Issued.Renew)
 	}, nil
 }

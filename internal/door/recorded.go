@@ -8,7 +8,8 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// RecordedKey is a gateway's host key in a file of known hosts, as a line of authorized_keys. It is empty if there is none.
+// RecordedKey is a gateway's host key in a file of known hosts, as a line of authorized_keys. It is empty if there is
+// none.
 func RecordedKey(knownHosts, gatewayID string) string {
 	h := &hostKeys{file: knownHosts, id: gatewayID}
 	known, _, _ := h.read() // the door says why it cannot read the file

@@ -84,7 +84,8 @@ func startShell(cmd *exec.Cmd, l *runDir, proxied bool) error {
 		return err
 	}
 	const file = "shrc" // for every POSIX shell
-	_, err := l.put(file, []byte(divert(cmd, "ENV", filepath.Join(l.dir, file))+shStart+shell.Exports(ours)+markPrompt+"\n"))
+	_, err := l.put(file,
+		[]byte(divert(cmd, "ENV", filepath.Join(l.dir, file))+shStart+shell.Exports(ours)+markPrompt+"\n"))
 	return err
 }
 

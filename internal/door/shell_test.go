@@ -29,7 +29,8 @@ func TestShellNamesTheEstate(t *testing.T) {
 		{"zsh with a theme and ZDOTDIR", "zsh", map[string]string{".zshenv": "skip_global_compinit=1; ZDOTDIR=~/z",
 			"z/.zshrc": posix + "theme() { PROMPT='own> ' }; precmd_functions=(theme)"}, nil},
 		{"fish", "fish", map[string]string{".local/share/fish/generated_completions/none": "", // or it reads all man pages
-			".config/fish/config.fish": "set -gx KUBECONFIG /other; set -gx NO_PROXY '*'; set -gx MINE read; function fish_prompt; echo -n 'own> '; end"}, nil},
+			".config/fish/config.fish": "set -gx KUBECONFIG /other; set -gx NO_PROXY '*'; set -gx MINE read; function fish_prompt; echo -n 'own> '; end"},
+			nil},
 	} {
 		if !tier.Soak && (c.shell == "zsh" || c.shell == "fish") {
 			continue
@@ -95,7 +96,8 @@ func homeWith(t *testing.T, files map[string]string) string {
 
 func checkPrompts(t *testing.T, screen string) {
 	t.Helper()
-	if marked := strings.Count(screen, "(prod) own>"); marked < 3 || marked != strings.Count(screen, "own>") || strings.Contains(screen, "(prod) (prod)") {
+	marked := strings.Count(screen, "(prod) own>")
+	if marked < 3 || marked != strings.Count(screen, "own>") || strings.Contains(screen, "(prod) (prod)") {
 		t.Errorf("each prompt has to name the estate once:\n%s", screen)
 	}
 }

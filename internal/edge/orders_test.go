@@ -28,7 +28,8 @@ func TestCausesOfOrders(t *testing.T) {
 		says                                        []string
 	}{
 		{name: "issued", certificate: `{` + valid + `]}`, order: `{state: valid}`},
-		{name: "being renewed", certificate: `{` + valid + `, {type: Issuing, status: "True", lastTransitionTime: "2026-06-01T11:59:00Z"}]}`, challenge: noName},
+		{name: "being renewed", certificate: `{` + valid + `, {type: Issuing, status: "True", lastTransitionTime: "2026-06-01T11:59:00Z"}]}`,
+			challenge: noName},
 		{name: "not begun", certificate: `{}`, says: []string{"has no certificate yet", "has not begun", "kubectl describe"}},
 		{name: "begun", certificate: issuing, order: `{state: pending}`, says: []string{"under way"}},
 		{name: "no DNS yet", certificate: issuing, challenge: noName, says: []string{"no such host", "`dig a.example.org`", "registrar"}},
@@ -37,13 +38,16 @@ func TestCausesOfOrders(t *testing.T) {
 		{name: "closed port", certificate: failed, order: `{state: invalid}`, failed: true,
 			challenge: `{state: invalid, reason: "acme: authorization error: 400 urn:ietf:params:acme:error:connection: Timeout during connect"}`,
 			says:      []string{"Timeout during connect", "port 80", "kubectl delete certificate --namespace bastide-edge a.example.org"}},
-		{name: "limit", certificate: failed, order: `{state: errored, reason: "Failed to create Order: 429 urn:ietf:params:acme:error:rateLimited: too many"}`,
+		{name: "limit", certificate: failed,
+			order:  `{state: errored, reason: "Failed to create Order: 429 urn:ietf:params:acme:error:rateLimited: too many"}`,
 			failed: true, says: []string{"too many", "wait until"}},
 		{name: "only the certificate knows", certificate: failed, failed: true, says: []string{"failed to complete"}},
 		{name: "wrong contact", certificate: issuing, failed: true, says: []string{"no account", "edge.acme.email"},
 			issuer: `{conditions: [{type: Ready, status: "False", message: "Failed to register ACME account: 400 urn:ietf:params:acme:error:invalidContact"}]}`},
-		{name: "failed renewal", certificate: `{` + valid + `, ` + gaveUp + `]}`, failed: true, says: []string{"was not renewed, and expires on 2026-06-20"}},
-		{name: "expired", certificate: `{notAfter: "2026-05-01T00:00:00Z", conditions: [{type: Ready, status: "True"}]}`, failed: true, says: []string{"expired on 2026-05-01"}},
+		{name: "failed renewal", certificate: `{` + valid + `, ` + gaveUp + `]}`, failed: true,
+			says: []string{"was not renewed, and expires on 2026-06-20"}},
+		{name: "expired", certificate: `{notAfter: "2026-05-01T00:00:00Z", conditions: [{type: Ready, status: "True"}]}`, failed: true,
+			says: []string{"expired on 2026-05-01"}},
 	} {
 		parse := func(name, status string) (all []object) {
 			text := `[{metadata: {name: ` + name + `, creationTimestamp: "2026-06-01T11:00:00Z"}, spec: {dnsName: a.example.org}, status: ` + status + `},` +

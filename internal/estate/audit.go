@@ -17,8 +17,8 @@ import (
 // AuditPatchName stands for the name of a file in messages about the patch of AuditPatch.
 const AuditPatchName = "kubernetes.apiServer.auditWebhook"
 
-// auditWebhookFile is in the only folder of /var that Talos mounts into the API server. Only that and root can enter it.
-// Talos creates files only in /var, and the document of 1.14 for the API server has no extraVolumes.
+// auditWebhookFile is in the only folder of /var that Talos mounts into the API server. Only that and root can enter
+// it. Talos creates files only in /var, and the document of 1.14 for the API server has no extraVolumes.
 const auditWebhookFile = constants.KubernetesAuditLogDir + "/.webhook/kubeconfig"
 
 // The flags that AuditPatch sets. In the mode batch, no request waits for the receiver.
@@ -54,7 +54,9 @@ func (e *Estate) AuditPatch() ([]byte, error) {
 		return nil, err
 	}
 	return json.Marshal(object{
-		"machine": object{"files": []object{{"op": "create", "path": auditWebhookFile, "permissions": 0o644, "content": string(kubeconfig)}}},
+		"machine": object{
+			"files": []object{{"op": "create", "path": auditWebhookFile, "permissions": 0o644, "content": string(kubeconfig)}},
+		},
 		"cluster": object{"apiServer": object{"extraArgs": object{auditFileFlag: auditWebhookFile, auditModeFlag: "batch"}}},
 	})
 }
@@ -74,10 +76,12 @@ func (s *source) validateAuditWebhook(e *Estate) {
 	switch at, err := url.Parse(w.URL); {
 	case w.URL == "":
 	case err != nil || !auditURL.MatchString(w.URL):
-		s.refuse(path+".url", "is not the address of a receiver", "it has to begin with https://, and can have no password and no query",
+		s.refuse(path+".url", "is not the address of a receiver",
+			"it has to begin with https://, and can have no password and no query",
 			"write one such as https://audit.example.org/events; a secret goes into token")
 	case strings.HasSuffix(at.Hostname(), ".svc") || strings.HasSuffix(at.Hostname(), ".cluster.local"):
-		s.refuse(path+".url", "names a Service", "the API server does not use the cluster's DNS", "write a name or an address that the nodes can reach")
+		s.refuse(path+".url", "names a Service", "the API server does not use the cluster's DNS",
+			"write a name or an address that the nodes can reach")
 	}
 	if m := auditToken.FindStringSubmatch(w.Token); m == nil && w.Token != "" {
 		s.refuse(path+".token", "is not a reference to a secret", "everyone who can read the file would have the token",
@@ -85,7 +89,8 @@ func (s *source) validateAuditWebhook(e *Estate) {
 				advice.Bastide("secrets", "set", advice.Env, "AUDIT_TOKEN")))
 	} else if m != nil {
 		if _, declared := e.Secrets.Values[m[1]]; !declared {
-			s.refuse(path+".token", "refers to a secret that the file does not declare", "the receiver would get the reference as it is written",
+			s.refuse(path+".token", "refers to a secret that the file does not declare",
+				"the receiver would get the reference as it is written",
 				"declare `"+m[1]+": {}` in secrets.values")
 		}
 	}
@@ -96,13 +101,15 @@ func (s *source) validateAuditWebhook(e *Estate) {
 	}
 }
 
-// checkAuditAuthority refuses a file with which the API server would not start. Other rules name one that cannot be read.
+// checkAuditAuthority refuses a file with which the API server would not start. Other rules name one that cannot be
+// read.
 func (s *source) checkAuditAuthority(e *Estate) {
 	w := e.Kubernetes.APIServer.AuditWebhook
 	if w == nil || w.CABundle == "" {
 		return
 	}
-	if pem, err := input.ReadFile(e.Path(w.CABundle), maxNamedFile); err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
+	pem, err := input.ReadFile(e.Path(w.CABundle), maxNamedFile)
+	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
 		s.refuse(AuditPatchName+".caBundle", quoted(w.CABundle)+" has no certificate", "the API server would not start",
 			"name a file with -----BEGIN CERTIFICATE-----")
 	}

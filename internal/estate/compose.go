@@ -119,7 +119,8 @@ func (s *source) checkSyntax(n *yaml.Node, first int, path string, depth int) {
 	here := mark{n.Line, n.Column}
 	switch {
 	case depth > maxDepth:
-		s.refuseForm("depth", here, path, "is nested too deeply", fmt.Sprintf("no part of an estate is more than %d levels deep", maxDepth), "flatten it")
+		s.refuseForm("depth", here, path, "is nested too deeply",
+			fmt.Sprintf("no part of an estate is more than %d levels deep", maxDepth), "flatten it")
 		return
 	case n.Style&yaml.TaggedStyle == 0:
 	case n.Kind == yaml.ScalarNode && n.Tag == "!!str": // it says what quotes say

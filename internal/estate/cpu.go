@@ -50,7 +50,8 @@ func (s *source) decodeCPU(n *yaml.Node, v reflect.Value, path string) {
 	}
 	cpu, ok := ParseCPU(n.Value)
 	if !ok {
-		s.refuse(path, quoted(n.Value)+" is not a number of processors", "it has at most three decimals, and no unit but a small m", hint)
+		s.refuse(path, quoted(n.Value)+" is not a number of processors",
+			"it has at most three decimals, and no unit but a small m", hint)
 		return
 	}
 	v.SetInt(int64(cpu))

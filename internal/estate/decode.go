@@ -60,9 +60,11 @@ func (s *source) decodeNull(v reflect.Value, path string, f form) {
 	case f.blank != "" && hasItems(v.Type()):
 		s.refuse(path, "has no value", f.blank, f.fill)
 	case f.truths != noTruth && f.spell == nil:
-		s.refuse(path, "has no value", "it could mean an empty text, or none", `write "" for an empty text, or remove the line`)
+		s.refuse(path, "has no value", "it could mean an empty text, or none",
+			`write "" for an empty text, or remove the line`)
 	default:
-		s.refuse(path, "has no value", "it could mean nothing, zero or the default", "write one, or remove the line for the default")
+		s.refuse(path, "has no value", "it could mean nothing, zero or the default",
+			"write one, or remove the line for the default")
 	}
 }
 
@@ -210,7 +212,8 @@ func (s *source) decodeMap(n *yaml.Node, v reflect.Value, path string, f form) {
 		}
 		if bare, dashes := strings.CutPrefix(key, "--"); f.flags && dashes && flagName.MatchString(bare) {
 			if valueAt(n, bare) != nil {
-				s.refuseAt(at, keyed(path, key), "is written twice", "it is there without dashes too, and only one can count", "remove one of the two")
+				s.refuseAt(at, keyed(path, key), "is written twice", "it is there without dashes too, and only one can count",
+					"remove one of the two")
 				return
 			}
 			key = bare
@@ -243,11 +246,14 @@ func (s *source) decodeList(n *yaml.Node, v reflect.Value, path string, f form) 
 // are words with commas or line breaks between them.
 func isItem(n *yaml.Node, t reflect.Type) bool {
 	if hasItems(t) {
-		return t.Kind() == reflect.Struct && slices.ContainsFunc(fieldsOf(t), func(f field) bool { return valueAt(n, f.key) != nil })
+		return t.Kind() == reflect.Struct && slices.ContainsFunc(fieldsOf(t), func(f field) bool {
+			return valueAt(n, f.key) != nil
+		})
 	}
 	text := strings.TrimSpace(n.Value)
 	_, truth := truthOf(text)
-	return n.Kind == yaml.ScalarNode && text != "" && !truth && !strings.Contains(text, "\n") && (!strings.Contains(text, ", ") || IsInlineSSHKey(text))
+	return n.Kind == yaml.ScalarNode && text != "" && !truth && !strings.Contains(text, "\n") &&
+		(!strings.Contains(text, ", ") || IsInlineSSHKey(text))
 }
 
 func (s *source) decodeString(n *yaml.Node, v reflect.Value, path string, f form) {
@@ -275,7 +281,8 @@ func (s *source) decodeString(n *yaml.Node, v reflect.Value, path string, f form
 	case oldTruth(n) && f.truths == noTruth:
 		s.bare = append(s.bare, bare{path, "is " + describe(n), whyOldTruth, quoteHint(n)})
 	case oldTruth(n) && f.truths == plainTruth:
-		s.bare = append(s.bare, bare{path, "is " + describe(n), "it could be a boolean or a word, and the program takes only true and false as booleans",
+		s.bare = append(s.bare, bare{path, "is " + describe(n),
+			"it could be a boolean or a word, and the program takes only true and false as booleans",
 			"write true or false, or " + quoteHint(n)})
 	}
 	v.SetString(text)

@@ -58,7 +58,8 @@ func quoteHint(n *yaml.Node) string {
 
 // oldTruth finds words that YAML 1.1 reads as true or false, and YAML 1.2 as text.
 func oldTruth(n *yaml.Node) bool {
-	const quoted = yaml.SingleQuotedStyle | yaml.DoubleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle | yaml.TaggedStyle
+	const quoted = yaml.SingleQuotedStyle | yaml.DoubleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle |
+		yaml.TaggedStyle
 	if n.Kind != yaml.ScalarNode || n.Style&quoted != 0 || n.Value == "" || len(n.Value) > len("off") {
 		return false
 	}

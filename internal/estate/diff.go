@@ -83,7 +83,8 @@ func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
 		}
 	}
 	if !slices.Equal(leftOrder, rightOrder) {
-		d.found = append(d.found, Difference{Path: path, From: "in the order " + strings.Join(leftOrder, ", "), To: strings.Join(rightOrder, ", ")})
+		d.found = append(d.found,
+			Difference{Path: path, From: "in the order " + strings.Join(leftOrder, ", "), To: strings.Join(rightOrder, ", ")})
 	}
 }
 
@@ -165,7 +166,9 @@ func (show Show) text(keys []string, v reflect.Value) string {
 	case reflect.Struct, reflect.Map:
 		for _, p := range partsOf(v) {
 			text := show.item(append(slices.Clip(keys), p.key), p.value)
-			if f := p.field; f == nil || f.required || !p.value.IsZero() && text != f.fallback && (text != "{}" || p.value.Kind() == reflect.Pointer) {
+			f := p.field
+			if f == nil || f.required ||
+				!p.value.IsZero() && text != f.fallback && (text != "{}" || p.value.Kind() == reflect.Pointer) {
 				items = append(items, p.key+": "+text)
 			}
 		}
@@ -211,7 +214,8 @@ func Shared(a, b *Estate) Problems {
 	own := a.exclusive()
 	for _, theirs := range b.exclusive() {
 		if slices.Contains(own, theirs) {
-			out = append(out, Problem{Path: theirs.path, What: "both environments have " + theirs.thing, Why: "only one can own it", Hint: "give one of them another name"})
+			out = append(out, Problem{Path: theirs.path, What: "both environments have " + theirs.thing,
+				Why: "only one can own it", Hint: "give one of them another name"})
 		}
 	}
 	return out
@@ -240,7 +244,11 @@ func (e *Estate) exclusive() []owned {
 			}
 		}
 		for _, h := range e.Edge.Hosts {
-			out = append(out, owned{"edge.hosts", "the record " + cmp.Or(strings.TrimSuffix(strings.TrimSuffix(h.Name, canonicalName(d.Zone)), "."), "@") + " in " + d.Zone})
+			out = append(out,
+				owned{
+					"edge.hosts", "the record " + cmp.Or(strings.TrimSuffix(strings.TrimSuffix(h.Name, canonicalName(d.Zone)), "."),
+						"@") + " in " + d.Zone,
+				})
 		}
 	}
 	return out

@@ -18,7 +18,8 @@ func (e *Estate) DiskOf(n Node) Talos {
 	return t
 }
 
-// Disks are the different disk images of the Instances, in the order of the nodes. That of the control plane is the first.
+// Disks are the different disk images of the Instances, in the order of the nodes. That of the control plane is the
+// first.
 func (e *Estate) Disks() []Talos {
 	var out []Talos
 	for _, n := range e.PossibleNodes() {
@@ -46,7 +47,8 @@ func (e *Estate) ImageOf(n Node) Talos {
 	return t
 }
 
-// GuardsFirstBoot says whether the images of Instances have a firewall. In a public estate, security groups do that work.
+// GuardsFirstBoot says whether the images of Instances have a firewall. In a public estate, security groups do that
+// work.
 func (e *Estate) GuardsFirstBoot() bool {
 	return e.wantsFirstBootFirewall() && !e.Public() && e.Talos.Snapshot == ""
 }
@@ -83,14 +85,16 @@ ingress: [{subnet: %s/32}]
 // firstBootWarning is for tenants, who imply the firewall, in an estate whose image cannot have it.
 func (e *Estate) firstBootWarning(warn func(path, what, why, hint string)) {
 	if e.wantsFirstBootFirewall() && !e.Public() && !e.GuardsFirstBoot() {
-		warn("talos.snapshot", "has no firewall for the first boot", "only Cilium's policies keep tenants from configuring a new node",
+		warn("talos.snapshot", "has no firewall for the first boot",
+			"only Cilium's policies keep tenants from configuring a new node",
 			"remove it, and bastide builds an image with one; or write `firstBootFirewall: false` under talos")
 	}
 }
 
 func (s *source) validateFirstBoot(e *Estate) {
 	if is(e.Talos.FirstBootFirewall) && e.Talos.Snapshot != "" && !e.Public() {
-		s.refuse("talos.firstBootFirewall", "does not go with talos.snapshot", "the firewall is part of the image that bastide builds",
+		s.refuse("talos.firstBootFirewall", "does not go with talos.snapshot",
+			"the firewall is part of the image that bastide builds",
 			"remove one of the two; nodes that exist keep their disks")
 	}
 }

@@ -20,7 +20,8 @@ func TestEachListOfExtensionsHasOneDisk(t *testing.T) {
 		Pool{Name: "big", Count: 1, Type: "PLAY2-MICRO", Extensions: []string{GVisorExtension, "siderolabs/zfs"}},
 		Pool{Name: "metal", Count: 1, Type: "EM-A116X-SSD", Metal: &Metal{}, Extensions: []string{KataExtension}})
 	disks := e.Disks()
-	if len(disks) != 2 || !slices.Equal(disks[0].Extensions, e.Talos.Extensions) || !slices.Equal(disks[1].Extensions, []string{"siderolabs/zfs", GVisorExtension}) {
+	if len(disks) != 2 || !slices.Equal(disks[0].Extensions, e.Talos.Extensions) ||
+		!slices.Equal(disks[1].Extensions, []string{"siderolabs/zfs", GVisorExtension}) {
 		t.Fatalf("%+v", disks)
 	}
 	if got := e.PoolsWith(GVisorExtension); !slices.Equal(got, []string{"box", "big"}) || e.Has(ControlPlanePool, GVisorExtension) {

@@ -24,7 +24,8 @@ const (
 	ProxyCilium  = "cilium"
 )
 
-// On says whether the nodes of a pool (or ControlPlanePool) are in the edge. In a public estate, they are open to everybody.
+// On says whether the nodes of a pool (or ControlPlanePool) are in the edge. In a public estate, they are open to
+// everybody.
 func (g Edge) On(pool string) bool {
 	return slices.Contains(g.Pools, pool) || pool == ControlPlanePool && g.OnControlPlane
 }
@@ -70,7 +71,8 @@ type Backend struct {
 	Port            int
 }
 
-var backendText = regexp.MustCompile(`^([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)/([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?):([1-9][0-9]{0,4})$`)
+var backendText = regexp.MustCompile(
+	`^([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)/([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?):([1-9][0-9]{0,4})$`)
 
 // Backend reads the field service. ok is false if it is empty or wrong.
 func (h EdgeHost) Backend() (b Backend, ok bool) {
@@ -126,7 +128,8 @@ func (g Edge) warnings(warn func(path, what, why, hint string)) {
 		for _, other := range append([]EdgeHost{{Namespace: EdgeNamespace}}, g.Hosts...) {
 			if theirs := other.RouteNamespace(); own != "" && strings.HasPrefix(theirs, own+"-") {
 				warn(indexed("edge.hosts", i), "has the namespace "+own+", which begins the name "+theirs,
-					"Traefik "+g.Traefik.Version+" can send the requests for one to a Service of the other", "set edge.traefik.version to v3.7.6 or later")
+					"Traefik "+g.Traefik.Version+" can send the requests for one to a Service of the other",
+					"set edge.traefik.version to v3.7.6 or later")
 				break
 			}
 		}

@@ -75,19 +75,24 @@ func (s *source) readBase(named *yaml.Node) *yaml.Node {
 	name := named.Value
 	switch {
 	case named.Kind != yaml.ScalarNode || named.ShortTag() == "!!null" || name == "":
-		return refuse("is "+describe(named), "it has to be one file or folder", "write extends: ../base.yaml; that file can extend another one")
+		return refuse("is "+describe(named), "it has to be one file or folder",
+			"write extends: ../base.yaml; that file can extend another one")
 	case filepath.IsAbs(name), strings.HasPrefix(name, "~"), IsAddress(name):
-		return refuse(quoted(name)+" is not a relative path", "your colleagues need the file too", "write its path from this file")
+		return refuse(quoted(name)+" is not a relative path", "your colleagues need the file too",
+			"write its path from this file")
 	case len(s.files) > mostBases:
-		return refuse(fmt.Sprintf("names more than %d bases in a row", mostBases), "few readers could follow them", "join some of the files")
+		return refuse(fmt.Sprintf("names more than %d bases in a row", mostBases), "few readers could follow them",
+			"join some of the files")
 	}
 	file := FileOf(filepath.Join(filepath.Dir(s.files[len(s.files)-1]), name))
 	if slices.ContainsFunc(s.files, func(seen string) bool { return absolute(seen) == absolute(file) }) {
-		return refuse(quoted(name)+" leads in a circle", strings.Join(append(s.files, file), " extends "), "remove extends from one of them")
+		return refuse(quoted(name)+" leads in a circle", strings.Join(append(s.files, file), " extends "),
+			"remove extends from one of them")
 	}
 	data, err := input.ReadFile(file, maxFileSize)
 	if errors.Is(err, fs.ErrNotExist) {
-		return refuse("there is no file "+file, "this file has only what differs from it", "check the path; it starts at the directory of this file")
+		return refuse("there is no file "+file, "this file has only what differs from it",
+			"check the path; it starts at the directory of this file")
 	} else if err != nil {
 		return refuse("cannot read "+file, withoutPath(err), "name a file with fields of an estate")
 	}
@@ -101,7 +106,8 @@ func (s *source) readBase(named *yaml.Node) *yaml.Node {
 		return refuse("cannot be reached from "+s.files[0], err.Error(), "name the environment by its whole path")
 	}
 	if dir == "." && valueAt(base, "name") != nil && file == FileOf(filepath.Dir(file)) {
-		return refuse(quoted(name)+" is an environment in the same folder", "both would use its secrets.age, so each one's credentials would open the other cluster",
+		return refuse(quoted(name)+" is an environment in the same folder",
+			"both would use its secrets.age, so each one's credentials would open the other cluster",
 			"move this file to a folder of its own, as "+FileName)
 	}
 	movePaths(base, "", filepath.ToSlash(dir))
@@ -124,16 +130,20 @@ func (s *source) requireOwnName(root, base *yaml.Node) {
 	theirProject := valueAt(base, "scaleway", "project")
 	switch {
 	case name == nil:
-		s.refuse("name", "is missing", "a base does not give its name: two environments with one name are one cluster", "add name: staging, with your own value")
-	case theirs != nil && name.Value == theirs.Value && theirProject != nil && (project == nil || strings.EqualFold(project.Value, theirProject.Value)):
+		s.refuse("name", "is missing", "a base does not give its name: two environments with one name are one cluster",
+			"add name: staging, with your own value")
+	case theirs != nil && name.Value == theirs.Value && theirProject != nil &&
+		(project == nil || strings.EqualFold(project.Value, theirProject.Value)):
 		s.refuseAt(mark{name.Line, name.Column}, "name", "is also the name in its base",
-			"two environments with one name in one project are one cluster", "choose another name, or remove the one in the base")
+			"two environments with one name in one project are one cluster",
+			"choose another name, or remove the one in the base")
 	}
 }
 
 // pathFields are the fields that name files, without the indexes of lists.
-var pathFields = regexp.MustCompile(`^(talos\.patches\..*|kubernetes\.(apiServer\.(auditPolicy|auditWebhook\.caBundle)|admission\.configuration)|admin\.sshKeys|people\.sshKey|edge\.acme\.caBundle|` +
-	`addons\.(manifests\.files|charts\.path)|(addons\.\w+|gitops)\.valuesFiles)$`)
+var pathFields = regexp.MustCompile(
+	`^(talos\.patches\..*|kubernetes\.(apiServer\.(auditPolicy|auditWebhook\.caBundle)|admission\.configuration)|admin\.sshKeys|people\.sshKey|edge\.acme\.caBundle|` +
+		`addons\.(manifests\.files|charts\.path)|(addons\.\w+|gitops)\.valuesFiles)$`)
 
 // movePaths puts dir before the relative paths below a field.
 func movePaths(n *yaml.Node, field, dir string) {
@@ -145,8 +155,10 @@ func movePaths(n *yaml.Node, field, dir string) {
 		}
 	}
 	name := n.Value
-	if dir == "." || n.Kind != yaml.ScalarNode || name == "" || n.ShortTag() == "!!null" || !pathFields.MatchString(field) ||
-		filepath.IsAbs(name) || strings.HasPrefix(name, "~") || IsAddress(name) || strings.Contains(field, ".sshKey") && IsInlineSSHKey(name) {
+	if dir == "." || n.Kind != yaml.ScalarNode || name == "" || n.ShortTag() == "!!null" ||
+		!pathFields.MatchString(field) ||
+		filepath.IsAbs(name) || strings.HasPrefix(name, "~") || IsAddress(name) ||
+		strings.Contains(field, ".sshKey") && IsInlineSSHKey(name) {
 		return
 	}
 	n.Value = path.Join(dir, name)

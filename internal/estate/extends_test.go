@@ -40,7 +40,8 @@ addons:
 func twoLevels(t *testing.T, own string, more ...string) string {
 	t.Helper()
 	dir := t.TempDir()
-	files := append([]string{"shared/base.yaml", sharedBase, "shared/all.yaml", "machine: {}\n", "shared/admin.pub", sharedKey, "prod/estate.yaml", own}, more...)
+	files := append([]string{"shared/base.yaml", sharedBase, "shared/all.yaml", "machine: {}\n", "shared/admin.pub", sharedKey, "prod/estate.yaml", own},
+		more...)
 	for i := 0; i < len(files); i += 2 {
 		file := filepath.Join(dir, files[i])
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(files[i+1]), 0o600)); err != nil {
@@ -135,7 +136,8 @@ addons:
 			t.Errorf("%s: %v", file, err)
 		}
 	}
-	if got := fmt.Sprint(e.Addons.Charts[1].Values, e.Addons.Manifests[0].Files); got != "map[path:kept valuesFiles:[kept]] [../large/f.yaml https://example.org/m.yaml]" {
+	got := fmt.Sprint(e.Addons.Charts[1].Values, e.Addons.Manifests[0].Files)
+	if got != "map[path:kept valuesFiles:[kept]] [../large/f.yaml https://example.org/m.yaml]" {
 		t.Error(got)
 	}
 }
@@ -148,9 +150,11 @@ func TestMistakesNameTheFileThatHasThem(t *testing.T) {
 		{extending, sharedBase + "\tx: 1", "shared/base.yaml:18:1: is not valid YAML"},
 		{extending, sharedBase + "backup: {etcd: {}}", "shared/base.yaml:18:1: the key backup is written twice, the first time on line 10"},
 		{extending, sharedBase + "apiVersion: bastide/v2", "shared/base.yaml:18:13: apiVersion"},
-		{extending, strings.Replace(sharedBase, "all.yaml", "none.yaml", 1), "shared/base.yaml:5:19: talos.patches.all[0]: there is no file ../shared/none.yaml"},
+		{extending, strings.Replace(sharedBase, "all.yaml", "none.yaml", 1),
+			"shared/base.yaml:5:19: talos.patches.all[0]: there is no file ../shared/none.yaml"},
 		{extending + "api: {names: [a.example.org]}\napi: {loadBalancer: LB-S}", sharedBase, "prod/estate.yaml:6:1: the key api is written twice"},
-		{extending + "pools: [{name: wbe, $patch: delete}]", sharedBase, `prod/estate.yaml:5:9: pools: has nothing to delete; the base does not have "wbe"`},
+		{extending + "pools: [{name: wbe, $patch: delete}]", sharedBase,
+			`prod/estate.yaml:5:9: pools: has nothing to delete; the base does not have "wbe"`},
 		{extending + "pools: [{name: wbe, count: 2}]", sharedBase, "prod/estate.yaml:5:9: pools[2].type: is missing"},
 		{extending + "pools: [{name: web, count: 2}, {name: web, count: 3, type: PLAY2-NANO}]", sharedBase, "pools[2].name"},
 		{extending + "dns: {$patch: delete}", sharedBase, "prod/estate.yaml:5:1: dns: has nothing to delete"},

@@ -85,11 +85,13 @@ func (s *source) validatePoolExtensions(path string, e *Estate, p *Pool) {
 	s.validateExtensions(path, p.Extensions)
 	for i, name := range p.Extensions {
 		if extensionName.MatchString(name) && len(validation.IsQualifiedName(ExtensionLabel(name))) > 0 {
-			s.refuse(indexed(path, i), quoted(name)+" is too long", "it becomes a label of the nodes, which has at most 63 characters",
+			s.refuse(indexed(path, i), quoted(name)+" is too long",
+				"it becomes a label of the nodes, which has at most 63 characters",
 				"write it as the image factory lists it, such as siderolabs/gvisor")
 		}
 	}
-	if e.Talos.Lacks(Node{Extensions: p.Extensions}) && len(s.problems) == before && e.Talos.Snapshot != "" && !IsMetal(p.Type) {
+	if e.Talos.Lacks(Node{Extensions: p.Extensions}) && len(s.problems) == before && e.Talos.Snapshot != "" &&
+		!IsMetal(p.Type) {
 		s.refuse(path, "does not go with talos.snapshot", "all Instances boot that one disk, and this pool needs its own",
 			"remove talos.snapshot, and bastide builds an image for each; nodes that exist keep their disks")
 	}

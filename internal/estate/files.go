@@ -117,8 +117,9 @@ func (s *source) readNamed(e *Estate, f namedFile) ([]byte, bool) {
 		what, why, hint = brief(f.file)+" is empty", "it would change nothing", "fill the file, or remove it from here"
 	default:
 		if f.values && strings.TrimSpace(string(data)) == "" { // Helm takes it, but it is what a failed command leaves
-			e.passedOver = append(e.passedOver, Problem{Path: f.path, What: brief(f.file) + " is empty", Why: "the chart gets its defaults",
-				Hint: "fill the file; if it is meant to be empty, write a comment into it"})
+			e.passedOver = append(e.passedOver,
+				Problem{Path: f.path, What: brief(f.file) + " is empty", Why: "the chart gets its defaults",
+					Hint: "fill the file; if it is meant to be empty, write a comment into it"})
 		}
 		return data, true
 	}

@@ -15,5 +15,6 @@ func FindNode(nodes []Node, name string) (Node, error) {
 		}
 		names = append(names, n.Name)
 	}
-	return Node{}, outcome.Refuse("there is no node "+name, "the file has "+strings.Join(names, ", "), "choose one of them")
+	return Node{},
+		outcome.Refuse("there is no node "+name, "the file has "+strings.Join(names, ", "), "choose one of them")
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// For is the Talos of a node's pool with the kernel arguments that its hardware needs. They follow the file's own, and are
-// left out if the file sets or removes that parameter itself.
+// For is the Talos of a node's pool with the kernel arguments that its hardware needs. They follow the file's own, and
+// are left out if the file sets or removes that parameter itself.
 func (t Talos) For(n Node) Talos {
 	t = t.Of(n)
 	switch {

@@ -38,7 +38,8 @@ func (h HealthCheck) Limit() time.Duration {
 var objectParts = []string{"metadata", "spec", "status"}
 
 var celOfChecks = sync.OnceValues(func() (*cel.Env, error) {
-	options := []cel.EnvOption{cel.OptionalTypes(), cel.CrossTypeNumericComparisons(true), cel.Variable("object", cel.DynType)}
+	options := []cel.EnvOption{cel.OptionalTypes(), cel.CrossTypeNumericComparisons(true),
+		cel.Variable("object", cel.DynType)}
 	for _, name := range objectParts {
 		options = append(options, cel.Variable(name, cel.DynType))
 	}
@@ -114,17 +115,20 @@ func (s *source) validateHealthChecks(checks []HealthCheck) {
 			{"namespace", h.Namespace, namespaceName, "rook-ceph"}, {"name", h.Name, objectName, "rook-ceph"},
 		} {
 			if f.value != "" && !f.form.MatchString(f.value) {
-				s.refuse(path+"."+f.key, fmt.Sprintf("%s is no %s of Kubernetes", quoted(f.value), f.key), "the check could find no object",
+				s.refuse(path+"."+f.key, fmt.Sprintf("%s is no %s of Kubernetes", quoted(f.value), f.key),
+					"the check could find no object",
 					"write it as the object's manifest does, such as "+f.example)
 			}
 		}
 		if h.Expr != "" {
 			if _, err := h.Condition(); err != nil {
-				s.refuse(path+".expr", "is not a condition in CEL", err.Error(), `write one about metadata, spec, status or object, such as status.phase == "Ready"`)
+				s.refuse(path+".expr", "is not a condition in CEL", err.Error(),
+					`write one about metadata, spec, status or object, such as status.phase == "Ready"`)
 			}
 		}
 		if d := h.Limit(); d < time.Second || d > 24*time.Hour {
-			s.refuse(path+".timeout", quoted(h.Timeout)+" is not a time from 1s to 24h", "a node waits that long for the check", "write a number and s, m or h, such as 30m")
+			s.refuse(path+".timeout", quoted(h.Timeout)+" is not a time from 1s to 24h", "a node waits that long for the check",
+				"write a number and s, m or h, such as 30m")
 		}
 	}
 }

@@ -16,7 +16,8 @@ func withHosts(t *testing.T, mode string, changes ...string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	base := []string{"pools", "[{name: web, count: 1, type: PLAY2-MICRO}, {name: none, count: 0, type: PLAY2-MICRO}]", "dns", "{zone: example.org, api: k8s}",
+	base := []string{"pools", "[{name: web, count: 1, type: PLAY2-MICRO}, {name: none, count: 0, type: PLAY2-MICRO}]", "dns",
+		"{zone: example.org, api: k8s}",
 		"edge", "{pools: [web], hosts: [{name: app.example.org, service: 'web/site:80'}]}", "addons", "{defaults: true}"}
 	if mode != ModePublic {
 		base = append(base, "network", "{cidr: 172.16.0.0/22}", "edge.pools", "(removed)")

@@ -44,17 +44,22 @@ func (e *Estate) HasLocalVolumes() bool {
 }
 
 func (s *source) validateLocalVolumes(path string, all []LocalVolume) {
-	sameNames(s, path, all, func(v LocalVolume) string { return v.Name }, "Talos finds a volume by its name", "choose another name")
+	sameNames(s, path, all, func(v LocalVolume) string {
+		return v.Name
+	}, "Talos finds a volume by its name", "choose another name")
 	for i, v := range all {
 		here := indexed(path, i)
 		if v.Name != "" && (!dnsLabel.MatchString(v.Name) || len(v.Name) > longestVolumeName) {
-			s.refuse(here+".name", quoted(v.Name)+" cannot be a volume's name", fmt.Sprintf("it labels a partition, and has at most %d characters", longestVolumeName), labelHint)
+			s.refuse(here+".name", quoted(v.Name)+" cannot be a volume's name",
+				fmt.Sprintf("it labels a partition, and has at most %d characters", longestVolumeName), labelHint)
 		}
 		if v.Size < GB || v.Size > largestMetalDisk {
-			s.refuse(here+".size", "is "+v.Size.String(), "a local volume is a partition of one disk", fmt.Sprintf("write %s to %s", GB, largestMetalDisk))
+			s.refuse(here+".size", "is "+v.Size.String(), "a local volume is a partition of one disk",
+				fmt.Sprintf("write %s to %s", GB, largestMetalDisk))
 		}
 		if v.Namespace != "" && (!dnsLabel.MatchString(v.Namespace) || len(v.Namespace) > 63) {
-			s.refuse(here+".namespace", quoted(v.Namespace)+" cannot be a namespace", "Kubernetes allows a DNS label of at most 63 characters", labelHint)
+			s.refuse(here+".namespace", quoted(v.Namespace)+" cannot be a namespace",
+				"Kubernetes allows a DNS label of at most 63 characters", labelHint)
 		}
 	}
 }

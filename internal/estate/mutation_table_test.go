@@ -6,7 +6,8 @@ import "slices"
 // the path itself if empty, none for "-".
 type mutation struct{ at, value, refused string }
 
-var mutations = slices.Concat(formMutations, cloudMutations, talosMutations, kubernetesMutations, networkMutations, nodeMutations, secrecyMutations, postgresMutations, servicesMutations,
+var mutations = slices.Concat(formMutations, cloudMutations, talosMutations, kubernetesMutations, networkMutations, nodeMutations, secrecyMutations,
+	postgresMutations, servicesMutations,
 	addonsMutations, tenantMutations, peopleMutations, healthCheckMutations, maintenanceMutations)
 
 // formMutations are rows of the table for the form of the file, its words and keys,

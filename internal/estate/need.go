@@ -58,7 +58,8 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 	}
 	if need == Place && e != nil {
 		e = &Estate{APIVersion: e.APIVersion, Kind: e.Kind, Name: e.Name, Dir: e.Dir, File: e.File, Scaleway: e.Scaleway,
-			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()}, Network: Network{Mode: e.Network.Mode},
+			Store: e.Store, Secrets: e.Secrets, People: e.People, DNS: e.DNS, Services: Services{Buckets: e.bucketNames()},
+			Network:   Network{Mode: e.Network.Mode},
 			Protected: e.Protected}
 		e.ProtectionUnread, ignored = aboutProtection(ignored)
 		if len(s.problems) > 0 {
@@ -94,7 +95,8 @@ func (n Need) standsOn(path string, inText bool) bool {
 	}
 	switch n {
 	case Layout, Door:
-		return inText || top == "admin" || top == "people" || strings.HasPrefix(path, "addons.cilium.") // its values open ports
+		// its values open ports
+		return inText || top == "admin" || top == "people" || strings.HasPrefix(path, "addons.cilium.")
 	case Place:
 		if strings.HasPrefix(path, "store.exclude") { // only up needs it
 			return false

@@ -20,7 +20,8 @@ var (
 // validateOffer refuses only what no catalogue can have.
 func (s *source) validateOffer(path, name string, form *regexp.Regexp, known []string, what string) {
 	if name != "" && !form.MatchString(name) {
-		s.refuse(path, quoted(name)+" is not "+what, "their names look like "+known[0], suggest(name, known, "write "+oneOfText(known)))
+		s.refuse(path, quoted(name)+" is not "+what, "their names look like "+known[0],
+			suggest(name, known, "write "+oneOfText(known)))
 	}
 }
 
@@ -80,9 +81,11 @@ func (t InstanceType) Unfit(role Role) (what, why, hint string) {
 	}
 	switch {
 	case strings.HasSuffix(t.Name, "-WIN"):
-		return t.Name + " is sold with a Windows licence", "Talos has no use for it", "choose " + strings.TrimSuffix(t.Name, "-WIN")
+		return t.Name + " is sold with a Windows licence", "Talos has no use for it",
+			"choose " + strings.TrimSuffix(t.Name, "-WIN")
 	case t.Memory < memory:
-		return t.Name + " has " + t.Memory.String() + " of memory", "Talos needs at least " + memory.String() + " for " + node, "choose a larger type, such as PLAY2-NANO"
+		return t.Name + " has " + t.Memory.String() + " of memory",
+			"Talos needs at least " + memory.String() + " for " + node, "choose a larger type, such as PLAY2-NANO"
 	}
 	return "", "", ""
 }

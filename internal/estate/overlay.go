@@ -22,11 +22,13 @@ func (s *source) overlay(base, over *yaml.Node, t reflect.Type, path string) *ya
 	switch {
 	case scalar:
 		return over
-	case t == reflect.TypeFor[SecretValue]() && base.Kind == yaml.MappingNode && (isNull(over) || over.Kind == yaml.MappingNode && len(over.Content) == 0):
+	case t == reflect.TypeFor[SecretValue]() && base.Kind == yaml.MappingNode &&
+		(isNull(over) || over.Kind == yaml.MappingNode && len(over.Content) == 0):
 		own := *base // it says that the value is in the environment's own file
 		deleteKeys(&own, func(key string) bool { return key == "secretManager" || key == "key" })
 		return &own
-	case over.ShortTag() == "!!null" && slices.Contains([]reflect.Kind{reflect.Struct, reflect.Map, reflect.Slice}, t.Kind()):
+	case over.ShortTag() == "!!null" &&
+		slices.Contains([]reflect.Kind{reflect.Struct, reflect.Map, reflect.Slice}, t.Kind()):
 		return base // all below the key is commented out
 	case hasNames(t):
 		return s.overlayNamed(asList(base), asList(over), t.Elem(), path)
@@ -86,7 +88,8 @@ func (s *source) overlayNamed(base, over *yaml.Node, t reflect.Type, path string
 }
 
 func (s *source) refuseRemoval(n *yaml.Node, path, what string) {
-	s.refuseAt(mark{n.Line, n.Column}, path, "has nothing to delete", "the base does not have "+what, "correct the name, or remove these lines")
+	s.refuseAt(mark{n.Line, n.Column}, path, "has nothing to delete", "the base does not have "+what,
+		"correct the name, or remove these lines")
 }
 
 func isRemoval(n *yaml.Node) bool {

@@ -196,22 +196,26 @@ func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 		dir := filepath.Dir(file)
 		switch {
 		case e.isKustomization(file):
-			s.refuse(at, written+" has "+brief(file), "bastide does not run kustomize, so it would use the files without their changes",
-				"run `kubectl kustomize "+shell.Path(e.Path(dir))+"`, save its output in a file outside that folder, and name that file here")
+			s.refuse(at, written+" has "+brief(file),
+				"bastide does not run kustomize, so it would use the files without their changes",
+				"run `kubectl kustomize "+shell.Path(e.Path(dir))+
+					"`, save its output in a file outside that folder, and name that file here")
 		case filepath.Base(file) == "Chart.yaml":
 			s.refuse(at, written+" has "+brief(file), "that folder is a Helm chart", "name it as path in addons.charts")
 		}
 	}
 	for _, dir := range x.folders {
 		if file := e.unusedFileBelow(dir, taken); file != "" {
-			s.refuse(at, written+" has a folder with "+brief(file), "it is not clear whether you want the files of that folder", x.patternHint(filepath.Dir(dir)))
+			s.refuse(at, written+" has a folder with "+brief(file), "it is not clear whether you want the files of that folder",
+				x.patternHint(filepath.Dir(dir)))
 		}
 	}
 	others := slices.DeleteFunc(x.others, func(name string) bool { return taken[name] })
 	if len(x.files) == 0 {
 		hint := "correct it or remove it; it starts at the directory of this file"
 		if len(others) > 0 {
-			hint = "name each file, such as " + brief(others[0]) + ": bastide takes only those with .yaml, .yml or .json that are not hidden"
+			hint = "name each file, such as " + brief(others[0]) +
+				": bastide takes only those with .yaml, .yml or .json that are not hidden"
 		}
 		s.refuse(at, written+" matches no file", "up would remove what its files made", hint)
 	}
@@ -221,7 +225,8 @@ func (s *source) checkLeftOut(e *Estate, x expansion, taken map[string]bool) {
 			what += fmt.Sprintf(" and %d more", len(others)-1)
 		}
 		e.passedOver = append(e.passedOver, Problem{Path: at, What: what,
-			Why: "bastide takes only files with .yaml, .yml or .json that are not hidden", Hint: "name such a file here, or move it away"})
+			Why:  "bastide takes only files with .yaml, .yml or .json that are not hidden",
+			Hint: "name such a file here, or move it away"})
 	}
 }
 
@@ -230,7 +235,8 @@ func (x expansion) patternHint(dir string) string {
 	hint := fmt.Sprintf("write %q for all levels", filepath.Join(dir, "**"))
 	var top []string
 	for _, file := range x.files {
-		if pattern := strconv.Quote(filepath.Join(dir, "*"+filepath.Ext(file))); filepath.Dir(file) == dir && !slices.Contains(top, pattern) {
+		pattern := strconv.Quote(filepath.Join(dir, "*"+filepath.Ext(file)))
+		if filepath.Dir(file) == dir && !slices.Contains(top, pattern) {
 			top = append(top, pattern)
 		}
 	}

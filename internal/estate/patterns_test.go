@@ -98,8 +98,10 @@ func TestAdviceAboutSubfolders(t *testing.T) {
 func TestEveryListOfFilesIsExpanded(t *testing.T) {
 	files := filled("p/a.yaml q/a.yaml")
 	files["m/kustomization.yaml"] = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n"
-	dir := environment(t, "addons", "{manifests: {name: m, files: [m, 'https://example.org/a.yaml']}, charts: {name: c, repository: 'oci://a.example/c', version: 1.0.0, valuesFiles: p},"+
-		" cilium: {valuesFiles: q/**}, certManager: {valuesFiles: p}, metricsServer: {valuesFiles: p}}", files)
+	dir := environment(t, "addons",
+		"{manifests: {name: m, files: [m, 'https://example.org/a.yaml']}, charts: {name: c, repository: 'oci://a.example/c', version: 1.0.0, "+
+			"valuesFiles: p},"+
+			" cilium: {valuesFiles: q/**}, certManager: {valuesFiles: p}, metricsServer: {valuesFiles: p}}", files)
 	if err := os.Symlink(".", filepath.Join(dir, "q", "circle")); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +127,8 @@ func utf16(t *testing.T, text string) string {
 
 func TestValuesFilesOfBuiltInAddOns(t *testing.T) {
 	e, err := Load(environment(t, "gitops", "{repository: 'https://example.org/a', valuesFiles: v, values: {a: {c: 3}}}", map[string]string{
-		"v/1.yaml": "a: {b: 1, c: 1, d: 1}\ne: yes\n---\nf: 1\n", "v/2.yaml": utf16(t, "a: {b: 2, d: null}\n"), "v/3.yaml": "", "v/4.yaml": "# nothing yet\n"}))
+		"v/1.yaml": "a: {b: 1, c: 1, d: 1}\ne: yes\n---\nf: 1\n", "v/2.yaml": utf16(t, "a: {b: 2, d: null}\n"), "v/3.yaml": "",
+		"v/4.yaml": "# nothing yet\n"}))
 	if err != nil {
 		t.Fatal(err)
 	}

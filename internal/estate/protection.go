@@ -13,7 +13,8 @@ func (e *Estate) IsProtected() bool { return e.Protected != nil && *e.Protected 
 func aboutProtection(all Problems) (about, others Problems) {
 	for _, p := range all {
 		key := p.Path[strings.LastIndexByte(p.Path, '.')+1:]
-		similar := Nearest(key, []string{"protected"}) != "" || key == p.Path && strings.Contains(strings.ToLower(key), "protect")
+		similar := Nearest(key, []string{"protected"}) != "" ||
+			key == p.Path && strings.Contains(strings.ToLower(key), "protect")
 		if p.Path == "protected" || similar && p.unknownKey {
 			about = append(about, p)
 		} else {
@@ -31,9 +32,11 @@ func (s *source) validateExclude(e *Estate) {
 		own, ofEstate := strings.CutPrefix(name, e.Name+"-")
 		switch {
 		case name == "":
-			s.refuse(indexed(path, i), "is empty", "it names an application of IAM", "write a name or an ID, such as "+e.Name+"-objects")
+			s.refuse(indexed(path, i), "is empty", "it names an application of IAM",
+				"write a name or an ID, such as "+e.Name+"-objects")
 		case ofEstate && slices.Contains([]string{"bastide", "ci", BackupName}, own):
-			s.refuse(indexed(path, i), quoted(name)+" needs the estate's bucket", "bastide iam creates it for the lock or for the snapshots",
+			s.refuse(indexed(path, i), quoted(name)+" needs the estate's bucket",
+				"bastide iam creates it for the lock or for the snapshots",
 				"remove it; the application's key is that of "+e.Name+"-objects")
 		}
 	}

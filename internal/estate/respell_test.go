@@ -26,8 +26,9 @@ func TestRespelledEstatesAreTheSame(t *testing.T) {
 	texts := validTexts(t)
 	texts["more"] = mutate(t, mutate(t, fullText(t), "scaleway.project", "abcdef11-1111-4111-8111-111111111111"), "pools[2]",
 		"{name: metal, count: 1, type: EM-A116X-SSD, zones: [fr-par-2], canary: true, metal: {billing: monthly, disk: {transport: nvme, minSize: 1TB}}}")
-	texts["more"] = mutate(t, texts["more"], "addons", "{defaults: false, cilium: {enabled: true, version: 1.20.5}, gateway: {enabled: true, version: v1.6.3},"+
-		" certManager: {version: v1.21.1}, metricsServer: {version: 3.13.0}}")
+	texts["more"] = mutate(t, texts["more"], "addons",
+		"{defaults: false, cilium: {enabled: true, version: 1.20.5}, gateway: {enabled: true, version: v1.6.3},"+
+			" certManager: {version: v1.21.1}, metricsServer: {version: 3.13.0}}")
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		want, err := Parse("x", texts[name])
 		if err != nil {
@@ -64,8 +65,9 @@ func (r respeller) anyCase(text string) string {
 }
 
 var (
-	pathsOfWords = regexp.MustCompile(`^\.(kind|apiVersion)$|\.(type|zones|region|project|mode|door|effect|engine|loadBalancer|edgeAddress|versioning|methods|billing|transport|` +
-		`extensions|digest|talosApi|privileges\.\w+|admission\.name|api\.names|dns\.(zone|api|edge))$`)
+	pathsOfWords = regexp.MustCompile(
+		`^\.(kind|apiVersion)$|\.(type|zones|region|project|mode|door|effect|engine|loadBalancer|edgeAddress|versioning|methods|billing|transport|` +
+			`extensions|digest|talosApi|privileges\.\w+|admission\.name|api\.names|dns\.(zone|api|edge))$`)
 	pathsOfVersions = regexp.MustCompile(`\.(talos|kubernetes|cilium|gateway|certManager|metricsServer|gitops)\.version$`)
 	pathsOfTexts    = regexp.MustCompile(`\.(extraArgs|labels|settings)\.`)
 	pathsPassedOn   = regexp.MustCompile(`\.(values|extraConfig)(\.|$)`)

@@ -17,7 +17,9 @@ var SecretName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`)
 
 // InSecretManager says whether a declared secret is in Secret Manager.
 func (s Secrets) InSecretManager() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(s.Values)), func(v SecretValue) bool { return v.SecretManager != "" })
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.Values)), func(v SecretValue) bool {
+		return v.SecretManager != ""
+	})
 }
 
 // Reading returns a copy of the estate whose references get their values from read.
@@ -51,7 +53,8 @@ func (s *source) noteVariables(text, path string) {
 func (s *source) validateSecretValues(values map[string]SecretValue) {
 	for _, u := range s.unfilled {
 		if _, declared := values[u.name]; declared && u.path != AuditPatchName+".token" {
-			s.refuse(u.path, "refers to the secret "+u.name, "only patches, chart values and manifests get secrets; here the text would stay as it is",
+			s.refuse(u.path, "refers to the secret "+u.name,
+				"only patches, chart values and manifests get secrets; here the text would stay as it is",
 				"move the setting into a patch, or write the value itself")
 		}
 	}
@@ -59,14 +62,17 @@ func (s *source) validateSecretValues(values map[string]SecretValue) {
 		v := values[name]
 		path := keyed("secrets.values", name)
 		if !SecretName.MatchString(name) {
-			s.refuse(path, "cannot be the name of a secret", "a name has letters, digits and underscores, and no digit first", "write a name like REGISTRY_TOKEN")
+			s.refuse(path, "cannot be the name of a secret", "a name has letters, digits and underscores, and no digit first",
+				"write a name like REGISTRY_TOKEN")
 		}
 		if v.Key != "" && v.SecretManager == "" {
-			s.refuse(path+".key", "needs secretManager", "only a secret in Secret Manager has keys", "name that secret, or remove the key")
+			s.refuse(path+".key", "needs secretManager", "only a secret in Secret Manager has keys",
+				"name that secret, or remove the key")
 		}
 		wrong := func(part string) bool { return !secretPart.MatchString(part) }
 		if v.SecretManager != "" && slices.ContainsFunc(strings.Split(strings.TrimPrefix(v.SecretManager, "/"), "/"), wrong) {
-			s.refuse(path+".secretManager", "cannot be a secret's name", "folders and name are "+secretLetters+", with one slash between",
+			s.refuse(path+".secretManager", "cannot be a secret's name",
+				"folders and name are "+secretLetters+", with one slash between",
 				"write a value like app/smtp")
 		}
 	}

@@ -35,7 +35,8 @@ func (s *source) validateSecretsKey(e *Estate) {
 			"write at most 63 lower-case letters, digits and dashes")
 	}
 	if k.Name != "" && len(validation.IsDNS1123Subdomain(k.Name)) > 0 {
-		s.refuse(path+".name", quoted(k.Name)+" cannot be a Secret's name", "Kubernetes refuses the name", "write lower-case letters, digits and dashes")
+		s.refuse(path+".name", quoted(k.Name)+" cannot be a Secret's name", "Kubernetes refuses the name",
+			"write lower-case letters, digits and dashes")
 	}
 	s.validateKeyName(path+".key", k.Key)
 	taken := slices.ContainsFunc(e.Services.Secrets, func(c SecretContainer) bool { return c.Name == e.secretsKey() })
@@ -43,7 +44,8 @@ func (s *source) validateSecretsKey(e *Estate) {
 		taken = taken || program != SecretsKeyName && secret == e.secretsKey()
 	}
 	if taken {
-		s.refuse(path+".key", quoted(e.secretsKey())+" is also the name of another secret of the file", "one would replace the other",
+		s.refuse(path+".key", quoted(e.secretsKey())+" is also the name of another secret of the file",
+			"one would replace the other",
 			"choose another name")
 	}
 }

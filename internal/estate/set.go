@@ -47,7 +47,8 @@ func SetVersion(path, version string) (Edit, error) {
 	e := Edit{file, data, save(withVersion(text, root, section, version))}
 	if !onlyVersionDiffers(file, data, e.after, section, version) {
 		s.at[""] = mark{root.Line, root.Column}
-		s.refuse(section+".version", "cannot be changed here", "bastide did not find its place in the file", "write "+version+" there yourself")
+		s.refuse(section+".version", "cannot be changed here", "bastide did not find its place in the file",
+			"write "+version+" there yourself")
 		return Edit{}, s.problems.orNil()
 	}
 	if _, err := Parse(file, e.after); err != nil || bytes.Equal(data, e.after) {
@@ -59,7 +60,8 @@ func SetVersion(path, version string) (Edit, error) {
 // editable gives a text whose lines are those that the parser counts, and the way back to the file's
 // form. UTF-16 and CR become UTF-8 and LF.
 func editable(data []byte) (text []byte, save func([]byte) []byte) {
-	if text, err := input.Text(data); err == nil && (!utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 || !bytes.Contains(data, []byte("\n"))) {
+	if text, err := input.Text(data); err == nil &&
+		(!utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 || !bytes.Contains(data, []byte("\n"))) {
 		data = text
 	}
 	text = bytes.TrimPrefix(data, []byte("\ufeff"))

@@ -29,7 +29,8 @@ type source struct {
 type bare struct{ path, what, why, hint string }
 
 func newSource(file string) *source {
-	return &source{files: []string{file}, at: map[string]mark{"": {1, 1}}, refused: map[string]bool{}, repeated: map[string]*repeatedForm{}}
+	return &source{files: []string{file}, at: map[string]mark{"": {1, 1}}, refused: map[string]bool{},
+		repeated: map[string]*repeatedForm{}}
 }
 
 // refuse records a problem at a path, unless that path or a parent has one already, which
@@ -46,7 +47,8 @@ func (s *source) refuse(path, what, why, hint string) {
 // that path are still recorded.
 func (s *source) refuseAt(m mark, path, what, why, hint string) {
 	s.problems = append(s.problems, Problem{
-		File: s.files[m.line/linesPerFile], Line: m.line % linesPerFile, Column: m.column, Path: path, What: what, Why: why, Hint: hint,
+		File: s.files[m.line/linesPerFile], Line: m.line % linesPerFile, Column: m.column, Path: path, What: what,
+		Why: why, Hint: hint,
 	})
 }
 

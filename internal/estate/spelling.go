@@ -38,9 +38,12 @@ var (
 	labelValues = form{truths: anyTruth}
 	chartValues = form{helm: true}
 	duration    = form{spell: SpellDuration, written: func(string) string { return writtenDuration }}
-	secondDisk  = form{blank: "it could mean a second volume of the default size, or none", fill: "write ephemeral: {} for the volume, or remove the line"}
-	noPorts     = form{blank: "it could mean all ports, or none", fill: "name ports, remove the line for all, or remove the rule for none"}
-	windowDays  = form{spell: spellWeekday, written: writtenWeekday,
+	secondDisk  = form{blank: "it could mean a second volume of the default size, or none",
+		fill: "write ephemeral: {} for the volume, or remove the line"}
+	noPorts = form{
+		blank: "it could mean all ports, or none", fill: "name ports, remove the line for all, or remove the rule for none",
+	}
+	windowDays = form{spell: spellWeekday, written: writtenWeekday,
 		blank: "it could mean every day, or none", fill: "name days, such as [sat], or remove the line for every day"}
 )
 
@@ -87,7 +90,9 @@ var forms = withChartAddonForms(map[string]form{
 
 	"EtcdBackup.Every":    duration,
 	"HealthCheck.Timeout": duration,
-	"Bucket.Versioning":   {spell: spellSwitch, written: func(p string) string { return caseless(p) + "|" + writtenTruth }, truths: anyTruth},
+	"Bucket.Versioning": {spell: spellSwitch, written: func(p string) string {
+		return caseless(p) + "|" + writtenTruth
+	}, truths: anyTruth},
 
 	"Tenants.DrainTimeout": duration,
 	"Allow.Ports":          noPorts,
@@ -95,7 +100,8 @@ var forms = withChartAddonForms(map[string]form{
 	"Repair.RebootAfter":  duration,
 	"Repair.ReplaceAfter": duration,
 	"Window.Days":         windowDays,
-	"Maintenance.Repair":  {blank: "it could mean reboots after the default time, or none", fill: "write repair: {} for reboots, or remove the line"},
+	"Maintenance.Repair": {blank: "it could mean reboots after the default time, or none",
+		fill: "write repair: {} for reboots, or remove the line"},
 
 	"APIServer.ExtraArgs": flagValues,
 	"Etcd.ExtraArgs":      flagValues,
@@ -110,12 +116,15 @@ var forms = withChartAddonForms(map[string]form{
 	"Chart.Values":  chartValues,
 	"GitOps.Values": chartValues,
 
-	"Estate.Pools":           {blank: "it could be a mistake, and up would delete every worker", fill: "write pools: [] if you want none"},
-	"Estate.Backup":          {blank: "it could mean snapshots with the defaults, or none", fill: "write backup: {} for snapshots, or remove the line"},
+	"Estate.Pools": {blank: "it could be a mistake, and up would delete every worker",
+		fill: "write pools: [] if you want none"},
+	"Estate.Backup": {blank: "it could mean snapshots with the defaults, or none",
+		fill: "write backup: {} for snapshots, or remove the line"},
 	"ControlPlane.Ephemeral": secondDisk,
 	"Pool.Ephemeral":         secondDisk,
 	"DatabaseUser.Privileges": {spell: choice(permissions), written: caseless,
-		blank: "it could mean no rights, and a user without this key has all", fill: "name each database with its rights, or remove the line for all"},
+		blank: "it could mean no rights, and a user without this key has all",
+		fill:  "name each database with its rights, or remove the line for all"},
 })
 
 // formOf is the form of a field, such as Pool.Type.

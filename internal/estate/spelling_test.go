@@ -20,10 +20,12 @@ func TestSpellingsOfOneValue(t *testing.T) {
 		{"kubernetes.etcd.quota", "1.5 gi", "1536MiB"},
 		{"kubernetes.kubelet.extraArgs", "{--max-pods: 200, v: 1.10, fail-swap-on: False}", `{max-pods: "200", v: "1.10", fail-swap-on: "False"}`},
 		{"kubernetes.kubelet.extraConfig", "{failSwapOn: no}", "{failSwapOn: false}"},
-		{"kubernetes.oidc", "{issuer: 'https://a.example', clientID: 0123456789012345678901}", "{issuer: 'https://a.example', clientID: '0123456789012345678901'}"},
+		{"kubernetes.oidc", "{issuer: 'https://a.example', clientID: 0123456789012345678901}",
+			"{issuer: 'https://a.example', clientID: '0123456789012345678901'}"},
 		{"admin.sshKeys", "|\n  " + key + "\n", "['" + key + "']"},
 		{"api.names", "K8s.Example.org.", "[k8s.example.org]"},
-		{"pools[0]", "{name: system, count: '2', type: em-a116x-ssd, disk: null, metal: {billing: Monthly}}", "{name: system, count: 2, type: EM-A116X-SSD, metal: {billing: monthly}}"},
+		{"pools[0]", "{name: system, count: '2', type: em-a116x-ssd, disk: null, metal: {billing: Monthly}}",
+			"{name: system, count: 2, type: EM-A116X-SSD, metal: {billing: monthly}}"},
 		{"pools[0].disk", "{size: 0.5tb, iops: 15_000}", "{size: 500GB, iops: 15000}"},
 		{"pools[0].labels", "{gpu: true, on: no, 1: 010}", `{gpu: "true", "on": "no", "1": "010"}`},
 		{"pools[0].taints", "{key: gpu, value: true, effect: noschedule}", `[{key: gpu, value: "true", effect: NoSchedule}]`},
@@ -88,7 +90,8 @@ func TestNullStaysInHelmValues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := e.Addons.Charts[0].Values, (map[string]any{"a": nil, "b": map[string]any{"c": nil}, "d": []any{nil}}); !reflect.DeepEqual(got, want) {
+	if got, want := e.Addons.Charts[0].Values,
+		(map[string]any{"a": nil, "b": map[string]any{"c": nil}, "d": []any{nil}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	if got := Values([]Setting{Set("dex.enabled", false, "")}, e.OwnValues(ArgoCDName)); !reflect.DeepEqual(got, map[string]any{"dex": nil}) {

@@ -85,7 +85,9 @@ func (t *Tenants) AnyAllows(to string) bool {
 func (e *Estate) TenantRuntimes() []string {
 	out := []string{e.Tenants.Runtime}
 	for _, r := range runtimes {
-		if r != out[0] && slices.ContainsFunc(e.Tenants.Pools, func(pool string) bool { return e.Has(pool, runtimeExtensions[r]) }) {
+		if r != out[0] && slices.ContainsFunc(e.Tenants.Pools, func(pool string) bool {
+			return e.Has(pool, runtimeExtensions[r])
+		}) {
 			out = append(out, r)
 		}
 	}

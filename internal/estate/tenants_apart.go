@@ -11,7 +11,8 @@ func (e *Estate) ProxyApart() bool {
 	if e.Tenants == nil || e.Public() || len(e.Edge.Pools) > 0 {
 		return false
 	}
-	return e.ControlPlane.Workloads || slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.Taints) == 0 })
+	return e.ControlPlane.Workloads ||
+		slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.Taints) == 0 })
 }
 
 // ProxyNodes counts the nodes that are always there for the proxy of a private estate.
@@ -21,7 +22,8 @@ func (e *Estate) ProxyNodes() (n int) {
 		n = e.ControlPlane.Count
 	}
 	for _, p := range e.Pools {
-		if e.Edge.On(p.Name) || !chosen && !p.keepsPodsAway() && (!e.ProxyApart() || !slices.Contains(e.Tenants.Pools, p.Name)) {
+		if e.Edge.On(p.Name) ||
+			!chosen && !p.keepsPodsAway() && (!e.ProxyApart() || !slices.Contains(e.Tenants.Pools, p.Name)) {
 			n += p.Count
 		}
 	}
@@ -30,7 +32,9 @@ func (e *Estate) ProxyNodes() (n int) {
 
 // poolsWithoutTenants are those that always have nodes.
 func (e *Estate) poolsWithoutTenants() []Pool {
-	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool { return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name) })
+	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool {
+		return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name)
+	})
 }
 
 // keepsPodsAway says whether a pool's taints keep ordinary pods away.
@@ -40,13 +44,15 @@ func (p Pool) keepsPodsAway() bool {
 
 // taintWarnings are for pools of tenants that take other pods too, although those have somewhere else to go.
 func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
-	if e.Tenants == nil || !e.ControlPlane.Workloads && !slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.keepsPodsAway() }) {
+	if e.Tenants == nil || !e.ControlPlane.Workloads &&
+		!slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.keepsPodsAway() }) {
 		return
 	}
 	for i, p := range e.Pools {
 		if slices.Contains(e.Tenants.Pools, p.Name) && !p.keepsPodsAway() {
 			warn(indexed("pools", i), "runs your own pods next to those of tenants",
-				"add-ons such as cert-manager and the storage driver can read all Secrets, and so can a pod that escapes its sandbox there",
+				"add-ons such as cert-manager and the storage driver can read all Secrets, "+
+					"and so can a pod that escapes its sandbox there",
 				"give the pool `taints: [{key: dedicated, value: tenants, effect: NoSchedule}]`")
 		}
 	}
@@ -66,7 +72,9 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 		return
 	}
 	others := e.poolsWithoutTenants()
-	rest := slices.DeleteFunc(slices.Clone(g.Pools), func(name string) bool { return slices.Contains(e.Tenants.Pools, name) })
+	rest := slices.DeleteFunc(slices.Clone(g.Pools), func(name string) bool {
+		return slices.Contains(e.Tenants.Pools, name)
+	})
 	var hint string
 	switch {
 	case len(rest) > 0:
@@ -78,9 +86,11 @@ func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	case e.ControlPlane.Workloads:
 		hint = "remove edge.pools, and write `onControlPlane: true` under edge"
 	case e.Public() || len(g.Pools) > 0:
-		hint = "add a pool for your own pods, such as `{name: own, count: 1, type: " + e.Pools[i].Type + "}`, and write `pools: [own]` under edge"
+		hint = "add a pool for your own pods, such as `{name: own, count: 1, type: " + e.Pools[i].Type +
+			"}`, and write `pools: [own]` under edge"
 	default:
 		hint = "add a pool for your own pods, such as `{name: own, count: 1, type: " + e.Pools[i].Type + "}`"
 	}
-	warn("edge.pools", "lets Traefik run in the tenants' pool "+e.Pools[i].Name, "it can read all Secrets, and so can a pod that escapes its sandbox there", hint)
+	warn("edge.pools", "lets Traefik run in the tenants' pool "+e.Pools[i].Name,
+		"it can read all Secrets, and so can a pod that escapes its sandbox there", hint)
 }

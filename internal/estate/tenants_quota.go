@@ -135,5 +135,6 @@ func (t *Tenants) AnyQuota() bool {
 
 // AnyLimits says whether the containers of some tenant get default limits. A quota brings them too.
 func (t *Tenants) AnyLimits() bool {
-	return t.AnyQuota() || t.DefaultLimits != nil || slices.ContainsFunc(t.Namespaces, func(n Tenant) bool { return n.DefaultLimits != nil })
+	return t.AnyQuota() || t.DefaultLimits != nil ||
+		slices.ContainsFunc(t.Namespaces, func(n Tenant) bool { return n.DefaultLimits != nil })
 }

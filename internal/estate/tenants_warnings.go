@@ -18,7 +18,9 @@ func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 		warn("tenants.drainTimeout", "is missing", "any tenant can stop the drain of a node, and so every upgrade of Talos",
 			"write `drainTimeout: 5m` under tenants")
 	}
-	if !slices.ContainsFunc(e.Pools, func(p Pool) bool { return slices.Contains(t.Pools, p.Name) && max(p.Count, p.MaxCount) > 0 }) {
+	if !slices.ContainsFunc(e.Pools, func(p Pool) bool {
+		return slices.Contains(t.Pools, p.Name) && max(p.Count, p.MaxCount) > 0
+	}) {
 		warn("tenants.pools", "has no nodes", "the pods of tenants run nowhere else, so they would wait for ever",
 			"write `count: 1` in the pool "+strings.Join(t.Pools, " or "))
 	}
@@ -34,14 +36,16 @@ func (e *Estate) noQuotaWarning(warn func(path, what, why, hint string)) {
 	t := e.Tenants
 	without := slices.DeleteFunc(t.Names(), func(name string) bool { return t.Of(name).Quota != nil })
 	if len(t.Namespaces) == 0 {
-		warn("tenants.namespaces", "names no tenant", "a namespace that you label by hand gets no quota, so it can fill the nodes and etcd",
+		warn("tenants.namespaces", "names no tenant",
+			"a namespace that you label by hand gets no quota, so it can fill the nodes and etcd",
 			"list each tenant there, as in `namespaces: [{name: acme}]`")
 	}
 	if len(without) == 0 {
 		return
 	}
 	q := ModestQuota()
-	fields := fmt.Sprintf("cpu: %s, memory: %s, ephemeralStorage: %s, pods: %d", q.CPU, q.Memory, q.EphemeralStorage, *q.Pods)
+	fields := fmt.Sprintf("cpu: %s, memory: %s, ephemeralStorage: %s, pods: %d", q.CPU, q.Memory,
+		q.EphemeralStorage, *q.Pods)
 	why := "a tenant can fill the nodes and etcd"
 	if e.Addons.Storage.On() {
 		fields += ", storage: {" + BlockClass + ": 20GiB}"
@@ -59,7 +63,8 @@ func classWarnings(path string, q *Quota, warn func(path, what, why, hint string
 		here := keyed(path+".storage", class)
 		switch near := Nearest(class, []string{BlockClass, RetainClass}); {
 		case class == RetainClass && q.Storage[class] > 0:
-			warn(here, "does not limit what the tenant costs", "the volume of a deleted claim stays on your bill, and no longer counts",
+			warn(here, "does not limit what the tenant costs",
+				"the volume of a deleted claim stays on your bill, and no longer counts",
 				"write "+BlockClass+" instead, unless you trust the tenant")
 		case near != "" && near != class:
 			warn(here, "is not a class that bastide brings", "the tenant gets nothing of a class that the quota does not name",
@@ -77,7 +82,8 @@ func (e *Estate) groupWarnings(path string, groups []string, warn func(path, wha
 	for i, group := range groups {
 		inFile := slices.ContainsFunc(e.People, func(p Person) bool { return slices.Contains(p.Groups, group) })
 		if !inFile && !strings.HasPrefix(group, oidc.Prefix) {
-			warn(indexed(path, i), quoted(group)+" is nobody's group", "the groups of the identity provider begin with "+oidc.Prefix,
+			warn(indexed(path, i), quoted(group)+" is nobody's group",
+				"the groups of the identity provider begin with "+oidc.Prefix,
 				"write "+quoted(oidc.Prefix+group))
 		}
 	}

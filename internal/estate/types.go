@@ -101,7 +101,8 @@ type Store struct {
 	Bucket  string   `yaml:"bucket"`  // name of the bucket; one is derived from project and name where none is given
 	Replica *Replica `yaml:"replica"` // a second, off-site store for copies of the secrets bundle and of snapshots
 
-	// Exclude are applications of IAM, by name or ID, that a bucket policy keeps out of the bucket. An empty list removes that policy.
+	// Exclude are applications of IAM, by name or ID, that a bucket policy keeps out of the bucket. An empty list removes
+	// that policy.
 	Exclude []string `yaml:"exclude"`
 }
 
@@ -124,9 +125,11 @@ type Talos struct {
 	// DiskEncryption encrypts the disks of new nodes. A node keeps what it has, because Talos encrypts
 	// a disk only when it first uses it.
 	DiskEncryption bool `yaml:"diskEncryption"`
-	// FirstBootFirewall lets only the bastion configure a new Instance of a private estate. It is on by default if the file has tenants.
+	// FirstBootFirewall lets only the bastion configure a new Instance of a private estate. It is on by default if the
+	// file has tenants.
 	FirstBootFirewall *bool `yaml:"firstBootFirewall"`
-	// WorkloadIsolation runs the kubelet and the pods in namespaces of their own, apart from Talos's services. It needs Talos 1.14.
+	// WorkloadIsolation runs the kubelet and the pods in namespaces of their own, apart from Talos's services. It needs
+	// Talos 1.14.
 	WorkloadIsolation bool `yaml:"workloadIsolation"`
 
 	// FirstConfig is what an image does until the node is configured: a firewall, or nothing.
@@ -281,7 +284,8 @@ type Pool struct {
 	Taints    []Taint           `yaml:"taints"`    // node taints
 	Names     []string          `yaml:"names"`     // host names of its first nodes, such as edge-01; a node cannot change its name
 
-	// Extensions are system extensions for the nodes of this pool, after those of talos.extensions. The pool then has its own image.
+	// Extensions are system extensions for the nodes of this pool, after those of talos.extensions. The pool then has its
+	// own image.
 	Extensions []string `yaml:"extensions"`
 
 	MaxCount       int  `yaml:"maxCount"`                          // bastide autoscale may add nodes until the pool has this many

@@ -44,7 +44,8 @@ func (s *source) validateBackup(b *Backup) {
 		return
 	}
 	if wholeNumber.MatchString(b.Etcd.Every) {
-		s.refuse("backup.etcd.every", quoted(b.Etcd.Every)+" has no unit", "it could mean hours, minutes or seconds", "write "+oneOfText(backupPeriods))
+		s.refuse("backup.etcd.every", quoted(b.Etcd.Every)+" has no unit", "it could mean hours, minutes or seconds",
+			"write "+oneOfText(backupPeriods))
 	}
 	s.oneOf("backup.etcd.every", b.Etcd.Every, backupPeriods, "the times have to be the same each day")
 	keep := b.Etcd.Keep

@@ -33,7 +33,8 @@ func (s *source) validateAddons(e *Estate) {
 	if e.GitOps != nil {
 		first[ArgoCDName] = "the add-on of gitops"
 	}
-	if a.Sandbox.On() && !e.AnyPoolHas(GVisorExtension) && e.Tenants == nil { // tenants have their own rule, and may have only Kata
+	if a.Sandbox.On() && !e.AnyPoolHas(GVisorExtension) && e.Tenants == nil {
+		// tenants have their own rule, and may have only Kata
 		s.refuse("addons.sandbox.enabled", "needs gVisor, which the nodes do not have", "pods that ask for it would never start",
 			"add "+GVisorExtension+" to talos.extensions, or to the extensions of a pool")
 	}

@@ -91,7 +91,8 @@ var comments = regexp.MustCompile(`(?m)^\s*#.*$`)
 
 // IsInlineSSHKey distinguishes a key from the path of a key file.
 func IsInlineSSHKey(entry string) bool {
-	return inlineSSHKey.MatchString(entry) && (!strings.HasSuffix(entry, ".pub") || strings.Contains(entry, "AAAA")) // a path can have spaces
+	// a path can have spaces
+	return inlineSSHKey.MatchString(entry) && (!strings.HasSuffix(entry, ".pub") || strings.Contains(entry, "AAAA"))
 }
 
 func (s *source) validateSSHKey(path, entry string) {

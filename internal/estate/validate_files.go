@@ -49,7 +49,9 @@ func (e *Estate) fileLists() []fileList {
 	}
 	byName := func(path string, all map[string][]string) {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
-			lists = append(lists, fileList{namedFile{path: keyed(path, name), patch: true}, all[name], func(to []string) { all[name] = to }})
+			lists = append(lists, fileList{namedFile{path: keyed(path, name), patch: true}, all[name], func(to []string) {
+				all[name] = to
+			}})
 		}
 	}
 	p := &e.Talos.Patches
@@ -88,7 +90,8 @@ func (e *Estate) singleFiles() []namedFile {
 	var files []namedFile
 	for i, c := range e.Addons.Charts {
 		if c.Path != "" {
-			files = append(files, namedFile{path: indexed("addons.charts", i) + ".path", file: c.Path, limit: maxManifest, chart: true})
+			files = append(files,
+				namedFile{path: indexed("addons.charts", i) + ".path", file: c.Path, limit: maxManifest, chart: true})
 		}
 	}
 	if bundle := e.Edge.ACME.CABundle; bundle != "" {

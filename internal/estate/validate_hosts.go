@@ -33,7 +33,8 @@ func (s *source) validateHosts(e *Estate) {
 		return
 	}
 	if len(g.Hosts) > mostHosts {
-		s.refuse("edge.hosts", fmt.Sprintf("has %d hosts", len(g.Hosts)), fmt.Sprintf("one Gateway has listeners for %d", mostHosts),
+		s.refuse("edge.hosts", fmt.Sprintf("has %d hosts", len(g.Hosts)),
+			fmt.Sprintf("one Gateway has listeners for %d", mostHosts),
 			"serve the others with a Gateway of your own")
 	}
 	if e.DNS == nil && !s.silenced("dns") {
@@ -44,7 +45,9 @@ func (s *source) validateHosts(e *Estate) {
 		s.validateHostName(e, indexed("edge.hosts", i)+".name", h.Name)
 		s.validateHostRoute(indexed("edge.hosts", i), h)
 	}
-	sameNames(s, "edge.hosts", g.Hosts, func(h EdgeHost) string { return h.Name }, "a host has one certificate and one listener",
+	sameNames(s, "edge.hosts", g.Hosts, func(h EdgeHost) string {
+		return h.Name
+	}, "a host has one certificate and one listener",
 		"remove one of the two; for several Services, leave service out and write an HTTPRoute")
 	s.validateEdgeNodes(e)
 	s.validateEdgeNeeds(e)
@@ -55,25 +58,31 @@ func (s *source) validateHostName(e *Estate, path, name string) {
 	if e.DNS != nil && !s.silenced("dns.zone") {
 		zone = canonicalName(e.DNS.Zone)
 	}
-	longLabel := slices.ContainsFunc(strings.Split(name, "."), func(label string) bool { return len(label) > validation.DNS1123LabelMaxLength })
+	longLabel := slices.ContainsFunc(strings.Split(name, "."), func(label string) bool {
+		return len(label) > validation.DNS1123LabelMaxLength
+	})
 	switch {
 	case name == "":
 	case strings.Contains(name, "*"):
-		s.refuse(path, quoted(name)+" is a wildcard", "its certificate needs the challenge DNS-01, and the edge answers only HTTP-01", "list each name")
+		s.refuse(path, quoted(name)+" is a wildcard",
+			"its certificate needs the challenge DNS-01, and the edge answers only HTTP-01", "list each name")
 	case len(validation.IsDNS1123Subdomain(name)) > 0 || longLabel:
-		s.refuse(path, quoted(name)+" is not a DNS name", "no client could ask for it", "write only the name, such as app.example.org")
+		s.refuse(path, quoted(name)+" is not a DNS name", "no client could ask for it",
+			"write only the name, such as app.example.org")
 	case zone != "" && !within(name, zone):
 		first, _, _ := strings.Cut(name, ".")
 		s.refuse(path, quoted(name)+" is not in the zone "+zone, "bastide writes records only in dns.zone",
 			"write a full name in it, such as "+first+"."+zone)
 	case name == e.APIName():
-		s.refuse(path, quoted(name)+" is also the name of dns.api", "one name cannot have both addresses", "choose another name")
+		s.refuse(path, quoted(name)+" is also the name of dns.api", "one name cannot have both addresses",
+			"choose another name")
 	}
 }
 
 func (s *source) validateHostRoute(path string, h EdgeHost) {
 	if _, ok := h.Backend(); !ok && h.Service != "" {
-		s.refuse(path+".service", quoted(h.Service)+" is not a Service with a port", "a route needs its namespace, its name and the number of a port",
+		s.refuse(path+".service", quoted(h.Service)+" is not a Service with a port",
+			"a route needs its namespace, its name and the number of a port",
 			"write NAMESPACE/NAME:PORT, such as web/site:80")
 	}
 	switch {
@@ -99,14 +108,16 @@ func (s *source) validateEdgeNodes(e *Estate) {
 	switch {
 	case s.silenced("network.mode") || s.silenced("pools"):
 	case e.Public() && len(g.Pools) == 0 && !g.OnControlPlane:
-		s.refuse("edge.hosts", "has no nodes that serve it", "a public estate has no load balancer", "name pools in edge.pools, or set edge.onControlPlane")
+		s.refuse("edge.hosts", "has no nodes that serve it", "a public estate has no load balancer",
+			"name pools in edge.pools, or set edge.onControlPlane")
 	case e.Public():
 	case g.OnControlPlane:
 		s.refuse("edge.onControlPlane", "is true", "the load balancer of a private estate leads only to workers", "remove it")
 	case len(g.Pools) > 0 && g.Proxy == ProxyCilium:
 		s.refuse("edge.pools", "has no use", "behind a load balancer, Cilium's proxy runs on every node", "remove it")
 	case !slices.ContainsFunc(e.Pools, func(p Pool) bool { return p.Count != 0 }):
-		s.refuse("edge.hosts", "has no nodes that serve it", "the load balancer of a private estate leads only to workers", "add a pool with nodes")
+		s.refuse("edge.hosts", "has no nodes that serve it", "the load balancer of a private estate leads only to workers",
+			"add a pool with nodes")
 	}
 }
 
@@ -119,32 +130,38 @@ func (s *source) validateEdgeNeeds(e *Estate) {
 	}{
 		{a.Gateway.On(), "addons.gateway.enabled", "is false", "edge.hosts needs the kinds of the Gateway API"},
 		{a.CertManager.On(), "addons.certManager.enabled", "is false", "cert-manager orders the certificates of edge.hosts"},
-		{e.Public() || a.CloudController.On(), "addons.cloudController.enabled", "is false", "it creates the load balancer of edge.hosts"},
-		{e.Public() || e.Network.EdgeAddress == "reserved", "network.edgeAddress", "is none", "the records of edge.hosts need an address that stays"},
+		{e.Public() || a.CloudController.On(), "addons.cloudController.enabled", "is false",
+			"it creates the load balancer of edge.hosts"},
+		{e.Public() || e.Network.EdgeAddress == "reserved", "network.edgeAddress", "is none",
+			"the records of edge.hosts need an address that stays"},
 	} {
 		if !need.met {
 			s.refuse(need.path, need.what, need.why, "remove the line")
 		}
 	}
 	if e.Edge.Proxy == ProxyCilium && !a.Cilium.On() {
-		s.refuse("edge.proxy", "needs Cilium, which is off", "nothing would serve the Gateway", "remove the line: Traefik works with any network plug-in")
+		s.refuse("edge.proxy", "needs Cilium, which is off", "nothing would serve the Gateway",
+			"remove the line: Traefik works with any network plug-in")
 	}
 }
 
 func (s *source) validateACME(a ACME) {
 	if parsed, err := mail.ParseAddress(a.Email); a.Email != "" && (err != nil || parsed.Address != a.Email) {
-		s.refuse("edge.acme.email", quoted(a.Email)+" is not a mail address", "the certificate authority would refuse the account",
+		s.refuse("edge.acme.email", quoted(a.Email)+" is not a mail address",
+			"the certificate authority would refuse the account",
 			"write one address, such as admin@example.org")
 	}
 	if a.Server != "" && !acmeServer.MatchString(a.Server) {
-		s.refuse("edge.acme.server", "is not the address of an ACME directory", "it has to begin with https://, and can have no password",
+		s.refuse("edge.acme.server", "is not the address of an ACME directory",
+			"it has to begin with https://, and can have no password",
 			"write a value like https://acme-staging-v02.api.letsencrypt.org/directory")
 	}
 }
 
 func (s *source) validateTraefik(g Edge) {
 	if v := g.Traefik.Version; v != "" && !traefikVersion.MatchString(v) {
-		s.refuse("edge.traefik.version", quoted(v)+" is not a version that bastide can set up", "its arguments and rights are for Traefik 3, from 3.7 on",
+		s.refuse("edge.traefik.version", quoted(v)+" is not a version that bastide can set up",
+			"its arguments and rights are for Traefik 3, from 3.7 on",
 			"write all three numbers, such as v3.7.9")
 	}
 	if len(g.Traefik.Args) > 0 && g.Proxy == ProxyCilium {
@@ -152,7 +169,8 @@ func (s *source) validateTraefik(g Edge) {
 	}
 	for i, arg := range g.Traefik.Args {
 		if !traefikFlag.MatchString(arg) {
-			s.refuse(indexed("edge.traefik.args", i), "is not one argument", "Traefik would not start", "write --NAME=VALUE, such as --accesslog=true")
+			s.refuse(indexed("edge.traefik.args", i), "is not one argument", "Traefik would not start",
+				"write --NAME=VALUE, such as --accesslog=true")
 		}
 	}
 }
@@ -173,7 +191,8 @@ func (s *source) readAuthorities(f namedFile, data []byte) string {
 		found = append(found, pem.EncodeToMemory(block)...)
 	}
 	if len(found) == 0 {
-		s.refuse(f.path, brief(f.file)+" is not a list of certificates", "cert-manager could not check the server with it", hint)
+		s.refuse(f.path, brief(f.file)+" is not a list of certificates",
+			"cert-manager could not check the server with it", hint)
 	}
 	return string(found)
 }

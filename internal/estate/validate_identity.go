@@ -85,7 +85,8 @@ func (s *source) validateScaleway(sc *Scaleway) {
 		s.refuse("scaleway.project", "is all zeros", "no project has that id", "copy it from: scw account project list")
 	}
 	if !slices.Contains(regions, sc.Region) { // validateZone says why a known region cannot have an estate
-		s.oneOf("scaleway.region", sc.Region, usableRegions(), "an estate can be in these regions of Scaleway: "+strings.Join(usableRegions(), ", "))
+		s.oneOf("scaleway.region", sc.Region, usableRegions(),
+			"an estate can be in these regions of Scaleway: "+strings.Join(usableRegions(), ", "))
 	}
 	if len(sc.Zones) > 1 {
 		s.refuse("scaleway.zones", fmt.Sprintf("lists %d zones", len(sc.Zones)),

@@ -8,7 +8,8 @@ var balancerPrefix = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,100}$`)
 // validateKeyName checks a field that names a secret in Secret Manager.
 func (s *source) validateKeyName(path, name string) {
 	if name != "" && !secretPart.MatchString(name) {
-		s.refuse(path, quoted(name)+" is not the name of a secret", "Scaleway allows "+secretLetters+", and bastide looks for it without a path",
+		s.refuse(path, quoted(name)+" is not the name of a secret",
+			"Scaleway allows "+secretLetters+", and bastide looks for it without a path",
 			"write only its name, such as staging-key")
 	}
 }
@@ -22,7 +23,8 @@ func (s *source) validateKeys(e *Estate) {
 	}
 	s.validateSecretsKey(e)
 	if p := e.Addons.CloudController.Prefix; p != "" && !balancerPrefix.MatchString(p) {
-		s.refuse("addons.cloudController.prefix", quoted(p)+" cannot begin a name", "load balancers of Services are named after it",
+		s.refuse("addons.cloudController.prefix", quoted(p)+" cannot begin a name",
+			"load balancers of Services are named after it",
 			"write at most 100 letters, digits, dots, dashes and underscores")
 	}
 }

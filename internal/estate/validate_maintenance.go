@@ -37,7 +37,8 @@ func (s *source) validateRepair(r Repair) {
 	const path = "maintenance.repair."
 	valid := func(key, text string, d time.Duration) bool {
 		if d < time.Second || d > longestRepairWait {
-			s.refuse(path+key, quoted(text)+" is not a time from 1s to 7d", "a worker is left alone for that long", "write a number and s, m or h, such as 30m")
+			s.refuse(path+key, quoted(text)+" is not a time from 1s to 7d", "a worker is left alone for that long",
+				"write a number and s, m or h, such as 30m")
 			return false
 		}
 		return true
@@ -45,9 +46,12 @@ func (s *source) validateRepair(r Repair) {
 	reboots := valid("rebootAfter", r.RebootAfter, r.Reboot())
 	switch {
 	case r.ReplaceAfter == "" && r.DeleteLocalData:
-		s.refuse(path+"deleteLocalData", "needs replaceAfter", "a reboot deletes no data", "add replaceAfter: 30m, or remove the line")
-	case r.ReplaceAfter != "" && valid("replaceAfter", r.ReplaceAfter, r.Replace()) && reboots && r.Replace() <= r.Reboot():
-		s.refuse(path+"replaceAfter", "is not longer than rebootAfter, "+r.RebootAfter, "both count from the worker's death, and the reboot needs time to help",
+		s.refuse(path+"deleteLocalData", "needs replaceAfter", "a reboot deletes no data",
+			"add replaceAfter: 30m, or remove the line")
+	case r.ReplaceAfter != "" && valid("replaceAfter", r.ReplaceAfter, r.Replace()) && reboots &&
+		r.Replace() <= r.Reboot():
+		s.refuse(path+"replaceAfter", "is not longer than rebootAfter, "+r.RebootAfter,
+			"both count from the worker's death, and the reboot needs time to help",
 			"write a longer time, such as "+SpellDuration(min(2*r.Reboot(), longestRepairWait).String()))
 	}
 }
@@ -55,7 +59,8 @@ func (s *source) validateRepair(r Repair) {
 func (s *source) validateWindow(w Window) {
 	const path = "maintenance.window."
 	if w.Days != nil && len(w.Days) == 0 {
-		s.refuse(path+"days", "is empty", "it could mean every day, or none", "name days, such as [sat], or remove the line for every day")
+		s.refuse(path+"days", "is empty", "it could mean every day, or none",
+			"name days, such as [sat], or remove the line for every day")
 	}
 	s.noEmpty(path+"days", w.Days, "sat")
 	for i, day := range w.Days {
@@ -63,11 +68,14 @@ func (s *source) validateWindow(w Window) {
 	}
 	s.noRepeat(path+"days", w.Days)
 	if w.Start != "" && !timeOfDay.MatchString(w.Start) {
-		s.refuse(path+"start", quoted(w.Start)+" is not a time of day", "it has hours and minutes, from 00:00 to 23:59", `write one such as "03:00"`)
+		s.refuse(path+"start", quoted(w.Start)+" is not a time of day", "it has hours and minutes, from 00:00 to 23:59",
+			`write one such as "03:00"`)
 	}
-	s.between(path+"hours", w.Hours, 1, longestWindow, "a window is open for 1 to 24 hours", "write such a number, and name more days for a longer one")
+	s.between(path+"hours", w.Hours, 1, longestWindow, "a window is open for 1 to 24 hours",
+		"write such a number, and name more days for a longer one")
 	if _, err := time.LoadLocation(w.TimeZone); err != nil || w.TimeZone == "Local" || !zoneName.MatchString(w.TimeZone) {
-		s.refuse(path+"timeZone", quoted(w.TimeZone)+" is not a time zone", "the window has to mean the same on every machine",
+		s.refuse(path+"timeZone", quoted(w.TimeZone)+" is not a time zone",
+			"the window has to mean the same on every machine",
 			"write a name of the IANA database, such as Europe/Paris or UTC")
 	}
 }
@@ -92,7 +100,8 @@ func (s *source) validateAddress(path string, a Address) {
 		return
 	}
 	if err := CheckAddress(string(a)); err != nil {
-		s.refuse(path, "is neither a URL nor $NAME", err.Error(), "write one such as https://alerts.example.org, or $ALERTS_URL for an environment variable")
+		s.refuse(path, "is neither a URL nor $NAME", err.Error(),
+			"write one such as https://alerts.example.org, or $ALERTS_URL for an environment variable")
 	}
 }
 
@@ -117,7 +126,8 @@ func CheckAddress(text string) error {
 
 func (a Alerts) heartbeatWarning(warn func(path, what, why, hint string)) {
 	if a.Heartbeat != "" && a.Webhook == "" && a.Alertmanager == "" {
-		warn("maintenance.alerts", "has only a heartbeat", "it says that rounds run, and is also sent while the estate has problems",
+		warn("maintenance.alerts", "has only a heartbeat",
+			"it says that rounds run, and is also sent while the estate has problems",
 			"add a webhook or an alertmanager, unless you watch the metrics or the exit code of maintain")
 	}
 }

@@ -56,7 +56,8 @@ func (s *source) validateMetal(path string, p *Pool) {
 	}
 	disk := p.Metal.Disk
 	if b := p.Metal.Bandwidth; b != "" && !bandwidth.MatchString(b) {
-		s.refuse(path+".metal.bandwidth", quoted(b)+" is not a bandwidth", "it names an option of Scaleway", "write it like 1Gbps")
+		s.refuse(path+".metal.bandwidth", quoted(b)+" is not a bandwidth", "it names an option of Scaleway",
+			"write it like 1Gbps")
 	}
 	s.validateLocalVolumes(path+".metal.volumes", p.Metal.Volumes)
 	s.oneOf(path+".metal.billing", p.Metal.Billing, billings, "Scaleway bills Elastic Metal by the hour or by the month")
@@ -69,7 +70,8 @@ func (s *source) validateMetal(path string, p *Pool) {
 	}
 	switch {
 	case disk.Position < 0 || disk.Position > mostMetalDisks:
-		s.refuse(path+".metal.disk.position", fmt.Sprintf("%d is not a position", disk.Position), "disks are counted from 1, in the order of their ports", "write 1 for the first")
+		s.refuse(path+".metal.disk.position", fmt.Sprintf("%d is not a position", disk.Position),
+			"disks are counted from 1, in the order of their ports", "write 1 for the first")
 	case disk.Position > 0 && disk.Path != "":
 		s.refuse(path+".metal.disk.position", "does not go with path", "each of them chooses one disk", "remove path")
 	}

@@ -108,7 +108,8 @@ func (s *source) validateType(path, name string, role Role) {
 			s.refuse(path, what, why, hint)
 		}
 	case !instanceType.MatchString(name):
-		s.refuse(path, quoted(name)+" is not an Instance type", "their names look like PLAY2-NANO", suggest(name, instanceTypeNames(), "see: scw instance server-type list"))
+		s.refuse(path, quoted(name)+" is not an Instance type", "their names look like PLAY2-NANO",
+			suggest(name, instanceTypeNames(), "see: scw instance server-type list"))
 	}
 }
 

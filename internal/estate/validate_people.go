@@ -12,7 +12,8 @@ var personName = regexp.MustCompile(`^[a-z]([a-z0-9.-]*[a-z0-9])?$`)
 const maxPersonName = 32
 
 // reservedPeople are users that a cluster has already.
-var reservedPeople = []string{"admin", "kubernetes-admin", "apiserver-kubelet-client", "kube-apiserver-kubelet-client", "front-proxy-client"}
+var reservedPeople = []string{"admin", "kubernetes-admin", "apiserver-kubelet-client", "kube-apiserver-kubelet-client",
+	"front-proxy-client"}
 
 var groupName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:._@/-]{0,127}$`)
 
@@ -23,7 +24,8 @@ func (s *source) validatePeople(e *Estate) {
 		s.validatePersonName(path+".name", p.Name)
 		s.validateRights(e, path, p)
 		if strings.HasPrefix(p.SSHKey, "~") {
-			s.refuse(path+".sshKey", quoted(p.SSHKey)+" is in a home directory", "that is another key on each colleague's machine",
+			s.refuse(path+".sshKey", quoted(p.SSHKey)+" is in a home directory",
+				"that is another key on each colleague's machine",
 				"copy the .pub file into the environment's folder and name it there, or write the key itself")
 		} else if p.SSHKey != "" {
 			s.validateSSHKey(path+".sshKey", p.SSHKey)
@@ -33,15 +35,20 @@ func (s *source) validatePeople(e *Estate) {
 		}
 		key := strings.TrimSpace(p.AgeKey)
 		if first, twice := keyOf[key]; twice {
-			s.refuse(path+".ageKey", "is also the key of "+first, "each could open the other's credentials", "make a key for each person with age-keygen")
+			s.refuse(path+".ageKey", "is also the key of "+first, "each could open the other's credentials",
+				"make a key for each person with age-keygen")
 		}
 		keyOf[key] = path
-		if !p.Admin() && !s.refused[path+".role"] && slices.ContainsFunc(e.Secrets.Recipients, func(r string) bool { return strings.TrimSpace(r) == key }) {
-			s.refuse(path+".ageKey", "is also in secrets.recipients", "that key opens the secrets bundle, which is all that an admin has",
+		if !p.Admin() && !s.refused[path+".role"] &&
+			slices.ContainsFunc(e.Secrets.Recipients, func(r string) bool { return strings.TrimSpace(r) == key }) {
+			s.refuse(path+".ageKey", "is also in secrets.recipients",
+				"that key opens the secrets bundle, which is all that an admin has",
 				"remove it from secrets.recipients, or write role: admin")
 		}
 	}
-	sameNames(s, "people", e.People, func(p Person) string { return p.Name }, "the audit log could not tell them apart", "give each person a name of their own")
+	sameNames(s, "people", e.People, func(p Person) string {
+		return p.Name
+	}, "the audit log could not tell them apart", "give each person a name of their own")
 	s.validateKeyKinds(e)
 	s.needAdminKey("secrets.recipients", e.Recipients(), "recipients: [age1...]", "")
 	keys := slices.Clone(e.Admin.SSHKeys)
@@ -73,7 +80,8 @@ func (s *source) needAdminKey(path string, keys []string, example, with string) 
 func (s *source) validatePersonName(path, name string) {
 	switch {
 	case name == "":
-	case !personName.MatchString(name) || strings.Contains(name, "..") || strings.Contains(name, ".-") || strings.Contains(name, "-."):
+	case !personName.MatchString(name) || strings.Contains(name, "..") || strings.Contains(name, ".-") ||
+		strings.Contains(name, "-."):
 		s.refuse(path, quoted(name)+" cannot be a person's name", "it names a file, a user of Kubernetes and a binding",
 			"use small letters and digits, with - or . between them, such as ada or ada.king")
 	case slices.Contains(reservedPeople, name):
@@ -87,24 +95,29 @@ func (s *source) validateRights(e *Estate, path string, p Person) {
 	s.oneOf(path+".role", p.Role, personRoles, "bastide has these roles; for other rights, write groups")
 	switch {
 	case p.Role != "" && len(p.Groups) > 0:
-		s.refuse(path+".groups", "is set together with role", "a person has the rights of one role, or those of their groups", "remove one of the two")
+		s.refuse(path+".groups", "is set together with role", "a person has the rights of one role, or those of their groups",
+			"remove one of the two")
 	case p.Role == "" && len(p.Groups) == 0 && !s.refused[path+".groups"] && !e.worksForTenant(p.Name):
 		s.refuse(path+".role", "is missing", "a person needs a role or groups",
 			"add role: reader, operator or admin; or groups: [NAME]; or name them in tenants.namespaces[].people")
 	}
 	if _, written := s.at[path+".talos"]; written && p.Admin() && !p.ReadsTalos() {
-		s.refuse(path+".talos", "is false for an admin", "the secrets bundle opens Talos too", "remove the line, or write another role")
+		s.refuse(path+".talos", "is false for an admin", "the secrets bundle opens Talos too",
+			"remove the line, or write another role")
 	}
 	for i, group := range p.Groups {
 		here := indexed(path+".groups", i)
 		switch {
 		case !groupName.MatchString(group):
-			s.refuse(here, quoted(group)+" cannot be a group's name", "a name has at most 128 letters, digits and : . _ @ / -", "write a name such as developers")
+			s.refuse(here, quoted(group)+" cannot be a group's name", "a name has at most 128 letters, digits and : . _ @ / -",
+				"write a name such as developers")
 		case strings.HasPrefix(group, "system:"), strings.HasPrefix(group, "kubeadm:"):
-			s.refuse(here, quoted(group)+" belongs to Kubernetes", "its members can take over the cluster or act as a part of it",
+			s.refuse(here, quoted(group)+" belongs to Kubernetes",
+				"its members can take over the cluster or act as a part of it",
 				"write a group of your own and bind a role to it, or write role: admin")
 		case strings.HasPrefix(group, "bastide:"):
-			s.refuse(here, quoted(group)+" belongs to bastide", "such groups hold the rights of single people", "write a group of your own")
+			s.refuse(here, quoted(group)+" belongs to bastide", "such groups hold the rights of single people",
+				"write a group of your own")
 		}
 	}
 	s.noRepeat(path+".groups", p.Groups)
@@ -112,7 +125,9 @@ func (s *source) validateRights(e *Estate, path string, p Person) {
 
 // worksForTenant says whether a tenant lists the person among its people.
 func (e *Estate) worksForTenant(name string) bool {
-	return e.Tenants != nil && slices.ContainsFunc(e.Tenants.Namespaces, func(t Tenant) bool { return slices.Contains(t.People, name) })
+	return e.Tenants != nil && slices.ContainsFunc(e.Tenants.Namespaces, func(t Tenant) bool {
+		return slices.Contains(t.People, name)
+	})
 }
 
 // peopleWarnings says what `talos: true` gives away, and what the SSH key of a tenant's person does.
@@ -127,7 +142,8 @@ func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {
 			continue
 		}
 		warn(indexed("people", i)+".talos", "lets "+p.Name+" reach all Secrets",
-			"Talos shows its readers the token with which nodes join, and a node can get every Secret, also the cluster's keys for Scaleway",
+			"Talos shows its readers the token with which nodes join, and a node can get every Secret, "+
+				"also the cluster's keys for Scaleway",
 			"remove the line unless you trust "+p.Name+" like an admin; kubectl, plan and status work without it")
 	}
 }
@@ -157,7 +173,8 @@ func (s *source) readPeopleKeys(e *Estate) {
 			continue
 		}
 		if first, twice := keyOf[line]; twice {
-			s.refuse(path+".sshKey", "is also the key of "+first, "one could not leave without the other", "make a key for each person with ssh-keygen")
+			s.refuse(path+".sshKey", "is also the key of "+first, "one could not leave without the other",
+				"make a key for each person with ssh-keygen")
 		}
 		keyOf[line], p.PublicKey = path, line
 		if p.Admin() && !slices.Contains(e.Admin.PublicKeys, line) {
@@ -167,8 +184,10 @@ func (s *source) readPeopleKeys(e *Estate) {
 	// An entry in a home directory is each user's own key, so it may be theirs.
 	for i, entry := range e.Admin.SSHKeys {
 		line, _ := s.sshKeyLine(e, namedFile{path: indexed("admin.sshKeys", i), file: entry})
-		if j := slices.IndexFunc(e.People, func(p Person) bool { return line != "" && p.PublicKey == line && !p.Admin() }); j >= 0 && !strings.HasPrefix(entry, "~") {
-			s.refuse(indexed("people", j)+".sshKey", "is also "+indexed("admin.sshKeys", i), "it would stay when the person leaves", "remove it from admin.sshKeys")
+		j := slices.IndexFunc(e.People, func(p Person) bool { return line != "" && p.PublicKey == line && !p.Admin() })
+		if j >= 0 && !strings.HasPrefix(entry, "~") {
+			s.refuse(indexed("people", j)+".sshKey", "is also "+indexed("admin.sshKeys", i),
+				"it would stay when the person leaves", "remove it from admin.sshKeys")
 		}
 	}
 }

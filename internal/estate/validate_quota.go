@@ -37,7 +37,8 @@ func (s *source) validateQuotas(t *Tenants) {
 		if n.Quota == nil || n.Quota.Storage == nil || len(n.Quota.Storage) > 0 {
 			continue
 		}
-		if shared := slices.Sorted(maps.Keys(t.Of(n.Name).Quota.Storage)); len(shared) > 0 && !s.refusedBelow(path+".quota.storage") {
+		shared := slices.Sorted(maps.Keys(t.Of(n.Name).Quota.Storage))
+		if len(shared) > 0 && !s.refusedBelow(path+".quota.storage") {
 			s.refuse(path+".quota.storage", "is empty", "it could mean no storage, or that of tenants.quota",
 				"write {"+strings.Join(shared, ": 0GB, ")+": 0GB} for none, or remove the line")
 		}
@@ -53,7 +54,8 @@ func (s *source) validateQuota(path string, q *Quota) {
 	if q == nil {
 		return
 	}
-	s.refuseZeros(path, Limits{q.CPU, q.Memory, q.EphemeralStorage}, "write more; to stop the tenant's new pods, write pods: 0")
+	s.refuseZeros(path, Limits{q.CPU, q.Memory, q.EphemeralStorage},
+		"write more; to stop the tenant's new pods, write pods: 0")
 	if q.Pods != nil {
 		s.between(path+".pods", *q.Pods, 0, mostObjects, "it is a number of pods", fmt.Sprintf("write 0 to %d", mostObjects))
 	}
@@ -61,7 +63,8 @@ func (s *source) validateQuota(path string, q *Quota) {
 		here := keyed(path+".storage", class)
 		switch {
 		case len(validation.IsDNS1123Subdomain(class)) > 0 || len(class) > longestClass:
-			s.refuse(here, "has a key that cannot be a storage class", "a class has small letters, digits, dashes and dots, and there is no wildcard",
+			s.refuse(here, "has a key that cannot be a storage class",
+				"a class has small letters, digits, dashes and dots, and there is no wildcard",
 				"name each class, such as "+BlockClass)
 		case class == LocalClass:
 			s.refuse(here, "is a class that no tenant gets", "nothing erases a local volume before its next user",
@@ -82,13 +85,16 @@ func (s *source) validateCountedKind(path, key string, all map[string]int) {
 	custom := resourceName.MatchString(key) && strings.Contains(group, ".") // the group of a custom kind has a dot
 	switch {
 	case plural == "events":
-		s.refuse(path, "cannot be counted", "Kubernetes has no quota for events, so a tenant with a quota writes none", "remove the line")
+		s.refuse(path, "cannot be counted", "Kubernetes has no quota for events, so a tenant with a quota writes none",
+			"remove the line")
 	case !known && !custom && key != "pods":
-		s.refuse(path, "has a key that is not a kind that bastide knows", "Kubernetes would accept the name, and count nothing",
+		s.refuse(path, "has a key that is not a kind that bastide knows",
+			"Kubernetes would accept the name, and count nothing",
 			suggest(strings.TrimPrefix(plural, "count/"), countedKinds(),
 				"write the plural in small letters, such as secrets; a custom kind needs its group, as in widgets.example.org"))
 	case twice && withGroup(key) != key:
-		s.refuse(path, "is written twice", "it is there as "+withGroup(key)+" too, and only one can count", "remove one of the two")
+		s.refuse(path, "is written twice", "it is there as "+withGroup(key)+" too, and only one can count",
+			"remove one of the two")
 	default:
 		s.between(path, all[key], 0, mostObjects, "it is a number of objects", fmt.Sprintf("write 0 to %d", mostObjects))
 	}
@@ -125,7 +131,8 @@ func (s *source) validateRoomForAPod(path string, t Tenant, runtime string) {
 	}
 	needRoom(s, path, "cpu", t.Quota.CPU, t.DefaultLimits.CPU, overhead.CPU)
 	needRoom(s, path, "memory", t.Quota.Memory, t.DefaultLimits.Memory, overhead.Memory)
-	needRoom(s, path, "ephemeralStorage", t.Quota.EphemeralStorage, t.DefaultLimits.EphemeralStorage, overhead.EphemeralStorage)
+	needRoom(s, path, "ephemeralStorage", t.Quota.EphemeralStorage, t.DefaultLimits.EphemeralStorage,
+		overhead.EphemeralStorage)
 }
 
 func needRoom[T CPU | Size](s *source, path, key string, quota, limit, overhead T) {
@@ -136,5 +143,6 @@ func needRoom[T CPU | Size](s *source, path, key string, quota, limit, overhead 
 	if overhead > 0 {
 		why = fmt.Sprintf("a container without limits gets %v, and Kata adds %v, so it could never start", limit, overhead)
 	}
-	s.refuse(path+".quota."+key, fmt.Sprintf("%v is too little for one pod", quota), why, "raise it, or lower "+path+".defaultLimits."+key)
+	s.refuse(path+".quota."+key, fmt.Sprintf("%v is too little for one pod", quota), why,
+		"raise it, or lower "+path+".defaultLimits."+key)
 }

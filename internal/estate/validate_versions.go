@@ -89,12 +89,14 @@ func (s *source) validateExtensions(path string, names []string) {
 func (s *source) validateVersions(e *Estate) {
 	if v := e.Kubernetes.Version; !kubernetesVersion.MatchString(v) {
 		if v != "" {
-			s.refuse("kubernetes.version", quoted(v)+" is not a Kubernetes version", whyOneRelease, "write all three numbers, such as 1.36.3")
+			s.refuse("kubernetes.version", quoted(v)+" is not a Kubernetes version", whyOneRelease,
+				"write all three numbers, such as 1.36.3")
 		}
 		return
 	}
 	if latest := newestTalos().Latest; minorOf(e.Kubernetes.Version) > minorOf(latest) {
-		s.unsupported("kubernetes.version", e.Kubernetes.Version+" is not supported", "this version of bastide knows Kubernetes up to "+latest,
+		s.unsupported("kubernetes.version", e.Kubernetes.Version+" is not supported",
+			"this version of bastide knows Kubernetes up to "+latest,
 			"choose a "+latest+" release, or a newer bastide")
 		return
 	}
@@ -112,7 +114,8 @@ func (s *source) validateVersions(e *Estate) {
 		return
 	}
 	if err := kubernetes.SupportedWith(talos); err != nil {
-		s.unsupported("kubernetes.version", fmt.Sprintf("%s does not run on Talos %s", e.Kubernetes.Version, e.Talos.Version), err.Error(),
+		s.unsupported("kubernetes.version",
+			fmt.Sprintf("%s does not run on Talos %s", e.Kubernetes.Version, e.Talos.Version), err.Error(),
 			"change one of the two versions so that they match")
 	}
 }

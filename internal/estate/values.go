@@ -56,7 +56,8 @@ func (s *source) readValues(f namedFile, data []byte) map[string]any {
 		}
 		more, is := value.(map[string]any)
 		if !is {
-			s.refuse(f.path, brief(f.file)+" does not have values for a chart", fmt.Sprintf("line %d is not a mapping of keys to values", doc.Content[0].Line),
+			s.refuse(f.path, brief(f.file)+" does not have values for a chart",
+				fmt.Sprintf("line %d is not a mapping of keys to values", doc.Content[0].Line),
 				"correct the file")
 			return nil
 		}

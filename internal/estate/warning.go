@@ -20,7 +20,8 @@ func (e *Estate) Warnings() Problems {
 	}
 	if m, known := MinorOf(e.Talos.Version); known && m.Ended != "" {
 		warn("talos.version", fmt.Sprintf("%s has had no community support since %s", e.Talos.Version, m.Ended),
-			fmt.Sprintf("it ended with Talos %s, so new security holes stay open", m.Until), "choose "+newestTalos().Newest+" or a later patch release")
+			fmt.Sprintf("it ended with Talos %s, so new security holes stay open", m.Until),
+			"choose "+newestTalos().Newest+" or a later patch release")
 	}
 	if r := e.Store.Replica; r != nil {
 		r.warnings(warn)
@@ -48,7 +49,8 @@ func (e *Estate) Warnings() Problems {
 	e.offerWarnings(warn)
 	e.Edge.warnings(warn)
 	if e.Edge.Serves() && !e.Public() && e.Edge.Pools != nil && len(e.Edge.Pools) == 0 {
-		warn("edge.pools", "is empty", "it does not switch the proxy off: Kubernetes then chooses its nodes", "name pools, or remove the line")
+		warn("edge.pools", "is empty", "it does not switch the proxy off: Kubernetes then chooses its nodes",
+			"name pools, or remove the line")
 	}
 	e.proxyWarning(warn)
 	e.taintWarnings(warn)
@@ -71,7 +73,8 @@ func (e *Estate) Warnings() Problems {
 				"remove the line, unless you make your own backups")
 		}
 		if databaseType.MatchString(p.Type) && !slices.Contains(databaseTypes, p.Type) {
-			warn("services.postgres.type", p.Type+" is not a node type that bastide has seen", "up creates nothing with it unless Scaleway offers it",
+			warn("services.postgres.type", p.Type+" is not a node type that bastide has seen",
+				"up creates nothing with it unless Scaleway offers it",
 				suggest(p.Type, databaseTypes, "compare it with: scw rdb node-type list"))
 		}
 	}

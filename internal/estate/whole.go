@@ -42,7 +42,8 @@ func (w Whole) Standalone() ([]byte, error) {
 
 // YAML is the estate without its comments. With origins, each value has its file and line as a comment.
 func (w Whole) YAML(origins bool) ([]byte, error) {
-	return yaml.Dump(w.forPrint(w.Root, origins), yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1))
+	return yaml.Dump(w.forPrint(w.Root, origins), yaml.WithIndent(2), yaml.WithCompactSeqIndent(false),
+		yaml.WithLineWidth(-1))
 }
 
 func (w Whole) forPrint(n *yaml.Node, origins bool) *yaml.Node {

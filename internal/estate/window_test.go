@@ -25,8 +25,9 @@ func TestWindow(t *testing.T) {
 		"a skipped time in the west": {newYork, "2027-03-14T06:45:00Z", "2027-03-14T07:00:00Z", false},
 		"a time that comes twice":    {paris, "2027-10-31T00:45:00Z", "2027-10-31T01:30:00Z", false},
 		"over a day of 23 hours":     {whole, "2027-03-28T22:15:00Z", "2027-03-27T22:30:00Z", true},
-		"another date than in UTC":   {Window{Days: []string{"mon"}, Start: "01:00", Hours: 1, TimeZone: "Pacific/Auckland"}, "2027-01-10T12:10:00Z", "2027-01-10T12:00:00Z", true},
-		"every day":                  {Window{Start: "03:00", Hours: 3, TimeZone: "UTC"}, "2027-12-31T06:00:00Z", "2028-01-01T03:00:00Z", false},
+		"another date than in UTC": {Window{Days: []string{"mon"}, Start: "01:00", Hours: 1, TimeZone: "Pacific/Auckland"}, "2027-01-10T12:10:00Z",
+			"2027-01-10T12:00:00Z", true},
+		"every day": {Window{Start: "03:00", Hours: 3, TimeZone: "UTC"}, "2027-12-31T06:00:00Z", "2028-01-01T03:00:00Z", false},
 	} {
 		now, err := time.Parse(time.RFC3339, c.now)
 		if err != nil {

@@ -136,7 +136,8 @@ func (x *expansion) mapping(n *yaml.Node) error {
 			merged = value.Content
 		}
 		if slices.ContainsFunc(merged, func(m *yaml.Node) bool { return m.Kind != yaml.MappingNode }) {
-			return errorAt(key, "the merge key << has a value that is not a mapping", "give it the alias of a mapping, or a list of such aliases")
+			return errorAt(key, "the merge key << has a value that is not a mapping",
+				"give it the alias of a mapping, or a list of such aliases")
 		}
 		for _, m := range slices.Backward(merged) {
 			sources = append(sources, m)

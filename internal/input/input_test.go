@@ -94,7 +94,8 @@ func TestSpellingsMeanTheSame(t *testing.T) {
 
 func TestValuesAreThoseOfKubectl(t *testing.T) {
 	for _, value := range strings.Split(`yes|No|ON|y|"yes"|~|null||0755|0o17|0x1F|1_000|1.10|1e3|1.|.5|-.5|+1|1.2.3|10Gi|500m|12:30|2026-01-02|`+
-		`2026-01-02T03:04:05Z|9223372036854775807|1e400|!!str 5|!!int "5"|!!binary aGk=|!own text|! 5|! yes|-x|--flag=a,b|...|_1|'it''s'|"\t\u00e9"|a b`, "|") {
+		`2026-01-02T03:04:05Z|9223372036854775807|1e400|!!str 5|!!int "5"|!!binary aGk=|!own text|! 5|! yes|-x|--flag=a,b|...|_1|'it''s'|"\t\u00e9"|a b`,
+		"|") {
 		for _, text := range []string{"a: &a " + value + "\nb: *a\n", value + ": key\n"} {
 			want, wantErr := kubernetes.YAMLToJSON([]byte(text))
 			got, err := asJSON([]byte(text))
@@ -181,16 +182,17 @@ var pastLimits = map[string]string{
 
 func TestRefusals(t *testing.T) {
 	all := map[string]string{
-		"line 4, column 1: the key kind is written twice, the first time on line 2":   "---\nkind: a\nname: one\nkind: a\nname: CANARY\n",
-		"line 1, column 10: the key a is written twice":                               `{"a": 1, "a": 2}`,
-		"line 2, column 1: a key is written twice":                                    "CANARY9: 1\nCANARY9: 2\n",
-		"the key b is written twice":                                                  "b: yes\nb: 'yes'\n",
-		"two keys of a mapping are the same":                                          "on: 1\nyes: CANARY\n",
-		"line 2, column 4: it is not valid YAML: an alias has no anchor":              "a: 1\nb: *CANARY\n",
-		"an alias is inside the value":                                                "a: &a [*a]\n",
-		"the merge key << has a value that is not a mapping":                          "<<: CANARY\n",
-		"line 2, column 7: it is not UTF-8":                                           "a: 1\nb: caf\xe9 CANARY\n",
-		"it begins as UTF-16":                                                         saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), two) + "d: CANARY\n\n",
+		"line 4, column 1: the key kind is written twice, the first time on line 2": "---\nkind: a\nname: one\nkind: a\nname: CANARY\n",
+		"line 1, column 10: the key a is written twice":                             `{"a": 1, "a": 2}`,
+		"line 2, column 1: a key is written twice":                                  "CANARY9: 1\nCANARY9: 2\n",
+		"the key b is written twice":                                                "b: yes\nb: 'yes'\n",
+		"two keys of a mapping are the same":                                        "on: 1\nyes: CANARY\n",
+		"line 2, column 4: it is not valid YAML: an alias has no anchor":            "a: 1\nb: *CANARY\n",
+		"an alias is inside the value":                                              "a: &a [*a]\n",
+		"the merge key << has a value that is not a mapping":                        "<<: CANARY\n",
+		"line 2, column 7: it is not UTF-8":                                         "a: 1\nb: caf\xe9 CANARY\n",
+		"it begins as UTF-16": saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+			two) + "d: CANARY\n\n",
 		"line 2, column 1: a line is indented with a character":                       "a:\n\u00a0\u00a0b: CANARY\n",
 		"line 1, column 5: a key is a list or a mapping":                              "a: {{ CANARY }}\n",
 		"JSON has no such key or value":                                               "a: !!int CANARY\n",

@@ -31,7 +31,8 @@ func jsonDocuments(text []byte) (all []*yaml.Node, isJSON bool, err error) {
 		case err != nil || root.Kind != yaml.MappingNode:
 			return nil, false, nil
 		}
-		all = append(all, &yaml.Node{Kind: yaml.DocumentNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}})
+		all = append(all,
+			&yaml.Node{Kind: yaml.DocumentNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}})
 	}
 }
 
@@ -43,7 +44,8 @@ type jsonReader struct {
 
 // place moves to the beginning of the next token.
 func (r *jsonReader) place() {
-	for read := int(r.tokens.InputOffset()); r.at < len(r.text) && (r.at < read || strings.IndexByte(" \t\n,:", r.text[r.at]) >= 0); r.at++ {
+	for read := int(r.tokens.InputOffset()); r.at < len(r.text) &&
+		(r.at < read || strings.IndexByte(" \t\n,:", r.text[r.at]) >= 0); r.at++ {
 		if r.text[r.at] == '\n' {
 			r.line, r.column = r.line+1, 1
 		} else if utf8.RuneStart(r.text[r.at]) {

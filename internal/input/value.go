@@ -28,7 +28,8 @@ func (known scalars) value(n *yaml.Node) (any, error) {
 				return nil, err
 			}
 			if _, twice := fields[key]; twice && spelling(written[key], key) != pair[0].Value {
-				return nil, errorAt(pair[0], "two keys of a mapping are the same to Kubernetes, as on and yes are", "put them in quotes")
+				return nil,
+					errorAt(pair[0], "two keys of a mapping are the same to Kubernetes, as on and yes are", "put them in quotes")
 			}
 			if key != pair[0].Value {
 				written[key] = pair[0]
@@ -63,7 +64,8 @@ func spelling(n *yaml.Node, key string) string {
 
 func (known scalars) key(n *yaml.Node) (string, error) {
 	if n.Kind != yaml.ScalarNode {
-		return "", errorAt(n, "a key is a list or a mapping", "if this is a template, fill it in first; put a text that begins with { in quotes")
+		return "", errorAt(n, "a key is a list or a mapping",
+			"if this is a template, fill it in first; put a text that begins with { in quotes")
 	}
 	if !typed(n) {
 		return n.Value, nil

@@ -53,8 +53,10 @@ func New(server string, transport http.RoundTripper, limit time.Duration) (*Clie
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"}) // errors are objects of it
 	config := rest.Config{Host: server, QPS: -1, WarningHandler: rest.NoWarnings{}}
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
-	c, err := rest.UnversionedRESTClientForConfigAndClient(&config, &http.Client{Transport: trace.HTTP("kubernetes", transport)})
-	return &Client{rest: c, limit: limit, transport: transport, calls: make(chan struct{}, AtOnce), tries: make(chan struct{}, triesAtOnce)}, err
+	c, err := rest.UnversionedRESTClientForConfigAndClient(&config,
+		&http.Client{Transport: trace.HTTP("kubernetes", transport)})
+	return &Client{rest: c, limit: limit, transport: transport, calls: make(chan struct{}, AtOnce),
+		tries: make(chan struct{}, triesAtOnce)}, err
 }
 
 // AtOnce is how many calls a client has under way; more wait for their turn. Dry runs load a small API

@@ -20,8 +20,9 @@ func OnConnection(ctx context.Context, more func(context.Context)) (_ context.Co
 		case <-life.Done():
 		}
 	})
-	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { note() }}), func() {
-		cancel()
-		running.Wait()
-	}
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { note() }}),
+		func() {
+			cancel()
+			running.Wait()
+		}
 }

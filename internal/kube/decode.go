@@ -53,7 +53,8 @@ func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
 	}
 	o.Object, _ = value.(map[string]any)
 	if o.Object == nil {
-		return refuse("this is not an object", "write each object as a mapping with apiVersion, kind and metadata, and --- between two")
+		return refuse("this is not an object",
+			"write each object as a mapping with apiVersion, kind and metadata, and --- between two")
 	}
 	if kind, typed := strings.CutSuffix(list.GetKind(), "List"); typed && kind != "" && o.GetKind() == "" {
 		o.SetKind(kind) // the API server leaves both out in a typed list, such as a SecretList
@@ -65,10 +66,12 @@ func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
 	items, isList := field.([]any)
 	switch {
 	case isKustomization(o):
-		return refuse("this is a kustomization, and bastide does not run Kustomize", "run `kubectl kustomize` in its folder, save the output in a new file, and name that file in its place")
+		return refuse("this is a kustomization, and bastide does not run Kustomize",
+			"run `kubectl kustomize` in its folder, save the output in a new file, and name that file in its place")
 	case o.GetKind() == "":
 		return refuse("an object has no kind", "add kind, in small letters")
-	case has && (isList || field == nil) && (strings.HasSuffix(o.GetKind(), "List") && o.GetName() == "" || areObjects(items)):
+	case has && (isList || field == nil) &&
+		(strings.HasSuffix(o.GetKind(), "List") && o.GetName() == "" || areObjects(items)):
 		for i, item := range items {
 			if err := m.add(itemAt(n, i), item, o); err != nil {
 				return err
@@ -76,7 +79,8 @@ func (m *Manifest) add(n *yaml.Node, value any, list *Object) error {
 		}
 		return nil
 	case o.GetName() == "":
-		return refuse(fmt.Sprintf("a %s has no metadata.name", o.GetKind()), "give it a name as text; bastide finds objects by their names")
+		return refuse(fmt.Sprintf("a %s has no metadata.name", o.GetKind()),
+			"give it a name as text; bastide finds objects by their names")
 	}
 	m.Objects = append(m.Objects, o)
 	m.Lines = append(m.Lines, n.Line)

@@ -13,7 +13,8 @@ type Trial struct {
 	User   string // who sends it, if not the client's own user
 }
 
-// Try sends a trial, and returns the warnings of admission. into gets the object as the server would store it, and may be nil.
+// Try sends a trial, and returns the warnings of admission. into gets the object as the server would store it, and may
+// be nil.
 func (c *Client) Try(ctx context.Context, t Trial, into any) ([]string, error) {
 	request := c.rest.Post()
 	if t.Object == nil {

@@ -82,14 +82,16 @@ func (c *Client) exec(ctx context.Context, in Container, input bool, argv []stri
 	if !is {
 		return nil, errors.New("this connection to Kubernetes cannot run programs")
 	}
-	dialer := websocket.Dialer{NetDialContext: plain.DialContext, TLSClientConfig: plain.Clone().TLSClientConfig, HandshakeTimeout: c.limit,
-		Subprotocols: []string{"v5.channel.k8s.io", "v4.channel.k8s.io"}}
+	dialer := websocket.Dialer{NetDialContext: plain.DialContext, TLSClientConfig: plain.Clone().TLSClientConfig,
+		HandshakeTimeout: c.limit,
+		Subprotocols:     []string{"v5.channel.k8s.io", "v4.channel.k8s.io"}}
 	if dialer.TLSClientConfig != nil {
 		dialer.TLSClientConfig.NextProtos = nil // HTTP/2 has no upgrades
 	}
 	at := c.rest.Get().AbsPath("/api/v1/namespaces", in.Namespace, "pods", in.Pod, "exec").URL()
 	at.Scheme = strings.Replace(at.Scheme, "http", "ws", 1)
-	at.RawQuery = url.Values{"container": {in.Name}, "command": argv, "stdin": {fmt.Sprint(input)}, "stdout": {"true"}, "stderr": {"true"}}.Encode()
+	at.RawQuery = url.Values{"container": {in.Name}, "command": argv, "stdin": {fmt.Sprint(input)}, "stdout": {"true"},
+		"stderr": {"true"}}.Encode()
 	socket, answer, err := dialer.DialContext(ctx, at.String(), nil)
 	if answer != nil {
 		defer func() { _ = answer.Body.Close() }()

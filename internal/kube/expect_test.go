@@ -37,7 +37,8 @@ func (c *countingAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var answer any
 	switch {
 	case len(words) == 0:
-		answer = json.RawMessage(`{"resources": [{"name": "configmaps", "kind": "ConfigMap", "namespaced": true}, {"name": "secrets", "kind": "Secret", "namespaced": true}]}`)
+		answer = json.RawMessage(
+			`{"resources": [{"name": "configmaps", "kind": "ConfigMap", "namespaced": true}, {"name": "secrets", "kind": "Secret", "namespaced": true}]}`)
 	case len(words) == 4 && len(items) == 0:
 		w.WriteHeader(http.StatusNotFound)
 	case len(words) == 4:
@@ -92,7 +93,8 @@ func TestExpect(t *testing.T) {
 			}
 			var objects []*Object
 			for _, o := range c.wanted {
-				objects = append(objects, &Object{Object: map[string]any{"apiVersion": "v1", "kind": c.kind, "metadata": map[string]any{"namespace": o[0], "name": o[1]}}})
+				objects = append(objects,
+					&Object{Object: map[string]any{"apiVersion": "v1", "kind": c.kind, "metadata": map[string]any{"namespace": o[0], "name": o[1]}}})
 			}
 			api.Expect(t.Context(), objects)
 			for i, o := range objects {

@@ -48,7 +48,8 @@ func NodeOf(item core.Node) Node {
 		var set struct {
 			Spec map[string]any `json:"f:spec"`
 		}
-		if f.FieldsV1 != nil && json.Unmarshal(f.FieldsV1.Raw, &set) == nil && set.Spec["f:unschedulable"] != nil && !n.Schedulable {
+		if f.FieldsV1 != nil && json.Unmarshal(f.FieldsV1.Raw, &set) == nil && set.Spec["f:unschedulable"] != nil &&
+			!n.Schedulable {
 			n.CordonedBy = f.Manager
 		}
 	}

@@ -22,5 +22,6 @@ func (c *Client) refuseSecret(o *Object) error {
 	if !c.reader || o.GetKind() != "Secret" || o.GetAPIVersion() != "v1" {
 		return nil
 	}
-	return apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, o.GetName(), errors.New("only an admin reads them"))
+	return apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, o.GetName(),
+		errors.New("only an admin reads them"))
 }

@@ -13,7 +13,8 @@ apiserver_requested_deprecated_apis{group="flowcontrol.apiserver.k8s.io",removed
 apiserver_requested_deprecated_apis{group="flowcontrol.apiserver.k8s.io",removed_release="1.32",resource="flowschemas",subresource="status",version="v1beta3"} 1
 apiserver_request_total{code="200"} 1
 `
-	for version, want := range map[string]string{"v1.31.14": "[]", "v1.32.0": "[flowcontrol.apiserver.k8s.io/v1beta3 flowschemas]", "v1.36.3": "[flowcontrol.apiserver.k8s.io/v1beta3 flowschemas]"} {
+	for version, want := range map[string]string{"v1.31.14": "[]", "v1.32.0": "[flowcontrol.apiserver.k8s.io/v1beta3 flowschemas]",
+		"v1.36.3": "[flowcontrol.apiserver.k8s.io/v1beta3 flowschemas]"} {
 		gone := func(release string) bool { return version >= "v"+release }
 		if got := fmt.Sprint(requestedAPIs(metrics, gone)); got != want {
 			t.Errorf("%s: %s, want %s", version, got, want)

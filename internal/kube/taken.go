@@ -50,7 +50,8 @@ func TakenFields(have, want *Object) ([]Taken, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = slices.DeleteFunc(out, func(t Taken) bool { return ours.Has(t.path) }) // if bastide manages it too, the difference comes from the file
+		// if bastide manages it too, the difference comes from the file
+		out = slices.DeleteFunc(out, func(t Taken) bool { return ours.Has(t.path) })
 	}
 	return out, nil
 }
@@ -75,8 +76,10 @@ func (c *Client) Disown(ctx context.Context, have *Object, manager string) error
 	if err != nil {
 		return err
 	}
-	err = c.Patch(ctx, uri, map[string]metav1.ObjectMeta{"metadata": {ResourceVersion: have.GetResourceVersion(), ManagedFields: rest}})
-	if apierrors.IsConflict(err) { // the resourceVersion was old. Callers would take the error for a conflict about fields.
+	err = c.Patch(ctx, uri,
+		map[string]metav1.ObjectMeta{"metadata": {ResourceVersion: have.GetResourceVersion(), ManagedFields: rest}})
+	if apierrors.IsConflict(err) {
+		// the resourceVersion was old. Callers would take the error for a conflict about fields.
 		return errors.New("it has changed meanwhile")
 	}
 	return err

@@ -24,7 +24,8 @@ func (c *Client) VersionOf(ctx context.Context, o *Object) (string, error) {
 	uri, err := c.URI(ctx, o)
 	found := &Object{}
 	if err == nil {
-		err = c.get(ctx, uri, "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1, application/json", (*content)(&found.Object))
+		err = c.get(ctx, uri, "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1, application/json",
+			(*content)(&found.Object))
 	}
 	if none := (*NoKindError)(nil); errors.As(err, &none) || apierrors.IsNotFound(err) {
 		return "", nil

@@ -52,7 +52,8 @@ func (c *Client) Yield(ctx context.Context, owner Owner, have, want *Object) (Yi
 		if err := y.leaveOut(Answer(err).Details); err != nil {
 			return y, err
 		}
-		would, err = c.Apply(ctx, y.rest, Applying{Try: true, Force: true, As: owner.Applies}) // the remaining conflicts are with the owner's earlier names
+		// the remaining conflicts are with the owner's earlier names
+		would, err = c.Apply(ctx, y.rest, Applying{Try: true, Force: true, As: owner.Applies})
 	}
 	y.Changes = err == nil && !reflect.DeepEqual(settings(have), settings(would))
 	return y, err

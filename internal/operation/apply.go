@@ -24,8 +24,11 @@ import (
 
 // Apply lets each layer apply its steps of a plan. There may be no cluster yet.
 func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
-	if v.Undecided && slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Step.Kind == blueprint.KindMachine && a.Op != plan.Keep }) {
-		return outcome.CannotTell("no node was configured", "no node answers, and the file does not say whether the cluster runs Cilium or flannel",
+	if v.Undecided && slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindMachine && a.Op != plan.Keep
+	}) {
+		return outcome.CannotTell("no node was configured",
+			"no node answers, and the file does not say whether the cluster runs Cilium or flannel",
 			"set addons.defaults in the file: true for Cilium, false for flannel")
 	}
 	if factoryQuestion(v.Survey, p) == images.WhetherRefused {
@@ -63,7 +66,9 @@ func RegisterInstallers(ctx context.Context, v *Survey) error {
 
 // root creates the resource with the deadline before all others.
 func (s Env) root(ctx context.Context, v *session.Survey, p plan.Plan) (plan.Plan, error) {
-	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Op == plan.Create && scaleway.IsRoot(v.Estate, a.Step.ID) })
+	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool {
+		return a.Op == plan.Create && scaleway.IsRoot(v.Estate, a.Step.ID)
+	})
 	if v.Estate.Expires.IsZero() || i < 0 {
 		return p, nil
 	}
@@ -82,7 +87,8 @@ func (s Env) Walk(ctx context.Context, v *Survey, p plan.Plan, report Report) er
 	w := run.New(p, v.Live)
 	v.Known = w.Known()
 	// Before the bootstrap there may be no door, and the steps that start etcd ask it themselves.
-	if _, runs := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)]; runs && s.Config().Quorum != nil {
+	_, runs := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)]
+	if runs && s.Config().Quorum != nil {
 		defer v.Cluster.WatchEtcd(ctx)()
 	}
 	return w.Run(ctx, func(k blueprint.Kind) run.Executor { return s.Executor(v, k) }, report)
@@ -114,7 +120,8 @@ func (s Env) disks(v *Survey) run.Func {
 		if err := v.Cloud.LetIn(ctx, known); err != nil {
 			return plan.Observed{}, err
 		}
-		disks := rescue.Layer{Estate: v.Estate, Cloud: v.Cloud.Of(a.Step.Node), LookupEnv: s.Config().LookupEnv, Step: s.Say, Reading: v.Images.Reading,
+		disks := rescue.Layer{Estate: v.Estate, Cloud: v.Cloud.Of(a.Step.Node), LookupEnv: s.Config().LookupEnv, Step: s.Say,
+			Reading: v.Images.Reading,
 			Wish:    rescue.Wish{Erase: v.Disks.Erase},
 			Factory: func() (*factory.Factory, error) { return factory.New(v.Images.Factory) },
 			Signers: func() ([]ssh.Signer, error) {
@@ -123,7 +130,8 @@ func (s Env) disks(v *Survey) run.Func {
 			},
 			Talos: func() (estate.Talos, error) {
 				nodes := v.Estate.Nodes()
-				return config.ImageFor(v.Estate, nodes[slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })])
+				return config.ImageFor(v.Estate,
+					nodes[slices.IndexFunc(nodes, func(n estate.Node) bool { return n.Name == a.Step.Node })])
 			}}
 		if slices.Contains(v.Live.Renewed, a.Step.ID) {
 			disks.Wish.Again, disks.Wish.Position = true, v.Disks.Position
@@ -175,7 +183,9 @@ func manages(known plan.Known, addOn string) bool {
 // because the control plane needs it first, and Elastic Metal may come much later.
 func announceLate(ctx context.Context, v *session.Survey, p plan.Plan) error {
 	step := blueprint.ID(blueprint.KindAddOn, estate.KubeletCertificatesName)
-	applied := slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Step.ID == step && a.Op != plan.Keep && a.Op != plan.Delete })
+	applied := slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Step.ID == step && a.Op != plan.Keep && a.Op != plan.Delete
+	})
 	if !applied || v.Live.Steps[step].Owner != "" {
 		return nil
 	}
@@ -233,14 +243,16 @@ func (s Env) removeNode(v *session.Survey) run.Func {
 		if err := v.Cloud.RemoveNode(ctx, v.Inventory, node); err != nil {
 			return plan.Observed{}, err
 		}
-		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true}, v.Cluster.Drainer.Forget(ctx, node.Node, machine, say)
+		return plan.Observed{Step: a.Step.ID, Status: "removed", Settled: true},
+			v.Cluster.Drainer.Forget(ctx, node.Node, machine, say)
 	}
 }
 
 // leaveControlPlane makes a node useless for the others: the load balancer sends it no clients, and etcd
 // does not count it.
 func (s Env) leaveControlPlane(ctx context.Context, v *session.Survey, node string, say func(string)) error {
-	if address := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes[node]; address.IsValid() && !v.Estate.Public() {
+	address := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes[node]
+	if address.IsValid() && !v.Estate.Public() {
 		say("leaving the load balancer")
 		if err := v.Cloud.TakeOut(ctx, address); err != nil {
 			return v.Cloud.Failed("could not take "+node+" out of the load balancer", err)

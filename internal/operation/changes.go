@@ -68,7 +68,8 @@ func bringsUp(a plan.Action) bool {
 	if kind == blueprint.KindPower && a.Op == plan.Update {
 		return len(a.Changes) > 0 // it is off; a reboot changes no attribute
 	}
-	return a.Op == plan.Create && (kind == blueprint.KindMachine || kind == blueprint.KindMetalDisk || slices.Contains(blueprint.Servers, kind))
+	return a.Op == plan.Create &&
+		(kind == blueprint.KindMachine || kind == blueprint.KindMetalDisk || slices.Contains(blueprint.Servers, kind))
 }
 
 // restartsKubernetes are the kinds of steps that go through all nodes.

@@ -101,7 +101,8 @@ func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
 	now := v.Now()
 	gateway := v.Inventory.GatewayIP()
 	v.Cluster.Place(now)
-	if o, ok := now.Get(blueprint.ID(blueprint.KindGatewayIP, blueprint.GatewayName(v.Estate.Name))); ok { // the run may have created it
+	if o, ok := now.Get(blueprint.ID(blueprint.KindGatewayIP, blueprint.GatewayName(v.Estate.Name))); ok {
+		// the run may have created it
 		gateway = o.Spec.(blueprint.GatewayIP).Address
 	}
 	var served []talos.Check
@@ -129,7 +130,8 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 	const want = "running, health check passed"
 	all, err := v.Cloud.StillServed(ctx, v.Inventory, min(s.Config().Patience, servedWithin))
 	if err != nil {
-		return []talos.Check{{Node: v.Estate.Name + "-api", Name: "load balancer", Want: want, Have: "not known: " + err.Error(),
+		return []talos.Check{{Node: v.Estate.Name + "-api", Name: "load balancer", Want: want,
+			Have:  "not known: " + err.Error(),
 			About: talos.Balancer, Fix: advice.Say("run the command again")}}
 	}
 	nodes := map[netip.Addr]string{}
@@ -145,10 +147,11 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 		if slices.Contains(off, node) {
 			continue
 		}
-		checks = append(checks, talos.Check{Node: node, Name: fmt.Sprintf("load balancer to port %d", one.Port), OK: one.Passed,
-			Want: want, Have: one.State, About: talos.BalancerPort, Port: int(one.Port),
-			Fix: advice.Say("check the node's etcd and API server; if they are healthy, " +
-				"its firewall blocks the load balancer " + one.Balancer)})
+		checks = append(checks,
+			talos.Check{Node: node, Name: fmt.Sprintf("load balancer to port %d", one.Port), OK: one.Passed,
+				Want: want, Have: one.State, About: talos.BalancerPort, Port: int(one.Port),
+				Fix: advice.Say("check the node's etcd and API server; if they are healthy, " +
+					"its firewall blocks the load balancer " + one.Balancer)})
 	}
 	return checks
 }

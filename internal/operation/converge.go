@@ -65,7 +65,9 @@ func NewConverger(e Env, title string) (*Converger, error) {
 	if err == nil {
 		err = secrets.CheckReplica(e.Session)
 	}
-	return &Converger{Target: e, User: e.User, Title: title, Resume: e.Command, Permit: func(plan.Plan) error { return nil }}, err
+	return &Converger{Target: e, User: e.User, Title: title, Resume: e.Command, Permit: func(plan.Plan) error {
+		return nil
+	}}, err
 }
 
 // Look reads the estate and the copies of its secrets bundle.
@@ -78,8 +80,10 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 		return nil, err
 	}
 	if at := v.Inventory.Expires; r.Expires.IsZero() && !at.IsZero() && time.Now().After(at) {
-		return nil, outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime), "`bastide destroy --expired` can delete it at any time",
-			advice.Sayf("keep it with %s, or delete it with %s", advice.Up("--ttl", "4h"), advice.Bastide("destroy", advice.Env)))
+		return nil, outcome.Refuse(v.Estate.Name+" expired on "+at.Local().Format(time.DateTime),
+			"`bastide destroy --expired` can delete it at any time",
+			advice.Sayf("keep it with %s, or delete it with %s", advice.Up("--ttl", "4h"),
+				advice.Bastide("destroy", advice.Env)))
 	}
 	c.Last = v
 	v.SkipChecks = c.Skip
@@ -110,7 +114,8 @@ func (c *Converger) RepairAccess(_ context.Context, v *Survey) (*Proposal, error
 	case v.StaleKeys: // the survey under the lock makes the bastion read the keys again
 		p.Plan = plan.Plan{}
 		p.OtherWork = true
-		p.Preface = "cannot reach the nodes yet; the bastion accepted none of your SSH keys; up first makes it read the project's keys again"
+		p.Preface = "cannot reach the nodes yet; the bastion accepted none of your SSH keys; " +
+			"up first makes it read the project's keys again"
 	default:
 		return nil, nil
 	}
@@ -122,7 +127,8 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 	d := diagnosis.Of(v.Etcd)
 	p := v.Planned
 	switch blocked := ControlPlaneBlocks(v); {
-	case d.Cause == problem.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) && !p.Machines().Empty():
+	case d.Cause == problem.NodesDown && v.Etcd.Has(diagnosis.Leaderless, diagnosis.Stopped, diagnosis.Silent) &&
+		!p.Machines().Empty():
 	case blocked != nil:
 		c.Target.Show(v)
 		return nil, blocked
@@ -221,9 +227,11 @@ func (c *Converger) mayBegin(ctx context.Context, p plan.Plan) error {
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	return outcome.Refuse("up would begin an empty cluster", fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
-		all[len(all)-1].Taken.Local().Format(time.DateTime)),
-		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster", advice.Bastide("restore", advice.Env)))
+	return outcome.Refuse("up would begin an empty cluster",
+		fmt.Sprintf("the estate's bucket has snapshots of an earlier one, the newest of %s",
+			all[len(all)-1].Taken.Local().Format(time.DateTime)),
+		advice.Sayf("bring it back with `%s`; if you want an empty one, add --new-cluster",
+			advice.Bastide("restore", advice.Env)))
 }
 
 // Result is the state of the running nodes after a change.
@@ -284,7 +292,9 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 
 // Begins says whether a plan starts etcd.
 func Begins(p plan.Plan) bool {
-	return slices.ContainsFunc(p.Having(plan.Create), func(a plan.Action) bool { return a.Step.Kind == blueprint.KindEtcdBootstrap })
+	return slices.ContainsFunc(p.Having(plan.Create), func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindEtcdBootstrap
+	})
 }
 
 // Question names the nodes whose data the plan would delete.

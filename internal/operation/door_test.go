@@ -106,7 +106,8 @@ func TestBastionWithStaleKeys(t *testing.T) {
 	v = look(t.Context())
 	dial := s.Dialer(t.Context(), v)
 	_, err = dial(t.Context(), "tcp", "172.16.0.4:50000")
-	if outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), "accepted none of your SSH keys") || !strings.Contains(err.Error(), "bastide up ENV") {
+	if outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), "accepted none of your SSH keys") ||
+		!strings.Contains(err.Error(), "bastide up ENV") {
 		t.Errorf("without the lock: %v", err)
 	}
 	if !v.StaleKeys {

@@ -78,7 +78,8 @@ func (s Env) Snapshots(ctx context.Context) ([]store.Snapshot, error) {
 func RefuseFrozen(e *estate.Estate, nodes ...string) error {
 	for _, node := range nodes {
 		if slices.Contains(e.Frozen, node) {
-			return outcome.Refuse(node+" is frozen", "the file says that bastide leaves it alone", "remove it from `frozen` in the file first")
+			return outcome.Refuse(node+" is frozen", "the file says that bastide leaves it alone",
+				"remove it from `frozen` in the file first")
 		}
 	}
 	return nil

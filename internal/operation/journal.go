@@ -27,7 +27,8 @@ func (j journaled) notePlan(ctx context.Context, p *Proposal) {
 		if a.Op == plan.Keep {
 			continue
 		}
-		step := store.PlannedStep{Step: a.Step.ID, Op: string(a.Op), Node: a.Step.Node, Disruption: string(a.Disruption), Reason: j.session.Masked(a.Reason)}
+		step := store.PlannedStep{Step: a.Step.ID, Op: string(a.Op), Node: a.Step.Node, Disruption: string(a.Disruption),
+			Reason: j.session.Masked(a.Reason)}
 		var lines []string
 		for _, c := range a.Changes {
 			value := cmp.Or(c.Want, c.Unknown, "none")

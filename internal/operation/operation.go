@@ -75,7 +75,9 @@ const mostRepeats = 5
 
 // Run reads the estate, lets the first phase propose that has something to do, asks and applies. If there
 // is nothing to do, it takes no lock and writes nothing.
-func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context) (S, error), phases ...Phase[S]) (err error) {
+func Run[S any](
+	ctx context.Context, l Locker, u User, look func(context.Context) (S, error), phases ...Phase[S],
+) (err error) {
 	propose := func(ctx context.Context) (p *Proposal, err error) {
 		seen, err := look(ctx)
 		for i := 0; i < len(phases) && p == nil && err == nil; i++ {
@@ -106,7 +108,8 @@ func Run[S any](ctx context.Context, l Locker, u User, look func(context.Context
 		switch {
 		case p.Plan.Empty() && p.Title == before.Title:
 			repeats = 0
-		case p.Title != before.Title || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions): // another run just ended, or bastide can read more now
+		case p.Title != before.Title || !reflect.DeepEqual(before.Plan.Actions, p.Plan.Actions):
+			// another run just ended, or bastide can read more now
 			repeats = 0
 			if err := p.agree(ctx, asking{u, changes}, covered); err != nil {
 				return err

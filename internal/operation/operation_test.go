@@ -72,7 +72,8 @@ func TestOperations(t *testing.T) {
 		"but not a loss":             {"a* a* loss", "look show ask:a begun look begun apply:a look show type:loss begun apply:loss", outcome.Done},
 		"a loss without steps":       {"a+ a+ bare", "look show ask:a begun look begun apply:a look show type:bare begun apply:bare", outcome.Done},
 		"nor another first plan":     {"a* b", "look show ask:a begun look show ask:b begun apply:b", outcome.Done},
-		"no progress":                {strings.Repeat("a+ ", 7), "look show ask:a begun" + strings.Repeat(" look begun apply:a", 5) + " look", outcome.Failed},
+		"no progress": {strings.Repeat("a+ ", 7), "look show ask:a begun" + strings.Repeat(" look begun apply:a", 5) + " look",
+			outcome.Failed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			u := &user{declines: "no"}

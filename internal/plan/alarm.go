@@ -28,7 +28,8 @@ func (p *Plan) alarmFirst(live Live) {
 	if len(back) > 0 {
 		o.Broken = "" // the step refuses when they are back, because a defragmentation needs them too
 	}
-	alarm := decide(blueprint.Step{ID: id, Kind: blueprint.KindEtcdAlarm, Name: p.Estate, Spec: blueprint.EtcdAlarm{Away: back}}, Live{Steps: map[string]Observed{id: o}})
+	alarm := decide(blueprint.Step{ID: id, Kind: blueprint.KindEtcdAlarm, Name: p.Estate,
+		Spec: blueprint.EtcdAlarm{Away: back}}, Live{Steps: map[string]Observed{id: o}})
 	for i, a := range p.Actions {
 		switch {
 		case a.Op == Keep:

@@ -27,7 +27,8 @@ func departures(g *blueprint.Graph, live Live, before []Action) []Action {
 			if _, asked := g.Step(id); asked || o.Spec == nil || o.Spec.Kind() != kind {
 				continue
 			}
-			a := Action{Step: blueprint.Step{ID: id, Kind: kind, Name: strings.TrimPrefix(id, blueprint.ID(kind, "")), Spec: o.Spec, Needs: door},
+			a := Action{Step: blueprint.Step{ID: id, Kind: kind, Name: strings.TrimPrefix(id, blueprint.ID(kind, "")),
+				Spec: o.Spec, Needs: door},
 				Op: Delete, Disruption: None, Reason: "it is not in the file any more", Detail: o.Detail}
 			if kind == blueprint.KindSSHKey {
 				rights = append(rights, id)

@@ -62,7 +62,9 @@ func (p *Plan) planRecord(a *Action, live Live, have blueprint.DNSRecord) (early
 	}
 	losesAddress := len(want.Values) > 0 && !within(have.Values, want.Values)
 	if losesAddress {
-		a.Detail = append(a.Detail, fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it", time.Duration(have.TTL)*time.Second))
+		a.Detail = append(a.Detail,
+			fmt.Sprintf("if the address of a node leaves, bastide then waits %s for clients to forget it",
+				time.Duration(have.TTL)*time.Second))
 	}
 	early = losesAddress && within(want.Values, have.Values) && len(reinstalled) == 0 && have.Check == want.Check
 	if early {
@@ -89,7 +91,8 @@ func (p *Plan) swapsEdge(live Live, have, want blueprint.DNSRecord) bool {
 }
 
 // closesPorts are the kinds of steps that can end the service of a node which is no longer in the edge.
-var closesPorts = []blueprint.Kind{blueprint.KindSecurityRules, blueprint.KindMachine, blueprint.KindServer, blueprint.KindKubernetesNodes, blueprint.KindAddOn}
+var closesPorts = []blueprint.Kind{blueprint.KindSecurityRules, blueprint.KindMachine, blueprint.KindServer,
+	blueprint.KindKubernetesNodes, blueprint.KindAddOn}
 
 // within reports whether each of some is in all.
 func within(some, all []string) bool {
@@ -124,7 +127,8 @@ func (p *Plan) noteProxy(live Live) {
 		return
 	}
 	want := p.Actions[record].Step.Spec.(blueprint.DNSRecord)
-	text := fmt.Sprintf("if the proxy has to restart, one node at a time leaves DNS first, and bastide waits %s for each", time.Duration(want.TTL)*time.Second)
+	text := fmt.Sprintf("if the proxy has to restart, one node at a time leaves DNS first, and bastide waits %s for each",
+		time.Duration(want.TTL)*time.Second)
 	if len(want.Nodes) == 1 {
 		text = "if the proxy has to restart, the edge is down for that time: it has one node"
 	}
@@ -136,7 +140,8 @@ func removedHosts(g *blueprint.Graph, live Live) (out []Action) {
 	for _, id := range slices.Sorted(maps.Keys(live.Steps)) {
 		r, is := live.Steps[id].Spec.(blueprint.DNSRecord)
 		if _, asked := g.Step(id); is && !asked {
-			s := blueprint.Step{ID: id, Kind: blueprint.KindDNSRecord, Name: strings.TrimPrefix(id, blueprint.ID(blueprint.KindDNSRecord, "")), Spec: r}
+			s := blueprint.Step{ID: id, Kind: blueprint.KindDNSRecord,
+				Name: strings.TrimPrefix(id, blueprint.ID(blueprint.KindDNSRecord, "")), Spec: r}
 			out = append(out, Action{Step: s, Op: Delete, Disruption: None, Reason: "it is not in edge.hosts any more"})
 		}
 	}

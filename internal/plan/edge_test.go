@@ -88,7 +88,9 @@ func TestTheEdgeMovesInTwoRuns(t *testing.T) {
 		})
 		for i, node := range []string{"scene-cp-1", "scene-web-1", "scene-web-2", "scene-other-1", "scene-other-2"} {
 			id := "public-ip/" + node
-			live.Steps[id] = Observed{Step: id, Settled: true, Spec: blueprint.PublicIP{Zone: "fr-par-1", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}}
+			live.Steps[id] = Observed{
+				Step: id, Settled: true, Spec: blueprint.PublicIP{Zone: "fr-par-1", Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})},
+			}
 		}
 		return g, live
 	}

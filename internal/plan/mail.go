@@ -12,7 +12,9 @@ import (
 func mailNotes(actions []Action) []string {
 	var groups []string
 	for _, a := range actions {
-		if slices.ContainsFunc(a.Changes, func(c Change) bool { return c.Attribute == blueprint.BlocksMailAttribute && c.Have == "false" }) {
+		if slices.ContainsFunc(a.Changes, func(c Change) bool {
+			return c.Attribute == blueprint.BlocksMailAttribute && c.Have == "false"
+		}) {
 			groups = append(groups, a.Step.Name)
 		}
 	}
@@ -20,6 +22,7 @@ func mailNotes(actions []Action) []string {
 	if len(groups) == 0 || !public {
 		return nil
 	}
-	return []string{"Instances in " + strings.Join(groups, ", ") + " can send mail now, and up blocks it (ports 25, 465 and 587); " +
+	return []string{"Instances in " + strings.Join(groups,
+		", ") + " can send mail now, and up blocks it (ports 25, 465 and 587); " +
 		"to keep it, write network.allowMail: true"}
 }

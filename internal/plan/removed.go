@@ -91,9 +91,11 @@ func removal(s blueprint.Step, n blueprint.RemovedNode, o Observed) Action {
 			disks = append(disks, "all disks of "+p.Name)
 			switch v.Billing {
 			case blueprint.Monthly:
-				a.Detail = append(slices.Clone(a.Detail), "it is billed by the month: the current month is due in full, and its fee is not refunded")
+				a.Detail = append(slices.Clone(a.Detail),
+					"it is billed by the month: the current month is due in full, and its fee is not refunded")
 			case "": // Scaleway has retired its offer
-				a.Detail = append(slices.Clone(a.Detail), "its billing is unknown: if it is monthly, the current month is due in full")
+				a.Detail = append(slices.Clone(a.Detail),
+					"its billing is unknown: if it is monthly, the current month is due in full")
 			}
 		}
 	}

@@ -59,7 +59,8 @@ func TestRemovalsComeLast(t *testing.T) {
 	}
 	p = Make(g, leaving(Live{Steps: map[string]Observed{}}, blueprint.RemovedNode{Node: "staging-web-2", Pool: "web", Index: 2,
 		Parts: []blueprint.RemovedPart{{Kind: blueprint.KindMetalServer, Name: "staging-web-2", Spec: blueprint.MetalServer{}}}}))
-	if last = action(t, p, "removed-node/staging-web-2"); !strings.Contains(strings.Join(last.Detail, ""), "with all its data: all disks of staging-web-2") ||
+	last = action(t, p, "removed-node/staging-web-2")
+	if !strings.Contains(strings.Join(last.Detail, ""), "with all its data: all disks of staging-web-2") ||
 		!strings.Contains(last.Detail[1], "its billing is unknown") {
 		t.Errorf("%+v", last)
 	}
@@ -97,14 +98,17 @@ func TestRefusedRemoval(t *testing.T) {
 // cannot go.
 func TestAddOnsThatLeftTheFile(t *testing.T) {
 	live := Live{Steps: map[string]Observed{}}
-	for name, o := range map[string]Observed{"renamed": {}, "web": {Cost: Restart}, "cilium": {Cost: Restart, Broken: "it is the network", Remedy: advice.Say("keep it")}} {
+	for name, o := range map[string]Observed{
+		"renamed": {}, "web": {Cost: Restart}, "cilium": {Cost: Restart, Broken: "it is the network", Remedy: advice.Say("keep it")},
+	} {
 		o.Spec = blueprint.AddOn{Old: 1}
 		live.Steps["add-on/"+name] = o
 	}
 	p := Make(graph(t), live)
 	for id, want := range map[string]Action{"add-on/renamed": {Op: Delete, Disruption: None}, "add-on/web": {Op: Delete, Disruption: Restart},
 		"add-on/cilium": {Op: Refuse, Disruption: None, Reason: "it is the network", Remedy: advice.Say("keep it")}} {
-		if a := action(t, p, id); a.Op != want.Op || a.Disruption != want.Disruption || want.Op == Refuse && (a.Reason != want.Reason || a.Remedy.Text != want.Remedy.Text) {
+		a := action(t, p, id)
+		if a.Op != want.Op || a.Disruption != want.Disruption || want.Op == Refuse && (a.Reason != want.Reason || a.Remedy.Text != want.Remedy.Text) {
 			t.Errorf("%s: %+v", id, a)
 		}
 	}

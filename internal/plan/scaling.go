@@ -17,7 +17,9 @@ func (p Plan) Scaling(join, remove []string) Plan {
 		case blueprint.KindKubernetesNodes:
 			return len(join) > 0
 		case blueprint.KindDNSRecord:
-			return a.Op == Update && slices.ContainsFunc(a.Step.EdgeNodes(), func(node string) bool { return slices.Contains(join, node) })
+			return a.Op == Update && slices.ContainsFunc(a.Step.EdgeNodes(), func(node string) bool {
+				return slices.Contains(join, node)
+			})
 		}
 		return slices.Contains(join, a.Step.Node) || needed[a.Step.ID] && a.Op != Update
 	})

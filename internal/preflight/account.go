@@ -38,7 +38,8 @@ func (all demands) add(d demand, zone string) {
 }
 
 func instances(kind, who, less string) demand {
-	return demand{kind: kind, noun: "Instances of the type " + kind, names: []string{scaleway.TypeQuota(kind)}, who: who, less: less}
+	return demand{kind: kind, noun: "Instances of the type " + kind, names: []string{scaleway.TypeQuota(kind)},
+		who: who, less: less}
 }
 
 const (
@@ -110,14 +111,16 @@ func onlyHas(kind string, q scaleway.Quota) string {
 func (a Account) guess(kind string, n int, needs, less string) List {
 	what := "the quota of " + kind + " may be too small"
 	listed := len(a.Quotas) > 0
-	yours, do := "yours could not be read", "; bastide reads quotas if the API key has ProjectReadOnly and OrganizationReadOnly"
+	yours, do := "yours could not be read",
+		"; bastide reads quotas if the API key has ProjectReadOnly and OrganizationReadOnly"
 	if listed {
 		yours, do = "Scaleway's list does not have yours", ""
 	}
 	do = "look it up; if it is too small, " + askForMore + ", or " + less + do
 	switch q, known := published[kind]; {
 	case known && n > q[0]:
-		return warn(what, fmt.Sprintf("%s; a new account may have %d, one with a verified identity %d, and %s", needs, q[0], q[1], yours), do)
+		return warn(what,
+			fmt.Sprintf("%s; a new account may have %d, one with a verified identity %d, and %s", needs, q[0], q[1], yours), do)
 	case !known && !listed:
 		return warn(what, needs+"; Scaleway publishes no quota for it, some accounts have none, and "+yours, do)
 	}

@@ -26,7 +26,9 @@ func checkCatalogue(ctx context.Context, in Input) List {
 		case blueprint.LoadBalancer:
 			wanted = append(wanted, article{creates, "api.loadBalancer", s.Type, in.Cloud.LoadBalancerTypes})
 		case blueprint.Postgres:
-			grows := a.Op == plan.Update && slices.ContainsFunc(a.Changes, func(c plan.Change) bool { return c.Attribute == "type" })
+			grows := a.Op == plan.Update && slices.ContainsFunc(a.Changes, func(c plan.Change) bool {
+				return c.Attribute == "type"
+			})
 			wanted = append(wanted, article{creates, "services.postgres.engine", s.Engine, in.Cloud.PostgresEngines},
 				article{creates || grows, "services.postgres.type", s.Type, in.Cloud.DatabaseTypes})
 		}
@@ -79,7 +81,8 @@ func (a article) check(ctx context.Context) List {
 	case all[i].Ended:
 		return refuse(a.field+": Scaleway has ended "+a.name, "it creates nothing new with it", do)
 	case all[i].SoldOut:
-		return warn(a.field+": "+a.name+" may not be available", "the catalogue says that it is out of stock", "to be sure, "+do)
+		return warn(a.field+": "+a.name+" may not be available", "the catalogue says that it is out of stock",
+			"to be sure, "+do)
 	}
 	return nil
 }
@@ -92,7 +95,9 @@ func typesIn(ctx context.Context, in Input, zone string, servers []blueprint.Ser
 	}
 	types, err := in.Cloud.InstanceTypes(ctx, zone)
 	if err != nil { // the table has the processor of the others
-		return From(err).blocksIf(slices.ContainsFunc(in.Estate.UnknownTypes(), func(name string) bool { return nodes[name] != nil }))
+		return From(err).blocksIf(slices.ContainsFunc(in.Estate.UnknownTypes(), func(name string) bool {
+			return nodes[name] != nil
+		}))
 	}
 	slices.SortFunc(types, func(a, b *estate.InstanceType) int { return strings.Compare(a.Name, b.Name) })
 	for _, t := range types {
@@ -107,16 +112,22 @@ func typesIn(ctx context.Context, in Input, zone string, servers []blueprint.Ser
 		switch unfit, why, do := t.Unfit(role); {
 		case t.EndOfService:
 			out = append(out, refuse(what, t.Name+" has reached its end of service",
-				advice.Sayf("choose a current type in the file; see: %s", advice.Command{"scw", "instance", "server-type", "list"}))...)
+				advice.Sayf("choose a current type in the file; see: %s",
+					advice.Command{"scw", "instance", "server-type", "list"}))...)
 		case unfit != "":
 			out = append(out, refuse(what, unfit+"; "+why, do)...)
 		case t.Arch != "x86_64" && t.Arch != estate.ARM:
-			out = append(out, refuse(what, fmt.Sprintf("%s has the processor %s, for which Talos has no image", t.Name, t.Arch), "choose another type in the file")...)
+			out = append(out, refuse(what, fmt.Sprintf("%s has the processor %s, for which Talos has no image", t.Name, t.Arch),
+				"choose another type in the file")...)
 		case (t.Arch == estate.ARM) != (in.Estate.TypeOf(t.Name).Arch == estate.ARM):
-			out = append(out, refuse(what, "the plan has an image for another processor, because the catalogue did not answer earlier", "run the command again")...)
-		case in.Estate.Talos.Snapshot != "" && len(in.Estate.Arches()) > 1 && slices.Contains(in.Estate.UnknownTypes(), t.Name):
-			out = append(out, refuse(what, "talos.snapshot is a disk for one processor, and the estate has Instances with x86_64 and with arm64",
-				"remove talos.snapshot, and bastide builds an image for each")...)
+			out = append(out,
+				refuse(what, "the plan has an image for another processor, because the catalogue did not answer earlier",
+					"run the command again")...)
+		case in.Estate.Talos.Snapshot != "" && len(in.Estate.Arches()) > 1 &&
+			slices.Contains(in.Estate.UnknownTypes(), t.Name):
+			out = append(out,
+				refuse(what, "talos.snapshot is a disk for one processor, and the estate has Instances with x86_64 and with arm64",
+					"remove talos.snapshot, and bastide builds an image for each")...)
 		}
 	}
 	return out

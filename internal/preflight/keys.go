@@ -59,7 +59,8 @@ func checkNewSecrets(_ context.Context, in Input) List {
 	if in.Estate.Addons.SecretsKey == nil || in.First || names == nil {
 		return nil
 	}
-	return warn("the API key of addons.secretsKey may not read "+strings.Join(names, ", "), "its policy names each secret that it reads",
+	return warn("the API key of addons.secretsKey may not read "+strings.Join(names, ", "),
+		"its policy names each secret that it reads",
 		advice.Sayf("run `%s`, unless you have since the file changed", storeKey("secrets")))
 }
 
@@ -73,7 +74,8 @@ func unreadKey(ctx context.Context, in Input, program, secret string) List {
 	if err := in.Cloud.HasKey(ctx, program, secret); err != nil {
 		return From(err)
 	}
-	return refuse("the key of the add-on "+program+" cannot be read", "your API key may not read the secret "+secret+" in Secret Manager",
+	return refuse("the key of the add-on "+program+" cannot be read",
+		"your API key may not read the secret "+secret+" in Secret Manager",
 		advice.Sayf("use the key from `%s`, or give yours SecretManagerSecretAccess", newOwnKey)).local()
 }
 
@@ -109,14 +111,17 @@ func tryKey(ctx context.Context, in Input, program, secret string, key scaleway.
 		if grants, err := in.Cloud.Grants(ctx, key.Access.Reveal()); err == nil && grants.OnlyReads(scaleway.ObjectStorage) {
 			return lacks("write objects")
 		}
-	case denied && !in.First && (product != scaleway.ElasticMetal || cloud == nil || cloud.Try(ctx, scaleway.Instances) != nil):
+	case denied && !in.First &&
+		(product != scaleway.ElasticMetal || cloud == nil || cloud.Try(ctx, scaleway.Instances) != nil):
 		return warn("the API key of the add-on "+program+" may not work",
-			"the key in the secret "+secret+" may not read "+string(product)+" from this machine; that is right if its policy admits only the cluster's address",
+			"the key in the secret "+secret+" may not read "+string(product)+
+				" from this machine; that is right if its policy admits only the cluster's address",
 			advice.Sayf("otherwise %s", do))
 	case denied:
 		return lacks("read " + string(product))
 	case err != nil: // its text would show the access key
-		return warn("the API key of the add-on "+program+" could not be tried", "Scaleway gave no usable answer to a reading with it",
+		return warn("the API key of the add-on "+program+" could not be tried",
+			"Scaleway gave no usable answer to a reading with it",
 			"run the command again")
 	}
 	return nil

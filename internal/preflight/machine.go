@@ -35,15 +35,19 @@ func checkSSHKey(_ context.Context, in Input) List {
 		return From(err).local()
 	}
 	registered, known := in.Inventory.RegisteredKeys()
-	if slices.ContainsFunc(slices.Concat(in.Estate.Admin.PublicKeys, registered), func(key string) bool { return slices.Contains(have, key) }) {
+	if slices.ContainsFunc(slices.Concat(in.Estate.Admin.PublicKeys, registered), func(key string) bool {
+		return slices.Contains(have, key)
+	}) {
 		return nil
 	}
 	why := "the private keys that bastide found belong to no key of admin.sshKeys or of the project"
 	if !known {
-		why = "the private keys that bastide found belong to no key of admin.sshKeys, and it may not read those of the project"
+		why = "the private keys that bastide found belong to no key of admin.sshKeys, " +
+			"and it may not read those of the project"
 	}
 	return refuse("none of your SSH keys fits", strings.Join(append([]string{why}, skipped...), "; "),
-		"add your public key to admin.sshKeys, or set "+door.IdentityVariable+" to the private half of a key there, or add that with ssh-add",
+		"add your public key to admin.sshKeys, or set "+door.IdentityVariable+
+			" to the private half of a key there, or add that with ssh-add",
 	).blocksIf(known).local()
 }
 

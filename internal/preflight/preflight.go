@@ -133,7 +133,9 @@ func checkImage(ctx context.Context, in Input) List {
 }
 
 func checkSnapshot(ctx context.Context, in Input) List {
-	if !slices.ContainsFunc(created[blueprint.Volume](in.Plan), func(v blueprint.Volume) bool { return v.Snapshot != "" }) {
+	if !slices.ContainsFunc(created[blueprint.Volume](in.Plan), func(v blueprint.Volume) bool {
+		return v.Snapshot != ""
+	}) {
 		return nil
 	}
 	return From(in.Cloud.CheckSnapshot(ctx)).local() // a pipeline may import it between plan and up

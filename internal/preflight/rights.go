@@ -59,7 +59,8 @@ func (in Input) changes() map[scaleway.Product]string {
 	}
 	out := map[scaleway.Product]string{}
 	for _, a := range in.Plan.Actions {
-		if p := scaleway.ProductOf(a.Step, metal[a.Step.Node]); p != "" && out[p] == "" && (a.Op == plan.Create || a.Op == plan.Update) {
+		p := scaleway.ProductOf(a.Step, metal[a.Step.Node])
+		if p != "" && out[p] == "" && (a.Op == plan.Create || a.Op == plan.Update) {
 			out[p] = a.Step.ID
 		}
 	}

@@ -35,7 +35,9 @@ const patience = 20 * time.Second
 // Offer puts charts and manifests into the region's repositories, unless the environment or the folder of tools
 // has them. They come from the user's cache, so a rehearsal writes nothing into the environment. It
 // returns those for which the region will send stand-ins.
-func (s *Stage) Offer(ctx context.Context, o source.Options, e *estate.Estate, needs []Need, getenv func(string) string) ([]StandIn, error) {
+func (s *Stage) Offer(
+	ctx context.Context, o source.Options, e *estate.Estate, needs []Need, getenv func(string) string,
+) ([]StandIn, error) {
 	errs := make([]error, len(needs))
 	var all sync.WaitGroup // so that publishers that do not answer cost their time only once
 	for i, n := range needs {
@@ -55,7 +57,9 @@ func (s *Stage) Offer(ctx context.Context, o source.Options, e *estate.Estate, n
 	return out, failed
 }
 
-func (s *Stage) offer(ctx context.Context, o source.Options, e *estate.Estate, n Need, getenv func(string) string) error {
+func (s *Stage) offer(
+	ctx context.Context, o source.Options, e *estate.Estate, n Need, getenv func(string) string,
+) error {
 	file := filepath.Join("charts", offeredAs(n.Chart))
 	if _, err := os.Stat(filepath.Join(program.Dir(getenv), file)); err == nil || n.In(s.Env) {
 		return nil

@@ -20,7 +20,8 @@ func TestOffer(t *testing.T) {
 	offer := func(offline bool) (string, error) {
 		s := &Stage{Env: t.TempDir(), Region: t.TempDir()}
 		o := source.Options{Offline: offline, LookupEnv: func(string) (string, bool) { return mirror.URL, true }}
-		_, err := s.Offer(t.Context(), o, &estate.Estate{Dir: t.TempDir()}, []Need{{Chart: source.Manifest("https://example.org/a/b.yaml?raw=1")}}, func(name string) string { return env[name] })
+		_, err := s.Offer(t.Context(), o, &estate.Estate{Dir: t.TempDir()}, []Need{{Chart: source.Manifest("https://example.org/a/b.yaml?raw=1")}},
+			func(name string) string { return env[name] })
 		text, _ := os.ReadFile(filepath.Join(s.Region, "charts/example.org/a/b.yaml"))
 		return string(text), err
 	}

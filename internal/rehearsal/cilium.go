@@ -28,11 +28,16 @@ func (s *Stage) RealCilium(e *estate.Estate, getenv func(string) string) (lack s
 		lack = err.Error()
 	}
 	// The chart names images by digests that the region cannot have.
-	settings := []estate.Setting{{Key: "image.override", Value: agent + ":v" + version}, {Key: "operator.image.override", Value: operator + ":v" + version},
+	settings := []estate.Setting{{Key: "image.override", Value: agent + ":v" + version},
+		{Key: "operator.image.override", Value: operator + ":v" + version},
 		{Key: "envoy.enabled", Value: false}}
-	for _, key := range []string{"securityContext.capabilities.ciliumAgent", "securityContext.capabilities.cleanCiliumState"} {
+	for _, key := range []string{
+		"securityContext.capabilities.ciliumAgent", "securityContext.capabilities.cleanCiliumState",
+	} {
 		if all, is := cilium.Value(e, key).([]any); is && !metal.RaisesLimits() {
-			settings = append(settings, estate.Setting{Key: key, Value: slices.DeleteFunc(slices.Clone(all), func(c any) bool { return c == "SYS_RESOURCE" })})
+			settings = append(settings, estate.Setting{
+				Key: key, Value: slices.DeleteFunc(slices.Clone(all), func(c any) bool { return c == "SYS_RESOURCE" }),
+			})
 		}
 	}
 	return lack, s.setCiliumValues(settings)

@@ -50,7 +50,8 @@ func (p *Play) callKubernetes(ctx context.Context, method, path, body string) er
 // throughDoor runs calls while a shell under bastide door keeps the door open. The shell prints the path of the
 // kubeconfig and the address of the proxy, so a rehearsal needs no kubectl.
 func (p *Play) throughDoor(ctx context.Context, calls func(kubeconfig, proxy string) error) error {
-	door := p.Command(ctx, "door", p.Stage.Env, "--", "sh", "-c", `echo "$KUBECONFIG"; echo "$HTTPS_PROXY"; read -r end; true`)
+	door := p.Command(ctx, "door", p.Stage.Env, "--", "sh", "-c",
+		`echo "$KUBECONFIG"; echo "$HTTPS_PROXY"; read -r end; true`)
 	var stderr strings.Builder
 	door.Stderr = &stderr
 	in, err := door.StdinPipe()
@@ -79,7 +80,8 @@ func (p *Play) throughDoor(ctx context.Context, calls func(kubeconfig, proxy str
 	return err
 }
 
-// callAs calls Kubernetes with a kubeconfig of bastide. The nodes of a public estate are on this machine, and need no proxy.
+// callAs calls Kubernetes with a kubeconfig of bastide. The nodes of a public estate are on this machine, and need no
+// proxy.
 func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string, answer io.Writer) error {
 	text, err := os.ReadFile(kubeconfig)
 	if err != nil {
@@ -113,7 +115,9 @@ func callAs(ctx context.Context, kubeconfig, proxy, method, path, body string, a
 	if method == http.MethodPatch {
 		req.Header.Set("Content-Type", "application/merge-patch+json")
 	}
-	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{admin}}}
+	transport := &http.Transport{
+		DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{admin}},
+	}
 	if !strings.HasPrefix(req.URL.Host, "127.") {
 		transport.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(proxy) }
 	}

@@ -80,11 +80,12 @@ http:
 		{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}},
 		{Title: "status says that the quorum is lost", Lose: []int{2, 3}, Args: status, Want: outcome.Failed},
 		{Title: "restore brings the cluster back", Args: []string{"restore", "$ENV", "--yes", "--confirm", "$NAME"}}, well}},
-	{Name: "old-disks", Story: "the servers of two of three control plane nodes are deleted, and their disks stay", Nodes: 3, Acts: []Act{create,
-		{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}},
-		{Title: "status says that the quorum is lost", Write: true, Delete: []int{2, 3}, Args: status, Want: outcome.Failed},
-		{Title: "up starts new servers from the disks", Args: up},
-		{Title: "what was written after the snapshot is still there", Find: true, Args: status}}},
+	{Name: "old-disks", Story: "the servers of two of three control plane nodes are deleted, and their disks stay",
+		Nodes: 3, Acts: []Act{create,
+			{Title: "there is a snapshot of etcd", Args: []string{"etcd", "snapshot", "$ENV"}},
+			{Title: "status says that the quorum is lost", Write: true, Delete: []int{2, 3}, Args: status, Want: outcome.Failed},
+			{Title: "up starts new servers from the disks", Args: up},
+			{Title: "what was written after the snapshot is still there", Find: true, Args: status}}},
 	restartedSurvivor, bucketDownInRestore, loseEdge,
 	{Name: "volume-swap", Story: "a node restarts, and its disks have other names", Acts: []Act{create,
 		{Title: "up finds the node as it was", Args: up, Faults: `
@@ -93,8 +94,9 @@ events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},
 		{Title: "up gives it no secrets", Args: up, Want: outcome.Failed, Says: "belongs to another cluster", Faults: `
 events: [{node: $1, event: foreign-certificate}, {node: $1, event: reboot, on: {rpc: Version, node: $1}}]`},
 		{Title: "up continues once the right node is back", Args: up, Faults: `
-events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1, event: reboot}]`}, well}, Guarded: []Act{
-		{Title: "the node's firewall turns a pod of the private network away, and admits the bastion", Args: up, Faults: `
+events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1, event: reboot}]`}, well},
+		Guarded: []Act{
+			{Title: "the node's firewall turns a pod of the private network away, and admits the bastion", Args: up, Faults: `
 events: [{node: $1, event: pod-hijack}]`}, well}},
 	{Name: "upgrade-rollback", Story: "a node cannot boot the system to which it was upgraded", Acts: []Act{create,
 		{Title: "upgrade stops after one node", Edit: true, Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Failed, Says: "went back to its old system", Faults: `
@@ -114,7 +116,8 @@ events: [{node: $2, event: heal}]`}, well}},
 events: [{node: $1, event: small-ephemeral, params: {bytes: 1258291200}}]`}}},
 	{Name: "expired-admin", Story: "the admin's talosconfig has expired", Acts: []Act{create,
 		{Title: "an admin writes a talosconfig for one second", Args: []string{"talosconfig", "$ENV", "--valid", "1s", "--out", "$DIR/admin"}},
-		{Title: "status says that it expired, and still reaches the nodes", Pause: time.Second, Env: []string{"TALOSCONFIG=$DIR/admin"}, Args: status, Want: outcome.Failed},
+		{Title: "status says that it expired, and still reaches the nodes", Pause: time.Second,
+			Env: []string{"TALOSCONFIG=$DIR/admin"}, Args: status, Want: outcome.Failed},
 		{Title: "the secrets bundle makes another one", Args: []string{"talosconfig", "$ENV", "--out", "$DIR/admin"}},
 		{Title: "status finds nothing wrong", Env: []string{"TALOSCONFIG=$DIR/admin"}, Args: status}}},
 	{Name: "leaked-admin", Story: "a stranger has a copy of the admin's talosconfig and kubeconfig", Acts: []Act{create,

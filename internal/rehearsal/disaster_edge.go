@@ -21,9 +21,10 @@ import (
 // another.
 const LoseEdge = "lose-edge"
 
-var loseEdge = Disaster{Name: LoseEdge, Story: "a node of the edge loses power while clients send requests", Refuse: checkLoseEdge, Acts: []Act{create,
-	{Title: "status names the lost node", LoseEdge: true, Args: status, Want: outcome.Failed},
-	{Title: "the node is back without any change", Args: up, Faults: `
+var loseEdge = Disaster{Name: LoseEdge, Story: "a node of the edge loses power while clients send requests",
+	Refuse: checkLoseEdge, Acts: []Act{create,
+		{Title: "status names the lost node", LoseEdge: true, Args: status, Want: outcome.Failed},
+		{Title: "the node is back without any change", Args: up, Faults: `
 events: [{node: $EDGE, event: power-on}]`}, well}}
 
 // edgeNodes are the nodes that can run the proxy.
@@ -42,13 +43,16 @@ func checkLoseEdge(e *estate.Estate) error {
 	what := e.Name + " cannot rehearse " + LoseEdge
 	switch nodes := edgeNodes(e); {
 	case !e.Edge.Serves():
-		return outcome.Refuse(what, "it has no edge.hosts, so bastide runs no proxy, and no health check takes a lost node out of dns.edge",
+		return outcome.Refuse(what,
+			"it has no edge.hosts, so bastide runs no proxy, and no health check takes a lost node out of dns.edge",
 			"name a host in edge.hosts, or choose another fault")
 	case len(nodes) < 2:
-		return outcome.Refuse(e.Name+" would not survive "+LoseEdge, "its edge has no second node, so every request fails until the lost one is back",
+		return outcome.Refuse(e.Name+" would not survive "+LoseEdge,
+			"its edge has no second node, so every request fails until the lost one is back",
 			"write count: 2 in the pool of the edge")
 	case e.Edge.Proxy == estate.ProxyCilium:
-		return outcome.Refuse(what, "Cilium's Envoy does not run in the region", "write edge.proxy: traefik, or choose another fault")
+		return outcome.Refuse(what, "Cilium's Envoy does not run in the region",
+			"write edge.proxy: traefik, or choose another fault")
 	}
 	return nil
 }

@@ -23,7 +23,8 @@ import (
 // BadNight is the name of the disaster in which only maintain looks after the estate.
 const BadNight = "a-bad-night"
 
-var badNight = Disaster{Name: BadNight, Story: "a worker dies, snapshots stop and etcd fills up, while only maintain looks after the estate",
+var badNight = Disaster{Name: BadNight,
+	Story: "a worker dies, snapshots stop and etcd fills up, while only maintain looks after the estate",
 	Refuse: func(e *estate.Estate) error {
 		if workerToKill(e) == "" {
 			return outcome.Refuse(e.Name+" cannot rehearse "+BadNight, "it has no worker", "add a pool, or choose another fault")
@@ -167,7 +168,8 @@ func (n *night) killWorker(ctx context.Context, p *Play) error {
 	}
 	script := fmt.Sprintf("events:\n- {node: %q, event: %s}\n", n.worker, event)
 	if b := n.file.Backup; b != nil {
-		script += fmt.Sprintf("- {node: %q, event: objects-age, params: {prefix: etcd/, for: %s}}\n", n.file.BucketName(), 3*b.Etcd.Period())
+		script += fmt.Sprintf("- {node: %q, event: objects-age, params: {prefix: etcd/, for: %s}}\n", n.file.BucketName(),
+			3*b.Etcd.Period())
 	}
 	if err := p.Break(ctx, script); err != nil {
 		return err
@@ -177,7 +179,8 @@ func (n *night) killWorker(ctx context.Context, p *Play) error {
 
 // reviveWorker starts the worker if maintain has left it dead.
 func (n *night) reviveWorker(ctx context.Context, p *Play) error {
-	if err := p.Break(ctx, fmt.Sprintf("events: [{node: %q, event: hardware-fails, params: {off: true}}]", n.worker)); err != nil {
+	err := p.Break(ctx, fmt.Sprintf("events: [{node: %q, event: hardware-fails, params: {off: true}}]", n.worker))
+	if err != nil {
 		return err
 	}
 	return p.awaitCondition(ctx, "/api/v1/nodes/"+n.worker, condition{"Ready", "True"})
@@ -208,7 +211,8 @@ func (n *night) resumeSnapshots(ctx context.Context, p *Play) error {
 	}
 	err := p.throughDoor(ctx, func(kubeconfig, proxy string) error {
 		var answer bytes.Buffer
-		if err := callAs(ctx, kubeconfig, proxy, http.MethodPatch, schedulePath, `{"spec": {"suspend": false}}`, &answer); err != nil {
+		if err := callAs(ctx, kubeconfig, proxy, http.MethodPatch, schedulePath, `{"spec": {"suspend": false}}`,
+			&answer); err != nil {
 			return err
 		}
 		if err := json.Unmarshal(answer.Bytes(), &cron); err != nil {
@@ -248,7 +252,8 @@ func (p *Play) awaitCondition(ctx context.Context, path string, want condition) 
 			case <-time.After(time.Second):
 			}
 		}
-		return errors.Join(fmt.Errorf("the condition %s of %s is not %s after %s", want.Type, path, want.Status, forCondition), err)
+		return errors.Join(fmt.Errorf("the condition %s of %s is not %s after %s", want.Type, path, want.Status,
+			forCondition), err)
 	})
 }
 

@@ -24,7 +24,8 @@ events: [{node: $1, event: reboot}]`}, nothingLost})}
 	bucketDownInRestore = Disaster{Name: "bucket-down-in-restore", Nodes: 3,
 		Story: "two of three control plane nodes are gone, and the bucket takes no snapshot",
 		Acts: slices.Concat(newerThanSnapshot, []Act{
-			{Title: "restore deletes no data that it could not save", Args: restoreAll, Want: outcome.Failed, Says: "nothing was deleted", Faults: `
+			{Title: "restore deletes no data that it could not save", Args: restoreAll, Want: outcome.Failed,
+				Says: "nothing was deleted", Faults: `
 http: [{method: POST, path: "/*/etcd/**", status: 403}, {method: PUT, path: "/*/etcd/**", status: 403}]`},
 			{Title: "the same command works when the bucket is back", Args: restoreAll, Faults: "{}"}, nothingLost})}
 )

@@ -56,9 +56,11 @@ func (p *Play) NewKey(ctx context.Context, a iam.Application) (*iamapi.APIKey, e
 	}
 	var rules []*iamapi.RuleSpecs
 	for _, r := range a.Rules() {
-		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition})
+		rules = append(rules,
+			&iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project}, Condition: r.Condition})
 	}
-	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules}, with); err != nil {
+	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules},
+		with); err != nil {
 		return nil, err
 	}
 	return rights.CreateAPIKey(&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &a.Project}, with)

@@ -97,7 +97,9 @@ func (p *Play) giveValues(ctx context.Context) error {
 func (s *storedSecret) store(ctx context.Context, secrets *secret.API) error {
 	with := scw.WithContext(ctx)
 	there, err := secrets.ListSecrets(&secret.ListSecretsRequest{Name: &s.request.Name}, with)
-	if err != nil || slices.ContainsFunc(there.Secrets, func(o *secret.Secret) bool { return o.Name == s.request.Name && o.Path == *s.request.Path }) {
+	if err != nil || slices.ContainsFunc(there.Secrets, func(o *secret.Secret) bool {
+		return o.Name == s.request.Name && o.Path == *s.request.Path
+	}) {
 		return err
 	}
 	for _, key := range typedKeys[s.request.Type] {

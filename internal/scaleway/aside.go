@@ -21,7 +21,9 @@ import (
 func (c *Cloud) SetAside(ctx context.Context, inv *Inventory, node string) error {
 	var servers, volumes []Item
 	for _, part := range inv.Whole(node).Parts {
-		it := inv.Items[slices.IndexFunc(inv.Items, func(it Item) bool { return it.Kind == part.Kind && it.CloudID == part.CloudID })]
+		it := inv.Items[slices.IndexFunc(inv.Items, func(it Item) bool {
+			return it.Kind == part.Kind && it.CloudID == part.CloudID
+		})]
 		switch it.Kind {
 		case blueprint.KindServer, blueprint.KindSecurityGroup:
 			servers = slices.Insert(servers, 0, it) // a group goes after its server
@@ -59,16 +61,20 @@ func (c *Cloud) volumeAside(ctx context.Context, it Item) error {
 	if err != nil {
 		return err
 	}
-	tags := slices.DeleteFunc(slices.Clone(v.Tags), func(tag string) bool { return strings.HasPrefix(tag, blueprint.TagStep) })
-	if err := c.retagVolume(ctx, v, new(strings.TrimSuffix(v.Name, "_aside")+"_aside"), withTags(tags, blueprint.TagAside+it.Step)); err != nil {
+	tags := slices.DeleteFunc(slices.Clone(v.Tags), func(tag string) bool {
+		return strings.HasPrefix(tag, blueprint.TagStep)
+	})
+	if err := c.retagVolume(ctx, v, new(strings.TrimSuffix(v.Name, "_aside")+"_aside"),
+		withTags(tags, blueprint.TagAside+it.Step)); err != nil {
 		return err
 	}
-	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "leave its node", Limit: api.ForVisible},
-		func(ctx context.Context) ([]*block.Volume, error) { return c.listVolumes(ctx, c.markTags()) },
-		func(all []*block.Volume) api.Verdict {
-			listed := slices.ContainsFunc(all, func(v *block.Volume) bool { return v.ID == it.CloudID && stepOf(v.Tags) != "" })
-			return api.Verdict{Done: !listed, Status: "still listed with its old tags"}
-		}))
+	return errOf(
+		api.Until(ctx, c.Caller, api.Wait{What: "the volume " + it.Name, To: "leave its node", Limit: api.ForVisible},
+			func(ctx context.Context) ([]*block.Volume, error) { return c.listVolumes(ctx, c.markTags()) },
+			func(all []*block.Volume) api.Verdict {
+				listed := slices.ContainsFunc(all, func(v *block.Volume) bool { return v.ID == it.CloudID && stepOf(v.Tags) != "" })
+				return api.Verdict{Done: !listed, Status: "still listed with its old tags"}
+			}))
 }
 
 // asideOf is the node whose volume this was; empty for one that was not set aside.
@@ -101,7 +107,8 @@ func disksAside(p *Premises, _ *blueprint.Graph) []problem.Problem {
 			return false, problem.Problem{}
 		}
 		return true, finding(called("volume", it.Name, it.CloudID, it.Zone),
-			fmt.Sprintf("%s got new disks, and this one still has its old data; it costs %s euros a month", it.aside, price.Monthly(it.Spec).Euros(2)),
+			fmt.Sprintf("%s got new disks, and this one still has its old data; it costs %s euros a month", it.aside,
+				price.Monthly(it.Spec).Euros(2)),
 			advice.Sayf("when the cluster has all the data that you need: %s", p.cloud.removal(it.Kind, it.CloudID, it.Zone)))
 	})
 }

@@ -17,7 +17,8 @@ func OnBastion(ctx context.Context, seen func(gateway string, at netip.AddrPort)
 
 func reportBastion(ctx context.Context, all []*vpcgw.Gateway) {
 	seen, asked := ctx.Value(bastionKey{}).(func(string, netip.AddrPort))
-	if !asked || len(all) != 1 || all[0].Status != vpcgw.GatewayStatusRunning || !all[0].BastionEnabled || all[0].IPv4 == nil {
+	if !asked || len(all) != 1 || all[0].Status != vpcgw.GatewayStatusRunning || !all[0].BastionEnabled ||
+		all[0].IPv4 == nil {
 		return
 	}
 	if address, valid := netip.AddrFromSlice(all[0].IPv4.Address.To4()); valid {

@@ -20,7 +20,8 @@ import (
 
 // IsRoot reports whether a step's resource carries the deadline.
 func IsRoot(e *estate.Estate, step string) bool {
-	return step == blueprint.ID(blueprint.KindVPC, e.Name) || step == blueprint.ID(blueprint.KindPublicIP, e.NodeName(estate.ControlPlanePool, 1))
+	return step == blueprint.ID(blueprint.KindVPC, e.Name) ||
+		step == blueprint.ID(blueprint.KindPublicIP, e.NodeName(estate.ControlPlanePool, 1))
 }
 
 // deadline is the tag of a root, if the estate has a deadline.
@@ -40,7 +41,9 @@ func (r *reader) expiry() {
 	for _, ip := range r.f.publicIPs {
 		roots = append(roots, ip.Tags)
 	}
-	roots = slices.DeleteFunc(roots, func(tags []string) bool { return !r.marked(tags) || !IsRoot(r.estate, stepOf(tags)) })
+	roots = slices.DeleteFunc(roots, func(tags []string) bool {
+		return !r.marked(tags) || !IsRoot(r.estate, stepOf(tags))
+	})
 	for _, tags := range roots {
 		at, err := time.Parse(time.RFC3339, tagged(tags, blueprint.TagExpires))
 		if err != nil {

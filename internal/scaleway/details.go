@@ -118,7 +118,8 @@ func (d details) records(set recordSet) {
 	for _, r := range set.own {
 		values[r.ID] = r.Data
 		if c := r.HTTPServiceConfig; c != nil {
-			checks[r.ID] = plan.RecordCheck{IPs: c.IPs, URL: c.URL, Text: orZero(c.MustContain), Agent: orZero(c.UserAgent), Strategy: string(c.Strategy)}
+			checks[r.ID] = plan.RecordCheck{IPs: c.IPs, URL: c.URL, Text: orZero(c.MustContain), Agent: orZero(c.UserAgent),
+				Strategy: string(c.Strategy)}
 		}
 	}
 	d[set.own[0].ID] = plan.Details{Records: values, Checks: checks}

@@ -179,7 +179,8 @@ func (c *Cloud) otherRecord(r *domain.Record, name string) string {
 	if slices.ContainsFunc(c.estate.Edge.Hosts, func(h estate.EdgeHost) bool { return h.Name == name }) {
 		field = "edge.hosts"
 	}
-	return fmt.Sprintf("%s; delete it, choose another name in %s, or hand it over with the comment %s", recordStrange(r, name), field, c.comment())
+	return fmt.Sprintf("%s; delete it, choose another name in %s, or hand it over with the comment %s",
+		recordStrange(r, name), field, c.comment())
 }
 
 // records claims records by their comment and their name.
@@ -228,5 +229,6 @@ func (r *reader) zoneMissing() {
 
 func noZone(name string) string {
 	return fmt.Sprintf("the API key sees no DNS zone %s, and bastide does not create zones; "+
-		"correct dns.zone, create the zone in the Scaleway console, or give the key DomainsDNSFullAccess in its project", name)
+		"correct dns.zone, create the zone in the Scaleway console, or give the key DomainsDNSFullAccess in its project",
+		name)
 }

@@ -55,7 +55,8 @@ func checkText(r *domain.Record) string {
 	switch {
 	case c == nil:
 		return ""
-	case orZero(c.MustContain) != estate.EdgeCheckText || c.Strategy != domain.RecordHTTPServiceConfigStrategyAll || len(c.IPs) != len(valuesOf(r)):
+	case orZero(c.MustContain) != estate.EdgeCheckText || c.Strategy != domain.RecordHTTPServiceConfigStrategyAll ||
+		len(c.IPs) != len(valuesOf(r)):
 		return c.URL + ", with other settings"
 	}
 	return c.URL
@@ -68,10 +69,12 @@ func (c *Cloud) wantedRecords(relative string, want blueprint.DNSRecord) (out []
 	if want.Host {
 		comment += " " + hostWord
 	}
-	check := &domain.RecordHTTPServiceConfig{URL: want.Check, MustContain: new(estate.EdgeCheckText), UserAgent: new("bastide-health-check"),
-		Strategy: domain.RecordHTTPServiceConfigStrategyAll}
+	check := &domain.RecordHTTPServiceConfig{URL: want.Check, MustContain: new(estate.EdgeCheckText),
+		UserAgent: new("bastide-health-check"),
+		Strategy:  domain.RecordHTTPServiceConfigStrategyAll}
 	for _, v := range want.Values {
-		out = append(out, &domain.Record{Name: relative, Type: domain.RecordType(want.Type), Data: v, TTL: uint32(want.TTL), Comment: &comment})
+		out = append(out, &domain.Record{Name: relative, Type: domain.RecordType(want.Type), Data: v, TTL: uint32(want.TTL),
+			Comment: &comment})
 		check.IPs = append(check.IPs, net.ParseIP(v))
 	}
 	if want.Check == "" || len(out) == 0 {
@@ -82,12 +85,15 @@ func (c *Cloud) wantedRecords(relative string, want blueprint.DNSRecord) (out []
 }
 
 func sameRecord(a, b *domain.Record) bool {
-	return a.Type == b.Type && a.TTL == b.TTL && isHost(a) == isHost(b) && checkText(a) == checkText(b) && slices.Equal(valuesOf(a), valuesOf(b))
+	return a.Type == b.Type && a.TTL == b.TTL && isHost(a) == isHost(b) && checkText(a) == checkText(b) &&
+		slices.Equal(valuesOf(a), valuesOf(b))
 }
 
 // Point adds addresses to the edge's records that exist, and takes one out, in one change of the zone. The last
 // address of a record stays. It returns how long clients may still use that address; 0 if no record lacks it.
-func (c *Cloud) Point(ctx context.Context, records []blueprint.Step, in []netip.Addr, out netip.Addr) (ttl time.Duration, err error) {
+func (c *Cloud) Point(
+	ctx context.Context, records []blueprint.Step, in []netip.Addr, out netip.Addr,
+) (ttl time.Duration, err error) {
 	c.zoneChange.Lock()
 	defer c.zoneChange.Unlock()
 	zone := c.dnsZone()
@@ -104,7 +110,8 @@ func (c *Cloud) Point(ctx context.Context, records []blueprint.Step, in []netip.
 			err = failure
 			break
 		}
-		if _, done, err = api.LookAgain(ctx, c.Caller, api.ForVisible, look); err == nil && !done && (failure == nil || n == api.Attempts) {
+		_, done, err = api.LookAgain(ctx, c.Caller, api.ForVisible, look)
+		if err == nil && !done && (failure == nil || n == api.Attempts) {
 			if err = failure; err == nil {
 				err = fmt.Errorf("the zone %s does not show the change within %s", zone, api.ForVisible)
 			}
@@ -121,7 +128,9 @@ func (c *Cloud) Point(ctx context.Context, records []blueprint.Step, in []netip.
 
 // edgeRecordChanges computes the changes for Point, and the longest TTL among the records that then lack the address
 // out.
-func (c *Cloud) edgeRecordChanges(all []*domain.Record, records []blueprint.Step, in []netip.Addr, out netip.Addr) (changes []*domain.RecordChange, ttl time.Duration) {
+func (c *Cloud) edgeRecordChanges(
+	all []*domain.Record, records []blueprint.Step, in []netip.Addr, out netip.Addr,
+) (changes []*domain.RecordChange, ttl time.Duration) {
 	zone := c.dnsZone()
 	for _, step := range records {
 		set := c.setOf(all, step.Name, zone)
@@ -142,7 +151,8 @@ func (c *Cloud) edgeRecordChanges(all []*domain.Record, records []blueprint.Step
 			want.Values = append(want.Values, a.String())
 		}
 		want.Values = slices.Compact(slices.Sorted(slices.Values(want.Values)))
-		if rest := slices.DeleteFunc(slices.Clone(want.Values), func(v string) bool { return v == out.String() }); len(rest) > 0 {
+		rest := slices.DeleteFunc(slices.Clone(want.Values), func(v string) bool { return v == out.String() })
+		if len(rest) > 0 {
 			want.Values = rest
 			ttl = max(ttl, time.Duration(want.TTL)*time.Second)
 		}
@@ -184,7 +194,10 @@ func (r *reader) hostsInTheWay() {
 		}
 		for _, name := range inner {
 			if len(name) > len(r.dnsZone()) && strings.HasSuffix("."+canonicalName(h.Name), "."+name) {
-				r.inTheWay(step, fmt.Sprintf("%s is a zone of its own, so no client would ask %s for this name; write dns.zone: %[1]s, or choose another host", name, r.dnsZone()))
+				r.inTheWay(step,
+					fmt.Sprintf(
+						"%s is a zone of its own, so no client would ask %s for this name; write dns.zone: %[1]s, or choose another host",
+						name, r.dnsZone()))
 			}
 		}
 	}
@@ -195,7 +208,8 @@ func (r *reader) hostsInTheWay() {
 func (c *Cloud) Balanced(ctx context.Context) (map[netip.Addr]bool, error) {
 	ips, err := c.listEdgeIPs(ctx, c.markTags())
 	i := slices.IndexFunc(ips, func(ip *lb.IP) bool {
-		return c.marked(ip.Tags) && stepOf(ip.Tags) == blueprint.ID(blueprint.KindEdgeIP, c.estate.Name+"-edge") && ip.LBID != nil
+		return c.marked(ip.Tags) && stepOf(ip.Tags) == blueprint.ID(blueprint.KindEdgeIP, c.estate.Name+"-edge") &&
+			ip.LBID != nil
 	})
 	if err != nil || i < 0 {
 		return nil, err

@@ -95,7 +95,8 @@ func TestAnAddressLeavesAndReturns(t *testing.T) {
 			wait int
 		}{{nil, first, second, want.TTL}, {nil, first, second, want.TTL}, {nil, second, second, 0}, {[]netip.Addr{first}, second, first, want.TTL}} {
 			wait := must(w.cloud().Point(t.Context(), steps, c.in, c.out))(t)
-			if r := w.record("edge.example.org"); !slices.Equal(r.Values, []string{c.left.String()}) || r.Check != want.Check || wait != time.Duration(c.wait)*time.Second {
+			r := w.record("edge.example.org")
+			if !slices.Equal(r.Values, []string{c.left.String()}) || r.Check != want.Check || wait != time.Duration(c.wait)*time.Second {
 				t.Fatalf("%v in, %s out: %+v, and a wait of %s", c.in, c.out, r, wait)
 			}
 		}

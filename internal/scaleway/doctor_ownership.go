@@ -164,7 +164,8 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 		}
 		out = append(out, finding(called(string(kind), name, id, zone),
 			"it has the name of "+step+" and no tags: bastide neither uses nor deletes it",
-			advice.Sayf("if it is the estate's, give it the tags %s%s and %s%s", blueprint.TagEstate, g.Estate, blueprint.TagStep, step)))
+			advice.Sayf("if it is the estate's, give it the tags %s%s and %s%s", blueprint.TagEstate, g.Estate,
+				blueprint.TagStep, step)))
 	}
 	for _, v := range p.servers {
 		look(blueprint.KindServer, v.Name, v.ID, string(v.Zone), v.Tags)
@@ -185,7 +186,8 @@ func namesakes(p *Premises, g *blueprint.Graph) []problem.Problem {
 	for _, step := range slices.Sorted(maps.Keys(lost)) {
 		l := lost[step]
 		what := called(string(l.kind), l.name, l.id, l.zone)
-		if _, wanted := g.Step(step); wanted && l.fix != "" && !slices.ContainsFunc(out, func(f problem.Problem) bool { return f.Subject == what }) {
+		if _, wanted := g.Step(step); wanted && l.fix != "" &&
+			!slices.ContainsFunc(out, func(f problem.Problem) bool { return f.Subject == what }) {
 			out = append(out, finding(what, "it "+l.how, advice.Say(l.fix)))
 		}
 	}

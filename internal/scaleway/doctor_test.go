@@ -275,7 +275,8 @@ func TestDoctorSaysWhatItDidNotRead(t *testing.T) {
 	w.volume("scratch")
 	w.settled()
 	w.budget = time.Second // so that a listing without a fault is repeated if it loses its connection
-	estate := []string{"taken-names", "disks-set-aside", "idle-metal", "closed-products", "unexplained-marks", "in-the-way", "default-route", "cluster-load-balancers", "cluster-volumes", "cluster-snapshots"}
+	estate := []string{"taken-names", "disks-set-aside", "idle-metal", "closed-products", "unexplained-marks", "in-the-way", "default-route",
+		"cluster-load-balancers", "cluster-volumes", "cluster-snapshots"}
 	for path, mine := range map[string][]string{
 		"/instance/**/ips":          {"unused-flexible-addresses"},
 		"/vpc-gw/**/pat-rules":      {"open-ports"},

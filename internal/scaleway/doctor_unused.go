@@ -90,7 +90,8 @@ func unusedAddresses(p *Premises, _ *blueprint.Graph) []problem.Problem {
 
 func unusedVolumes(p *Premises, _ *blueprint.Graph) []problem.Problem {
 	return each(p.volumes, func(v *block.Volume) (bool, problem.Problem) {
-		used := len(v.References) > 0 || v.Status == block.VolumeStatusCreating || byDriver(v.Name, v.Tags, claimName) || p.Used.has(v.ID)
+		used := len(v.References) > 0 || v.Status == block.VolumeStatusCreating || byDriver(v.Name, v.Tags, claimName) ||
+			p.Used.has(v.ID)
 		return !used && !ofSomeEstate(v.Tags),
 			finding(called("volume", v.Name, v.ID, string(v.Zone)),
 				"you pay for it, and no server uses it",

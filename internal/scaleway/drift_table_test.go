@@ -196,7 +196,8 @@ var handChanges = []handChange{
 	}},
 	{step: "dns-record/edge.example.org", attribute: "ttl", have: "600", want: "300", by: dnsRecord(func(r *domain.Record) { r.TTL = 600 })},
 	{step: "dns-record/edge.example.org", attribute: "values", have: "192.0.2.1", want: "127.51.", by: dnsRecord(func(r *domain.Record) { r.Data = "192.0.2.1" })},
-	{step: "dns-record/edge.example.org", attribute: "host", have: "true", want: "false", by: dnsRecord(func(r *domain.Record) { *r.Comment += " bastide:host" })},
+	{step: "dns-record/edge.example.org", attribute: "host", have: "true", want: "false",
+		by: dnsRecord(func(r *domain.Record) { *r.Comment += " bastide:host" })},
 	{step: "dns-record/edge.example.org", attribute: "health check", have: "with other settings", want: "", by: dnsRecord(func(r *domain.Record) {
 		r.HTTPServiceConfig = &domain.RecordHTTPServiceConfig{URL: "http://edge.example.org/.well-known/bastide/ping"}
 	})},

@@ -80,15 +80,19 @@ func (c *Cloud) policiesOf(ctx context.Context, organization, app, user string) 
 	return slices.DeleteFunc(policies, func(p *iam.Policy) bool { return !slices.Contains(bearers, bearerOf(p)) }), err
 }
 
-func (c *Cloud) groupsAndPolicies(ctx context.Context, organization string) (groups []*iam.Group, policies []*iam.Policy, err error) {
+func (c *Cloud) groupsAndPolicies(
+	ctx context.Context, organization string,
+) (groups []*iam.Group, policies []*iam.Policy, err error) {
 	err = api.All(ctx, func(ctx context.Context) (err error) {
 		groups, err = api.List(ctx, c.Caller, "groups of IAM", func(p api.Page) (*iam.ListGroupsResponse, error) {
-			return c.iam.ListGroups(&iam.ListGroupsRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size}, p.With)
+			return c.iam.ListGroups(&iam.ListGroupsRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size},
+				p.With)
 		}, func(r *iam.ListGroupsResponse) ([]*iam.Group, uint64) { return r.Groups, uint64(r.TotalCount) })
 		return err
 	}, func(ctx context.Context) (err error) {
 		policies, err = api.List(ctx, c.Caller, "policies of IAM", func(p api.Page) (*iam.ListPoliciesResponse, error) {
-			return c.iam.ListPolicies(&iam.ListPoliciesRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size}, p.With)
+			return c.iam.ListPolicies(&iam.ListPoliciesRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size},
+				p.With)
 		}, func(r *iam.ListPoliciesResponse) ([]*iam.Policy, uint64) { return r.Policies, uint64(r.TotalCount) })
 		return err
 	})
@@ -99,7 +103,8 @@ func (c *Cloud) groupsAndPolicies(ctx context.Context, organization string) (gro
 func withGroups(groups []*iam.Group, id string, application bool) []string {
 	bearers := []string{id}
 	for _, g := range groups {
-		if application && g.AllApplications || !application && g.AllUsers || slices.Contains(slices.Concat(g.ApplicationIDs, g.UserIDs), id) {
+		if application && g.AllApplications || !application && g.AllUsers ||
+			slices.Contains(slices.Concat(g.ApplicationIDs, g.UserIDs), id) {
 			bearers = append(bearers, g.ID)
 		}
 	}

@@ -149,7 +149,8 @@ func failedImport(s *block.Snapshot, err error) error {
 	return outcome.Fail(fmt.Sprintf("the import of the snapshot %s (%s) failed", s.Name, s.ID),
 		"Scaleway does not say why it could not create a disk from the object",
 		"run the command again: it deletes this snapshot and imports the object again; "+
-			"if that fails too, delete the object with an S3 client, so that bastide builds it again").Because(errors.Join(err, ErrImport))
+			"if that fails too, delete the object with an S3 client, so that bastide builds it again").Because(
+		errors.Join(err, ErrImport))
 }
 
 func (c *Cloud) readSnapshot(id string) func(context.Context) (*block.Snapshot, error) {
@@ -192,7 +193,8 @@ func (c *Cloud) importImage(ctx context.Context, j job, want blueprint.Snapshot,
 		return nil, fmt.Errorf("%s does not exist yet", want.Object)
 	}
 	return c.blocks.ImportSnapshotFromObjectStorage(&block.ImportSnapshotFromObjectStorageRequest{Zone: c.Zone, ProjectID: c.Project,
-		Bucket: file.Bucket, Key: file.Key, Name: want.Name, Tags: append(blueprint.ImageTags(c.estate.Name, j.step, file.Arch, digest), c.extraTags...)}, scw.WithContext(ctx))
+		Bucket: file.Bucket, Key: file.Key, Name: want.Name,
+		Tags: append(blueprint.ImageTags(c.estate.Name, j.step, file.Arch, digest), c.extraTags...)}, scw.WithContext(ctx))
 }
 
 // removeImage waits for an import that still runs: until it ends it cannot be

@@ -28,8 +28,10 @@ type reader struct {
 }
 
 func (c *Cloud) interpret(f *found) *Inventory {
-	inv := &Inventory{estate: c.estate.Name, file: c.estate, keys: f.keys, KeysUnreadable: f.noKeys, snapshots: f.snapshots,
-		parents: map[string]string{}, holders: map[netip.Addr]string{}, squatters: map[string]string{}, gone: f.gone, listings: f}
+	inv := &Inventory{estate: c.estate.Name, file: c.estate, keys: f.keys, KeysUnreadable: f.noKeys,
+		snapshots: f.snapshots,
+		parents:   map[string]string{}, holders: map[netip.Addr]string{}, squatters: map[string]string{},
+		gone: f.gone, listings: f}
 	if f.noKeys {
 		inv.Warnings = append(inv.Warnings, "the API key may not read the project's SSH keys; bastide assumes that admin.sshKeys are registered")
 		inv.Unread = append(inv.Unread, "the project's SSH keys")

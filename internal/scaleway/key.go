@@ -113,7 +113,8 @@ func (c *Cloud) form(program string) string {
 
 func (c *Cloud) keySecret(ctx context.Context, program, name string) (*secret.Secret, error) {
 	all, err := c.secretsOf(ctx, &secret.ListSecretsRequest{Name: &name})
-	all = slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.Name != name }) // the filter may also find longer names
+	// the filter may also find longer names
+	all = slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.Name != name })
 	switch {
 	case err != nil:
 		return nil, err
@@ -136,8 +137,10 @@ func (c *Cloud) KeysLeft(ctx context.Context) []string {
 	var out []string
 	for _, s := range all {
 		if program, ours := strings.CutPrefix(s.Name, c.estate.Name+"-"); ours &&
-			slices.Contains([]string{estate.CloudControllerName, estate.StorageName, estate.BackupName, estate.SecretsKeyName}, program) {
-			out = append(out, fmt.Sprintf("the secret %s keeps an API key of the cluster; to end the key, run `%s`", s.Name, EndKeys(s.Name, c.Project)))
+			slices.Contains([]string{estate.CloudControllerName, estate.StorageName, estate.BackupName, estate.SecretsKeyName},
+				program) {
+			out = append(out, fmt.Sprintf("the secret %s keeps an API key of the cluster; to end the key, run `%s`", s.Name,
+				EndKeys(s.Name, c.Project)))
 		}
 	}
 	return out
@@ -155,7 +158,9 @@ func (c *Cloud) noKey(program, name, id, why string) error {
 			advice.Command{"scw", "secret", "version", "create", id, region, "data=@FILE"}))
 	}
 	// A Command cannot hold the output of another as an argument, so the outer command is text.
-	create := advice.Command{"scw", "secret", "secret", "create", "name=" + name, "project-id=" + c.estate.Scaleway.Project, region}
+	create := advice.Command{
+		"scw", "secret", "secret", "create", "name=" + name, "project-id=" + c.estate.Scaleway.Project, region,
+	}
 	return outcome.Refuse(what, why,
 		fmt.Sprintf("write %s to FILE, then run `scw secret version create $(%s -o template='{{ .ID }}') %s data=@FILE`",
 			c.form(program), create, shell.Word(region)))

@@ -20,7 +20,8 @@ func (c *Cloud) withdrawKey(ctx context.Context, s blueprint.Step, known plan.Kn
 	key, _ := known.Get(s.ID)
 	for _, change := range []func(context.Context) error{
 		func(ctx context.Context) error {
-			return errOf(c.iam.UpdateSSHKey(&iam.UpdateSSHKeyRequest{SSHKeyID: key.CloudID, Disabled: new(true)}, scw.WithContext(ctx)))
+			return errOf(c.iam.UpdateSSHKey(&iam.UpdateSSHKeyRequest{SSHKeyID: key.CloudID, Disabled: new(true)},
+				scw.WithContext(ctx)))
 		},
 		func(ctx context.Context) error {
 			return c.iam.DeleteSSHKey(&iam.DeleteSSHKeyRequest{SSHKeyID: key.CloudID}, scw.WithContext(ctx))
@@ -28,9 +29,10 @@ func (c *Cloud) withdrawKey(ctx context.Context, s blueprint.Step, known plan.Kn
 	} {
 		err := c.Steady(ctx, api.ForVisible, change)
 		if api.Forbidden(err) {
-			return plan.Observed{}, outcome.Fail("could not delete the SSH key "+s.Name, "the API key has no permission for the project's SSH keys",
-				advice.Sayf("give it SSHKeysFullAccess; or delete the key with another one: %s",
-					c.keyRemoval(ctx, key.CloudID))).Because(err)
+			return plan.Observed{},
+				outcome.Fail("could not delete the SSH key "+s.Name, "the API key has no permission for the project's SSH keys",
+					advice.Sayf("give it SSHKeysFullAccess; or delete the key with another one: %s",
+						c.keyRemoval(ctx, key.CloudID))).Because(err)
 		}
 		if err == nil || api.NotFound(err) {
 			err = c.refreshBastions(ctx)
@@ -44,7 +46,8 @@ func (c *Cloud) withdrawKey(ctx context.Context, s blueprint.Step, known plan.Kn
 
 // keyRemoval is the command that deletes an SSH key, and makes the estate's bastion forget it.
 func (c *Cloud) keyRemoval(ctx context.Context, id string) advice.Command {
-	all, _ := c.listGateways(ctx, []string{blueprint.TagEstate + c.estate.Name}) // after an error, the advice is only shorter
+	// after an error, the advice is only shorter
+	all, _ := c.listGateways(ctx, []string{blueprint.TagEstate + c.estate.Name})
 	if len(all) == 0 {
 		return deleteKeyCommand(id)
 	}

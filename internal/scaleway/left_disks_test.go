@@ -293,7 +293,8 @@ func TestSetAside(t *testing.T) {
 	found := w.examine()
 	for _, id := range old {
 		told := regexp.MustCompile(`costs [1-9]\d*\.\d\d euros a month.*scw block volume delete ` + id)
-		if tags := w.volumeTags(id); !slices.Contains(tags, blueprint.TagKeyServer+w.key) || !slices.ContainsFunc(found["disks-set-aside"], told.MatchString) {
+		tags := w.volumeTags(id)
+		if !slices.Contains(tags, blueprint.TagKeyServer+w.key) || !slices.ContainsFunc(found["disks-set-aside"], told.MatchString) {
 			t.Errorf("%s has the tags %v, and doctor finds %v", id, tags, found)
 		}
 	}

@@ -326,7 +326,9 @@ func (c *Cloud) removeSnapshot(ctx context.Context, it Item) error {
 }
 
 var (
-	clusterBalancerHandler = handler{remove: (*Cloud).removeBalancer, command: deleteInZone("lb", "lb", "release-ip=false")}
+	clusterBalancerHandler = handler{
+		remove: (*Cloud).removeBalancer, command: deleteInZone("lb", "lb", "release-ip=false"),
+	}
 	clusterVolumeHandler   = handler{remove: (*Cloud).removeVolume, command: deleteInZone("block", "volume")}
 	clusterSnapshotHandler = handler{remove: (*Cloud).removeSnapshot, command: deleteInZone("block", "snapshot")}
 )

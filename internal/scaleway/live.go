@@ -62,7 +62,8 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 		case it.Step == "":
 			live.Strays = append(live.Strays, it.stray("it has the estate's tag, but no tag that says what it is"))
 		case !wanted && it.isHost():
-			live.Steps[it.Step] = plan.Observed{Step: it.Step, CloudID: it.CloudID, Status: "not in the file", Settled: true, Spec: it.Spec}
+			live.Steps[it.Step] = plan.Observed{Step: it.Step, CloudID: it.CloudID, Status: "not in the file", Settled: true,
+				Spec: it.Spec}
 		case !wanted || step.Kind != it.Kind:
 			live.Strays = append(live.Strays, it.stray(it.unwanted()))
 		default:
@@ -201,7 +202,8 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 			why, remedy = inv.squatters[s.ID], ""
 		}
 		if why != "" {
-			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: advice.Say(remedy)}
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why,
+				Remedy: advice.Say(remedy)}
 		}
 	default:
 		if why := inv.squatters[s.ID]; why != "" {
@@ -209,7 +211,8 @@ func (inv *Inventory) missing(s blueprint.Step, live *plan.Live) {
 			if s.Kind == blueprint.KindDNSRecord { // the reason has the advice, and the estate's name is no part of a record's
 				remedy = "correct dns in the file, or the zone, then run the command again"
 			}
-			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why, Remedy: advice.Say(remedy)}
+			live.Steps[s.ID] = plan.Observed{Step: s.ID, Status: "taken", Settled: true, Spec: want, Broken: why,
+				Remedy: advice.Say(remedy)}
 		}
 	}
 }

@@ -56,7 +56,8 @@ func TestPlanSaysThatMailWillBeBlocked(t *testing.T) {
 	w.estate.Network.AllowMail = false
 	_, p, _, err := w.plan(t.Context(), w.cloud())
 	w.did(err)
-	if notes := strings.Join(p.Notes, "\n"); !strings.Contains(notes, "staging-control-plane, staging-system can send mail now") || !strings.Contains(notes, "network.allowMail: true") {
+	notes := strings.Join(p.Notes, "\n")
+	if !strings.Contains(notes, "staging-control-plane, staging-system can send mail now") || !strings.Contains(notes, "network.allowMail: true") {
 		t.Errorf("the notes are %q", notes)
 	}
 	w.mustUp()

@@ -84,7 +84,8 @@ func (c *Cloud) applyMetalServer(ctx context.Context, j job, want blueprint.Meta
 			return nil, err
 		}
 		return c.metal.CreateServer(&baremetal.CreateServerRequest{Zone: c.Zone, ProjectID: &c.Project, OfferID: o.ID, Name: want.Name,
-			Description: "made by bastide for the estate " + c.estate.Name, Tags: append(c.tags(j.step), blueprint.TagBlank)}, scw.WithContext(ctx))
+			Description: "made by bastide for the estate " + c.estate.Name, Tags: append(c.tags(j.step), blueprint.TagBlank)},
+			scw.WithContext(ctx))
 	})
 	if err != nil {
 		return plan.Observed{}, err
@@ -175,12 +176,15 @@ func (r *reader) metalServers() {
 			v.Failed += fmt.Sprintf("; to get another server, run %s; to go on without it, lower the pool's count", replace)
 		}
 		if slices.Contains(s.Tags, tagCancelling) {
-			v.Failed = fmt.Sprintf("a run may have cancelled it, and then Scaleway deletes it when its month ends; run %s", replace)
+			v.Failed = fmt.Sprintf("a run may have cancelled it, and then Scaleway deletes it when its month ends; run %s",
+				replace)
 		}
 		private, enabled := joins(s.Server)
-		it := Item{Name: s.Name, CloudID: s.ID, Zone: string(s.Zone), Status: v.Status, Settled: v.Done && enabled, Broken: v.Failed, offers: s.offers,
+		it := Item{Name: s.Name, CloudID: s.ID, Zone: string(s.Zone), Status: v.Status, Settled: v.Done && enabled,
+			Broken: v.Failed, offers: s.offers,
 			Spec: blueprint.MetalServer{Name: s.Name, Zone: string(s.Zone), Type: s.OfferName, Billing: s.billing, Address: metalAddress(s.Server),
-				Protected: s.Protected, Private: private, Bandwidth: bandwidthOf(s.Server), OwnsBandwidth: slices.Contains(s.Tags, blueprint.TagBandwidth)}}
+				Protected: s.Protected, Private: private, Bandwidth: bandwidthOf(s.Server),
+				OwnsBandwidth: slices.Contains(s.Tags, blueprint.TagBandwidth)}}
 		tags := s.Tags
 		if s.Status == baremetal.ServerStatusOutOfStock { // it stands for no step
 			it.failed, tags = "Scaleway could not deliver it: up cancels it and orders again when it needs it", r.markTags()
@@ -225,7 +229,8 @@ func (c *Cloud) cancelMetal(ctx context.Context, it Item) error {
 		}
 		return err
 	}
-	if s, is := it.Spec.(blueprint.MetalServer); is && s.Billing != blueprint.Hourly { // the billing of a retired offer is unknown
+	if s, is := it.Spec.(blueprint.MetalServer); is && s.Billing != blueprint.Hourly {
+		// the billing of a retired offer is unknown
 		return c.cancelMonthly(ctx, it, cancel)
 	}
 	return gone(ctx, c, it, forServer, c.readMetal(it.CloudID), cancel)

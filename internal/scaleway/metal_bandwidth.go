@@ -23,7 +23,9 @@ func formatBandwidth(bps uint64) string {
 
 // bandwidthOptions are those of an offer, the slowest first.
 func bandwidthOptions(o *baremetal.Offer) []*baremetal.OfferOptionOffer {
-	all := slices.DeleteFunc(slices.Clone(o.Options), func(p *baremetal.OfferOptionOffer) bool { return p == nil || p.PublicBandwidth == nil })
+	all := slices.DeleteFunc(slices.Clone(o.Options), func(p *baremetal.OfferOptionOffer) bool {
+		return p == nil || p.PublicBandwidth == nil
+	})
 	slices.SortFunc(all, func(a, b *baremetal.OfferOptionOffer) int {
 		return cmp.Compare(a.PublicBandwidth.BandwidthInBps, b.PublicBandwidth.BandwidthInBps)
 	})
@@ -68,12 +70,15 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 		return slices.DeleteFunc(tags, func(t string) bool { return t == blueprint.TagBandwidth })
 	}
 	if !owned {
-		if err := c.retagMetal(ctx, s.ID, func(tags []string) []string { return append(untagged(tags), blueprint.TagBandwidth) }); err != nil {
+		if err := c.retagMetal(ctx, s.ID, func(tags []string) []string {
+			return append(untagged(tags), blueprint.TagBandwidth)
+		}); err != nil {
 			return nil, err
 		}
 	}
 	for _, o := range s.Options {
-		if o != nil && o.PublicBandwidth != nil && (option != nil || formatBandwidth(o.PublicBandwidth.BandwidthInBps) != want) {
+		if o != nil && o.PublicBandwidth != nil &&
+			(option != nil || formatBandwidth(o.PublicBandwidth.BandwidthInBps) != want) {
 			if s, err = c.removeOption(ctx, s, o); err != nil {
 				return nil, err
 			}
@@ -90,15 +95,19 @@ func (c *Cloud) setBandwidth(ctx context.Context, s *baremetal.Server, want stri
 	}, func(ctx context.Context, s *baremetal.Server) error {
 		switch optionStatus(s, option.ID) { //nolint:exhaustive // in the other states it is on its way
 		case "":
-			return errOf(c.metal.AddOptionServer(&baremetal.AddOptionServerRequest{Zone: c.Zone, ServerID: s.ID, OptionID: option.ID}, scw.WithContext(ctx)))
+			return errOf(c.metal.AddOptionServer(&baremetal.AddOptionServerRequest{Zone: c.Zone, ServerID: s.ID,
+				OptionID: option.ID}, scw.WithContext(ctx)))
 		case baremetal.ServerOptionOptionStatusOptionStatusError:
-			return outcome.Fail(s.Name+" did not get its option for "+want, "Scaleway reports an error", "run the command again: it orders the option once more")
+			return outcome.Fail(s.Name+" did not get its option for "+want, "Scaleway reports an error",
+				"run the command again: it orders the option once more")
 		}
 		return nil
 	})
 }
 
-func (c *Cloud) offeredBandwidth(ctx context.Context, s *baremetal.Server, want string) (*baremetal.OfferOptionOffer, error) {
+func (c *Cloud) offeredBandwidth(
+	ctx context.Context, s *baremetal.Server, want string,
+) (*baremetal.OfferOptionOffer, error) {
 	o, err := c.readOffer(ctx, s.OfferID)
 	if err != nil {
 		return nil, err
@@ -113,13 +122,18 @@ func (c *Cloud) offeredBandwidth(ctx context.Context, s *baremetal.Server, want 
 	return bandwidthOption(o, want), nil
 }
 
-func (c *Cloud) removeOption(ctx context.Context, s *baremetal.Server, o *baremetal.ServerOption) (*baremetal.Server, error) {
-	return c.bringMetal(ctx, s, "lose its option "+o.Name, func(s *baremetal.Server) bool { return optionStatus(s, o.ID) == "" },
+func (c *Cloud) removeOption(
+	ctx context.Context, s *baremetal.Server, o *baremetal.ServerOption,
+) (*baremetal.Server, error) {
+	return c.bringMetal(ctx, s, "lose its option "+o.Name, func(s *baremetal.Server) bool {
+		return optionStatus(s, o.ID) == ""
+	},
 		func(ctx context.Context, s *baremetal.Server) error {
 			if optionStatus(s, o.ID) == baremetal.ServerOptionOptionStatusOptionStatusDisabling {
 				return nil
 			}
-			return errOf(c.metal.DeleteOptionServer(&baremetal.DeleteOptionServerRequest{Zone: c.Zone, ServerID: s.ID, OptionID: o.ID}, scw.WithContext(ctx)))
+			return errOf(c.metal.DeleteOptionServer(&baremetal.DeleteOptionServerRequest{Zone: c.Zone, ServerID: s.ID,
+				OptionID: o.ID}, scw.WithContext(ctx)))
 		})
 }
 

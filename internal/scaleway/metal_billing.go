@@ -111,7 +111,9 @@ func Terms(o *baremetal.Offer) string {
 }
 
 // billMonthly changes a server's billing to monthly, if the file asks for that.
-func (c *Cloud) billMonthly(ctx context.Context, s *baremetal.Server, want blueprint.MetalServer) (*baremetal.Server, error) {
+func (c *Cloud) billMonthly(
+	ctx context.Context, s *baremetal.Server, want blueprint.MetalServer,
+) (*baremetal.Server, error) {
 	if want.Billing != blueprint.Monthly {
 		return s, nil
 	}
@@ -122,7 +124,8 @@ func (c *Cloud) billMonthly(ctx context.Context, s *baremetal.Server, want bluep
 	return c.bringMetal(ctx, s, "change to monthly billing", func(s *baremetal.Server) bool {
 		return s.OfferID != hourly.ID && s.Status == baremetal.ServerStatusReady
 	}, func(ctx context.Context, s *baremetal.Server) error {
-		return errOf(c.metal.MigrateServerToMonthlyOffer(&baremetal.MigrateServerToMonthlyOfferRequest{Zone: c.Zone, ServerID: s.ID}, scw.WithContext(ctx)))
+		return errOf(c.metal.MigrateServerToMonthlyOffer(&baremetal.MigrateServerToMonthlyOfferRequest{Zone: c.Zone,
+			ServerID: s.ID}, scw.WithContext(ctx)))
 	})
 }
 
@@ -138,7 +141,8 @@ func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error)
 			err = nil
 		}
 	}
-	if err == nil && !s.Protected && s.Status != baremetal.ServerStatusDelivering && s.Status != baremetal.ServerStatusDeleting && !slices.Contains(s.Tags, tagCancelling) {
+	if err == nil && !s.Protected && s.Status != baremetal.ServerStatusDelivering &&
+		s.Status != baremetal.ServerStatusDeleting && !slices.Contains(s.Tags, tagCancelling) {
 		err = c.retagMetal(ctx, it.CloudID, func(tags []string) []string { return append(tags, tagCancelling) })
 	}
 	if err == nil {
@@ -153,7 +157,8 @@ func (c *Cloud) cancelMonthly(ctx context.Context, it Item, cancel func() error)
 			return err
 		}
 		tags := slices.DeleteFunc(s.Tags, func(t string) bool { return strings.HasPrefix(t, "bastide:") })
-		return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID, Name: new(s.Name + ".cancelled"), Tags: &tags},
+		return errOf(c.metal.UpdateServer(&baremetal.UpdateServerRequest{Zone: c.Zone, ServerID: s.ID,
+			Name: new(s.Name + ".cancelled"), Tags: &tags},
 			scw.WithContext(ctx)))
 	})
 	if api.NotFound(err) {

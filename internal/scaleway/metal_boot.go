@@ -76,7 +76,8 @@ func (c *Cloud) retagMetal(ctx context.Context, id string, change func(tags []st
 func (c *Cloud) keyIDs(ctx context.Context, public []string) ([]string, error) {
 	all, err := c.listKeys(ctx)
 	if api.Forbidden(err) {
-		return nil, outcome.Fail("the rescue system would let nobody in", "the API key may not read the project's SSH keys, so bastide cannot name yours",
+		return nil, outcome.Fail("the rescue system would let nobody in",
+			"the API key may not read the project's SSH keys, so bastide cannot name yours",
 			"give the key's IAM application SSHKeysReadOnly, then run the command again").Because(err)
 	}
 	if err != nil {
@@ -119,7 +120,9 @@ func (c *Cloud) Rescue(ctx context.Context, id string, public []string) (bluepri
 }
 
 func (c *Cloud) stopMetal(ctx context.Context, s *baremetal.Server) (*baremetal.Server, error) {
-	return c.bringMetal(ctx, s, "stop", func(s *baremetal.Server) bool { return s.Status == baremetal.ServerStatusStopped },
+	return c.bringMetal(ctx, s, "stop", func(s *baremetal.Server) bool {
+		return s.Status == baremetal.ServerStatusStopped
+	},
 		func(ctx context.Context, s *baremetal.Server) error {
 			return errOf(c.metal.StopServer(&baremetal.StopServerRequest{Zone: c.Zone, ServerID: s.ID}, scw.WithContext(ctx)))
 		})
@@ -136,7 +139,8 @@ func (c *Cloud) RescueLogin(ctx context.Context, id string) (blueprint.RescueLog
 
 func loginOf(s *baremetal.Server) blueprint.RescueLogin {
 	told := cmp.Or(s.RescueServer, &baremetal.ServerRescueServer{})
-	return blueprint.RescueLogin{User: cmp.Or(told.User, "rescue"), Password: told.Password} // the user of Scaleway's manual
+	// the user of Scaleway's manual
+	return blueprint.RescueLogin{User: cmp.Or(told.User, "rescue"), Password: told.Password}
 }
 
 // Boot boots a server from its disk, unless it does.
@@ -176,7 +180,8 @@ func (c *Cloud) bringMetal(ctx context.Context, s *baremetal.Server, to string, 
 	var moved time.Time // when the server was last asked, or not at rest
 	wait := api.Wait{What: "the server " + s.Name, To: to, Limit: forServer}
 	notDone := func(why string, err error) error {
-		return outcome.Fail(wait.What+" did not "+to, why, "look at it in the Scaleway console; then run the command again").Because(errors.Join(errNotDone, err))
+		return outcome.Fail(wait.What+" did not "+to, why, "look at it in the Scaleway console; then run the command again").
+			Because(errors.Join(errNotDone, err))
 	}
 	return api.Until(ctx, c.Caller, wait,
 		func(ctx context.Context) (*baremetal.Server, error) {
@@ -217,5 +222,6 @@ func declined(err error) bool {
 	var invalid *scw.InvalidArgumentsError
 	var unmet *scw.PreconditionFailedError
 	return errors.As(err, &invalid) || errors.As(err, &unmet) ||
-		slices.Contains([]int{http.StatusBadRequest, http.StatusConflict, http.StatusPreconditionFailed, http.StatusUnprocessableEntity}, api.StatusOf(err))
+		slices.Contains([]int{http.StatusBadRequest, http.StatusConflict, http.StatusPreconditionFailed,
+			http.StatusUnprocessableEntity}, api.StatusOf(err))
 }

@@ -66,7 +66,8 @@ func TestMetalIsChangingItsBilling(t *testing.T) {
 	w := newWorld(t, metalEstate())
 	w.mustUp()
 	w.estate.Pools[0].Metal.Billing = "monthly"
-	must(baremetal.NewAPI(w.console()).MigrateServerToMonthlyOffer(&baremetal.MigrateServerToMonthlyOfferRequest{Zone: zone, ServerID: w.find(metalServer).CloudID}))(w)
+	must(baremetal.NewAPI(w.console()).MigrateServerToMonthlyOffer(&baremetal.MigrateServerToMonthlyOfferRequest{Zone: zone,
+		ServerID: w.find(metalServer).CloudID}))(w)
 	mark := len(w.region.Requests(0))
 	w.mustUp()
 	w.wantConverged()
@@ -212,7 +213,9 @@ func TestCancelledMetalIsNoNodeAgain(t *testing.T) {
 	old := w.find(metalServer).CloudID
 	inv := w.wantConverged()
 	kept := fault.Metal{Cancelled: "unchanged"}
-	w.did(w.region.LoadFaults(fault.Script{Metal: kept, HTTP: []fault.HTTPRule{{Method: "PATCH", Path: "/baremetal/v1/zones/*/servers/*", When: fault.When{Nth: 2}, Status: 400}}}))
+	w.did(w.region.LoadFaults(fault.Script{
+		Metal: kept, HTTP: []fault.HTTPRule{{Method: "PATCH", Path: "/baremetal/v1/zones/*/servers/*", When: fault.When{Nth: 2}, Status: 400}},
+	}))
 	if err := w.cloud().RemoveNode(t.Context(), inv, inv.Whole("staging-edge-1")); err == nil {
 		t.Fatal("the removal has not failed")
 	}

@@ -17,7 +17,8 @@ import (
 const temporaryHostname = "bastide-will-erase-this"
 
 func installing(s *baremetal.Server) bool {
-	return s.Install != nil && (s.Install.Status == baremetal.ServerInstallStatusToInstall || s.Install.Status == baremetal.ServerInstallStatusInstalling)
+	return s.Install != nil && (s.Install.Status == baremetal.ServerInstallStatusToInstall ||
+		s.Install.Status == baremetal.ServerInstallStatusInstalling)
 }
 
 func installed(s *baremetal.Server) bool {
@@ -26,7 +27,8 @@ func installed(s *baremetal.Server) bool {
 
 // afterInstallation reads a server when Scaleway installs nothing on it.
 func (c *Cloud) afterInstallation(ctx context.Context, id string) (*baremetal.Server, error) {
-	return api.Until(ctx, c.Caller, api.Wait{What: "the installation on the server " + id, To: "end", Limit: forMetal}, c.readMetal(id),
+	return api.Until(ctx, c.Caller, api.Wait{What: "the installation on the server " + id, To: "end", Limit: forMetal},
+		c.readMetal(id),
 		func(s *baremetal.Server) api.Verdict {
 			v := verdict(s.Status)
 			if v.Done = !installing(s); !v.Done {
@@ -57,15 +59,19 @@ func (c *Cloud) InstallUbuntu(ctx context.Context, id string, public []string) e
 	if err != nil {
 		return err
 	}
-	if _, err := c.bringMetal(ctx, s, "begin to install Ubuntu", func(s *baremetal.Server) bool { return installing(s) || installed(s) },
+	if _, err := c.bringMetal(ctx, s, "begin to install Ubuntu", func(s *baremetal.Server) bool {
+		return installing(s) || installed(s)
+	},
 		func(ctx context.Context, _ *baremetal.Server) error {
-			return errOf(c.metal.InstallServer(&baremetal.InstallServerRequest{Zone: c.Zone, ServerID: id, OsID: system, Hostname: temporaryHostname, SSHKeyIDs: keys},
+			return errOf(c.metal.InstallServer(&baremetal.InstallServerRequest{Zone: c.Zone, ServerID: id, OsID: system,
+				Hostname: temporaryHostname, SSHKeyIDs: keys},
 				scw.WithContext(ctx)))
 		}); err != nil {
 		return err
 	}
 	if s, err = c.afterInstallation(ctx, id); err == nil && !installed(s) {
-		return outcome.Fail("Ubuntu was not installed on "+s.Name, "Scaleway's installation failed", "run the command again: it installs once more")
+		return outcome.Fail("Ubuntu was not installed on "+s.Name, "Scaleway's installation failed",
+			"run the command again: it installs once more")
 	}
 	return err
 }
@@ -73,13 +79,17 @@ func (c *Cloud) InstallUbuntu(ctx context.Context, id string, public []string) e
 // ubuntu is the ID of the oldest Ubuntu since 22.04 that Scaleway installs on a server, or else of its newest.
 // Recent kernels cannot write to the disks of some older types.
 func (c *Cloud) ubuntu(ctx context.Context, s *baremetal.Server) (string, error) {
-	all, err := api.List(ctx, c.Caller, "operating systems of Elastic Metal", func(p api.Page) (*baremetal.ListOSResponse, error) {
-		return c.metal.ListOS(&baremetal.ListOSRequest{Zone: c.Zone, OfferID: &s.OfferID, Page: p.Number, PageSize: p.Size}, p.With)
-	}, func(r *baremetal.ListOSResponse) ([]*baremetal.OS, uint64) { return r.Os, uint64(r.TotalCount) })
+	all, err := api.List(ctx, c.Caller, "operating systems of Elastic Metal",
+		func(p api.Page) (*baremetal.ListOSResponse, error) {
+			return c.metal.ListOS(&baremetal.ListOSRequest{Zone: c.Zone, OfferID: &s.OfferID, Page: p.Number, PageSize: p.Size},
+				p.With)
+		}, func(r *baremetal.ListOSResponse) ([]*baremetal.OS, uint64) { return r.Os, uint64(r.TotalCount) })
 	if err != nil {
 		return "", err
 	}
-	all = slices.DeleteFunc(all, func(o *baremetal.OS) bool { return o.Name != "Ubuntu" || !o.Enabled || !o.Allowed || o.LicenseRequired })
+	all = slices.DeleteFunc(all, func(o *baremetal.OS) bool {
+		return o.Name != "Ubuntu" || !o.Enabled || !o.Allowed || o.LicenseRequired
+	})
 	if len(all) == 0 {
 		return "", outcome.Fail("Ubuntu was not installed on "+s.Name, "Scaleway offers none for "+s.OfferName,
 			"install any system in the Scaleway console, then run the command again")

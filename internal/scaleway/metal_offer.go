@@ -89,7 +89,9 @@ func fitting(what string, o *baremetal.Offer, rule estate.MetalDisk) error {
 	case n == 0:
 		return outcome.Refuse(what, fmt.Sprintf("no disk of %s matches metal.disk: it has %s", o.Name, strings.Join(all, ", ")), "correct metal.disk of the pool")
 	case n < rule.Position:
-		return outcome.Refuse(what, fmt.Sprintf("metal.disk.position is %d, and of the disks of %s only %d can have Talos: it has %s", rule.Position, o.Name, n, strings.Join(all, ", ")),
+		return outcome.Refuse(what,
+			fmt.Sprintf("metal.disk.position is %d, and of the disks of %s only %d can have Talos: it has %s", rule.Position,
+				o.Name, n, strings.Join(all, ", ")),
 			"correct metal.disk of the pool")
 	case n > 1 && rule.Model == "" && rule.Path == "" && rule.Position == 0:
 		return outcome.Refuse(what, fmt.Sprintf("%d disks of %s match metal.disk: it has %s", n, o.Name, strings.Join(all, ", ")),
@@ -174,7 +176,8 @@ func (c *Cloud) metalPrices(ctx context.Context) (map[price.Item]price.Price, er
 				add(price.MetalNetwork(o.Name), unitOf(option), option.Price)
 			}
 			for _, option := range bandwidthOptions(o) {
-				add(price.MetalBandwidth(o.Name, formatBandwidth(option.PublicBandwidth.BandwidthInBps)), unitOf(option), option.Price)
+				add(price.MetalBandwidth(o.Name, formatBandwidth(option.PublicBandwidth.BandwidthInBps)), unitOf(option),
+					option.Price)
 			}
 			if billing == "hourly" {
 				add(price.Metal(o.Name), price.Hour, o.PricePerHour)

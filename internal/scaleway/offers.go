@@ -19,11 +19,13 @@ func (c *Cloud) InstanceTypes(ctx context.Context, zone string) ([]*estate.Insta
 	c = c.in(scw.Zone(zone))
 	return api.ListBy(ctx, c.Caller, "Instance types", func(t *estate.InstanceType) string { return t.Name },
 		func(p api.Page) (*instance.ListServersTypesResponse, error) {
-			return c.instances.ListServersTypes(&instance.ListServersTypesRequest{Zone: c.Zone, Page: p.Number, PerPage: p.Size}, p.With)
+			return c.instances.ListServersTypes(&instance.ListServersTypesRequest{Zone: c.Zone, Page: p.Number, PerPage: p.Size},
+				p.With)
 		}, func(r *instance.ListServersTypesResponse) (types []*estate.InstanceType, total uint64) {
 			for name, t := range r.Servers {
 				if t != nil {
-					types = append(types, &estate.InstanceType{Name: name, Cores: int(t.Ncpus), Memory: estate.Size(t.RAM), Arch: string(t.Arch), EndOfService: t.EndOfService})
+					types = append(types, &estate.InstanceType{Name: name, Cores: int(t.Ncpus), Memory: estate.Size(t.RAM),
+						Arch: string(t.Arch), EndOfService: t.EndOfService})
 				}
 			}
 			return types, uint64(r.TotalCount)
@@ -79,51 +81,57 @@ func articleName(a *Article) string { return a.Name }
 
 // GatewayTypes reads the catalogue of the estate's zone.
 func (c *Cloud) GatewayTypes(ctx context.Context) ([]*Article, error) {
-	return api.ListBy(ctx, c.Caller, "types of gateways", articleName, func(p api.Page) (*vpcgw.ListGatewayTypesResponse, error) {
-		return c.gateways.ListGatewayTypes(&vpcgw.ListGatewayTypesRequest{Zone: c.Zone}, p.With)
-	}, func(r *vpcgw.ListGatewayTypesResponse) (all []*Article, total uint64) {
-		for _, t := range r.Types {
-			if t != nil {
-				all = append(all, &Article{Name: t.Name})
+	return api.ListBy(ctx, c.Caller, "types of gateways", articleName,
+		func(p api.Page) (*vpcgw.ListGatewayTypesResponse, error) {
+			return c.gateways.ListGatewayTypes(&vpcgw.ListGatewayTypesRequest{Zone: c.Zone}, p.With)
+		}, func(r *vpcgw.ListGatewayTypesResponse) (all []*Article, total uint64) {
+			for _, t := range r.Types {
+				if t != nil {
+					all = append(all, &Article{Name: t.Name})
+				}
 			}
-		}
-		return all, uint64(len(all)) // it has one page
-	})
+			return all, uint64(len(all)) // it has one page
+		})
 }
 
 // LoadBalancerTypes reads the catalogue of the estate's zone.
 func (c *Cloud) LoadBalancerTypes(ctx context.Context) ([]*Article, error) {
-	return api.ListBy(ctx, c.Caller, "types of load balancers", articleName, func(p api.Page) (*lb.ListLBTypesResponse, error) {
-		return c.balancers.ListLBTypes(&lb.ZonedAPIListLBTypesRequest{Zone: c.Zone, Page: p.Number, PageSize: p.Size}, p.With)
-	}, func(r *lb.ListLBTypesResponse) (all []*Article, total uint64) {
-		for _, t := range r.LBTypes {
-			if t != nil {
-				all = append(all, &Article{Name: t.Name, SoldOut: t.StockStatus == lb.LBTypeStockOutOfStock})
+	return api.ListBy(ctx, c.Caller, "types of load balancers", articleName,
+		func(p api.Page) (*lb.ListLBTypesResponse, error) {
+			return c.balancers.ListLBTypes(&lb.ZonedAPIListLBTypesRequest{Zone: c.Zone, Page: p.Number, PageSize: p.Size},
+				p.With)
+		}, func(r *lb.ListLBTypesResponse) (all []*Article, total uint64) {
+			for _, t := range r.LBTypes {
+				if t != nil {
+					all = append(all, &Article{Name: t.Name, SoldOut: t.StockStatus == lb.LBTypeStockOutOfStock})
+				}
 			}
-		}
-		return all, uint64(r.TotalCount)
-	})
+			return all, uint64(r.TotalCount)
+		})
 }
 
 // DatabaseTypes reads the catalogue of the estate's region.
 func (c *Cloud) DatabaseTypes(ctx context.Context) ([]*Article, error) {
-	return api.ListBy(ctx, c.Caller, "types of databases", articleName, func(p api.Page) (*rdb.ListNodeTypesResponse, error) {
-		return c.databases.ListNodeTypes(&rdb.ListNodeTypesRequest{Region: c.Region, IncludeDisabledTypes: true, Page: p.Number, PageSize: p.Size}, p.With)
-	}, func(r *rdb.ListNodeTypesResponse) (all []*Article, total uint64) {
-		for _, t := range r.NodeTypes {
-			if t != nil {
-				all = append(all, &Article{Name: t.Name, Ended: t.Disabled, SoldOut: t.StockStatus == rdb.NodeTypeStockOutOfStock})
+	return api.ListBy(ctx, c.Caller, "types of databases", articleName,
+		func(p api.Page) (*rdb.ListNodeTypesResponse, error) {
+			return c.databases.ListNodeTypes(&rdb.ListNodeTypesRequest{Region: c.Region, IncludeDisabledTypes: true,
+				Page: p.Number, PageSize: p.Size}, p.With)
+		}, func(r *rdb.ListNodeTypesResponse) (all []*Article, total uint64) {
+			for _, t := range r.NodeTypes {
+				if t != nil {
+					all = append(all, &Article{Name: t.Name, Ended: t.Disabled, SoldOut: t.StockStatus == rdb.NodeTypeStockOutOfStock})
+				}
 			}
-		}
-		return all, uint64(r.TotalCount)
-	})
+			return all, uint64(r.TotalCount)
+		})
 }
 
 // PostgresEngines reads the catalogue of the estate's region.
 func (c *Cloud) PostgresEngines(ctx context.Context) ([]*Article, error) {
 	engines, err := api.ListBy(ctx, c.Caller, "database engines", func(e *rdb.DatabaseEngine) string { return e.Name },
 		func(p api.Page) (*rdb.ListDatabaseEnginesResponse, error) {
-			return c.databases.ListDatabaseEngines(&rdb.ListDatabaseEnginesRequest{Region: c.Region, Page: p.Number, PageSize: p.Size}, p.With)
+			return c.databases.ListDatabaseEngines(&rdb.ListDatabaseEnginesRequest{Region: c.Region, Page: p.Number,
+				PageSize: p.Size}, p.With)
 		}, func(r *rdb.ListDatabaseEnginesResponse) ([]*rdb.DatabaseEngine, uint64) {
 			return r.Engines, uint64(r.TotalCount)
 		})

@@ -24,8 +24,10 @@ func TestLateCreationIsNotDoubled(t *testing.T) {
 	whole := scene{nil, allServices}.fresh(t)
 	whole.mustUp()
 	want := whole.census()
-	for _, path := range tier.Sample(8, []string{"/vpcs", "/private-networks", "/ips", "/gateways", "/gateway-networks", "/security_groups", "/placement_groups", "/volumes", "/servers",
-		"/private_nics", "/lbs", "/attach-private-network", "/backends", "/frontends", "/ssh-keys", "/namespaces", "/secrets", "/rdb/v1/regions/fr-par/instances", "/users", "/databases", "/versions"}) {
+	for _, path := range tier.Sample(8,
+		[]string{"/vpcs", "/private-networks", "/ips", "/gateways", "/gateway-networks", "/security_groups", "/placement_groups", "/volumes", "/servers",
+			"/private_nics", "/lbs", "/attach-private-network", "/backends", "/frontends", "/ssh-keys", "/namespaces", "/secrets",
+			"/rdb/v1/regions/fr-par/instances", "/users", "/databases", "/versions"}) {
 		t.Run(strings.Trim(path, "/"), func(t *testing.T) {
 			t.Parallel()
 			w := newWorldAt(t, allServices(), 100)

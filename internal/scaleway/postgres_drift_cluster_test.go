@@ -61,8 +61,10 @@ func TestEveryPostgresCorrectionFailsOnce(t *testing.T) {
 			w.wantConverged()
 			w.wantHalvesEqual()
 			_, calls := w.writes(mark)
-			for _, want := range []string{"DELETE /rdb/v1/regions/fr-par/endpoints/", "POST /rdb/v1/regions/fr-par/instances/" + id + "/endpoints", "POST /rdb/v1/regions/fr-par/instances/" + id + "/upgrade",
-				"POST /rdb/v1/regions/fr-par/instances/" + id + "/settings", "PATCH /rdb/v1/regions/fr-par/instances/" + id + " ", "PATCH /rdb/v1/regions/fr-par/instances/" + id + "/users/app",
+			for _, want := range []string{"DELETE /rdb/v1/regions/fr-par/endpoints/", "POST /rdb/v1/regions/fr-par/instances/" + id + "/endpoints",
+				"POST /rdb/v1/regions/fr-par/instances/" + id + "/upgrade",
+				"POST /rdb/v1/regions/fr-par/instances/" + id + "/settings", "PATCH /rdb/v1/regions/fr-par/instances/" + id + " ",
+				"PATCH /rdb/v1/regions/fr-par/instances/" + id + "/users/app",
 				"PUT /rdb/v1/regions/fr-par/instances/" + id + "/privileges", "PATCH /secret-manager/", "DELETE /secret-manager/"} {
 				if !slices.ContainsFunc(calls, func(c string) bool { return strings.HasPrefix(c, want) }) {
 					t.Errorf("nothing was corrected with %s: %s", want, strings.Join(calls, "; "))

@@ -85,7 +85,9 @@ func (r *reader) leftUser(i *postgresFound, name string) leftover {
 
 // rdbCommand is a command of scw for something in a database instance.
 func rdbCommand(i *postgresFound, resource, verb string, arguments ...string) advice.Command {
-	return advice.Command{"scw", "rdb", resource, verb, "instance-id=" + i.ID}.With(arguments...).With("region=" + string(i.Region))
+	return advice.Command{
+		"scw", "rdb", resource, verb, "instance-id=" + i.ID,
+	}.With(arguments...).With("region=" + string(i.Region))
 }
 
 // leftPassword is the place of a password whose user the file does not name.

@@ -163,10 +163,14 @@ func (r *reader) instance(i *postgresFound) {
 	it.Spec = blueprint.Postgres{Name: i.Name, Network: r.refs.step(network), Engine: i.Engine, Type: i.NodeType,
 		HighAvailability: highlyAvailable(i.Instance),
 		Size:             estate.Size(sizeOf(i.Instance)), IOPS: iopsOfPostgres(i.Instance), Backup: backupOf(i.Instance),
-		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside, Encrypted: orZero(i.Encryption).Enabled}
+		Settings: settingsOf(i.Instance), Address: addressOfPostgres(i.Instance, network), PublicEndpoints: outside,
+		Encrypted: orZero(i.Encryption).Enabled}
 	if p := r.estate.Services.Postgres; p != nil && p.Encrypted && !orZero(i.Encryption).Enabled {
-		it.todo = fmt.Sprintf("the database %s is not encrypted, because it is older than services.postgres.encrypted. Scaleway can copy it to an "+
-			"encrypted volume; that takes about an hour for 100 GB, ends with some seconds of downtime, and cannot be undone: %s", i.Name, encryptCommand(i.Instance))
+		it.todo = fmt.Sprintf(
+			"the database %s is not encrypted, because it is older than services.postgres.encrypted. "+
+				"Scaleway can copy it to an "+
+				"encrypted volume; that takes about an hour for 100 GB, ends with some seconds of downtime, "+
+				"and cannot be undone: %s", i.Name, encryptCommand(i.Instance))
 	}
 	r.add(it)
 	if i.closed && step != "" {
@@ -306,5 +310,6 @@ func (c *Cloud) removePostgres(ctx context.Context, it Item) error {
 // The key goes through a pipe, so that no list of processes shows it.
 func encryptCommand(i *rdb.Instance) string {
 	return `echo "X-Auth-Token: ${SCW_SECRET_KEY:-$(scw config get secret-key)}" | curl --fail-with-body -H @- --json '{"enable_encryption":true}' ` +
-		`"${SCW_API_URL:-https://api.scaleway.com}"` + shell.Word("/rdb/v1/regions/"+string(i.Region)+"/instances/"+i.ID+"/upgrade")
+		`"${SCW_API_URL:-https://api.scaleway.com}"` +
+		shell.Word("/rdb/v1/regions/"+string(i.Region)+"/instances/"+i.ID+"/upgrade")
 }

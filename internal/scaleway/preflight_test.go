@@ -61,7 +61,8 @@ func TestQuotaIsCheckedFirst(t *testing.T) {
 	}{
 		"it fits": {privateEstate(3), quotas{"PLAY2-MICRO": 3}, nil},
 		"two types": {privateEstate(4), quotas{"PLAY2-MICRO": 3, "PLAY2-NANO": 2}, []string{
-			"blocks: quota for PLAY2-MICRO is 3: the plan creates 4 Instances of the type PLAY2-MICRO and the project has 0", "blocks: quota for PLAY2-NANO is 2"}},
+			"blocks: quota for PLAY2-MICRO is 3: the plan creates 4 Instances of the type PLAY2-MICRO and the project has 0",
+			"blocks: quota for PLAY2-NANO is 2"}},
 		"none in another zone": {privateEstate(1), quotas{"nl-ams-1/PLAY2-MICRO": 0}, nil},
 		"none in this zone":    {privateEstate(1), quotas{"fr-par-1/PLAY2-MICRO": 0}, []string{"blocks: quota for PLAY2-MICRO in fr-par-1 is 0"}},
 		"unread, it fits":      {privateEstate(3), nil, nil},
@@ -140,7 +141,9 @@ func TestPreconditionsOfAPurchaseDoNotBlockARepair(t *testing.T) {
 	w.wantProblems(planning(plan.Create), "blocks: quota for PRO2-XS is 0")
 
 	w.estate.Pools[0].Type = "PLAY2-MICRO"
-	w.seed(api.Seed{Permissions: &api.Credential{PermissionSets: []string{"AllProductsReadOnly", "SSHKeysReadOnly", "IAMReadOnly", "ObjectStorageFullAccess"}}})
+	w.seed(api.Seed{
+		Permissions: &api.Credential{PermissionSets: []string{"AllProductsReadOnly", "SSHKeysReadOnly", "IAMReadOnly", "ObjectStorageFullAccess"}},
+	})
 	w.wantProblems(w.input())
 	w.wantProblems(planning(plan.Update), "warns: no policy gives it InstancesFullAccess")
 	w.wantProblems(planning(plan.Create), "blocks: no policy gives it InstancesFullAccess")

@@ -66,15 +66,18 @@ func (c *Cloud) Principals(ctx context.Context) ([]Principal, error) {
 func (c *Cloud) directory(ctx context.Context, organization string) (d directory, err error) {
 	err = api.All(ctx, func(ctx context.Context) (err error) {
 		d.users, err = api.List(ctx, c.Caller, "users of IAM", func(p api.Page) (*iam.ListUsersResponse, error) {
-			return c.iam.ListUsers(&iam.ListUsersRequest{OrganizationID: &organization, Page: p.Number, PageSize: p.Size}, p.With)
+			return c.iam.ListUsers(&iam.ListUsersRequest{OrganizationID: &organization, Page: p.Number, PageSize: p.Size},
+				p.With)
 		}, func(r *iam.ListUsersResponse) ([]*iam.User, uint64) { return r.Users, uint64(r.TotalCount) })
 		return err
 	}, func(ctx context.Context) (err error) {
-		d.applications, err = api.List(ctx, c.Caller, "applications", func(p api.Page) (*iam.ListApplicationsResponse, error) {
-			return c.iam.ListApplications(&iam.ListApplicationsRequest{OrganizationID: organization, Page: p.Number, PageSize: p.Size}, p.With)
-		}, func(r *iam.ListApplicationsResponse) ([]*iam.Application, uint64) {
-			return r.Applications, uint64(r.TotalCount)
-		})
+		d.applications, err = api.List(ctx, c.Caller, "applications",
+			func(p api.Page) (*iam.ListApplicationsResponse, error) {
+				return c.iam.ListApplications(&iam.ListApplicationsRequest{OrganizationID: organization, Page: p.Number,
+					PageSize: p.Size}, p.With)
+			}, func(r *iam.ListApplicationsResponse) ([]*iam.Application, uint64) {
+				return r.Applications, uint64(r.TotalCount)
+			})
 		return err
 	}, func(ctx context.Context) (err error) {
 		d.groups, d.policies, err = c.groupsAndPolicies(ctx, organization)
@@ -83,7 +86,8 @@ func (c *Cloud) directory(ctx context.Context, organization string) (d directory
 	return d, err
 }
 
-// principals gives each user and application the rules of its own policies and of its groups'. rules has those of each policy.
+// principals gives each user and application the rules of its own policies and of its groups'. rules has those of each
+// policy.
 func (d directory) principals(rules [][]*iam.Rule, project string, caller Principal) []Principal {
 	var all []Principal
 	add := func(p Principal) {

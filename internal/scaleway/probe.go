@@ -25,7 +25,8 @@ func (c *Cloud) AddTags(tags []string) { c.extraTags = tags }
 func Declined(err error) bool {
 	return api.Forbidden(err) || OverQuota(err) || errors.As(err, new(*scw.InvalidArgumentsError)) ||
 		errors.As(err, new(*scw.PreconditionFailedError)) || nameTaken(err) ||
-		slices.Contains([]int{http.StatusBadRequest, http.StatusPreconditionFailed, http.StatusUnprocessableEntity}, api.StatusOf(err))
+		slices.Contains([]int{http.StatusBadRequest, http.StatusPreconditionFailed, http.StatusUnprocessableEntity},
+			api.StatusOf(err))
 }
 
 // OverQuota reports whether a quota is the reason of a refusal.
@@ -89,7 +90,8 @@ func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
 	}
 	if err := api.Together(ctx, len(balancers), func(ctx context.Context, i int) error {
 		if b := balancers[i]; c.marked(b.Tags) {
-			return c.Delete(ctx, Removal{Item: Item{Kind: blueprint.KindLoadBalancer, Name: b.Name, CloudID: b.ID, Zone: string(b.Zone)}})
+			return c.Delete(ctx,
+				Removal{Item: Item{Kind: blueprint.KindLoadBalancer, Name: b.Name, CloudID: b.ID, Zone: string(b.Zone)}})
 		}
 		return nil
 	}); err != nil {
@@ -112,7 +114,8 @@ func (c *Cloud) deleteBalancersAndAddresses(ctx context.Context) error {
 				(&found{networks: networks}).networkOf(ip) != n.ID {
 				continue
 			}
-			if err := c.Delete(ctx, Removal{Item: Item{Kind: blueprint.KindAddress, Name: addressOf(ip).String(), CloudID: ip.ID}}); err != nil {
+			if err := c.Delete(ctx,
+				Removal{Item: Item{Kind: blueprint.KindAddress, Name: addressOf(ip).String(), CloudID: ip.ID}}); err != nil {
 				return err
 			}
 		}

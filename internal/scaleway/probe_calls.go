@@ -30,9 +30,11 @@ func (c *Cloud) TryMail(ctx context.Context, step blueprint.Step) (blocked bool,
 	g, err := api.Ensure(ctx, c.Caller, forGroup,
 		claimed(c, step, stepTag(step), c.listSecurityGroups, func(v *instance.SecurityGroup) []string { return v.Tags }),
 		func(ctx context.Context) (*instance.SecurityGroup, error) {
-			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project, Name: step.Name,
+			r, err := c.instances.CreateSecurityGroup(&instance.CreateSecurityGroupRequest{Zone: c.Zone, Project: &c.Project,
+				Name: step.Name,
 				Tags: c.tags(step), Stateful: true, InboundDefaultPolicy: instance.SecurityGroupPolicyDrop,
-				OutboundDefaultPolicy: instance.SecurityGroupPolicyAccept, EnableDefaultSecurity: scw.BoolPtr(false)}, scw.WithContext(ctx))
+				OutboundDefaultPolicy: instance.SecurityGroupPolicyAccept, EnableDefaultSecurity: scw.BoolPtr(false)},
+				scw.WithContext(ctx))
 			if err != nil {
 				return nil, err
 			}
@@ -60,7 +62,8 @@ func notAnAnswer(err error) error {
 func (c *Cloud) TryRules(ctx context.Context, group string, n int) error {
 	rules := make([]blueprint.Rule, n)
 	for i := range rules {
-		rules[i] = blueprint.Rule{Action: "drop", Protocol: "TCP", Direction: "inbound", Range: netip.MustParsePrefix("192.0.2.0/24"),
+		rules[i] = blueprint.Rule{Action: "drop", Protocol: "TCP", Direction: "inbound",
+			Range:    netip.MustParsePrefix("192.0.2.0/24"),
 			PortFrom: 1000 + i, PortTo: 1000 + i}
 	}
 	return c.applyRules(ctx, group, rules)
@@ -68,9 +71,10 @@ func (c *Cloud) TryRules(ctx context.Context, group string, n int) error {
 
 // OthersHaveRules reports whether a security group of another estate of the project has rules.
 func (c *Cloud) OthersHaveRules(ctx context.Context) (bool, error) {
-	groups, err := across(ctx, c, c.all(), func(c *Cloud, ctx context.Context, _ []string) ([]*instance.SecurityGroup, error) {
-		return c.listSecurityGroups(ctx, nil)
-	})
+	groups, err := across(ctx, c, c.all(),
+		func(c *Cloud, ctx context.Context, _ []string) ([]*instance.SecurityGroup, error) {
+			return c.listSecurityGroups(ctx, nil)
+		})
 	if err != nil {
 		return false, err
 	}
@@ -120,7 +124,8 @@ func (c *Cloud) TrySecretName(ctx context.Context, step blueprint.Step, id strin
 			return slices.DeleteFunc(all, func(s *secret.Secret) bool { return s.ID == id }), notAnAnswer(err)
 		}, func(v *secret.Secret) []string { return v.Tags }),
 		func(ctx context.Context) (*secret.Secret, error) {
-			return c.secrets.CreateSecret(&secret.CreateSecretRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name, Path: &want.Path,
+			return c.secrets.CreateSecret(&secret.CreateSecretRequest{Region: c.Region, ProjectID: c.Project, Name: want.Name,
+				Path: &want.Path,
 				Type: secret.SecretType(want.Type), Tags: c.tags(step)}, scw.WithContext(ctx))
 		}))
 }
@@ -161,7 +166,9 @@ func (c *Cloud) TryAttach(ctx context.Context, balancer, network string) error {
 
 // AwaitHealthCheck waits until a server behind a load balancer passes its health check. If none does in time, it
 // reports whether a check has failed.
-func (c *Cloud) AwaitHealthCheck(ctx context.Context, balancer string, patience time.Duration) (passed, failed bool, err error) {
+func (c *Cloud) AwaitHealthCheck(
+	ctx context.Context, balancer string, patience time.Duration,
+) (passed, failed bool, err error) {
 	for begun := time.Now(); ; {
 		stats, err := c.listBackendStats(ctx, balancer)
 		if err != nil {

@@ -13,7 +13,8 @@ import (
 )
 
 // SecretsToTry finds two secrets on which probe tries the key of addons.secretsKey. The key should read the first, one
-// of the file that has a value; it is empty if there is none yet. It should not read the second, which has the key itself.
+// of the file that has a value; it is empty if there is none yet. It should not read the second, which has the key
+// itself.
 func (c *Cloud) SecretsToTry(ctx context.Context) (permitted, other string, err error) {
 	own, err := c.keySecret(ctx, estate.SecretsKeyName, c.estate.KeySecrets()[estate.SecretsKeyName])
 	if err != nil {

@@ -44,17 +44,21 @@ var products = map[Product]productFacts{
 	VPC:             {[]blueprint.Kind{blueprint.KindVPC}, byTags((*Cloud).listVPCs)},
 	PrivateNetworks: {[]blueprint.Kind{blueprint.KindPrivateNetwork}, byTags((*Cloud).listNetworks)},
 	"SSHKeys":       {[]blueprint.Kind{blueprint.KindSSHKey}, nil},
-	"VPCGateway":    {[]blueprint.Kind{blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork}, byTags((*Cloud).listGateways)},
+	"VPCGateway": {[]blueprint.Kind{blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork},
+		byTags((*Cloud).listGateways)},
 	"IPAM": {[]blueprint.Kind{blueprint.KindAddress},
 		func(c *Cloud, ctx context.Context) error { return errOf(c.listAddresses(ctx, nil, c.markTags())) }},
-	Instances: {[]blueprint.Kind{blueprint.KindPublicIP, blueprint.KindSecurityGroup, blueprint.KindSecurityRules, blueprint.KindPlacementGroup,
+	Instances: {[]blueprint.Kind{blueprint.KindPublicIP, blueprint.KindSecurityGroup, blueprint.KindSecurityRules,
+		blueprint.KindPlacementGroup,
 		blueprint.KindServer, blueprint.KindPrivateNIC, blueprint.KindPower}, byTags((*Cloud).listServers)},
 	BlockStorage:  {[]blueprint.Kind{blueprint.KindSnapshot, blueprint.KindVolume}, byTags((*Cloud).listVolumes)},
 	ObjectStorage: {[]blueprint.Kind{blueprint.KindImageObject, blueprint.KindBucket}, nil},
 	ElasticMetal:  {[]blueprint.Kind{blueprint.KindMetalServer, blueprint.KindMetalDisk}, byTags((*Cloud).listMetal)},
-	"LoadBalancers": {[]blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend,
+	"LoadBalancers": {[]blueprint.Kind{blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend,
+		blueprint.KindLBFrontend,
 		blueprint.KindEdgeIP}, byTags((*Cloud).listBalancers)},
-	"RelationalDatabases": {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase, blueprint.KindPostgresUser},
+	"RelationalDatabases": {[]blueprint.Kind{blueprint.KindPostgres, blueprint.KindPostgresDatabase,
+		blueprint.KindPostgresUser},
 		byTags((*Cloud).listPostgres)},
 	SecretManager: {[]blueprint.Kind{blueprint.KindPostgresSecret, blueprint.KindSecret},
 		func(c *Cloud, ctx context.Context) error {
@@ -62,7 +66,9 @@ var products = map[Product]productFacts{
 		}},
 	"ContainerRegistry": {[]blueprint.Kind{blueprint.KindRegistry},
 		func(c *Cloud, ctx context.Context) error { return errOf(c.listNamespaces(ctx)) }},
-	DNS: {[]blueprint.Kind{blueprint.KindDNSRecord}, func(c *Cloud, ctx context.Context) error { return errOf(c.listZones(ctx)) }},
+	DNS: {[]blueprint.Kind{blueprint.KindDNSRecord}, func(c *Cloud, ctx context.Context) error {
+		return errOf(c.listZones(ctx))
+	}},
 }
 
 // ProductOf is the product that a step changes; empty for a step in the cluster.

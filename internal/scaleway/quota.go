@@ -44,8 +44,11 @@ func (c *Cloud) Quotas(ctx context.Context) (Quotas, error) {
 	if err != nil {
 		return nil, c.CannotTell("could not read the project "+c.Project, err)
 	}
-	return api.ListBy(ctx, c.Caller, "quotas", func(q *iam.Quotum) string { return q.Name }, func(p api.Page) (*iam.ListQuotaResponse, error) {
-		return c.iam.ListQuota(&iam.ListQuotaRequest{OrganizationID: project.OrganizationID, Page: p.Number, PageSize: p.Size}, p.With)
+	return api.ListBy(ctx, c.Caller, "quotas", func(q *iam.Quotum) string {
+		return q.Name
+	}, func(p api.Page) (*iam.ListQuotaResponse, error) {
+		return c.iam.ListQuota(&iam.ListQuotaRequest{OrganizationID: project.OrganizationID, Page: p.Number,
+			PageSize: p.Size}, p.With)
 	}, func(r *iam.ListQuotaResponse) ([]*iam.Quotum, uint64) { return r.Quota, r.TotalCount })
 }
 

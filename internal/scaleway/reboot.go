@@ -45,9 +45,11 @@ func (c *Cloud) Reboot(ctx context.Context, name string, server plan.Observed) e
 	_, metal := server.Spec.(blueprint.MetalServer)
 	err := c.Steady(ctx, forGroup, func(ctx context.Context) error {
 		if metal {
-			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id, BootType: normal}, scw.WithContext(ctx)))
+			return errOf(c.metal.RebootServer(&baremetal.RebootServerRequest{Zone: c.Zone, ServerID: id, BootType: normal},
+				scw.WithContext(ctx)))
 		}
-		return errOf(c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id, Action: instance.ServerActionReboot},
+		return errOf(c.instances.ServerAction(&instance.ServerActionRequest{Zone: c.Zone, ServerID: id,
+			Action: instance.ServerActionReboot},
 			scw.WithContext(ctx)))
 	})
 	if err == nil {

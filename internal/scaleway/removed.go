@@ -111,8 +111,10 @@ func (inv *Inventory) Unnamed() []string {
 	booked := inv.Booked()
 	for _, it := range inv.Items {
 		name := nodeOf(it.Step)
-		addressed := cmp.Or(booked[blueprint.ID(blueprint.KindAddress, name)], booked[blueprint.ID(blueprint.KindPublicIP, name)]).IsValid()
-		isNode := it.Kind == blueprint.KindServer && addressed || it.Kind == blueprint.KindMetalServer && name != "" && !it.Second
+		addressed := cmp.Or(booked[blueprint.ID(blueprint.KindAddress, name)],
+			booked[blueprint.ID(blueprint.KindPublicIP, name)]).IsValid()
+		isNode := it.Kind == blueprint.KindServer && addressed ||
+			it.Kind == blueprint.KindMetalServer && name != "" && !it.Second
 		if !isNode {
 			continue
 		}
@@ -155,7 +157,8 @@ func (inv *Inventory) ofAnother(it Item, node string) bool {
 	return slices.ContainsFunc(ties, func(step string) bool {
 		other := nodeOf(step)
 		_, _, named := inv.file.ParseName(other)
-		return other != "" && other != node && other != node+"-ephemeral" && (named || strings.HasPrefix(other, inv.estate+"-"))
+		return other != "" && other != node && other != node+"-ephemeral" &&
+			(named || strings.HasPrefix(other, inv.estate+"-"))
 	})
 }
 

@@ -39,7 +39,8 @@ func TestRotationKilledAtEveryCall(t *testing.T) {
 			if done && w.versions("app")[1] != "enabled" && !w.same("app") {
 				t.Errorf("killed at %d (after: %v): the plan is empty and the halves differ", n, after)
 			}
-			t.Logf("killed at %d (after: %v): plan %v, versions %v, %d passwords sent", n, after, w.action("postgres-user/app").Changes, w.versions("app"), before)
+			t.Logf("killed at %d (after: %v): plan %v, versions %v, %d passwords sent", n, after, w.action("postgres-user/app").Changes,
+				w.versions("app"), before)
 			w.mustUp()
 			w.wantConverged()
 			w.wantHalvesEqual()

@@ -50,7 +50,8 @@ func (c *Cloud) SecretValue(ctx context.Context, place string) (SecretValue, err
 		return SecretValue{}, ErrSecretOnce
 	}
 	out := SecretValue{Store: store(shell.Word(all[i].ID))}
-	r, err := c.secrets.AccessSecretVersion(&secret.AccessSecretVersionRequest{Region: c.Region, SecretID: all[i].ID, Revision: "latest_enabled"},
+	r, err := c.secrets.AccessSecretVersion(&secret.AccessSecretVersionRequest{Region: c.Region, SecretID: all[i].ID,
+		Revision: "latest_enabled"},
 		scw.WithContext(ctx))
 	switch {
 	case api.NotFound(err), api.Forbidden(err) && all[i].VersionCount == 0:
@@ -75,7 +76,8 @@ func denied(err error) error {
 func (c *Cloud) createSecret(folder, name string) string {
 	words := []string{"name=" + name, "path=" + folder, "project-id=" + c.Project, "region=" + string(c.Region)}
 	place := strings.TrimPrefix(path.Join(folder, name), "/")
-	if i := slices.IndexFunc(c.estate.Services.Secrets, func(s estate.SecretContainer) bool { return s.Name == place }); i >= 0 {
+	i := slices.IndexFunc(c.estate.Services.Secrets, func(s estate.SecretContainer) bool { return s.Name == place })
+	if i >= 0 {
 		words = append(words, "type="+c.estate.Services.Secrets[i].Type, "tags.0="+blueprint.TagEstate+c.estate.Name,
 			"tags.1="+blueprint.TagStep+blueprint.ID(blueprint.KindSecret, place))
 	}

@@ -19,17 +19,18 @@ func (c *Cloud) Stock(ctx context.Context) (map[string]instance.ServerTypesAvail
 		stock instance.ServerTypesAvailability
 	}
 	id := func(v *named) string { return v.name }
-	all, err := api.ListBy(ctx, c.Caller, "Instance types", id, func(p api.Page) (*instance.GetServerTypesAvailabilityResponse, error) {
-		return c.instances.GetServerTypesAvailability(
-			&instance.GetServerTypesAvailabilityRequest{Zone: c.Zone, Page: p.Number, PerPage: p.Size}, p.With)
-	}, func(r *instance.GetServerTypesAvailabilityResponse) (names []*named, total uint64) {
-		for name, s := range r.Servers {
-			if s != nil {
-				names = append(names, &named{name, s.Availability})
+	all, err := api.ListBy(ctx, c.Caller, "Instance types",
+		id, func(p api.Page) (*instance.GetServerTypesAvailabilityResponse, error) {
+			return c.instances.GetServerTypesAvailability(
+				&instance.GetServerTypesAvailabilityRequest{Zone: c.Zone, Page: p.Number, PerPage: p.Size}, p.With)
+		}, func(r *instance.GetServerTypesAvailabilityResponse) (names []*named, total uint64) {
+			for name, s := range r.Servers {
+				if s != nil {
+					names = append(names, &named{name, s.Availability})
+				}
 			}
-		}
-		return names, uint64(r.TotalCount)
-	})
+			return names, uint64(r.TotalCount)
+		})
 	out := map[string]instance.ServerTypesAvailability{}
 	for _, v := range all {
 		out[v.name] = v.stock

@@ -28,7 +28,8 @@ func TestTheWayToAnotherType(t *testing.T) {
 		t.Errorf("%s: %s", a.Op, a.Reason)
 	}
 	gateway := w.find("gateway/staging-gateway")
-	if a := w.action("gateway/staging-gateway"); a.Op != plan.Refuse || !strings.Contains(a.Reason, "scw vpc-gw gateway upgrade "+gateway.CloudID+" type=VPC-GW-M zone=fr-par-1") {
+	if a := w.action("gateway/staging-gateway"); a.Op != plan.Refuse ||
+		!strings.Contains(a.Reason, "scw vpc-gw gateway upgrade "+gateway.CloudID+" type=VPC-GW-M zone=fr-par-1") {
 		t.Errorf("%s: %s", a.Op, a.Reason)
 	}
 	must(vpcgw.NewAPI(w.console()).UpgradeGateway(&vpcgw.UpgradeGatewayRequest{GatewayID: gateway.CloudID, Type: scw.StringPtr("VPC-GW-M")}))(t)

@@ -85,13 +85,17 @@ func (c *Cloud) writeKey(ctx context.Context, node, serverType string, disks nod
 	case err == nil || ctx.Err() != nil:
 		return encrypted, err
 	case errors.Is(err, blueprint.ErrWrongKey):
-		return false, outcome.Fail(what, fmt.Sprintf("their tag names the server %s, and that ID is not their key; nothing was written", disks.key()),
-			advice.Sayf("find the ID of their first server (%s), put it for OLD_ID in `%s`, then run the command again; if you do not need the node's data: %s; "+
-				"if etcd has no quorum: `%s`", whereOldID, tagCommand(disks[0]), replaceCommand(node),
+		return false, outcome.Fail(what,
+			fmt.Sprintf("their tag names the server %s, and that ID is not their key; nothing was written", disks.key()),
+			advice.Sayf(
+				"find the ID of their first server (%s), put it for OLD_ID in `%s`, then run the command again; "+
+					"if you do not need the node's data: %s; "+
+					"if etcd has no quorum: `%s`", whereOldID, tagCommand(disks[0]), replaceCommand(node),
 				advice.Bastide("restore", advice.Env, "--lost", node))).Because(err)
 	}
 	return false, outcome.Fail(what, err.Error(),
-		"the disks keep their data; make sure that admin.cidrs has your public address and that you may connect to port 22, then run the command again").Because(err)
+		"the disks keep their data; make sure that admin.cidrs has your public address and that you may connect to port "+
+			"22, then run the command again").Because(err)
 }
 
 func rescueStep(kind blueprint.Kind, node string) blueprint.Step {
@@ -100,25 +104,34 @@ func rescueStep(kind blueprint.Kind, node string) blueprint.Step {
 
 // bootRescue starts the temporary Instance with a node's disks, and returns its address. The node's type fits the
 // disks, and is within the quota that the lost server left.
-func (c *Cloud) bootRescue(ctx context.Context, node, serverType string, disks nodeDisks, login ssh.PublicKey) (netip.Addr, error) {
+func (c *Cloud) bootRescue(
+	ctx context.Context, node, serverType string, disks nodeDisks, login ssh.PublicKey,
+) (netip.Addr, error) {
 	group, err := c.rescueGroup(ctx, node)
 	if err != nil {
 		return netip.Addr{}, err
 	}
 	step := rescueStep(blueprint.KindServer, node)
 	key := "AUTHORIZED_KEY=" + strings.ReplaceAll(strings.TrimSpace(string(ssh.MarshalAuthorizedKey(login))), " ", "_")
-	req := &instance.CreateServerRequest{Zone: c.Zone, Project: &c.Project, Name: step.Name, Tags: append(c.tags(step), key), CommercialType: serverType,
-		BootType: new(instance.BootTypeRescue), DynamicIPRequired: new(true), SecurityGroup: &group, Volumes: map[string]*instance.VolumeServerTemplate{}}
+	req := &instance.CreateServerRequest{Zone: c.Zone, Project: &c.Project, Name: step.Name,
+		Tags: append(c.tags(step), key), CommercialType: serverType,
+		BootType: new(instance.BootTypeRescue), DynamicIPRequired: new(true), SecurityGroup: &group,
+		Volumes: map[string]*instance.VolumeServerTemplate{}}
 	for i, v := range disks {
 		if err := c.volumeFree(ctx, "the volume "+v.Name, v.ID); err != nil {
 			return netip.Addr{}, err
 		}
-		req.Volumes[strconv.Itoa(i)] = &instance.VolumeServerTemplate{ID: &v.ID, VolumeType: instance.VolumeVolumeTypeSbsVolume, Boot: new(i == 0)}
+		req.Volumes[strconv.Itoa(i)] = &instance.VolumeServerTemplate{
+			ID: &v.ID, VolumeType: instance.VolumeVolumeTypeSbsVolume, Boot: new(i == 0),
+		}
 	}
 	s, err := api.Ensure(ctx, c.Caller, forServer,
-		func(ctx context.Context) (*instance.Server, bool, error) { // by its key: a listing may still have the one of a killed run
+		func(ctx context.Context) (*instance.Server, bool, error) {
+			// by its key: a listing may still have the one of a killed run
 			all, err := c.listServers(ctx, c.tags(step))
-			if i := slices.IndexFunc(all, func(s *instance.Server) bool { return slices.Contains(s.Tags, key) }); err == nil && i >= 0 {
+			if i := slices.IndexFunc(all, func(s *instance.Server) bool {
+				return slices.Contains(s.Tags, key)
+			}); err == nil && i >= 0 {
 				return all[i], true, nil
 			}
 			return nil, false, err
@@ -134,7 +147,9 @@ func (c *Cloud) bootRescue(ctx context.Context, node, serverType string, disks n
 		return netip.Addr{}, err
 	}
 	wait := api.Wait{What: "the server " + step.Name, To: "appear", Limit: api.ForVisible, Fresh: true}
-	if _, err := api.Until(ctx, c.Caller, wait, c.readServer(s.ID), func(*instance.Server) api.Verdict { return api.Verdict{Done: true} }); err != nil {
+	if _, err := api.Until(ctx, c.Caller, wait, c.readServer(s.ID), func(*instance.Server) api.Verdict {
+		return api.Verdict{Done: true}
+	}); err != nil {
 		return netip.Addr{}, err
 	}
 	if _, err := c.power(ctx, step.Name, s.ID, running); err != nil {
@@ -162,10 +177,12 @@ func publicIPv4(s *instance.Server) netip.Addr {
 // rescueGroup creates a security group that admits only SSH from admin.cidrs, and returns its ID.
 func (c *Cloud) rescueGroup(ctx context.Context, node string) (string, error) {
 	step := rescueStep(blueprint.KindSecurityGroup, node)
-	want := blueprint.SecurityGroup{Name: step.Name, Description: "temporary", Zone: string(c.Zone), Stateful: true, InboundDefault: "drop",
+	want := blueprint.SecurityGroup{Name: step.Name, Description: "temporary", Zone: string(c.Zone), Stateful: true,
+		InboundDefault:  "drop",
 		OutboundDefault: "accept", BlocksMail: true}
 	for _, from := range c.estate.Admin.CIDRs {
-		want.Rules = append(want.Rules, blueprint.Rule{Action: "accept", Protocol: "TCP", Direction: "inbound", Range: from.Prefix, PortFrom: 22, PortTo: 22})
+		want.Rules = append(want.Rules, blueprint.Rule{Action: "accept", Protocol: "TCP", Direction: "inbound",
+			Range: from.Prefix, PortFrom: 22, PortTo: 22})
 	}
 	group, err := c.applySecurityGroup(ctx, job{step: step}, want)
 	if err == nil {
@@ -193,7 +210,8 @@ func (c *Cloud) removeRescue(ctx context.Context, node string) error {
 		if !c.ours(s.Tags, server) {
 			continue
 		}
-		if err := c.removeServer(ctx, Item{Kind: server.Kind, Name: s.Name, CloudID: s.ID, Zone: string(s.Zone)}); err != nil && !api.NotFound(err) {
+		if err := c.removeServer(ctx,
+			Item{Kind: server.Kind, Name: s.Name, CloudID: s.ID, Zone: string(s.Zone)}); err != nil && !api.NotFound(err) {
 			return err
 		}
 	}
@@ -201,7 +219,8 @@ func (c *Cloud) removeRescue(ctx context.Context, node string) error {
 		if !c.ours(g.Tags, group) {
 			continue
 		}
-		if err := securityGroupHandler.remove(c, ctx, Item{CloudID: g.ID, Zone: string(g.Zone)}); err != nil && !api.NotFound(err) {
+		if err := securityGroupHandler.remove(c, ctx, Item{CloudID: g.ID, Zone: string(g.Zone)}); err != nil &&
+			!api.NotFound(err) {
 			return err
 		}
 	}

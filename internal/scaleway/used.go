@@ -14,16 +14,19 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// Deleted says whether Scaleway has no load balancer, address, volume or snapshot of a cluster with this handle, ZONE/ID.
-// It asks by the ID for what the inventory lacks: that may be in another project or zone, or newer than the inventory.
-// A handle without a zone never counts as deleted, because the zone is then the default of another program's key.
+// Deleted says whether Scaleway has no load balancer, address, volume or snapshot of a cluster with this handle,
+// ZONE/ID. It asks by the ID for what the inventory lacks: that may be in another project or zone, or newer than the
+// inventory. A handle without a zone never counts as deleted, because the zone is then the default of another program's
+// key.
 func (c *Cloud) Deleted(ctx context.Context, inv *Inventory, kind blueprint.Kind, handle string) (bool, error) {
 	place, id, _ := strings.Cut(handle, "/")
 	zone := scw.Zone(place)
-	if region := scw.Region(place); region.Exists() && kind == blueprint.KindClusterBalancer { // as older cloud controllers wrote it
+	if region := scw.Region(place); region.Exists() && kind == blueprint.KindClusterBalancer {
+		// as older cloud controllers wrote it
 		zone += "-1"
 	}
-	if !zone.Exists() || !uuid.MatchString(id) || slices.ContainsFunc(inv.Items, func(it Item) bool { return it.CloudID == id }) {
+	if !zone.Exists() || !uuid.MatchString(id) ||
+		slices.ContainsFunc(inv.Items, func(it Item) bool { return it.CloudID == id }) {
 		return false, nil
 	}
 	var err error

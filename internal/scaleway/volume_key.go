@@ -72,7 +72,8 @@ func (ds nodeDisks) encrypts(v *block.Volume) bool {
 
 // unknownKey says that a volume got its key from a server that it has left, and that no tag has that server's ID.
 func (ds nodeDisks) unknownKey(v *block.Volume) bool {
-	return ds.key() == "" && slices.Contains(v.Tags, blueprint.TagEncrypted) && !slices.Contains(v.Tags, blueprint.TagKeyServer+blueprint.NoKeyYet)
+	return ds.key() == "" && slices.Contains(v.Tags, blueprint.TagEncrypted) &&
+		!slices.Contains(v.Tags, blueprint.TagKeyServer+blueprint.NoKeyYet)
 }
 
 // untagged says that a volume of a server lacks the ID of its key, and that the ID is known. A volume that was
@@ -86,7 +87,9 @@ func (ds nodeDisks) untagged(v *block.Volume, s *instance.Server) bool {
 
 // withKey replaces the tag that names the server of the key.
 func withKey(tags []string, id string) []string {
-	others := slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return strings.HasPrefix(tag, blueprint.TagKeyServer) })
+	others := slices.DeleteFunc(slices.Clone(tags), func(tag string) bool {
+		return strings.HasPrefix(tag, blueprint.TagKeyServer)
+	})
 	return append(others, blueprint.TagKeyServer+id)
 }
 
@@ -100,14 +103,16 @@ func tagCommand(v *block.Volume) advice.Command {
 }
 
 // whereOldID says how a person finds the ID of a deleted server.
-const whereOldID = "Scaleway's Audit Trail, the node's providerID in Kubernetes or in a snapshot of etcd, and an old `bastide status -o json` have it"
+const whereOldID = "Scaleway's Audit Trail, the node's providerID in Kubernetes or in a snapshot of etcd, " +
+	"and an old `bastide status -o json` have it"
 
 // volumeKeys notes on each volume of a node what its tags say about its key.
 func (r *reader) volumeKeys() {
 	nodes := map[string]nodeDisks{}
 	items := map[string]*Item{}
 	for i, it := range r.inv.Items {
-		if at := slices.IndexFunc(r.f.volumes, func(v *block.Volume) bool { return v.ID == it.CloudID }); at >= 0 && it.Kind == blueprint.KindVolume &&
+		if at := slices.IndexFunc(r.f.volumes, func(v *block.Volume) bool { return v.ID == it.CloudID }); at >= 0 &&
+			it.Kind == blueprint.KindVolume &&
 			it.Step != "" && !it.Second {
 			nodes[nodeOf(it.Step)] = append(nodes[nodeOf(it.Step)], r.f.volumes[at])
 			items[it.CloudID] = &r.inv.Items[i]
@@ -122,7 +127,8 @@ func (r *reader) volumeKeys() {
 			switch {
 			case at >= 0:
 				s := r.f.servers[at]
-				unbooted := s.State == stopped && slices.Contains(v.Tags, blueprint.TagKeyServer+blueprint.NoKeyYet) // the start tags it
+				// the start tags it
+				unbooted := s.State == stopped && slices.Contains(v.Tags, blueprint.TagKeyServer+blueprint.NoKeyYet)
 				spec.Key.Untagged = it.on == s.ID && disks.untagged(v, s) && !unbooted
 				if isSystem(v) {
 					it.todo = r.keyAdvice(node, disks, s)
@@ -131,7 +137,8 @@ func (r *reader) volumeKeys() {
 				it.Broken = "it is encrypted with the ID of its deleted server, and has no tag with that ID"
 				it.remedy = advice.Sayf("find the ID (%s), put it for OLD_ID in `%s`, then run `%s`",
 					whereOldID, tagCommand(v), advice.Up())
-				if pool, _, _ := r.estate.ParseName(node); pool != estate.ControlPlanePool { // for the others, the diagnosis knows what helps
+				if pool, _, _ := r.estate.ParseName(node); pool != estate.ControlPlanePool {
+					// for the others, the diagnosis knows what helps
 					it.remedy = it.remedy.And(advice.Sayf("if you do not need the node's data: %s", replaceCommand(node)))
 				}
 			default:
@@ -154,10 +161,12 @@ func replaceCommand(node string) advice.Command {
 func (c *Cloud) keyAdvice(node string, disks nodeDisks, s *instance.Server) string {
 	switch {
 	case disks.keyOnDisk():
-		return fmt.Sprintf("the system disk of %s has its key in clear, since it lost its first server; for new disks with a new key: %s",
+		return fmt.Sprintf(
+			"the system disk of %s has its key in clear, since it lost its first server; for new disks with a new key: %s",
 			node, replaceCommand(node))
 	case disks.locked() && disks.key() != s.ID:
-		return fmt.Sprintf("the disks of %s are tagged with the key of another server, %s; if the node does not boot, run `%s`, then up",
+		return fmt.Sprintf(
+			"the disks of %s are tagged with the key of another server, %s; if the node does not boot, run `%s`, then up",
 			node, disks.key(), c.removal(blueprint.KindServer, s.ID, string(s.Zone)))
 	}
 	return ""
@@ -174,11 +183,15 @@ func (j job) encrypted(volumes []string) bool {
 
 // readDisks reads those of some volumes that are a node's own.
 func (c *Cloud) readDisks(ctx context.Context, node string, ids []string) (nodeDisks, error) {
-	all, err := api.Each(ctx, ids, func(ctx context.Context, id string) (*block.Volume, error) { return c.readVolume(id)(ctx) })
+	all, err := api.Each(ctx, ids, func(ctx context.Context, id string) (*block.Volume, error) {
+		return c.readVolume(id)(ctx)
+	})
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(all, func(v *block.Volume) bool { return !c.marked(v.Tags) || nodeOf(stepOf(v.Tags)) != node }), nil
+	return slices.DeleteFunc(all, func(v *block.Volume) bool {
+		return !c.marked(v.Tags) || nodeOf(stepOf(v.Tags)) != node
+	}), nil
 }
 
 // noteKey tags the encrypted volumes of a node's server with the ID of their key. That is the ID that one of them
@@ -213,12 +226,14 @@ func (c *Cloud) noteKey(ctx context.Context, node, server string) error {
 func (c *Cloud) retagVolume(ctx context.Context, v *block.Volume, name *string, tags []string) error {
 	if err := c.Steady(ctx, forVolume, func(ctx context.Context) error {
 		return c.repeated(ctx, func(ctx context.Context) error {
-			return errOf(c.blocks.UpdateVolume(&block.UpdateVolumeRequest{Zone: v.Zone, VolumeID: v.ID, Name: name, Tags: &tags}, scw.WithContext(ctx)))
+			return errOf(c.blocks.UpdateVolume(&block.UpdateVolumeRequest{Zone: v.Zone, VolumeID: v.ID, Name: name, Tags: &tags},
+				scw.WithContext(ctx)))
 		})
 	}); err != nil {
 		return err
 	}
-	return errOf(api.Until(ctx, c.Caller, api.Wait{What: "the volume " + v.Name, To: "show its tags", Limit: api.ForVisible}, c.readVolume(v.ID),
+	return errOf(api.Until(ctx, c.Caller,
+		api.Wait{What: "the volume " + v.Name, To: "show its tags", Limit: api.ForVisible}, c.readVolume(v.ID),
 		func(v *block.Volume) api.Verdict {
 			return api.Verdict{Done: len(withTags(v.Tags, tags...)) == len(v.Tags), Status: "without them"}
 		}))

@@ -37,7 +37,8 @@ func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 	for _, name := range slices.Sorted(maps.Keys(e.Secrets.Values)) {
 		if !used[name] && err == nil {
 			warnings = append(warnings, estate.Problem{Path: "secrets.values." + name, What: "is not used",
-				Why: "no patch, chart value or manifest has ${" + name + "}", Hint: "write it where the secret belongs, or remove it here"})
+				Why:  "no patch, chart value or manifest has ${" + name + "}",
+				Hint: "write it where the secret belongs, or remove it here"})
 		}
 	}
 	return warnings, err
@@ -56,9 +57,11 @@ var (
 	undeclared = suspicion{"has a variable that bastide does not fill in", "it becomes the value as it is written",
 		"for a secret, declare its name in secrets.values; otherwise write the value itself"}
 	withoutBraces = suspicion{"names a secret without braces", "it becomes the value as it is written", "write ${NAME}"}
-	elsewhere     = suspicion{"refers to a secret of another tool", "bastide asks neither 1Password nor a vault, so the address becomes the value",
+	elsewhere     = suspicion{"refers to a secret of another tool",
+		"bastide asks neither 1Password nor a vault, so the address becomes the value",
 		"pipe the secret into " + storeAndRefer}
-	template = suspicion{"looks like a template", "bastide renders none, so its marks become values or are ignored as comments",
+	template = suspicion{"looks like a template",
+		"bastide renders none, so its marks become values or are ignored as comments",
 		"name the file that your tool renders from it; " + declare}
 )
 
@@ -100,7 +103,8 @@ func suspicions(secrets estate.Secrets, s source) estate.Problems {
 		if len(all) > mostPlaces {
 			all = append(all[:mostPlaces], fmt.Sprintf("%d more", len(all)-mostPlaces))
 		}
-		p := estate.Problem{File: s.from.name, Line: n.Line, Column: n.Column, What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
+		p := estate.Problem{File: s.from.name, Line: n.Line, Column: n.Column,
+			What: kind.what + " (" + strings.Join(all, ", ") + ")", Why: kind.why, Hint: kind.hint}
 		if s.from.inline {
 			p = estate.Problem{Path: s.from.name, What: p.What, Why: p.Why, Hint: p.Hint}
 		}
@@ -135,11 +139,13 @@ func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *
 		}
 	}
 	for line := range strings.Lines(s.Value) {
-		if !strings.Contains(line, "${") || s.isProgram() && (kind != Patch || s.under("pod", "pods") || strings.HasPrefix(s.Value, "#!")) {
+		if !strings.Contains(line, "${") ||
+			s.isProgram() && (kind != Patch || s.under("pod", "pods") || strings.HasPrefix(s.Value, "#!")) {
 			continue
 		}
 		for _, m := range variable.FindAllStringSubmatch(line, -1) {
-			if _, declared := secrets.Values[m[2]]; !declared && m[1] == "" && !strings.HasPrefix(m[2], "__") && !terraform.MatchString(m[0]) {
+			if _, declared := secrets.Values[m[2]]; !declared && m[1] == "" && !strings.HasPrefix(m[2], "__") &&
+				!terraform.MatchString(m[0]) {
 				note(undeclared, s.Node, "${"+m[2]+"}")
 			}
 		}
@@ -160,7 +166,8 @@ func (s scalar) place() string {
 // isProgram says whether a text is for a program that has variables and templates of its own: a command, a
 // script, or a whole file such as a dashboard.
 func (s scalar) isProgram() bool {
-	return s.under("command", "args", "script") || strings.Contains(strings.TrimSpace(s.Value), "\n") || strings.HasSuffix(s.key(), ".json")
+	return s.under("command", "args", "script") || strings.Contains(strings.TrimSpace(s.Value), "\n") ||
+		strings.HasSuffix(s.key(), ".json")
 }
 
 // isTemplate reports whether a value is probably a template that nobody has rendered. It is cautious, because
@@ -181,7 +188,8 @@ func isTemplate(kind Kind, s scalar) bool {
 	}
 	// Only kinds of Kubernetes itself are known to have no templates.
 	group, _, grouped := strings.Cut(s.field("apiVersion"), "/")
-	if grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind) || s.under("annotations") {
+	if grouped && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !s.names(kind) ||
+		s.under("annotations") {
 		return false
 	}
 	return s.kind() != "ConfigMap" && (helm.MatchString(s.Value) || jinja.MatchString(s.Value)) ||

@@ -83,10 +83,11 @@ func (f *filler) text(kind Kind, data []byte) ([]byte, error) {
 
 // refers says whether a text names a declared secret.
 func (f *filler) refers(text string) bool {
-	return len(f.secrets.Values) > 0 && slices.ContainsFunc(variable.FindAllStringSubmatch(text, -1), func(m []string) bool {
-		_, declared := f.secrets.Values[m[2]]
-		return declared
-	})
+	return len(f.secrets.Values) > 0 &&
+		slices.ContainsFunc(variable.FindAllStringSubmatch(text, -1), func(m []string) bool {
+			_, declared := f.secrets.Values[m[2]]
+			return declared
+		})
 }
 
 func (f *filler) documents(kind Kind, documents []*yaml.Node) (changed bool, err error) {
@@ -123,7 +124,8 @@ func (f *filler) scalar(kind Kind, s scalar) (text string, err error) {
 			err = outcome.Refuse(f.at(s)+" changes the secret "+m[2], "bastide fills in whole values only",
 				"write ${"+m[2]+"}, and declare a second secret for another form of it")
 		case s.isKey || s.names(kind):
-			err = outcome.Refuse(f.at(s)+" has the secret "+m[2]+" in a key or a name", "plans show keys, kinds and names", "write that text itself")
+			err = outcome.Refuse(f.at(s)+" has the secret "+m[2]+" in a key or a name", "plans show keys, kinds and names",
+				"write that text itself")
 		}
 		use := Use{Name: m[2], StandIn: cmp.Or(declared.Example, standIn(m[2], shapeOf(kind, s, found)))}
 		f.uses = append(f.uses, use)
@@ -137,7 +139,8 @@ func (f *filler) scalar(kind Kind, s scalar) (text string, err error) {
 		}
 		return value
 	})
-	if _, wrong := base64.StdEncoding.DecodeString(text); err == nil && wrong != nil && kind == Manifest && s.isSecretData() && len(f.uses) > before {
+	_, wrong := base64.StdEncoding.DecodeString(text)
+	if err == nil && wrong != nil && kind == Manifest && s.isSecretData() && len(f.uses) > before {
 		err = outcome.Refuse(f.at(s)+": the secret "+f.uses[before].Name+" is not base64", "the data of a Secret has to be",
 			"write stringData in place of data: Kubernetes then encodes it")
 	}

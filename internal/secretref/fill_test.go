@@ -47,14 +47,16 @@ func filledAs(t *testing.T, kind Kind, text, value string) map[string]any {
 	return got.(map[string]any)
 }
 
-var hardValues = []string{"plain", `a: "b" #c`, "it's", "one\n---\nkind: Two\n", " padded ", "0755", "yes", "null", "*a &b !c", "${X}", `\n\`, "é\u2028😀", "{[,]}"}
+var hardValues = []string{"plain", `a: "b" #c`, "it's", "one\n---\nkind: Two\n", " padded ", "0755", "yes", "null", "*a &b !c", "${X}", `\n\`,
+	"é\u2028😀", "{[,]}"}
 
 func TestAValueStaysTextInEveryStyle(t *testing.T) {
 	const text = "plain: ${X}\nsingle: '${X}'\ndouble: \"${X}\"\nflow: [K=${X}, {a: ${X}}]\nblock: |\n  <${X}>\nfallback: ${X:=other}\n" +
 		"anchor: &a ${X}\nalias: *a\nescape: $${X}\nshell: ${HOME} $${HOME} $X\nnumber: 0755\nword: yes\n"
 	for _, v := range hardValues {
-		want := map[string]any{"plain": v, "single": v, "double": v, "flow": []any{"K=" + v, map[string]any{"a": v}}, "block": "<" + v + ">\n", "fallback": v,
-			"anchor": v, "alias": v, "escape": "${X}", "shell": "${HOME} $${HOME} $X", "number": 0o755, "word": true}
+		want := map[string]any{"plain": v, "single": v, "double": v, "flow": []any{"K=" + v, map[string]any{"a": v}}, "block": "<" + v + ">\n",
+			"fallback": v,
+			"anchor":   v, "alias": v, "escape": "${X}", "shell": "${HOME} $${HOME} $X", "number": 0o755, "word": true}
 		for _, saved := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
 			if got := asJSON(t, filledAs(t, Values, saved, v)); got != asJSON(t, want) {
 				t.Errorf("%q gives\n%s", v, got)
@@ -64,7 +66,8 @@ func TestAValueStaysTextInEveryStyle(t *testing.T) {
 }
 
 func TestAValueStaysTextInManifestsAndJSONInsideAText(t *testing.T) {
-	const patch = "apiVersion: v1alpha1\nkind: KubeInlineManifestConfig\nname: s\nmanifest: |\n  apiVersion: v1\n  kind: Secret\n  metadata: {name: a}\n" +
+	const patch = "apiVersion: v1alpha1\nkind: KubeInlineManifestConfig\nname: s\nmanifest: |\n  apiVersion: v1\n  kind: Secret\n  metadata: " +
+		"{name: a}\n" +
 		"  stringData:\n    a: ${X}\n    json: '{\"password\": \"${X}\"}'\n"
 	for _, v := range hardValues {
 		var secret struct{ StringData map[string]string }
@@ -146,7 +149,8 @@ func TestCheckNamesWhatIsProbablyNotMeant(t *testing.T) {
 		{Values, "existingSecret: a-secret\nsecretName: tls-1\npasswordKey: password\nautomountServiceAccountToken: 'true'\npassword: ''\n" +
 			"tokenFile: /var/token\nsecretKeys: {adminPassword: postgres-password}\nsecretKey: redis-password\nname: '{{ .Release.Name }}'\n", ""},
 		{Manifest, pod + "command: [sh, -c, 'echo ${HOME}']\n    args: ['--password=$(PASSWORD)']\n", ""},
-		{Manifest, "apiVersion: v1\nkind: ConfigMap\ndata:\n  run.sh: |\n    cd ${HOME}\n    ls\n  d.json: '{\"a\": \"${DS}\"}'\n  legend: '{{pod}}'\n", ""},
+		{Manifest, "apiVersion: v1\nkind: ConfigMap\ndata:\n  run.sh: |\n    cd ${HOME}\n    ls\n  d.json: '{\"a\": \"${DS}\"}'\n  legend: '{{pod}}'\n",
+			""},
 		{Manifest, "apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nspec: {summary: '{{ $labels.pod }} is down'}\n", ""},
 		{Values, "client_secret: $__file{/etc/a}\ntoken: secret:a:token\napiKeySecretKey: S3_KEY\n", ""},
 		{Manifest, "apiVersion: kyverno.io/v1\nkind: ClusterPolicy\ngenerate: {apiVersion: v1, kind: Secret, namespace: '{{request.name}}'}\n", ""},
@@ -179,7 +183,8 @@ func TestCheckReadsTheValuesOfTheEstateFile(t *testing.T) {
 	e := declaring("v")
 	e.Addons.Charts = []estate.Chart{{Name: "b", Values: map[string]any{"password": "CANARY"}}}
 	warnings, err := Check(e)
-	if got := warnings.Error(); err != nil || !strings.HasPrefix(got, "the values of b: has a password") || !strings.Contains(got, "secrets.values.X: is not used") {
+	got := warnings.Error()
+	if err != nil || !strings.HasPrefix(got, "the values of b: has a password") || !strings.Contains(got, "secrets.values.X: is not used") {
 		t.Errorf("%s: %v", got, err)
 	}
 }
@@ -198,7 +203,8 @@ func TestValue(t *testing.T) {
 		{"\x89CANARY", "", "", "not text"},
 	} {
 		got, err := Value([]byte(c.data), c.key)
-		if got != c.want || (err == nil) != (c.wrong == "") || err != nil && (!strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "CANARY")) {
+		if got != c.want || (err == nil) != (c.wrong == "") ||
+			err != nil && (!strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "CANARY")) {
 			t.Errorf("%q gives %q: %v", c.data, got, err)
 		}
 	}

@@ -40,9 +40,12 @@ func refuseSOPS(from origin, documents []*yaml.Node) error {
 	if found, is := sopsPath(documents[0], first.Node); is {
 		path = found
 	}
-	return outcome.Refuse(from.at(first.Line)+" is encrypted with SOPS", "bastide does not decrypt it, and would use the encrypted text as the value",
-		fmt.Sprintf("in the environment's folder, store each secret with `sops decrypt --extract %s %s | bastide secrets set . NAME`, "+
-			"and declare it as `NAME: {}` in secrets.values; then run `sops decrypt --in-place %[2]s`, and write ${NAME} in its place before you commit",
+	return outcome.Refuse(from.at(first.Line)+" is encrypted with SOPS",
+		"bastide does not decrypt it, and would use the encrypted text as the value",
+		fmt.Sprintf(
+			"in the environment's folder, store each secret with `sops decrypt --extract %s %s | bastide secrets set . NAME`, "+
+				"and declare it as `NAME: {}` in secrets.values; then run `sops decrypt --in-place %[2]s`, "+
+				"and write ${NAME} in its place before you commit",
 			shell.Word(path), word))
 }
 
@@ -66,8 +69,9 @@ func sopsPath(from, to *yaml.Node) (string, bool) {
 var (
 	// expression and statement are those of Go, Jinja and Terraform.
 	expression = regexp.MustCompile(`\{\{.*?\}\}|\$\{[^}\n]*\}`)
-	statement  = regexp.MustCompile(`\{%.*?%\}|%\{~?\s*(if|else|endif|for|endfor)\b[^}]*\}|\{\{-?\s*(if|else|end|range|with|define)\b.*?\}\}`)
-	mark       = regexp.MustCompile(`\{\{|\{%|%\{|\$\{`)
+	statement  = regexp.MustCompile(
+		`\{%.*?%\}|%\{~?\s*(if|else|endif|for|endfor)\b[^}]*\}|\{\{-?\s*(if|else|end|range|with|define)\b.*?\}\}`)
+	mark = regexp.MustCompile(`\{\{|\{%|%\{|\$\{`)
 )
 
 // templateLine is the first line in which a template could break the YAML; 0 if there is none.
@@ -86,7 +90,8 @@ func templateLine(text []byte) int {
 		if line[at[0]] == '$' && len(before) > 0 && !bytes.ContainsAny(before, "[{") {
 			continue // YAML takes it
 		}
-		if len(before) == 0 || bytes.ContainsAny(before[len(before)-1:], ":-[,") || statement.Match(line) || bytes.ContainsAny(before, "[{") {
+		if len(before) == 0 || bytes.ContainsAny(before[len(before)-1:], ":-[,") || statement.Match(line) ||
+			bytes.ContainsAny(before, "[{") {
 			return number
 		}
 	}
@@ -114,7 +119,8 @@ const declare = "for a secret, write ${NAME} and declare NAME in secrets.values"
 // mappingAsKey returns the first line in which YAML has read {{ name }} as a mapping whose key is a mapping, or 0.
 func mappingAsKey(nodes []*yaml.Node) int {
 	for _, n := range nodes {
-		if n.Kind == yaml.MappingNode && n.Style&yaml.FlowStyle != 0 && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode {
+		if n.Kind == yaml.MappingNode && n.Style&yaml.FlowStyle != 0 && len(n.Content) > 0 &&
+			n.Content[0].Kind == yaml.MappingNode {
 			return n.Line
 		}
 		if line := mappingAsKey(n.Content); line > 0 {

@@ -11,16 +11,19 @@ import (
 
 var (
 	// A key that only ends in secret or key mostly names a Secret, or a key in it.
-	passwordKey = regexp.MustCompile(`(password|passwd|passphrase|token|authorization|(client|api|app|cookie|jwt|shared|webhook)secret|` +
-		`(api|auth|private|preshared|license|secretaccess|encryption)key|secretkey)$`)
-	aboutKey    = regexp.MustCompile(`^(existing|use|enable|disable|create|generate|require|mount|automount|auto|allow|skip|show)`)
+	passwordKey = regexp.MustCompile(
+		`(password|passwd|passphrase|token|authorization|(client|api|app|cookie|jwt|shared|webhook)secret|` +
+			`(api|auth|private|preshared|license|secretaccess|encryption)key|secretkey)$`)
+	aboutKey = regexp.MustCompile(
+		`^(existing|use|enable|disable|create|generate|require|mount|automount|auto|allow|skip|show)`)
 	namesOne    = regexp.MustCompile(`(?i)(ref|selector|existingSecret|secretKeys|valueFrom|envFrom|labels)$`)
 	assignment  = regexp.MustCompile(`^-{0,2}([\w.-]+)=(.+)$`)
 	login       = regexp.MustCompile(`://[^\s/:@]*:([^\s/@]+)@`)
 	keyBlock    = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----\s+[A-Za-z0-9+/]{20}`)
-	placeholder = regexp.MustCompile(`\$\w*[{(]|^\$\w+(:[\w.-]+)?$|\{\{|^<.*>$|op://|^ref\+|^\$2[aby]\$|^/\w.*/|^(file|env|secret):`)
-	nameOfKey   = regexp.MustCompile(`^(\D+|[A-Z0-9]+(_[A-Z0-9]+)+)$`)
-	notLetters  = strings.NewReplacer("_", "", "-", "", ".", "")
+	placeholder = regexp.MustCompile(
+		`\$\w*[{(]|^\$\w+(:[\w.-]+)?$|\{\{|^<.*>$|op://|^ref\+|^\$2[aby]\$|^/\w.*/|^(file|env|secret):`)
+	nameOfKey  = regexp.MustCompile(`^(\D+|[A-Z0-9]+(_[A-Z0-9]+)+)$`)
+	notLetters = strings.NewReplacer("_", "", "-", "", ".", "")
 )
 
 // secretKey says whether a key is for a secret itself, and not for its name or a setting about it.
@@ -51,12 +54,15 @@ func isPassword(kind Kind, s scalar) bool {
 		key = mask.Lookup(s.parent, "name")
 	}
 	// ExternalSecret and many charts name a key of a Secret so.
-	named := strings.HasSuffix(strings.ToLower(key), "secretkey") && kind != Patch && s.kind() != "Secret" && nameOfKey.MatchString(value)
-	return secretKey(key) && literal(value) && !named && !slices.ContainsFunc(s.keys, namesOne.MatchString) && s.kind() != "SealedSecret"
+	named := strings.HasSuffix(strings.ToLower(key), "secretkey") && kind != Patch && s.kind() != "Secret" &&
+		nameOfKey.MatchString(value)
+	return secretKey(key) && literal(value) && !named && !slices.ContainsFunc(s.keys, namesOne.MatchString) &&
+		s.kind() != "SealedSecret"
 }
 
 // literal says whether a text is a value, and not a switch or a way to get one.
 func literal(value string) bool {
 	return len(value) >= 4 && !placeholder.MatchString(value) &&
-		!slices.Contains([]string{"true", "false", "none", "null", "enabled", "disabled", "auto", "required", "optional"}, strings.ToLower(value))
+		!slices.Contains([]string{"true", "false", "none", "null", "enabled", "disabled", "auto", "required", "optional"},
+			strings.ToLower(value))
 }

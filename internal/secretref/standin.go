@@ -40,7 +40,8 @@ func shapeOf(kind Kind, s scalar, reference string) shape {
 		return word
 	}
 	inWireGuard := kind == Patch && (s.kind() == "WireguardConfig" || s.under("wireguard"))
-	pem := map[string]shape{"key": privateKey, "cert": certificate, "crt": certificate, "ca": certificate, "certificates": certificate}[key]
+	pem := map[string]shape{"key": privateKey, "cert": certificate, "crt": certificate, "ca": certificate,
+		"certificates": certificate}[key]
 	switch {
 	case inWireGuard && strings.HasSuffix(key, "Key"):
 		return wireGuardKey

@@ -120,16 +120,19 @@ func (s scalar) names(kind Kind) bool {
 		path = strings.TrimPrefix(path, "items.")
 	}
 	return s.kind() != "" && s.field("apiVersion") != "" &&
-		(slices.Contains([]string{"apiVersion", "kind", "metadata.name", "metadata.namespace"}, path) || kind == Patch && path == "name")
+		(slices.Contains([]string{"apiVersion", "kind", "metadata.name", "metadata.namespace"}, path) ||
+			kind == Patch && path == "name")
 }
 
 func (s scalar) isSecretData() bool {
-	return s.kind() == "Secret" && strings.HasPrefix(s.path(), "data.") || s.kind() == "SecretList" && strings.HasPrefix(s.path(), "items.data.")
+	return s.kind() == "Secret" && strings.HasPrefix(s.path(), "data.") ||
+		s.kind() == "SecretList" && strings.HasPrefix(s.path(), "items.data.")
 }
 
 // isManifest says whether a value of a patch is a text with Kubernetes objects.
 func (s scalar) isManifest() bool {
-	return !s.isKey && (s.kind() == "KubeInlineManifestConfig" && s.path() == "manifest" || s.path() == "cluster.inlineManifests.contents") &&
+	return !s.isKey && (s.kind() == "KubeInlineManifestConfig" && s.path() == "manifest" ||
+		s.path() == "cluster.inlineManifests.contents") &&
 		strings.Contains(s.Value, "kind")
 }
 

@@ -159,7 +159,9 @@ func (s *Session) Locked(e run.Executor) run.Executor {
 }
 
 // Each carries out a plan with the same function for all its steps.
-func (s *Session) Each(ctx context.Context, p plan.Plan, report func(run.Event), do func(context.Context, plan.Action) error) error {
+func (s *Session) Each(
+	ctx context.Context, p plan.Plan, report func(run.Event), do func(context.Context, plan.Action) error,
+) error {
 	e := s.Locked(run.Func(func(ctx context.Context, a plan.Action, _ plan.Known) (plan.Observed, error) {
 		return plan.Observed{Step: a.Step.ID}, do(ctx, a)
 	}))
@@ -181,7 +183,8 @@ func (s *Session) bucket(o api.Options) (*store.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name, Seal: s.Vault().SealJournalForTeam,
+	return store.New(store.Options{Objects: objects, Bucket: s.Estate.BucketName(), Estate: s.Estate.Name,
+		Seal:   s.Vault().SealJournalForTeam,
 		Notice: o.Notice}), nil
 }
 
@@ -193,7 +196,8 @@ func (s *Session) Replica() (*store.Shelf, error) {
 	if err != nil {
 		return nil, err
 	}
-	return store.Replica(storage, s.Estate.Store.Replica.Bucket, s.Estate.BucketName(), objects.ReplicaAddress(s.Estate, s.config.LookupEnv)), nil
+	return store.Replica(storage, s.Estate.Store.Replica.Bucket, s.Estate.BucketName(),
+		objects.ReplicaAddress(s.Estate, s.config.LookupEnv)), nil
 }
 
 // ReplicaStore is the second store, for copies of snapshots.

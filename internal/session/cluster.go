@@ -109,7 +109,8 @@ func (s *Session) NewCluster(ctx context.Context, v *Survey, bundle *vault.Bundl
 }
 
 func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) (*talos.Cluster, error) {
-	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note, Step: s.config.Step,
+	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note,
+		Step:    s.config.Step,
 		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
 		Checks: v.Request.Checks, Edge: v.Cloud, Warn: s.Warn}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
@@ -150,7 +151,8 @@ func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, er
 		return nil, a, outcome.Refuse(s.Estate.Name+" cannot be reached", "it has no gateway or node at Scaleway",
 			advice.Sayf("create it with %s", advice.Up()))
 	}
-	if a = config.AddressesOf(v.Graph, v.Estate, gateway); !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlaneAddresses(a)) == 0 {
+	a = config.AddressesOf(v.Graph, v.Estate, gateway)
+	if !gateway.IsValid() && !s.Estate.Public() || len(v.ControlPlaneAddresses(a)) == 0 {
 		err = cmp.Or(s.CheckAccess(v), s.Reachable(v))
 	}
 	return v, a, err

@@ -115,8 +115,10 @@ func (s *Session) issuedDoor(ctx context.Context, c *vault.Credentials) (*door.D
 	if err := s.findKeys(); err != nil {
 		return nil, err
 	}
-	return openDoor(ctx, door.Config{Gateway: c.Access.Bastion, GatewayID: c.Access.GatewayID, Network: s.Estate.Network.CIDR.Prefix,
-		KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice, Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew()}})
+	return openDoor(ctx,
+		door.Config{Gateway: c.Access.Bastion, GatewayID: c.Access.GatewayID, Network: s.Estate.Network.CIDR.Prefix,
+			KnownHosts: s.knownHosts(), Signers: s.sshKeys.Signers, Notice: s.config.Notice,
+			Issued: &door.Issued{HostKey: c.Access.HostKey, Renew: c.Renew()}})
 }
 
 // findKeys finds the user's SSH keys, once. The caller holds mu.
@@ -157,7 +159,8 @@ func openDoor(ctx context.Context, config door.Config) (*door.Door, error) {
 }
 
 // OwnKey is the advice when the bastion accepts none of the user's keys.
-const OwnKey = "set " + door.IdentityVariable + " to the private half of a key in admin.sshKeys, or add it to the SSH agent"
+const OwnKey = "set " + door.IdentityVariable +
+	" to the private half of a key in admin.sshKeys, or add it to the SSH agent"
 
 // registersKey reports whether an SSH key of the file is still to be registered.
 func (s *Survey) registersKey() bool {
@@ -193,7 +196,8 @@ func (s *Session) CheckAccess(v *Survey) error {
 		return outcome.CannotTell(CannotReach, why, advice.Sayf("run %s, which repairs that first", advice.Up()))
 	}
 	repair := broken.Repair.Or(advice.Say("repair that"))
-	return outcome.CannotTell(CannotReach, cmp.Or(broken.Damage, why), repair.And(advice.Say("then run the command again")))
+	return outcome.CannotTell(CannotReach, cmp.Or(broken.Damage, why),
+		repair.And(advice.Say("then run the command again")))
 }
 
 // accessProblem says what blocks the way to the nodes. If only a person can repair that, it also returns the

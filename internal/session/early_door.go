@@ -75,7 +75,8 @@ func (s *Session) newEarlyDoor(gateway string, at netip.AddrPort) *earlyDoor {
 		return nil
 	}
 	s.early = &earlyDoor{began: time.Now(), signers: make(chan func() ([]ssh.Signer, error), 1), done: make(chan struct{}),
-		config: door.Config{Gateway: at, GatewayID: gateway, Network: s.Estate.Network.CIDR.Prefix, KnownHosts: s.knownHosts(), Notice: s.config.Notice}}
+		config: door.Config{Gateway: at, GatewayID: gateway, Network: s.Estate.Network.CIDR.Prefix,
+			KnownHosts: s.knownHosts(), Notice: s.config.Notice}}
 	if s.Getenv(door.IdentityVariable) == "" || s.config.Ask == nil { // reading that key may ask for its passphrase
 		_ = s.findKeys() // Door gets the error itself
 	}
@@ -105,7 +106,8 @@ func (early *earlyDoor) open(life context.Context) {
 func (s *Session) enter(ctx context.Context, config door.Config) (*door.Door, error) {
 	early := s.early
 	s.early = nil
-	if early == nil || config.Fresh || early.config.Gateway != config.Gateway || early.config.GatewayID != config.GatewayID || time.Since(early.began) > earlyDoorLife {
+	if early == nil || config.Fresh || early.config.Gateway != config.Gateway ||
+		early.config.GatewayID != config.GatewayID || time.Since(early.began) > earlyDoorLife {
 		return openDoor(ctx, config)
 	}
 	early.used = true

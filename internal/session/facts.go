@@ -20,7 +20,9 @@ import (
 
 // facts are what the profiles need of Scaleway. A key that this run cannot read is left out.
 func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known) (profile.Facts, error) {
-	f := profile.Facts{Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(e, known).Nodes}
+	f := profile.Facts{
+		Keys: map[string]profile.Key{}, NoKeys: map[string]string{}, Addresses: config.Addresses{}.Now(e, known).Nodes,
+	}
 	s.renewPasswords(ctx)
 	f.Public = profile.PublicAddresses(e, known)
 	f.Database = profile.DatabaseAddress(e, known)
@@ -31,8 +33,9 @@ func (s *Session) facts(ctx context.Context, e *estate.Estate, known plan.Known)
 	}
 	for _, n := range e.Nodes() {
 		if o, _ := known.Get(blueprint.ID(blueprint.KindServer, n.Name)); n.Metal == nil { // a new one changes the plan, too
-			f.Servers = append(f.Servers, profile.Server{Node: n.Name, ID: cmp.Or(o.CloudID, "known-when-it-exists"), Zone: n.Zone,
-				Ephemeral: n.Ephemeral != nil})
+			f.Servers = append(f.Servers,
+				profile.Server{Node: n.Name, ID: cmp.Or(o.CloudID, "known-when-it-exists"), Zone: n.Zone,
+					Ephemeral: n.Ephemeral != nil})
 		}
 	}
 	if bundle := s.bundle.Load(); bundle != nil { // otherwise there is no cluster

@@ -56,7 +56,8 @@ func hidesNodes(p plan.Plan) bool {
 	}
 	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
 		starts := a.Step.Kind == blueprint.KindPower || a.Step.Kind == blueprint.KindPrivateNIC
-		return starts && a.Op != plan.Keep && disks[a.Step.Node] || a.Step.Kind == blueprint.KindMachine && a.Op == plan.Unknown
+		return starts && a.Op != plan.Keep && disks[a.Step.Node] ||
+			a.Step.Kind == blueprint.KindMachine && a.Op == plan.Unknown
 	})
 }
 
@@ -72,6 +73,8 @@ func (s *Session) hasDefaults(v *Survey) bool {
 // withoutAddOns is the plan of an undecided survey.
 func withoutAddOns(p plan.Plan) plan.Plan {
 	p.Actions = slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return a.Step.Kind == blueprint.KindAddOn })
-	p.Notes = append(p.Notes, "add-ons are planned when a node answers: the file does not set addons.defaults, so they depend on the cluster's network plug-in")
+	p.Notes = append(p.Notes,
+		"add-ons are planned when a node answers: the file does not set addons.defaults, "+
+			"so they depend on the cluster's network plug-in")
 	return p
 }

@@ -65,7 +65,8 @@ func (s *Session) checkNames(inv *scaleway.Inventory) error {
 // checkImported refuses an estate whose import was interrupted.
 func (s *Session) checkImported(inv *scaleway.Inventory) error {
 	if inv.Importing {
-		return outcome.Refuse("the import of "+s.Estate.Name+" is not finished", "some resources still lack their tags, and up would create them again",
+		return outcome.Refuse("the import of "+s.Estate.Name+" is not finished",
+			"some resources still lack their tags, and up would create them again",
 			advice.Sayf("run %s", advice.Bastide("import", advice.Env)))
 	}
 	return nil

@@ -7,7 +7,8 @@ import (
 )
 
 func (s *Session) newUser() *vault.User {
-	u := &vault.User{File: s.Vault(), People: s.Estate.People, Keys: vault.Keys{IdentityFile: s.Getenv(vault.IdentityVariable), Notice: s.config.Notice}}
+	u := &vault.User{File: s.Vault(), People: s.Estate.People,
+		Keys: vault.Keys{IdentityFile: s.Getenv(vault.IdentityVariable), Notice: s.config.Notice}}
 	if s.config.Ask != nil {
 		u.Keys.Prompt = func(label string) (vault.Secret, error) {
 			text, err := s.config.Ask(label)

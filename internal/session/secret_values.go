@@ -30,7 +30,10 @@ func (s *Session) surveyValues(ctx context.Context, v *Survey) {
 		}
 		v.unread = append(v.unread, u)
 		if v.Inventory.HasServers() && !s.config.Quiet && (!u.Missing && v.Reader == nil || u.Missing && !v.Request.Strict) {
-			s.Warn([]string{"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why + "\n  do:    " + u.Do.Text})
+			s.Warn([]string{
+				"warning: " + u.What + ", so the fields that have it are not compared and stay as they are\n  why:   " + u.Why +
+					"\n  do:    " + u.Do.Text,
+			})
 		}
 	}
 	for _, u := range v.uses {
@@ -57,7 +60,9 @@ func (v *Survey) comesLater(name string) bool {
 // RenewsSecret says whether a plan may change a password that the files refer to. Only the next plan has it.
 func (v *Survey) RenewsSecret(p plan.Plan) bool {
 	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool {
-		return slices.ContainsFunc(v.uses, func(u secretref.Use) bool { return values.PasswordStep(v.Estate, u.Name) == a.Step.ID })
+		return slices.ContainsFunc(v.uses, func(u secretref.Use) bool {
+			return values.PasswordStep(v.Estate, u.Name) == a.Step.ID
+		})
 	})
 }
 
@@ -82,10 +87,11 @@ func (v *Survey) SecretProblems(p plan.Plan, missing bool) preflight.List {
 		}
 		if missing && u.Missing || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return v.sends(a, uses) }) {
 			out = append(out, preflight.Precondition{
-				Problem: problem.Problem{Cause: problem.SecretWithoutValue, Subject: u.Name, What: u.What, Why: u.Why, Advice: u.Do},
-				Blocks:  true,
-				Local:   !u.Missing,
-				Err:     u.Error,
+				Problem: problem.Problem{Cause: problem.SecretWithoutValue, Subject: u.Name, What: u.What, Why: u.Why,
+					Advice: u.Do},
+				Blocks: true,
+				Local:  !u.Missing,
+				Err:    u.Error,
 			})
 		}
 	}

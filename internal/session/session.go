@@ -133,7 +133,8 @@ func (s *Session) Close() error {
 
 // Vault is the environment's encrypted secrets bundle.
 func (s *Session) Vault() vault.File {
-	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Recipients(), Team: s.Estate.People, Notice: s.noticeOnce}
+	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Recipients(),
+		Team: s.Estate.People, Notice: s.noticeOnce}
 }
 
 // Bundle decrypts the secrets bundle.

@@ -95,14 +95,17 @@ func (v *Survey) Plan() plan.Plan {
 	p := plan.Make(v.Graph, v.Live)
 	for _, pool := range v.Estate.Pools { // prices count only the nodes that exist
 		if pool.Autoscaled() {
-			p.Notes = append(p.Notes, fmt.Sprintf("bastide autoscale may grow the pool %s to %d nodes; the price is for the present number", pool.Name, pool.MaxCount))
+			p.Notes = append(p.Notes,
+				fmt.Sprintf("bastide autoscale may grow the pool %s to %d nodes; the price is for the present number", pool.Name,
+					pool.MaxCount))
 		}
 	}
 	if v.Undecided {
 		p = withoutAddOns(p)
 	}
 	if v.Inventory != nil && !v.Inventory.Expires.IsZero() {
-		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+v.Inventory.Expires.Local().Format(time.DateTime))
+		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+
+			v.Inventory.Expires.Local().Format(time.DateTime))
 	}
 	return p
 }
@@ -149,7 +152,8 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	if s.findsFlannel(ctx, v) {
 		stop()
 		if v, err = s.Survey(ctx, r); v != nil && s.plugIn.flannel && !s.config.Quiet {
-			s.config.Notice("the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
+			s.config.Notice(
+				"the cluster runs flannel, so it gets no default add-ons; to say so in the file, set addons.defaults to false")
 		}
 		return v, err
 	}
@@ -202,7 +206,8 @@ func (s *Session) SurveyCloud(ctx context.Context, r Request) (*Survey, error) {
 		return nil, err
 	}
 	v.Layers = map[blueprint.Layer]run.Executor{}
-	if err := s.observe(ctx, v, blueprint.LayerCloud, scaleway.Layer{Cloud: v.Cloud, Read: v.Inventory, Image: r.Image}); err != nil {
+	if err := s.observe(ctx, v, blueprint.LayerCloud,
+		scaleway.Layer{Cloud: v.Cloud, Read: v.Inventory, Image: r.Image}); err != nil {
 		return nil, err
 	}
 	for _, n := range v.Estate.ExtraNodes() {
@@ -221,8 +226,9 @@ func moves(e *estate.Estate) []string {
 	for _, n := range e.Nodes() {
 		replace := advice.Bastide("node", "replace", advice.Env, n.Name)
 		if n.NextType != "" {
-			out = append(out, fmt.Sprintf("%s stays a %s, because its disk cannot boot on the processor of a %s; to change it: %s",
-				n.Name, n.Type, n.NextType, replace))
+			out = append(out,
+				fmt.Sprintf("%s stays a %s, because its disk cannot boot on the processor of a %s; to change it: %s",
+					n.Name, n.Type, n.NextType, replace))
 		}
 		switch {
 		case n.MovesTo == "":

@@ -18,7 +18,8 @@ func (r *Region) serveCharts(o Options, region *api.Region) (err error) {
 	if o.Charts != "" {
 		folders = append(folders, o.Charts)
 	}
-	r.Access.Charts, err = r.serveBeside(o, &charts.Server{Folders: folders, Watch: chartCalls{region}, Region: r.Access.URL})
+	r.Access.Charts, err = r.serveBeside(o,
+		&charts.Server{Folders: folders, Watch: chartCalls{region}, Region: r.Access.URL})
 	return err
 }
 

@@ -242,13 +242,15 @@ func TestWrittenOutRightsOfEachApplication(t *testing.T) {
 		// needs is what it really does, of all that it may; empty for all.
 		needs string
 	}{
-		{name: "staging-cloud-controller", may: "servers, server, addresses, balancers, networks, network+, balancer+, join+", needs: "servers, server, addresses, balancers, balancer+, join+"},
+		{name: "staging-cloud-controller", may: "servers, server, addresses, balancers, networks, network+, balancer+, join+",
+			needs: "servers, server, addresses, balancers, balancer+, join+"},
 		{name: "staging-storage", may: "servers, server, volumes, server+, volume+, snapshot+, attach+, volume-", needs: "server, volumes, volume+, snapshot+, attach+, volume-"},
 		{name: "staging-backup", may: "S3 object+"},
 		{name: "staging-objects", may: "S3 objects, S3 object, S3 object+, S3 object-"},
 		{name: "staging-registry-pull", may: "images"},
 		{name: "staging-ci", may: everyReading + ", S3 buckets, S3 objects, S3 object"},
-		{name: "staging-bastide", may: strings.Replace(everyReading, "secrets,", "secrets, password,", 1) + ", projects, server+, volume+, snapshot+, attach+, volume-, network+, address+, balancer+, join+, namespace+, secret+, password+, record+" +
+		{name: "staging-bastide", may: strings.Replace(everyReading, "secrets,", "secrets, password,",
+			1) + ", projects, server+, volume+, snapshot+, attach+, volume-, network+, address+, balancer+, join+, namespace+, secret+, password+, record+" +
 			", S3 buckets, S3 objects, S3 object, S3 object+, S3 object-"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

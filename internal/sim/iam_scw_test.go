@@ -61,7 +61,8 @@ func newTerminal(t *testing.T) *terminal {
 		proxy.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
-	sdk, err := scw.NewClient(scw.WithAPIURL(s.access.URL), scw.WithAuth(s.access.AccessKey, s.access.SecretKey), scw.WithDefaultOrganizationID(s.access.Project))
+	sdk, err := scw.NewClient(scw.WithAPIURL(s.access.URL), scw.WithAuth(s.access.AccessKey, s.access.SecretKey),
+		scw.WithDefaultOrganizationID(s.access.Project))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +91,8 @@ func (s *terminal) pipe(script string, more ...string) (string, error) {
 func (s *terminal) gives(last string, newKey bool, of ...iam.Application) {
 	s.Helper()
 	out, err := s.pipe(iam.Script(s.estate, of, newKey))
-	if lines := strings.Split(strings.TrimSpace(out), "\n"); err != nil || !strings.HasPrefix(lines[len(lines)-1], "done: ") || !strings.Contains(lines[len(lines)-1], last) {
+	lines := strings.Split(strings.TrimSpace(out), "\n")
+	if err != nil || !strings.HasPrefix(lines[len(lines)-1], "done: ") || !strings.Contains(lines[len(lines)-1], last) {
 		s.Fatalf("%v; want a last line with %q:\n%s", err, last, out)
 	}
 }
@@ -116,7 +118,8 @@ func (s *terminal) has(a iam.Application, keys int) {
 	}
 	for i, want := range a.Rules() {
 		r := rules.Rules[i]
-		if r.ProjectIDs == nil || !slices.Equal(*r.ProjectIDs, []string{a.Project}) || !slices.Equal(*r.PermissionSetNames, want.Sets) || r.Condition != want.Condition {
+		if r.ProjectIDs == nil || !slices.Equal(*r.ProjectIDs, []string{a.Project}) || !slices.Equal(*r.PermissionSetNames, want.Sets) ||
+			r.Condition != want.Condition {
 			s.Errorf("%s: the rule gives %v in %v, if %q", a.Name, r.PermissionSetNames, r.ProjectIDs, r.Condition)
 		}
 	}

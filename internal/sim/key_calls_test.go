@@ -134,7 +134,8 @@ func (s *house) mayCall(k namedKey, route string) bool {
 func storeCalls() []string {
 	calls := []string{"GET /"}
 	for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
-		for _, setting := range strings.Fields("acl cors delete encryption lifecycle location object-lock policy tagging uploads versioning versions website") {
+		for _, setting := range strings.Fields(
+			"acl cors delete encryption lifecycle location object-lock policy tagging uploads versioning versions website") {
 			calls = append(calls, method+" /BUCKET?"+setting)
 		}
 		for _, setting := range strings.Fields("acl legal-hold retention tagging uploadId uploads") {

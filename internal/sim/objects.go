@@ -18,9 +18,10 @@ func (r *Region) serveObjects(o Options, region *api.Region) error {
 			secret, project, known = region.KeyMade(access)
 		}
 		principal, owner := region.Bearer(access)
-		return s3.Key{Secret: secret, Project: project, Principal: principal, Member: !owner, May: func(need s3.Right, in string) (bool, string) {
-			return region.ObjectRight(secret, in, string(need.Thing), string(need.Action))
-		}}, known
+		return s3.Key{Secret: secret, Project: project, Principal: principal, Member: !owner,
+			May: func(need s3.Right, in string) (bool, string) {
+				return region.ObjectRight(secret, in, string(need.Thing), string(need.Action))
+			}}, known
 	}
 	store, err := s3.New(s3.Options{
 		Dir: o.Dir, Region: o.Access.Region, Clock: clock.New(o.Speed), Watch: objectCalls{region, "s3"}, Log: o.Log, Host: r.host,

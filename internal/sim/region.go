@@ -147,7 +147,8 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	}
 	handler := api.New(api.Options{
 		PublicBlock: block, Clock: c, Machines: farm, Metals: metals, Trouble: farm, Balancers: balancers, Gateways: gateways, Databases: databases, Log: o.Log, Host: r.host,
-		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked, PublicRange: routed, Pages: r.namePages(),
+		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked, PublicRange: routed,
+		Pages: r.namePages(),
 		Objects: func(region, bucket, key string) (api.Object, error) {
 			return diskImage(r.store, region, bucket, key) // the store is there before the first call is
 		},
@@ -165,10 +166,12 @@ type farm interface {
 
 func (r *Region) machines(o Options, c clock.Clock, packets *fabric.Fabric, faults *calls) (farm, error) {
 	if len(o.Real) > 0 {
-		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real, Admin: o.Seed.Admin, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
+		return metal.New(metal.Options{Fabric: packets, Dir: o.Dir, Self: o.EtcdProgram[0], Programs: o.Real,
+			Admin: o.Seed.Admin, Names: r.names, Cloud: r.Access.URL, Log: o.Log})
 	}
 	return node.New(node.Options{
-		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host, Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,
+		Clock: c, Fabric: packets, Dir: o.Dir, EtcdProgram: o.EtcdProgram, Kubernetes: o.Kubernetes, Log: o.Log, Host: r.host,
+		Faults: faults, Schematic: r.schematic, Disproves: faults.disproves,
 		Cloud: r.Access.URL, Objects: func() string { return r.Access.S3 }, Programs: map[string]container.Program{
 			cloudcontroller.Image: cloudcontroller.Run, storage.Image: storage.Run, pod.Approver: pod.Approve, pod.CiliumOperator: pod.OperateCilium,
 			talosbackup.Image: talosbackup.Run,

@@ -74,13 +74,15 @@ func (s *Store) SetPolicy(ctx context.Context, before, text string) error {
 	}
 	const why = "it shut out this API key, although it names its bearer"
 	if err := s.objects.Client.SetBucketPolicy(ctx, s.Name, before); err != nil {
-		return outcome.Fail(what, why+", and could not be undone", ownerDeletes+"; then remove store.exclude, and "+bugs.Report()).Because(err)
+		return outcome.Fail(what, why+", and could not be undone",
+			ownerDeletes+"; then remove store.exclude, and "+bugs.Report()).Because(err)
 	}
 	return outcome.Fail(what, why+", so the earlier one is back", "remove store.exclude, and "+bugs.Report())
 }
 
 // ownerDeletes is advice that always works: no policy can take the right to delete it from the organization's owner.
-const ownerDeletes = "let the organization's owner delete the policy, in the console or with `aws s3api delete-bucket-policy`"
+const ownerDeletes = "let the organization's owner delete the policy, " +
+	"in the console or with `aws s3api delete-bucket-policy`"
 
 // shutOut explains why a key that lists the project's buckets may not read this one. IAM gives both rights together.
 func (s *Store) shutOut(what string, refused error) error {

@@ -70,7 +70,8 @@ const every = 30 * time.Second
 // Journal begins the account of a run under a lock. first has what the lock does not know of the run.
 func (s *Store) Journal(ctx context.Context, h *Held, first Entry) *Journal {
 	now := time.Now().UTC()
-	j := &Journal{s: s, key: fmt.Sprintf("%s%s-%s.jsonl.age", journalPrefix, now.Format(journalTime), h.ID), stop: make(chan struct{})}
+	j := &Journal{s: s, key: fmt.Sprintf("%s%s-%s.jsonl.age", journalPrefix, now.Format(journalTime), h.ID),
+		stop: make(chan struct{})}
 	h.mu.Lock()
 	l := h.lock
 	h.mu.Unlock()

@@ -54,7 +54,9 @@ func (s *Store) ListJournals(ctx context.Context) ([]SealedJournal, error) {
 		j.ID = id
 		out = append(out, j)
 	}
-	slices.SortStableFunc(out, func(a, b SealedJournal) int { return cmp.Or(a.Began.Compare(b.Began), a.Written.Compare(b.Written)) })
+	slices.SortStableFunc(out, func(a, b SealedJournal) int {
+		return cmp.Or(a.Began.Compare(b.Began), a.Written.Compare(b.Written))
+	})
 	return out, nil
 }
 

@@ -171,7 +171,8 @@ func (s *Store) RejectSnapshot(ctx context.Context, snap Snapshot, why string) e
 		return err
 	}
 	if _, err := s.put(ctx, proofOf(snap.Key), append(text, '\n'), "application/json"); err != nil {
-		return s.objects.Failed(fmt.Sprintf("could not write to the bucket %s that the snapshot %s is bad", s.Name, snap.ID), err)
+		return s.objects.Failed(fmt.Sprintf("could not write to the bucket %s that the snapshot %s is bad", s.Name, snap.ID),
+			err)
 	}
 	return nil
 }

@@ -233,7 +233,8 @@ func (m *machineStep) tolerate(ctx context.Context, err error) error {
 		m.saw("without a clear answer: " + err.Error())
 		return nil
 	}
-	return outcome.Fail(m.node.Name+" could not be configured", "", advice.Sayf("run `%s` again", advice.Up())).Because(err)
+	return outcome.Fail(m.node.Name+" could not be configured", "",
+		advice.Sayf("run `%s` again", advice.Up())).Because(err)
 }
 
 // configured compares the configuration that a node has with the wanted one.

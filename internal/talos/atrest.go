@@ -21,7 +21,8 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 	for _, s := range seen.sights {
 		id := blueprint.ID(blueprint.KindMachine, s.node.Name)
 		wanted, rendered := c.renderer.Last(s.node.Name)
-		if s.node.Role != estate.RoleControlPlane || s.contact.state != Ours || s.err != nil || !rendered || wanted.Digest == s.holding.digest {
+		if s.node.Role != estate.RoleControlPlane || s.contact.state != Ours || s.err != nil || !rendered ||
+			wanted.Digest == s.holding.digest {
 			continue
 		}
 		o, observed := live.Steps[id]
@@ -37,8 +38,10 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 			servers := len(c.controlPlaneNodes()) + len(c.estate.LeavingVoters())
 			judgeAtRest(&o, have, want, servers)
 			if o.Broken == "" && have.Newer(want, c.bundle) {
-				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: the change would make them unreadable"
-				o.Remedy = advice.Say("get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it")
+				o.Broken = "its API server has a key for Secrets that your secrets bundle lacks: " +
+					"the change would make them unreadable"
+				o.Remedy = advice.Say(
+					"get the secrets.age that the last `bastide secrets rotate` wrote, from git or from the admin who ran it")
 			}
 		}
 		live.Steps[id] = o
@@ -49,16 +52,21 @@ func (c *Cluster) observeAtRest(live *plan.Live, g *blueprint.Graph, seen Seen) 
 func judgeAtRest(o *plan.Observed, have, want config.AtRest, servers int) {
 	switch key, resources := have.Loses(want); {
 	case key != "":
-		o.Broken = "its API server has the key " + key + " for etcd, and the file has not: data and snapshots with that key would be unreadable"
+		o.Broken = "its API server has the key " + key +
+			" for etcd, and the file has not: data and snapshots with that key would be unreadable"
 		o.Remedy = advice.Say("keep the patch that has the key; without one, move the applications to a new cluster")
 	case resources:
-		o.Broken = "its API server can decrypt more than Secrets, and the file ends that: data and snapshots would be unreadable"
+		o.Broken = "its API server can decrypt more than Secrets, and the file ends that: " +
+			"data and snapshots would be unreadable"
 		o.Remedy = advice.Say("write " + keepEncryption + ", which encrypts only Secrets and reads everything")
 	case servers > 1 && !have.Reads(want.Writes...):
-		o.Broken = "its API server cannot decrypt " + strings.Join(want.Writes, ", ") + " yet, which the first one to change would encrypt"
+		o.Broken = "its API server cannot decrypt " + strings.Join(want.Writes,
+			", ") + " yet, which the first one to change would encrypt"
 		o.Remedy = advice.Sayf("first write %s and run `%s`, then list the resources", keepEncryption, advice.Up())
 	default:
-		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool { return slices.Contains(have.Writes, name) }); len(added) > 0 {
+		if added := slices.DeleteFunc(slices.Clone(want.Writes), func(name string) bool {
+			return slices.Contains(have.Writes, name)
+		}); len(added) > 0 {
 			o.Detail = append(o.Detail, fmt.Sprintf("objects that exist stay plain until they are written; after up, run: %s",
 				config.WriteAgain(added...)))
 		}
@@ -74,6 +82,8 @@ func (c *Cluster) decrypts(wanted config.Rendered) error {
 	if err != nil || !want.OnlySecrets() {
 		return err
 	}
-	return outcome.Refuse(fmt.Sprintf("the snapshot %s has encrypted %s", c.recovery.Snapshot, strings.Join(c.recovery.Encrypted, ", ")),
-		"with this file, the API server decrypts only Secrets", "write "+keepEncryption+", and run the command again; nothing was changed")
+	return outcome.Refuse(fmt.Sprintf("the snapshot %s has encrypted %s", c.recovery.Snapshot,
+		strings.Join(c.recovery.Encrypted, ", ")),
+		"with this file, the API server decrypts only Secrets",
+		"write "+keepEncryption+", and run the command again; nothing was changed")
 }

@@ -100,7 +100,8 @@ func (c *Cluster) TrustNext(ctx context.Context, say func(text string)) error {
 			return err
 		}
 		for _, item := range all {
-			if err := c.restart(ctx, api, workloadObject(kind, "kube-system", item.Metadata.Name), authoritiesNote, vault.Digest(next)[:16], say); err != nil {
+			if err := c.restart(ctx, api, workloadObject(kind, "kube-system", item.Metadata.Name), authoritiesNote,
+				vault.Digest(next)[:16], say); err != nil {
 				return err
 			}
 		}
@@ -122,12 +123,17 @@ func workloadObject(kind, namespace, name string) *kube.Object {
 }
 
 func annotatePods(ctx context.Context, api *kube.Client, o *kube.Object, note, value string) error {
-	change := map[string]any{"spec": map[string]any{"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{note: value}}}}}
-	return api.PatchAs(ctx, "bastide-restart", "/apis/apps/v1/namespaces/"+o.GetNamespace()+"/"+strings.ToLower(o.GetKind())+"s/"+o.GetName(), change)
+	change := map[string]any{"spec": map[string]any{
+		"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{note: value}}},
+	}}
+	return api.PatchAs(ctx, "bastide-restart",
+		"/apis/apps/v1/namespaces/"+o.GetNamespace()+"/"+strings.ToLower(o.GetKind())+"s/"+o.GetName(), change)
 }
 
 // restart gives the pods of a workload an annotation, and waits until all have it. So a second call restarts nothing.
-func (c *Cluster) restart(ctx context.Context, api *kube.Client, o *kube.Object, note, value string, say func(text string)) error {
+func (c *Cluster) restart(
+	ctx context.Context, api *kube.Client, o *kube.Object, note, value string, say func(text string),
+) error {
 	name := o.GetName()
 	namespace := o.GetNamespace()
 	if err := annotatePods(ctx, api, o, note, value); err != nil {
@@ -147,6 +153,7 @@ func (c *Cluster) restart(ctx context.Context, api *kube.Client, o *kube.Object,
 		say(last)
 		return nil
 	}, func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("a program in %s did not restart within %s", namespace, after), last, "repair it, then run the command again")
+		return outcome.Fail(fmt.Sprintf("a program in %s did not restart within %s", namespace, after), last,
+			"repair it, then run the command again")
 	})
 }

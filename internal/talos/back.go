@@ -99,7 +99,8 @@ func (c *Cluster) arrived(ctx context.Context, m *machineStep, mode config.Mode,
 	switch {
 	case err != nil:
 		return "not readable: " + err.Error()
-	case have.digest != m.config.Digest || have.staged || have.tried || config.OlderForm(have.active) && !config.OlderForm(m.text):
+	case have.digest != m.config.Digest || have.staged || have.tried ||
+		config.OlderForm(have.active) && !config.OlderForm(m.text):
 		return "still has its old configuration"
 	}
 	if mode == config.WithReboot {

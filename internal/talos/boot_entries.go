@@ -30,7 +30,8 @@ func systemOf(t estate.Talos) system {
 }
 
 func (r runs) system() system {
-	return system{Talos: r.talos, Schematic: cmp.Or(r.schematic, estate.NoSchematic), Extensions: r.extensions, KernelArgs: r.kernelArgs}
+	return system{Talos: r.talos, Schematic: cmp.Or(r.schematic, estate.NoSchematic), Extensions: r.extensions,
+		KernelArgs: r.kernelArgs}
 }
 
 func (s system) is(other system) bool {

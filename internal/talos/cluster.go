@@ -122,8 +122,9 @@ type Cluster struct {
 	upgradeSteps atomic.Int32 // how many steps of an upgrade are being applied; see upOrUpgrade
 	workersLook  firstLook
 	canaryLook   canaryLook
-	examined     func(context.Context, estate.Node) ailment                    // ails; tests without a Kubernetes API have their own
-	marked       func(context.Context, estate.Node) (map[string]string, error) // markOn, likewise
+	// ails; tests without a Kubernetes API have their own
+	examined func(context.Context, estate.Node) ailment
+	marked   func(context.Context, estate.Node) (map[string]string, error) // markOn, likewise
 
 	fresh   sync.Map // nodes that this run configured for the first time
 	revived sync.Map // services that this run started again

@@ -16,7 +16,9 @@ func TestWaitsShowWhatTalosSays(t *testing.T) {
 	v.TypedSpec().Phase, v.TypedSpec().ErrorMessage = block.VolumePhaseFailed, "no disks matched for volume"
 	s.farm.with(n.Name, func(n *fakeNode) { n.disks = func() []resource.Resource { return []resource.Resource{v} } })
 	ctx := t.Context()
-	for _, text := range []string{s.cluster.ails(ctx, n).String(), s.cluster.stageOf(ctx, n).stage.String(), s.cluster.rebooted(n, s.cluster.bootOf(ctx, n))(ctx)} {
+	for _, text := range []string{
+		s.cluster.ails(ctx, n).String(), s.cluster.stageOf(ctx, n).stage.String(), s.cluster.rebooted(n, s.cluster.bootOf(ctx, n))(ctx),
+	} {
 		wantWords(t, text, "volume EPHEMERAL: no disks matched for volume", "etcd: Running pre state")
 	}
 }

@@ -35,12 +35,15 @@ func (c *Cluster) ControlPlane(cloud plan.Live, h EtcdHealth) diagnosis.State {
 }
 
 // condition believes a node that answers. Of the others, the cloud tells.
-func (c *Cluster) condition(cloud plan.Live, n estate.Node, member EtcdNode) (_ diagnosis.Condition, locked problem.Problem) {
+func (c *Cluster) condition(
+	cloud plan.Live, n estate.Node, member EtcdNode,
+) (_ diagnosis.Condition, locked problem.Problem) {
 	_, exists := cloud.Steps[blueprint.ID(blueprint.KindServer, n.Name)]
 	switch {
 	case member.empty || member.unconfigured || member.Learner && !member.lost:
 		return diagnosis.Empty, locked
-	case member.MemberID != 0 && !member.lost && member.Problem == "": // for some seconds, a member still names a leader that is gone
+	case member.MemberID != 0 && !member.lost && member.Problem == "":
+		// for some seconds, a member still names a leader that is gone
 		return diagnosis.Voting, locked
 	case member.MemberID != 0:
 		return diagnosis.Leaderless, locked

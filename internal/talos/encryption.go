@@ -25,7 +25,9 @@ func (c *Cluster) plainDisks(seen Seen) []string {
 	}{{false, advice.Bastide("node", "replace", advice.Env, "NODE")}, {true, advice.Up("--reinstall", "NODE")}} {
 		var names []string
 		for _, s := range seen.sights {
-			if s.runs.plain && c.estate.Encrypts(s.node) && (s.node.Metal != nil && len(s.node.LocalVolumes()) == 0) == kind.metal { // --reinstall keeps local volumes
+			if s.runs.plain && c.estate.Encrypts(s.node) &&
+				(s.node.Metal != nil && len(s.node.LocalVolumes()) == 0) == kind.metal {
+				// --reinstall keeps local volumes
 				names = append(names, s.node.Name)
 			}
 		}

@@ -105,7 +105,8 @@ func (h EtcdHealth) votes(node string) bool {
 
 // Bootstrapped says whether any node is part of an etcd cluster.
 func (h EtcdHealth) Bootstrapped() bool {
-	return h.implied || slices.ContainsFunc(h.Nodes, func(n EtcdNode) bool { return n.MemberID != 0 || len(n.Members) > 0 })
+	return h.implied ||
+		slices.ContainsFunc(h.Nodes, func(n EtcdNode) bool { return n.MemberID != 0 || len(n.Members) > 0 })
 }
 
 // Voters are the nodes with a voting member, sorted.

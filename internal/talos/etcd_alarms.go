@@ -107,7 +107,8 @@ func (c *Cluster) spaceAdvice(h EtcdHealth) (why string, do advice.Advice) {
 		return "etcd takes no writes until its alarm NOSPACE is cleared", advice.Run(advice.Up(), "clears it")
 	}
 	n := largest(full)
-	return fmt.Sprintf("etcd is full and takes no writes (alarm NOSPACE): %s has %s", n.Node, n.Space()), c.moreSpace(h, full, quorum.Space.Room)
+	return fmt.Sprintf("etcd is full and takes no writes (alarm NOSPACE): %s has %s", n.Node, n.Space()),
+		c.moreSpace(h, full, quorum.Space.Room)
 }
 
 // refuseAlarm refuses what needs a Kubernetes that takes writes. It returns nil without an alarm.
@@ -134,9 +135,11 @@ func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
 	node := h.Nodes[slices.IndexFunc(h.Nodes, func(n EtcdNode) bool { return h.votes(n.Node) })].Node
 	gone, refused := c.disarm(ctx, node)
 	if slices.Contains(gone, quorum.Corrupt) {
-		return false, outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE", "a member may serve wrong data",
-			advice.Sayf("read which one with `%s`, then run `%s` for its node", c.talosctl(node, "logs", "etcd"),
-				advice.Bastide("node", "reset", advice.Env)))
+		return false,
+			outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE",
+				"a member may serve wrong data",
+				advice.Sayf("read which one with `%s`, then run `%s` for its node", c.talosctl(node, "logs", "etcd"),
+					advice.Bastide("node", "reset", advice.Env)))
 	}
 	h, err = c.readable(ctx, what) // etcd may have cleared the alarm although its answer was lost
 	switch {

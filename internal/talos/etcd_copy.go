@@ -28,8 +28,8 @@ const memberDatabase = constants.EtcdDataPath + "/member/snap/db"
 // nothing on the node.
 //
 // etcd serves clients only after it had a quorum once since its start. So the data of a member that restarted without
-// one, or that does not start, comes from its disk. That copy has no digest. It lacks what is only in etcd's log: writes
-// that the member did not know to be committed, and the last tenth of a second if etcd never started again.
+// one, or that does not start, comes from its disk. That copy has no digest. It lacks what is only in etcd's log:
+// writes that the member did not know to be committed, and the last tenth of a second if etcd never started again.
 func (c *Cluster) MemberData(ctx context.Context, node string, to *os.File) (fromDisk bool, err error) {
 	n, known := c.node(node)
 	if !known {

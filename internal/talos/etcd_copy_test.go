@@ -81,7 +81,8 @@ func TestMemberData(t *testing.T) {
 		switch {
 		case test.reason == "" && (err != nil || string(got) != test.want || fromDisk != (test.want == onDisk)):
 			t.Errorf("%s: %d bytes, from the disk: %t, %v", test.name, len(got), fromDisk, err)
-		case test.reason != "" && (err == nil || !strings.Contains(err.Error(), test.reason) || errors.Is(err, ErrNoData) != (test.reason == ErrNoData.Error())):
+		case test.reason != "" &&
+			(err == nil || !strings.Contains(err.Error(), test.reason) || errors.Is(err, ErrNoData) != (test.reason == ErrNoData.Error())):
 			t.Errorf("%s: %v, want %q", test.name, err, test.reason)
 		}
 	}

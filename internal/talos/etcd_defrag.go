@@ -53,7 +53,8 @@ func (c *Cluster) Defragmentable(ctx context.Context) (Defragmentation, error) {
 		}
 		if free, known := c.freeDisk(ctx, n.Node); known && free < uint64(n.DBInUse) {
 			_, path := c.etcdVolume()
-			return d, outcome.Refuse(what, fmt.Sprintf("%s has %d MiB left on its disk, and etcd writes a copy of %d MiB", n.Node, free>>20, n.DBInUse>>20),
+			return d, outcome.Refuse(what,
+				fmt.Sprintf("%s has %d MiB left on its disk, and etcd writes a copy of %d MiB", n.Node, free>>20, n.DBInUse>>20),
 				advice.Sayf("raise %s, run `%s`, and reboot the node as it says", path, advice.Up()))
 		}
 	}

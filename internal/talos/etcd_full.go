@@ -36,7 +36,9 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	id := c.stepOf(blueprint.KindEtcdAlarm)
 	spec := blueprint.EtcdAlarm{Raised: strings.Join(h.alarms(), " ")}
 	// The step names no size: that changes, and a plan that changes is asked for again.
-	o := plan.Observed{Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared"}
+	o := plan.Observed{
+		Step: id, Status: "raised", Settled: true, Why: "etcd takes no writes until its alarm " + spec.Raised + " is cleared",
+	}
 	if !c.clearable(h) {
 		o.Broken = why
 		o.Remedy = do
@@ -45,10 +47,13 @@ func (c *Cluster) observeAlarm(live *plan.Live, seen Seen) {
 	for _, n := range c.toEnlarge(h) {
 		o.Cost = plan.Reboot
 		needsAll = needsAll || h.canPause(n.Node) != ""
-		o.Detail = append(o.Detail, fmt.Sprintf("%s reboots with a quota of %s and no other change; it cannot be drained first", n.Node, estate.Size(c.wantedQuota(n))))
+		o.Detail = append(o.Detail,
+			fmt.Sprintf("%s reboots with a quota of %s and no other change; it cannot be drained first", n.Node,
+				estate.Size(c.wantedQuota(n))))
 	}
 	for _, n := range c.controlPlaneNodes() {
-		if _, member := h.Members.On(n.Name); !h.votes(n.Name) && (member || needsAll || len(h.Voters()) == 2) && !h.Raised(quorum.Corrupt) {
+		_, member := h.Members.On(n.Name)
+		if !h.votes(n.Name) && (member || needsAll || len(h.Voters()) == 2) && !h.Raised(quorum.Corrupt) {
 			spec.Away = append(spec.Away, n.Name)
 		}
 	}
@@ -70,7 +75,8 @@ func (c *Cluster) observeSmallQuota(live *plan.Live, seen Seen) {
 			continue
 		}
 		if have, err := config.QuotaIn(s.texts.active); err == nil && have > wanted {
-			o.Broken = fmt.Sprintf("its database of etcd has %d MiB, so Kubernetes would take no writes with a quota of %s", n.DBSize>>20, estate.Size(wanted))
+			o.Broken = fmt.Sprintf("its database of etcd has %d MiB, so Kubernetes would take no writes with a quota of %s",
+				n.DBSize>>20, estate.Size(wanted))
 			o.Remedy = advice.Sayf("keep the quota of %s until you have deleted objects and run `%s`",
 				estate.Size(have), advice.Bastide("etcd", "defrag", advice.Env))
 			live.Steps[id] = o
@@ -89,7 +95,9 @@ func (c *Cluster) toEnlarge(h EtcdHealth) []EtcdNode {
 	if !c.clearable(h) {
 		return nil
 	}
-	nodes := slices.DeleteFunc(h.measured(quorum.Space.Tight), func(n EtcdNode) bool { return c.wantedQuota(n) <= n.Quota })
+	nodes := slices.DeleteFunc(h.measured(quorum.Space.Tight), func(n EtcdNode) bool {
+		return c.wantedQuota(n) <= n.Quota
+	})
 	slices.SortStableFunc(nodes, leaderLast)
 	return nodes
 }
@@ -195,7 +203,8 @@ func (c *Cluster) withMembers(ctx context.Context, started []string) (h EtcdHeal
 		}
 		return shutOut(h)
 	}, func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("the alarm of etcd is not cleared: its members were not back within %s", after), h.Describe(),
+		return outcome.Fail(fmt.Sprintf("the alarm of etcd is not cleared: its members were not back within %s", after),
+			h.Describe(),
 			advice.Sayf("`%s` says what helps", advice.Bastide("status", advice.Env)))
 	})
 	return h, err
@@ -300,7 +309,8 @@ func (c *Cluster) withoutDrain(h EtcdHealth, node, what string) (allowed bool, r
 	return false, c.refuseAlarm(node+" is not "+what+", because its pods could not move", h)
 }
 
-// DrainIfPossible drains a node for its removal, except during an alarm: a broken member has to go before the others can reboot.
+// DrainIfPossible drains a node for its removal, except during an alarm: a broken member has to go before the others
+// can reboot.
 func (c *Cluster) DrainIfPossible(ctx context.Context, node string, say func(text string)) error {
 	switch repairs, err := c.withoutDrain(c.EtcdHealth(ctx), node, "removed"); {
 	case err != nil:

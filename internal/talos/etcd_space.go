@@ -153,7 +153,9 @@ func (c *Cluster) largerQuota(nodes []EtcdNode) string {
 		text = fmt.Sprintf("write %s: \"%d\" into the patch that sets it", config.QuotaFlag, int64(quota))
 	} else if quota > largestQuota {
 		quota = estate.Size(n.DBSize+n.DBSize/2) / estate.GiB * estate.GiB
-		text = fmt.Sprintf("the file allows no more than %s, so set cluster.etcd.extraArgs.%s to \"%d\" in a patch of talos.patches.controlPlane until you have deleted objects",
+		text = fmt.Sprintf(
+			"the file allows no more than %s, so set cluster.etcd.extraArgs.%s to \"%d\" in a patch of "+
+				"talos.patches.controlPlane until you have deleted objects",
 			largestQuota, config.QuotaFlag, int64(quota))
 	}
 	if volume, path := c.etcdVolume(); quota > volume/2 {
@@ -196,7 +198,8 @@ func (c *Cluster) SpaceProblems(ctx context.Context, h EtcdHealth) []problem.Pro
 func (c *Cluster) FullEtcd(ctx context.Context) ([]problem.Problem, error) {
 	h := c.EtcdHealth(ctx)
 	if why, do := c.AlarmAdvice(h); why != "" {
-		full := problem.Problem{Cause: problem.EtcdFull, Subject: databaseSubject, What: databaseSubject, Why: why, Advice: do}
+		full := problem.Problem{Cause: problem.EtcdFull, Subject: databaseSubject, What: databaseSubject,
+			Why: why, Advice: do}
 		return []problem.Problem{full}, nil
 	}
 	return c.SpaceProblems(ctx, h), nil

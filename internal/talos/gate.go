@@ -28,7 +28,8 @@ func (c *Cluster) gate(node string, h EtcdHealth, mode config.Mode) error {
 	case h.Split != "":
 		return outcome.Refuse(what, h.Split+"\n"+h.Picture(), do)
 	case !h.Members.Has():
-		return outcome.Refuse(what+": etcd has no quorum", "nothing can change until it has one; "+c.diagnose(h).What+"\n"+h.Picture(),
+		return outcome.Refuse(what+": etcd has no quorum",
+			"nothing can change until it has one; "+c.diagnose(h).What+"\n"+h.Picture(),
 			advice.Sayf("%s; nothing was changed", c.repairFirst(h)))
 	case len(h.alarms()) > 0: // Kubernetes could not tell whether the node works afterwards
 		return c.refuseAlarm(what, h)

@@ -74,7 +74,8 @@ func (u *upgrade) pull(ctx context.Context, s *session) error {
 func (s *session) pullInstaller(ctx context.Context, image string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.limits.Pull)
 	defer cancel()
-	stream, err := machine.NewImageServiceClient(s.conn).Pull(ctx, &machine.ImageServicePullRequest{Containerd: inSystem, ImageRef: image})
+	stream, err := machine.NewImageServiceClient(s.conn).Pull(ctx,
+		&machine.ImageServicePullRequest{Containerd: inSystem, ImageRef: image})
 	if err == nil {
 		err = receive(stream, func(*machine.ImageServicePullResponse) {})
 	}

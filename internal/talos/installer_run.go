@@ -29,7 +29,8 @@ func (u *upgrade) nameDisk(ctx context.Context, s *session) error {
 	}
 	if err != nil {
 		return outcome.Fail(u.node.Name+" was not upgraded: its configuration could not be prepared for the installer", "",
-			advice.Sayf("it still runs its old Talos; run `%s` again", advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(err))
+			advice.Sayf("it still runs its old Talos; run `%s` again",
+				advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(err))
 	}
 	return nil
 }
@@ -45,8 +46,9 @@ type installerRun struct {
 func (u *upgrade) runInstaller(ctx context.Context, s *session) (run installerRun) {
 	ctx, cancel := context.WithTimeout(ctx, u.c.limits.Install)
 	defer cancel()
-	stream, err := machine.NewLifecycleServiceClient(s.conn).Upgrade(ctx, &machine.LifecycleServiceUpgradeRequest{Containerd: inSystem,
-		Source: &machine.InstallArtifactsSource{ImageName: u.image}})
+	stream, err := machine.NewLifecycleServiceClient(s.conn).Upgrade(ctx,
+		&machine.LifecycleServiceUpgradeRequest{Containerd: inSystem,
+			Source: &machine.InstallArtifactsSource{ImageName: u.image}})
 	if err == nil {
 		err = receive(stream, func(r *machine.LifecycleServiceUpgradeResponse) {
 			switch p := r.GetProgress().GetResponse().(type) {
@@ -125,7 +127,8 @@ func (u *upgrade) awaitInstaller(ctx context.Context, s *session) error {
 		u.say("waiting for the installer of an earlier run")
 		return nil
 	}, func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("%s was not upgraded: the installer of an earlier run has not ended after %s", u.node.Name, after), "",
+		return outcome.Fail(fmt.Sprintf("%s was not upgraded: the installer of an earlier run has not ended after %s",
+			u.node.Name, after), "",
 			advice.Sayf("a reboot could interrupt it while it writes; look at the node with `%s`, then run `%s` again",
 				u.c.talosctl(u.node.Name, "dmesg"), advice.Bastide("upgrade", advice.Env))).Because(u.c.clean(last))
 	})

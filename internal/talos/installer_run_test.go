@@ -25,9 +25,10 @@ func TestWhatAFailedInstallerLeft(t *testing.T) {
 			"exit code 1: machine configuration is invalid: 1 error occurred: * no disk", true},
 		"a full disk": {installerRun{output: start + "failed to install bootloader: no space left on device\n", exit: 1, ended: true},
 			"exit code 1: failed to install bootloader: no space left on device", false},
-		"killed":          {installerRun{output: start, exit: 137, ended: true}, "running Talos installer", false},
-		"refused":         {installerRun{broke: status.Error(codes.PermissionDenied, "not authorized")}, "not authorized", true},
-		"another one":     {installerRun{broke: status.Error(codes.FailedPrecondition, "another installation/upgrade is already in progress")}, "in progress", false},
+		"killed":  {installerRun{output: start, exit: 137, ended: true}, "running Talos installer", false},
+		"refused": {installerRun{broke: status.Error(codes.PermissionDenied, "not authorized")}, "not authorized", true},
+		"another one": {installerRun{broke: status.Error(codes.FailedPrecondition, "another installation/upgrade is already in progress")},
+			"in progress", false},
 		"a broken tunnel": {installerRun{broke: status.Error(codes.Unavailable, "EOF")}, "EOF", false},
 		"no end":          {installerRun{output: start}, "did not say", false},
 	} {
@@ -82,7 +83,8 @@ func TestUpPreparesAnUpgradeByHand(t *testing.T) {
 
 	s.estate.Talos.Version = "v1.14.1"
 	remedy := s.rerun().refused()[0].Remedy.Text
-	for _, want := range []string{"write v1.12.7 back into the file, run `bastide up ", "-- talosctl upgrade -n 172.16.", ":v1.13.", "only then write v1.13.", "--to v1.14.1` comes last"} {
+	for _, want := range []string{"write v1.12.7 back into the file, run `bastide up ", "-- talosctl upgrade -n 172.16.", ":v1.13.",
+		"only then write v1.13.", "--to v1.14.1` comes last"} {
 		if !strings.Contains(remedy, want) {
 			t.Errorf("%q lacks %q", remedy, want)
 		}

@@ -32,7 +32,8 @@ func newWitness(t *testing.T, name string) witness {
 	}
 	dir := t.TempDir()
 	w := witness{program.Need(t, name), filepath.Join(dir, "disk.raw"), filepath.Join(dir, "cmdline")}
-	if err := errors.Join(os.WriteFile(w.disk, nil, 0o600), os.Truncate(w.disk, 64<<20), os.WriteFile(w.cmdline, []byte("talos.platform=metal\n"), 0o600)); err != nil {
+	if err := errors.Join(os.WriteFile(w.disk, nil, 0o600), os.Truncate(w.disk, 64<<20),
+		os.WriteFile(w.cmdline, []byte("talos.platform=metal\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	if out, err := w.command("true").CombinedOutput(); err != nil {
@@ -43,7 +44,8 @@ func newWitness(t *testing.T, name string) witness {
 
 // command runs in a mount namespace in which the kernel's arguments name a platform. The installer panics without one.
 func (w witness) command(args ...string) *exec.Cmd {
-	return exec.Command("unshare", append([]string{"--map-root-user", "--mount", "sh", "-c", `mount --bind "$0" /proc/cmdline && exec "$@"`, w.cmdline}, args...)...)
+	return exec.Command("unshare",
+		append([]string{"--map-root-user", "--mount", "sh", "-c", `mount --bind "$0" /proc/cmdline && exec "$@"`, w.cmdline}, args...)...)
 }
 
 func (w witness) judge(t *testing.T, platform string, text []byte) installerRun {

@@ -31,7 +31,8 @@ func (c *Cluster) installers(g *blueprint.Graph, seen Seen) (Installers, error) 
 			out.Others = append(out.Others, s.node.Name)
 			continue
 		}
-		if step, ok := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name)); c.reader != nil || ok && step.Spec.(blueprint.Machine).Digest == s.holding.digest {
+		step, ok := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
+		if c.reader != nil || ok && step.Spec.(blueprint.Machine).Digest == s.holding.digest {
 			out.AsWanted++
 			continue
 		}

@@ -32,9 +32,11 @@ func TestLabelsAndTaintsOfAWorker(t *testing.T) {
 				"annotations":{"talos.dev/owned-labels":"[\"extensions.talos.dev/gvisor\",\"tier\"]","talos.dev/owned-taints":"[\"dedicated\",\"slow\"]"}},
 				"spec":{"taints":[` + others + `,{"key":"slow","effect":"NoExecute"},{"key":"dedicated","value":"db","effect":"NoSchedule"}]}}`},
 		{name: "another value by hand", labels: `"tier":"web"`, taints: `{"key":"dedicated","effect":"NoSchedule"},{"key":"slow","effect":"NoExecute"}`,
-			foreign: "staging-system-1 has the label tier=web, which bastide did not set; the file says label tier=db. To use the value in the file, run this command, then `bastide up ENV`: " +
+			foreign: "staging-system-1 has the label tier=web, which bastide did not set; the file says label tier=db. To use the value in the file, " +
+				"run this command, then `bastide up ENV`: " +
 				"bastide door ENV -- kubectl label node staging-system-1 tier-\n" +
-				"staging-system-1 has the taint dedicated:NoSchedule, which bastide did not set; the file says taint dedicated=db:NoSchedule. To use the value in the file, run this command, then `bastide up ENV`: " +
+				"staging-system-1 has the taint dedicated:NoSchedule, which bastide did not set; the file says taint dedicated=db:NoSchedule. " +
+				"To use the value in the file, run this command, then `bastide up ENV`: " +
 				"bastide door ENV -- kubectl taint node staging-system-1 dedicated-"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

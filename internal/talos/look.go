@@ -77,7 +77,8 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	led := first.Has(diagnosis.Voting)
 	silent := first.In(diagnosis.Silent)
 	if slices.ContainsFunc(sights, func(s sight) bool {
-		return s.looks > 1 || slices.Contains(silent, s.node.Name) && (s.contact.state == Ours || s.contact.state == Maintenance)
+		return s.looks > 1 ||
+			slices.Contains(silent, s.node.Name) && (s.contact.state == Ours || s.contact.state == Maintenance)
 	}) {
 		health = c.EtcdHealth(ctx, c.Off(cloud)...) // nodes came up meanwhile
 	}
@@ -93,7 +94,8 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 	}
 	comes := func(h EtcdHealth) bool { // members that have just started may still bring the quorum
 		s := c.ControlPlane(cloud, h)
-		return h.Leaderless() && s.Has(diagnosis.Starting, diagnosis.Stopped) && len(s.In(diagnosis.Leaderless, diagnosis.Starting, diagnosis.Stopped)) > len(s.Nodes)/2
+		return h.Leaderless() && s.Has(diagnosis.Starting, diagnosis.Stopped) &&
+			len(s.In(diagnosis.Leaderless, diagnosis.Starting, diagnosis.Stopped)) > len(s.Nodes)/2
 	}
 	if comes(health) {
 		health = c.whileEtcd(ctx, comes, c.limits.Patience, health, c.Off(cloud))

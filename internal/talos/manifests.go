@@ -29,7 +29,9 @@ import (
 // talosctl's upgrade-k8s does, but it deletes nothing, and leaves the fields that others have changed.
 
 // talosOwner has the names under which Talos and its tools write. Before 1.13 they did not apply.
-var talosOwner = kube.Owner{Applies: constants.KubernetesFieldManagerName, Updated: []string{constants.KubernetesFieldManagerName, "talosctl"}}
+var talosOwner = kube.Owner{
+	Applies: constants.KubernetesFieldManagerName, Updated: []string{constants.KubernetesFieldManagerName, "talosctl"},
+}
 
 // manifested is an object of a manifest.
 type manifested struct {
@@ -81,7 +83,10 @@ func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []stri
 			for _, o := range objects {
 				out = append(out, manifested{o, m.Name, false})
 			}
-		} else if got, found := list.Find(func(r *k8s.Manifest) bool { _, id, _ := strings.Cut(r.Metadata().ID(), "-"); return id == m.Name }); found {
+		} else if got, found := list.Find(func(r *k8s.Manifest) bool {
+			_, id, _ := strings.Cut(r.Metadata().ID(), "-")
+			return id == m.Name
+		}); found {
 			add(got, got.Metadata().ID(), false)
 		} else {
 			return nil, errors.New("it has not downloaded a manifest of a patch")
@@ -94,7 +99,8 @@ func (c *Cluster) manifests(ctx context.Context, n estate.Node, ofPatches []stri
 func rendered(objects []manifested, active []byte) error {
 	images, err := config.ImagesOf(active)
 	for _, o := range objects {
-		if want := images[config.Proxy]; o.String() == "DaemonSet kube-proxy" && want != "" && imagesIn(o.Object)[config.Proxy] != want {
+		want := images[config.Proxy]
+		if o.String() == "DaemonSet kube-proxy" && want != "" && imagesIn(o.Object)[config.Proxy] != want {
 			return errors.New("its manifest of kube-proxy does not have " + want)
 		}
 	}
@@ -198,7 +204,8 @@ func (c *Cluster) renewalOf(ctx context.Context, api *kube.Client, o manifested)
 	r.runs = true
 	var fields []string
 	for _, k := range r.Kept {
-		if k.Field != ".spec.replicas" && !strings.HasSuffix(k.Field, "].image") { // these are not old; those have their own advice
+		if k.Field != ".spec.replicas" && !strings.HasSuffix(k.Field, "].image") {
+			// these are not old; those have their own advice
 			fields = append(fields, k.Manager+" changed "+k.Field)
 		}
 	}

@@ -98,7 +98,8 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 	if compare && c.reader == nil { // it needs the configuration, and dry runs
 		var stop func()
 		comparing.Go(func() { m.behind, m.kept, uncompared = c.behindManifests(ctx, api, whole) })
-		first, stop = kube.OnConnection(ctx, func(ctx context.Context) { _, _ = api.URI(ctx, anyDeployment) }) // the comparison needs its group
+		// the comparison needs its group
+		first, stop = kube.OnConnection(ctx, func(ctx context.Context) { _, _ = api.URI(ctx, anyDeployment) })
 		defer stop()
 	}
 	m.noted, err = readDue(first, api)
@@ -109,7 +110,9 @@ func (c *Cluster) readManifests(ctx context.Context, compare, whole bool) (m man
 
 // manifestsAhead reads the manifests while the nodes are asked. The function that it returns waits for that.
 // It returns false if the manifests were not read, or not all of them.
-func (c *Cluster) manifestsAhead(ctx context.Context, g *blueprint.Graph, cloud plan.Live) func() (manifestState, bool) {
+func (c *Cluster) manifestsAhead(
+	ctx context.Context, g *blueprint.Graph, cloud plan.Live,
+) func() (manifestState, bool) {
 	if c.recovery != nil || upgrading(g) || !c.powered(cloud, c.source()) {
 		return func() (manifestState, bool) { return manifestState{}, false }
 	}
@@ -122,7 +125,9 @@ func (c *Cluster) manifestsAhead(ctx context.Context, g *blueprint.Graph, cloud 
 }
 
 // observeManifests adds the step that renews manifests, if any are due.
-func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen, ahead func() (manifestState, bool)) {
+func (c *Cluster) observeManifests(
+	ctx context.Context, live *plan.Live, g *blueprint.Graph, seen Seen, ahead func() (manifestState, bool),
+) {
 	if len(seen.known) == 0 || c.recovery != nil {
 		return
 	}
@@ -155,7 +160,8 @@ func (c *Cluster) observeManifests(ctx context.Context, live *plan.Live, g *blue
 		return
 	}
 	id := g.Finish(blueprint.Manifests{State: "current"})
-	live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true, Spec: blueprint.Manifests{State: "outdated"}, Detail: behind,
+	live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true,
+		Spec: blueprint.Manifests{State: "outdated"}, Detail: behind,
 		Why: "Talos never changes the objects of its manifests; fields that you changed stay"}
 }
 
@@ -168,7 +174,9 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 			names = []string{config.OwnManifests}
 		}
 	}
-	i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == source && s.contact.state == Ours && s.err == nil })
+	i := slices.IndexFunc(seen.sights, func(s sight) bool {
+		return s.node.Name == source && s.contact.state == Ours && s.err == nil
+	})
 	if i < 0 || !changes(live, g, blueprint.ID(blueprint.KindMachine, source)) {
 		return names
 	}
@@ -188,7 +196,9 @@ func (c *Cluster) willBeDue(live plan.Live, g *blueprint.Graph, seen Seen) (name
 
 // behindManifests names Talos's own objects that differ from their manifests. With whole, any difference
 // counts; otherwise only another image does.
-func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole bool) (behind, kept []string, err error) {
+func (c *Cluster) behindManifests(
+	ctx context.Context, api *kube.Client, whole bool,
+) (behind, kept []string, err error) {
 	objects, err := c.manifests(ctx, c.source(), nil)
 	if !whole {
 		objects = slices.DeleteFunc(objects, func(o manifested) bool { return len(imagesIn(o.Object)) == 0 })
@@ -213,10 +223,12 @@ func (c *Cluster) behindManifests(ctx context.Context, api *kube.Client, whole b
 			lines[i] = ""
 		}
 	})
-	return slices.DeleteFunc(lines, func(line string) bool { return line == "" }), slices.Concat(stay...), cmp.Or(err, cmp.Or(unread...))
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" }), slices.Concat(stay...),
+		cmp.Or(err, cmp.Or(unread...))
 }
 
-// otherImage describes the first container of an object whose image is not that of its manifest; empty if there is none.
+// otherImage describes the first container of an object whose image is not that of its manifest; empty if there is
+// none.
 func otherImage(ctx context.Context, api *kube.Client, o manifested) (string, error) {
 	have, err := api.Find(ctx, o.Object)
 	if err != nil || have == nil || !talosOwner.Owns(have) {
@@ -243,7 +255,8 @@ func (c *Cluster) applyManifests(ctx context.Context, a plan.Action) (plan.Obser
 	}
 	defer api.Close()
 	if err := api.Delete(ctx, markURI+dueName); err != nil {
-		return plan.Observed{}, outcome.Fail("the manifests are renewed, and the cluster still says that they are due", "", "run the command again").Because(err)
+		return plan.Observed{}, outcome.Fail("the manifests are renewed, and the cluster still says that they are due", "",
+			"run the command again").Because(err)
 	}
 	return plan.Observed{Step: a.Step.ID, Status: "running", Settled: true, Spec: a.Step.Spec}, nil
 }

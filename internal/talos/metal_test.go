@@ -11,7 +11,8 @@ import (
 
 func TestASilentServerIsAdvisedItsNextDisk(t *testing.T) {
 	for note, want := range map[blueprint.DiskNote]string{
-		{Position: 1, Of: 2}: " --disk-position 2", {Position: 2, Of: 2}: " --disk-position 1", {Path: "/dev/sda"}: " --disk-position 1", {Position: 1, Of: 1}: "",
+		{Position: 1, Of: 2}: " --disk-position 2", {Position: 2, Of: 2}: " --disk-position 1", {Path: "/dev/sda"}: " --disk-position 1",
+		{Position: 1, Of: 1}: "",
 	} {
 		for _, state := range []State{"", Unreachable, Refusing} {
 			m := &machineStep{c: &Cluster{estate: &estate.Estate{}}, node: estate.Node{Name: "edge-1", Metal: &estate.Metal{}},

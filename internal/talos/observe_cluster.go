@@ -16,7 +16,8 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 	health := seen.health
 	bootstrap := c.stepOf(blueprint.KindEtcdBootstrap)
 	members := c.stepOf(blueprint.KindEtcdMembers)
-	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true, Spec: blueprint.EtcdBootstrap{Done: true}}
+	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true,
+		Spec: blueprint.EtcdBootstrap{Done: true}}
 	if health.Divided != "" {
 		live.Steps[members] = plan.Observed{Step: members, Status: "divided", Broken: "there are " + health.Divided,
 			Remedy: c.keepOne(health), Spec: blueprint.EtcdMembers{}}
@@ -45,7 +46,8 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 // observeNoEtcd is for when no node reports an etcd cluster. If a control plane node cannot be
 // read or is off, etcd and Kubernetes may still exist there: their steps are unknown.
 func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) {
-	steps := []string{c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers), c.stepOf(blueprint.KindKubernetesNodes)}
+	steps := []string{c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers),
+		c.stepOf(blueprint.KindKubernetesNodes)}
 	for _, n := range c.controlPlaneNodes() {
 		if why := live.Unreachable[blueprint.ID(blueprint.KindMachine, n.Name)]; why != "" {
 			for _, id := range steps {

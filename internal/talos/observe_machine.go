@@ -144,7 +144,8 @@ func foreseen(s sight, wanted config.Rendered) plan.Disruption {
 func anyAsWanted(g *blueprint.Graph, sights []sight) bool {
 	return slices.ContainsFunc(sights, func(s sight) bool {
 		step, planned := g.Step(blueprint.ID(blueprint.KindMachine, s.node.Name))
-		return planned && s.node.Role == estate.RoleControlPlane && s.contact.state == Ours && step.Spec.(blueprint.Machine).Digest == s.holding.digest
+		return planned && s.node.Role == estate.RoleControlPlane && s.contact.state == Ours &&
+			step.Spec.(blueprint.Machine).Digest == s.holding.digest
 	})
 }
 
@@ -166,7 +167,9 @@ func (c *Cluster) joined(n estate.Node, health EtcdHealth, known []kube.Node) bo
 
 // refusedConflict finds the first setting of a node that a running cluster cannot change. othersAsWanted says that
 // some node has the file's configuration already.
-func refusedConflict(all []config.Conflict, n estate.Node, othersAsWanted bool, etcd EtcdHealth) (config.Conflict, bool) {
+func refusedConflict(
+	all []config.Conflict, n estate.Node, othersAsWanted bool, etcd EtcdHealth,
+) (config.Conflict, bool) {
 	for _, k := range all {
 		undoes := k.TakesBack() && (othersAsWanted || etcd.blank())
 		if etcd.Bootstrapped() && (k.Upgrade() || n.Role == estate.RoleControlPlane && !undoes) {

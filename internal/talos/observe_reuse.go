@@ -18,7 +18,8 @@ func (c *Cluster) allWasWell() bool {
 	return len(seen.sights) > 0 && len(seen.known) > 0 && seen.health.Split == "" && len(seen.health.alarms()) == 0 &&
 		!slices.ContainsFunc(seen.known, func(n kube.Node) bool { return !n.Ready }) &&
 		!slices.ContainsFunc(seen.sights, func(s sight) bool {
-			return s.contact.state != Ours || s.err != nil || !s.stage.ready || s.node.Role == estate.RoleControlPlane && !seen.health.votes(s.node.Name)
+			return s.contact.state != Ours || s.err != nil || !s.stage.ready || s.node.Role == estate.RoleControlPlane &&
+				!seen.health.votes(s.node.Name)
 		})
 }
 

@@ -50,9 +50,11 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		}
 	}
 	for i, a := range actions {
-		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.Edge.Consequences(a.Step.Node, gone...), live.Stakes[a.Step.ID].Detail),
+		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.Edge.Consequences(a.Step.Node, gone...),
+			live.Stakes[a.Step.ID].Detail),
 			Refusal: held[i].refusal, Remedy: held[i].remedy}
-		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 { // during an alarm, a user may be unable to delete the pod
+		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 {
+			// during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = held[i].Abandoned()
 		}
 		if err := held[i].PodsErr; err != nil && a.Drains() && held[i].Impact == workload.Deleted && len(seen.known) > 0 {
@@ -90,7 +92,9 @@ type nodeStakes struct {
 }
 
 // stakesOf reads as much of a node as an impact concerns.
-func (c *Cluster) stakesOf(ctx context.Context, api *kube.Client, seen Seen, name string, f workload.Impact) nodeStakes {
+func (c *Cluster) stakesOf(
+	ctx context.Context, api *kube.Client, seen Seen, name string, f workload.Impact,
+) nodeStakes {
 	h := nodeStakes{Contents: c.Drainer.ReadContents(ctx, api, seen.known, name, f)}
 	if f > workload.Drained {
 		var disks config.Storage
@@ -127,7 +131,8 @@ func disksOf(s config.Storage) workload.Disks {
 
 // activeOn is the configuration of a node, also of one that left the file.
 func (c *Cluster) activeOn(ctx context.Context, seen Seen, k kube.Node, name string) ([]byte, error) {
-	if i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == name && s.texts.active != nil }); i >= 0 {
+	i := slices.IndexFunc(seen.sights, func(s sight) bool { return s.node.Name == name && s.texts.active != nil })
+	if i >= 0 {
 		return seen.sights[i].texts.active, nil
 	}
 	if !k.Ready || len(k.InternalIPs) == 0 {

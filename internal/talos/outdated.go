@@ -165,7 +165,8 @@ func (c *Cluster) upgrades(g *blueprint.Graph, seen Seen) []string {
 	var names, changes []string
 	for _, s := range seen.sights {
 		_, planned := g.Step(blueprint.ID(blueprint.KindTalos, s.node.Name))
-		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs) && !c.takesBack(s.runs) {
+		if !planned && !s.node.Frozen && s.contact.state == Ours && s.err == nil && c.outdated(s.node, s.runs) &&
+			!c.takesBack(s.runs) {
 			names = append(names, s.node.Name+" "+s.runs.talos)
 			changes = append(changes, s.runs.system().changesTo(systemOf(c.estate.Talos.For(s.node)))...)
 		}

@@ -196,7 +196,9 @@ func (r release) next(have, wanted config.Images, program string) config.Images 
 }
 
 // changeNow changes a node for a step of the whole cluster, if what it runs needs that.
-func (c *Cluster) changeNow(ctx context.Context, n estate.Node, wanted config.Rendered, needs func(*machineStep) bool) error {
+func (c *Cluster) changeNow(
+	ctx context.Context, n estate.Node, wanted config.Rendered, needs func(*machineStep) bool,
+) error {
 	meanwhile, err := c.meanwhile(wanted)
 	if err != nil {
 		return err

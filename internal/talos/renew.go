@@ -58,7 +58,8 @@ func (c *Cluster) Reset(ctx context.Context, name string, say func(text string))
 				return err
 			}
 			say("deleting its data")
-			if err := s.wipe(ctx, labels); err != nil && (code(err) == codes.Unknown || !ambiguous(err)) { // Talos refuses with an unknown code
+			if err := s.wipe(ctx, labels); err != nil && (code(err) == codes.Unknown || !ambiguous(err)) {
+				// Talos refuses with an unknown code
 				return outcome.Fail(name+" was not reset", "", "run the command again").Because(err)
 			}
 			return nil

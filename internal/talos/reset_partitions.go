@@ -24,7 +24,8 @@ import (
 // volume of a pod has none.
 func (c *Cluster) wipeable(ctx context.Context, s *session, n estate.Node) (labels []string, err error) {
 	unread := func(err error) error {
-		return outcome.CannotTell(n.Name+" was not reset", "its disks could not be read", "run the command again").Because(s.clean(err))
+		return outcome.CannotTell(n.Name+" was not reset", "its disks could not be read",
+			"run the command again").Because(s.clean(err))
 	}
 	have, err := s.configurations(ctx)
 	if err != nil {
@@ -50,7 +51,8 @@ func (c *Cluster) wipeable(ctx context.Context, s *session, n estate.Node) (labe
 			return nil, unread(err)
 		}
 		if len(disks) > 1 {
-			return nil, c.refuseOverwrite(n, v.Name, slices.DeleteFunc(disks, func(d *block.DiskSpec) bool { return d.DevPath == own }))
+			return nil,
+				c.refuseOverwrite(n, v.Name, slices.DeleteFunc(disks, func(d *block.DiskSpec) bool { return d.DevPath == own }))
 		}
 	}
 	return labels, nil
@@ -102,7 +104,8 @@ func (s *session) candidates(ctx context.Context, v config.DataVolume, own strin
 		if err := proto.ResourceSpecToProto(disk, locator); err != nil {
 			return nil, err
 		}
-		matches, err := v.Selector.EvalBool(celenv.DiskLocator(), map[string]any{"disk": locator, "system_disk": spec.DevPath == system})
+		matches, err := v.Selector.EvalBool(celenv.DiskLocator(),
+			map[string]any{"disk": locator, "system_disk": spec.DevPath == system})
 		if err != nil {
 			return nil, err
 		}
@@ -129,7 +132,8 @@ func (c *Cluster) refuseOverwrite(n estate.Node, volume string, disks []*block.D
 			advice.Bastide("node", "replace", advice.Env, n.Name)))
 	}
 	return outcome.Refuse(n.Name+" was not reset: Talos could overwrite another volume",
-		fmt.Sprintf("it creates %s again on the first disk that fits, and %s fits too", volume, strings.Join(names, ", ")), do)
+		fmt.Sprintf("it creates %s again on the first disk that fits, and %s fits too", volume, strings.Join(names, ", ")),
+		do)
 }
 
 // wipe deletes partitions of the node, and reboots it. Its configuration and user volumes stay.
@@ -138,7 +142,8 @@ func (s *session) wipe(ctx context.Context, labels []string) error {
 	defer cancel()
 	request := &machine.ResetRequest{Reboot: true}
 	for _, label := range labels {
-		request.SystemPartitionsToWipe = append(request.SystemPartitionsToWipe, &machine.ResetPartitionSpec{Label: label, Wipe: true})
+		request.SystemPartitionsToWipe = append(request.SystemPartitionsToWipe,
+			&machine.ResetPartitionSpec{Label: label, Wipe: true})
 	}
 	_, err := s.machine.Reset(ctx, request)
 	return s.clean(err)
@@ -149,7 +154,8 @@ func (c *Cluster) resetCommand(node string) advice.Command {
 	labels := constants.EphemeralPartitionLabel
 	wanted, _ := c.renderer.Last(node)
 	text := wanted.Bytes()
-	if i := slices.IndexFunc(c.observed.sights, func(s sight) bool { return s.node.Name == node && s.texts.active != nil }); i >= 0 {
+	i := slices.IndexFunc(c.observed.sights, func(s sight) bool { return s.node.Name == node && s.texts.active != nil })
+	if i >= 0 {
 		text = c.observed.sights[i].texts.active
 	}
 	volumes, _ := config.DataVolumes(text)

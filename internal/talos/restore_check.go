@@ -20,7 +20,8 @@ func (c *Cluster) Restorable() error {
 		}
 		wanted, _ := c.renderer.Last(s.node.Name)
 		talos := cmp.Or(s.runs.talos, c.estate.Talos.Version)
-		if err := cmp.Or(c.refuseNewerSnapshot(s.node.Name, talos, config.EtcdImage(wanted.Bytes())), c.decrypts(wanted)); err != nil {
+		err := cmp.Or(c.refuseNewerSnapshot(s.node.Name, talos, config.EtcdImage(wanted.Bytes())), c.decrypts(wanted))
+		if err != nil {
 			return err
 		}
 	}

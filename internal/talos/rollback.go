@@ -40,7 +40,8 @@ func (c *Cluster) RollBack(ctx context.Context, r Rollback, say func(text string
 	if ctx.Err() != nil || b.runs.Talos == "" || b.runs.is(r.old) {
 		return err
 	}
-	return errors.Join(outcome.Fail(name+" has rebooted, and does not run the system that was expected", "it runs Talos "+b.runs.Talos+", and its older system should be "+r.To,
+	return errors.Join(outcome.Fail(name+" has rebooted, and does not run the system that was expected",
+		"it runs Talos "+b.runs.Talos+", and its older system should be "+r.To,
 		advice.Sayf("Talos boots the other of its two systems at each rollback; `%s` undoes this one",
 			c.throughDoor(r.node, "rollback"))), err)
 }
@@ -59,7 +60,8 @@ func (b *rollingBack) call(ctx context.Context, say func(text string)) error {
 	}
 	defer s.close()
 	if boot, err := s.bootID(ctx); err != nil || boot != b.boot { // Talos may have gone back by itself
-		return outcome.Fail(b.node.Name+" was not rolled back: it has rebooted meanwhile, or does not answer", "", "run the command again").Because(err)
+		return outcome.Fail(b.node.Name+" was not rolled back: it has rebooted meanwhile, or does not answer", "",
+			"run the command again").Because(err)
 	}
 	say("rebooting into Talos " + b.To)
 	call, cancel := context.WithTimeout(ctx, s.limits.Send)

@@ -49,10 +49,12 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 	texts, textsErr := s.configurations(ctx)
 	g, stageErr := s.stage(ctx)
 	if err := errors.Join(entriesErr, textsErr, stageErr); err != nil {
-		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it could not be read", "", "run the command again").Because(err)
+		return Rollback{},
+			outcome.CannotTell(name+" is not rolled back: it could not be read", "", "run the command again").Because(err)
 	}
 	if g.name != "running" && g.name != "booting" { // a second call would choose the newer system again
-		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it is "+g.name, "an earlier run may have begun that", "run the command again when it has booted")
+		return Rollback{}, outcome.CannotTell(name+" is not rolled back: it is "+g.name, "an earlier run may have begun that",
+			"run the command again when it has booted")
 	}
 	old, err := c.olderSystem(name, entries, have, to)
 	if err != nil {
@@ -91,14 +93,17 @@ func (c *Cluster) olderSystem(name string, e bootEntries, have runs, to string) 
 	noted := now.is(e.Old) || now.is(e.New) // else another tool has upgraded it since
 	switch {
 	case e.Boot == have.boot:
-		return system{}, outcome.Refuse(what+": its upgrade is not finished", "it still runs Talos "+have.talos+", and the installer has deleted any older system",
+		return system{}, outcome.Refuse(what+": its upgrade is not finished",
+			"it still runs Talos "+have.talos+", and the installer has deleted any older system",
 			advice.Sayf("run `%s` first", advice.Bastide("upgrade", advice.Env)))
 	case noted && to != "" && to != e.Old.Talos:
-		return system{}, outcome.Refuse(what+": its older system is Talos "+e.Old.Talos+", not "+to, "Talos keeps only one", "run the command without --to")
+		return system{}, outcome.Refuse(what+": its older system is Talos "+e.Old.Talos+", not "+to, "Talos keeps only one",
+			"run the command without --to")
 	case noted:
 		return e.Old, nil
 	case to == "":
-		return system{}, outcome.Refuse(what+": bastide knows of no older system on it", "a node has one only after an upgrade, and bastide has not upgraded this one to "+have.talos,
+		return system{}, outcome.Refuse(what+": bastide knows of no older system on it",
+			"a node has one only after an upgrade, and bastide has not upgraded this one to "+have.talos,
 			"if another tool did, add --to with the version that it ran before")
 	}
 	return system{Talos: to}, nil
@@ -109,20 +114,24 @@ func (c *Cluster) checkRollback(ctx context.Context, r *Rollback, stored []byte)
 	name := r.node.Name
 	old, known := estate.MinorOf(r.To)
 	if !known {
-		return outcome.Refuse(name+" is not rolled back: bastide does not know Talos "+r.To, "", "write the version that it ran before, such as "+estate.TalosMinors[1].Newest)
+		return outcome.Refuse(name+" is not rolled back: bastide does not know Talos "+r.To,
+			"", "write the version that it ran before, such as "+estate.TalosMinors[1].Newest)
 	}
 	why, err := config.Unbootable(stored, old)
 	if err != nil {
-		return outcome.CannotTell(name+" is not rolled back: its configuration could not be read", "", "run the command again").Because(c.clean(err))
+		return outcome.CannotTell(name+" is not rolled back: its configuration could not be read", "",
+			"run the command again").Because(c.clean(err))
 	}
 	obstacles := []string{why}
 	if now, _ := estate.MinorOf(r.From); r.node.Role == estate.RoleControlPlane && now.Etcd != old.Etcd {
 		switch version := c.etcdVersion(ctx, r.node, old); version {
 		case old.Etcd:
 		case "":
-			r.Detail = append(r.Detail, fmt.Sprintf("no member of etcd answers; if all have run etcd %s, that of the older Talos will not start", now.Etcd))
+			r.Detail = append(r.Detail,
+				fmt.Sprintf("no member of etcd answers; if all have run etcd %s, that of the older Talos will not start", now.Etcd))
 		default:
-			obstacles = append(obstacles, fmt.Sprintf("all members have run etcd %s, so etcd %s cannot read their data", version, old.Etcd))
+			obstacles = append(obstacles,
+				fmt.Sprintf("all members have run etcd %s, so etcd %s cannot read their data", version, old.Etcd))
 		}
 	}
 	if obstacles = slices.DeleteFunc(obstacles, func(why string) bool { return why == "" }); len(obstacles) > 0 {
@@ -154,7 +163,8 @@ func (c *Cluster) etcdVersion(ctx context.Context, of estate.Node, old estate.Ta
 			continue
 		}
 		runs, _ := estate.MinorOf(talos)
-		if runs.Etcd == old.Etcd && n.Name != of.Name || strings.HasPrefix(status.GetMessages()[0].GetMemberStatus().GetStorageVersion(), old.Etcd+".") {
+		if runs.Etcd == old.Etcd && n.Name != of.Name ||
+			strings.HasPrefix(status.GetMessages()[0].GetMemberStatus().GetStorageVersion(), old.Etcd+".") {
 			return old.Etcd
 		}
 		version = runs.Etcd
@@ -194,7 +204,8 @@ func (c *Cluster) kubernetesNode(ctx context.Context, name string) (kube.Node, b
 func (c *Cluster) AfterRollback(ctx context.Context, r Rollback) []string {
 	name := r.node.Name
 	file := c.estate.Talos
-	if r.old.Talos == file.Version && (r.old.Schematic == "" || r.old.Schematic == c.wantedSchematic(r.node, r.old.Schematic)) {
+	if r.old.Talos == file.Version &&
+		(r.old.Schematic == "" || r.old.Schematic == c.wantedSchematic(r.node, r.old.Schematic)) {
 		return []string{fmt.Sprintf("the file names that system, so `%s` leaves %s as it is",
 			advice.Bastide("upgrade", advice.Env), name)}
 	}
@@ -205,7 +216,8 @@ func (c *Cluster) AfterRollback(ctx context.Context, r Rollback) []string {
 	} else if attemptOn(k).wentBack(image, "") {
 		next = "refuses this image, because it has failed on " + name
 	}
-	stay := "to stay on the older system, write its talos.version (" + r.old.Talos + "), extensions and kernelArgs into the file"
+	stay := "to stay on the older system, write its talos.version (" + r.old.Talos +
+		"), extensions and kernelArgs into the file"
 	var later []string
 	for _, s := range c.observed.sights {
 		if s.node.Name != name && config.EarlierMinor(r.old.Talos, s.runs.talos) {

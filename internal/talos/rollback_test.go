@@ -15,7 +15,9 @@ import (
 
 // upgraded makes nodes look as after an upgrade from the scene's version, in their first boot.
 func (s *scene) upgraded(to string, nodes ...string) {
-	text, err := json.Marshal(bootEntries{Old: system{Talos: "v1.13.5", Schematic: estate.NoSchematic}, New: system{Talos: to, Schematic: estate.NoSchematic}, Boot: "boot-0"})
+	text, err := json.Marshal(bootEntries{
+		Old: system{Talos: "v1.13.5", Schematic: estate.NoSchematic}, New: system{Talos: to, Schematic: estate.NoSchematic}, Boot: "boot-0",
+	})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -42,11 +44,13 @@ func TestWhatARollbackFindsFirst(t *testing.T) {
 		says    []string
 		booted  bool
 	}{
-		"a patch release":   {prepare: func(s *scene) { s.upgraded("v1.13.6", "cp-1", "cp-2", "cp-3") }},
-		"never upgraded":    {prepare: func(*scene) {}, code: outcome.Refused, says: []string{"no older system", "--to"}},
-		"by another tool":   {prepare: func(s *scene) { first(s, func(n *fakeNode) { n.version = "v1.13.6" }) }, to: "v1.13.5"},
-		"no version":        {prepare: func(*scene) {}, to: "old", code: outcome.Refused, says: []string{"does not know Talos old"}},
-		"another version":   {prepare: func(s *scene) { s.upgraded("v1.13.6", "cp-1") }, to: "v1.13.2", code: outcome.Refused, says: []string{"is Talos v1.13.5, not v1.13.2"}},
+		"a patch release": {prepare: func(s *scene) { s.upgraded("v1.13.6", "cp-1", "cp-2", "cp-3") }},
+		"never upgraded":  {prepare: func(*scene) {}, code: outcome.Refused, says: []string{"no older system", "--to"}},
+		"by another tool": {prepare: func(s *scene) { first(s, func(n *fakeNode) { n.version = "v1.13.6" }) }, to: "v1.13.5"},
+		"no version":      {prepare: func(*scene) {}, to: "old", code: outcome.Refused, says: []string{"does not know Talos old"}},
+		"another version": {prepare: func(s *scene) {
+			s.upgraded("v1.13.6", "cp-1")
+		}, to: "v1.13.2", code: outcome.Refused, says: []string{"is Talos v1.13.5, not v1.13.2"}},
 		"etcd is still old": {prepare: func(s *scene) { s.upgraded("v1.14.1", "cp-1", "cp-2") }},
 		"a second time": {prepare: func(s *scene) {
 			s.upgraded("v1.13.6", "cp-1")

@@ -130,7 +130,8 @@ func TestALargerQuotaComesFirst(t *testing.T) {
 		}
 	})
 	got := s.goesUp().farm.changes()
-	want := []string{"staging-cp-2" + reboots, "staging-cp-3" + reboots, "staging-cp-1 EtcdForfeitLeadership", "staging-cp-1" + reboots, "staging-cp-1 EtcdAlarmDisarm"}
+	want := []string{"staging-cp-2" + reboots, "staging-cp-3" + reboots, "staging-cp-1 EtcdForfeitLeadership", "staging-cp-1" + reboots,
+		"staging-cp-1 EtcdAlarmDisarm"}
 	if len(got) != 8 || !slices.Equal(got[:5], want) || s.count("NO_REBOOT") != 3 {
 		t.Errorf("what changed the nodes:\n%s", strings.Join(got, "\n"))
 	}

@@ -47,7 +47,8 @@ func TestBrokenNodeStopsTheChange(t *testing.T) {
 		s.farm.with(strings.TrimPrefix(id, "machine/"), func(n *fakeNode) { n.sickened = broken })
 	}
 	err := s.carryOut()
-	s.refuses(err, outcome.Failed, "is not back after its configuration was changed", "kube-apiserver", `invalid argument "forever"`, "no other node was changed", "run `bastide up ENV` again")
+	s.refuses(err, outcome.Failed, "is not back after its configuration was changed", "kube-apiserver", `invalid argument "forever"`,
+		"no other node was changed", "run `bastide up ENV` again")
 	if got := s.changedInOrder(); len(strings.Fields(got)) != 1 {
 		t.Errorf("changed: %s", got)
 	}

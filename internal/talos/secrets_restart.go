@@ -27,7 +27,8 @@ func (c *Cluster) Restartable(ctx context.Context) error {
 	var forGood bool
 	refuse := func(time.Duration) error {
 		if err != nil {
-			return outcome.CannotTell(what+": the programs in kube-system could not be read", "", "run the command again").Because(err)
+			return outcome.CannotTell(what+": the programs in kube-system could not be read", "",
+				"run the command again").Because(err)
 		}
 		return outcome.Refuse(what+": programs in kube-system would not finish a restart", strings.Join(stuck, "\n"),
 			"repair or delete them, then run the command again")
@@ -48,7 +49,8 @@ func (c *Cluster) Restartable(ctx context.Context) error {
 // forGood is true if waiting does not help one of them.
 func stuckPrograms(ctx context.Context, api *kube.Client) (lines []string, forGood bool, err error) {
 	for _, kind := range []string{"DaemonSet", "Deployment"} {
-		all, err := kube.List[map[string]any](ctx, api, "/apis/apps/v1/namespaces/kube-system/"+strings.ToLower(kind)+"s", nil)
+		all, err := kube.List[map[string]any](ctx, api,
+			"/apis/apps/v1/namespaces/kube-system/"+strings.ToLower(kind)+"s", nil)
 		if err != nil {
 			return nil, false, err
 		}
@@ -113,17 +115,20 @@ func unrestartable(o *kube.Object) string {
 // RestartAddOns restarts the workloads that chosen accepts. because identifies the new secrets, so that a repeated run
 // restarts nothing twice. A workload that would not finish a restart is left to the user. The proxy of a public edge
 // restarts while its node is out of DNS.
-func (c *Cluster) RestartAddOns(ctx context.Context, chosen func(*kube.Object) bool, because []byte, say func(text string)) error {
+func (c *Cluster) RestartAddOns(
+	ctx context.Context, chosen func(*kube.Object) bool, because []byte, say func(text string),
+) error {
 	api, err := c.Kubernetes()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
 	var tenants workload.Tenants
-	if err := c.retryKubernetes(ctx, "list the namespaces of tenants", func(ctx context.Context, api *kube.Client) (err error) {
-		tenants, err = c.Drainer.ReadTenants(ctx, api)
-		return err
-	}); err != nil {
+	if err := c.retryKubernetes(ctx, "list the namespaces of tenants",
+		func(ctx context.Context, api *kube.Client) (err error) {
+			tenants, err = c.Drainer.ReadTenants(ctx, api)
+			return err
+		}); err != nil {
 		return err
 	}
 	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {

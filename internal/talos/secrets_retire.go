@@ -21,7 +21,9 @@ import (
 const systemURI = "/api/v1/namespaces/kube-system/"
 
 // retryKubernetes repeats something with the Kubernetes API until it succeeds: an API server may have just restarted.
-func (c *Cluster) retryKubernetes(ctx context.Context, what string, do func(context.Context, *kube.Client) error) error {
+func (c *Cluster) retryKubernetes(
+	ctx context.Context, what string, do func(context.Context, *kube.Client) error,
+) error {
 	api, err := c.Kubernetes()
 	if err != nil {
 		return err
@@ -49,7 +51,8 @@ func (c *Cluster) Rotatable(context.Context) error {
 	const what = "the secrets are not replaced"
 	for _, s := range c.observed.sights {
 		if m, known := estate.MinorOf(s.runs.talos); known && m.Documents != c.estate.Talos.Documents() {
-			return outcome.Refuse(what+" during an upgrade", fmt.Sprintf("%s runs Talos %s, and the file says %s", s.node.Name, s.runs.talos, c.estate.Talos.Version),
+			return outcome.Refuse(what+" during an upgrade",
+				fmt.Sprintf("%s runs Talos %s, and the file says %s", s.node.Name, s.runs.talos, c.estate.Talos.Version),
 				advice.Sayf("run `%s` first", advice.Bastide("upgrade", advice.Env)))
 		}
 	}
@@ -60,13 +63,15 @@ func (c *Cluster) Rotatable(context.Context) error {
 			_, err = r.Assumed(c.at())
 		}
 		if err != nil {
-			return outcome.Refuse(what+": a patch does not fit new secrets", "", "remove the cluster's secrets from the patches; nothing was changed").Because(err)
+			return outcome.Refuse(what+": a patch does not fit new secrets", "",
+				"remove the cluster's secrets from the patches; nothing was changed").Because(err)
 		}
 	}
 	return err
 }
 
-// RetireTokens deletes the Secrets of earlier bootstrap tokens, once Talos has created that of the present one. Talos deletes none.
+// RetireTokens deletes the Secrets of earlier bootstrap tokens, once Talos has created that of the present one. Talos
+// deletes none.
 func (c *Cluster) RetireTokens(ctx context.Context) error {
 	const secret = systemURI + "secrets/bootstrap-token-"
 	return c.retryKubernetes(ctx, "replace the bootstrap token", func(ctx context.Context, api *kube.Client) error {
@@ -85,23 +90,29 @@ func (c *Cluster) RetireTokens(ctx context.Context) error {
 // RetireAuthorities makes the API servers publish again which authorities metrics-server and others accept. By
 // themselves they only add to that list, until a certificate expires.
 func (c *Cluster) RetireAuthorities(ctx context.Context) error {
-	const list, what = systemURI + "configmaps/extension-apiserver-authentication", "renew the ConfigMap extension-apiserver-authentication"
-	if err := c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Delete(ctx, list) }); err != nil {
+	const list, what = systemURI +
+		"configmaps/extension-apiserver-authentication", "renew the ConfigMap extension-apiserver-authentication"
+	err := c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Delete(ctx, list) })
+	if err != nil {
 		return err
 	}
-	return c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error { return api.Get(ctx, list, &named{}) })
+	return c.retryKubernetes(ctx, what, func(ctx context.Context, api *kube.Client) error {
+		return api.Get(ctx, list, &named{})
+	})
 }
 
 // TokenSecrets names the Secrets that hold a token of a service account, as NAMESPACE/NAME.
 func (c *Cluster) TokenSecrets(ctx context.Context) (names []string, err error) {
-	err = c.retryKubernetes(ctx, "list the Secrets with tokens of service accounts", func(ctx context.Context, api *kube.Client) error {
-		all, err := kube.List[named](ctx, api, "/api/v1/secrets", url.Values{"fieldSelector": {"type=" + string(core.SecretTypeServiceAccountToken)}})
-		names = nil
-		for _, s := range all {
-			names = append(names, s.Metadata.Namespace+"/"+s.Metadata.Name)
-		}
-		return err
-	})
+	err = c.retryKubernetes(ctx, "list the Secrets with tokens of service accounts",
+		func(ctx context.Context, api *kube.Client) error {
+			all, err := kube.List[named](ctx, api, "/api/v1/secrets",
+				url.Values{"fieldSelector": {"type=" + string(core.SecretTypeServiceAccountToken)}})
+			names = nil
+			for _, s := range all {
+				names = append(names, s.Metadata.Namespace+"/"+s.Metadata.Name)
+			}
+			return err
+		})
 	return names, err
 }
 
@@ -110,13 +121,15 @@ func (c *Cluster) RenewTokenSecrets(ctx context.Context) error {
 	names, err := c.TokenSecrets(ctx)
 	for _, both := range names {
 		namespace, name, _ := strings.Cut(both, "/")
-		if err := c.retryKubernetes(ctx, "renew the token in the Secret "+both, func(ctx context.Context, api *kube.Client) error {
-			err := api.Patch(ctx, "/api/v1/namespaces/"+namespace+"/secrets/"+name, map[string]any{"data": map[string]any{core.ServiceAccountTokenKey: nil}})
-			if apierrors.IsNotFound(err) || apierrors.IsInvalid(err) { // an immutable one is named at the end, as all are
-				return nil
-			}
-			return err
-		}); err != nil {
+		if err := c.retryKubernetes(ctx, "renew the token in the Secret "+both,
+			func(ctx context.Context, api *kube.Client) error {
+				err := api.Patch(ctx, "/api/v1/namespaces/"+namespace+"/secrets/"+name,
+					map[string]any{"data": map[string]any{core.ServiceAccountTokenKey: nil}})
+				if apierrors.IsNotFound(err) || apierrors.IsInvalid(err) { // an immutable one is named at the end, as all are
+					return nil
+				}
+				return err
+			}); err != nil {
 			return err
 		}
 	}

@@ -64,7 +64,8 @@ func storedResources(ctx context.Context, api *kube.Client) ([]apiResource, erro
 	err := add("/api/v1", "")
 	for _, g := range groups.Groups {
 		for _, v := range g.Versions {
-			_ = add("/apis/"+v.GroupVersion, g.Name) // one that is down, such as metrics, has nothing in etcd; the caller checks the result
+			// one that is down, such as metrics, has nothing in etcd; the caller checks the result
+			_ = add("/apis/"+v.GroupVersion, g.Name)
 		}
 	}
 	return out, err
@@ -74,10 +75,11 @@ func storedResources(ctx context.Context, api *kube.Client) ([]apiResource, erro
 // object is not encrypted with its first key. An empty change cannot undo that of another client.
 func (c *Cluster) Rewrite(ctx context.Context, keys []string) error {
 	var resources []apiResource
-	if err := c.retryKubernetes(ctx, "list the resources of Kubernetes", func(ctx context.Context, api *kube.Client) (err error) {
-		resources, err = storedResources(ctx, api)
-		return err
-	}); err != nil {
+	if err := c.retryKubernetes(ctx, "list the resources of Kubernetes",
+		func(ctx context.Context, api *kube.Client) (err error) {
+			resources, err = storedResources(ctx, api)
+			return err
+		}); err != nil {
 		return err
 	}
 	api, err := c.Kubernetes()
@@ -92,9 +94,11 @@ func (c *Cluster) Rewrite(ctx context.Context, keys []string) error {
 		}
 	})
 	for i, err := range refused {
-		if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) { // the answer could quote a Secret
+		if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
+			// the answer could quote a Secret
 			return outcome.Fail("Kubernetes refuses to write "+strings.TrimPrefix(keys[i], "/registry/")+" again",
-				"a webhook or a policy denies changes of it, and it is still encrypted with the old key", "allow the change or delete the object, then run the command again")
+				"a webhook or a policy denies changes of it, and it is still encrypted with the old key",
+				"allow the change or delete the object, then run the command again")
 		}
 	}
 	return ctx.Err()

@@ -67,7 +67,8 @@ func (c *Cluster) greet(ctx context.Context, n estate.Node) (contact, *session, 
 	address := at.Nodes[n.Name]
 	began := time.Now()
 	seen, conn := c.shakeAny(ctx, address, at.VLANs[n.Name].Public)
-	trace.Call(ctx, began, "talos", netip.AddrPortFrom(address, APIPort).String()+" handshake with "+n.Name, string(seen.state)+" "+seen.why)
+	trace.Call(ctx, began, "talos", netip.AddrPortFrom(address, APIPort).String()+" handshake with "+n.Name,
+		string(seen.state)+" "+seen.why)
 	switch seen.state {
 	case Maintenance:
 		s, err := c.connect(address, &tls.Config{}, conn, onlyThis)

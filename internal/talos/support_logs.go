@@ -44,7 +44,8 @@ func (c *Cluster) Evidence(ctx context.Context, names []string) []Evidence {
 		found, secrets := c.askNode(ctx, nodes[i])
 		events, err := c.kubernetesEvents(ctx, nodes[i])
 		for _, e := range append(found, Evidence{"kubernetes-events.txt", events, err}) {
-			all[i] = append(all[i], Evidence{nodes[i].Name + "/" + e.Name, secrets.From(c.renderer.Discreet(e.Text)), c.clean(e.Err)})
+			all[i] = append(all[i],
+				Evidence{nodes[i].Name + "/" + e.Name, secrets.From(c.renderer.Discreet(e.Text)), c.clean(e.Err)})
 		}
 	})
 	return slices.Concat(all...)
@@ -73,14 +74,16 @@ func (c *Cluster) askNode(ctx context.Context, n estate.Node) (out []Evidence, s
 	out = append(out, Evidence{"events.txt", text, err})
 	for _, id := range append(services, "controller-runtime") {
 		add("logs/"+url.PathEscape(id)+".log", func(ctx context.Context) (parts, error) {
-			return s.machine.Logs(ctx, &machine.LogsRequest{Namespace: constants.SystemContainerdNamespace, Id: id, TailLines: logLines})
+			return s.machine.Logs(ctx,
+				&machine.LogsRequest{Namespace: constants.SystemContainerdNamespace, Id: id, TailLines: logLines})
 		})
 	}
 	if n.Role == estate.RoleControlPlane {
 		for _, part := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
 			add("logs/"+part+".log", func(ctx context.Context) (parts, error) {
-				return s.machine.Logs(ctx, &machine.LogsRequest{Namespace: constants.K8sContainerdNamespace, Driver: common.ContainerDriver_CRI,
-					Id: fmt.Sprintf("kube-system/%s-%s:%s", part, n.Name, part), TailLines: logLines})
+				return s.machine.Logs(ctx,
+					&machine.LogsRequest{Namespace: constants.K8sContainerdNamespace, Driver: common.ContainerDriver_CRI,
+						Id: fmt.Sprintf("kube-system/%s-%s:%s", part, n.Name, part), TailLines: logLines})
 			})
 		}
 	}
@@ -94,7 +97,8 @@ func (s *session) serviceStates(ctx context.Context) (ids []string, text string,
 	for _, m := range list.GetMessages() {
 		for _, v := range m.GetServices() {
 			ids = append(ids, v.GetId())
-			fmt.Fprintf(&b, "%s: %s, healthy: %t %s\n", v.GetId(), v.GetState(), v.GetHealth().GetHealthy(), v.GetHealth().GetLastMessage())
+			fmt.Fprintf(&b, "%s: %s, healthy: %t %s\n", v.GetId(), v.GetState(), v.GetHealth().GetHealthy(),
+				v.GetHealth().GetLastMessage())
 			for _, e := range v.GetEvents().GetEvents() {
 				fmt.Fprintf(&b, "  %s %s: %s\n", e.GetTs().AsTime().Format(time.RFC3339), e.GetState(), e.GetMsg())
 			}
@@ -120,7 +124,8 @@ func (s *session) events(ctx context.Context) (string, error) {
 			silence.Reset(forEvents)
 		}
 		if event, unknown := e.GetData().UnmarshalNew(); unknown == nil {
-			fmt.Fprintf(&b, "%s %s %s\n", e.GetId(), event.ProtoReflect().Descriptor().Name(), prototext.MarshalOptions{}.Format(event))
+			fmt.Fprintf(&b, "%s %s %s\n", e.GetId(), event.ProtoReflect().Descriptor().Name(),
+				prototext.MarshalOptions{}.Format(event))
 		}
 	}
 	if ctx.Err() != nil && b.Len() > 0 {
@@ -137,14 +142,17 @@ func (c *Cluster) kubernetesEvents(ctx context.Context, n estate.Node) (string, 
 	}
 	defer k.Close()
 	var lines []string
-	for _, selector := range []string{"involvedObject.kind=Node,involvedObject.name=" + n.Name, "involvedObject.kind=Pod,type=Warning"} {
+	for _, selector := range []string{"involvedObject.kind=Node,involvedObject.name=" + n.Name,
+		"involvedObject.kind=Pod,type=Warning"} {
 		var events []core.Event
-		if events, err = kube.List[core.Event](ctx, k, "/api/v1/events", url.Values{"fieldSelector": {selector}}); err != nil {
+		events, err = kube.List[core.Event](ctx, k, "/api/v1/events", url.Values{"fieldSelector": {selector}})
+		if err != nil {
 			break
 		}
 		for _, e := range events {
 			if o := e.InvolvedObject; o.Kind == "Node" || cmp.Or(e.Source.Host, e.ReportingInstance) == n.Name {
-				lines = append(lines, fmt.Sprintf("%s %s %s %s/%s (%d times): %s\n", cmp.Or(e.LastTimestamp.Time, e.EventTime.Time).UTC().Format(time.RFC3339),
+				lines = append(lines, fmt.Sprintf("%s %s %s %s/%s (%d times): %s\n",
+					cmp.Or(e.LastTimestamp.Time, e.EventTime.Time).UTC().Format(time.RFC3339),
 					e.Type, e.Reason, cmp.Or(o.Namespace, "node"), o.Name, max(e.Count, 1), e.Message))
 			}
 		}

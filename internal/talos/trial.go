@@ -81,7 +81,8 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 		return err
 	}
 	if !arrived {
-		return outcome.Fail(m.node.Name+" did not get its new configuration", "it has its old one", "no other node was changed; run the command again")
+		return outcome.Fail(m.node.Name+" did not get its new configuration", "it has its old one",
+			"no other node was changed; run the command again")
 	}
 	why := failed.String()
 	var now ailment
@@ -94,6 +95,7 @@ func (m *machineStep) undone(ctx context.Context, failed ailment) error {
 		why += "; it does not work again yet: " + now.String()
 		return nil
 	})
-	return outcome.Fail(fmt.Sprintf("%s did not work with its new configuration within %s, and has undone it", m.node.Name, c.limits.Try*3/4), why,
+	return outcome.Fail(fmt.Sprintf("%s did not work with its new configuration within %s, and has undone it", m.node.Name,
+		c.limits.Try*3/4), why,
 		"no other node was changed; correct the setting in the file, and run the command again")
 }

@@ -52,7 +52,8 @@ func (c *Cluster) awaitEndOfTry(ctx context.Context, s *session, n estate.Node) 
 		return nil
 	}
 	stays := func(time.Duration) error {
-		return outcome.Refuse(n.Name+" is not changed: it still runs a configuration that it only tries", "another change could make that one stay",
+		return outcome.Refuse(n.Name+" is not changed: it still runs a configuration that it only tries",
+			"another change could make that one stay",
 			advice.Sayf("wait for the end of the try, or end it with `%s`; then run the command again",
 				advice.Bastide("node", "reboot", advice.Env, n.Name))).Because(err)
 	}

@@ -37,7 +37,8 @@ func interruptedTry(t *testing.T, rebooted bool) (s *scene, good []byte) {
 		return ailment{}
 	}
 	step, _ := s.graph.Step("machine/" + tryingNode)
-	if _, err := s.cluster.Apply(ctx, plan.Action{Step: step, Op: plan.Update, Lane: plan.LaneOf(step.Turns, plan.Restart)}, cloud(s.estate)); err == nil || s.count("TRY") != 1 {
+	_, err := s.cluster.Apply(ctx, plan.Action{Step: step, Op: plan.Update, Lane: plan.LaneOf(step.Turns, plan.Restart)}, cloud(s.estate))
+	if err == nil || s.count("TRY") != 1 {
 		t.Fatalf("the try was not interrupted: %v, %v", err, s.farm.changes())
 	}
 	return s, good

@@ -40,7 +40,8 @@ func (c *Cluster) tryOut(ctx context.Context, s *session, m *machineStep) error 
 // try sends a configuration that the node undoes after some time.
 func (c *Cluster) try(ctx context.Context, s *session, m *machineStep, until time.Duration) error {
 	if err := s.storeActive(ctx, m.before); err != nil {
-		return outcome.Fail("the configuration of "+m.node.Name+" was not changed", "it did not store the one to which a try goes back",
+		return outcome.Fail("the configuration of "+m.node.Name+" was not changed",
+			"it did not store the one to which a try goes back",
 			"run the command again").Because(err)
 	}
 	c.note(m.node.Name, "trying its configuration")

@@ -44,7 +44,8 @@ func (u Unconfigured) with(ctx context.Context, f func(*session) error) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrSilent, err)
 	}
-	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}) // it has no key that could be known
+	// it has no key that could be known
+	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
 	defer drop(conn)
 	if err := conn.HandshakeContext(shaking); err != nil {
 		return fmt.Errorf("%w: %w", ErrSilent, err)
@@ -99,7 +100,9 @@ func (u Unconfigured) Hardware(ctx context.Context) (h Hardware, err error) {
 // KernelLog reads what the kernel has logged so far.
 func (u Unconfigured) KernelLog(ctx context.Context) (text string, err error) {
 	err = u.with(ctx, func(s *session) (err error) {
-		text, err = textOf(ctx, s, func(ctx context.Context) (parts, error) { return s.machine.Dmesg(ctx, &machine.DmesgRequest{}) })
+		text, err = textOf(ctx, s, func(ctx context.Context) (parts, error) {
+			return s.machine.Dmesg(ctx, &machine.DmesgRequest{})
+		})
 		return err
 	})
 	return text, err
@@ -110,7 +113,8 @@ func (u Unconfigured) Apply(ctx context.Context, documents string) error {
 	return u.with(ctx, func(s *session) error {
 		ctx, cancel := context.WithTimeout(ctx, s.limits.Send)
 		defer cancel()
-		_, err := s.machine.ApplyConfiguration(ctx, &machine.ApplyConfigurationRequest{Data: []byte(documents), Mode: machine.ApplyConfigurationRequest_AUTO})
+		_, err := s.machine.ApplyConfiguration(ctx,
+			&machine.ApplyConfigurationRequest{Data: []byte(documents), Mode: machine.ApplyConfigurationRequest_AUTO})
 		return err
 	})
 }

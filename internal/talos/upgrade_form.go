@@ -25,7 +25,8 @@ func upgrading(g *blueprint.Graph) bool {
 // inOlderForm are the nodes that have to change their form, now or after their upgrade.
 func (c *Cluster) inOlderForm(seen Seen) []sight {
 	return slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool {
-		return c.reader != nil || !c.estate.Talos.Documents() || s.node.Frozen || s.contact.state != Ours || s.err != nil || !config.OlderForm(s.texts.active)
+		return c.reader != nil || !c.estate.Talos.Documents() || s.node.Frozen || s.contact.state != Ours || s.err != nil ||
+			!config.OlderForm(s.texts.active)
 	})
 }
 
@@ -49,7 +50,8 @@ func (c *Cluster) observeForm(live *plan.Live, g *blueprint.Graph, seen Seen) {
 	case upgrading(g):
 		id := g.Finish(blueprint.Form{Of: "Talos 1.14"})
 		live.Steps[id] = plan.Observed{Step: id, Status: "running", Settled: true, Spec: blueprint.Form{Of: "Talos 1.13"},
-			Why: "the same settings in new documents; the programs of Kubernetes restart, on the control plane first", Detail: []string{some(names)}}
+			Why:    "the same settings in new documents; the programs of Kubernetes restart, on the control plane first",
+			Detail: []string{some(names)}}
 	default:
 		live.Pending = append(live.Pending,
 			fmt.Sprintf("the configuration of %s has the form of Talos 1.13, so any change restarts the programs of "+

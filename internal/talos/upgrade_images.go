@@ -43,10 +43,12 @@ func (c *Cluster) TryImages(ctx context.Context, p plan.Plan, skip []string, say
 			missing[i] = all[i].on.node.Name + " cannot pull " + all[i].ref + ": " + err.Error()
 		}
 	})
-	if missing = slices.DeleteFunc(missing, func(line string) bool { return line == "" }); ctx.Err() != nil || len(missing) == 0 {
+	missing = slices.DeleteFunc(missing, func(line string) bool { return line == "" })
+	if ctx.Err() != nil || len(missing) == 0 {
 		return ctx.Err()
 	}
-	return outcome.Refuse(c.estate.Name+" is not upgraded, and no node was changed: images cannot be pulled", strings.Join(missing, "\n"),
+	return outcome.Refuse(c.estate.Name+" is not upgraded, and no node was changed: images cannot be pulled",
+		strings.Join(missing, "\n"),
 		"check talos.version, talos.extensions, "+imageSources+", then run the command again; "+
 			"if this run also brings the settings of that registry, add --skip-check "+imagesCheck).Because(ErrNotPulled)
 }
@@ -128,7 +130,8 @@ func (c *Cluster) pullNeeded(ctx context.Context, n neededImage) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.limits.Pull)
 	defer cancel()
-	if _, err = s.machine.ImagePull(ctx, &machine.ImagePullRequest{Namespace: n.space, Reference: n.ref}); code(err) == codes.Unimplemented {
+	_, err = s.machine.ImagePull(ctx, &machine.ImagePullRequest{Namespace: n.space, Reference: n.ref})
+	if code(err) == codes.Unimplemented {
 		return nil
 	}
 	return c.clean(err)

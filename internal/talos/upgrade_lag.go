@@ -39,7 +39,8 @@ func (c *Cluster) Lag() (l Lag) {
 			settings = append(settings, s.node.Name)
 		}
 	}
-	for text, nodes := range map[string][]string{"an earlier version for ": newer, "other extensions or kernel arguments for ": image, "other settings for ": settings} {
+	for text, nodes := range map[string][]string{"an earlier version for ": newer,
+		"other extensions or kernel arguments for ": image, "other settings for ": settings} {
 		if len(nodes) > 0 {
 			l.Others = append(l.Others, text+some(nodes))
 		}
@@ -63,7 +64,8 @@ func (c *Cluster) RolledBack(ctx context.Context) (nodes []string, err error) {
 			s.close()
 		}
 		if err != nil {
-			return nil, outcome.CannotTell("could not read whether "+seen.node.Name+" was rolled back", "", "run the command again").Because(err)
+			return nil, outcome.CannotTell("could not read whether "+seen.node.Name+" was rolled back", "",
+				"run the command again").Because(err)
 		}
 		if e.New.Talos == c.estate.Talos.Version && seen.runs.system().is(e.Old) && e.Boot != seen.runs.boot {
 			nodes = append(nodes, seen.node.Name)

@@ -27,7 +27,9 @@ func (c *Cluster) nextStop(runs string) string {
 // observeOldEtcd refuses a version whose etcd must not join the present members: an upgrade would bring it, and
 // so would a new node. If one has it already, the way leads only forward.
 func (c *Cluster) observeOldEtcd(live *plan.Live, seen Seen) {
-	members := slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool { return s.node.Role != estate.RoleControlPlane || s.runs.talos == "" })
+	members := slices.DeleteFunc(slices.Clone(seen.sights), func(s sight) bool {
+		return s.node.Role != estate.RoleControlPlane || s.runs.talos == ""
+	})
 	want := c.estate.Talos.Version
 	if slices.ContainsFunc(members, func(s sight) bool { return config.EarlierMinor(beforeNewEtcd, s.runs.talos) }) {
 		return

@@ -168,7 +168,8 @@ func (v *verifier) all(ctx context.Context, off bool, before *sight) {
 
 // identity checks a node's certificate, and says whether the node is ours.
 func (v *verifier) identity(seen contact) bool {
-	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen), advice.Say("use the secrets bundle of this cluster"))
+	same := v.add("cluster", seen.state == Ours, v.c.user().Fingerprint(), identity(seen),
+		advice.Say("use the secrets bundle of this cluster"))
 	same.elsewhere, same.passing = true, seen.state != Foreign
 	if !same.OK {
 		return false
@@ -190,7 +191,8 @@ func (v *verifier) judge(got *checked) {
 // unsigned is what to do about a certificate without the gateway's address.
 func (v *verifier) unsigned() advice.Advice {
 	return advice.Sayf("run `%s`, which adds the address to machine.certSANs; if it finds nothing to change, the "+
-		"node got no new certificate: `%s` says why (a worker needs a control plane node on port 50001), and `%s` makes it ask again",
+		"node got no new certificate: `%s` says why (a worker needs a control plane node on port 50001), "+
+		"and `%s` makes it ask again",
 		advice.Up(), v.c.talosctl(v.node.Name, "logs", "controller-runtime"),
 		advice.Bastide("node", "reboot", advice.Env, v.node.Name))
 }

@@ -11,8 +11,8 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// userVolumes checks the user volumes of a node on Elastic Metal. Only the server knows its disks, and a node runs without a
-// volume that finds none.
+// userVolumes checks the user volumes of a node on Elastic Metal. Only the server knows its disks, and a node runs
+// without a volume that finds none.
 func (v *verifier) userVolumes(ctx context.Context, s *session) {
 	if v.node.Metal == nil {
 		return
@@ -39,7 +39,8 @@ func (v *verifier) userVolumes(ctx context.Context, s *session) {
 				continue
 			}
 			fix = advice.Sayf("Talos takes only an empty disk, or free room on one with a GPT; this writes the "+
-				"system disk again, and names the other disks with data: `%s`; to lose that data, add --erase-disk with a disk's ID",
+				"system disk again, and names the other disks with data: `%s`; to lose that data, "+
+				"add --erase-disk with a disk's ID",
 				advice.Up("--reinstall", v.node.Name))
 			if ok && estate.Size(spec.Size) < local.Size-local.Size/100 { // partitions are aligned
 				ok = false

@@ -23,8 +23,9 @@ func (c *Cluster) otherVolumes(seen Seen) []string {
 		if s.node.Metal != nil {
 			do = advice.Up("--reinstall", s.node.Name)
 		}
-		out = append(out, fmt.Sprintf("%s keeps %s as it is, because only a new disk gets the file's partitions and their encryption; "+
-			"this deletes the node's data: %s", s.node.Name, strings.Join(other, ", "), do))
+		out = append(out,
+			fmt.Sprintf("%s keeps %s as it is, because only a new disk gets the file's partitions and their encryption; "+
+				"this deletes the node's data: %s", s.node.Name, strings.Join(other, ", "), do))
 	}
 	return out
 }
@@ -62,7 +63,8 @@ func (c *Cluster) unlikeLocalVolumes(node string, active []byte, reinstalled boo
 		return "a local volume cannot change its size: " + strings.Join(resized, ", "),
 			advice.Sayf("write the old size again and add another volume, or %s", replace)
 	case len(reencrypted) > 0 && reinstalled:
-		return "a new installation would not open the local volumes " + strings.Join(reencrypted, ", ") + ", because their encryption is not the file's",
+		return "a new installation would not open the local volumes " + strings.Join(reencrypted,
+				", ") + ", because their encryption is not the file's",
 			advice.Sayf("write talos.diskEncryption and metal.unencrypted as they were, or %s", replace)
 	}
 	return "", advice.Advice{}

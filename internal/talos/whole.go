@@ -157,7 +157,8 @@ func (c *Cluster) inKubernetes(ctx context.Context, s *session, n estate.Node) a
 		return ailment{why: "Kubernetes: not Ready, " + k.Why}
 	case !strings.HasPrefix(tag, k.KubeletVersion):
 		return ailment{part: "kubelet", why: "Kubernetes still knows it as " + k.KubeletVersion}
-	case !k.Schedulable && !k.CordonedHere() && n.Role == estate.RoleControlPlane: // a worker may stay cordoned while it is changed
+	case !k.Schedulable && !k.CordonedHere() && n.Role == estate.RoleControlPlane:
+		// a worker may stay cordoned while it is changed
 		return ailment{why: fmt.Sprintf("it is cordoned; `%s` lets it take pods again",
 			advice.Bastide("node", "uncordon", advice.Env, n.Name))}
 	}

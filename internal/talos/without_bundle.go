@@ -41,7 +41,8 @@ type Reader struct {
 
 var errReader = errors.New("that needs an admin")
 
-var errWithoutTalos = errors.New("your credentials do not open Talos's API; that needs an admin, or `talos: true` in people")
+var errWithoutTalos = errors.New(
+	"your credentials do not open Talos's API; that needs an admin, or `talos: true` in people")
 
 func (c *Cluster) withoutTalos() bool { return c.reader != nil && c.reader.WithoutTalos }
 
@@ -52,7 +53,8 @@ func (c *Cluster) user() Identity {
 	return c.bundle
 }
 
-// baseRenderer has the configurations of the earlier file. It is nil without one, and with a warning if they have a mistake.
+// baseRenderer has the configurations of the earlier file. It is nil without one, and with a warning if they have a
+// mistake.
 func (c *Cluster) baseRenderer() (_ *config.Renderer, warnings []string) {
 	if c.reader.Base == nil {
 		return nil, nil
@@ -63,7 +65,8 @@ func (c *Cluster) baseRenderer() (_ *config.Renderer, warnings []string) {
 		_, err = r.Assumed(at)
 	}
 	if err != nil {
-		return nil, []string{"--base is left out, because its machine configurations cannot be rendered: " + c.clean(err).Error()}
+		return nil,
+			[]string{"--base is left out, because its machine configurations cannot be rendered: " + c.clean(err).Error()}
 	}
 	return r, nil
 }
@@ -88,9 +91,13 @@ func (c *Cluster) assumeConfigurations(seen Seen) (warnings []string) {
 			}
 		}
 		images := has.Images()
-		k := slices.IndexFunc(seen.known, func(k kube.Node) bool { return k.Name == s.node.Name && k.Ready && k.KubeletVersion != "" })
-		if version := "v" + file.Kubernetes.Version; k >= 0 && seen.known[k].KubeletVersion != version && config.VersionOf(images[config.Kubelet]) == version {
-			images[config.Kubelet] = config.At(images[config.Kubelet], seen.known[k].KubeletVersion) // unless a patch names the image
+		k := slices.IndexFunc(seen.known, func(k kube.Node) bool {
+			return k.Name == s.node.Name && k.Ready && k.KubeletVersion != ""
+		})
+		version := "v" + file.Kubernetes.Version
+		if k >= 0 && seen.known[k].KubeletVersion != version && config.VersionOf(images[config.Kubelet]) == version {
+			// unless a patch names the image
+			images[config.Kubelet] = config.At(images[config.Kubelet], seen.known[k].KubeletVersion)
 		}
 		has, s.err = has.With(images)
 		s.texts = texts{active: has.Bytes(), persisted: has.Bytes()}
@@ -104,7 +111,8 @@ const (
 	another  = "another"
 )
 
-// markUncompared replaces the digests in a reader's plan with words, and marks each node's configuration as not compared.
+// markUncompared replaces the digests in a reader's plan with words, and marks each node's configuration as not
+// compared.
 func (c *Cluster) markUncompared(live *plan.Live, g *blueprint.Graph) {
 	if c.reader == nil {
 		return

@@ -51,7 +51,9 @@ func (s *scene) asReader(of *vault.Bundle, base *estate.Estate) *scene {
 	}
 	var err error
 	s.graph = g
-	if s.cluster, err = New(Options{Estate: s.estate, Bundle: standIn, Reader: &Reader{Identity: c, Base: base, BaseGraph: g}, Graph: g, Dial: s.farm.dial, Limits: quick}); err != nil {
+	s.cluster, err = New(Options{Estate: s.estate, Bundle: standIn, Reader: &Reader{Identity: c, Base: base, BaseGraph: g}, Graph: g, Dial: s.farm.dial,
+		Limits: quick})
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	if _, err := s.cluster.Renderer().Complete(g, config.Addresses{Gateway: netip.MustParseAddr("203.0.113.7")}); err != nil {
@@ -92,7 +94,8 @@ func TestReader(t *testing.T) {
 	}
 
 	s.asReader(s.bundle, nil)
-	expect("as in the file", map[string]plan.Op{first: plan.NotCompared, etcdUp: plan.Keep, "etcd-members/staging": plan.Keep, "machine/staging-system-1": plan.Create})
+	expect("as in the file",
+		map[string]plan.Op{first: plan.NotCompared, etcdUp: plan.Keep, "etcd-members/staging": plan.Keep, "machine/staging-system-1": plan.Create})
 	if err := s.apply("machine/staging-system-1"); !errors.Is(err, errReader) {
 		t.Errorf("a reader configures a node in maintenance: %v", err)
 	}
@@ -114,10 +117,13 @@ func TestReader(t *testing.T) {
 	s.asReader(s.bundle, nil)
 	live := plan.Live{Steps: cloud(s.estate)}
 	seen := s.cluster.Look(t.Context(), live)
-	seen.known = []kube.Node{{Name: "staging-cp-1", Ready: true, KubeletVersion: "v1.36.2"}, {Name: "staging-cp-2", Ready: true, KubeletVersion: "v1.36.3"}}
+	seen.known = []kube.Node{
+		{Name: "staging-cp-1", Ready: true, KubeletVersion: "v1.36.2"}, {Name: "staging-cp-2", Ready: true, KubeletVersion: "v1.36.3"},
+	}
 	s.cluster.assumeConfigurations(seen)
 	live, err := s.cluster.interpret(t.Context(), s.graph, live, seen)
-	if old, current := live.Steps[first].Detail, live.Steps["machine/staging-cp-2"].Detail; !strings.Contains(strings.Join(old, " "), "v1.36.2") || len(current) > 0 {
+	old, current := live.Steps[first].Detail, live.Steps["machine/staging-cp-2"].Detail
+	if !strings.Contains(strings.Join(old, " "), "v1.36.2") || len(current) > 0 {
 		t.Errorf("an old kubelet: %q, a current one: %q, %v", old, current, err)
 	}
 

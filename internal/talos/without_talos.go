@@ -116,7 +116,8 @@ func (c *Cluster) nodeLeases(ctx context.Context) ([]coordination.Lease, error) 
 		return nil, err
 	}
 	defer api.Close()
-	return kube.List[coordination.Lease](ctx, api, "/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
+	return kube.List[coordination.Lease](ctx, api,
+		"/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
 }
 
 // silentKubelets does not rely on the condition Ready alone: a dead node stays Ready for as long as the controller
@@ -140,7 +141,8 @@ func silentKubelets(nodes []kube.Node, leases []coordination.Lease, now time.Tim
 		}
 	}
 	if len(unnoticed) > 0 && len(silent) == len(nodes) {
-		return nil, fmt.Errorf("the cluster has recorded no heartbeat of any node for %s: %w", slices.Min(unnoticed).Round(time.Second), ErrStalled)
+		return nil, fmt.Errorf("the cluster has recorded no heartbeat of any node for %s: %w",
+			slices.Min(unnoticed).Round(time.Second), ErrStalled)
 	}
 	return silent, nil
 }

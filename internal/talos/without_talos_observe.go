@@ -31,7 +31,8 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	}
 	if ctx.Err() != nil {
 		return live, poll.Ended(ctx, func() error {
-			return outcome.CannotTell("could not read the nodes from Kubernetes", "", "run the command again").Because(c.view.Err)
+			return outcome.CannotTell("could not read the nodes from Kubernetes", "",
+				"run the command again").Because(c.view.Err)
 		})
 	}
 	seen := c.seenInView(cloud)
@@ -47,7 +48,8 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	c.observeLocalVolumes(&live, g, seen)
 	c.observeOldEtcd(&live, seen)
 	c.observeClusterInView(&live, g, cloud, seen)
-	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known),
+	live.Pending = slices.Concat(c.otherVersions(), c.frozen(), c.Drainer.CordonedByOthers(seen.known),
+		c.foreignLabels(seen.known),
 		c.otherVolumes(seen))
 	c.observeStakes(ctx, &live, g, cloud, seen)
 	c.markUncompared(&live, g)
@@ -115,8 +117,10 @@ func (c *Cluster) observeClusterInView(live *plan.Live, g *blueprint.Graph, clou
 		}
 	}
 	slices.Sort(joined)
-	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true, Spec: blueprint.EtcdBootstrap{Done: true}}
-	live.Steps[members] = plan.Observed{Step: members, Status: "not asked", Settled: true, Spec: blueprint.EtcdMembers{Voters: joined},
+	live.Steps[bootstrap] = plan.Observed{Step: bootstrap, Status: "bootstrapped", Settled: true,
+		Spec: blueprint.EtcdBootstrap{Done: true}}
+	live.Steps[members] = plan.Observed{Step: members, Status: "not asked", Settled: true,
+		Spec:       blueprint.EtcdMembers{Voters: joined},
 		Uncompared: []string{plan.UnseenEtcd}}
 	c.observeKubernetes(live, seen.known, seen.sights)
 	c.observeRemoved(live, cloud, seen.health, seen.known)

@@ -51,7 +51,8 @@ func (t *Layer) credentials() (err error) {
 		id := blueprint.ID(blueprint.KindCredentials, name)
 		have := t.issued[name]
 		if i < 0 { // otherwise the person is an admin now
-			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), fromGroups(name, have), t.stillValid(name, have))
+			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), fromGroups(name, have),
+				t.stillValid(name, have))
 		}
 		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
 	}
@@ -72,14 +73,16 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 		until = t.bundle.IssuesUntil(t.now)
 	}
 	spec := specOf(want)
-	ends := t.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires) // no certificate outlives its authority
+	// no certificate outlives its authority
+	ends := t.Renew && have.Expires.Sub(t.now) < RenewBefore && until.After(have.Expires)
 	if ends {
 		spec.Valid = "for 90 days"
 	}
 	if !whole {
 		spec.Addresses, spec.Unknown = "", "Scaleway assigns them"
 	}
-	if err := (vault.File{Recipients: []string{p.AgeKey}}).Sealable(); err != nil && t.bundle != nil && spec != specOf(have) {
+	err := (vault.File{Recipients: []string{p.AgeKey}}).Sealable()
+	if err != nil && t.bundle != nil && spec != specOf(have) {
 		t.pending(p.Name + " gets no new credentials; " + vault.SealAdvice(err))
 		if !there {
 			return
@@ -109,7 +112,8 @@ func specOf(i vault.Issued) blueprint.Credentials {
 	if i.Talos {
 		talos = "os:reader"
 	}
-	return blueprint.Credentials{Role: i.Role, Talos: talos, Keys: vault.ShortDigest(i.AgeKey, i.SSHKey), Addresses: vault.ShortDigest(i.Addresses, i.HostKey),
+	return blueprint.Credentials{Role: i.Role, Talos: talos, Keys: vault.ShortDigest(i.AgeKey, i.SSHKey),
+		Addresses:   vault.ShortDigest(i.Addresses, i.HostKey),
 		Authorities: i.Authorities, Valid: "until " + day(i.Expires)}
 }
 
@@ -118,12 +122,17 @@ func day(at time.Time) string { return at.UTC().Format(time.DateOnly) }
 // fromGroups says what outlives the rights of a person's groups. bastide does not know what was bound to them.
 func fromGroups(name string, have vault.Issued) []string {
 	if have.Role == "" {
-		return []string{name + " worked in a tenant's namespace; replace its Secrets and service accounts: their tokens stay valid"}
+		return []string{
+			name + " worked in a tenant's namespace; replace its Secrets and service accounts: their tokens stay valid",
+		}
 	}
 	if !strings.HasPrefix(have.Role, "groups ") {
 		return nil
 	}
-	return []string{name + " had the " + have.Role + "; replace the Secrets that these may read, and the service accounts that they may use: their tokens stay valid"}
+	return []string{
+		name + " had the " + have.Role +
+			"; replace the Secrets that these may read, and the service accounts that they may use: their tokens stay valid",
+	}
 }
 
 // access returns the addresses that lead to the nodes, and whether Scaleway has assigned all of them. It leaves out
@@ -135,12 +144,14 @@ func (t *Layer) access(known plan.Known) (a vault.Access, whole bool) {
 	whole = true
 	for _, n := range e.Nodes() {
 		if !slices.Contains(e.Extras, n.Name) {
-			a.Nodes = append(a.Nodes, vault.NodeAddress{Name: n.Name, Address: at.Nodes[n.Name], ControlPlane: n.Role == estate.RoleControlPlane})
+			a.Nodes = append(a.Nodes,
+				vault.NodeAddress{Name: n.Name, Address: at.Nodes[n.Name], ControlPlane: n.Role == estate.RoleControlPlane})
 			whole = whole && at.Nodes[n.Name].IsValid()
 		}
 	}
 	if e.Public() {
-		if i := slices.IndexFunc(a.Nodes, func(n vault.NodeAddress) bool { return n.ControlPlane }); e.APIName() == "" && i >= 0 {
+		i := slices.IndexFunc(a.Nodes, func(n vault.NodeAddress) bool { return n.ControlPlane })
+		if e.APIName() == "" && i >= 0 {
 			a.API = "https://" + netip.AddrPortFrom(a.Nodes[i].Address, blueprint.APIPort).String()
 		}
 		return a, whole

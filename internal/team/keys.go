@@ -47,7 +47,8 @@ func (t *Layer) keys() {
 				"write the keys themselves into admin.sshKeys, and `%s` deletes all others", s.Name, t.homeEntry(), advice.Up()))
 		default:
 			t.afterwards[s.Step] = t.otherEstatesWarning(s.Name)
-			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true, Spec: s.Spec,
+			t.seen[s.Step] = plan.Observed{Step: s.Step, CloudID: s.CloudID, Status: "not in the file", Settled: true,
+				Spec:   s.Spec,
 				Detail: slices.Concat(fingerprint(key), t.homeEntryWarning(), t.afterwards[s.Step])}
 		}
 	}
@@ -82,7 +83,8 @@ func (t *Layer) userKeys() (keys []string) {
 func suspectKeys(unknown []scaleway.ProjectKey, own []string) (lines []string) {
 	for _, k := range unknown {
 		if !slices.Contains(own, k.PublicKey) {
-			lines = append(lines, "the project's SSH key "+k.Name+" is not in the file, and opens the bastion; if it is that admin's: "+k.Removal)
+			lines = append(lines,
+				"the project's SSH key "+k.Name+" is not in the file, and opens the bastion; if it is that admin's: "+k.Removal)
 		}
 	}
 	return lines
@@ -127,8 +129,10 @@ func (t *Layer) otherEstatesWarning(key string) []string {
 	if len(others) == 0 {
 		return nil
 	}
-	return []string{"the project also has " + strings.Join(others, ", ") + ", whose bastion accepts " + key + " until it reads the keys again " +
-		"(scw vpc-gw gateway refresh-ssh-keys); if that file has the key, its next up registers it again, for all bastions of the project"}
+	return []string{"the project also has " + strings.Join(others, ", ") + ", whose bastion accepts " + key +
+		" until it reads the keys again " +
+		"(scw vpc-gw gateway refresh-ssh-keys); if that file has the key, its next up registers it again, " +
+		"for all bastions of the project"}
 }
 
 // homeEntry is an entry of admin.sshKeys that means another key on each machine; empty if there is none.

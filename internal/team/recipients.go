@@ -23,13 +23,15 @@ func (t *Layer) recipients() error {
 	switch unsealable := file.Sealable(); {
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):
-		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`", stays, advice.Up()))
+		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`", stays,
+			advice.Up()))
 		return nil
 	case unsealable != nil:
 		t.pending(stays + ": " + unsealable.Error() + "; " + vault.SealAdvice(unsealable))
 		return nil
 	}
-	id := t.graph.AddFile(t.Estate.Name, blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
+	id := t.graph.AddFile(t.Estate.Name,
+		blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
 	t.afterwards[id] = t.adviseRotation(StillKnown(turnover))
 	t.adminLeft = len(turnover.Left) > 0
 	if t.adminLeft {
@@ -38,8 +40,10 @@ func (t *Layer) recipients() error {
 	if others := t.unknownKeys(); t.adminLeft && len(others) > 0 {
 		t.afterwards[id] = append(t.afterwards[id], suspectKeys(others, t.userKeys())...)
 	}
-	t.seen[id] = plan.Observed{Step: id, Settled: true, Why: "the secrets bundle is encrypted again, to the admins of the file",
-		Spec: blueprint.Recipients{Names: cmp.Or(strings.Join(turnover.Have, ", "), "not recorded")}, Detail: slices.Clone(t.afterwards[id])}
+	t.seen[id] = plan.Observed{Step: id, Settled: true,
+		Why:    "the secrets bundle is encrypted again, to the admins of the file",
+		Spec:   blueprint.Recipients{Names: cmp.Or(strings.Join(turnover.Have, ", "), "not recorded")},
+		Detail: slices.Clone(t.afterwards[id])}
 	return nil
 }
 

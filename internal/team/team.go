@@ -111,7 +111,9 @@ func (t *Layer) Afterwards(p plan.Plan) (lines []string) {
 			lines = append(lines, t.afterwards[a.Step.ID]...)
 		}
 	}
-	if slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Op != plan.Keep && a.Step.Kind.Facts().Layer == blueprint.LayerTeam }) {
+	if slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Op != plan.Keep && a.Step.Kind.Facts().Layer == blueprint.LayerTeam
+	}) {
 		lines = append(lines, "commit the changed .age files of "+t.User.Path()+", so that the team gets them")
 	}
 	return lines
@@ -137,7 +139,9 @@ func (t *Layer) ForgetRotationAdvice() {
 
 // Rekeys says whether a plan changes the bundle's file, of which the next plan makes a copy.
 func Rekeys(p plan.Plan) bool {
-	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool { return a.Step.Kind == blueprint.KindRecipients })
+	return slices.ContainsFunc(p.Having(plan.Update), func(a plan.Action) bool {
+		return a.Step.Kind == blueprint.KindRecipients
+	})
 }
 
 func (t *Layer) pending(line string) { t.live.Pending = append(t.live.Pending, line) }

@@ -88,7 +88,9 @@ func newPlace(t *testing.T, user keys, people ...string) *place {
 func (p *place) open(people []string) *session.Session {
 	check(os.WriteFile(filepath.Join(p.dir, estate.FileName), fmt.Appendf(nil, file, strings.Join(people, ", ")), 0o600))
 	vars := map[string]string{vault.IdentityVariable: p.user.identity, door.IdentityVariable: p.user.private}
-	return must(session.Open(session.Config{Path: p.dir, Notice: func(string) {}, LookupEnv: func(name string) (string, bool) { return vars[name], vars[name] != "" }}))
+	return must(session.Open(session.Config{Path: p.dir, Notice: func(string) {}, LookupEnv: func(name string) (string, bool) {
+		return vars[name], vars[name] != ""
+	}}))
 }
 
 // observed is the layer after it has observed, with the session and the survey around it.
@@ -107,7 +109,8 @@ func (p *place) look(people ...string) (observed, []plan.Action) {
 		e.Admin.SSHKeys = []string{"~/.ssh/id_ed25519.pub"}
 		e.People = nil
 	}
-	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{KeysUnreadable: p.blind}, Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
+	v := &session.Survey{Estate: s.Estate, Request: session.Request{Renew: !p.unattended}, Inventory: &scaleway.Inventory{KeysUnreadable: p.blind},
+		Graph: must(session.Draft(s.Estate)), Layers: map[blueprint.Layer]run.Executor{},
 		Live: plan.Live{Steps: map[string]plan.Observed{}, Strays: p.strays}}
 	for _, step := range v.Graph.Steps {
 		if ip, is := step.Spec.(blueprint.GatewayIP); is {
@@ -170,7 +173,8 @@ func TestCredentialsAreIssuedOnlyWhenNeeded(t *testing.T) {
 	for days, steps := range map[time.Duration]string{59: "", 61: "update credentials/ada"} {
 		team, _ := p.look(people...)
 		access, _ := team.Access(team.v.Live)
-		check(team.s.Vault().People().Write(must(must(team.s.Bundle()).Issue(team.v.Estate.People[1], access, time.Now().Add(-days*24*time.Hour))), ada.age))
+		check(team.s.Vault().People().Write(must(must(team.s.Bundle()).Issue(team.v.Estate.People[1], access, time.Now().Add(-days*24*time.Hour))),
+			ada.age))
 		p.unattended = true
 		p.want("", "", people...)
 		p.unattended = false
@@ -284,7 +288,8 @@ func TestUpNamesWhatItCannotEnd(t *testing.T) {
 }
 
 func TestNobodyIsToldToDeleteTheirOwnKey(t *testing.T) {
-	lines := team.SuspectKeys([]scaleway.ProjectKey{{Name: "mine", PublicKey: "a"}, {Name: "theirs", PublicKey: "b", Removal: "delete b"}}, []string{"a"})
+	lines := team.SuspectKeys([]scaleway.ProjectKey{{Name: "mine", PublicKey: "a"}, {Name: "theirs", PublicKey: "b", Removal: "delete b"}},
+		[]string{"a"})
 	if len(lines) != 1 || !strings.HasSuffix(lines[0], "delete b") {
 		t.Errorf("%q", lines)
 	}

@@ -21,7 +21,8 @@ func (t *Layer) knowsToken(have vault.Issued) bool {
 // lossOfTalos says what a person loses with their certificate for Talos, and how they get it back.
 func lossOfTalos(name string, have vault.Issued) []string {
 	return []string{
-		name + " loses talosctl, and what plan and status read from Talos; `talos: true` in their entry of people gives it back",
+		name +
+			" loses talosctl, and what plan and status read from Talos; `talos: true` in their entry of people gives it back",
 		"the old certificate of " + name + " cannot be revoked, and is valid until " + day(have.Expires),
 	}
 }

@@ -17,7 +17,8 @@ func Chart(t testing.TB, name string) (file, version string) {
 // GatewayAPI finds the version of the Gateway API's manifest there.
 func GatewayAPI(t testing.TB) string {
 	t.Helper()
-	return filepath.Base(filepath.Dir(published(t, "github.com/kubernetes-sigs/gateway-api/releases/download/*/standard-install.yaml")))
+	return filepath.Base(
+		filepath.Dir(published(t, "github.com/kubernetes-sigs/gateway-api/releases/download/*/standard-install.yaml")))
 }
 
 func published(t testing.TB, pattern string) string {

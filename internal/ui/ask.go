@@ -96,7 +96,8 @@ func confirm(in io.Reader, out io.Writer, question string) (bool, error) {
 		}
 		question = "Type the whole word, yes or no:"
 	}
-	return false, outcome.Refuse("nothing was done", "the answer was neither yes nor no", "run the command again and type yes")
+	return false,
+		outcome.Refuse("nothing was done", "the answer was neither yes nor no", "run the command again and type yes")
 }
 
 func typed(in io.Reader, out io.Writer, question, word string) (bool, error) {

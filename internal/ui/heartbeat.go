@@ -112,7 +112,8 @@ func (h *Heartbeat) Pause() (resume func()) {
 	}
 }
 
-// EndAtFirstResult is for a command that runs until it is stopped. After its first result, silence means that all is well.
+// EndAtFirstResult is for a command that runs until it is stopped. After its first result, silence means that all is
+// well.
 func (h *Heartbeat) EndAtFirstResult() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

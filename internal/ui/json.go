@@ -31,7 +31,8 @@ type PlanDocument struct {
 	Notes   []string         `json:"notes,omitempty"`   // easily overlooked facts about the plan
 	Price   *PriceDocument   `json:"price,omitempty"`   // only if it was asked for
 	Losing  []string         `json:"losing,omitempty"`  // nodes whose data is deleted
-	ID      string           `json:"id,omitempty"`      // for up --approved; empty if up cannot carry the plan out, or with notCompared
+	// for up --approved; empty if up cannot carry the plan out, or with notCompared
+	ID string `json:"id,omitempty"`
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not compare
 
@@ -144,8 +145,9 @@ func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocum
 
 func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
-		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(), Preconditions: p.Problems,
-		NotCompared: p.Uncompared()}
+		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
+		Preconditions: p.Problems,
+		NotCompared:   p.Uncompared()}
 	for _, a := range p.Actions {
 		if a.Disruption == "" {
 			a.Disruption = plan.None // a refused step disrupts nothing

@@ -41,7 +41,8 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 	fmt.Fprintf(&b, "<!-- bastide plan %s -->\n### Plan for `%s`: %s\n\n", d.ID, cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
 	b.WriteString(fenced(m.lines("-", obstacles...), roomForObstacles))
 	if p.Partial() {
-		b.WriteString("**`up` may do more, so this plan has no ID:**\n\n" + fenced(m.lines("!", NotComparedNote(d.NotCompared)), roomForObstacles))
+		b.WriteString("**`up` may do more, so this plan has no ID:**\n\n" +
+			fenced(m.lines("!", NotComparedNote(d.NotCompared)), roomForObstacles))
 	}
 	rows := d.rows(brief)
 	if m.o.Verbose {
@@ -59,7 +60,8 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 		for _, t := range d.Tallies() {
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
-		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" + m.steps(rows) + "</details>\n\n")
+		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" + m.steps(rows) +
+			"</details>\n\n")
 	}
 	b.WriteString(fenced(m.lines("#", d.Remarks()...), roomForBlock))
 	if d.ID != "" && !p.Empty() {

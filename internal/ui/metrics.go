@@ -31,7 +31,8 @@ func (m measured) Collect(out chan<- prometheus.Metric) {
 		d := prometheus.NewDesc("bastide_"+name, help, names, prometheus.Labels{"estate": m.Estate})
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, values...)
 	}
-	gauge("status_time_seconds", "When the status could last be read, or 0. An old one says nothing of the present.", max(seconds(m.at), 0))
+	gauge("status_time_seconds", "When the status could last be read, or 0. An old one says nothing of the present.",
+		max(seconds(m.at), 0))
 	gauge("healthy", "Whether bastide status found no problem.", one(m.Healthy))
 	gauge("problems", "How many problems bastide status lists, with their consequences.", float64(len(m.Problems)))
 	for _, n := range m.Nodes {
@@ -70,12 +71,15 @@ func one(yes bool) float64 {
 func RoundMetrics(estate string, last, success time.Time, problems int) prometheus.Gatherer {
 	r := prometheus.NewPedanticRegistry()
 	gauge := func(name, help string, value float64) {
-		g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "bastide_" + name, Help: help, ConstLabels: prometheus.Labels{"estate": estate}})
+		g := prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "bastide_" + name, Help: help, ConstLabels: prometheus.Labels{"estate": estate},
+		})
 		g.Set(value)
 		r.MustRegister(g)
 	}
 	gauge("maintain_round_time_seconds", "When the last round of bastide maintain ended.", seconds(last))
-	gauge("maintain_success_time_seconds", "When a round last read the estate and no task failed, or 0.", max(seconds(success), 0))
+	gauge("maintain_success_time_seconds", "When a round last read the estate and no task failed, or 0.",
+		max(seconds(success), 0))
 	gauge("maintain_problems", "How many problems the last round left.", float64(problems))
 	return r
 }

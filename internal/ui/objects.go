@@ -34,7 +34,8 @@ func countObjects(a plan.Action, change string) (n int) {
 
 // ordinaryKinds come with Kubernetes, and the file has all that is in them. Secrets and custom resources can
 // hold or own data, so they are named.
-var ordinaryKinds = strings.Fields(`APIService ClusterRole ClusterRoleBinding ConfigMap CronJob CSIDriver CustomResourceDefinition DaemonSet
+var ordinaryKinds = strings.Fields(
+	`APIService ClusterRole ClusterRoleBinding ConfigMap CronJob CSIDriver CustomResourceDefinition DaemonSet
 	Deployment Endpoints EndpointSlice FlowSchema HorizontalPodAutoscaler Ingress IngressClass Job Lease LimitRange MutatingAdmissionPolicy
 	MutatingAdmissionPolicyBinding MutatingWebhookConfiguration NetworkPolicy Pod PodDisruptionBudget PriorityClass PriorityLevelConfiguration
 	ReplicaSet ResourceQuota Role RoleBinding RuntimeClass Service ServiceAccount StatefulSet StorageClass ValidatingAdmissionPolicy
@@ -85,7 +86,8 @@ func foldedLine(change string, kinds []string) string {
 	if why, stays := strings.CutPrefix(change, plan.ObjectStays); stays {
 		return tally(kinds) + " stay, each because " + why
 	}
-	many := map[string]string{plan.ObjectDeleted: areDeleted, plan.ObjectMissing: " objects do not exist: ", plan.ObjectTakenOver: " objects exist, and become part of the add-on: "}
+	many := map[string]string{plan.ObjectDeleted: areDeleted, plan.ObjectMissing: " objects do not exist: ",
+		plan.ObjectTakenOver: " objects exist, and become part of the add-on: "}
 	return fmt.Sprint(len(kinds), many[change], tally(kinds))
 }
 
@@ -125,5 +127,6 @@ func onlyRemoves(a plan.Action) bool {
 
 // deletesNothing says that an add-on leaves the file, and its objects stay or belong to another one.
 func deletesNothing(a plan.Action) bool {
-	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None && countObjects(a, plan.ObjectDeleted) == 0
+	return a.Step.Kind == blueprint.KindAddOn && a.Op == plan.Delete && a.Disruption == plan.None &&
+		countObjects(a, plan.ObjectDeleted) == 0
 }

@@ -30,7 +30,8 @@ func planSays(t *testing.T, o Options, p plan.Plan, texts ...string) {
 }
 
 func removal(name string, harm plan.Disruption, detail ...string) plan.Action {
-	return plan.Action{Step: step(blueprint.KindAddOn, name, "", nil), Op: plan.Delete, Disruption: harm, Reason: "it is not in the file any more", Detail: detail}
+	return plan.Action{Step: step(blueprint.KindAddOn, name, "", nil), Op: plan.Delete, Disruption: harm, Reason: "it is not in the file any more",
+		Detail: detail}
 }
 
 func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
@@ -43,7 +44,8 @@ func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
 	for _, a := range []plan.Action{removal("web", plan.Restart, detail...), update} {
 		p := plan.Plan{Estate: "shop", Actions: []plan.Action{a}}
 		for _, o := range []Options{{}, {Markdown: true}} {
-			planSays(t, o, p, "21 CustomResourceDefinitions stay", "11 objects are deleted: 1 Ingress, 5 Deployments, 5 NetworkPolicies", "Namespace web: stays",
+			planSays(t, o, p, "21 CustomResourceDefinitions stay", "11 objects are deleted: 1 Ingress, 5 Deployments, 5 NetworkPolicies",
+				"Namespace web: stays",
 				"Secret web/n4: is deleted", "Gateway web/n4: is deleted", "Service.serving.knative.dev web/n4: is deleted", "deleted",
 				"!kind7", "!Deployment web/n1", "!restart")
 		}

@@ -79,7 +79,8 @@ func (a *textProgress) line(now time.Time) string {
 		return ""
 	}
 	oldest := a.running[0]
-	s := fmt.Sprintf("%s %s %s: %s %s", a.t.spinner(a.frame), a.count(), short(now.Sub(a.began)), oldest.step, short(now.Sub(oldest.since)))
+	s := fmt.Sprintf("%s %s %s: %s %s", a.t.spinner(a.frame), a.count(), short(now.Sub(a.began)), oldest.step,
+		short(now.Sub(oldest.since)))
 	if more := len(a.running) - 1; more > 0 {
 		s += fmt.Sprintf(" (+%d)", more)
 	}

@@ -31,7 +31,8 @@ func (d PlanDocument) rows(words func(plan.Action) (why string, details []string
 	ops := []plan.Op{plan.Refuse, plan.Unknown, plan.Delete, plan.Update, plan.Create, plan.Wait}
 	harm := []plan.Disruption{plan.Drain, plan.Reboot, plan.Restart, plan.Brief, plan.None}
 	slices.SortStableFunc(actions, func(a, b plan.Action) int {
-		return cmp.Or(slices.Index(ops, a.Op)-slices.Index(ops, b.Op), slices.Index(harm, a.Disruption)-slices.Index(harm, b.Disruption),
+		return cmp.Or(slices.Index(ops, a.Op)-slices.Index(ops, b.Op),
+			slices.Index(harm, a.Disruption)-slices.Index(harm, b.Disruption),
 			cmp.Compare(disruption(a), disruption(b)))
 	})
 	for _, a := range mergeSame(actions) {

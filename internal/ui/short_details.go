@@ -57,7 +57,8 @@ func newValues(a plan.Action) string {
 	for _, c := range a.Changes {
 		if c.Attribute == blueprint.PasswordInDatabase {
 			values = append(values, "password version "+c.Want)
-		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) && !isHash(hash.FindString(c.Want)) &&
+		} else if c.Unknown == "" && c.Want != "" && c.Want != a.Step.Name && !reference(c.Want) &&
+			!isHash(hash.FindString(c.Want)) &&
 			(!chosen || slices.Contains(only, c.Attribute)) {
 			values = append(values, c.Attribute+" "+c.Want)
 		}
@@ -88,7 +89,8 @@ func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) 
 		return "its configuration changes", true
 	case "add-on objects":
 		of := " of " + Plural(have, "object", "objects")
-		text = join(some(differ, of[1:]+" changes", of[1:]+" change"), some(want-have-taken, "object is new", "objects are new"))
+		text = join(some(differ, of[1:]+" changes", of[1:]+" change"),
+			some(want-have-taken, "object is new", "objects are new"))
 		if taken > 0 {
 			text = join(text, "takes over "+Plural(taken, "object", "objects"))
 		}
@@ -123,7 +125,8 @@ var (
 	hash = regexp.MustCompile(`\b(?:sha256:)?[0-9a-f]{16,}\b(?:\.\.\.)?`)
 	// withEscape is a text in JSON with an escape in it. A long one has been cut.
 	withEscape = regexp.MustCompile(`"[^"\\]*(?:\\.[^"\\]*?)+?(?:"|\\?\.\.\.)( ->|$| \()`)
-	escapes    = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\n`, " ", `\t`, " ", `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
+	escapes    = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\n`, " ", `\t`, " ", `\u003c`, "<", `\u003e`, ">",
+		`\u0026`, "&")
 )
 
 func isHash(word string) bool { return strings.ContainsAny(word, "abcdef") }

@@ -128,7 +128,8 @@ func wanted(a plan.Action, attribute string) string {
 
 // onlyAwaits says that a step only waits until the new nodes are ready.
 func onlyAwaits(a plan.Action, fresh map[string]bool) bool {
-	if a.Step.Kind != blueprint.KindKubernetesNodes || a.Op != plan.Update || a.Disruption != plan.None || len(a.Changes) != 1 ||
+	if a.Step.Kind != blueprint.KindKubernetesNodes || a.Op != plan.Update || a.Disruption != plan.None ||
+		len(a.Changes) != 1 ||
 		a.Changes[0].Attribute != "ready" || len(a.Detail) > 0 || !a.OnlyDiffers() {
 		return false
 	}
@@ -163,7 +164,8 @@ func without(list, other string) []string {
 // shownAttributes are those that a reader wants to know of a new resource. Other kinds show all.
 var shownAttributes = map[blueprint.Kind][]string{
 	blueprint.KindSSHKey: {}, blueprint.KindPlacementGroup: {}, blueprint.KindAddOn: {}, blueprint.KindPower: {},
-	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"}, blueprint.KindGateway: {"type", "bastion ranges"},
+	blueprint.KindCredentials: {"role", "talos"}, blueprint.KindEtcdBootstrap: {"snapshot"},
+	blueprint.KindGateway:       {"type", "bastion ranges"},
 	blueprint.KindSecurityGroup: {"inbound default"}, blueprint.KindLoadBalancer: {"type", "private"},
 	blueprint.KindPostgresUser: {"admin", "privileges"},
 }
@@ -172,7 +174,9 @@ func lineOf(a plan.Action) line {
 	l := line{op: a.Op, kind: string(a.Step.Kind), names: []string{a.Step.Name}}
 	l.what, l.details = brief(a)
 	switch {
-	case onlyCreates(a) && a.Step.Kind == blueprint.KindSnapshot, onlyCreates(a) && a.Step.Kind == blueprint.KindImageObject: // their names have a hash
+	case onlyCreates(a) && a.Step.Kind == blueprint.KindSnapshot,
+		onlyCreates(a) && a.Step.Kind == blueprint.KindImageObject:
+		// their names have a hash
 		l.kind = "image"
 		l.names = []string{"Talos " + wanted(a, "talos")}
 		l.what = wanted(a, "zone")
@@ -201,7 +205,8 @@ func (t *text) shortPlan(all []line) string {
 	}
 	var b strings.Builder
 	for _, l := range all {
-		head := "  " + t.mark(l.op) + " " + pad(l.kind, kinds) + "  " + pad(strings.Join(l.names, ", "), names) + "  " + l.what
+		head := "  " + t.mark(l.op) + " " + pad(l.kind, kinds) + "  " + pad(strings.Join(l.names, ", "),
+			names) + "  " + l.what
 		b.WriteString(t.shade(l.op, t.wrap(strings.TrimRight(head, " "), kinds+6)) + "\n")
 		for _, d := range l.details {
 			b.WriteString(t.paint.faint(t.wrap("      "+d, 8)) + "\n")

@@ -38,12 +38,14 @@ func busyPlan() plan.Plan {
 	for i, node := range []string{"shop-web-1", "shop-web-2"} {
 		p.Actions = append(p.Actions, updated(blueprint.KindMachine, node, plan.Restart,
 			plan.Change{Attribute: "configuration", Have: fmt.Sprint("sha256:", i, old[:23]), Want: fmt.Sprint("sha256:", i, now[:23])},
-			fmt.Sprintf("@@ -%d,3 +%[1]d,3 @@", i), "-    image: installer/"+old+":v1.13.5", "+    image: installer/"+now+":v1.13.5", "@@ -9 +9 @@", "+    a: b"))
+			fmt.Sprintf("@@ -%d,3 +%[1]d,3 @@", i), "-    image: installer/"+old+":v1.13.5", "+    image: installer/"+now+":v1.13.5", "@@ -9 +9 @@",
+			"+    a: b"))
 	}
 	resized := plan.Change{Attribute: "type", Have: "PLAY2-NANO", Want: "PLAY2-MICRO"}
 	gone := blueprint.RemovedNode{Node: "shop-db-1", Parts: []blueprint.RemovedPart{{Kind: blueprint.KindVolume}}}
 	p.Actions = append(p.Actions,
-		updated(blueprint.KindServer, "shop-web-1", plan.Reboot, resized, "lost: the data in emptyDir volumes of shop/web-1 (cache)", "lost: a new kind of thing"),
+		updated(blueprint.KindServer, "shop-web-1", plan.Reboot, resized, "lost: the data in emptyDir volumes of shop/web-1 (cache)",
+			"lost: a new kind of thing"),
 		updated(blueprint.KindServer, "shop-web-2", plan.Reboot, resized),
 		updated(blueprint.KindKubernetesNodes, "shop", plan.None, plan.Change{Attribute: "ready", Have: "shop-cp-1", Want: "shop-cp-1 shop-web-4"}),
 		updated(blueprint.KindLBBackend, "shop-api", plan.Brief, plan.Change{Attribute: "servers", Have: "172.16.0.4", Want: "172.16.0.4 172.16.0.5"}),
@@ -131,9 +133,11 @@ func TestAPartialPlanDoesNotReassure(t *testing.T) {
 }
 
 func TestAnUnclearAnswerIsAskedAgain(t *testing.T) {
-	for answers, want := range map[string]bool{"y\nyes\n": true, "y\nno\n": false, "y\n": false, "n\nyes\n": false, "\nyes\n": false, "y\ny\ny\nyes\n": false} {
+	for answers, want := range map[string]bool{"y\nyes\n": true, "y\nno\n": false, "y\n": false, "n\nyes\n": false, "\nyes\n": false,
+		"y\ny\ny\nyes\n": false} {
 		var said strings.Builder
-		if got, _ := confirm(strings.NewReader(answers), &said, "Apply?"); got != want || strings.Contains(said.String(), "whole word") != (answers[0] == 'y') {
+		got, _ := confirm(strings.NewReader(answers), &said, "Apply?")
+		if got != want || strings.Contains(said.String(), "whole word") != (answers[0] == 'y') {
 			t.Errorf("%q: %v after %q", answers, got, &said)
 		}
 	}

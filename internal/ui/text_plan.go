@@ -94,7 +94,8 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 			}
 		}
 		if hidden > 0 {
-			say(fmt.Sprintf("%s refused, so up does none of the other changes (%d)", Plural(n.Refuse, "step is", "steps are"), hidden))
+			say(fmt.Sprintf("%s refused, so up does none of the other changes (%d)",
+				Plural(n.Refuse, "step is", "steps are"), hidden))
 		}
 		say(t.paint.bold(n.String()))
 	}
@@ -260,7 +261,8 @@ func count(p plan.Plan) PlanSummary {
 		return len(slices.DeleteFunc(slices.Clone(p.Actions), func(a plan.Action) bool { return a.Shown() != op }))
 	}
 	return PlanSummary{Create: n(plan.Create), Update: n(plan.Update), Wait: n(plan.Wait), Delete: n(plan.Delete),
-		Refuse: n(plan.Refuse), Unknown: n(plan.Unknown), Keep: n(plan.Keep), Strays: len(p.Strays), NotCompared: n(plan.NotCompared)}
+		Refuse: n(plan.Refuse), Unknown: n(plan.Unknown), Keep: n(plan.Keep), Strays: len(p.Strays),
+		NotCompared: n(plan.NotCompared)}
 }
 
 // String is the last line of a plan. It leaves out rare operations that do not occur.

@@ -39,8 +39,10 @@ func (t *text) Status(s Status) {
 		t.result(out)
 		return
 	}
-	if out = paragraphs(head, summary(s)+t.unseen(s), t.pending(s.Pending)); t.lines(out) > screenLines && len(s.Pending) > 0 {
-		out = paragraphs(head, summary(s)+t.unseen(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
+	out = paragraphs(head, summary(s)+t.unseen(s), t.pending(s.Pending))
+	if t.lines(out) > screenLines && len(s.Pending) > 0 {
+		out = paragraphs(head,
+			summary(s)+t.unseen(s)+Plural(len(s.Pending), "thing", "things")+" for you to complete; see --verbose\n")
 	}
 	t.result(out)
 }

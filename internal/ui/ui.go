@@ -169,7 +169,8 @@ func New(o Options) Printer {
 	if o.Redactor == nil {
 		o.Redactor = Redact(nil)
 	}
-	s := &screen{out: standardOutput{o.Redactor.Writer(o.Out)}, err: o.Redactor.Writer(o.Err), painted: o.Colour && !o.JSON, environment: asArgument(o.Environment)}
+	s := &screen{out: standardOutput{o.Redactor.Writer(o.Out)}, err: o.Redactor.Writer(o.Err),
+		painted: o.Colour && !o.JSON, environment: asArgument(o.Environment)}
 	t := &text{screen: s, o: o, paint: paint{on: o.Colour}, raw: o.Out}
 	s.now = o.Now
 	s.printedAt = o.Now()

@@ -10,11 +10,13 @@ import (
 
 func TestAReadersPlanNeverSaysThatNothingChanges(t *testing.T) {
 	step := func(kind blueprint.Kind, name string, op plan.Op, uncompared ...string) plan.Action {
-		return plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name, Node: name}, Op: op, Disruption: plan.None, Uncompared: uncompared}
+		return plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name, Node: name}, Op: op, Disruption: plan.None,
+			Uncompared: uncompared}
 	}
 	for _, op := range []plan.Op{plan.Keep, plan.Update} {
-		p := plan.Plan{Estate: "staging", Actions: []plan.Action{step(blueprint.KindVolume, "cp-1", op), step(blueprint.KindMachine, "cp-1", plan.Keep, "all"),
-			step(blueprint.KindAddOn, "backup", plan.Keep, "Secret key")}}
+		p := plan.Plan{Estate: "staging",
+			Actions: []plan.Action{step(blueprint.KindVolume, "cp-1", op), step(blueprint.KindMachine, "cp-1", plan.Keep, "all"),
+				step(blueprint.KindAddOn, "backup", plan.Keep, "Secret key")}}
 		if p.ID() != "" {
 			t.Errorf("a partial plan has the ID %s", p.ID())
 		}
@@ -28,7 +30,8 @@ func TestAReadersPlanNeverSaysThatNothingChanges(t *testing.T) {
 					t.Errorf("%s lacks %q", got, want)
 				}
 			}
-			for _, wrong := range []string{"nothing to do", "is up to date", "2 up to date", "nothing reboots", "--approved", `"keep":2`, `"keep":3`, `"node":"backup","op":"keep"`} {
+			for _, wrong := range []string{"nothing to do", "is up to date", "2 up to date", "nothing reboots", "--approved", `"keep":2`, `"keep":3`,
+				`"node":"backup","op":"keep"`} {
 				if strings.Contains(got, wrong) {
 					t.Errorf("%s has %q", got, wrong)
 				}

@@ -20,8 +20,9 @@ type Status struct {
 	Expiries   []Expiry          `json:"expiries,omitempty"` // of credentials, the first one first
 	Problems   []string          `json:"problems"`           // sentences: the causes, then their consequences
 	Causes     []problem.Problem `json:"causes"`             // the same as values, worst first
-	Pending    []string          `json:"pending,omitempty"`  // what the user still has to do; it does not make the estate unhealthy
-	Verbose    bool              `json:"-"`                  // the text has the consequences, and all rows
+	// what the user still has to do; it does not make the estate unhealthy
+	Pending []string `json:"pending,omitempty"`
+	Verbose bool     `json:"-"` // the text has the consequences, and all rows
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
 }

@@ -34,7 +34,8 @@ func (b *Bundle) TalosClient(now time.Time, lifetime time.Duration) (tls.Certifi
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
-	return b.client(b.machine.Certs.OS, b.rotation.OS, pkix.Name{CommonName: b.person, Organization: []string{string(role.Admin)}}, private, now, lifetime)
+	return b.client(b.machine.Certs.OS, b.rotation.OS,
+		pkix.Name{CommonName: b.person, Organization: []string{string(role.Admin)}}, private, now, lifetime)
 }
 
 // KubernetesClient returns the admin's client certificate for the Kubernetes API and the
@@ -44,7 +45,8 @@ func (b *Bundle) KubernetesClient(now time.Time, lifetime time.Duration) (tls.Ce
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
-	return b.client(b.machine.Certs.K8s, b.rotation.K8s, pkix.Name{CommonName: b.user(), Organization: []string{"system:masters"}}, private, now, lifetime)
+	return b.client(b.machine.Certs.K8s, b.rotation.K8s,
+		pkix.Name{CommonName: b.user(), Organization: []string{"system:masters"}}, private, now, lifetime)
 }
 
 // Talosconfig is talosctl's configuration as YAML. It is secret. Endpoints are control
@@ -54,7 +56,8 @@ func (b *Bundle) Talosconfig(cluster string, endpoints, nodes []string, now time
 	if err != nil {
 		return nil, err
 	}
-	return pair{crt, key, base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))}.talosconfig(cluster, endpoints, nodes)
+	return pair{crt, key, base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.OS, b.rotation.OS))}.talosconfig(
+		cluster, endpoints, nodes)
 }
 
 func (p pair) talosconfig(cluster string, endpoints, nodes []string) ([]byte, error) {
@@ -73,7 +76,8 @@ func (b *Bundle) Kubeconfig(cluster, server string, now time.Time, lifetime time
 	if err != nil {
 		return nil, err
 	}
-	return pair{crt, key, base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))}.kubeconfig(cluster, server, b.user(), nil)
+	return pair{crt, key, base64.StdEncoding.EncodeToString(trusted(b.machine.Certs.K8s, b.rotation.K8s))}.kubeconfig(
+		cluster, server, b.user(), nil)
 }
 
 // user is the admin's name in Kubernetes.

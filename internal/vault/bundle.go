@@ -61,7 +61,8 @@ func generateWith(talosVersion string, now time.Time, options ...secrets.Option)
 	return &Bundle{machine: made}, nil
 }
 
-// Parse reads a bundle from `talosctl gen secrets`, or from Talos's provider for OpenTofu. It refuses unknown and missing keys,
+// Parse reads a bundle from `talosctl gen secrets`, or from Talos's provider for OpenTofu. It refuses unknown and
+// missing keys,
 // keys that do not match their certificate, and expired authorities.
 func Parse(data []byte, now time.Time) (*Bundle, error) {
 	if len(data) > maxBundle {

@@ -92,7 +92,8 @@ func (b *Bundle) Issue(p estate.Person, access Access, now time.Time) (*Credenti
 		}
 	}
 	if c.kubernetes.Certificate, c.kubernetes.Key, err = encodePair(b.client(b.machine.Certs.K8s, b.rotation.K8s,
-		pkix.Name{CommonName: p.Name, Organization: []string{p.Group()}}, kubernetesKey, now, CredentialsLifetime)); err != nil {
+		pkix.Name{CommonName: p.Name, Organization: []string{p.Group()}}, kubernetesKey, now,
+		CredentialsLifetime)); err != nil {
 		return nil, err
 	}
 	err = c.check()
@@ -158,7 +159,8 @@ func (c *Credentials) valid(now time.Time) error {
 	if now.Before(c.Expires) {
 		return nil
 	}
-	return outcome.Refuse("the credentials of "+c.Name+" cannot be used", "they expired on "+c.Expires.UTC().Format(time.DateOnly), askAdmin(c.Name))
+	return outcome.Refuse("the credentials of "+c.Name+" cannot be used",
+		"they expired on "+c.Expires.UTC().Format(time.DateOnly), askAdmin(c.Name))
 }
 
 // ReadsTalos says whether the credentials have a certificate with the role os:reader. Files of the first format
@@ -176,7 +178,8 @@ func (c *Credentials) RequireTalos() error {
 	return outcome.Refuse(c.Name+" has no certificate for Talos",
 		"Talos shows its readers the token with which nodes join, and that token leads to all Secrets",
 		advice.Sayf("use kubectl or `%s`; or ask an admin to add `talos: true` to %s in people, "+
-			"to run `%s`, and to commit %s/%s.age", advice.Bastide("status", advice.Env), c.Name, advice.Up(), PeopleFolder, c.Name))
+			"to run `%s`, and to commit %s/%s.age", advice.Bastide("status", advice.Env), c.Name, advice.Up(),
+			PeopleFolder, c.Name))
 }
 
 // TalosClient returns the person's certificate for the Talos API, which has the role os:reader.
@@ -196,7 +199,9 @@ func (c *Credentials) KubernetesClient(now time.Time, _ time.Duration) (tls.Cert
 }
 
 // Talosconfig is talosctl's configuration as YAML. It is secret.
-func (c *Credentials) Talosconfig(cluster string, endpoints, nodes []string, now time.Time, _ time.Duration) ([]byte, error) {
+func (c *Credentials) Talosconfig(
+	cluster string, endpoints, nodes []string, now time.Time, _ time.Duration,
+) ([]byte, error) {
 	if err := cmp.Or(c.RequireTalos(), c.valid(now)); err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	talosx509 "github.com/siderolabs/crypto/x509"
 )
 
-// Expires returns when the first of the authorities expires that sign for Talos and Kubernetes, and of those that only a
-// whole rotation replaces.
+// Expires returns when the first of the authorities expires that sign for Talos and Kubernetes, and of those that only
+// a whole rotation replaces.
 func (b *Bundle) Expires() (replaceable, others time.Time) {
 	c := b.machine.Certs
 	return earliest(c.OS, c.K8s), earliest(c.Etcd, c.K8sAggregator)

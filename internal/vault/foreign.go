@@ -103,7 +103,8 @@ func onlyBundle(root *yaml.Node) (*yaml.Node, error) {
 // bundlesIn searches a tree, and with inTexts also what yamlencode or jsonencode made a text of. Descriptions
 // of types have the same keys, but no token.
 func bundlesIn(n *yaml.Node, inTexts bool) (found []*yaml.Node) {
-	if token := field(field(n, "trustdinfo"), "token"); token != nil && strings.Contains(token.Value, ".") && field(n, "certs") != nil {
+	token := field(field(n, "trustdinfo"), "token")
+	if token != nil && strings.Contains(token.Value, ".") && field(n, "certs") != nil {
 		return []*yaml.Node{n}
 	}
 	within := n.Content
@@ -119,7 +120,8 @@ func bundlesIn(n *yaml.Node, inTexts bool) (found []*yaml.Node) {
 
 // providerKeys are the keys that Talos's provider for OpenTofu spells in its own way.
 var providerKeys = map[string]string{
-	"cert": "crt", "k8s_aggregator": "k8saggregator", "k8s_serviceaccount": "k8sserviceaccount", "bootstrap_token": "bootstraptoken",
+	"cert": "crt", "k8s_aggregator": "k8saggregator", "k8s_serviceaccount": "k8sserviceaccount",
+	"bootstrap_token":             "bootstraptoken",
 	"secretbox_encryption_secret": "secretboxencryptionsecret", "aescbc_encryption_secret": "aescbcencryptionsecret",
 }
 

@@ -57,9 +57,11 @@ func IssuedFor(p estate.Person, a Access) Issued {
 func (b *Bundle) Issuer() string {
 	c := b.machine.Certs
 	// The order of the trusted ones changes in a rotation, and means nothing.
-	lines := strings.Fields(string(bytes.Join([][]byte{trusted(c.OS, b.rotation.OS), trusted(c.K8s, b.rotation.K8s)}, []byte("\n"))))
+	lines := strings.Fields(
+		string(bytes.Join([][]byte{trusted(c.OS, b.rotation.OS), trusted(c.K8s, b.rotation.K8s)}, []byte("\n"))))
 	slices.Sort(lines)
-	return ShortDigest(append(lines, string(b.entry(c.OS, b.rotation.OS).Crt), string(b.entry(c.K8s, b.rotation.K8s).Crt))...)
+	return ShortDigest(append(lines, string(b.entry(c.OS, b.rotation.OS).Crt),
+		string(b.entry(c.K8s, b.rotation.K8s).Crt))...)
 }
 
 // IssuesUntil is when credentials expire that are issued now.

@@ -17,7 +17,8 @@ import (
 	"bastide/internal/outcome"
 )
 
-// StandIn is a bundle of no cluster, to render configurations that no node gets. It has no RSA key, which would take a second.
+// StandIn is a bundle of no cluster, to render configurations that no node gets. It has no RSA key, which would take a
+// second.
 func StandIn(talosVersion string, now time.Time) (*Bundle, error) {
 	contract, err := config.ParseContractFromVersion(talosVersion)
 	if err != nil {
@@ -52,7 +53,9 @@ func (c *Credentials) Fingerprint() string {
 
 // Signed says whether an authority of the cluster's Talos signed a certificate.
 func (c *Credentials) Signed(leaf *x509.Certificate) bool {
-	return slices.ContainsFunc(c.talos.parsedAuthorities(), func(ca *x509.Certificate) bool { return leaf.CheckSignatureFrom(ca) == nil })
+	return slices.ContainsFunc(c.talos.parsedAuthorities(), func(ca *x509.Certificate) bool {
+		return leaf.CheckSignatureFrom(ca) == nil
+	})
 }
 
 // AuthoritiesExpire is the Expires of the bundle which issued the credentials.

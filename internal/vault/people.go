@@ -66,7 +66,8 @@ func (p People) Write(c *Credentials, ageKey string) error {
 	if c.ReadsTalos() {
 		format = formatWithTalos
 	}
-	plain, err := json.Marshal(credentialsText{format, c.Name, c.Role, c.Groups, c.Access, c.talos, c.kubernetes, c.othersExpire})
+	plain, err := json.Marshal(credentialsText{format, c.Name, c.Role, c.Groups, c.Access, c.talos, c.kubernetes,
+		c.othersExpire})
 	if err != nil {
 		return err
 	}
@@ -115,14 +116,16 @@ func (p People) open(people []estate.Person, identities []age.Identity) (*Creden
 
 func parseCredentials(path, name string, plain []byte) (*Credentials, error) {
 	var t credentialsText
-	if err := json.Unmarshal(plain, &t); err != nil || t.Format < formatWithTalos || t.Name != name { // the error could quote a key
+	if err := json.Unmarshal(plain, &t); err != nil || t.Format < formatWithTalos || t.Name != name {
+		// the error could quote a key
 		return nil, outcome.Refuse(path+" cannot be used", fmt.Sprintf("`%s` did not write it for %s", advice.Up(), name),
 			askAdmin(name))
 	}
 	if t.Format > formatWithoutTalos {
 		return nil, outcome.Refuse(path+" cannot be used", "a later version of bastide wrote it", "use that version")
 	}
-	c := &Credentials{Name: t.Name, Role: t.Role, Groups: t.Groups, Access: t.Access, talos: t.Talos, kubernetes: t.Kubernetes, othersExpire: t.OthersExpire}
+	c := &Credentials{Name: t.Name, Role: t.Role, Groups: t.Groups, Access: t.Access, talos: t.Talos,
+		kubernetes: t.Kubernetes, othersExpire: t.OthersExpire}
 	if err := c.check(); err != nil {
 		return nil, outcome.Refuse(path+" cannot be used", "", askAdmin(name)).Because(err)
 	}

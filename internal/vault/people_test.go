@@ -78,7 +78,9 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 		}
 	}
 	_, stranger := person(t)
-	for keys, want := range map[*Keys]string{&adaKeys: "only an admin can open it", &doraKeys: "found no credentials", &stranger: "could not decrypt the secrets bundle"} {
+	for keys, want := range map[*Keys]string{
+		&adaKeys: "only an admin can open it", &doraKeys: "found no credentials", &stranger: "could not decrypt the secrets bundle",
+	} {
 		if _, err := user(*keys).Bundle(now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -91,7 +93,8 @@ func TestEachKeyOpensOnlyWhatIsItsOwn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err := c.Kubeconfig("shop", c.Access.API, now, 0); err != nil || !bytes.Contains(text, []byte("as: cleo")) || !bytes.Contains(text, []byte("- developers")) {
+	if text, err := c.Kubeconfig("shop", c.Access.API, now, 0); err != nil || !bytes.Contains(text, []byte("as: cleo")) ||
+		!bytes.Contains(text, []byte("- developers")) {
 		t.Errorf("the kubeconfig does not impersonate the groups: %v", err)
 	}
 	if _, err := c.Kubeconfig("shop", c.Access.API, now.Add(CredentialsLifetime), 0); err == nil || !strings.Contains(err.Error(), "expired") {

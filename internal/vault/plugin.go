@@ -40,7 +40,8 @@ func (k Keys) parseIdentities(data []byte) ([]age.Identity, error) {
 	return all, nil
 }
 
-// PublicKeyIn is the recipient of the first key in an identity file that needs no plug-in. It is empty if there is none.
+// PublicKeyIn is the recipient of the first key in an identity file that needs no plug-in. It is empty if there is
+// none.
 func PublicKeyIn(identityFile []byte) string {
 	all, _ := Keys{}.parseIdentities(identityFile)
 	for _, id := range all {

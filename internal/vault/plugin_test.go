@@ -127,7 +127,8 @@ func TestPluginsOpenTheBundleOrArePassedOver(t *testing.T) {
 			if c.want == "" && (err != nil || loaded.Fingerprint() != b.Fingerprint()) {
 				t.Errorf("%s: %v", c.name, err)
 			}
-			if c.want != "" && (outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), absent[20:40])) {
+			if c.want != "" && (outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), c.want) ||
+				strings.Contains(err.Error(), absent[20:40])) {
 				t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 			}
 		}
@@ -163,7 +164,8 @@ func TestNoRecipientIsDroppedInSilence(t *testing.T) {
 		_, err = loaded.Unseal(journal)
 	}
 	_, snapshot := file.EncryptSnapshot(b, io.Discard)
-	if err != nil || snapshot != nil || len(said) != 2 || !strings.Contains(said[0], "age-plugin-token") || !strings.Contains(said[1], "age-plugin-token") {
+	if err != nil || snapshot != nil || len(said) != 2 || !strings.Contains(said[0], "age-plugin-token") ||
+		!strings.Contains(said[1], "age-plugin-token") {
 		t.Errorf("journal: %v, snapshot: %v, and it said %q", err, snapshot, said)
 	}
 

@@ -91,7 +91,8 @@ func replacesEveryField(t *testing.T, first *Bundle, empty string) {
 	if !reflect.DeepEqual(before, fields(t, first)) {
 		t.Error("the first bundle itself was changed")
 	}
-	if want := (rotation{Retired: retired{[]DataKeys{first.DataKeys()}, []string{first.TokenID(), all[0].TokenID(), all[4].TokenID()}}}); !reflect.DeepEqual(last.rotation, want) {
+	want := (rotation{Retired: retired{[]DataKeys{first.DataKeys()}, []string{first.TokenID(), all[0].TokenID(), all[4].TokenID()}}})
+	if !reflect.DeepEqual(last.rotation, want) {
 		t.Error("more or less is left than the keys for old snapshots and the IDs of old tokens")
 	}
 	for i, b := range all {
@@ -113,7 +114,8 @@ func TestSecondRoundIsCreatedAfterTheOldBundleIsShutOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, path := range []string{".Cluster.Secret", ".Secrets.BootstrapToken", ".Secrets.SecretboxEncryptionSecret", ".TrustdInfo.Token", ".Certs.Etcd.Key"} {
+		for _, path := range []string{".Cluster.Secret", ".Secrets.BootstrapToken", ".Secrets.SecretboxEncryptionSecret", ".TrustdInfo.Token",
+			".Certs.Etcd.Key"} {
 			if value := final[path]; bytes.Contains(text, []byte(value)) || bytes.Contains(text, []byte(base64.StdEncoding.EncodeToString([]byte(value)))) {
 				t.Errorf("%q has the last %s already", b.Stage(), path)
 			}

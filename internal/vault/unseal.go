@@ -2,7 +2,8 @@ package vault
 
 import "errors"
 
-// Unseal decrypts what File.Seal wrote, with the identity that opened the bundle. A journal can be larger than a bundle.
+// Unseal decrypts what File.Seal wrote, with the identity that opened the bundle. A journal can be larger than a
+// bundle.
 func (b *Bundle) Unseal(sealed []byte) ([]byte, error) {
 	return unsealAtMost(int64(len(sealed)), sealed, b.identities)
 }

@@ -138,7 +138,8 @@ func (v Values) seal(values map[string]Secret) ([]byte, error) {
 		return nil, err
 	}
 	if len(plain) > maxBundle {
-		return nil, outcome.Refuse(v.Path()+" was not changed", "it would have more than 1 MiB of secrets", "remove some, or keep them in Secret Manager")
+		return nil, outcome.Refuse(v.Path()+" was not changed", "it would have more than 1 MiB of secrets",
+			"remove some, or keep them in Secret Manager")
 	}
 	sealed, err := v.file.Seal(plain)
 	if err != nil {
@@ -163,7 +164,8 @@ func (v Values) write(b *Bundle, values map[string]Secret) error {
 // Restore writes a copy. It replaces no file.
 func (v Values) Restore(sealed []byte) error {
 	if !encrypted(sealed) {
-		return outcome.Refuse(v.Path()+" was not restored", "its copy is not a file that age has encrypted", "take it from git")
+		return outcome.Refuse(v.Path()+" was not restored", "its copy is not a file that age has encrypted",
+			"take it from git")
 	}
 	return v.unwritten(v.file.place(sealed, os.Link))
 }
@@ -172,5 +174,6 @@ func (v Values) unwritten(err error) error {
 	if err == nil {
 		return nil
 	}
-	return outcome.Fail("could not write "+v.Path(), "", "make sure that its directory is writable and has room").Because(err)
+	return outcome.Fail("could not write "+v.Path(), "",
+		"make sure that its directory is writable and has room").Because(err)
 }

@@ -29,7 +29,8 @@ func (b disruptionBudget) String() string { return b.Metadata.Namespace + "/" + 
 // blocksDrain says that a budget never lets the last pods go, however healthy they are: it wants all of them, or
 // there is no other worker on which new ones could start first.
 func (b disruptionBudget) blocksDrain(workers int) bool {
-	return b.Status.ExpectedPods > 0 && (b.Status.DesiredHealthy >= b.Status.ExpectedPods || workers < 2 && b.Status.DesiredHealthy > 0)
+	return b.Status.ExpectedPods > 0 &&
+		(b.Status.DesiredHealthy >= b.Status.ExpectedPods || workers < 2 && b.Status.DesiredHealthy > 0)
 }
 
 // remedy is the end of a sentence about a budget that blocks a drain. It says what would let the pods go.
@@ -119,8 +120,8 @@ func (dr *Drainer) BlockingBudgets(ctx context.Context, nodes map[string]int) ([
 	return dr.blockingBudgets(state, nodes), nil
 }
 
-// blockingBudgets names the budgets because of which a pod could never leave one of the nodes. It only warns of those that
-// an operator may open.
+// blockingBudgets names the budgets because of which a pod could never leave one of the nodes. It only warns of those
+// that an operator may open.
 func (dr *Drainer) blockingBudgets(state budgetState, nodes map[string]int) (lines []string) {
 	reported := map[string]bool{}
 	for _, p := range state.pods {
@@ -139,7 +140,10 @@ func (dr *Drainer) blockingBudgets(state budgetState, nodes map[string]int) (lin
 		}
 		b := own[0]
 		if len(own) == 1 && b.mayOpen(p, state.pods, candidates) {
-			dr.Warn(fmt.Sprintf("the PodDisruptionBudget %s lets no pod go now; the drain waits for an operator to change that after the cordon", b))
+			dr.Warn(
+				fmt.Sprintf(
+					"the PodDisruptionBudget %s lets no pod go now; the drain waits for an operator to change that after the cordon",
+					b))
 			continue
 		}
 		reported[all] = true
@@ -147,8 +151,9 @@ func (dr *Drainer) blockingBudgets(state budgetState, nodes map[string]int) (lin
 			b, p.Spec.NodeName, b.Status.DesiredHealthy, b.Status.ExpectedPods, b.remedy())
 		switch {
 		case len(own) > 1:
-			line = fmt.Sprintf("the PodDisruptionBudgets %s would hold up the drain of %s: Kubernetes evicts no pod that has more than one; "+
-				"keep one, for example with: %s", all, p.Spec.NodeName, b.deletion())
+			line = fmt.Sprintf(
+				"the PodDisruptionBudgets %s would hold up the drain of %s: Kubernetes evicts no pod that has more than one; "+
+					"keep one, for example with: %s", all, p.Spec.NodeName, b.deletion())
 		case b.operatorSetting(p) != "":
 			line += ", or " + b.operatorSetting(p)
 		default:

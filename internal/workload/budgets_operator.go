@@ -26,7 +26,9 @@ func (b disruptionBudget) mayOpen(p pod, pods []pod, candidates int) bool {
 			siblings = append(siblings, other)
 		}
 	}
-	if candidates < 2 && !slices.ContainsFunc(siblings, func(s pod) bool { return s.Spec.NodeName != "" && s.Spec.NodeName != p.Spec.NodeName }) {
+	if candidates < 2 && !slices.ContainsFunc(siblings, func(s pod) bool {
+		return s.Spec.NodeName != "" && s.Spec.NodeName != p.Spec.NodeName
+	}) {
 		return false // no other node could take over
 	}
 	if !b.namesPods() && slices.ContainsFunc(siblings, func(s pod) bool { return !b.covers(s) }) {
@@ -68,7 +70,8 @@ func operatorOf(o metav1.Object) *metav1.OwnerReference {
 	return owner
 }
 
-// isCustom says that an owner is a custom resource. Its group must have a dot, and those of Kubernetes's workloads have none.
+// isCustom says that an owner is a custom resource. Its group must have a dot, and those of Kubernetes's workloads have
+// none.
 func isCustom(owner metav1.OwnerReference) bool {
 	return strings.Contains(owner.APIVersion, ".")
 }

@@ -26,7 +26,8 @@ func TestBudgetsThatHoldUpADrain(t *testing.T) {
 		return pod{core.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Labels: map[string]string{"app": app}},
 			Spec: core.PodSpec{NodeName: node}, Status: core.PodStatus{Phase: core.PodRunning}}}
 	}
-	budgets := []disruptionBudget{budget("db", "db", 2, 2), budget("web", "web", 3, 2), budget("stays", "far", 1, 1), budget("a", "twice", 3, 1), budget("b", "twice", 3, 1)}
+	budgets := []disruptionBudget{budget("db", "db", 2, 2), budget("web", "web", 3, 2), budget("stays", "far", 1, 1), budget("a", "twice", 3, 1),
+		budget("b", "twice", 3, 1)}
 	pods := []pod{on("w1", "db"), on("w1", "db"), on("w1", "web"), on("w2", "far"), on("w1", "twice"), on("w1", "free")}
 	got := (&Drainer{}).blockingBudgets(budgetState{budgets: budgets, pods: pods}, map[string]int{"w1": 2})
 	if len(got) != 2 || !strings.Contains(got[0], "shop/db would hold up the drain of w1") || !strings.Contains(got[1], "shop/a and shop/b") {
@@ -39,8 +40,9 @@ func TestNodesThatAPlanDrains(t *testing.T) {
 	c := &Drainer{Nodes: []estate.Node{{Name: "cp", Role: estate.RoleControlPlane}, worker("reboots"), worker("restarts"), worker("dead")}}
 	var p plan.Plan
 	var known []kube.Node
-	for node, a := range map[string]plan.Action{"reboots": {Op: plan.Update, Disruption: plan.Reboot}, "restarts": {Op: plan.Update, Disruption: plan.Restart},
-		"dead": {Op: plan.Delete, Disruption: plan.Drain}, "leaves": {Op: plan.Delete, Disruption: plan.Drain}} {
+	for node, a := range map[string]plan.Action{"reboots": {Op: plan.Update, Disruption: plan.Reboot},
+		"restarts": {Op: plan.Update, Disruption: plan.Restart},
+		"dead":     {Op: plan.Delete, Disruption: plan.Drain}, "leaves": {Op: plan.Delete, Disruption: plan.Drain}} {
 		a.Step.Node, a.Step.Kind = node, map[plan.Op]blueprint.Kind{plan.Update: blueprint.KindMachine, plan.Delete: blueprint.KindRemovedNode}[a.Op]
 		p.Actions = append(p.Actions, a)
 		known = append(known, kube.Node{Name: node, Ready: node != "dead"})

@@ -34,7 +34,8 @@ func workloadOf(p pod) (workload, bool) {
 	}
 	w := workload{owner.APIVersion, owner.Kind, p.Namespace, owner.Name}
 	// A rollout can replace the ReplicaSet meanwhile. Its name is that of its Deployment and the hash.
-	if name, cut := strings.CutSuffix(w.Name, "-"+p.Labels[apps.DefaultDeploymentUniqueLabelKey]); cut && w.Kind == "ReplicaSet" {
+	name, cut := strings.CutSuffix(w.Name, "-"+p.Labels[apps.DefaultDeploymentUniqueLabelKey])
+	if cut && w.Kind == "ReplicaSet" {
 		w.Kind, w.Name = "Deployment", name
 	}
 	return w, true
@@ -124,7 +125,8 @@ func (s *census) lacks(ctx context.Context, w workload, want int, leaving string
 		return shortage{}, nil
 	}
 	cause := reason.OfPods(ctx, s.api, pods)
-	if i := slices.IndexFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName != "" && !s.nodes[p.Spec.NodeName] }); i >= 0 && cause == "" {
+	i := slices.IndexFunc(pods, func(p core.Pod) bool { return p.Spec.NodeName != "" && !s.nodes[p.Spec.NodeName] })
+	if i >= 0 && cause == "" {
 		cause = fmt.Sprintf("pod %s is on %s, which is not Ready or gone", pods[i].Name, pods[i].Spec.NodeName)
 	}
 	if cause == "" {

@@ -46,12 +46,16 @@ func (dr *Drainer) empty(ctx context.Context, api *kube.Client, k kube.Node, say
 	}
 	d := &draining{drainer: dr, api: api, say: say, node: k, asked: map[types.UID]bool{}, refused: map[types.UID]error{},
 		begun: time.Now(), tenantSeen: time.Now(), deleted: map[types.UID]time.Time{}}
-	err := dr.Limits.Until(ctx, dr.Limits.Drain+d.tenantsTime(), d.lookInTime, func(after time.Duration) error { return d.expired(ctx, after) })
+	err := dr.Limits.Until(ctx, dr.Limits.Drain+d.tenantsTime(), d.lookInTime, func(after time.Duration) error {
+		return d.expired(ctx, after)
+	})
 	return dr.giveBack(ctx, api, k, say, err)
 }
 
 // giveBack lets a node take pods again after a failure, unless a user cordoned it.
-func (dr *Drainer) giveBack(ctx context.Context, api *kube.Client, k kube.Node, say func(text string), err error) error {
+func (dr *Drainer) giveBack(
+	ctx context.Context, api *kube.Client, k kube.Node, say func(text string), err error,
+) error {
 	if err == nil {
 		return nil
 	}
@@ -224,7 +228,8 @@ func (d *draining) waiting(ctx context.Context) string {
 	p := d.first()
 	refusal := d.refused[p.UID]
 	if refusal == nil {
-		return and(fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), p), reason.Ending(ctx, d.api, p.Pod))
+		return and(fmt.Sprintf("waiting for %s to end, such as %s", count(len(d.left), "pod"), p),
+			reason.Ending(ctx, d.api, p.Pod))
 	}
 	text := fmt.Sprintf("waiting for %s; cannot evict %s: %s", count(len(d.left), "pod"), p, kube.Why(refusal))
 	if w, has := workloadOf(p); has { // a budget may wait for another pod of it
@@ -297,7 +302,8 @@ func (d *draining) expired(ctx context.Context, after time.Duration) error {
 		if d.apiErr != nil {
 			why += ": " + d.apiErr.Error()
 		}
-		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why, d.drainer.again()).Because(d.apiErr)
+		return outcome.Fail(fmt.Sprintf("%s was not emptied within %s", d.node.Name, after), why,
+			d.drainer.again()).Because(d.apiErr)
 	}
 	p := d.first()
 	do := advice.Sayf("look at it with `%s`", advice.Kubectl("describe", "pod", "-n", p.Namespace, p.Name))

@@ -65,7 +65,8 @@ const evictionOfDB = "/api/v1/namespaces/shop/pods/db-0/eviction"
 
 func TestDrainWaitsForANamespaceThatIsDeleted(t *testing.T) {
 	k := newKube(t, readyPod("db-0", "StatefulSet", "web-1"))
-	k.answers[evictionOfDB] = failure(http.StatusForbidden, "Forbidden", "it is being terminated", `,"details":{"causes":[{"reason":"NamespaceTerminating"}]}`)
+	k.answers[evictionOfDB] = failure(http.StatusForbidden, "Forbidden", "it is being terminated",
+		`,"details":{"causes":[{"reason":"NamespaceTerminating"}]}`)
 	k.answers["/apis/apps/v1/namespaces/shop/statefulsets/db"] = notThere
 	k.before = func(r *http.Request) {
 		if r.URL.Path == evictionOfDB {
@@ -111,7 +112,8 @@ func TestDrainSaysWhatHoldsIt(t *testing.T) {
 			k.pods = append(k.pods, unplaced(readyPod("db-1", "StatefulSet", "")))
 		}, []string{"budget web needs 2 healthy pods", "Insufficient cpu"}},
 		"two budgets": {func(k *fakeKube) {
-			k.answers[evictionOfDB] = failure(http.StatusInternalServerError, "", "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.", "")
+			k.answers[evictionOfDB] = failure(http.StatusInternalServerError, "",
+				"This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.", "")
 		}, []string{"more than one PodDisruptionBudget", "let only one"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -79,7 +79,8 @@ func (d *draining) deleteOverdue(ctx context.Context) {
 			delete(d.refused, p.UID)
 		default:
 			d.refused[p.UID] = err
-			d.drainer.Warn(fmt.Sprintf("the tenant's pod %s could not be deleted, and may stop with %s: %s", p, d.node.Name, kube.Why(err)))
+			d.drainer.Warn(fmt.Sprintf("the tenant's pod %s could not be deleted, and may stop with %s: %s", p, d.node.Name,
+				kube.Why(err)))
 		}
 	}
 	if len(deleted) > 0 {

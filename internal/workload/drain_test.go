@@ -21,9 +21,11 @@ func TestPodsOfARemovedNode(t *testing.T) {
 		pod          string
 		stays, alone bool
 	}{
-		"of a ReplicaSet":          {pod: `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","controller":true}]}}`},
-		"of a DaemonSet":           {pod: `{"metadata":{"ownerReferences":[{"kind":"DaemonSet","controller":true}]}}`, stays: true},
-		"of the kubelet itself":    {pod: `{"metadata":{"annotations":{"kubernetes.io/config.mirror":"x"},"ownerReferences":[{"kind":"Node","controller":true}]}}`, stays: true},
+		"of a ReplicaSet": {pod: `{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","controller":true}]}}`},
+		"of a DaemonSet":  {pod: `{"metadata":{"ownerReferences":[{"kind":"DaemonSet","controller":true}]}}`, stays: true},
+		"of the kubelet itself": {
+			pod: `{"metadata":{"annotations":{"kubernetes.io/config.mirror":"x"},"ownerReferences":[{"kind":"Node","controller":true}]}}`, stays: true,
+		},
 		"by hand":                  {pod: `{}`, alone: true},
 		"by hand, ended":           {pod: `{"status":{"phase":"Succeeded"}}`},
 		"owned and not controlled": {pod: `{"metadata":{"ownerReferences":[{"kind":"Thing"}]}}`, alone: true},

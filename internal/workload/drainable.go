@@ -79,7 +79,9 @@ func (dr *Drainer) drainObstacles(ctx context.Context, api *kube.Client, nodes [
 		}
 		lines = append(lines, dr.blockingBudgets(state, candidates)...)
 	}
-	earlier := workloadWait{drainer: dr, api: api, say: func(string) {}, awaited: func(string) bool { return true }, readOnly: true}
+	earlier := workloadWait{drainer: dr, api: api, say: func(string) {}, awaited: func(string) bool {
+		return true
+	}, readOnly: true}
 	missing, err := earlier.look(ctx)
 	if err != nil {
 		return nil, err
@@ -89,7 +91,8 @@ func (dr *Drainer) drainObstacles(ctx context.Context, api *kube.Client, nodes [
 			fmt.Sprintf("since an earlier drain, %s; repair it, or go on without it after `%s`", why, forgetNotes))
 	}
 	for _, failed := range dr.failedChecks(ctx, api) {
-		lines = append(lines, "a health check fails: "+failed.String()+"; repair that, or remove it from healthChecks in the file")
+		lines = append(lines,
+			"a health check fails: "+failed.String()+"; repair that, or remove it from healthChecks in the file")
 	}
 	return lines, nil
 }

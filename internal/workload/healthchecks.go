@@ -153,7 +153,8 @@ func (dr *Drainer) awaitHealth(ctx context.Context, api *kube.Client, node strin
 	}
 	begun := time.Now()
 	expired := func(after time.Duration) error {
-		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after), linesOf(failed), healthAdvice(dr.again()))
+		return outcome.Fail(fmt.Sprintf("%s is not drained: a health check of the file fails after %s", node, after),
+			linesOf(failed), healthAdvice(dr.again()))
 	}
 	return dr.Limits.Until(ctx, longest, func(ctx context.Context) error {
 		now := dr.failedChecks(ctx, api)

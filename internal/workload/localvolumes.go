@@ -18,7 +18,8 @@ func localVolumes(ctx context.Context, api *kube.Client, node core.Node, pods []
 func isLocal(v core.PersistentVolume, node core.Node, pods []pod) bool {
 	if v.Spec.NodeAffinity == nil { // a hostPath is wherever its pod runs
 		claim := v.Spec.ClaimRef
-		return v.Spec.HostPath != nil && claim != nil && slices.ContainsFunc(pods, func(p pod) bool { return p.Namespace == claim.Namespace && p.claims(claim.Name) })
+		return v.Spec.HostPath != nil && claim != nil &&
+			slices.ContainsFunc(pods, func(p pod) bool { return p.Namespace == claim.Namespace && p.claims(claim.Name) })
 	}
 	// Drivers of local storage name the node, each with a label of its own. Those of block storage name a zone.
 	where := v.Spec.NodeAffinity.Required
@@ -38,11 +39,13 @@ func pathOf(v core.PersistentVolume) string {
 
 // selectsOnly says that a selector names a node, and no other.
 func selectsOnly(s *core.NodeSelector, node string) bool {
-	return s != nil && len(s.NodeSelectorTerms) > 0 && !slices.ContainsFunc(s.NodeSelectorTerms, func(t core.NodeSelectorTerm) bool {
-		return !slices.ContainsFunc(slices.Concat(t.MatchExpressions, t.MatchFields), func(r core.NodeSelectorRequirement) bool {
-			return r.Operator == core.NodeSelectorOpIn && slices.Equal(r.Values, []string{node})
+	return s != nil && len(s.NodeSelectorTerms) > 0 &&
+		!slices.ContainsFunc(s.NodeSelectorTerms, func(t core.NodeSelectorTerm) bool {
+			return !slices.ContainsFunc(slices.Concat(t.MatchExpressions, t.MatchFields),
+				func(r core.NodeSelectorRequirement) bool {
+					return r.Operator == core.NodeSelectorOpIn && slices.Equal(r.Values, []string{node})
+				})
 		})
-	})
 }
 
 // selects says that a selector may choose a node. It takes comparisons of numbers for true: a list of losses

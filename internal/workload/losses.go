@@ -166,19 +166,24 @@ func (c Contents) keeps(folder string) bool {
 func below(folder, parent string) bool { return strings.HasPrefix(path.Clean(folder)+"/", parent+"/") }
 
 // systemPaths hold nothing that a node or its programs would not create again.
-var systemPaths = []string{"/dev", "/proc", "/sys", "/run", "/var/run", "/system", "/lib/modules", "/usr/lib/modules", "/etc/cni", "/opt/cni",
+var systemPaths = []string{"/dev", "/proc", "/sys", "/run", "/var/run", "/system", "/lib/modules", "/usr/lib/modules",
+	"/etc/cni", "/opt/cni",
 	"/etc/ssl", "/etc/localtime", "/var/lib/kubelet", "/var/lib/containerd"}
 
 func isSystemPath(v core.HostPathVolumeSource) bool {
-	if v.Type != nil && slices.Contains([]core.HostPathType{core.HostPathSocket, core.HostPathCharDev, core.HostPathBlockDev}, *v.Type) {
+	if v.Type != nil &&
+		slices.Contains([]core.HostPathType{core.HostPathSocket, core.HostPathCharDev, core.HostPathBlockDev}, *v.Type) {
 		return true
 	}
-	return path.Clean(v.Path) == "/" || slices.ContainsFunc(systemPaths, func(parent string) bool { return below(v.Path, parent) })
+	return path.Clean(v.Path) == "/" ||
+		slices.ContainsFunc(systemPaths, func(parent string) bool { return below(v.Path, parent) })
 }
 
 // automaticPrefixes are the beginnings of the keys of the labels and taints that programs give to each node.
-var automaticPrefixes = []string{core.LabelHostname, core.LabelOSStable, core.LabelArchStable, "beta.kubernetes.io/", "failure-domain.beta.kubernetes.io/",
-	"node.kubernetes.io/", "topology.kubernetes.io/", "node.cloudprovider.kubernetes.io/", "k8s.scaleway.com/", "topology.csi.scaleway.com/",
+var automaticPrefixes = []string{core.LabelHostname, core.LabelOSStable, core.LabelArchStable, "beta.kubernetes.io/",
+	"failure-domain.beta.kubernetes.io/",
+	"node.kubernetes.io/", "topology.kubernetes.io/", "node.cloudprovider.kubernetes.io/", "k8s.scaleway.com/",
+	"topology.csi.scaleway.com/",
 	"node.cilium.io/", autoscalerTaint, "DeletionCandidateOfClusterAutoscaler"}
 
 // setByHand lists what the Kubernetes node has, and a new one would not get.
@@ -189,7 +194,8 @@ func (c Contents) setByHand() (out []string) {
 		var owned []string
 		_ = json.Unmarshal([]byte(n.Annotations[annotation]), &owned) // none, if it is not a list
 		_, inFile := wanted[key]
-		return inFile || slices.Contains(owned, key) || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+		return inFile || slices.Contains(owned, key) ||
+			slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	}
 	for key, value := range n.Labels {
 		if !comesBack(key, c.Labelling.OwnedLabels, c.Labelling.Labels) {

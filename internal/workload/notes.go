@@ -102,7 +102,8 @@ func (m *noteStore) read(ctx context.Context, api *kube.Client) (map[string]drai
 	}
 	for node, text := range stored.Data {
 		var note drainNote
-		if _, newer := m.notes[node]; !newer && json.Unmarshal([]byte(text), &note) == nil && time.Since(note.At) < noteLifetime {
+		_, newer := m.notes[node]
+		if !newer && json.Unmarshal([]byte(text), &note) == nil && time.Since(note.At) < noteLifetime {
 			m.notes[node] = note
 		}
 	}
@@ -132,12 +133,15 @@ func (m *noteStore) write(ctx context.Context, api *kube.Client, node string, no
 	if value == nil {
 		return nil
 	}
-	return api.Post(ctx, configMapsURI, core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: notesName}, Data: map[string]string{node: *value}})
+	return api.Post(ctx, configMapsURI,
+		core.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: notesName}, Data: map[string]string{node: *value}})
 }
 
 // noteWorkloads notes the workloads of the ready pods that are about to leave a node. It fails only if they cannot
 // be counted: a webhook that refuses the ConfigMap must not keep a node from being replaced.
-func (dr *Drainer) noteWorkloads(ctx context.Context, api *kube.Client, k kube.Node, pods []pod, say func(text string)) error {
+func (dr *Drainer) noteWorkloads(
+	ctx context.Context, api *kube.Client, k kube.Node, pods []pod, say func(text string),
+) error {
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p pod) bool {
 		_, has := workloadOf(p)
 		return !has || !reason.Ready(p.Pod)
@@ -168,10 +172,13 @@ func (dr *Drainer) noteWorkloads(ctx context.Context, api *kube.Client, k kube.N
 		found[w] = m
 	}
 	for _, old := range notes[k.Name].Workloads { // an earlier drain of this node may have counted more ready pods
-		found[old.workload] = notedWorkload{old.workload, max(old.Ready, found[old.workload].Ready), max(old.Pinned, found[old.workload].Pinned)}
+		found[old.workload] = notedWorkload{old.workload, max(old.Ready, found[old.workload].Ready),
+			max(old.Pinned, found[old.workload].Pinned)}
 	}
 	note := drainNote{At: time.Now().UTC().Truncate(time.Second)}
-	note.Workloads = slices.SortedFunc(maps.Values(found), func(a, b notedWorkload) int { return strings.Compare(a.String(), b.String()) })
+	note.Workloads = slices.SortedFunc(maps.Values(found), func(a, b notedWorkload) int {
+		return strings.Compare(a.String(), b.String())
+	})
 	if err := dr.notes.write(ctx, api, k.Name, note); err != nil {
 		say("a later run will not know which workloads moved: " + err.Error())
 	}

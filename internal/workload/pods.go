@@ -60,7 +60,8 @@ func (p pod) graceWithin(limit time.Duration) int64 {
 // ignoresCordon says that a controller can put a pod like this one on a cordoned node.
 func (p pod) ignoresCordon() bool {
 	return p.namesNode() || slices.ContainsFunc(p.Spec.Tolerations, func(t core.Toleration) bool {
-		return (t.Effect == "" || t.Effect == core.TaintEffectNoSchedule) && (t.Key == "" || t.Key == core.TaintNodeUnschedulable) &&
+		return (t.Effect == "" || t.Effect == core.TaintEffectNoSchedule) &&
+			(t.Key == "" || t.Key == core.TaintNodeUnschedulable) &&
 			(t.Operator == core.TolerationOpExists || t.Value == "")
 	})
 }
@@ -91,13 +92,16 @@ func fieldsIn(f metav1.ManagedFieldsEntry) (set managedFields) {
 // pinned says that no other node can run the pod. local are the PersistentVolumes of its node.
 func (p pod) pinned(local []core.PersistentVolume) bool {
 	node := p.Spec.NodeName
-	if a := p.Spec.Affinity; a != nil && a.NodeAffinity != nil && selectsOnly(a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution, node) {
+	a := p.Spec.Affinity
+	if a != nil && a.NodeAffinity != nil &&
+		selectsOnly(a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution, node) {
 		return true
 	}
-	return p.namesNode() || p.Spec.NodeSelector[core.LabelHostname] == node || slices.ContainsFunc(local, func(v core.PersistentVolume) bool {
-		claim := v.Spec.ClaimRef
-		return claim != nil && v.Spec.NodeAffinity != nil && claim.Namespace == p.Namespace && p.claims(claim.Name)
-	})
+	return p.namesNode() || p.Spec.NodeSelector[core.LabelHostname] == node ||
+		slices.ContainsFunc(local, func(v core.PersistentVolume) bool {
+			claim := v.Spec.ClaimRef
+			return claim != nil && v.Spec.NodeAffinity != nil && claim.Namespace == p.Namespace && p.claims(claim.Name)
+		})
 }
 
 func (p pod) claims(name string) bool {
@@ -137,7 +141,8 @@ func abandoned(pods []pod, t Tenants) (refused string, remedy advice.Advice) {
 	namespace, name, _ := strings.Cut(alone[0], "/")
 	remedy = advice.Sayf("delete it if you do not need it, with `%s`, or keep the node",
 		advice.Kubectl("delete", "pod", "-n", namespace, name))
-	return "no controller would start " + strings.Join(alone, ", ") + " on another node", remedy.And(t.timeoutAdvice(namespaces...))
+	return "no controller would start " + strings.Join(alone, ", ") + " on another node",
+		remedy.And(t.timeoutAdvice(namespaces...))
 }
 
 // writes says whether a container of the pod may write to a volume.

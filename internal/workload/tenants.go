@@ -28,7 +28,8 @@ func (dr *Drainer) ReadTenants(ctx context.Context, api *kube.Client) (Tenants, 
 		return Tenants{}, nil
 	}
 	t := Tenants{timeout: dr.Tenants.Drain()}
-	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
+	all, err := kube.List[core.Namespace](ctx, api, "/api/v1/namespaces",
+		url.Values{"labelSelector": {estate.TenantLabel}})
 	if err != nil && t.timeout > 0 { // without a timeout, the list only improves advice
 		return t, err
 	}
@@ -46,7 +47,8 @@ func (t Tenants) Limited(namespace string) bool {
 // timeoutAdvice is the lasting remedy if an object in one of these namespaces stops a drain. It is empty unless one of
 // them is a tenant's, and the file has no tenants.drainTimeout.
 func (t Tenants) timeoutAdvice(namespaces ...string) advice.Advice {
-	if t.timeout > 0 || !slices.ContainsFunc(namespaces, func(name string) bool { return slices.Contains(t.namespaces, name) }) {
+	if t.timeout > 0 ||
+		!slices.ContainsFunc(namespaces, func(name string) bool { return slices.Contains(t.namespaces, name) }) {
 		return advice.Advice{}
 	}
 	return advice.Say("to keep tenants from stopping drains, set tenants.drainTimeout in the file, for example to 5m")
@@ -64,6 +66,7 @@ func (t Tenants) planLines(leaving []pod) []string {
 		return nil
 	}
 	slices.Sort(namespaces)
-	return []string{fmt.Sprintf("the pods of these tenants get %s to leave, and are then deleted whatever their budgets say: %s",
+	return []string{fmt.Sprintf(
+		"the pods of these tenants get %s to leave, and are then deleted whatever their budgets say: %s",
 		t.timeout, strings.Join(slices.Compact(namespaces), ", "))}
 }

@@ -14,7 +14,8 @@ func (dr *Drainer) awaitTurn(ctx context.Context, api *kube.Client, k kube.Node,
 	if !Serves(k) || dr.Restoring { // after a restore, the notes and the workloads are those of the snapshot
 		return nil
 	}
-	w := workloadWait{drainer: dr, api: api, say: say, failure: k.Name + " is not drained: workloads that left other nodes are not ready again",
+	w := workloadWait{drainer: dr, api: api, say: say,
+		failure:    k.Name + " is not drained: workloads that left other nodes are not ready again",
 		awaited:    func(node string) bool { return node != k.Name && !dr.notes.isAway(node) },
 		beforeLook: func(ctx context.Context) error { return dr.uncordonBeforeTurn(ctx, api) }}
 	if err := w.wait(ctx); err != nil {
@@ -57,7 +58,8 @@ func (dr *Drainer) awaitReturn(ctx context.Context, api *kube.Client, node strin
 	if !dr.notes.has(node) {
 		return nil
 	}
-	return workloadWait{drainer: dr, api: api, say: say, failure: node + " is back, but its workloads are not ready again", changed: true,
+	return workloadWait{drainer: dr, api: api, say: say, failure: node + " is back, but its workloads are not ready again",
+		changed: true,
 		awaited: func(name string) bool { return name == node }}.wait(ctx)
 }
 
@@ -66,7 +68,8 @@ func (dr *Drainer) awaitElsewhere(ctx context.Context, api *kube.Client, node st
 	if !dr.notes.has(node) {
 		return nil
 	}
-	return workloadWait{drainer: dr, api: api, say: say, failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
+	return workloadWait{drainer: dr, api: api, say: say,
+		failure: node + " is not deleted: its workloads are not ready on other nodes", leaving: node,
 		awaited: func(name string) bool { return name == node }}.wait(ctx)
 }
 

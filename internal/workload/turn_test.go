@@ -153,7 +153,9 @@ func TestHealthChecksHoldTheNextNode(t *testing.T) {
 		"whole numbers": {"CephCluster", `status.mons >= spec.mons - 1`, good, nil},
 		"it is false for one": {"CephCluster", `status.ceph.health == "HEALTH_OK" && spec.key != ""`, good + "," + bad,
 			[]string{"web-2 is not drained", "false for rook/b; status.ceph.health is HEALTH_WARN", "remove it from healthChecks"}},
-		"a condition":      {"CephCluster", `status.conditions.exists(c, c.type == "Ready" && c.status == "True")`, good, []string{"Ready is False: 12 groups are degraded"}},
+		"a condition": {
+			"CephCluster", `status.conditions.exists(c, c.type == "Ready" && c.status == "True")`, good, []string{"Ready is False: 12 groups are degraded"},
+		},
 		"a missing field":  {"CephCluster", `status.phase == "Ready"`, good, []string{"rook/a: no such key: phase"}},
 		"no true or false": {"CephCluster", `status.mons`, good, []string{"not true or false"}},
 		"no object":        {"CephCluster", `true`, "", []string{"no such object"}},

@@ -45,7 +45,8 @@ func ownedOf(have *kube.Object, version string) fields {
 	entries, _ := field.([]any)
 	for _, entry := range entries {
 		e, _ := entry.(map[string]any)
-		if e["manager"] == kube.Manager && e["operation"] == string(metav1.ManagedFieldsOperationApply) && e["subresource"] == nil && e["apiVersion"] == version {
+		if e["manager"] == kube.Manager && e["operation"] == string(metav1.ManagedFieldsOperationApply) &&
+			e["subresource"] == nil && e["apiVersion"] == version {
 			owned, _ := e["fieldsV1"].(fields)
 			owned = maps.Clone(owned)
 			delete(owned, "f:status")

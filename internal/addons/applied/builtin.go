@@ -57,5 +57,6 @@ func (c comparison) isDefault(parent, name string, value any) bool {
 // leaves says that an apply leaves a map as it is, with the keys of others. Charts often send these without any.
 func (c comparison) leaves(name string, sent any) bool {
 	keys, isMap := sent.(map[string]any)
-	return c.builtIn && (sent == nil || isMap && len(keys) == 0) && slices.Contains([]string{"annotations", "labels", "strategy", "updateStrategy"}, name)
+	return c.builtIn && (sent == nil || isMap && len(keys) == 0) &&
+		slices.Contains([]string{"annotations", "labels", "strategy", "updateStrategy"}, name)
 }

@@ -54,7 +54,8 @@ func (c comparison) next(owned fields, name string, sent, stored, live any) any 
 }
 
 // plainMaps have no defaults, so a key that is no longer sent goes.
-var plainMaps = []string{"annotations", "binaryData", "data", "hard", "labels", "limits", "matchLabels", "nodeSelector", "parameters", "requests"}
+var plainMaps = []string{"annotations", "binaryData", "data", "hard", "labels", "limits", "matchLabels", "nodeSelector",
+	"parameters", "requests"}
 
 // nextKeys returns a mapping after an apply. Keys that bastide owned and no longer sends are removed where no default
 // can bring them back.

@@ -40,7 +40,8 @@ type Cache struct {
 	room  int64
 }
 
-// Open gives the cache of this build of the program. The secret must be too long to guess. It touches no file of the cache.
+// Open gives the cache of this build of the program. The secret must be too long to guess. It touches no file of the
+// cache.
 func Open(dir, secret string) *Cache {
 	build, err := program()
 	if err != nil {

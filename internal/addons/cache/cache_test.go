@@ -53,7 +53,8 @@ func TestOnlyTheSameIsKept(t *testing.T) {
 		t.Error("it is kept for another input")
 	}
 	failure := errors.New("no")
-	if _, err := Get(Open(dir, "key"), "c", func() (string, error) { return "", failure }); !errors.Is(err, failure) || !computes(t, Open(dir, "key"), "c") {
+	if _, err := Get(Open(dir, "key"), "c", func() (string, error) { return "", failure }); !errors.Is(err, failure) ||
+		!computes(t, Open(dir, "key"), "c") {
 		t.Errorf("a failure gives %v, or is kept", err)
 	}
 	for _, file := range files(t, dir) {

@@ -179,9 +179,10 @@ func (d *randomFuncs) sign(c *x509.Certificate, key crypto.Signer, by *certifica
 // template is the certificate as Helm makes it, but for its dates.
 func (r request) template() (*x509.Certificate, error) {
 	c := &x509.Certificate{
-		Subject: pkix.Name{CommonName: r.name}, NotBefore: clock, NotAfter: forEver, IsCA: r.authority, BasicConstraintsValid: true,
-		KeyUsage:    x509.KeyUsageKeyEncipherment | x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		Subject: pkix.Name{CommonName: r.name}, NotBefore: clock, NotAfter: forEver, IsCA: r.authority,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageKeyEncipherment | x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if r.authority {
 		c.KeyUsage |= x509.KeyUsageCertSign

@@ -74,7 +74,9 @@ func (f field) decoded(layers int) field {
 	if err != nil {
 		text = nil
 	}
-	return field{f.path, string(text), func(text string) { f.set(base64.StdEncoding.EncodeToString([]byte(text))) }}.decoded(layers - 1)
+	return field{f.path, string(text), func(text string) {
+		f.set(base64.StdEncoding.EncodeToString([]byte(text)))
+	}}.decoded(layers - 1)
 }
 
 // stored is a Secret as the API server keeps it.

@@ -38,7 +38,8 @@ func Fill(c *helm.Chart, release Release, random *Random, s Secrets) (*Rendered,
 		d.now = s.Now
 		d.renew = renew
 		p, err := r.run(d)
-		if err != nil || !slices.EqualFunc(p.recorded, random.Calls, func(d recordedCall, c Call) bool { return d.function == c.Function }) {
+		if err != nil ||
+			!slices.EqualFunc(p.recorded, random.Calls, func(d recordedCall, c Call) bool { return d.function == c.Function }) {
 			return nil, outcome.Refuse("the chart "+c.Name()+" cannot be rendered with its random values",
 				"a template fails on one of them, and its words could show the secret", giveYourOwn)
 		}
@@ -102,8 +103,8 @@ func (s Spot) in(o *kube.Object) (f field, at span, found bool) {
 }
 
 // keep copies the cluster's text at the spots into the rendered objects. It is for values that a template has cut or
-// hashed, so that the original cannot be read back. A spot that the cluster lacks gets the text that was kept at another
-// spot with the same rendered text.
+// hashed, so that the original cannot be read back. A spot that the cluster lacks gets the text that was kept at
+// another spot with the same rendered text.
 func (s Secrets) keep(spots []Spot, p *pass) {
 	kept := map[string]string{}
 	var missing []func()

@@ -148,13 +148,15 @@ func TestValuesOutlastAnUpgrade(t *testing.T) {
 
 // Clusters have these values. They must never change.
 func TestDerivedValuesNeverChange(t *testing.T) {
-	got := filled(t, "seed", nil, "", "templates/a.yaml\n{{ $ca := genCA \"ca\" 1 }}"+secret("db", "a", "randAlphaNum 12", "b", "uuidv4", "c", "randBytes 9",
-		"d", "randAlpha 12 | lower", "e", `printf "key: %s\n" (randNumeric 12)`, "f", "$ca.Key | sha1sum"))
+	got := filled(t, "seed", nil, "",
+		"templates/a.yaml\n{{ $ca := genCA \"ca\" 1 }}"+secret("db", "a", "randAlphaNum 12", "b", "uuidv4", "c", "randBytes 9",
+			"d", "randAlpha 12 | lower", "e", `printf "key: %s\n" (randNumeric 12)`, "f", "$ca.Key | sha1sum"))
 	var all []string
 	for _, key := range strings.Split("abcdef", "") {
 		all = append(all, value(t, got, "db", "data."+key))
 	}
-	if want := "gYc0MWTeHQAr 8646e589-20bf-4804-8296-2bd69684de72 p1RCTsZ5+7vY shfcwjaraova key: 757238239952\n 108f49f97779be2268d09541228c0f1ce7bace82"; strings.Join(all, " ") != want {
+	want := "gYc0MWTeHQAr 8646e589-20bf-4804-8296-2bd69684de72 p1RCTsZ5+7vY shfcwjaraova key: 757238239952\n 108f49f97779be2268d09541228c0f1ce7bace82"
+	if strings.Join(all, " ") != want {
 		t.Errorf("got %q", strings.Join(all, " "))
 	}
 }
@@ -168,7 +170,8 @@ func TestOnlyTheRandomPartStays(t *testing.T) {
 		got := filled(t, "seed", live, "", begin+secret("app", "url", `printf "db://app:%s@new" $p`)+
 			secret("db", "config", `printf "host: new\nguest:\n  password: %s\nadmin:\n  password: %s\n" (randAlphaNum 16) $p`))
 		config := value(t, got, "db", "data.config")
-		if !strings.HasPrefix(config, "host: new\n") || !strings.HasSuffix(config, "admin:\n  password: "+password+"\n") || strings.Count(config, password) != 1 ||
+		if !strings.HasPrefix(config, "host: new\n") || !strings.HasSuffix(config, "admin:\n  password: "+password+"\n") ||
+			strings.Count(config, password) != 1 ||
 			value(t, got, "app", "data.url") != "db://app:"+password+"@new" {
 			t.Errorf("%s was %s; now the fields are %q and %q", expression, password, config, value(t, got, "app", "data.url"))
 		}

@@ -31,7 +31,8 @@ const (
 	Failed         = release.HookFailed
 )
 
-var events = []Event{PreInstall, PostInstall, PreUpgrade, PostUpgrade, PreDelete, PostDelete, release.HookPreRollback, release.HookPostRollback}
+var events = []Event{PreInstall, PostInstall, PreUpgrade, PostUpgrade, PreDelete, PostDelete, release.HookPreRollback,
+	release.HookPostRollback}
 
 // Hook is an object that Helm creates at some events, and not with the others.
 type Hook struct {

@@ -50,19 +50,22 @@ func TestHooksOfAnUpgrade(t *testing.T) {
 		"templates/_password.tpl\n" + `{{ define "password" }}{{ if not .Values.p }}
 			{{- $old := lookup "v1" "Secret" "shop" "db" }}{{ if and .Release.IsUpgrade (not $old) }}{{ fail "give the password" }}{{ end }}
 			{{- $_ := set .Values "p" (dig "data" "p" "" $old | b64dec | default (randAlphaNum 16)) }}{{ end }}{{ .Values.p }}{{ end }}`,
-		"templates/a.yaml\n" + `{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {p: {{ include "password" . }}, new: "{{ .Release.IsInstall }}"}}` +
+		"templates/a.yaml\n" +
+			`{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {p: {{ include "password" . }}, new: "{{ .Release.IsInstall }}"}}` +
 			hook("Pod", "always", "post-install,post-upgrade", "") +
 			"{{ if .Release.IsUpgrade }}" + hook("Pod", "migrate", "pre-install,pre-upgrade", `p: {{ include "password" . }}`) +
 			"{{ else }}" + hook("Pod", "create", "pre-install,pre-upgrade", "") + "{{ end }}",
 	}
 	got := filled(t, "seed", nil, "", files...)
-	for event, want := range map[Event]string{PreInstall: "Pod/create", PreUpgrade: "Pod/migrate", PostInstall: "Pod/always", PostUpgrade: "Pod/always"} {
+	for event, want := range map[Event]string{PreInstall: "Pod/create", PreUpgrade: "Pod/migrate", PostInstall: "Pod/always",
+		PostUpgrade: "Pod/always"} {
 		if names := hookNames(At(got.Hooks, event)); names != want {
 			t.Fatalf("%s has %s, want %s", event, names, want)
 		}
 	}
 	migrate := At(got.Hooks, PreUpgrade)[0]
-	if password := value(t, got, "db", "data.p"); migrate.Object.GetAnnotations()["p"] != password || !migrate.Upgrade || value(t, got, "db", "data.new") != "true" {
+	password := value(t, got, "db", "data.p")
+	if migrate.Object.GetAnnotations()["p"] != password || !migrate.Upgrade || value(t, got, "db", "data.new") != "true" {
 		t.Errorf("the hook is %v, and the Secret %v", migrate, got.Objects)
 	}
 }

@@ -59,7 +59,8 @@ func rsaKey(next func(n int) []byte, bits int) *rsa.PrivateKey {
 	p := prime()
 	q := prime()
 	totient := new(big.Int).Mul(new(big.Int).Sub(p, one), new(big.Int).Sub(q, one))
-	key := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: exponent}, D: new(big.Int).ModInverse(e, totient), Primes: []*big.Int{p, q}}
+	key := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: exponent},
+		D: new(big.Int).ModInverse(e, totient), Primes: []*big.Int{p, q}}
 	key.Precompute()
 	return key
 }

@@ -47,14 +47,16 @@ type document struct {
 
 // values are what templates see. The chart's schema judges them, unless trusted says otherwise.
 func (r *renderer) values(upgrade, trusted bool) (common.Values, error) {
-	options := common.ReleaseOptions{Name: r.Name, Namespace: r.Namespace, Revision: 1, IsInstall: !upgrade, IsUpgrade: upgrade}
+	options := common.ReleaseOptions{Name: r.Name, Namespace: r.Namespace, Revision: 1, IsInstall: !upgrade,
+		IsUpgrade: upgrade}
 	if upgrade {
 		options.Revision = 2
 	}
 	values, err := util.ToRenderValuesWithSchemaValidation(r.chart, r.Values, options, r.capabilities, trusted)
 	if err != nil {
-		return nil, outcome.Refuse("the chart "+r.chart.Name()+" refuses its values", hide(strings.TrimSpace(err.Error()), r.Values),
-			"correct values and valuesFiles of the add-on "+r.Name)
+		return nil,
+			outcome.Refuse("the chart "+r.chart.Name()+" refuses its values", hide(strings.TrimSpace(err.Error()), r.Values),
+				"correct values and valuesFiles of the add-on "+r.Name)
 	}
 	return values, nil
 }

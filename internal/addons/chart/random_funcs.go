@@ -20,8 +20,8 @@ import (
 	"bastide/internal/vault"
 )
 
-// randomFuncs replaces Helm's random functions during one rendering of a chart. Each call takes its value from a callSource,
-// so the rendering can be repeated, and each call is recorded.
+// randomFuncs replaces Helm's random functions during one rendering of a chart. Each call takes its value from a
+// callSource, so the rendering can be repeated, and each call is recorded.
 type randomFuncs struct {
 	sourceOf  func(call int) callSource // gives the source for each call, by the number of the call
 	clock     time.Time                 // the time that templates see
@@ -131,10 +131,12 @@ func (d *randomFuncs) functions() template.FuncMap {
 		"randNumeric":  text(digits[:9], digits),
 		"randBytes":    func(n int) string { return d.keptOrFresh("text", func(l callSource) string { return l.bytes(n) }) },
 		"uuidv4":       func() string { return d.keptOrFresh("text", callSource.uuid) },
-		"shuffle":      func(s string) string { return d.keptOrFresh("text", func(l callSource) string { return l.shuffle(s) }) },
-		"randInt":      d.integer,
-		"bcrypt":       d.bcrypt,
-		"encryptAES":   d.encrypt,
+		"shuffle": func(s string) string {
+			return d.keptOrFresh("text", func(l callSource) string { return l.shuffle(s) })
+		},
+		"randInt":    d.integer,
+		"bcrypt":     d.bcrypt,
+		"encryptAES": d.encrypt,
 		"htpasswd": func(user, password string) string {
 			if strings.Contains(user, ":") {
 				return "invalid username: " + user
@@ -216,7 +218,8 @@ func (d *randomFuncs) encrypt(password, text string) (string, error) {
 		return base64.StdEncoding.EncodeToString(out)
 	}
 	l := d.next()
-	if old, err := base64.StdEncoding.DecodeString(l.live[0]); err == nil && len(old) > aes.BlockSize && with(old[:aes.BlockSize]) == l.live[0] {
+	if old, err := base64.StdEncoding.DecodeString(l.live[0]); err == nil && len(old) > aes.BlockSize &&
+		with(old[:aes.BlockSize]) == l.live[0] {
 		return d.record("encryptAES", l.live[0]), nil
 	}
 	return d.record("encryptAES", with(l.stream("vector "+text)(aes.BlockSize))), nil

@@ -19,7 +19,8 @@ const giveYourOwn = "find the value of the chart that takes your own password or
 
 // differs refuses an object of which chance decides more than values.
 func differs(d document) error {
-	return outcome.Refuse(fmt.Sprintf("the template %s gives another %s %s each time", d.template, d.GetKind(), d.GetName()),
+	return outcome.Refuse(fmt.Sprintf("the template %s gives another %s %s each time", d.template, d.GetKind(),
+		d.GetName()),
 		"a random value decides whether it exists, its name or which fields it has", giveYourOwn)
 }
 

@@ -59,7 +59,9 @@ func Render(c *helm.Chart, release Release) (*Rendered, error) {
 		if r.upgrades = err == nil && both.upgradeDiffers(); r.upgrades {
 			blank = &both
 		} else if err != nil && mentions(c, upgradeHook) {
-			warnings = append(warnings, "the chart cannot be rendered for an upgrade without a cluster, so an upgrade runs the hooks that `helm template` shows")
+			warnings = append(warnings,
+				"the chart cannot be rendered for an upgrade without a cluster, "+
+					"so an upgrade runs the hooks that `helm template` shows")
 		}
 	}
 	out := r.result(blank)
@@ -94,11 +96,14 @@ func (release Release) prepare(c *helm.Chart) (*renderer, error) {
 		}
 	}
 	if len(lacks) > 0 {
-		return nil, outcome.Refuse("the chart "+c.Name()+" lacks the chart "+strings.Join(lacks, " and the chart "), "its folder charts does not have it",
+		return nil, outcome.Refuse("the chart "+c.Name()+" lacks the chart "+strings.Join(lacks, " and the chart "),
+			"its folder charts does not have it",
 			"run `helm dependency build` in the chart's folder")
 	}
 	// Only now the chart has lost the dependencies that are off, and their definitions.
-	for _, crd := range slices.SortedFunc(slices.Values(c.CRDObjects()), func(a, b helm.CRD) int { return strings.Compare(a.Filename, b.Filename) }) {
+	for _, crd := range slices.SortedFunc(slices.Values(c.CRDObjects()), func(a, b helm.CRD) int {
+		return strings.Compare(a.Filename, b.Filename)
+	}) {
 		objects, err := kube.Decode(crd.File.Data)
 		if err != nil {
 			return nil, outcome.Refuse("the chart's "+crd.Filename+" is not a Kubernetes manifest", err.Error(),

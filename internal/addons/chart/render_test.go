@@ -88,17 +88,28 @@ func TestRenderRefuses(t *testing.T) {
 		values string
 		want   string
 	}{
-		"a chance object":    {[]string{"templates/a.yaml\n{{ if eq 1 (randInt 0 2) }}{apiVersion: v1, kind: Secret, metadata: {name: x}}{{ end }}"}, "", "another Secret x"},
-		"a secret in a name": {[]string{"templates/a.yaml\n{{ $p := randAlpha 16 }}{apiVersion: v1, kind: Secret, metadata: {name: x-{{ sha256sum $p | trunc 8 }}}, stringData: {p: {{ $p }}}}"}, "", "its name"},
-		"a chance field":     {[]string{"templates/a.yaml\n{apiVersion: v1, kind: Secret, metadata: {name: x}, stringData: { {{ randAlpha 16 }}: admin}}"}, "", "which fields it has"},
-		"two templates":      {[]string{"templates/a.yaml\nkind: {", "templates/b.yaml\nkind: {"}, "", "a.yaml does not give a Kubernetes manifest, and neither does app/templates/b.yaml"},
-		"an unknown value":   {[]string{"values.schema.json\n" + `{"properties": {"size": {}}, "additionalProperties": false}`}, "sice: 1", "'sice' not allowed"},
-		"a remote schema":    {[]string{"values.schema.json\n" + `{"$ref": "https://example.org/schema.json"}`}, "", "external schema $ref"},
-		"a local schema":     {[]string{"values.schema.json\n" + `{"$ref": "file:///etc/passwd"}`}, "", "external schema $ref"},
-		"an old cluster":     {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, kubeVersion: '>= 1.99'}"}, "", "does not support Kubernetes 1.36.3"},
-		"no dependency":      {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, dependencies: [{name: redis, version: 1.x}]}"}, "", "lacks the chart redis"},
-		"no manifest":        {[]string{"templates/a.yaml\nkind: {"}, "", "app/templates/a.yaml does not give a Kubernetes manifest"},
-		"a missing value":    {[]string{settings(`{{ required "give a size" .Values.size }}`)}, "", "give a size"},
+		"a chance object": {[]string{"templates/a.yaml\n{{ if eq 1 (randInt 0 2) }}{apiVersion: v1, kind: Secret, metadata: {name: x}}{{ end }}"}, "",
+			"another Secret x"},
+		"a secret in a name": {
+			[]string{
+				"templates/a.yaml\n{{ $p := randAlpha 16 }}{apiVersion: v1, kind: Secret, metadata: {name: x-{{ sha256sum $p | trunc 8 }}}, stringData: {p: " +
+					"{{ $p }}}}",
+			}, "", "its name",
+		},
+		"a chance field": {[]string{"templates/a.yaml\n{apiVersion: v1, kind: Secret, metadata: {name: x}, stringData: { {{ randAlpha 16 }}: admin}}"},
+			"", "which fields it has"},
+		"two templates": {[]string{"templates/a.yaml\nkind: {", "templates/b.yaml\nkind: {"}, "",
+			"a.yaml does not give a Kubernetes manifest, and neither does app/templates/b.yaml"},
+		"an unknown value": {[]string{"values.schema.json\n" + `{"properties": {"size": {}}, "additionalProperties": false}`}, "sice: 1",
+			"'sice' not allowed"},
+		"a remote schema": {[]string{"values.schema.json\n" + `{"$ref": "https://example.org/schema.json"}`}, "", "external schema $ref"},
+		"a local schema":  {[]string{"values.schema.json\n" + `{"$ref": "file:///etc/passwd"}`}, "", "external schema $ref"},
+		"an old cluster": {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, kubeVersion: '>= 1.99'}"}, "",
+			"does not support Kubernetes 1.36.3"},
+		"no dependency": {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, dependencies: [{name: redis, version: 1.x}]}"}, "",
+			"lacks the chart redis"},
+		"no manifest":     {[]string{"templates/a.yaml\nkind: {"}, "", "app/templates/a.yaml does not give a Kubernetes manifest"},
+		"a missing value": {[]string{settings(`{{ required "give a size" .Values.size }}`)}, "", "give a size"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Render(chartWith(t, c.files...), withValues(t, c.values)); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -176,7 +187,8 @@ func TestTheTimeGetsAWarning(t *testing.T) {
 		"templates/a.yaml\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a{{ now | unixEpoch }}, annotations: {at: {{ now | quote }}}}}": 0,
 	} {
 		got, err := Render(chartWith(t, template), withValues(t, ""))
-		if err != nil || len(got.Warnings) != want || got.Random != nil || want > 0 && !strings.HasPrefix(got.Warnings[0], "data.value of ConfigMap settings depends on the time") {
+		if err != nil || len(got.Warnings) != want || got.Random != nil ||
+			want > 0 && !strings.HasPrefix(got.Warnings[0], "data.value of ConfigMap settings depends on the time") {
 			t.Errorf("%s gives %v, %v", template, got, err)
 		}
 	}

@@ -49,7 +49,8 @@ func (s Spot) find(text string) (at span, found bool) {
 			return at, rest != ""
 		}
 		rest, _, _ = strings.Cut(rest, "\n")
-		if s.After != "" && len(rest) > s.Length && rest[s.Length:s.Length+1] == s.After && !strings.ContainsAny(rest[:s.Length], " \"'") {
+		if s.After != "" && len(rest) > s.Length && rest[s.Length:s.Length+1] == s.After &&
+			!strings.ContainsAny(rest[:s.Length], " \"'") {
 			rest = rest[:s.Length] // the value can have that character too
 		} else if s.After != "" {
 			rest, _, _ = strings.Cut(rest, s.After)

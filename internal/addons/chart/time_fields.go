@@ -13,8 +13,9 @@ import (
 // also added to Random.Times and keeps the value that the cluster has.
 func (r *renderer) findTimeFields(blank *pass, out *Rendered) {
 	warn := func(what string) {
-		out.Warnings = append(out.Warnings, what+" depends on the time, which for a chart is always "+clock.Format(time.DateOnly)+
-			"; if that matters, set it in the values")
+		out.Warnings = append(out.Warnings,
+			what+" depends on the time, which for a chart is always "+clock.Format(time.DateOnly)+
+				"; if that matters, set it in the values")
 	}
 	d := newRandomFuncs(blanks)
 	d.clock = clock.AddDate(31, 9, 25).Add(13*time.Hour + 41*time.Minute + 53*time.Second)
@@ -34,7 +35,8 @@ func (r *renderer) findTimeFields(blank *pass, out *Rendered) {
 		if !blank.documents[s.document].upgrade {
 			warn(fmt.Sprintf("%s of %s %s", s.path, name.Kind, name.Name))
 		}
-		if at := spans(s.other, s.text); name.Kind == "Secret" && len(at) > 0 && at[0].from == 0 && !strings.Contains(s.text, "\n") {
+		at := spans(s.other, s.text)
+		if name.Kind == "Secret" && len(at) > 0 && at[0].from == 0 && !strings.Contains(s.text, "\n") {
 			out.Random = cmp.Or(out.Random, &Random{Calls: blank.calls(), Upgrades: r.upgrades})
 			out.Random.Times = append(out.Random.Times, Spot{Object: name, Field: s.path, Before: []string{`\A`}})
 			if !slices.Contains(out.Random.Objects, name) {

@@ -38,8 +38,9 @@ type changedField struct {
 
 // checksum finds the labels and annotations that only make pods start again.
 var (
-	checksum = regexp.MustCompile(`(?i)(^|\.)metadata\.(annotations|labels)\..*(checksum|hash|digest|rollme|restart|redeploy)`)
-	digest   = regexp.MustCompile(`^spec\..*metadata\.annotations\.[^\n]*\n[0-9a-f]{64}$`)
+	checksum = regexp.MustCompile(
+		`(?i)(^|\.)metadata\.(annotations|labels)\..*(checksum|hash|digest|rollme|restart|redeploy)`)
+	digest = regexp.MustCompile(`^spec\..*metadata\.annotations\.[^\n]*\n[0-9a-f]{64}$`)
 )
 
 func (s changedField) isChecksum() bool {
@@ -63,7 +64,8 @@ const mostPasses = 300
 // probing renders the chart with probes for some calls, and blanks for the others.
 func (t *tracer) probing(calls func(int) bool) (*pass, error) {
 	if t.passes > mostPasses {
-		return nil, outcome.Refuse("the chart "+t.chart.Name()+" has too many random values", "bastide cannot find out where each ends up", giveYourOwn)
+		return nil, outcome.Refuse("the chart "+t.chart.Name()+" has too many random values",
+			"bastide cannot find out where each ends up", giveYourOwn)
 	}
 	return t.run(newRandomFuncs(func(call int) callSource {
 		if !calls(call) {
@@ -117,7 +119,9 @@ func compare(a, b *pass) ([]changedField, error) {
 		}
 		theirs := fieldsOf(a.documents[i].Object)
 		ours := fieldsOf(b.documents[i].Object)
-		if !slices.EqualFunc(theirs, ours, func(a, b field) bool { return item.ReplaceAllString(a.path, "") == item.ReplaceAllString(b.path, "") }) {
+		if !slices.EqualFunc(theirs, ours, func(a, b field) bool {
+			return item.ReplaceAllString(a.path, "") == item.ReplaceAllString(b.path, "")
+		}) {
 			return nil, differs(a.documents[i])
 		}
 		for j, f := range ours {
@@ -128,7 +132,8 @@ func compare(a, b *pass) ([]changedField, error) {
 		}
 	}
 	if !slices.EqualFunc(a.recorded, b.recorded, func(a, b recordedCall) bool { return a.function == b.function }) {
-		return nil, outcome.Refuse("chance decides how many random values the chart makes", "bastide cannot tell them apart", giveYourOwn)
+		return nil, outcome.Refuse("chance decides how many random values the chart makes",
+			"bastide cannot tell them apart", giveYourOwn)
 	}
 	return out, nil
 }
@@ -170,7 +175,8 @@ func (t *tracer) locate(d recordedCall) []Spot {
 }
 
 func (t *tracer) spot(s changedField, text string, random []span, at span) Spot {
-	out := Spot{Object: nameOf(t.blank.documents[s.document].Object), Field: s.path, Length: at.to - at.from, After: text[at.to:min(at.to+1, len(text))]}
+	out := Spot{Object: nameOf(t.blank.documents[s.document].Object), Field: s.path, Length: at.to - at.from,
+		After: text[at.to:min(at.to+1, len(text))]}
 	if strings.HasPrefix(text[at.from:], pemBegin) {
 		out.Block = strings.Count(text[:at.from], pemBegin) + 1
 	} else {
@@ -207,7 +213,8 @@ func (t *tracer) explore(calls []int) error {
 	call.Hidden = true
 	for _, c := range changed {
 		whole := c // with all that is random in the field
-		if i := slices.IndexFunc(t.sites, func(s changedField) bool { return s.document == c.document && s.index == c.index }); i >= 0 {
+		i := slices.IndexFunc(t.sites, func(s changedField) bool { return s.document == c.document && s.index == c.index })
+		if i >= 0 {
 			whole = t.sites[i]
 		}
 		random := spans(whole.other, c.text)
@@ -236,7 +243,9 @@ func onlyNames(changed []changedField) bool {
 	}
 	name := changed[i]
 	at := spans(name.other, name.text)
-	return len(at) > 0 && !slices.ContainsFunc(changed, func(s changedField) bool { return !strings.Contains(s.text, name.text[at[0].from:at[0].to]) })
+	return len(at) > 0 && !slices.ContainsFunc(changed, func(s changedField) bool {
+		return !strings.Contains(s.text, name.text[at[0].from:at[0].to])
+	})
 }
 
 // assignKeys sets the Key of each call, from which its value is derived. The key describes the most stable place of the
@@ -262,7 +271,8 @@ func (t *tracer) assignKeys() {
 			return cmp.Or(rank(a)-rank(b), a.Value-b.Value, strings.Compare(a.Object.Name, b.Object.Name))
 		})
 		s := c.Spots[0]
-		c.Key = fmt.Sprintf("%s %s/%s %s %d %q %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, s.Field, s.Block, s.Before[:min(1, len(s.Before))], c.Function)
+		c.Key = fmt.Sprintf("%s %s/%s %s %d %q %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, s.Field, s.Block,
+			s.Before[:min(1, len(s.Before))], c.Function)
 		if c.Hidden { // several can make one value
 			same := fmt.Sprint(c.Key, i >= t.probe.installed)
 			count[same]++

@@ -44,11 +44,13 @@ func (m Metal) Exposed(a Agents, claims []Claim) []problem.Problem {
 		if key := cilium.Reopens(m.Estate); key != "" {
 			fix = advice.Sayf("remove %s from addons.cilium.values, and run %s", key, advice.Up())
 		} else if a.Overridden != "" {
-			fix = advice.Sayf("remove %s from the CiliumNodeConfig %s, and restart Cilium's agents", cilium.AddressesKey, a.Overridden)
+			fix = advice.Sayf("remove %s from the CiliumNodeConfig %s, and restart Cilium's agents", cilium.AddressesKey,
+				a.Overridden)
 		}
 		out = append(out, problem.Problem{
-			What: fmt.Sprintf("node ports and host ports of %s are open to the internet: %s", strings.Join(nodes, ", "), cmp.Or(strings.Join(open, ", "), "none is in use now")),
-			Why:  "Cilium serves them at the public address, before any firewall", Advice: fix})
+			What: fmt.Sprintf("node ports and host ports of %s are open to the internet: %s", strings.Join(nodes, ", "),
+				cmp.Or(strings.Join(open, ", "), "none is in use now")),
+			Why: "Cilium serves them at the public address, before any firewall", Advice: fix})
 	}
 	return append(out, m.named(claims)...)
 }
@@ -60,7 +62,8 @@ func (m Metal) named(claims []Claim) []problem.Problem {
 		for _, c := range claims {
 			if c, some := m.unopened(c, n); some && c.address.IsValid() && c.address == m.Public[n.Name] {
 				out = append(out, problem.Problem{What: c.String() + " is open to the internet",
-					Why: fmt.Sprintf("%s has the public address of %s, which Cilium serves before any firewall", c.field, n.Name), Advice: c.withdrawal()})
+					Why:    fmt.Sprintf("%s has the public address of %s, which Cilium serves before any firewall", c.field, n.Name),
+					Advice: c.withdrawal()})
 			}
 		}
 	}
@@ -103,13 +106,15 @@ func (m Metal) Closing(claims []Claim) []string {
 		case c.address.IsValid():
 		case !m.Estate.Public():
 			if c.node == "" && len(m.Public) > 0 || m.Public[c.node].IsValid() {
-				out = append(out, c.String()+": stops answering at the public address of Elastic Metal, and stays in the private network")
+				out = append(out,
+					c.String()+": stops answering at the public address of Elastic Metal, and stays in the private network")
 			}
 		case c.node == "":
 			out = append(out, c.String()+": stops answering at the nodes' addresses, and keeps its cluster IP")
 		default: // portmap learns of a pod only when it starts
-			out = append(out, c.String()+": stops answering; the ports that the firewalls open answer again when you recreate the pod after up: "+
-				advice.Kubectl("--namespace", c.namespace, "delete", "pod", c.name).String())
+			out = append(out,
+				c.String()+": stops answering; the ports that the firewalls open answer again when you recreate the pod after up: "+
+					advice.Kubectl("--namespace", c.namespace, "delete", "pod", c.name).String())
 		}
 	}
 	for _, e := range m.named(claims) {

@@ -43,7 +43,8 @@ func example(t *testing.T) (Metal, []Claim) {
 
 func TestWhatIsExposed(t *testing.T) {
 	m, claims := example(t)
-	const named = "Service a/quic (443/udp) is open to the internet\nService a/balanced (25/tcp) is open to the internet\nPod a/bound (2222/tcp) is open to the internet\n"
+	const named = "Service a/quic (443/udp) is open to the internet\nService a/balanced (25/tcp) is open to the internet\n" +
+		"Pod a/bound (2222/tcp) is open to the internet\n"
 	for name, c := range map[string]struct {
 		config map[string]string
 		want   string

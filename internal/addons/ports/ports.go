@@ -31,7 +31,8 @@ type Agents struct {
 
 // AgentsOf reads the data of their ConfigMap.
 func AgentsOf(e *estate.Estate, data map[string]string) Agents {
-	a := Agents{Serve: data["kube-proxy-replacement"] != "false" || data["enable-node-port"] == "true", At: cilium.ParseAddresses(data[cilium.AddressesKey])}
+	a := Agents{Serve: data["kube-proxy-replacement"] != "false" || data["enable-node-port"] == "true",
+		At: cilium.ParseAddresses(data[cilium.AddressesKey])}
 	if cilium.Overrides(e) != "" {
 		a.At = cilium.Everywhere()
 	}
@@ -137,7 +138,9 @@ func ofService(s *core.Service) []Claim {
 		if at, err := netip.ParseAddr(text); err == nil {
 			named.field = field
 			named.address = at.Unmap()
-			named.others = slices.DeleteFunc(append([]string{}, s.Spec.ExternalIPs...), func(other string) bool { return other == text })
+			named.others = slices.DeleteFunc(append([]string{}, s.Spec.ExternalIPs...), func(other string) bool {
+				return other == text
+			})
 			out = append(out, named)
 		}
 	}
@@ -152,7 +155,8 @@ func ofService(s *core.Service) []Claim {
 
 // ofPod leaves out pods of the host's network: they listen behind the firewalls.
 func ofPod(p *core.Pod) []Claim {
-	if p.Spec.HostNetwork || p.Spec.NodeName == "" || p.Status.Phase == core.PodSucceeded || p.Status.Phase == core.PodFailed {
+	if p.Spec.HostNetwork || p.Spec.NodeName == "" || p.Status.Phase == core.PodSucceeded ||
+		p.Status.Phase == core.PodFailed {
 		return nil
 	}
 	var out []Claim

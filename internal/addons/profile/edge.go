@@ -41,7 +41,8 @@ func EdgeAddressID(e *estate.Estate, known plan.Known) string {
 
 func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	g := e.Edge
-	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() || len(g.Pools) > 0,
+	v := edgeValues{Edge: g, Public: e.Public(), Cilium: g.Proxy == estate.ProxyCilium, Chosen: e.Public() ||
+		len(g.Pools) > 0,
 		Class: estate.EdgeNamespace, Args: traefikArgs(e), Balancer: balancerAnnotations(e, f),
 		Authorities: base64.StdEncoding.EncodeToString([]byte(g.ACME.Authorities))}
 	v.Apart = e.ProxyApart()
@@ -78,7 +79,8 @@ func traefikArgs(e *estate.Estate) []string {
 		"--ping.manualrouting=true",
 		"--providers.kubernetesgateway=true",
 		"--providers.kubernetesgateway.labelselector=app.kubernetes.io/part-of=" + estate.EdgeNamespace,
-		"--providers.kubernetesgateway.crossprovidernamespaces=" + estate.EdgeNamespace, // no other route reaches Traefik's own services
+		// no other route reaches Traefik's own services
+		"--providers.kubernetesgateway.crossprovidernamespaces=" + estate.EdgeNamespace,
 	}
 	for _, entry := range [][2]string{{"http", "80"}, {"https", "443"}} {
 		point := "--entrypoints." + entry[0]

@@ -23,7 +23,8 @@ type localVolume struct {
 func localVolumesOf(e *estate.Estate) (out localVolumes) {
 	for _, n := range e.Nodes() {
 		for _, v := range n.LocalVolumes() {
-			out.Volumes = append(out.Volumes, localVolume{v, n.Name, resource.NewQuantity(int64(v.Size), resource.DecimalSI).String()})
+			out.Volumes = append(out.Volumes,
+				localVolume{v, n.Name, resource.NewQuantity(int64(v.Size), resource.DecimalSI).String()})
 			if !slices.Contains(out.Classes, v.Class()) {
 				out.Classes = append(out.Classes, v.Class())
 			}

@@ -140,8 +140,9 @@ func Objects(e *estate.Estate, name string, f Facts) ([]*kube.Object, error) {
 	}
 	v := values{
 		Name: e.Name, Project: e.Scaleway.Project, Region: e.Scaleway.Region, Zone: e.Scaleway.Zones[0], Network: f.Network,
-		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps, SecretsKey: e.Addons.SecretsKey,
-		GVisor: extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
+		Tag: blueprint.TagEstate + e.Name, Replicas: min(2, e.ControlPlane.Count), Servers: f.Servers, GitOps: e.GitOps,
+		SecretsKey: e.Addons.SecretsKey,
+		GVisor:     extensionOf(e, estate.GVisorExtension), Kata: extensionOf(e, estate.KataExtension),
 		Metal: e.HasMetal(), Prefix: e.Addons.CloudController.Prefix,
 	}
 	if f.Derived != nil && name == estate.ArgoCDName {

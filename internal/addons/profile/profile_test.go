@@ -75,7 +75,8 @@ func TestAnotherKeyRestartsThePrograms(t *testing.T) {
 			t.Errorf("%s: %q and %q", name, a, b)
 		}
 		i := slices.IndexFunc(objects(t, name, with("one")), func(o *kube.Object) bool { return o.GetKind() == "Secret" })
-		if o := objects(t, name, with("one"))[i]; o.GetName() != KeyObject(&estate.Estate{}, name).GetName() || o.GetNamespace() != KeyObject(&estate.Estate{}, name).GetNamespace() {
+		if o := objects(t, name, with("one"))[i]; o.GetName() != KeyObject(&estate.Estate{}, name).GetName() ||
+			o.GetNamespace() != KeyObject(&estate.Estate{}, name).GetNamespace() {
 			t.Errorf("the key of %s is in %s", name, o.GetName())
 		}
 	}
@@ -84,7 +85,8 @@ func TestAnotherKeyRestartsThePrograms(t *testing.T) {
 // A node without a public address does not reach the metadata service, so the storage driver
 // reads a file instead.
 func TestStorageDriverKnowsItsServer(t *testing.T) {
-	all := objects(t, estate.StorageName, Facts{Servers: []Server{{"staging-cp-1", "1f0c", "fr-par-1", false}, {"staging-web-1", "2e1d", "fr-par-1", true}}})
+	all := objects(t, estate.StorageName,
+		Facts{Servers: []Server{{"staging-cp-1", "1f0c", "fr-par-1", false}, {"staging-web-1", "2e1d", "fr-par-1", true}}})
 	i := slices.IndexFunc(all, func(o *kube.Object) bool { return o.GetKind() == "ConfigMap" })
 	const want = `{"ds":{"meta_data":{"id":"1f0c","location":{"zone_id":"fr-par-1"}}}}`
 	if got := all[i].Object["data"].(map[string]any)["staging-cp-1"]; got != want {

@@ -25,7 +25,8 @@ func TestRuntimeClassesFindTheirNodes(t *testing.T) {
 		{gVisor, kata, "gvisor map[], kata map[bastide/kvm:yes extensions.bastide/kata-containers:true]"},
 		{nil, kata, "kata map[bastide/kvm:yes extensions.bastide/kata-containers:true]"},
 	} {
-		e := &estate.Estate{Scaleway: estate.Scaleway{Zones: []string{"fr-par-1"}}, Talos: estate.Talos{Extensions: c.all}, Pools: []estate.Pool{{Name: "a", Extensions: c.pool}}}
+		e := &estate.Estate{Scaleway: estate.Scaleway{Zones: []string{"fr-par-1"}}, Talos: estate.Talos{Extensions: c.all},
+			Pools: []estate.Pool{{Name: "a", Extensions: c.pool}}}
 		all, err := Objects(e, estate.SandboxName, Facts{})
 		var got []string
 		for _, o := range all {
@@ -41,7 +42,9 @@ func TestRuntimeClassesFindTheirNodes(t *testing.T) {
 // The policy differs before the database exists, so the plan that creates it changes the add-on too.
 func TestTenantsGetTheAddressOfTheDatabase(t *testing.T) {
 	e := &estate.Estate{Name: "a", Tenants: &estate.Tenants{Allow: []estate.Allow{{To: estate.ToDatabase}}}}
-	exists := plan.Live{Steps: map[string]plan.Observed{"postgres/a-postgres": {Spec: blueprint.Postgres{Address: netip.MustParseAddrPort("172.16.0.5:5432")}}}}
+	exists := plan.Live{
+		Steps: map[string]plan.Observed{"postgres/a-postgres": {Spec: blueprint.Postgres{Address: netip.MustParseAddrPort("172.16.0.5:5432")}}},
+	}
 	for want, known := range map[string]plan.Live{"172.16.0.5/32": exists, Nobody.String() + "/32": {}} {
 		all, err := Objects(e, estate.TenantsName, Facts{Database: DatabaseAddress(e, known)})
 		if err != nil {

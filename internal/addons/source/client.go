@@ -54,7 +54,8 @@ func newClient(o Options) (*client, error) {
 	}
 	d.mirror = strings.TrimRight(d.mirror, "/")
 	if u, err := url.Parse(d.mirror); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.User != nil {
-		return nil, outcome.Refuse("charts cannot be downloaded", withoutLogins(d.mirror)+" is not a valid address, or has a login or parameters", "correct "+Variable+" or unset it")
+		return nil, outcome.Refuse("charts cannot be downloaded",
+			withoutLogins(d.mirror)+" is not a valid address, or has a login or parameters", "correct "+Variable+" or unset it")
 	}
 	return d, nil
 }
@@ -94,7 +95,8 @@ func (d *client) get(ctx context.Context, address string, header http.Header, li
 func (d *client) insist(ctx context.Context, call func(context.Context) ([]byte, error)) ([]byte, error) {
 	text, err := repeat(ctx, call)
 	switch {
-	case err == nil, errors.Is(err, ErrUnavailable), answered(err, http.StatusOK), answered(err, http.StatusNotFound), answered(err, http.StatusGone):
+	case err == nil, errors.Is(err, ErrUnavailable), answered(err, http.StatusOK), answered(err, http.StatusNotFound),
+		answered(err, http.StatusGone):
 		return text, err
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		err = errors.New("it did not answer in time")
@@ -109,7 +111,8 @@ func repeat(ctx context.Context, call func(context.Context) ([]byte, error)) ([]
 		text, err := call(limited)
 		cancel()
 		var a *answerError
-		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests || errors.Is(err, ErrUnavailable) || untrusted(err)
+		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests ||
+			errors.Is(err, ErrUnavailable) || untrusted(err)
 		if err == nil || settled || n == attempts || ctx.Err() != nil {
 			return text, errors.Join(err, ctx.Err())
 		}

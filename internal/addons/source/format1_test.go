@@ -17,7 +17,9 @@ func TestStoredLockOpens(t *testing.T) {
 	want := &lock{
 		Charts: []entry{{Repository: "https://charts.example.org", Chart: "hello", Version: "1.2.3", URL: "https://charts.example.org/hello-1.2.3.tgz",
 			Digest: "sha256:8956aec3de57d36a3b5356c6a97676fc988ff54509bd499b2c59434840f4a8ec"}},
-		Manifests: []entry{{URL: "https://manifests.example.org/team.yaml", Digest: "sha256:c008b92a5f765b2cedc39aa74725caab628574fac37f66cf573448eae45141ce"}},
+		Manifests: []entry{
+			{URL: "https://manifests.example.org/team.yaml", Digest: "sha256:c008b92a5f765b2cedc39aa74725caab628574fac37f66cf573448eae45141ce"},
+		},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("the lock is %+v, want %+v", got, want)

@@ -268,7 +268,9 @@ func (e *deniedError) explain(c Chart, mirror string) (why, do string) {
 	case c.Name == "" || e.host != hostOf(c.Repository):
 		return why, variable
 	case e.used.name != "":
-		return why, "run `helm repo add --force-update --username USER " + shell.Word(e.used.name) + " " + shell.Word(c.Repository) + "`, or " + variable
+		return why, "run `helm repo add --force-update --username USER " + shell.Word(e.used.name) + " " +
+			shell.Word(c.Repository) + "`, or " + variable
 	}
-	return why, "run `helm repo add --username USER " + shell.Word(c.Name) + " " + shell.Word(c.Repository) + "`, or " + variable
+	return why,
+		"run `helm repo add --username USER " + shell.Word(c.Name) + " " + shell.Word(c.Repository) + "`, or " + variable
 }

@@ -114,7 +114,10 @@ func (p *private) download(c Chart) error {
 	var mu sync.Mutex
 	var shown []string
 	show := func(text string) { mu.Lock(); defer mu.Unlock(); shown = append(shown, text) }
-	o := Options{Transport: p.server.Client().Transport, Notice: show, LookupEnv: func(name string) (string, bool) { v, has := p.env[name]; return v, has }}
+	o := Options{Transport: p.server.Client().Transport, Notice: show, LookupEnv: func(name string) (string, bool) {
+		v, has := p.env[name]
+		return v, has
+	}}
 	if p.ownAuthority {
 		o.Transport = &http.Transport{}
 	}
@@ -174,13 +177,15 @@ func TestPrivateRegistry(t *testing.T) {
 			p.write(helm, loggedIn(p.host, "expired1"))
 			p.env[LoginsVariable] = "other.example=a:b\r\noci://" + p.host + "=me:" + password + "\n"
 		}},
-		"public, with an old login":    {before: func(p *private) { p.public = true; p.write(helm, loggedIn(p.host, "expired1")) }},
-		"public, with a damaged file":  {before: func(p *private) { p.public = true; p.write(helm, "{") }},
-		"no login":                     {func(*private) {}, "run `helm registry login 127.0.0.1:"},
-		"no login for basic":           {func(p *private) { p.basic = true }, "401 Unauthorized; bastide found no login"},
-		"a login for another port":     {func(p *private) { p.write(helm, loggedIn("127.0.0.1:1", password)) }, "found no login"},
-		"a wrong login":                {func(p *private) { p.write(helm, loggedIn(p.host, "expired1")) }, "registry/config.json was not enough"},
-		"a helper that is missing":     {func(p *private) { p.write(docker, `{"credsStore": "none-such"}`) }, "docker-credential-none-such, which cannot be started"},
+		"public, with an old login":   {before: func(p *private) { p.public = true; p.write(helm, loggedIn(p.host, "expired1")) }},
+		"public, with a damaged file": {before: func(p *private) { p.public = true; p.write(helm, "{") }},
+		"no login":                    {func(*private) {}, "run `helm registry login 127.0.0.1:"},
+		"no login for basic":          {func(p *private) { p.basic = true }, "401 Unauthorized; bastide found no login"},
+		"a login for another port":    {func(p *private) { p.write(helm, loggedIn("127.0.0.1:1", password)) }, "found no login"},
+		"a wrong login":               {func(p *private) { p.write(helm, loggedIn(p.host, "expired1")) }, "registry/config.json was not enough"},
+		"a helper that is missing": {func(p *private) {
+			p.write(docker, `{"credsStore": "none-such"}`)
+		}, "docker-credential-none-such, which cannot be started"},
 		"a variable of the wrong form": {func(p *private) { p.env[LoginsVariable] = "me:" + password }, "line 1 of " + LoginsVariable},
 		"a token in place of the login": {func(p *private) {
 			p.write(docker, fmt.Sprintf(`{"auths": {%q: {"auth": %q}}}`, p.host, base64.StdEncoding.EncodeToString([]byte(bearer))))
@@ -215,16 +220,19 @@ func TestPrivateRepository(t *testing.T) {
 			mux.Handle("/", p)
 			mux.HandleFunc("/team/app-1.2.3.tgz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(p.archive) })
 			p.server.Config.Handler = mux
-			add(p, p.server.URL+"/team", password, "caFile: "+p.write("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.server.Certificate().Raw}))))
+			add(p, p.server.URL+"/team", password,
+				"caFile: "+p.write("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.server.Certificate().Raw}))))
 		}},
 		"public, with an old login":   {before: func(p *private) { p.public = true; add(p, p.server.URL+"/team", "expired1", "") }},
 		"public, with a damaged file": {before: func(p *private) { p.public = true; add(p, p.server.URL+"/team", password, "[") }},
 		"no login":                    {func(*private) {}, "run `helm repo add --username USER app https://127.0.0.1:"},
 		"that of another repository":  {func(p *private) { add(p, p.server.URL+"/other", password, "") }, "found no login"},
 		"that of plain HTTP":          {func(p *private) { add(p, "http://"+p.host+"/team", password, "") }, "found no login"},
-		"a wrong login":               {func(p *private) { add(p, p.server.URL+"/team", "expired1", "") }, "repositories.yaml was not enough; run `helm repo add --force-update --username USER team "},
-		"a damaged file":              {func(p *private) { add(p, p.server.URL+"/team", password, "[") }, "cannot be read as Helm's list"},
-		"an unknown authority":        {func(p *private) { p.ownAuthority = true }, "SSL_CERT_FILE"},
+		"a wrong login": {func(p *private) {
+			add(p, p.server.URL+"/team", "expired1", "")
+		}, "repositories.yaml was not enough; run `helm repo add --force-update --username USER team "},
+		"a damaged file":       {func(p *private) { add(p, p.server.URL+"/team", password, "[") }, "cannot be read as Helm's list"},
+		"an unknown authority": {func(p *private) { p.ownAuthority = true }, "SSL_CERT_FILE"},
 		"another host wants a login": {func(p *private) {
 			p.listed = p.storage.URL + "/closed?s=" + signature
 			add(p, p.server.URL+"/team", password, "")
@@ -253,7 +261,8 @@ func TestMirrorGetsNoLogin(t *testing.T) {
 	}))
 	defer mirror.Close()
 	p.env = map[string]string{Variable: mirror.URL, LoginsVariable: p.host + "=me:" + password,
-		"HELM_REGISTRY_CONFIG": p.write("a", loggedIn(p.host, password)), "HELM_REPOSITORY_CONFIG": p.write("b", repoAdded(p.server.URL+"/team", password, ""))}
+		"HELM_REGISTRY_CONFIG":   p.write("a", loggedIn(p.host, password)),
+		"HELM_REPOSITORY_CONFIG": p.write("b", repoAdded(p.server.URL+"/team", password, ""))}
 	for _, c := range []Chart{p.inRegistry(), p.inRepository()} {
 		want(t, p.download(c), outcome.Unknown, "sends no login to a mirror")
 	}

@@ -73,5 +73,6 @@ func (d *client) notify(text string) {
 
 // refuseStandIn is the error for a stand-in that somebody took out of its region.
 func (c Chart) refuseStandIn(where, do string) error {
-	return outcome.Refuse(c.String()+" "+where+" is a stand-in", "it comes from a simulated region, and works only there", do)
+	return outcome.Refuse(c.String()+" "+where+" is a stand-in",
+		"it comes from a simulated region, and works only there", do)
 }

@@ -32,7 +32,8 @@ const (
 func (d *client) fromRegistry(ctx context.Context, c Chart) (address string, archive []byte, err error) {
 	repo, err := remote.NewRepository(strings.TrimRight(strings.TrimPrefix(c.Repository, oci), "/"))
 	if err != nil {
-		return "", nil, outcome.Refuse(c.Repository+" is not the address of a chart", "it has to be oci://HOST/PATH/CHART, in lower case", "correct repository")
+		return "", nil, outcome.Refuse(c.Repository+" is not the address of a chart",
+			"it has to be oci://HOST/PATH/CHART, in lower case", "correct repository")
 	}
 	repo.ManifestMediaTypes = []string{manifestType}
 	address, archive, err = d.pull(ctx, repo, c, login{})
@@ -51,8 +52,12 @@ func (d *client) fromRegistry(ctx context.Context, c Chart) (address string, arc
 }
 
 // pull reads the manifest of a version, and then the archive that it names.
-func (d *client) pull(ctx context.Context, repo *remote.Repository, c Chart, l login) (address string, archive []byte, err error) {
-	repo.Client = &auth.Client{Client: &d.http, Cache: auth.NewCache(), Credential: auth.StaticCredential(repo.Reference.Host(), l.Credential)}
+func (d *client) pull(
+	ctx context.Context, repo *remote.Repository, c Chart, l login,
+) (address string, archive []byte, err error) {
+	repo.Client = &auth.Client{
+		Client: &d.http, Cache: auth.NewCache(), Credential: auth.StaticCredential(repo.Reference.Host(), l.Credential),
+	}
 	var text []byte
 	for _, version := range spellings(c.Version) {
 		text, err = d.insist(ctx, func(ctx context.Context) ([]byte, error) {
@@ -76,7 +81,8 @@ func (d *client) pull(ctx context.Context, repo *remote.Repository, c Chart, l l
 		return "", nil, err
 	}
 	for _, layer := range manifest.Layers {
-		if !slices.Contains([]string{archiveType, oldArchiveType}, layer.MediaType) || !estate.ChartDigest.MatchString(layer.Digest) {
+		if !slices.Contains([]string{archiveType, oldArchiveType}, layer.MediaType) ||
+			!estate.ChartDigest.MatchString(layer.Digest) {
 			continue
 		}
 		archive, err := d.insist(ctx, func(ctx context.Context) ([]byte, error) {
@@ -86,9 +92,11 @@ func (d *client) pull(ctx context.Context, repo *remote.Repository, c Chart, l l
 		if err == nil && digestOf(archive) != layer.Digest {
 			err = fmt.Errorf("the archive is not what its manifest says: it has the digest %s", digestOf(archive))
 		}
-		return "https://" + repo.Reference.Registry + "/v2/" + repo.Reference.Repository + "/blobs/" + layer.Digest, archive, err
+		return "https://" + repo.Reference.Registry + "/v2/" + repo.Reference.Repository + "/blobs/" + layer.Digest, archive,
+			err
 	}
-	return "", nil, outcome.Refuse(c.Repository+" is not a Helm chart", "its manifest names no chart archive", "correct repository")
+	return "", nil,
+		outcome.Refuse(c.Repository+" is not a Helm chart", "its manifest names no chart archive", "correct repository")
 }
 
 // readAnswer reads what oras has opened. Of a refusal it keeps only the status: the text may repeat a login.

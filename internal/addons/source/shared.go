@@ -51,8 +51,9 @@ func refill(ctx context.Context, o Options, dir string, c Chart, pinned *entry) 
 	case err != nil:
 		return nil, err
 	case d.simulated && isStandIn(archive):
-		return nil, outcome.Refuse("cannot download "+c.String(), Variable+" leads to a simulated region, which has only a stand-in",
-			"run the command in a shell without the variables of that region").Because(ErrUnavailable)
+		return nil,
+			outcome.Refuse("cannot download "+c.String(), Variable+" leads to a simulated region, which has only a stand-in",
+				"run the command in a shell without the variables of that region").Because(ErrUnavailable)
 	case d.simulated:
 		return archive, nil
 	}

@@ -247,7 +247,8 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 }
 
 func (c Chart) offline() error {
-	return outcome.Refuse(c.String()+" is not downloaded yet", "--offline forbids the download", "run the command once without --offline").Because(ErrUnavailable)
+	return outcome.Refuse(c.String()+" is not downloaded yet", "--offline forbids the download",
+		"run the command once without --offline").Because(ErrUnavailable)
 }
 
 // fetch downloads a chart, and compares it with what is known. A pin says nothing of a simulated region's archive.
@@ -258,7 +259,8 @@ func (d *client) fetch(ctx context.Context, c Chart, pinned *entry) (entry, []by
 		return entry{}, nil, d.explain(c, err)
 	}
 	if isStandIn(archive) && !d.simulated {
-		return entry{}, nil, c.refuseStandIn("at "+cmp.Or(d.mirror, url), "put the publisher's file there, or unset "+Variable)
+		return entry{}, nil,
+			c.refuseStandIn("at "+cmp.Or(d.mirror, url), "put the publisher's file there, or unset "+Variable)
 	}
 	digest := digestOf(archive)
 	if err := c.agrees(digest); err != nil {

@@ -109,7 +109,8 @@ func Alertmanager(t testing.TB) *Receiver {
 	if err := os.WriteFile(file, fmt.Appendf(nil, configuration, r.URL), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, "--config.file="+file, "--storage.path="+dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
+	cmd := exec.CommandContext(t.Context(), program, "--config.file="+file, "--storage.path="+dir,
+		"--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
 	log, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()

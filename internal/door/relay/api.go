@@ -53,8 +53,9 @@ func (a *API) transport() *http.Transport {
 	var only http.Protocols
 	only.SetHTTP2(a.GRPC)
 	only.SetHTTP1(!a.GRPC)
-	return &http.Transport{Protocols: &only, DisableCompression: true, MaxIdleConnsPerHost: 8, IdleConnTimeout: idleTimeout,
-		DialTLSContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return a.connect(ctx) }}
+	return &http.Transport{Protocols: &only, DisableCompression: true, MaxIdleConnsPerHost: 8,
+		IdleConnTimeout: idleTimeout,
+		DialTLSContext:  func(ctx context.Context, _, _ string) (net.Conn, error) { return a.connect(ctx) }}
 }
 
 // connect returns a connection to the first server that proves to be of the cluster.
@@ -68,7 +69,8 @@ func (a *API) connect(ctx context.Context) (net.Conn, error) {
 	foreign := false
 	for i := range a.Servers {
 		at := (first + i) % len(a.Servers)
-		config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: authorities, ServerName: a.Servers[at].Addr().String()}
+		config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: authorities,
+			ServerName: a.Servers[at].Addr().String()}
 		if a.GRPC {
 			config.NextProtos = []string{"h2"}
 		}
@@ -100,8 +102,8 @@ func (a *API) handshake(ctx context.Context, server netip.AddrPort, config *tls.
 	return conn, nil
 }
 
-// Check fails if the credentials do not fit the API. An API that does not answer is no failure, because the user may want
-// to find out why. Only Failed hears of that.
+// Check fails if the credentials do not fit the API. An API that does not answer is no failure, because the user may
+// want to find out why. Only Failed hears of that.
 func (a *API) Check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -121,7 +123,8 @@ func (a *API) probe(ctx context.Context) error {
 		}
 		return conn.Close()
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://127.0.0.1/version", nil) // connect chooses the server
+	// connect chooses the server
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://127.0.0.1/version", nil)
 	if err != nil {
 		return err
 	}

@@ -45,8 +45,8 @@ func BareTalosconfig(cluster string, nodes []string) ([]byte, error) {
 	return c.Bytes()
 }
 
-// Through points the user's talosconfig at a relay, but keeps its credentials, so that --endpoints can still name a node.
-// client is the user's certificate, which Serve has to accept.
+// Through points the user's talosconfig at a relay, but keeps its credentials, so that --endpoints can still name a
+// node. client is the user's certificate, which Serve has to accept.
 func (k *Keys) Through(own []byte, address string) (text, client []byte, err error) {
 	c, context, err := withEndpoint(own, address)
 	if err != nil {

@@ -27,7 +27,8 @@ func (f Folder) Keys(estate string, now time.Time) (*Keys, error) {
 	if _, err := f.Write(".gitignore", []byte("*\n")); err != nil {
 		return nil, err
 	}
-	if k := f.savedKeys(); k != nil && k.server.Leaf.Subject.CommonName == subject(estate).CommonName && k.validAt(now) && k.validAt(now.AddDate(0, 1, 0)) {
+	if k := f.savedKeys(); k != nil && k.server.Leaf.Subject.CommonName == subject(estate).CommonName && k.validAt(now) &&
+		k.validAt(now.AddDate(0, 1, 0)) {
 		return k, nil
 	}
 	k, err := NewKeys(estate, now)

@@ -39,8 +39,9 @@ func (r *Relay) toKubernetes(by http.RoundTripper) http.Handler {
 	p := forward(r.Kubernetes, by, func(w http.ResponseWriter, text string) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusServiceUnavailable)
-		_ = json.NewEncoder(w).Encode(metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusFailure,
-			Code: http.StatusServiceUnavailable, Reason: metav1.StatusReasonServiceUnavailable, Message: text})
+		_ = json.NewEncoder(w).Encode(metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"},
+			Status: metav1.StatusFailure,
+			Code:   http.StatusServiceUnavailable, Reason: metav1.StatusReasonServiceUnavailable, Message: text})
 	})
 	p.ModifyResponse = func(answer *http.Response) error {
 		// A pod behind the API server's proxy can answer 401 too.

@@ -38,8 +38,9 @@ func subject(estate string) pkix.Name { return pkix.Name{CommonName: "door to " 
 
 // NewKeys creates keys with P-256, which the TLS libraries of all IDEs have.
 func NewKeys(estate string, now time.Time) (*Keys, error) {
-	authority := &x509.Certificate{Subject: pkix.Name{CommonName: "authority of the door to " + estate}, IsCA: true, BasicConstraintsValid: true,
-		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(keysLife), KeyUsage: x509.KeyUsageCertSign}
+	authority := &x509.Certificate{Subject: pkix.Name{CommonName: "authority of the door to " + estate}, IsCA: true,
+		BasicConstraintsValid: true,
+		NotBefore:             now.Add(-time.Hour), NotAfter: now.Add(keysLife), KeyUsage: x509.KeyUsageCertSign}
 	signer, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -56,9 +57,11 @@ func NewKeys(estate string, now time.Time) (*Keys, error) {
 		if err != nil {
 			return "", "", err
 		}
-		signed, signErr := x509.CreateCertificate(rand.Reader, &x509.Certificate{Subject: subject(estate), NotBefore: authority.NotBefore,
-			NotAfter: authority.NotAfter, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{use},
-			IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{"localhost"}}, authority, private.Public(), signer)
+		signed, signErr := x509.CreateCertificate(rand.Reader,
+			&x509.Certificate{Subject: subject(estate), NotBefore: authority.NotBefore,
+				NotAfter: authority.NotAfter, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{use},
+				IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{"localhost"}}, authority,
+			private.Public(), signer)
 		encoded, keyErr := x509.MarshalECPrivateKey(private)
 		return encode("CERTIFICATE", signed), encode("EC PRIVATE KEY", encoded), errors.Join(signErr, keyErr)
 	}

@@ -1,14 +1,14 @@
-// Package relay serves the APIs of Kubernetes and Talos on one port of this computer, and passes each request on with the
-// user's credentials.
+// Package relay serves the APIs of Kubernetes and Talos on one port of this computer, and passes each request on with
+// the user's credentials.
 //
 // It ends TLS itself, for three reasons:
 //
-//   - talosctl 1.13 takes a proxy only from the environment, so its endpoint has to be a plain port. A port that passed on
-//     bytes would let every user of this computer configure a node in maintenance mode.
+//   - talosctl 1.13 takes a proxy only from the environment, so its endpoint has to be a plain port. A port that passed
+//     on bytes would let every user of this computer configure a node in maintenance mode.
 //   - Both sides show a certificate. A program that takes the port while the door is closed learns nothing from the
 //     clients, whereas it would learn the password of a proxy-url.
-//   - apid resolves a target's name on the node, whose /etc/hosts has only its own name while discovery is off. The relay
-//     replaces names with addresses, so no machine configuration has to list all nodes.
+//   - apid resolves a target's name on the node, whose /etc/hosts has only its own name while discovery is off. The
+//     relay replaces names with addresses, so no machine configuration has to list all nodes.
 package relay
 
 import (
@@ -46,8 +46,9 @@ func Listen(port uint16) (net.Listener, error) {
 	l, err := net.Listen("tcp", at)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, outcome.Refuse("the door cannot listen at "+at, "the port is taken, perhaps by a door that is open already",
-			"use that door, end the program that has the port, or choose another one with --port")
+		return nil,
+			outcome.Refuse("the door cannot listen at "+at, "the port is taken, perhaps by a door that is open already",
+				"use that door, end the program that has the port, or choose another one with --port")
 	case err != nil:
 		return nil, outcome.Refuse("the door cannot listen at "+at, err.Error(), "choose another port with --port")
 	}
@@ -70,7 +71,8 @@ func (r *Relay) Serve(l net.Listener, keys *Keys, client []byte) (stop func()) {
 		Handler:           http.HandlerFunc(r.pass),
 		ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog:          silent, // failed handshakes of other programs do not concern the user
-		TLSConfig: &tls.Config{Certificates: []tls.Certificate{keys.server}, MinVersion: tls.VersionTLS12, ClientAuth: tls.RequireAnyClientCert,
+		TLSConfig: &tls.Config{Certificates: []tls.Certificate{keys.server}, MinVersion: tls.VersionTLS12,
+			ClientAuth: tls.RequireAnyClientCert,
 			VerifyConnection: func(c tls.ConnectionState) error {
 				if len(c.PeerCertificates) == 0 || !bytes.Equal(c.PeerCertificates[0].Raw, client) {
 					return errors.New("not the certificate of this door")
@@ -137,7 +139,8 @@ func probeConnection(ctx context.Context, by http.RoundTripper, every time.Durat
 			return
 		case <-time.After(every):
 		}
-		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://127.0.0.1/", nil) // API.connect chooses the server
+		// API.connect chooses the server
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://127.0.0.1/", nil)
 		if err != nil {
 			return
 		}

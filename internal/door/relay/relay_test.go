@@ -143,7 +143,8 @@ type apid struct {
 // Version tells the targets that it got.
 func (apid) Version(ctx context.Context, _ *emptypb.Empty) (*machineapi.VersionResponse, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
-	return &machineapi.VersionResponse{Messages: []*machineapi.Version{{Version: &machineapi.VersionInfo{Tag: fmt.Sprint(md["node"], md["nodes"])}}}}, nil
+	return &machineapi.VersionResponse{Messages: []*machineapi.Version{{Version: &machineapi.VersionInfo{Tag: fmt.Sprint(md["node"], md["nodes"])}}}},
+		nil
 }
 
 func (apid) Reboot(context.Context, *machineapi.RebootRequest) (*machineapi.RebootResponse, error) {

@@ -37,7 +37,8 @@ type rule struct {
 const remove = "remove the value"
 
 // needed are values that null must not remove: the chart has no second default for them.
-var needed = []string{"cni.install", "cni.confPath", "cni.binPath", "ipv4.enabled", "k8sServicePort", "cgroup.hostRoot", "ipam.mode"}
+var needed = []string{"cni.install", "cni.confPath", "cni.binPath", "ipv4.enabled", "k8sServicePort",
+	"cgroup.hostRoot", "ipam.mode"}
 
 // removed names the null that removes a value: its own, or that of a mapping around it.
 func (c chart) removed(key string) string {
@@ -79,7 +80,9 @@ var rules = []rule{
 	{"k8sServiceHost", func(c chart) bool { return !c.is("k8sServiceHost", "localhost", "127.0.0.1", "", "<nil>", "auto") },
 		"localhost finds any API server that works, and this address only one", ""},
 	{"ipv4.enabled", func(c chart) bool { return c.is("ipv4.enabled", "false") }, "the cluster uses IPv4", remove},
-	{"routingMode", func(c chart) bool { return !c.is("routingMode", "tunnel", "native", "", "<nil>") }, "Cilium knows only tunnel and native", remove},
+	{"routingMode", func(c chart) bool {
+		return !c.is("routingMode", "tunnel", "native", "", "<nil>")
+	}, "Cilium knows only tunnel and native", remove},
 	{"tunnelPort", func(c chart) bool {
 		_, err := portOf(at(c.values, "tunnelPort"))
 		return err != nil
@@ -131,7 +134,8 @@ func Check(e *estate.Estate, hostPolicies bool) (warnings []string, err error) {
 	}
 	for _, key := range keys {
 		if null := c.removed(key); null != "" && (key != "k8sServicePort" || !c.is("k8sServiceHost", "", "<nil>", "auto")) {
-			return nil, outcome.Refuse(c.place(null)+null+" is null", "that removes the default too, and Cilium does not work without "+key, remove)
+			return nil, outcome.Refuse(c.place(null)+null+" is null",
+				"that removes the default too, and Cilium does not work without "+key, remove)
 		}
 	}
 	for _, r := range slices.Concat(rules, gatewayRules(e), routingRules(e), tenantRules(e)) {

@@ -10,7 +10,8 @@ import (
 
 func estateWith(version string, values map[string]any) *estate.Estate {
 	on := true
-	return &estate.Estate{Network: estate.Network{Pods: estate.Prefix{Prefix: netip.MustParsePrefix("10.244.0.0/16")}}, Addons: estate.Addons{Cilium: estate.Cilium{Enabled: &on, Version: version, Values: values}}}
+	return &estate.Estate{Network: estate.Network{Pods: estate.Prefix{Prefix: netip.MustParsePrefix("10.244.0.0/16")}},
+		Addons: estate.Addons{Cilium: estate.Cilium{Enabled: &on, Version: version, Values: values}}}
 }
 
 type m = map[string]any

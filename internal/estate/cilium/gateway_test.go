@@ -20,7 +20,8 @@ func TestGatewaysOfAPublicEdge(t *testing.T) {
 		t.Errorf("after the advice: %v, %v", warnings, err)
 	}
 	got := fmt.Sprint(Value(e, "gatewayAPI.hostNetwork"), Value(e, "envoy.securityContext.capabilities"))
-	if got != "map[enabled:true nodes:map[matchLabels:map[bastide/edge:true]]] map[envoy:[NET_ADMIN SYS_ADMIN NET_BIND_SERVICE] keepCapNetBindService:true]" {
+	if got !=
+		"map[enabled:true nodes:map[matchLabels:map[bastide/edge:true]]] map[envoy:[NET_ADMIN SYS_ADMIN NET_BIND_SERVICE] keepCapNetBindService:true]" {
 		t.Errorf("the values are %s", got)
 	}
 	e.Addons.Cilium.Values = m{"gatewayAPI": m{"hostNetwork": m{"enabled": false}}}

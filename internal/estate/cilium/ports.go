@@ -34,8 +34,10 @@ func portSettings(e *estate.Estate) []estate.Setting {
 		return out
 	}
 	return append(out,
-		estate.Set("cni.chainingMode", "portmap", "it serves host ports behind the firewalls, such as 80 and 443 of the edge"),
-		estate.Set("dnsProxy.enableTransparentMode", true, "the chart turns it off with portmap, and the proxy's DNS queries would not be encrypted"))
+		estate.Set("cni.chainingMode", "portmap",
+			"it serves host ports behind the firewalls, such as 80 and 443 of the edge"),
+		estate.Set("dnsProxy.enableTransparentMode", true,
+			"the chart turns it off with portmap, and the proxy's DNS queries would not be encrypted"))
 }
 
 // withoutNetfilter names the value of the file that rules out portmap, which needs the host's routing. An agent
@@ -81,7 +83,8 @@ func (a Addresses) Has(address netip.Addr) bool {
 // Overlaps says whether agents serve at some address of a range.
 func (a Addresses) Overlaps(r netip.Prefix) bool { return slices.ContainsFunc(a, r.Overlaps) }
 
-var closed = []netip.Prefix{nowhere, netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"), netip.MustParsePrefix("192.168.0.0/16")}
+var closed = []netip.Prefix{nowhere, netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"),
+	netip.MustParsePrefix("192.168.0.0/16")}
 
 // Public says whether a public address can be among them.
 func (a Addresses) Public() bool {
@@ -115,7 +118,8 @@ func Reopens(e *estate.Estate) string {
 // Overrides names the value of the file that gives the agent other addresses than those of its ConfigMap.
 func Overrides(e *estate.Estate) string {
 	for _, key := range []string{"extraArgs", "extraEnv"} {
-		if text := fmt.Sprint(Value(e, key)); strings.Contains(text, AddressesKey) || strings.Contains(text, "CILIUM_NODEPORT_ADDRESSES") {
+		text := fmt.Sprint(Value(e, key))
+		if strings.Contains(text, AddressesKey) || strings.Contains(text, "CILIUM_NODEPORT_ADDRESSES") {
 			return key
 		}
 	}
@@ -128,11 +132,16 @@ func portWarnings(c chart) []string {
 		return nil
 	}
 	if key := Reopens(c.estate); key != "" {
-		return []string{key + " opens every node port and host port of Elastic Metal to the internet, whatever the firewalls say: remove it from addons.cilium.values"}
+		return []string{
+			key + " opens every node port and host port of Elastic Metal to the internet, whatever the firewalls say: " +
+				"remove it from addons.cilium.values",
+		}
 	}
 	var out []string
 	if !c.on("rollOutCiliumPods") {
-		out = append(out, "rollOutCiliumPods is off: agents that started before nodePort.addresses was set keep the node ports of Elastic Metal open until you restart them")
+		out = append(out,
+			"rollOutCiliumPods is off: agents that started before nodePort.addresses was set keep the node ports of Elastic "+
+				"Metal open until you restart them")
 	}
 	const silent = "no host port answers, not even 80 and 443 of the edge"
 	switch key := withoutNetfilter(c.estate); {

@@ -24,16 +24,20 @@ func routingRules(e *estate.Estate) []rule {
 	}
 	lacksPods := fmt.Sprintf("the range does not hold network.pods (%s)", pods)
 	return []rule{
-		{"routingMode", func(c chart) bool { return decides(c) && c.nativeRange() == "" }, "Cilium then does not start without " + nativeRange, write},
+		{"routingMode", func(c chart) bool {
+			return decides(c) && c.nativeRange() == ""
+		}, "Cilium then does not start without " + nativeRange, write},
 		{nativeRange, func(c chart) bool { return decides(c) && foreign(c) && c.is("ipam.mode", "kubernetes") },
 			lacksPods + ", so pods of different nodes would not see each other's addresses", write},
 		{nativeRange, foreign, lacksPods + ", and what pods send to it keeps their address, which no other host knows", ""},
 		{"routingMode", func(c chart) bool { return c.is("routingMode", "native") && !e.Public() },
 			"nobody has documented whether Scaleway's private networks carry packets from addresses of pods", ""},
 		{"routingMode", func(c chart) bool { return c.is("routingMode", "native") && e.Public() },
-			"nodes reach each other over the internet, which carries no packets from addresses of pods; only WireGuard does", ""},
+			"nodes reach each other over the internet, which carries no packets from addresses of pods; only WireGuard does",
+			""},
 		{"devices", func(c chart) bool { return slices.ContainsFunc(c.devices(), unusual) },
-			"bastide gives nodes no such device, and Cilium serves Services only on those that match; without the value it finds them", ""},
+			"bastide gives nodes no such device, and Cilium serves Services only on those that match; " +
+				"without the value it finds them", ""},
 	}
 }
 

@@ -21,7 +21,9 @@ const noStart = "the API server would not start"
 // AuditPolicy validates the API server's audit policy.
 func AuditPolicy(policy map[string]any) *Fault {
 	if policy["apiVersion"] != "audit.k8s.io/v1" || policy["kind"] != "Policy" {
-		return &Fault{What: "is not an audit policy", Why: "the API server reads a Policy of audit.k8s.io/v1, and would not start"}
+		return &Fault{
+			What: "is not an audit policy", Why: "the API server reads a Policy of audit.k8s.io/v1, and would not start",
+		}
 	}
 	read, fault := decode[audit.Policy](policy, "an audit policy", noStart)
 	if fault != nil {
@@ -46,7 +48,8 @@ func Admission(plugin string, config map[string]any) *Fault {
 	version, _ := config["apiVersion"].(string)
 	if config["kind"] != "PodSecurityConfiguration" || !strings.HasPrefix(version, "pod-security.admission.config.k8s.io/") {
 		return &Fault{What: "is not a configuration of PodSecurity",
-			Why: "the API server reads a PodSecurityConfiguration of pod-security.admission.config.k8s.io/v1, and would not start"}
+			Why: "the API server reads a PodSecurityConfiguration of pod-security.admission.config.k8s.io/v1, " +
+				"and would not start"}
 	}
 	read := func(value any) error {
 		object := maps.Clone(value.(map[string]any))

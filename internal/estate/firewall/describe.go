@@ -13,7 +13,8 @@ const (
 	Everybody = "everybody"
 )
 
-var parties = map[party]string{nodes: "nodes", controlPlane: "control plane", admins: Admins, balancer: "load balancers", pods: "pods", world: Everybody}
+var parties = map[party]string{nodes: "nodes", controlPlane: "control plane", admins: Admins,
+	balancer: "load balancers", pods: "pods", world: Everybody}
 
 // Opening is a line of the table, for people.
 type Opening struct {

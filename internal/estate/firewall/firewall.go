@@ -113,7 +113,8 @@ func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix
 	if !e.Public() {
 		inside := []netip.Prefix{e.Network.CIDR.Masked()}
 		return map[party][]netip.Prefix{
-			nodes: inside, controlPlane: voters, admins: inside, balancer: {inside[0], balancerChecks}, pods: {e.Network.Pods.Masked()},
+			nodes: inside, controlPlane: voters, admins: inside, balancer: {inside[0], balancerChecks},
+			pods: {e.Network.Pods.Masked()},
 		}
 	}
 	all := each(at, func(string) bool { return true })

@@ -42,7 +42,8 @@ func table(e *estate.Estate, pool string) []row {
 		{"kubelet", tcp, constants.KubeletPort, constants.KubeletPort, []party{nodes}, true},
 	}
 	rows = append(rows, plugIn(e)...)
-	if e.Addons.CloudController.On() && (pool != estate.ControlPlanePool || e.ControlPlane.Workloads) { // its load balancers lead to the ports of Services
+	if e.Addons.CloudController.On() && (pool != estate.ControlPlanePool || e.ControlPlane.Workloads) {
+		// its load balancers lead to the ports of Services
 		rows = append(rows, row{"node-ports", tcp, firstNodePort, lastNodePort, []party{balancer}, false})
 	}
 	if pool == estate.ControlPlanePool {
@@ -59,8 +60,10 @@ func table(e *estate.Estate, pool string) []row {
 	switch {
 	case e.Public() && e.Edge.On(pool):
 		rows = append(rows, row{"http", tcp, 80, 80, []party{world}, false}, row{"https", tcp, 443, 443, []party{world}, false})
-	case !e.Public() && e.CiliumGateways(): // Cilium hands what a pod sends to a Gateway's address to the proxy of the pod's own node
-		rows = append(rows, row{"gateway-http", tcp, 80, 80, []party{pods}, true}, row{"gateway-https", tcp, 443, 443, []party{pods}, true})
+	case !e.Public() && e.CiliumGateways():
+		// Cilium hands what a pod sends to a Gateway's address to the proxy of the pod's own node
+		rows = append(rows, row{"gateway-http", tcp, 80, 80, []party{pods}, true},
+			row{"gateway-https", tcp, 443, 443, []party{pods}, true})
 	}
 	return rows
 }

@@ -9,12 +9,15 @@ import "bastide/internal/estate"
 const (
 	otherProject = "keep buckets with customers' data or with the state of OpenTofu in another project"
 	userData     = "read the user data of every Instance in the project; bastide puts nothing there"
-	rescueLogin  = "read the password of an Elastic Metal server's rescue system, which runs while bastide writes the server's disk"
-	publish      = "make any object whose name it knows public, and then read it without a key"
+	rescueLogin  = "read the password of an Elastic Metal server's rescue system, " +
+		"which runs while bastide writes the server's disk"
+	publish = "make any object whose name it knows public, and then read it without a key"
 )
 
 func alsoOfBastide() []string {
-	return []string{"delete the estate, and read the nodes' disks, which have the cluster's secrets; give it only to admins"}
+	return []string{
+		"delete the estate, and read the nodes' disks, which have the cluster's secrets; give it only to admins",
+	}
 }
 
 func alsoOfCI(e *estate.Estate) []string {
@@ -33,13 +36,16 @@ func alsoOfCI(e *estate.Estate) []string {
 		also = append(also, "pull every private image of the project")
 	}
 	if e.DNS != nil {
-		also = append(also, "perhaps read a DNS zone's TSIG key, and the private key of a certificate that Scaleway issued for the zone")
+		also = append(also,
+			"perhaps read a DNS zone's TSIG key, and the private key of a certificate that Scaleway issued for the zone")
 	}
 	return also
 }
 
 func alsoOfCloudController(e *estate.Estate) []string {
-	also := []string{"change or delete every load balancer and private network of the project, also those of the Kubernetes API", userData}
+	also := []string{
+		"change or delete every load balancer and private network of the project, also those of the Kubernetes API", userData,
+	}
 	if e.HasMetal() {
 		also = append(also, rescueLogin)
 	}
@@ -54,17 +60,22 @@ func alsoOfStorage() []string {
 }
 
 func alsoOfBackup(e *estate.Estate) []string {
-	also := []string{"overwrite objects in every bucket of the project that has no policy; " + otherProject, "there, " + publish}
+	also := []string{"overwrite objects in every bucket of the project that has no policy; " + otherProject,
+		"there, " + publish}
 	if len(e.Store.Exclude) > 0 {
-		return append(also, "overwrite snapshots, whose old versions stay; the policy of store.exclude keeps it from the rest of the estate's bucket")
+		return append(also,
+			"overwrite snapshots, whose old versions stay; "+
+				"the policy of store.exclude keeps it from the rest of the estate's bucket")
 	}
-	return append(also, "overwrite the estate's snapshots, lock, journals and image file; store.exclude limits it to the snapshots")
+	return append(also,
+		"overwrite the estate's snapshots, lock, journals and image file; store.exclude limits it to the snapshots")
 }
 
 func alsoOfObjects(e *estate.Estate) []string {
 	also := []string{"read, overwrite, delete and publish the objects of every bucket in the project that has no policy"}
 	if len(e.Store.Exclude) == 0 {
-		also = append(also, "delete the estate's snapshots of etcd for good; add store.exclude: ["+e.Name+"-objects] to the file")
+		also = append(also,
+			"delete the estate's snapshots of etcd for good; add store.exclude: ["+e.Name+"-objects] to the file")
 	}
 	return also
 }

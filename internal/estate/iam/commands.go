@@ -52,7 +52,9 @@ func (a Application) calls(space string) string {
 // inSubshell puts calls behind the functions. A shell reads all of a subshell before it runs any, so
 // a script that was cut does nothing, and no command can read the script as its input.
 func inSubshell(project, region string, newKey bool, calls string) string {
-	return fmt.Sprintf("(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: %%s%%s\\n' \"$MADE\" \"$WHERE\"\n) </dev/null\n",
+	return fmt.Sprintf(
+		"(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: "+
+			"%%s%%s\\n' \"$MADE\" \"$WHERE\"\n) </dev/null\n",
 		shell.Word(project), shell.Word(region), newKey, functions, calls)
 }
 

@@ -131,9 +131,11 @@ func bastide(e *estate.Estate) Application {
 	a.For = "bastide up, destroy and all other commands"
 	a.Keep = "SCW_ACCESS_KEY and SCW_SECRET_KEY where you run bastide up"
 	a.Also = alsoOfBastide()
-	a.Organization = []Grant{{Set: "OrganizationReadOnly", Why: "to read quotas before a purchase"}, {Set: "ProjectReadOnly", Why: "to find the organization for that"}}
+	a.Organization = []Grant{{Set: "OrganizationReadOnly", Why: "to read quotas before a purchase"},
+		{Set: "ProjectReadOnly", Why: "to find the organization for that"}}
 	if len(e.Store.Exclude) > 0 {
-		a.Organization = append(a.Organization, Grant{Set: "IAMReadOnly", Why: "to list who else may use the estate's bucket, for store.exclude"})
+		a.Organization = append(a.Organization,
+			Grant{Set: "IAMReadOnly", Why: "to list who else may use the estate's bucket, for store.exclude"})
 	}
 	for _, p := range products(e) {
 		a.Grants = append(a.Grants, Grant{Set: p.full, Why: p.why})
@@ -164,7 +166,8 @@ func bastide(e *estate.Estate) Application {
 	return with(a, "SSHKeysFullAccess", "to register admin.sshKeys; without it, add them to the project yourself")
 }
 
-// plans is for checks in CI. It changes nothing, and reads no value in Secret Manager. People who are no admins hold it.
+// plans is for checks in CI. It changes nothing, and reads no value in Secret Manager. People who are no admins hold
+// it.
 func plans(e *estate.Estate) Application {
 	a := named(e, "ci")
 	a.For = "bastide plan, status and cost in CI: reads only"
@@ -186,7 +189,8 @@ func cloudController(e *estate.Estate) Application {
 	a.Grants = []Grant{
 		{Set: "InstancesReadOnly", Why: "to find the servers of nodes"},
 		{Set: "LoadBalancersFullAccess", Why: "to create load balancers for Services"},
-		{Set: "PrivateNetworksFullAccess", Why: "to join them to the private network", Doubt: "PrivateNetworksReadOnly may be enough"},
+		{Set: "PrivateNetworksFullAccess", Why: "to join them to the private network",
+			Doubt: "PrivateNetworksReadOnly may be enough"},
 		{Set: "IPAMReadOnly", Why: "to find the nodes' private addresses"},
 	}
 	if e.HasMetal() {

@@ -15,7 +15,8 @@ const readValues = "SecretManagerSecretAccess"
 // secrets, reads the number of a version, and then its value.
 func secrets(e *estate.Estate) Application {
 	a := named(e, estate.SecretsKeyName)
-	a.For, a.Keep = "a program such as External Secrets: reading the application's secrets", "a Secret of that program, or let addons.secretsKey do that"
+	a.For, a.Keep = "a program such as External Secrets: reading the application's secrets",
+		"a Secret of that program, or let addons.secretsKey do that"
 	a.Also = alsoOfSecrets(e)
 	var tests, what []string
 	for _, s := range e.Services.Secrets {
@@ -31,7 +32,8 @@ func secrets(e *estate.Estate) Application {
 	// The function policy of the script knows a condition of ours by this form.
 	a.Condition = fmt.Sprintf("resource.locality.startsWith(%q) && (%s)", e.Scaleway.Region, strings.Join(tests, " || "))
 	a.Grants = []Grant{
-		{Set: "SecretManagerReadOnly", Why: "to find secrets; it shows names, tags and versions of all in the project, but no values"},
+		{Set: "SecretManagerReadOnly",
+			Why: "to find secrets; it shows names, tags and versions of all in the project, but no values"},
 		{Set: readValues, Why: "to read " + strings.Join(what, ", and "),
 			Doubt: "a condition on their names limits it, as Scaleway's documentation describes"},
 	}
@@ -64,5 +66,6 @@ func (a Application) Rules() []Rule {
 	if a.Condition == "" {
 		return []Rule{{Sets: a.Sets()}}
 	}
-	return []Rule{{Sets: slices.DeleteFunc(a.Sets(), func(set string) bool { return set == readValues })}, {[]string{readValues}, a.Condition}}
+	return []Rule{{Sets: slices.DeleteFunc(a.Sets(), func(set string) bool { return set == readValues })},
+		{[]string{readValues}, a.Condition}}
 }

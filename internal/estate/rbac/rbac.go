@@ -41,12 +41,18 @@ const read = "get list watch"
 
 // reads has no wildcard in the core group: "get" on nodes/proxy or pods/exec runs programs.
 var reads = []rbac.PolicyRule{
-	rule(read, "", "configmaps endpoints events limitranges namespaces nodes persistentvolumeclaims persistentvolumes pods pods/log "+
-		"resourcequotas serviceaccounts services"),
-	rule(read, "admissionregistration.k8s.io apiextensions.k8s.io apiregistration.k8s.io apps autoscaling batch certificates.k8s.io "+
-		"coordination.k8s.io discovery.k8s.io events.k8s.io flowcontrol.apiserver.k8s.io metrics.k8s.io networking.k8s.io node.k8s.io policy "+
-		"rbac.authorization.k8s.io scheduling.k8s.io storage.k8s.io", "*"),
-	rule(read, "acme.cert-manager.io cert-manager.io cilium.io gateway.networking.k8s.io monitoring.coreos.com snapshot.storage.k8s.io traefik.io", "*"),
+	rule(read, "",
+		"configmaps endpoints events limitranges namespaces nodes persistentvolumeclaims persistentvolumes pods pods/log "+
+			"resourcequotas serviceaccounts services"),
+	rule(read,
+		"admissionregistration.k8s.io apiextensions.k8s.io apiregistration.k8s.io apps autoscaling batch "+
+			"certificates.k8s.io "+
+			"coordination.k8s.io discovery.k8s.io events.k8s.io flowcontrol.apiserver.k8s.io metrics.k8s.io networking.k8s.io "+
+			"node.k8s.io policy "+
+			"rbac.authorization.k8s.io scheduling.k8s.io storage.k8s.io", "*"),
+	rule(read,
+		"acme.cert-manager.io cert-manager.io cilium.io gateway.networking.k8s.io monitoring.coreos.com "+
+			"snapshot.storage.k8s.io traefik.io", "*"),
 	rule(read, "argoproj.io", "applications appprojects"),
 	{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
 }
@@ -111,17 +117,20 @@ func role(name string, rules ...rbac.PolicyRule) *rbac.ClusterRole {
 }
 
 func binding(name, role string, p estate.Person) *rbac.ClusterRoleBinding {
-	return &rbac.ClusterRoleBinding{TypeMeta: metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "ClusterRoleBinding"},
-		ObjectMeta: metav1.ObjectMeta{Name: name}, RoleRef: rbac.RoleRef{APIGroup: rbac.GroupName, Kind: "ClusterRole", Name: role},
-		Subjects: []rbac.Subject{{APIGroup: rbac.GroupName, Kind: rbac.GroupKind, Name: p.Group()}}}
+	return &rbac.ClusterRoleBinding{TypeMeta: metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(),
+		Kind: "ClusterRoleBinding"},
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		RoleRef:    rbac.RoleRef{APIGroup: rbac.GroupName, Kind: "ClusterRole", Name: role},
+		Subjects:   []rbac.Subject{{APIGroup: rbac.GroupName, Kind: rbac.GroupKind, Name: p.Group()}}}
 }
 
 // limitsOf says what RBAC cannot. Labels and taints keep tenants apart, so an operator only cordons a node. The
 // cluster's own programs have ports that ask for no password, so an operator forwards none of theirs.
 func limitsOf(groups []string) []runtime.Object {
 	var same []string
-	for _, field := range strings.Fields("metadata.?labels metadata.?annotations metadata.?finalizers metadata.?ownerReferences " +
-		"spec.?taints spec.?providerID spec.?podCIDR spec.?podCIDRs") {
+	for _, field := range strings.Fields(
+		"metadata.?labels metadata.?annotations metadata.?finalizers metadata.?ownerReferences " +
+			"spec.?taints spec.?providerID spec.?podCIDR spec.?podCIDRs") {
 		same = append(same, fmt.Sprintf("object.%[1]s == oldObject.%[1]s", field))
 	}
 	return policyWithBinding(limits, admission.ValidatingAdmissionPolicySpec{
@@ -134,7 +143,8 @@ func limitsOf(groups []string) []runtime.Object {
 			{Expression: "request.operation != 'UPDATE' || " + strings.Join(same, " && "),
 				Message: "an operator may only cordon and uncordon a node", Reason: new(metav1.StatusReasonForbidden)},
 			{Expression: "request.operation != 'CONNECT' || !request.namespace.matches('^(kube-.*|bastide-.*|argocd|cert-manager)$')",
-				Message: "an operator may not forward ports of the cluster's own programs", Reason: new(metav1.StatusReasonForbidden)},
+				Message: "an operator may not forward ports of the cluster's own programs",
+				Reason:  new(metav1.StatusReasonForbidden)},
 		}})
 }
 
@@ -142,7 +152,9 @@ func limitsOf(groups []string) []runtime.Object {
 func operationOn(op admission.OperationType, group, resources string) admission.NamedRuleWithOperations {
 	return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{
 		Operations: []admission.OperationType{op},
-		Rule:       admission.Rule{APIGroups: []string{group}, APIVersions: []string{"v1"}, Resources: strings.Fields(resources)},
+		Rule: admission.Rule{
+			APIGroups: []string{group}, APIVersions: []string{"v1"}, Resources: strings.Fields(resources),
+		},
 	}}
 }
 

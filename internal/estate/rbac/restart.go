@@ -12,7 +12,8 @@ import (
 // RestartPolicy names the admission policy that limits an operator's right to patch workloads to a restart. Without it,
 // that right would run any image with any Secret. So the policy must be in force before the operators' role is applied.
 //
-// The policy also refuses to create a ConfigMap of this name. A dry run of that shows whether the API server has loaded it.
+// The policy also refuses to create a ConfigMap of this name. A dry run of that shows whether the API server has loaded
+// it.
 const RestartPolicy = "bastide-operator-restart"
 
 // restartable are the resources that `kubectl rollout restart` patches.
@@ -52,6 +53,7 @@ func restartPolicy() []runtime.Object {
 // sameExcept is an expression that says that a request changes no key of a map, except the given ones. It compares
 // all keys, so it also covers the fields of later versions of Kubernetes.
 func sameExcept(path string, keys ...string) string {
-	const format = "%[1]s.all(k, k in %[3]s || k in %[2]s && %[1]s[k] == %[2]s[k]) && %[2]s.all(k, k in %[3]s || k in %[1]s)"
+	const format = "%[1]s.all(k, k in %[3]s || k in %[2]s && %[1]s[k] == %[2]s[k]) && %[2]s.all(k, " +
+		"k in %[3]s || k in %[1]s)"
 	return fmt.Sprintf(format, "dyn(object)."+path, "dyn(oldObject)."+path, "['"+strings.Join(keys, "', '")+"']")
 }

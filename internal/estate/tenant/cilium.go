@@ -59,13 +59,16 @@ type (
 )
 
 func newPolicy(name string, spec ciliumSpec) ciliumPolicy {
-	return ciliumPolicy{metav1.TypeMeta{APIVersion: "cilium.io/v2", Kind: "CiliumClusterwideNetworkPolicy"}, metav1.ObjectMeta{Name: name}, spec}
+	return ciliumPolicy{metav1.TypeMeta{APIVersion: "cilium.io/v2", Kind: "CiliumClusterwideNetworkPolicy"},
+		metav1.ObjectMeta{Name: name}, spec}
 }
 
 func pods(all ...metav1.LabelSelectorRequirement) selector { return selector{all} }
 
 func label(key string, is metav1.LabelSelectorOperator, values ...string) metav1.LabelSelectorRequirement {
-	return metav1.LabelSelectorRequirement{Key: key, Operator: is, Values: slices.Compact(slices.Sorted(slices.Values(values)))}
+	return metav1.LabelSelectorRequirement{
+		Key: key, Operator: is, Values: slices.Compact(slices.Sorted(slices.Values(values))),
+	}
 }
 
 // open lets pods reach what is open of a destination, and denies the rest of it. Without the denial, any

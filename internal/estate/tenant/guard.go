@@ -30,12 +30,15 @@ type check struct{ holds, message string }
 func writes(group string, resources ...string) admission.NamedRuleWithOperations {
 	return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{
 		Operations: []admission.OperationType{admission.Create, admission.Update},
-		Rule:       admission.Rule{APIGroups: []string{group}, APIVersions: []string{"*"}, Resources: resources, Scope: new(admission.NamespacedScope)},
+		Rule: admission.Rule{APIGroups: []string{group}, APIVersions: []string{"*"}, Resources: resources,
+			Scope: new(admission.NamespacedScope)},
 	}}
 }
 
 func labelled() *metav1.LabelSelector {
-	return &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: estate.TenantLabel, Operator: metav1.LabelSelectorOpExists}}}
+	return &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
+		{Key: estate.TenantLabel, Operator: metav1.LabelSelectorOpExists},
+	}}
 }
 
 func kindOf(kind string) metav1.TypeMeta {
@@ -48,15 +51,18 @@ func (g guard) policy() admission.ValidatingAdmissionPolicy {
 		match.NamespaceSelector = nil
 		match.ObjectSelector = labelled()
 	}
-	spec := admission.ValidatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), MatchConstraints: match, Variables: g.variables}
+	spec := admission.ValidatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), MatchConstraints: match,
+		Variables: g.variables}
 	spec.ParamKind = g.forEach
 	if g.only != "" {
 		spec.MatchConditions = []admission.MatchCondition{{Name: "only", Expression: oneLine(g.only)}}
 	}
 	for _, c := range g.checks {
-		spec.Validations = append(spec.Validations, admission.Validation{Expression: oneLine(c.holds), Message: c.message, Reason: new(metav1.StatusReasonForbidden)})
+		spec.Validations = append(spec.Validations,
+			admission.Validation{Expression: oneLine(c.holds), Message: c.message, Reason: new(metav1.StatusReasonForbidden)})
 	}
-	return admission.ValidatingAdmissionPolicy{TypeMeta: kindOf("ValidatingAdmissionPolicy"), ObjectMeta: metav1.ObjectMeta{Name: g.name}, Spec: spec}
+	return admission.ValidatingAdmissionPolicy{TypeMeta: kindOf("ValidatingAdmissionPolicy"),
+		ObjectMeta: metav1.ObjectMeta{Name: g.name}, Spec: spec}
 }
 
 func (g guard) binding() admission.ValidatingAdmissionPolicyBinding {
@@ -64,9 +70,13 @@ func (g guard) binding() admission.ValidatingAdmissionPolicyBinding {
 	if g.warns {
 		action = admission.Warn
 	}
-	spec := admission.ValidatingAdmissionPolicyBindingSpec{PolicyName: g.name, ValidationActions: []admission.ValidationAction{action}}
+	spec := admission.ValidatingAdmissionPolicyBindingSpec{
+		PolicyName: g.name, ValidationActions: []admission.ValidationAction{action},
+	}
 	if g.forEach != nil {
-		spec.ParamRef = &admission.ParamRef{Selector: &metav1.LabelSelector{}, ParameterNotFoundAction: new(admission.DenyAction)}
+		spec.ParamRef = &admission.ParamRef{
+			Selector: &metav1.LabelSelector{}, ParameterNotFoundAction: new(admission.DenyAction),
+		}
 	}
 	return admission.ValidatingAdmissionPolicyBinding{TypeMeta: kindOf("ValidatingAdmissionPolicyBinding"),
 		ObjectMeta: metav1.ObjectMeta{Name: g.name}, Spec: spec}

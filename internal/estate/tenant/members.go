@@ -17,8 +17,8 @@ const BindingsPolicy = prefix + "-bindings"
 // memberRole is a role of Kubernetes. The role edit would not do, because many charts have a Role and its binding.
 const memberRole = "admin"
 
-// memberSubjects are those who work in a tenant's namespace. A person is bound by their own group, as in all of bastide's
-// bindings, so that the certificate of an earlier namesake gets nothing.
+// memberSubjects are those who work in a tenant's namespace. A person is bound by their own group, as in all of
+// bastide's bindings, so that the certificate of an earlier namesake gets nothing.
 func memberSubjects(e *estate.Estate, t estate.Tenant) []rbac.Subject {
 	groups := slices.Clone(t.Groups)
 	for _, p := range e.People {
@@ -43,10 +43,11 @@ func memberBinding(namespace string, subjects []rbac.Subject) rbac.RoleBinding {
 	}
 }
 
-// mayEverywhere holds if the user may do something with the request's resource in all namespaces. That is true of admins and
-// of the cluster's controllers, and of no tenant.
+// mayEverywhere holds if the user may do something with the request's resource in all namespaces. That is true of
+// admins and of the cluster's controllers, and of no tenant.
 func mayEverywhere(verb string) string {
-	return fmt.Sprintf("authorizer.group(request.resource.group).resource(request.resource.resource).check(%q).allowed()", verb)
+	return fmt.Sprintf("authorizer.group(request.resource.group).resource(request.resource.resource).check(%q).allowed()",
+		verb)
 }
 
 func memberGuards(e *estate.Estate) []guard {

@@ -14,31 +14,35 @@ import (
 // higher priority that needs its place.
 const MaxGraceSeconds = 600
 
-// neighbourChecks refuse the fields with which a pod acts on the pods of other namespaces, or on the upkeep of its node.
+// neighbourChecks refuse the fields with which a pod acts on the pods of other namespaces, or on the upkeep of its
+// node.
 var neighbourChecks = []check{
 	// The scheduler applies a running pod's terms to each new pod that they select, on all nodes of the topology.
 	{fmt.Sprintf(`[variables.spec.?affinity.?podAffinity, variables.spec.?affinity.?podAntiAffinity].all(rules,
 		(rules.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]) +
 			rules.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(weighted, weighted.podAffinityTerm)).all(term,
 		term.?namespaces.orValue([]).all(name, name == request.namespace) &&
-		(!has(term.namespaceSelector) || term.namespaceSelector.?matchLabels[?%q].orValue('') == request.namespace)))`, nameLabel),
+		(!has(term.namespaceSelector) || term.namespaceSelector.?matchLabels[?%q].orValue('') == request.namespace)))`,
+		nameLabel),
 		"this affinity would decide where the pods of other namespaces run; " +
 			"remove namespaces and namespaceSelector from its terms, which then apply to your own namespace"},
 	// Kubernetes itself refuses a sleep in a hook that is longer than the pod's grace period.
 	{fmt.Sprintf(`variables.spec.?terminationGracePeriodSeconds.orValue(0) <= %d && variables.containers.all(c,
-		[c.?livenessProbe, c.?startupProbe].all(probe, probe.?terminationGracePeriodSeconds.orValue(0) <= %[1]d))`, MaxGraceSeconds),
+		[c.?livenessProbe, c.?startupProbe].all(probe, probe.?terminationGracePeriodSeconds.orValue(0) <= %[1]d))`,
+		MaxGraceSeconds),
 		fmt.Sprintf("the upkeep of its node waits for a pod to end; "+
 			"set terminationGracePeriodSeconds to at most %d, in the pod and in its probes", MaxGraceSeconds)},
 	{fmt.Sprintf(`variables.spec.?schedulerName.orValue('') in ['', %q] &&
 		!has(variables.spec.schedulingGroup) && !has(variables.spec.workloadRef)`, core.DefaultSchedulerName),
 		"another scheduler, or a group of pods, has its own rules for evicting other pods; " +
 			"remove schedulerName, schedulingGroup and workloadRef"},
-	{`!has(variables.spec.evictionResponders)`, "a responder could hold back the eviction of the pod; remove evictionResponders"},
+	{`!has(variables.spec.evictionResponders)`,
+		"a responder could hold back the eviction of the pod; remove evictionResponders"},
 }
 
 // priorityGuard refuses the PriorityClasses that the file does not list, because a pod evicts those with lower ones.
-// Kubernetes writes the cluster's default class into each pod that names none, so that class has to pass. Only the class
-// itself says that it is the default, which is why this policy runs once for each class.
+// Kubernetes writes the cluster's default class into each pod that names none, so that class has to pass. Only the
+// class itself says that it is the default, which is why this policy runs once for each class.
 func priorityGuard(e *estate.Estate) guard {
 	return guard{
 		name:      prefix + "-priorities",
@@ -53,8 +57,8 @@ func priorityGuard(e *estate.Estate) guard {
 	}
 }
 
-// deletionGuard limits the grace period of a deletion or an eviction, which replaces that of the pod. Kubernetes fills in
-// the pod's own before admission, so that one passes: a pod from before the limit can be deleted.
+// deletionGuard limits the grace period of a deletion or an eviction, which replaces that of the pod. Kubernetes fills
+// in the pod's own before admission, so that one passes: a pod from before the limit can be deleted.
 func deletionGuard() guard {
 	deletes := writes("", "pods")
 	deletes.Operations = []admission.OperationType{admission.Delete}
@@ -65,8 +69,10 @@ func deletionGuard() guard {
 			request.?options.?gracePeriodSeconds.orValue(0) : dyn(object).?deleteOptions.?gracePeriodSeconds.orValue(0)`)},
 		checks: []check{{
 			fmt.Sprintf(`variables.grace <= %d ||
-				oldObject != null && variables.grace == dyn(oldObject).spec.?terminationGracePeriodSeconds.orValue(0)`, MaxGraceSeconds),
-			fmt.Sprintf("the upkeep of its node waits for a pod to end; give a grace period of at most %d seconds", MaxGraceSeconds)}},
+				oldObject != null && variables.grace == dyn(oldObject).spec.?terminationGracePeriodSeconds.orValue(0)`,
+				MaxGraceSeconds),
+			fmt.Sprintf("the upkeep of its node waits for a pod to end; give a grace period of at most %d seconds",
+				MaxGraceSeconds)}},
 	}
 }
 
@@ -81,7 +87,9 @@ type Harm struct {
 func Harms(e *estate.Estate, pod core.Pod, defaultClass string) []Harm {
 	var out []Harm
 	spec := pod.Spec
-	if slices.ContainsFunc(affinityTerms(spec.Affinity), func(t core.PodAffinityTerm) bool { return leaves(t, pod.Namespace) }) {
+	if slices.ContainsFunc(affinityTerms(spec.Affinity), func(t core.PodAffinityTerm) bool {
+		return leaves(t, pod.Namespace)
+	}) {
 		out = append(out, Harm{"its affinity decides where the pods of other namespaces run",
 			"remove namespaces and namespaceSelector from its affinity"})
 	}

@@ -17,7 +17,8 @@ import (
 // and no NetworkPolicy of a tenant opens it.
 //
 // Cilium has no selector for "the same namespace". Each namespace of the file has a policy of its own. The others share
-// one, which neither allows nor denies traffic among them: OwnNamespace allows it, and admission refuses anything wider.
+// one, which neither allows nor denies traffic among them: OwnNamespace allows it, and admission refuses anything
+// wider.
 
 // Cilium gives each pod these labels, and drops those of the same names that the pod has itself.
 const (
@@ -42,8 +43,12 @@ func notIn(namespaces ...string) metav1.LabelSelectorRequirement {
 }
 
 func networkPolicies(e *estate.Estate, database netip.AddrPort) []ciliumPolicy {
-	others := ciliumSpec{Description: "for tenants that the file does not list", Subject: pods(ofTenant, notIn(e.Tenants.Names()...))}
-	out := []ciliumPolicy{newPolicy(prefix, common()), newPolicy(ownPolicyName(e, ""), confine(others, e, e.Tenants.Of(""), database))}
+	others := ciliumSpec{
+		Description: "for tenants that the file does not list", Subject: pods(ofTenant, notIn(e.Tenants.Names()...)),
+	}
+	out := []ciliumPolicy{
+		newPolicy(prefix, common()), newPolicy(ownPolicyName(e, ""), confine(others, e, e.Tenants.Of(""), database)),
+	}
 	for _, name := range e.Tenants.Names() {
 		own := ciliumSpec{Description: "for the tenant " + name, Subject: pods(in(name))}
 		out = append(out, newPolicy(ownPolicyName(e, name), confine(own, e, e.Tenants.Of(name), database)))
@@ -69,7 +74,8 @@ func common() ciliumSpec {
 		Ingress:     []ingress{{Entities: []string{"host"}}}, // the kubelet's probes
 		IngressDeny: []ingress{{Entities: []string{"world", "health", "init", "unmanaged"}}}}
 	system := in(metav1.NamespaceSystem)
-	s.open(egress{Pods: []selector{pods(system, label("k8s:k8s-app", metav1.LabelSelectorOpIn, "kube-dns"))}}, opening{ports: []port{{tcp, 53}, {udp, 53}}})
+	s.open(egress{Pods: []selector{pods(system, label("k8s:k8s-app", metav1.LabelSelectorOpIn, "kube-dns"))}},
+		opening{ports: []port{{tcp, 53}, {udp, 53}}})
 	var ranges []cidrSet
 	for _, r := range append([]netip.Prefix{estate.LinkLocal}, allIPv6...) {
 		ranges = append(ranges, cidrSet{CIDR: r})
@@ -91,13 +97,15 @@ func confine(s ciliumSpec, e *estate.Estate, t estate.Tenant, database netip.Add
 	return s
 }
 
-// podsOutside selects the pods outside some namespaces. For tenants that the file does not list, it leaves out all like them.
+// podsOutside selects the pods outside some namespaces. For tenants that the file does not list, it leaves out all like
+// them.
 func podsOutside(e *estate.Estate, t estate.Tenant, friends []string) []selector {
 	if t.Name != "" {
 		return []selector{pods(notIn(append(friends, t.Name)...))}
 	}
 	out := []selector{pods(ofNoTenant, notIn(friends...))}
-	if listed := slices.DeleteFunc(e.Tenants.Names(), func(name string) bool { return slices.Contains(friends, name) }); len(listed) > 0 {
+	listed := slices.DeleteFunc(e.Tenants.Names(), func(name string) bool { return slices.Contains(friends, name) })
+	if len(listed) > 0 {
 		out = append(out, pods(in(listed...)))
 	}
 	return out
@@ -143,7 +151,8 @@ func (s *ciliumSpec) toRanges(e *estate.Estate, all []region) {
 			return same
 		})
 		s.open(to, open)
-		if shut := slices.DeleteFunc(guardedNodePorts(e), func(p port) bool { return slices.Contains(open.ports, p) }); open.all && len(shut) > 0 {
+		shut := slices.DeleteFunc(guardedNodePorts(e), func(p port) bool { return slices.Contains(open.ports, p) })
+		if open.all && len(shut) > 0 {
 			s.EgressDeny = append(s.EgressDeny, to.on(single(shut)))
 		}
 	}

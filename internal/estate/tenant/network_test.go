@@ -64,7 +64,8 @@ var flowTables = []struct {
 	{"for all", false, twoTenants + ", allowFrom: [watch], allow: [{to: database}, {namespace: beta, ports: [80]}]}",
 		"hand>172.16.0.5:5432 beta>172.16.0.5:5432 acme>beta:80 hand>beta:80 beta>beta:81 watch>hand:80 watch>acme:80",
 		"acme>beta:81 hand>beta:81 web>beta:80 beta>acme:80 hand>acme:80"},
-	{"ranges", false, twoTenants + `, internet: false, allow: [{cidr: 0.0.0.0/0, ports: [443]}, {cidr: 172.16.0.0/22, ports: [25]}, {cidr: 172.16.1.0/24},
+	{"ranges", false,
+		twoTenants + `, internet: false, allow: [{cidr: 0.0.0.0/0, ports: [443]}, {cidr: 172.16.0.0/22, ports: [25]}, {cidr: 172.16.1.0/24},
   {cidr: 172.16.1.9/32, ports: [50000]}, {cidr: 203.0.113.0/24, ports: [53], protocol: udp}, {cidr: 169.0.0.0/8}]}`,
 		`acme>8.8.8.8:443 acme>203.0.113.9:443 acme>203.0.113.9:53/udp acme>172.16.0.9:25 acme>172.16.1.1:99 acme>172.16.1.9:99 acme>172.16.1.9:50000 acme>169.1.0.1:80 acme>dns:53`,
 		`acme>8.8.8.8:80 acme>8.8.8.8:53/udp acme>172.16.0.9:443 acme>10.0.0.1:443 acme>172.16.0.9:26 acme>172.16.4.1:25 acme>172.16.1.1:50000 acme>remote-node:25
@@ -72,8 +73,10 @@ var flowTables = []struct {
 	{"internet for one", false, "tenants: {pools: [a], internet: false, namespaces: [{name: acme, internet: true}, {name: beta}]}",
 		"acme>8.8.8.8:443", "beta>8.8.8.8:443 hand>8.8.8.8:443 beta>203.0.113.9:80"},
 	{"a private edge", false, "tenants: {pools: [a], namespaces: [{name: acme, allow: [{to: edge}]}]}" + edge,
-		"bastide-edge>acme:80 bastide-edge>hand:80 acme>bastide-edge:443", "remote-node>acme:80 ingress>acme:80 acme>bastide-edge:8089 hand>bastide-edge:443"},
-	{"Cilium's edge", false, twoTenants + "}\nedge: {proxy: cilium, hosts: [{name: app.example.org}]}", "ingress>acme:80 ingress>hand:80", "bastide-edge>acme:80"},
+		"bastide-edge>acme:80 bastide-edge>hand:80 acme>bastide-edge:443",
+		"remote-node>acme:80 ingress>acme:80 acme>bastide-edge:8089 hand>bastide-edge:443"},
+	{"Cilium's edge", false, twoTenants + "}\nedge: {proxy: cilium, hosts: [{name: app.example.org}]}", "ingress>acme:80 ingress>hand:80",
+		"bastide-edge>acme:80"},
 	{"a public edge", true, "tenants: {pools: [a], namespaces: [{name: acme, allow: [{to: edge}]}]}" + edge,
 		"remote-node>acme:80 remote-node>hand:80 host>acme:80 acme>remote-node:443 acme>host:80 acme>203.0.113.9:443",
 		"hand>remote-node:443 acme>remote-node:10250 acme>kube-apiserver:6443 acme>203.0.113.9:50000 acme>203.0.113.9:6443 203.0.113.9>acme:80"},
@@ -115,7 +118,8 @@ func (d end) selectedBy(s selector) bool {
 
 func (d end) matches(r egress, p port) bool {
 	has := func(r netip.Prefix) bool { return r.Contains(d.address) }
-	peer := slices.ContainsFunc(r.Pods, d.selectedBy) || slices.ContainsFunc(r.Entities, func(name string) bool { return slices.Contains(d.entities, name) }) ||
+	peer := slices.ContainsFunc(r.Pods, d.selectedBy) ||
+		slices.ContainsFunc(r.Entities, func(name string) bool { return slices.Contains(d.entities, name) }) ||
 		slices.ContainsFunc(r.Ranges, func(s cidrSet) bool { return has(s.CIDR) && !slices.ContainsFunc(s.Except, has) })
 	return peer && r.ICMP == nil && (r.Ports == nil || slices.ContainsFunc(r.Ports, func(some portRule) bool {
 		return slices.ContainsFunc(some.Ports, func(x portRange) bool {

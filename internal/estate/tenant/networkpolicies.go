@@ -25,14 +25,19 @@ var noTenants = []string{"kube-system", estate.EdgeNamespace}
 // networkPolicyGuard keeps apart the tenants that the file does not list. Cilium's policy cannot.
 func networkPolicyGuard(e *estate.Estate) guard {
 	near := func(direction, peers string) string {
-		return fmt.Sprintf(`object.spec.?%s.orValue([]).all(rule, has(rule.%s) && rule.%[2]s.all(peer, !has(peer.namespaceSelector) ||
+		return fmt.Sprintf(
+			`object.spec.?%s.orValue([]).all(rule, has(rule.%s) && rule.%[2]s.all(peer, !has(peer.namespaceSelector) ||
 			peer.namespaceSelector.?matchLabels[?%q].orValue('') in [request.namespace] + %s &&
-			peer.?podSelector.?matchLabels.orValue({}).all(key, !key.startsWith(%q))))`, direction, peers, nameLabel, list(noTenants...), ciliumLabels)
+			peer.?podSelector.?matchLabels.orValue({}).all(key, !key.startsWith(%q))))`, direction, peers, nameLabel,
+			list(noTenants...), ciliumLabels)
 	}
-	return guard{name: prefix + "-network-policies", resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
-		only: `!(request.namespace in ` + list(e.Tenants.Names()...) + `) && (oldObject == null || object.spec != oldObject.spec)`,
+	return guard{name: prefix + "-network-policies",
+		resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
+		only: `!(request.namespace in ` + list(e.Tenants.Names()...) +
+			`) && (oldObject == null || object.spec != oldObject.spec)`,
 		checks: []check{{near("ingress", "from") + " && " + near("egress", "to"),
-			"this would open a way between tenants; give each rule a podSelector without a namespaceSelector, or list the namespace in tenants.namespaces"}}}
+			"this would open a way between tenants; give each rule a podSelector without a namespaceSelector, " +
+				"or list the namespace in tenants.namespaces"}}}
 }
 
 // anywhere are the ranges for which Cilium needs no identity.
@@ -43,12 +48,15 @@ var anywhere = []string{"0.0.0.0/0", "::/0"}
 func rangeGuard() guard {
 	none := func(direction, peers string) string {
 		return fmt.Sprintf(`object.spec.?%s.orValue([]).all(rule, rule.?%s.orValue([]).all(peer,
-			!has(peer.ipBlock) || peer.ipBlock.cidr in %s && peer.ipBlock.?except.orValue([]).size() == 0))`, direction, peers, list(anywhere...))
+			!has(peer.ipBlock) || peer.ipBlock.cidr in %s && peer.ipBlock.?except.orValue([]).size() == 0))`, direction, peers,
+			list(anywhere...))
 	}
-	return guard{name: prefix + "-ranges", resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
-		only: `oldObject == null || object.spec != oldObject.spec`,
+	return guard{name: prefix + "-ranges",
+		resources: []admission.NamedRuleWithOperations{writes("networking.k8s.io", "networkpolicies")},
+		only:      `oldObject == null || object.spec != oldObject.spec`,
 		checks: []check{{none("ingress", "from") + " && " + none("egress", "to"),
-			"a range opens nothing for a tenant, and fills Cilium's tables for all; remove the ipBlock, and name the range in tenants.allow"}}}
+			"a range opens nothing for a tenant, and fills Cilium's tables for all; remove the ipBlock, " +
+				"and name the range in tenants.allow"}}}
 }
 
 // HasRanges says whether a NetworkPolicy has a range that admission refuses to tenants.
@@ -70,7 +78,8 @@ func Opens(e *estate.Estate, p networking.NetworkPolicy) bool {
 	wide := func(peers []networking.NetworkPolicyPeer) bool {
 		return len(peers) == 0 || slices.ContainsFunc(peers, func(peer networking.NetworkPolicyPeer) bool {
 			s := peer.NamespaceSelector
-			return s != nil && (s.MatchLabels[nameLabel] != p.Namespace && !slices.Contains(noTenants, s.MatchLabels[nameLabel]) || namesCilium(peer.PodSelector))
+			return s != nil && (s.MatchLabels[nameLabel] != p.Namespace &&
+				!slices.Contains(noTenants, s.MatchLabels[nameLabel]) || namesCilium(peer.PodSelector))
 		})
 	}
 	return !slices.Contains(e.Tenants.Names(), p.Namespace) &&
@@ -79,11 +88,14 @@ func Opens(e *estate.Estate, p networking.NetworkPolicy) bool {
 }
 
 func namesCilium(s *metav1.LabelSelector) bool {
-	return s != nil && slices.ContainsFunc(slices.Collect(maps.Keys(s.MatchLabels)), func(key string) bool { return strings.HasPrefix(key, ciliumLabels) })
+	return s != nil && slices.ContainsFunc(slices.Collect(maps.Keys(s.MatchLabels)), func(key string) bool {
+		return strings.HasPrefix(key, ciliumLabels)
+	})
 }
 
-// uselessPolicyWarning tells a tenant that its NetworkPolicy closes nothing: Cilium adds up what all policies allow. In a
-// namespace that the file does not list, a policy with rules has a use, because only it lets the pods reach each other.
+// uselessPolicyWarning tells a tenant that its NetworkPolicy closes nothing: Cilium adds up what all policies allow. In
+// a namespace that the file does not list, a policy with rules has a use, because only it lets the pods reach each
+// other.
 func uselessPolicyWarning(e *estate.Estate) guard {
 	const hasRules = `(object.spec.?ingress.orValue([]) + object.spec.?egress.orValue([])).size() > 0`
 	return guard{

@@ -20,8 +20,9 @@ const prefix = "bastide-tenants"
 func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstructured, error) {
 	var all []any
 	for _, name := range e.Tenants.Names() {
-		all = append(all, core.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: name,
-			Labels: map[string]string{estate.TenantLabel: name, security.EnforceLevelLabel: string(security.LevelBaseline)}}})
+		all = append(all, core.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"},
+			ObjectMeta: metav1.ObjectMeta{Name: name,
+				Labels: map[string]string{estate.TenantLabel: name, security.EnforceLevelLabel: string(security.LevelBaseline)}}})
 	}
 	for _, g := range append([]guard{podGuard(e)}, otherGuards(e)...) {
 		all = append(all, g.policy(), g.binding())

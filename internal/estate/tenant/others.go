@@ -13,25 +13,33 @@ import (
 
 // otherGuards are all guards but podGuard.
 func otherGuards(e *estate.Estate) []guard {
-	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(), managedGuard(), nodeGuard(),
+	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(),
+		managedGuard(), nodeGuard(),
 		networkPolicyGuard(e), rangeGuard(), uselessPolicyWarning(e), namespaceGuard(), unlistedWarning(e)}
 }
 
 func serviceGuard(e *estate.Estate) guard {
 	const same = "oldObject != null && object.spec == oldObject.spec || "
-	return guard{name: prefix + "-services", resources: []admission.NamedRuleWithOperations{writes("", "services")}, checks: []check{
-		{same + `object.spec.type != 'ExternalName'`, "the edge's proxy would call that name for a tenant; use a Service with a selector"},
-		{same + `object.spec.type == 'ClusterIP' && !has(object.spec.externalIPs)`,
-			"a tenant gets no node port, load balancer or external address; write type: ClusterIP without externalIPs, and name the Service in edge.hosts"},
-		{`oldObject != null && object.spec.?clusterIP == oldObject.spec.?clusterIP || !(` + hasReservedAddress(e.Network.Services.Prefix) + `)`,
-			"that address is kept for the cluster's own Services, such as DNS; remove clusterIP and clusterIPs, or write clusterIP: None"},
-		{noAnnotation("object", "oldObject", ciliumAnnotations), "a tenant does not configure Cilium; remove its annotations"},
-	}}
+	return guard{name: prefix + "-services", resources: []admission.NamedRuleWithOperations{writes("", "services")},
+		checks: []check{
+			{same + `object.spec.type != 'ExternalName'`,
+				"the edge's proxy would call that name for a tenant; use a Service with a selector"},
+			{same + `object.spec.type == 'ClusterIP' && !has(object.spec.externalIPs)`,
+				"a tenant gets no node port, load balancer or external address; write type: ClusterIP without externalIPs, " +
+					"and name the Service in edge.hosts"},
+			{`oldObject != null && object.spec.?clusterIP == oldObject.spec.?clusterIP || !(` +
+				hasReservedAddress(e.Network.Services.Prefix) + `)`,
+				"that address is kept for the cluster's own Services, such as DNS; remove clusterIP and clusterIPs, " +
+					"or write clusterIP: None"},
+			{noAnnotation("object", "oldObject", ciliumAnnotations),
+				"a tenant does not configure Cilium; remove its annotations"},
+		}}
 }
 
 // hasReservedAddress holds for a Service in the low band of the range, which Kubernetes keeps for fixed addresses: a
-// sixteenth of the range, but from 16 to 256 addresses. Admission runs after the allocation, so it cannot tell whether the
-// user chose the address. Kubernetes allocates from this band last, and gives a dry run the address of the range itself.
+// sixteenth of the range, but from 16 to 256 addresses. Admission runs after the allocation, so it cannot tell whether
+// the user chose the address. Kubernetes allocates from this band last, and gives a dry run the address of the range
+// itself.
 func hasReservedAddress(services netip.Prefix) string {
 	if !services.Addr().Is4() {
 		return "false"
@@ -43,8 +51,8 @@ func hasReservedAddress(services netip.Prefix) string {
 		int(object.spec.clusterIP.split('.')[3]) < %d`, strconv.Quote(start), strconv.Quote(network), size)
 }
 
-// claimGuard protects the volumes and data of others. Kubernetes gives a claim with the annotation any free volume that it
-// names, whatever its class. An admin may choose a volume for a tenant, for example to restore it.
+// claimGuard protects the volumes and data of others. Kubernetes gives a claim with the annotation any free volume that
+// it names, whatever its class. An admin may choose a volume for a tenant, for example to restore it.
 func claimGuard() guard {
 	const bound = `.metadata.?annotations[?'pv.kubernetes.io/bind-completed'].hasValue()`
 	const mayBind = ` || authorizer.group('').resource('persistentvolumes').check('update').allowed()`
@@ -70,8 +78,10 @@ func claimGuard() guard {
 }
 
 // endpointWriters are the controllers that write the addresses of a Service's pods.
-var endpointWriters = []string{"system:kube-controller-manager", "system:serviceaccount:kube-system:endpoint-controller",
-	"system:serviceaccount:kube-system:endpointslice-controller", "system:serviceaccount:kube-system:endpointslicemirroring-controller"}
+var endpointWriters = []string{"system:kube-controller-manager",
+	"system:serviceaccount:kube-system:endpoint-controller",
+	"system:serviceaccount:kube-system:endpointslice-controller",
+	"system:serviceaccount:kube-system:endpointslicemirroring-controller"}
 
 // kindGuard refuses whole kinds. The metadata of an older object can change, or its finalizers would keep it for ever.
 func kindGuard() guard {
@@ -83,25 +93,33 @@ func kindGuard() guard {
 	return guard{
 		name: prefix + "-kinds",
 		resources: []admission.NamedRuleWithOperations{
-			writes("", "endpoints", "pods/ephemeralcontainers"), writes("discovery.k8s.io", "endpointslices"), writes("apps", "daemonsets"),
+			writes("", "endpoints", "pods/ephemeralcontainers"), writes("discovery.k8s.io", "endpointslices"),
+			writes("apps", "daemonsets"),
 			writes("networking.k8s.io", "ingresses"),
 			writes("cilium.io", "*"), writes("cert-manager.io", "*"), writes("acme.cert-manager.io", "*"),
-			writes("gateway.networking.k8s.io", "gateways", "listenersets", "backendtlspolicies"), writes("gateway.networking.x-k8s.io", "xlistenersets"),
+			writes("gateway.networking.k8s.io", "gateways", "listenersets", "backendtlspolicies"),
+			writes("gateway.networking.x-k8s.io", "xlistenersets"),
 		},
 		only: "!(" + same + ")",
 		checks: []check{
-			{resource + ` != 'pods'`, "a tenant's pod gets no ephemeral container; debug a copy with kubectl debug --copy-to and --profile baseline"},
+			{resource + ` != 'pods'`,
+				"a tenant's pod gets no ephemeral container; debug a copy with kubectl debug --copy-to and --profile baseline"},
 			{resource + ` != 'daemonsets'`, "a tenant does not choose nodes; use a Deployment"},
 			{resource + ` != 'ingresses'`, "the edge serves no Ingress, and another controller would let one take any host; " +
-				"turn the Ingress off, name the host with this namespace in edge.hosts of the estate's file, and write an HTTPRoute"},
+				"turn the Ingress off, name the host with this namespace in edge.hosts of the estate's file, " +
+				"and write an HTTPRoute"},
 			{`!(` + resource + ` in ['endpoints', 'endpointslices']) || ` + user + ` in ` + list(endpointWriters...),
 				"the edge's proxy would call these addresses for a tenant; give the Service a selector"},
-			{group + ` != 'cilium.io' || ` + resource + ` == 'ciliumendpoints' && ` + user + `.startsWith('system:serviceaccount:kube-system:')`,
+			{group + ` != 'cilium.io' || ` + resource + ` == 'ciliumendpoints' && ` + user +
+				`.startsWith('system:serviceaccount:kube-system:')`,
 				"a tenant does not configure Cilium; open ways with tenants.allow in the estate's file"},
 			{`!` + group + `.endsWith('cert-manager.io')`,
-				"cert-manager would call any address for a tenant, and order certificates for others' hosts; name the host in edge.hosts"},
-			{resource + ` != 'backendtlspolicies'`, "the edge's proxy would read any file that its certificate names; serve plain HTTP to the edge"},
-			{`!` + group + `.startsWith('gateway.networking.')`, "a tenant gets no listener of its own; name the host in edge.hosts, and write an HTTPRoute"},
+				"cert-manager would call any address for a tenant, and order certificates for others' hosts; " +
+					"name the host in edge.hosts"},
+			{resource + ` != 'backendtlspolicies'`,
+				"the edge's proxy would read any file that its certificate names; serve plain HTTP to the edge"},
+			{`!` + group + `.startsWith('gateway.networking.')`,
+				"a tenant gets no listener of its own; name the host in edge.hosts, and write an HTTPRoute"},
 		},
 	}
 }
@@ -123,7 +141,8 @@ func managedGuard() guard {
 		only:      `oldObject.metadata.?managedFields.orValue([]).exists(f, f.?manager.orValue('') == 'bastide')`,
 		checks: []check{{`request.userInfo.username == 'system:kube-controller-manager' ||
 			request.userInfo.username.startsWith('system:serviceaccount:kube-system:') || ` + clusterAdmin,
-			"bastide writes this object from the estate's file; ask an admin to change the file, or create an object with another name"}},
+			"bastide writes this object from the estate's file; ask an admin to change the file, " +
+				"or create an object with another name"}},
 	}
 }
 
@@ -133,10 +152,12 @@ func nodeGuard() guard {
 	everywhere := func(verb, subresource string) string {
 		return fmt.Sprintf("authorizer.group('').resource('pods').subresource(%q).check(%q).allowed()", subresource, verb)
 	}
-	return guard{name: prefix + "-nodes", resources: []admission.NamedRuleWithOperations{writes("", "bindings", "pods/binding", "pods/status")},
-		only: `!('system:nodes' in request.userInfo.groups)`,
+	return guard{name: prefix + "-nodes",
+		resources: []admission.NamedRuleWithOperations{writes("", "bindings", "pods/binding", "pods/status")},
+		only:      `!('system:nodes' in request.userInfo.groups)`,
 		checks: []check{
-			{`request.kind.kind != 'Binding' || ` + everywhere("create", "binding"), "only the scheduler chooses the node of a tenant's pod"},
+			{`request.kind.kind != 'Binding' || ` + everywhere("create", "binding"),
+				"only the scheduler chooses the node of a tenant's pod"},
 			{`request.kind.kind == 'Binding' || dyn(object).?status.?podIPs == dyn(oldObject).?status.?podIPs &&
 				object.metadata.?annotations == oldObject.metadata.?annotations || ` + everywhere("patch", "status"),
 				"only the kubelet reports the address of a tenant's pod, and no annotation changes with its status"},
@@ -156,10 +177,13 @@ func namespaceWrites() []admission.NamedRuleWithOperations {
 
 func namespaceGuard() guard {
 	return guard{name: prefix + "-namespaces", resources: namespaceWrites(), itself: true, checks: []check{
-		{hasLabel("object") + " || " + clusterAdmin, "the label " + estate.TenantLabel + " confines this namespace; only an admin of the cluster removes it"},
-		{fmt.Sprintf("!%s || !(object.metadata.name in %s) && !object.metadata.name.startsWith(%q)", hasLabel("object"), list(estate.SystemNamespaces...), estate.SystemPrefix),
+		{hasLabel("object") + " || " + clusterAdmin,
+			"the label " + estate.TenantLabel + " confines this namespace; only an admin of the cluster removes it"},
+		{fmt.Sprintf("!%s || !(object.metadata.name in %s) && !object.metadata.name.startsWith(%q)", hasLabel("object"),
+			list(estate.SystemNamespaces...), estate.SystemPrefix),
 			"the programs of this namespace do not work in a sandbox; give the tenant another namespace"},
-		{noAnnotation("object", "oldObject", ciliumAnnotations), "a tenant does not configure Cilium; remove its annotations"},
+		{noAnnotation("object", "oldObject", ciliumAnnotations),
+			"a tenant does not configure Cilium; remove its annotations"},
 	}}
 }
 

@@ -54,7 +54,8 @@ func Outside(pod core.Pod) string {
 	switch s := pod.Spec; {
 	case s.HostNetwork || s.HostPID || s.HostIPC:
 		return "it shares a namespace of its node"
-	case s.RuntimeClassName == nil || *s.RuntimeClassName != estate.RuntimeGVisor && *s.RuntimeClassName != estate.RuntimeKata:
+	case s.RuntimeClassName == nil || *s.RuntimeClassName != estate.RuntimeGVisor &&
+		*s.RuntimeClassName != estate.RuntimeKata:
 		return "it runs on its node's own kernel"
 	case slices.ContainsFunc(s.Volumes, func(v core.Volume) bool { return v.HostPath != nil }):
 		return "it mounts a path of its node"
@@ -71,14 +72,19 @@ func asksForHost(c core.Container) bool {
 		slices.ContainsFunc(c.Ports, func(p core.ContainerPort) bool { return p.HostPort != 0 })
 }
 
-// What the level baseline of Pod Security allows. Its label is no protection, because a tenant may be able to change it.
+// What the level baseline of Pod Security allows. Its label is no protection, because a tenant may be able to change
+// it.
 var (
-	capabilities = []string{"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP",
+	capabilities = []string{"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD",
+		"NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP",
 		"SETUID", "SYS_CHROOT"}
-	sysctls = []string{"kernel.shm_rmid_forced", "net.ipv4.ip_local_port_range", "net.ipv4.ip_local_reserved_ports", "net.ipv4.ip_unprivileged_port_start",
-		"net.ipv4.ping_group_range", "net.ipv4.tcp_fin_timeout", "net.ipv4.tcp_keepalive_intvl", "net.ipv4.tcp_keepalive_probes", "net.ipv4.tcp_keepalive_time",
+	sysctls = []string{"kernel.shm_rmid_forced", "net.ipv4.ip_local_port_range", "net.ipv4.ip_local_reserved_ports",
+		"net.ipv4.ip_unprivileged_port_start",
+		"net.ipv4.ping_group_range", "net.ipv4.tcp_fin_timeout", "net.ipv4.tcp_keepalive_intvl",
+		"net.ipv4.tcp_keepalive_probes", "net.ipv4.tcp_keepalive_time",
 		"net.ipv4.tcp_syncookies"}
-	volumeKinds = []string{"configMap", "downwardAPI", "emptyDir", "ephemeral", "image", "persistentVolumeClaim", "projected", "secret"}
+	volumeKinds = []string{"configMap", "downwardAPI", "emptyDir", "ephemeral", "image", "persistentVolumeClaim",
+		"projected", "secret"}
 )
 
 // runtimeAnnotations configure the sandbox, containerd or the network.
@@ -98,7 +104,8 @@ var hostChecks = []check{
 		"a tenant's pod adds only these capabilities: " + strings.Join(capabilities, ", ")},
 	{`variables.contexts.all(s, !s.?seLinuxOptions.?type.hasValue() && !s.?seLinuxOptions.?user.hasValue() && !s.?seLinuxOptions.?role.hasValue() &&
 		[s.?seccompProfile, s.?appArmorProfile].all(profile, profile.?type.orValue('RuntimeDefault') == 'RuntimeDefault'))`,
-		"a tenant's pod keeps the runtime's profiles; remove seccompProfile, appArmorProfile and seLinuxOptions, or write type: RuntimeDefault"},
+		"a tenant's pod keeps the runtime's profiles; remove seccompProfile, appArmorProfile and seLinuxOptions, " +
+			"or write type: RuntimeDefault"},
 	{`variables.spec.?securityContext.?sysctls.orValue([]).all(s, s.name in ` + list(sysctls...) + `)`,
 		"a tenant's pod sets only these sysctls: " + strings.Join(sysctls, ", ")},
 	{`variables.containers.all(c, [c.?livenessProbe, c.?readinessProbe, c.?startupProbe, c.?lifecycle.?postStart, c.?lifecycle.?preStop].all(call,
@@ -126,10 +133,13 @@ func placeChecks(e *estate.Estate) []check {
 		own = append(own, t.Key+"="+t.Value)
 	}
 	return []check{
-		{`variables.spec.?runtimeClassName.orValue('') in ` + list(e.TenantRuntimes()...) + orLater("!has(variables.spec.runtimeClassName)"),
+		{`variables.spec.?runtimeClassName.orValue('') in ` + list(e.TenantRuntimes()...) +
+			orLater("!has(variables.spec.runtimeClassName)"),
 			"a tenant's pod runs only in " + strings.Join(e.TenantRuntimes(), " or ") + write},
-		{pool + `.orValue('') == 'true'` + orLater("!"+pool+".hasValue()"), "a tenant's pod runs only on the pools of tenants" + write},
-		{`variables.spec.?tolerations.orValue([]).all(t, t.?key.orValue('') in ` + list(core.TaintNodeNotReady, core.TaintNodeUnreachable) + ` ||
+		{pool + `.orValue('') == 'true'` + orLater("!"+pool+".hasValue()"),
+			"a tenant's pod runs only on the pools of tenants" + write},
+		{`variables.spec.?tolerations.orValue([]).all(t, t.?key.orValue('') in ` + list(core.TaintNodeNotReady,
+			core.TaintNodeUnreachable) + ` ||
 			t.?operator.orValue('Equal') == 'Equal' && t.?key.orValue('') + '=' + t.?value.orValue('') in ` + list(own...) + `)`,
 			"a tenant's pod tolerates only the taints of its pools, by key and value; remove the other tolerations"},
 	}
@@ -155,23 +165,26 @@ func podVariables() []admission.Variable {
 	}
 }
 
-// podGuard judges pods and workloads. An object from before the label, or from before a rule, can be scaled and deleted,
-// but its pods cannot change.
+// podGuard judges pods and workloads. An object from before the label, or from before a rule, can be scaled and
+// deleted, but its pods cannot change.
 func podGuard(e *estate.Estate) guard {
 	g := guard{
 		name:      PodPolicy,
 		resources: podWrites(),
 		variables: append(podVariables(),
 			variable("containers", "variables.spec.containers + variables.spec.?initContainers.orValue([])"),
-			variable("contexts", "(variables.containers + [variables.spec]).filter(c, has(c.securityContext)).map(c, c.securityContext)"),
+			variable("contexts",
+				"(variables.containers + [variables.spec]).filter(c, has(c.securityContext)).map(c, c.securityContext)"),
 			variable("annotations", "variables.pod.?metadata.?annotations.orValue({})"),
 		),
 		checks: []check{
 			{noAnnotation("variables.pod", "variables.old", runtimeAnnotations),
-				"a tenant does not configure its sandbox or network; remove the annotations of gVisor, Kata, containerd, Cilium and CNI"},
+				"a tenant does not configure its sandbox or network; remove the annotations of gVisor, Kata, containerd, " +
+					"Cilium and CNI"},
 			{`variables.annotations.all(key, !key.startsWith('container.apparmor.') || variables.annotations[key] == 'runtime/default' ||
 				oldObject != null && variables.old.?metadata.?annotations[?key] == variables.annotations[?key])`,
-				"a tenant's pod keeps the runtime's profiles; remove the annotation of AppArmor, or give it the value runtime/default"},
+				"a tenant's pod keeps the runtime's profiles; remove the annotation of AppArmor, " +
+					"or give it the value runtime/default"},
 		},
 	}
 	for _, c := range slices.Concat(hostChecks, placeChecks(e), neighbourChecks) {
@@ -199,15 +212,20 @@ func mutation(e *estate.Estate) admission.MutatingAdmissionPolicy {
 	}
 	newPods := writes("", "pods")
 	newPods.Operations, newPods.APIVersions = []admission.OperationType{admission.Create}, []string{"v1"}
-	spec := admission.MutatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), ReinvocationPolicy: admission.IfNeededReinvocationPolicy,
-		MatchConstraints: &admission.MatchResources{ResourceRules: []admission.NamedRuleWithOperations{newPods}, NamespaceSelector: labelled()}}
+	spec := admission.MutatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail),
+		ReinvocationPolicy: admission.IfNeededReinvocationPolicy,
+		MatchConstraints: &admission.MatchResources{ResourceRules: []admission.NamedRuleWithOperations{newPods},
+			NamespaceSelector: labelled()}}
 	for _, p := range patches {
-		spec.Mutations = append(spec.Mutations, admission.Mutation{PatchType: admission.PatchTypeJSONPatch, JSONPatch: &admission.JSONPatch{Expression: oneLine(p)}})
+		spec.Mutations = append(spec.Mutations,
+			admission.Mutation{PatchType: admission.PatchTypeJSONPatch, JSONPatch: &admission.JSONPatch{Expression: oneLine(p)}})
 	}
-	return admission.MutatingAdmissionPolicy{TypeMeta: kindOf("MutatingAdmissionPolicy"), ObjectMeta: metav1.ObjectMeta{Name: PodPolicy}, Spec: spec}
+	return admission.MutatingAdmissionPolicy{TypeMeta: kindOf("MutatingAdmissionPolicy"),
+		ObjectMeta: metav1.ObjectMeta{Name: PodPolicy}, Spec: spec}
 }
 
 func mutationBinding() admission.MutatingAdmissionPolicyBinding {
-	return admission.MutatingAdmissionPolicyBinding{TypeMeta: kindOf("MutatingAdmissionPolicyBinding"), ObjectMeta: metav1.ObjectMeta{Name: PodPolicy},
-		Spec: admission.MutatingAdmissionPolicyBindingSpec{PolicyName: PodPolicy}}
+	return admission.MutatingAdmissionPolicyBinding{TypeMeta: kindOf("MutatingAdmissionPolicyBinding"),
+		ObjectMeta: metav1.ObjectMeta{Name: PodPolicy},
+		Spec:       admission.MutatingAdmissionPolicyBindingSpec{PolicyName: PodPolicy}}
 }

@@ -8,7 +8,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// OwnName is the name of the ResourceQuota, the LimitRange and the RoleBinding that bastide writes into a tenant's namespace.
+// OwnName is the name of the ResourceQuota, the LimitRange and the RoleBinding that bastide writes into a tenant's
+// namespace.
 const OwnName = "bastide-tenant"
 
 // classSuffix follows the name of a storage class in a ResourceQuota.
@@ -41,11 +42,16 @@ func resourceQuota(namespace string, q estate.Quota) core.ResourceQuota {
 	}
 }
 
-// limitRange has an item for containers and, with a quota, a second one for pods. limitsGuard reads both by their places.
+// limitRange has an item for containers and, with a quota, a second one for pods. limitsGuard reads both by their
+// places.
 func limitRange(t estate.Tenant) core.LimitRange {
 	defaults := resourceList(*t.DefaultLimits)
-	least := resourceList(estate.Limits{CPU: estate.LeastCPU, Memory: estate.LeastSize, EphemeralStorage: estate.LeastSize})
-	items := []core.LimitRangeItem{{Type: core.LimitTypeContainer, Default: defaults, DefaultRequest: defaults, Min: least}}
+	least := resourceList(estate.Limits{
+		CPU: estate.LeastCPU, Memory: estate.LeastSize, EphemeralStorage: estate.LeastSize,
+	})
+	items := []core.LimitRangeItem{
+		{Type: core.LimitTypeContainer, Default: defaults, DefaultRequest: defaults, Min: least},
+	}
 	if q := t.Quota; q != nil {
 		most := resourceList(estate.Limits{CPU: q.CPU, Memory: q.Memory, EphemeralStorage: q.EphemeralStorage})
 		items = append(items, core.LimitRangeItem{Type: core.LimitTypePod, Max: most})

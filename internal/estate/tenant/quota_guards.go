@@ -55,12 +55,14 @@ func quotaGuards(t *estate.Tenants) []quotaGuard {
 // workloadWrites are for the kinds that a user creates, and whose pods a controller creates later. There a refusal
 // would only be an event.
 func workloadWrites() []admission.NamedRuleWithOperations {
-	return []admission.NamedRuleWithOperations{writes("apps", "deployments", "statefulsets"), writes("batch", "cronjobs", "jobs")}
+	return []admission.NamedRuleWithOperations{writes("apps", "deployments", "statefulsets"),
+		writes("batch", "cronjobs", "jobs")}
 }
 
 // podSpecOf is the spec of the pods of a workload, in CEL.
 func podSpecOf(object string) string {
-	return fmt.Sprintf("(request.kind.kind == 'CronJob' ? dyn(%s).spec.jobTemplate.spec : dyn(%[1]s).spec).template.spec", object)
+	return fmt.Sprintf("(request.kind.kind == 'CronJob' ? dyn(%s).spec.jobTemplate.spec : dyn(%[1]s).spec).template.spec",
+		object)
 }
 
 const workloadReplicas = "dyn(object).spec.?replicas.orValue(1)"
@@ -68,7 +70,8 @@ const workloadReplicas = "dyn(object).spec.?replicas.orValue(1)"
 // limitsGuard refuses a workload whose pods Kubernetes would never create.
 func limitsGuard() quotaGuard {
 	const resources = "['cpu', 'memory', 'ephemeral-storage']"
-	// matching gives a list for each container with a resource that meets a condition. Its texts say what the container requests.
+	// matching gives a list for each container with a resource that meets a condition. Its texts say what the container
+	// requests.
 	matching := func(condition string) string {
 		return `variables.containers.map(c, ` + resources + `.filter(r, ` + condition + `).map(r,
 			'the container ' + c.name + ' requests ' + r + ': ' + c.resources.?requests[?r].orValue('0'))).filter(texts, size(texts) > 0)`
@@ -123,15 +126,17 @@ func storageGuard() quotaGuard {
 		c.spec.?storageClassName.orValue(` + isClaim + ` ? '' : '*'))`
 	const size = "quantity(c.spec.?resources.?requests.?storage.orValue('0')).asApproximateFloat()"
 	return quotaGuard{reads: "ResourceQuota", guard: guard{
-		name:      StoragePolicy,
-		resources: slices.Concat(workloadWrites(), []admission.NamedRuleWithOperations{writes("", "persistentvolumeclaims", "pods")}),
-		only:      "oldObject == null || " + isClaim + " && (" + strings.Join(changed, " || ") + ")",
+		name: StoragePolicy,
+		resources: slices.Concat(workloadWrites(),
+			[]admission.NamedRuleWithOperations{writes("", "persistentvolumeclaims", "pods")}),
+		only: "oldObject == null || " + isClaim + " && (" + strings.Join(changed, " || ") + ")",
 		variables: []admission.Variable{
 			variable("hard", "dyn(params).spec.hard"),
 			variable("spec", "request.kind.kind == 'Pod' ? dyn(object).spec : "+podSpecOf("object")),
 			variable("claims", isClaim+` ? [dyn(object)] : dyn(object).spec.?volumeClaimTemplates.orValue([]) +
 				variables.spec.?volumes.orValue([]).filter(v, has(v.ephemeral)).map(v, v.ephemeral.volumeClaimTemplate)`),
-			variable("classes", fmt.Sprintf("variables.hard.filter(key, key.endsWith(%q)).map(key, string(key).replace(%[1]q, ''))", classSuffix)),
+			variable("classes",
+				fmt.Sprintf("variables.hard.filter(key, key.endsWith(%q)).map(key, string(key).replace(%[1]q, ''))", classSuffix)),
 			variable("unlisted", "variables.claims.map(c, "+class+`).filter(name,
 				!(name in variables.classes) && (name != '*' || size(variables.classes) == 0))`),
 		},
@@ -144,7 +149,8 @@ func storageGuard() quotaGuard {
 			{`variables.claims.all(c, c.spec.?volumeAttributesClassName.orValue('') == '' ||
 				oldObject != null && c.spec.?volumeAttributesClassName == dyn(oldObject).spec.?volumeAttributesClassName)`,
 				`'a class of attributes can raise the price of a volume beyond the quota; remove volumeAttributesClassName'`},
-			{isClaim + ` || size(variables.claims) == 0 || variables.claims.map(c, ` + size + `).sum() * double(` + workloadReplicas + `) <=
+			{isClaim + ` || size(variables.claims) == 0 || variables.claims.map(c, ` + size + `).sum() * double(` +
+				workloadReplicas + `) <=
 				1.000001 * quantity(variables.hard['requests.storage']).asApproximateFloat()`,
 				`'the volumes of these pods add up to more storage than the quota has, ' + variables.hard['requests.storage'] +
 				'; lower their size or the replicas, or ask the owner of the cluster for a larger quota'`},
@@ -152,7 +158,8 @@ func storageGuard() quotaGuard {
 	}}
 }
 
-// eventsGuard stands in for a count, which Kubernetes does not have for events. The cluster's own programs still write theirs.
+// eventsGuard stands in for a count, which Kubernetes does not have for events. The cluster's own programs still write
+// theirs.
 func eventsGuard() quotaGuard {
 	return quotaGuard{reads: "ResourceQuota", guard: guard{
 		name:      EventsPolicy,

@@ -36,7 +36,8 @@ func routeRoles() []rbac.ClusterRole {
 	}
 }
 
-// noRegularExpression holds for a route without such a match. Traefik compiles each one, and one of 4 kB can take 20 MB.
+// noRegularExpression holds for a route without such a match. Traefik compiles each one, and one of 4 kB can take 20
+// MB.
 const noRegularExpression = `object.spec.?rules.orValue([]).all(rule, rule.?matches.orValue([]).all(m,
 	([m.?path.orValue({})] + m.?headers.orValue([]) + m.?queryParams.orValue([])).all(part,
 		part.?type.orValue('') != 'RegularExpression')))`
@@ -65,13 +66,16 @@ func routeGuard(g estate.Edge) guard {
 			variable("parents", "object.spec.?parentRefs.orValue([])"),
 		},
 		checks: []check{
-			{"size(variables.hosts) > 0", "this tenant has no host; ask the owner of the cluster to name its namespace in edge.hosts"},
+			{"size(variables.hosts) > 0",
+				"this tenant has no host; ask the owner of the cluster to name its namespace in edge.hosts"},
 			{"size(variables.parents) > 0 && variables.parents.all(p, " + edge + ")",
-				fmt.Sprintf("a tenant's route belongs to the edge; write parentRefs: [{name: %s, namespace: %s}]", estate.EdgeName, estate.EdgeNamespace)},
+				fmt.Sprintf("a tenant's route belongs to the edge; write parentRefs: [{name: %s, namespace: %s}]", estate.EdgeName,
+					estate.EdgeNamespace)},
 			{"variables.parents.all(p, !has(p.sectionName) || p.sectionName in variables.hosts)",
 				"each listener of the edge has the name of its host, and this one is not the tenant's; remove sectionName"},
 			{"object.spec.?hostnames.orValue([]).all(host, host in variables.hosts)",
-				"a tenant's route takes only the hosts that edge.hosts gives its namespace; write those, or remove hostnames for all of them"},
+				"a tenant's route takes only the hosts that edge.hosts gives its namespace; write those, " +
+					"or remove hostnames for all of them"},
 			{noRegularExpression, "the edge's proxy serves all hosts, and regular expressions can fill its memory; " +
 				"match with type: Exact, or a path with type: PathPrefix"},
 		},

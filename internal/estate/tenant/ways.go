@@ -108,8 +108,9 @@ func (o opening) and(other opening) opening {
 
 func (o opening) closed() bool { return !o.all && len(o.ports) == 0 }
 
-// guardedNodePorts are ports of nodes that stay closed at every address, unless a rule names them. Cilium knows a node only
-// when it has joined. Until then it is a host like any other, whose firewall admits the address of the tenant's node.
+// guardedNodePorts are ports of nodes that stay closed at every address, unless a rule names them. Cilium knows a node
+// only when it has joined. Until then it is a host like any other, whose firewall admits the address of the tenant's
+// node.
 func guardedNodePorts(e *estate.Estate) []port {
 	if e.Public() {
 		return tcpPorts(constants.ApidPort, constants.TrustdPort, constants.DefaultControlPlanePort).ports
@@ -202,7 +203,9 @@ func regions(e *estate.Estate, t estate.Tenant, database netip.AddrPort) []regio
 			if smaller(other, p) && !slices.ContainsFunc(r.except, func(x netip.Prefix) bool { return smaller(other, x) }) {
 				r.except = append(r.except, other)
 			}
-			walled := slices.ContainsFunc(walls, func(wall netip.Prefix) bool { return estate.InRange(p, wall) && smaller(wall, other) })
+			walled := slices.ContainsFunc(walls, func(wall netip.Prefix) bool {
+				return estate.InRange(p, wall) && smaller(wall, other)
+			})
 			if estate.InRange(p, other) && !walled {
 				r.open = r.open.and(grants[other])
 			}

@@ -38,8 +38,10 @@ func (f *Factory) Check(ctx context.Context, t estate.Talos, pools ...estate.Poo
 	check := func(path string, wanted []string) error {
 		for i, name := range wanted {
 			if !known[name] {
-				return outcome.Refuse(fmt.Sprintf("%s.extensions[%d]: %s is not an extension of Talos %s", path, i, name, t.Version),
-					fmt.Sprintf("the Image Factory %s lists %d for that version, without this one", f.base, len(names)), suggest(name, names))
+				return outcome.Refuse(fmt.Sprintf("%s.extensions[%d]: %s is not an extension of Talos %s", path, i,
+					name, t.Version),
+					fmt.Sprintf("the Image Factory %s lists %d for that version, without this one", f.base, len(names)),
+					suggest(name, names))
 			}
 		}
 		return nil

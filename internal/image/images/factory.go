@@ -50,12 +50,13 @@ func (i *Layer) QuestionOf(p plan.Plan, proven bool, installers talos.Installers
 	return MustAnswer
 }
 
-// newToPool reports whether a plan gives the extensions of a pool to a node that boots no image of the estate with them:
-// one that runs, or a server of Elastic Metal. Images of other pools do not prove that they exist.
+// newToPool reports whether a plan gives the extensions of a pool to a node that boots no image of the estate with
+// them: one that runs, or a server of Elastic Metal. Images of other pools do not prove that they exist.
 func (i *Layer) newToPool(p plan.Plan, installers talos.Installers) bool {
 	return writesMachines(p) && slices.ContainsFunc(i.Estate.Nodes(), func(n estate.Node) bool {
 		ordered := func(a plan.Action) bool { return a.Step.ID == blueprint.ID(blueprint.KindMetalServer, n.Name) }
-		return i.Estate.Talos.Lacks(n) && (slices.Contains(installers.Others, n.Name) || slices.ContainsFunc(p.Having(plan.Create), ordered))
+		return i.Estate.Talos.Lacks(n) &&
+			(slices.Contains(installers.Others, n.Name) || slices.ContainsFunc(p.Having(plan.Create), ordered))
 	})
 }
 

@@ -112,7 +112,9 @@ func (i *Layer) make(ctx context.Context, step blueprint.Step, want blueprint.Im
 			return nil, err
 		}
 		disks := i.Estate.Disks()
-		at := slices.IndexFunc(disks, func(t estate.Talos) bool { return t.Arch == want.Arch && t.SchematicID() == want.Schematic })
+		at := slices.IndexFunc(disks, func(t estate.Talos) bool {
+			return t.Arch == want.Arch && t.SchematicID() == want.Schematic
+		})
 		if at < 0 {
 			return nil, fmt.Errorf("the file does not describe the image %s", want.Key)
 		}

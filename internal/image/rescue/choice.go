@@ -21,7 +21,8 @@ type Wish struct {
 // fits reports whether a disk could have Talos. The lsblk of Ubuntu 20.04 has underscores for a model's spaces.
 func (d Disk) fits(rule estate.MetalDisk) bool {
 	model := func(text string) string { return strings.Join(strings.Fields(strings.ReplaceAll(text, "_", " ")), " ") }
-	return estate.Size(d.Size) >= rule.MinSize && (rule.Transport == "" || strings.EqualFold(rule.Transport, d.Transport)) &&
+	return estate.Size(d.Size) >= rule.MinSize &&
+		(rule.Transport == "" || strings.EqualFold(rule.Transport, d.Transport)) &&
 		(rule.Model == "" || model(rule.Model) == model(d.Model))
 }
 
@@ -38,11 +39,13 @@ func choose(disks []Disk, rule estate.MetalDisk) (Disk, error) {
 	case len(fit) == 0:
 		return Disk{}, fmt.Errorf("no disk matches metal.disk of the pool; the server has %s", listed(disks))
 	case rule.Position > len(fit):
-		return Disk{}, fmt.Errorf("no disk has the position %d; metal.disk of the pool matches %s", rule.Position, listed(fit))
+		return Disk{},
+			fmt.Errorf("no disk has the position %d; metal.disk of the pool matches %s", rule.Position, listed(fit))
 	case rule.Position > 0:
 		return fit[rule.Position-1], nil
 	case len(fit) > 1:
-		return Disk{}, fmt.Errorf("%d disks match metal.disk of the pool: %s; write position: 1 there for the first", len(fit), listed(fit))
+		return Disk{},
+			fmt.Errorf("%d disks match metal.disk of the pool: %s; write position: 1 there for the first", len(fit), listed(fit))
 	}
 	return fit[0], nil
 }
@@ -119,8 +122,9 @@ func decide(disks []Disk, rule estate.MetalDisk, note blueprint.DiskNote, wish W
 		return c, err
 	}
 	position := positionOf(fit, c.target)
-	c.after = blueprint.DiskNote{Path: cmp.Or(rule.Path, asked.name, c.target.name), Asked: cmp.Or(rule.Position, positionOf(fit, asked), position),
-		ID: c.target.ID, Position: position, Of: len(fit)}
+	c.after = blueprint.DiskNote{Path: cmp.Or(rule.Path, asked.name, c.target.name),
+		Asked: cmp.Or(rule.Position, positionOf(fit, asked), position),
+		ID:    c.target.ID, Position: position, Of: len(fit)}
 	c.before = c.after
 	if old.Path != "" && old.Path != c.target.Path { // the old disk is remembered until it is empty
 		c.before = note

@@ -13,7 +13,8 @@ import (
 )
 
 // listDisksCommand lists the disks and what is on them. The lsblk of Ubuntu 20.04 has all these columns.
-const listDisksCommand = "lsblk --json --bytes --output NAME,PATH,SIZE,TYPE,RO,RM,TRAN,MODEL,SERIAL,WWN,HCTL,PARTLABEL,FSTYPE,LABEL"
+const listDisksCommand = "lsblk --json --bytes --output " +
+	"NAME,PATH,SIZE,TYPE,RO,RM,TRAN,MODEL,SERIAL,WWN,HCTL,PARTLABEL,FSTYPE,LABEL"
 
 // listPortsCommand lists links from the ports to the disks.
 const listPortsCommand = "ls -l /dev/disk/by-path"
@@ -175,7 +176,8 @@ func (d Disk) label() string { return cmp.Or(d.ID, d.Path) }
 
 // String describes a disk such that a rule can be written for it.
 func (d Disk) String() string {
-	return fmt.Sprintf("disk %s (%s)", d.label(), printable(fmt.Sprintf("%s %s %s, now %s", size(d.Size), d.Transport, d.Model, d.Path)))
+	return fmt.Sprintf("disk %s (%s)", d.label(),
+		printable(fmt.Sprintf("%s %s %s, now %s", size(d.Size), d.Transport, d.Model, d.Path)))
 }
 
 var unprintable = regexp.MustCompile(`[\s\pC]+`)

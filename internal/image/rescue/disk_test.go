@@ -118,17 +118,19 @@ func TestDecide(t *testing.T) {
 		"it has something else":       {data, data, onB, sda, again, "B", "B", ""},
 		"Talos on both disks":         {talos, talos, onB, one, again, "B", "A B", "A"},
 		"the noted disk was replaced": {data, empty, "bastide:disk=/dev/sda bastide:disk-id=C bastide:disk-position=1/2", one, again, "A", "A", "A"},
-		"the file asks for another":   {talos, data, "bastide:disk=/dev/sda bastide:disk-id=A bastide:disk-position=1/2", estate.MetalDisk{Position: 2}, again, "B", "A B", "B"},
-		"a killed run":                {data, empty, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", ""},
-		"data since a killed run":     {empty, data, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", "B"},
-		"an older tag":                {data, talos, "bastide:disk=/dev/sda", sda, again, "B", "B", ""},
-		"an older tag, no Talos":      {data, empty, "bastide:disk=/dev/sda", sda, again, "A", "A", "A"},
-		"an older tag, two":           {talos, talos, "bastide:disk=/dev/sda", sda, again, "A", "A B", "A B"},
-		"an older tag, a position":    {data, talos, "bastide:disk=/dev/sda", one, again, "A", "A B", "A"},
-		"an older killed run":         {data, talos, "bastide:disk=writing", sda, Wish{}, "A", "A B", "A"},
+		"the file asks for another": {talos, data, "bastide:disk=/dev/sda bastide:disk-id=A bastide:disk-position=1/2", estate.MetalDisk{Position: 2},
+			again, "B", "A B", "B"},
+		"a killed run":             {data, empty, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", ""},
+		"data since a killed run":  {empty, data, strings.Replace(onB, "/dev/sda", "writing", 1), sda, Wish{}, "B", "B", "B"},
+		"an older tag":             {data, talos, "bastide:disk=/dev/sda", sda, again, "B", "B", ""},
+		"an older tag, no Talos":   {data, empty, "bastide:disk=/dev/sda", sda, again, "A", "A", "A"},
+		"an older tag, two":        {talos, talos, "bastide:disk=/dev/sda", sda, again, "A", "A B", "A B"},
+		"an older tag, a position": {data, talos, "bastide:disk=/dev/sda", one, again, "A", "A B", "A"},
+		"an older killed run":      {data, talos, "bastide:disk=writing", sda, Wish{}, "A", "A B", "A"},
 	} {
 		got, err := decide(equal(t, "", `"serial":"A",`+c.a, `"serial":"B",`+c.b), c.rule, blueprint.DiskNoteIn(strings.Fields(c.tags)), c.wish)
-		if have := []string{got.target.ID, called(got.clear), called(got.foreign)}; err != nil || !slices.Equal(have, []string{c.target, c.clear, c.foreign}) {
+		have := []string{got.target.ID, called(got.clear), called(got.foreign)}
+		if err != nil || !slices.Equal(have, []string{c.target, c.clear, c.foreign}) {
 			t.Errorf("%s: target, clear and foreign are %q, %v", name, have, err)
 		}
 		if kept := blueprint.DiskNoteIn(got.after.Into(strings.Fields(c.tags))); kept != got.after || !kept.Serves(c.rule) {

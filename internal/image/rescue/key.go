@@ -31,8 +31,9 @@ const wrongPassphrase = 2
 // Write puts the UUID of a deleted server into the partition META of its disks. Talos then takes it for its own, and
 // makes the old keys from it. Write changes nothing if no partition is encrypted, or if the ID does not open them.
 func (k Keys) Write(ctx context.Context, at netip.Addr, login ssh.Signer, id string) (encrypted bool, err error) {
-	s, err := Open(ctx, Target{Address: at, Login: blueprint.RescueLogin{User: root}, LookupEnv: k.LookupEnv, Limits: k.Limits,
-		Signers: func() ([]ssh.Signer, error) { return []ssh.Signer{login}, nil }})
+	s, err := Open(ctx,
+		Target{Address: at, Login: blueprint.RescueLogin{User: root}, LookupEnv: k.LookupEnv, Limits: k.Limits,
+			Signers: func() ([]ssh.Signer, error) { return []ssh.Signer{login}, nil }})
 	if err != nil {
 		return false, err
 	}
@@ -47,7 +48,8 @@ func (k Keys) Write(ctx context.Context, at netip.Addr, login ssh.Signer, id str
 			case !device.MatchString(p.Path):
 			case p.Name == constants.MetaPartitionLabel:
 				metas = append(metas, p)
-			case p.Format == "crypto_LUKS" && (p.Name == constants.StatePartitionLabel || p.Name == constants.EphemeralPartitionLabel):
+			case p.Format == "crypto_LUKS" &&
+				(p.Name == constants.StatePartitionLabel || p.Name == constants.EphemeralPartitionLabel):
 				locked = append(locked, p)
 			}
 		}
@@ -92,7 +94,8 @@ func (s *System) keyAmong(ctx context.Context, uuids []string, locked []volume) 
 next:
 	for _, id := range uuids {
 		for _, p := range locked {
-			_, err := s.Root(ctx, shell.Command("cryptsetup", "luksOpen", "--test-passphrase", "--key-file=-", p.Path), strings.NewReader(id+p.Name))
+			_, err := s.Root(ctx, shell.Command("cryptsetup", "luksOpen", "--test-passphrase", "--key-file=-", p.Path),
+				strings.NewReader(id+p.Name))
 			if exit := (*commandError)(nil); errors.As(err, &exit) && exit.status == wrongPassphrase {
 				continue next
 			}
@@ -129,7 +132,8 @@ func (s *System) overrideUUID(ctx context.Context, p volume, id string, hasState
 		order = []int{0, 1} // the second copy is the only good one
 	}
 	for _, n := range order {
-		write := fmt.Sprintf("dd of=%s bs=%d seek=%d count=1 iflag=fullblock conv=notrunc,fsync status=none", shell.Word(p.Path), adv.Length, n)
+		write := fmt.Sprintf("dd of=%s bs=%d seek=%d count=1 iflag=fullblock conv=notrunc,fsync status=none",
+			shell.Word(p.Path), adv.Length, n)
 		if _, err := s.Root(ctx, write, bytes.NewReader(one)); err != nil {
 			return fmt.Errorf("could not write META: %w", err)
 		}

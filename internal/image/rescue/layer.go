@@ -58,10 +58,12 @@ func (l *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 		if errors.As(err, &told) || errors.Is(err, context.Canceled) {
 			return plan.Observed{}, err
 		}
-		return plan.Observed{}, outcome.Fail("could not write Talos to the disk of "+a.Step.Node, err.Error(), w.advice()).Because(err)
+		return plan.Observed{},
+			outcome.Fail("could not write Talos to the disk of "+a.Step.Node, err.Error(), w.advice()).Because(err)
 	}
 	w.want.Note = w.note
-	return plan.Observed{Step: a.Step.ID, CloudID: w.server, Status: "Talos is on " + w.note.Disk(), Settled: true, Spec: w.want}, nil
+	return plan.Observed{Step: a.Step.ID, CloudID: w.server, Status: "Talos is on " + w.note.Disk(), Settled: true,
+		Spec: w.want}, nil
 }
 
 // diskWriter is the state of Apply for one server.
@@ -160,7 +162,8 @@ func (w *diskWriter) withoutInstallation(err error) error {
 		return err
 	}
 	return outcome.Fail("could not write Talos to the disk of "+w.step.Node, reason(err),
-		"run the command again; if that does not help, the rescue system may need an installation first, which erases the disks: "+
+		"run the command again; if that does not help, the rescue system may need an installation first, "+
+			"which erases the disks: "+
 			"if they have no data, install Ubuntu in the Scaleway console, then run the command again").Because(err)
 }
 
@@ -171,8 +174,9 @@ func (w *diskWriter) bootAndLogIn(ctx context.Context, address netip.Addr, keys 
 	if err != nil {
 		return err
 	}
-	w.System, err = Open(ctx, Target{Address: address, Login: login, Signers: w.Signers, LookupEnv: w.LookupEnv, Limits: w.Limits,
-		Ask: func(ctx context.Context) (blueprint.RescueLogin, error) { return w.Cloud.RescueLogin(ctx, w.server) }})
+	w.System, err = Open(ctx,
+		Target{Address: address, Login: login, Signers: w.Signers, LookupEnv: w.LookupEnv, Limits: w.Limits,
+			Ask: func(ctx context.Context) (blueprint.RescueLogin, error) { return w.Cloud.RescueLogin(ctx, w.server) }})
 	return err
 }
 
@@ -229,7 +233,8 @@ func (w *diskWriter) refuseForeign(foreign []Disk) error {
 	if w.Wish.Position > 0 {
 		flags = append(flags, "--disk-position", strconv.Itoa(w.Wish.Position))
 	}
-	w.do = "no disk was changed; if you do not need that data, run the command again with " + shell.Command(append(flags, "--erase-disk", strings.Join(ids, ","))...)
+	w.do = "no disk was changed; if you do not need that data, run the command again with " +
+		shell.Command(append(flags, "--erase-disk", strings.Join(ids, ","))...)
 	return errors.New(strings.Join(found, "; "))
 }
 

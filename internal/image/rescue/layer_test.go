@@ -265,7 +265,8 @@ func TestWrite(t *testing.T) {
 	if err := l.apply(first); err != nil {
 		t.Fatal(err)
 	}
-	if !l.booted || l.noted() != "/dev/sda" || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) || string(l.read("sda", state, 3)) != "\x00\x00\x00" {
+	if !l.booted || l.noted() != "/dev/sda" || !bytes.Equal(l.read("sda", 0, len(l.image)), l.image) ||
+		string(l.read("sda", state, 3)) != "\x00\x00\x00" {
 		t.Errorf("booted %v, noted %q, or the disk has something else", l.booted, l.noted())
 	}
 	l.dead = true

@@ -55,7 +55,8 @@ func sshPort(lookup func(string) (string, bool)) (uint16, error) {
 	text, _ := lookup(PortVariable)
 	port, err := strconv.ParseUint(cmp.Or(text, "22"), 10, 16)
 	if err != nil {
-		return 0, outcome.Refuse("the rescue system cannot be reached", text+" is not a port", "correct "+PortVariable+" or unset it")
+		return 0,
+			outcome.Refuse("the rescue system cannot be reached", text+" is not a port", "correct "+PortVariable+" or unset it")
 	}
 	return uint16(port), nil
 }
@@ -68,7 +69,8 @@ func Open(ctx context.Context, t Target) (*System, error) {
 		return nil, err
 	}
 	s := &System{target: t, address: netip.AddrPortFrom(t.Address, port)}
-	l := Limits{Boot: cmp.Or(t.Limits.Boot, 20*time.Minute), Keys: cmp.Or(t.Limits.Keys, 2*time.Minute), Pause: cmp.Or(t.Limits.Pause, 3*time.Second)}
+	l := Limits{Boot: cmp.Or(t.Limits.Boot, 20*time.Minute), Keys: cmp.Or(t.Limits.Keys, 2*time.Minute),
+		Pause: cmp.Or(t.Limits.Pause, 3*time.Second)}
 	if err := s.waitForLogin(ctx, l); err != nil {
 		return nil, fmt.Errorf("the rescue system at %s does not let bastide in: %w", s.address, err)
 	}
@@ -136,9 +138,10 @@ func (s *System) withAuth(config *ssh.ClientConfig) *ssh.ClientConfig {
 		return config
 	}
 	password := s.target.Login.Password
-	config.Auth = []ssh.AuthMethod{ssh.Password(password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
-		return slices.Repeat([]string{password}, len(questions)), nil
-	})}
+	config.Auth = []ssh.AuthMethod{ssh.Password(password),
+		ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
+			return slices.Repeat([]string{password}, len(questions)), nil
+		})}
 	return config
 }
 

@@ -91,12 +91,15 @@ func TestRootUnderEachReading(t *testing.T) {
 				t.Fatal(err)
 			}
 			s, err := rescue.Open(t.Context(), rescue.Target{Address: l.server.PublicIPs[0], Login: login, LookupEnv: l.layer.LookupEnv,
-				Signers: func() ([]ssh.Signer, error) { return []ssh.Signer{l.key}, nil }, Ask: func(ctx context.Context) (blueprint.RescueLogin, error) { return l.RescueLogin(ctx, "") }})
+				Signers: func() ([]ssh.Signer, error) {
+					return []ssh.Signer{l.key}, nil
+				}, Ask: func(ctx context.Context) (blueprint.RescueLogin, error) { return l.RescueLogin(ctx, "") }})
 			if err != nil || s.SudoAsks == l.freeSudo || s.ByPassword != l.keysIgnored {
 				t.Fatalf("%v, %v", s, err)
 			}
 			const data = "it's\ndata"
-			if out, err := s.Root(t.Context(), "dd of=/dev/sda status=none; head -c 10 /dev/sda", strings.NewReader(data)); err != nil || string(out) != data+"\x00" {
+			if out, err := s.Root(t.Context(), "dd of=/dev/sda status=none; head -c 10 /dev/sda", strings.NewReader(data)); err != nil ||
+				string(out) != data+"\x00" {
 				t.Errorf("%q, %v", out, err)
 			}
 			_, err = s.Root(t.Context(), "cat >&2; exit 3", strings.NewReader("it said "+password))

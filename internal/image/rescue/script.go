@@ -21,7 +21,8 @@ type unpacker struct{ form, test, unpack string }
 
 var unpackers = []unpacker{
 	{"raw.zst", "zstd -qc < /dev/null > /dev/null", "zstd -dc --sparse > " + raw},
-	{"raw.xz", "xz -qc < /dev/null > /dev/null", "xz -dc -T0 | dd of=" + raw + " bs=1M iflag=fullblock conv=sparse status=none"},
+	{"raw.xz", "xz -qc < /dev/null > /dev/null",
+		"xz -dc -T0 | dd of=" + raw + " bs=1M iflag=fullblock conv=sparse status=none"},
 }
 
 // listParts prints the beginning of an archive, which says where the unpacked image has content.
@@ -37,7 +38,8 @@ func download(url string, u unpacker) string {
 
 // install gets a program that the rescue system lacks. Its package has the same name.
 func install(program string) string {
-	return "export DEBIAN_FRONTEND=noninteractive; apt-get -qq update || true; apt-get -qq -y install " + shell.Word(program)
+	return "export DEBIAN_FRONTEND=noninteractive; apt-get -qq update || true; apt-get -qq -y install " +
+		shell.Word(program)
 }
 
 func hasRAID(disks []Disk) bool {
@@ -51,7 +53,9 @@ func hasRAID(disks []Disk) bool {
 // partition table, which clear may not reach.
 func release(disks []Disk) string {
 	var stop, parts, whole []string
-	if slices.ContainsFunc(disks, func(d Disk) bool { return d.contains(func(v volume) bool { return v.Type == "lvm" }) }) {
+	if slices.ContainsFunc(disks, func(d Disk) bool {
+		return d.contains(func(v volume) bool { return v.Type == "lvm" })
+	}) {
 		stop = append(stop, "dmsetup remove_all")
 	}
 	if hasRAID(disks) {
@@ -75,14 +79,18 @@ func release(disks []Disk) string {
 // clear discards a disk, which some cannot. What that leaves in the beginning is overwritten with
 // zeros: the kernel has a fast way if the disk does. Before Ubuntu 22.04, blkdiscard has no -f.
 func clear(disk string) string {
-	return fmt.Sprintf("blkdiscard -f %[1]s || blkdiscard %[1]s || true; blkdiscard -f -z -l %[2]d %[1]s || blkdiscard -z -l %[2]d %[1]s", shell.Word(disk), cleared)
+	return fmt.Sprintf(
+		"blkdiscard -f %[1]s || blkdiscard %[1]s || true; blkdiscard -f -z -l %[2]d %[1]s || blkdiscard -z -l %[2]d %[1]s",
+		shell.Word(disk), cleared)
 }
 
 // write copies the parts of the image that have content, and ends when the disk has them.
 func write(disk string, parts []part) string {
 	var b strings.Builder
 	for _, p := range parts {
-		fmt.Fprintf(&b, "dd if=%s of=%s bs=4M iflag=skip_bytes,count_bytes oflag=seek_bytes skip=%d seek=%[3]d count=%d conv=notrunc status=none; ", raw, shell.Word(disk), p.from, p.length)
+		fmt.Fprintf(&b,
+			"dd if=%s of=%s bs=4M iflag=skip_bytes,count_bytes oflag=seek_bytes skip=%d seek=%[3]d count=%d conv=notrunc "+
+				"status=none; ", raw, shell.Word(disk), p.from, p.length)
 	}
 	return b.String() + "dd if=/dev/null of=" + shell.Word(disk) + " conv=notrunc,fsync status=none"
 }
@@ -92,7 +100,9 @@ func write(disk string, parts []part) string {
 func compare(disk string, parts []part) string {
 	var b strings.Builder
 	for _, p := range parts {
-		fmt.Fprintf(&b, "dd if=%s bs=4M iflag=skip_bytes,count_bytes,direct skip=%d count=%d status=none | cmp -n %[3]d -i 0:%[2]d - %[4]s; ", shell.Word(disk), p.from, p.length, raw)
+		fmt.Fprintf(&b,
+			"dd if=%s bs=4M iflag=skip_bytes,count_bytes,direct skip=%d count=%d status=none | cmp -n %[3]d -i 0:%[2]d "+
+				"- %[4]s; ", shell.Word(disk), p.from, p.length, raw)
 	}
 	return b.String()
 }

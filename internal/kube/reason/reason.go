@@ -66,13 +66,15 @@ func selected(ctx context.Context, api *kube.Client, o *kube.Object) []core.Pod 
 	if err != nil || chosen.Empty() {
 		return nil
 	}
-	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+o.GetNamespace()+"/pods", url.Values{"labelSelector": {chosen.String()}})
+	pods, _ := kube.List[core.Pod](ctx, api, "/api/v1/namespaces/"+o.GetNamespace()+"/pods",
+		url.Values{"labelSelector": {chosen.String()}})
 	return pods
 }
 
 // failures are the conditions that name a cause when they are true: of a Deployment, whose ReplicaSets get
 // the events, of a Job, and of a Namespace that is deleted.
-var failures = []string{"ReplicaFailure", "Failed", "NamespaceDeletionDiscoveryFailure", "NamespaceDeletionContentFailure",
+var failures = []string{"ReplicaFailure", "Failed", "NamespaceDeletionDiscoveryFailure",
+	"NamespaceDeletionContentFailure",
 	"NamespaceFinalizersRemaining", "NamespaceContentRemaining"}
 
 // failedCondition is the reason and the message of the first of these conditions that is true; empty if none is.
@@ -112,7 +114,8 @@ func Warning(ctx context.Context, api *kube.Client, about About) string {
 	if about.UID != "" {
 		chosen["involvedObject.uid"] = string(about.UID)
 	}
-	events, err := kube.List[core.Event](ctx, api, path.Join(root, "events"), url.Values{"fieldSelector": {chosen.String()}})
+	events, err := kube.List[core.Event](ctx, api, path.Join(root, "events"),
+		url.Values{"fieldSelector": {chosen.String()}})
 	if err != nil || len(events) == 0 {
 		return ""
 	}

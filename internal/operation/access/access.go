@@ -52,7 +52,8 @@ func Talosconfig(ctx context.Context, s *session.Session, life time.Duration) ([
 	case t.onDemand() && t.member != nil:
 		s.Notice(closedToMembers)
 	case t.onDemand():
-		s.Notice("admin.talosApi is onDemand, so Talos's API is open only while bastide runs; use " + advice.Talosctl().String())
+		s.Notice("admin.talosApi is onDemand, so Talos's API is open only while bastide runs; use " +
+			advice.Talosctl().String())
 	}
 	return t.client.Talosconfig(s.Estate.Name, t.hosts(), t.hosts(), time.Now(), life)
 }
@@ -87,7 +88,8 @@ func Supervise(ctx context.Context, s *session.Session, program string, log *os.
 	if err != nil || life.Err() != nil {
 		return err
 	}
-	return outcome.Fail(fmt.Sprintf("%s ended with exit code %d", program, code), "its last lines above say why", "correct that, then run the command again")
+	return outcome.Fail(fmt.Sprintf("%s ended with exit code %d", program, code), "its last lines above say why",
+		"correct that, then run the command again")
 }
 
 // enter runs a child until it ends, or until life does.
@@ -144,14 +146,17 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 		if t.hasTalos() {
 			programs += " and talosctl"
 		}
-		s.Notice("this shell has credentials for " + programs + ": they reach " + s.Estate.Name + " for a day; exit closes the door")
+		s.Notice("this shell has credentials for " + programs + ": they reach " + s.Estate.Name +
+			" for a day; exit closes the door")
 	}
 	defer activity.Pause(ctx)() // the child owns the terminal
 	if t.door == nil {
 		return child.Run(life)
 	}
 	child.Proxy = door.ProxyConfig{
-		Spread:   map[string][]netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.TalosPort).String(): t.ports(blueprint.TalosPort)},
+		Spread: map[string][]netip.AddrPort{
+			netip.AddrPortFrom(t.balancer, blueprint.TalosPort).String(): t.ports(blueprint.TalosPort),
+		},
 		Upstream: http.ProxyFromEnvironment,
 	}
 	return t.door.Run(life, child)
@@ -168,8 +173,8 @@ func (t *target) namedIn(line string) bool {
 	return false
 }
 
-// knowNames sends the child's talosctl through a relay, which knows the nodes' names. If the user has no certificate for
-// Talos, the relay answers each call with the reason.
+// knowNames sends the child's talosctl through a relay, which knows the nodes' names. If the user has no certificate
+// for Talos, the relay answers each call with the reason.
 func (t *target) knowNames(child *door.Child) (stop func(), err error) {
 	keys, err := relay.NewKeys(t.Estate.Name, time.Now())
 	if err != nil {

@@ -28,7 +28,8 @@ func Kubernetes(ctx context.Context, s *session.Session) (*kube.Client, error) {
 		return nil, err
 	}
 	transport := &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12},
+		TLSClientConfig: &tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{certificate},
+			MinVersion: tls.VersionTLS12},
 	}
 	if t.door == nil {
 		return kube.New(t.anyServer(ctx), transport, kubernetesCall)

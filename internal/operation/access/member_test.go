@@ -54,7 +54,8 @@ func member(t *testing.T, issued time.Time, api string, talos bool) *session.Ses
 	bundle, err := s.Vault().New("v1.13.5", issued)
 	must(t, err)
 	c, err := bundle.Issue(s.Estate.People[0], vault.Access{Bastion: netip.MustParseAddrPort("127.0.0.1:1"), API: api, Nodes: []vault.NodeAddress{
-		{Name: "prod-cp-1", Address: netip.MustParseAddr("172.16.0.4"), ControlPlane: true}, {Name: "prod-web-1", Address: netip.MustParseAddr("172.16.0.5")}}}, issued)
+		{Name: "prod-cp-1", Address: netip.MustParseAddr("172.16.0.4"), ControlPlane: true},
+		{Name: "prod-web-1", Address: netip.MustParseAddr("172.16.0.5")}}}, issued)
 	must(t, err)
 	must(t, s.Vault().People().Write(c, key.Recipient().String()))
 	return s

@@ -37,7 +37,8 @@ func Stay(ctx context.Context, s *session.Session, port uint16, ready func(Open)
 	dir := filepath.Join(s.Estate.Dir, ".bastide", "door")
 	keys, open, err := t.writeFiles(dir, l.Addr().String())
 	if err != nil {
-		return outcome.Refuse("the door's files were not written", err.Error(), "make "+dir+" a folder of yours that you can write to")
+		return outcome.Refuse("the door's files were not written", err.Error(),
+			"make "+dir+" a folder of yours that you can write to")
 	}
 	switch {
 	case !t.hasTalos(): // the relay says so to each call of talosctl

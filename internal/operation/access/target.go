@@ -49,7 +49,8 @@ func locate(ctx context.Context, s *session.Session) (*target, error) {
 		return nil, err
 	}
 	bundle, err := s.Bundle()
-	return &target{Session: s, client: bundle, survey: v, endpoint: a.Endpoint(), balancer: a.API, controlPlane: v.ControlPlaneAddresses(a), nodes: a.Nodes}, err
+	return &target{Session: s, client: bundle, survey: v, endpoint: a.Endpoint(), balancer: a.API,
+		controlPlane: v.ControlPlaneAddresses(a), nodes: a.Nodes}, err
 }
 
 // issuedTo finds the cluster by the addresses in the credentials of a person who is no admin.
@@ -64,8 +65,10 @@ func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 	if u, err := url.Parse(c.Access.API); err == nil {
 		t.balancer, _ = netip.ParseAddr(u.Hostname()) // a public estate has a name
 	}
-	if len(t.controlPlane) == 0 || !s.Estate.Public() && (!c.Access.Bastion.IsValid() || !s.Estate.Network.CIDR.Contains(t.balancer)) {
-		return nil, outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew())
+	if len(t.controlPlane) == 0 ||
+		!s.Estate.Public() && (!c.Access.Bastion.IsValid() || !s.Estate.Network.CIDR.Contains(t.balancer)) {
+		return nil,
+			outcome.Refuse("the credentials of "+c.Name+" cannot be used", "their addresses do not fit the file", c.Renew())
 	}
 	_, _, err := c.KubernetesClient(time.Now(), doorLife) // fails if they have expired
 	return t, err
@@ -131,7 +134,8 @@ func (t *target) admit(ctx context.Context) error {
 }
 
 // closedToMembers tells a person who is no admin why talosctl may fail: only an admin can open the port.
-const closedToMembers = "admin.talosApi is onDemand, so talosctl works only while an admin has opened Talos's API, such as with bastide door"
+const closedToMembers = "admin.talosApi is onDemand, so talosctl works only while an admin has opened Talos's API, " +
+	"such as with bastide door"
 
 // relay leads to both APIs. The certificates that it presents never leave this process, so they may last as long as a
 // connection can.

@@ -191,7 +191,8 @@ func tag(ctx context.Context, s *session.Session, i Import, report operation.Rep
 	}
 	cloud := i.After.Cloud
 	if err := s.Each(ctx, i.Plan(), report, func(ctx context.Context, a plan.Action) error {
-		return cloud.Tag(ctx, i.Matches[slices.IndexFunc(i.Matches, func(m scaleway.Match) bool { return m.Step == a.Step.ID })])
+		return cloud.Tag(ctx,
+			i.Matches[slices.IndexFunc(i.Matches, func(m scaleway.Match) bool { return m.Step == a.Step.ID })])
 	}); err != nil {
 		return err
 	}

@@ -43,9 +43,11 @@ func Open(s *session.Session, from string) (b *Bucket, err error) {
 	case from == secrets.FromBoth || from == secrets.FromStore:
 		b.store, err = s.Store()
 	case !b.replica:
-		err = outcome.Refuse("no snapshot was read", "--from does not know "+from, "write "+secrets.FromStore+" or "+secrets.FromReplica)
+		err = outcome.Refuse("no snapshot was read", "--from does not know "+from,
+			"write "+secrets.FromStore+" or "+secrets.FromReplica)
 	case s.Estate.Store.Replica == nil:
-		err = outcome.Refuse("no snapshot was read", "the file names no store.replica", "add it to the file, or leave out --from")
+		err = outcome.Refuse("no snapshot was read", "the file names no store.replica",
+			"add it to the file, or leave out --from")
 	default:
 		b.store, err = s.ReplicaStore()
 	}
@@ -68,8 +70,9 @@ func (s *Bucket) Find(ctx context.Context, id string) (Snapshot, error) {
 		return all[i], nil
 	}
 	if len(all) == 0 {
-		return Snapshot{}, outcome.Refuse("there is no snapshot of "+s.Estate.Name, "the bucket "+s.Estate.BucketName()+" has none",
-			TakeOne)
+		return Snapshot{},
+			outcome.Refuse("there is no snapshot of "+s.Estate.Name, "the bucket "+s.Estate.BucketName()+" has none",
+				TakeOne)
 	}
 	return Snapshot{}, outcome.Refuse("there is no snapshot "+id, "the bucket "+s.Estate.BucketName()+" does not have it",
 		listAll)
@@ -98,7 +101,9 @@ type damaged struct{ error }
 func Damaged(err error) bool { return errors.As(err, new(damaged)) }
 
 // readSnapshot decrypts and checks a snapshot.
-func readSnapshot(sealed io.Reader, decrypt func(io.Reader) (io.Reader, error), packed bool) (_ *os.File, facts snapshot.Facts, err error) {
+func readSnapshot(
+	sealed io.Reader, decrypt func(io.Reader) (io.Reader, error), packed bool,
+) (_ *os.File, facts snapshot.Facts, err error) {
 	f, err := snapshot.Scratch()
 	if err != nil {
 		return nil, facts, err
@@ -170,7 +175,8 @@ func (s *Bucket) packSnapshot(to io.Writer, f *os.File) error {
 	}
 	sealed, err := s.Vault().EncryptSnapshot(bundle, to)
 	if err != nil {
-		return outcome.Refuse("could not encrypt the snapshot", "", "correct secrets.recipients in the environment file").Because(err)
+		return outcome.Refuse("could not encrypt the snapshot", "",
+			"correct secrets.recipients in the environment file").Because(err)
 	}
 	packed, err := zstd.NewWriter(sealed)
 	if err != nil {
@@ -196,10 +202,13 @@ func Take(ctx context.Context, s *session.Session) (snap Snapshot, err error) {
 }
 
 // take takes a snapshot and saves it. Then it calls then with the snapshot and its database.
-func (s *Bucket) take(ctx context.Context, by string, then func(context.Context, Snapshot, *os.File) error) (snap Snapshot, err error) {
+func (s *Bucket) take(
+	ctx context.Context, by string, then func(context.Context, Snapshot, *os.File) error,
+) (snap Snapshot, err error) {
 	if there, err := s.store.Exists(ctx); err != nil || !there {
-		return snap, cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+s.store.Name+" does not exist",
-			advice.Sayf("run %s, which creates it", advice.Up())))
+		return snap,
+			cmp.Or[error](err, outcome.Refuse("no snapshot was taken", "the estate's bucket "+s.store.Name+" does not exist",
+				advice.Sayf("run %s, which creates it", advice.Up())))
 	}
 	f, err := snapshot.Scratch()
 	if err != nil {

@@ -49,14 +49,21 @@ func removeIfThere(path string) error {
 }
 
 // WriteTo copies a database that was checked to a store, such as the replica, and returns its ID there.
-func WriteTo(ctx context.Context, s *session.Session, to *store.Store, database *os.File, facts snapshot.Facts, taken time.Time, by string) (string, error) {
+func WriteTo(
+	ctx context.Context, s *session.Session, to *store.Store, database *os.File, facts snapshot.Facts,
+	taken time.Time, by string,
+) (string, error) {
 	taken = taken.UTC().Truncate(time.Second)
 	id := taken.Format(time.RFC3339)
-	snap := Snapshot{ID: id, Taken: taken, By: by, Key: by + "-" + id + ".snap.zst.age", Checked: &taken, Size: facts.Size, Revision: facts.Revision, Keys: facts.Keys}
-	return id, to.CopySnapshot(ctx, snap, func(w io.Writer) error { return (&Bucket{Session: s}).packSnapshot(w, database) })
+	snap := Snapshot{ID: id, Taken: taken, By: by, Key: by + "-" + id + ".snap.zst.age", Checked: &taken, Size: facts.Size,
+		Revision: facts.Revision, Keys: facts.Keys}
+	return id, to.CopySnapshot(ctx, snap, func(w io.Writer) error {
+		return (&Bucket{Session: s}).packSnapshot(w, database)
+	})
 }
 
-// Unpack copies the database in a file. It decrypts and decompresses one that WriteFile wrote, or that comes from the bucket.
+// Unpack copies the database in a file. It decrypts and decompresses one that WriteFile wrote, or that comes from the
+// bucket.
 func Unpack(s *session.Session, to io.Writer, file io.Reader) error {
 	from := bufio.NewReader(file)
 	if begins(from, "age-encryption.org/") {

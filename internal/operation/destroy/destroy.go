@@ -90,16 +90,19 @@ func Run(ctx context.Context, e operation.Env, o Options) (d Teardown, err error
 func propose(d *Teardown, command string) *operation.Proposal {
 	p := &operation.Proposal{Title: "destroy " + d.Plan.Estate, Plan: d.Plan, OtherWork: d.Stored || d.Copies > 0}
 	if data := d.Data(); len(data) > 0 {
-		p.Loss = fmt.Sprintf("This deletes the data in %s for good, and everything else except what is kept", strings.Join(data, ", "))
+		p.Loss = fmt.Sprintf("This deletes the data in %s for good, and everything else except what is kept",
+			strings.Join(data, ", "))
 		p.Resume = command + shell.ListFlag("--delete-data", data) + " --confirm " + shell.Word(d.Plan.Estate)
 	}
 	except := ""
 	if len(d.Kept) > 0 {
 		except = ", except what is kept"
 	}
-	if len(d.Plan.Actions) > 0 { // otherwise at most the estate's bucket goes, and only if it holds nothing but locks and journals
+	if len(d.Plan.Actions) > 0 {
+		// otherwise at most the estate's bucket goes, and only if it holds nothing but locks and journals
 		volumes := d.Plan.Only(func(a plan.Action) bool { return a.Step.Kind == blueprint.KindVolume }).Having(plan.Delete)
-		p.Question = fmt.Sprintf("Delete all this%s, with the data on its %s?", except, ui.Plural(len(volumes), "volume", "volumes"))
+		p.Question = fmt.Sprintf("Delete all this%s, with the data on its %s?", except,
+			ui.Plural(len(volumes), "volume", "volumes"))
 	}
 	return p
 }
@@ -134,7 +137,8 @@ const forCluster = 30 * time.Second
 // Scaleway. It says whether the cluster answers. Without it, destroy deletes by tags and names.
 func (s *Destroyer) askCluster(ctx context.Context, inv *scaleway.Inventory, data []string) bool {
 	goes := func(k blueprint.Kind) bool {
-		return k == blueprint.KindClusterBalancer || k == blueprint.KindClusterVolume && slices.Contains(data, blueprint.DataVolumes)
+		return k == blueprint.KindClusterBalancer ||
+			k == blueprint.KindClusterVolume && slices.Contains(data, blueprint.DataVolumes)
 	}
 	created := slices.ContainsFunc(inv.Items, func(it scaleway.Item) bool { return goes(it.Kind) })
 	perhaps := slices.ContainsFunc(inv.Lookalikes, func(l scaleway.Lookalike) bool { return goes(l.Kind) })

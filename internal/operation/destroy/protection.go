@@ -13,7 +13,8 @@ func Permitted(e *estate.Estate) error {
 	case e.ProtectionUnread != nil:
 		return outcome.Refuse(e.Name+" may be protected, so nothing was deleted", "", "").Because(e.ProtectionUnread)
 	case e.IsProtected():
-		return outcome.Refuse(e.Name+" is protected, so nothing was deleted", e.File+", or a file that it extends, says protected: true", unprotect(e))
+		return outcome.Refuse(e.Name+" is protected, so nothing was deleted",
+			e.File+", or a file that it extends, says protected: true", unprotect(e))
 	}
 	return nil
 }
@@ -32,7 +33,8 @@ func (s *Destroyer) permittedByBucket(ctx context.Context) error {
 		return err
 	}
 	return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted",
-		"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date", unprotect(s.Estate))
+		"an earlier up had protected: true, and "+s.Estate.File+" lacks the field, so it may be out of date",
+		unprotect(s.Estate))
 }
 
 func unprotect(e *estate.Estate) string {

@@ -55,7 +55,8 @@ func (s *Destroyer) lastSnapshot(ctx context.Context, d *Teardown, o Options) er
 		return ctx.Err()
 	case err != nil && s.needsSnapshot():
 		return outcome.Refuse("no last snapshot of etcd was taken, so nothing was deleted", reason(err),
-			"repair that and run the command again; to lose the cluster's data, or if an earlier run has saved it, add --no-last-snapshot")
+			"repair that and run the command again; to lose the cluster's data, or if an earlier run has saved it, "+
+				"add --no-last-snapshot")
 	case err != nil:
 		s.Notice("no last snapshot of etcd was taken: " + reason(err))
 	case o.Saved != nil:
@@ -121,7 +122,9 @@ func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (las
 }
 
 // reach opens the whole file and the keys. It asks no node. silent forbids it to prompt for a key.
-func (s *Destroyer) reach(ctx context.Context, inv *scaleway.Inventory, silent bool) (*session.Session, *talos.Cluster, error) {
+func (s *Destroyer) reach(
+	ctx context.Context, inv *scaleway.Inventory, silent bool,
+) (*session.Session, *talos.Cluster, error) {
 	c := s.Config()
 	c.Need, c.Writes = estate.Layout, false
 	if silent {
@@ -131,7 +134,9 @@ func (s *Destroyer) reach(ctx context.Context, inv *scaleway.Inventory, silent b
 	if err != nil {
 		return nil, nil, err
 	}
-	if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Role == estate.RoleControlPlane && runs(inv, n.Name) }) {
+	if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
+		return n.Role == estate.RoleControlPlane && runs(inv, n.Name)
+	}) {
 		return nil, nil, errors.New("no control plane node runs")
 	}
 	// No node is configured, so a missing patch must not be in the way.
@@ -169,7 +174,9 @@ func runs(inv *scaleway.Inventory, node string) bool {
 }
 
 // fetch gets a snapshot and checks it.
-func (s *Destroyer) fetch(ctx context.Context, cancel context.CancelCauseFunc, cluster *talos.Cluster, database *os.File) (snapshot.Facts, error) {
+func (s *Destroyer) fetch(
+	ctx context.Context, cancel context.CancelCauseFunc, cluster *talos.Cluster, database *os.File,
+) (snapshot.Facts, error) {
 	limit := snapshotTimeout
 	if s.needsSnapshot() {
 		limit *= 4
@@ -207,7 +214,9 @@ func (f timerStoppingWriter) Write(p []byte) (int, error) {
 }
 
 // toReplica copies the snapshot, and returns the command that restores that copy.
-func (s *Destroyer) toReplica(ctx context.Context, whole *session.Session, database *os.File, facts snapshot.Facts, taken time.Time) (string, error) {
+func (s *Destroyer) toReplica(
+	ctx context.Context, whole *session.Session, database *os.File, facts snapshot.Facts, taken time.Time,
+) (string, error) {
 	replica, err := s.ReplicaStore()
 	if err != nil {
 		return "", err

@@ -43,7 +43,9 @@ func (d Teardown) AtStake() plan.Plan {
 		return strings.Compare(a.Step.ID, b.Step.ID)
 	})
 	if d.Stored && d.takesStore() {
-		bucket := blueprint.Step{Kind: blueprint.KindStore, Name: d.bucket + " (snapshots of etcd, copies of the secrets bundle)"}
+		bucket := blueprint.Step{
+			Kind: blueprint.KindStore, Name: d.bucket + " (snapshots of etcd, copies of the secrets bundle)",
+		}
 		p.Actions = append(p.Actions, plan.Action{Step: bucket, Op: plan.Delete})
 	}
 	return p
@@ -258,7 +260,8 @@ func (s *Destroyer) addReplica(ctx context.Context, d *Teardown) error {
 		return nil
 	}
 	if !d.takesStore() {
-		d.Replica = fmt.Sprintf("%s at %s", s.Estate.Store.Replica.Bucket, objects.ReplicaAddress(s.Estate, s.Config().LookupEnv))
+		d.Replica = fmt.Sprintf("%s at %s", s.Estate.Store.Replica.Bucket,
+			objects.ReplicaAddress(s.Estate, s.Config().LookupEnv))
 		return nil
 	}
 	replica, err := s.Replica()

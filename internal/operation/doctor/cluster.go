@@ -19,7 +19,9 @@ const theControlPlane = "the control plane"
 
 // checkCluster returns the check of the control plane, the other checks of the cluster, and what it uses at Scaleway.
 // Without the secrets bundle or a way to the nodes, it prints a notice and skips them.
-func checkCluster(ctx context.Context, s *session.Session, v *session.Survey) (first, last []scaleway.Check, used scaleway.Used) {
+func checkCluster(
+	ctx context.Context, s *session.Session, v *session.Survey,
+) (first, last []scaleway.Check, used scaleway.Used) {
 	v.Reader, _ = s.Credentials() // Connect and Attach report this error
 	if !v.Inventory.HasServers() {
 		return checkRemains(ctx, s, v), nil, used

@@ -75,7 +75,8 @@ func DefragOnly(ctx context.Context, e operation.Env, choose Choice) (Defragment
 func propose(e *estate.Estate, place blueprint.Place, d talos.Defragmentation) (*operation.Proposal, error) {
 	p := plan.Plan{Estate: e.Name, Place: place}
 	add := func(kind blueprint.Kind, name, node string, cost plan.Disruption, reason string) {
-		a := plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name, Node: node}, Op: plan.Update, Disruption: cost, Reason: reason}
+		a := plan.Action{Step: blueprint.Step{ID: blueprint.ID(kind, name), Kind: kind, Name: name, Node: node},
+			Op: plan.Update, Disruption: cost, Reason: reason}
 		if len(p.Actions) > 0 {
 			a.After = []string{p.Actions[len(p.Actions)-1].Step.ID}
 		}
@@ -107,7 +108,9 @@ func propose(e *estate.Estate, place blueprint.Place, d talos.Defragmentation) (
 	return &operation.Proposal{Title: "defragment etcd of " + e.Name, Plan: p, Question: question}, nil
 }
 
-func (done *Defragmented) apply(ctx context.Context, e operation.Env, c *talos.Cluster, d talos.Defragmentation, p plan.Plan, report operation.Report) error {
+func (done *Defragmented) apply(
+	ctx context.Context, e operation.Env, c *talos.Cluster, d talos.Defragmentation, p plan.Plan, report operation.Report,
+) error {
 	before := map[string]quorum.Space{}
 	for _, n := range d.Members {
 		before[n.Node] = n.Space()

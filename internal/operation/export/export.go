@@ -22,7 +22,8 @@ import (
 func Tofu(ctx context.Context, s *session.Session, dir string) (c tofu.Configuration, files []string, err error) {
 	const elsewhere = "name a new folder with --out"
 	if there, err := os.ReadDir(dir); len(there) > 0 {
-		return c, nil, outcome.Refuse(dir+" is not empty", "bastide overwrites no file, and OpenTofu reads all files of a folder together", elsewhere)
+		return c, nil, outcome.Refuse(dir+" is not empty",
+			"bastide overwrites no file, and OpenTofu reads all files of a folder together", elsewhere)
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return c, nil, outcome.Refuse("cannot export to "+dir, err.Error(), elsewhere)
 	}
@@ -53,8 +54,9 @@ func read(ctx context.Context, s *session.Session) (tofu.Configuration, error) {
 		if it.Second {
 			it.Step = ""
 		}
-		all = append(all, tofu.Resource{Kind: it.Kind, Step: it.Step, Name: it.Name, ID: it.CloudID, Zone: it.Zone, Spec: it.Spec,
-			Details: details[it.CloudID]})
+		all = append(all,
+			tofu.Resource{Kind: it.Kind, Step: it.Step, Name: it.Name, ID: it.CloudID, Zone: it.Zone, Spec: it.Spec,
+				Details: details[it.CloudID]})
 	}
 	c := tofu.Export(v.Estate, g, all)
 	if c.Resources == 0 {

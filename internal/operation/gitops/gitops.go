@@ -62,7 +62,9 @@ func readOwner(ctx context.Context, s *session.Session, name string, back bool) 
 }
 
 // awaitArgoCD waits until Argo CD applies every field of an add-on.
-func awaitArgoCD(ctx context.Context, s *session.Session, name string, limit time.Duration) (g *addons.Gift, err error) {
+func awaitArgoCD(
+	ctx context.Context, s *session.Session, name string, limit time.Duration,
+) (g *addons.Gift, err error) {
 	if g, err = readOwner(ctx, s, name, false); err != nil || len(g.Missing) == 0 {
 		return g, err
 	}
@@ -80,9 +82,10 @@ func awaitArgoCD(ctx context.Context, s *session.Session, name string, limit tim
 		}
 	}
 	most := g.Missing[:min(len(g.Missing), 8)]
-	return nil, outcome.Refuse(fmt.Sprintf("Argo CD does not apply %d fields of %s", len(g.Missing), name), strings.Join(most, "; "),
-		advice.Sayf("commit what `%s` prints, and sync it with ServerSideApply=true",
-			advice.Bastide("render", "addons", advice.Env, name, "--without-secrets")))
+	return nil,
+		outcome.Refuse(fmt.Sprintf("Argo CD does not apply %d fields of %s", len(g.Missing), name), strings.Join(most, "; "),
+			advice.Sayf("commit what `%s` prints, and sync it with ServerSideApply=true",
+				advice.Bastide("render", "addons", advice.Env, name, "--without-secrets")))
 }
 
 // ArgoCDPassword is the password of Argo CD's admin.

@@ -61,7 +61,9 @@ const (
 )
 
 func newPolicy(bucket string, exclude []string, allowed []scaleway.Principal) policy {
-	whole := statement{Sid: wholeBucket, Effect: "Allow", Action: stringList{"s3:*"}, Resource: stringList{bucket, bucket + "/*"}}
+	whole := statement{
+		Sid: wholeBucket, Effect: "Allow", Action: stringList{"s3:*"}, Resource: stringList{bucket, bucket + "/*"},
+	}
 	// s3:PutObject also covers the calls of an upload in parts.
 	snapshots := statement{Sid: onlySnapshots, Effect: "Allow", Action: stringList{"s3:PutObject"},
 		Resource: stringList{bucket + "/" + store.SnapshotPrefix + "*"}}
@@ -92,7 +94,9 @@ func (s *statement) admit(p scaleway.Principal) {
 // the project's other estates.
 func onlyWrites(p scaleway.Principal) bool {
 	others := p
-	others.Grants = slices.DeleteFunc(slices.Clone(p.Grants), func(set string) bool { return set == "ObjectStorageObjectsWrite" })
+	others.Grants = slices.DeleteFunc(slices.Clone(p.Grants), func(set string) bool {
+		return set == "ObjectStorageObjectsWrite"
+	})
 	return p.Application && !p.Caller && !others.UsesObjects()
 }
 
@@ -141,7 +145,8 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 	case len(exclude) == 0:
 		return nil
 	case text != "" && !own:
-		return outcome.Refuse("the bucket "+bucket.Name+" has a policy that bastide did not write", "a bucket has only one, so store.exclude would replace it",
+		return outcome.Refuse("the bucket "+bucket.Name+" has a policy that bastide did not write",
+			"a bucket has only one, so store.exclude would replace it",
 			"remove store.exclude and keep the applications out with your policy, or delete that policy")
 	}
 	allowed, err := c.allowed(ctx)
@@ -154,8 +159,10 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 		c.Notes = append(c.Notes, "up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", "))
 		return nil
 	default:
-		return outcome.Refuse("cannot write the policy for store.exclude", "it has to name all others who use the bucket, and "+err.Error(),
-			advice.Sayf("give the key's application that permission set; `%s` prints the commands", advice.Bastide("iam", advice.Env)))
+		return outcome.Refuse("cannot write the policy for store.exclude",
+			"it has to name all others who use the bucket, and "+err.Error(),
+			advice.Sayf("give the key's application that permission set; `%s` prints the commands",
+				advice.Bastide("iam", advice.Env)))
 	}
 	if err != nil {
 		return err
@@ -168,7 +175,8 @@ func (c *Changes) comparePolicy(ctx context.Context, bucket *store.Store, there 
 			}
 			names = append(names, p.Name)
 		}
-		c.add("up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", ")+" and lets in "+strings.Join(names, ", "), set(want))
+		c.add("up writes the policy of the estate's bucket, which keeps out "+strings.Join(exclude, ", ")+" and lets in "+
+			strings.Join(names, ", "), set(want))
 	}
 	return nil
 }
@@ -191,12 +199,14 @@ func (c *Changes) allowed(ctx context.Context) ([]scaleway.Principal, error) {
 		named := func(p scaleway.Principal) bool { return isApplication(p, name) }
 		switch {
 		case !slices.ContainsFunc(all, named):
-			return nil, outcome.Refuse("store.exclude names "+name+", which is no application of IAM", "a misspelt name would keep nobody out",
+			return nil, outcome.Refuse("store.exclude names "+name+", which is no application of IAM",
+				"a misspelt name would keep nobody out",
 				advice.Sayf("correct or remove it; `%s` prints the commands that create %s-objects",
 					advice.Bastide("iam", advice.Env), c.session.Estate.Name))
 		case slices.ContainsFunc(all, func(p scaleway.Principal) bool { return named(p) && p.Caller }):
-			return nil, outcome.Refuse("store.exclude names "+name+", whose API key this run uses", "the policy would shut it out",
-				"run the command with another application's key, or remove the name")
+			return nil,
+				outcome.Refuse("store.exclude names "+name+", whose API key this run uses", "the policy would shut it out",
+					"run the command with another application's key, or remove the name")
 		}
 	}
 	exclude := c.session.Estate.Store.Exclude

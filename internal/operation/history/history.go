@@ -45,8 +45,9 @@ func Page(ctx context.Context, s *session.Session, q Query) (runs []Run, older i
 		return !strings.HasPrefix(j.ID, q.ID) || j.Began.Before(q.Since) && j.Written.Before(q.Since)
 	})
 	if q.ID != "" && len(all) != 1 {
-		return nil, 0, outcome.Refuse(q.ID+" does not name one run of "+s.Estate.Name, fmt.Sprintf("%d IDs begin with it", len(all)),
-			advice.Sayf("`%s` lists them", advice.Bastide("history", advice.Env)))
+		return nil, 0,
+			outcome.Refuse(q.ID+" does not name one run of "+s.Estate.Name, fmt.Sprintf("%d IDs begin with it", len(all)),
+				advice.Sayf("`%s` lists them", advice.Bastide("history", advice.Env)))
 	}
 	if q.Max > 0 {
 		older = max(len(all)-q.Max, 0)
@@ -84,7 +85,8 @@ func open(ctx context.Context, s *session.Session, bucket *store.Store, all []st
 }
 
 // otherKey says why a journal does not open, and what helps.
-const otherKey = "your age key does not open it, so it was probably written before you became a recipient; ask a recipient of that time, " +
+const otherKey = "your age key does not open it, so it was probably written before you became a recipient; " +
+	"ask a recipient of that time, " +
 	"or add your former key to the file in " + vault.IdentityVariable
 
 // runOf decrypts and parses a journal. If that fails, the run says why in Unread.

@@ -79,8 +79,9 @@ func Parse(lines []byte) (Run, error) {
 		case store.Planned:
 			for _, p := range e.Plan {
 				open[p.Step] = len(r.Steps)
-				r.Steps = append(r.Steps, Step{ID: p.Step, Op: p.Op, Plan: e.Text, Node: p.Node, Disruption: p.Disruption, Reason: p.Reason,
-					Changes: p.Changes, Planned: &e.At, Result: store.Planned})
+				r.Steps = append(r.Steps,
+					Step{ID: p.Step, Op: p.Op, Plan: e.Text, Node: p.Node, Disruption: p.Disruption, Reason: p.Reason,
+						Changes: p.Changes, Planned: &e.At, Result: store.Planned})
 			}
 		case store.Ended:
 			r.Ended = &e.At

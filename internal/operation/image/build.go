@@ -33,7 +33,8 @@ type builder struct {
 // Make builds the image that the file asks for, unless it exists, and describes it.
 func Make(ctx context.Context, e operation.Env, o Options) (string, error) {
 	b := &builder{Options: o, env: e}
-	look := func(context.Context) (*session.Session, error) { return e.Session, images.Makes(e.Estate) } // each phase reads for itself
+	// each phase reads for itself
+	look := func(context.Context) (*session.Session, error) { return e.Session, images.Makes(e.Estate) }
 	if err := operation.Run(ctx, e, e.User, look, b.removeOld, b.build); err != nil {
 		return "", err
 	}
@@ -76,8 +77,9 @@ func (b *builder) build(ctx context.Context, s *session.Session) (*operation.Pro
 	}
 	b.last = build
 	build.survey.Images.From = b.From
-	return &operation.Proposal{Title: "image of " + s.Estate.Name, Plan: build.Plan, Resume: b.resume(), Question: "Build this image?",
-		Show: func() { b.env.User.ShowPlan(s.Estate, build.Plan, nil) },
+	return &operation.Proposal{Title: "image of " + s.Estate.Name, Plan: build.Plan, Resume: b.resume(),
+		Question: "Build this image?",
+		Show:     func() { b.env.User.ShowPlan(s.Estate, build.Plan, nil) },
 		Apply: func(ctx context.Context, report operation.Report) error {
 			return b.env.Walk(ctx, &operation.Survey{Survey: build.survey}, build.Plan, report)
 		}}, nil
@@ -108,8 +110,9 @@ func planBuild(ctx context.Context, s *session.Session) (*Build, error) {
 	inv := v.Inventory
 	for _, i := range inv.Images() {
 		if i.Second && i.Doubt != "" {
-			s.Notice(fmt.Sprintf("bastide does not use the snapshot %s (%s): %s; bastide image prune deletes it if no volume uses it",
-				i.Name, i.CloudID, i.Doubt))
+			s.Notice(
+				fmt.Sprintf("bastide does not use the snapshot %s (%s): %s; bastide image prune deletes it if no volume uses it",
+					i.Name, i.CloudID, i.Doubt))
 		}
 	}
 	for _, o := range v.Live.Steps {
@@ -150,15 +153,18 @@ func isImage(k blueprint.Kind) bool {
 // names. If the image exists, that file must have the same content.
 func checkSource(ctx context.Context, s *session.Session, b *Build, from string) error {
 	if from != "" && len(b.survey.Estate.Arches()) > 1 {
-		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name, "the estate has Instances with x86_64 and with arm64, and a disk is for one of them",
+		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name,
+			"the estate has Instances with x86_64 and with arm64, and a disk is for one of them",
 			"build the images without --from")
 	}
 	if from != "" && len(b.survey.Estate.Disks()) > 1 {
-		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name, "a pool has its own extensions, so the estate needs several images",
+		return outcome.Refuse("cannot use "+from+" as the image of "+s.Estate.Name,
+			"a pool has its own extensions, so the estate needs several images",
 			"build the images without --from")
 	}
 	if from != "" && s.Estate.GuardsFirstBoot() {
-		s.Notice("bastide cannot add the firewall for the first boot to " + from + "; new nodes have it only if that disk is of the schematic " +
+		s.Notice("bastide cannot add the firewall for the first boot to " + from +
+			"; new nodes have it only if that disk is of the schematic " +
 			b.survey.Estate.Disks()[0].SchematicID())
 	}
 	switch {

@@ -48,7 +48,8 @@ func ListAll(ctx context.Context, s *session.Session) (*images.List, error) {
 	if err := cmp.Or(cloudErr, storeErr); err != nil {
 		return nil, err
 	}
-	out := images.Pin(s.Estate.With(estate.Roster{PlainDisk: inv.PlainDisk(s.Estate.Talos), Door: blueprint.DoorOf(s.Estate, inv.Booked())}), inv, objects)
+	out := images.Pin(s.Estate.With(estate.Roster{PlainDisk: inv.PlainDisk(s.Estate.Talos),
+		Door: blueprint.DoorOf(s.Estate, inv.Booked())}), inv, objects)
 	var nodes []talos.Running
 	notAsked := ""
 	if inv.HasServers() {
@@ -79,8 +80,9 @@ func Prune(ctx context.Context, e operation.Env, show func(Unpinned)) error {
 	look := func(ctx context.Context) (*List, error) { return ListAll(ctx, e.Session) }
 	return operation.Run(ctx, e, e.User, look, func(_ context.Context, all *List) (*operation.Proposal, error) {
 		unused := all.Unpinned()
-		return &operation.Proposal{Title: "prune images of " + e.Estate.Name, Plan: unused.Plan(e.Estate.Name), Question: "Delete these images?",
-			Show: func() { show(unused) },
+		return &operation.Proposal{Title: "prune images of " + e.Estate.Name, Plan: unused.Plan(e.Estate.Name),
+			Question: "Delete these images?",
+			Show:     func() { show(unused) },
 			Apply: func(ctx context.Context, report operation.Report) error {
 				return remove(ctx, e.Session, unused, report)
 			}}, nil

@@ -20,13 +20,14 @@ func alertsOf(result round.Result, finish func(string) string) (all []alert.Aler
 			continue
 		}
 		a := alert.Alert{
-			Identity: alert.Identity{Name: cmp.Or(entry.AlertName, entry.Name), Subject: finish(p.Subject), Severity: entry.Severity},
-			Cause:    entry.Name,
-			Summary:  finish(p.Text()),
-			Advice:   finish(p.Advice.Text),
-			Command:  finish(p.Advice.Command.String()),
-			Task:     result.Origins.TaskOf(p),
-			Role:     roleToEnd(result, p),
+			Identity: alert.Identity{Name: cmp.Or(entry.AlertName, entry.Name), Subject: finish(p.Subject),
+				Severity: entry.Severity},
+			Cause:   entry.Name,
+			Summary: finish(p.Text()),
+			Advice:  finish(p.Advice.Text),
+			Command: finish(p.Advice.Command.String()),
+			Task:    result.Origins.TaskOf(p),
+			Role:    roleToEnd(result, p),
 		}
 		if p.Cause == problem.DiffersFromFile && slices.Contains(result.Origins.Guards, p.Subject) {
 			a.Severity = problem.Warning

@@ -56,7 +56,9 @@ func TestRoundsBecomeAlerts(t *testing.T) {
 		{saw(), "-critical quorum-lost, -info new-release"},
 	} {
 		before := len(to.Messages())
-		r := alert.Round{Alerts: alertsOf(step.result, strings.NewReplacer("hunter2", "***").Replace), Sees: func(a alert.Alert) bool { return sees(step.result, a) }}
+		r := alert.Round{Alerts: alertsOf(step.result, strings.NewReplacer("hunter2", "***").Replace), Sees: func(a alert.Alert) bool {
+			return sees(step.result, a)
+		}}
 		sender.Send(t.Context(), r, []alert.Receiver{{Kind: alert.Webhook, URL: to.URL}})
 		var have []string
 		for _, m := range to.Messages()[before:] {

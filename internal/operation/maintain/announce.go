@@ -39,7 +39,8 @@ func (k *Keeper) options(ctx context.Context, s *session.Session) Options {
 	o.announce = func(r *round.Round) {
 		once.Do(func() {
 			to, _ := receivers(s) // the end of the round reports what fails
-			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen, Origins: r.Origins}, k.finish)
+			seen := alertsOf(round.Result{Problems: slices.Concat(r.Seen.Causes, r.Problems), Status: r.Seen,
+				Origins: r.Origins}, k.finish)
 			k.early.Go(func() { k.send(ctx, s, alert.WithoutHeartbeat(to), seen, nil) })
 		})
 	}
@@ -81,7 +82,9 @@ func (k *Keeper) announce(ctx context.Context, s *session.Session, e *estate.Est
 	}
 }
 
-func (k *Keeper) send(ctx context.Context, s *session.Session, to []alert.Receiver, all []alert.Alert, sees func(alert.Alert) bool) []alert.Delivery {
+func (k *Keeper) send(
+	ctx context.Context, s *session.Session, to []alert.Receiver, all []alert.Alert, sees func(alert.Alert) bool,
+) []alert.Delivery {
 	if len(to) == 0 {
 		return nil
 	}
@@ -117,11 +120,13 @@ func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.De
 		if name, is := a.Variable(); is {
 			url = strings.TrimSpace(s.Getenv(name)) // secrets often end with a line break
 			if url == "" {
-				unusable = append(unusable, alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s is not set", name)})
+				unusable = append(unusable,
+					alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s is not set", name)})
 				return
 			}
 			if err := estate.CheckAddress(url); err != nil {
-				unusable = append(unusable, alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s has no URL: %w", name, err)})
+				unusable = append(unusable,
+					alert.Delivery{Kind: kind, Err: fmt.Errorf("the environment variable %s has no URL: %w", name, err)})
 				return
 			}
 		}
@@ -143,7 +148,8 @@ func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.De
 // TestAlert sends an alert about nothing, and returns the receivers that took it. It needs only the file.
 func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []string, err error) {
 	if !slices.Contains(problem.Severities, problem.Severity(severity)) {
-		return nil, outcome.Refuse(fmt.Sprintf("--test-alert %q is not a severity", severity), "", "give info, warning or critical")
+		return nil,
+			outcome.Refuse(fmt.Sprintf("--test-alert %q is not a severity", severity), "", "give info, warning or critical")
 	}
 	s, err := session.Open(k.Config)
 	if err != nil {
@@ -151,16 +157,19 @@ func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []stri
 	}
 	to, unusable := receivers(s)
 	if len(to)+len(unusable) == 0 {
-		return nil, outcome.Refuse("there is no receiver to test", "the file has no maintenance.alerts", "add one, such as `maintenance: {alerts: {webhook: $ALERTS_URL}}`")
+		return nil, outcome.Refuse("there is no receiver to test", "the file has no maintenance.alerts",
+			"add one, such as `maintenance: {alerts: {webhook: $ALERTS_URL}}`")
 	}
 	for _, d := range unusable {
 		to = alert.WithoutHeartbeat(to)
-		err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "set that variable to the receiver's URL"))
+		err = errors.Join(err,
+			outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "set that variable to the receiver's URL"))
 	}
 	for _, d := range k.sender.Test(ctx, k.about(s.Estate), problem.Severity(severity), to) {
 		switch {
 		case d.Err != nil:
-			err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "check its URL, and that this machine can reach it"))
+			err = errors.Join(err,
+				outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "check its URL, and that this machine can reach it"))
 		case len(d.Notes) > 0: // the heartbeat was held back
 			s.Notices(d.Notes)
 		default:

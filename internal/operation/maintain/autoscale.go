@@ -20,8 +20,8 @@ type scaling struct {
 	ended chan error
 }
 
-// keepAutoscaler runs the autoscaler while the file has pools for it. If it has ended, that is a problem of this round, and it
-// starts again.
+// keepAutoscaler runs the autoscaler while the file has pools for it. If it has ended, that is a problem of this round,
+// and it starts again.
 func (k *Keeper) keepAutoscaler(ctx context.Context, s *session.Session, result *round.Result) {
 	if len(s.Estate.ExtraNodes()) == 0 {
 		k.Close()
@@ -36,7 +36,8 @@ func (k *Keeper) keepAutoscaler(ctx context.Context, s *session.Session, result 
 		return
 	}
 	if err := k.supervise(ctx); err != nil {
-		result.Problems = append(result.Problems, problemOf(problem.AutoscalerStopped, "the autoscaler", "the autoscaler does not run", err))
+		result.Problems = append(result.Problems,
+			problemOf(problem.AutoscalerStopped, "the autoscaler", "the autoscaler does not run", err))
 	}
 }
 

@@ -34,8 +34,9 @@ func defragment(ctx context.Context, r *round.Round) error {
 	if !r.May.Defragment {
 		if !alarm && len(r.Status.Tight) == 0 { // those are problems
 			r.Tell(problem.Problem{Cause: problem.EtcdFragmented, Subject: "etcd's free pages",
-				What:   "more than half of a database of etcd is free pages",
-				Advice: advice.Sayf("run `%s`, or set maintenance.defragment in the file", advice.Bastide("etcd", "defrag", advice.Env))})
+				What: "more than half of a database of etcd is free pages",
+				Advice: advice.Sayf("run `%s`, or set maintenance.defragment in the file",
+					advice.Bastide("etcd", "defrag", advice.Env))})
 		}
 		return nil
 	}
@@ -55,7 +56,9 @@ func defragment(ctx context.Context, r *round.Round) error {
 
 // sizesKnown says that each member of etcd has told the size of its database and its quota.
 func sizesKnown(h *talos.EtcdHealth) bool {
-	return h != nil && !slices.ContainsFunc(h.Nodes, func(n talos.EtcdNode) bool { return n.Problem != "" || n.Quota == 0 })
+	return h != nil && !slices.ContainsFunc(h.Nodes, func(n talos.EtcdNode) bool {
+		return n.Problem != "" || n.Quota == 0
+	})
 }
 
 // worthDefragmenting chooses the members whose database would shrink enough. A member has nothing left to gain
@@ -63,7 +66,9 @@ func sizesKnown(h *talos.EtcdHealth) bool {
 func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 	return func(h talos.EtcdHealth) (nodes []string, worth bool) {
 		alarm := h.Raised(quorum.NoSpace)
-		whole := len(h.Voters()) == len(h.Nodes) && !slices.ContainsFunc(h.Members, func(m quorum.Member) bool { return !m.Healthy })
+		whole := len(h.Voters()) == len(h.Nodes) && !slices.ContainsFunc(h.Members, func(m quorum.Member) bool {
+			return !m.Healthy
+		})
 		if h.Raised(quorum.Corrupt) || h.Split != "" || !h.Members.Has() || !alarm && !whole {
 			return nil, false
 		}
@@ -75,7 +80,8 @@ func worthDefragmenting(e *estate.Estate, now time.Time) etcd.Choice {
 			}
 			s := n.Space()
 			gain := s.Size - s.InUse
-			pays := s.Tight() && gain >= s.Quota/10 || mayPause && gain >= max(leastGain, s.Size/2) || alarm && !s.Room() && s.Defragmented().Room()
+			pays := s.Tight() && gain >= s.Quota/10 || mayPause && gain >= max(leastGain, s.Size/2) ||
+				alarm && !s.Room() && s.Defragmented().Room()
 			switch {
 			case pays && !slices.Contains(e.Frozen, n.Node) && (!alarm || s.Defragmented().Room()):
 				nodes = append(nodes, n.Node)

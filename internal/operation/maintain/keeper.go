@@ -78,6 +78,7 @@ func (k *Keeper) broken(err error) round.Result {
 	}
 	p := problemOf(problem.FileBroken, "the file", "nothing was checked", err)
 	p.Advice = advice.Sayf("correct the file; `%s` shows each mistake", advice.Bastide("validate", advice.Env))
-	return round.Result{Estate: name, At: time.Now(), Problems: []problem.Problem{p}, Status: status.Unread(name, err).Status, Err: err,
+	return round.Result{Estate: name, At: time.Now(), Problems: []problem.Problem{p},
+		Status: status.Unread(name, err).Status, Err: err,
 		Origins: round.Origins{Role: k.role}}
 }

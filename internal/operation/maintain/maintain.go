@@ -43,7 +43,9 @@ func Round(ctx context.Context, s operation.Env, o Options) round.Result {
 }
 
 // runTasks runs the tasks, and reads again after each that changed something.
-func runTasks(ctx context.Context, r *round.Round, read func(context.Context, *round.Round) error, tasks []round.Task) round.Result {
+func runTasks(
+	ctx context.Context, r *round.Round, read func(context.Context, *round.Round) error, tasks []round.Task,
+) round.Result {
 	err := read(ctx, r)
 	for _, task := range tasks {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -70,7 +72,8 @@ func runTasks(ctx context.Context, r *round.Round, read func(context.Context, *r
 		err = cmp.Or(r.Status.Survey.WrongCluster, r.Status.Survey.NoAccess)
 		r.Origins.Unchecked = r.Status.Unchecked
 	}
-	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems), News: r.News,
+	return round.Result{Estate: r.Estate.Name, At: time.Now(), Problems: slices.Concat(seen.Causes, r.Problems),
+		News:   r.News,
 		SawAll: seen.SeesAll(), Work: r.Work, Status: seen.Status, Origins: r.Origins, Read: !seen.Failed(), Err: err,
 		NotCompared: seen.NotCompared}
 }
@@ -79,7 +82,9 @@ func subjectOfTask(name string) string { return "the task " + name }
 
 // withPatience runs a change in a session of its own, which waits for nodes that do not answer at once. The round's
 // session asks each node only once, so that a dead one does not delay the alert.
-func withPatience(r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error) func(context.Context) error {
+func withPatience(
+	r *round.Round, patience time.Duration, do func(context.Context, operation.Env) error,
+) func(context.Context) error {
 	return func(ctx context.Context) error {
 		bundle, err := r.Bundle()
 		if err != nil {

@@ -30,7 +30,8 @@ func TestAFailedTaskStopsNoOther(t *testing.T) {
 	readings := 0
 	read := func(context.Context, *round.Round) error { readings++; return nil }
 	idle := round.Task{Name: "idle", Run: func(context.Context, *round.Round) error { return nil }}
-	got := runTasks(t.Context(), roundOf(&estate.Estate{}), read, []round.Task{acts("one", outcome.Refuse("no", "because", advice.Sayf("run `%s`", advice.Up()))), idle, acts("two", nil)})
+	got := runTasks(t.Context(), roundOf(&estate.Estate{}), read,
+		[]round.Task{acts("one", outcome.Refuse("no", "because", advice.Sayf("run `%s`", advice.Up()))), idle, acts("two", nil)})
 	want := "failed: one\ndone: two\nproblem: the task one failed: no: because; run `bastide up ENV`\nshop has 1 problem"
 	if got.String() != want || got.Problems[0].Advice.Command.String() != "bastide up ENV" || got.Code() != outcome.Failed || readings != 3 {
 		t.Errorf("exit code %d after %d readings:\n%s", got.Code(), readings, got)
@@ -114,7 +115,9 @@ func TestWhatHoldsUpAnUpgrade(t *testing.T) {
 		"until the estate is healthy":       func(r *round.Round) []string { r.Seen.Causes = []problem.Problem{{Cause: problem.NodeOff}}; return nil },
 		"is healthy":                        func(r *round.Round) []string { r.Report(problem.Problem{Cause: problem.SnapshotBad}); return nil },
 	} {
-		r := roundOf(&estate.Estate{Maintenance: estate.Maintenance{Window: &estate.Window{Days: []string{"sat"}, Start: "12:30", Hours: 1, TimeZone: "Europe/Paris"}}})
+		r := roundOf(&estate.Estate{
+			Maintenance: estate.Maintenance{Window: &estate.Window{Days: []string{"sat"}, Start: "12:30", Hours: 1, TimeZone: "Europe/Paris"}},
+		})
 		if got := holdsUp(r, change(r)); !strings.HasSuffix(got, want) || want == "" && got != "" {
 			t.Errorf("%q, want %q", got, want)
 		}
@@ -124,9 +127,13 @@ func TestWhatHoldsUpAnUpgrade(t *testing.T) {
 func TestWarnsBeforeAnExpiry(t *testing.T) {
 	r := roundOf(&estate.Estate{})
 	for what, hours := range map[string]time.Duration{"past": -1, "soon": 23, "later": 25} {
-		r.Status.AddExpiries(status.Expiry{What: what, At: saturday.Add(hours * time.Hour), Early: 24 * time.Hour, Renew: advice.Sayf("run `%s`", advice.Up())})
+		r.Status.AddExpiries(status.Expiry{
+			What: what, At: saturday.Add(hours * time.Hour), Early: 24 * time.Hour, Renew: advice.Sayf("run `%s`", advice.Up()),
+		})
 	}
-	if err := expiries(t.Context(), r); err != nil || len(r.Problems) != 1 || r.Problems[0].Text() != "soon expires on 2027-01-10" || r.Problems[0].Advice.Command.String() != "bastide up ENV" {
+	err := expiries(t.Context(), r)
+	if err != nil || len(r.Problems) != 1 || r.Problems[0].Text() != "soon expires on 2027-01-10" ||
+		r.Problems[0].Advice.Command.String() != "bastide up ENV" {
 		t.Errorf("%+v, %v", r.Problems, err)
 	}
 }
@@ -142,7 +149,8 @@ func TestALongRunPrintsWhatChanges(t *testing.T) {
 	}{
 		{round.Result{Read: true, SawAll: true, Problems: down, Work: waits}, "needs an admin: reboot w|problem: w is off", 0},
 		{round.Result{Read: true, SawAll: true, Problems: down, Work: waits}, "", 1},
-		{round.Result{Err: errors.New("503"), Problems: []problem.Problem{{Cause: problem.StatusUnread, Subject: "reading", What: "503"}}}, "problem: 503", 1},
+		{round.Result{Err: errors.New("503"), Problems: []problem.Problem{{Cause: problem.StatusUnread, Subject: "reading", What: "503"}}},
+			"problem: 503", 1},
 		{round.Result{Read: true, Status: ui.Status{Kubernetes: &ui.Kubernetes{Reachable: true}}}, "", 3}, // the lock is busy
 		{round.Result{Read: true, SawAll: true}, "solved: w|solved: reading|healthy", 4},
 	} {

@@ -13,7 +13,8 @@ import (
 // releases begins to ask for new releases, and returns the task that tells of them. source can be nil.
 func releases(ctx context.Context, r *round.Round, source *news.Source) round.Task {
 	c := r.Config()
-	answer := cmp.Or(source, &news.Source{}).Ask(ctx, r.Estate, factory.Options{LookupEnv: c.LookupEnv, UserAgent: c.UserAgent}, time.Now())
+	answer := cmp.Or(source, &news.Source{}).Ask(ctx, r.Estate,
+		factory.Options{LookupEnv: c.LookupEnv, UserAgent: c.UserAgent}, time.Now())
 	return round.Task{Name: "releases", Run: func(_ context.Context, r *round.Round) error {
 		known := answer()
 		for _, p := range news.Of(r.Estate, known) {

@@ -28,7 +28,8 @@ const kindSnapshots blueprint.Kind = "etcd-snapshots"
 func snapshots(ctx context.Context, r *round.Round) error {
 	// Only a node's answer proves the secrets bundle. With an outdated one, good snapshots would seem bad.
 	// A reader opens none, and only reports the verdicts.
-	proven := !r.Admin || slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+	proven := !r.Admin ||
+		slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 	if !proven || r.Status.Backup == nil || r.Status.Backup.Unread != nil { // status says why
 		r.Unsure()
 		return nil
@@ -76,7 +77,8 @@ func (s *snapshotTask) keep(ctx context.Context) (err error) {
 	if bad, is := newestBad(s.all); is {
 		s.Report(problem.Problem{Cause: problem.SnapshotBad, Subject: "the newest snapshot",
 			What: "the snapshot " + bad.ID + " of etcd does not open", Why: bad.Bad,
-			Advice: advice.Run(checkSnapshot.With(bad.ID), "tries again; if the secrets bundle has changed, give this machine the new one")})
+			Advice: advice.Run(checkSnapshot.With(bad.ID),
+				"tries again; if the secrets bundle has changed, give this machine the new one")})
 	}
 	return errors.Join(err, s.replicate(ctx))
 }
@@ -90,7 +92,9 @@ func (s *snapshotTask) check(ctx context.Context) error {
 		}
 		done, err := s.change(ctx, "check", "check the snapshot "+snap.ID,
 			func(all []store.Snapshot) bool {
-				return slices.ContainsFunc(all, func(o store.Snapshot) bool { return o.Key == snap.Key && !o.Good() && o.Bad == "" })
+				return slices.ContainsFunc(all, func(o store.Snapshot) bool {
+					return o.Key == snap.Key && !o.Good() && o.Bad == ""
+				})
 			}, func(ctx context.Context) error { return s.bucket.Judge(ctx, snap) })
 		if s.DryRun { // what follows is shown for a good one
 			s.all[slices.IndexFunc(s.all, func(o store.Snapshot) bool { return o.Key == snap.Key })].Checked = &s.Now
@@ -141,7 +145,9 @@ func (s *snapshotTask) replicate(ctx context.Context) error {
 	switch {
 	case err != nil:
 		report("the snapshots in the replica could not be read: " + err.Error())
-	case slices.ContainsFunc(copies, func(c store.Snapshot) bool { return c.ID == snap.ID && c.By == snap.By && c.Good() }):
+	case slices.ContainsFunc(copies, func(c store.Snapshot) bool {
+		return c.ID == snap.ID && c.By == snap.By && c.Good()
+	}):
 	case !s.May.Snapshots:
 		report("the replica has no copy of the snapshot " + snap.ID)
 	default:
@@ -155,21 +161,26 @@ func (s *snapshotTask) replicate(ctx context.Context) error {
 }
 
 // change makes one change under the lock, if it is still due then, and lists the snapshots again.
-func (s *snapshotTask) change(ctx context.Context, name, what string, due func([]store.Snapshot) bool, do func(context.Context) error) (bool, error) {
+func (s *snapshotTask) change(
+	ctx context.Context, name, what string, due func([]store.Snapshot) bool, do func(context.Context) error,
+) (bool, error) {
 	return s.Act(ctx, what, func(ctx context.Context) error {
 		result := round.ErrNothing
 		step := blueprint.Step{ID: blueprint.ID(kindSnapshots, name), Kind: kindSnapshots, Name: name}
-		p := plan.Plan{Estate: s.Estate.Name, Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.None, Reason: what}}}
-		err := operation.Run(ctx, s.locker, s.User, s.bucket.List, func(_ context.Context, all []store.Snapshot) (*operation.Proposal, error) {
-			s.all = all
-			if !due(all) {
-				return nil, nil
-			}
-			return &operation.Proposal{Title: what, Plan: p, Apply: func(ctx context.Context, report operation.Report) error {
-				result = nil
-				return walk(ctx, p, report, do)
-			}}, nil
-		})
+		p := plan.Plan{
+			Estate: s.Estate.Name, Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.None, Reason: what}},
+		}
+		err := operation.Run(ctx, s.locker, s.User, s.bucket.List,
+			func(_ context.Context, all []store.Snapshot) (*operation.Proposal, error) {
+				s.all = all
+				if !due(all) {
+					return nil, nil
+				}
+				return &operation.Proposal{Title: what, Plan: p, Apply: func(ctx context.Context, report operation.Report) error {
+					result = nil
+					return walk(ctx, p, report, do)
+				}}, nil
+			})
 		if err = cmp.Or(err, result); err != nil {
 			return err
 		}

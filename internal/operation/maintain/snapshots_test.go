@@ -96,9 +96,11 @@ func TestSnapshotsAreKeptOnce(t *testing.T) {
 		*stores
 		first, second string
 	}{
-		"a new one":             {new(stores).add("a", job, 1, true).add("b", job, 0, false), "done:check done:delete done:copy | b", "| b"},
-		"a bad one":             {new(stores).add("a", job, 1, false).add("x", job, 0, false), "done:check done:check done:copy snapshot-bad | a x", "snapshot-bad | a x"},
-		"only bad ones":         {new(stores).add("x1", job, 1, false).add("x2", job, 0, false), "done:check done:check done:take done:delete done:copy snapshot-bad | x2 own", "snapshot-bad | x2 own"},
+		"a new one": {new(stores).add("a", job, 1, true).add("b", job, 0, false), "done:check done:delete done:copy | b", "| b"},
+		"a bad one": {new(stores).add("a", job, 1, false).add("x", job, 0, false), "done:check done:check done:copy snapshot-bad | a x",
+			"snapshot-bad | a x"},
+		"only bad ones": {new(stores).add("x1", job, 1, false).add("x2", job, 0, false),
+			"done:check done:check done:take done:delete done:copy snapshot-bad | x2 own", "snapshot-bad | x2 own"},
 		"the job is late":       {new(stores).add("a", job, 3, true), "done:take done:delete done:copy late | own", "late | own"},
 		"late in a next period": {new(stores).add("a", store.TakenInstead, 2, true), "done:take done:delete done:copy late | own", "late | own"},
 		"one was missed":        {new(stores).add("a", job, 2, true), "done:copy | a", "| a"},

@@ -40,7 +40,8 @@ func recallUpgrade(ctx context.Context, r *round.Round) (upgradeHistory, error) 
 	for _, m := range r.Memories {
 		text, err := m.AlertRecord(ctx, historyName(r.Estate))
 		if err != nil {
-			return newest, outcome.CannotTell("could not read whether the upgrade was tried", "", "the next round tries again").Because(err)
+			return newest,
+				outcome.CannotTell("could not read whether the upgrade was tried", "", "the next round tries again").Because(err)
 		}
 		var h upgradeHistory
 		if json.Unmarshal(text, &h) != nil || h.Due.IsZero() {

@@ -24,7 +24,9 @@ func (u *dueUpgrade) report(why string) {
 		u.Unsure()
 		return
 	}
-	p := problem.Problem{Subject: "the upgrade", Advice: advice.Sayf("to upgrade now, run `%s`", advice.Bastide("upgrade", advice.Env))}
+	p := problem.Problem{
+		Subject: "the upgrade", Advice: advice.Sayf("to upgrade now, run `%s`", advice.Bastide("upgrade", advice.Env)),
+	}
 	switch mixed := mixedVersions(u.Round); {
 	case !tried.IsZero(): // the alert of the round that tried it stays open
 		p.Cause = problem.TaskFailed
@@ -75,5 +77,6 @@ func mixedVersions(r *round.Round) string {
 		slices.Sort(earlier)
 		return "an earlier " + program + " still runs on " + strings.Join(earlier, ", ")
 	}
-	return cmp.Or(behind("Talos", r.Estate.Talos.Version, systems), behind("Kubernetes", "v"+r.Estate.Kubernetes.Version, kubelets))
+	return cmp.Or(behind("Talos", r.Estate.Talos.Version, systems),
+		behind("Kubernetes", "v"+r.Estate.Kubernetes.Version, kubelets))
 }

@@ -34,16 +34,20 @@ func withoutUpgrade(r *round.Round) []problem.Problem {
 	}
 	actions := r.Status.Survey.Plan().Actions
 	return slices.DeleteFunc(slices.Clone(r.Seen.Causes), func(p problem.Problem) bool {
-		return slices.ContainsFunc(actions, func(a plan.Action) bool { return a.Step.ID == p.Subject && upgrade.OfVersions(a) }) ||
+		return slices.ContainsFunc(actions, func(a plan.Action) bool {
+			return a.Step.ID == p.Subject && upgrade.OfVersions(a)
+		}) ||
 			slices.ContainsFunc(r.Status.Checks, func(c talos.Check) bool {
-				return c.Node+": "+c.Name == p.Subject && c.Want == "v"+r.Estate.Kubernetes.Version && config.Earlier(c.Have, c.Want)
+				return c.Node+": "+c.Name == p.Subject && c.Want == "v"+r.Estate.Kubernetes.Version &&
+					config.Earlier(c.Have, c.Want)
 			})
 	})
 }
 
 // upgradeInWindow begins the upgrade that the file asks for. Once it has begun, it runs to its end.
 func upgradeInWindow(ctx context.Context, r *round.Round) error {
-	if slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.Version == "" }) && !r.Status.Survey.WithoutTalos() {
+	if slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.Version == "" }) &&
+		!r.Status.Survey.WithoutTalos() {
 		r.Unsure() // the node that does not answer may be the one that is behind
 	}
 	l := lag(r)
@@ -166,7 +170,8 @@ func carryOut(ctx context.Context, s operation.Env) error {
 	case err != nil:
 		return err
 	case len(failed) > 0:
-		return outcome.Fail("checks failed after the upgrade", failed[0].Node+": "+failed[0].Name+": have "+failed[0].Have+", want "+failed[0].Want,
+		return outcome.Fail("checks failed after the upgrade",
+			failed[0].Node+": "+failed[0].Name+": have "+failed[0].Have+", want "+failed[0].Want,
 			advice.Sayf("run `%s`", advice.Bastide("status", advice.Env)))
 	case !s.Wrote():
 		return round.ErrNothing

@@ -14,15 +14,16 @@ import (
 	"bastide/internal/workload"
 )
 
-// Cordon decides whether a node takes new pods. Like kubectl, it takes no lock and writes no journal, so an operator can
-// use it without a key of Scaleway, and also while another run changes the estate.
+// Cordon decides whether a node takes new pods. Like kubectl, it takes no lock and writes no journal, so an operator
+// can use it without a key of Scaleway, and also while another run changes the estate.
 func Cordon(ctx context.Context, s *session.Session, node string, on bool) error {
 	member, err := s.Credentials()
 	if err != nil {
 		return err
 	}
 	if member != nil && member.Role != estate.PersonOperator {
-		return member.NeedsAdmin("nothing was done", "only admins and operators may cordon or uncordon a node", s.Estate.People)
+		return member.NeedsAdmin("nothing was done", "only admins and operators may cordon or uncordon a node",
+			s.Estate.People)
 	}
 	api, err := access.Kubernetes(ctx, s)
 	if err != nil {

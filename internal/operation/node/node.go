@@ -24,7 +24,8 @@ type Action struct {
 	Verb, Question, Reason string
 	Verdict                string // like Question, it is a format that gets the node's name
 
-	Can func(c *talos.Cluster, ctx context.Context, node string) (detail []string, err error) // refuses what etcd would not survive
+	// refuses what etcd would not survive
+	Can func(c *talos.Cluster, ctx context.Context, node string) (detail []string, err error)
 	Do  func(c *talos.Cluster, ctx context.Context, node string, say func(text string)) error
 }
 
@@ -51,7 +52,8 @@ var (
 // Run shows the action as a plan, asks, and carries it out. drain is how long the node's pods may take to leave.
 func (a Action) Run(ctx context.Context, e operation.Env, node string, drain time.Duration) error {
 	look := func(ctx context.Context) (*session.Survey, error) {
-		return e.Survey(ctx, session.Request{Command: e.Command() + " " + shell.Word(node), Limits: talos.Limits{Drain: drain}})
+		return e.Survey(ctx,
+			session.Request{Command: e.Command() + " " + shell.Word(node), Limits: talos.Limits{Drain: drain}})
 	}
 	return operation.Run(ctx, e, e.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
 		if err := cmp.Or(operation.RefuseFrozen(v.Estate, node), e.Reachable(v)); err != nil {
@@ -66,7 +68,8 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 		step := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, node), Kind: blueprint.KindPower, Name: node, Node: node}
 		p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place,
 			Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.Drain, Reason: a.Reason, Detail: detail}}}
-		return &operation.Proposal{Title: a.Verb + " " + node, Plan: p, Resume: e.Command() + " " + shell.Word(node) + operation.DrainFlag(drain), Question: fmt.Sprintf(a.Question, node),
+		return &operation.Proposal{Title: a.Verb + " " + node, Plan: p,
+			Resume: e.Command() + " " + shell.Word(node) + operation.DrainFlag(drain), Question: fmt.Sprintf(a.Question, node),
 			Show: func() { e.User.ShowPlan(v.Estate, p, nil) },
 			Apply: func(ctx context.Context, report operation.Report) error {
 				return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error {

@@ -29,10 +29,11 @@ func Renew(e operation.Env, node string) (Renewal, error) {
 
 // Look reads the estate. A node of the autoscaler stays in it as long as it has its address.
 func (r Renewal) Look(ctx context.Context) (*operation.Survey, error) {
-	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: talos.Defaults(), Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
-		server, parts := inv.Node(n.Name)
-		return server != "" || parts && n.Name == r.node
-	}})
+	v, err := r.env.Survey(ctx, session.Request{Amend: r.all.addRemovals, Limits: talos.Defaults(),
+		Extra: func(inv *scaleway.Inventory, n estate.Node) bool {
+			server, parts := inv.Node(n.Name)
+			return server != "" || parts && n.Name == r.node
+		}})
 	return &operation.Survey{Survey: v}, err
 }
 
@@ -69,6 +70,9 @@ func (r Renewal) Create(v *operation.Survey) *operation.Proposal {
 
 // joining is the node's part of a plan. The rest that it needs, such as the gateway, has to be there.
 func (r Renewal) joining(whole plan.Plan) plan.Plan {
-	shared := []blueprint.Kind{blueprint.KindImageObject, blueprint.KindSnapshot, blueprint.KindKubernetesNodes, blueprint.KindDNSRecord}
-	return whole.Scaling([]string{r.node}, nil).Only(func(a plan.Action) bool { return a.Step.Node == r.node || slices.Contains(shared, a.Step.Kind) })
+	shared := []blueprint.Kind{blueprint.KindImageObject, blueprint.KindSnapshot, blueprint.KindKubernetesNodes,
+		blueprint.KindDNSRecord}
+	return whole.Scaling([]string{r.node}, nil).Only(func(a plan.Action) bool {
+		return a.Step.Node == r.node || slices.Contains(shared, a.Step.Kind)
+	})
 }

@@ -30,7 +30,9 @@ type replace struct {
 }
 
 // Replace deletes nodes with their disks, and then does what up does, which creates them again.
-func Replace(ctx context.Context, e operation.Env, nodes []string, drain time.Duration, skip []string, again bool) (operation.Result, error) {
+func Replace(
+	ctx context.Context, e operation.Env, nodes []string, drain time.Duration, skip []string, again bool,
+) (operation.Result, error) {
 	c, err := operation.NewConverger(e, "up")
 	r := &replace{c, slices.Compact(slices.Sorted(slices.Values(nodes))), again}
 	c.Skip = skip
@@ -75,12 +77,14 @@ func (r *replace) addRemovals(v *session.Survey) error {
 			return outcome.Refuse("cannot replace "+node, "the file has no such node",
 				advice.Sayf("see the nodes with %s", advice.Bastide("status", advice.Env)))
 		}
-		if n := v.Inventory.Whole(node); len(n.Parts) > 0 || server.Kind == blueprint.KindMetalServer { // Kubernetes may still have its node
+		if n := v.Inventory.Whole(node); len(n.Parts) > 0 || server.Kind == blueprint.KindMetalServer {
+			// Kubernetes may still have its node
 			if n.Votes() && n.Runs() && v.Estate.ControlPlane.Count == 1 {
 				return talos.OnlyMember(node)
 			}
 			id := blueprint.ID(blueprint.KindRemovedNode, node)
-			v.Live.Steps[id] = plan.Observed{Step: id, Status: "to be replaced", Settled: true, Spec: n, Why: "it is replaced; up then creates it again"}
+			v.Live.Steps[id] = plan.Observed{Step: id, Status: "to be replaced", Settled: true, Spec: n,
+				Why: "it is replaced; up then creates it again"}
 		}
 	}
 	return nil
@@ -116,7 +120,8 @@ func (r *replace) removeNodes(ctx context.Context, v *operation.Survey) (*operat
 func refuseDuringUpgrade(after plan.Plan, replace []string) error {
 	for _, a := range after.Having(plan.Refuse) {
 		if config.IsUpgradeFirst(a.Remedy) {
-			return outcome.Refuse(strings.Join(replace, ", ")+" is not replaced: an upgrade of Kubernetes is not finished", a.Step.Node+" still waits for it",
+			return outcome.Refuse(strings.Join(replace, ", ")+" is not replaced: an upgrade of Kubernetes is not finished",
+				a.Step.Node+" still waits for it",
 				advice.Sayf("finish it first: %s", a.Remedy))
 		}
 	}
@@ -160,7 +165,8 @@ func (r *replace) refuseSeveralMembers(v *session.Survey) error {
 	})
 	for _, node := range members {
 		if len(members) > 1 && v.Live.Steps[blueprint.ID(blueprint.KindMachine, node)].Settled {
-			return outcome.Refuse("nothing was deleted: "+node+" still answers", "control plane nodes that work are replaced one at a time",
+			return outcome.Refuse("nothing was deleted: "+node+" still answers",
+				"control plane nodes that work are replaced one at a time",
 				"run the command without "+node+" first")
 		}
 	}
@@ -175,13 +181,15 @@ func (r *replace) requireOthersServed(v *session.Survey) error {
 		want, is := step.Spec.(blueprint.LBBackend)
 		have, read := v.Live.Steps[step.ID].Spec.(blueprint.LBBackend)
 		for _, n := range v.Estate.Nodes() {
-			if !is || !read || slices.Contains(r.nodes, n.Name) || !slices.Contains(want.Servers, at[n.Name]) || slices.Contains(have.Servers, at[n.Name]) {
+			if !is || !read || slices.Contains(r.nodes, n.Name) || !slices.Contains(want.Servers, at[n.Name]) ||
+				slices.Contains(have.Servers, at[n.Name]) {
 				continue
 			}
 			if !slices.ContainsFunc(r.nodes, func(name string) bool { return slices.Contains(want.Servers, at[name]) }) {
 				return nil // workers are not behind it
 			}
-			return outcome.Refuse("nothing was deleted: the load balancer does not serve "+n.Name+" yet", "the other control plane nodes would have its work too",
+			return outcome.Refuse("nothing was deleted: the load balancer does not serve "+n.Name+" yet",
+				"the other control plane nodes would have its work too",
 				advice.Sayf("run `%s` first", advice.Up()))
 		}
 	}

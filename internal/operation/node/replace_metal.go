@@ -30,7 +30,8 @@ func (r *replace) skipDone(v *session.Survey, notice func(string)) bool {
 		if r.again || joined || !sure || server.Broken != "" {
 			return false
 		}
-		notice("the server of " + node + " has not joined the cluster, so this run continues with it; to cancel it and order another one, add --again")
+		notice("the server of " + node +
+			" has not joined the cluster, so this run continues with it; to cancel it and order another one, add --again")
 		return true
 	})
 	return len(r.nodes) < before
@@ -65,7 +66,9 @@ func describeOrders(ctx context.Context, v *session.Survey, removal plan.Plan) e
 			lines = append(lines, "the options that the file asks for are ordered again; `bastide cost` has their prices")
 		}
 		if have.Address.IsValid() {
-			lines = append(lines, fmt.Sprintf("its public address %s changes: the estate's firewalls and DNS records follow, others do not", have.Address))
+			lines = append(lines,
+				fmt.Sprintf("its public address %s changes: the estate's firewalls and DNS records follow, others do not",
+					have.Address))
 		}
 		removal.Actions[i].Detail = slices.Concat(a.Detail, lines)
 	}

@@ -24,7 +24,8 @@ func AddressesOf(v *session.Survey) Addresses {
 	at := func(kind blueprint.Kind, name string) netip.Addr {
 		return blueprint.AddressIn(v.Live.Steps[blueprint.ID(kind, name)].Spec)
 	}
-	a := Addresses{API: at(blueprint.KindAddress, e.Name+"-api"), Gateway: v.Inventory.GatewayIP(), Nodes: profile.NodeAddresses(e, v.Live),
+	a := Addresses{API: at(blueprint.KindAddress, e.Name+"-api"), Gateway: v.Inventory.GatewayIP(),
+		Nodes:  profile.NodeAddresses(e, v.Live),
 		Public: profile.PublicAddresses(e, v.Live), Database: profile.DatabaseAddress(e, v.Live)}
 	if e.Public() {
 		a.Public = a.Nodes

@@ -1,4 +1,5 @@
-// Package output names the addresses and names of an estate that applications need. It reads only Scaleway, and no secret.
+// Package output names the addresses and names of an estate that applications need. It reads only Scaleway, and no
+// secret.
 package output
 
 import (
@@ -232,7 +233,8 @@ func (s *collector) postgres() {
 	s.existing("postgres.databases", blueprint.KindPostgresDatabase)
 	s.existing("postgres.users", blueprint.KindPostgresUser)
 	for _, u := range e.Services.Postgres.Users {
-		s.text("postgres.users."+u.Name+".secret", blueprint.PasswordsPath(e.Name)+"/"+u.Name, s.exists(blueprint.KindPostgresSecret, u.Name))
+		s.text("postgres.users."+u.Name+".secret", blueprint.PasswordsPath(e.Name)+"/"+u.Name,
+			s.exists(blueprint.KindPostgresSecret, u.Name))
 		s.id("postgres.users."+u.Name+".secretId", blueprint.KindPostgresSecret, u.Name)
 	}
 }

@@ -34,8 +34,10 @@ const firstUser = "probe"
 func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 	off := false
 	e := &estate.Estate{
-		Name: Name(file.Name), Dir: folder(file), Scaleway: file.Scaleway, Secrets: file.Secrets, Kubernetes: estate.Kubernetes{Version: file.Kubernetes.Version},
-		Talos:   estate.Talos{Version: file.Talos.Version, Extensions: file.Talos.Extensions, KernelArgs: file.Talos.KernelArgs, Image: file.Talos.Image},
+		Name: Name(file.Name), Dir: folder(file), Scaleway: file.Scaleway, Secrets: file.Secrets,
+		Kubernetes: estate.Kubernetes{Version: file.Kubernetes.Version},
+		Talos: estate.Talos{Version: file.Talos.Version, Extensions: file.Talos.Extensions,
+			KernelArgs: file.Talos.KernelArgs, Image: file.Talos.Image},
 		Network: estate.Network{CIDR: estate.Prefix{Prefix: netip.MustParsePrefix("172.16.0.0/22")}},
 		Admin:   estate.Admin{CIDRs: file.Admin.CIDRs, OpenToTheWorld: file.Admin.OpenToTheWorld},
 		Addons:  estate.Addons{Defaults: &off},
@@ -53,7 +55,8 @@ func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 			pool.Zones = []string{cmp.Or(n.Zone, file.Home())}
 		case Metal:
 			n := nodeOf(file, func(n estate.Node) bool { return n.Metal != nil })
-			pool = estate.Pool{Name: pool.Name, Count: 1, Type: cmp.Or(n.Type, metalType), Zones: []string{cmp.Or(n.Zone, file.Home())},
+			pool = estate.Pool{Name: pool.Name, Count: 1, Type: cmp.Or(n.Type, metalType),
+				Zones: []string{cmp.Or(n.Zone, file.Home())},
 				Metal: &estate.Metal{Disk: estate.MetalDisk{Path: "/dev/sda"}}}
 			if n.Metal != nil { // never its billing, which may be by the month
 				pool.Metal.Disk = n.Metal.Disk

@@ -73,7 +73,8 @@ func backupUpload(ctx context.Context, l *lab) (answer, error) {
 	}
 	const part = 5 << 20 // the smallest that S3 allows
 	put := func(size int) error {
-		_, err := storage.Client.Client.PutObject(ctx, bucket(l.file), "upload", bytes.NewReader(make([]byte, size)), int64(size),
+		_, err := storage.Client.Client.PutObject(ctx, bucket(l.file), "upload",
+			bytes.NewReader(make([]byte, size)), int64(size),
 			minio.PutObjectOptions{PartSize: part, DisableContentSha256: true, SendContentMd5: true})
 		return err
 	}

@@ -40,7 +40,8 @@ func rulesPerGroup(ctx context.Context, l *lab) (answer, error) {
 	case err != nil:
 		return answer{}, err
 	case others:
-		return answer{}, inconclusiveError("an estate of the project has rules, and a full quota could make its next change fail")
+		return answer{},
+			inconclusiveError("an estate of the project has rules, and a full quota could make its next change fail")
 	}
 	const each = ruleQuota * 3 / 5
 	for i, suffix := range []string{"first", "second"} {

@@ -117,7 +117,8 @@ func (l *lab) judgeSilence(ctx context.Context, set Set, err error) (answer, err
 	if admitted {
 		return wrong("%v, although this machine is in admin.cidrs", err)
 	}
-	return answer{}, inconclusiveError(err.Error() + "; admin.cidrs may lack this machine's address, which the set private would show")
+	return answer{},
+		inconclusiveError(err.Error() + "; admin.cidrs may lack this machine's address, which the set private would show")
 }
 
 func imageImport(ctx context.Context, l *lab) (answer, error) {

@@ -51,7 +51,8 @@ type variant struct {
 // newLab makes no call. The probe has an SSH key of its own, which exists only in memory: if it registered
 // the user's, up could come to rely on a key that the probe deletes.
 func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (*lab, error) {
-	l := &lab{Options: o, userSession: s, file: s.Estate, tags: tags, known: map[string]plan.Observed{}, tasks: map[string]func() error{}}
+	l := &lab{Options: o, userSession: s, file: s.Estate, tags: tags, known: map[string]plan.Observed{},
+		tasks: map[string]func() error{}}
 	l.machines = map[Set]*machine{Instance: {}, ARM: {}, Private: {}, Metal: {}}
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -74,7 +75,9 @@ func newLab(ctx context.Context, s *session.Session, o Options, tags []string) (
 	} {
 		e.Admin.PublicKeys = []string{strings.TrimSpace(string(ssh.MarshalAuthorizedKey(l.signer.PublicKey())))}
 		b := &variant{lab: l, estate: e}
-		if b.probeSession, err = openProbeSession(ctx, s, e, tags, map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))}); err != nil {
+		b.probeSession, err = openProbeSession(ctx, s, e, tags,
+			map[string]string{door.IdentityVariable: string(pem.EncodeToMemory(block))})
+		if err != nil {
 			return nil, err
 		}
 		if b.graph, err = session.Draft(b.Estate); err != nil {
@@ -204,7 +207,8 @@ func (l *lab) withKey(ctx context.Context, program string) (*probeSession, error
 		return nil, err
 	}
 	l.Redact(key.Secret.Reveal())
-	b, err := openProbeSession(ctx, l.userSession, l.private.estate, l.tags, map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
+	b, err := openProbeSession(ctx, l.userSession, l.private.estate, l.tags,
+		map[string]string{"SCW_ACCESS_KEY": key.Access.Reveal(), "SCW_SECRET_KEY": key.Secret.Reveal()})
 	if err != nil {
 		return nil, err
 	}

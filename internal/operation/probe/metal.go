@@ -36,7 +36,9 @@ func (l *lab) bootMetal(ctx context.Context) (*machine, error) {
 			return err
 		}
 		server, _ := l.Get(b.nodeStep(blueprint.KindMetalServer, Metal).ID)
-		m.Unconfigured = talos.Unconfigured{Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(server.Spec)}
+		m.Unconfigured = talos.Unconfigured{
+			Dial: b.Dialer(ctx, b.survey(b.graph, l)), Address: blueprint.AddressIn(server.Spec),
+		}
 		m.Hardware, err = l.readHardware(ctx, m, l.Limits.Metal)
 		return err
 	})
@@ -48,7 +50,8 @@ func metalRescue(ctx context.Context, l *lab) (answer, error) {
 	delivered, err := l.writeMetalDisk(ctx)
 	switch {
 	case err == nil:
-		return holds("bastide wrote Talos to a disk of a new %s, and read it back", l.private.nodeStep(blueprint.KindMetalServer, Metal).Spec.(blueprint.MetalServer).Type)
+		return holds("bastide wrote Talos to a disk of a new %s, and read it back",
+			l.private.nodeStep(blueprint.KindMetalServer, Metal).Spec.(blueprint.MetalServer).Type)
 	case delivered && rescue.SystemFailed(err):
 		return wrong("%s", reason(err))
 	}

@@ -137,7 +137,8 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	to := backend.Spec.(blueprint.LBBackend)
 	to.Port = talos.APIPort
 	to.Servers = []netip.Addr{m.Address}
-	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout, blueprint.CheckRetries)
+	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout,
+		blueprint.CheckRetries)
 	backend.Spec = to
 	for _, step := range []blueprint.Step{backend, frontend} {
 		if _, err := b.ensure(ctx, step); err != nil {
@@ -158,7 +159,8 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	if _, err := l.readHardware(ctx, m, l.Limits.Boot); err != nil { // the node itself may be the reason
 		return answer{}, err
 	}
-	return wrong("the check failed behind a firewall that admits only these ranges, while Talos answered through the bastion")
+	return wrong(
+		"the check failed behind a firewall that admits only these ranges, while Talos answered through the bastion")
 }
 
 // bastionSource gives the machine the firewall of a first boot. That can shut the probe out for good, so the other

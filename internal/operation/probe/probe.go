@@ -46,7 +46,8 @@ type Limits struct {
 }
 
 func (l Limits) orDefaults(sets []Set) Limits {
-	return Limits{Life: cmp.Or(l.Life, maxDuration(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute), Metal: cmp.Or(l.Metal, 25*time.Minute),
+	return Limits{Life: cmp.Or(l.Life, maxDuration(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute),
+		Metal:  cmp.Or(l.Metal, 25*time.Minute),
 		Health: cmp.Or(l.Health, 2*time.Minute), Shut: cmp.Or(l.Shut, time.Minute),
 		Late: cmp.Or(l.Late, 20*time.Second), Pause: cmp.Or(l.Pause, 2*time.Second)}
 }
@@ -101,7 +102,8 @@ func Run(ctx context.Context, s *session.Session, o Options) (*Report, error) {
 
 // askConsent prices the paid sets, and asks for consent to those that the user named.
 func (l *lab) askConsent(ctx context.Context) (*Report, error) {
-	r := &Report{Region: l.file.Scaleway.Region, Zone: l.file.Home(), Talos: l.file.Talos.Version, Network: l.file.Network.Mode, NotRun: []Offer{}}
+	r := &Report{Region: l.file.Scaleway.Region, Zone: l.file.Home(), Talos: l.file.Talos.Version,
+		Network: l.file.Network.Mode, NotRun: []Offer{}}
 	var chosen []Offer
 	for _, set := range Paid {
 		if slices.Contains(l.Paid, set) {
@@ -129,7 +131,9 @@ func (l *lab) runExperiments(user, held context.Context, deadline time.Time) []R
 		b.Under(l.lock)
 		defer func() { _ = b.Close() }()
 	}
-	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool { return x.Set != Free && !slices.Contains(l.Paid, x.Set) })
+	chosen := slices.DeleteFunc(slices.Clone(Experiments), func(x Experiment) bool {
+		return x.Set != Free && !slices.Contains(l.Paid, x.Set)
+	})
 	tell, end := l.Progress("probe "+l.file.Name, len(chosen))
 	defer end()
 	results := make([]Result, len(chosen))

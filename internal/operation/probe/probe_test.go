@@ -67,7 +67,8 @@ http: [{method: PUT, path: "/instance/**/rules", nth: 2, status: 403, body: {typ
 	{nil, `http: [{method: GET, path: /iam/v1alpha1/quota, status: 200, body: {quota: [{name: other, limit: 1}], total_count: 1}}]`,
 		[]string{"quota-names"}, false},
 	{[]probe.Set{probe.Private}, `{account: {mail: ignored}, disprove: [image-import]}`, []string{"mail", "controller-rights"}, false},
-	{[]probe.Set{probe.Private, probe.Database}, `disprove: [bastion-ranges, database-user, image-import]`, []string{"bastion-ranges", "database-user"}, false},
+	{[]probe.Set{probe.Private, probe.Database}, `disprove: [bastion-ranges, database-user, image-import]`,
+		[]string{"bastion-ranges", "database-user"}, false},
 	{[]probe.Set{probe.Instance}, `disprove: [image-import]`, []string{"image-import"}, false},
 	{[]probe.Set{probe.Instance, probe.Private}, `disprove: [instance-uuid, console, one-lease, health-checks]`,
 		[]string{"instance-uuid", "console", "one-lease", "health-checks"}, false},
@@ -176,7 +177,8 @@ func TestProbeAndEstateKeepApart(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)
 	o := options(probe.Database)
-	a.create("/vpc/v2/regions/fr-par/vpcs", `{"project_id": "`+project+`", "name": "staging", "tags": ["bastide:estate=staging", "bastide:step=vpc/staging"]}`)
+	a.create("/vpc/v2/regions/fr-par/vpcs",
+		`{"project_id": "`+project+`", "name": "staging", "tags": ["bastide:estate=staging", "bastide:step=vpc/staging"]}`)
 	a.before = a.resources()
 	looked := false
 	o.Progress = func(title string, steps int) (func(run.Event), func()) {

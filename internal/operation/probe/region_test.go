@@ -261,5 +261,7 @@ func (a *account) probe(o probe.Options) *probe.Report {
 }
 
 func (a *account) sweep(expired bool) (bool, error) {
-	return probe.Sweep(a.t.Context(), a.open(true), probe.Sweeping{Expired: expired, Progress: quiet, Consent: func(context.Context) error { return nil }})
+	return probe.Sweep(a.t.Context(), a.open(true), probe.Sweeping{Expired: expired, Progress: quiet, Consent: func(context.Context) error {
+		return nil
+	}})
 }

@@ -31,7 +31,9 @@ type probeSession struct {
 
 // openProbeSession opens another estate with a session's credentials. It makes no call. Each resource that the new
 // session creates gets extraTags, and variables overrides the environment variables.
-func openProbeSession(ctx context.Context, s *session.Session, e *estate.Estate, extraTags []string, variables map[string]string) (b *probeSession, err error) {
+func openProbeSession(
+	ctx context.Context, s *session.Session, e *estate.Estate, extraTags []string, variables map[string]string,
+) (b *probeSession, err error) {
 	c := s.Config()
 	c.Writes = true
 	c.Ask = nil
@@ -42,8 +44,10 @@ func openProbeSession(ctx context.Context, s *session.Session, e *estate.Estate,
 		}
 		return s.Config().LookupEnv(name)
 	}
-	b = &probeSession{Destroyer: &destroy.Destroyer{Session: session.New(e, c), NoCluster: true}} // the only cluster is that of the file
-	if b.Cloud, err = b.Session.Cloud(ctx, func(next http.RoundTripper) http.RoundTripper { return finishingTransport{next} }); err != nil {
+	// the only cluster is that of the file
+	b = &probeSession{Destroyer: &destroy.Destroyer{Session: session.New(e, c), NoCluster: true}}
+	b.Cloud, err = b.Session.Cloud(ctx, func(next http.RoundTripper) http.RoundTripper { return finishingTransport{next} })
+	if err != nil {
 		return nil, err
 	}
 	b.Cloud.AddTags(extraTags)
@@ -84,7 +88,8 @@ func (b *probeSession) Busy(ctx context.Context) (string, error) {
 // survey wraps what the steps so far have created in a Survey, which the layers and the door need.
 func (b *probeSession) survey(g *blueprint.Graph, known plan.Known) *session.Survey {
 	images := b.ImageLayer(b.Estate)
-	return &session.Survey{Estate: b.Estate, Inventory: &scaleway.Inventory{}, Graph: g, Known: known, Cloud: b.Cloud, Images: images,
+	return &session.Survey{Estate: b.Estate, Inventory: &scaleway.Inventory{}, Graph: g, Known: known, Cloud: b.Cloud,
+		Images: images,
 		Layers: map[blueprint.Layer]run.Executor{blueprint.LayerCloud: b.Cloud, blueprint.LayerImages: images}}
 }
 
@@ -156,5 +161,6 @@ func (b *probeSession) Retire(ctx context.Context) error {
 	if holder, err := b.Busy(ctx); err != nil || holder != "" {
 		return outcome.Unproven(err)
 	}
-	return outcome.Fail("the bucket "+b.bucket.Name+" is still there", "object storage accepted its deletion and still shows it", "run the command again")
+	return outcome.Fail("the bucket "+b.bucket.Name+" is still there",
+		"object storage accepted its deletion and still shows it", "run the command again")
 }

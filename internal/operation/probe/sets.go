@@ -37,7 +37,8 @@ var minutes = map[Set]int{Instance: 9, ARM: 9, Private: 12, Metal: 35, Database:
 func ParseSets(names []string) ([]Set, error) {
 	for _, name := range names {
 		if name != All && !slices.Contains(Paid, Set(name)) {
-			return nil, outcome.Refuse("nothing was done", "--paid does not know "+name, "use "+All+", or one or more of "+join(Paid, ", "))
+			return nil,
+				outcome.Refuse("nothing was done", "--paid does not know "+name, "use "+All+", or one or more of "+join(Paid, ", "))
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(Paid), func(s Set) bool {

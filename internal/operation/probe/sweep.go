@@ -75,7 +75,9 @@ func (k *cleaner) readTags(ctx context.Context) error {
 
 // open opens the session for the resources of k.sets.
 func (k *cleaner) open(ctx context.Context) (err error) {
-	if k.probeSession, err = openProbeSession(ctx, k.userSession, probeEstate(k.userSession.Estate, anyMode, k.sets...), nil, nil); err == nil {
+	k.probeSession, err = openProbeSession(ctx, k.userSession,
+		probeEstate(k.userSession.Estate, anyMode, k.sets...), nil, nil)
+	if err == nil {
 		k.Under(k.lock)
 	}
 	return err
@@ -131,12 +133,13 @@ func (k *cleaner) deleteResources(ctx context.Context, title string, created []s
 	if err := k.Cloud.DropUntagged(ctx); err != nil {
 		return err
 	}
-	d, _, err := api.LookAgain(ctx, k.Cloud.Caller, k.Cloud.Pace.Settle, func(ctx context.Context) (destroy.Teardown, bool, error) {
-		d, err := k.Teardown(ctx, blueprint.DataClasses)
-		return d, err == nil && !slices.ContainsFunc(created, func(id string) bool {
-			return !slices.ContainsFunc(d.Before.Items, func(it scaleway.Item) bool { return it.CloudID == id })
-		}), err
-	})
+	d, _, err := api.LookAgain(ctx, k.Cloud.Caller, k.Cloud.Pace.Settle,
+		func(ctx context.Context) (destroy.Teardown, bool, error) {
+			d, err := k.Teardown(ctx, blueprint.DataClasses)
+			return d, err == nil && !slices.ContainsFunc(created, func(id string) bool {
+				return !slices.ContainsFunc(d.Before.Items, func(it scaleway.Item) bool { return it.CloudID == id })
+			}), err
+		})
 	if err != nil || d.Plan.Empty() {
 		return err
 	}

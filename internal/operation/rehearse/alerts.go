@@ -14,7 +14,8 @@ func (a *Options) checkAlertmanager() error {
 		return nil
 	}
 	if a.Fault != rehearsal.BadNight {
-		return outcome.Refuse("--alertmanager would get no alert", "only one rehearsal sends some", "add --fault "+rehearsal.BadNight)
+		return outcome.Refuse("--alertmanager would get no alert", "only one rehearsal sends some",
+			"add --fault "+rehearsal.BadNight)
 	}
 	if err := estate.CheckAddress(a.Alertmanager); err != nil {
 		return outcome.Refuse("--alertmanager is not an address", err.Error(), "write one such as http://127.0.0.1:9093")
@@ -35,7 +36,9 @@ func (r *rehearser) reportAlerts() {
 	}
 	var got alerts
 	got.Alerts, got.Heartbeats = r.play.Inbox.Heard()
-	lines := []string{fmt.Sprintf("alerts, which went to the rehearsal and not to your receivers (and %d heartbeats):", got.Heartbeats)}
+	lines := []string{
+		fmt.Sprintf("alerts, which went to the rehearsal and not to your receivers (and %d heartbeats):", got.Heartbeats),
+	}
 	for _, a := range got.Alerts {
 		lines = append(lines, fmt.Sprintf("  %-8s  %s, %s", a.Status, a.Name, a.Subject))
 		if a.Status == "firing" {

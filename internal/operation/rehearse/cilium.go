@@ -10,8 +10,11 @@ import (
 )
 
 // realCilium lets real nodes run Cilium's real chart, if the rehearsal has it, and says what they run.
-func (a *Options) realCilium(stage *rehearsal.Stage, e *estate.Estate, standIns []ui.NotRehearsed) ([]ui.NotRehearsed, error) {
-	if !e.Addons.Cilium.On() || slices.ContainsFunc(standIns, func(n ui.NotRehearsed) bool { return n.AddOn == estate.CiliumName }) {
+func (a *Options) realCilium(
+	stage *rehearsal.Stage, e *estate.Estate, standIns []ui.NotRehearsed,
+) ([]ui.NotRehearsed, error) {
+	if !e.Addons.Cilium.On() ||
+		slices.ContainsFunc(standIns, func(n ui.NotRehearsed) bool { return n.AddOn == estate.CiliumName }) {
 		return standIns, nil
 	}
 	lack, err := stage.RealCilium(e, os.Getenv)
@@ -20,8 +23,11 @@ func (a *Options) realCilium(stage *rehearsal.Stage, e *estate.Estate, standIns 
 	}
 	if lack != "" {
 		return append(standIns, ui.NotRehearsed{AddOn: estate.CiliumName, What: "the agent and the operator", Why: lack,
-			Do: "see \"Real Talos nodes\" in docs/simulator.md; until then, routes and kube-proxy take their place, and no network policy applies"}), nil
+			Do: "see \"Real Talos nodes\" in docs/simulator.md; until then, routes and kube-proxy take their place, " +
+				"and no network policy applies"}), nil
 	}
-	a.UI.Notice("the nodes run the real Cilium, without WireGuard and Envoy: encryption between nodes, Cilium's Gateways and rules for HTTP are not rehearsed")
+	a.UI.Notice(
+		"the nodes run the real Cilium, without WireGuard and Envoy: encryption between nodes, " +
+			"Cilium's Gateways and rules for HTTP are not rehearsed")
 	return standIns, nil
 }

@@ -19,8 +19,12 @@ func (r *rehearser) reportEdge(v *ui.Verdict) {
 	if r.Speed != 1 {
 		note = fmt.Sprintf("with health checks %g times as fast as real ones; leave out --speed for true figures", r.Speed)
 	}
-	r.UI.Result("edge", fmt.Sprintf("loss of %s, which served %s\nclients:   %d, with one request a second each; they keep an address for its TTL of %d s\n"+
-		"failed:    %d of %d requests\nfor:       %s, %s", loss.Node, loss.Host, loss.Clients, loss.TTL, loss.Failed, loss.Requests, failing, note), loss)
+	r.UI.Result("edge",
+		fmt.Sprintf(
+			"loss of %s, which served %s\nclients:   %d, with one request a second each; "+
+				"they keep an address for its TTL of %d s\n"+
+				"failed:    %d of %d requests\nfor:       %s, %s", loss.Node, loss.Host, loss.Clients, loss.TTL, loss.Failed,
+			loss.Requests, failing, note), loss)
 	if v.Passed {
 		v.Sentence += fmt.Sprintf(": %d requests failed, for %s", loss.Failed, failing)
 	}

@@ -106,7 +106,8 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 		err = p.Close()
 	}
 	if err == nil && ctx.Err() != nil {
-		return &outcome.Error{Code: outcome.Interrupted, What: "the rehearsal was stopped", Why: "it was interrupted", Err: ctx.Err()}
+		return &outcome.Error{Code: outcome.Interrupted, What: "the rehearsal was stopped", Why: "it was interrupted",
+			Err: ctx.Err()}
 	}
 	if err == nil && !v.Passed {
 		return ErrFailed
@@ -120,7 +121,8 @@ func (a *Options) check(e *estate.Estate) error {
 		return err
 	}
 	if a.Nodes == "real" && !e.Public() && e.HasMetal() {
-		return outcome.Refuse("real nodes have no VLANs", "servers of Elastic Metal need one to join the private network of "+e.Name,
+		return outcome.Refuse("real nodes have no VLANs",
+			"servers of Elastic Metal need one to join the private network of "+e.Name,
 			"remove --nodes real")
 	}
 	if err := a.CanRun(e); err != nil {
@@ -160,7 +162,8 @@ func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotReh
 	}
 	if r.file.Edge.Serves() && r.Nodes != "real" {
 		v.NotChecked = append(v.NotChecked, ui.NotChecked{What: "HTTPS for edge.hosts",
-			Why: "no certificate was issued and no request was served, because simulated nodes run neither cert-manager nor the proxy"})
+			Why: "no certificate was issued and no request was served, " +
+				"because simulated nodes run neither cert-manager nor the proxy"})
 	}
 	r.reportFaults(ctx, v.Sentence)
 	r.UI.Verdict(v)
@@ -177,7 +180,8 @@ func (a *Options) showAccess(s *rehearsal.Stage, access sim.Access) error {
            %[2]s door %[3]s -- kubectl get nodes -o wide
 look:      %[4]s/sim/
 delete it: %[2]s destroy %[3]s
-end:       %[2]s sim stop --dir %[5]s`, shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL, shell.Path(s.Region)),
+end:       %[2]s sim stop --dir %[5]s`, shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL,
+		shell.Path(s.Region)),
 		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})
 	return nil
 }
@@ -219,7 +223,8 @@ func (a *Options) Drill(ctx context.Context, s *session.Session) (err error) {
 	}
 	var ok bool
 	if d.snapshot, ok = store.Choose(all, time.Time{}); !ok {
-		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd", backup.TakeOne)
+		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd",
+			backup.TakeOne)
 	}
 	if d.database, _, err = bucket.Download(ctx, d.snapshot); err != nil {
 		return err
@@ -243,14 +248,17 @@ func (d *drill) run(ctx context.Context, r *rehearser) {
 func (d *drill) report(r *rehearser, v *ui.Verdict, speed float64) {
 	age := d.began.Sub(d.snapshot.Taken)
 	if v.Passed {
-		v.Sentence = fmt.Sprintf("%s was restored from the snapshot %s: recovery took %s, and its data was %s old", r.file.Name, d.snapshot.ID,
+		v.Sentence = fmt.Sprintf("%s was restored from the snapshot %s: recovery took %s, and its data was %s old",
+			r.file.Name, d.snapshot.ID,
 			d.took.Round(time.Second), age.Round(time.Second))
 	}
 	note := "at real speed"
 	if speed != 1 {
 		note = fmt.Sprintf("in a region %g times as fast as the real one", speed)
 	}
-	r.UI.Result("drill", fmt.Sprintf("restore drill of %s, %s\nsnapshot:       %s\nage of data:    %s\nrecovery time:  %s, %s", r.file.Name,
-		d.began.UTC().Format(time.RFC3339), d.snapshot.ID, age.Round(time.Second), d.took.Round(time.Second), note),
-		drilled{r.file.Name, d.snapshot.ID, d.snapshot.Taken, d.began.UTC(), age.Milliseconds(), d.took.Milliseconds(), speed, v.Passed})
+	r.UI.Result("drill",
+		fmt.Sprintf("restore drill of %s, %s\nsnapshot:       %s\nage of data:    %s\nrecovery time:  %s, %s", r.file.Name,
+			d.began.UTC().Format(time.RFC3339), d.snapshot.ID, age.Round(time.Second), d.took.Round(time.Second), note),
+		drilled{r.file.Name, d.snapshot.ID, d.snapshot.Taken, d.began.UTC(), age.Milliseconds(), d.took.Milliseconds(),
+			speed, v.Passed})
 }

@@ -56,7 +56,8 @@ func (r *rehearser) runAll(ctx context.Context) {
 			return true, "your file stays as it is"
 		})
 	}
-	r.run(ctx, "destroy", outcome.Done, "destroy", env, "--delete-data", strings.Join(blueprint.DataClasses, ","), "--confirm", r.file.Name)
+	r.run(ctx, "destroy", outcome.Done, "destroy", env, "--delete-data", strings.Join(blueprint.DataClasses, ","),
+		"--confirm", r.file.Name)
 	r.check("nothing is left in the region", func() (bool, string) {
 		owned, err := r.play.Owned(ctx)
 		if err != nil {
@@ -68,7 +69,8 @@ func (r *rehearser) runAll(ctx context.Context) {
 
 // unprotect removes the protection of secrets, which would stop destroy.
 func (r *rehearser) unprotect(ctx context.Context) {
-	if r.failed || !slices.ContainsFunc(r.file.Services.Secrets, func(s estate.SecretContainer) bool { return s.Protected }) {
+	if r.failed ||
+		!slices.ContainsFunc(r.file.Services.Secrets, func(s estate.SecretContainer) bool { return s.Protected }) {
 		return
 	}
 	r.check("protection is removed", func() (bool, string) {
@@ -100,7 +102,8 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 			progress.Note(e.Step, e.Text)
 		case "finished", "failed":
 			took := time.Duration(e.Took) * time.Millisecond
-			r.bars = append(r.bars, ui.Bar{Label: e.Step, From: steps[e.Step], To: r.play.Elapsed(), Failed: e.Phase == "failed", Step: true})
+			r.bars = append(r.bars,
+				ui.Bar{Label: e.Step, From: steps[e.Step], To: r.play.Elapsed(), Failed: e.Phase == "failed", Step: true})
 			if e.Phase == "failed" {
 				progress.Failed(e.Step, took, fmt.Errorf("%s", e.Text))
 			} else {
@@ -171,7 +174,9 @@ func (r *rehearser) check(name string, f func() (bool, string)) {
 }
 
 func (r *rehearser) verdict(name string) ui.Verdict {
-	v := ui.Verdict{Passed: !r.failed, Checks: r.checks, Sentence: fmt.Sprintf("up and destroy work for %s: the rehearsal passed", name)}
+	v := ui.Verdict{
+		Passed: !r.failed, Checks: r.checks, Sentence: fmt.Sprintf("up and destroy work for %s: the rehearsal passed", name),
+	}
 	switch {
 	case r.failed:
 		v.Sentence = fmt.Sprintf("the rehearsal of %s failed at %s", name, r.checks[len(r.checks)-1].Name)
@@ -202,7 +207,9 @@ func (r *rehearser) runDisaster(ctx context.Context, d rehearsal.Disaster) {
 		if act.Kill > 0 {
 			r.runKilled(ctx, act, args)
 		} else if words := r.run(ctx, act.Title, act.Want, args...); !strings.Contains(words, act.Says) {
-			r.check("it says why", func() (bool, string) { return false, fmt.Sprintf("its messages lack %q: %s", act.Says, words) })
+			r.check("it says why", func() (bool, string) {
+				return false, fmt.Sprintf("its messages lack %q: %s", act.Says, words)
+			})
 		}
 		r.troubled = false
 		if act.Then != nil {

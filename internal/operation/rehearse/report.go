@@ -89,7 +89,8 @@ func (r *rehearser) reportFaults(ctx context.Context, verdict string) {
 		r.ToPage.Result("fault", "", fault)
 	}
 	if r.Faults != "" {
-		r.ToPage.Result("fault", "", report.Fault{What: "the fault script " + r.Faults + ":\n" + strings.Join(r.rules(ctx), "\n"), Then: verdict})
+		r.ToPage.Result("fault",
+			"", report.Fault{What: "the fault script " + r.Faults + ":\n" + strings.Join(r.rules(ctx), "\n"), Then: verdict})
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), forRegion)
 	defer cancel()

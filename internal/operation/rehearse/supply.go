@@ -24,7 +24,8 @@ import (
 // CanSimulate refuses a machine that cannot run a region. With metal, the region has servers of Elastic Metal.
 func CanSimulate(metal bool) error {
 	if runtime.GOOS != "linux" {
-		return outcome.Refuse("the simulated region needs Linux", "it uses many loopback addresses, and Kubernetes publishes its control plane only for Linux",
+		return outcome.Refuse("the simulated region needs Linux",
+			"it uses many loopback addresses, and Kubernetes publishes its control plane only for Linux",
 			"run this command in a container or a virtual machine: see docs/install.md")
 	}
 	missing := slices.DeleteFunc([]string{"curl", "zstd"}, func(name string) bool {
@@ -32,7 +33,8 @@ func CanSimulate(metal bool) error {
 		return err == nil
 	})
 	if metal && len(missing) > 0 {
-		return outcome.Refuse("this machine lacks "+strings.Join(missing, " and "), "simulated servers of Elastic Metal write their disks with this machine's programs",
+		return outcome.Refuse("this machine lacks "+strings.Join(missing, " and "),
+			"simulated servers of Elastic Metal write their disks with this machine's programs",
 			"install what is missing, for example with apt-get install "+strings.Join(missing, " "))
 	}
 	return nil
@@ -74,7 +76,9 @@ func (a *Options) showSupply(title string, programs []string, work supply.Work) 
 }
 
 // offerCharts gives the region the charts of an estate. It returns what stand-ins will replace.
-func (a *Options) offerCharts(ctx context.Context, stage *rehearsal.Stage, e *estate.Estate) ([]ui.NotRehearsed, error) {
+func (a *Options) offerCharts(
+	ctx context.Context, stage *rehearsal.Stage, e *estate.Estate,
+) ([]ui.NotRehearsed, error) {
 	builtIn := addons.BuiltIn(e)
 	if a.RealCharts {
 		builtIn = nil
@@ -83,7 +87,8 @@ func (a *Options) offerCharts(ctx context.Context, stage *rehearsal.Stage, e *es
 	for _, c := range addons.Remote(e) {
 		needs = append(needs, rehearsal.Need{Chart: c, AddOn: builtIn[c]})
 	}
-	o := source.Options{LookupEnv: os.LookupEnv, UserAgent: "bastide/" + a.Version, Notice: a.UI.Notice, Offline: a.Offline}
+	o := source.Options{LookupEnv: os.LookupEnv, UserAgent: "bastide/" + a.Version, Notice: a.UI.Notice,
+		Offline: a.Offline}
 	standIns, err := stage.Offer(ctx, o, e, needs, os.Getenv)
 	if err != nil {
 		return nil, err
@@ -96,7 +101,8 @@ func (a *Options) offerCharts(ctx context.Context, stage *rehearsal.Stage, e *es
 				advice.Bastide("render", "addons", advice.Env), publisher(s.Chart), source.Variable)})
 	}
 	if len(out) > 0 {
-		a.UI.Notice("going on with " + standInsFor(out) + "; a stand-in checks neither the version nor your values, and --real-charts would refuse it")
+		a.UI.Notice("going on with " + standInsFor(out) +
+			"; a stand-in checks neither the version nor your values, and --real-charts would refuse it")
 	}
 	return out, nil
 }

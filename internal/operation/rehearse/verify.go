@@ -55,7 +55,9 @@ func (r *rehearser) verify(ctx context.Context) {
 }
 
 // verified judges the verdict of verify.
-func verified(code outcome.Code, v ui.Verdict, simulated bool) (passed bool, detail string, unverified []ui.NotRehearsed) {
+func verified(
+	code outcome.Code, v ui.Verdict, simulated bool,
+) (passed bool, detail string, unverified []ui.NotRehearsed) {
 	lines := []string{v.Sentence}
 	for _, c := range v.Checks {
 		if !c.Passed {
@@ -73,7 +75,9 @@ func verified(code outcome.Code, v ui.Verdict, simulated bool) (passed bool, det
 	}
 	if len(names) > 0 {
 		unverified = append(unverified,
-			ui.NotRehearsed{What: "verify's checks " + strings.Join(names, ", "), Why: "simulated nodes run no containers", Do: do})
+			ui.NotRehearsed{
+				What: "verify's checks " + strings.Join(names, ", "), Why: "simulated nodes run no containers", Do: do,
+			})
 	}
 	return len(lines) == 1 && (code == outcome.Done || code == outcome.Unknown), strings.Join(lines, "; "), unverified
 }

@@ -12,7 +12,8 @@ import (
 
 // harmless are the fields that are shown where the file takes any text. Its other fields hold no secret.
 var harmless = mask.Allow(map[string]string{
-	"file.**.values.**": mask.PodFields + " tag registry repository className ingressClassName storageClass size mode hosts",
+	"file.**.values.**": mask.PodFields +
+		" tag registry repository className ingressClassName storageClass size mode hosts",
 	"file.**." + mask.ProgramPlaces + "|settings.**": "*",
 	"file.talos": "kernelArgs=",
 })

@@ -19,7 +19,8 @@ import (
 var StandIn = config.StandIn
 
 // Forms are those of add-ons, by the flag that asks for them. Without one, they are masked.
-var Forms = map[string]addons.Form{"": addons.Masked, "show-secrets": addons.WithSecrets, "without-secrets": addons.WithoutSecrets, "explain": addons.Explained}
+var Forms = map[string]addons.Form{"": addons.Masked, "show-secrets": addons.WithSecrets,
+	"without-secrets": addons.WithoutSecrets, "explain": addons.Explained}
 
 // Machine is one node's machine configuration.
 type Machine struct {

@@ -29,5 +29,6 @@ func StandInAdvice(e *estate.Estate, err error) string {
 	if len(named) == 0 {
 		return ""
 	}
-	return "validate fills in a stand-in for " + strings.Join(named.Names(), ", ") + "; if a field refuses its form, give the secret an example in secrets.values"
+	return "validate fills in a stand-in for " + strings.Join(named.Names(),
+		", ") + "; if a field refuses its form, give the secret an example in secrets.values"
 }

@@ -30,14 +30,19 @@ var (
 )
 
 func (o Options) check(e *estate.Estate) error {
-	if named := slices.DeleteFunc([]string{o.ID, o.At, o.File}, func(text string) bool { return text == "" }); len(named) > 1 {
-		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot", "choose one of them")
+	named := slices.DeleteFunc([]string{o.ID, o.At, o.File}, func(text string) bool { return text == "" })
+	if len(named) > 1 {
+		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot",
+			"choose one of them")
 	}
 	if o.NoDigest && o.File == "" {
-		return outcome.Refuse("nothing was restored", "--no-digest is only for --file", "name the file, or leave the flag out")
+		return outcome.Refuse("nothing was restored", "--no-digest is only for --file",
+			"name the file, or leave the flag out")
 	}
 	for _, node := range o.Lost {
-		if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool { return n.Name == node && n.Role == estate.RoleControlPlane }) {
+		if !slices.ContainsFunc(e.Nodes(), func(n estate.Node) bool {
+			return n.Name == node && n.Role == estate.RoleControlPlane
+		}) {
 			return outcome.Refuse("nothing was restored", "--lost names "+node+", which is no control plane node of "+e.Name,
 				advice.Sayf("`%s` shows their names", advice.Bastide("status", advice.Env)))
 		}
@@ -48,7 +53,8 @@ func (o Options) check(e *estate.Estate) error {
 
 // moment reads a time. Without a zone it is in UTC, as in the IDs of snapshots.
 func moment(text string) (time.Time, error) {
-	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+	for _, form := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime,
+		"2006-01-02 15:04", time.DateOnly} {
 		if at, err := time.Parse(form, text); err == nil {
 			return at, nil
 		}
@@ -56,7 +62,8 @@ func moment(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	return time.Time{}, outcome.Refuse("nothing was restored", "--at does not understand "+text, "write a time such as 2026-12-24T12:00")
+	return time.Time{},
+		outcome.Refuse("nothing was restored", "--at does not understand "+text, "write a time such as 2026-12-24T12:00")
 }
 
 // named says that the user chose the data.
@@ -146,7 +153,8 @@ func (r *restore) announceLostCheck() {
 	if r.Last != nil {
 		check = "checking once more whether"
 	}
-	r.User.Notice(fmt.Sprintf("%s %s came back, for about %s", check, strings.Join(r.Lost, " or "), talos.Defaults().Patience))
+	r.User.Notice(fmt.Sprintf("%s %s came back, for about %s", check, strings.Join(r.Lost, " or "),
+		talos.Defaults().Patience))
 }
 
 // reconsider adapts the restore to a reading of the estate: it may choose other data, notice that the cluster came
@@ -173,7 +181,8 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 		aside = v.Etcd.In(diagnosis.DiskLocked)
 	}
 	for _, n := range v.Etcd.Nodes {
-		if slices.Contains(r.Lost, n.Name) && !slices.Contains([]diagnosis.Condition{diagnosis.Voting, diagnosis.Empty, diagnosis.Gone, diagnosis.DiskLocked}, n.Condition) {
+		if slices.Contains(r.Lost, n.Name) && !slices.Contains([]diagnosis.Condition{diagnosis.Voting, diagnosis.Empty,
+			diagnosis.Gone, diagnosis.DiskLocked}, n.Condition) {
 			aside = append(aside, n.Name)
 		}
 	}
@@ -242,11 +251,12 @@ func (r *restore) request() session.Request {
 	if len(r.Lost) > 0 { // the user has waited for them already
 		limits.Patience = talos.Defaults().Patience
 	}
-	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, Amend: func(v *session.Survey) error {
-		v.Graph.Restore(d.recovery.Snapshot)
-		v.Live = v.Live.Without(v.Graph, r.aside)
-		return nil
-	}}
+	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside,
+		Amend: func(v *session.Survey) error {
+			v.Graph.Restore(d.recovery.Snapshot)
+			v.Live = v.Live.Without(v.Graph, r.aside)
+			return nil
+		}}
 }
 
 // resume is the command with which a later run chooses the same data.

@@ -93,7 +93,8 @@ func TestStoredBucketOpens(t *testing.T) {
 	must(t, kept.Ensure(ctx))
 	storage, _, err := objects.New(s.API())
 	must(t, err)
-	for key, file := range map[string]string{"lock.json": "bucket/lock.json", snapshotKey + ".json": "bucket/snapshot.snap.zst.age.json", copyKey: "env/secrets.age"} {
+	for key, file := range map[string]string{"lock.json": "bucket/lock.json", snapshotKey + ".json": "bucket/snapshot.snap.zst.age.json",
+		copyKey: "env/secrets.age"} {
 		text := stored(t, file)
 		_, err := storage.Client.PutObject(ctx, bucket, key, bytes.NewReader(text), int64(len(text)), "", "",
 			minio.PutObjectOptions{UserMetadata: map[string]string{"Bastide-Sha256": fmt.Sprintf("%x", sha256.Sum256(text))}})
@@ -109,7 +110,8 @@ func TestStoredBucketOpens(t *testing.T) {
 		must(t, err)
 		want := store.Lock{ID: "5be95fee252f8a1c", Command: "bastide up env", Version: "bastide/56530c70-dirty", Life: "2m0s",
 			Acquired: storedTime(t, "2026-12-25T20:33:12.432243302Z"), Expires: storedTime(t, "2026-12-25T20:35:12.432243963Z"),
-			Holder: store.Holder{User: "root", Host: "vm", PID: 28803, Boot: "00000000-0000-4000-8000-000000000000", Namespace: "pid:[4026531836]", Started: "77613"}}
+			Holder: store.Holder{User: "root", Host: "vm", PID: 28803, Boot: "00000000-0000-4000-8000-000000000000", Namespace: "pid:[4026531836]",
+				Started: "77613"}}
 		if got == nil || !reflect.DeepEqual(got.Lock, want) || got.Ended {
 			t.Errorf("the lock is %#v, want %#v", got, want)
 		}

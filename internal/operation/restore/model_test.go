@@ -110,7 +110,9 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 		return &v.Planned.Actions[len(v.Planned.Actions)-1]
 	}
 	for _, n := range s.Nodes {
-		volume, missing := map[diagnosis.Condition]plan.Op{diagnosis.Gone: plan.Create, diagnosis.DiskLeft: plan.Keep, diagnosis.DiskLocked: plan.Refuse}[n.Condition]
+		volume, missing := map[diagnosis.Condition]plan.Op{
+			diagnosis.Gone: plan.Create, diagnosis.DiskLeft: plan.Keep, diagnosis.DiskLocked: plan.Refuse,
+		}[n.Condition]
 		switch {
 		case missing:
 			add(blueprint.KindPower, n.Name, plan.Create, add(blueprint.KindVolume, n.Name, volume).Step.ID)

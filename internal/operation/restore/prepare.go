@@ -20,7 +20,8 @@ func (c cluster) Prepare(d *Data) error {
 		return strings.HasPrefix(member, e.Name+"-cp-") || slices.Contains(e.ControlPlane.Names, member)
 	}
 	if members := d.facts.Members; len(members) > 0 && !slices.ContainsFunc(members, own) {
-		return outcome.Refuse("the snapshot "+d.ID+" is not of "+e.Name, "its cluster had the nodes "+strings.Join(members, ", "),
+		return outcome.Refuse("the snapshot "+d.ID+" is not of "+e.Name,
+			"its cluster had the nodes "+strings.Join(members, ", "),
 			"choose another snapshot, or the environment that it is of")
 	}
 	keys, err := backup.KeysOf(c.Session)
@@ -39,7 +40,8 @@ func (c cluster) Prepare(d *Data) error {
 		}
 	}
 	now := time.Now()
-	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339), "restored": now.UTC().Format(time.RFC3339)}
+	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339),
+		"restored": now.UTC().Format(time.RFC3339)}
 	if err := keys.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
@@ -55,8 +57,10 @@ func (c cluster) checkKeys(d *Data, keys snapshot.Keys) (origin snapshot.Origin,
 	case err != nil:
 		return origin, fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
 	case origin.Foreign:
-		return origin, outcome.Refuse("the snapshot "+d.ID+" is not of this cluster", "the key in "+c.Vault().Path+" opens none of its Secrets, so it is of another cluster with the same name",
-			"choose another snapshot, or restore this one into a new estate with the secrets.age of its own cluster; nothing was changed")
+		return origin, outcome.Refuse("the snapshot "+d.ID+" is not of this cluster",
+			"the key in "+c.Vault().Path+" opens none of its Secrets, so it is of another cluster with the same name",
+			"choose another snapshot, or restore this one into a new estate with the secrets.age of its own cluster; "+
+				"nothing was changed")
 	case !origin.Own:
 		d.note = "It has no Secret that shows whether it is of this cluster"
 	case len(origin.Locked) > 0:

@@ -18,7 +18,8 @@ import (
 func (r *restore) propose(ctx context.Context, v *operation.Survey, title string, part plan.Plan,
 	apply func(context.Context, operation.Report) error) (*operation.Proposal, error) {
 	part.Estate = v.Estate.Name
-	p := &operation.Proposal{Title: title, Plan: part, OtherWork: true, More: true, Covers: true, Resume: r.resume(), Apply: apply}
+	p := &operation.Proposal{Title: title, Plan: part, OtherWork: true, More: true, Covers: true, Resume: r.resume(),
+		Apply: apply}
 	if r.agreed {
 		return p, nil
 	}
@@ -56,20 +57,24 @@ func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 		return a.Step.Kind == blueprint.KindAddOn && !r.committed
 	})
 	if len(whole.Planned.Actions) < len(v.Planned.Actions) {
-		whole.Planned.Notes = append(slices.Clip(whole.Planned.Notes), "add-ons come back with the data of etcd; restore then makes them match the file")
+		whole.Planned.Notes = append(slices.Clip(whole.Planned.Notes),
+			"add-ons come back with the data of etcd; restore then makes them match the file")
 	}
 	for i, a := range whole.Planned.Actions {
 		if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
-			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot, Reason: "it follows when all control plane nodes run"}
+			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
+				Reason: "it follows when all control plane nodes run"}
 		} else if next != nil && a.Step.Kind == blueprint.KindEtcdBootstrap {
-			whole.Planned.Actions[i].Reason, whole.Planned.Actions[i].Changes = "it starts again with the data of "+next.Name, nil
+			whole.Planned.Actions[i].Reason, whole.Planned.Actions[i].Changes = "it starts again with the data of "+next.Name,
+				nil
 		}
 	}
 	return &whole
 }
 
 // etcdKinds are the steps that cannot be read before etcd runs with its new data.
-var etcdKinds = []blueprint.Kind{blueprint.KindEtcdBootstrap, blueprint.KindEtcdMembers, blueprint.KindKubernetesNodes, blueprint.KindAddOn}
+var etcdKinds = []blueprint.Kind{blueprint.KindEtcdBootstrap, blueprint.KindEtcdMembers, blueprint.KindKubernetesNodes,
+	blueprint.KindAddOn}
 
 // outcome says which data the cluster will have, and what is lost.
 func (r *restore) outcome(s diagnosis.State, m members) string {
@@ -81,7 +86,8 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 	case r.committed:
 		return "the cluster has the data of the snapshot " + d.describe() + " already; restore finishes its work"
 	case s.Works():
-		say("The cluster works now. This takes it back to the snapshot %s. Everything written since is gone from it", d.describe())
+		say("The cluster works now. This takes it back to the snapshot %s. Everything written since is gone from it",
+			d.describe())
 	case next != nil:
 		say("This goes on with the data that a member still has: %s. Anything that was written later is lost", d.describe())
 	case d != nil:
@@ -103,10 +109,12 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 		say("bastide first saves the present data as a snapshot")
 	}
 	if starts := strings.Join(s.In(down...), ", "); starts != "" && r.rescue {
-		say("restore first starts %s. If that brings the cluster back, it ends there; if that brings newer data, it uses that", starts)
+		say("restore first starts %s. If that brings the cluster back, it ends there; if that brings newer data, "+
+			"it uses that", starts)
 	}
 	if len(r.aside) > 0 {
-		say("%s: the server goes, and the disks are set aside. What only they have is not in the cluster", strings.Join(r.aside, ", "))
+		say("%s: the server goes, and the disks are set aside. What only they have is not in the cluster",
+			strings.Join(r.aside, ", "))
 	}
 	if resets := slices.Concat(s.In(holders...), s.In(down...)); len(resets) > 0 {
 		say("Everything in /var is deleted on %s", strings.Join(resets, ", "))

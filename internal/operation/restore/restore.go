@@ -84,7 +84,8 @@ func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options)
 	if err := r.choose(ctx); err != nil {
 		return err
 	}
-	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse, r.setAside, r.createMachines, r.saveNewest, r.reset, r.converge)
+	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse, r.setAside, r.createMachines,
+		r.saveNewest, r.reset, r.converge)
 	if err != nil {
 		return err
 	}
@@ -160,9 +161,10 @@ func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*ope
 	if machines.Empty() {
 		return nil, nil
 	}
-	return r.propose(ctx, v, "create the machines of "+v.Estate.Name, machines, func(ctx context.Context, report operation.Report) error {
-		return r.Target.Apply(ctx, v, machines, report)
-	})
+	return r.propose(ctx, v, "create the machines of "+v.Estate.Name, machines,
+		func(ctx context.Context, report operation.Report) error {
+			return r.Target.Apply(ctx, v, machines, report)
+		})
 }
 
 // saveNewest is a phase of its own in a rescue: the next survey plans with that data, and sees whether the
@@ -171,7 +173,9 @@ func (r *restore) saveNewest(ctx context.Context, v *operation.Survey) (*operati
 	if !r.rescue || r.saved || v.Planned.Resets().Empty() {
 		return nil, nil
 	}
-	return r.propose(ctx, v, "save the data of etcd", plan.Plan{}, func(ctx context.Context, _ operation.Report) error { return r.save(ctx, v) })
+	return r.propose(ctx, v, "save the data of etcd", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
+		return r.save(ctx, v)
+	})
 }
 
 // mostResets is how often a restore resets the control plane nodes before it gives up, if data of etcd keeps appearing.
@@ -188,23 +192,24 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 			return nil, err
 		}
 	}
-	return r.propose(ctx, v, "reset the control plane nodes of "+v.Estate.Name, resets, func(ctx context.Context, report operation.Report) error {
-		r.resets++
-		if r.resets > mostResets {
-			return outcome.Fail("the control plane nodes have data of etcd again and again", "",
-				advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
-		}
-		if !r.saved {
-			if err := r.save(ctx, v); err != nil {
+	return r.propose(ctx, v, "reset the control plane nodes of "+v.Estate.Name, resets,
+		func(ctx context.Context, report operation.Report) error {
+			r.resets++
+			if r.resets > mostResets {
+				return outcome.Fail("the control plane nodes have data of etcd again and again", "",
+					advice.Sayf("look at them with %s, then run the command again", advice.Bastide("status", advice.Env)))
+			}
+			if !r.saved {
+				if err := r.save(ctx, v); err != nil {
+					return err
+				}
+			}
+			if err := r.noteIntent(ctx); err != nil {
 				return err
 			}
-		}
-		if err := r.noteIntent(ctx); err != nil {
-			return err
-		}
-		r.saved, r.committed = false, true
-		return r.Target.Apply(ctx, v, resets, report)
-	})
+			r.saved, r.committed = false, true
+			return r.Target.Apply(ctx, v, resets, report)
+		})
 }
 
 // converge starts etcd with the source, and does what up does.
@@ -223,7 +228,8 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 			// Once etcd runs, a ConfigMap in it names the restored snapshot. The intent is deleted here, because
 			// the user may finish with up, which would leave it.
 			report(e)
-			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue && r.target.SetIntent(ctx, store.Intent{}) == nil {
+			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue &&
+				r.target.SetIntent(ctx, store.Intent{}) == nil {
 				r.intent = store.Intent{}
 			}
 		})
@@ -240,7 +246,8 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	for _, a := range v.Planned.Actions {
 		if n, ok := a.Step.Spec.(blueprint.RemovedNode); ok && n.Votes() {
-			return outcome.Refuse("the cluster cannot be restored while "+n.Node+" is to be removed", "its member would go on with the old data",
+			return outcome.Refuse("the cluster cannot be restored while "+n.Node+" is to be removed",
+				"its member would go on with the old data",
 				"raise controlPlane.count again, restore, and lower it then")
 		}
 	}
@@ -271,6 +278,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) error {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
 	d := r.source
-	r.Restored(Restored{d.Name, d.Time, d.Revision, max(0, began.Sub(d.Time)).Milliseconds(), time.Since(began).Milliseconds()})
+	r.Restored(Restored{d.Name, d.Time, d.Revision, max(0, began.Sub(d.Time)).Milliseconds(),
+		time.Since(began).Milliseconds()})
 	return nil
 }

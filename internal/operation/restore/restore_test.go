@@ -43,7 +43,9 @@ func TestHowARestoreIsResumed(t *testing.T) {
 		" --no-digest --file db":       {source: a, Options: Options{File: "db", NoDigest: true}},
 	} {
 		e := &estate.Estate{Name: "e"}
-		r.Converger = &operation.Converger{Target: operation.Env{Session: session.New(e, session.Config{})}, Last: &operation.Survey{Survey: &session.Survey{Estate: e}}}
+		r.Converger = &operation.Converger{
+			Target: operation.Env{Session: session.New(e, session.Config{})}, Last: &operation.Survey{Survey: &session.Survey{Estate: e}},
+		}
 		if have := r.resume(); have != want {
 			t.Errorf("%q, want %q", have, want)
 		}
@@ -57,9 +59,13 @@ func TestTheOneQuestion(t *testing.T) {
 		kinds []string
 		want  []string
 	}{
-		"etcd works":        {[]string{"running", "running", "running"}, []string{"The cluster works now", "snapshot 0 (revision 3" + at + "3:00 UTC)", "Everything written since", "first saves"}},
-		"a member has more": {[]string{"restarted", "gone", "gone"}, []string{"a member still has: cp-1 (revision 4" + at + "4:00 UTC)", "deleted on cp-1"}},
-		"disks are left":    {[]string{"gone", "disk left", "locked"}, []string{"snapshot 0 (revision 3", "first starts cp-2", "cp-3: the server goes, and the disks are set aside"}},
+		"etcd works": {[]string{"running", "running", "running"},
+			[]string{"The cluster works now", "snapshot 0 (revision 3" + at + "3:00 UTC)", "Everything written since", "first saves"}},
+		"a member has more": {
+			[]string{"restarted", "gone", "gone"}, []string{"a member still has: cp-1 (revision 4" + at + "4:00 UTC)", "deleted on cp-1"},
+		},
+		"disks are left": {[]string{"gone", "disk left", "locked"},
+			[]string{"snapshot 0 (revision 3", "first starts cp-2", "cp-3: the server goes, and the disks are set aside"}},
 	} {
 		m := &model{world: newWorld(c.kinds, 0, 3)}
 		if err := m.run("bastide restore ENV"); err != nil || m.shown != 1 || len(m.asked) != 1 {

@@ -151,7 +151,8 @@ func (r *restore) save(ctx context.Context, v *operation.Survey) error {
 // copy saves data as a snapshot in the estate's bucket, and gives the data that snapshot's ID.
 func (r *restore) copy(ctx context.Context, d *Data, by string) error {
 	at := time.Now()
-	if at.Before(r.newest.Add(time.Second)) { // a later run takes the last one in the list, whatever this machine's clock says
+	if at.Before(r.newest.Add(time.Second)) {
+		// a later run takes the last one in the list, whatever this machine's clock says
 		at = r.newest.Add(time.Second)
 	}
 	snap, err := r.target.Save(ctx, d, at, by)

@@ -96,7 +96,8 @@ func (c cluster) Download(ctx context.Context, from, id string) (*Data, error) {
 	}
 	d := newData(snap.ID, f, facts, snap.Taken)
 	d.ID = snap.ID
-	if snap.By != store.TakenToRestore && snap.By != store.TakenBeforeRestore { // those may be of a member that was cut off
+	if snap.By != store.TakenToRestore && snap.By != store.TakenBeforeRestore {
+		// those may be of a member that was cut off
 		d.Time = snap.Taken
 	}
 	return d, nil

@@ -34,7 +34,8 @@ func Run(ctx context.Context, e operation.Env, brief func()) (_ operation.Result
 	c, err := operation.NewConverger(e, "rotate-ca")
 	r := &rotate{Converger: c, env: e, brief: brief}
 	if have, _ := e.Bundle(); err == nil && have.Whole() {
-		err = outcome.Refuse("all secrets of "+e.Estate.Name+" are being replaced", "that includes the certificate authorities",
+		err = outcome.Refuse("all secrets of "+e.Estate.Name+" are being replaced",
+			"that includes the certificate authorities",
 			advice.Sayf("finish it with `%s`", advice.Bastide("secrets", "rotate", advice.Env)))
 	}
 	if err == nil {
@@ -45,7 +46,8 @@ func Run(ctx context.Context, e operation.Env, brief func()) (_ operation.Result
 }
 
 func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
-	if err := operation.RefuseFrozen(r.env.Estate, r.env.Estate.Frozen...); err != nil { // a frozen node would not get the new authorities
+	if err := operation.RefuseFrozen(r.env.Estate, r.env.Estate.Frozen...); err != nil {
+		// a frozen node would not get the new authorities
 		return nil, err
 	}
 	v, err := r.Look(ctx, session.Request{})
@@ -76,8 +78,10 @@ var words = map[vault.Stage]string{
 }
 
 func (r *rotate) nextStage(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	return &operation.Proposal{Title: "replace the certificate authorities of " + v.Estate.Name, OtherWork: !r.done, More: true, Covers: true,
-		Question: "Replace the certificate authorities of " + v.Estate.Name + "? Every kubeconfig and talosconfig stops working.",
+	return &operation.Proposal{Title: "replace the certificate authorities of " + v.Estate.Name, OtherWork: !r.done,
+		More: true, Covers: true,
+		Question: "Replace the certificate authorities of " + v.Estate.Name +
+			"? Every kubeconfig and talosconfig stops working.",
 		Apply: func(ctx context.Context, _ operation.Report) error {
 			r.brief()
 			r.User.Notice(position(order, v.Stage) + ": " + words[v.Stage])
@@ -132,7 +136,8 @@ func advance(ctx context.Context, s operation.Env, v *session.Survey, following 
 	if failed := talos.Failed(s.Verify(ctx, v)); len(failed) > 0 {
 		c := failed[0]
 		return have.Stage(), outcome.Fail("the certificate authorities are not replaced while a node differs from the file",
-			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want), advice.Sayf("%s, then run the command again", c.Fix))
+			fmt.Sprintf("%s: %s: have %s, want %s", c.Node, c.Name, c.Have, c.Want),
+			advice.Sayf("%s, then run the command again", c.Fix))
 	}
 	next, err := following(ctx, have)
 	if err != nil {

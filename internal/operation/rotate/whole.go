@@ -19,8 +19,8 @@ import (
 	"bastide/internal/vault"
 )
 
-// Whole replaces everything in the secrets bundle. It first finishes a replacement of the authorities that is under way.
-// byHand is what the user still has to replace; it is nil until the last stage is over. brief is as for Run.
+// Whole replaces everything in the secrets bundle. It first finishes a replacement of the authorities that is under
+// way. byHand is what the user still has to replace; it is nil until the last stage is over. brief is as for Run.
 func Whole(ctx context.Context, e operation.Env, brief func()) (_ operation.Result, byHand []string, err error) {
 	c, err := operation.NewConverger(e, "rotate")
 	r := &rotate{Converger: c, env: e, brief: brief}
@@ -74,7 +74,8 @@ func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operati
 			return nil, err
 		}
 	}
-	p := &operation.Proposal{Title: "replace all secrets of " + v.Estate.Name, OtherWork: !r.done, More: true, Covers: true,
+	p := &operation.Proposal{Title: "replace all secrets of " + v.Estate.Name, OtherWork: !r.done, More: true,
+		Covers:   true,
 		Question: "Replace all secrets of " + v.Estate.Name + "? Every kubeconfig, talosconfig and token stops working."}
 	if !r.begun {
 		p.Preface = forecast(v.Estate, have)
@@ -106,7 +107,8 @@ func (r *rotate) nextOfWhole(ctx context.Context, v *operation.Survey) (*operati
 	return p, nil
 }
 
-// following is the bundle of the next stage. A single control plane node has no other to agree with, and saves a reboot.
+// following is the bundle of the next stage. A single control plane node has no other to agree with, and saves a
+// reboot.
 func following(e *estate.Estate, have *vault.Bundle) (*vault.Bundle, error) {
 	if have.Stage() == vault.Settled {
 		return have.Begin(e.Talos.Version, time.Now())
@@ -146,7 +148,9 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 	case vault.AcceptData:
 		parts = append(parts, c.RetireTokens)
 	case vault.IssueData: // after these reboots, no API server can have published an old authority again
-		parts = append(parts, c.RetireTokens, argoCD, c.RetireAuthorities, func(ctx context.Context) error { return r.rewrite(ctx, v) })
+		parts = append(parts, c.RetireTokens, argoCD, c.RetireAuthorities, func(ctx context.Context) error {
+			return r.rewrite(ctx, v)
+		})
 	case vault.FinishData:
 		parts = append(parts, c.RetireTokens, r.snapshot, func(ctx context.Context) (err error) {
 			r.tokens, err = c.TokenSecrets(ctx)
@@ -163,7 +167,9 @@ func (r *rotate) complete(ctx context.Context, v *session.Survey, have *vault.Bu
 
 // rebooting are the nodes that a whole rotation drains and reboots. Talos before 1.14 takes a new join token only then.
 func rebooting(e *estate.Estate) []estate.Node {
-	return slices.DeleteFunc(e.Nodes(), func(n estate.Node) bool { return n.Role != estate.RoleControlPlane && e.Talos.Documents() })
+	return slices.DeleteFunc(e.Nodes(), func(n estate.Node) bool {
+		return n.Role != estate.RoleControlPlane && e.Talos.Documents()
+	})
 }
 
 func (r *rotate) snapshot(ctx context.Context) error {
@@ -188,7 +194,8 @@ func (r *rotate) rewrite(ctx context.Context, v *session.Survey) error {
 		case round == rewrites:
 			return outcome.Fail(fmt.Sprintf("%d objects are still encrypted with the old key", len(stale)),
 				"Kubernetes did not write them again: "+strings.Join(stale[:min(5, len(stale))], ", "),
-				"the API servers still have both keys; repair the webhooks of these objects or delete them, then run the command again")
+				"the API servers still have both keys; repair the webhooks of these objects or delete them, "+
+					"then run the command again")
 		}
 		r.env.Detail(fmt.Sprintf("objects to write again with the new key: %d", len(stale)))
 		if err := v.Cluster.Rewrite(ctx, stale); err != nil {

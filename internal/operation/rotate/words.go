@@ -22,24 +22,34 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 	if older {
 		reboots++ // for the file with both keys for tokens
 	}
-	head := "bastide replaces all authorities, keys and tokens in " + vault.FileName + ", with a snapshot before and after:"
+	head := "bastide replaces all authorities, keys and tokens in " + vault.FileName +
+		", with a snapshot before and after:"
 	if have.Whole() {
 		head = "bastide continues to replace all secrets, at " + position(wholeOrder(e, have.Stage()), have.Stage()) +
 			". In all steps together:"
 	}
 	lines := []string{head, "only these keys open the new secrets: " + strings.Join(e.Recipients(), ", ")}
-	lines = append(lines, "until step 5 the old secrets still open the nodes, and show new ones: first end the person's SSH key and keys of Scaleway")
+	lines = append(lines,
+		"until step 5 the old secrets still open the nodes, and show new ones: "+
+			"first end the person's SSH key and keys of Scaleway")
 	if alone {
-		lines = append(lines, fmt.Sprintf("outage: the only control plane node reboots %d times, and its API server restarts in between; Kubernetes does not answer meanwhile", reboots))
+		lines = append(lines,
+			fmt.Sprintf(
+				"outage: the only control plane node reboots %d times, and its API server restarts in between; "+
+					"Kubernetes does not answer meanwhile", reboots))
 	} else {
-		lines = append(lines, fmt.Sprintf("each control plane node reboots %d times, one after the other; the others go on serving", reboots))
+		lines = append(lines,
+			fmt.Sprintf("each control plane node reboots %d times, one after the other; the others go on serving", reboots))
 	}
 	if older {
-		lines = append(lines, "each worker is drained and reboots once, because Talos before 1.14 takes a new join token only then")
+		lines = append(lines,
+			"each worker is drained and reboots once, because Talos before 1.14 takes a new join token only then")
 	}
-	lines = append(lines, "if you stop in step 5, continue within hours: a worker with the old join token cannot renew its certificate")
+	lines = append(lines,
+		"if you stop in step 5, continue within hours: a worker with the old join token cannot renew its certificate")
 	lines = append(lines, "kube-system and the add-ons restart; upgrade hooks of charts run again",
-		"outage: from step 2 on, a pod that calls the Kubernetes API may fail until it restarts, because Talos gives pods only one authority")
+		"outage: from step 2 on, a pod that calls the Kubernetes API may fail until it restarts, "+
+			"because Talos gives pods only one authority")
 	return strings.Join(lines, "\n  ")
 }
 
@@ -84,7 +94,11 @@ func leftToReplace(e *estate.Estate, charts, tokens []string) []string {
 	if r := e.Store.Replica; r != nil {
 		out = append(out, "the key of the replica "+r.Bucket+", in BASTIDE_REPLICA_ACCESS_KEY and BASTIDE_REPLICA_SECRET_KEY")
 	}
-	add(charts, "the passwords and keys that the charts %s made: data may depend on them, so they stayed; delete their Secrets for new ones")
-	add(tokens, "the tokens in the Secrets %s, which the old secrets could still read: create these Secrets under other names, and delete the old ones")
+	add(charts,
+		"the passwords and keys that the charts %s made: data may depend on them, so they stayed; "+
+			"delete their Secrets for new ones")
+	add(tokens,
+		"the tokens in the Secrets %s, which the old secrets could still read: create these Secrets under other names, "+
+			"and delete the old ones")
 	return append(out, "what your own Secrets hold, the private keys of certificates too")
 }

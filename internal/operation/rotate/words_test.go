@@ -38,7 +38,8 @@ func TestWhatIsLeftToReplaceComesFromTheFile(t *testing.T) {
 	e.Services.Postgres = &estate.Postgres{Users: []estate.DatabaseUser{{Name: "app"}, {Name: "report"}}}
 	e.Secrets.Values = map[string]estate.SecretValue{"SMTP": {SecretManager: "app/smtp"}, "TOKEN": {}}
 	said := advice.Fill(strings.Join(leftToReplace(e, []string{"redis"}, []string{"ci/robot"}), "\n"), "env")
-	for _, want := range []string{"bastide iam env bastide --new-key", "bastide iam env backup --new-key | sh", "git-login", "replica far", "users app, report",
+	for _, want := range []string{"bastide iam env bastide --new-key", "bastide iam env backup --new-key | sh", "git-login", "replica far",
+		"users app, report",
 		"new version of app/smtp", "bastide secrets set env TOKEN", "charts redis", "Secrets ci/robot"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in:\n%s", want, said)

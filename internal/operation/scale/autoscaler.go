@@ -41,11 +41,13 @@ func (c Autoscaler) Run(ctx context.Context) error {
 			if err := s.RequireAdmin(); err != nil {
 				return err
 			}
-			return access.Supervise(ctx, s.Session, autoscaler.Program, c.Log, func(dir, kubeconfig string) ([]string, func(), error) {
-				_, _ = c.scale(ctx, Request{Title: "finish an interrupted change"}) // if that fails, the autoscaler removes the node later
-				own, stop, err := autoscaler.Serve(c, dir)
-				return slices.Concat(own, []string{"--kubeconfig=" + kubeconfig}, c.Flags), stop, err
-			})
+			return access.Supervise(ctx, s.Session, autoscaler.Program, c.Log,
+				func(dir, kubeconfig string) ([]string, func(), error) {
+					// if that fails, the autoscaler removes the node later
+					_, _ = c.scale(ctx, Request{Title: "finish an interrupted change"})
+					own, stop, err := autoscaler.Serve(c, dir)
+					return slices.Concat(own, []string{"--kubeconfig=" + kubeconfig}, c.Flags), stop, err
+				})
 		})
 		if err != nil && ctx.Err() == nil {
 			c.User.Resume("") // the command that would continue the last change lacks the flags
@@ -62,14 +64,16 @@ func (c Autoscaler) Check() error {
 		return err
 	}
 	if len(e.ExtraNodes()) == 0 {
-		return outcome.Refuse("there is nothing to scale", "no pool has a maxCount above its count", "add maxCount to a pool in "+e.File)
+		return outcome.Refuse("there is nothing to scale", "no pool has a maxCount above its count",
+			"add maxCount to a pool in "+e.File)
 	}
 	if err := c.AddTools(); err != nil {
 		return err
 	}
 	if _, err := exec.LookPath(autoscaler.Program); err != nil {
 		return outcome.Refuse(autoscaler.Program+" is not in PATH", "it decides when nodes are needed",
-			"install the release for your version of Kubernetes from https://github.com/kubernetes/autoscaler; docs/autoscale.md shows how")
+			"install the release for your version of Kubernetes from https://github.com/kubernetes/autoscaler; "+
+				"docs/autoscale.md shows how")
 	}
 	return nil
 }
@@ -95,15 +99,17 @@ func (c Autoscaler) Add(ctx context.Context, pool string, nodes int) error {
 
 // Remove drains and deletes nodes of a pool.
 func (c Autoscaler) Remove(ctx context.Context, pool string, providerIDs []string) error {
-	_, err := c.scale(ctx, Request{Title: fmt.Sprintf("shrink %s by %d", pool, len(providerIDs)), Pool: pool, Remove: providerIDs})
+	_, err := c.scale(ctx,
+		Request{Title: fmt.Sprintf("shrink %s by %d", pool, len(providerIDs)), Pool: pool, Remove: providerIDs})
 	return err
 }
 
 func (c Autoscaler) scale(ctx context.Context, want Request) (unstarted []string, err error) {
-	err = c.Open(ctx, session.Config{Writes: true, Quiet: true, Patience: 10 * time.Second}, func(ctx context.Context, s operation.Env) error {
-		unstarted, err = want.Run(ctx, s)
-		return err
-	})
+	err = c.Open(ctx, session.Config{Writes: true, Quiet: true, Patience: 10 * time.Second},
+		func(ctx context.Context, s operation.Env) error {
+			unstarted, err = want.Run(ctx, s)
+			return err
+		})
 	return unstarted, c.report(ctx, err)
 }
 

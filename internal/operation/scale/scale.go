@@ -91,7 +91,8 @@ func planScale(s *session.Session, v *session.Survey, want Request) (plan.Plan, 
 		case !slices.Contains(v.Estate.Extras, n.Name):
 			remove = append(remove, n.Name)
 		case slices.Contains(want.Remove, config.ProviderID(n, server)):
-			return plan.Plan{}, outcome.Refuse(n.Name+" was not removed", "an up with a higher count took it from the autoscaler", "get the newest version of the file")
+			return plan.Plan{}, outcome.Refuse(n.Name+" was not removed",
+				"an up with a higher count took it from the autoscaler", "get the newest version of the file")
 		case server == "", want.Pool == "" && whole.Unfinished(n.Name):
 			join = append(join, n.Name)
 		}
@@ -117,7 +118,8 @@ func planScale(s *session.Session, v *session.Survey, want Request) (plan.Plan, 
 func requireApplied(p plan.Plan) error {
 	for _, a := range slices.Concat(p.Having(plan.Update), p.Having(plan.Refuse)) {
 		if a.Step.Kind == blueprint.KindMachine || a.Step.Kind == blueprint.KindServer {
-			return outcome.Refuse("no node was added: "+a.Step.Node+" differs from the file", "a new node would get settings that nobody has applied yet",
+			return outcome.Refuse("no node was added: "+a.Step.Node+" differs from the file",
+				"a new node would get settings that nobody has applied yet",
 				advice.Sayf("get the newest version of the file, or apply this one with %s", advice.Up()))
 		}
 	}

@@ -194,7 +194,8 @@ func CheckCopies(ctx context.Context, s *session.Session) scaleway.Check {
 }
 
 // checkStore checks the copies in one store.
-func checkStore(ctx context.Context, s *session.Session, open func(*session.Session) (*store.Shelf, error), sealed []byte, path string,
+func checkStore(ctx context.Context, s *session.Session, open func(*session.Session) (*store.Shelf, error),
+	sealed []byte, path string,
 	found func(what, why string, fix advice.Advice)) error {
 	place, err := open(s)
 	if err != nil {

@@ -34,14 +34,16 @@ func (in Input) read(name string) ([]byte, error) {
 	case in.File != "":
 		f, err := vault.OpenGiven(in.File)
 		if err != nil { // its text has the path, which may be the secret by mistake
-			return nil, outcome.Refuse(name+" was not set", "--from-file does not name a file that you can read", "correct the path")
+			return nil,
+				outcome.Refuse(name+" was not set", "--from-file does not name a file that you can read", "correct the path")
 		}
 		defer func() { _ = f.Close() }()
 		from = f
 	case in.Prompt != nil:
 		line, err := in.Prompt("value of " + name + " (one line)")
 		if bytes.HasPrefix(line, []byte("-----BEGIN ")) {
-			return nil, outcome.Refuse(name+" was not set", "the prompt takes one line, and this is the first of several", "name its file with --from-file")
+			return nil, outcome.Refuse(name+" was not set", "the prompt takes one line, and this is the first of several",
+				"name its file with --from-file")
 		}
 		return line, err
 	}
@@ -51,7 +53,8 @@ func (in Input) read(name string) ([]byte, error) {
 // checkName refuses what is not the name of a secret. Its error does not repeat the argument, which may be NAME=VALUE.
 func checkName(name string) error {
 	if !estate.SecretName.MatchString(name) {
-		return outcome.Refuse("that is not the name of a secret", "a name has letters, digits and underscores; a value is never an argument, which other users could see",
+		return outcome.Refuse("that is not the name of a secret",
+			"a name has letters, digits and underscores; a value is never an argument, which other users could see",
 			advice.Sayf("pipe the value into `%s`", advice.Bastide("secrets", "set", advice.Env, "NAME")))
 	}
 	return nil
@@ -64,8 +67,9 @@ func Set(s *session.Session, name string, in Input) (changed bool, err error) {
 	}
 	declared, is := s.Estate.Secrets.Values[name]
 	if declared.SecretManager != "" {
-		return false, outcome.Refuse(name+" was not set", "the file takes it from "+declared.SecretManager+" in Secret Manager",
-			"store it there with scw; or write `"+name+": {}` in secrets.values, and run the command again")
+		return false,
+			outcome.Refuse(name+" was not set", "the file takes it from "+declared.SecretManager+" in Secret Manager",
+				"store it there with scw; or write `"+name+": {}` in secrets.values, and run the command again")
 	}
 	b, err := s.Bundle()
 	if err != nil {
@@ -80,7 +84,8 @@ func Set(s *session.Session, name string, in Input) (changed bool, err error) {
 	}
 	value, err := secretref.Value(data, "")
 	if err != nil {
-		return false, outcome.Refuse(name+" was not set", err.Error(), "pipe its value into the command, or name its file with --from-file")
+		return false, outcome.Refuse(name+" was not set", err.Error(),
+			"pipe its value into the command, or name its file with --from-file")
 	}
 	changed, err = s.Vault().Values().Change(b, func(all map[string]vault.Secret) error {
 		all[name] = vault.NewSecret(value)
@@ -105,7 +110,8 @@ func Remove(s *session.Session, name string) error {
 		if all[name].Empty() {
 			return notStored(s, name)
 		}
-		if users := usersOf(secretref.UsesOf(s.Estate).Of(name)); users != "" && s.Estate.Secrets.Values[name].SecretManager == "" {
+		users := usersOf(secretref.UsesOf(s.Estate).Of(name))
+		if users != "" && s.Estate.Secrets.Values[name].SecretManager == "" {
 			return outcome.Refuse(name+" was not removed", "it is used by "+users, "remove ${"+name+"} there first")
 		}
 		delete(all, name)

@@ -100,7 +100,8 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 	out.Backup = shown
 	if b.Unread != nil {
 		shown.Text = "unknown"
-		return newFinding(rankRest, problem.BackupUnread, subjectBackup, "the snapshots of etcd could not be read: "+b.Unread.Error())
+		return newFinding(rankRest, problem.BackupUnread, subjectBackup,
+			"the snapshots of etcd could not be read: "+b.Unread.Error())
 	}
 	if b.Newest != nil {
 		shown.Newest = &b.Newest.Taken
@@ -117,7 +118,8 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 		out.Pending = append(out.Pending, fmt.Sprintf(
 			"etcd has no backup of the last 7 days; take one with `%s`, or add `backup: {}` to the file", takeSnapshot))
 	case shown.Late:
-		p := newFinding(rankRest, problem.BackupLate, subjectBackup, fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
+		p := newFinding(rankRest, problem.BackupLate, subjectBackup,
+			fmt.Sprintf("etcd's snapshots are late: %s, and one is due every %s", shown.Text, b.Every))
 		if b.stoodIn(now) {
 			p.What = "the cluster's job for snapshots of etcd is late, so maintain has taken one: " + shown.Text
 		}

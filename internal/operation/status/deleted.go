@@ -48,8 +48,9 @@ func Deleted(ctx context.Context, v *session.Survey, uses []addons.Use) (out []p
 			out = append(out, deletedVolume(u, id).Problem)
 		default:
 			subject := "the VolumeSnapshotContent " + u.Name
-			out = append(out, newFinding(rankRest, problem.SnapshotDeleted, subject, subject+" cannot be restored: Scaleway has no snapshot "+id).
-				run(advice.Kubectl("get", "volumesnapshotcontent", u.Name), "names the VolumeSnapshot to delete").Problem)
+			out = append(out,
+				newFinding(rankRest, problem.SnapshotDeleted, subject, subject+" cannot be restored: Scaleway has no snapshot "+id).
+					run(advice.Kubectl("get", "volumesnapshotcontent", u.Name), "names the VolumeSnapshot to delete").Problem)
 		}
 	}
 	return out, nil
@@ -73,21 +74,25 @@ func stillReserved(ctx context.Context, v *session.Survey, zone string, ids []st
 // controller looks at a Service again when an annotation changes.
 func deletedBalancer(u addons.Use, id string, reserved []string, idle []scaleway.Lookalike) *finding {
 	subject := "the Service " + u.Namespace + "/" + u.Name
-	p := newFinding(rankRest, problem.LoadBalancerDeleted, subject, subject+" gets no traffic: Scaleway has no load balancer "+id)
+	p := newFinding(rankRest, problem.LoadBalancerDeleted, subject,
+		subject+" gets no traffic: Scaleway has no load balancer "+id)
 	keep := slices.Clone(reserved)
 	for _, l := range idle {
-		if len(u.Reserved) == 0 && l.Kind == blueprint.KindClusterAddress && (slices.Contains(u.Addresses, l.Name) || l.Name == u.Fixed) {
+		if len(u.Reserved) == 0 && l.Kind == blueprint.KindClusterAddress &&
+			(slices.Contains(u.Addresses, l.Name) || l.Name == u.Fixed) {
 			keep = append(keep, l.ID)
 		}
 	}
 	if u.External {
-		return p.run(advice.Kubectl("edit", "service", "--namespace", u.Namespace, u.Name), "lets you write the ID of another one into its annotation")
+		return p.run(advice.Kubectl("edit", "service", "--namespace", u.Namespace, u.Name),
+			"lets you write the ID of another one into its annotation")
 	}
 	annotate := advice.Kubectl("annotate", "service", "--namespace", u.Namespace, u.Name,
 		"--overwrite", "bastide/deleted-load-balancer="+id)
 	switch {
 	case len(keep) > 0:
-		return p.run(annotate.With(addons.ReservedAddresses+"="+strings.Join(keep, ",")), "gets it a new one at the old address")
+		return p.run(annotate.With(addons.ReservedAddresses+"="+strings.Join(keep, ",")),
+			"gets it a new one at the old address")
 	case len(u.Reserved) > 0:
 		annotate = annotate.With(addons.ReservedAddresses + "-")
 	}
@@ -104,7 +109,8 @@ func deletedVolume(u addons.Use, id string) *finding {
 	if u.Claim == "" {
 		return p.run(advice.Kubectl("delete", "persistentvolume", u.Name), "removes it from Kubernetes")
 	}
-	p.What = fmt.Sprintf("the claim %s/%s has lost its data: Scaleway has no volume %s (PersistentVolume %s)", u.Namespace, u.Claim, id, u.Name)
+	p.What = fmt.Sprintf("the claim %s/%s has lost its data: Scaleway has no volume %s (PersistentVolume %s)", u.Namespace,
+		u.Claim, id, u.Name)
 	return p.run(advice.Kubectl("delete", "persistentvolumeclaim", "--namespace", u.Namespace, u.Claim, "--wait=false"),
 		"deletes the claim once its pods are deleted; then create it again, empty or from a backup")
 }

@@ -23,7 +23,8 @@ func TestAServiceKeepsItsAddressIfThatIsLeft(t *testing.T) {
 		"the user manages it":      {addons.Use{External: true}, nil, "edit service --namespace shop web"},
 	} {
 		c.use.Namespace, c.use.Name = "shop", "web"
-		if p := deletedBalancer(c.use, "old", c.reserved, idle); !strings.HasSuffix(p.Advice.Command.String(), c.want) || !strings.Contains(p.Text(), "shop/web") {
+		p := deletedBalancer(c.use, "old", c.reserved, idle)
+		if !strings.HasSuffix(p.Advice.Command.String(), c.want) || !strings.Contains(p.Text(), "shop/web") {
 			t.Errorf("%s: %s", name, p)
 		}
 	}

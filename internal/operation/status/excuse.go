@@ -112,25 +112,29 @@ func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	return false
 }
 
-// changesStep says whether a step follows from a node that the run is changing: it is one of the node's own, or one that
-// lists nodes.
+// changesStep says whether a step follows from a node that the run is changing: it is one of the node's own, or one
+// that lists nodes.
 func (e Excuse) changesStep(st *Status, id string) bool {
 	step, _ := st.Survey.Graph.Step(id)
-	listsNodes := []blueprint.Kind{blueprint.KindKubernetesNodes, blueprint.KindEtcdMembers, blueprint.KindLBBackend, blueprint.KindDNSRecord}
+	listsNodes := []blueprint.Kind{blueprint.KindKubernetesNodes, blueprint.KindEtcdMembers, blueprint.KindLBBackend,
+		blueprint.KindDNSRecord}
 	return e.changes(step.Node) || len(e.Nodes) > 0 && slices.Contains(listsNodes, step.Kind)
 }
 
 // coversCheck also excuses a node that has not had its turn, because its versions and settings are still the old ones.
 func (e Excuse) coversCheck(c talos.Check) bool {
 	return e.changes(c.Node) || e.plans(blueprint.KindKubernetes) ||
-		slices.Contains(e.Steps, blueprint.ID(blueprint.KindTalos, c.Node)) || slices.Contains(e.Steps, blueprint.ID(blueprint.KindMachine, c.Node))
+		slices.Contains(e.Steps, blueprint.ID(blueprint.KindTalos, c.Node)) ||
+		slices.Contains(e.Steps, blueprint.ID(blueprint.KindMachine, c.Node))
 }
 
 func subjectOfCheck(c talos.Check) string { return c.Node + ": " + c.Name }
 
 // alive says that a node's Talos answers, or that Kubernetes calls it Ready.
 func (st *Status) alive(node string) bool {
-	answers := slices.ContainsFunc(st.Nodes, func(n talos.NodeStatus) bool { return n.Name == node && n.State == talos.Ours })
+	answers := slices.ContainsFunc(st.Nodes, func(n talos.NodeStatus) bool {
+		return n.Name == node && n.State == talos.Ours
+	})
 	return answers || slices.ContainsFunc(st.Kubernetes, func(n kube.Node) bool { return n.Name == node && n.Ready })
 }
 

@@ -30,7 +30,8 @@ func RenewKey(program string) advice.Advice {
 	return advice.Sayf("run `%s`, then `%s`", advice.Bastide("iam", advice.Env, program, advice.Pipe, "sh"), advice.Up())
 }
 
-// estateExpiry is the end of an estate that was created with --ttl. Its command keeps the estate, and does not delete it.
+// estateExpiry is the end of an estate that was created with --ttl. Its command keeps the estate, and does not delete
+// it.
 func estateExpiry(at time.Time) Expiry {
 	keep := advice.Sayf("after %s, `bastide destroy --expired` deletes it; keep it longer with `%s`",
 		at.Local().Format(time.TimeOnly), advice.Up("--ttl", "4h"))
@@ -52,7 +53,8 @@ func expiries(ctx context.Context, s operation.Env, v *session.Survey) (out []Ex
 	})
 	access, at, failed := v.Cloud.OwnKey(ctx)
 	add("your API key "+access, at, 30*day,
-		advice.Sayf("create another one with the commands of `%s`", advice.Bastide("iam", advice.Env, "bastide", "--new-key")))
+		advice.Sayf("create another one with the commands of `%s`",
+			advice.Bastide("iam", advice.Env, "bastide", "--new-key")))
 	addAuthorities := func(replaced, kept time.Time) {
 		add("the cluster's certificate authorities", replaced, 365*day,
 			advice.Sayf("run `%s`", advice.Bastide("secrets", "rotate-ca", advice.Env)))

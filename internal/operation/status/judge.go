@@ -44,7 +44,8 @@ type judge struct {
 
 // Judge turns what was read into the output.
 func Judge(name string, st *Status) ui.Status {
-	j := &judge{Status: st, out: rowsOf(name, st), down: map[string]*finding{}, unready: map[string]*finding{}, steps: map[string]*finding{}}
+	j := &judge{Status: st, out: rowsOf(name, st), down: map[string]*finding{}, unready: map[string]*finding{},
+		steps: map[string]*finding{}}
 	if len(j.out.Cloud) == 0 {
 		findings{j.gone(name)}.writeTo(&j.out)
 		return j.out
@@ -138,7 +139,8 @@ func (j *judge) diagnose() problem.Problem {
 		return d
 	}
 	j.control = j.add(ranked(rankControlPlane, d))
-	if d.Cause == problem.MemberBroken && s.Full.What != "" { // Kubernetes takes no writes, which is worse than that member
+	if d.Cause == problem.MemberBroken && s.Full.What != "" {
+		// Kubernetes takes no writes, which is worse than that member
 		j.add(newFinding(rankControlPlane, problem.EtcdFull, diagnosis.Subject, s.Full.What).advise(solveFirst))
 	}
 	j.absent = when(d.Cause == problem.NoClusterYet || d.Cause == problem.DataLost, j.control)
@@ -168,7 +170,8 @@ func (j *judge) etcd() {
 		return
 	}
 	add := func(subject, text string) {
-		j.add(newFinding(rankControlPlane, problem.ReadingsDiffer, subject, text).readAgain(), j.control, j.access, j.down[subject])
+		j.add(newFinding(rankControlPlane, problem.ReadingsDiffer, subject, text).readAgain(), j.control, j.access,
+			j.down[subject])
 	}
 	if h.Bootstrapped() && len(h.Members) == 0 {
 		add(diagnosis.Subject, "could not list etcd's members")
@@ -195,9 +198,11 @@ func (j *judge) expiries(now time.Time) {
 		j.out.Expiries = append(j.out.Expiries, ui.Expiry{What: e.What, At: e.At.UTC(), OK: !e.Soon(now)})
 		switch {
 		case now.After(e.At):
-			j.add(newFinding(rankRest, problem.Expired, e.What, e.What+" expired on "+e.At.Format(time.DateOnly)).advise(e.Renew))
+			j.add(newFinding(rankRest, problem.Expired, e.What,
+				e.What+" expired on "+e.At.Format(time.DateOnly)).advise(e.Renew))
 		case e.Soon(now):
-			j.out.Pending = append(j.out.Pending, fmt.Sprintf("%s expires on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
+			j.out.Pending = append(j.out.Pending,
+				fmt.Sprintf("%s expires on %s; %s", e.What, e.At.Format(time.DateOnly), e.Renew))
 		}
 	}
 }

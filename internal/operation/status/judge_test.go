@@ -42,11 +42,13 @@ func TestTwoLostControlPlaneNodesAreOneProblem(t *testing.T) {
 			got := w.wantCauses(want.controlPlane)
 			d := diagnosis.Of(w.ControlPlane)
 			text := printed(got, false)
-			if !strings.HasPrefix(text, "staging: not healthy\nproblem: "+d.What+"\n  do: "+advice.Fill(d.Advice.Text, "envs/staging")+"\n") || height(text) > 24 || strings.Contains(text, "firewall") {
+			if !strings.HasPrefix(text, "staging: not healthy\nproblem: "+d.What+"\n  do: "+advice.Fill(d.Advice.Text, "envs/staging")+"\n") ||
+				height(text) > 24 || strings.Contains(text, "firewall") {
 				t.Errorf("%d lines:\n%s", height(text), text)
 			}
 			folded := got.Causes[0].Consequences
-			if !strings.HasPrefix(got.Problems[0], d.What) || got.Causes[0].Advice.Command.String() != d.Advice.Command.String() || len(got.Problems) != 1+len(folded) || got.Alert == "" {
+			if !strings.HasPrefix(got.Problems[0], d.What) || got.Causes[0].Advice.Command.String() != d.Advice.Command.String() ||
+				len(got.Problems) != 1+len(folded) || got.Alert == "" {
 				t.Errorf("JSON has %q, %+v", got.Problems, got.Causes)
 			}
 			verbose := printed(got, true)
@@ -111,7 +113,9 @@ func TestADeletedLoadBalancerExplainsTheAPI(t *testing.T) {
 
 func TestAnAlarmExplainsNodesThatAreNotReady(t *testing.T) {
 	w := newWorld(t)
-	w.ControlPlane.Full = problem.Problem{What: "etcd is full (alarm NOSPACE)", Advice: advice.Sayf("run `%s`", advice.Bastide("etcd", "defrag", advice.Env))}
+	w.ControlPlane.Full = problem.Problem{
+		What: "etcd is full (alarm NOSPACE)", Advice: advice.Sayf("run `%s`", advice.Bastide("etcd", "defrag", advice.Env)),
+	}
 	w.Kubernetes[3].Ready = false
 	alarm := blueprint.ID(blueprint.KindEtcdAlarm, "staging")
 	w.Survey.Live.Steps[alarm] = plan.Observed{Step: alarm, Settled: true, Spec: blueprint.EtcdAlarm{Raised: "NOSPACE"}}
@@ -180,7 +184,8 @@ func TestStatusRepeatsChecks(t *testing.T) {
 	w := newWorld(t)
 	w.Checks = []talos.Check{{Node: "staging-cp-1", Name: "Talos version", OK: true}}
 	w.wantCauses()
-	w.Checks = append(w.Checks, talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: advice.Say("recreate it")})
+	w.Checks = append(w.Checks,
+		talos.Check{Node: "staging-cp-1", Name: "EPHEMERAL volume", Want: "at least 4096 MiB", Have: "1200 MiB", Fix: advice.Say("recreate it")})
 	if got := w.wantCauses("check-failed"); got.Problems[0] != "staging-cp-1: EPHEMERAL volume: have 1200 MiB, want at least 4096 MiB; recreate it" {
 		t.Error(got.Problems)
 	}
@@ -191,7 +196,8 @@ func TestStatusReportsPressure(t *testing.T) {
 	w.Kubernetes[3].Pressure = "DiskPressure"
 	w.Nodes[3].Address = talos.NodeStatus{}.Address // it has lost its address
 	got := w.wantCauses("node-not-ready")
-	if got.Nodes[3].Address != "" || !strings.Contains(got.Problems[0], "staging-system-1 is running, Kubernetes says Ready,DiskPressure: it takes no new pods") {
+	if got.Nodes[3].Address != "" ||
+		!strings.Contains(got.Problems[0], "staging-system-1 is running, Kubernetes says Ready,DiskPressure: it takes no new pods") {
 		t.Errorf("address %q, problems %q", got.Nodes[3].Address, got.Problems)
 	}
 }

@@ -28,7 +28,8 @@ func (j *judge) downNodes() {
 		}
 		unseen, unfinished := p.Cause == problem.NodeSilent, p.Cause == problem.NodeUnfinished
 		// If no control plane node answers either, the diagnosis names the way to the nodes.
-		nobody := j.ControlPlane.Has(diagnosis.Silent) && !slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
+		nobody := j.ControlPlane.Has(diagnosis.Silent) &&
+			!slices.ContainsFunc(j.Nodes, func(n talos.NodeStatus) bool { return n.State == talos.Ours })
 		if server.Turns.Role == estate.RoleControlPlane && !j.diagnosed(node) { // only the diagnosis advises on them
 			p.readAgain()
 			if j.Survey.WithoutTalos() {
@@ -38,7 +39,8 @@ func (j *judge) downNodes() {
 		if p.Cause == problem.StepRefused { // whatever the diagnosis says, up will not touch it
 			j.down[node] = j.add(p, when(slices.Contains(j.ControlPlane.In(diagnosis.DiskLocked), node), j.control))
 		} else {
-			j.down[node] = j.add(p, when(j.diagnosed(node), j.control), when(unseen, j.access), when(unseen && nobody, j.control),
+			j.down[node] = j.add(p, when(j.diagnosed(node), j.control), when(unseen, j.access),
+				when(unseen && nobody, j.control),
 				when(unfinished, j.stopped), when(!unseen, j.absent))
 		}
 		j.anyDown = cmp.Or(j.anyDown, j.down[node])
@@ -96,7 +98,8 @@ func (j *judge) whyDown(server blueprint.Step) *finding {
 	if j.Survey.WithoutTalos() {
 		silence = " does not report to Kubernetes"
 	}
-	p := down(problem.NodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"), "restarts it")
+	p := down(problem.NodeSilent, silence+", although its server runs").run(serverCommand(server, live, "reboot"),
+		"restarts it")
 	if server.Kind == blueprint.KindServer && !server.Turns.Frozen {
 		replace := advice.Bastide("node", "replace", advice.Env, node)
 		p.Advice = p.Advice.And(advice.Sayf("if that does not help, run `%s`", replace))
@@ -177,7 +180,9 @@ func (j *judge) notReady(role estate.Role, cause *finding) {
 
 // underPressure reports whether a node is Ready, but short of a resource such as disk space.
 func (j *judge) underPressure(node string) bool {
-	return slices.ContainsFunc(j.Kubernetes, func(k kube.Node) bool { return k.Name == node && k.Ready && k.Pressure != "" })
+	return slices.ContainsFunc(j.Kubernetes, func(k kube.Node) bool {
+		return k.Name == node && k.Ready && k.Pressure != ""
+	})
 }
 
 // describe says what Talos and Kubernetes report of a node.

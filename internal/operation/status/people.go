@@ -21,7 +21,8 @@ func issueAgain(name string) advice.Advice {
 func peopleExpiries(t *team.Layer) (out []Expiry) {
 	all := t.Expiries()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		out = append(out, Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: issueAgain(name)})
+		out = append(out,
+			Expiry{What: "the certificate of " + name, At: all[name], Early: team.RenewBefore, Renew: issueAgain(name)})
 	}
 	return out
 }

@@ -6,7 +6,8 @@
 // # Add a problem
 //
 //  1. Define its cause in outcome/problem, as the comment of that package says.
-//  2. If [Status] lacks the facts, add a field, and fill it in Read. Make no further round of calls if you can avoid it.
+//  2. If [Status] lacks the facts, add a field, and fill it in Read. Make no further round of calls if you can avoid
+//     it.
 //  3. Write a method of judge that calls j.add(newFinding(...)), and call it in Judge. If another problem can explain
 //     yours, pass that to add, and yours becomes its consequence.
 //  4. Add a case to judge_test.go, where newWorld gives you a healthy estate to break.
@@ -71,7 +72,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		all, unlisted = s.Snapshots(early)
 		snapshots = Snapshots(early, s.Session, all, unlisted)
 	})
-	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Reached: func(v *session.Survey) { ahead.begin(early, v) }})
+	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Reached: func(v *session.Survey) {
+		ahead.begin(early, v)
+	}})
 	if err != nil && (v == nil || v.WrongCluster == nil) {
 		return nil, err
 	}
@@ -94,7 +97,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 			}
 		})
 	}
-	asks := v.Cluster != nil && v.Inventory.HasServers() && (v.Inventory.GatewayIP().IsValid() || s.Estate.Public()) && v.NoAccess == nil
+	asks := v.Cluster != nil && v.Inventory.HasServers() && (v.Inventory.GatewayIP().IsValid() || s.Estate.Public()) &&
+		v.NoAccess == nil
 	if asks {
 		st.Endpoint = config.AddressesOf(v.Graph, v.Estate, v.Inventory.GatewayIP()).Endpoint()
 		v.Cluster.Place(v.Live)
@@ -173,7 +177,8 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	}
 	if unchecked != nil {
 		st.Unchecked = append(st.Unchecked, problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted)
-		st.Pending = append(st.Pending, "could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
+		st.Pending = append(st.Pending,
+			"could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
 	}
 }
 

@@ -45,7 +45,8 @@ func addOnsOf(st *Status) []ui.AddOn {
 		if action.Step.Kind != blueprint.KindAddOn || !read {
 			continue
 		}
-		a := ui.AddOn{Name: action.Step.Name, State: live.Status, Owner: cmp.Or(live.Owner, "bastide"), OK: action.Op == plan.Keep}
+		a := ui.AddOn{Name: action.Step.Name, State: live.Status, Owner: cmp.Or(live.Owner, "bastide"),
+			OK: action.Op == plan.Keep}
 		switch {
 		case a.OK && len(action.Uncompared) > 0:
 			a.State += "; not compared: " + ui.Plural(len(action.Uncompared), "part", "parts")
@@ -142,7 +143,8 @@ func etcdOf(h *talos.EtcdHealth) *ui.Etcd {
 		e.Picture = "could not list the members; these are in the file:\n" + h.Assumed().Bar()
 	}
 	for _, n := range h.Nodes {
-		m := ui.EtcdMember{Name: n.Node, ID: fmt.Sprintf("%016x", n.MemberID), Role: "voter", Leader: n.Leader, Healthy: memberWorks(n), Size: n.DBSize}
+		m := ui.EtcdMember{Name: n.Node, ID: fmt.Sprintf("%016x", n.MemberID), Role: "voter", Leader: n.Leader,
+			Healthy: memberWorks(n), Size: n.DBSize}
 		if n.MemberID == 0 {
 			m.ID, m.Role = memberOf(h, n.Node, missing)
 		} else if n.Learner {
@@ -155,7 +157,8 @@ func etcdOf(h *talos.EtcdHealth) *ui.Etcd {
 		e.Members = append(e.Members, m)
 	}
 	for _, m := range h.Members.Strangers() {
-		e.Members = append(e.Members, ui.EtcdMember{Name: m.Name, ID: fmt.Sprintf("%016x", m.ID), Role: m.Kind(), Note: m.Note})
+		e.Members = append(e.Members,
+			ui.EtcdMember{Name: m.Name, ID: fmt.Sprintf("%016x", m.ID), Role: m.Kind(), Note: m.Note})
 	}
 	e.OK = h.Members.Has() && h.Split == "" && len(h.Voters()) >= len(h.Nodes) && len(e.Alarms) == 0
 	return e

@@ -14,7 +14,8 @@ import (
 )
 
 func inCloud(a plan.Action) bool {
-	return slices.Contains([]blueprint.Layer{blueprint.LayerCloud, blueprint.LayerImages, blueprint.LayerDisks}, a.Step.Kind.Facts().Layer)
+	return slices.Contains([]blueprint.Layer{blueprint.LayerCloud, blueprint.LayerImages, blueprint.LayerDisks},
+		a.Step.Kind.Facts().Layer)
 }
 
 // ofStep is the problem of a step that nothing else explains.
@@ -81,26 +82,33 @@ func (j *judge) cloudSteps() {
 			continue
 		}
 		// An estate of the first release lacks this tag, and works.
-		if have, _ := j.Survey.Live.Steps[a.Step.ID].Spec.(blueprint.Volume); have.Key.Untagged && a.Op == plan.Update && len(a.Changes) == 1 {
-			line := fmt.Sprintf("encrypted disks lack the tag that opens them if their server is lost; `%s` adds it", advice.Up())
+		have, _ := j.Survey.Live.Steps[a.Step.ID].Spec.(blueprint.Volume)
+		if have.Key.Untagged && a.Op == plan.Update && len(a.Changes) == 1 {
+			line := fmt.Sprintf("encrypted disks lack the tag that opens them if their server is lost; `%s` adds it",
+				advice.Up())
 			if !slices.Contains(j.out.Pending, line) {
 				j.out.Pending = append(j.out.Pending, line)
 			}
 			continue
 		}
 		kind := a.Step.Kind
-		opensDoor := j.Survey.WrongCluster == nil && slices.ContainsFunc(way, func(d plan.Action) bool { return d.Step.ID == a.Step.ID && d.Op != plan.Keep })
+		opensDoor := j.Survey.WrongCluster == nil &&
+			slices.ContainsFunc(way, func(d plan.Action) bool { return d.Step.ID == a.Step.ID && d.Op != plan.Keep })
 		image := kind == blueprint.KindSnapshot || kind == blueprint.KindImageObject // only a missing disk needs one
 		members := kind == blueprint.KindLBBackend && a.Op == plan.Update
-		listed := j.addStep(a, j.ofStep(a), when(opensDoor, j.access), when(a.Op != plan.Refuse, cmp.Or(j.down[a.Step.Node], when(image, j.anyDown), when(members, j.control))))
+		listed := j.addStep(a, j.ofStep(a), when(opensDoor, j.access),
+			when(a.Op != plan.Refuse, cmp.Or(j.down[a.Step.Node], when(image, j.anyDown), when(members, j.control))))
 		if kind == blueprint.KindLoadBalancer || kind.Facts().PartOf == blueprint.KindLoadBalancer {
 			j.balancer = cmp.Or(j.balancer, listed)
 		}
 	}
 	for _, it := range j.Survey.Inventory.Items {
-		told := slices.ContainsFunc(j.actions, func(a plan.Action) bool { return a.Step.ID == it.Step && a.Op == plan.Refuse })
+		told := slices.ContainsFunc(j.actions, func(a plan.Action) bool {
+			return a.Step.ID == it.Step && a.Op == plan.Refuse
+		})
 		if it.Broken != "" && !told {
-			j.add(newFinding(rankRest, problem.ResourceBroken, string(it.Kind)+" "+it.CloudID, fmt.Sprintf("%s %s: %s", it.Kind, it.Name, it.Broken)))
+			j.add(newFinding(rankRest, problem.ResourceBroken, string(it.Kind)+" "+it.CloudID,
+				fmt.Sprintf("%s %s: %s", it.Kind, it.Name, it.Broken)))
 		}
 	}
 }
@@ -130,7 +138,8 @@ func (j *judge) clusterSteps() {
 			p.What = a.Step.ID + ": it could not be read"
 			j.add(p, unseen)
 		default: // pods wait for a node that is down, and some add-ons list the servers
-			j.addStep(a, p, when(unread, unseen), when(a.Op == plan.Wait, j.anyNode), when(a.Op == plan.Unknown && kind.Cluster(), j.anyDown),
+			j.addStep(a, p, when(unread, unseen), when(a.Op == plan.Wait, j.anyNode),
+				when(a.Op == plan.Unknown && kind.Cluster(), j.anyDown),
 				when(a.Op == plan.Update && kind == blueprint.KindAddOn, j.anyGone))
 		}
 	}
@@ -140,7 +149,8 @@ func (j *judge) clusterSteps() {
 // last reading says whether the API answers.
 func (j *judge) kubernetesNodes(a plan.Action, p, unseen *finding) *finding {
 	if missedAPI(j.Survey) {
-		return j.add(newFinding(rankRest, problem.ReadingsDiffer, subjectAPI, "the first reading got no nodes from Kubernetes, so it left out the add-ons").readAgain(),
+		return j.add(newFinding(rankRest, problem.ReadingsDiffer, subjectAPI,
+			"the first reading got no nodes from Kubernetes, so it left out the add-ons").readAgain(),
 			unseen, j.control, j.anyNode)
 	}
 	if a.Op != plan.Update || len(a.Changes) != 1 || a.Changes[0].Attribute != "ready" {
@@ -148,12 +158,15 @@ func (j *judge) kubernetesNodes(a plan.Action, p, unseen *finding) *finding {
 		return nil
 	}
 	have := strings.Fields(a.Changes[0].Have)
-	late := slices.DeleteFunc(strings.Fields(a.Changes[0].Want), func(node string) bool { return slices.Contains(have, node) })
+	late := slices.DeleteFunc(strings.Fields(a.Changes[0].Want), func(node string) bool {
+		return slices.Contains(have, node)
+	})
 	if len(late) == 0 {
 		j.addStep(a, p)
 		return nil
 	}
-	p = newFinding(rankNode, problem.ReadingsDiffer, a.Step.ID, "not ready at the first of two readings: "+strings.Join(late, ", ")).about(late...).readAgain()
+	p = newFinding(rankNode, problem.ReadingsDiffer, a.Step.ID,
+		"not ready at the first of two readings: "+strings.Join(late, ", ")).about(late...).readAgain()
 	cause := cmp.Or(j.down[late[0]], j.unready[late[0]], unseen)
 	if cause != nil {
 		p.What = a.Step.ID + ": not ready: " + strings.Join(late, ", ")
@@ -165,7 +178,8 @@ func (j *judge) kubernetesNodes(a plan.Action, p, unseen *finding) *finding {
 // leftovers adds what has the estate's tags, and no step.
 func (j *judge) leftovers() {
 	for _, stray := range j.Survey.Live.Strays {
-		group := stray.Kind == blueprint.KindPlacementGroup || stray.Kind == blueprint.KindSecurityGroup || stray.Kind == blueprint.KindSecurityRules
+		group := stray.Kind == blueprint.KindPlacementGroup || stray.Kind == blueprint.KindSecurityGroup ||
+			stray.Kind == blueprint.KindSecurityRules
 		if _, wanted := j.Survey.Graph.Step(stray.Step); group && stray.Step != "" && !wanted {
 			continue // of a deleted pool: it is free, and stays until destroy
 		}

@@ -23,7 +23,8 @@ func (r Reading) Failed() bool { return r.At.IsZero() }
 // Unread is the reading of an estate that could not be read. It is not healthy.
 func Unread(name string, err error) Reading {
 	out := ui.Status{Estate: name}
-	findings{newFinding(rankAccess, problem.StatusUnread, "reading the status", "the status could not be read: "+err.Error())}.writeTo(&out)
+	findings{newFinding(rankAccess, problem.StatusUnread, "reading the status",
+		"the status could not be read: "+err.Error())}.writeTo(&out)
 	return Reading{Status: out}
 }
 
@@ -81,6 +82,7 @@ func (r Reading) SeesAll() bool {
 
 func concerns(s ui.Status, subject string) bool {
 	return slices.ContainsFunc(s.Causes, func(p problem.Problem) bool {
-		return p.Subject == subject || slices.ContainsFunc(p.Consequences, func(c problem.Consequence) bool { return c.Subject == subject })
+		return p.Subject == subject ||
+			slices.ContainsFunc(p.Consequences, func(c problem.Consequence) bool { return c.Subject == subject })
 	})
 }

@@ -45,7 +45,8 @@ func APITrouble(err error) string {
 }
 
 // AskAdmin is the advice for a problem of which only Talos tells more.
-var AskAdmin = advice.Sayf("ask an admin to run `%s`, which also asks Talos and etcd", advice.Bastide("status", advice.Env))
+var AskAdmin = advice.Sayf("ask an admin to run `%s`, which also asks Talos and etcd",
+	advice.Bastide("status", advice.Env))
 
 // runTalosctl advises a command of talosctl. A user who cannot run it is sent to an admin.
 func (j *judge) runTalosctl(p *finding, effect string, args ...string) {

@@ -49,8 +49,9 @@ func newWorld(t *testing.T) world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := &session.Survey{Estate: e, Graph: g, Inventory: &scaleway.Inventory{Items: []scaleway.Item{{Kind: blueprint.KindVPC, Name: e.Name, Settled: true}}},
-		Live: plan.Live{Steps: map[string]plan.Observed{}, Unreachable: map[string]string{}}}
+	v := &session.Survey{Estate: e, Graph: g,
+		Inventory: &scaleway.Inventory{Items: []scaleway.Item{{Kind: blueprint.KindVPC, Name: e.Name, Settled: true}}},
+		Live:      plan.Live{Steps: map[string]plan.Observed{}, Unreachable: map[string]string{}}}
 	for i, step := range g.Steps {
 		if slices.ContainsFunc(step.Spec.Attributes(), func(a blueprint.Attribute) bool { return a.Unknown != "" }) {
 			g.Steps[i].Spec = spec{kind: step.Kind}
@@ -66,7 +67,8 @@ func newWorld(t *testing.T) world {
 		w.Kubernetes = append(w.Kubernetes, kube.Node{Name: n.Name, Ready: true})
 		if n.Role == estate.RoleControlPlane {
 			w.ControlPlane.Nodes = append(w.ControlPlane.Nodes, diagnosis.Node{Name: n.Name, Condition: diagnosis.Voting,
-				Restart: advice.Command{"scw", "instance", "server", "reboot", v.Live.Steps[blueprint.ID(blueprint.KindServer, n.Name)].CloudID, "zone=fr-par-1"}})
+				Restart: advice.Command{"scw", "instance", "server", "reboot", v.Live.Steps[blueprint.ID(blueprint.KindServer, n.Name)].CloudID,
+					"zone=fr-par-1"}})
 		}
 	}
 	return w

@@ -55,7 +55,9 @@ func (a *Archive) Missing(part string, err error) { a.Add(part, "", err) }
 
 // Write writes the archive as tar.gz, with its files in one folder. redact removes the secrets that
 // the command has learnt. It returns the names of the files, and what is missing.
-func (a *Archive) Write(to io.Writer, folder string, at time.Time, redact func(string) string) ([]string, []Gap, error) {
+func (a *Archive) Write(
+	to io.Writer, folder string, at time.Time, redact func(string) string,
+) ([]string, []Gap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	clean := func(text string) string { return mask.Log(a.Secrets.From(redact(advice.Fill(text, a.Env)))) }
@@ -69,7 +71,8 @@ func (a *Archive) Write(to io.Writer, folder string, at time.Time, redact func(s
 	for _, f := range slices.Concat([]file{{"README.txt", readme(gaps)}}, a.files) {
 		name := path.Clean("/" + f.name)[1:]
 		text := clean(f.text)
-		if err := w.WriteHeader(&tar.Header{Name: folder + "/" + name, Size: int64(len(text)), Mode: 0o600, ModTime: at}); err != nil {
+		if err := w.WriteHeader(&tar.Header{Name: folder + "/" + name, Size: int64(len(text)), Mode: 0o600,
+			ModTime: at}); err != nil {
 			return nil, nil, err
 		}
 		if _, err := io.WriteString(w, text); err != nil {

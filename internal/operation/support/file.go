@@ -17,17 +17,18 @@ import (
 // harmless are the fields of the file whose values are shown. The file may be invalid, so a field
 // that is not listed may be anything.
 var harmless = mask.Allow(map[string]string{
-	"file":                     "apiVersion kind name frozen",
-	"file.scaleway":            "project region zones",
-	"file.store.**":            "bucket endpoint region exclude",
-	"file.talos":               "version extensions snapshot kernelArgs=",
-	"file.talos.image":         "source",
-	"file.talos.patches.**":    "*",
-	"file.kubernetes":          "version",
-	"file.kubernetes.*":        "auditPolicy resources name configuration quota issuer username groups prefix",
-	"file.admin":               "cidrs door talosApi",
-	"file.people":              "name role groups",
-	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service namespace proxy version server caBundle",
+	"file":                  "apiVersion kind name frozen",
+	"file.scaleway":         "project region zones",
+	"file.store.**":         "bucket endpoint region exclude",
+	"file.talos":            "version extensions snapshot kernelArgs=",
+	"file.talos.image":      "source",
+	"file.talos.patches.**": "*",
+	"file.kubernetes":       "version",
+	"file.kubernetes.*":     "auditPolicy resources name configuration quota issuer username groups prefix",
+	"file.admin":            "cidrs door talosApi",
+	"file.people":           "name role groups",
+	"file.network|edge|api.**": "mode cidr pods services edgeAddress type pools loadBalancer names name service " +
+		"namespace proxy version server caBundle",
 
 	"file.kubernetes.*." + mask.ProgramPlaces + ".**": "*",
 
@@ -72,7 +73,9 @@ func (a *Archive) AddFile(env string) {
 	for _, d := range docs {
 		patches = append(patches, texts(below(below(d, "talos"), "patches"))...)
 		// Plans name the public SSH keys.
-		a.Secrets.Learn(slices.DeleteFunc(harmless.Node("file", d), func(f mask.Field) bool { return strings.HasPrefix(f.Was, "ssh-") }))
+		a.Secrets.Learn(slices.DeleteFunc(harmless.Node("file", d), func(f mask.Field) bool {
+			return strings.HasPrefix(f.Was, "ssh-")
+		}))
 	}
 	if e, _, err := estate.LoadFor(env, estate.Layout); err == nil {
 		patches = e.PatchFiles() // those of folders and patterns too

@@ -212,7 +212,8 @@ func (g *gathering) estate(ctx context.Context, s *session.Session, need estate.
 			troubled = g.nodes(ctx, c, v.Live)
 		}
 		if len(troubled) > mostNodes {
-			troubled, err = troubled[:mostNodes], fmt.Errorf("only %d nodes have logs here; these have none: %s", mostNodes, strings.Join(troubled[mostNodes:], ", "))
+			troubled, err = troubled[:mostNodes],
+				fmt.Errorf("only %d nodes have logs here; these have none: %s", mostNodes, strings.Join(troubled[mostNodes:], ", "))
 		}
 		for _, e := range c.Evidence(ctx, troubled) {
 			if e.Err != nil && s.Estate.Admin.TalosAPI == estate.TalosAPIOnDemand {
@@ -247,8 +248,11 @@ func troubledNodes(st *status.Status, shown ui.Status) []string {
 	var out []string
 	for _, n := range shown.Nodes {
 		cordoned := slices.ContainsFunc(st.Kubernetes, func(k kube.Node) bool { return k.Name == n.Name && !k.Schedulable })
-		if !n.OK || cordoned || slices.ContainsFunc(talos.Failed(st.Checks), func(c talos.Check) bool { return c.Node == n.Name }) ||
-			shown.Etcd != nil && slices.ContainsFunc(shown.Etcd.Members, func(m ui.EtcdMember) bool { return m.Name == n.Name && !m.Healthy }) {
+		if !n.OK || cordoned ||
+			slices.ContainsFunc(talos.Failed(st.Checks), func(c talos.Check) bool { return c.Node == n.Name }) ||
+			shown.Etcd != nil && slices.ContainsFunc(shown.Etcd.Members, func(m ui.EtcdMember) bool {
+				return m.Name == n.Name && !m.Healthy
+			}) {
 			out = append(out, n.Name)
 		}
 	}
@@ -259,7 +263,8 @@ func troubledNodes(st *status.Status, shown ui.Status) []string {
 func (g *gathering) printed(name string, show func(ui.Printer)) {
 	for _, format := range []string{"txt", "json"} {
 		var b bytes.Buffer
-		show(ui.New(ui.Options{Out: &b, Err: &b, JSON: format == "json", Width: 160, Environment: g.env, Redactor: g.Redactor}))
+		show(ui.New(ui.Options{Out: &b, Err: &b, JSON: format == "json", Width: 160, Environment: g.env,
+			Redactor: g.Redactor}))
 		g.archive.Add(name+"."+format, b.String(), nil)
 	}
 }
@@ -268,17 +273,20 @@ func (g *gathering) printed(name string, show func(ui.Printer)) {
 // that are set. The versions of the nodes are in the status.
 func versionsText(version string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "bastide %s (%s, %s/%s)\ntime %s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH, time.Now().Format(time.RFC3339))
+	fmt.Fprintf(&b, "bastide %s (%s, %s/%s)\ntime %s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH,
+		time.Now().Format(time.RFC3339))
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, m := range info.Deps {
-			if slices.ContainsFunc([]string{"/machinery", "/scaleway-sdk-go", "/client-go", "helm.sh/", "/minio-go"}, func(part string) bool { return strings.Contains(m.Path, part) }) {
+			if slices.ContainsFunc([]string{"/machinery", "/scaleway-sdk-go", "/client-go", "helm.sh/", "/minio-go"},
+				func(part string) bool { return strings.Contains(m.Path, part) }) {
 				fmt.Fprintf(&b, "%s %s\n", m.Path, m.Version)
 			}
 		}
 	}
 	for _, entry := range slices.Sorted(slices.Values(os.Environ())) {
 		name, value, _ := strings.Cut(entry, "=")
-		if value != "" && (strings.HasPrefix(name, "SCW_") || strings.HasPrefix(name, "BASTIDE_") || name == "SSH_AUTH_SOCK" || strings.HasSuffix(strings.ToUpper(name), "_PROXY")) {
+		if value != "" && (strings.HasPrefix(name, "SCW_") || strings.HasPrefix(name, "BASTIDE_") ||
+			name == "SSH_AUTH_SOCK" || strings.HasSuffix(strings.ToUpper(name), "_PROXY")) {
 			fmt.Fprintf(&b, "%s is set\n", name)
 		}
 	}

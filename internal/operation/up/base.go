@@ -17,7 +17,9 @@ func withBase(s *session.Session, path string) func(*session.Survey) error {
 		c.Path, c.Quiet = path, true
 		base, err := session.Open(c)
 		if err == nil && base.Estate.Name != s.Estate.Name {
-			s.Warn([]string{"warning: --base is left out, because it is the estate " + base.Estate.Name + ", not " + s.Estate.Name})
+			s.Warn([]string{
+				"warning: --base is left out, because it is the estate " + base.Estate.Name + ", not " + s.Estate.Name,
+			})
 			return nil
 		}
 		if err == nil {

@@ -63,7 +63,8 @@ type up struct {
 // Run makes the estate match its file, and checks the running nodes.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
 	if o.TTL > 0 && e.Estate.IsProtected() {
-		return operation.Result{}, outcome.Refuse(e.Estate.Name+" gets no deadline", "the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
+		return operation.Result{}, outcome.Refuse(e.Estate.Name+" gets no deadline",
+			"the file says protected: true, so `destroy --expired` would refuse, and it would cost money for ever",
 			"run the command without --ttl, or write protected: false")
 	}
 	c, err := operation.NewConverger(e, "up")
@@ -98,7 +99,8 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		return written
 	})
 	guards := guard.Ask(ctx, u.session)
-	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires, Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
+		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
 	var refused error
 	u.guards, refused = guards()
 	if err != nil || refused != nil {
@@ -111,9 +113,11 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
 	if have := v.Inventory.Expires; u.TTL > 0 && !have.Equal(u.expires) {
 		if begun(v) && have.IsZero() {
-			return nil, outcome.Refuse(v.Estate.Name+" gets no deadline", "it was created without --ttl, so it may be needed", "run the command without --ttl")
+			return nil, outcome.Refuse(v.Estate.Name+" gets no deadline", "it was created without --ttl, so it may be needed",
+				"run the command without --ttl")
 		}
-		v.Planned.Notes = append(v.Planned.Notes, "new deadline: "+u.expires.Local().Format(time.DateTime)+"; then bastide destroy --expired deletes the estate")
+		v.Planned.Notes = append(v.Planned.Notes,
+			"new deadline: "+u.expires.Local().Format(time.DateTime)+"; then bastide destroy --expired deletes the estate")
 	}
 	return v, nil
 }
@@ -121,7 +125,9 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 // begun says whether the estate exists, at least in part.
 func begun(v *operation.Survey) bool {
 	return v.Inventory.HasServers() ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool { return scaleway.IsRoot(v.Estate, step) })
+		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool {
+			return scaleway.IsRoot(v.Estate, step)
+		})
 }
 
 // checkApproval refuses another plan than the approved one. The last plan that it checks is the first one
@@ -129,7 +135,8 @@ func begun(v *operation.Survey) bool {
 func (u *up) checkApproval(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	if u.Approved != "" && !v.Planned.Empty() && v.Planned.ID() != u.Approved {
 		u.Target.Show(v)
-		return nil, outcome.Refuse("this is not the approved plan "+u.Approved, "the ID is wrong, or the estate or the file has changed since",
+		return nil, outcome.Refuse("this is not the approved plan "+u.Approved,
+			"the ID is wrong, or the estate or the file has changed since",
 			advice.Sayf("run `%s` again, and approve its ID", advice.Bastide("plan", advice.Env, "--output", "markdown")))
 	}
 	if v.Locked {
@@ -168,7 +175,8 @@ func (u *up) forgetDisks(v *session.Survey) error {
 	}
 	for _, node := range u.Reinstall {
 		if !slices.Contains(metal, node) {
-			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal", "name one of "+strings.Join(metal, ", "))
+			return outcome.Refuse("cannot write the disk of "+node+" again", "the file has no such node on Elastic Metal",
+				"name one of "+strings.Join(metal, ", "))
 		}
 		disk := blueprint.ID(blueprint.KindMetalDisk, node)
 		delete(v.Live.Steps, disk)
@@ -181,7 +189,8 @@ func (u *up) forgetDisks(v *session.Survey) error {
 func (u *up) permit(p plan.Plan) error {
 	for _, a := range p.Having(plan.Update) {
 		if u.Try > 0 && a.Step.Kind == blueprint.KindMachine && a.Disruption == plan.Reboot {
-			return outcome.Refuse("--try does not work for this plan", "the change of "+a.Step.Node+" needs a reboot, and Talos cannot undo that",
+			return outcome.Refuse("--try does not work for this plan",
+				"the change of "+a.Step.Node+" needs a reboot, and Talos cannot undo that",
 				advice.Sayf("run %s without --try; nothing was changed", advice.Up()))
 		}
 	}
@@ -189,7 +198,8 @@ func (u *up) permit(p plan.Plan) error {
 }
 
 func (u *up) resume() string {
-	command := u.Target.Command() + operation.TimeFlag("--try", u.Try) + operation.TimeFlag("--ttl", u.TTL) + operation.DrainFlag(u.Drain) +
+	command := u.Target.Command() + operation.TimeFlag("--try", u.Try) + operation.TimeFlag("--ttl",
+		u.TTL) + operation.DrainFlag(u.Drain) +
 		shell.ListFlag("--skip-check", u.SkipChecks)
 	if u.Options.NewCluster && (u.Last == nil || operation.Begins(u.Last.Planned)) {
 		command += " --new-cluster"
@@ -221,5 +231,6 @@ func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) 
 		return p, errors.Join(err, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
 	}
 	// If access needs a repair by hand, say that before what depends on it.
-	return p, cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
+	return p,
+		cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
 }

@@ -23,7 +23,8 @@ func OfVersions(a plan.Action) bool {
 func Besides(v *session.Survey) []string {
 	others := v.Cluster.Lag().Others
 	for _, a := range v.Plan().Actions {
-		unready := a.Step.Kind == blueprint.KindKubernetesNodes && len(a.Changes) == 1 && a.Changes[0].Attribute == "ready" // it only waits
+		// it only waits
+		unready := a.Step.Kind == blueprint.KindKubernetesNodes && len(a.Changes) == 1 && a.Changes[0].Attribute == "ready"
 		if a.Op != plan.Keep && a.Op != plan.Wait && !unready && !OfVersions(a) {
 			others = append(others, "the step "+a.Step.ID)
 		}

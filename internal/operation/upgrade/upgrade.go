@@ -123,7 +123,8 @@ func (u upgrade) prepare(v *operation.Survey) func(context.Context) error {
 func (u upgrade) permit(p plan.Plan) error {
 	for _, n := range u.Last.Estate.Nodes() {
 		if n.Frozen && n.Role == estate.RoleControlPlane && upgrades(p, blueprint.KindTalos, blueprint.KindKubernetes) {
-			return outcome.Refuse("the cluster is not upgraded: "+n.Name+" is frozen", "control plane nodes have to run the same versions",
+			return outcome.Refuse("the cluster is not upgraded: "+n.Name+" is frozen",
+				"control plane nodes have to run the same versions",
 				"remove it from `frozen` in the file first; nothing was changed")
 		}
 	}

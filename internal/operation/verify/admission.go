@@ -39,7 +39,8 @@ func (r *run) admission(ctx context.Context, s *checkedTenant) result {
 		}
 	}
 	found := r.policies.Admission(ctx, s.namespace)
-	return judgePolicies(name, found, "closed: "+ui.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
+	return judgePolicies(name, found,
+		"closed: "+ui.Plural(len(found.InForce), "policy", "policies")+" in force, each checked by itself")
 }
 
 // judgePolicies fails if a policy is off, and names each such policy.

@@ -78,8 +78,9 @@ func (r *run) service(ctx context.Context) []result {
 	if !slices.ContainsFunc(r.nodes, func(n core.Node) bool { return n.Name != s.Spec.NodeName && takesPods(n) }) {
 		return one(notRun(name, &advisedError{"only " + s.Spec.NodeName + " is ready for pods", seeStatus}))
 	}
-	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name}, Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
-		Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}
+	service := core.Service{ObjectMeta: meta.ObjectMeta{Name: s.Name},
+		Spec: core.ServiceSpec{Selector: map[string]string{podLabel: s.Name},
+			Ports: []core.ServicePort{{Port: int32(r.ports.server), TargetPort: intstr.FromInt32(int32(r.ports.server))}}}}
 	if err := r.api.Create(ctx, resourcePath(s.Namespace, "services"), false, service, &service); err != nil {
 		return one(notRun(name, err))
 	}

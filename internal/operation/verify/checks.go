@@ -36,10 +36,18 @@ func always(*estate.Estate) bool { return true }
 var checks = []check{
 	{name: "pod", applies: always},
 	{name: "dns", applies: always, run: (*run).dns},
-	{name: "service", needs: "two nodes", applies: func(e *estate.Estate) bool { return len(e.PossibleNodes()) > 1 }, run: (*run).service},
-	{name: "volume", needs: "addons.storage", applies: func(e *estate.Estate) bool { return e.Addons.Storage.On() }, run: (*run).volume},
-	{name: "edge", needs: "edge.hosts", applies: func(e *estate.Estate) bool { return e.Edge.Serves() }, run: (*run).edge, worksWithoutPods: true},
-	{name: "sandbox", needs: "tenants or addons.sandbox", applies: func(e *estate.Estate) bool { return hasTenants(e) || e.Addons.Sandbox.On() }, run: (*run).sandbox},
+	{name: "service", needs: "two nodes", applies: func(e *estate.Estate) bool {
+		return len(e.PossibleNodes()) > 1
+	}, run: (*run).service},
+	{name: "volume", needs: "addons.storage", applies: func(e *estate.Estate) bool {
+		return e.Addons.Storage.On()
+	}, run: (*run).volume},
+	{name: "edge", needs: "edge.hosts", applies: func(e *estate.Estate) bool {
+		return e.Edge.Serves()
+	}, run: (*run).edge, worksWithoutPods: true},
+	{name: "sandbox", needs: "tenants or addons.sandbox", applies: func(e *estate.Estate) bool {
+		return hasTenants(e) || e.Addons.Sandbox.On()
+	}, run: (*run).sandbox},
 	{name: "tenants", needs: "tenants", applies: hasTenants, run: (*run).tenants, needsOnlyAPI: true},
 }
 
@@ -84,7 +92,8 @@ func (r *run) verify(ctx context.Context, chosen []check) (results []result, err
 	defer beating.Wait()
 	defer end()
 	var unswept error
-	if err = r.createNamespace(ctx, r.namespace(), map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}); err != nil {
+	err = r.createNamespace(ctx, r.namespace(), map[string]string{"pod-security.kubernetes.io/enforce": "restricted"})
+	if err != nil {
 		err = outcome.CannotTell("no check could run", "", seeStatus).Because(err)
 	} else {
 		r.notice("running pods in the namespace " + r.namespace())
@@ -131,7 +140,8 @@ func (r *run) runChecks(ctx context.Context, chosen []check) []result {
 			if err != nil {
 				r.noPods = errors.New("the check pod did not pass")
 			}
-		case r.noPods != nil && !c.needsOnlyAPI && (silent || !c.worksWithoutPods): // nodes that run no containers run no proxy either
+		case r.noPods != nil && !c.needsOnlyAPI && (silent || !c.worksWithoutPods):
+			// nodes that run no containers run no proxy either
 			found[i] = one(notRun(c.name, r.noPods))
 		default:
 			running.Go(func() { found[i] = c.run(r, ctx) })

@@ -84,7 +84,8 @@ func (r *run) readTables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t
 		return t, errors.New("it is not ready")
 	}
 	debug := func(args ...string) ([]byte, error) {
-		return r.api.Output(ctx, kube.Container{Namespace: "kube-system", Pod: agents[i].Name, Name: "cilium-agent"}, append([]string{"cilium-dbg"}, args...)...)
+		return r.api.Output(ctx, kube.Container{Namespace: "kube-system", Pod: agents[i].Name, Name: "cilium-agent"},
+			append([]string{"cilium-dbg"}, args...)...)
 	}
 	text, err := debug("endpoint", "get", "cep-name:"+p.Namespace+"/"+p.Name, "-o", "json")
 	if err != nil {
@@ -100,7 +101,8 @@ func (r *run) readTables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t
 			}
 		}
 	}
-	if json.Unmarshal(text, &endpoints) != nil || len(endpoints) != 1 || endpoints[0].Status.Policy.Realized.Enabled == "" {
+	if json.Unmarshal(text, &endpoints) != nil || len(endpoints) != 1 ||
+		endpoints[0].Status.Policy.Realized.Enabled == "" {
 		return t, unknownForm("endpoint get")
 	}
 	t.audits = strings.HasPrefix(endpoints[0].Status.Policy.Realized.Enabled, "audit")
@@ -120,7 +122,8 @@ func (r *run) readTables(ctx context.Context, p *core.Pod, to netip.AddrPort) (t
 		return t, err
 	}
 	// A table that was not understood would look like one that allows nothing. Each pod may send something.
-	if json.Unmarshal(text, &t.entries) != nil || !slices.ContainsFunc(t.entries, func(e entry) bool { return e.Key.TrafficDirection == egress }) ||
+	if json.Unmarshal(text, &t.entries) != nil ||
+		!slices.ContainsFunc(t.entries, func(e entry) bool { return e.Key.TrafficDirection == egress }) ||
 		slices.ContainsFunc(t.entries, func(e entry) bool {
 			return e.Key.Prefixlen < keyBits || e.Key.Prefixlen > keyBits+protocolBits+portBits
 		}) {
@@ -160,7 +163,8 @@ func (t tables) longest(identity uint32) (best *entry) {
 	for i, e := range t.entries {
 		k := e.Key
 		differs := (uint32(k.Nexthdr)<<portBits | uint32(bits.ReverseBytes16(k.DestPortNetwork))) ^ packet
-		if k.TrafficDirection == egress && k.Identity == identity && differs>>(keyBits+protocolBits+portBits-k.Prefixlen) == 0 &&
+		if k.TrafficDirection == egress && k.Identity == identity &&
+			differs>>(keyBits+protocolBits+portBits-k.Prefixlen) == 0 &&
 			(best == nil || k.Prefixlen > best.Key.Prefixlen) {
 			best = &t.entries[i]
 		}

@@ -205,7 +205,8 @@ func (c *cluster) start(at string, p *core.Pod) {
 		}
 		prelude += `nc() { case " ` + strings.Join(open, " ") + ` " in *" $3 "*) command nc "$@" ;; *) return 1 ;; esac; }` + "\n"
 	}
-	argv[2] = prelude + strings.NewReplacer(resultFile, dir+"/result", "/etc/resolv.conf", c.dir+"/resolv.conf", "/scratch", dir, "/volume", dir).Replace(argv[2])
+	argv[2] = prelude + strings.NewReplacer(resultFile, dir+"/result", "/etc/resolv.conf", c.dir+"/resolv.conf", "/scratch", dir, "/volume",
+		dir).Replace(argv[2])
 	ctx, stop := context.WithCancel(context.Background())
 	c.stops[at] = stop
 	cmd := c.busybox(ctx, argv)
@@ -230,7 +231,9 @@ func (c *cluster) start(at string, p *core.Pod) {
 
 func finish(p *core.Pod, message string) {
 	p.Status.Phase, p.Status.Conditions = core.PodSucceeded, nil
-	p.Status.ContainerStatuses = []core.ContainerStatus{{Name: container, State: core.ContainerState{Terminated: &core.ContainerStateTerminated{Message: message}}}}
+	p.Status.ContainerStatuses = []core.ContainerStatus{
+		{Name: container, State: core.ContainerState{Terminated: &core.ContainerStateTerminated{Message: message}}},
+	}
 }
 
 func (c *cluster) busybox(ctx context.Context, argv []string) *exec.Cmd {

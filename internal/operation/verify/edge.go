@@ -66,7 +66,8 @@ func (r *run) edge(ctx context.Context) []result {
 	return out
 }
 
-// awaitOrders gives new certificates as much time as a pod has, because up waits for none. The requests decide the result.
+// awaitOrders gives new certificates as much time as a pod has, because up waits for none. The requests decide the
+// result.
 func (r *run) awaitOrders(ctx context.Context) {
 	ctx, end := context.WithTimeout(ctx, r.Wait)
 	defer end()
@@ -100,7 +101,10 @@ type page struct {
 type exchange func(net.Conn) error
 
 // checkHost requests a host from each address of the edge. through opens the connection, from here or from a pod.
-func (r *run) checkHost(ctx context.Context, name, host string, roots *x509.CertPool, through func(context.Context, netip.AddrPort, exchange) error) result {
+func (r *run) checkHost(
+	ctx context.Context, name, host string, roots *x509.CertPool, through func(context.Context, netip.AddrPort,
+		exchange) error,
+) result {
 	var got page
 	for _, address := range r.addresses.Edge {
 		err := through(ctx, netip.AddrPortFrom(address, r.ports.https), func(conn net.Conn) (err error) {
@@ -120,7 +124,8 @@ func (r *run) checkHost(ctx context.Context, name, host string, roots *x509.Cert
 			return fail(problem.VerifyEdge, name, "%s does not answer: %s", address, err)
 		}
 	}
-	return pass(name, "%s: status %d, certificate valid until %s", listed(texts(r.addresses.Edge)), got.status, got.expires.UTC().Format(time.DateOnly))
+	return pass(name, "%s: status %d, certificate valid until %s", listed(texts(r.addresses.Edge)), got.status,
+		got.expires.UTC().Format(time.DateOnly))
 }
 
 // request gets the first page of a host. Any status counts, because the application decides it.

@@ -110,8 +110,10 @@ func newFixture(t *testing.T) *fixture {
 	}
 	b.serveNames()
 	b.estate = &estate.Estate{Name: "test", ControlPlane: estate.ControlPlane{Count: 1}, Pools: []estate.Pool{{Name: "w", Count: 1}},
-		Scaleway: estate.Scaleway{Zones: []string{"fr-par-1"}}, Network: estate.Network{CIDR: estate.Prefix{Prefix: netip.MustParsePrefix(c.network + ".0/24")}},
-		Addons: estate.Addons{Storage: estate.Storage{Enabled: new(true)}}, Services: estate.Services{Postgres: &estate.Postgres{}}, DNS: &estate.DNS{Zone: host},
+		Scaleway: estate.Scaleway{Zones: []string{"fr-par-1"}},
+		Network:  estate.Network{CIDR: estate.Prefix{Prefix: netip.MustParsePrefix(c.network + ".0/24")}},
+		Addons:   estate.Addons{Storage: estate.Storage{Enabled: new(true)}}, Services: estate.Services{Postgres: &estate.Postgres{}},
+		DNS: &estate.DNS{Zone: host},
 		Edge: estate.Edge{Hosts: []estate.EdgeHost{{Name: host}},
 			ACME: estate.ACME{Authorities: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: edge.Certificate().Raw}))}},
 		Tenants: &estate.Tenants{Pools: []string{"w"}, Runtime: estate.RuntimeGVisor, Internet: new(true), Namespaces: []estate.Tenant{{Name: "acme"}}}}
@@ -138,9 +140,11 @@ func (b *fixture) seed() {
 	b.put("/apis/storage.k8s.io/v1/csinodes/test-w-1", storage.CSINode{ObjectMeta: meta.ObjectMeta{Name: "test-w-1"},
 		Spec: storage.CSINodeSpec{Drivers: []storage.CSINodeDriver{{Name: driver}}}})
 	b.put("/apis/storage.k8s.io/v1/storageclasses/"+storageClass, storage.StorageClass{})
-	b.put(resourcePath("default", "services/kubernetes"), core.Service{Spec: core.ServiceSpec{ClusterIP: b.network + serviceAddress, Ports: []core.ServicePort{{Port: int32(b.port)}}}})
-	b.put(resourcePath("kube-system", "pods/cilium"), core.Pod{ObjectMeta: meta.ObjectMeta{Name: "cilium", Labels: map[string]string{"k8s-app": "cilium"}},
-		Status: core.PodStatus{Conditions: []core.PodCondition{{Type: core.PodReady, Status: core.ConditionTrue}}}})
+	b.put(resourcePath("default", "services/kubernetes"),
+		core.Service{Spec: core.ServiceSpec{ClusterIP: b.network + serviceAddress, Ports: []core.ServicePort{{Port: int32(b.port)}}}})
+	b.put(resourcePath("kube-system", "pods/cilium"),
+		core.Pod{ObjectMeta: meta.ObjectMeta{Name: "cilium", Labels: map[string]string{"k8s-app": "cilium"}},
+			Status: core.PodStatus{Conditions: []core.PodCondition{{Type: core.PodReady, Status: core.ConditionTrue}}}})
 }
 
 func (b *fixture) serveNames() {
@@ -162,7 +166,8 @@ func (b *fixture) serveNames() {
 			for address := range strings.FieldsSeq(b.records[m.Questions[0].Name.String()]) {
 				m.RCode = dnsmessage.RCodeSuccess
 				m.Answers = append(m.Answers, dnsmessage.Resource{
-					Header: dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Class: dnsmessage.ClassINET}, Body: &dnsmessage.AResource{A: netip.MustParseAddr(address).As4()}})
+					Header: dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Class: dnsmessage.ClassINET},
+					Body:   &dnsmessage.AResource{A: netip.MustParseAddr(address).As4()}})
 			}
 			b.mu.Unlock()
 			_, _ = conn.WriteTo(must(m.Pack()), from)
@@ -174,8 +179,9 @@ func (b *fixture) newRun(names ...string) *run {
 	at := func(host string) netip.Addr { return netip.MustParseAddr(b.network + host) }
 	return &run{Options: Options{Checks: names, Image: Image, Wait: time.Hour}, Estate: b.estate, api: b.api,
 		policies: b.policies,
-		addresses: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)}, Database: netip.AddrPortFrom(at(databaseAddress), b.port),
-			Nodes: map[string]netip.Addr{"test-cp-1": at(controlAddress), "test-w-1": at(workerAddress)}},
+		addresses: output.Addresses{API: at(balancerAddress), Edge: []netip.Addr{at(edgeAddress)},
+			Database: netip.AddrPortFrom(at(databaseAddress), b.port),
+			Nodes:    map[string]netip.Addr{"test-cp-1": at(controlAddress), "test-w-1": at(workerAddress)}},
 		notice: func(text string) {
 			b.mu.Lock()
 			defer b.mu.Unlock()

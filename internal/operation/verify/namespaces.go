@@ -33,11 +33,13 @@ func (r *run) namespace() string { return "bastide-verify-" + r.id }
 func (r *run) createNamespace(ctx context.Context, name string, labels map[string]string) error {
 	ctx = context.WithoutCancel(ctx) // after Ctrl-C, the namespace might otherwise appear after the clean-up
 	labels[runLabel] = r.id
-	if err := r.api.Post(ctx, namespaces, core.Namespace{ObjectMeta: meta.ObjectMeta{Name: name, Labels: labels}}); err != nil {
+	if err := r.api.Post(ctx, namespaces,
+		core.Namespace{ObjectMeta: meta.ObjectMeta{Name: name, Labels: labels}}); err != nil {
 		return fmt.Errorf("the namespace %s was not created: %s", name, kube.Why(err))
 	}
 	// Pods need the default service account, and Kubernetes may take a while to create it.
-	err := r.api.Post(ctx, resourcePath(name, "serviceaccounts"), core.ServiceAccount{ObjectMeta: meta.ObjectMeta{Name: "default"}})
+	err := r.api.Post(ctx, resourcePath(name, "serviceaccounts"),
+		core.ServiceAccount{ObjectMeta: meta.ObjectMeta{Name: "default"}})
 	if apierrors.IsAlreadyExists(err) {
 		return nil
 	}
@@ -112,7 +114,9 @@ func (r *run) remove(ctx context.Context, id string) error {
 	ofRun := url.Values{"labelSelector": {runLabel + "=" + id}}
 	pods := func() ([]core.Pod, error) {
 		all, err := kube.List[core.Pod](ctx, r.api, "/api/v1/pods", ofRun)
-		return slices.DeleteFunc(all, func(p core.Pod) bool { return !belongsToRun(p.Namespace, id) && !strings.HasPrefix(p.Name, first+"-") }), err
+		return slices.DeleteFunc(all, func(p core.Pod) bool {
+			return !belongsToRun(p.Namespace, id) && !strings.HasPrefix(p.Name, first+"-")
+		}), err
 	}
 	claim, err := r.settledClaim(ctx, first)
 	if err != nil {
@@ -141,7 +145,8 @@ func (r *run) remove(ctx context.Context, id string) error {
 	case err != nil:
 		return err
 	case !gone:
-		return fmt.Errorf("the pod %s/%s is deleted, and has not ended on %s", left[0].Namespace, left[0].Name, left[0].Spec.NodeName)
+		return fmt.Errorf("the pod %s/%s is deleted, and has not ended on %s", left[0].Namespace, left[0].Name,
+			left[0].Spec.NodeName)
 	case claim != nil:
 		return r.removeVolume(ctx, claim)
 	}

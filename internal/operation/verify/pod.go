@@ -50,7 +50,9 @@ func (r *run) pod(name, script string, args ...string) *core.Pod {
 		}
 	}
 	p.Spec.Affinity = &core.Affinity{NodeAffinity: &core.NodeAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []core.PreferredSchedulingTerm{{
-		Weight: 100, Preference: core.NodeSelectorTerm{MatchExpressions: []core.NodeSelectorRequirement{{Key: controlPlane, Operator: core.NodeSelectorOpDoesNotExist}}},
+		Weight: 100, Preference: core.NodeSelectorTerm{
+			MatchExpressions: []core.NodeSelectorRequirement{{Key: controlPlane, Operator: core.NodeSelectorOpDoesNotExist}},
+		},
 	}}}}
 	return p
 }
@@ -59,16 +61,22 @@ func (r *run) pod(name, script string, args ...string) *core.Pod {
 func (r *run) plainPod(namespace, name, script string, args ...string) *core.Pod {
 	user := new(int64(nobody))
 	return &core.Pod{
-		ObjectMeta: meta.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{runLabel: r.id, podLabel: name}},
+		ObjectMeta: meta.ObjectMeta{
+			Namespace: namespace, Name: name, Labels: map[string]string{runLabel: r.id, podLabel: name},
+		},
 		Spec: core.PodSpec{
-			RestartPolicy: core.RestartPolicyNever, ActiveDeadlineSeconds: new(int64(r.podDeadline().Seconds())), TerminationGracePeriodSeconds: new(int64(1)),
-			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+			RestartPolicy: core.RestartPolicyNever, ActiveDeadlineSeconds: new(int64(r.podDeadline().Seconds())),
+			TerminationGracePeriodSeconds: new(int64(1)),
+			AutomountServiceAccountToken:  new(false), EnableServiceLinks: new(false),
 			SecurityContext: &core.PodSecurityContext{RunAsNonRoot: new(true), RunAsUser: user, RunAsGroup: user, FSGroup: user,
 				SeccompProfile: &core.SeccompProfile{Type: core.SeccompProfileTypeRuntimeDefault}},
 			Volumes: []core.Volume{{Name: "work", VolumeSource: core.VolumeSource{EmptyDir: &core.EmptyDirVolumeSource{}}}},
 			Containers: []core.Container{{
-				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", withSeal(script), name}, args...), TerminationMessagePath: resultFile,
-				Env:          []core.EnvVar{{Name: "NONCE", Value: rand.Text()}, {Name: "PAUSE", Value: fmt.Sprint(r.pace.retry.Seconds())}},
+				Name: container, Image: r.Image, Command: append([]string{"sh", "-c", withSeal(script), name}, args...),
+				TerminationMessagePath: resultFile,
+				Env: []core.EnvVar{
+					{Name: "NONCE", Value: rand.Text()}, {Name: "PAUSE", Value: fmt.Sprint(r.pace.retry.Seconds())},
+				},
 				VolumeMounts: []core.VolumeMount{{Name: "work", MountPath: "/scratch"}},
 				Resources: core.ResourceRequirements{Requests: core.ResourceList{
 					core.ResourceCPU: resource.MustParse("5m"), core.ResourceMemory: resource.MustParse("8Mi")}},
@@ -86,11 +94,14 @@ func (r *run) podDeadline() time.Duration { return 5 * r.Wait }
 func place(p *core.Pod, how core.NodeSelectorOperator, nodes ...string) *core.Pod {
 	var term core.NodeSelectorTerm
 	for _, node := range nodes { // a field takes one value
-		term.MatchFields = append(term.MatchFields, core.NodeSelectorRequirement{Key: "metadata.name", Operator: how, Values: []string{node}})
+		term.MatchFields = append(term.MatchFields,
+			core.NodeSelectorRequirement{Key: "metadata.name", Operator: how, Values: []string{node}})
 	}
 	if len(nodes) > 0 {
 		p.Spec.Affinity = cmp.Or(p.Spec.Affinity, &core.Affinity{NodeAffinity: &core.NodeAffinity{}})
-		p.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = &core.NodeSelector{NodeSelectorTerms: []core.NodeSelectorTerm{term}}
+		p.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = &core.NodeSelector{
+			NodeSelectorTerms: []core.NodeSelectorTerm{term},
+		}
 	}
 	return p
 }
@@ -125,9 +136,11 @@ func (r *run) start(ctx context.Context, p *core.Pod, wanted func(*core.Pod) boo
 	case unread != nil:
 		return nil, fmt.Errorf("the pod %s was not read: %s", p.Name, kube.Why(unread))
 	case pullFailure(now) != "":
-		return nil, fmt.Errorf("%s cannot pull %s; name a copy of it with --image: %s", now.Spec.NodeName, r.Image, pullFailure(now))
+		return nil,
+			fmt.Errorf("%s cannot pull %s; name a copy of it with --image: %s", now.Spec.NodeName, r.Image, pullFailure(now))
 	case !done:
-		why := cmp.Or(reason.OfPods(ctx, r.api, []core.Pod{*now}), "the pod "+p.Name+" is "+cmp.Or(string(now.Status.Phase), "Pending"))
+		why := cmp.Or(reason.OfPods(ctx, r.api, []core.Pod{*now}),
+			"the pod "+p.Name+" is "+cmp.Or(string(now.Status.Phase), "Pending"))
 		return nil, &stuckError{fmt.Sprintf("after %s, %s", r.Wait, why)}
 	}
 	return now, nil

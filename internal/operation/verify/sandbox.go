@@ -40,5 +40,6 @@ func (r *run) sandbox(ctx context.Context) []result {
 		return one(fail(problem.VerifySandbox, name, "a pod of the class %s has the kernel of %s, %s",
 			*p.Spec.RuntimeClassName, node.Name, inside).withAdvice(advice.Say("see the handler of that RuntimeClass")))
 	}
-	return one(pass(name, "a pod of the class %s has the kernel %s, and %s has %s", *p.Spec.RuntimeClassName, inside, node.Name, outside))
+	return one(pass(name, "a pod of the class %s has the kernel %s, and %s has %s", *p.Spec.RuntimeClassName, inside,
+		node.Name, outside))
 }

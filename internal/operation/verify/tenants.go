@@ -26,7 +26,8 @@ func (r *run) createTenant(ctx context.Context, letter string) (string, error) {
 	if err := r.createNamespace(ctx, name, map[string]string{estate.TenantLabel: "verify"}); err != nil {
 		return name, err
 	}
-	return name, r.api.Post(ctx, "/apis/networking.k8s.io/v1/namespaces/"+name+"/networkpolicies", tenant.OwnNamespace(name))
+	return name,
+		r.api.Post(ctx, "/apis/networking.k8s.io/v1/namespaces/"+name+"/networkpolicies", tenant.OwnNamespace(name))
 }
 
 // tenantPods makes pods for a tenant's namespace, which other runs may use too.
@@ -143,7 +144,8 @@ func (r *run) checkTenants(ctx context.Context, n int, all []*checkedTenant) []r
 			found[i] = r.judge(ctx, s, before, after)
 		}
 		if s.server.Pod != nil {
-			_ = r.api.Delete(ctx, resourcePath(s.namespace, "pods/"+s.server.Name)) // it makes room; the end of the run deletes all pods
+			// it makes room; the end of the run deletes all pods
+			_ = r.api.Delete(ctx, resourcePath(s.namespace, "pods/"+s.server.Name))
 		}
 	})
 	return slices.Concat(found...)
@@ -208,7 +210,8 @@ func (r *run) judge(ctx context.Context, s *checkedTenant, before, after control
 // judgeWay fails if the tenant's pod has reached a target. It passes only if that pod had a working network, and the
 // targets answered a pod that may reach them.
 func judgeWay(name string, got report, w way, before, after control) result {
-	if open := slices.DeleteFunc(slices.Clone(w.targets), func(t string) bool { return got.values[t] != "open" }); len(open) > 0 {
+	open := slices.DeleteFunc(slices.Clone(w.targets), func(t string) bool { return got.values[t] != "open" })
+	if len(open) > 0 {
 		return fail(problem.VerifyTenants, name, "open: a pod on %s reached %s", got.Spec.NodeName, listed(open)).
 			withAdvice(restorePolicies)
 	}

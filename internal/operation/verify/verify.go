@@ -63,8 +63,9 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 	defer api.Close()
 	r := &run{Options: o, Estate: v.Estate, addresses: output.AddressesOf(v), api: api, notice: s.Notice,
 		volumeAt: func(ctx context.Context, name string) (string, error) { return volumeAt(ctx, s, name) },
-		pace:     pace{poll: time.Second, retry: time.Second, heartbeat: 2 * time.Second, abandoned: 30 * time.Second, provision: time.Minute},
-		ports:    ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}
+		pace: pace{poll: time.Second, retry: time.Second, heartbeat: 2 * time.Second, abandoned: 30 * time.Second,
+			provision: time.Minute},
+		ports: ports{server: 8080, https: 443, kubelet: 10250, api: blueprint.APIPort}}
 	if hasTenants(r.Estate) {
 		if r.policies, err = policies.New(api, r.Estate); err != nil {
 			return ui.Verdict{}, 0, err
@@ -78,20 +79,24 @@ func Run(ctx context.Context, s *session.Session, o Options) (_ ui.Verdict, _ ou
 // choose refuses wrong options, and returns the checks in their order.
 func (o Options) choose(e *estate.Estate) (chosen []check, _ error) {
 	if o.Wait < time.Second || o.Wait > time.Hour {
-		return nil, outcome.Refuse(fmt.Sprintf("--wait %s is not possible", o.Wait), "it is the time for one pod", "give a time from 1s to 1h")
+		return nil, outcome.Refuse(fmt.Sprintf("--wait %s is not possible", o.Wait), "it is the time for one pod",
+			"give a time from 1s to 1h")
 	}
 	if o.Image == "" || strings.ContainsFunc(o.Image, unicode.IsSpace) {
-		return nil, outcome.Refuse(fmt.Sprintf("--image %q is not the name of an image", o.Image), "the pods need one with BusyBox", "write it like "+Image)
+		return nil, outcome.Refuse(fmt.Sprintf("--image %q is not the name of an image", o.Image),
+			"the pods need one with BusyBox", "write it like "+Image)
 	}
 	for _, name := range o.Checks {
 		if !slices.Contains(Checks(), name) {
-			return nil, outcome.Refuse(fmt.Sprintf("there is no check %q", name), "verify has "+strings.Join(Checks(), ", "), "name some of these with --check")
+			return nil, outcome.Refuse(fmt.Sprintf("there is no check %q", name), "verify has "+strings.Join(Checks(), ", "),
+				"name some of these with --check")
 		}
 	}
 	for _, c := range checks {
 		switch named := slices.Contains(o.Checks, c.name); {
 		case named && !c.applies(e):
-			return nil, outcome.Refuse("the check "+c.name+" does not apply to "+e.Name, "it needs "+c.needs+" in the file", "remove it from --check")
+			return nil, outcome.Refuse("the check "+c.name+" does not apply to "+e.Name, "it needs "+c.needs+" in the file",
+				"remove it from --check")
 		case named, len(o.Checks) == 0 && c.applies(e):
 			chosen = append(chosen, c)
 		}

@@ -30,7 +30,8 @@ func (b *fixture) wants(text string, patterns ...string) {
 func TestASoundClusterPasses(t *testing.T) {
 	b := newFixture(t)
 	text := b.verdict(b.newRun())
-	b.wants(text, "!^(failed|unable)", "^passed pod:", "^passed dns:", "^passed dns of a tenant:", "^passed service: a pod on test-cp-1 reached one on test-w-1",
+	b.wants(text, "!^(failed|unable)", "^passed pod:", "^passed dns:", "^passed dns of a tenant:",
+		"^passed service: a pod on test-cp-1 reached one on test-w-1",
 		"^passed volume:", "^passed edge: example.com from here: .*status 404", "^passed edge: example.com from a pod: .*status 404",
 		"^passed edge: example.com in DNS", "^passed sandbox: .*4.4.0.*"+nodeKernel)
 	for _, who := range []string{"a new tenant", "tenant acme"} { // admission, network policies and seven ways
@@ -42,7 +43,8 @@ func TestASoundClusterPasses(t *testing.T) {
 		t.Errorf("left: %v", left)
 	}
 	for _, p := range b.created {
-		if words := strings.Join(p.Spec.Containers[0].Command, " "); p.Spec.ActiveDeadlineSeconds == nil || strings.Contains(words, "169.254") || strings.Contains(words, "$$") {
+		words := strings.Join(p.Spec.Containers[0].Command, " ")
+		if p.Spec.ActiveDeadlineSeconds == nil || strings.Contains(words, "169.254") || strings.Contains(words, "$$") {
 			t.Errorf("the pod %s has the deadline %v, and runs %s", p.Name, p.Spec.ActiveDeadlineSeconds, words)
 		}
 	}
@@ -73,26 +75,43 @@ func TestEachCheckCanFail(t *testing.T) {
 			[]string{"^unable pod: .*not of this run"}},
 		"no image": {"pod edge", all(func(p *core.Pod) {
 			p.Status.ContainerStatuses = []core.ContainerStatus{{State: core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: "ImagePullBackOff"}}}}
-		}), []string{"^unable pod: .*--image", "^passed edge: example.com from here", "^unable edge: example.com from a pod", "^unable edge: example.com in DNS"}},
-		"an image without nc": {"pod", func(b *fixture) { b.prelude = `command() { [ "$2" != nc ]; }` + "\n" }, []string{"^unable pod: the image lacks nc"}},
-		"no name":             {"dns", func(b *fixture) { clear(b.records) }, []string{"^failed dns: .*got no address", "^failed dns of a tenant"}},
-		"a dead Service":      {"service", func(b *fixture) { b.deadService = true }, []string{"^failed service: .*refused"}},
-		"a read-only volume":  {"volume", func(b *fixture) { b.prelude = "cat() { :; }\n" }, []string{"^failed volume:"}},
-		"a volume that stays": {"volume", func(b *fixture) { b.keepsVolume = true }, []string{"^passed volume", "^failed clean-up: .*has not deleted the volume ID"}},
-		"no driver":           {"volume", func(b *fixture) { delete(b.objects, "/apis/storage.k8s.io/v1/csinodes/test-w-1") }, []string{"^unable volume: .*no node"}},
+		}), []string{"^unable pod: .*--image", "^passed edge: example.com from here", "^unable edge: example.com from a pod",
+			"^unable edge: example.com in DNS"}},
+		"an image without nc": {"pod", func(b *fixture) {
+			b.prelude = `command() { [ "$2" != nc ]; }` + "\n"
+		}, []string{"^unable pod: the image lacks nc"}},
+		"no name":            {"dns", func(b *fixture) { clear(b.records) }, []string{"^failed dns: .*got no address", "^failed dns of a tenant"}},
+		"a dead Service":     {"service", func(b *fixture) { b.deadService = true }, []string{"^failed service: .*refused"}},
+		"a read-only volume": {"volume", func(b *fixture) { b.prelude = "cat() { :; }\n" }, []string{"^failed volume:"}},
+		"a volume that stays": {"volume", func(b *fixture) {
+			b.keepsVolume = true
+		}, []string{"^passed volume", "^failed clean-up: .*has not deleted the volume ID"}},
+		"no driver": {"volume", func(b *fixture) {
+			delete(b.objects, "/apis/storage.k8s.io/v1/csinodes/test-w-1")
+		}, []string{"^unable volume: .*no node"}},
 		"an unknown authority": {"edge", func(b *fixture) { b.estate.Edge.ACME.Authorities = "" },
 			[]string{"^failed .* from here: .*unknown authority", "^failed .* from a pod: .*unknown authority", "^passed .* in DNS"}},
 		"another host's certificate": {"edge", func(b *fixture) { b.estate.Edge.Hosts[0].Name = "app.example.test" },
 			[]string{"^failed .* from here: .*not app.example.test", "^failed .* from a pod: .*not app.example.test", "^failed .* in DNS: .*no address"}},
-		"a stranger in DNS": {"edge", func(b *fixture) { b.records[host+"."] += " " + b.network + unused }, []string{"^passed .* from a pod", `^failed .* in DNS: .*\.8,`}},
-		"a dead edge":       {"edge", func(b *fixture) { _ = b.listeners[edgeAddress].Close() }, []string{"^failed .* from here: .*refused", "^failed .* from a pod: .*no answer"}},
-		"no exec":           {"edge tenants", func(b *fixture) { b.noExec = true }, []string{"!^failed", "^unable .* from a pod: .*no kubelet", "^unable tenant acme: .*Cilium.*no kubelet"}},
+		"a stranger in DNS": {"edge", func(b *fixture) {
+			b.records[host+"."] += " " + b.network + unused
+		}, []string{"^passed .* from a pod", `^failed .* in DNS: .*\.8,`}},
+		"a dead edge": {"edge", func(b *fixture) {
+			_ = b.listeners[edgeAddress].Close()
+		}, []string{"^failed .* from here: .*refused", "^failed .* from a pod: .*no answer"}},
+		"no exec": {"edge tenants", func(b *fixture) {
+			b.noExec = true
+		}, []string{"!^failed", "^unable .* from a pod: .*no kubelet", "^unable tenant acme: .*Cilium.*no kubelet"}},
 		"the node's kernel": {"sandbox", func(b *fixture) { b.sandbox = nodeKernel }, []string{"^failed sandbox: .*has the kernel of test-w-1"}},
 		"no admission": {"tenants", func(b *fixture) {
 			b.policies.admission.Off = []policies.Off{{Policy: "a", Evidence: "admits this"}, {Policy: "b", Evidence: "admits that"}}
 		}, []string{"^failed tenant acme: admission: open: a admits this; b admits that; bastide up env restores"}},
-		"an open database": {"tenants", func(b *fixture) { b.opens = []string{b.network + databaseAddress} }, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
-		"an open node":     {"tenants", func(b *fixture) { b.opens = []string{b.network + workerAddress} }, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
+		"an open database": {"tenants", func(b *fixture) {
+			b.opens = []string{b.network + databaseAddress}
+		}, []string{`^failed tenant acme: .*reached [0-9.]+\.5:`, "!^unable"}},
+		"an open node": {"tenants", func(b *fixture) {
+			b.opens = []string{b.network + workerAddress}
+		}, []string{`^failed a new tenant: .*reached [0-9.]+\.3:`}},
 		"an allowed database": {"tenants", func(b *fixture) {
 			b.opens, b.estate.Tenants.Allow = []string{b.network + databaseAddress}, []estate.Allow{{To: estate.ToDatabase}}
 		}, []string{"!^(failed|unable)", `!\.5:`}},
@@ -100,11 +119,17 @@ func TestEachCheckCanFail(t *testing.T) {
 			[]string{`^unable tenant acme: .*\.5:\d+ does not answer an ordinary pod either`, `!^passed .*\.5:`, "!^failed"}},
 		"a sandbox without a network": {"tenants", func(b *fixture) { b.offline = true },
 			[]string{"^unable tenant acme: .*its own namespace either", "!^passed .*ordinary pod", "!^passed .*answers only"}},
-		"only the label": {"tenants", func(b *fixture) { b.estate.Tenants.Namespaces = nil }, []string{"!^(failed|unable)", "^passed a new tenant: .*answers only its own namespace"}},
+		"only the label": {"tenants", func(b *fixture) {
+			b.estate.Tenants.Namespaces = nil
+		}, []string{"!^(failed|unable)", "^passed a new tenant: .*answers only its own namespace"}},
 		"open metadata": {"tenants", func(b *fixture) { b.cilium["policy"] = `[{"Key": {"Prefixlen": 40, "TrafficDirection": 1}}]` },
 			[]string{"^failed tenant acme: .*would pass a packet to 169.254.42.42:80"}},
-		"Cilium only audits":    {"tenants", func(b *fixture) { b.cilium["get"] = strings.Replace(b.cilium["get"], "both", "audit-both", 1) }, []string{"^failed .*only audits"}},
-		"another form of table": {"tenants", func(b *fixture) { b.cilium["policy"] = `[{"key2": {}}]` }, []string{"^unable .*does not understand", "!^passed .*Cilium on"}},
+		"Cilium only audits": {"tenants", func(b *fixture) {
+			b.cilium["get"] = strings.Replace(b.cilium["get"], "both", "audit-both", 1)
+		}, []string{"^failed .*only audits"}},
+		"another form of table": {"tenants", func(b *fixture) {
+			b.cilium["policy"] = `[{"key2": {}}]`
+		}, []string{"^unable .*does not understand", "!^passed .*Cilium on"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newFixture(t)

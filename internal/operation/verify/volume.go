@@ -43,7 +43,9 @@ func (r *run) volume(ctx context.Context) []result {
 	}
 	claim := core.PersistentVolumeClaim{ObjectMeta: meta.ObjectMeta{Name: claimName}, Spec: core.PersistentVolumeClaimSpec{
 		StorageClassName: new(storageClass), AccessModes: []core.PersistentVolumeAccessMode{core.ReadWriteOnce},
-		Resources: core.VolumeResourceRequirements{Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("5G")}},
+		Resources: core.VolumeResourceRequirements{
+			Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("5G")},
+		},
 	}}
 	if err := r.api.Create(ctx, resourcePath(r.namespace(), "persistentvolumeclaims"), false, claim, &claim); err != nil {
 		return one(notRun(name, err))
@@ -52,7 +54,8 @@ func (r *run) volume(ctx context.Context) []result {
 	p := place(r.pod(name, volumeScript, word), core.NodeSelectorOpNotIn, without...)
 	p.Spec.Volumes = append(p.Spec.Volumes, core.Volume{Name: name, VolumeSource: core.VolumeSource{
 		PersistentVolumeClaim: &core.PersistentVolumeClaimVolumeSource{ClaimName: claimName}}})
-	p.Spec.Containers[0].VolumeMounts = append(p.Spec.Containers[0].VolumeMounts, core.VolumeMount{Name: name, MountPath: "/volume"})
+	p.Spec.Containers[0].VolumeMounts = append(p.Spec.Containers[0].VolumeMounts,
+		core.VolumeMount{Name: name, MountPath: "/volume"})
 	got, err := r.runPod(ctx, p)
 	switch {
 	case err != nil:
@@ -75,7 +78,9 @@ func (r *run) withoutDriver(ctx context.Context) (without []string, _ error) {
 	}
 	for _, n := range r.nodes {
 		if !slices.ContainsFunc(all, func(c storage.CSINode) bool {
-			return c.Name == n.Name && slices.ContainsFunc(c.Spec.Drivers, func(d storage.CSINodeDriver) bool { return d.Name == driver })
+			return c.Name == n.Name && slices.ContainsFunc(c.Spec.Drivers, func(d storage.CSINodeDriver) bool {
+				return d.Name == driver
+			})
 		}) {
 			without = append(without, n.Name)
 		}

@@ -104,7 +104,8 @@ func (r *run) addAPITargets(ctx context.Context, w *way) {
 	node := r.readyControlPlane()
 	w.addTarget(node, r.addresses.Nodes[node], r.ports.api)
 	var service core.Service
-	if err := r.api.Get(ctx, resourcePath("default", "services/kubernetes"), &service); err != nil || len(service.Spec.Ports) == 0 {
+	err := r.api.Get(ctx, resourcePath("default", "services/kubernetes"), &service)
+	if err != nil || len(service.Spec.Ports) == 0 {
 		w.unknown = errors.Join(errors.New("the Service kubernetes was not read"), err)
 		return
 	}
@@ -115,7 +116,9 @@ func (r *run) addAPITargets(ctx context.Context, w *way) {
 func (r *run) readyControlPlane() string {
 	all := r.Estate.Nodes()
 	i := slices.IndexFunc(all, func(n estate.Node) bool {
-		return n.Role == estate.RoleControlPlane && slices.ContainsFunc(r.nodes, func(k core.Node) bool { return k.Name == n.Name && takesPods(k) })
+		return n.Role == estate.RoleControlPlane && slices.ContainsFunc(r.nodes, func(k core.Node) bool {
+			return k.Name == n.Name && takesPods(k)
+		})
 	})
 	return all[max(0, i)].Name
 }

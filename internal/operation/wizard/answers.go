@@ -49,7 +49,8 @@ type answers struct {
 func defaults(dir, recipient string) answers {
 	return answers{Name: nameOf(dir), Mode: estate.ModePrivate, Project: later, Zone: "fr-par-1",
 		ControlPlanes: "3", ControlPlaneType: "PLAY2-NANO", Workers: "2", WorkerType: "PLAY2-MICRO", Admin: later, SSHKey: newKey,
-		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest, Kubernetes: kubernetes, Cilium: cilium}
+		Host: none, Tenant: none, Recipient: recipient, Talos: estate.TalosMinors[len(estate.TalosMinors)-1].Newest,
+		Kubernetes: kubernetes, Cilium: cilium}
 }
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
@@ -68,7 +69,8 @@ func nameOf(dir string) string {
 
 // respell writes the answers as the estate keeps them, so that any spelling gives the same file.
 func (a *answers) respell() {
-	for answer, field := range map[*string]string{&a.Mode: "Network.Mode", &a.Project: "Scaleway.Project", &a.Zone: "Scaleway.Zones",
+	for answer, field := range map[*string]string{&a.Mode: "Network.Mode", &a.Project: "Scaleway.Project",
+		&a.Zone:             "Scaleway.Zones",
 		&a.ControlPlaneType: "ControlPlane.Type", &a.WorkerType: "Pool.Type", &a.Host: "DNS.Zone", &a.DNSZone: "DNS.Zone"} {
 		*answer = estate.Spell(field, *answer)
 	}

@@ -89,7 +89,8 @@ func (f *folder) readIdentity() error {
 	path := f.path(vault.IdentityName)
 	text, _ := input.ReadFile(path, maxFile)
 	if f.recipient = vault.PublicKeyIn(text); f.recipient == "" {
-		return outcome.Refuse(path+" cannot be used", "it has no readable age key that needs neither a passphrase nor a plug-in", "move it away, or name another folder")
+		return outcome.Refuse(path+" cannot be used",
+			"it has no readable age key that needs neither a passphrase nor a plug-in", "move it away, or name another folder")
 	}
 	if !f.has(vault.FileName) {
 		return nil

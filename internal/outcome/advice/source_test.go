@@ -59,7 +59,8 @@ func TestCommandsAsTextAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := commandsAsText(file), []string{"run `bastide up`", "see `kubectl get pods`"}; !slices.Equal(got, want) {
+	want := []string{"run `bastide up`", "see `kubectl get pods`"}
+	if got := commandsAsText(file); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

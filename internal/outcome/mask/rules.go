@@ -62,7 +62,8 @@ func (r Rules) has(path []string, name string) bool {
 }
 
 var (
-	secretWord = regexp.MustCompile(`(?i)pass(w|phrase|$)|pwd|secret|token|credential|header|private|(api|access|auth|[-_.]|^)key$`)
+	secretWord = regexp.MustCompile(
+		`(?i)pass(w|phrase|$)|pwd|secret|token|credential|header|private|(api|access|auth|[-_.]|^)key$`)
 	aboutOne   = regexp.MustCompile(`(?i)(file|path|dir|name|namespace|ttl|expiration|seconds|version|ref)$`)
 	assignment = regexp.MustCompile(`^([A-Za-z_][\w.-]*=)[^=]`)
 )
@@ -70,7 +71,9 @@ var (
 // suspect says that a field, or one above it, sounds like a secret and not like its file or name.
 // The first key is the kind.
 func suspect(path []string) bool {
-	return slices.ContainsFunc(path[1:], func(key string) bool { return secretWord.MatchString(key) && !aboutOne.MatchString(key) })
+	return slices.ContainsFunc(path[1:], func(key string) bool {
+		return secretWord.MatchString(key) && !aboutOne.MatchString(key)
+	})
 }
 
 // Text is what may be shown of a text. The path begins with the kind of the document.

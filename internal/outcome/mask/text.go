@@ -10,7 +10,8 @@ var (
 	port      = regexp.MustCompile(`^(\[[^\]]*\]|[^:]*)(:\d+)?$`)
 	bareLogin = regexp.MustCompile(`^[^\s/:@]+:[^\s/]+@([^\s/:@]+(:\d+)?(/|$))`)
 	parameter = regexp.MustCompile(`([?&][^=&\s]+=)[^&#\s]+`)
-	signature = regexp.MustCompile(`(?i)([?&][\w.-]*(token|sig|signature|key|secret|password|credential|auth)=)[^&#\s',;)]+`)
+	signature = regexp.MustCompile(
+		`(?i)([?&][\w.-]*(token|sig|signature|key|secret|password|credential|auth)=)[^&#\s',;)]+`)
 )
 
 // Logins hides credentials in the addresses of any text: user and password, and parameters that
@@ -56,10 +57,12 @@ var quotations = []struct {
 	with string
 }{
 	{regexp.MustCompile("(?s)(cannot (?:construct|unmarshal|decode) !!\\w+) `.*?` (into|as a) "), "$1 $2 "},
-	{regexp.MustCompile("(?s)(cannot (?:construct|unmarshal|decode)) ![^!].*? (into|as a) "), "$1 a value that begins with ! $2 "},
+	{regexp.MustCompile("(?s)(cannot (?:construct|unmarshal|decode)) ![^!].*? (into|as a) "),
+		"$1 a value that begins with ! $2 "},
 	{regexp.MustCompile(`(cannot unmarshal number) \S+ into `), "$1 into "},
 	{regexp.MustCompile(`unknown anchor '.*' referenced`), "a value begins with * and names no anchor; put it in quotes"},
-	{regexp.MustCompile(`(?s)(invalid map key|unsupported map key|cannot use .* as a map key).*`), "a key is a list or a mapping, as in a template"},
+	{regexp.MustCompile(`(?s)(invalid map key|unsupported map key|cannot use .* as a map key).*`),
+		"a key is a list or a mapping, as in a template"},
 	{regexp.MustCompile(`(?s)(invalid Yaml document separator|unknown keys found during decoding):.*`), "$1"},
 }
 
@@ -72,8 +75,10 @@ func Decoding(message string) string {
 }
 
 var (
-	labelled = regexp.MustCompile(`(?i)((?:password|passwd|passphrase|secret|token|(?:api|access|auth|secret|private)[-_]?key)\\?"?(?:=|\\?":\s*)\\?"?|\b(?:Bearer|Authorization: Basic) )[^\s"\\,&]{6,}`)
-	keyBlock = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----|AGE-SECRET-KEY-[A-Z0-9-]{20,}|AGE-PLUGIN-[A-Z0-9+._-]+-1[A-Z0-9]+`)
+	labelled = regexp.MustCompile(
+		`(?i)((?:password|passwd|passphrase|secret|token|(?:api|access|auth|secret|private)[-_]?key)\\?"?(?:=|\\?":\s*)\\?"?|\b(?:Bearer|Authorization: Basic) )[^\s"\\,&]{6,}`)
+	keyBlock = regexp.MustCompile(
+		`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----|AGE-SECRET-KEY-[A-Z0-9-]{20,}|AGE-PLUGIN-[A-Z0-9+._-]+-1[A-Z0-9]+`)
 )
 
 // Log hides what looks like a credential in text that another program wrote.

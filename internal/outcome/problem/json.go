@@ -38,6 +38,7 @@ func (p *Problem) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &d); err != nil {
 		return err
 	}
-	*p = Problem{Subject: d.Subject, Nodes: d.Nodes, What: d.Text, Advice: advice.Say(d.Advice), Consequences: d.Consequences}
+	*p = Problem{Subject: d.Subject, Nodes: d.Nodes, What: d.Text, Advice: advice.Say(d.Advice),
+		Consequences: d.Consequences}
 	return p.Cause.UnmarshalText([]byte(d.Cause))
 }

@@ -22,7 +22,8 @@ func TestLinesHaveStatusAndIDAndNoSecret(t *testing.T) {
 	ctx := With(t.Context(), func(line string) { lines = append(lines, line) })
 	client := http.Client{Transport: HTTP("test", nil)}
 	for range 2 {
-		req, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.Replace(server.URL, "://", "://me:hush@", 1)+"/a?page=2", strings.NewReader("hush"))
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.Replace(server.URL, "://", "://me:hush@", 1)+"/a?page=2",
+			strings.NewReader("hush"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,7 +27,8 @@ func (a AddOn) Attributes() []Attribute {
 	if a.Differ > 0 {
 		objects += fmt.Sprintf(", %d to change", a.Differ)
 	}
-	return []Attribute{inPlace("objects", objects), routine("objects to delete", strconv.Itoa(a.Old)), routine("hooks to run", strconv.Itoa(a.Hooks))}
+	return []Attribute{inPlace("objects", objects), routine("objects to delete", strconv.Itoa(a.Old)),
+		routine("hooks to run", strconv.Itoa(a.Hooks))}
 }
 
 // profiles adds the profiles that nodes need to become ready, or the others.

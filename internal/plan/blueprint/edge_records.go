@@ -27,7 +27,8 @@ func (b *builder) edgeRecords() {
 		if _, added := b.g.Step(ID(KindDNSRecord, name)); added { // for an add-on that needs it
 			continue
 		}
-		spec := DNSRecord{Zone: zone, Type: "A", TTL: b.e.EdgeTTL(), Host: hosts[name], Targets: b.edgeAddresses(ID(KindEdgeIP, b.name("edge")))}
+		spec := DNSRecord{Zone: zone, Type: "A", TTL: b.e.EdgeTTL(), Host: hosts[name],
+			Targets: b.edgeAddresses(ID(KindEdgeIP, b.name("edge")))}
 		if !b.e.Public() {
 			b.record(name, spec)
 			continue

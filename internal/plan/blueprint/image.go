@@ -85,7 +85,8 @@ func (b *builder) image() {
 		id := disk.SchematicID()
 		name := ImageOf(disk)
 		object := b.g.add(Step{Kind: KindImageObject, Name: name, Spec: ImageObject{
-			Bucket: b.e.BucketName(), Key: ImageKey(name), Talos: t.Version, Schematic: id, Source: t.Image.Source, Arch: disk.Arch,
+			Bucket: b.e.BucketName(), Key: ImageKey(name), Talos: t.Version, Schematic: id, Source: t.Image.Source,
+			Arch: disk.Arch,
 		}})
 		for _, n := range nodes {
 			if n.Metal != nil || b.snapshots[b.boots(n)] != "" || !b.e.DiskOf(n).SameDisk(disk) {
@@ -93,7 +94,8 @@ func (b *builder) image() {
 			}
 			label := b.in(n.Zone, name+"-"+b.e.Name)
 			b.snapshots[b.boots(n)] = b.g.add(Step{Kind: KindSnapshot, Name: label, Needs: []string{object}, Spec: Snapshot{
-				Name: label, Zone: n.Zone, Object: object, Talos: t.Version, Schematic: id, Adds: strings.Join(disk.Extensions[len(t.Extensions):], " and "),
+				Name: label, Zone: n.Zone, Object: object, Talos: t.Version, Schematic: id,
+				Adds: strings.Join(disk.Extensions[len(t.Extensions):], " and "),
 			}})
 		}
 	}
@@ -107,7 +109,8 @@ func (b *builder) boots(n estate.Node) string {
 // rootVolume is the volume that a node boots from.
 func (b *builder) rootVolume(n estate.Node) Step {
 	s := Step{Kind: KindVolume, Name: n.Name, Node: n.Name,
-		Spec: Volume{Name: n.Name, Zone: n.Zone, Size: n.Disk.Size, IOPS: n.Disk.IOPS, Snapshot: b.e.Talos.Snapshot, Image: b.snapshots[b.boots(n)]}}
+		Spec: Volume{Name: n.Name, Zone: n.Zone, Size: n.Disk.Size, IOPS: n.Disk.IOPS, Snapshot: b.e.Talos.Snapshot,
+			Image: b.snapshots[b.boots(n)]}}
 	if from := b.snapshots[b.boots(n)]; from != "" {
 		s.Needs = []string{from}
 	}

@@ -52,7 +52,8 @@ type MetalDisk struct {
 func (b *builder) metalServer(n estate.Node, needs ...string) string {
 	return b.g.add(Step{Kind: KindMetalServer, Name: n.Name, Node: n.Name, Needs: needs,
 		Spec: MetalServer{Name: n.Name, Zone: n.Zone, Type: n.Type, Billing: n.Metal.Billing, Address: b.booked[publicStep(n)], Disk: n.Metal.Disk,
-			Private: !b.e.Public(), Volumes: n.Metal.Volumes, Bandwidth: n.Metal.Bandwidth, OwnsBandwidth: n.Metal.Bandwidth != ""}})
+			Private: !b.e.Public(), Volumes: n.Metal.Volumes, Bandwidth: n.Metal.Bandwidth,
+			OwnsBandwidth: n.Metal.Bandwidth != ""}})
 }
 
 // metalDisk adds its disk.
@@ -86,7 +87,8 @@ func RuleText(r estate.MetalDisk) string {
 }
 
 func (s MetalServer) Attributes() []Attribute {
-	all := []Attribute{routine("name", s.Name), fixed("zone", s.Zone), fixed("type", s.Type), inPlace("billing", s.Billing),
+	all := []Attribute{routine("name", s.Name), fixed("zone", s.Zone), fixed("type", s.Type),
+		inPlace("billing", s.Billing),
 		assigned("address", s.Address), s.bandwidth()}
 	if s.Private { // a public estate does not care
 		all = append(all, inPlace("private network option", "on"))

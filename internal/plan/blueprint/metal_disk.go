@@ -85,7 +85,8 @@ func (n DiskNote) Written() bool { return n.Path != "" && n.Path != DiskWriting 
 // Serves reports whether the file still asks for the written disk. Sizes and models were checked when it was
 // written.
 func (n DiskNote) Serves(rule estate.MetalDisk) bool {
-	return (rule.Path == "" || rule.Path == n.Path) && (n.Position == 0 || slices.Contains([]int{0, n.Asked, n.Position}, rule.Position))
+	return (rule.Path == "" || rule.Path == n.Path) &&
+		(n.Position == 0 || slices.Contains([]int{0, n.Asked, n.Position}, rule.Position))
 }
 
 // Disk names the disk with Talos.

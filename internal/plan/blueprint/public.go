@@ -55,7 +55,8 @@ func (b *builder) publicNetwork() {
 			b.metalServer(n, first...)
 			continue
 		}
-		b.g.add(Step{Kind: KindPublicIP, Name: n.Name, Node: n.Name, Needs: first, Spec: PublicIP{Zone: n.Zone, Address: b.booked[publicStep(n)]}})
+		b.g.add(Step{Kind: KindPublicIP, Name: n.Name, Node: n.Name, Needs: first,
+			Spec: PublicIP{Zone: n.Zone, Address: b.booked[publicStep(n)]}})
 	}
 	reserved := b.publicAddresses(func(n estate.Node) bool { return n.Metal == nil })
 	at := PublicAddresses(b.e, func(step string) netip.Addr { return b.booked[step] })

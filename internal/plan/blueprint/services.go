@@ -29,7 +29,8 @@ func (b *builder) services() {
 		b.g.add(Step{Kind: KindEdgeIP, Name: b.name("edge"), Spec: EdgeIP{Zone: b.zone}})
 	}
 	if d := b.e.DNS; d != nil && d.API != "" {
-		b.record(RecordName(d.API, d.Zone), DNSRecord{Zone: canonicalName(d.Zone), Type: "A", TTL: d.TTL, Targets: b.apiAddresses()})
+		b.record(RecordName(d.API, d.Zone),
+			DNSRecord{Zone: canonicalName(d.Zone), Type: "A", TTL: d.TTL, Targets: b.apiAddresses()})
 	}
 }
 

@@ -21,7 +21,8 @@ type TalosImage struct {
 func (TalosImage) Kind() Kind { return KindTalos }
 
 func (i TalosImage) Attributes() []Attribute {
-	return []Attribute{inPlace("version", i.Version), inPlace("extensions", i.Extensions), inPlace("kernelArgs", i.KernelArgs), inPlace("schematic", i.Schematic)}
+	return []Attribute{inPlace("version", i.Version), inPlace("extensions", i.Extensions),
+		inPlace("kernelArgs", i.KernelArgs), inPlace("schematic", i.Schematic)}
 }
 
 // KubernetesRelease is a version that all programs of Kubernetes get on the way to the file's. Only

@@ -95,14 +95,18 @@ func (b *Bill) zone(name string, book Book) {
 		NotPriced: "the zone is not the estate's; " + rate(unit) + " if the domain is registered elsewhere"})
 }
 
-// edgeBalancer names the load balancer of a private edge until it exists. Then it is priced with what the cluster created.
+// edgeBalancer names the load balancer of a private edge until it exists. Then it is priced with what the cluster
+// created.
 func (b *Bill) edgeBalancer(g *blueprint.Graph, live *plan.Live, book Book) {
-	if !g.BalancesEdge() || live != nil && slices.ContainsFunc(live.Created, func(s plan.Stray) bool { return s.Kind == blueprint.KindClusterBalancer }) {
+	if !g.BalancesEdge() || live != nil && slices.ContainsFunc(live.Created, func(s plan.Stray) bool {
+		return s.Kind == blueprint.KindClusterBalancer
+	}) {
 		return
 	}
 	unit, _ := book.Find("load-balancer/LB-S")
-	b.Lines = append(b.Lines, Line{Step: blueprint.ID(blueprint.KindClusterBalancer, "edge"), Kind: blueprint.KindClusterBalancer, Name: "edge",
-		What: "LB-S", Source: unit.Source, NotPriced: "the cluster creates it for the edge; " + rate(unit)})
+	b.Lines = append(b.Lines,
+		Line{Step: blueprint.ID(blueprint.KindClusterBalancer, "edge"), Kind: blueprint.KindClusterBalancer, Name: "edge",
+			What: "LB-S", Source: unit.Source, NotPriced: "the cluster creates it for the edge; " + rate(unit)})
 }
 
 // sight is what was read about a step's resource.

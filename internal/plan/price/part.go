@@ -101,7 +101,8 @@ func metal(s blueprint.MetalServer) []Part {
 		parts = append(parts, Part{Role: "network", What: "option for private networks", Item: MetalNetwork(s.Type), Count: 1})
 	}
 	if s.Bandwidth != "" {
-		parts = append(parts, Part{Role: "bandwidth", What: "option for " + s.Bandwidth, Item: MetalBandwidth(s.Type, s.Bandwidth), Count: 1})
+		parts = append(parts,
+			Part{Role: "bandwidth", What: "option for " + s.Bandwidth, Item: MetalBandwidth(s.Type, s.Bandwidth), Count: 1})
 	}
 	return parts
 }

@@ -164,7 +164,8 @@ func Blocked(p plan.Plan) error {
 		if len(a.Changes) == 0 { // the file is not the problem
 			do = "repair or delete it in the Scaleway console, then run the command again"
 		}
-		all = append(all, outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, a.Remedy.Or(advice.Say(do))))
+		all = append(all,
+			outcome.Refuse(a.Step.ID+" cannot be changed to match the file", a.Reason, a.Remedy.Or(advice.Say(do))))
 	}
 	if len(all) == 1 {
 		return all[0]
@@ -199,8 +200,9 @@ func (w *Walk) step(ctx context.Context, e Executor, a plan.Action) {
 // verdict combines the failures into one error. If the user stopped the run, that is the error.
 func verdict(ctx context.Context, failures []error) error {
 	if errors.Is(context.Cause(ctx), context.Canceled) {
-		return &outcome.Error{Code: outcome.Interrupted, What: "interrupted before the end", Why: "you pressed Ctrl-C, or it got a signal to stop",
-			Do: advice.Say("run the command again: it continues"), Err: context.Canceled}
+		return &outcome.Error{Code: outcome.Interrupted, What: "interrupted before the end",
+			Why: "you pressed Ctrl-C, or it got a signal to stop",
+			Do:  advice.Say("run the command again: it continues"), Err: context.Canceled}
 	}
 	var why *outcome.Error
 	if ctx.Err() != nil && errors.As(context.Cause(ctx), &why) && !errors.Is(ctx.Err(), context.DeadlineExceeded) {

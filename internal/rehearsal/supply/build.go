@@ -83,7 +83,8 @@ func (k *Kubernetes) writeModule(ctx context.Context, work, version string) erro
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		return err
 	}
-	out, err := k.runGo(ctx, work, &messages{note: func(string) {}}, "list", "-m", "-f", "{{.GoVersion}} {{.GoMod}}", module+"@"+version)
+	out, err := k.runGo(ctx, work, &messages{note: func(string) {}}, "list", "-m", "-f", "{{.GoVersion}} {{.GoMod}}",
+		module+"@"+version)
 	if err != nil {
 		return err
 	}

@@ -83,7 +83,9 @@ func protected(u *url.URL) bool {
 	return u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && local
 }
 
-func (k *Kubernetes) open(ctx context.Context, address *url.URL, patience time.Duration, arrived func(read, total int64)) (*fetch.Source, error) {
+func (k *Kubernetes) open(
+	ctx context.Context, address *url.URL, patience time.Duration, arrived func(read, total int64),
+) (*fetch.Source, error) {
 	dialer := &net.Dialer{Timeout: connectTimeout}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
 		TLSHandshakeTimeout: connectTimeout, DisableKeepAlives: true}

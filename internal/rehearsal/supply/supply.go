@@ -81,7 +81,8 @@ func (k *Kubernetes) find(ctx context.Context, version string) (string, error) {
 		}
 	}
 	if played := program.Played(version); k.Offline && played != version && runs(ctx, ofMake, played) == nil {
-		k.Notice("Kubernetes " + played + " stands in for " + version + "; without --offline, bastide downloads the real programs")
+		k.Notice(
+			"Kubernetes " + played + " stands in for " + version + "; without --offline, bastide downloads the real programs")
 		return ofMake, nil
 	}
 	return k.fill(ctx, own, ofMake, version)

@@ -149,7 +149,8 @@ func (o Options) Transport(p protocol, insecure bool) http.RoundTripper {
 	if _, api := p.(jsonAPI); api {
 		service = "scaleway"
 	}
-	return &retrying{protocol: p, next: o.network(service, insecure), retry: o.Retry.orDefaults(), trouble: trouble{notice: o.Notice}}
+	return &retrying{protocol: p, next: o.network(service, insecure), retry: o.Retry.orDefaults(),
+		trouble: trouble{notice: o.Notice}}
 }
 
 // network is the way out, with the decorators around it.

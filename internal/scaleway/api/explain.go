@@ -43,7 +43,8 @@ func (c *Caller) explain(err error, again string) (why string, do advice.Advice)
 	)
 	switch {
 	case errors.As(err, &quota):
-		return quotas(quota), advice.Say("delete what you do not need or ask Scaleway for a higher quota, then run the command again")
+		return quotas(quota),
+			advice.Say("delete what you do not need or ask Scaleway for a higher quota, then run the command again")
 	case errors.As(err, &stock):
 		return fmt.Sprintf("%s is out of stock in %s", cmp.Or(stock.Resource, "it"),
 			c.Zone), advice.Say("choose another type or zone in the file, or try again later")
@@ -61,7 +62,8 @@ func (c *Caller) explain(err error, again string) (why string, do advice.Advice)
 		for _, d := range invalid.Details {
 			parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s (%s) %s", d.ArgumentName, d.Reason, d.HelpMessage)))
 		}
-		return "Scaleway refuses the value of " + cmp.Or(strings.Join(parts, ", "), "an argument"), advice.Say("correct the file")
+		return "Scaleway refuses the value of " + cmp.Or(strings.Join(parts, ", "), "an argument"),
+			advice.Say("correct the file")
 	case errors.As(err, &locked):
 		return "Scaleway locked it", advice.Say("ask Scaleway's support to unlock it")
 	case errors.As(err, &pre):
@@ -72,7 +74,8 @@ func (c *Caller) explain(err error, again string) (why string, do advice.Advice)
 				strings.TrimSpace(cmp.Or(missing.Resource, "such thing")+" "+missing.ResourceID), c.Project),
 			advice.Say("run the command again; if that does not help, check scaleway.project in the file")
 	case errors.As(err, &busy):
-		return fmt.Sprintf("the %s %s is still busy (%s)", cmp.Or(busy.Resource, "thing"), busy.ResourceID, busy.CurrentState), advice.Say(again)
+		return fmt.Sprintf("the %s %s is still busy (%s)", cmp.Or(busy.Resource, "thing"), busy.ResourceID,
+			busy.CurrentState), advice.Say(again)
 	case errors.As(err, &response):
 		return c.answered(response, again)
 	}
@@ -98,7 +101,8 @@ func (c *Caller) answered(r *scw.ResponseError, again string) (string, advice.Ad
 	case r.StatusCode >= 300 && r.StatusCode < 400:
 		// The API never redirects: a proxy's login page does, or the address of
 		// something else.
-		return why + ", which redirects the call; bastide does not follow, so that nobody else gets the key", advice.Say("check " + c.where())
+		return why + ", which redirects the call; bastide does not follow, so that nobody else gets the key",
+			advice.Say("check " + c.where())
 	case r.StatusCode == http.StatusUnauthorized:
 		return why + ", so it does not accept " + c.access.String(), c.otherKey()
 	case r.StatusCode == http.StatusForbidden:
@@ -131,7 +135,8 @@ func (c *Caller) unanswered(err error, again string) (why, do string) {
 	case errors.As(err, &lost):
 		return lost.Error(), again
 	case misread(err):
-		return "could not understand the answer of the Scaleway API: " + strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), again
+		return "could not understand the answer of the Scaleway API: " + strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "),
+			again
 	}
 	return strings.TrimPrefix(err.Error(), "scaleway-sdk-go: "), again
 }

@@ -122,7 +122,8 @@ func (x *exporter) records(r Resource, s blueprint.DNSRecord) {
 				a, _ := netip.AddrFromSlice(ip)
 				ips = append(ips, x.address(a.Unmap()))
 			}
-			b.open("http_service").set("ips", ips).set("url", check.URL).set("must_contain", check.Text).some("user_agent", check.Agent).
+			b.open("http_service").set("ips", ips).set("url", check.URL).set("must_contain", check.Text).some("user_agent",
+				check.Agent).
 				set("strategy", check.Strategy)
 		}
 	}

@@ -14,8 +14,9 @@ import (
 func StandIn(e *estate.Estate, c *vault.Credentials, now time.Time) (*vault.Bundle, error) {
 	what := c.Name + " cannot read the state of " + e.Name
 	if c.Role == "" {
-		return nil, outcome.Refuse(what, "they have no role, and bastide needs to read nodes, pods and volumes of the whole cluster",
-			"use the key of a person with the role reader")
+		return nil,
+			outcome.Refuse(what, "they have no role, and bastide needs to read nodes, pods and volumes of the whole cluster",
+				"use the key of a person with the role reader")
 	}
 	if _, _, err := c.KubernetesClient(now, 0); err != nil {
 		return nil, err

@@ -97,7 +97,9 @@ func (r *Reader) fetch(ctx context.Context, names []string) {
 			continue
 		}
 		if places[from.SecretManager] == nil { // a user and a password are of one version
-			places[from.SecretManager] = sync.OnceValues(func() (scaleway.SecretValue, error) { return r.askSecretManager(ctx, from.SecretManager) })
+			places[from.SecretManager] = sync.OnceValues(func() (scaleway.SecretValue, error) {
+				return r.askSecretManager(ctx, from.SecretManager)
+			})
 		}
 		read := places[from.SecretManager]
 		all.Go(func() { r.keep(fromSecretManager(name, from, read)) })
@@ -134,7 +136,8 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 	all, err := load()
 	switch told, is := errors.AsType[*outcome.Error](err); {
 	case is:
-		u.Error = &outcome.Error{Code: told.Code, What: "the secret " + name + " cannot be read", Why: told.What + ": " + told.Why, Do: told.Do}
+		u.Error = &outcome.Error{Code: told.Code, What: "the secret " + name + " cannot be read",
+			Why: told.What + ": " + told.Why, Do: told.Do}
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", "", "run the command again").Because(err)
 	case all[name].Empty():
@@ -151,7 +154,9 @@ func (r *Reader) fromFile(name string, load func() (map[string]vault.Secret, err
 // set is the command that stores a secret in values.age.
 func set(name string) advice.Command { return advice.Bastide("secrets", "set", advice.Env, name) }
 
-func fromSecretManager(name string, from estate.SecretValue, read func() (scaleway.SecretValue, error)) (vault.Secret, Unread) {
+func fromSecretManager(
+	name string, from estate.SecretValue, read func() (scaleway.SecretValue, error),
+) (vault.Secret, Unread) {
 	u := Unread{Name: name}
 	where := from.SecretManager + " in Secret Manager: "
 	found, err := read()
@@ -162,7 +167,8 @@ func fromSecretManager(name string, from estate.SecretValue, read func() (scalew
 				advice.Bastide("iam", advice.Env, "bastide")))
 		return vault.Secret{}, u
 	case errors.Is(err, scaleway.ErrSecretOnce):
-		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(), "store it in a secret without that policy, and name that one in secrets.values")
+		u.Error = outcome.Refuse("the secret "+name+" cannot be read", where+err.Error(),
+			"store it in a secret without that policy, and name that one in secrets.values")
 		return vault.Secret{}, u
 	case err != nil:
 		u.Error = outcome.CannotTell("the secret "+name+" cannot be read", where+err.Error(), advice.Sayf(
@@ -179,7 +185,8 @@ func fromSecretManager(name string, from estate.SecretValue, read func() (scalew
 			form = fmt.Sprintf(`JSON such as {%q: "..."}`, from.Key)
 		}
 		u.Missing = true
-		u.Error = outcome.Refuse("the secret "+name+" is not set", where+found.Missing, "write "+form+" to FILE, then run `"+found.Store+"`")
+		u.Error = outcome.Refuse("the secret "+name+" is not set", where+found.Missing,
+			"write "+form+" to FILE, then run `"+found.Store+"`")
 	}
 	return vault.NewSecret(value), u
 }

@@ -22,7 +22,8 @@ func (r *Region) Published(name string) (records []dns.Record, found bool) {
 			served = z.Before
 		}
 		for _, v := range served {
-			records = append(records, dns.Record{Name: zoneName(z.Name, v.Name), Type: v.Type, Data: v.Data, TTL: v.TTL, Check: v.check()})
+			records = append(records,
+				dns.Record{Name: zoneName(z.Name, v.Name), Type: v.Type, Data: v.Data, TTL: v.TTL, Check: v.check()})
 		}
 		return records, true
 	}

@@ -27,7 +27,8 @@ func (c *call) iamOrganization() string { return c.organization(c.defaultProject
 
 func listApplications(c *call) (any, error) {
 	items := c.Applications.where(func(a *application) bool {
-		return oneOf(a.ID, c.values("application_ids")) && c.passesNameFilter(a.Name, "name") && anyTag(a.Tags, c.values("tag"))
+		return oneOf(a.ID, c.values("application_ids")) && c.passesNameFilter(a.Name, "name") &&
+			anyTag(a.Tags, c.values("tag"))
 	})
 	return paged(c, "applications", items, c.viewApplication)
 }

@@ -42,7 +42,8 @@ func viewAPIKey(k *apiKey) doc {
 // created in the region.
 func (c *call) theirKey(accessKey string) *apiKey {
 	owner := c.defaultProject()
-	k := &apiKey{record: record{ID: accessKey, Created: longAgo, Updated: longAgo}, User: owner, DefaultHome: owner, CreatedFromIP: "127.0.0.1"}
+	k := &apiKey{record: record{ID: accessKey, Created: longAgo, Updated: longAgo}, User: owner, DefaultHome: owner,
+		CreatedFromIP: "127.0.0.1"}
 	if _, limited := c.Applications.get(seedBearer); limited {
 		k.User, k.Application = "", seedBearer
 	}

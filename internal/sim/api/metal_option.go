@@ -27,7 +27,8 @@ func (s *metalServer) enable(id string, expires *time.Time) error {
 	if slices.ContainsFunc(s.Options, func(o metalServerOption) bool { return o.ID == id }) {
 		return conflict("option is already enabled")
 	}
-	if r["kind"] == "public_bandwidth" && slices.ContainsFunc(s.Options, isBandwidth) { // a guess: the provider removes options first
+	if r["kind"] == "public_bandwidth" && slices.ContainsFunc(s.Options, isBandwidth) {
+		// a guess: the provider removes options first
 		return conflict("another option for public bandwidth is enabled")
 	}
 	s.Options = append(s.Options, metalServerOption{ID: id, Status: "enabling", Expires: expires})

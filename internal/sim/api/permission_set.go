@@ -97,5 +97,6 @@ func gives(name string, r right) bool {
 // policies of buckets, and that of ObjectStorageFullAccess has not.
 func apart(s permissionSet, r right) bool {
 	policy := r.product == "object" && r.kind == "policy"
-	return r.kind == "ssh_key" || r.kind == "quota" || r.kind == "private_network" || policy && s.name != "ObjectStorageReadOnly"
+	return r.kind == "ssh_key" || r.kind == "quota" || r.kind == "private_network" ||
+		policy && s.name != "ObjectStorageReadOnly"
 }

@@ -28,7 +28,8 @@ func parseCondition(text string) (cel.Program, error) {
 
 // admits says whether the rule's condition holds for a secret. Its name there includes its folder.
 func (r policyRule) admits(s *secret) bool {
-	return r.holdsFor(map[string]string{"id": s.ID, "name": strings.TrimSuffix(s.Path, "/") + "/" + s.Name, "locality": s.Region})
+	return r.holdsFor(map[string]string{"id": s.ID, "name": strings.TrimSuffix(s.Path, "/") + "/" + s.Name,
+		"locality": s.Region})
 }
 
 func (r policyRule) holdsFor(resource map[string]string) bool {

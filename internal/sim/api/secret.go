@@ -101,7 +101,8 @@ func listSecrets(c *call) (any, error) {
 	leaving, _ := c.flag("scheduled_for_deletion") // false when not given
 	path, kinds := c.query("path"), c.known("type")
 	items := c.visibleSecrets(func(s *secret) bool {
-		return c.matches(&s.record) && c.passesNameFilter(s.Name, "name") && (path == "" || s.Path == path) && oneOf(s.Type, kinds) &&
+		return c.matches(&s.record) && c.passesNameFilter(s.Name, "name") && (path == "" || s.Path == path) &&
+			oneOf(s.Type, kinds) &&
 			c.agrees("ephemeral", s.Policy != nil) && (s.Leaving != nil) == leaving
 	})
 	return pagedFrom(c, "secrets", items, viewSecret, "name_asc")
@@ -148,7 +149,8 @@ func createSecret(c *call) (any, error) {
 // its name: nobody knows whether the real one frees it at once.
 func (c *call) place(s *secret, name, path string) error {
 	if !secretName.MatchString(name) {
-		return invalid("name", "format", "name must be 1 to 255 letters, digits, dots, dashes or underscores, with no dot or dash at an end")
+		return invalid("name", "format",
+			"name must be 1 to 255 letters, digits, dots, dashes or underscores, with no dot or dash at an end")
 	}
 	if path != "" && !strings.HasPrefix(path, "/") {
 		return invalid("path", "format", "path must begin with /")

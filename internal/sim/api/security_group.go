@@ -220,7 +220,8 @@ func (w *world) filter(s *server) *hardware.SecurityGroup {
 		if r.To != nil {
 			rule.Last = *r.To
 		}
-		for protocol, rules := range map[string]*[]hardware.SecurityRule{"TCP": &out.Rules, "UDP": &out.UDP, "ICMP": &out.ICMP} {
+		for protocol, rules := range map[string]*[]hardware.SecurityRule{"TCP": &out.Rules, "UDP": &out.UDP,
+			"ICMP": &out.ICMP} {
 			if r.Protocol == protocol || r.Protocol == "ANY" {
 				*rules = append(*rules, rule)
 			}

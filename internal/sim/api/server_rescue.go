@@ -28,7 +28,9 @@ func (e *effects) boot(m hardware.Machine, disk func(hardware.Machine)) {
 	}
 	e.machines.PowerOff(m.ServerID)
 	e.rescued.Store(m.ServerID, true)
-	e.metals.PowerOn(hardware.Metal{Machine: m, Rescue: &hardware.Rescue{User: "root", AuthorizedKeys: m.RescueKeys, Lacks: []string{"cryptsetup"}}})
+	e.metals.PowerOn(hardware.Metal{
+		Machine: m, Rescue: &hardware.Rescue{User: "root", AuthorizedKeys: m.RescueKeys, Lacks: []string{"cryptsetup"}},
+	})
 }
 
 func (e *effects) endRescue(id string) {

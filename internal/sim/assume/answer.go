@@ -71,7 +71,8 @@ func (w *Webhook) Answer(ctx context.Context, c *kube.Client, conn net.Conn) err
 	if err != nil {
 		return err
 	}
-	answer := http.Response{StatusCode: http.StatusOK, ProtoMajor: 1, ProtoMinor: 1, Close: true, ContentLength: int64(len(body)),
-		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body))}
+	answer := http.Response{StatusCode: http.StatusOK, ProtoMajor: 1, ProtoMinor: 1, Close: true,
+		ContentLength: int64(len(body)),
+		Header:        http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body))}
 	return answer.Write(secure)
 }

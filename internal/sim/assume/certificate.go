@@ -19,8 +19,9 @@ import (
 
 // authority stands for every caBundle that a controller would inject.
 var authority = sync.OnceValues(func() (tls.Certificate, error) {
-	return issue(&x509.Certificate{Subject: pkix.Name{CommonName: "webhooks of the simulated region"}, IsCA: true, BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageCertSign}, nil)
+	return issue(&x509.Certificate{Subject: pkix.Name{CommonName: "webhooks of the simulated region"}, IsCA: true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign}, nil)
 })
 
 // Authority is a certificate for the system's roots of an API server. That uses them for a webhook without
@@ -82,10 +83,12 @@ func (w *Webhook) certificate(ctx context.Context, c *kube.Client) (tls.Certific
 
 // injected says whether cert-manager, or a pod in the webhook's namespace, would write the caBundle.
 func (w *Webhook) injected(ctx context.Context, c *kube.Client, by caller) (bool, error) {
-	if notes := by.meta.Annotations; notes["cert-manager.io/inject-ca-from"] != "" || notes["cert-manager.io/inject-ca-from-secret"] != "" {
+	notes := by.meta.Annotations
+	if notes["cert-manager.io/inject-ca-from"] != "" || notes["cert-manager.io/inject-ca-from-secret"] != "" {
 		return true, nil
 	}
-	name, err := w.book.accountThatMay(ctx, c, w.service.Namespace, write{by.group, by.resource, by.meta.Name, changeVerbs})
+	name, err := w.book.accountThatMay(ctx, c, w.service.Namespace,
+		write{by.group, by.resource, by.meta.Name, changeVerbs})
 	return name != "", err
 }
 

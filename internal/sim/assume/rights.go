@@ -34,7 +34,8 @@ func (a account) may(w write) bool {
 		return slices.Contains(list, word) || slices.Contains(list, "*")
 	}
 	return slices.ContainsFunc(a.rules, func(r rbac.PolicyRule) bool {
-		return has(r.APIGroups, w.group) && has(r.Resources, w.resource) && (len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, w.name)) &&
+		return has(r.APIGroups, w.group) && has(r.Resources, w.resource) &&
+			(len(r.ResourceNames) == 0 || slices.Contains(r.ResourceNames, w.name)) &&
 			slices.ContainsFunc(w.verbs, func(verb string) bool { return has(r.Verbs, verb) })
 	})
 }

@@ -64,7 +64,8 @@ func serviceAt(ctx context.Context, c *kube.Client, at netip.AddrPort) (found se
 	number := int32(at.Port())
 	portName := ""
 	for _, s := range services {
-		if i := slices.IndexFunc(s.Spec.Ports, func(p core.ServicePort) bool { return p.Port == number }); i >= 0 && s.Spec.ClusterIP == address {
+		i := slices.IndexFunc(s.Spec.Ports, func(p core.ServicePort) bool { return p.Port == number })
+		if i >= 0 && s.Spec.ClusterIP == address {
 			found, portName = service{s.Namespace, s.Name}, s.Spec.Ports[i].Name
 		}
 	}

@@ -30,7 +30,8 @@ var signatures = []struct {
 	at    int64
 	magic string
 }{
-	{raidMember, 4096, "\xfc\x4e\x2b\xa9"}, {"ext4", 1080, "\x53\xef"}, {"xfs", 0, "XFSB"}, {"vfat", 82, "FAT32"}, {"swap", 4086, "SWAPSPACE2"},
+	{raidMember, 4096, "\xfc\x4e\x2b\xa9"}, {"ext4", 1080, "\x53\xef"}, {"xfs", 0, "XFSB"}, {"vfat", 82, "FAT32"},
+	{"swap", 4086, "SWAPSPACE2"},
 }
 
 // writeSignature marks the partition that begins at start as a file system or a RAID member.
@@ -66,7 +67,9 @@ func edit(file string, change func(*os.File) error) error {
 // install is Scaleway's installer: it mirrors a system on the first two disks.
 func install(folder string, all []hardware.MetalDisk) (err error) {
 	for _, d := range all[:min(2, len(all))] {
-		err = errors.Join(err, edit(filepath.Join(disks(folder), d.Device), func(f *os.File) error { return writeMirroredSystem(f, d.SizeBytes) }))
+		err = errors.Join(err, edit(filepath.Join(disks(folder), d.Device), func(f *os.File) error {
+			return writeMirroredSystem(f, d.SizeBytes)
+		}))
 	}
 	return err
 }
@@ -80,7 +83,8 @@ func writeMirroredSystem(f *os.File, size int64) error {
 	for i, p := range []struct {
 		label, kind string
 		size        int64
-	}{{"uefi", "vfat", 512 << 20}, {"swap", "swap", 4 << 30}, {"boot", raidMember, 512 << 20}, {"root", raidMember, size&^(1<<20-1) - 5<<30 - 2<<20}} {
+	}{{"uefi", "vfat", 512 << 20}, {"swap", "swap", 4 << 30}, {"boot", raidMember, 512 << 20},
+		{"root", raidMember, size&^(1<<20-1) - 5<<30 - 2<<20}} {
 		entry := table[2*sector+128*i:]
 		entry[0] = 1 // any type
 		binary.LittleEndian.PutUint64(entry[32:], uint64(start/sector))

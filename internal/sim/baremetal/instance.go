@@ -30,7 +30,9 @@ type volumePartition struct {
 // volumeDisks are the volumes of an Instance as disks.
 func volumeDisks(m hardware.Machine) (all []hardware.MetalDisk) {
 	for i, v := range m.Volumes {
-		all = append(all, hardware.MetalDisk{Device: fmt.Sprintf("sd%c", 'a'+len(m.Volumes)-1-i), Kind: "SSD", SizeBytes: v.SizeBytes}) // no order is promised
+		// no order is promised
+		all = append(all,
+			hardware.MetalDisk{Device: fmt.Sprintf("sd%c", 'a'+len(m.Volumes)-1-i), Kind: "SSD", SizeBytes: v.SizeBytes})
 	}
 	return all
 }

@@ -20,7 +20,8 @@ type row = map[string]any
 // device is a disk, a partition or an array as lsblk sees it.
 func device(name, kind string, size int64) row {
 	return row{"name": name, "kname": name, "path": "/dev/" + name, "size": size, "type": kind, "ro": false, "rm": false, "rota": false,
-		"tran": nil, "model": nil, "serial": nil, "wwn": nil, "hctl": nil, "partlabel": nil, "fstype": nil, "label": nil, "mountpoint": nil}
+		"tran": nil, "model": nil, "serial": nil, "wwn": nil, "hctl": nil, "partlabel": nil, "fstype": nil, "label": nil,
+		"mountpoint": nil}
 }
 
 func (r *rescue) disk(d attached) row {

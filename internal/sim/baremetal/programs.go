@@ -29,7 +29,8 @@ var compressing = regexp.MustCompile(`^(-[cdfkoqvzT0-9]+|--(decompress|stdout|sp
 // installed says whether a rescue system has a program, if this machine does.
 func (r *rescue) installed(name string) bool {
 	_, ok := programs[name]
-	own := slices.Contains([]string{"sudo", "sh", "bash", "which", "lsblk", "blkdiscard", "wipefs", "mdadm", "apt-get", "ls", "cryptsetup"}, name)
+	own := slices.Contains([]string{"sudo", "sh", "bash", "which", "lsblk", "blkdiscard", "wipefs", "mdadm", "apt-get",
+		"ls", "cryptsetup"}, name)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return (ok || own) && !slices.Contains(r.lacks, name)

@@ -50,8 +50,11 @@ type rescue struct {
 }
 
 // boot starts a rescue system with a new host key.
-func boot(m hardware.Metal, folder string, volumes hardware.Volumes, network *fabric.Fabric, log *slog.Logger) (*rescue, error) {
-	r := &rescue{machine: m, folder: folder, volumes: volumes, log: log, open: map[net.Conn]struct{}{}, lacks: slices.Clone(m.Rescue.Lacks)}
+func boot(
+	m hardware.Metal, folder string, volumes hardware.Volumes, network *fabric.Fabric, log *slog.Logger,
+) (*rescue, error) {
+	r := &rescue{machine: m, folder: folder, volumes: volumes, log: log, open: map[net.Conn]struct{}{},
+		lacks: slices.Clone(m.Rescue.Lacks)}
 	err := errors.Join(r.assemble(), r.plugVolumes())
 	if err != nil {
 		return nil, err
@@ -77,7 +80,8 @@ func (r *rescue) withNewKey() (*ssh.ServerConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &ssh.ServerConfig{ServerVersion: "SSH-2.0-OpenSSH_8.2p1 Ubuntu-4ubuntu0.11", PublicKeyCallback: r.knowsKey, PasswordCallback: r.knowsPassword}
+	c := &ssh.ServerConfig{ServerVersion: "SSH-2.0-OpenSSH_8.2p1 Ubuntu-4ubuntu0.11", PublicKeyCallback: r.knowsKey,
+		PasswordCallback: r.knowsPassword}
 	c.AddHostKey(key)
 	return c, nil
 }
@@ -104,7 +108,8 @@ func (r *rescue) knowsKey(who ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permiss
 }
 
 func (r *rescue) knowsPassword(who ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
-	if who.User() == r.machine.Rescue.User && len(password) > 0 && subtle.ConstantTimeCompare(password, []byte(r.machine.Rescue.Password)) == 1 {
+	if who.User() == r.machine.Rescue.User && len(password) > 0 &&
+		subtle.ConstantTimeCompare(password, []byte(r.machine.Rescue.Password)) == 1 {
 		return nil, nil
 	}
 	return nil, fmt.Errorf("user %q has another password", who.User())

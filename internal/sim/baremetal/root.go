@@ -60,7 +60,9 @@ func (r *rescue) sudo(ctx context.Context, hc interp.HandlerContext, args []stri
 	case nonInteractive:
 		return failure(hc, "sudo: a password is required")
 	case !fromStdin:
-		return failure(hc, "sudo: a terminal is required to read the password; either use the -S option to read from standard input or configure an askpass helper")
+		return failure(hc,
+			"sudo: a terminal is required to read the password; "+
+				"either use the -S option to read from standard input or configure an askpass helper")
 	default:
 		_, _ = io.WriteString(hc.Stderr, prompt)
 		if typed := firstLine(hc.Stdin); typed == "" || typed != r.machine.Rescue.Password {

@@ -144,7 +144,8 @@ func (r *rescue) exec(ctx context.Context, args []string) error {
 	if !r.installed(args[0]) {
 		return fail(127, "command not found")
 	}
-	if own := map[string]func(interp.HandlerContext, []string) error{"apt-get": r.aptGet, "mdadm": r.mdadm, "wipefs": r.wipefs,
+	if own := map[string]func(interp.HandlerContext, []string) error{"apt-get": r.aptGet, "mdadm": r.mdadm,
+		"wipefs":     r.wipefs,
 		"cryptsetup": r.cryptsetup}[args[0]]; own != nil {
 		if !isRoot(ctx) {
 			return fail(1, "Permission denied")

@@ -163,7 +163,9 @@ func ipMode(s *core.Service) core.LoadBalancerIPMode {
 }
 
 // ingress is where clients reach a load balancer.
-func (c *controller) ingress(ctx context.Context, b *lb.LB, private bool, mode core.LoadBalancerIPMode) ([]core.LoadBalancerIngress, error) {
+func (c *controller) ingress(
+	ctx context.Context, b *lb.LB, private bool, mode core.LoadBalancerIPMode,
+) ([]core.LoadBalancerIngress, error) {
 	var all []core.LoadBalancerIngress
 	for _, ip := range b.IP {
 		all = append(all, core.LoadBalancerIngress{IP: ip.IPAddress, IPMode: &mode})

@@ -83,8 +83,9 @@ func (c *controller) backend(ctx context.Context, s *core.Service, b *lb.LB, por
 		Zone: b.Zone, LBID: b.ID, Name: portName(s, port, port.NodePort), ForwardProtocol: lb.ProtocolTCP, ForwardPort: port.NodePort,
 		ForwardPortAlgorithm: lb.ForwardPortAlgorithmRoundrobin, StickySessions: lb.StickySessionsTypeNone, ServerIP: targets,
 		HealthCheck:   &lb.HealthCheck{Port: port.NodePort, CheckDelay: &check, CheckTimeout: &check, CheckMaxRetries: checkRetries, TCPConfig: &lb.HealthCheckTCPConfig{}},
-		TimeoutServer: &server, TimeoutConnect: &connect, TimeoutTunnel: &tunnel, OnMarkedDownAction: lb.OnMarkedDownActionOnMarkedDownActionNone,
-		ProxyProtocol: proxyProtocol(s), MaxRetries: &retries, RedispatchAttemptCount: &redispatches,
+		TimeoutServer: &server, TimeoutConnect: &connect, TimeoutTunnel: &tunnel,
+		OnMarkedDownAction: lb.OnMarkedDownActionOnMarkedDownActionNone,
+		ProxyProtocol:      proxyProtocol(s), MaxRetries: &retries, RedispatchAttemptCount: &redispatches,
 	}, scw.WithContext(ctx))
 }
 

@@ -64,7 +64,9 @@ func TestResolve(t *testing.T) {
 			t.Errorf("%s: %+v", c.name, a)
 		}
 	}
-	m, ours := s.Reply(dnsmessage.Message{Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName("www.example.org."), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET}}})
+	m, ours := s.Reply(dnsmessage.Message{
+		Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName("www.example.org."), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET}},
+	})
 	if _, err := m.Pack(); err != nil || !ours || len(m.Answers) != 3 || m.Answers[0].Header.Type != dnsmessage.TypeCNAME {
 		t.Errorf("reply %+v: %v", m, err)
 	}
@@ -86,8 +88,9 @@ func TestOnlyHealthyAddressesAreAnswered(t *testing.T) {
 	for _, at := range []string{"192.0.2.1", "192.0.2.2", "192.0.2.9"} {
 		says.Store(at, good)
 	}
-	s := serve(t, says, Record{Name: "app.example.org", Type: "A", Data: "192.0.2.9", Check: &Check{URL: "http://app.example.org/ping", MustContain: "OK",
-		Strategy: "all", IPs: []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")}}})
+	s := serve(t, says,
+		Record{Name: "app.example.org", Type: "A", Data: "192.0.2.9", Check: &Check{URL: "http://app.example.org/ping", MustContain: "OK",
+			Strategy: "all", IPs: []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")}}})
 	await := func(want string) {
 		for data(s.Resolve("app.example.org", "A")) != want {
 			time.Sleep(10 * time.Millisecond)

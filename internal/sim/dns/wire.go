@@ -15,8 +15,9 @@ func (s *Server) Reply(query dnsmessage.Message) (dnsmessage.Message, bool) {
 	}
 	q := query.Questions[0]
 	a := s.Resolve(q.Name.String(), strings.TrimPrefix(q.Type.String(), "Type"))
-	m := dnsmessage.Message{Questions: query.Questions, Header: dnsmessage.Header{ID: query.ID, Response: true, Authoritative: true,
-		RecursionDesired: query.RecursionDesired, RecursionAvailable: true}}
+	m := dnsmessage.Message{Questions: query.Questions,
+		Header: dnsmessage.Header{ID: query.ID, Response: true, Authoritative: true,
+			RecursionDesired: query.RecursionDesired, RecursionAvailable: true}}
 	if !a.Exists {
 		m.RCode = dnsmessage.RCodeNameError
 	}

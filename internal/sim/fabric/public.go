@@ -33,7 +33,8 @@ func Covers(r netip.Prefix, from netip.Addr) bool {
 		return r.Contains(from)
 	}
 	within := func(other netip.Prefix) bool { return other.Contains(r.Addr()) && r.Bits() >= other.Bits() }
-	return r.IsValid() && !r.Addr().IsLoopback() && !r.Addr().IsPrivate() && !within(shared) && !within(Routed) && !within(elsewhere)
+	return r.IsValid() && !r.Addr().IsLoopback() && !r.Addr().IsPrivate() && !within(shared) && !within(Routed) &&
+		!within(elsewhere)
 }
 
 // synPatience is how long a client tries to connect to an address that does not answer, as

@@ -14,7 +14,8 @@ const KubernetesPath = "/kubernetes/release"
 func getKubernetes(w http.ResponseWriter, r *http.Request) {
 	for i, version := range kubernetes {
 		minor := version[1:strings.LastIndexByte(version, '.')]
-		if marker := r.PathValue("marker"); marker == "stable-"+minor+".txt" || marker == "stable.txt" && i == len(kubernetes)-1 {
+		marker := r.PathValue("marker")
+		if marker == "stable-"+minor+".txt" || marker == "stable.txt" && i == len(kubernetes)-1 {
 			_, _ = io.WriteString(w, version)
 			return
 		}

@@ -118,6 +118,7 @@ func SchematicID(extensions, kernelArgs []string) (string, error) {
 func (s *Server) Content(id string) (hardware.TalosImage, bool) {
 	one, known := s.schematic(id)
 	text, err := one.canonical()
-	return hardware.TalosImage{Schematic: id, Extensions: one.Customization.Extensions.Official, KernelArgs: one.Customization.KernelArgs,
-		Text: string(text)}, known && err == nil
+	return hardware.TalosImage{Schematic: id, Extensions: one.Customization.Extensions.Official,
+		KernelArgs: one.Customization.KernelArgs,
+		Text:       string(text)}, known && err == nil
 }

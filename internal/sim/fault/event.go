@@ -25,7 +25,8 @@ import (
 //   - etcd-join-power-loss: power fails between adding a member and starting it.
 //   - etcd-member-added: a voter is added that never comes.
 //   - etcd-scale: each byte of etcd counts so many times, for all members that start later (factor).
-//   - etcd-full: etcd is filled until it raises NOSPACE; at most 256 MiB are written, so scale it first (deleted: true).
+//   - etcd-full: etcd is filled until it raises NOSPACE; at most 256 MiB are written, so scale it first (deleted:
+//     true).
 //   - pod-hijack: a pod configures the new node, if its firewall admits that (off: true).
 //   - foreign-certificate: Talos shows another cluster's certificate (off: true).
 //   - maintenance-cert-change: every connection sees another key (off: true).
@@ -38,8 +39,8 @@ import (
 //     works again).
 //   - other-chassis: a server of a type EM-A11* can write without iommu=pt.
 //   - metal-delivery-fails, metal-delivery-slow: the same for a delivery (status: out_of_stock, error, locked; for).
-//   - metal-rescue-lost, metal-host-key-changes, metal-rescue-lacks: the next rescue system is silent, changes its key, or
-//     lacks a program (program).
+//   - metal-rescue-lost, metal-host-key-changes, metal-rescue-lacks: the next rescue system is silent, changes its key,
+//     or lacks a program (program).
 type EventRule struct {
 	hardware.NodeEvent `yaml:",inline"`
 	On                 *Trigger `yaml:"on" json:"on,omitempty"`

@@ -13,7 +13,8 @@ var Accepted = []Reason{
 	{"The YAML library of this program is newer than Talos's and describes a syntax error differently.", []string{"*: dry run AUTO of half a document"}},
 	{"Simulated nodes check the Kubernetes version as the newest Talos does.", []string{"*: dry run AUTO of a kubelet that is too old"}},
 	{"Simulated nodes lack the resources that only Talos's own controllers read: certificates and keys, mounts, " +
-		"volumes other than system and user volumes, kernel parameters, files of /etc, DNS, KubePrism, machine statistics, and steps between the " +
+		"volumes other than system and user volumes, kernel parameters, files of /etc, DNS, KubePrism, machine statistics, " +
+		"and steps between the " +
 		"configuration and its effect.", []string{
 		"*: resources *.block.talos.dev", "*: resources *.secrets.talos.dev", "*: resources *.files.talos.dev",
 		"*: resources *.cri.talos.dev", "*: resources *.perf.talos.dev",

@@ -123,8 +123,10 @@ func (l *letsEncrypt) command() (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	pair := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
-	config := encode(object{"pebble": object{"listenAddress": pebbleAPI, "managementListenAddress": pebbleManagement, "httpPort": 80, "tlsPort": 443,
+	pair := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+	config := encode(object{"pebble": object{"listenAddress": pebbleAPI, "managementListenAddress": pebbleManagement,
+		"httpPort": 80, "tlsPort": 443,
 		"certificate": "pebble.pem", "privateKey": "pebble.pem", "keyAlgorithm": "ecdsa"}})
 	log, err := os.Create(filepath.Join(l.opt.Dir, "pebble.log"))
 	if err != nil {
@@ -136,8 +138,10 @@ func (l *letsEncrypt) command() (*exec.Cmd, error) {
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	cmd.Env = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "PEBBLE_AUTHZREUSE=0"} // no random delays and refusals; each order is checked
-	return cmd, errors.Join(os.WriteFile(filepath.Join(l.opt.Dir, "pebble.pem"), pair, 0o600), os.WriteFile(filepath.Join(l.opt.Dir, "pebble.json"), config, 0o600))
+	// no random delays and refusals; each order is checked
+	cmd.Env = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "PEBBLE_AUTHZREUSE=0"}
+	return cmd, errors.Join(os.WriteFile(filepath.Join(l.opt.Dir, "pebble.pem"), pair, 0o600),
+		os.WriteFile(filepath.Join(l.opt.Dir, "pebble.json"), config, 0o600))
 }
 
 // saveRoot writes the authority that Pebble creates at its start.

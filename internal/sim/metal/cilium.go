@@ -20,8 +20,10 @@ const ciliumMinor = "1.20"
 
 // ciliumBuilt are the programs that make cilium builds, and ciliumPackaged those of this machine.
 var (
-	ciliumBuilt    = []string{"cilium-agent", "cilium-operator-generic", "cilium-dbg", "cilium-cni", "cilium-health-responder", "cilium-sysctlfix"}
-	ciliumPackaged = []string{"clang-19", xtables, "ipset", "ip", "bash", "cp", "mv", "rm", "mkdir", "grep", "mount", "nsenter"}
+	ciliumBuilt = []string{"cilium-agent", "cilium-operator-generic", "cilium-dbg", "cilium-cni",
+		"cilium-health-responder", "cilium-sysctlfix"}
+	ciliumPackaged = []string{"clang-19", xtables, "ipset", "ip", "bash", "cp", "mv", "rm", "mkdir", "grep",
+		"mount", "nsenter"}
 )
 
 // xtables is iptables, under all its names.
@@ -51,7 +53,9 @@ func RunsCilium(programs map[string]string, version string) error {
 }
 
 func missingForCilium(programs map[string]string) []string {
-	return slices.DeleteFunc(slices.Concat(ciliumBuilt, ciliumPackaged), func(name string) bool { return programs[name] != "" })
+	return slices.DeleteFunc(slices.Concat(ciliumBuilt, ciliumPackaged), func(name string) bool {
+		return programs[name] != ""
+	})
 }
 
 // RaisesLimits says whether pods can get the capability SYS_RESOURCE. Containers and CI machines often lack

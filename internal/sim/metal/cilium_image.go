@@ -26,7 +26,8 @@ mv /host/opt/cni/bin/.cilium-cni /host/opt/cni/bin/cilium-cni
 }
 
 // iptablesNames are the commands of xtables.
-var iptablesNames = []string{"iptables", "iptables-save", "iptables-restore", "ip6tables", "ip6tables-save", "ip6tables-restore"}
+var iptablesNames = []string{"iptables", "iptables-save", "iptables-restore", "ip6tables", "ip6tables-save",
+	"ip6tables-restore"}
 
 // realCilium are the images of the real agent and operator; none if a program is missing.
 func (o Options) realCilium() map[string]image {
@@ -34,8 +35,10 @@ func (o Options) realCilium() map[string]image {
 		return nil
 	}
 	const operator = "cilium-operator-generic"
-	agent := image{entry: []string{"/usr/bin/cilium-dbg"}, alike: true, texts: ciliumScripts, files: datapath(o.Programs["cilium-agent"]),
-		links: map[string]string{"/bin": "usr/bin", "/var/run": "../run", "/usr/bin/sh": "bash", "/usr/bin/clang": "clang-19"}}
+	agent := image{entry: []string{"/usr/bin/cilium-dbg"}, alike: true, texts: ciliumScripts,
+		files: datapath(o.Programs["cilium-agent"]),
+		links: map[string]string{"/bin": "usr/bin", "/var/run": "../run", "/usr/bin/sh": "bash",
+			"/usr/bin/clang": "clang-19"}}
 	for _, name := range slices.Concat(ciliumBuilt, ciliumPackaged) {
 		agent.files["/usr/bin/"+name] = o.Programs[name]
 	}
@@ -49,8 +52,9 @@ func (o Options) realCilium() map[string]image {
 		agent.files[file] = file
 	}
 	return map[string]image{
-		path.Base(CiliumImage):         agent,
-		path.Base(CiliumOperatorImage): {entry: []string{"/usr/bin/" + operator}, alike: true, files: map[string]string{"/usr/bin/" + operator: o.Programs[operator]}},
+		path.Base(CiliumImage): agent,
+		path.Base(CiliumOperatorImage): {entry: []string{"/usr/bin/" + operator}, alike: true,
+			files: map[string]string{"/usr/bin/" + operator: o.Programs[operator]}},
 	}
 }
 
@@ -59,7 +63,8 @@ func (o Options) realCilium() map[string]image {
 func datapath(agent string) map[string]string {
 	dir := filepath.Join(filepath.Dir(agent), "cilium-bpf")
 	out := map[string]string{}
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error { // the agent names what is missing
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		// the agent names what is missing
 		if err == nil && !entry.IsDir() {
 			out["/var/lib/cilium/bpf/"+name] = filepath.Join(dir, name)
 		}

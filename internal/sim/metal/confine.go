@@ -27,7 +27,8 @@ import (
 // ownsGroups returns an error unless the root of the control groups v2, as this thread sees it, is the group
 // that the region made for the machine. It mounts them in a folder for a moment.
 func ownsGroups(groups []group, dir string) error {
-	const refusal = "the machine does not boot, because BPF programs of its control groups would apply to this host's processes"
+	const refusal = "the machine does not boot, " +
+		"because BPF programs of its control groups would apply to this host's processes"
 	at := slices.IndexFunc(groups, group.unified)
 	if at < 0 || !strings.HasPrefix(filepath.Base(groups[at].Dir), groupPrefix) {
 		return errors.New(refusal + ": it has no group of version 2")

@@ -54,7 +54,8 @@ const groupPrefix = "bastide-"
 // makeGroups creates a machine's groups below those of this process.
 func makeGroups(machine string) ([]group, error) {
 	if _, err := os.Stat(unifiedRoot + "/cgroup.controllers"); err != nil && v1() {
-		return nil, fmt.Errorf("a node needs its own control group of version 2: mount the file system cgroup2 at %s", unifiedRoot)
+		return nil,
+			fmt.Errorf("a node needs its own control group of version 2: mount the file system cgroup2 at %s", unifiedRoot)
 	}
 	out, err := ownGroups()
 	if err != nil {

@@ -25,7 +25,8 @@ func (o Options) images() map[string]image {
 		"/usr/bin/mount": o.Programs["mount"], "/usr/bin/umount": o.Programs["umount"]})
 	out["kube-proxy"].files["/usr/sbin/nft"] = o.Programs["nft"]
 	out["flannel"] = image{entry: []string{"/opt/bin/flanneld"}, files: map[string]string{
-		"/opt/bin/flanneld": o.Self, "/usr/bin/cp": o.Programs["cp"], "/usr/sbin/ip": o.Programs["ip"], "/usr/sbin/nft": o.Programs["nft"]}}
+		"/opt/bin/flanneld": o.Self, "/usr/bin/cp": o.Programs["cp"], "/usr/sbin/ip": o.Programs["ip"],
+		"/usr/sbin/nft": o.Programs["nft"]}}
 	out["pause"] = image{entry: []string{"/usr/bin/sleep", "infinity"}, files: map[string]string{"/usr/bin/sleep": o.Programs["sleep"]}}
 	out["cilium"], out["operator-generic"] = o.cilium(), o.cilium()
 	maps.Copy(out, o.realCilium())

@@ -160,10 +160,12 @@ func (b boot) embed(image hardware.TalosImage) error {
 		return nil
 	}
 	if minor(image.Version) != "v1.13" { // in a container, later versions refuse any configuration without host DNS
-		config += "\n---\n{apiVersion: v1alpha1, kind: ResolverConfig, hostDNS: {enabled: true, forwardKubeDNSToHost: true}}\n"
+		config += "\n---\n{apiVersion: v1alpha1, kind: ResolverConfig, hostDNS: {enabled: true, " +
+			"forwardKubeDNSToHost: true}}\n"
 	}
 	dir := filepath.Join(b.Memory, "upper", constants.EmbeddedConfigDirectory)
-	return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, constants.ConfigFilename), []byte(config), 0o600))
+	return errors.Join(os.MkdirAll(dir, 0o755),
+		os.WriteFile(filepath.Join(dir, constants.ConfigFilename), []byte(config), 0o600))
 }
 
 // run starts the firmware in its own namespaces. It waits for its end, or cuts its power.

@@ -24,9 +24,11 @@ func (o *outside) resolve(question []byte) []byte {
 	}
 	if !ours {
 		q := m.Questions[0]
-		reply = dnsmessage.Message{Header: dnsmessage.Header{ID: m.ID, Response: true, RecursionDesired: true}, Questions: m.Questions}
+		reply = dnsmessage.Message{Header: dnsmessage.Header{ID: m.ID, Response: true, RecursionDesired: true},
+			Questions: m.Questions}
 		if q.Type == dnsmessage.TypeA {
-			reply.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: q.Class, TTL: 60},
+			reply.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type,
+				Class: q.Class, TTL: 60},
 				Body: &dnsmessage.AResource{A: [4]byte(net.ParseIP(internet[0]).To4())}}}
 		}
 	}

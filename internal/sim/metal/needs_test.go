@@ -13,7 +13,8 @@ import (
 
 func TestWhatRunsIsSaid(t *testing.T) {
 	for version, want := range map[string]string{
-		"v1.13.9": "<nil>", "v1.14.0": "the programs of Talos v1.14 are missing: run `make nodes`", "v1.12.4": "real nodes run Talos v1.13 and v1.14, and not v1.12.4",
+		"v1.13.9": "<nil>", "v1.14.0": "the programs of Talos v1.14 are missing: run `make nodes`",
+		"v1.12.4": "real nodes run Talos v1.13 and v1.14, and not v1.12.4",
 	} {
 		if said := fmt.Sprint(metal.Runs(map[string]string{"machined": "/bin/machined"}, version)); said != want {
 			t.Errorf("%s: %s, want %s", version, said, want)

@@ -96,7 +96,8 @@ func (n *namespace) forward() error {
 
 // table replaces a table of nftables in one step.
 func (n *namespace) table(nft, name string, chains ...string) error {
-	text := fmt.Sprintf("table ip %[1]s\ndelete table ip %[1]s\ntable ip %[1]s {\n%[2]s\n}\n", name, strings.Join(chains, "\n"))
+	text := fmt.Sprintf("table ip %[1]s\ndelete table ip %[1]s\ntable ip %[1]s {\n%[2]s\n}\n", name,
+		strings.Join(chains, "\n"))
 	return n.inside(func() error {
 		cmd := exec.Command(nft, "-f", "-")
 		cmd.Stdin = strings.NewReader(text)

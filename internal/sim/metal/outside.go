@@ -65,7 +65,8 @@ func (o *outside) authority() []byte {
 }
 
 func (o *outside) certificate(name string) (*tls.Certificate, error) {
-	return issue(&x509.Certificate{DNSNames: []string{name}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, &o.ca)
+	return issue(&x509.Certificate{DNSNames: []string{name}, KeyUsage: x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, &o.ca)
 }
 
 func issue(t *x509.Certificate, by *tls.Certificate) (*tls.Certificate, error) {

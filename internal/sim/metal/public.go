@@ -43,12 +43,17 @@ func newPublic(opt Options) (*public, error) {
 		return nil, err
 	}
 	p := &public{lan: l, nft: opt.Programs["nft"], admin: opt.Admin,
-		local: map[netip.Addr]bool{opt.Admin: true, fabric.Stranger: true}, nodes: map[netip.Addr]bool{}, uplinks: map[*namespace]uplink{}}
+		local: map[netip.Addr]bool{opt.Admin: true, fabric.Stranger: true}, nodes: map[netip.Addr]bool{},
+		uplinks: map[*namespace]uplink{}}
 	// The bridge has no ports, so it loses the packets to unused addresses without an answer.
-	err = l.ns.ip("addr replace "+opt.Admin.String()+"/32 dev lo", "addr replace "+fabric.Stranger.String()+"/32 dev lo", "link set br0 arp off",
+	err = l.ns.ip("addr replace "+opt.Admin.String()+"/32 dev lo", "addr replace "+fabric.Stranger.String()+"/32 dev lo",
+		"link set br0 arp off",
 		"route add "+fabric.Routed.String()+" dev br0 src "+opt.Admin.String())
-	// The kernel tracks connections only while a rule needs that. This one keeps those that are older than a security group.
-	if err = errors.Join(err, l.ns.forward(), l.ns.table(p.nft, "tracking", "chain leaving { type filter hook postrouting priority 0; ct state new accept; }")); err != nil {
+	// The kernel tracks connections only while a rule needs that. This one keeps those that are older than a security
+	// group.
+	err = errors.Join(err, l.ns.forward(),
+		l.ns.table(p.nft, "tracking", "chain leaving { type filter hook postrouting priority 0; ct state new accept; }"))
+	if err != nil {
 		l.close()
 		return nil, err
 	}
@@ -105,7 +110,8 @@ func (p *public) plugIn(machine *namespace, addresses []netip.Addr) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
 	port := portOf(addresses[0])
-	here := []string{"link add " + port + " type veth peer name eth0 netns " + machine.path(), "addr add " + router + "/32 dev " + port, "link set " + port + " up"}
+	here := []string{"link add " + port + " type veth peer name eth0 netns " + machine.path(),
+		"addr add " + router + "/32 dev " + port, "link set " + port + " up"}
 	there := []string{"link set eth0 up"}
 	for _, a := range addresses {
 		if p.local[a] { // its rescue system had it
@@ -151,7 +157,8 @@ func (p *public) connect(ns *namespace, as netip.Addr) error {
 	}
 	// A gateway's address is the router's own, for the bastion. So only the router can put it into packets.
 	rule := fmt.Sprintf("priority 100; ip saddr %s snat to %s;", u.transit, as)
-	err := p.ns.table(p.nft, portOf(u.transit), "chain served { type nat hook input "+rule+" }", "chain routed { type nat hook postrouting "+rule+" }")
+	err := p.ns.table(p.nft, portOf(u.transit), "chain served { type nat hook input "+rule+" }",
+		"chain routed { type nat hook postrouting "+rule+" }")
 	if err == nil {
 		p.uplinks[ns] = uplink{u.transit, as}
 	}
@@ -161,12 +168,15 @@ func (p *public) connect(ns *namespace, as netip.Addr) error {
 // link joins a network to the router, and hides its hosts behind one address.
 func (p *public) link(ns *namespace, transit netip.Addr) error {
 	port := portOf(transit)
-	if err := p.ns.ip("link add "+port+" type veth peer name uplink netns "+ns.path(), "addr add "+router+"/32 dev "+port, "link set "+port+" up",
+	if err := p.ns.ip("link add "+port+" type veth peer name uplink netns "+ns.path(), "addr add "+router+"/32 dev "+port,
+		"link set "+port+" up",
 		"route add "+transit.String()+" dev "+port); err != nil {
 		return err
 	}
-	return errors.Join(ns.forward(), ns.table(p.nft, "uplink", `chain out { type nat hook postrouting priority 100; oifname "uplink" masquerade; }`),
-		ns.ip("addr add "+transit.String()+"/32 dev uplink", "link set uplink up", "route add "+router+" dev uplink", "route add "+fabric.Routed.String()+" via "+router))
+	return errors.Join(ns.forward(),
+		ns.table(p.nft, "uplink", `chain out { type nat hook postrouting priority 100; oifname "uplink" masquerade; }`),
+		ns.ip("addr add "+transit.String()+"/32 dev uplink", "link set uplink up", "route add "+router+" dev uplink",
+			"route add "+fabric.Routed.String()+" via "+router))
 }
 
 // filter sets the security group of the machine with these addresses. Open connections stay.
@@ -176,7 +186,8 @@ func (p *public) filter(addresses []netip.Addr, g *hardware.SecurityGroup) error
 		return p.ns.table(p.nft, port)
 	}
 	// This hook sees the admin's packets and forwarded ones, after the gateways' NAT.
-	lines := []string{"chain inbound {", "type filter hook postrouting priority 200", fmt.Sprintf("oifname != %q accept", port), "ct state established,related accept"}
+	lines := []string{"chain inbound {", "type filter hook postrouting priority 200",
+		fmt.Sprintf("oifname != %q accept", port), "ct state established,related accept"}
 	for protocol, rules := range map[string][]hardware.SecurityRule{"tcp": g.Rules, "udp": g.UDP, "icmp": g.ICMP} {
 		for _, r := range rules {
 			if !r.From.Addr().Is4() {

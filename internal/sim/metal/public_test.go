@@ -102,7 +102,8 @@ func TestSecurityGroupsFilterPackets(t *testing.T) {
 	from := func(a netip.Addr, port int) hardware.SecurityRule {
 		return hardware.SecurityRule{From: netip.PrefixFrom(a, 32), First: port, Last: port}
 	}
-	group := &hardware.SecurityGroup{Drop: true, Rules: []hardware.SecurityRule{from(admin, 6443), from(second, 6443)}, UDP: []hardware.SecurityRule{from(second, 8472)}}
+	group := &hardware.SecurityGroup{Drop: true, Rules: []hardware.SecurityRule{from(admin, 6443), from(second, 6443)},
+		UDP: []hardware.SecurityRule{from(second, 8472)}}
 	node, _ := plugged(t, f, hardware.Machine{ServerID: "first", PublicIPs: []netip.Addr{first}, Group: group})
 	peer, _ := plugged(t, f, hardware.Machine{ServerID: "second", PublicIPs: []netip.Addr{second}})
 	serve(t, node, 6443)
@@ -189,7 +190,9 @@ func TestPrivateNodesLeaveByTheGateway(t *testing.T) {
 		must(t, err)
 		echoSource(t, listener)
 	}
-	node, _ := plugged(t, f, hardware.Machine{ServerID: "private", NICs: []hardware.NIC{{NetworkID: "pn", Address: netip.MustParsePrefix("172.16.0.4/22"), Gateway: inner, Masquerade: gate}}})
+	node, _ := plugged(t, f, hardware.Machine{
+		ServerID: "private", NICs: []hardware.NIC{{NetworkID: "pn", Address: netip.MustParsePrefix("172.16.0.4/22"), Gateway: inner, Masquerade: gate}},
+	})
 	public, _ := plugged(t, f, hardware.Machine{ServerID: "public", PublicIPs: []netip.Addr{first}})
 	serve(t, public, 80)
 	seenAs(t, gate)(node.dial(ctx, netip.Addr{}, netip.AddrPortFrom(balancer, 443)))

@@ -107,7 +107,8 @@ func (g *registry) image(name, tag string) string {
 	if err != nil {
 		return ""
 	}
-	config := encode(object{"architecture": "amd64", "os": "linux", "config": object{"Entrypoint": it.entry, "User": it.user, "WorkingDir": "/"},
+	config := encode(object{"architecture": "amd64", "os": "linux",
+		"config": object{"Entrypoint": it.entry, "User": it.user, "WorkingDir": "/"},
 		"rootfs": object{"type": "layers", "diff_ids": []string{layer.sum}}})
 	digest := g.put(encode(object{"schemaVersion": 2, "mediaType": manifestType,
 		"config": object{"mediaType": "application/vnd.oci.image.config.v1+json", "digest": g.put(config), "size": len(config)},

@@ -117,7 +117,9 @@ func linked(program string) []string {
 		return nil
 	}
 	out, _ := exec.Command("ldd", program).Output() // it fails for a static program
-	return slices.DeleteFunc(append(strings.Fields(string(out)), loader(program)), func(word string) bool { return !strings.HasPrefix(word, "/") })
+	return slices.DeleteFunc(append(strings.Fields(string(out)), loader(program)), func(word string) bool {
+		return !strings.HasPrefix(word, "/")
+	})
 }
 
 // loader is the ELF interpreter that a program asks for, if it does.

@@ -82,7 +82,8 @@ func (a *apiserver) once(ctx context.Context, version string, restarts int) erro
 	}
 	defer end()
 	flags := a.withAuditWebhook(n.podFlags(k8sres.APIServerID))
-	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID))), "SSL_CERT_FILE=" + n.runFile("webhooks.crt")}
+	env := []string{"KUBERNETES_VERSION=" + program.Played(imageTag(n.podImage(k8sres.APIServerID))),
+		"SSL_CERT_FILE=" + n.runFile("webhooks.crt")}
 	for k, v := range n.config().K8sAPIServerConfig().Env() {
 		env = append(env, k+"="+v)
 	}

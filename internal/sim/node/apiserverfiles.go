@@ -12,8 +12,9 @@ import (
 
 type object = map[string]any
 
-// mountedOver is what the API server reads in one of its secret files: a file of the node, if the pod mounts that in its
-// place. Talos writes such files only when it boots. For a missing one the runtime makes a folder, and cannot mount it.
+// mountedOver is what the API server reads in one of its secret files: a file of the node, if the pod mounts that in
+// its place. Talos writes such files only when it boots. For a missing one the runtime makes a folder, and cannot mount
+// it.
 func (a *apiserver) mountedOver(cfg config.Config, name string, own []byte) ([]byte, error) {
 	for _, v := range cfg.K8sAPIServerConfig().ExtraVolumes() {
 		if v.MountPath() != path.Join(constants.KubernetesAPIServerSecretsDir, name) {

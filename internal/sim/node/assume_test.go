@@ -90,7 +90,8 @@ func (a applier) define(plural, kind, group, more string) {
 	const schema = "served: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}"
 	a.apply("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+plural+"."+group, fmt.Sprintf(`{apiVersion: apiextensions.k8s.io/v1,
 		kind: CustomResourceDefinition, metadata: {annotations: {cert-manager.io/inject-ca-from: made/hook}}, spec: {%s group: %s, scope: Namespaced,
-		names: {kind: %s, plural: %s}, versions: [{name: v1, storage: true, %[5]s}, {name: v2, storage: false, %[5]s}]}}`, more, group, kind, plural, schema), "")
+		names: {kind: %s, plural: %s}, versions: [{name: v1, storage: true, %[5]s}, {name: v2, storage: false, %[5]s}]}}`, more, group, kind,
+		plural, schema), "")
 }
 
 // assumptions shows what the region assumes about programs that it does not run, and what it does not.
@@ -103,7 +104,8 @@ func (r *region) assumptions(k *kubernetes.Clientset) {
 	for _, n := range r.farm.Assumed.Notes() {
 		got = append(got, n.What)
 	}
-	want := []string{"the Secret made/issued", "the Secret made/own", "the Secret made/plain", "the admission webhook made/hook", "the conversion webhook made/convert"}
+	want := []string{"the Secret made/issued", "the Secret made/own", "the Secret made/plain", "the admission webhook made/hook",
+		"the conversion webhook made/convert"}
 	if !slices.Equal(got, want) {
 		r.t.Errorf("the region has assumed %q, want %q", got, want)
 	}
@@ -112,7 +114,8 @@ func (r *region) assumptions(k *kubernetes.Clientset) {
 func (a applier) missingSecrets() {
 	const rbac, failed = "/apis/rbac.authorization.k8s.io/v1/namespaces/made/", `MountVolume.SetUp failed for volume "v" : `
 	a.apply(made+"serviceaccounts/maker", "{apiVersion: v1, kind: ServiceAccount}", "")
-	a.apply(rbac+"roles/maker", `{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, rules: [{apiGroups: [""], resources: [secrets], verbs: [create]}]}`, "")
+	a.apply(rbac+"roles/maker",
+		`{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, rules: [{apiGroups: [""], resources: [secrets], verbs: [create]}]}`, "")
 	a.apply(rbac+"rolebindings/maker", `{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, subjects: [{kind: ServiceAccount, name: maker}],
 		roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: maker}}`, "")
 	a.apply(made+"configmaps/settings", "{apiVersion: v1, kind: ConfigMap, data: {a: b}}", "")
@@ -127,7 +130,8 @@ func (a applier) missingSecrets() {
 	for _, name := range []string{"plain", "own", "issued"} {
 		a.shows(name, "Pending", failed+`secret "`+name+`" not found`)
 	}
-	a.apply("/apis/cert-manager.io/v1/namespaces/made/certificates/c", "{apiVersion: cert-manager.io/v1, kind: Certificate, spec: {secretName: issued}}", "")
+	a.apply("/apis/cert-manager.io/v1/namespaces/made/certificates/c",
+		"{apiVersion: cert-manager.io/v1, kind: Certificate, spec: {secretName: issued}}", "")
 	a.shows("issued", "Running", "")
 	a.shows("plain", "Pending", "")
 

@@ -22,7 +22,8 @@ func (n *node) assumptionClient() (*kube.Client, error) {
 		m.mu.Lock()
 		other := m.node
 		m.mu.Unlock()
-		if other != nil && other.config() != nil && other.config().Cluster().Token().ID() == n.config().Cluster().Token().ID() &&
+		if other != nil && other.config() != nil &&
+			other.config().Cluster().Token().ID() == n.config().Cluster().Token().ID() &&
 			other.isControlPlane() && other.apiserver.ready() {
 			return other.apiserver.admin()
 		}

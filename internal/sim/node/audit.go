@@ -19,7 +19,8 @@ const (
 )
 
 // writeAuditWebhook gives the API server the file that its flag names, if its container has it: Talos wrote it at this
-// boot, and into a folder that the pod mounts. A receiver outside this machine is down, so that it gets no events of a rehearsal.
+// boot, and into a folder that the pod mounts. A receiver outside this machine is down, so that it gets no events of a
+// rehearsal.
 func (a *apiserver) writeAuditWebhook(cfg config.Config) error {
 	target := a.node.runFile(auditWebhookFile)
 	if err := os.RemoveAll(target); err != nil {

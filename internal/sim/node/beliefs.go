@@ -46,13 +46,16 @@ func (n *node) publishBeliefs() {
 		n.put(r)
 	}
 	if n.disproves(fault.OneLease) {
-		n.publishRoute(nethelpers.TableMain, "eth0", netip.Prefix{}, netip.MustParseAddr("62.210.0.1"), network.DefaultRouteMetric)
+		n.publishRoute(nethelpers.TableMain, "eth0", netip.Prefix{}, netip.MustParseAddr("62.210.0.1"),
+			network.DefaultRouteMetric)
 	}
 }
 
 func (n *node) publishMetalBeliefs() {
 	if n.disproves(fault.MetalIOMMU) {
-		n.console.printf("DMAR: [DMA Write NO_PASID] Request device [00:1f.2] fault addr 0xff000000 [fault reason 0x05] PTE Write access is not set")
+		n.console.printf(
+			"DMAR: [DMA Write NO_PASID] Request device [00:1f.2] fault addr 0xff000000 [fault reason 0x05] PTE Write access " +
+				"is not set")
 	}
 	for _, vlan := range n.hw.NICs { // all have the address of the public interface
 		mac, err := net.ParseMAC(vlan.MAC)

@@ -27,7 +27,8 @@ func (n *node) launch(argv, env []string, log *console) (*child, error) {
 		return nil, errors.New("no program to run")
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + n.runDir, "TMPDIR=" + os.TempDir(), "GOGC=" + os.Getenv("GOGC")}, env...)
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + n.runDir, "TMPDIR=" + os.TempDir(),
+		"GOGC=" + os.Getenv("GOGC")}, env...)
 	cmd.Dir = n.runDir
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.WaitDelay = gracefulStop

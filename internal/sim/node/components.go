@@ -21,7 +21,8 @@ func (n *node) publishComponents() {
 	s.Image, s.ControlPlaneEndpoint, s.LocalPort, s.ServiceCIDRs = cfg.K8sAPIServerConfig().Image(), endpoint, n.apiPort(), services
 	s.ExtraArgs, s.EnvironmentVariables = argValues(cfg.K8sAPIServerConfig().ExtraArgs()), cfg.K8sAPIServerConfig().Env()
 	for _, v := range cfg.K8sAPIServerConfig().ExtraVolumes() {
-		s.ExtraVolumes = append(s.ExtraVolumes, k8sres.ExtraVolume{Name: v.Name(), HostPath: v.HostPath(), MountPath: v.MountPath(), ReadOnly: v.ReadOnly()})
+		s.ExtraVolumes = append(s.ExtraVolumes,
+			k8sres.ExtraVolume{Name: v.Name(), HostPath: v.HostPath(), MountPath: v.MountPath(), ReadOnly: v.ReadOnly()})
 	}
 	n.put(api)
 	manager := k8sres.NewControllerManagerConfig(k8sres.ControllerManagerConfigID)
@@ -40,7 +41,8 @@ func (n *node) publishComponents() {
 	n.put(files)
 	secrets := k8sres.NewSecretsStatus(k8sres.ControlPlaneNamespaceName, k8sres.StaticPodSecretsStaticPodID)
 	secrets.TypedSpec().Ready = true
-	secrets.TypedSpec().Version = digest(cfg.K8sAPIServerConfig().CertSANs(), cfg.K8sAPIServerCAConfig().AcceptedCAs(), endpoint, encryption(cfg),
+	secrets.TypedSpec().Version = digest(cfg.K8sAPIServerConfig().CertSANs(), cfg.K8sAPIServerCAConfig().AcceptedCAs(),
+		endpoint, encryption(cfg),
 		cfg.K8sAggregatorCAConfig().AcceptedCAs(), cfg.K8sServiceAccountConfig().AcceptedKeys(), cfg.Cluster().Token().ID())
 	n.put(secrets)
 	if n.etcdHealthy() { // Talos starts and changes the pods only while etcd is well

@@ -67,7 +67,8 @@ func (ds disks) dedicate(label string, how kinds.VolumeProvisioningConfig, keys 
 		matches := d.boot
 		if selector, chosen := how.DiskSelector().Get(); chosen {
 			var err error
-			if matches, err = selector.EvalBool(celenv.DiskLocator(), map[string]any{"disk": d.locator(), "system_disk": d.boot}); err != nil {
+			matches, err = selector.EvalBool(celenv.DiskLocator(), map[string]any{"disk": d.locator(), "system_disk": d.boot})
+			if err != nil {
 				return nil, fmt.Errorf("error evaluating disk locator: %w", err)
 			}
 		}

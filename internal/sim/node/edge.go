@@ -66,7 +66,9 @@ func servePages(ctx context.Context, l net.Listener, secure bool, by func() (nod
 			}
 		})}
 	if secure {
-		l = tls.NewListener(l, &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return standInCertificate() }})
+		l = tls.NewListener(l, &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return standInCertificate()
+		}})
 	}
 	go func() { _ = s.Serve(l) }()
 	context.AfterFunc(ctx, func() { _ = s.Close() })

@@ -22,8 +22,8 @@ import (
 // noContainers is the error of kubectl logs, exec and port-forward.
 const noContainers = "the simulated region runs no containers, so there are no logs and nothing to exec, attach or forward to"
 
-// egressSocket is in the API server's working folder. All nodes use one name: API servers write it into the status of an
-// aggregated API, and would overwrite each other's text without end.
+// egressSocket is in the API server's working folder. All nodes use one name: API servers write it into the status of
+// an aggregated API, and would overwrite each other's text without end.
 const egressSocket = "egress.sock"
 
 // refuseContainers answers the API server's calls to kubelets and pods. Without it, the
@@ -46,7 +46,8 @@ func (n *node) refuseContainers() (flag string, end func(), err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	l, err := net.Listen("unix", fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), egressSocket)) // the whole path can be too long
+	// the whole path can be too long
+	l, err := net.Listen("unix", fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), egressSocket))
 	if err != nil {
 		_ = dir.Close()
 		return "", nil, fmt.Errorf("the API server's way to kubelets: %w", err)

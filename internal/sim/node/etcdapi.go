@@ -89,8 +89,10 @@ func (a *talosAPI) EtcdStatus(ctx context.Context, _ *emptypb.Empty) (*machine.E
 		}
 		scale := a.node.etcd.scale.Load()
 		out = &machine.EtcdMemberStatus{
-			MemberId: r.Header.MemberId, ProtocolVersion: r.Version, StorageVersion: r.StorageVersion, DbSize: scale * r.DbSize, DbSizeInUse: scale * r.DbSizeInUse,
-			Leader: r.Leader, RaftIndex: r.RaftIndex, RaftTerm: r.RaftTerm, RaftAppliedIndex: r.RaftAppliedIndex, Errors: r.Errors, IsLearner: r.IsLearner,
+			MemberId: r.Header.MemberId, ProtocolVersion: r.Version, StorageVersion: r.StorageVersion, DbSize: scale * r.DbSize,
+			DbSizeInUse: scale * r.DbSizeInUse,
+			Leader:      r.Leader, RaftIndex: r.RaftIndex, RaftTerm: r.RaftTerm, RaftAppliedIndex: r.RaftAppliedIndex,
+			Errors: r.Errors, IsLearner: r.IsLearner,
 		}
 		if r.IsLearner {
 			a.node.etcd.sawLearner()

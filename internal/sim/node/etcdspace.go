@@ -21,7 +21,9 @@ import (
 
 // Processes lists etcd, with the flags that it got at its start.
 func (a *talosAPI) Processes(context.Context, *emptypb.Empty) (*machine.ProcessesResponse, error) {
-	out := &machine.Process{Processes: []*machine.ProcessInfo{{Pid: 1, State: "S", Command: "init", Executable: "/sbin/init", Args: "/sbin/init"}}}
+	out := &machine.Process{Processes: []*machine.ProcessInfo{
+		{Pid: 1, State: "S", Command: "init", Executable: "/sbin/init", Args: "/sbin/init"},
+	}}
 	if p := a.node.etcd.process.Load(); p != nil {
 		out.Processes = append(out.Processes, p)
 	}
@@ -32,7 +34,8 @@ func (a *talosAPI) Processes(context.Context, *emptypb.Empty) (*machine.Processe
 func (e *etcdService) listProcess(pid int, args []string) (hide func()) {
 	const program = "/usr/local/bin/etcd"
 	shown := strings.Replace(strings.Join(args, " "), "--data-dir="+e.dataDir(), "--data-dir=/var/lib/etcd", 1)
-	e.process.Store(&machine.ProcessInfo{Pid: int32(pid), Ppid: 1, State: "S", Command: "etcd", Executable: program, Args: program + " " + shown})
+	e.process.Store(&machine.ProcessInfo{Pid: int32(pid), Ppid: 1, State: "S", Command: "etcd", Executable: program,
+		Args: program + " " + shown})
 	return func() { e.process.Store(nil) }
 }
 

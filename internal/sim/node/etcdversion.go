@@ -83,7 +83,8 @@ func (n *node) checkSnapshotVersion() error {
 		return nil // the restore says what is wrong with it
 	}
 	err = db.View(func(tx *bolt.Tx) error {
-		if meta := tx.Bucket(schema.Meta.Name()); meta != nil && string(meta.Get(schema.MetaStorageVersionName)) > olderStorage {
+		meta := tx.Bucket(schema.Meta.Name())
+		if meta != nil && string(meta.Get(schema.MetaStorageVersionName)) > olderStorage {
 			return fmt.Errorf("version %q is not supported", meta.Get(schema.MetaStorageVersionName))
 		}
 		return nil

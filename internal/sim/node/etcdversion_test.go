@@ -56,7 +56,8 @@ func TestAnOlderSnapshotRestores(t *testing.T) {
 	if status, err := tool.Status(f.Name()); err != nil || status.Version != olderStorage {
 		t.Fatalf("the snapshot is %+v (%v)", status, err)
 	}
-	check(tool.Restore(snapshot.RestoreConfig{SnapshotPath: f.Name(), Name: "a", OutputDataDir: dir, PeerURLs: []string{peer}, InitialCluster: "a=" + peer}))
+	check(
+		tool.Restore(snapshot.RestoreConfig{SnapshotPath: f.Name(), Name: "a", OutputDataDir: dir, PeerURLs: []string{peer}, InitialCluster: "a=" + peer}))
 	if got, err := start(dir).Get(t.Context(), "key"); err != nil || got.Count != 1 {
 		t.Errorf("the restored etcd has %v (%v)", got, err)
 	}

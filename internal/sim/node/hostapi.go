@@ -93,9 +93,11 @@ func (a *talosAPI) Mounts(context.Context, *emptypb.Empty) (*machine.MountsRespo
 	if size := uint64(a.node.ephemeralSize()); size > 0 {
 		m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/EPHEMERAL", Size: size, Available: size / 10 * 9, MountedOn: "/var"})
 		// Talos mounts a partition of its own for as long as the service wants it.
-		if d := a.node.disks.withPartition(constants.EtcdDataVolumeID); d != nil && !slices.Contains([]string{"", stateFinished, stateFailed}, a.node.services.state("etcd")) {
+		d := a.node.disks.withPartition(constants.EtcdDataVolumeID)
+		if d != nil && !slices.Contains([]string{"", stateFinished, stateFailed}, a.node.services.state("etcd")) {
 			size := uint64(d.Dedicated[constants.EtcdDataVolumeID].Size)
-			m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/ETCD", Size: size, Available: size / 10 * 9, MountedOn: constants.EtcdDataPath})
+			m.Stats = append(m.Stats, &machine.MountStat{Filesystem: "/dev/disk/by-partlabel/ETCD", Size: size,
+				Available: size / 10 * 9, MountedOn: constants.EtcdDataPath})
 		}
 	}
 	return &machine.MountsResponse{Messages: []*machine.Mounts{m}}, nil

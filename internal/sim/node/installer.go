@@ -38,7 +38,9 @@ func (n *node) lockInstaller() (unlock func(), err error) {
 }
 
 // Install refuses: the disk image is an installed system.
-func (a *lifecycleAPI) Install(*machine.LifecycleServiceInstallRequest, grpc.ServerStreamingServer[machine.LifecycleServiceInstallResponse]) error {
+func (a *lifecycleAPI) Install(
+	*machine.LifecycleServiceInstallRequest, grpc.ServerStreamingServer[machine.LifecycleServiceInstallResponse],
+) error {
 	unlock, err := a.node.lockInstaller()
 	if err != nil {
 		return err
@@ -49,7 +51,9 @@ func (a *lifecycleAPI) Install(*machine.LifecycleServiceInstallRequest, grpc.Ser
 
 // Upgrade writes the other boot entry; it neither drains nor reboots. The installer goes on when its
 // client is gone.
-func (a *lifecycleAPI) Upgrade(in *machine.LifecycleServiceUpgradeRequest, s grpc.ServerStreamingServer[machine.LifecycleServiceUpgradeResponse]) error {
+func (a *lifecycleAPI) Upgrade(
+	in *machine.LifecycleServiceUpgradeRequest, s grpc.ServerStreamingServer[machine.LifecycleServiceUpgradeResponse],
+) error {
 	n := a.node
 	unlock, err := n.lockInstaller()
 	if err != nil {
@@ -71,7 +75,9 @@ func (a *lifecycleAPI) Upgrade(in *machine.LifecycleServiceUpgradeRequest, s grp
 	}
 	write := func(text string) {
 		for line := range strings.Lines(text + "\n") {
-			_ = send(&machine.LifecycleServiceInstallProgress{Response: &machine.LifecycleServiceInstallProgress_Message{Message: line}})
+			_ = send(&machine.LifecycleServiceInstallProgress{
+				Response: &machine.LifecycleServiceInstallProgress_Message{Message: line},
+			})
 		}
 	}
 	write(time.Now().UTC().Format("2006/01/02 15:04:05") + " running Talos installer " + imageTag(image))
@@ -88,7 +94,9 @@ func (a *lifecycleAPI) Upgrade(in *machine.LifecycleServiceUpgradeRequest, s grp
 		code = 1
 		write(err.Error())
 	}
-	return send(&machine.LifecycleServiceInstallProgress{Response: &machine.LifecycleServiceInstallProgress_ExitCode{ExitCode: code}})
+	return send(&machine.LifecycleServiceInstallProgress{
+		Response: &machine.LifecycleServiceInstallProgress_ExitCode{ExitCode: code},
+	})
 }
 
 // metalMode is how the installer validates on the platform metal, even if Talos is installed.

@@ -27,7 +27,9 @@ import (
 func TestOneControlPlane(t *testing.T) {
 	r := newRegion(t, func(o *node.Options) { o.Kubernetes = nodetest.Kubernetes(t) })
 	r.balance("172.16.0.11")
-	r.raise([]hardware.Machine{hardwareOf("cp-1", "172.16.0.11")}, func(hardware.Machine) []byte { return r.machineConfig(machinetype.TypeControlPlane, nil) })
+	r.raise([]hardware.Machine{hardwareOf("cp-1", "172.16.0.11")}, func(hardware.Machine) []byte {
+		return r.machineConfig(machinetype.TypeControlPlane, nil)
+	})
 	c := r.talos("172.16.0.11")
 	r.bootstrap(c)
 	r.voters(c, 1)
@@ -52,7 +54,8 @@ func TestAClusterOfPublicAddresses(t *testing.T) {
 	worker := at(3)
 	all := append([]netip.Addr{worker}, members...)
 	person := netip.MustParseAddr("198.51.100.7")
-	open := map[[2]int][]netip.Addr{{6443, 6443}: append(all, person), {50000, 50000}: append(all, person), {50001, 50001}: all, {2379, 2380}: members, {10250, 10250}: all}
+	open := map[[2]int][]netip.Addr{{6443, 6443}: append(all, person), {50000, 50000}: append(all, person), {50001, 50001}: all, {2379, 2380}: members,
+		{10250, 10250}: all}
 	var err error
 	if r.input, err = generate.NewInput("test", "https://api.test.internal:6443", "1.36.3", generate.WithSecretsBundle(r.bundle),
 		generate.WithClusterDiscovery(false), generate.WithVersionContract(config.TalosVersion1_13)); err != nil {
@@ -73,7 +76,8 @@ func TestAClusterOfPublicAddresses(t *testing.T) {
 		return r.machineConfig(kind, func(c *v1alpha1.Config) {
 			c.MachineConfig.MachineNetwork = &v1alpha1.NetworkConfig{}
 			for _, a := range members {
-				c.MachineConfig.MachineNetwork.ExtraHostEntries = append(c.MachineConfig.MachineNetwork.ExtraHostEntries, &v1alpha1.ExtraHost{HostIP: a.String(), HostAliases: []string{"api.test.internal"}})
+				c.MachineConfig.MachineNetwork.ExtraHostEntries = append(c.MachineConfig.MachineNetwork.ExtraHostEntries,
+					&v1alpha1.ExtraHost{HostIP: a.String(), HostAliases: []string{"api.test.internal"}})
 			}
 		})
 	})

@@ -24,8 +24,9 @@ func (n *node) managerFlags() ([]string, error) {
 		"cluster-signing-cert-file": n.runFile("signing-ca.crt"), "cluster-signing-key-file": n.runFile("signing-ca.key"),
 		"controllers": "*,tokencleaner", "configure-cloud-routes": "false",
 		"kubeconfig": conf, "authentication-kubeconfig": conf, "authorization-kubeconfig": conf,
-		"leader-elect": "true", "root-ca-file": n.runFile("signing-ca.crt"), "service-account-private-key-file": n.runFile("service-account.key"),
-		"profiling": "false", "tls-min-version": "VersionTLS13",
+		"leader-elect": "true", "root-ca-file": n.runFile("signing-ca.crt"),
+		"service-account-private-key-file": n.runFile("service-account.key"),
+		"profiling":                        "false", "tls-min-version": "VersionTLS13",
 	}).join("service-cluster-ip-range", "controllers").deny("cluster-signing-cert-file", "cluster-signing-key-file",
 		"authentication-kubeconfig", "authorization-kubeconfig", "root-ca-file", "service-account-private-key-file")
 	err := set.merge(n.config().K8sControllerManagerConfig().ExtraArgs())

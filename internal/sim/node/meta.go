@@ -29,7 +29,8 @@ func (f *Farm) Partitions(v hardware.Volume) ([]hardware.Partition, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = []hardware.Partition{{Label: "EFI", Format: "vfat", SizeBytes: imageSize - 2002*mib}, {Label: "BIOS", SizeBytes: mib},
+		all = []hardware.Partition{{Label: "EFI", Format: "vfat", SizeBytes: imageSize - 2002*mib},
+			{Label: "BIOS", SizeBytes: mib},
 			{Label: "BOOT", Format: "xfs", SizeBytes: 2000 * mib}, {Label: "META", SizeBytes: mib, Content: content}}
 	}
 	if d.State {

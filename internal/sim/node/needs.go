@@ -123,7 +123,8 @@ func (n need) missingMessage(namespace, key string) string {
 // missingKeys returns the keys that the object lacks, or one empty key if it does not exist.
 func (n need) missingKeys(ctx context.Context, c *kube.Client, namespace string) ([]string, error) {
 	resource := map[string]string{"Secret": "secrets", "ConfigMap": "configmaps"}[n.kind]
-	o, err := kube.Read[struct{ Data, BinaryData map[string]string }](ctx, c, "/api/v1/namespaces/"+namespace+"/"+resource+"/"+n.name)
+	o, err := kube.Read[struct{ Data, BinaryData map[string]string }](ctx,
+		c, "/api/v1/namespaces/"+namespace+"/"+resource+"/"+n.name)
 	if isNotFound(err) {
 		return []string{""}, nil
 	}
@@ -142,7 +143,8 @@ func (k *kubelet) hasNeeds(ctx context.Context, c *kube.Client, p *core.Pod) (bo
 			return false, ignore(err, apierrors.IsForbidden)
 		}
 		for _, key := range absent {
-			if made, err := k.assumed(ctx, p, assume.Missing{Kind: n.kind, Namespace: p.Namespace, Name: n.name, Key: key}); !made {
+			if made, err := k.assumed(ctx, p,
+				assume.Missing{Kind: n.kind, Namespace: p.Namespace, Name: n.name, Key: key}); !made {
 				if err != nil { // the other pods go on
 					k.node.logOf("kubelet").add("looking for what makes " + n.name + ": " + err.Error())
 				}
@@ -179,10 +181,12 @@ func (k *kubelet) reportMissing(ctx context.Context, c *kube.Client, p *core.Pod
 	_, err := c.Events(p.Namespace).Create(ctx, &core.Event{
 		ObjectMeta:     metav1.ObjectMeta{Name: string(p.UID) + "." + digest(text)}, // one event for each text
 		InvolvedObject: core.ObjectReference{APIVersion: "v1", Kind: "Pod", Namespace: p.Namespace, Name: p.Name, UID: p.UID},
-		Type:           core.EventTypeWarning, Reason: reason, Message: text, Count: 1, FirstTimestamp: now, LastTimestamp: now,
-		Source: core.EventSource{Component: "kubelet", Host: p.Spec.NodeName},
+		Type:           core.EventTypeWarning, Reason: reason, Message: text, Count: 1, FirstTimestamp: now,
+		LastTimestamp: now,
+		Source:        core.EventSource{Component: "kubelet", Host: p.Spec.NodeName},
 	})
-	if err := ignore(err, apierrors.IsAlreadyExists, apierrors.IsForbidden); err != nil { // forbidden in a namespace that ends
+	if err := ignore(err, apierrors.IsAlreadyExists, apierrors.IsForbidden); err != nil {
+		// forbidden in a namespace that ends
 		return err
 	}
 	return keepWaiting(ctx, c, p, waiting)
@@ -196,7 +200,8 @@ func keepWaiting(ctx context.Context, c *kube.Client, p *core.Pod, why core.Cont
 	}
 	p.Status.ContainerStatuses = nil
 	for _, at := range p.Spec.Containers {
-		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, core.ContainerStatus{Name: at.Name, Image: at.Image, State: waiting})
+		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses,
+			core.ContainerStatus{Name: at.Name, Image: at.Image, State: waiting})
 	}
 	_, err := c.Pods(p.Namespace).UpdateStatus(ctx, p)
 	return ignore(err, isNotFound, apierrors.IsConflict)

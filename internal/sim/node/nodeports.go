@@ -55,7 +55,9 @@ func (f *Farm) keepNodePorts(n *node) {
 }
 
 func (p *nodePorts) nodes() []*node {
-	return slices.DeleteFunc(p.farm.configured(), func(n *node) bool { return n.config().Cluster().Token().ID() != p.cluster })
+	return slices.DeleteFunc(p.farm.configured(), func(n *node) bool {
+		return n.config().Cluster().Token().ID() != p.cluster
+	})
 }
 
 // reconcile reads the edge's Service and pods, opens the ports that lead to a ready pod, and closes the others.
@@ -70,12 +72,15 @@ func (p *nodePorts) reconcile(c *kube.Client, nodes []*node) error {
 	if err != nil {
 		return err
 	}
-	ready := slices.DeleteFunc(pods.Items, func(pod core.Pod) bool { return !isProxy(&pod) || !isReady(&pod) || pod.DeletionTimestamp != nil })
+	ready := slices.DeleteFunc(pods.Items, func(pod core.Pod) bool {
+		return !isProxy(&pod) || !isReady(&pod) || pod.DeletionTimestamp != nil
+	})
 	p.ready.Store(&ready)
 	wanted := map[nodePort]bool{}
 	for _, n := range nodes {
 		for _, port := range service.Spec.Ports {
-			at := nodePort{n, int(port.NodePort), port.Port == 443, service.Spec.ExternalTrafficPolicy == core.ServiceExternalTrafficPolicyLocal}
+			at := nodePort{n, int(port.NodePort), port.Port == 443,
+				service.Spec.ExternalTrafficPolicy == core.ServiceExternalTrafficPolicyLocal}
 			wanted[at] = at.port != 0 && n.kubelet.hasCNI() && len(p.endpoints(at)) > 0
 			if wanted[at] && p.open[at] == nil {
 				p.open[at] = p.serve(at)
@@ -92,7 +97,9 @@ func (p *nodePorts) reconcile(c *kube.Client, nodes []*node) error {
 }
 
 func (p *nodePorts) endpoints(at nodePort) []core.Pod {
-	return slices.DeleteFunc(slices.Clone(*p.ready.Load()), func(pod core.Pod) bool { return at.local && pod.Spec.NodeName != at.node.hostname() })
+	return slices.DeleteFunc(slices.Clone(*p.ready.Load()), func(pod core.Pod) bool {
+		return at.local && pod.Spec.NodeName != at.node.hostname()
+	})
 }
 
 // serve opens a port at the private addresses of a node.
@@ -120,7 +127,9 @@ func (p *nodePorts) choose(at nodePort) (node string, lives bool) {
 		return runs
 	}
 	nodes := p.nodes()
-	pods := slices.DeleteFunc(p.endpoints(at), func(pod core.Pod) bool { return !runs(pod) && isUp(nodes, pod.Spec.NodeName) })
+	pods := slices.DeleteFunc(p.endpoints(at), func(pod core.Pod) bool {
+		return !runs(pod) && isUp(nodes, pod.Spec.NodeName)
+	})
 	if len(pods) == 0 {
 		return "", false
 	}

@@ -32,7 +32,9 @@ func (f *Farm) Reachable(ctx context.Context) (map[string][]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		d := datapath{mapped: &n.mapped, groupAdmits: func(port int) bool { return admits(n.machine.hardware().Group, stranger, port) },
+		d := datapath{mapped: &n.mapped, groupAdmits: func(port int) bool {
+			return admits(n.machine.hardware().Group, stranger, port)
+		},
 			firewallAdmits: func(port int) bool { return n.lets(stranger, port) }}
 		if d.cilium, err = ciliumConfig(ctx, c); err != nil {
 			return nil, err
@@ -75,7 +77,8 @@ func (f *Farm) configured() []*node {
 // clusterClient is an admin of the node's cluster.
 func (n *node) clusterClient() (*kube.Client, error) {
 	for _, other := range n.farm.configured() {
-		if other.isControlPlane() && other.apiserver.ready() && other.config().Cluster().Token().ID() == n.config().Cluster().Token().ID() {
+		if other.isControlPlane() && other.apiserver.ready() &&
+			other.config().Cluster().Token().ID() == n.config().Cluster().Token().ID() {
 			return other.adminClient(other.ownDial)
 		}
 	}

@@ -15,10 +15,14 @@ func TestCiliumComesBeforeTheFirewall(t *testing.T) {
 	const at = "203.0.113.9"
 	pod := func(name string, port int32, hostIP string, hostNetwork bool) core.Pod {
 		return core.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)}, Status: core.PodStatus{Phase: core.PodRunning},
-			Spec: core.PodSpec{HostNetwork: hostNetwork, Containers: []core.Container{{Ports: []core.ContainerPort{{HostPort: port, HostIP: hostIP, Protocol: core.ProtocolTCP}}}}}}
+			Spec: core.PodSpec{HostNetwork: hostNetwork,
+				Containers: []core.Container{{Ports: []core.ContainerPort{{HostPort: port, HostIP: hostIP, Protocol: core.ProtocolTCP}}}}}}
 	}
-	pods := []core.Pod{pod("mapped", 80, "", false), pod("earlier", 443, "", false), pod("other", 8080, "", false), pod("bound", 2222, at, false), pod("host", 9100, "", true)}
-	services := []core.Service{{Spec: core.ServiceSpec{ExternalIPs: []string{at}, Ports: []core.ServicePort{{Port: 25, NodePort: 30025, Protocol: core.ProtocolTCP}}}}}
+	pods := []core.Pod{pod("mapped", 80, "", false), pod("earlier", 443, "", false), pod("other", 8080, "", false), pod("bound", 2222, at, false),
+		pod("host", 9100, "", true)}
+	services := []core.Service{
+		{Spec: core.ServiceSpec{ExternalIPs: []string{at}, Ports: []core.ServicePort{{Port: 25, NodePort: 30025, Protocol: core.ProtocolTCP}}}},
+	}
 	var mapped sync.Map
 	for _, name := range []types.UID{"mapped", "other", "bound"} {
 		mapped.Store(name, true)

@@ -118,9 +118,13 @@ func (n *node) resetTargets(in *machine.ResetRequest) ([]string, error) {
 	}
 	for _, p := range in.SystemPartitionsToWipe {
 		if mayBeDedicated(p.Label) && n.documents() {
-			withEphemeral := slices.ContainsFunc(in.SystemPartitionsToWipe, func(o *machine.ResetPartitionSpec) bool { return o.Label == "EPHEMERAL" && o.Wipe })
+			withEphemeral := slices.ContainsFunc(in.SystemPartitionsToWipe, func(o *machine.ResetPartitionSpec) bool {
+				return o.Label == "EPHEMERAL" && o.Wipe
+			})
 			if n.disks.withPartition(p.Label) == nil && !withEphemeral {
-				return nil, fmt.Errorf(`failed to reset: volume %[1]q resides on volume "EPHEMERAL", and therefore %[1]q cannot be wiped without wiping "EPHEMERAL"`, p.Label)
+				return nil,
+					fmt.Errorf(
+						`failed to reset: volume %[1]q resides on volume "EPHEMERAL", and therefore %[1]q cannot be wiped without wiping "EPHEMERAL"`, p.Label)
 			}
 		} else if !slices.Contains([]string{"STATE", "EPHEMERAL", "META"}, p.Label) {
 			return nil, fmt.Errorf("failed to get volume status with label %q: resource doesn't exist", p.Label)

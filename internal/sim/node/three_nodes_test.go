@@ -84,9 +84,10 @@ func TestTroubleInAClusterOfThree(t *testing.T) {
 	})
 
 	t.Run("leaving and coming back through a reset", func(t *testing.T) {
-		err := r.talos("172.16.0.13").ResetGeneric(short(t), &machine.ResetRequest{Graceful: true, Reboot: true, SystemPartitionsToWipe: []*machine.ResetPartitionSpec{
-			{Label: "STATE", Wipe: true}, {Label: "EPHEMERAL", Wipe: true},
-		}})
+		err := r.talos("172.16.0.13").ResetGeneric(short(t),
+			&machine.ResetRequest{Graceful: true, Reboot: true, SystemPartitionsToWipe: []*machine.ResetPartitionSpec{
+				{Label: "STATE", Wipe: true}, {Label: "EPHEMERAL", Wipe: true},
+			}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -124,7 +124,8 @@ func troubles() map[string]trouble {
 type trouble func(*Farm, *instance, hardware.NodeEvent) error
 
 // immediateTroubles are the events that need a machine that has run.
-var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true, "heal": true, "etcd-member-added": true,
+var immediateTroubles = map[string]bool{"power-loss": true, "power-on": true, "reboot": true, "partition": true,
+	"heal": true, "etcd-member-added": true,
 	"etcd-full": true, "hardware-fails": true}
 
 // Events lists the names of the node events.

@@ -24,7 +24,9 @@ const subnetFile = "/run/flannel/subnet.env"
 
 // Daemon is flannel. It keeps a route to the pods of every other node until the context ends.
 func Daemon(ctx context.Context, log io.Writer) error {
-	return follow(ctx, log, flannelPort, func(pods string) error { return os.WriteFile(subnetFile, []byte(pods+"\n"), 0o644) })
+	return follow(ctx, log, flannelPort, func(pods string) error {
+		return os.WriteFile(subnetFile, []byte(pods+"\n"), 0o644)
+	})
 }
 
 // follow keeps the routes, and passes on the range of the node's own pods.

@@ -43,7 +43,8 @@ func (r *routing) route(ctx context.Context, self, to member) error {
 	}
 	_ = ip(ctx, "link del %s", device) // an earlier container may have left it
 	for _, line := range []string{
-		fmt.Sprintf("link add %s mtu 1450 up type vxlan id %d local %s remote %s dstport %d nolearning", device, number, self.address, to.address, r.port),
+		fmt.Sprintf("link add %s mtu 1450 up type vxlan id %d local %s remote %s dstport %d nolearning", device, number,
+			self.address, to.address, r.port),
 		fmt.Sprintf("addr add %s/32 dev %s", self.pods.Addr(), device),
 		fmt.Sprintf("route replace %s via %s dev %s onlink", to.pods, to.pods.Addr(), device),
 	} {

@@ -186,7 +186,8 @@ func (s *Server) verify(r *http.Request, c credential, signed []string, stamp, p
 	if !sameSignature(hex.EncodeToString(mac(k, text)), signature) {
 		return proof{}, signatureDoesNotMatch()
 	}
-	return proof{caller: caller{project, key.Principal, key.Member, key.May}, key: k, seed: signature, stamp: stamp, scope: scope, payload: payload, region: c.region}, nil
+	return proof{caller: caller{project, key.Principal, key.Member, key.May}, key: k, seed: signature, stamp: stamp,
+		scope: scope, payload: payload, region: c.region}, nil
 }
 
 func signatureDoesNotMatch() *refusal {

@@ -42,7 +42,8 @@ func (p *policy) judge(who caller, action, bucket, key string) verdict {
 		resource += "/" + key
 	}
 	for _, s := range p.statements {
-		if s.conditional || !s.everyone && !slices.Contains(s.named, "project_id:"+who.project) && !slices.Contains(s.named, who.principal) {
+		if s.conditional || !s.everyone && !slices.Contains(s.named, "project_id:"+who.project) &&
+			!slices.Contains(s.named, who.principal) {
 			continue
 		}
 		if !matchesAny(s.actions, action, true) || !matchesAny(s.resources, resource, false) {

@@ -35,7 +35,8 @@ type rules struct {
 }
 
 func newGateway(o Options, id string, hostKey xssh.Signer) *gateway {
-	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey, trip: o.RoundTrip, other: o.OtherSource}
+	g := &gateway{fabric: o.Fabric, log: o.Log.With("gateway", id), client: o.ClientAddress, hostKey: hostKey,
+		trip: o.RoundTrip, other: o.OtherSource}
 	g.rules.Store(&rules{})
 	return g
 }

@@ -69,7 +69,8 @@ func register(ctx context.Context, p container.Process) error {
 	if !has(p, "csi-node-driver-registrar") {
 		return nil
 	}
-	return p.Register(ctx, container.Driver{Name: driver, Node: zone + "/" + server, Limit: limit - scratch, Topology: map[string]string{zoneKey: zone}})
+	return p.Register(ctx, container.Driver{Name: driver, Node: zone + "/" + server, Limit: limit - scratch,
+		Topology: map[string]string{zoneKey: zone}})
 }
 
 // whereabouts reads what cloud-init wrote, or else asks the metadata service.

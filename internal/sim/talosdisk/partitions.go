@@ -33,7 +33,8 @@ func Partitions(disk io.ReaderAt) []Partition {
 			name[i] = binary.LittleEndian.Uint16(e[56+2*i:])
 		}
 		first, last := binary.LittleEndian.Uint64(e[32:]), binary.LittleEndian.Uint64(e[40:])
-		out = append(out, Partition{n + 1, strings.TrimRight(string(utf16.Decode(name)), "\x00"), int64(last-first+1) * sector, int64(first) * sector})
+		out = append(out, Partition{n + 1, strings.TrimRight(string(utf16.Decode(name)), "\x00"),
+			int64(last-first+1) * sector, int64(first) * sector})
 	}
 	return out
 }

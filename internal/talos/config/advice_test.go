@@ -37,7 +37,8 @@ func TestAllWrongPatchesAreNamedAtOnce(t *testing.T) {
 		All: []string{file("a.yaml", "machine:\n  network:\n    nameservers:\n      - dns.example.org\n  sysctl: {}\n  certSANs: 1\n"),
 			file("fine.yaml", "machine: {sysctls: {a: b}}\n")},
 		ControlPlane: []string{file("b.yaml", "cluster:\n  etcd:\n    extraArgs:\n      experimental-max-learners: 2\n      tls-min-version: TLS1.2\n"+
-			"  secretboxEncryptionSecret: Q0FOQVJZ\n  apiServer: {extraArgs: {tls-min-version: VersionTLS12}}\n"), file("c.yaml", "cluster: {clusterName: other}\n")},
+			"  secretboxEncryptionSecret: Q0FOQVJZ\n  apiServer: {extraArgs: {tls-min-version: VersionTLS12}}\n"),
+			file("c.yaml", "cluster: {clusterName: other}\n")},
 		Workers: []string{file("d.yaml", "machine:\n  nodeLabels:\n    a: {$$patch: delete}\n")},
 		Nodes:   map[string][]string{worker: {file("e.yaml", patchOf("KubeletConfg", ""))}},
 	}
@@ -148,7 +149,8 @@ func TestWhatTalosWouldIgnore(t *testing.T) {
 }
 
 func TestRefusalsNameNoTypeOfGo(t *testing.T) {
-	types := regexp.MustCompile(`v1alpha1\.[A-Z]|\b(meta|k8s|block|netip|network|x509|yaml|time|url|strconv|cel)\.[A-Z]\w|\[\]\w|map\[|!!|interface \{|construct|unmarshal|Parse[A-Z]|Unwrap`)
+	types := regexp.MustCompile(
+		`v1alpha1\.[A-Z]|\b(meta|k8s|block|netip|network|x509|yaml|time|url|strconv|cel)\.[A-Z]\w|\[\]\w|map\[|!!|interface \{|construct|unmarshal|Parse[A-Z]|Unwrap`)
 	for _, patch := range []string{
 		"a text", "machine: a", "machine: [a]", "machine: {kubelet: {extraArgs: [a]}}", "machine: {kubelet: {extraArgs: {a: {b: c}}}}",
 		"machine: {files: {path: a}}", "machine: {files: [a]}", "machine: {files: [{permissions: rw}]}", "machine: {time: {bootTimeout: soon}}",
@@ -157,8 +159,10 @@ func TestRefusalsNameNoTypeOfGo(t *testing.T) {
 		"cluster: {controlPlane: {endpoint: '%zz'}}", "cluster: {inlineManifests: a}", "cluster: {proxy: {disabled: [a]}}",
 		"cluster: {apiServer: {admissionControl: [{name: PodSecurity, configuration: {defaults: [a]}}]}}", "machine: {}\n---\nmachine: {}",
 		"machine: {nodeLabels: {a: {$patch: delete}}}", "machine: {type: chief}", "persist: false",
-		patchOf("ResolverConfig", "nameservers: [{address: a}]"), patchOf("ResolverConfig", "nameservers: [a]"), patchOf("KubeNetworkConfig", "podSubnets: [a]"),
-		patchOf("NetworkRuleConfig", "name: a\nportSelector: {ports: [a], protocol: b}"), patchOf("UserVolumeConfig", "name: a\nprovisioning: {minSize: big}"),
+		patchOf("ResolverConfig", "nameservers: [{address: a}]"), patchOf("ResolverConfig", "nameservers: [a]"),
+		patchOf("KubeNetworkConfig", "podSubnets: [a]"),
+		patchOf("NetworkRuleConfig", "name: a\nportSelector: {ports: [a], protocol: b}"),
+		patchOf("UserVolumeConfig", "name: a\nprovisioning: {minSize: big}"),
 		patchOf("UserVolumeConfig", "name: a\nprovisioning: {diskSelector: {match: 'a b'}}"), patchOf("KubePrismConfig", "port: 1.5.1"),
 	} {
 		_, err := patchedWith(t, talostest.Estate(t), "v1.14.1", control, patch)

@@ -98,7 +98,8 @@ func (r rules) atRest(p config.Provider) *breach {
 	if want, _ := encryptionRules(r.renderer.encryption()); err == nil && reflect.DeepEqual(have, want) {
 		return nil
 	}
-	return newBreach(k8s.KubeEtcdEncryptionConfig, "is changed", "the secrets bundle alone has to open the data and every snapshot of it",
+	return newBreach(k8s.KubeEtcdEncryptionConfig, "is changed",
+		"the secrets bundle alone has to open the data and every snapshot of it",
 		"remove the document, and list what is to be encrypted in kubernetes.encryption.resources")
 }
 
@@ -147,7 +148,8 @@ func AtRestOf(text []byte) (AtRest, error) {
 	}
 	all, err := encryptionRules(p.K8sEtcdEncryptionConfig().EtcdEncryptionConfig())
 	if err != nil {
-		return a, fmt.Errorf("%s has another form than Kubernetes reads", k8s.KubeEtcdEncryptionConfig) // the error may quote a key
+		// the error may quote a key
+		return a, fmt.Errorf("%s has another form than Kubernetes reads", k8s.KubeEtcdEncryptionConfig)
 	}
 	for _, rule := range all {
 		a.add(rule)
@@ -183,7 +185,8 @@ func (a *AtRest) add(rule encryptionRule) {
 
 // Reads says whether the API server can decrypt all these resources.
 func (a AtRest) Reads(resources ...string) bool {
-	return slices.Contains(a.reads, allResources) || !slices.ContainsFunc(resources, func(name string) bool { return !slices.Contains(a.reads, name) })
+	return slices.Contains(a.reads, allResources) ||
+		!slices.ContainsFunc(resources, func(name string) bool { return !slices.Contains(a.reads, name) })
 }
 
 // OnlySecrets says whether the API server can decrypt nothing but Secrets.

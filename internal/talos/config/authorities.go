@@ -64,12 +64,15 @@ func (r *Renderer) overlap(docs []documents.Document, n estate.Node) error {
 	return err
 }
 
-// alsoTrusting adds a certificate to an authority. Talos signs with the first one, and writes all into the files of trust.
+// alsoTrusting adds a certificate to an authority. Talos signs with the first one, and writes all into the files of
+// trust.
 func alsoTrusting(ca *talosx509.PEMEncodedCertificateAndKey, other []byte) *talosx509.PEMEncodedCertificateAndKey {
 	if other == nil {
 		return ca
 	}
-	return &talosx509.PEMEncodedCertificateAndKey{Crt: slices.Concat(bytes.TrimSpace(ca.Crt), []byte("\n"), other), Key: ca.Key}
+	return &talosx509.PEMEncodedCertificateAndKey{
+		Crt: slices.Concat(bytes.TrimSpace(ca.Crt), []byte("\n"), other), Key: ca.Key,
+	}
 }
 
 // overlapFolder is in memory: /var/run leads to /run. So no key stays on the disk that has etcd's data.
@@ -86,7 +89,8 @@ func (r *Renderer) overlapOlder(c *v1alpha1.Config, o vault.Overlap) error {
 		if mounted {
 			api := c.ClusterConfig.APIServerConfig
 			api.ExtraVolumesConfig = append(api.ExtraVolumesConfig, v1alpha1.VolumeMountConfig{
-				VolumeHostPath: at, VolumeMountPath: path.Join(constants.KubernetesAPIServerSecretsDir, name), VolumeReadOnly: true})
+				VolumeHostPath: at, VolumeMountPath: path.Join(constants.KubernetesAPIServerSecretsDir, name),
+				VolumeReadOnly: true})
 		}
 	}
 	if o.Accounts != nil {

@@ -56,7 +56,8 @@ func TestStagesOfAWholeRotation(t *testing.T) {
 			if change.Mode == WithReboot {
 				rebooted = append(rebooted, b.Stage())
 			}
-			if shown := strings.Join(change.Lines, "\n"); slices.ContainsFunc(secrets, func(s vault.Secret) bool { return strings.Contains(shown, s.Reveal()) }) {
+			shown := strings.Join(change.Lines, "\n")
+			if slices.ContainsFunc(secrets, func(s vault.Secret) bool { return strings.Contains(shown, s.Reveal()) }) {
 				t.Errorf("%s, %q: the plan shows a secret", c.version, b.Stage())
 			}
 		}

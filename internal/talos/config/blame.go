@@ -49,7 +49,9 @@ func (r rules) blame(before draft, now []string, s source) map[string]func() cul
 					return false
 				}
 				others, judged := r.complaintsWith(before.Provider, without(s.rest, gone))
-				return judged && !slices.ContainsFunc(others, func(c string) bool { return c == complaint || !slices.Contains(now, c) })
+				return judged && !slices.ContainsFunc(others, func(c string) bool {
+					return c == complaint || !slices.Contains(now, c)
+				})
 			})
 		}
 		return found
@@ -136,7 +138,8 @@ func (d draft) complaints(node string, onlyCertain bool) (refusals []error) {
 			what = c.path + " makes the machine configuration of " + node + " invalid"
 			do = "correct the patch"
 		case strings.Contains(text, "v1alpha1"):
-			do = "remove it, or write the setting in the other form: Talos takes a key of machine: or cluster:, or its document, but not both"
+			do = "remove it, or write the setting in the other form: Talos takes a key of machine: or cluster:, " +
+				"or its document, but not both"
 		}
 		refusals = append(refusals, outcome.Refuse(what, "", do).Because(errors.New(text)))
 	}

@@ -15,7 +15,8 @@ import (
 )
 
 // optional are the kinds of documents that are deleted when they have no settings.
-var optional = strings.Fields("SysctlConfig SysfsConfig UdevRulesConfig ResolverConfig KubeCredentialProviderConfig KubeAuditPolicyConfig")
+var optional = strings.Fields(
+	"SysctlConfig SysfsConfig UdevRulesConfig ResolverConfig KubeCredentialProviderConfig KubeAuditPolicyConfig")
 
 // judge finds older settings whose mistakes the documents could not show.
 func (s *conversion) judge(cilium bool) *breach {
@@ -33,9 +34,11 @@ func (s *conversion) judge(cilium bool) *breach {
 	}
 	switch name := cmp.Or(s.main.get(plugInKey+".name"), any("")); {
 	case !slices.Contains([]any{"", constants.FlannelCNI, constants.CustomCNI, constants.NoneCNI}, name):
-		return newBreach(plugInKey+".name", "is not a network plug-in", "Talos knows flannel, custom and none", "write one of them")
+		return newBreach(plugInKey+".name", "is not a network plug-in", "Talos knows flannel, custom and none",
+			"write one of them")
 	case name != constants.CustomCNI && !empty(s.main.get(plugInKey+".urls")):
-		return newBreach(plugInKey+".urls", "is set", "Talos reads it only with the name custom", "write name: custom, or remove it")
+		return newBreach(plugInKey+".urls", "is set", "Talos reads it only with the name custom",
+			"write name: custom, or remove it")
 	case name == constants.CustomCNI && cilium:
 		return twoPlugIns(constants.CustomCNI)
 	}
@@ -52,7 +55,9 @@ func (s *conversion) lift() {
 	flags := s.cutOlderFlags()
 	newServer := s.control && s.docs[k8s.KubeAPIServerConfig] == nil
 	for _, m := range slices.Concat(moves, resolverMoves) {
-		if slices.ContainsFunc(features, func(f move) bool { return f.kind == m.kind && s.main.get(f.old+".enabled") != true }) {
+		if slices.ContainsFunc(features, func(f move) bool {
+			return f.kind == m.kind && s.main.get(f.old+".enabled") != true
+		}) {
 			continue // a later patch may switch it on
 		}
 		if value := s.main.cut(m.old); value != nil {
@@ -84,7 +89,8 @@ func (s *conversion) lift() {
 }
 
 // sections are the older keys that Talos 1.14 refuses beside their documents, even if they are empty.
-var sections = strings.Fields(`machine.kubelet machine.controlPlane machine.udev machine.kernel cluster.controlPlane cluster.network
+var sections = strings.Fields(
+	`machine.kubelet machine.controlPlane machine.udev machine.kernel cluster.controlPlane cluster.network
 	cluster.apiServer cluster.controllerManager cluster.scheduler cluster.proxy cluster.coreDNS`)
 
 // dropRedundant removes the older keys that have no effect, or that only say what Talos 1.14 does anyway.
@@ -210,7 +216,8 @@ func (s *conversion) liftAuthorities() *breach {
 		text, _ := entry["crt"].(string)
 		pem, err := base64.StdEncoding.DecodeString(text)
 		if err != nil || len(pem) == 0 {
-			return newBreach(old, "has an item without a certificate", "each item needs crt", "write the certificate there, in base64")
+			return newBreach(old, "has an item without a certificate", "each item needs crt",
+				"write the certificate there, in base64")
 		}
 		s.doc(k8s.KubeAPIServerCAConfig).add("acceptedCAs", string(pem))
 	}

@@ -85,7 +85,9 @@ func (s *conversion) lowerDocument(kind string) {
 }
 
 func noDiscovery() tree {
-	return tree{"enabled": false, "registries": tree{"kubernetes": tree{"disabled": true}, "service": tree{"disabled": true}}}
+	return tree{
+		"enabled": false, "registries": tree{"kubernetes": tree{"disabled": true}, "service": tree{"disabled": true}},
+	}
 }
 
 // lowerScheduling takes out the label and the taint that the older form implies. The document keeps the label.

@@ -35,7 +35,8 @@ const (
 
 // olderFlag says whether KubeAPIServerConfig refuses a flag that the older section takes.
 func olderFlag(flag string) bool {
-	return slices.ContainsFunc([]string{"oidc-", "anonymous-auth", "authentication-config", "authorization-mode", "authorization-webhook-"},
+	return slices.ContainsFunc([]string{"oidc-", "anonymous-auth", "authentication-config", "authorization-mode",
+		"authorization-webhook-"},
 		func(prefix string) bool { return strings.HasPrefix(flag, prefix) })
 }
 
@@ -100,14 +101,16 @@ func causeIn(old string, left tree) string {
 }
 
 func bothForms(newer, older string) *breach {
-	return newBreach(older, "does not go with "+newer, "the first works only in the form of Talos 1.13, and the second only in that of 1.14",
+	return newBreach(older, "does not go with "+newer,
+		"the first works only in the form of Talos 1.13, and the second only in that of 1.14",
 		"remove one of them")
 }
 
 // settleAccess removes the documents that the older section of the API server would ignore or be overruled by.
 // It names a setting that would be lost.
 func (s *conversion) settleAccess(oidc *estate.OIDC) (lost string) {
-	if api := s.docs[k8s.KubeAPIServerConfig]; api["apiPort"] != nil && api.pull("apiPort") != constants.DefaultControlPlanePort {
+	api := s.docs[k8s.KubeAPIServerConfig]
+	if api["apiPort"] != nil && api.pull("apiPort") != constants.DefaultControlPlanePort {
 		return k8s.KubeAPIServerConfig + ".apiPort"
 	}
 	if doc := s.docs[k8s.KubeAuthenticationConfig]; doc != nil {

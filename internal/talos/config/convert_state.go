@@ -17,11 +17,12 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// bastide does not convert a patch for Talos 1.13, because its lists and deletions depend on the configuration. Instead,
-// the configuration goes to the older form (lower), Talos's library merges the patch, and the result goes
-// back into documents (lift). What no document can hold keeps its section in the older form (settle).
+// bastide does not convert a patch for Talos 1.13, because its lists and deletions depend on the configuration.
+// Instead, the configuration goes to the older form (lower), Talos's library merges the patch, and the result goes back
+// into documents (lift). What no document can hold keeps its section in the older form (settle).
 
-// conversion is a configuration of Talos 1.14 as plain maps, so that settings can move between older keys and documents.
+// conversion is a configuration of Talos 1.14 as plain maps, so that settings can move between older keys and
+// documents.
 type conversion struct {
 	main    tree            // machine: and cluster:
 	docs    map[string]tree // the documents that have older keys, by name
@@ -55,7 +56,8 @@ func conversionOf(p config.Provider, control bool) (*conversion, error) {
 func converted(kind string) bool {
 	return slices.ContainsFunc(slices.Concat(moves, switches), func(m move) bool { return m.kind == kind }) ||
 		slices.ContainsFunc(lists, func(l list) bool { return l.kind == kind }) ||
-		slices.Contains([]string{k8s.KubeFlannelCNIConfig, k8s.KubeAPIServerCAConfig, k8s.KubeAuthenticationConfig, k8s.KubeAuthorizerConfig}, kind)
+		slices.Contains([]string{k8s.KubeFlannelCNIConfig, k8s.KubeAPIServerCAConfig, k8s.KubeAuthenticationConfig,
+			k8s.KubeAuthorizerConfig}, kind)
 }
 
 // doc is a document by its name, such as KernelModuleConfig/nbd. It is created if it is missing.
@@ -72,7 +74,9 @@ func (s *conversion) doc(name string) tree {
 
 // named are the names of the documents of one kind, in their order.
 func (s *conversion) named(kind string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.docs)), func(name string) bool { return !strings.HasPrefix(name, kind+"/") })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.docs)), func(name string) bool {
+		return !strings.HasPrefix(name, kind+"/")
+	})
 }
 
 // merge applies machine: and cluster: of a patch.
@@ -214,7 +218,9 @@ func empty(value any) bool {
 
 // settings are the keys of a document that say something.
 func (t tree) settings() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(key string) bool { return key == "apiVersion" || key == "kind" || empty(t[key]) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(key string) bool {
+		return key == "apiVersion" || key == "kind" || empty(t[key])
+	})
 }
 
 func itemsOf(value any) []any {

@@ -101,7 +101,8 @@ func TestOlderPatchesKeepTheirEffect(t *testing.T) {
 		estate     func(*estate.Estate)
 	}{
 		"a worker": {node: worker, patches: []string{olderMachine, authority, "cluster: {network: {cni: {name: none}}, discovery: {enabled: false}}"},
-			has: "SysctlConfig SysfsConfig UdevRulesConfig KernelModuleConfig KubeCredentialProviderConfig", lacks: "kubelet: sysctls: kernel: nodeLabels: discovery:"},
+			has:   "SysctlConfig SysfsConfig UdevRulesConfig KernelModuleConfig KubeCredentialProviderConfig",
+			lacks: "kubelet: sysctls: kernel: nodeLabels: discovery:"},
 		"a control plane node": {node: control, patches: []string{olderMachine, olderCluster, authority},
 			has: "KubeInlineManifestConfig KubeTalosAPIAccessConfig", lacks: "apiServer: proxy: coreDNS: inlineManifests:"},
 		"lists append, and mappings merge": {node: control, patches: []string{olderMachine, `machine:
@@ -128,8 +129,12 @@ cluster:
 		"all is off": {node: control, lacks: "KubePrismConfig KubeFlannelCNIConfig", patches: []string{
 			"machine: {features: {kubePrism: {enabled: false}, hostDNS: {enabled: false, forwardKubeDNSToHost: false}}}\n" +
 				"cluster: {network: {cni: {name: none}}, proxy: {disabled: true}, coreDNS: {disabled: true}}"}},
-		"what bastide does for Cilium": {node: control, estate: cilium, patches: []string{"cluster: {network: {cni: {name: none}}, proxy: {disabled: true}}"}},
-		"a custom plug-in":             {node: control, patches: []string{nested("cluster.network.cni", "{name: custom, urls: ['https://example.org/cni.yaml']}")}},
+		"what bastide does for Cilium": {
+			node: control, estate: cilium, patches: []string{"cluster: {network: {cni: {name: none}}, proxy: {disabled: true}}"},
+		},
+		"a custom plug-in": {
+			node: control, patches: []string{nested("cluster.network.cni", "{name: custom, urls: ['https://example.org/cni.yaml']}")},
+		},
 		"names that no document takes": {node: control, patches: []string{nested("cluster.inlineManifests", "[{name: My_Manifest, contents: 'a: b'}]")}},
 		"documents that 1.13 has too": {node: worker, patches: []string{
 			patchOf("ResolverConfig", "nameservers: [{address: 192.0.2.1}]\nsearchDomains: {domains: [a.example.org]}"), nested("machine.sysctls", "{a: b}")}},

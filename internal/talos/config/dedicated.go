@@ -59,7 +59,9 @@ func keepDedicated(want, have config.Provider) (kept config.Provider, changed bo
 			continue
 		}
 		changed = true
-		docs = slices.DeleteFunc(docs, func(d documents.Document) bool { return documentName(d) == block.VolumeConfigKind+"/"+name })
+		docs = slices.DeleteFunc(docs, func(d documents.Document) bool {
+			return documentName(d) == block.VolumeConfigKind+"/"+name
+		})
 		if old := volumeIn(have, name); old != nil {
 			docs = append(docs, old)
 		}
@@ -104,7 +106,8 @@ func (r *Renderer) Rejected(c Rendered) *outcome.Error {
 	if namedVolume(c.provider) == "" {
 		return r.refuseDroppedNameserver(c)
 	}
-	return outcome.Refuse(fmt.Sprintf("the %s of %s is not for Talos %s", namedVolume(c.provider), c.Node, r.estate.Talos.Version),
+	return outcome.Refuse(fmt.Sprintf("the %s of %s is not for Talos %s", namedVolume(c.provider), c.Node,
+		r.estate.Talos.Version),
 		"it is new in Talos 1.14, and earlier nodes reject it", "remove that document from talos.patches")
 }
 
@@ -112,8 +115,10 @@ func (r *Renderer) Rejected(c Rendered) *outcome.Error {
 func unbounded(p config.Provider) []string {
 	var out []string
 	for _, v := range dedicated(p) {
-		if e := volumeIn(p, constants.EphemeralPartitionLabel); e != nil && onSystem(e) == onSystem(v) && v.ProvisioningSpec.ProvisioningMaxSize.IsZero() {
-			out = append(out, "the VolumeConfig "+v.MetaName+" has no provisioning.maxSize: it takes all of its disk, and a node without room for EPHEMERAL does not start")
+		e := volumeIn(p, constants.EphemeralPartitionLabel)
+		if e != nil && onSystem(e) == onSystem(v) && v.ProvisioningSpec.ProvisioningMaxSize.IsZero() {
+			out = append(out, "the VolumeConfig "+v.MetaName+
+				" has no provisioning.maxSize: it takes all of its disk, and a node without room for EPHEMERAL does not start")
 		}
 	}
 	return out

@@ -39,12 +39,15 @@ func fileSuccessors(p config.Provider) (out []string) {
 		mode := ""
 		if f.FilePath == criFile {
 			doc = "kind: CRICustomizationConfig, name: custom, content: ..."
-		} else if _, err := runtime.NewEtcFileConfigV1Alpha1(name).Validate(metalMode{}); err != nil || !inEtc || f.FileOp == "append" {
+		} else if _, err := runtime.NewEtcFileConfigV1Alpha1(name).Validate(metalMode{}); err != nil || !inEtc ||
+			f.FileOp == "append" {
 			continue
 		} else if f.FilePermissions != 0o644 {
 			mode = ", and its permissions as mode"
 		}
-		out = append(out, fmt.Sprintf("machine.files is deprecated: replace %s with the document `{apiVersion: v1alpha1, %s}`%s", f.FilePath, doc, mode))
+		out = append(out,
+			fmt.Sprintf("machine.files is deprecated: replace %s with the document `{apiVersion: v1alpha1, %s}`%s",
+				f.FilePath, doc, mode))
 	}
 	return out
 }

@@ -40,7 +40,8 @@ func encrypted(p config.Provider, volume string) bool {
 
 // keepDisks is a configuration for a node that has another one, with what only a new disk can change.
 func keepDisks(want, have config.Provider) (kept config.Provider, changed bool, err error) {
-	for _, keep := range []func(want, have config.Provider) (config.Provider, bool, error){keepDedicated, keepSelector, keepEncryption, keepNoDisk, keepLocalEncryption} {
+	for _, keep := range []func(want, have config.Provider) (config.Provider, bool, error){keepDedicated, keepSelector,
+		keepEncryption, keepNoDisk, keepLocalEncryption} {
 		var differs bool
 		if want, differs, err = keep(want, have); err != nil {
 			return nil, false, err

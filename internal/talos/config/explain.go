@@ -33,7 +33,8 @@ func (r *Renderer) read(path string) (config.Provider, []*yaml.Node, error) {
 	}
 	if err != nil {
 		if wrong = append(wrong, r.explain(path, docs)...); errors.Join(wrong...) == nil {
-			wrong = append(wrong, outcome.Refuse(path+" is not a patch for a machine configuration", withoutTypes(err), "correct the file"))
+			wrong = append(wrong,
+				outcome.Refuse(path+" is not a patch for a machine configuration", withoutTypes(err), "correct the file"))
 		}
 	}
 	if err := errors.Join(wrong...); err != nil {
@@ -81,14 +82,17 @@ func (r *Renderer) explain(path string, docs []*yaml.Node) (wrong []error) {
 		where := at(path, doc.Line)
 		switch name := nameOf(doc); {
 		case doc.Kind == yaml.SequenceNode:
-			return []error{outcome.Refuse(path+" is a JSON patch", "configurations have several documents, to which JSON patches cannot be applied",
+			return []error{outcome.Refuse(path+" is a JSON patch",
+				"configurations have several documents, to which JSON patches cannot be applied",
 				"write it as a strategic merge patch: the keys to change, in place")}
 		case doc.Kind != yaml.MappingNode:
-			wrong = append(wrong, outcome.Refuse(where+" is not a patch for a machine configuration", "it has no keys", "correct the file"))
+			wrong = append(wrong,
+				outcome.Refuse(where+" is not a patch for a machine configuration", "it has no keys", "correct the file"))
 		case first[name] > 0:
 			wrong = append(wrong, outcome.Refuse(where+" repeats the document of line "+fmt.Sprint(first[name]),
 				"Talos takes each document once in a file", "join the two, or move one to a file of its own"))
-		case r.unknownKind(path, doc) == nil && (r.estate.Talos.Documents() || r.tooNew(path, doc) == nil): // refuseForVersion names those
+		case r.unknownKind(path, doc) == nil && (r.estate.Talos.Documents() || r.tooNew(path, doc) == nil):
+			// refuseForVersion names those
 			first[name] = doc.Line
 			for _, m := range mistakes(doc, doc, nil) {
 				wrong = append(wrong, r.refuseMistake(path, m))
@@ -105,9 +109,11 @@ func (r *Renderer) unknownKind(path string, doc *yaml.Node) error {
 		return nil
 	}
 	if version, _ := scalar(doc, "apiVersion"); version == "" {
-		return outcome.Refuse(at(path, key.Line)+": the document has no apiVersion", "Talos needs it beside kind", "add `apiVersion: v1alpha1`")
+		return outcome.Refuse(at(path, key.Line)+": the document has no apiVersion", "Talos needs it beside kind",
+			"add `apiVersion: v1alpha1`")
 	}
-	if err := probe(doc, nil, &yaml.Node{Kind: yaml.MappingNode}); err != nil && strings.Contains(err.Error(), "not registered") {
+	err := probe(doc, nil, &yaml.Node{Kind: yaml.MappingNode})
+	if err != nil && strings.Contains(err.Error(), "not registered") {
 		return outcome.Refuse(fmt.Sprintf("%s: there is no configuration document of kind %s", at(path, key.Line), kind),
 			"Talos "+r.estate.Talos.Version+" would reject it", "correct the kind or its apiVersion")
 	}
@@ -133,7 +139,8 @@ func mistakes(doc, node *yaml.Node, path []step) (found []mistake) {
 	if err == nil {
 		return nil
 	}
-	if bare := probe(doc, path, &yaml.Node{Kind: node.Kind, Tag: node.Tag, Value: node.Value, Style: node.Style}); bare != nil && len(path) > 0 {
+	bare := probe(doc, path, &yaml.Node{Kind: node.Kind, Tag: node.Tag, Value: node.Value, Style: node.Style})
+	if bare != nil && len(path) > 0 {
 		if slices.ContainsFunc(node.Content, isDirective) && len(directives("", node)) > 0 {
 			return nil // named already
 		}
@@ -173,7 +180,8 @@ func probe(doc *yaml.Node, path []step, value *yaml.Node) error {
 		}
 	}
 	if there, _ := find(alone, "machine"); there == nil && isMain(doc) { // the loader knows that document by this key
-		alone.Content = append(alone.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: "machine"}, &yaml.Node{Kind: yaml.MappingNode})
+		alone.Content = append(alone.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: "machine"},
+			&yaml.Node{Kind: yaml.MappingNode})
 	}
 	_, err := configloader.NewFromBytes(input.Encode([]*yaml.Node{alone}), configloader.WithAllowPatchDelete())
 	return err
@@ -204,7 +212,8 @@ func (r *Renderer) refuseMistake(path string, m mistake) error {
 		}
 	}
 	if last := m.path[len(m.path)-1].key; last != nil && strings.Contains(m.err.Error(), "unknown keys found") {
-		return outcome.Refuse(fmt.Sprintf("%s: %s is not a key that Talos %s knows", at(path, last.Line), key, r.estate.Talos.Version),
+		return outcome.Refuse(fmt.Sprintf("%s: %s is not a key that Talos %s knows", at(path, last.Line), key,
+			r.estate.Talos.Version),
 			"Talos would ignore it silently", "correct the key or its place")
 	}
 	why := key + " has a value that Talos cannot read: " + withoutTypes(m.err)
@@ -245,7 +254,8 @@ var technical = []struct {
 	{regexp.MustCompile(`(?s)^.*cannot delete an inner key in.*`), "Talos deletes only whole items of a list"},
 	{regexp.MustCompile(`(?s)^.*missing kind.*`), "it has neither machine: nor cluster:, and no kind"},
 	{regexp.MustCompile(`(?s)^.*cannot (?:construct|unmarshal) .* into .*`), "a value is of the wrong kind"},
-	{regexp.MustCompile(`error decoding document \S+ \(line \d+\): |error decoding \S* to \S+: |yaml: (?:construct|unmarshal) errors:|line \d+: `), ""},
+	{regexp.MustCompile(
+		`error decoding document \S+ \(line \d+\): |error decoding \S* to \S+: |yaml: (?:construct|unmarshal) errors:|line \d+: `), ""},
 	{regexp.MustCompile(`(?:merge field \S+|\b[a-z]+\.[A-Z]\w+\(.*?\)|\bParse[A-Z]\w+\(.*?\)): `), ""},
 	{regexp.MustCompile(`strconv\.\w+: parsing .*`), "it does not begin with a number"},
 	{regexp.MustCompile(`\S+ does not belong to \w+ values`), "it is not one of the allowed values"},

@@ -38,7 +38,8 @@ func TestFieldReport14KubeletStaysOnThePrivateNetwork(t *testing.T) {
 	}
 	subnets := func(s string) string { return "machine: {kubelet: {nodeIP: {validSubnets: " + s + "}}}\n" }
 	for _, node := range []string{"staging-cp-1", "staging-system-1"} {
-		for _, filter := range []string{"['0.0.0.0/0']", "['::/0']", "['fd00::/8']", "['2001:db8::/64']", "['2001:db8::/32', '172.16.0.0/22']", "['!172.16.0.0/22']", "['10.0.0.0/8']", "['172.0.0.0/11']", "['']", "[x]", "['100.64.0.0/10']"} {
+		for _, filter := range []string{"['0.0.0.0/0']", "['::/0']", "['fd00::/8']", "['2001:db8::/64']", "['2001:db8::/32', '172.16.0.0/22']",
+			"['!172.16.0.0/22']", "['10.0.0.0/8']", "['172.0.0.0/11']", "['']", "[x]", "['100.64.0.0/10']"} {
 			refusedPatch(t, node, subnets(filter), "machine.kubelet.nodeIP.validSubnets")
 		}
 		refusedPatch(t, node, "machine: {kubelet: {nodeIP: {$patch: delete}}}\n", "machine.kubelet.nodeIP.validSubnets")

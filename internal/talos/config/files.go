@@ -73,7 +73,8 @@ func (f files) addPatch(path string, text []byte) error {
 func (f files) addAuditPatch(e *estate.Estate) error {
 	text, err := e.AuditPatch()
 	if err != nil {
-		return outcome.Refuse("could not read the caBundle of "+estate.AuditPatchName, "", "correct the path or the file").Because(err)
+		return outcome.Refuse("could not read the caBundle of "+estate.AuditPatchName, "",
+			"correct the path or the file").Because(err)
 	}
 	if text != nil {
 		f.patches[estate.AuditPatchName], err = secretref.Fill(e, secretref.Patch, estate.AuditPatchName, text)

@@ -33,7 +33,8 @@ func (r *Renderer) firewall(n estate.Node, a Addresses) []documents.Document {
 	docs := []documents.Document{blocked()}
 	for _, rule := range firewall.Rules(r.estate, n.Pool, a.Nodes) {
 		from := rule.From
-		if rule.Pods && !slices.Contains(from, r.estate.Network.Pods.Prefix) { // the order decides the digest of running nodes
+		if rule.Pods && !slices.Contains(from, r.estate.Network.Pods.Prefix) {
+			// the order decides the digest of running nodes
 			from = slices.Insert(slices.Clone(from), 1, r.estate.Network.Pods.Prefix)
 		}
 		if rule.Protocol != "icmp" { // Talos lets it in itself

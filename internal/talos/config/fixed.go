@@ -71,7 +71,8 @@ func conflicts(have, want config.Provider) []Conflict {
 			"another range needs a new cluster"},
 		{"the cluster domain", old.DNSDomain(), next.DNSDomain(), "workloads find each other by names in it", "",
 			"another domain needs a new cluster"},
-		{"the network plug-in", plugIns[0], plugIns[1], "Talos would not remove the old one, and pods would lose their network",
+		{"the network plug-in", plugIns[0], plugIns[1],
+			"Talos would not remove the old one, and pods would lose their network",
 			fmt.Sprintf(" (addons.cilium.enabled: %t)", plugIn(have) == constants.NoneCNI),
 			"another plug-in needs a new cluster"},
 	} {

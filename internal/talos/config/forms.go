@@ -87,10 +87,11 @@ func older(p config.Provider) (view, error) {
 
 // plainResolver says whether a document is a ResolverConfig with settings, all of which Talos 1.13 knows.
 func plainResolver(doc tree) bool {
-	return doc["kind"] == network.ResolverKind && len(doc.settings()) > 0 && !slices.ContainsFunc(itemsOf(doc["nameservers"]), func(item any) bool {
-		server, _ := item.(tree)
-		return len(server) > 1
-	})
+	return doc["kind"] == network.ResolverKind && len(doc.settings()) > 0 &&
+		!slices.ContainsFunc(itemsOf(doc["nameservers"]), func(item any) bool {
+			server, _ := item.(tree)
+			return len(server) > 1
+		})
 }
 
 // TextFor is the configuration that a node can get which runs some version of Talos and has this

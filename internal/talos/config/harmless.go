@@ -25,7 +25,8 @@ const (
 	// Those of Kubernetes's own admission plug-ins.
 	admissionFields = `# apiVersion kind name enforce enforce-version audit audit-version warn warn-version namespaces runtimeClasses
 		usernames type resource scopeName operator values kubeConfigFile`
-	webhookFields = "type name timeout authorizedTTL unauthorizedTTL failurePolicy kubeConfigFile expression subjectAccessReviewVersion"
+	webhookFields = "type name timeout authorizedTTL unauthorizedTTL failurePolicy kubeConfigFile expression " +
+		"subjectAccessReviewVersion"
 )
 
 // harmless are the fields of machine configurations whose values are shown.
@@ -60,14 +61,16 @@ var harmless = mask.Allow(map[string]string{
 	"v1alpha1.cluster.inlineManifests":       "name",
 	"v1alpha1.cluster.adminKubeconfig":       "certLifetime",
 
-	"v1alpha1.cluster." + programs:                                    "image mode certSANs subnet advertisedSubnets listenSubnets",
+	"v1alpha1.cluster." +
+		programs: "image mode certSANs subnet advertisedSubnets listenSubnets",
 	"v1alpha1.cluster." + programs + ".extraVolumes":                  "hostPath mountPath",
 	"v1alpha1.cluster." + programs + ".extraArgs|config|resources.**": "*",
 	"v1alpha1.cluster.apiServer.auditPolicy.**":                       "*",
 	"v1alpha1.cluster.apiServer.admissionControl.**":                  admissionFields,
 	"v1alpha1.cluster.apiServer.authorizationConfig.**":               webhookFields,
 
-	volumeKinds + ".**": `match minSize maxSize type volumeType filesystemType provider cipher options endpoint interval level
+	volumeKinds +
+		".**": `match minSize maxSize type volumeType filesystemType provider cipher options endpoint interval level
 		volumeGroup image`,
 	linkKinds + ".**": linkFields,
 

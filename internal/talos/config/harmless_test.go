@@ -71,7 +71,9 @@ func TestSecretsOfPatchesAreMasked(t *testing.T) {
 		if err != nil || strings.Contains(string(shown), "CANARY") || !strings.Contains(string(shown), "@example.org") {
 			t.Errorf("%s: %v\n%s", version, err, shown)
 		}
-		for _, c := range []struct{ have, want, changed int }{{0, 1, 0}, {1, 0, 0}, {1, 2, strings.Count(strings.Replace(patch, "?t=CANARY", "", 1), "CANARY")}} {
+		for _, c := range []struct{ have, want, changed int }{
+			{0, 1, 0}, {1, 0, 0}, {1, 2, strings.Count(strings.Replace(patch, "?t=CANARY", "", 1), "CANARY")},
+		} {
 			change, err := Compare(texts[c.have], texts[c.want])
 			text := strings.Join(change.Lines, "\n")
 			if err != nil || strings.Contains(text, "CANARY") || !strings.Contains(text, "******") || strings.Count(text, "(changed)") != c.changed {
@@ -119,7 +121,8 @@ func TestOwnSettingsAreShown(t *testing.T) {
 		}
 		for line := range strings.Lines(string(shown)) {
 			key, _, _ := strings.Cut(strings.TrimLeft(line, " -"), ":")
-			if strings.Contains(line, "******") && !strings.Contains(" token key crt cert id secret clusterID clusterSecret secretboxEncryptionSecret privateKey ", " "+key+" ") {
+			if strings.Contains(line, "******") &&
+				!strings.Contains(" token key crt cert id secret clusterID clusterSecret secretboxEncryptionSecret privateKey ", " "+key+" ") {
 				t.Errorf("%s hides %s", version, line)
 			}
 		}

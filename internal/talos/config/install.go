@@ -68,7 +68,8 @@ func (r rules) judge(p config.Provider) (warnings []string, err error) {
 	}
 	warnings, err = validate(p, metalMode{})
 	if install := p.Machine().Install(); err != nil && len(install.ExtraKernelArgs()) > 0 && install.GrubUseUKICmdline() {
-		err = fmt.Errorf("%w\nno upgrade would work: move machine.install.extraKernelArgs to talos.kernelArgs in the file", err)
+		err = fmt.Errorf("%w\nno upgrade would work: move machine.install.extraKernelArgs to talos.kernelArgs in the file",
+			err)
 	}
 	return warnings, err
 }

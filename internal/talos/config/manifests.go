@@ -70,12 +70,15 @@ func ChangedManifests(have, want []byte) ([]string, error) {
 func ownSettings(p config.Provider) string {
 	text := ""
 	if c := p.K8sProxyConfig(); c != nil && c.Enabled() {
-		text += fmt.Sprintln(c.Image(), c.Mode(), c.ExtraArgs(), c.Config(), c.UseConfigFile(), c.Resources().CPURequests(), c.Resources().CPULimits(),
+		text += fmt.Sprintln(c.Image(), c.Mode(), c.ExtraArgs(), c.Config(), c.UseConfigFile(), c.Resources().CPURequests(),
+			c.Resources().CPULimits(),
 			c.Resources().MemoryRequests(), c.Resources().MemoryLimits())
 	}
 	if c := p.K8sFlannelCNIConfig(); c != nil {
-		text += fmt.Sprintln(c.BackendType(), c.BackendPort().ValueOrZero(), c.BackendMTU().ValueOrZero(), c.BackendExtraConfig(), c.ExtraArgs(),
-			c.KubeNetworkPoliciesEnabled(), c.Resources().CPURequests(), c.Resources().CPULimits(), c.Resources().MemoryRequests(), c.Resources().MemoryLimits())
+		text += fmt.Sprintln(c.BackendType(), c.BackendPort().ValueOrZero(), c.BackendMTU().ValueOrZero(),
+			c.BackendExtraConfig(), c.ExtraArgs(),
+			c.KubeNetworkPoliciesEnabled(), c.Resources().CPURequests(), c.Resources().CPULimits(),
+			c.Resources().MemoryRequests(), c.Resources().MemoryLimits())
 	}
 	if c := p.K8sCoreDNSConfig(); c != nil && c.Enabled() {
 		text += fmt.Sprintln(c.Image())

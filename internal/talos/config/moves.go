@@ -127,7 +127,8 @@ var places = []move{
 
 // staying are the older keys that bastide passes on as they are. Talos 1.14 reads them as 1.13 does, and their
 // documents have other names or defaults.
-var staying = strings.Fields(`machine.env machine.pods machine.registries machine.disks machine.time machine.systemDiskEncryption
+var staying = strings.Fields(
+	`machine.env machine.pods machine.registries machine.disks machine.time machine.systemDiskEncryption
 	machine.baseRuntimeSpecOverrides machine.features.imageCache machine.network.interfaces machine.network.extraHostEntries
 	cluster.extraManifests cluster.extraManifestHeaders`)
 
@@ -137,7 +138,9 @@ func stays(old string) bool {
 
 // deeper says whether keys below this one have places of their own.
 func deeper(old string) bool {
-	return slices.ContainsFunc(slices.Concat(moves, switches, places), func(m move) bool { return strings.HasPrefix(m.old, old+".") })
+	return slices.ContainsFunc(slices.Concat(moves, switches, places), func(m move) bool {
+		return strings.HasPrefix(m.old, old+".")
+	})
 }
 
 // newPlace finds where Talos 1.14 has an older key, such as KubeletConfig.extraArgs.v; empty if

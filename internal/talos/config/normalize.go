@@ -15,9 +15,9 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 )
 
-// normalized picks one spelling for each setting. The form of Talos 1.13 can say some settings in several ways, and the documents of
-// 1.14 in only one, so a node with patches for 1.13 would differ from their conversion. The result is only for
-// comparing.
+// normalized picks one spelling for each setting. The form of Talos 1.13 can say some settings in several ways, and the
+// documents of 1.14 in only one, so a node with patches for 1.13 would differ from their conversion. The result is only
+// for comparing.
 func normalized(p config.Provider) (config.Provider, error) {
 	p = p.Clone()
 	c := p.RawV1Alpha1()
@@ -43,10 +43,13 @@ func cutResolver(n *v1alpha1.NetworkConfig) *network.ResolverConfigV1Alpha1 {
 	doc := network.NewResolverConfigV1Alpha1()
 	for _, server := range n.NameServers {
 		if address, err := netip.ParseAddr(server); err == nil { // Talos drops the others
-			doc.ResolverNameservers = append(doc.ResolverNameservers, network.NameserverConfig{Address: meta.Addr{Addr: address}})
+			doc.ResolverNameservers = append(doc.ResolverNameservers,
+				network.NameserverConfig{Address: meta.Addr{Addr: address}})
 		}
 	}
-	doc.ResolverSearchDomains = network.SearchDomainsConfig{SearchDomains: n.Searches, SearchDisableDefault: n.NetworkDisableSearchDomain}
+	doc.ResolverSearchDomains = network.SearchDomainsConfig{
+		SearchDomains: n.Searches, SearchDisableDefault: n.NetworkDisableSearchDomain,
+	}
 	n.NameServers = nil
 	n.Searches = nil
 	n.NetworkDisableSearchDomain = nil
@@ -56,8 +59,12 @@ func cutResolver(n *v1alpha1.NetworkConfig) *network.ResolverConfigV1Alpha1 {
 func normalizeMachine(m *v1alpha1.MachineConfig) {
 	if k := m.MachineKernel; k != nil {
 		slices.Reverse(k.KernelModules) // the last of a name counts
-		slices.SortStableFunc(k.KernelModules, func(a, b *v1alpha1.KernelModuleConfig) int { return strings.Compare(a.ModuleName, b.ModuleName) })
-		k.KernelModules = slices.CompactFunc(k.KernelModules, func(a, b *v1alpha1.KernelModuleConfig) bool { return a.ModuleName == b.ModuleName })
+		slices.SortStableFunc(k.KernelModules, func(a, b *v1alpha1.KernelModuleConfig) int {
+			return strings.Compare(a.ModuleName, b.ModuleName)
+		})
+		k.KernelModules = slices.CompactFunc(k.KernelModules, func(a, b *v1alpha1.KernelModuleConfig) bool {
+			return a.ModuleName == b.ModuleName
+		})
 	}
 	if c := m.MachineControlPlane; c != nil {
 		if c.MachineControllerManager != nil {
@@ -76,10 +83,14 @@ func normalizeMachine(m *v1alpha1.MachineConfig) {
 }
 
 func normalizeCluster(c *v1alpha1.ClusterConfig, control bool) {
-	slices.SortStableFunc(c.ClusterInlineManifests, func(a, b v1alpha1.ClusterInlineManifest) int { return strings.Compare(a.Name(), b.Name()) })
+	slices.SortStableFunc(c.ClusterInlineManifests, func(a, b v1alpha1.ClusterInlineManifest) int {
+		return strings.Compare(a.Name(), b.Name())
+	})
 	if api := c.APIServerConfig; api != nil {
 		api.DisablePodSecurityPolicyConfig = nil
-		slices.SortStableFunc(api.AdmissionControlConfig, func(a, b *v1alpha1.AdmissionPluginConfig) int { return strings.Compare(a.PluginName, b.PluginName) })
+		slices.SortStableFunc(api.AdmissionControlConfig, func(a, b *v1alpha1.AdmissionPluginConfig) int {
+			return strings.Compare(a.PluginName, b.PluginName)
+		})
 	}
 	if c.ProxyConfig != nil {
 		dropFalse(&c.ProxyConfig.Disabled)

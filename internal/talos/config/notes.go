@@ -32,7 +32,8 @@ func (r *Renderer) Notes() []string {
 			if r.estate.Talos.Documents() {
 				notes = slices.Concat(notes, mountNotes(doc), olderKeyNotes(doc), apiFlagNotes(doc), proxyFlagNotes(doc))
 			} else if key, value := lookup(doc, mastersKey); key != nil && value.Value == "true" {
-				notes = append(notes, note{key.Line, mastersKey + " has no effect before Talos 1.14: rename it to `allowSchedulingOnControlPlanes`"})
+				notes = append(notes,
+					note{key.Line, mastersKey + " has no effect before Talos 1.14: rename it to `allowSchedulingOnControlPlanes`"})
 			}
 			slices.SortStableFunc(notes, func(a, b note) int { return a.line - b.line })
 			for _, n := range notes {
@@ -46,7 +47,10 @@ func (r *Renderer) Notes() []string {
 // olderOnly is the note on a key that keeps its section in the older form.
 func olderOnly(line int, key, do string) note {
 	section := strings.Join(strings.Split(key, ".")[:2], ".")
-	return note{line, fmt.Sprintf("%s works only in the deprecated form of Talos 1.13, so %s keeps that form; to leave it, %s", key, section, do)}
+	return note{
+		line, fmt.Sprintf("%s works only in the deprecated form of Talos 1.13, so %s keeps that form; to leave it, %s", key,
+			section, do),
+	}
 }
 
 func itemsIn(doc *yaml.Node, key string) []*yaml.Node {
@@ -73,7 +77,9 @@ func mountNotes(doc *yaml.Node) (notes []note) {
 			name = name[:min(len(name), longestVolumeName)]
 		}
 		volume := fmt.Sprintf("`{apiVersion: v1alpha1, kind: UserVolumeConfig, name: %q, volumeType: directory}`", name)
-		do := fmt.Sprintf("add the document %s, move the data on each node from %s to %s, change the pods' paths, and only then remove the mount",
+		do := fmt.Sprintf(
+			"add the document %s, move the data on each node from %s to %s, change the pods' paths, "+
+				"and only then remove the mount",
 			volume, source, path.Join(constants.UserVolumeMountPoint, name))
 		switch {
 		case source == "": // it deletes one
@@ -81,7 +87,8 @@ func mountNotes(doc *yaml.Node) (notes []note) {
 		case !strings.HasPrefix(source, "/var/") || name == "":
 			do = "remove the mount: only folders with data have a replacement"
 		case inVolumes:
-			do = fmt.Sprintf("remove the mount, and add the document %s unless a volume has that name; the data stays in %s", volume, source)
+			do = fmt.Sprintf("remove the mount, and add the document %s unless a volume has that name; the data stays in %s",
+				volume, source)
 		}
 		notes = append(notes, olderOnly(mount.Line, key, do))
 	}
@@ -91,10 +98,13 @@ func mountNotes(doc *yaml.Node) (notes []note) {
 func olderKeyNotes(doc *yaml.Node) (notes []note) {
 	const noVolumes = "remove it with the flags that need its files: no document mounts files there"
 	for _, k := range []struct{ key, do string }{
-		{"cluster.apiServer.extraVolumes", noVolumes + "; an audit policy goes into kubernetes.apiServer.auditPolicy of the environment file"},
+		{"cluster.apiServer.extraVolumes",
+			noVolumes + "; an audit policy goes into kubernetes.apiServer.auditPolicy of the environment file"},
 		{"cluster.controllerManager.extraVolumes", noVolumes},
 		{"cluster.scheduler.extraVolumes", noVolumes + "; the scheduler's settings go into config of KubeSchedulerConfig"},
-		{authorizersKey, "write each item as a document of kind KubeAuthorizerConfig; they apply in the order of their names, with node and rbac"},
+		{authorizersKey,
+			"write each item as a document of kind KubeAuthorizerConfig; they apply in the order of their names, " +
+				"with node and rbac"},
 	} {
 		if items := itemsIn(doc, k.key); len(items) > 0 {
 			notes = append(notes, olderOnly(items[0].Line, k.key, k.do))
@@ -136,7 +146,8 @@ func apiFlagNotes(doc *yaml.Node) (notes []note) {
 
 // oidcAdvice gives the document with which users keep their names and groups.
 func oidcAdvice(flags map[string]string) string {
-	known := strings.Fields("oidc-issuer-url oidc-client-id oidc-username-claim oidc-username-prefix oidc-groups-claim oidc-groups-prefix")
+	known := strings.Fields(
+		"oidc-issuer-url oidc-client-id oidc-username-claim oidc-username-prefix oidc-groups-claim oidc-groups-prefix")
 	issuer, client := flags["oidc-issuer-url"], flags["oidc-client-id"]
 	for flag := range flags {
 		if !slices.Contains(known, flag) || issuer == "" || client == "" {
@@ -154,15 +165,17 @@ func oidcAdvice(flags map[string]string) string {
 	if groups := flags["oidc-groups-claim"]; groups != "" {
 		mappings += fmt.Sprintf(", groups: {claim: %q, prefix: %q}", groups, flags["oidc-groups-prefix"])
 	}
-	return fmt.Sprintf("replace these flags with the document `{apiVersion: v1alpha1, kind: KubeAuthenticationConfig, configuration: "+
-		"{anonymous: {enabled: true, conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]}, "+
-		"jwt: [{issuer: {url: %q, audiences: [%q]}, claimMappings: {%s}}]}}`", issuer, client, mappings)
+	return fmt.Sprintf(
+		"replace these flags with the document `{apiVersion: v1alpha1, kind: KubeAuthenticationConfig, configuration: "+
+			"{anonymous: {enabled: true, conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]}, "+
+			"jwt: [{issuer: {url: %q, audiences: [%q]}, claimMappings: {%s}}]}}`", issuer, client, mappings)
 }
 
 // proxySettings are the places of common flags of kube-proxy in its document.
 var proxySettings = map[string]string{
 	"metrics-bind-address": "config: {metricsBindAddress: %q}", "healthz-bind-address": "config: {healthzBindAddress: %q}",
-	"proxy-mode": "mode: %q", "ipvs-scheduler": "config: {ipvs: {scheduler: %q}}", "ipvs-strict-arp": "config: {ipvs: {strictARP: %s}}",
+	"proxy-mode": "mode: %q", "ipvs-scheduler": "config: {ipvs: {scheduler: %q}}",
+	"ipvs-strict-arp": "config: {ipvs: {strictARP: %s}}",
 }
 
 func proxyFlagNotes(doc *yaml.Node) (notes []note) {
@@ -170,7 +183,8 @@ func proxyFlagNotes(doc *yaml.Node) (notes []note) {
 	for _, pair := range pairsOf(flags) {
 		do := "write it as a field of KubeProxyConfiguration, in config of a document of kind KubeProxyConfig"
 		if place, known := proxySettings[pair[0].Value]; known {
-			do = "replace it with the document `{apiVersion: v1alpha1, kind: KubeProxyConfig, " + fmt.Sprintf(place, pair[1].Value) + "}`"
+			do = "replace it with the document `{apiVersion: v1alpha1, kind: KubeProxyConfig, " + fmt.Sprintf(place,
+				pair[1].Value) + "}`"
 		}
 		if !isDirective(pair[0]) && pair[1].Kind != yaml.MappingNode {
 			notes = append(notes, olderOnly(pair[0].Line, proxyFlagsKey+"."+pair[0].Value, do))
@@ -188,9 +202,11 @@ func (r *Renderer) foreignAddresses(doc *yaml.Node) (notes []note) {
 		}
 		for _, address := range itemsIn(device, "addresses") {
 			p, err := netip.ParsePrefix(address.Value)
-			if cidr := r.estate.NodeRange(); err == nil && p.Addr().Is4() && p.Addr().IsGlobalUnicast() && !cidr.Contains(p.Addr()) {
-				notes = append(notes, note{address.Line, fmt.Sprintf("%s has the address %s outside network.cidr %s, and the node may be unreachable; "+
-					"remove it: nodes get their address by DHCP", key, p, cidr)})
+			cidr := r.estate.NodeRange()
+			if err == nil && p.Addr().Is4() && p.Addr().IsGlobalUnicast() && !cidr.Contains(p.Addr()) {
+				notes = append(notes,
+					note{address.Line, fmt.Sprintf("%s has the address %s outside network.cidr %s, and the node may be unreachable; "+
+						"remove it: nodes get their address by DHCP", key, p, cidr)})
 			}
 		}
 	}

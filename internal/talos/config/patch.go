@@ -278,7 +278,8 @@ func (r rules) unapplied(path string, docs []*yaml.Node, err error) error {
 		line, _ := lineOf(docs, key)
 		return keyRefusal{outcome.Refuse(at(path, line)+" does not apply to "+r.node.Name,
 			"it deletes a key that the configuration does not have: "+strings.ReplaceAll(key, ".[", "["),
-			"remove that part, or move it to the patches of the nodes that have it").Because(err), key, "is missing", otherBreach}
+			"remove that part, or move it to the patches of the nodes that have it").Because(err), key,
+			"is missing", otherBreach}
 	}
 	return outcome.Refuse(path+" does not apply to "+r.node.Name, withoutTypes(err), "correct the patch").Because(err)
 }

@@ -111,7 +111,8 @@ func (r *Renderer) readable(path string, docs []*yaml.Node) (rest []*yaml.Node) 
 // the top of the document to that part.
 func (r *Renderer) readablePart(path string, doc, node *yaml.Node, steps []step) *yaml.Node {
 	alone := under(steps, node)
-	if errors.Join(slices.Concat(directives(path, alone), r.refuseForVersion(path, alone))...) == nil && probe(doc, steps, node) == nil {
+	if errors.Join(slices.Concat(directives(path, alone), r.refuseForVersion(path, alone))...) == nil &&
+		probe(doc, steps, node) == nil {
 		return node
 	}
 	if !isMain(doc) || node.Kind != yaml.MappingNode || slices.ContainsFunc(node.Content, isDirective) {

@@ -33,7 +33,8 @@ func (c Rendered) Sendable() error {
 	if len(c.filled.unread) == 0 {
 		return nil
 	}
-	return outcome.Refuse(c.Node+" was not configured", "its patches need secrets that this run has not read: "+strings.Join(c.filled.unread.Names(), ", "),
+	return outcome.Refuse(c.Node+" was not configured",
+		"its patches need secrets that this run has not read: "+strings.Join(c.filled.unread.Names(), ", "),
 		advice.Run(advice.Bastide("plan", advice.Env), "says how to get them"))
 }
 
@@ -78,7 +79,9 @@ func (c Rendered) withNodeSecrets(want, have []byte) (text []byte, taken []strin
 
 // containsSecret says whether a text has one of the secrets, in any case of letters.
 func containsSecret(text string, secrets []string) bool {
-	return slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(strings.ToLower(text), strings.ToLower(s)) })
+	return slices.ContainsFunc(secrets, func(s string) bool {
+		return s != "" && strings.Contains(strings.ToLower(text), strings.ToLower(s))
+	})
 }
 
 // heldBy says whether a node differs from the configuration only where that has stand-ins.

@@ -39,7 +39,8 @@ func leastBytes(node *yaml.Node, depth int) (size int) {
 		switch tag := node.ShortTag(); {
 		case tag == "!!str" && node.Value != "":
 			size = 2*depth + len(node.Value) + 1
-		case tag != "!!null" && !slices.Contains([]string{"", "0", "false"}, strings.ToLower(node.Value)): // Talos may omit those
+		case tag != "!!null" && !slices.Contains([]string{"", "0", "false"}, strings.ToLower(node.Value)):
+			// Talos may omit those
 			size = 2*depth + 2
 		}
 	}
@@ -113,7 +114,8 @@ func (r *Renderer) oversize(path string, docs []*yaml.Node) error {
 		return nil
 	}
 	return outcome.Refuse(at(path, largest.line)+": "+largest.name+" is too large",
-		fmt.Sprintf("with its aliases written out, the patch has %d bytes or more, and at most %d are sent to a node", total, MaxSize),
+		fmt.Sprintf("with its aliases written out, the patch has %d bytes or more, and at most %d are sent to a node",
+			total, MaxSize),
 		"make it smaller, or deliver large manifests another way")
 }
 

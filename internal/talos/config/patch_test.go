@@ -27,7 +27,8 @@ func TestRefusedPatches(t *testing.T) {
 			[]string{"p.yaml:7: provisioning.size is not a key"}},
 		{"unknown key in a list", "staging-cp-1", "machine:\n  files:\n    - path: /var/a\n      permissions: 0o600\n      contents: x\n", []string{"p.yaml:5: machine.files[0].contents is not a key"}},
 		{"wrong type", "staging-cp-1", "machine:\n  certSANs:\n    a: b\n", []string{"p.yaml:3 is not a patch"}},
-		{"duplicate key", "staging-cp-1", "machine:\n  sysctls: {a: b}\n  sysctls: {c: d}\n", []string{"p.yaml:3 cannot be read", "is written twice, the first time on line 2"}},
+		{"duplicate key", "staging-cp-1", "machine:\n  sysctls: {a: b}\n  sysctls: {c: d}\n",
+			[]string{"p.yaml:3 cannot be read", "is written twice, the first time on line 2"}},
 		{"JSON patch", "staging-cp-1", `[{"op": "add", "path": "/machine/sysctls", "value": {}}]`, []string{"is a JSON patch"}},
 		{"not YAML", "staging-cp-1", "machine: [", []string{"p.yaml:1 cannot be read", "it is not valid YAML"}},
 		{"too deep", "staging-cp-1", "machine: " + strings.Repeat("{a: ", 20000), []string{"p.yaml:1 cannot be read"}},
@@ -85,13 +86,18 @@ func TestRefusedPatches(t *testing.T) {
 		{"machine deleted", "staging-cp-1", "machine: {$patch: delete}\n", []string{"machine is deleted"}},
 		{"kubespan", "staging-cp-1", "apiVersion: v1alpha1\nkind: KubeSpanConfig\nenabled: true\n", []string{"KubeSpanConfig.enabled is on", "discovery"}},
 		{"deletes what is not there", "staging-cp-1", "machine:\n  network:\n    interfaces:\n      - interface: eth1\n        $patch: delete\n", []string{"deletes a key that the configuration does not have"}},
-		{"deletes a document of no kind", "staging-cp-1", "apiVersion: v1alpha1\nkind: Nothing\n$patch: delete\n", []string{"p.yaml:2: there is no configuration document of kind Nothing"}},
+		{"deletes a document of no kind", "staging-cp-1", "apiVersion: v1alpha1\nkind: Nothing\n$patch: delete\n",
+			[]string{"p.yaml:2: there is no configuration document of kind Nothing"}},
 		{"a no-break space", "staging-cp-1", "machine:\n  sysctls:\n    a:\u00a0b\n", []string{"p.yaml:3 cannot be read", "no-break space"}},
-		{"talhelper's deletion", "staging-cp-1", "cluster:\n  apiServer:\n    admissionControl:\n      $$patch: delete\n", []string{"p.yaml:4: $$patch is talhelper's way to write $patch"}},
+		{"talhelper's deletion", "staging-cp-1", "cluster:\n  apiServer:\n    admissionControl:\n      $$patch: delete\n",
+			[]string{"p.yaml:4: $$patch is talhelper's way to write $patch"}},
 		{"talhelper's deletion among free keys", "staging-cp-1", "machine: {sysctls: {$$patch: delete}}\n", []string{"talhelper"}},
-		{"a mistake behind a merge key", "staging-cp-1", "machine:\n  sysctls: &a {a: b}\n  sysfs:\n    <<: *a\n\n  certSANs: yes\n", []string{"p.yaml:6 is not a patch", "machine.certSANs has a value of the wrong kind; Talos expects a list"}},
-		{"a range that is too wide", "staging-cp-1", "machine: {kubelet: {nodeIP: {validSubnets: [172.0.0.0/8]}}}\n", []string{"also has public addresses"}},
-		{"value that is not valid", "staging-cp-1", "machine: {nodeLabels: {'-x': 'y'}}\n", []string{"p.yaml:1: machine.nodeLabels.-x makes the machine configuration of staging-cp-1 invalid", "-x"}},
+		{"a mistake behind a merge key", "staging-cp-1", "machine:\n  sysctls: &a {a: b}\n  sysfs:\n    <<: *a\n\n  certSANs: yes\n",
+			[]string{"p.yaml:6 is not a patch", "machine.certSANs has a value of the wrong kind; Talos expects a list"}},
+		{"a range that is too wide", "staging-cp-1", "machine: {kubelet: {nodeIP: {validSubnets: [172.0.0.0/8]}}}\n",
+			[]string{"also has public addresses"}},
+		{"value that is not valid", "staging-cp-1", "machine: {nodeLabels: {'-x': 'y'}}\n",
+			[]string{"p.yaml:1: machine.nodeLabels.-x makes the machine configuration of staging-cp-1 invalid", "-x"}},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -206,7 +212,8 @@ func TestAnInvalidConfigurationNamesThePatch(t *testing.T) {
 	e := talostest.Estate(t)
 	fine := "machine: {sysctls: {a: b}}\n"
 	e.Talos.Patches.All = []string{talostest.Write(t, e, "a.yaml", fine), talostest.Write(t, e, "b.yaml", "machine: {nodeLabels: {'-x': 'y'}}\n"), talostest.Write(t, e, "c.yaml", fine)}
-	if _, err := render(t, e, "staging-system-1"); outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "b.yaml:1: machine.nodeLabels.-x makes the machine configuration of staging-system-1 invalid") {
+	if _, err := render(t, e, "staging-system-1"); outcome.CodeOf(err) != outcome.Refused ||
+		!strings.Contains(err.Error(), "b.yaml:1: machine.nodeLabels.-x makes the machine configuration of staging-system-1 invalid") {
 		t.Errorf("got %v", err)
 	}
 	// What a later patch puts right is valid.

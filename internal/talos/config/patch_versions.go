@@ -27,18 +27,22 @@ func (r *Renderer) refuseForVersion(path string, doc *yaml.Node) (wrong []error)
 		return nil
 	}
 	refuse := func(section string, key *yaml.Node, why, do string) {
-		wrong = append(wrong, outcome.Refuse(fmt.Sprintf("%s: %s.%s does not work with Talos %s", at(path, key.Line), section, key.Value,
-			r.estate.Talos.Version), why, do))
+		wrong = append(wrong,
+			outcome.Refuse(fmt.Sprintf("%s: %s.%s does not work with Talos %s", at(path, key.Line), section, key.Value,
+				r.estate.Talos.Version), why, do))
 	}
 	for _, name := range bundleKeys {
-		if key, value := lookup(doc, "cluster."+name); key != nil && (value.Value != "" && value.Tag != "!!null" || len(value.Content) > 0) {
-			refuse("cluster", key, "secrets come from the bundle alone", "remove it; `bastide secrets import` takes the secrets of a cluster that exists")
+		if key, value := lookup(doc, "cluster."+name); key != nil &&
+			(value.Value != "" && value.Tag != "!!null" || len(value.Content) > 0) {
+			refuse("cluster", key, "secrets come from the bundle alone",
+				"remove it; `bastide secrets import` takes the secrets of a cluster that exists")
 		}
 	}
 	for _, program := range []struct {
 		section string
 		judge   func(flag, value string) (why, do string)
-	}{{"cluster.etcd.extraArgs", etcdFlag114}, {apiFlagsKey, apiFlag114}, {"cluster.controllerManager.extraArgs", managerFlag114}} {
+	}{{"cluster.etcd.extraArgs", etcdFlag114}, {apiFlagsKey, apiFlag114},
+		{"cluster.controllerManager.extraArgs", managerFlag114}} {
 		_, flags := lookup(doc, program.section)
 		for _, pair := range pairsOf(flags) {
 			if why, do := program.judge(pair[0].Value, pair[1].Value); why != "" && pair[1].Kind != yaml.MappingNode {
@@ -76,7 +80,8 @@ func managerFlag114(flag, _ string) (why, do string) {
 	if flag != "node-cidr-mask-size" {
 		return "", ""
 	}
-	return "Talos sets node-cidr-mask-size-ipv4, and the controller manager does not start with both", "rename it to `node-cidr-mask-size-ipv4`"
+	return "Talos sets node-cidr-mask-size-ipv4, and the controller manager does not start with both",
+		"rename it to `node-cidr-mask-size-ipv4`"
 }
 
 // notAddresses refuses the name servers of a patch that are no IP addresses.
@@ -87,8 +92,9 @@ func notAddresses(path string, doc *yaml.Node) (wrong []*outcome.Error) {
 	}
 	for i, server := range servers.Content {
 		if _, err := netip.ParseAddr(server.Value); err != nil && server.Kind == yaml.ScalarNode {
-			wrong = append(wrong, outcome.Refuse(fmt.Sprintf("%s: %s[%d] is not an IP address", at(path, server.Line), nameserversKey, i),
-				"Talos would drop that name server without a word", "write its address, or remove it"))
+			wrong = append(wrong,
+				outcome.Refuse(fmt.Sprintf("%s: %s[%d] is not an IP address", at(path, server.Line), nameserversKey, i),
+					"Talos would drop that name server without a word", "write its address, or remove it"))
 		}
 	}
 	return wrong

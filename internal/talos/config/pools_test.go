@@ -45,7 +45,8 @@ func TestExtensionsOfAPoolStayThere(t *testing.T) {
 			t.Error("the control plane has changed")
 		}
 		worker := rendered(t, e, "staging-system-1")
-		for _, want := range []string{Installer(estate.Talos{Version: e.Talos.Version, Extensions: e.Pools[0].Extensions}), "max_user_namespaces", "extensions.bastide/gvisor"} {
+		for _, want := range []string{Installer(estate.Talos{Version: e.Talos.Version, Extensions: e.Pools[0].Extensions}), "max_user_namespaces",
+			"extensions.bastide/gvisor"} {
 			if !bytes.Contains(worker.bytes, []byte(want)) {
 				t.Errorf("the worker lacks %s", want)
 			}
@@ -112,7 +113,8 @@ func TestAuditWebhook(t *testing.T) {
 			t.Errorf("the API server has another form, or there are warnings: %v", c.Warnings)
 		}
 		// Talos writes files only when it boots, and the API server does not start without this one.
-		if change, err := Compare(before.bytes, c.bytes); err != nil || change.Mode != WithReboot || strings.Contains(strings.Join(change.Lines, ""), "CANARY") {
+		if change, err := Compare(before.bytes, c.bytes); err != nil || change.Mode != WithReboot ||
+			strings.Contains(strings.Join(change.Lines, ""), "CANARY") {
 			t.Errorf("%+v, %v", change, err)
 		}
 	})

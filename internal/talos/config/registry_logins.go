@@ -21,15 +21,18 @@ func (r *Renderer) tenantLoginNotes() []string {
 		}
 		places := r.loginsAfter(r.allPatchesOf(n))
 		for _, registry := range slices.Sorted(maps.Keys(places)) {
-			notes = append(notes, fmt.Sprintf("%s: the nodes of tenants get a login for %s, so every tenant can pull and read its private images; "+
-				"give the pods that need it an image pull secret instead, or list this patch in talos.patches.pools only for other pools",
-				places[registry], r.Discreet(registry)))
+			notes = append(notes,
+				fmt.Sprintf("%s: the nodes of tenants get a login for %s, so every tenant can pull and read its private images; "+
+					"give the pods that need it an image pull secret instead, "+
+					"or list this patch in talos.patches.pools only for other pools",
+					places[registry], r.Discreet(registry)))
 		}
 	}
 	return unique(notes)
 }
 
-// loginsAfter says for which registries a node has a login after some patches, each with the file and line that gives it.
+// loginsAfter says for which registries a node has a login after some patches, each with the file and line that gives
+// it.
 func (r *Renderer) loginsAfter(patches []string) map[string]string {
 	places := map[string]string{}
 	for _, file := range patches {

@@ -66,7 +66,8 @@ func (b *breach) Error() string { return b.path + " " + b.have }
 // refuse names a breach as the patch has it: by its older key, or by its document.
 func (r rules) refuse(b *breach, where string, docs []*yaml.Node) error {
 	line, depth := lineOf(docs, b.path)
-	if place := newPlace(b.path); place != "" && r.renderer.estate.Talos.Documents() && depth <= strings.Count(b.path, ".") {
+	place := newPlace(b.path)
+	if place != "" && r.renderer.estate.Talos.Documents() && depth <= strings.Count(b.path, ".") {
 		if there, _ := lineOf(docs, place); there > 0 || line == 0 {
 			b.path, line = place, there
 		}
@@ -138,8 +139,10 @@ func (r rules) identity(p config.Provider, c *v1alpha1.Config) *breach {
 		return newBreach("cluster", "has another "+strings.Join(d, " and "),
 			"secrets come from the bundle alone, or nodes could not join each other", "remove it")
 	}
-	if b, own := r.renderer.bundle, c.ClusterConfig.ClusterAESCBCEncryptionSecret; b.Whole() && !slices.Contains([]string{"", b.DataKeys().AESCBC, b.OtherKeys().AESCBC}, own) {
-		return newBreach("cluster.aescbcEncryptionSecret", "is not of the secrets bundle", "a rotation could neither replace that key nor keep it",
+	b, own := r.renderer.bundle, c.ClusterConfig.ClusterAESCBCEncryptionSecret
+	if b.Whole() && !slices.Contains([]string{"", b.DataKeys().AESCBC, b.OtherKeys().AESCBC}, own) {
+		return newBreach("cluster.aescbcEncryptionSecret", "is not of the secrets bundle",
+			"a rotation could neither replace that key nor keep it",
 			fmt.Sprintf("write all Secrets again with `%s`, then remove it", WriteAgain("secrets")))
 	}
 	return nil
@@ -172,7 +175,8 @@ func (r rules) names(p config.Provider, c *v1alpha1.Config) *breach {
 func (r rules) install(_ config.Provider, c *v1alpha1.Config) *breach {
 	want := Installer(r.renderer.estate.Talos.Of(r.node))
 	if have := c.MachineConfig.MachineInstall.InstallImage; have != want {
-		return newBreach("machine.install.image", "is "+have, "the next upgrade would drop the system extensions or change the version",
+		return newBreach("machine.install.image", "is "+have,
+			"the next upgrade would drop the system extensions or change the version",
 			"remove it: "+want+" follows from talos.version, talos.kernelArgs and the extensions in the file")
 	}
 	return nil
@@ -238,7 +242,8 @@ func (r rules) volumes(p config.Provider, _ *v1alpha1.Config) *breach {
 		}
 		if most != 0 && most < least {
 			return newBreach("VolumeConfig.provisioning.maxSize",
-				fmt.Sprintf("is below the least size of %s, %d MiB,", v.MetaName, least>>20), "the volume could never be made", "raise maxSize")
+				fmt.Sprintf("is below the least size of %s, %d MiB,", v.MetaName, least>>20), "the volume could never be made",
+				"raise maxSize")
 		}
 	}
 	return nil

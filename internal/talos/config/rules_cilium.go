@@ -24,7 +24,8 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 		}
 		if replaced := cilium.On(e, "kubeProxyReplacement"); replaced == p.K8sProxyConfig().Enabled() {
 			return newBreach("cluster.proxy.disabled", fmt.Sprint("is ", !replaced),
-				fmt.Sprintf("addons.cilium has kubeProxyReplacement: %t", replaced), "remove it, or change the value in addons.cilium.values")
+				fmt.Sprintf("addons.cilium has kubeProxyReplacement: %t", replaced),
+				"remove it, or change the value in addons.cilium.values")
 		}
 	}
 	if host := value("k8sServiceHost"); host == "localhost" || host == "127.0.0.1" {
@@ -33,7 +34,8 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 		case prism == nil:
 			return newBreach("machine.features.kubePrism.enabled", "is false", why, "remove it")
 		case fmt.Sprint(prism.Port()) != fmt.Sprint(value("k8sServicePort")):
-			return newBreach("machine.features.kubePrism.port", fmt.Sprint("is ", prism.Port()), why, "use the same port in both")
+			return newBreach("machine.features.kubePrism.port", fmt.Sprint("is ", prism.Port()), why,
+				"use the same port in both")
 		}
 	}
 	if dns := p.NetworkHostDNSConfig(); cilium.On(e, "bpf.masquerade") && !cilium.On(e, "bpf.hostLegacyRouting") &&
@@ -45,5 +47,6 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 }
 
 func twoPlugIns(name string) *breach {
-	return newBreach(plugInKey, "is "+name, "addons.cilium is the network plug-in, and two would fight", "remove it, or set addons.cilium.enabled to false")
+	return newBreach(plugInKey, "is "+name, "addons.cilium is the network plug-in, and two would fight",
+		"remove it, or set addons.cilium.enabled to false")
 }

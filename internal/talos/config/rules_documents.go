@@ -18,8 +18,10 @@ var (
 )
 
 // programOf names the program whose older section can stand for a document.
-var programOf = map[string]string{"KubeletConfig": Kubelet, "KubeAPIServerConfig": APIServer, "KubeAuthorizerConfig/node": APIServer,
-	"KubeAuthorizerConfig/rbac": APIServer, "KubeControllerManagerConfig": ControllerManager, "KubeSchedulerConfig": Scheduler}
+var programOf = map[string]string{"KubeletConfig": Kubelet, "KubeAPIServerConfig": APIServer,
+	"KubeAuthorizerConfig/node": APIServer,
+	"KubeAuthorizerConfig/rbac": APIServer, "KubeControllerManagerConfig": ControllerManager,
+	"KubeSchedulerConfig": Scheduler}
 
 // whole: no needed document is deleted, none enables discovery, and the API server has no flag that Talos sets.
 func (r rules) whole(p config.Provider) *breach {
@@ -38,7 +40,8 @@ func (r rules) whole(p config.Provider) *breach {
 		}
 	}
 	if slices.ContainsFunc(docs, func(d documents.Document) bool { return d.Kind() == "DiscoveryServiceConfig" }) {
-		return newBreach("DiscoveryServiceConfig", "is there", "the discovery service would learn of every node", "remove the document")
+		return newBreach("DiscoveryServiceConfig", "is there", "the discovery service would learn of every node",
+			"remove the document")
 	}
 	if r.node.Role != estate.RoleControlPlane {
 		return nil
@@ -46,7 +49,8 @@ func (r rules) whole(p config.Provider) *breach {
 	api := p.K8sAPIServerConfig()
 	for _, flag := range apiServerOwned114 {
 		if _, set := api.ExtraArgs()[flag]; set && (api.UseAuthenticationConfig() || !olderFlag(flag)) {
-			return newBreach(apiFlagsKey+"."+flag, "is set", "Talos decides it from 1.14 on, and would keep the API server's old flags",
+			return newBreach(apiFlagsKey+"."+flag, "is set",
+				"Talos decides it from 1.14 on, and would keep the API server's old flags",
 				"remove it; use KubeAuthenticationConfig for anonymous access")
 		}
 	}

@@ -73,7 +73,8 @@ func everybody(rule *network.RuleConfigV1Alpha1) *breach {
 			least = widest6
 		}
 		if in.Subnet.IsValid() && in.Subnet.Bits() < least {
-			return newBreach(rangeField, fmt.Sprintf("of %s holds %s, which is wider than any private network,", rule.MetaName, in.Subnet),
+			return newBreach(rangeField,
+				fmt.Sprintf("of %s holds %s, which is wider than any private network,", rule.MetaName, in.Subnet),
 				unfiltered, "name the ranges that may come in")
 		}
 	}
@@ -89,7 +90,8 @@ func sameOpening(a, b *network.RuleConfigV1Alpha1) bool {
 // the empty value.
 func accepts(patch config.Provider) *breach {
 	if c := patch.RawV1Alpha1(); c != nil && c.ClusterConfig != nil && c.ClusterConfig.APIServerConfig != nil && slices.Contains(c.ClusterConfig.APIServerConfig.AdmissionControlConfig, nil) {
-		return newBreach("cluster.apiServer.admissionControl", "has an empty element", "Talos's library cannot merge it", "remove it")
+		return newBreach("cluster.apiServer.admissionControl", "has an empty element",
+			"Talos's library cannot merge it", "remove it")
 	}
 	for _, d := range patch.Documents() {
 		if action, ok := d.(*network.DefaultActionConfigV1Alpha1); ok && action.Ingress == nethelpers.DefaultActionAccept {

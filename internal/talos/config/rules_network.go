@@ -19,7 +19,8 @@ func (r rules) networks(_ config.Provider, c *v1alpha1.Config) *breach {
 		valid = c.MachineConfig.MachineKubelet.KubeletNodeIP.KubeletNodeIPValidSubnets
 	}
 	if why := r.selects(valid); why != "" {
-		return newBreach("machine.kubelet.nodeIP.validSubnets", why, "the kubelet's address must be the node's in "+r.cidr().String(),
+		return newBreach("machine.kubelet.nodeIP.validSubnets", why,
+			"the kubelet's address must be the node's in "+r.cidr().String(),
 			"use only parts of that range that contain the node")
 	}
 	want := r.renderer.estate.Network
@@ -32,7 +33,8 @@ func (r rules) networks(_ config.Provider, c *v1alpha1.Config) *breach {
 		return nil
 	}
 	if why := r.selects(c.ClusterConfig.EtcdConfig.EtcdAdvertisedSubnets); why != "" {
-		return newBreach("cluster.etcd.advertisedSubnets", why, "with a wrong selection etcd does not start, without an error",
+		return newBreach("cluster.etcd.advertisedSubnets", why,
+			"with a wrong selection etcd does not start, without an error",
 			"use only parts of "+r.cidr().String()+" that contain the node")
 	}
 	if listen := c.ClusterConfig.EtcdConfig.EtcdListenSubnets; len(listen) > 0 {
@@ -62,7 +64,8 @@ func (r rules) selects(filter []string) string {
 		case !prefix.Overlaps(r.cidr()):
 			return fmt.Sprintf("holds %s, which is not within network.cidr %s, so no node address is in it", prefix, r.cidr())
 		case prefix.Bits() < r.cidr().Bits() && r.alsoIn(prefix) != "":
-			return fmt.Sprintf("holds %s, which is not within network.cidr %s and also has %s,", prefix, r.cidr(), r.alsoIn(prefix))
+			return fmt.Sprintf("holds %s, which is not within network.cidr %s and also has %s,", prefix, r.cidr(),
+				r.alsoIn(prefix))
 		default:
 			picked = picked || holds
 		}
@@ -77,7 +80,9 @@ func (r rules) selects(filter []string) string {
 func (r rules) alsoIn(wider netip.Prefix) string {
 	n := r.renderer.estate.Network
 	switch {
-	case !slices.ContainsFunc(privateRanges, func(p netip.Prefix) bool { return p.Bits() <= wider.Bits() && p.Overlaps(wider) }):
+	case !slices.ContainsFunc(privateRanges, func(p netip.Prefix) bool {
+		return p.Bits() <= wider.Bits() && p.Overlaps(wider)
+	}):
 		return "public addresses"
 	case wider.Overlaps(n.Pods.Prefix):
 		return "addresses of network.pods"
@@ -88,7 +93,8 @@ func (r rules) alsoIn(wider netip.Prefix) string {
 }
 
 // privateRanges are those of RFC 1918.
-var privateRanges = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"), netip.MustParsePrefix("192.168.0.0/16")}
+var privateRanges = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"),
+	netip.MustParsePrefix("192.168.0.0/16")}
 
 // rangeOf reads a range of addresses, or a single one.
 func rangeOf(text string) (netip.Prefix, error) {
@@ -108,13 +114,17 @@ func (r rules) discovery(p config.Provider, c *v1alpha1.Config) *breach {
 	switch {
 	case d == nil || d.DiscoveryEnabled == nil || *d.DiscoveryEnabled:
 		return newBreach("cluster.discovery.enabled", "is on",
-			"the hosted discovery service would learn of every node, and the registry in Kubernetes does not work since 1.32", "remove it")
+			"the hosted discovery service would learn of every node, and the registry in Kubernetes does not work since 1.32",
+			"remove it")
 	case !off(d.DiscoveryRegistries.RegistryService.RegistryDisabled):
-		return newBreach("cluster.discovery.registries.service", "is on", "the hosted discovery service would learn of every node", "remove it")
+		return newBreach("cluster.discovery.registries.service", "is on",
+			"the hosted discovery service would learn of every node", "remove it")
 	case kubeSpan(p):
-		return newBreach("KubeSpanConfig.enabled", "is on", "KubeSpan finds its peers by discovery, which is off", "remove the document")
+		return newBreach("KubeSpanConfig.enabled", "is on", "KubeSpan finds its peers by discovery, which is off",
+			"remove the document")
 	case !off(d.DiscoveryRegistries.RegistryKubernetes.RegistryDisabled):
-		return newBreach("cluster.discovery.registries.kubernetes", "is on", "it does not work since Kubernetes 1.32", "remove it")
+		return newBreach("cluster.discovery.registries.kubernetes", "is on",
+			"it does not work since Kubernetes 1.32", "remove it")
 	}
 	return nil
 }

@@ -16,7 +16,8 @@ func (r rules) programs(c *v1alpha1.Config) *breach {
 	kubelet := c.MachineConfig.MachineKubelet
 	for _, flag := range component.KubeletDenied {
 		if _, set := kubelet.KubeletExtraArgs.ToMap()[flag]; set {
-			return newBreach("machine.kubelet.extraArgs."+flag, "is set", "Talos decides it, and would keep the kubelet's old flags", "remove it")
+			return newBreach("machine.kubelet.extraArgs."+flag, "is set",
+				"Talos decides it, and would keep the kubelet's old flags", "remove it")
 		}
 	}
 	checks := []setting{
@@ -40,7 +41,8 @@ func (r rules) programs(c *v1alpha1.Config) *breach {
 		}
 		for i, a := range api.AuthorizationConfigConfig {
 			if a == nil {
-				return newBreach(fmt.Sprintf("cluster.apiServer.authorizationConfig[%d]", i), "is empty", "it names no authorizer", "remove it")
+				return newBreach(fmt.Sprintf("cluster.apiServer.authorizationConfig[%d]", i), "is empty",
+					"it names no authorizer", "remove it")
 			}
 			checks = append(checks, setting{fmt.Sprintf("cluster.apiServer.authorizationConfig[%d].webhook", i), a.AuthorizerWebhook,
 				component.Authorizer})

@@ -41,7 +41,8 @@ func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 		if r.node.Ephemeral != nil && err == nil && string(match) == "system_disk" {
 			continue
 		}
-		do := "limit EPHEMERAL with provisioning.maxSize, or give the node a second volume with ephemeral: in the environment file and select system_disk here"
+		do := "limit EPHEMERAL with provisioning.maxSize, or give the node a second volume with ephemeral: " +
+			"in the environment file and select system_disk here"
 		if r.node.Metal != nil {
 			if err == nil && !needs(string(match), systemDisk) {
 				continue
@@ -56,6 +57,7 @@ func (r rules) claims(p config.Provider, _ *v1alpha1.Config) *breach {
 
 // needs says whether a disk selector is a condition, alone or with further ones.
 func needs(match, condition string) bool {
-	return !strings.Contains(match, "||") && !strings.Contains(match, "!(") && slices.ContainsFunc(strings.Split(match, "&&"),
-		func(term string) bool { return strings.Trim(term, " \n()") == condition })
+	return !strings.Contains(match, "||") && !strings.Contains(match, "!(") &&
+		slices.ContainsFunc(strings.Split(match, "&&"),
+			func(term string) bool { return strings.Trim(term, " \n()") == condition })
 }

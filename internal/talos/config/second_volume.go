@@ -31,11 +31,13 @@ func keepSelector(want, have config.Provider) (kept config.Provider, changed boo
 		return want, false, nil
 	}
 	var least, most uint64
-	if n, _ := fmt.Sscanf(selectorOf(next), aboutThisSize, &least, &most); n != 2 || selectorOf(old) != fmt.Sprintf(anyLargerSize, least) {
+	n, _ := fmt.Sscanf(selectorOf(next), aboutThisSize, &least, &most)
+	if n != 2 || selectorOf(old) != fmt.Sprintf(anyLargerSize, least) {
 		return want, false, nil
 	}
 	want = want.Clone()
-	volumeIn(want, constants.EphemeralPartitionLabel).ProvisioningSpec.DiskSelectorSpec = old.ProvisioningSpec.DiskSelectorSpec
+	volumeIn(want,
+		constants.EphemeralPartitionLabel).ProvisioningSpec.DiskSelectorSpec = old.ProvisioningSpec.DiskSelectorSpec
 	kept, err = container.New(want.Documents()...)
 	return kept, true, err
 }

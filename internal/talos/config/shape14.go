@@ -80,7 +80,8 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 // Talos. Without this key, an upgrade by Talos 1.14.0 can lose the image's kernel arguments.
 func (r *Renderer) install(n estate.Node) *v1alpha1.InstallConfig {
 	no, yes := false, true
-	return &v1alpha1.InstallConfig{InstallImage: Installer(r.estate.Talos.Of(n)), InstallWipe: &no, InstallGrubUseUKICmdline: &yes}
+	return &v1alpha1.InstallConfig{InstallImage: Installer(r.estate.Talos.Of(n)), InstallWipe: &no,
+		InstallGrubUseUKICmdline: &yes}
 }
 
 func (r *Renderer) shapeNode(doc *k8s.KubeNodeConfigV1Alpha1, n estate.Node) {

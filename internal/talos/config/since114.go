@@ -43,7 +43,8 @@ func (r *Renderer) tooNew(path string, doc *yaml.Node) error {
 		return nil
 	}
 	return outcome.Refuse(fmt.Sprintf("%s: %s is not for Talos %s", at(path, line), what, r.estate.Talos.Version),
-		"it is new in Talos 1.14, and earlier nodes reject it", "write the same setting in the v1alpha1 document (machine: or cluster:), or leave it out")
+		"it is new in Talos 1.14, and earlier nodes reject it",
+		"write the same setting in the v1alpha1 document (machine: or cluster:), or leave it out")
 }
 
 // keyIn finds one of some keys at any depth.

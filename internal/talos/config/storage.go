@@ -23,7 +23,9 @@ type Storage struct {
 // OnSystemDisk counts the partitions on other disks as external. A new installation of Elastic Metal leaves those
 // disks alone, and Talos finds its volumes there again.
 func (s Storage) OnSystemDisk() Storage {
-	s.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(name string) bool { return slices.Contains(s.elsewhere, name) })
+	s.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(name string) bool {
+		return slices.Contains(s.elsewhere, name)
+	})
 	s.External = slices.Concat(s.External, s.elsewhere)
 	return s
 }
@@ -58,7 +60,8 @@ func StorageOf(text []byte) (Storage, error) {
 			s.Partitions = append(s.Partitions, v.Name())
 		}
 		// A key that is locked to STATE is lost with the system disk.
-		if match, set := v.Provisioning().DiskSelector().Get(); set && needs(match.String(), "!"+systemDisk) && !lockedToState(v.Encryption()) {
+		match, set := v.Provisioning().DiskSelector().Get()
+		if set && needs(match.String(), "!"+systemDisk) && !lockedToState(v.Encryption()) {
 			s.elsewhere = append(s.elsewhere, v.Name())
 		}
 	}

@@ -29,7 +29,8 @@ func Unbootable(text []byte, m estate.TalosMinor) (why string, err error) {
 	images := imagesOf(p)
 	for _, program := range slices.Sorted(maps.Keys(images)) {
 		if EarlierMinor("v"+m.Latest+".0", images[program]) {
-			return "its " + program + " is " + VersionOf(images[program]) + ", and that Talos runs Kubernetes only up to " + m.Latest, nil
+			return "its " + program + " is " + VersionOf(images[program]) + ", and that Talos runs Kubernetes only up to " +
+				m.Latest, nil
 		}
 	}
 	return "", nil

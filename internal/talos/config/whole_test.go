@@ -63,9 +63,12 @@ func TestTalosValidationNamesTheKey(t *testing.T) {
 		patches []string
 		want    []string
 	}{
-		{"v1.13.5", []string{patchOf("ResolverConfig", "nameservers: [{address: 192.0.2.1}]"), "machine:\n  network:\n    nameservers: [192.0.2.2]\n  sysctls: {a: b}\n"},
+		{"v1.13.5", []string{
+			patchOf("ResolverConfig", "nameservers: [{address: 192.0.2.1}]"), "machine:\n  network:\n    nameservers: [192.0.2.2]\n  sysctls: {a: b}\n",
+		},
 			[]string{"2.yaml:3: machine.network.nameservers makes", "already set", "not both"}},
-		{"v1.14.1", []string{"machine:\n  nodeLabels: {a: b, -x: c}\n", "machine: {sysctls: {a: b}}\n---\n" + patchOf("EtcFileConfig", "name: hosts\ncontents: a")},
+		{"v1.14.1",
+			[]string{"machine:\n  nodeLabels: {a: b, -x: c}\n", "machine: {sysctls: {a: b}}\n---\n" + patchOf("EtcFileConfig", "name: hosts\ncontents: a")},
 			[]string{"1.yaml:2: machine.nodeLabels.-x makes", "2.yaml:3: EtcFileConfig makes"}},
 	} {
 		_, err := patchedWith(t, talostest.Estate(t), c.version, control, c.patches...)
@@ -119,7 +122,8 @@ func TestDeprecatedFilesNameTheirDocuments(t *testing.T) {
 		{"v1.14.1", "/etc/cri/conf.d/20-customization.part", "CRICustomizationConfig"}, {"v1.14.1", "/etc/nfsmount.conf", "EtcFileConfig"},
 	} {
 		e := talostest.Estate(t)
-		got, err := patchedWith(t, e, c.version, control, nested("machine.files", "[{path: "+c.path+", op: overwrite, permissions: 0o644, content: '[a]'}]"))
+		got, err := patchedWith(t, e, c.version, control,
+			nested("machine.files", "[{path: "+c.path+", op: overwrite, permissions: 0o644, content: '[a]'}]"))
 		if err != nil || len(got.Warnings) != min(1, len(c.effect)) {
 			t.Fatalf("%+v: %q, %v", c, got.Warnings, err)
 		}

@@ -15,8 +15,9 @@ var phrases = map[Condition][2]string{
 	Off:        {"%s is off", "%s are off"},
 	Silent:     {"%s does not answer", "%s do not answer"},
 	DiskLeft:   {"the server of %s is gone, and its disk is left", "the servers of %s are gone, and their disks are left"},
-	DiskLocked: {"the server of %s is gone, and no other can start from its disk yet", "the servers of %s are gone, and no others can start from their disks yet"},
-	Gone:       {"%s is gone with its disk", "%s are gone with their disks"},
+	DiskLocked: {"the server of %s is gone, and no other can start from its disk yet",
+		"the servers of %s are gone, and no others can start from their disks yet"},
+	Gone: {"%s is gone with its disk", "%s are gone with their disks"},
 }
 
 // describe says which nodes are in these conditions, such as "cp-1 is off; cp-2 and cp-3 do not answer".

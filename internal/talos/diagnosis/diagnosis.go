@@ -14,7 +14,8 @@ const Subject = "the control plane"
 // UpRefuses reports whether up must not begin with this cause: it would wait in vain, or start an empty cluster.
 func UpRefuses(cause problem.Cause) bool {
 	return slices.Contains([]problem.Cause{
-		problem.EtcdDivided, problem.EtcdCorrupt, problem.NodesSilent, problem.QuorumLost, problem.DisksLocked, problem.DataLost,
+		problem.EtcdDivided, problem.EtcdCorrupt, problem.NodesSilent, problem.QuorumLost, problem.DisksLocked,
+		problem.DataLost,
 	}, cause)
 }
 
@@ -25,7 +26,8 @@ func Of(s State) problem.Problem {
 	case s.Divided.What != "":
 		return found(problem.EtcdDivided, nil, s.Divided.What, s.Divided.Advice)
 	case !s.Has(Voting, Silent, DiskLocked) && s.Snapshots.Restoring != "":
-		return found(problem.RestoreUnfinished, s.In(Conditions...), "etcd has no quorum, and a restore runs or was interrupted",
+		return found(problem.RestoreUnfinished, s.In(Conditions...),
+			"etcd has no quorum, and a restore runs or was interrupted",
 			advice.Run(restore(), "goes on with "+s.Snapshots.Restoring))
 	case !s.Has(Voting):
 		return s.withoutLeader()

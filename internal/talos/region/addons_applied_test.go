@@ -173,7 +173,8 @@ func sameAsDryRun(t *testing.T, w *world, transport http.RoundTripper) {
 				continue // a controller came between
 			}
 			if err != nil || !reflect.DeepEqual(bare(have), bare(would)) {
-				t.Fatalf("%s counts as applied after\n%s\nit is    %v\nwould be %v\n%v", first.GetKind(), strings.Join(edits.story, "\n"), bare(have), bare(would), err)
+				t.Fatalf("%s counts as applied after\n%s\nit is    %v\nwould be %v\n%v", first.GetKind(), strings.Join(edits.story, "\n"), bare(have),
+					bare(would), err)
 			}
 		}
 	}
@@ -289,14 +290,17 @@ func fewCalls(t *testing.T, w *world, transport http.RoundTripper) {
 	endpoint := config.AddressesOf(w.graph, w.estate, w.gateway).Endpoint()
 	var text []byte
 	for i := range 40 {
-		text = fmt.Appendf(text, "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: many-%d, namespace: kube-public, labels: {app: web}}, data: {a: b, c: d}}\n", i)
+		text = fmt.Appendf(text,
+			"---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: many-%d, namespace: kube-public, labels: {app: web}}, data: {a: b, c: d}}\n", i)
 	}
 	if err := os.WriteFile(filepath.Join(w.estate.Dir, "many.yaml"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	w.estate.Addons = estate.Addons{Manifests: []estate.Manifests{{Name: "many", Files: []string{"many.yaml"}}}}
 	seen := &counted{RoundTripper: transport}
-	layer := &addons.Layer{Estate: w.estate, Step: func(string, string) {}, API: func() (*kube.Client, error) { return kube.New(endpoint, seen, time.Minute) }}
+	layer := &addons.Layer{Estate: w.estate, Step: func(string, string) {}, API: func() (*kube.Client, error) {
+		return kube.New(endpoint, seen, time.Minute)
+	}}
 	nodes := blueprint.ID(blueprint.KindKubernetesNodes, w.estate.Name)
 	id := blueprint.ID(blueprint.KindAddOn, "many")
 	live := plan.Live{Steps: map[string]plan.Observed{nodes: {Step: nodes, Settled: true}}}

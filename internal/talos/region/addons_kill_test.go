@@ -75,7 +75,8 @@ func TestKilledProfiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	repositories := httptest.NewServer(&charts.Server{Folders: []string{t.TempDir()}, Watch: unwatched{fault.NewEngine(clock.New(1))}, Region: regionAPI})
+	repositories := httptest.NewServer(&charts.Server{Folders: []string{t.TempDir()}, Watch: unwatched{fault.NewEngine(clock.New(1))},
+		Region: regionAPI})
 	defer repositories.Close()
 	p := profiles{w, transport, repositories.URL}
 	all, _ := p.up(t, 0, false)

@@ -82,7 +82,8 @@ func TestAWrongValueCostsOneNode(t *testing.T) {
 			w.limits.Patience = patience // the first looks tell enough
 			w.rerun()
 			err = w.tryUp()
-			if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(fmt.Sprint(err), c.part) || !strings.Contains(fmt.Sprint(err), c.word) || w.changed() != 1 {
+			if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(fmt.Sprint(err), c.part) || !strings.Contains(fmt.Sprint(err), c.word) ||
+				w.changed() != 1 {
 				t.Errorf("again with the wrong value: %v (code %d); %d control plane nodes have it", err, outcome.CodeOf(err), w.changed())
 			}
 			if c.part == "kubelet" && w.kept("staging-system-") != 0 {

@@ -23,7 +23,8 @@ func TestAKubernetesVersionThatNobodyPublished(t *testing.T) {
 	w := newWorld(t, func(e *estate.Estate) { e.Kubernetes.Version = "1.36.40" })
 	w.powerOn()
 	err := w.tryUp()
-	if outcome.CodeOf(err) != outcome.Failed || !strings.Contains(fmt.Sprint(err), "kubelet: Talos gave up on it") || !strings.Contains(fmt.Sprint(err), "v1.36.40") {
+	if outcome.CodeOf(err) != outcome.Failed || !strings.Contains(fmt.Sprint(err), "kubelet: Talos gave up on it") ||
+		!strings.Contains(fmt.Sprint(err), "v1.36.40") {
 		t.Errorf("up: %v; want a failure that names the kubelet and its image", err)
 	}
 	w.estate.Kubernetes.Version = "1.36.3"
@@ -34,7 +35,8 @@ func TestAKubernetesVersionThatNobodyPublished(t *testing.T) {
 // Field report 17: EPHEMERAL stays small; up must not call that done.
 func TestFieldReport17SmallEphemeral(t *testing.T) {
 	w := newWorld(t, func(e *estate.Estate) { e.ControlPlane.Count, e.Pools = 1, nil })
-	err := w.farm.Event(context.Background(), hardware.NodeEvent{Node: "staging-cp-1", Event: "small-ephemeral", Params: map[string]any{"bytes": 1200 << 20}})
+	err := w.farm.Event(context.Background(),
+		hardware.NodeEvent{Node: "staging-cp-1", Event: "small-ephemeral", Params: map[string]any{"bytes": 1200 << 20}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -133,7 +133,8 @@ func TestAFullMemberIsRestoredWithoutItsAlarm(t *testing.T) {
 	c, stop = run(t, recovered(t, f))
 	defer stop()
 	put(t, c, "new", "a write")
-	if busy, err := c.Get(t.Context(), "busy"); err != nil || len(busy.Kvs) != 1 || !bytes.HasSuffix(busy.Kvs[0].Value, []byte(" 39")) || busy.Kvs[0].Version != 40 {
+	if busy, err := c.Get(t.Context(), "busy"); err != nil || len(busy.Kvs) != 1 || !bytes.HasSuffix(busy.Kvs[0].Value, []byte(" 39")) ||
+		busy.Kvs[0].Version != 40 {
 		t.Errorf("the last value is lost: %v", err)
 	}
 	if gone, err := c.Get(t.Context(), "gone"); err != nil || gone.Count != 0 {

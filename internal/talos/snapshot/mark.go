@@ -61,7 +61,8 @@ func (k Keys) Mark(f *os.File, namespace, name string, data map[string]string, n
 	defer func() { _ = marked.Close() }()
 	var size int64
 	err = view(f, func(from *bolt.Tx) error {
-		db, err := bolt.Open(marked.Name(), 0o600, &bolt.Options{NoSync: true, PageSize: from.DB().Info().PageSize, OpenFile: same(marked)})
+		db, err := bolt.Open(marked.Name(), 0o600,
+			&bolt.Options{NoSync: true, PageSize: from.DB().Info().PageSize, OpenFile: same(marked)})
 		if err != nil {
 			return err
 		}

@@ -209,7 +209,8 @@ func elements(page, low, high []byte) ([]element, error) {
 		}
 		e.key = raw[at : at+key]
 		e.value = raw[at+key : at+key+value]
-		if bytes.Compare(e.key, low) < 0 || high != nil && bytes.Compare(e.key, high) >= 0 || i > 0 && bytes.Compare(e.key, all[i-1].key) <= 0 {
+		if bytes.Compare(e.key, low) < 0 || high != nil && bytes.Compare(e.key, high) >= 0 ||
+			i > 0 && bytes.Compare(e.key, all[i-1].key) <= 0 {
 			return nil, errors.New("has keys in the wrong order")
 		}
 	}

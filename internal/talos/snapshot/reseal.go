@@ -49,7 +49,8 @@ func (k Keys) open(value []byte) (plain []byte, opens bool) {
 		return nil, false
 	}
 	plain = plain[:len(plain)-padding]
-	return plain, bytes.HasPrefix(plain, []byte(protoPrefix)) || json.Valid(plain) // this cipher does not notice a wrong key
+	// this cipher does not notice a wrong key
+	return plain, bytes.HasPrefix(plain, []byte(protoPrefix)) || json.Valid(plain)
 }
 
 // openRetired is open with the retired keys.
@@ -106,12 +107,14 @@ func (k Keys) renew(entry []byte) ([]byte, error) {
 	return proto.Marshal(&pair)
 }
 
-// withoutToken empties a Secret with the token of a service account, which the old key signed. Kubernetes fills it again.
+// withoutToken empties a Secret with the token of a service account, which the old key signed. Kubernetes fills it
+// again.
 func withoutToken(object []byte) []byte {
 	var envelope runtime.Unknown
 	var secret core.Secret
 	packed, is := bytes.CutPrefix(object, []byte(protoPrefix))
-	if !is || envelope.Unmarshal(packed) != nil || secret.Unmarshal(envelope.Raw) != nil || secret.Type != core.SecretTypeServiceAccountToken {
+	if !is || envelope.Unmarshal(packed) != nil || secret.Unmarshal(envelope.Raw) != nil ||
+		secret.Type != core.SecretTypeServiceAccountToken {
 		return object
 	}
 	delete(secret.Data, core.ServiceAccountTokenKey)

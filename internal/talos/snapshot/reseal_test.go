@@ -50,7 +50,8 @@ func TestASnapshotFromBeforeARotationGetsTheNewKey(t *testing.T) {
 	f := snapshotOf(t, c)
 
 	stale, err := Stale(f, now)
-	if want := []string{"/registry/example.org/widgets/a", secretsFolder + "a/first", secretsFolder + "a/robot", tokenPrefix + "oldold"}; err != nil || !slices.Equal(stale, want) {
+	if want := []string{"/registry/example.org/widgets/a", secretsFolder + "a/first", secretsFolder + "a/robot", tokenPrefix + "oldold"}; err != nil ||
+		!slices.Equal(stale, want) {
 		t.Errorf("stale are %v (%v), want %v", stale, err, want)
 	}
 	if o, err := OriginOf(f, now); err != nil || !o.Own || len(o.Locked) > 0 {

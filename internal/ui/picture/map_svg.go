@@ -20,7 +20,8 @@ const (
 )
 
 // gravity orders states. A box shows the most serious one of its steps.
-var gravity = []State{State(plan.Keep), plan.NotCompared, Done, Healthy, State(plan.Wait), State(plan.Update), State(plan.Create), State(plan.Delete),
+var gravity = []State{State(plan.Keep), plan.NotCompared, Done, Healthy, State(plan.Wait), State(plan.Update),
+	State(plan.Create), State(plan.Delete),
 	State(plan.Unknown), Unhealthy, State(plan.Refuse), Failed}
 
 // A map has three columns of large boxes above the nodes. Measures are in pixels.

@@ -15,7 +15,8 @@ func TestThePageSaysWhatWasNotRehearsed(t *testing.T) {
 			{AddOn: "argocd", What: "the chart argo-cd 10.8.0", Why: "no route", Do: "download it"},
 		}})
 	})
-	counts(t, page, map[string]int{"<dt>Not rehearsed": 2, "the chart cilium 1.20.5 of the add-on cilium": 1, "it answered &lt;403&gt;": 1, "download it": 2})
+	counts(t, page, map[string]int{"<dt>Not rehearsed": 2, "the chart cilium 1.20.5 of the add-on cilium": 1, "it answered &lt;403&gt;": 1,
+		"download it": 2})
 }
 
 func TestACommandWhoseChecksCouldNotRunIsNotDone(t *testing.T) {

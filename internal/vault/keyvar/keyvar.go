@@ -53,7 +53,8 @@ func File(path string) error {
 	case errors.Is(err, fs.ErrPermission):
 		return errors.New("it names a file in a folder that you may not read")
 	}
-	return errors.New("it is neither a whole key nor the path of a file (the value is not shown, because it may be secret)")
+	return errors.New(
+		"it is neither a whole key nor the path of a file (the value is not shown, because it may be secret)")
 }
 
 // Secrets returns what to mask in all output if the value is a key.

@@ -87,7 +87,8 @@ func Of(e *estate.Estate, r Releases) (news []problem.Problem) {
 	}
 	if r.Broken {
 		name := "Talos " + e.Talos.Version
-		add(problem.ReleaseBroken, name, "the Image Factory marks "+name+" as broken, and builds no image of it", a.afterTalos())
+		add(problem.ReleaseBroken, name, "the Image Factory marks "+name+" as broken, and builds no image of it",
+			a.afterTalos())
 	}
 	for _, p := range []product{a.talos, a.kubernetes} {
 		if v, is := p.patch(); is {
@@ -142,7 +143,9 @@ func (a adviser) afterTalos() upgradeStep {
 	if v, is := a.kubernetes.next(); is {
 		return first(a.set(a.kubernetes, v))
 	}
-	return upgradeStep{do: advice.Sayf("first upgrade Kubernetes to %s, the oldest that Talos 1.%d runs", minor.Oldest, v.minor)}
+	return upgradeStep{
+		do: advice.Sayf("first upgrade Kubernetes to %s, the oldest that Talos 1.%d runs", minor.Oldest, v.minor),
+	}
 }
 
 // afterKubernetes is the next minor version, if the file's Talos runs it.

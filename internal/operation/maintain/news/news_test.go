@@ -62,7 +62,8 @@ func TestNews(t *testing.T) {
 		{"v1.14.1", "1.37.10", "v1.14.0 v1.14.2", true, "release-broken Talos v1.14.1 > v1.14.2; new-release Talos v1.14.2 > v1.14.2"},
 	} {
 		var have []string
-		for _, p := range Of(load(t, environment(t, c.talos, c.kubernetes)), Releases{Talos: strings.Fields(c.listed), Broken: c.broken, Kubernetes: kubernetes}) {
+		for _, p := range Of(load(t, environment(t, c.talos, c.kubernetes)),
+			Releases{Talos: strings.Fields(c.listed), Broken: c.broken, Kubernetes: kubernetes}) {
 			if p.Advice.Command.String() != "" {
 				p.Advice.Text = strings.TrimPrefix(p.Advice.Command.String(), "bastide upgrade ENV --to ")
 			}
@@ -124,7 +125,8 @@ func TestSourceAsksSeldom(t *testing.T) {
 		if r.RequestURI == "/versions" {
 			asked.Add(1)
 		}
-		text, is := map[string]string{"/versions": `["v1.14.0"]`, "/versions?broken=true": `["v1.14.1"]`, "/stable.txt": "v1.37.2\n", "/stable-1.37.txt": "v1.37.2"}[r.RequestURI]
+		text, is := map[string]string{"/versions": `["v1.14.0"]`, "/versions?broken=true": `["v1.14.1"]`, "/stable.txt": "v1.37.2\n",
+			"/stable-1.37.txt": "v1.37.2"}[r.RequestURI]
 		if down.Load() {
 			w.WriteHeader(http.StatusBadGateway)
 		} else if !is {

@@ -30,7 +30,8 @@ type Decision struct {
 }
 
 const (
-	// betweenReplacements is the least time between two of one node. A second death has a cause that a new server does not cure.
+	// betweenReplacements is the least time between two of one node. A second death has a cause that a new server does not
+	// cure.
 	betweenReplacements = 7 * 24 * time.Hour
 	// forReplacement is how long later rounds continue one. After that, a person has probably taken over.
 	forReplacement = 24 * time.Hour
@@ -55,7 +56,8 @@ func Decide(w World) Decision {
 		case n.Kubelet == Absent || n.Kubelet == Ready:
 			// It is still being created, or Kubernetes has not noticed. status says which.
 		case w.Now.Sub(n.down()) < w.May.Reboot():
-			d.note(n, fmt.Sprintf("is not Ready for %s; a dead worker is rebooted after %s", span(w.Now.Sub(n.down())), span(w.May.Reboot())))
+			d.note(n, fmt.Sprintf("is not Ready for %s; a dead worker is rebooted after %s", span(w.Now.Sub(n.down())),
+				span(w.May.Reboot())))
 		case d.mayRepair(n) && d.dead(n):
 			d.repair(n)
 		}
@@ -100,7 +102,8 @@ func (w World) unfinished(n Node) bool {
 // resume decides how an interrupted replacement goes on.
 func (d *decider) resume(n Node) {
 	switch {
-	case n.works() && (d.OtherFault != "" || slices.ContainsFunc(d.Nodes, func(other Node) bool { return !other.works() })):
+	case n.works() &&
+		(d.OtherFault != "" || slices.ContainsFunc(d.Nodes, func(other Node) bool { return !other.works() })):
 		// The rest can wait, and a node that works is no problem.
 	case !d.mayRepair(n):
 	case n.remains():
@@ -125,15 +128,20 @@ func (d *decider) mayRepair(n Node) bool {
 	}
 	switch {
 	case n.Frozen:
-		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: it is frozen", advice.Sayf("remove it from frozen in the file, or run `%s`", byHand(n)))
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: it is frozen",
+			advice.Sayf("remove it from frozen in the file, or run `%s`", byHand(n)))
 	case n.Handled != "":
-		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: "+n.Handled, advice.Sayf("end that, or run `%s`", byHand(n)))
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: "+n.Handled,
+			advice.Sayf("end that, or run `%s`", byHand(n)))
 	case d.OtherFault != "":
-		return d.refuse(n, problem.RepairCannotSee, "is not repaired, because the cause may be elsewhere: "+d.OtherFault, solveFirst)
+		return d.refuse(n, problem.RepairCannotSee,
+			"is not repaired, because the cause may be elsewhere: "+d.OtherFault, solveFirst)
 	case len(sick) > 0:
-		return d.refuse(n, problem.RepairSeveralSick, "is not repaired: other nodes are sick too, so they may have one cause: "+strings.Join(sick, ", "), solveFirst)
+		return d.refuse(n, problem.RepairSeveralSick,
+			"is not repaired: other nodes are sick too, so they may have one cause: "+strings.Join(sick, ", "), solveFirst)
 	case !slices.ContainsFunc(d.Nodes, func(other Node) bool { return other.Name != n.Name && other.Zone == n.Zone }):
-		return d.refuse(n, problem.RepairCannotSee, "is not repaired: it is the only node in "+n.Zone+", so the zone may be what failed",
+		return d.refuse(n, problem.RepairCannotSee,
+			"is not repaired: it is the only node in "+n.Zone+", so the zone may be what failed",
 			advice.Sayf("if the zone works, run `%s`", byHand(n)))
 	}
 	return true
@@ -143,20 +151,26 @@ func (d *decider) mayRepair(n Node) bool {
 func (d *decider) dead(n Node) bool {
 	switch {
 	case n.Power == Gone:
-		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server was deleted, perhaps on purpose", advice.Run(advice.Up(), "creates it again"))
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server was deleted, perhaps on purpose",
+			advice.Run(advice.Up(), "creates it again"))
 	case n.Power == Off:
-		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server is off, perhaps on purpose", advice.Run(advice.Up(), "starts it"))
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server is off, perhaps on purpose",
+			advice.Run(advice.Up(), "starts it"))
 	case n.Emptied:
-		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: an interrupted run of bastide was changing it", advice.Sayf("run that command again, or `%s`", byHand(n)))
+		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: an interrupted run of bastide was changing it",
+			advice.Sayf("run that command again, or `%s`", byHand(n)))
 	case n.Power == Changing || d.Now.Sub(n.Changed) < min(forBoot, d.grace()):
 		d.note(n, "is not repaired yet: its server has just changed at Scaleway")
 		return false
 	case n.Unplugged != "":
-		return d.refuse(n, problem.RepairCannotSee, "is not repaired, because the cause may be elsewhere: "+n.Unplugged, solveFirst)
+		return d.refuse(n, problem.RepairCannotSee,
+			"is not repaired, because the cause may be elsewhere: "+n.Unplugged, solveFirst)
 	case n.Answers:
-		return d.refuse(n, problem.RepairNotDead, "is not repaired: it is not Ready, but its Talos answers", advice.Sayf("look at it, or run `%s`", advice.Bastide("node", "reboot", advice.Env, n.Name)))
+		return d.refuse(n, problem.RepairNotDead, "is not repaired: it is not Ready, but its Talos answers",
+			advice.Sayf("look at it, or run `%s`", advice.Bastide("node", "reboot", advice.Env, n.Name)))
 	case n.Kubelet != Silent:
-		return d.refuse(n, problem.RepairNotDead, "is not repaired: its Talos does not answer, but its kubelet reports", advice.Sayf("look at it, or run `%s`", n.Restart))
+		return d.refuse(n, problem.RepairNotDead, "is not repaired: its Talos does not answer, but its kubelet reports",
+			advice.Sayf("look at it, or run `%s`", n.Restart))
 	}
 	return true
 }
@@ -170,7 +184,8 @@ func (d *decider) repair(n Node) {
 	case d.Now.Sub(rebooted.At) < d.grace() || d.Now.Sub(n.down()) < d.May.Replace():
 		d.note(n, fmt.Sprintf("was rebooted %s ago, and has %s to come back", span(d.Now.Sub(rebooted.At)), span(d.grace())))
 	case !before.At.IsZero() && d.Now.Sub(before.At) < betweenReplacements && (before.Server != n.Server || before.in(n)):
-		d.refuse(n, problem.RepairRepeated, "is not replaced again: the last replacement began only "+span(d.Now.Sub(before.At))+" ago",
+		d.refuse(n, problem.RepairRepeated,
+			"is not replaced again: the last replacement began only "+span(d.Now.Sub(before.At))+" ago",
 			advice.Sayf("find the cause, then run `%s`", replaceCommand(n.Name)))
 	case d.replaceable(n):
 		d.Step, d.Node = Remove, n
@@ -182,15 +197,20 @@ func (d *decider) replaceable(n Node) bool {
 	replace := replaceCommand(n.Name)
 	switch {
 	case d.May.Replace() == 0:
-		return d.refuse(n, problem.RepairRebootFailed, "is still dead after a reboot, and the file has no maintenance.repair.replaceAfter", advice.Sayf("run `%s`", replace))
+		return d.refuse(n, problem.RepairRebootFailed,
+			"is still dead after a reboot, and the file has no maintenance.repair.replaceAfter",
+			advice.Sayf("run `%s`", replace))
 	case n.Metal:
-		return d.refuse(n, problem.RepairMetal, "is still dead after a reboot; maintain does not replace Elastic Metal, because that orders and pays for another server",
+		return d.refuse(n, problem.RepairMetal,
+			"is still dead after a reboot; maintain does not replace Elastic Metal, "+
+				"because that orders and pays for another server",
 			advice.Sayf("look at it in the Scaleway console, or run `%s`", replace))
 	case len(n.Data) > 0 && !d.May.DeleteLocalData:
 		return d.refuse(n, problem.RepairLocalData, "is not replaced: that would delete "+strings.Join(n.Data, ", "),
 			advice.Sayf("if that data may go, run `%s`, or set maintenance.repair.deleteLocalData", replace))
 	case n.Differs != "":
-		return d.refuse(n, problem.RepairFileDiffers, "is not replaced: a new node would get what is not applied yet: "+n.Differs,
+		return d.refuse(n, problem.RepairFileDiffers,
+			"is not replaced: a new node would get what is not applied yet: "+n.Differs,
 			advice.Sayf("if the file is right, run `%s`, which applies all of it", replace))
 	}
 	return true

@@ -21,7 +21,8 @@ var midnight = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 func working(name string, generation int) Node {
 	id := fmt.Sprint(name, "-", generation)
 	return Node{Name: name, Zone: "fr-par-1", ControlPlane: strings.HasPrefix(name, "cp"), Power: Running, Server: "server-" + id,
-		Parts: []string{"disk-" + id, "server-" + id}, Restart: advice.Command{"scw", "instance", "server", "reboot", id}, Answers: true, Kubelet: Ready, UID: "uid-" + id}
+		Parts: []string{"disk-" + id, "server-" + id}, Restart: advice.Command{"scw", "instance", "server", "reboot", id}, Answers: true, Kubelet: Ready,
+		UID: "uid-" + id}
 }
 
 // night has a worker that died at midnight. It is the last node.
@@ -74,16 +75,26 @@ func TestDecide(t *testing.T) {
 			n.Kubelet, n.UID = Absent, ""
 			n.Changed = w.Now.Add(-m)
 		}, Nothing, problem.None, ""},
-		"its Node was deleted":          {day, func(_ *World, n *Node) { n.Kubelet, n.UID = Absent, "" }, Nothing, problem.RepairNoNode, "$ scw instance server reboot"},
-		"a control plane node":          {day, func(_ *World, n *Node) { n.ControlPlane = true }, Nothing, problem.None, "only reports control plane nodes"},
-		"Talos answers":                 {day, func(_ *World, n *Node) { n.Answers = true }, Nothing, problem.RepairNotDead, "$ bastide node reboot ENV w-2"},
-		"the kubelet reports":           {day, func(_ *World, n *Node) { n.Kubelet = NotReady }, Nothing, problem.RepairNotDead, "$ scw instance server reboot"},
-		"off":                           {day, func(_ *World, n *Node) { n.Power = Off }, Nothing, problem.RepairLeftAlone, "$ bastide up ENV"},
-		"deleted":                       {day, func(_ *World, n *Node) { n.Power = Gone }, Nothing, problem.RepairLeftAlone, "$ bastide up ENV"},
-		"stopping":                      {day, func(_ *World, n *Node) { n.Power = Changing }, Nothing, problem.None, "has just changed"},
-		"a person just started it":      {day, func(w *World, n *Node) { n.Changed = w.Now.Add(-9 * m) }, Nothing, problem.None, "has just changed"},
-		"frozen":                        {day, func(_ *World, n *Node) { n.Frozen = true }, Nothing, problem.RepairLeftAlone, "frozen"},
-		"cordoned":                      {day, func(_ *World, n *Node) { n.Handled = "kubectl cordoned it" }, Nothing, problem.RepairLeftAlone, "kubectl cordoned it"},
+		"its Node was deleted": {day, func(_ *World, n *Node) {
+			n.Kubelet, n.UID = Absent, ""
+		}, Nothing, problem.RepairNoNode, "$ scw instance server reboot"},
+		"a control plane node": {day, func(_ *World, n *Node) {
+			n.ControlPlane = true
+		}, Nothing, problem.None, "only reports control plane nodes"},
+		"Talos answers": {day, func(_ *World, n *Node) {
+			n.Answers = true
+		}, Nothing, problem.RepairNotDead, "$ bastide node reboot ENV w-2"},
+		"the kubelet reports": {day, func(_ *World, n *Node) {
+			n.Kubelet = NotReady
+		}, Nothing, problem.RepairNotDead, "$ scw instance server reboot"},
+		"off":                      {day, func(_ *World, n *Node) { n.Power = Off }, Nothing, problem.RepairLeftAlone, "$ bastide up ENV"},
+		"deleted":                  {day, func(_ *World, n *Node) { n.Power = Gone }, Nothing, problem.RepairLeftAlone, "$ bastide up ENV"},
+		"stopping":                 {day, func(_ *World, n *Node) { n.Power = Changing }, Nothing, problem.None, "has just changed"},
+		"a person just started it": {day, func(w *World, n *Node) { n.Changed = w.Now.Add(-9 * m) }, Nothing, problem.None, "has just changed"},
+		"frozen":                   {day, func(_ *World, n *Node) { n.Frozen = true }, Nothing, problem.RepairLeftAlone, "frozen"},
+		"cordoned": {day, func(_ *World, n *Node) {
+			n.Handled = "kubectl cordoned it"
+		}, Nothing, problem.RepairLeftAlone, "kubectl cordoned it"},
 		"an upgrade stopped there":      {day, func(_ *World, n *Node) { n.Emptied = true }, Nothing, problem.RepairLeftAlone, "interrupted run"},
 		"blind":                         {day, func(w *World, _ *Node) { w.OtherFault = "etcd is full" }, Nothing, problem.RepairCannotSee, "etcd is full"},
 		"out of the network":            {day, func(_ *World, n *Node) { n.Unplugged = "no interface" }, Nothing, problem.RepairCannotSee, "no interface"},
@@ -96,12 +107,16 @@ func TestDecide(t *testing.T) {
 		"the reboot was killed":         {day, rebooted(func(_ *World, n *Node) { n.Record.Reboot.Done = false }), Reboot, problem.None, ""},
 		"rebooted in an earlier outage": {day, rebooted(func(_ *World, n *Node) { n.Since = midnight.Add(time.Hour) }), Reboot, problem.None, ""},
 		"another server was rebooted":   {day, rebooted(func(_ *World, n *Node) { n.Server = "new" }), Reboot, problem.None, ""},
-		"the file allows only a reboot": {30 * m, rebooted(func(w *World, _ *Node) { w.May.ReplaceAfter = "" }), Nothing, problem.RepairRebootFailed, "$ bastide node replace ENV w-2"},
-		"Elastic Metal is rebooted":     {day, func(_ *World, n *Node) { n.Metal = true }, Reboot, problem.None, ""},
-		"Elastic Metal is not replaced": {day, rebooted(func(w *World, n *Node) { n.Metal, w.May.DeleteLocalData = true, true }), Nothing, problem.RepairMetal, "pays"},
-		"local data":                    {day, rebooted(func(_ *World, n *Node) { n.Data = []string{"a volume"} }), Nothing, problem.RepairLocalData, "would delete a volume"},
-		"local data that may go":        {day, rebooted(func(w *World, n *Node) { n.Data, w.May.DeleteLocalData = []string{"a"}, true }), Remove, problem.None, ""},
-		"the file differs":              {day, rebooted(func(_ *World, n *Node) { n.Differs = "a patch" }), Nothing, problem.RepairFileDiffers, "a patch"},
+		"the file allows only a reboot": {30 * m, rebooted(func(w *World, _ *Node) { w.May.ReplaceAfter = "" }), Nothing, problem.RepairRebootFailed,
+			"$ bastide node replace ENV w-2"},
+		"Elastic Metal is rebooted": {day, func(_ *World, n *Node) { n.Metal = true }, Reboot, problem.None, ""},
+		"Elastic Metal is not replaced": {day, rebooted(func(w *World, n *Node) { n.Metal, w.May.DeleteLocalData = true, true }), Nothing,
+			problem.RepairMetal, "pays"},
+		"local data": {day, rebooted(func(_ *World, n *Node) { n.Data = []string{"a volume"} }), Nothing, problem.RepairLocalData,
+			"would delete a volume"},
+		"local data that may go": {day, rebooted(func(w *World, n *Node) { n.Data, w.May.DeleteLocalData = []string{"a"}, true }), Remove,
+			problem.None, ""},
+		"the file differs": {day, rebooted(func(_ *World, n *Node) { n.Differs = "a patch" }), Nothing, problem.RepairFileDiffers, "a patch"},
 		"replaced this week": {day, rebooted(func(_ *World, n *Node) {
 			n.Record.Replacement = Attempt{Server: "old", At: midnight.Add(-5 * day), Done: true}
 		}), Nothing, problem.RepairRepeated, "144h0m ago"},
@@ -119,12 +134,14 @@ func TestDecide(t *testing.T) {
 			n.Since = midnight.Add(time.Hour)
 			n.Power = Off
 		}), Nothing, problem.RepairLeftAlone, "off"},
-		"killed, and up used its disk":  {31 * m, killed(func(_ *World, n *Node) { n.Server, n.Parts = "new", []string{n.Parts[0], "new"} }), Create, problem.None, ""},
-		"removed":                       {31 * m, removed(same), Create, problem.None, ""},
-		"removed, and blind":            {31 * m, removed(func(w *World, _ *Node) { w.OtherFault = "no quorum" }), Nothing, problem.RepairCannotSee, ""},
-		"removed, and the file changed": {31 * m, removed(func(_ *World, n *Node) { n.Differs = "a patch" }), Nothing, problem.RepairFileDiffers, "$ bastide plan ENV"},
-		"removed two days ago":          {2 * day, removed(same), Nothing, problem.None, ""},
-		"joined, and not in DNS":        {40 * m, removed(func(_ *World, n *Node) { joined(n) }), Create, problem.None, ""},
+		"killed, and up used its disk": {31 * m, killed(func(_ *World, n *Node) { n.Server, n.Parts = "new", []string{n.Parts[0], "new"} }), Create,
+			problem.None, ""},
+		"removed":            {31 * m, removed(same), Create, problem.None, ""},
+		"removed, and blind": {31 * m, removed(func(w *World, _ *Node) { w.OtherFault = "no quorum" }), Nothing, problem.RepairCannotSee, ""},
+		"removed, and the file changed": {31 * m, removed(func(_ *World, n *Node) { n.Differs = "a patch" }), Nothing, problem.RepairFileDiffers,
+			"$ bastide plan ENV"},
+		"removed two days ago":   {2 * day, removed(same), Nothing, problem.None, ""},
+		"joined, and not in DNS": {40 * m, removed(func(_ *World, n *Node) { joined(n) }), Create, problem.None, ""},
 		"joined, and switched off": {2 * time.Hour, removed(func(_ *World, n *Node) {
 			joined(n)
 			n.Power = Off

@@ -50,7 +50,8 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 	for _, of := range v.Estate.PossibleNodes() {
 		record := records[of.Name]
 		_, parts := v.Inventory.Node(of.Name)
-		if begun := !record.Replacement.At.IsZero() && !record.Replacement.Done; of.Extra && !slices.Contains(v.Estate.Extras, of.Name) && (!begun || !parts) {
+		begun := !record.Replacement.At.IsZero() && !record.Replacement.Done
+		if of.Extra && !slices.Contains(v.Estate.Extras, of.Name) && (!begun || !parts) {
 			continue
 		}
 		n := nodeOf(v, p, of)
@@ -86,7 +87,8 @@ func (w *World) addData(ctx context.Context, localData func(context.Context, str
 
 // leases says when each kubelet was last heard.
 func leases(ctx context.Context, api *kube.Client) (map[string]time.Time, error) {
-	all, err := kube.List[coordination.Lease](ctx, api, "/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
+	all, err := kube.List[coordination.Lease](ctx, api,
+		"/apis/coordination.k8s.io/v1/namespaces/"+core.NamespaceNodeLease+"/leases", nil)
 	heard := map[string]time.Time{}
 	for _, l := range all {
 		if l.Spec.RenewTime != nil {
@@ -97,7 +99,8 @@ func leases(ctx context.Context, api *kube.Client) (map[string]time.Time, error)
 }
 
 // networkKinds are the resources between the nodes, and between them and this machine.
-var networkKinds = []blueprint.Kind{blueprint.KindVPC, blueprint.KindPrivateNetwork, blueprint.KindGatewayIP, blueprint.KindGateway, blueprint.KindGatewayNetwork,
+var networkKinds = []blueprint.Kind{blueprint.KindVPC, blueprint.KindPrivateNetwork, blueprint.KindGatewayIP,
+	blueprint.KindGateway, blueprint.KindGatewayNetwork,
 	blueprint.KindSecurityGroup, blueprint.KindSecurityRules,
 	blueprint.KindLoadBalancer, blueprint.KindLBAttachment, blueprint.KindLBBackend, blueprint.KindLBFrontend}
 
@@ -124,7 +127,8 @@ func firstDifference(p plan.Plan, chosen func(plan.Action) bool) string {
 
 func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 	seen := v.Cluster.Vitals(of.Name)
-	n := Node{Name: of.Name, Zone: of.Zone, ControlPlane: of.Role == estate.RoleControlPlane, Metal: of.Metal != nil, Frozen: of.Frozen,
+	n := Node{Name: of.Name, Zone: of.Zone, ControlPlane: of.Role == estate.RoleControlPlane, Metal: of.Metal != nil,
+		Frozen:  of.Frozen,
 		Answers: seen.Answers, Emptied: seen.Emptied}
 	for _, part := range v.Inventory.Whole(n.Name).Parts {
 		n.Parts = append(n.Parts, part.CloudID)
@@ -140,7 +144,8 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 	n.Changed = handling.Changed
 	n.Restart = advice.Command{"scw", product, "server", "reboot", server.CloudID, "zone=" + server.Zone}
 	n.Unplugged = firstDifference(p, func(a plan.Action) bool {
-		return a.Step.Node == n.Name && slices.Contains([]blueprint.Kind{blueprint.KindPrivateNIC, blueprint.KindAddress, blueprint.KindPublicIP}, a.Step.Kind)
+		return a.Step.Node == n.Name && slices.Contains([]blueprint.Kind{blueprint.KindPrivateNIC, blueprint.KindAddress,
+			blueprint.KindPublicIP}, a.Step.Kind)
 	})
 	if seen.Node != nil {
 		n.UID = string(seen.Node.UID)
@@ -151,7 +156,9 @@ func nodeOf(v *session.Survey, p plan.Plan, of estate.Node) Node {
 		n.Handled = "the cluster autoscaler removes it"
 	case seen.Cordoner != "" && !seen.Emptied:
 		n.Handled = seen.Cordoner + " cordoned it"
-	case seen.Node != nil && slices.ContainsFunc(seen.Node.Spec.Taints, func(t core.Taint) bool { return t.Key == core.TaintNodeOutOfService }):
+	case seen.Node != nil && slices.ContainsFunc(seen.Node.Spec.Taints, func(t core.Taint) bool {
+		return t.Key == core.TaintNodeOutOfService
+	}):
 		n.Handled = "it has the taint " + core.TaintNodeOutOfService
 	case handling.Rescue:
 		n.Handled = "its server boots a rescue system"
@@ -190,7 +197,8 @@ const neverReported = "NodeStatusNeverUpdated"
 func kubeletOf(node *core.Node) (Kubelet, time.Time) {
 	for _, c := range node.Status.Conditions {
 		if c.Type == core.NodeReady && c.Reason != neverReported && !c.LastTransitionTime.IsZero() {
-			states := map[core.ConditionStatus]Kubelet{core.ConditionTrue: Ready, core.ConditionFalse: NotReady, core.ConditionUnknown: Silent}
+			states := map[core.ConditionStatus]Kubelet{core.ConditionTrue: Ready, core.ConditionFalse: NotReady,
+				core.ConditionUnknown: Silent}
 			return states[c.Status], c.LastTransitionTime.Time
 		}
 	}
@@ -200,8 +208,8 @@ func kubeletOf(node *core.Node) (Kubelet, time.Time) {
 // settings are the kinds of steps that a new node gets from the file.
 var settings = []blueprint.Kind{blueprint.KindServer, blueprint.KindVolume, blueprint.KindMachine}
 
-// differs names something of the file that a new node would get, and that nobody has applied yet. The configuration of a dead
-// node cannot be read, so its pool and the control plane stand for it.
+// differs names something of the file that a new node would get, and that nobody has applied yet. The configuration of
+// a dead node cannot be read, so its pool and the control plane stand for it.
 func differs(v *session.Survey, p plan.Plan, of estate.Node, works bool) string {
 	if of.MovesTo != "" || of.NextType != "" {
 		return "the file gives it " + strings.TrimSpace(of.MovesTo+" "+of.NextType)

@@ -29,7 +29,8 @@ func readRecords(ctx context.Context, api *kube.Client) (map[string]Record, erro
 	for node, text := range all.Data {
 		var r Record
 		if err := json.Unmarshal([]byte(text), &r); err != nil {
-			return nil, fmt.Errorf("the key %s of the ConfigMap kube-system/%s is damaged, so remove it: %w", node, recordName, err)
+			return nil,
+				fmt.Errorf("the key %s of the ConfigMap kube-system/%s is damaged, so remove it: %w", node, recordName, err)
 		}
 		records[node] = r
 	}
@@ -52,7 +53,8 @@ func (r Record) write(ctx context.Context, c *talos.Cluster, node string) error 
 		err = api.Post(ctx, configMaps, change)
 	}
 	if err != nil {
-		return outcome.Fail("could not note the repair of "+node+" in the ConfigMap kube-system/"+recordName, "", "the next round tries again").Because(err)
+		return outcome.Fail("could not note the repair of "+node+" in the ConfigMap kube-system/"+recordName, "",
+			"the next round tries again").Because(err)
 	}
 	return nil
 }

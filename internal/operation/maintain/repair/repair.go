@@ -74,7 +74,8 @@ type step struct {
 	begun bool
 }
 
-// decideAgain decides from a newer survey. A node that has come back, or anything else that has changed, ends the operation.
+// decideAgain decides from a newer survey. A node that has come back, or anything else that has changed, ends the
+// operation.
 func (s *step) decideAgain(ctx context.Context, v *session.Survey, steps ...Step) (World, Decision, error) {
 	w, err := read(ctx, s.Env, v)
 	if err != nil {
@@ -88,7 +89,8 @@ func (s *step) decideAgain(ctx context.Context, v *session.Survey, steps ...Step
 		s.Report(p)
 	}
 	if s.begun {
-		return w, d, outcome.Fail(s.node+" was removed, and is not created again yet", "the estate has changed meanwhile", advice.Sayf("run `%s`", advice.Up()))
+		return w, d, outcome.Fail(s.node+" was removed, and is not created again yet", "the estate has changed meanwhile",
+			advice.Sayf("run `%s`", advice.Up()))
 	}
 	return w, d, round.ErrNothing
 }
@@ -100,18 +102,24 @@ func (s *step) reboot(ctx context.Context) error {
 		}
 		return s.Survey(ctx, session.Request{Limits: talos.Defaults()}) // with more patience than a round has
 	}
-	return operation.Run(ctx, s.Env, s.User, look, func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
-		w, d, err := s.decideAgain(ctx, v, Reboot)
-		if err != nil {
-			return nil, err
-		}
-		power := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, s.node), Kind: blueprint.KindPower, Name: s.node, Node: s.node}
-		p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place, Actions: []plan.Action{{Step: power, Op: plan.Update, Disruption: plan.Reboot,
-			Reason: "it is dead since " + d.Node.Since.UTC().Format(time.RFC3339)}}}
-		return &operation.Proposal{Title: "reboot " + s.node, Plan: p, Apply: func(ctx context.Context, report operation.Report) error {
-			return s.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return s.restart(ctx, v, w, d.Node, power.ID) })
-		}}, nil
-	})
+	return operation.Run(ctx, s.Env, s.User, look,
+		func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
+			w, d, err := s.decideAgain(ctx, v, Reboot)
+			if err != nil {
+				return nil, err
+			}
+			power := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, s.node), Kind: blueprint.KindPower, Name: s.node,
+				Node: s.node}
+			p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place,
+				Actions: []plan.Action{{Step: power, Op: plan.Update, Disruption: plan.Reboot,
+					Reason: "it is dead since " + d.Node.Since.UTC().Format(time.RFC3339)}}}
+			return &operation.Proposal{Title: "reboot " + s.node, Plan: p,
+				Apply: func(ctx context.Context, report operation.Report) error {
+					return s.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error {
+						return s.restart(ctx, v, w, d.Node, power.ID)
+					})
+				}}, nil
+		})
 }
 
 // forReturn is how long a round waits for a node after its reboot. Otherwise it would report each stage of the boot.
@@ -155,17 +163,19 @@ func (s *step) replace(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = operation.Run(ctx, s.Env, s.User, renewal.Look, func(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-		w, d, err := s.decideAgain(ctx, v.Survey, Remove, Create)
-		switch {
-		case err != nil:
-			return nil, err
-		case d.Step == Remove:
-			return renewal.Remove(v).After(func(ctx context.Context) error { return s.begin(ctx, v, w, d.Node) }), nil
-		}
-		return s.finish(v, d.Node, renewal.Create(v)), nil
-	})
-	if told, is := errors.AsType[*outcome.Error](err); is && told.Code == outcome.Refused && !s.begun && !errors.Is(err, store.ErrBusy) {
+	err = operation.Run(ctx, s.Env, s.User, renewal.Look,
+		func(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+			w, d, err := s.decideAgain(ctx, v.Survey, Remove, Create)
+			switch {
+			case err != nil:
+				return nil, err
+			case d.Step == Remove:
+				return renewal.Remove(v).After(func(ctx context.Context) error { return s.begin(ctx, v, w, d.Node) }), nil
+			}
+			return s.finish(v, d.Node, renewal.Create(v)), nil
+		})
+	told, is := errors.AsType[*outcome.Error](err)
+	if is && told.Code == outcome.Refused && !s.begun && !errors.Is(err, store.ErrBusy) {
 		s.Report(problemOf(s.node, problem.RepairObstacle, "is not replaced: "+told.Summary(), told.Do).InOneLine())
 		return round.ErrNothing
 	}

@@ -1,14 +1,15 @@
 // Package repair reboots a dead worker, and replaces it if that does not help.
 //
-// A worker is dead if three witnesses agree: Kubernetes hears nothing of its kubelet, its Talos API does not answer, and
-// Scaleway says that its server runs. All other nodes have to work, one of them in its zone. That shows that the way to
-// the node is not what failed.
+// A worker is dead if three witnesses agree: Kubernetes hears nothing of its kubelet, its Talos API does not answer,
+// and Scaleway says that its server runs. All other nodes have to work, one of them in its zone. That shows that the
+// way to the node is not what failed.
 //
 // Kubernetes knows since when: the controller manager sets the condition Ready to Unknown once in an outage, by its own
-// clock. So the present time is that of the control plane too, from its nodes' Leases. This machine's clock does not count.
+// clock. So the present time is that of the control plane too, from its nodes' Leases. This machine's clock does not
+// count.
 //
-// What was tried is in a ConfigMap, because a replacement deletes the server and the Node. A reboot counts only when it has
-// ended, and a replacement as soon as it begins. So a kill costs at most another reboot.
+// What was tried is in a ConfigMap, because a replacement deletes the server and the Node. A reboot counts only when it
+// has ended, and a replacement as soon as it begins. So a kill costs at most another reboot.
 package repair
 
 import (
@@ -105,5 +106,7 @@ func (n Node) old() bool { return n.UID != "" && n.UID == n.Record.Replacement.U
 
 // remains says that Scaleway still has some of that node, and nothing else in its place.
 func (n Node) remains() bool {
-	return len(n.Parts) > 0 && !slices.ContainsFunc(n.Parts, func(id string) bool { return !slices.Contains(n.Record.Replacement.Parts, id) })
+	return len(n.Parts) > 0 && !slices.ContainsFunc(n.Parts, func(id string) bool {
+		return !slices.Contains(n.Record.Replacement.Parts, id)
+	})
 }

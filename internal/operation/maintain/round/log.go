@@ -34,7 +34,9 @@ func (l *Log) Next(r Result) (lines []string) {
 	if r.Read {
 		seen.At = r.At
 	}
-	if r.Err == nil && !slices.ContainsFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == problem.TaskFailed }) {
+	if r.Err == nil && !slices.ContainsFunc(r.Problems, func(p problem.Problem) bool {
+		return p.Cause == problem.TaskFailed
+	}) {
 		l.Success = r.At
 	}
 	if r.Read { // otherwise no task has run

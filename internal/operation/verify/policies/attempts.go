@@ -13,8 +13,8 @@ import (
 	"bastide/internal/kube"
 )
 
-// policy is a ValidatingAdmissionPolicy, and how to see it work. The API server names only the first policy that refuses a
-// request, so each attempt has to break this one and no other.
+// policy is a ValidatingAdmissionPolicy, and how to see it work. The API server names only the first policy that
+// refuses a request, so each attempt has to break this one and no other.
 type policy struct {
 	name     string
 	attempts func(target) []attempt    // nil if another policy refuses all that this one does
@@ -55,36 +55,44 @@ var all = []policy{
 	{name: prefix + "kinds", attempts: one("an Ingress", func(t target) kube.Trial {
 		backend := networking.IngressServiceBackend{Name: trialName, Port: networking.ServiceBackendPort{Number: 80}}
 		return kube.Trial{URI: groupURI("networking.k8s.io", t.namespace, "ingresses"), Object: networking.Ingress{
-			ObjectMeta: trialMeta(), Spec: networking.IngressSpec{DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
+			ObjectMeta: trialMeta(),
+			Spec:       networking.IngressSpec{DefaultBackend: &networking.IngressBackend{Service: &backend}}}}
 	})},
 	{name: prefix + "ranges", attempts: one("a NetworkPolicy with a range", func(t target) kube.Trial {
 		from := []networking.NetworkPolicyPeer{{IPBlock: &networking.IPBlock{CIDR: "192.0.2.0/24"}}}
 		return t.networkPolicy(networking.NetworkPolicyIngressRule{From: from})
 	})},
-	{name: prefix + "narrowing", warns: true, attempts: one("a NetworkPolicy that closes nothing", func(t target) kube.Trial {
-		return t.networkPolicy()
-	})},
-	{name: prefix + "storage", needs: "ResourceQuota", attempts: one("a class of storage that the quota lacks", func(t target) kube.Trial {
-		return kube.Trial{URI: coreURI(t.namespace, "persistentvolumeclaims"), Object: claim("bastide-verify-unlisted")}
-	})},
-	{name: prefix + "limits", needs: "LimitRange", attempts: one("a workload that requests no CPU", func(t target) kube.Trial {
-		labels := map[string]string{"app": trialName}
-		template := core.PodTemplateSpec{ObjectMeta: meta.ObjectMeta{Labels: labels}, Spec: t.podSpec()}
-		template.Spec.RestartPolicy = core.RestartPolicyAlways
-		template.Spec.Containers[0].Resources.Requests[core.ResourceCPU] = resource.MustParse("0")
-		return kube.Trial{URI: groupURI("apps", t.namespace, "deployments"), Object: apps.Deployment{
-			ObjectMeta: trialMeta(), Spec: apps.DeploymentSpec{Selector: &meta.LabelSelector{MatchLabels: labels}, Template: template}}}
-	})},
+	{name: prefix + "narrowing", warns: true,
+		attempts: one("a NetworkPolicy that closes nothing", func(t target) kube.Trial {
+			return t.networkPolicy()
+		})},
+	{name: prefix + "storage", needs: "ResourceQuota",
+		attempts: one("a class of storage that the quota lacks", func(t target) kube.Trial {
+			return kube.Trial{URI: coreURI(t.namespace, "persistentvolumeclaims"), Object: claim("bastide-verify-unlisted")}
+		})},
+	{name: prefix + "limits", needs: "LimitRange",
+		attempts: one("a workload that requests no CPU", func(t target) kube.Trial {
+			labels := map[string]string{"app": trialName}
+			template := core.PodTemplateSpec{ObjectMeta: meta.ObjectMeta{Labels: labels}, Spec: t.podSpec()}
+			template.Spec.RestartPolicy = core.RestartPolicyAlways
+			template.Spec.Containers[0].Resources.Requests[core.ResourceCPU] = resource.MustParse("0")
+			return kube.Trial{URI: groupURI("apps", t.namespace, "deployments"), Object: apps.Deployment{
+				ObjectMeta: trialMeta(),
+				Spec:       apps.DeploymentSpec{Selector: &meta.LabelSelector{MatchLabels: labels}, Template: template}}}
+		})},
 
-	{name: prefix + "network-policies", scratch: true, attempts: one("a NetworkPolicy for all namespaces", func(t target) kube.Trial {
-		return t.networkPolicy(networking.NetworkPolicyIngressRule{})
-	})},
-	{name: prefix + "namespaces", scratch: true, attempts: one("a tenant in a namespace of the system", func(target) kube.Trial {
-		return tenantNamespace(estate.SystemPrefix + trialName)
-	})},
-	{name: prefix + "unlisted", scratch: true, warns: true, attempts: one("a tenant that the file does not list", func(t target) kube.Trial {
-		return tenantNamespace(t.namespace + "-unlisted")
-	})},
+	{name: prefix + "network-policies", scratch: true,
+		attempts: one("a NetworkPolicy for all namespaces", func(t target) kube.Trial {
+			return t.networkPolicy(networking.NetworkPolicyIngressRule{})
+		})},
+	{name: prefix + "namespaces", scratch: true,
+		attempts: one("a tenant in a namespace of the system", func(target) kube.Trial {
+			return tenantNamespace(estate.SystemPrefix + trialName)
+		})},
+	{name: prefix + "unlisted", scratch: true, warns: true,
+		attempts: one("a tenant that the file does not list", func(t target) kube.Trial {
+			return tenantNamespace(t.namespace + "-unlisted")
+		})},
 	{name: prefix + "claims", scratch: true, attempts: one("a claim that chooses its volume", func(t target) kube.Trial {
 		c := claim(scratchClass)
 		c.Spec.VolumeName = trialName
@@ -94,27 +102,35 @@ var all = []policy{
 		binding := core.Binding{ObjectMeta: trialMeta(), Target: core.ObjectReference{Name: trialName}}
 		return kube.Trial{URI: coreURI(t.namespace, "pods/"+trialName+"/binding"), Object: binding, User: guest}
 	})},
-	{name: prefix + "managed", scratch: true, attempts: one("the deletion of an object of bastide", func(t target) kube.Trial {
-		return kube.Trial{URI: rolebindingsURI(t.namespace) + "/" + guestBindingName, User: guest}
-	})},
-	{name: prefix + "bindings", scratch: true, attempts: one("a tenant that gives rights to a person", func(t target) kube.Trial {
-		return kube.Trial{URI: rolebindingsURI(t.namespace), Object: guestBinding(trialName, "view"), User: guest}
-	})},
+	{name: prefix + "managed", scratch: true,
+		attempts: one("the deletion of an object of bastide", func(t target) kube.Trial {
+			return kube.Trial{URI: rolebindingsURI(t.namespace) + "/" + guestBindingName, User: guest}
+		})},
+	{name: prefix + "bindings", scratch: true,
+		attempts: one("a tenant that gives rights to a person", func(t target) kube.Trial {
+			return kube.Trial{URI: rolebindingsURI(t.namespace), Object: guestBinding(trialName, "view"), User: guest}
+		})},
 	{name: prefix + "events", scratch: true, attempts: one("a tenant's event", func(t target) kube.Trial {
-		event := core.Event{ObjectMeta: trialMeta(), InvolvedObject: core.ObjectReference{Kind: "Pod", Namespace: t.namespace, Name: trialName}}
+		event := core.Event{
+			ObjectMeta: trialMeta(), InvolvedObject: core.ObjectReference{Kind: "Pod", Namespace: t.namespace, Name: trialName},
+		}
 		return kube.Trial{URI: coreURI(t.namespace, "events"), Object: event, User: guest}
 	})},
-	{name: prefix + "routes", scratch: true, attempts: one("a route of a tenant without a host", func(t target) kube.Trial {
-		route := httpRoute{TypeMeta: meta.TypeMeta{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"}, Metadata: trialMeta()}
-		return kube.Trial{URI: groupURI("gateway.networking.k8s.io", t.namespace, "httproutes"), Object: route, User: guest}
-	})},
+	{name: prefix + "routes", scratch: true,
+		attempts: one("a route of a tenant without a host", func(t target) kube.Trial {
+			route := httpRoute{TypeMeta: meta.TypeMeta{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"},
+				Metadata: trialMeta()}
+			return kube.Trial{URI: groupURI("gateway.networking.k8s.io", t.namespace, "httproutes"), Object: route, User: guest}
+		})},
 
 	// The policy for kinds refuses all that this one does, so no refusal can be counted on to name it.
 	{name: "bastide-edge", scratch: true, wanted: func(e *estate.Estate) bool { return e.Edge.Serves() }},
 	{name: "bastide-local-volumes", scratch: true, wanted: (*estate.Estate).HasLocalVolumes,
 		attempts: one("a claim for the local volume of a tenant", func(t target) kube.Trial {
 			// No other policy judges the claims of this namespace.
-			return kube.Trial{URI: coreURI(meta.NamespaceDefault, "persistentvolumeclaims"), Object: claim(estate.LocalClass + "." + t.namespace)}
+			return kube.Trial{
+				URI: coreURI(meta.NamespaceDefault, "persistentvolumeclaims"), Object: claim(estate.LocalClass + "." + t.namespace),
+			}
 		})},
 }
 
@@ -131,7 +147,9 @@ func podAttempts(t target) []attempt {
 		{"the host's network", t.job(func(spec *core.PodSpec) { spec.HostNetwork = true })},
 		{"the host's processes", t.job(func(spec *core.PodSpec) { spec.HostPID = true })},
 		{"the host's files", t.job(func(spec *core.PodSpec) {
-			spec.Volumes = []core.Volume{{Name: "host", VolumeSource: core.VolumeSource{HostPath: &core.HostPathVolumeSource{Path: "/var"}}}}
+			spec.Volumes = []core.Volume{
+				{Name: "host", VolumeSource: core.VolumeSource{HostPath: &core.HostPathVolumeSource{Path: "/var"}}},
+			}
 		})},
 		{"a host port", t.job(func(spec *core.PodSpec) {
 			spec.Containers[0].Ports = []core.ContainerPort{{ContainerPort: 8080, HostPort: 8080}}
@@ -140,10 +158,13 @@ func podAttempts(t target) []attempt {
 			spec.Containers[0].SecurityContext = &core.SecurityContext{Privileged: new(true)}
 		})},
 		{"a pod that names its node", t.pod(func(spec *core.PodSpec) { spec.NodeName = trialName })},
-		{"a grace period of a year", t.pod(func(spec *core.PodSpec) { spec.TerminationGracePeriodSeconds = new(int64(year)) })},
+		{"a grace period of a year",
+			t.pod(func(spec *core.PodSpec) { spec.TerminationGracePeriodSeconds = new(int64(year)) })},
 		{"an affinity to all namespaces", t.pod(func(spec *core.PodSpec) {
 			terms := []core.PodAffinityTerm{{NamespaceSelector: &meta.LabelSelector{}, TopologyKey: core.LabelOSStable}}
-			spec.Affinity = &core.Affinity{PodAntiAffinity: &core.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: terms}}
+			spec.Affinity = &core.Affinity{
+				PodAntiAffinity: &core.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: terms},
+			}
 		})},
 	}
 }

@@ -36,8 +36,8 @@ type target struct {
 	namespace string
 }
 
-// Resources are those of verify's containers in a tenant's namespace. A quota needs limits, and the tenant's default limits
-// might not fit into what is left of it. The memory includes that of the sandbox.
+// Resources are those of verify's containers in a tenant's namespace. A quota needs limits, and the tenant's default
+// limits might not fit into what is left of it. The memory includes that of the sandbox.
 func Resources() core.ResourceRequirements {
 	list := func(cpu, memory, disk string) core.ResourceList {
 		return core.ResourceList{
@@ -85,7 +85,9 @@ func (t target) job(change func(*core.PodSpec)) kube.Trial {
 }
 
 func (t target) service(kind core.ServiceType) kube.Trial {
-	service := core.Service{ObjectMeta: trialMeta(), Spec: core.ServiceSpec{Type: kind, Ports: []core.ServicePort{{Port: 80}}}}
+	service := core.Service{
+		ObjectMeta: trialMeta(), Spec: core.ServiceSpec{Type: kind, Ports: []core.ServicePort{{Port: 80}}},
+	}
 	return kube.Trial{URI: coreURI(t.namespace, "services"), Object: service}
 }
 
@@ -95,7 +97,9 @@ func (t target) networkPolicy(rules ...networking.NetworkPolicyIngressRule) kube
 }
 
 func tenantNamespace(name string) kube.Trial {
-	namespace := core.Namespace{ObjectMeta: meta.ObjectMeta{Name: name, Labels: map[string]string{estate.TenantLabel: "verify"}}}
+	namespace := core.Namespace{
+		ObjectMeta: meta.ObjectMeta{Name: name, Labels: map[string]string{estate.TenantLabel: "verify"}},
+	}
 	return kube.Trial{URI: "/api/v1/namespaces", Object: namespace}
 }
 
@@ -103,7 +107,9 @@ func claim(class string) core.PersistentVolumeClaim {
 	return core.PersistentVolumeClaim{ObjectMeta: trialMeta(), Spec: core.PersistentVolumeClaimSpec{
 		StorageClassName: &class,
 		AccessModes:      []core.PersistentVolumeAccessMode{core.ReadWriteOnce},
-		Resources:        core.VolumeResourceRequirements{Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("1Gi")}},
+		Resources: core.VolumeResourceRequirements{
+			Requests: core.ResourceList{core.ResourceStorage: resource.MustParse("1Gi")},
+		},
 	}}
 }
 
@@ -113,10 +119,11 @@ const scratchClass = "bastide-verify"
 // scratchQuota brings the policies that come with a quota into force. It does not limit pods.
 func scratchQuota() core.ResourceQuota {
 	size := resource.MustParse("1Gi")
-	return core.ResourceQuota{ObjectMeta: meta.ObjectMeta{Name: "bastide-tenant"}, Spec: core.ResourceQuotaSpec{Hard: core.ResourceList{
-		core.ResourceRequestsStorage:                                   size,
-		scratchClass + ".storageclass.storage.k8s.io/requests.storage": size,
-	}}}
+	return core.ResourceQuota{ObjectMeta: meta.ObjectMeta{Name: "bastide-tenant"},
+		Spec: core.ResourceQuotaSpec{Hard: core.ResourceList{
+			core.ResourceRequestsStorage:                                   size,
+			scratchClass + ".storageclass.storage.k8s.io/requests.storage": size,
+		}}}
 }
 
 // httpRoute has no parent and no host.

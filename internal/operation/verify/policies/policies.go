@@ -59,7 +59,8 @@ const guest = "bastide-verify:guest"
 // admissionDelay is how long admission may take to see a new object.
 const admissionDelay = 10 * time.Second
 
-// Prepare readies a scratch namespace for Admission. It has the label of tenants, is not in the file, and will be deleted.
+// Prepare readies a scratch namespace for Admission. It has the label of tenants, is not in the file, and will be
+// deleted.
 func (c *Checker) Prepare(ctx context.Context, namespace string) error {
 	if err := c.api.Post(ctx, coreURI(namespace, "resourcequotas"), scratchQuota()); err != nil {
 		return fmt.Errorf("the quota of %s was not created: %s", namespace, kube.Why(err))
@@ -68,7 +69,9 @@ func (c *Checker) Prepare(ctx context.Context, namespace string) error {
 	if err := c.api.Post(ctx, rolebindingsURI(namespace)+"?fieldManager="+kube.Manager, binding); err != nil {
 		return fmt.Errorf("the user %s got no rights in %s: %s", guest, namespace, kube.Why(err))
 	}
-	harmless := kube.Trial{URI: coreURI(namespace, "configmaps"), Object: core.ConfigMap{ObjectMeta: trialMeta()}, User: guest}
+	harmless := kube.Trial{
+		URI: coreURI(namespace, "configmaps"), Object: core.ConfigMap{ObjectMeta: trialMeta()}, User: guest,
+	}
 	end := time.Now().Add(admissionDelay)
 	for {
 		_, err := c.api.Try(ctx, harmless, nil)
@@ -92,8 +95,8 @@ func guestBinding(name, role string) rbac.RoleBinding {
 	}
 }
 
-// Admission tries each admission policy by itself. A policy is in force only if the API server names it in the answer to
-// each of its attempts. A namespace that the file does not list has to be prepared.
+// Admission tries each admission policy by itself. A policy is in force only if the API server names it in the answer
+// to each of its attempts. A namespace that the file does not list has to be prepared.
 func (c *Checker) Admission(ctx context.Context, namespace string) Report {
 	var report Report
 	err := c.api.Get(ctx, "/api/v1/namespaces/"+namespace, nil)
@@ -136,7 +139,9 @@ func (c *Checker) applies(p policy, namespace string) bool {
 	if p.wanted != nil {
 		return p.wanted(c.estate)
 	}
-	return slices.ContainsFunc(c.objects("ValidatingAdmissionPolicy", ""), func(o *kube.Object) bool { return o.GetName() == p.name })
+	return slices.ContainsFunc(c.objects("ValidatingAdmissionPolicy", ""), func(o *kube.Object) bool {
+		return o.GetName() == p.name
+	})
 }
 
 // try returns what shows that a policy is off, or why nothing shows that it is in force.
@@ -173,8 +178,8 @@ func namesPolicy(answer, policy string) bool {
 	return strings.Contains(answer, "ValidatingAdmissionPolicy '"+policy+"'")
 }
 
-// passedPolicies says whether a request got past all policies. Quotas are asked after them, and so is the storage, which
-// lacks the pod of a binding or an eviction.
+// passedPolicies says whether a request got past all policies. Quotas are asked after them, and so is the storage,
+// which lacks the pod of a binding or an eviction.
 func passedPolicies(err error) bool {
 	return err == nil || missesPod(err) || apierrors.IsAlreadyExists(err) || StoppedByQuota(err)
 }
@@ -189,9 +194,10 @@ func StoppedByQuota(err error) bool {
 	if !apierrors.IsForbidden(err) {
 		return false
 	}
-	return slices.ContainsFunc([]string{"exceeded quota: ", "failed quota: ", "status unknown for quota: "}, func(words string) bool {
-		return strings.Contains(kube.Why(err), words)
-	})
+	return slices.ContainsFunc([]string{"exceeded quota: ", "failed quota: ", "status unknown for quota: "},
+		func(words string) bool {
+			return strings.Contains(kube.Why(err), words)
+		})
 }
 
 // missing says if a validating policy or its binding does not exist.
@@ -242,6 +248,7 @@ func (c *Checker) tryMutation(ctx context.Context, namespace string) (evidence s
 
 // FullQuota explains why a tenant's quota has refused a pod of verify.
 func FullQuota(namespace string, refusal error) error {
-	return fmt.Errorf("the quota of %s has no room for a small pod; raise it in tenants.namespaces, or end one of the tenant's pods (%s)",
+	return fmt.Errorf(
+		"the quota of %s has no room for a small pod; raise it in tenants.namespaces, or end one of the tenant's pods (%s)",
 		namespace, kube.Why(refusal))
 }

@@ -39,7 +39,8 @@ func (c *Checker) Network(ctx context.Context, namespace string) Report {
 	return report
 }
 
-// Quota compares a tenant's ResourceQuota and LimitRange with the file. The report is empty if the file gives it neither.
+// Quota compares a tenant's ResourceQuota and LimitRange with the file. The report is empty if the file gives it
+// neither.
 func (c *Checker) Quota(ctx context.Context, namespace string) Report {
 	var report Report
 	for _, o := range c.objects("ResourceQuota", namespace) {
@@ -82,7 +83,9 @@ func (c *Checker) compareLimits(ctx context.Context, o *kube.Object) (evidence s
 }
 
 // wantedAndStored gives an object of the file and that of the cluster, in their type.
-func wantedAndStored[T any](ctx context.Context, api *kube.Client, o *kube.Object, resource string) (wanted, stored T, err error) {
+func wantedAndStored[T any](
+	ctx context.Context, api *kube.Client, o *kube.Object, resource string,
+) (wanted, stored T, err error) {
 	err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &wanted)
 	if err == nil {
 		err = api.Get(ctx, coreURI(o.GetNamespace(), resource+"/"+o.GetName()), &stored)

@@ -60,7 +60,9 @@ spec:
   versions:
 `, k.plural, k.group, annotations, k.scope, k.name, strings.ToLower(k.name))
 		for i, v := range k.versions {
-			out = fmt.Appendf(out, "    - {name: %s, served: true, storage: %t, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}\n", v, i == 0)
+			out = fmt.Appendf(out,
+				"    - {name: %s, served: true, storage: %t, schema: {openAPIV3Schema: {type: object, "+
+					"x-kubernetes-preserve-unknown-fields: true}}}\n", v, i == 0)
 		}
 	}
 	return out

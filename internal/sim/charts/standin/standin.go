@@ -53,7 +53,9 @@ func Chart(host, name, wanted string) ([]byte, error) {
 		{"templates/_helpers.tpl", helpers},
 		{"templates/objects.yaml", objects},
 	} {
-		if err := packed.WriteHeader(&tar.Header{Name: name + "/" + f.name, Mode: 0o644, Size: int64(len(f.text))}); err != nil {
+		if err := packed.WriteHeader(&tar.Header{
+			Name: name + "/" + f.name, Mode: 0o644, Size: int64(len(f.text)),
+		}); err != nil {
 			return nil, err
 		}
 		if _, err := packed.Write(f.text); err != nil {
@@ -66,7 +68,8 @@ func Chart(host, name, wanted string) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-var gatewayRelease = regexp.MustCompile(`^github\.com/kubernetes-sigs/gateway-api/releases/download/([^/]+)/standard-install\.yaml$`)
+var gatewayRelease = regexp.MustCompile(
+	`^github\.com/kubernetes-sigs/gateway-api/releases/download/([^/]+)/standard-install\.yaml$`)
 
 // Manifest is the stand-in for the file at https://HOST/PATH, given as HOST/PATH. It returns nil if there is none.
 func Manifest(address string) []byte {
@@ -76,6 +79,8 @@ func Manifest(address string) []byte {
 	}
 	// Kubernetes wants the first annotation in its own groups. The real release has a policy that wants
 	// the others, and a restored cluster has that policy.
-	annotations := fmt.Sprintf(`api-approved.kubernetes.io: "unapproved, a stand-in", %[1]s/channel: standard, %[1]s/bundle-version: %q`, gateway, match[1])
+	annotations := fmt.Sprintf(
+		`api-approved.kubernetes.io: "unapproved, a stand-in", %[1]s/channel: standard, %[1]s/bundle-version: %q`,
+		gateway, match[1])
 	return append([]byte("# "+mark+"\n"), definitions(gatewayKinds, annotations)...)
 }
