@@ -182,6 +182,7 @@ func routeOf(namespace, path, hosts string) string {
 `, namespace, path, hosts)
 }
 
+//nolint:lll // it has long lines of data
 func TestRealTraefikServesTheEdge(t *testing.T) {
 	traefik, err := program.Find(os.Getenv, "traefik")
 	if err != nil {

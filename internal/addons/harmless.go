@@ -19,6 +19,8 @@ import (
 
 // harmless are the fields of Kubernetes objects whose values are shown. Annotations are not: they
 // can repeat a Secret, and charts put a digest of their Secrets there.
+//
+//nolint:lll // it has long lines of data
 var harmless = mask.Allow(map[string]string{
 	"*":                                    "apiVersion kind",
 	"*.metadata":                           "name namespace finalizers",

@@ -53,6 +53,8 @@ func addOnsIn(p plan.Plan) map[string]plan.Action {
 }
 
 // The dry runs of a real API server are the witness for what a reader foresees.
+//
+//nolint:lll // it has long lines of data
 func TestAReaderSeesWhatAnAdminSeesOrSaysSo(t *testing.T) {
 	b := startServer(t).bench(t)
 	web := `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {team: a}}, spec: {replicas: 1, selector: {matchLabels: {app: web}},

@@ -7,6 +7,7 @@ import (
 	"bastide/internal/kube"
 )
 
+//nolint:lll // it has long lines of data
 func TestAReaderForeseesOnlyCertainChanges(t *testing.T) {
 	const live = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {team: a, theirs: b}, managedFields: [
   {manager: bastide, operation: Apply, apiVersion: apps/v1, fieldsV1: {"f:metadata": {"f:labels": {"f:team": {}}}, "f:spec": {"f:revisionHistoryLimit": {},

@@ -10,6 +10,7 @@ import (
 // way is a request, and words of its refusal. NS stands for the namespace. The objects called there exist.
 type way struct{ uri, body, says string }
 
+//nolint:lll // it has long lines of data
 const (
 	podsURI     = "/api/v1/namespaces/NS/pods"
 	servicesURI = "/api/v1/namespaces/NS/services"

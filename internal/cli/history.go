@@ -40,8 +40,10 @@ and the result. With a run's ID, or the beginning of it, show its plan and each 
 
 The journals are in the estate's bucket, encrypted to the admins and operators of their time.
 history lists one that your age key does not open with the result unknown.`,
-		Example: "  bastide history envs/staging\n  bastide history envs/staging --since 7d\n  bastide history envs/staging 1f2e3d4c",
-		Args:    cobra.RangeArgs(1, 2),
+		Example: "  bastide history envs/staging\n" +
+			"  bastide history envs/staging --since 7d\n" +
+			"  bastide history envs/staging 1f2e3d4c",
+		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q, err := historyQuery(args[1:], most, since)
 			if err != nil {

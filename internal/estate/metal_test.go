@@ -7,6 +7,8 @@ import (
 )
 
 // A pool of Elastic Metal in a public estate. The rest of that file is another test's matter.
+//
+//nolint:lll // it has long lines of data
 func TestMetalPool(t *testing.T) {
 	text, err := os.ReadFile("testdata/valid/minimal.yaml")
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"filippo.io/age/plugin"
 )
 
+//nolint:lll // it has long lines of data
 func TestRecipientsOfPlugins(t *testing.T) {
 	t.Setenv("PATH", t.TempDir()) // validation starts none
 	quantum, err := age.GenerateHybridIdentity()

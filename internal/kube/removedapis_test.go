@@ -6,6 +6,8 @@ import (
 )
 
 // The lines are those of a real API server.
+//
+//nolint:lll // it has long lines of data
 func TestRemovedAPIsInUse(t *testing.T) {
 	const metrics = `# TYPE apiserver_requested_deprecated_apis gauge
 apiserver_requested_deprecated_apis{group="",removed_release="",resource="componentstatuses",subresource="",version="v1"} 1

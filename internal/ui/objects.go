@@ -34,6 +34,8 @@ func countObjects(a plan.Action, change string) (n int) {
 
 // ordinaryKinds come with Kubernetes, and the file has all that is in them. Secrets and custom resources can
 // hold or own data, so they are named.
+//
+//nolint:lll // it has long lines of data
 var ordinaryKinds = strings.Fields(
 	`APIService ClusterRole ClusterRoleBinding ConfigMap CronJob CSIDriver CustomResourceDefinition DaemonSet
 	Deployment Endpoints EndpointSlice FlowSchema HorizontalPodAutoscaler Ingress IngressClass Job Lease LimitRange MutatingAdmissionPolicy

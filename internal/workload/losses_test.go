@@ -13,6 +13,7 @@ import (
 	"bastide/internal/talos/config"
 )
 
+//nolint:lll // it has long lines of data
 const inUse = `
 node:
   metadata:
@@ -63,6 +64,7 @@ name: folder
 volumeType: directory
 `
 
+//nolint:lll // it has long lines of data
 func TestWhatANodeLoses(t *testing.T) {
 	var has struct {
 		Node    core.Node

@@ -142,7 +142,8 @@ func limitsOf(groups []string) []runtime.Object {
 		Validations: []admission.Validation{
 			{Expression: "request.operation != 'UPDATE' || " + strings.Join(same, " && "),
 				Message: "an operator may only cordon and uncordon a node", Reason: new(metav1.StatusReasonForbidden)},
-			{Expression: "request.operation != 'CONNECT' || !request.namespace.matches('^(kube-.*|bastide-.*|argocd|cert-manager)$')",
+			{Expression: "request.operation != 'CONNECT' || " +
+				"!request.namespace.matches('^(kube-.*|bastide-.*|argocd|cert-manager)$')",
 				Message: "an operator may not forward ports of the cluster's own programs",
 				Reason:  new(metav1.StatusReasonForbidden)},
 		}})

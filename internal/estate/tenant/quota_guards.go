@@ -68,6 +68,8 @@ func podSpecOf(object string) string {
 const workloadReplicas = "dyn(object).spec.?replicas.orValue(1)"
 
 // limitsGuard refuses a workload whose pods Kubernetes would never create.
+//
+//nolint:lll // it has long lines of data
 func limitsGuard() quotaGuard {
 	const resources = "['cpu', 'memory', 'ephemeral-storage']"
 	// matching gives a list for each container with a resource that meets a condition. Its texts say what the container

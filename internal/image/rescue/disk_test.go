@@ -11,6 +11,8 @@ import (
 )
 
 // What lsblk prints in Ubuntu 22.04, and in an older form with texts for numbers.
+//
+//nolint:lll // it has long lines of data
 const listing = `{"blockdevices": [
  {"name":"loop0","path":"/dev/loop0","size":67108864,"type":"loop","ro":true,"rm":false,"tran":null,"model":null,"serial":null,"partlabel":null},
  {"name":"sda","path":"/dev/sda","size":1024209543168,"type":"disk","ro":false,"rm":false,"tran":"sata","model":"Micron_5100 ","serial":"1","partlabel":null,

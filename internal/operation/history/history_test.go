@@ -5,6 +5,7 @@ import (
 	"testing"
 )
 
+//nolint:lll // it has long lines of data
 func TestLastStarted(t *testing.T) {
 	const planned = `{"at":"2026-12-24T06:00:00Z","phase":"begun"}
 {"at":"2026-12-24T06:01:00Z","phase":"planned","plan":[{"step":"machine/w-1","op":"update","node":"w-1"},{"step":"machine/w-2","op":"update","node":"w-2"}]}

@@ -16,6 +16,8 @@ import (
 
 // harmless are the fields of the file whose values are shown. The file may be invalid, so a field
 // that is not listed may be anything.
+//
+//nolint:lll // it has long lines of data
 var harmless = mask.Allow(map[string]string{
 	"file":                  "apiVersion kind name frozen",
 	"file.scaleway":         "project region zones",

@@ -49,11 +49,12 @@ func (r *run) pod(name, script string, args ...string) *core.Pod {
 			p.Spec.Tolerations = append(p.Spec.Tolerations, core.Toleration{Key: t.Key, Operator: core.TolerationOpExists})
 		}
 	}
-	p.Spec.Affinity = &core.Affinity{NodeAffinity: &core.NodeAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []core.PreferredSchedulingTerm{{
-		Weight: 100, Preference: core.NodeSelectorTerm{
-			MatchExpressions: []core.NodeSelectorRequirement{{Key: controlPlane, Operator: core.NodeSelectorOpDoesNotExist}},
-		},
-	}}}}
+	onWorker := core.PreferredSchedulingTerm{Weight: 100, Preference: core.NodeSelectorTerm{
+		MatchExpressions: []core.NodeSelectorRequirement{{Key: controlPlane, Operator: core.NodeSelectorOpDoesNotExist}},
+	}}
+	p.Spec.Affinity = &core.Affinity{NodeAffinity: &core.NodeAffinity{
+		PreferredDuringSchedulingIgnoredDuringExecution: []core.PreferredSchedulingTerm{onWorker},
+	}}
 	return p
 }
 

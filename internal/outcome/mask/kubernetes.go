@@ -2,6 +2,8 @@ package mask
 
 // PodFields are the harmless fields of pods and their templates. Commands, arguments, annotations,
 // and the values of variables and headers are not among them.
+//
+//nolint:lll // it has long lines of data
 const PodFields = `# name namespace app image imagePullPolicy protocol port targetPort scheme path mountPath subPath mountPropagation
 	fieldPath apiVersion kind key operator values effect topologyKey whenUnsatisfiable type medium sizeLimit cpu memory
 	ephemeral-storage storage serviceAccount serviceAccountName priorityClassName runtimeClassName schedulerName restartPolicy

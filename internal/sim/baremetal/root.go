@@ -18,6 +18,8 @@ import (
 const boardUUID = "/sys/class/dmi/id/product_uuid"
 
 // writeSystemFiles writes the files that describe a rescue system and its machine.
+//
+//nolint:lll // it has long lines of data
 func writeSystemFiles(memory string, m hardware.Metal) (err error) {
 	for name, text := range map[string]string{
 		boardUUID:                        m.UUID,

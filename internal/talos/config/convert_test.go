@@ -25,6 +25,7 @@ func patchOf(kind, rest string) string {
 	return "apiVersion: v1alpha1\nkind: " + kind + "\n" + rest + "\n"
 }
 
+//nolint:lll // it has long lines of data
 const olderMachine = `machine:
   sysctls: {vm.swappiness: 10, name: kind}
   sysfs: {kernel.mm.transparent_hugepage.enabled: never}
@@ -52,6 +53,7 @@ const olderMachine = `machine:
       defaultCacheDuration: 1h, apiVersion: credentialprovider.kubelet.k8s.io/v1}]}
 `
 
+//nolint:lll // it has long lines of data
 const olderCluster = `machine:
   features: {kubernetesTalosAPIAccess: {enabled: true, allowedRoles: ["os:reader"], allowedKubernetesNamespaces: [a]}}
   controlPlane: {scheduler: {disabled: false}, controllerManager: {disabled: true}}

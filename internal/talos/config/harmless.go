@@ -10,6 +10,7 @@ import (
 	"bastide/internal/outcome/mask"
 )
 
+//nolint:lll // it has long lines of data
 const (
 	volumeKinds = "VolumeConfig|UserVolumeConfig|RawVolumeConfig|SwapVolumeConfig|ExistingVolumeConfig|ExternalVolumeConfig|" +
 		"LVMLogicalVolumeConfig|LVMVolumeGroupConfig|RAIDArrayConfig|FilesystemTrimConfig|FilesystemScrubConfig|UnattendedInstallConfig"
@@ -30,6 +31,8 @@ const (
 )
 
 // harmless are the fields of machine configurations whose values are shown.
+//
+//nolint:lll // it has long lines of data
 var harmless = mask.Allow(map[string]string{
 	"*": "apiVersion kind name",
 

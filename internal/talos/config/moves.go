@@ -127,6 +127,8 @@ var places = []move{
 
 // staying are the older keys that bastide passes on as they are. Talos 1.14 reads them as 1.13 does, and their
 // documents have other names or defaults.
+//
+//nolint:lll // it has long lines of data
 var staying = strings.Fields(
 	`machine.env machine.pods machine.registries machine.disks machine.time machine.systemDiskEncryption
 	machine.baseRuntimeSpecOverrides machine.features.imageCache machine.network.interfaces machine.network.extraHostEntries
