@@ -22,8 +22,8 @@ import (
 // "v:..." an item by its value, and "." the part itself. A part without any is replaced as a whole.
 type fields = map[string]any
 
-// Already says that want is applied, and that no one has changed its fields since. False means only that a
-// dry run has to tell.
+// Already says whether want is applied to the object have, and nobody has changed its fields since. False does not
+// mean that they differ, only that a dry run has to decide.
 func Already(have, want *kube.Object) bool {
 	owned := ownedOf(have, want.GetAPIVersion())
 	if len(owned) == 0 {
@@ -56,7 +56,7 @@ func ownedOf(have *kube.Object, version string) fields {
 	return nil
 }
 
-// content is an object without what names it, and without its status, which no plan compares.
+// content returns an object without the fields that identify it, and without its status, which no plan compares.
 func content(object map[string]any) map[string]any {
 	out := maps.Clone(object)
 	for _, key := range []string{"apiVersion", "kind", "status"} {
@@ -79,8 +79,9 @@ type comparison struct {
 	builtIn bool // the kind is one of Kubernetes itself
 }
 
-// part compares a part of an object, which is the value of the key name. sent has the fields, and stored
-// their values as the API server keeps them.
+// part says whether an apply would leave the value of the key name unchanged. owned are the fields that bastide
+// manages in that value, sent is what it would apply, stored is sent as the API server would store it, and live is
+// what the cluster has.
 func (c comparison) part(owned fields, name string, sent, stored, live any) bool {
 	if len(owned) == 0 {
 		return c.equal(name, stored, live) || c.leaves(name, sent)
@@ -98,6 +99,7 @@ func (c comparison) part(owned fields, name string, sent, stored, live any) bool
 	return false
 }
 
+// keys does the work of part for a map: each owned key has to be sent again, and each sent key has to be unchanged.
 func (c comparison) keys(owned fields, sent, stored, live map[string]any) bool {
 	for key := range owned {
 		name, _ := strings.CutPrefix(key, "f:")
@@ -131,7 +133,8 @@ func (c comparison) namesNothing(sent, live any) bool {
 	return false
 }
 
-// items compares a list whose items have their own managers. An apply also brings its items into its order.
+// items does the work of part for a list whose items are managed one by one. Their order has to match too, because
+// an apply sorts the items as it sends them.
 func (c comparison) items(owned fields, name string, sent, stored, live []any) bool {
 	at := slices.Repeat([]int{-1}, len(sent)) // in live
 	for key, below := range owned {

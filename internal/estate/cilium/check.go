@@ -12,7 +12,7 @@ import (
 	"bastide/internal/outcome"
 )
 
-// chart is what the rules judge.
+// chart holds the values of Cilium's chart, and the other facts that the rules need to check them.
 type chart struct {
 	estate   *estate.Estate
 	values   map[string]any
@@ -21,12 +21,12 @@ type chart struct {
 
 func (c chart) on(key string) bool { return on(c.values, key) }
 
-// is says whether a value is one of these texts; that of a missing one is <nil>.
+// is says whether the value of a key prints as one of these texts. A missing value prints as <nil>.
 func (c chart) is(key string, texts ...string) bool {
 	return slices.Contains(texts, fmt.Sprint(at(c.values, key)))
 }
 
-// rule is a value that breaks something.
+// rule describes a value of the chart that breaks something, or that deserves a warning.
 type rule struct {
 	key    string
 	broken func(chart) bool
@@ -40,7 +40,8 @@ const remove = "remove the value"
 var needed = []string{"cni.install", "cni.confPath", "cni.binPath", "ipv4.enabled", "k8sServicePort",
 	"cgroup.hostRoot", "ipam.mode"}
 
-// removed names the null that removes a value: its own, or that of a mapping around it.
+// removed returns the key whose null removes the value of key: key itself, or a mapping around it. It returns "" if
+// there is no such null.
 func (c chart) removed(key string) string {
 	m := c.values
 	steps := strings.Split(key, ".")
@@ -154,7 +155,7 @@ func Check(e *estate.Estate, hostPolicies bool) (warnings []string, err error) {
 	return append(warnings, portWarnings(c)...), nil
 }
 
-// portOf reads a port; that of a missing value is 0.
+// portOf reads a value as the number of a port. A missing value gives 0.
 func portOf(value any) (uint16, error) {
 	if value == nil {
 		return 0, nil

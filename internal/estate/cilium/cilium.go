@@ -11,13 +11,14 @@ import (
 	"bastide/internal/estate"
 )
 
-// HostFirewall is the value that makes policies for nodes work.
+// HostFirewall is the key of the chart's value that makes Cilium enforce policies for nodes.
 const HostFirewall = "hostFirewall.enabled"
 
-// PoolLabel is the label by which such policies find the nodes of a pool.
+// PoolLabel is the label by which Cilium's policies for nodes select the nodes of a pool.
 const PoolLabel = "bastide/pool"
 
-// Settings are the values for an estate. Those of the file win over them.
+// Settings returns the values that bastide gives Cilium's chart, each with its reason. Values that the user writes
+// in the estate's file override them.
 func Settings(e *estate.Estate) []estate.Setting {
 	out := []estate.Setting{
 		estate.Set("ipam.mode", "kubernetes", "Kubernetes gives each node its part of network.pods"),
@@ -74,7 +75,7 @@ type Opening struct {
 	Pods        bool // pods use it too
 }
 
-// Openings are the ports for what the values switch on.
+// Openings returns the ports that nodes have to open for the features that the chart's values switch on.
 func Openings(e *estate.Estate) []Opening {
 	v := values(e)
 	out := []Opening{{Name: "health", Protocol: "tcp", First: 4240, Last: 4240}}

@@ -7,6 +7,8 @@ func onEdgeNodes(e *estate.Estate) bool {
 	return e.Public() && e.Edge.Serves() && e.Edge.Proxy == estate.ProxyCilium
 }
 
+// gatewaySettings returns the values with which Cilium serves Gateways. A public estate has no load balancer, so
+// there Cilium's proxy listens on the edge's nodes themselves.
 func gatewaySettings(e *estate.Estate) []estate.Setting {
 	if !e.CiliumGateways() {
 		return nil
@@ -24,7 +26,7 @@ func gatewaySettings(e *estate.Estate) []estate.Setting {
 		estate.Set("envoy.securityContext.capabilities.envoy", []any{"NET_ADMIN", "SYS_ADMIN", "NET_BIND_SERVICE"}, lowPorts))
 }
 
-// gatewayRules are for Gateways that no request would reach.
+// gatewayRules returns the rules that find values with which no request would reach a Gateway.
 func gatewayRules(e *estate.Estate) []rule {
 	const hostNetwork = "gatewayAPI.hostNetwork.enabled"
 	unserved := func(c chart) bool {

@@ -28,8 +28,8 @@ var hubble = []struct {
 	{"hubble.ui.tls.client", "hubble-ui-client-certs", "*.hubble-ui.cilium.io", []string{"hubble.ui.enabled", "hubble.relay.tls.server.enabled"}},
 }
 
-// hubbleSettings make the chart use the certificates of the secrets bundle. It would create new ones
-// in each rendering. If the file sets hubble.tls, the user manages them.
+// hubbleSettings makes the chart use the certificates of the secrets bundle, because the chart would create new
+// ones in each rendering. own are the user's values. If they set hubble.tls, the user manages the certificates.
 func hubbleSettings(own map[string]any) []estate.Setting {
 	if !on(own, "hubble.enabled") {
 		return []estate.Setting{estate.Set("hubble.enabled", false, "set it to true to see the traffic of pods; that costs some memory on each node")}
@@ -39,18 +39,18 @@ func hubbleSettings(own map[string]any) []estate.Setting {
 	}
 	out := []estate.Setting{estate.Set("hubble.tls.auto.enabled", false, "the chart's own certificates would be new in each rendering")}
 	for _, c := range hubble {
-		if wanted(own, c.needs) {
+		if allOn(own, c.needs) {
 			out = append(out, estate.Set(c.key+".existingSecret", c.secret, "its certificate comes from the secrets bundle"))
 		}
 	}
 	return out
 }
 
-func wanted(v map[string]any, needs []string) bool {
+func allOn(v map[string]any, needs []string) bool {
 	return !slices.ContainsFunc(needs, func(key string) bool { return !on(v, key) })
 }
 
-// Certificates lists those that bastide has to create for Hubble.
+// Certificates lists the certificates that bastide has to create for Hubble.
 func Certificates(e *estate.Estate) []Certificate {
 	if !e.Addons.Cilium.On() || at(e.OwnValues(estate.CiliumName), "hubble.tls") != nil {
 		return nil

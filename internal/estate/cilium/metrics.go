@@ -1,7 +1,7 @@
 package cilium
 
-// metrics are the ports of the metrics that the values ask for. The operator and Envoy serve theirs by default, and
-// these open with the agent's or with their own value.
+// metrics returns the ports of the metrics that the values ask for. The operator and Envoy serve metrics by
+// default, but their ports are opened only if the values enable the agent's metrics, or name their own.
 func metrics(v map[string]any) []Opening {
 	var out []Opening
 	all := on(v, "prometheus.enabled")

@@ -9,18 +9,20 @@ import (
 	"bastide/internal/estate"
 )
 
-// Cilium serves node ports and host ports in eBPF, before its own policies for nodes and before Talos's
-// firewall. Only a security group is earlier, and Elastic Metal has none. So Cilium must not serve them at
-// public addresses.
+// Cilium serves node ports and host ports in eBPF, before its own policies for nodes and before Talos's firewall
+// see a packet. Only a security group filters earlier, and Elastic Metal has none. So Cilium must not serve these
+// ports at public addresses.
 const (
 	addressesValue = "nodePort.addresses"
-	// AddressesKey is that value in the agent's configuration.
+	// AddressesKey is the name that nodePort.addresses has in the agent's configuration.
 	AddressesKey = "nodeport-addresses"
 )
 
 // nowhere is an address that no node has (RFC 5737). An empty list would mean an address of each device.
 var nowhere = netip.MustParsePrefix("192.0.2.0/32")
 
+// portSettings returns the values that keep Cilium from serving node ports and host ports at the public addresses
+// of Elastic Metal. In a public estate, the plug-in portmap serves host ports instead, behind the firewalls.
 func portSettings(e *estate.Estate) []estate.Setting {
 	const why = "no firewall would filter node ports and host ports at the public address of Elastic Metal"
 	switch {
@@ -56,7 +58,7 @@ func withoutNetfilter(e *estate.Estate) string {
 // Addresses are the ranges in which agents serve node ports, and host ports without a hostIP.
 type Addresses []netip.Prefix
 
-// Everywhere is what agents do without such ranges.
+// Everywhere returns all addresses, which is where agents serve if their configuration names no ranges.
 func Everywhere() Addresses { return Addresses{netip.MustParsePrefix("0.0.0.0/0")} }
 
 // ParseAddresses reads the value of AddressesKey. What it cannot read counts as every address.
@@ -83,13 +85,14 @@ func (a Addresses) Has(address netip.Addr) bool {
 // Overlaps says whether agents serve at some address of a range.
 func (a Addresses) Overlaps(r netip.Prefix) bool { return slices.ContainsFunc(a, r.Overlaps) }
 
-var closed = []netip.Prefix{nowhere, netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"),
+// nonPublic are the ranges that cannot be reached from the internet.
+var nonPublic = []netip.Prefix{nowhere, netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"),
 	netip.MustParsePrefix("192.168.0.0/16")}
 
-// Public says whether a public address can be among them.
+// Public says whether the ranges can include a public address.
 func (a Addresses) Public() bool {
 	return slices.ContainsFunc(a, func(p netip.Prefix) bool {
-		return !slices.ContainsFunc(closed, func(c netip.Prefix) bool { return c.Bits() <= p.Bits() && c.Contains(p.Addr()) })
+		return !slices.ContainsFunc(nonPublic, func(c netip.Prefix) bool { return c.Bits() <= p.Bits() && c.Contains(p.Addr()) })
 	})
 }
 
@@ -126,7 +129,7 @@ func Overrides(e *estate.Estate) string {
 	return ""
 }
 
-// portWarnings are about values that undo portSettings.
+// portWarnings warns about values of the user that undo what portSettings sets.
 func portWarnings(c chart) []string {
 	if !c.estate.HasMetal() {
 		return nil

@@ -12,11 +12,12 @@ import (
 
 const nativeRange = "ipv4NativeRoutingCIDR"
 
-// routingRules are for values that people bring from clusters in other networks.
+// routingRules returns the rules for native routing and for network devices. People copy such values from clusters
+// in other networks.
 func routingRules(e *estate.Estate) []rule {
 	pods := e.Network.Pods.Prefix
 	write := fmt.Sprintf("set %s to %s, or remove routingMode", nativeRange, pods)
-	// Without its agent for masquerading, Cilium hides a pod's address from all outside of this range.
+	// Without ipMasqAgent, Cilium masquerades all that a pod sends to addresses outside of the native range.
 	decides := func(c chart) bool { return c.is("routingMode", "native") && !c.on("ipMasqAgent.enabled") }
 	foreign := func(c chart) bool {
 		r, err := netip.ParsePrefix(c.nativeRange())
@@ -35,13 +36,13 @@ func routingRules(e *estate.Estate) []rule {
 		{"routingMode", func(c chart) bool { return c.is("routingMode", "native") && e.Public() },
 			"nodes reach each other over the internet, which carries no packets from addresses of pods; only WireGuard does",
 			""},
-		{"devices", func(c chart) bool { return slices.ContainsFunc(c.devices(), unusual) },
+		{"devices", func(c chart) bool { return slices.ContainsFunc(c.devices(), isUnusualDevice) },
 			"bastide gives nodes no such device, and Cilium serves Services only on those that match; " +
 				"without the value it finds them", ""},
 	}
 }
 
-// nativeRange is the range that the agent gets, also by the name of its flag.
+// nativeRange returns the agent's range for native routing, which extraConfig can also set by the name of its flag.
 func (c chart) nativeRange() string {
 	for _, key := range []string{"extraConfig.ipv4-native-routing-cidr", nativeRange} {
 		if value := at(c.values, key); value != nil {
@@ -51,7 +52,7 @@ func (c chart) nativeRange() string {
 	return ""
 }
 
-// devices are the names in that value, which is a list or a text. A + ends the beginning of a name.
+// devices returns the names in the value "devices", which is a list or a text. A name that ends in + is a prefix.
 func (c chart) devices() []string {
 	value := at(c.values, "devices")
 	if value == nil {
@@ -63,4 +64,4 @@ func (c chart) devices() []string {
 // ethernet finds the beginnings of the names that Linux gives to network cards, and exclusions.
 var ethernet = regexp.MustCompile(`^(!|e\+|en|eth)`)
 
-func unusual(device string) bool { return !ethernet.MatchString(device) }
+func isUnusualDevice(device string) bool { return !ethernet.MatchString(device) }

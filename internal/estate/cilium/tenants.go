@@ -9,14 +9,14 @@ import (
 	"bastide/internal/estate"
 )
 
-// policyFlags are the agent's flags that decide whether a policy holds, and for whom.
+// policyFlags are the agent's flags that decide whether policies are enforced, and for which pods.
 var policyFlags = []string{"enable-policy", "policy-audit-mode", "policy-cidr-match-mode",
 	"enable-cilium-clusterwide-network-policy",
 	"enable-source-ip-verification", "enable-k8s-networkpolicy", "label-prefix-file", "labels",
 	"enable-endpoint-lockdown-on-policy-overflow"}
 
-// lockdown matters because a denial takes one entry of a pod's policy map for each identity, and a wide allowance one
-// for all.
+// lockdown is the value that cuts a pod off when its policy map overflows. Without it, the pod could lose denials
+// and keep what they limit: a denial takes one entry for each identity, but a wide allowance only one in all.
 const lockdown = "endpointLockdownOnMapOverflow"
 
 func tenantSettings(e *estate.Estate) []estate.Setting {

@@ -12,9 +12,10 @@ import (
 // BackTo is the annotation of Cilium's DaemonSet that names the older version that it may go back to.
 const BackTo = "bastide/back-to"
 
-// Change says why a running Cilium cannot get another version, and what to do. Both are empty if it
-// can. Its developers test only steps of one minor version, forwards and back. An older version is
-// mostly a mistake: a colleague has upgraded, and this file is old. allowed is the value of BackTo.
+// Change says why a running Cilium cannot go from one version to another, and what to do. Both are empty if it can.
+// Cilium's developers test only steps of one minor version, forwards and back. A step back is mostly a mistake: a
+// colleague has upgraded, and this file is old. So it needs the annotation BackTo, whose value is passed as
+// allowed.
 func Change(from, to, allowed string) (why string, do advice.Advice) {
 	a, err := version.ParseGeneric(strings.TrimPrefix(from, "v"))
 	b, wrong := version.ParseGeneric(to)

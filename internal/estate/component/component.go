@@ -33,14 +33,14 @@ func decode[T any](object map[string]any, what, why string) (*T, *Fault) {
 		return runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(value.(map[string]any), new(T), true)
 	}
 	if path, err := locate(object, read); err != nil {
-		return nil, misfit(path, err, what, why)
+		return nil, decodeFault(path, err, what, why)
 	}
 	out := new(T)
-	return out, misfit("", runtime.DefaultUnstructuredConverter.FromUnstructured(object, out), what, why)
+	return out, decodeFault("", runtime.DefaultUnstructuredConverter.FromUnstructured(object, out), what, why)
 }
 
-// locate finds the innermost value that cannot be decoded. It tries each one alone, because the
-// library's errors have no position.
+// locate returns the path of the innermost value that read cannot decode. It tries each value alone, because the
+// errors of the decoding library have no position.
 func locate(value any, read func(any) error) (path string, err error) {
 	if err = read(value); err == nil {
 		return "", nil
@@ -68,8 +68,9 @@ func locate(value any, read func(any) error) (path string, err error) {
 	return "", err
 }
 
-// misfit rewrites the library's error, which may contain the value.
-func misfit(path string, err error, what, why string) *Fault {
+// decodeFault turns an error of the decoding library into a Fault. It does not keep the error's text, which may
+// contain a secret value.
+func decodeFault(path string, err error, what, why string) *Fault {
 	if err == nil {
 		return nil
 	}
@@ -92,8 +93,8 @@ func misfit(path string, err error, what, why string) *Fault {
 	return &Fault{Path: path, What: "has a value of the wrong kind: " + what + " takes " + wanted + " there", Why: why}
 }
 
-// refused turns the first error of a program's own validation into a fault.
-func refused(list field.ErrorList, why string) *Fault {
+// validationFault turns the first error of a program's own validation into a Fault.
+func validationFault(list field.ErrorList, why string) *Fault {
 	if len(list) == 0 {
 		return nil
 	}

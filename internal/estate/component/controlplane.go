@@ -36,7 +36,7 @@ func AuditPolicy(policy map[string]any) *Fault {
 	if len(internal.Rules) == 0 {
 		return &Fault{Path: "rules", What: "is missing or empty", Why: noStart}
 	}
-	return refused(auditvalidation.ValidatePolicy(&internal), noStart)
+	return validationFault(auditvalidation.ValidatePolicy(&internal), noStart)
 }
 
 // Admission validates the configuration of an admission plug-in. Only PodSecurity publishes its
@@ -62,7 +62,7 @@ func Admission(plugin string, config map[string]any) *Fault {
 		return err
 	}
 	if path, err := locate(config, read); err != nil {
-		return misfit(path, err, "a PodSecurityConfiguration", noStart)
+		return decodeFault(path, err, "a PodSecurityConfiguration", noStart)
 	}
 	raw, err := json.Marshal(config)
 	if err != nil {
@@ -72,7 +72,7 @@ func Admission(plugin string, config map[string]any) *Fault {
 	if err != nil {
 		return &Fault{What: "cannot be read", Why: noStart}
 	}
-	return refused(podsvalidation.ValidatePodSecurityConfiguration(internal), noStart)
+	return validationFault(podsvalidation.ValidatePodSecurityConfiguration(internal), noStart)
 }
 
 // Authorizer validates the webhook of an authorizer.

@@ -7,7 +7,7 @@ import (
 	"bastide/internal/estate"
 )
 
-// Names of those who come in.
+// The names of two parties, as Opening.From shows them.
 const (
 	Admins    = "admins"
 	Everybody = "everybody"
@@ -16,7 +16,7 @@ const (
 var parties = map[party]string{nodes: "nodes", controlPlane: "control plane", admins: Admins,
 	balancer: "load balancers", pods: "pods", world: Everybody}
 
-// Opening is a line of the table, for people.
+// Opening is a row of the firewall's table, in the form that is shown to people.
 type Opening struct {
 	Name  string   `json:"name"`
 	Ports string   `json:"ports"` // such as "tcp 2379-2380"
@@ -24,7 +24,7 @@ type Opening struct {
 	Pools []string `json:"pools"`
 }
 
-// Openings describes the table for all pools.
+// Openings describes the firewall's table for all pools. A row that several pools share is listed once.
 func Openings(e *estate.Estate) []Opening {
 	pools := []string{estate.ControlPlanePool}
 	for _, p := range e.Pools {

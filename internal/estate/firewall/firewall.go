@@ -1,18 +1,6 @@
-// Package firewall has the one table of who may reach which port of which nodes. Security groups,
-// Talos's firewall and Cilium's policies for nodes follow from it. It takes three filters, because
-// Scaleway's security groups filter neither private networks nor Elastic Metal.
-//
-// Cilium's policies name nodes by address and by role, because Cilium knows a node by address only
-// until it has joined. They name no outgoing traffic, because a policy shuts each direction that it
-// names. They are their own add-on, host-firewall, because they need all addresses, and Cilium has
-// to run before that.
-//
-// A change that could shut bastide out is tried. If bastide cannot connect again, it puts a security
-// group's old rules back; after a kill, up does. Elastic Metal has no such way in, so Talos undoes
-// the change after two minutes.
-//
-// Rules grow early and shrink late. A node is admitted before it boots. Its address is released only
-// after the firewalls have forgotten it, because Scaleway may give it to a stranger.
+// A change that could shut bastide out is made on trial. If bastide cannot connect afterwards, it restores the
+// security group's old rules; if bastide is killed first, the next up does. Elastic Metal has no security group, so
+// there Talos itself undoes the change after two minutes.
 package firewall
 
 import (
@@ -34,8 +22,8 @@ type Rule struct {
 	Pods        bool // pods on the node itself use it too; they keep their own addresses
 }
 
-// OnDemand opens Talos's API to admins for as long as it is in force. It is for security groups, and
-// Rules leave that out then.
+// OnDemand returns the rule that opens Talos's API to admins if admin.talosAPI is on demand. A security group has
+// this rule only while the API is needed, so Rules leaves it out.
 func OnDemand(e *estate.Estate) []Rule {
 	if e.Admin.TalosAPI != estate.TalosAPIOnDemand {
 		return nil
@@ -60,7 +48,7 @@ func ToEverybody(e *estate.Estate, pool string) []Rule {
 	})
 }
 
-// party is who comes in.
+// party is a group of senders that a row of the table admits.
 type party int
 
 const (
@@ -72,17 +60,17 @@ const (
 	world                     // everybody
 )
 
-// balancerChecks is the provider's shared range. Nobody has written down where the
-// health checks of a private load balancer come from; a team that runs this layout
-// admits them from here. Nothing outside the provider has such an address, and both
-// ports ask for a certificate or a token.
+// balancerChecks is Scaleway's shared range. It is not documented where the health checks of a private load
+// balancer come from; a team that runs this layout admits them from this range. That is safe, because nothing
+// outside Scaleway has such an address, and the ports of trustd and the API server ask for a certificate or a
+// token.
 var balancerChecks = netip.MustParsePrefix("100.64.0.0/10")
 
-// Rules are the openings of a pool's nodes (estate.ControlPlanePool or a pool's name), given the
-// nodes' addresses. What no rule names is closed.
+// Rules returns the open ports of a pool's nodes. pool is estate.ControlPlanePool or a pool's name, and at has the
+// address of each node. What no rule names is closed.
 //
-// They name every node that has an address, also those that are still to come or about to leave: one
-// may join as soon as it is there, and the other keeps its network until its pods have moved.
+// The rules admit every node that has an address. A new node is included because it may join as soon as it runs,
+// and a leaving node because it needs the network until its pods have moved.
 func Rules(e *estate.Estate, pool string, at map[string]netip.Addr) []Rule {
 	from := ranges(e, at)
 	var out []Rule
@@ -99,8 +87,8 @@ func Rules(e *estate.Estate, pool string, at map[string]netip.Addr) []Rule {
 	return out
 }
 
-// ranges are the addresses that a node sees. In a private estate everybody comes from the private
-// network: admins through the bastion, clients of the API through the load balancer.
+// ranges returns, for each party, the source addresses that a node sees. In a private estate everybody comes from
+// the private network: admins through the bastion, clients of the API through the load balancer.
 func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix {
 	members := map[string]bool{}
 	for _, n := range e.Nodes() {
@@ -109,7 +97,7 @@ func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix
 	for _, n := range e.LeavingVoters() {
 		members[n.Name] = true
 	}
-	voters := each(at, func(node string) bool { return members[node] })
+	voters := singleAddresses(at, func(node string) bool { return members[node] })
 	if !e.Public() {
 		inside := []netip.Prefix{e.Network.CIDR.Masked()}
 		return map[party][]netip.Prefix{
@@ -117,7 +105,7 @@ func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix
 			pods: {e.Network.Pods.Masked()},
 		}
 	}
-	all := each(at, func(string) bool { return true })
+	all := singleAddresses(at, func(string) bool { return true })
 	out := map[party][]netip.Prefix{nodes: all, controlPlane: voters, world: {netip.MustParsePrefix("0.0.0.0/0")}}
 	for _, r := range e.Admin.CIDRs {
 		out[admins] = append(out[admins], r.Masked())
@@ -125,8 +113,8 @@ func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix
 	return out
 }
 
-// each are the addresses of some nodes, each alone and in order.
-func each(at map[string]netip.Addr, wanted func(node string) bool) []netip.Prefix {
+// singleAddresses returns the addresses of the wanted nodes in order, each as a range of one address.
+func singleAddresses(at map[string]netip.Addr, wanted func(node string) bool) []netip.Prefix {
 	var out []netip.Prefix
 	for node, address := range at {
 		if address.IsValid() && wanted(node) {
@@ -137,7 +125,7 @@ func each(at map[string]netip.Addr, wanted func(node string) bool) []netip.Prefi
 	return out
 }
 
-// widest leaves out ranges that another one holds.
+// widest returns the ranges without duplicates, and without those that lie inside another one.
 func widest(from []netip.Prefix) []netip.Prefix {
 	var out []netip.Prefix
 	for i, p := range from {

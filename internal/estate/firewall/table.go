@@ -41,7 +41,7 @@ func table(e *estate.Estate, pool string) []row {
 		// API servers ask kubelets for logs, metrics-server for measurements.
 		{"kubelet", tcp, constants.KubeletPort, constants.KubeletPort, []party{nodes}, true},
 	}
-	rows = append(rows, plugIn(e)...)
+	rows = append(rows, networkPluginRows(e)...)
 	if e.Addons.CloudController.On() && (pool != estate.ControlPlanePool || e.ControlPlane.Workloads) {
 		// its load balancers lead to the ports of Services
 		rows = append(rows, row{"node-ports", tcp, firstNodePort, lastNodePort, []party{balancer}, false})
@@ -68,8 +68,8 @@ func table(e *estate.Estate, pool string) []row {
 	return rows
 }
 
-// plugIn are the ports by which nodes connect their pods.
-func plugIn(e *estate.Estate) []row {
+// networkPluginRows returns the ports that the network plug-in, flannel or Cilium, uses between nodes.
+func networkPluginRows(e *estate.Estate) []row {
 	if !e.Addons.Cilium.On() {
 		return []row{{"vxlan", udp, vxlanPort, vxlanPort, []party{nodes}, false}}
 	}

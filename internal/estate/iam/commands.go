@@ -11,8 +11,8 @@ import (
 	"bastide/internal/outcome/shell"
 )
 
-// functions has every call of scw. Values reach it only as quoted arguments and variables, and none
-// is part of a template.
+// functions holds the shell functions that make every call of scw. Values reach them only as quoted arguments and
+// variables, and are never pasted into their text.
 //
 //go:embed functions.sh
 var functions string
@@ -23,7 +23,8 @@ func (a Application) Commands(newKey bool) []string {
 	return []string{inSubshell(a.Project, a.Region, newKey, a.calls(" "))}
 }
 
-// calls are those of the script's functions. space is what separates rules.
+// calls returns the lines that call the shell functions for the application, its policy and its key. space is put
+// between the arguments of the policy.
 func (a Application) calls(space string) string {
 	rules := []string{"policy"}
 	own := a.Rules()
@@ -49,8 +50,8 @@ func (a Application) calls(space string) string {
 	return shell.Command("application", a.Name, a.For) + "\n" + strings.Join(rules, space) + "\n" + key + "\n"
 }
 
-// inSubshell puts calls behind the functions. A shell reads all of a subshell before it runs any, so
-// a script that was cut does nothing, and no command can read the script as its input.
+// inSubshell returns the shell functions and then the calls, inside a subshell. A shell reads all of a subshell
+// before it runs any of it, so a truncated script does nothing, and no command can read the script as its input.
 func inSubshell(project, region string, newKey bool, calls string) string {
 	return fmt.Sprintf(
 		"(\nset -eu +x # a trace would show keys\nPROJECT=%s REGION=%s NEW_KEY=%t\n\n%s%s\nprintf 'done: "+
@@ -58,7 +59,7 @@ func inSubshell(project, region string, newKey bool, calls string) string {
 		shell.Word(project), shell.Word(region), newKey, functions, calls)
 }
 
-// comment is one line that a shell ignores, whatever the text.
+// comment formats a shell comment. It replaces control characters, so that no text can end the comment's line.
 func comment(format string, words ...any) string {
 	return "# " + strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {

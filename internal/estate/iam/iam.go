@@ -62,7 +62,7 @@ func Needed(e *estate.Estate) []Application {
 		apps = append(apps, secrets(e))
 	}
 	if len(e.Services.Buckets) > 0 {
-		apps = append(apps, application(e))
+		apps = append(apps, objectsUser(e))
 	}
 	if r := e.Services.Registry; r != nil && !r.Public {
 		apps = append(apps, puller(e))
@@ -126,6 +126,8 @@ func products(e *estate.Estate) []product {
 	return used
 }
 
+// bastide returns the application for bastide's own commands. It has full access to the products that the file
+// uses.
 func bastide(e *estate.Estate) Application {
 	a := named(e, "bastide")
 	a.For = "bastide up, destroy and all other commands"
@@ -156,18 +158,18 @@ func bastide(e *estate.Estate) Application {
 	}
 	if reads := secretsRead(e); reads != "" && e.Services.Postgres == nil {
 		if len(e.Services.Secrets) == 0 {
-			a = with(a, "SecretManagerReadOnly", "to find "+reads)
+			a = withGrant(a, "SecretManagerReadOnly", "to find "+reads)
 		}
-		a = with(a, readValues, "to read "+reads)
+		a = withGrant(a, readValues, "to read "+reads)
 	}
 	a.Grants = append(a.Grants, Grant{Set: "ObjectStorageBucketPolicyFullAccess",
 		Why:   "to read and correct a policy that opens a bucket to everybody",
 		Doubt: "Scaleway's lists disagree whether ObjectStorageFullAccess includes it"})
-	return with(a, "SSHKeysFullAccess", "to register admin.sshKeys; without it, add them to the project yourself")
+	return withGrant(a, "SSHKeysFullAccess", "to register admin.sshKeys; without it, add them to the project yourself")
 }
 
-// plans is for checks in CI. It changes nothing, and reads no value in Secret Manager. People who are no admins hold
-// it.
+// plans returns the application for checks in CI. People who are not admins hold its key, so it can change nothing,
+// and read no value in Secret Manager.
 func plans(e *estate.Estate) Application {
 	a := named(e, "ci")
 	a.For = "bastide plan, status and cost in CI: reads only"
@@ -177,9 +179,9 @@ func plans(e *estate.Estate) Application {
 		a.Grants = append(a.Grants, Grant{Set: p.read, Why: p.why})
 	}
 	if e.Services.HasSecrets() || secretsRead(e) != "" {
-		a = with(a, "SecretManagerReadOnly", "to list secrets, without their content")
+		a = withGrant(a, "SecretManagerReadOnly", "to list secrets, without their content")
 	}
-	return with(a, "SSHKeysReadOnly", "to see whether admin.sshKeys are registered")
+	return withGrant(a, "SSHKeysReadOnly", "to see whether admin.sshKeys are registered")
 }
 
 func cloudController(e *estate.Estate) Application {
@@ -194,7 +196,7 @@ func cloudController(e *estate.Estate) Application {
 		{Set: "IPAMReadOnly", Why: "to find the nodes' private addresses"},
 	}
 	if e.HasMetal() {
-		a = with(a, "ElasticMetalReadOnly", "to find those on Elastic Metal")
+		a = withGrant(a, "ElasticMetalReadOnly", "to find those on Elastic Metal")
 	}
 	return a
 }
@@ -211,8 +213,9 @@ func storage(e *estate.Estate) Application {
 	return a
 }
 
-// backup has no right to read or delete, and the estate's bucket keeps versions, so it cannot destroy a snapshot.
-// Its set includes ACLs, though, through which it can read.
+// backup returns the application that uploads snapshots of etcd. It has no right to read or delete, and the
+// estate's bucket keeps versions, so it cannot destroy a snapshot. Its permission set includes ACLs, though, so it
+// can make an object public and then read it.
 func backup(e *estate.Estate) Application {
 	a := named(e, "backup")
 	a.For = "the cluster's snapshots of etcd"
@@ -222,7 +225,8 @@ func backup(e *estate.Estate) Application {
 	return a
 }
 
-func application(e *estate.Estate) Application {
+// objectsUser returns the application with which the user's own programs use the objects in their buckets.
+func objectsUser(e *estate.Estate) Application {
 	a := named(e, "objects")
 	a.For, a.Keep = "the application: objects in its buckets", "a secret of the application"
 	a.Also = alsoOfObjects(e)
@@ -232,6 +236,7 @@ func application(e *estate.Estate) Application {
 	return a
 }
 
+// puller returns the application with which nodes pull images from the estate's private registry.
 func puller(e *estate.Estate) Application {
 	a := named(e, "registry-pull")
 	a.For = fmt.Sprintf("nodes: pulling images from rg.%s.scw.cloud/%s (user nologin, password the secret key)",
@@ -245,7 +250,7 @@ func puller(e *estate.Estate) Application {
 	return a
 }
 
-func with(a Application, set, why string) Application {
+func withGrant(a Application, set, why string) Application {
 	a.Grants = append(a.Grants, Grant{Set: set, Why: why})
 	return a
 }

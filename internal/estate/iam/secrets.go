@@ -8,11 +8,12 @@ import (
 	"bastide/internal/estate"
 )
 
-// readValues is the only set that a condition limits. A condition on the right to list would end all listings.
+// readValues is the permission set for reading the values of secrets. Only this set gets a condition, because a
+// condition on the right to list would make every listing fail.
 const readValues = "SecretManagerSecretAccess"
 
-// secrets is for a program that brings the application's secrets into the cluster. External Secrets lists
-// secrets, reads the number of a version, and then its value.
+// secrets returns the application for a program that copies the user's secrets into the cluster. It needs two
+// permission sets, because External Secrets lists secrets and reads a version's number before it reads the value.
 func secrets(e *estate.Estate) Application {
 	a := named(e, estate.SecretsKeyName)
 	a.For, a.Keep = "a program such as External Secrets: reading the application's secrets",
@@ -29,7 +30,7 @@ func secrets(e *estate.Estate) Application {
 		tests = append(tests, fmt.Sprintf("resource.name.startsWith(%q)", estate.PasswordsPath(e.Name)+"/"))
 		what = append(what, "the passwords of all database users")
 	}
-	// The function policy of the script knows a condition of ours by this form.
+	// The shell function "policy" recognises a condition that bastide wrote by this form.
 	a.Condition = fmt.Sprintf("resource.locality.startsWith(%q) && (%s)", e.Scaleway.Region, strings.Join(tests, " || "))
 	a.Grants = []Grant{
 		{Set: "SecretManagerReadOnly",

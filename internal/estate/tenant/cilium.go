@@ -71,8 +71,8 @@ func label(key string, is metav1.LabelSelectorOperator, values ...string) metav1
 	}
 }
 
-// open lets pods reach what is open of a destination, and denies the rest of it. Without the denial, any
-// NetworkPolicy could open that rest.
+// open lets pods reach the open ports of a destination, and denies its other ports. Without the denial, any
+// NetworkPolicy could open those.
 func (s *ciliumSpec) open(to egress, o opening) {
 	s.allow(to, o)
 	s.denyBut(to, o)
@@ -87,7 +87,8 @@ func (s *ciliumSpec) allow(to egress, o opening) {
 	}
 }
 
-// denyBut denies all of a destination but an opening. A denial has no exceptions, so it lists the other ports.
+// denyBut denies all traffic to a destination except the opening. A denial in Cilium can have no exceptions, so it
+// lists all other ports, and ping.
 func (s *ciliumSpec) denyBut(to egress, o opening) {
 	switch {
 	case o.closed():
@@ -124,7 +125,8 @@ func single(ports []port) []portRange {
 	return out
 }
 
-// allBut are all ports but some, which are sorted.
+// allBut returns the ranges that cover every port of TCP, UDP and SCTP except the given ports, which must be
+// sorted.
 func allBut(ports []port) []portRange {
 	const highest = 65535
 	var out []portRange

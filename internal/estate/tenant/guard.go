@@ -13,20 +13,20 @@ import (
 // guard is a ValidatingAdmissionPolicy with its binding. It makes no exception for admins, because they
 // install what tenants supply.
 type guard struct {
-	name      string
-	resources []admission.NamedRuleWithOperations
-	itself    bool   // the objects have the label, and not their namespaces
-	only      string // a condition for the requests that it judges
-	warns     bool   // it refuses nothing
-	variables []admission.Variable
-	forEach   *admission.ParamKind // the checks have to hold with each object of this kind as params
-	checks    []check
+	name          string
+	resources     []admission.NamedRuleWithOperations
+	labelOnObject bool   // the objects have the label, and not their namespaces
+	only          string // a condition for the requests that it judges
+	warns         bool   // it refuses nothing
+	variables     []admission.Variable
+	forEach       *admission.ParamKind // the checks have to hold with each object of this kind as params
+	checks        []check
 }
 
 // check is an expression in CEL that has to hold, and what the user reads otherwise.
 type check struct{ holds, message string }
 
-// writes matches the creation and each change of some resources of namespaces.
+// writes matches the requests that create or update the given namespaced resources of an API group.
 func writes(group string, resources ...string) admission.NamedRuleWithOperations {
 	return admission.NamedRuleWithOperations{RuleWithOperations: admission.RuleWithOperations{
 		Operations: []admission.OperationType{admission.Create, admission.Update},
@@ -35,7 +35,7 @@ func writes(group string, resources ...string) admission.NamedRuleWithOperations
 	}}
 }
 
-func labelled() *metav1.LabelSelector {
+func hasTenantLabel() *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
 		{Key: estate.TenantLabel, Operator: metav1.LabelSelectorOpExists},
 	}}
@@ -46,10 +46,10 @@ func kindOf(kind string) metav1.TypeMeta {
 }
 
 func (g guard) policy() admission.ValidatingAdmissionPolicy {
-	match := &admission.MatchResources{ResourceRules: g.resources, NamespaceSelector: labelled()}
-	if g.itself { // it matches if the old or the new object has the label
+	match := &admission.MatchResources{ResourceRules: g.resources, NamespaceSelector: hasTenantLabel()}
+	if g.labelOnObject { // it matches if the old or the new object has the label
 		match.NamespaceSelector = nil
-		match.ObjectSelector = labelled()
+		match.ObjectSelector = hasTenantLabel()
 	}
 	spec := admission.ValidatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail), MatchConstraints: match,
 		Variables: g.variables}
@@ -97,7 +97,8 @@ func list(texts ...string) string {
 	return "[" + strings.Join(quoted, ", ") + "]"
 }
 
-// noAnnotation holds if the metadata in now has no annotation that matches a pattern, apart from those that old had.
+// noAnnotation returns a CEL expression that holds if an object has no new or changed annotation whose key matches
+// a pattern. now and old are the expressions for the object after and before the request.
 func noAnnotation(now, old, pattern string) string {
 	return now + `.?metadata.?annotations.orValue({}).all(key, !key.matches(` + strconv.Quote(pattern) + `) ||
 		oldObject != null && ` + old + `.?metadata.?annotations[?key] == ` + now + `.?metadata.?annotations[?key])`

@@ -14,11 +14,12 @@ import (
 // BindingsPolicy is the name of the policy that keeps those who work in a namespace from giving rights to others.
 const BindingsPolicy = prefix + "-bindings"
 
-// memberRole is a role of Kubernetes. The role edit would not do, because many charts have a Role and its binding.
+// memberRole is the built-in ClusterRole that a tenant's members get in their namespace. The role edit would not
+// do, because many charts create a Role and its binding.
 const memberRole = "admin"
 
-// memberSubjects are those who work in a tenant's namespace. A person is bound by their own group, as in all of
-// bastide's bindings, so that the certificate of an earlier namesake gets nothing.
+// memberSubjects returns the groups that work in a tenant's namespace. As in all of bastide's bindings, a person is
+// bound by their personal group, so that the certificate of an earlier person of the same name gets no rights.
 func memberSubjects(e *estate.Estate, t estate.Tenant) []rbac.Subject {
 	groups := slices.Clone(t.Groups)
 	for _, p := range e.People {
@@ -58,7 +59,8 @@ func memberGuards(e *estate.Estate) []guard {
 	return out
 }
 
-// bindingGuard keeps a member from giving rights to people, themselves included. Those would outlast the file's list.
+// bindingGuard keeps a member from giving rights to users or groups, themselves included. Such rights would remain
+// after the person is removed from the estate's file.
 func bindingGuard() guard {
 	const own = "s.kind == 'ServiceAccount' && s.?namespace.orValue('') in ['', request.namespace]"
 	const before = "oldObject != null && s in oldObject.?subjects.orValue([])"

@@ -57,8 +57,9 @@ func priorityGuard(e *estate.Estate) guard {
 	}
 }
 
-// deletionGuard limits the grace period of a deletion or an eviction, which replaces that of the pod. Kubernetes fills
-// in the pod's own before admission, so that one passes: a pod from before the limit can be deleted.
+// deletionGuard limits the grace period of a deletion or an eviction, which overrides that of the pod. If a request
+// names none, Kubernetes fills in the pod's own before admission. That value always passes, so that a pod from
+// before the limit can be deleted.
 func deletionGuard() guard {
 	deletes := writes("", "pods")
 	deletes.Operations = []admission.OperationType{admission.Delete}
@@ -76,7 +77,7 @@ func deletionGuard() guard {
 	}
 }
 
-// Harm is how a pod acts on others.
+// Harm is a setting with which a tenant's pod affects other pods or the upkeep of its node.
 type Harm struct {
 	Why    string
 	Change string // to its manifest, after which admission accepts it
@@ -88,7 +89,7 @@ func Harms(e *estate.Estate, pod core.Pod, defaultClass string) []Harm {
 	var out []Harm
 	spec := pod.Spec
 	if slices.ContainsFunc(affinityTerms(spec.Affinity), func(t core.PodAffinityTerm) bool {
-		return leaves(t, pod.Namespace)
+		return selectsOutside(t, pod.Namespace)
 	}) {
 		out = append(out, Harm{"its affinity decides where the pods of other namespaces run",
 			"remove namespaces and namespaceSelector from its affinity"})
@@ -128,8 +129,8 @@ func affinityTerms(a *core.Affinity) []core.PodAffinityTerm {
 	return terms
 }
 
-// leaves says whether a term can select pods outside a namespace.
-func leaves(term core.PodAffinityTerm, namespace string) bool {
+// selectsOutside says whether a term can select pods outside a namespace.
+func selectsOutside(term core.PodAffinityTerm, namespace string) bool {
 	if slices.ContainsFunc(term.Namespaces, func(name string) bool { return name != namespace }) {
 		return true
 	}

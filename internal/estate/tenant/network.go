@@ -42,6 +42,8 @@ func notIn(namespaces ...string) metav1.LabelSelectorRequirement {
 	return label(namespaceKey, metav1.LabelSelectorOpNotIn, namespaces...)
 }
 
+// networkPolicies returns Cilium's policies for tenants: one common to all, one shared by the tenants that the file
+// does not list, and one for each tenant that it lists.
 func networkPolicies(e *estate.Estate, database netip.AddrPort) []ciliumPolicy {
 	others := ciliumSpec{
 		Description: "for tenants that the file does not list", Subject: pods(ofTenant, notIn(e.Tenants.Names()...)),
@@ -68,7 +70,8 @@ func ownPolicyName(e *estate.Estate, namespace string) string {
 	return prefix + ".others"
 }
 
-// common does not depend on the file. It keeps all ways closed while a namespace moves from one policy to another.
+// common returns the rules for all tenants. They do not depend on the file, so they keep all ways closed while a
+// namespace moves from one policy to another.
 func common() ciliumSpec {
 	s := ciliumSpec{Description: "for all tenants", Subject: pods(ofTenant),
 		Ingress:     []ingress{{Entities: []string{"host"}}}, // the kubelet's probes
@@ -87,7 +90,8 @@ func common() ciliumSpec {
 	return s
 }
 
-// confine adds the rules of a tenant. One without a name stands for all that the file does not list.
+// confine adds the rules of a tenant to a policy. A tenant without a name stands for all tenants that the file does
+// not list.
 func confine(s ciliumSpec, e *estate.Estate, t estate.Tenant, database netip.AddrPort) ciliumSpec {
 	s.toPods(e, t)
 	s.toNodes(e, t)
@@ -97,8 +101,8 @@ func confine(s ciliumSpec, e *estate.Estate, t estate.Tenant, database netip.Add
 	return s
 }
 
-// podsOutside selects the pods outside some namespaces. For tenants that the file does not list, it leaves out all like
-// them.
+// podsOutside selects the pods that are neither in the tenant's namespace nor in those of friends. For the tenants
+// that the file does not list, it leaves out the pods of all such tenants, because they share one policy.
 func podsOutside(e *estate.Estate, t estate.Tenant, friends []string) []selector {
 	if t.Name != "" {
 		return []selector{pods(notIn(append(friends, t.Name)...))}
@@ -111,6 +115,8 @@ func podsOutside(e *estate.Estate, t estate.Tenant, friends []string) []selector
 	return out
 }
 
+// toPods lets a tenant reach its own namespace and those that the file opens to it, and denies other pods. It
+// leaves kube-system to common, which allows only DNS there.
 func (s *ciliumSpec) toPods(e *estate.Estate, t estate.Tenant) {
 	if t.Name != "" {
 		s.allow(egress{Pods: []selector{pods(in(t.Name))}}, opening{all: true})
@@ -123,7 +129,8 @@ func (s *ciliumSpec) toPods(e *estate.Estate, t estate.Tenant) {
 	s.denyBut(egress{Pods: podsOutside(e, t, append(friends, metav1.NamespaceSystem))}, opening{})
 }
 
-// toNodes names entities, because no range matches a node. A control plane node is both remote-node and kube-apiserver.
+// toNodes adds the rules for traffic to nodes. They name Cilium's entities, because no range of addresses matches a
+// node. A control plane node is both remote-node and kube-apiserver.
 func (s *ciliumSpec) toNodes(e *estate.Estate, t estate.Tenant) {
 	var web, api opening
 	if t.Allows(estate.ToEdge) && e.Public() {
@@ -158,7 +165,8 @@ func (s *ciliumSpec) toRanges(e *estate.Estate, all []region) {
 	}
 }
 
-// fromPods admits whole namespaces. The sender's own policy limits the ports.
+// fromPods adds the rules for traffic from pods. It admits whole namespaces, because the sender's own policy limits
+// the ports.
 func (s *ciliumSpec) fromPods(e *estate.Estate, t estate.Tenant) {
 	friends := slices.Clone(t.AllowFrom)
 	if e.Edge.Serves() && !e.Public() && e.Edge.Proxy != estate.ProxyCilium {
@@ -185,7 +193,8 @@ func (s *ciliumSpec) fromPods(e *estate.Estate, t estate.Tenant) {
 	s.IngressDeny = append(s.IngressDeny, ingress{Pods: denied})
 }
 
-// fromProxies admits the proxies that are no pods to Cilium: its own, and those in the network of an edge's node.
+// fromProxies admits the proxies that Cilium does not see as pods, if the estate has them, and denies them
+// otherwise. These are Cilium's own proxy, and proxies in the host network of the edge's nodes.
 func (s *ciliumSpec) fromProxies(e *estate.Estate) {
 	for _, from := range []struct {
 		entity string

@@ -22,7 +22,8 @@ const (
 // noTenants are namespaces that a NetworkPolicy may name, because no tenant is there.
 var noTenants = []string{"kube-system", estate.EdgeNamespace}
 
-// networkPolicyGuard keeps apart the tenants that the file does not list. Cilium's policy cannot.
+// networkPolicyGuard refuses a NetworkPolicy that would connect tenants that the file does not list. Cilium's
+// policy cannot keep these apart, because they all share one.
 func networkPolicyGuard(e *estate.Estate) guard {
 	near := func(direction, peers string) string {
 		return fmt.Sprintf(
@@ -43,8 +44,8 @@ func networkPolicyGuard(e *estate.Estate) guard {
 // anywhere are the ranges for which Cilium needs no identity.
 var anywhere = []string{"0.0.0.0/0", "::/0"}
 
-// rangeGuard protects the other tenants. Each range of any policy becomes an identity, and takes entries in the
-// policy maps of all tenants' pods.
+// rangeGuard refuses ranges of addresses in a tenant's NetworkPolicy, to protect the other tenants. In Cilium each
+// range of any policy becomes an identity, which takes entries in the policy maps of all tenants' pods.
 func rangeGuard() guard {
 	none := func(direction, peers string) string {
 		return fmt.Sprintf(`object.spec.?%s.orValue([]).all(rule, rule.?%s.orValue([]).all(peer,

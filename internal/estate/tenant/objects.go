@@ -16,7 +16,8 @@ import (
 // prefix begins the names of the policies.
 const prefix = "bastide-tenants"
 
-// Objects are those of the add-on. Without the database's address, no rule opens it.
+// Objects returns the Kubernetes objects of the add-on for tenants: their namespaces, policies, quotas and roles.
+// While the database's address is not known, no rule opens the database.
 func Objects(e *estate.Estate, database netip.AddrPort) ([]*unstructured.Unstructured, error) {
 	var all []any
 	for _, name := range e.Tenants.Names() {

@@ -11,13 +11,15 @@ import (
 	"bastide/internal/estate"
 )
 
-// otherGuards are all guards but podGuard.
+// otherGuards returns the guards that every estate with tenants has, apart from podGuard and memberGuards.
 func otherGuards(e *estate.Estate) []guard {
 	return []guard{priorityGuard(e), deletionGuard(), serviceGuard(e), claimGuard(), kindGuard(),
 		managedGuard(), nodeGuard(),
 		networkPolicyGuard(e), rangeGuard(), uselessPolicyWarning(e), namespaceGuard(), unlistedWarning(e)}
 }
 
+// serviceGuard limits a tenant to Services of the type ClusterIP, without an external or reserved address and
+// without Cilium's annotations.
 func serviceGuard(e *estate.Estate) guard {
 	const same = "oldObject != null && object.spec == oldObject.spec || "
 	return guard{name: prefix + "-services", resources: []admission.NamedRuleWithOperations{writes("", "services")},
@@ -36,10 +38,10 @@ func serviceGuard(e *estate.Estate) guard {
 		}}
 }
 
-// hasReservedAddress holds for a Service in the low band of the range, which Kubernetes keeps for fixed addresses: a
-// sixteenth of the range, but from 16 to 256 addresses. Admission runs after the allocation, so it cannot tell whether
-// the user chose the address. Kubernetes allocates from this band last, and gives a dry run the address of the range
-// itself.
+// hasReservedAddress returns a CEL expression that holds for a Service whose address is in the low band of the
+// range. Kubernetes keeps that band for fixed addresses; it is a sixteenth of the range, but from 16 to 256
+// addresses. Admission runs after the allocation, so it cannot tell whether the user chose the address. But
+// Kubernetes allocates from this band last. The range's first address is exempt, because a dry run gets it.
 func hasReservedAddress(services netip.Prefix) string {
 	if !services.Addr().Is4() {
 		return "false"
@@ -51,8 +53,9 @@ func hasReservedAddress(services netip.Prefix) string {
 		int(object.spec.clusterIP.split('.')[3]) < %d`, strconv.Quote(start), strconv.Quote(network), size)
 }
 
-// claimGuard protects the volumes and data of others. Kubernetes gives a claim with the annotation any free volume that
-// it names, whatever its class. An admin may choose a volume for a tenant, for example to restore it.
+// claimGuard keeps a tenant's claims from taking the volumes and data of others. Kubernetes gives a claim with the
+// annotation bind-completed any free volume that it names, whatever its class. An admin may choose a volume for a
+// tenant, for example to restore it.
 func claimGuard() guard {
 	const bound = `.metadata.?annotations[?'pv.kubernetes.io/bind-completed'].hasValue()`
 	const mayBind = ` || authorizer.group('').resource('persistentvolumes').check('update').allowed()`
@@ -83,7 +86,8 @@ var endpointWriters = []string{"system:kube-controller-manager",
 	"system:serviceaccount:kube-system:endpointslice-controller",
 	"system:serviceaccount:kube-system:endpointslicemirroring-controller"}
 
-// kindGuard refuses whole kinds. The metadata of an older object can change, or its finalizers would keep it for ever.
+// kindGuard refuses the kinds of objects that a tenant must not write at all. The metadata of an existing object
+// may still change, because otherwise nobody could remove its finalizers.
 func kindGuard() guard {
 	const resource, group, user = "request.resource.resource", "request.resource.group", "request.userInfo.username"
 	same := "oldObject != null"
@@ -146,8 +150,9 @@ func managedGuard() guard {
 	}
 }
 
-// nodeGuard keeps the work of the scheduler and the kubelet from those who have rights in the namespace alone. A
-// pod's address becomes an endpoint of its Services, and its status can carry annotations.
+// nodeGuard keeps a user who has rights only in the namespace from binding a pod to a node, and from changing a
+// pod's address or annotations through its status. The address matters because it becomes an endpoint of the pod's
+// Services.
 func nodeGuard() guard {
 	everywhere := func(verb, subresource string) string {
 		return fmt.Sprintf("authorizer.group('').resource('pods').subresource(%q).check(%q).allowed()", subresource, verb)
@@ -168,15 +173,18 @@ func hasLabel(object string) string {
 	return fmt.Sprintf("%s.metadata.?labels[?%q].hasValue()", object, estate.TenantLabel)
 }
 
-// namespaceWrites has the subresources, because labels can change with them.
+// namespaceWrites matches writes to namespaces. It includes their subresources, because a write to those can change
+// labels too.
 func namespaceWrites() []admission.NamedRuleWithOperations {
 	rule := writes("", "namespaces", "namespaces/status", "namespaces/finalize")
 	rule.Scope = new(admission.AllScopes)
 	return []admission.NamedRuleWithOperations{rule}
 }
 
+// namespaceGuard lets only an admin of the cluster remove the tenant label. It also refuses that label on system
+// namespaces, and Cilium's annotations on a tenant's namespace.
 func namespaceGuard() guard {
-	return guard{name: prefix + "-namespaces", resources: namespaceWrites(), itself: true, checks: []check{
+	return guard{name: prefix + "-namespaces", resources: namespaceWrites(), labelOnObject: true, checks: []check{
 		{hasLabel("object") + " || " + clusterAdmin,
 			"the label " + estate.TenantLabel + " confines this namespace; only an admin of the cluster removes it"},
 		{fmt.Sprintf("!%s || !(object.metadata.name in %s) && !object.metadata.name.startsWith(%q)", hasLabel("object"),
@@ -187,8 +195,9 @@ func namespaceGuard() guard {
 	}}
 }
 
+// unlistedWarning warns whoever gives the tenant label to a namespace that the file does not list.
 func unlistedWarning(e *estate.Estate) guard {
-	return guard{name: prefix + "-unlisted", resources: namespaceWrites(), itself: true, warns: true,
+	return guard{name: prefix + "-unlisted", resources: namespaceWrites(), labelOnObject: true, warns: true,
 		only: "oldObject == null || !" + hasLabel("oldObject"),
 		checks: []check{{"object.metadata.name in " + list(e.Tenants.Names()...),
 			"the pods of this tenant do not reach each other yet, and it has no quota; list it in tenants.namespaces, " +

@@ -16,13 +16,14 @@ import (
 // PodPolicy is the name of the policies that judge and change pods.
 const PodPolicy = prefix + "-pods"
 
-// Mutates says whether the file's Kubernetes has MutatingAdmissionPolicy as v1, so that pods need not name the sandbox.
+// Mutates says whether the estate's version of Kubernetes has MutatingAdmissionPolicy as v1. If so, admission puts
+// a tenant's pods into the sandbox, and they need not ask for it.
 func Mutates(e *estate.Estate) bool {
 	v, err := version.ParseGeneric(e.Kubernetes.Version)
 	return err == nil && v.AtLeast(version.MajorMinor(1, 36))
 }
 
-// Tolerations are for the taints of the tenants' pools.
+// Tolerations returns the tolerations that a pod needs for the taints of the tenants' pools.
 func Tolerations(e *estate.Estate) []core.Toleration {
 	var out []core.Toleration
 	for _, p := range e.Pools {
@@ -36,7 +37,8 @@ func Tolerations(e *estate.Estate) []core.Toleration {
 	return out
 }
 
-// Placement is what a pod has to say, as YAML, if nothing puts it into the sandbox.
+// Placement returns, as YAML, the fields that put a pod into the sandbox and onto the tenants' pools. The pod's
+// spec needs them unless admission adds them (see Mutates).
 func Placement(e *estate.Estate) string {
 	text := fmt.Sprintf(`runtimeClassName: %s, nodeSelector: {%s: "true"}`, e.Tenants.Runtime, estate.TenantNodeLabel)
 	var all []string
@@ -72,8 +74,8 @@ func asksForHost(c core.Container) bool {
 		slices.ContainsFunc(c.Ports, func(p core.ContainerPort) bool { return p.HostPort != 0 })
 }
 
-// What the level baseline of Pod Security allows. Its label is no protection, because a tenant may be able to change
-// it.
+// These lists are what the level baseline of Pod Security allows. podGuard enforces them itself, because a tenant
+// may be able to change the namespace's label for Pod Security.
 var (
 	capabilities = []string{"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD",
 		"NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP",
@@ -90,7 +92,7 @@ var (
 // runtimeAnnotations configure the sandbox, containerd or the network.
 const runtimeAnnotations = `^dev[.]gvisor[.]|^io[.](katacontainers|containerd|kubernetes[.]cri)|^k8s[.]v1[.]cni[.]cncf[.]io/|` + ciliumAnnotations
 
-// hostChecks refuse each way to ask for the node.
+// hostChecks refuse the fields with which a pod gets access to its node, or chooses its node.
 var hostChecks = []check{
 	{`!variables.spec.?hostNetwork.orValue(false) && !variables.spec.?hostPID.orValue(false) && !variables.spec.?hostIPC.orValue(false)`,
 		"a tenant's pod shares no namespace with its node; remove hostNetwork, hostPID and hostIPC"},
@@ -118,7 +120,8 @@ var hostChecks = []check{
 		"only the scheduler chooses the node of a tenant's pod; remove nodeName"},
 }
 
-// placeChecks keep pods in the sandbox, and on their pools. A workload may leave both to the mutation of its pods.
+// placeChecks keeps a tenant's pods in the sandbox and on the tenants' pools. If admission adds these fields to
+// pods (see Mutates), the template of a workload may leave them out.
 func placeChecks(e *estate.Estate) []check {
 	orLater := func(missing string) string {
 		if !Mutates(e) {
@@ -145,13 +148,15 @@ func placeChecks(e *estate.Estate) []check {
 	}
 }
 
-// podWrites match pods, and the workloads that create them: there a user sees the refusal.
+// podWrites matches writes to pods and to the workloads that create them. Workloads are included so that the user
+// sees the refusal, and not only the controller that creates the pods.
 func podWrites() []admission.NamedRuleWithOperations {
 	return []admission.NamedRuleWithOperations{writes("", "pods", "replicationcontrollers"),
 		writes("apps", "deployments", "replicasets", "statefulsets"), writes("batch", "cronjobs", "jobs")}
 }
 
-// podVariables give the pod, or the template of a workload, to a policy that matches podWrites.
+// podVariables returns the CEL variables by which a policy that matches podWrites reads a pod and the pod template
+// of a workload alike.
 func podVariables() []admission.Variable {
 	template := func(object string) string {
 		return strings.ReplaceAll(`request.kind.kind == 'Pod' ? X :
@@ -165,8 +170,8 @@ func podVariables() []admission.Variable {
 	}
 }
 
-// podGuard judges pods and workloads. An object from before the label, or from before a rule, can be scaled and
-// deleted, but its pods cannot change.
+// podGuard checks a tenant's pods and workloads. An object that is older than the namespace's tenant label, or than
+// a rule, can still be scaled and deleted, but a change of its pod spec has to pass all checks.
 func podGuard(e *estate.Estate) guard {
 	g := guard{
 		name:      PodPolicy,
@@ -215,7 +220,7 @@ func mutation(e *estate.Estate) admission.MutatingAdmissionPolicy {
 	spec := admission.MutatingAdmissionPolicySpec{FailurePolicy: new(admission.Fail),
 		ReinvocationPolicy: admission.IfNeededReinvocationPolicy,
 		MatchConstraints: &admission.MatchResources{ResourceRules: []admission.NamedRuleWithOperations{newPods},
-			NamespaceSelector: labelled()}}
+			NamespaceSelector: hasTenantLabel()}}
 	for _, p := range patches {
 		spec.Mutations = append(spec.Mutations,
 			admission.Mutation{PatchType: admission.PatchTypeJSONPatch, JSONPatch: &admission.JSONPatch{Expression: oneLine(p)}})

@@ -42,8 +42,8 @@ func resourceQuota(namespace string, q estate.Quota) core.ResourceQuota {
 	}
 }
 
-// limitRange has an item for containers and, with a quota, a second one for pods. limitsGuard reads both by their
-// places.
+// limitRange returns a tenant's LimitRange. It has an item for containers and, with a quota, a second one for pods.
+// The order matters, because limitsGuard reads the items by index.
 func limitRange(t estate.Tenant) core.LimitRange {
 	defaults := resourceList(*t.DefaultLimits)
 	least := resourceList(estate.Limits{
@@ -79,7 +79,8 @@ func countQuantity(n int) resource.Quantity {
 	return *resource.NewQuantity(int64(n), resource.DecimalSI)
 }
 
-// sizeQuantity keeps the kind of unit that the file has, because Kubernetes shows it in refusals.
+// sizeQuantity converts a size, and keeps the binary or decimal unit that the file uses, because Kubernetes shows
+// the quantity in its refusals.
 func sizeQuantity(s estate.Size) resource.Quantity {
 	if s%estate.MiB == 0 && s%estate.GB != 0 {
 		return *resource.NewQuantity(int64(s), resource.BinarySI)

@@ -52,8 +52,8 @@ func quotaGuards(t *estate.Tenants) []quotaGuard {
 	return out
 }
 
-// workloadWrites are for the kinds that a user creates, and whose pods a controller creates later. There a refusal
-// would only be an event.
+// workloadWrites matches writes to the kinds that a user creates, and whose pods a controller creates later. These
+// are checked at once, because the user would see a refusal of the pods only as an event.
 func workloadWrites() []admission.NamedRuleWithOperations {
 	return []admission.NamedRuleWithOperations{writes("apps", "deployments", "statefulsets"),
 		writes("batch", "cronjobs", "jobs")}
@@ -160,8 +160,8 @@ func storageGuard() quotaGuard {
 	}}
 }
 
-// eventsGuard stands in for a count, which Kubernetes does not have for events. The cluster's own programs still write
-// theirs.
+// eventsGuard keeps a tenant from writing events, because a ResourceQuota cannot count them. The cluster's own
+// programs can still write events in the tenant's namespace.
 func eventsGuard() quotaGuard {
 	return quotaGuard{reads: "ResourceQuota", guard: guard{
 		name:      EventsPolicy,

@@ -36,14 +36,14 @@ func routeRoles() []rbac.ClusterRole {
 	}
 }
 
-// noRegularExpression holds for a route without such a match. Traefik compiles each one, and one of 4 kB can take 20
-// MB.
+// noRegularExpression holds for a route that matches nothing by a regular expression. Traefik compiles each such
+// expression, and one of 4 kB can take 20 MB of its memory.
 const noRegularExpression = `object.spec.?rules.orValue([]).all(rule, rule.?matches.orValue([]).all(m,
 	([m.?path.orValue({})] + m.?headers.orValue([]) + m.?queryParams.orValue([])).all(part,
 		part.?type.orValue('') != 'RegularExpression')))`
 
-// routeGuard keeps a tenant's routes on its own hosts. The edge's listeners do that too, but in silence, and another
-// Gateway of the owner's may take the routes of any namespace.
+// routeGuard keeps a tenant's routes on the tenant's own hosts. The edge's listeners do that too, but they ignore a
+// route without an error, and another Gateway of the cluster's owner may accept routes from any namespace.
 func routeGuard(g estate.Edge) guard {
 	hosts := map[string][]string{}
 	for _, h := range g.Hosts {

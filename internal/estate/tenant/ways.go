@@ -82,7 +82,7 @@ type port struct {
 	number   int
 }
 
-// opening is what is open of a destination. The zero value is closed.
+// opening says which ports of a destination are open. The zero value is closed.
 type opening struct {
 	all   bool
 	ports []port // sorted
@@ -100,6 +100,7 @@ func openingOf(a estate.Allow) opening {
 	return opening{all: len(ports) == 0}.and(opening{ports: ports})
 }
 
+// and returns the union of two openings.
 func (o opening) and(other opening) opening {
 	ports := slices.Concat(o.ports, other.ports)
 	slices.SortFunc(ports, func(a, b port) int { return cmp.Or(cmp.Compare(a.protocol, b.protocol), a.number-b.number) })
@@ -108,9 +109,9 @@ func (o opening) and(other opening) opening {
 
 func (o opening) closed() bool { return !o.all && len(o.ports) == 0 }
 
-// guardedNodePorts are ports of nodes that stay closed at every address, unless a rule names them. Cilium knows a node
-// only when it has joined. Until then it is a host like any other, whose firewall admits the address of the tenant's
-// node.
+// guardedNodePorts returns the ports of nodes that stay closed at every address, unless a rule names them. Cilium
+// recognises a node only after it has joined. Until then Cilium treats it as any other host, while the new node's
+// firewall already admits the node on which the tenant's pod runs.
 func guardedNodePorts(e *estate.Estate) []port {
 	if e.Public() {
 		return tcpPorts(constants.ApidPort, constants.TrustdPort, constants.DefaultControlPlanePort).ports
@@ -167,8 +168,8 @@ type region struct {
 	open   opening
 }
 
-// regions divide all IPv4 addresses by what a tenant reaches there. A rule opens private addresses only if
-// its range has no others, so 0.0.0.0/0 means the internet.
+// regions divides all IPv4 addresses into ranges by the ports that a tenant reaches there. A rule opens a private
+// range only if the rule's range is not wider than it, so 0.0.0.0/0 opens only the internet.
 func regions(e *estate.Estate, t estate.Tenant, database netip.AddrPort) []region {
 	grants := map[netip.Prefix]opening{}
 	grant := func(r netip.Prefix, open opening) {
@@ -200,11 +201,11 @@ func regions(e *estate.Estate, t estate.Tenant, database netip.AddrPort) []regio
 	for _, p := range all {
 		r := region{prefix: p}
 		for _, other := range all {
-			if smaller(other, p) && !slices.ContainsFunc(r.except, func(x netip.Prefix) bool { return smaller(other, x) }) {
+			if strictlyInside(other, p) && !slices.ContainsFunc(r.except, func(x netip.Prefix) bool { return strictlyInside(other, x) }) {
 				r.except = append(r.except, other)
 			}
 			walled := slices.ContainsFunc(walls, func(wall netip.Prefix) bool {
-				return estate.InRange(p, wall) && smaller(wall, other)
+				return estate.InRange(p, wall) && strictlyInside(wall, other)
 			})
 			if estate.InRange(p, other) && !walled {
 				r.open = r.open.and(grants[other])
@@ -215,4 +216,4 @@ func regions(e *estate.Estate, t estate.Tenant, database netip.AddrPort) []regio
 	return out
 }
 
-func smaller(r, outer netip.Prefix) bool { return r != outer && estate.InRange(r, outer) }
+func strictlyInside(r, outer netip.Prefix) bool { return r != outer && estate.InRange(r, outer) }
