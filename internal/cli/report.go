@@ -128,7 +128,7 @@ func (a *app) logCalls(cmd *cobra.Command) {
 	}
 }
 
-func (a *app) logCall(line string) { a.ui.Notice("debug: " + line) }
+func (a *app) logCall(line string) { a.ui.Notice(outcome.DebugLabel + line) }
 
 // offerSupport says what to send after a change that failed halfway.
 func (a *app) offerSupport(code outcome.Code) {

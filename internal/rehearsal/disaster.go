@@ -40,7 +40,7 @@ type Act struct {
 	Env    []string // variables of the command; $DIR is the folder of the rehearsal
 	Args   []string // of bastide; $ENV is the environment
 	Want   outcome.Code
-	Says   string // optional: words of its messages that show that it ended for the right reason
+	Says   string // optional: a phrase of package outcome, a command or a setting that its messages must have
 
 	Pause    time.Duration // how long the rehearsal waits before this act
 	LoseEdge bool          // first, a node of the edge loses power under load; later acts know it as $EDGE
@@ -91,7 +91,7 @@ http:
 		{Title: "up finds the node as it was", Args: up, Faults: `
 events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},
 	{Name: "maintenance-hijack", Story: "a stranger configures a new node before bastide does", Acts: []Act{
-		{Title: "up gives it no secrets", Args: up, Want: outcome.Failed, Says: "belongs to another cluster", Faults: `
+		{Title: "up gives it no secrets", Args: up, Want: outcome.Failed, Says: outcome.OfAnotherCluster, Faults: `
 events: [{node: $1, event: foreign-certificate}, {node: $1, event: reboot, on: {rpc: Version, node: $1}}]`},
 		{Title: "up continues once the right node is back", Args: up, Faults: `
 events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1, event: reboot}]`}, well},
@@ -99,7 +99,7 @@ events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1,
 			{Title: "the node's firewall turns a pod of the private network away, and admits the bastion", Args: up, Faults: `
 events: [{node: $1, event: pod-hijack}]`}, well}},
 	{Name: "upgrade-rollback", Story: "a node cannot boot the system to which it was upgraded", Acts: []Act{create,
-		{Title: "upgrade stops after one node", Edit: true, Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Failed, Says: "went back to its old system", Faults: `
+		{Title: "upgrade stops after one node", Edit: true, Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Failed, Says: outcome.WentBack, Faults: `
 events: [{node: $1, event: boot-old-version, on: {rpc: Reboot, node: $1}}]`},
 		{Title: "upgrade does not try the same image again", Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Refused}}},
 	{Name: "slow-learner", Story: "etcd takes minutes to accept new members", Nodes: 3, Acts: []Act{

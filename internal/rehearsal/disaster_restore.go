@@ -25,7 +25,7 @@ events: [{node: $1, event: reboot}]`}, nothingLost})}
 		Story: "two of three control plane nodes are gone, and the bucket takes no snapshot",
 		Acts: slices.Concat(newerThanSnapshot, []Act{
 			{Title: "restore deletes no data that it could not save", Args: restoreAll, Want: outcome.Failed,
-				Says: "nothing was deleted", Faults: `
+				Says: outcome.NothingDeleted, Faults: `
 http: [{method: POST, path: "/*/etcd/**", status: 403}, {method: PUT, path: "/*/etcd/**", status: 403}]`},
 			{Title: "the same command works when the bucket is back", Args: restoreAll, Faults: "{}"}, nothingLost})}
 )

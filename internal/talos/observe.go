@@ -156,7 +156,7 @@ func (c *Cluster) stranger(n estate.Node, seen contact) error {
 	do := advice.Say("check that you named the right environment and have its newest secrets bundle: " +
 		"replacing the certificate authorities changes it; nothing was changed")
 	if c.reader != nil {
-		return outcome.Refuse(n.Name+" belongs to another cluster",
+		return outcome.Refuse(n.Name+" "+outcome.OfAnotherCluster,
 			fmt.Sprintf("its certificate is from %s, and your credentials from %s", seen.fingerprint, c.user().Fingerprint()),
 			"check that you named the right environment, and pull its newest folder people from git: "+
 				"replacing the certificate authorities changes that").Because(ErrStranger)
@@ -165,7 +165,7 @@ func (c *Cluster) stranger(n estate.Node, seen contact) error {
 		do = do.And(advice.Sayf("if a stranger configured this server, write its disk again: %s",
 			advice.Up("--reinstall", n.Name)))
 	}
-	return outcome.Refuse(fmt.Sprintf("%s belongs to another cluster", n.Name),
+	return outcome.Refuse(n.Name+" "+outcome.OfAnotherCluster,
 		fmt.Sprintf("its certificate is from %s, and the secrets bundle from %s", seen.fingerprint, c.user().Fingerprint()),
 		do).Because(ErrStranger)
 }

@@ -82,7 +82,7 @@ func (u *upgrade) run(ctx context.Context) error {
 	case u.old == "":
 		return u.annotate(ctx, nil)
 	case u.attempt.Done && u.attempt.Image == u.image:
-		return outcome.Fail(u.node.Name+" could not boot Talos "+u.c.estate.Talos.Version+" and went back to its old system", u.old,
+		return outcome.Fail(u.node.Name+" could not boot Talos "+u.c.estate.Talos.Version+" and "+outcome.WentBack, u.old,
 			advice.Sayf("no other node was upgraded; %s", u.c.tryAgain(u.node.Name)))
 	}
 	return u.run(ctx) // what an earlier run installed was not complete, or another image

@@ -3,6 +3,8 @@ package ui
 import (
 	"io"
 	"strings"
+
+	"bastide/internal/outcome"
 )
 
 // text prints for people, on a terminal or into a log.
@@ -13,7 +15,7 @@ type text struct {
 	raw   io.Writer // standard output without the redactor, for Reveal
 }
 
-const prefix = "bastide: "
+const prefix = outcome.Prefix
 
 func (t *text) result(s string) { t.print(t.out, t.fit(s)) }
 
@@ -40,7 +42,7 @@ func (t *text) Error(err error, resume string) {
 	failures, code := explain(err)
 	for _, f := range failures {
 		for i, line := range strings.Split(f.What, "\n") {
-			head := prefix + t.paint.red("error: ")
+			head := prefix + t.paint.red(outcome.ErrorLabel)
 			if i > 0 && strings.HasPrefix(line, " ") {
 				head = ""
 			}
@@ -57,7 +59,7 @@ func (t *text) Error(err error, resume string) {
 		}
 	}
 	if resume != "" && code != 0 {
-		b.WriteString("  resume: " + resume + "\n")
+		b.WriteString(outcome.ResumeLabel + resume + "\n")
 	}
 	t.print(t.err, b.String())
 }

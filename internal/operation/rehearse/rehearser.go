@@ -136,11 +136,11 @@ func (r *rehearser) run(ctx context.Context, name string, want outcome.Code, arg
 
 // cause is the error in a command's messages. The command to resume stays only if the region does.
 func (r *rehearser) cause(words string) string {
-	if _, failure, found := strings.Cut(words, "bastide: error: "); found {
+	if _, failure, found := strings.Cut(words, outcome.Prefix+outcome.ErrorLabel); found {
 		words = failure
 	}
 	if !r.Keep {
-		words, _, _ = strings.Cut(words, "\n  resume: ")
+		words, _, _ = strings.Cut(words, "\n"+outcome.ResumeLabel)
 	}
 	return words
 }

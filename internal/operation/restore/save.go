@@ -100,7 +100,7 @@ func (r *restore) adviceForUnread(etcd diagnosis.State, unread []string) advice.
 // unlessUnsaved ends the restore, unless the user has said that the present data may be lost.
 func (r *restore) unlessUnsaved(ctx context.Context, why string, do advice.Advice) error {
 	if !r.Unsaved || ctx.Err() != nil {
-		return cmp.Or[error](ctx.Err(), outcome.Fail("nothing was deleted", why, do))
+		return cmp.Or[error](ctx.Err(), outcome.Fail(outcome.NothingDeleted, why, do))
 	}
 	r.User.Notice(why)
 	return nil
