@@ -113,7 +113,7 @@ func TestACustomKindIsNotTakenForKubernetesOwn(t *testing.T) {
 		{"v1", "Service", "a", "b"}:                     "Service a/b",
 		{"example.org/v1", "Thing", "", "b"}:            "Thing b",
 	} {
-		if got := r.distinct(); got != want {
+		if got := r.distinct().String(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

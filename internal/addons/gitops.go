@@ -120,7 +120,7 @@ func (l *Layer) Gift(ctx context.Context, live plan.Live, name string, back bool
 func (g *Gift) missing(ctx context.Context, api *kube.Client, o, have *kube.Object) ([]string, error) {
 	name := refOf(o).String()
 	if have == nil {
-		return []string{name + ": " + plan.ObjectMissing}, nil
+		return []string{name + ": does not exist"}, nil
 	}
 	if !g.known[g.Name].given {
 		seen, err := look(ctx, api, o)

@@ -32,9 +32,9 @@ func namesOf(o *kube.Object) []string {
 	return names
 }
 
-// distinct names an object as String does, but adds the group if Kubernetes has a kind of the same name, as for
+// distinct adds the group to the kind of an object if Kubernetes has a kind of the same name, as for
 // Knative's Service.
-func (r ref) distinct() string {
+func (r ref) distinct() ref {
 	if r.custom() {
 		for known := range scheme.Scheme.AllKnownTypes() {
 			if known.Kind == r.Kind {
@@ -43,7 +43,7 @@ func (r ref) distinct() string {
 			}
 		}
 	}
-	return r.String()
+	return r
 }
 
 // hidden returns the values of objects that a rollout's messages must hide. The names of the add-on's objects and of

@@ -277,17 +277,14 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 				o.Remedy = advice.Sayf("%s, or let bastide manage the object: `%s`", o.Remedy, manage)
 			}
 		case !s.exists:
-			o.Detail = append(o.Detail, name+": "+plan.ObjectMissing)
+			o.AddObject(name+": does not exist", r.planned(plan.ObjectMissing))
 		case len(s.changes) > 0:
 			spec.Objects, spec.Differ = spec.Objects+1, spec.Differ+1
 			for _, change := range s.changes {
-				o.Detail = append(o.Detail, name+" "+change)
-			}
-			if slices.ContainsFunc(s.changes, restarts) {
-				o.Cost = plan.Restart
+				addChange(&o, r, change)
 			}
 		case !s.listed:
-			o.Detail = append(o.Detail, name+": "+plan.ObjectTakenOver)
+			o.AddObject(name+": exists, and becomes part of the add-on", r.planned(plan.ObjectTakenOver))
 		default:
 			spec.Objects++
 		}
@@ -300,6 +297,22 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 	}
 	o.Spec = spec
 	return o, exists
+}
+
+// addChange adds the change of one field to the plan of an add-on.
+func addChange(o *plan.Observed, r ref, change string) {
+	line := r.String() + " " + change
+	if !restarts(change) {
+		o.Detail = append(o.Detail, line)
+		return
+	}
+	o.Cost = plan.Restart
+	o.AddObject(line, r.planned(plan.ObjectRestarts))
+}
+
+// planned is the object as a plan knows it.
+func (r ref) planned(op plan.ObjectOp) plan.Object {
+	return plan.Object{Op: op, Kind: r.Kind, Name: r.String()}
 }
 
 // restarts says whether a change makes a workload replace its pods.

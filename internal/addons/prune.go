@@ -92,17 +92,17 @@ func (l *Layer) leaving(
 		have, spared, err := findLeftover(ctx, api, all, r)
 		switch {
 		case api.Hidden(err) && !kept(r): // only its annotations could save it
-			o.Detail = append(o.Detail, r.distinct()+": "+plan.ObjectDeleted)
-			o.Cost = plan.Restart
+			addDeletion(&o, r)
 			o.Uncompared = append(o.Uncompared, r.String())
 		case err != nil:
 			return err
 		case have == nil:
 		case spared != "":
-			o.Detail = append(o.Detail, r.String()+": "+plan.ObjectStays+spared)
+			stays := r.planned(plan.ObjectStays)
+			stays.Why = spared
+			o.AddObject(r.String()+": stays, because "+spared, stays)
 		default:
-			o.Detail = append(o.Detail, r.distinct()+": "+plan.ObjectDeleted)
-			o.Cost = plan.Restart
+			addDeletion(&o, r)
 		}
 	}
 	if !slices.ContainsFunc(all, func(a addOn) bool { return a.name == name }) {
@@ -113,6 +113,13 @@ func (l *Layer) leaving(
 	}
 	steps[id] = o
 	return nil
+}
+
+// addDeletion adds an object that is deleted to the plan of an add-on.
+func addDeletion(o *plan.Observed, r ref) {
+	r = r.distinct()
+	o.Cost = plan.Restart
+	o.AddObject(r.String()+": is deleted", r.planned(plan.ObjectDeleted))
 }
 
 // prune deletes what left the file, against the order of a rollout: custom resources while their operator

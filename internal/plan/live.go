@@ -29,6 +29,9 @@ type Observed struct {
 	Cost   Disruption
 	Detail []string
 	Why    string // why it has to change, where the names of its attributes do not say it
+	// Objects and Losses say what lines of Detail mean.
+	Objects Objects
+	Losses  []Loss
 	// Uncompared are the parts that a reader could not compare.
 	Uncompared []string
 	// Damage and Repair are the two parts of Broken, if that also says how a person repairs the resource.

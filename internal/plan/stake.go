@@ -10,9 +10,29 @@ import (
 // Stake is what a step takes away from the cluster.
 type Stake struct {
 	Detail  []string      // what is lost, and what the step waits for
+	Losses  []Loss        // the losses among these lines
 	Refusal string        // why the step must not take it; empty if it may
 	Remedy  advice.Advice // what a person can do about the refusal
 }
+
+// Loss is something that a step destroys, for the summary above the question. That summary does not read Detail, so
+// code that names a loss there also has to add a Loss.
+type Loss struct {
+	What  string   // words that the names of nodes follow, such as "emptyDir volumes on"
+	Nodes []string // empty if the step's own name follows
+}
+
+// Join puts the lines and losses of several stakes together, in their order. It leaves out refusals.
+func Join(stakes ...Stake) (all Stake) {
+	for _, s := range stakes {
+		all.Detail = append(all.Detail, s.Detail...)
+		all.Losses = append(all.Losses, s.Losses...)
+	}
+	return all
+}
+
+// Lines is a stake that loses nothing.
+func Lines(lines []string) Stake { return Stake{Detail: lines} }
 
 // Drains says whether an action moves the pods off a running node.
 func (a Action) Drains() bool {
@@ -32,6 +52,7 @@ func (p *Plan) addStakes(live Live) {
 			continue
 		}
 		a.Detail = slices.Concat(a.Detail, stake.Detail)
+		a.Losses = slices.Concat(a.Losses, stake.Losses)
 		if stake.Refusal != "" {
 			a.Op = Refuse
 			a.Disruption = None

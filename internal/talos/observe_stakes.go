@@ -50,9 +50,9 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 		}
 	}
 	for i, a := range actions {
-		stake := plan.Stake{Detail: slices.Concat(held[i].Losses(), c.Edge.Consequences(a.Step.Node, gone...),
-			live.Stakes[a.Step.ID].Detail),
-			Refusal: held[i].refusal, Remedy: held[i].remedy}
+		stake := plan.Join(held[i].Losses(), plan.Lines(c.Edge.Consequences(a.Step.Node, gone...)), live.Stakes[a.Step.ID])
+		stake.Refusal = held[i].refusal
+		stake.Remedy = held[i].remedy
 		if a.Drains() && held[i].Evicts && len(seen.health.alarms()) == 0 {
 			// during an alarm, a user may be unable to delete the pod
 			stake.Refusal, stake.Remedy = held[i].Abandoned()
@@ -65,15 +65,15 @@ func (c *Cluster) observeStakes(ctx context.Context, live *plan.Live, g *bluepri
 }
 
 // foresee says what a reboot or a reset takes from a node. It refuses what would stop the drain.
-func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact, refusal string) ([]string, error) {
+func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact, refusal string) (plan.Stake, error) {
 	api, err := c.Kubernetes()
 	if err != nil {
-		return nil, err
+		return plan.Stake{}, err
 	}
 	defer api.Close()
 	h := c.stakesOf(ctx, api, c.observed, n.Name, f)
 	if alone, remedy := h.Abandoned(); alone != "" && (h.Evicts || f == workload.Wiped) {
-		return nil, outcome.Refuse(refusal, alone, remedy)
+		return plan.Stake{}, outcome.Refuse(refusal, alone, remedy)
 	}
 	if !workload.Serves(h.Node) {
 		return h.Losses(), nil
@@ -81,7 +81,7 @@ func (c *Cluster) foresee(ctx context.Context, n estate.Node, f workload.Impact,
 	if !slices.ContainsFunc(c.observed.known, kube.Node.CordonedHere) { // a check may need the end of that cordon
 		err = c.Drainer.Healthy(ctx, refusal)
 	}
-	return slices.Concat(h.Losses(), c.Edge.Consequences(n.Name), c.Drainer.HealthLines()), err
+	return plan.Join(h.Losses(), plan.Lines(c.Edge.Consequences(n.Name)), plan.Lines(c.Drainer.HealthLines())), err
 }
 
 // nodeStakes are what a node has to lose, by Kubernetes's word and by its Talos configuration.

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
@@ -18,27 +19,27 @@ import (
 func (c *Cluster) find(name string) (estate.Node, error) { return estate.FindNode(c.nodes, name) }
 
 // CanReboot says whether a node may reboot now, with etcd's arithmetic if it is a control plane node.
-func (c *Cluster) CanReboot(ctx context.Context, name string) (detail []string, err error) {
+func (c *Cluster) CanReboot(ctx context.Context, name string) (stake plan.Stake, err error) {
 	n, err := c.find(name)
 	if err != nil {
-		return nil, err
+		return stake, err
 	}
 	h := c.EtcdHealth(ctx)
 	repairs, err := c.withoutDrain(h, name, "rebooted")
 	if err != nil {
-		return nil, err
+		return stake, err
 	}
 	if n.Role == estate.RoleControlPlane {
 		if !repairs {
 			h, err = c.checkQuorum(ctx, n, config.WithReboot)
 		}
-		detail = strings.Split(strings.TrimSpace(h.Picture()), "\n")
+		stake.Detail = strings.Split(strings.TrimSpace(h.Picture()), "\n")
 		if err != nil || repairs {
-			return detail, err
+			return stake, err
 		}
 	}
 	lost, err := c.foresee(ctx, n, workload.Drained, name+" is not rebooted")
-	return append(detail, lost...), err
+	return plan.Join(stake, lost), err
 }
 
 // Reboot moves the node's pods away, restarts it, and waits until it works and takes pods again.

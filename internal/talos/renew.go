@@ -9,28 +9,29 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
 
 // CanReset says whether a node can lose its data now, and what that is. A control plane node also loses
 // its member of etcd, so the others have to do without it.
-func (c *Cluster) CanReset(ctx context.Context, name string) (loses []string, err error) {
+func (c *Cluster) CanReset(ctx context.Context, name string) (stake plan.Stake, err error) {
 	n, err := c.find(name)
 	if err != nil {
-		return nil, err
+		return stake, err
 	}
 	if n.Role == estate.RoleControlPlane {
 		if len(c.controlPlaneNodes()) == 1 {
-			return nil, OnlyMember(name)
+			return stake, OnlyMember(name)
 		}
 		if err := c.spare(ctx, name, name+" is not reset", func(string) {}); err != nil {
-			return nil, err
+			return stake, err
 		}
-		loses = strings.Split(strings.TrimSpace(c.EtcdHealth(ctx).Picture()), "\n")
+		stake.Detail = strings.Split(strings.TrimSpace(c.EtcdHealth(ctx).Picture()), "\n")
 	}
 	lost, err := c.foresee(ctx, n, workload.Wiped, name+" is not reset")
-	return append(loses, lost...), err
+	return plan.Join(stake, lost), err
 }
 
 // Reset deletes a node's data except its configuration and user volumes, and lets it join again. This one request is

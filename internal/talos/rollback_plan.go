@@ -11,16 +11,18 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/talos/config"
 	"bastide/internal/workload"
 )
 
 // Rollback is the way of one node back to the system that it ran before its last upgrade.
 type Rollback struct {
-	From, To string   // versions of Talos
-	Detail   []string // what else changes, and how many votes etcd has
-	Booted   bool     // the node runs that system already
-	Works    bool     // it also works and takes pods, so nothing is left to do
+	From, To string      // versions of Talos
+	Detail   []string    // what else changes, and how many votes etcd has
+	Losses   []plan.Loss // what Detail names as lost
+	Booted   bool        // the node runs that system already
+	Works    bool        // it also works and takes pods, so nothing is left to do
 
 	node estate.Node
 	old  system
@@ -82,7 +84,9 @@ func (c *Cluster) checkPods(ctx context.Context, r *Rollback) error {
 	if alone, remedy := h.Abandoned(); alone != "" && h.Evicts {
 		return outcome.Refuse(r.node.Name+" is not rolled back", alone, remedy)
 	}
-	r.Detail = slices.Concat(r.Detail, h.Losses(), c.Edge.Consequences(r.node.Name))
+	lost := h.Losses()
+	r.Losses = lost.Losses
+	r.Detail = slices.Concat(r.Detail, lost.Detail, c.Edge.Consequences(r.node.Name))
 	return nil
 }
 

@@ -52,6 +52,9 @@ type ActionDocument struct {
 	Detail     []string        `json:"detail,omitempty"` // the difference, line by line; secrets are masked
 
 	NotCompared []string `json:"notCompared,omitempty"` // parts that a reader could not compare
+
+	objects  plan.Objects
+	existing blueprint.Spec
 }
 
 // StrayDocument is a resource with the estate's tags that the file does not explain.
@@ -141,7 +144,15 @@ func (j *jsonPrinter) document(v any) {
 	j.print(j.out, advice.Fill(string(line), escaped(j.environment))+"\n")
 }
 
-func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) { j.document(planDocument(p, bill)) }
+func (j *jsonPrinter) Plan(p plan.Plan, bill *price.Bill) {
+	d := planDocument(p, bill)
+	for i, a := range p.Actions {
+		if j.o.forPage && onlyRemoves(a) { // the page could not tell that from the document
+			d.Actions[i].Disruption = removes
+		}
+	}
+	j.document(d)
+}
 
 func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
@@ -154,7 +165,8 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 		}
 		d.Actions = append(d.Actions, ActionDocument{Step: a.Step.ID, Kind: string(a.Step.Kind), Name: a.Step.Name, Node: a.Step.Node,
 			Op: a.Shown(), Reason: a.Reason, Disruption: a.Disruption, Needs: append([]string{}, a.Step.Needs...),
-			Changes: append([]plan.Change{}, a.Changes...), Detail: a.Detail, NotCompared: a.Uncompared})
+			Changes: append([]plan.Change{}, a.Changes...), Detail: a.Detail, NotCompared: a.Uncompared,
+			objects: a.Objects, existing: a.Existing})
 	}
 	for _, s := range p.Strays {
 		d.Strays = append(d.Strays, StrayDocument{string(s.Kind), s.Step, s.CloudID, s.Name, s.Why})

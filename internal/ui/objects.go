@@ -2,7 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,22 +9,10 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-var objectLine = regexp.MustCompile(`^([A-Z]\S*) \S+: (` + plan.ObjectDeleted + `|` + plan.ObjectMissing + `|` +
-	plan.ObjectTakenOver + `|` + plan.ObjectStays + `.*)$`)
-
-// changeOf returns the kind of the object that a detail is about, and what happens to it. Both are empty if the detail
-// is not about a whole object.
-func changeOf(detail string) (kind, change string) {
-	if m := objectLine.FindStringSubmatch(detail); m != nil {
-		return m[1], m[2]
-	}
-	return "", ""
-}
-
-// countObjects counts the objects of an add-on that have this change.
-func countObjects(a plan.Action, change string) (n int) {
+// countObjects counts the lines about objects that have this operation.
+func countObjects(a plan.Action, op plan.ObjectOp) (n int) {
 	for _, d := range a.Detail {
-		if _, has := changeOf(d); has == change {
+		if a.Objects[d].Op == op {
 			n++
 		}
 	}
@@ -46,51 +33,63 @@ var ordinaryKinds = strings.Fields(
 // mostNamed is how many objects with the same change keep their own lines.
 const mostNamed = 3
 
-// foldKey is the same for details that one line can stand for; empty for one that keeps its own.
-func foldKey(detail string) string {
-	switch kind, change := changeOf(detail); {
-	case strings.HasPrefix(change, plan.ObjectStays):
-		return kind + " " + change
-	case change == plan.ObjectTakenOver, slices.Contains(ordinaryKinds, kind):
-		return change
+// foldKey is the same for objects that one line can stand for. It is zero for an object that keeps its own line.
+func foldKey(o plan.Object) plan.Object {
+	switch {
+	case o.Op == plan.ObjectStays:
+		return plan.Object{Op: o.Op, Kind: o.Kind, Why: o.Why}
+	case o.Op == plan.ObjectTakenOver, o.Op != plan.ObjectRestarts && slices.Contains(ordinaryKinds, o.Kind):
+		return plan.Object{Op: o.Op}
 	}
-	return ""
+	return plan.Object{}
+}
+
+// foldedLine is a line of details, which can stand for several objects.
+type foldedLine struct {
+	text   string
+	object plan.Object // the first one; zero if the line is about none
+	count  int
 }
 
 // folded counts the objects of an add-on that have the same change.
-func folded(a plan.Action) (out []string) {
-	if a.Step.Kind != blueprint.KindAddOn {
-		return a.Detail
-	}
-	kinds := map[string][]string{}
+func folded(a plan.Action) (out []foldedLine) {
+	kinds := map[plan.Object][]string{}
 	for _, d := range a.Detail {
-		kind, _ := changeOf(d)
-		key := foldKey(d)
-		kinds[key] = append(kinds[key], kind)
+		key := foldKey(a.Objects[d])
+		kinds[key] = append(kinds[key], a.Objects[d].Kind)
 	}
-	said := map[string]bool{}
+	said := map[plan.Object]bool{}
 	for _, d := range a.Detail {
-		switch key := foldKey(d); {
-		case key == "" || len(kinds[key]) <= mostNamed:
-			out = append(out, d)
+		object := a.Objects[d]
+		switch key := foldKey(object); {
+		case key == plan.Object{} || len(kinds[key]) <= mostNamed:
+			out = append(out, foldedLine{d, object, 1})
 		case !said[key]:
-			_, change := changeOf(d)
-			out = append(out, foldedLine(change, kinds[key]))
+			out = append(out, foldedLine{foldedText(object, kinds[key]), object, len(kinds[key])})
 			said[key] = true
 		}
 	}
 	return out
 }
 
-const areDeleted = " objects are deleted: "
-
-func foldedLine(change string, kinds []string) string {
-	if why, stays := strings.CutPrefix(change, plan.ObjectStays); stays {
-		return tally(kinds) + " stay, each because " + why
+func foldedText(first plan.Object, kinds []string) string {
+	if first.Op == plan.ObjectStays {
+		return tally(kinds) + " stay, each because " + first.Why
 	}
-	many := map[string]string{plan.ObjectDeleted: areDeleted, plan.ObjectMissing: " objects do not exist: ",
-		plan.ObjectTakenOver: " objects exist, and become part of the add-on: "}
-	return fmt.Sprint(len(kinds), many[change], tally(kinds))
+	many := map[plan.ObjectOp]string{
+		plan.ObjectDeleted:   " objects are deleted: ",
+		plan.ObjectMissing:   " objects do not exist: ",
+		plan.ObjectTakenOver: " objects exist, and become part of the add-on: ",
+	}
+	return fmt.Sprint(len(kinds), many[first.Op], tally(kinds))
+}
+
+// foldedDetail is the Detail of an action, with one line for many objects that have the same change.
+func foldedDetail(a plan.Action) (lines []string) {
+	for _, l := range folded(a) {
+		lines = append(lines, l.text)
+	}
+	return lines
 }
 
 // tally counts kinds, in the order in which they first occur.
@@ -121,10 +120,13 @@ func pluralOf(kind string) string {
 	return kind + "s"
 }
 
+// removes is what screens call the disruption of an add-on that only removes.
+const removes plan.Disruption = "removal"
+
 // onlyRemoves says that an add-on disrupts by what it deletes, and replaces no pods. JSON calls that a restart too.
 func onlyRemoves(a plan.Action) bool {
 	return a.Step.Kind == blueprint.KindAddOn && a.Disruption == plan.Restart && countObjects(a, plan.ObjectDeleted) > 0 &&
-		!slices.ContainsFunc(a.Detail, func(d string) bool { return strings.Contains(d, " spec.template.") })
+		countObjects(a, plan.ObjectRestarts) == 0
 }
 
 // deletesNothing says that an add-on leaves the file, and its objects stay or belong to another one.

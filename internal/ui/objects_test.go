@@ -1,7 +1,10 @@
 package ui
 
 import (
-	"fmt"
+	"bytes"
+	"encoding/json"
+	"io"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -9,11 +12,15 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-func numbered(n int, format string) (out []string) {
+// addObjects adds lines about n objects, as the observer of add-ons does. Their number replaces # in format.
+func addObjects(o *plan.Observed, n int, op plan.ObjectOp, kind, format string) {
+	const why = "deleting it deletes data"
+	words := map[plan.ObjectOp]string{plan.ObjectDeleted: "is deleted", plan.ObjectStays: "stays, because " + why,
+		plan.ObjectTakenOver: "exists, and becomes part of the add-on"}
 	for i := range n {
-		out = append(out, fmt.Sprintf(format, i))
+		name := kind + " " + strings.ReplaceAll(format, "#", strconv.Itoa(i))
+		o.AddObject(name+": "+words[op], plan.Object{Op: op, Kind: kind, Name: name, Why: why})
 	}
-	return out
 }
 
 // planSays checks the output of a plan for some texts. One that begins with ! must not be there.
@@ -35,13 +42,18 @@ func removal(name string, harm plan.Disruption, detail ...string) plan.Action {
 }
 
 func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
-	detail := numbered(21, "CustomResourceDefinition kind%d.example.org: stays, because deleting it deletes data")
-	detail = append(detail, "Namespace web: stays, because deleting it deletes data", "Ingress web/a: is deleted")
+	var o plan.Observed
+	addObjects(&o, 21, plan.ObjectStays, "CustomResourceDefinition", "kind#.example.org")
+	addObjects(&o, 1, plan.ObjectStays, "Namespace", "web")
+	addObjects(&o, 1, plan.ObjectDeleted, "Ingress", "web/a")
 	for _, kind := range []string{"Deployment", "NetworkPolicy", "Secret", "Gateway", "Service.serving.knative.dev"} {
-		detail = append(detail, numbered(5, kind+" web/n%d: is deleted")...)
+		addObjects(&o, 5, plan.ObjectDeleted, kind, "web/n#")
 	}
+	detail := o.Detail
 	update := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects to delete", Have: "48", Want: "0"}, detail...)
+	update.Existing = blueprint.AddOn{Old: 48}
 	for _, a := range []plan.Action{removal("web", plan.Restart, detail...), update} {
+		a.Objects = o.Objects
 		p := plan.Plan{Estate: "shop", Actions: []plan.Action{a}}
 		for _, o := range []Options{{}, {Markdown: true}} {
 			planSays(t, o, p, "21 CustomResourceDefinitions stay", "11 objects are deleted: 1 Ingress, 5 Deployments, 5 NetworkPolicies",
@@ -53,13 +65,33 @@ func TestObjectsWithTheSameChangeAreCounted(t *testing.T) {
 		planSays(t, Options{Verbose: true}, p, append([]string{"!restart"}, detail...)...)
 		planSays(t, Options{JSON: true}, p, append([]string{`"disruption":"restart"`}, detail...)...)
 	}
-	update.Detail = append(update.Detail, "Deployment web/web spec.template.spec.containers[0].image: a -> b")
+	o.AddObject("Deployment web/web spec.template.spec.containers[0].image: a -> b",
+		plan.Object{Op: plan.ObjectRestarts, Kind: "Deployment"})
+	update.Detail = o.Detail
+	update.Objects = o.Objects
 	planSays(t, Options{}, plan.Plan{Actions: []plan.Action{update}}, "restarts:")
 }
 
+func TestThePageOfAPlanCallsARemovalARemoval(t *testing.T) {
+	var o plan.Observed
+	addObjects(&o, 1, plan.ObjectDeleted, "Service", "web/old")
+	a := removal("web", plan.Restart, o.Detail...)
+	a.Objects = o.Objects
+	var recorded bytes.Buffer
+	_, page := Record(Options{Out: io.Discard, Err: io.Discard}, &recorded)
+	page.Plan(plan.Plan{Actions: []plan.Action{a}}, nil)
+	var d PlanDocument
+	if err := json.Unmarshal(recorded.Bytes(), &d); err != nil || d.Rows()[0].Disruption != "removal" {
+		t.Errorf("%v: %s", err, &recorded)
+	}
+}
+
 func TestARenamedAddOnNeitherCreatesNorDeletes(t *testing.T) {
+	var o plan.Observed
+	addObjects(&o, 4, plan.ObjectTakenOver, "ConfigMap", "web/n#")
 	renamed := updated(blueprint.KindAddOn, "site", plan.None, plan.Change{Attribute: "objects", Have: "0", Want: "4"},
-		numbered(4, "ConfigMap web/n%d: exists, and becomes part of the add-on")...)
+		o.Detail...)
+	renamed.Objects = o.Objects
 	p := plan.Plan{Estate: "shop", Actions: []plan.Action{renamed, removal("apps", plan.None)}}
 	planSays(t, Options{}, p, "takes over 4 objects", "no object is deleted", "nothing is lost", "!new", "!deletes:")
 	p.Actions[0].Changes[0].Want = "5"

@@ -25,11 +25,12 @@ func (d PlanDocument) rows(words func(plan.Action) (why string, details []string
 	for _, a := range d.Actions {
 		if a.Op != plan.Keep && a.Op != plan.NotCompared {
 			actions = append(actions, plan.Action{Step: blueprint.Step{Kind: blueprint.Kind(a.Kind), Name: a.Name}, Op: a.Op,
-				Reason: a.Reason, Disruption: a.Disruption, Changes: a.Changes, Detail: a.Detail})
+				Reason: a.Reason, Disruption: a.Disruption, Changes: a.Changes, Detail: a.Detail,
+				Objects: a.objects, Existing: a.existing})
 		}
 	}
 	ops := []plan.Op{plan.Refuse, plan.Unknown, plan.Delete, plan.Update, plan.Create, plan.Wait}
-	harm := []plan.Disruption{plan.Drain, plan.Reboot, plan.Restart, plan.Brief, plan.None}
+	harm := []plan.Disruption{plan.Drain, plan.Reboot, removes, plan.Restart, plan.Brief, plan.None}
 	slices.SortStableFunc(actions, func(a, b plan.Action) int {
 		return cmp.Or(slices.Index(ops, a.Op)-slices.Index(ops, b.Op),
 			slices.Index(harm, a.Disruption)-slices.Index(harm, b.Disruption),

@@ -65,6 +65,7 @@ func TestANewNodeIsOneRowAndCountsAsOne(t *testing.T) {
 		image:                      updated(blueprint.KindAddOn, "storage", plan.None, objects, entry, image),
 		"1 to create, 1 to update": updated(blueprint.KindAddOn, "mine", plan.None, objects, entry),
 	} {
+		addOn.Existing = blueprint.AddOn{Objects: 12, Differ: 1}
 		p := plan.Plan{Estate: "shop", Actions: append(nodeSteps("shop-web-4", true), addOn)}
 		if screen := onTerminal(func(out Printer) { out.Plan(p, nil) }); !strings.Contains(screen, want) {
 			t.Errorf("%q is missing:\n%s", want, screen)

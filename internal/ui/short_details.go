@@ -2,9 +2,9 @@ package ui
 
 import (
 	"cmp"
-	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"bastide/internal/plan"
@@ -14,12 +14,16 @@ import (
 // brief is the reason and the details of an action, without what only a program needs.
 func brief(a plan.Action) (why string, lines []string) {
 	taken := countObjects(a, plan.ObjectTakenOver)
-	a.Detail = folded(a)
+	a.Detail = foldedDetail(a)
 	switch {
 	case onlyCreates(a):
 		return newValues(a), a.Detail
 	case a.Op != plan.Update:
-		return reason(a), slices.DeleteFunc(details(a), func(l string) bool { return counts.MatchString(l) })
+		why = reason(a)
+		if a.Op != plan.Create {
+			a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), onlyCounts)
+		}
+		return why, details(a)
 	}
 	var said []string
 	if !a.OnlyDiffers() {
@@ -66,53 +70,57 @@ func newValues(a plan.Action) string {
 	return strings.Join(values, ", ")
 }
 
-// counts matches the lines that compare only digests or numbers of objects.
-var counts = regexp.MustCompile(`^(configuration: sha256:|objects: \d)`)
+// onlyCounts reports whether a change compares only digests or numbers of objects.
+func onlyCounts(c plan.Change) bool {
+	digests := c.Attribute == "configuration" && strings.HasPrefix(c.Have, "sha256:")
+	return c.Unknown == "" && (digests || c.Attribute == blueprint.ObjectsAttribute && c.Have != "")
+}
 
 // inWords says a change whose values would tell a reader nothing. The text is empty if the details say it.
 // taken counts the objects that exist already and join an add-on.
 func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) {
-	var have, differ, want int
-	_, _ = fmt.Sscanf(c.Have, "%d, %d to change", &have, &differ)
-	_, _ = fmt.Sscanf(c.Want, "%d", &want)
+	have, _ := a.Existing.(blueprint.AddOn)
 	some := func(n int, one, many string) string {
 		if n <= 0 {
 			return ""
 		}
 		return Plural(n, one, many)
 	}
-	switch string(a.Step.Kind) + " " + c.Attribute {
-	case "machine configuration":
+	switch attributeOf(a.Step.Kind, c.Attribute) {
+	case attributeOf(blueprint.KindMachine, "configuration"):
 		if c.Unknown != "" {
 			return "its configuration may change: " + c.Unknown, true
 		}
 		return "its configuration changes", true
-	case "add-on objects":
-		of := " of " + Plural(have, "object", "objects")
-		text = join(some(differ, of[1:]+" changes", of[1:]+" change"),
-			some(want-have-taken, "object is new", "objects are new"))
+	case attributeOf(blueprint.KindAddOn, blueprint.ObjectsAttribute):
+		want, _ := strconv.Atoi(c.Want)
+		of := " of " + Plural(have.Objects, "object", "objects")
+		text = join(some(have.Differ, of[1:]+" changes", of[1:]+" change"),
+			some(want-have.Objects-taken, "object is new", "objects are new"))
 		if taken > 0 {
 			text = join(text, "takes over "+Plural(taken, "object", "objects"))
 		}
 		return text, true
-	case string(blueprint.KindRecipients) + " keys": // a digest of the keys of the admins, whom the plan names
+	case attributeOf(blueprint.KindRecipients, "keys"): // a digest of the keys of the admins, whom the plan names
 		return "", true
-	case "add-on objects to delete":
-		return some(have, "object leaves", "objects leave"), true
-	case "add-on hooks to run":
-		return some(have, "hook runs", "hooks run"), true
-	case "kubernetes-nodes labels or taints differ":
+	case attributeOf(blueprint.KindAddOn, blueprint.OldObjectsAttribute):
+		return some(have.Old, "object leaves", "objects leave"), true
+	case attributeOf(blueprint.KindAddOn, blueprint.HooksAttribute):
+		return some(have.Hooks, "hook runs", "hooks run"), true
+	case attributeOf(blueprint.KindKubernetesNodes, blueprint.RelabelAttribute):
 		return "", len(a.Detail) > 0
-	case "kubernetes-nodes ready":
+	case attributeOf(blueprint.KindKubernetesNodes, "ready"):
 		more := without(c.Want, c.Have)
 		return "waits for " + strings.Join(more, ", ") + " to be Ready", len(more) > 0
-	case string(blueprint.KindEtcdMembers) + " voters", string(blueprint.KindLBBackend) + " servers":
+	case attributeOf(blueprint.KindEtcdMembers, "voters"), attributeOf(blueprint.KindLBBackend, "servers"):
 		gets := without(c.Want, c.Have)
 		loses := without(c.Have, c.Want)
 		return join(headed(c.Attribute+" added: ", gets), headed(c.Attribute+" removed: ", loses)), c.Unknown == ""
 	}
 	return "", false
 }
+
+func attributeOf(kind blueprint.Kind, attribute string) string { return string(kind) + " " + attribute }
 
 func headed(head string, words []string) string {
 	if len(words) == 0 {

@@ -43,15 +43,23 @@ func busyPlan() plan.Plan {
 	}
 	resized := plan.Change{Attribute: "type", Have: "PLAY2-NANO", Want: "PLAY2-MICRO"}
 	gone := blueprint.RemovedNode{Node: "shop-db-1", Parts: []blueprint.RemovedPart{{Kind: blueprint.KindVolume}}}
+	losing := updated(blueprint.KindServer, "shop-web-1", plan.Reboot, resized,
+		"lost: the data in emptyDir volumes of shop/web-1 (cache)", "lost: a new kind of thing")
+	losing.Losses = []plan.Loss{{What: "emptyDir volumes on"}, {What: "a new kind of", Nodes: []string{"thing"}}}
+	web := updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"},
+		`ConfigMap web/a data.b: "{\"size\":\"1\"}" -> "{\"size\":\"2\",\"c\":\...`, `ConfigMap web/a data.c: none -> "one\ntwo\n"`,
+		`Deployment web/web spec.template.spec.priority: 1 -> 2`, "Service web/old: is deleted")
+	web.Existing = blueprint.AddOn{Objects: 12, Differ: 1}
+	web.Objects = plan.Objects{
+		web.Detail[2]: {Op: plan.ObjectRestarts, Kind: "Deployment", Name: "Deployment web/web"},
+		web.Detail[3]: {Op: plan.ObjectDeleted, Kind: "Service", Name: "Service web/old"},
+	}
 	p.Actions = append(p.Actions,
-		updated(blueprint.KindServer, "shop-web-1", plan.Reboot, resized, "lost: the data in emptyDir volumes of shop/web-1 (cache)",
-			"lost: a new kind of thing"),
+		losing,
 		updated(blueprint.KindServer, "shop-web-2", plan.Reboot, resized),
 		updated(blueprint.KindKubernetesNodes, "shop", plan.None, plan.Change{Attribute: "ready", Have: "shop-cp-1", Want: "shop-cp-1 shop-web-4"}),
 		updated(blueprint.KindLBBackend, "shop-api", plan.Brief, plan.Change{Attribute: "servers", Have: "172.16.0.4", Want: "172.16.0.4 172.16.0.5"}),
-		updated(blueprint.KindAddOn, "web", plan.Restart, plan.Change{Attribute: "objects", Have: "12, 1 to change", Want: "12"},
-			`ConfigMap web/a data.b: "{\"size\":\"1\"}" -> "{\"size\":\"2\",\"c\":\...`, `ConfigMap web/a data.c: none -> "one\ntwo\n"`,
-			`Deployment web/web spec.template.spec.priority: 1 -> 2`, "Service web/old: is deleted"),
+		web,
 		plan.Action{Step: step(blueprint.KindRemovedNode, "shop-db-1", "shop-db-1", gone), Op: plan.Delete, Disruption: plan.Drain,
 			Reason: "it is not in the file any more", Detail: []string{"deleted with all its data: shop-db-1 (20GB)"}})
 	return p

@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -55,9 +57,7 @@ func stakesOf(p plan.Plan) (s stakes) {
 		case !s.deleted(a):
 			others = append(others, a)
 		}
-		for _, d := range folded(a) {
-			s.lost(a, d)
-		}
+		s.lost(a)
 	}
 	for _, text := range deletedResources(others, p.Having(plan.Delete)) {
 		s.add(deletes, text, "")
@@ -112,36 +112,22 @@ func (s *stakes) deleted(a plan.Action) bool {
 	return true
 }
 
-// losses are the beginnings of details that name a loss on a node, and their summaries.
-var losses = [][2]string{
-	{plan.LostPartitions, "all data in the partitions of"},
-	{plan.LostUserVolumes, "user volumes of"},
-	{plan.LostLocalVolumes, "local PersistentVolumes on"},
-	{plan.LostHostPaths, "hostPath volumes on"},
-	{plan.LostEmptyDirs, "emptyDir volumes on"},
-	{plan.LostEphemeralVolumes, "ephemeral volumes on"},
-	{plan.LostBarePods, "pods without a controller on"},
-	{plan.LostManualSettings, "what was set by hand on"},
-	{plan.LostUnknown, "perhaps more, which could not be read, on"},
-	{plan.LostWork, "the work of unfinished pods on"},
-}
-
-// lost reads a line of details. It repeats a loss that it does not know.
-func (s *stakes) lost(a plan.Action, detail string) {
-	i := slices.IndexFunc(losses, func(l [2]string) bool { return strings.HasPrefix(detail, l[0]) })
-	object, deleted := strings.CutSuffix(detail, ": "+plan.ObjectDeleted)
-	if n, _, many := strings.Cut(detail, areDeleted); many {
-		object, deleted = n+" objects of "+a.Step.Name, true
+// lost adds what the details of an action name as lost or deleted.
+func (s *stakes) lost(a plan.Action) {
+	for _, loss := range a.Losses {
+		s.add(loses, loss.What, cmp.Or(strings.Join(loss.Nodes, ", "), a.Step.Name))
 	}
-	switch {
-	case i >= 0:
-		s.add(loses, losses[i][1], a.Step.Name)
-	case deleted && a.Op != plan.Delete:
-		s.add(deletes, "", object)
-	case strings.HasPrefix(detail, "lost"):
-		s.add(loses, strings.TrimLeft(detail[len("lost"):], ":, "), "")
-	case strings.Contains(detail, " is deleted on "):
-		s.add(loses, strings.Replace(detail, " is deleted on ", " on ", 1), "")
+	if a.Op == plan.Delete {
+		return // the summary names the whole add-on
+	}
+	for _, l := range folded(a) {
+		switch {
+		case l.object.Op != plan.ObjectDeleted:
+		case l.count > 1:
+			s.add(deletes, "", fmt.Sprintf("%d objects of %s", l.count, a.Step.Name))
+		default:
+			s.add(deletes, "", l.object.Name)
+		}
 	}
 }
 

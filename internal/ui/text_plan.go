@@ -144,7 +144,7 @@ func disruption(a plan.Action) string {
 	case a.Disruption == plan.None:
 		return "no disruption"
 	case onlyRemoves(a):
-		return "removal"
+		return string(removes)
 	}
 	return string(a.Disruption)
 }

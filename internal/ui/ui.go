@@ -132,6 +132,8 @@ type Options struct {
 	Redactor *Redactor
 	// Heartbeat is optional.
 	Heartbeat *Heartbeat
+
+	forPage bool // the JSON goes to the page of --report
 }
 
 // Detect sets the options that depend on the streams and the environment variables.

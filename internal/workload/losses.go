@@ -13,27 +13,26 @@ import (
 )
 
 // Losses says, in lines and by name, what the impact takes from the node.
-func (c Contents) Losses() []string {
-	lines := slices.Concat(c.diskLosses(), c.podLosses())
+func (c Contents) Losses() plan.Stake {
+	all := []plan.Stake{c.diskLosses(), c.podLosses()}
 	if c.Evicts {
-		lines = append(lines, c.tenants.planLines(c.pods)...)
+		all = append(all, plan.Lines(c.tenants.planLines(c.pods)))
 	}
 	if c.Impact == Deleted {
-		lines = append(lines, listLine(plan.LostManualSettings, c.setByHand())...)
-		lines = append(lines, unknownLine("its labels and taints", c.nodeErr)...)
+		all = append(all, loss("lost, because the file does not set it:", c.setByHand(), "what was set by hand on"),
+			unknownLoss("its labels and taints", c.nodeErr))
 	}
-	lines = append(lines, unknownLine("its pods could not be listed", c.PodsErr)...)
+	all = append(all, unknownLoss("its pods could not be listed", c.PodsErr))
 	if c.Impact > Drained {
-		lines = append(lines, unknownLine("its PersistentVolumes", c.VolumesErr)...)
-		lines = append(lines, unknownLine("its user volumes", c.DisksErr)...)
+		all = append(all, unknownLoss("its PersistentVolumes", c.VolumesErr), unknownLoss("its user volumes", c.DisksErr))
 	}
-	return lines
+	return plan.Join(all...)
 }
 
 // diskLosses lists the data that would outlast a reboot, and does not outlast the impact.
-func (c Contents) diskLosses() []string {
+func (c Contents) diskLosses() plan.Stake {
 	if c.Impact <= Drained {
-		return nil
+		return plan.Stake{}
 	}
 	var partitions []string
 	if c.Impact == Wiped {
@@ -45,16 +44,16 @@ func (c Contents) diskLosses() []string {
 		}
 		return v.HostPath.Path
 	})
-	return slices.Concat(
-		listLine(plan.LostPartitions, partitions),
-		listLine(plan.LostUserVolumes, c.userVolumes()),
-		listLine(plan.LostLocalVolumes, c.lostVolumes()),
-		listLine(plan.LostHostPaths, hostPaths),
+	return plan.Join(
+		loss("lost: all data in the partitions", partitions, "all data in the partitions of"),
+		loss("lost: the data in the user volumes", c.userVolumes(), "user volumes of"),
+		loss("lost: the data in the local PersistentVolumes", c.lostVolumes(), "local PersistentVolumes on"),
+		loss("lost: the data in hostPath volumes of", hostPaths, "hostPath volumes on"),
 	)
 }
 
 // podLosses lists what ends with the pods of the node.
-func (c Contents) podLosses() []string {
+func (c Contents) podLosses() plan.Stake {
 	leaves := func(p pod) bool { return c.Evicts && !p.stays() }
 	emptyDirs := c.volumesOf(func(p pod, v core.Volume) string {
 		if v.EmptyDir == nil || isDriverSocket(p, v) || p.finished() {
@@ -78,12 +77,13 @@ func (c Contents) podLosses() []string {
 	pinned := namesOf(c.pods, func(p pod) bool {
 		return leaves(p) && !p.finished() && p.controller() != "" && p.pinned(c.volumes)
 	})
-	return slices.Concat(
-		listLine(plan.LostEmptyDirs, emptyDirs),
-		listLine(plan.LostEphemeralVolumes, ephemeral),
-		listLine(plan.LostBarePods, uncontrolled),
-		listLine(plan.LostWork, interrupted),
-		listLine("no other node can run the pods", pinned),
+	return plan.Join(
+		loss("lost: the data in emptyDir volumes of", emptyDirs, "emptyDir volumes on"),
+		loss("lost: the data in ephemeral volumes of", ephemeral, "ephemeral volumes on"),
+		loss("lost with their logs, because they have no controller: the pods", uncontrolled,
+			"pods without a controller on"),
+		loss("interrupted before their work is done: the pods", interrupted, "the work of unfinished pods on"),
+		plan.Lines(listLine("no other node can run the pods", pinned)),
 	)
 }
 
@@ -95,12 +95,21 @@ func listLine(text string, names []string) []string {
 	return []string{text + " " + strings.Join(slices.Sorted(slices.Values(names)), ", ")}
 }
 
-// unknownLine is a line that says what could not be read. Without an error there is no line.
-func unknownLine(what string, err error) []string {
-	if err == nil {
-		return nil
+// loss is a line that names what is lost, with its words for the summary of the plan. Without names nothing is lost.
+func loss(text string, names []string, summary string) plan.Stake {
+	if len(names) == 0 {
+		return plan.Stake{}
 	}
-	return []string{fmt.Sprintf("%s %s: %s", plan.LostUnknown, what, causeOf(err))}
+	return plan.Stake{Detail: listLine(text, names), Losses: []plan.Loss{{What: summary}}}
+}
+
+// unknownLoss says what could not be read, and so may be lost. Without an error it is empty.
+func unknownLoss(what string, err error) plan.Stake {
+	if err == nil {
+		return plan.Stake{}
+	}
+	return loss("not known, so this list is not complete:", []string{fmt.Sprintf("%s: %s", what, causeOf(err))},
+		"perhaps more, which could not be read, on")
 }
 
 // volumesOf lists pods with some of their volumes, such as "shop/web (cache)". name returns what to call a volume, or

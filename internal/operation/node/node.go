@@ -25,7 +25,7 @@ type Action struct {
 	Verdict                string // like Question, it is a format that gets the node's name
 
 	// refuses what etcd would not survive
-	Can func(c *talos.Cluster, ctx context.Context, node string) (detail []string, err error)
+	Can func(c *talos.Cluster, ctx context.Context, node string) (plan.Stake, error)
 	Do  func(c *talos.Cluster, ctx context.Context, node string, say func(text string)) error
 }
 
@@ -64,10 +64,11 @@ func (a Action) Run(ctx context.Context, e operation.Env, node string, drain tim
 			d := diagnosis.Of(v.Etcd)
 			return nil, outcome.Refuse(node+" is left alone", d.What, d.Advice.And(advice.Say("nothing was changed")))
 		}
-		detail, err := a.Can(v.Cluster, ctx, node)
+		stake, err := a.Can(v.Cluster, ctx, node)
 		step := blueprint.Step{ID: blueprint.ID(blueprint.KindPower, node), Kind: blueprint.KindPower, Name: node, Node: node}
 		p := plan.Plan{Estate: v.Estate.Name, Place: v.Graph.Place,
-			Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.Drain, Reason: a.Reason, Detail: detail}}}
+			Actions: []plan.Action{{Step: step, Op: plan.Update, Disruption: plan.Drain, Reason: a.Reason,
+				Detail: stake.Detail, Losses: stake.Losses}}}
 		return &operation.Proposal{Title: a.Verb + " " + node, Plan: p,
 			Resume: e.Command() + " " + shell.Word(node) + operation.DrainFlag(drain), Question: fmt.Sprintf(a.Question, node),
 			Show: func() { e.User.ShowPlan(v.Estate, p, nil) },

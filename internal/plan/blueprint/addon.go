@@ -18,6 +18,13 @@ type AddOn struct {
 	Install string
 }
 
+// The attributes of an add-on.
+const (
+	ObjectsAttribute    = "objects"
+	OldObjectsAttribute = "objects to delete"
+	HooksAttribute      = "hooks to run"
+)
+
 // Kind is the kind of step that applies an add-on.
 func (AddOn) Kind() Kind { return KindAddOn }
 
@@ -27,8 +34,8 @@ func (a AddOn) Attributes() []Attribute {
 	if a.Differ > 0 {
 		objects += fmt.Sprintf(", %d to change", a.Differ)
 	}
-	return []Attribute{inPlace("objects", objects), routine("objects to delete", strconv.Itoa(a.Old)),
-		routine("hooks to run", strconv.Itoa(a.Hooks))}
+	return []Attribute{inPlace(ObjectsAttribute, objects), routine(OldObjectsAttribute, strconv.Itoa(a.Old)),
+		routine(HooksAttribute, strconv.Itoa(a.Hooks))}
 }
 
 // profiles adds the profiles that nodes need to become ready, or the others.

@@ -166,8 +166,11 @@ func (s EtcdMembers) Attributes() []Attribute {
 
 func (s KubernetesNodes) Attributes() []Attribute {
 	return []Attribute{inPlace("ready", strings.Join(s.Ready, " ")), routine("cordoned", strings.Join(s.Cordoned, " ")),
-		routine("labels or taints differ", strings.Join(s.Relabel, " "))}
+		routine(RelabelAttribute, strings.Join(s.Relabel, " "))}
 }
+
+// RelabelAttribute lists the nodes whose labels or taints are not as the file says.
+const RelabelAttribute = "labels or taints differ"
 
 // BlocksMailAttribute is the attribute of a security group that says whether it blocks outgoing mail.
 const BlocksMailAttribute = "blocks mail"
