@@ -1,0 +1,70 @@
+package stories
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"bastide/internal/cli"
+	"bastide/internal/outcome/problem"
+)
+
+// follows runs a command of bastide that reports problems, finds the first one with a cause, and runs the field
+// "command" of that problem as a person would paste it. It answers the questions with yes.
+func follows(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 3 {
+		ts.Fatalf("usage: follows CAUSE bastide COMMAND [ARGUMENT...]")
+	}
+	execute(ts, append(args[1:], "--output", "json"))
+	for _, p := range problemsIn(ts, ts.ReadFile("stdout")) {
+		if p.Cause != args[0] {
+			continue
+		}
+		if p.Command == "" {
+			ts.Fatalf("the problem %s has no command", p.Cause)
+		}
+		ts.Logf("following %s", p.Command)
+		ts.Check(ts.Exec("sh", "-ec", p.Command+consent(p.Command)))
+		return
+	}
+	ts.Fatalf("there is no problem with the cause %s", args[0])
+}
+
+// problemsIn reads the last document that status, maintain or doctor has printed.
+func problemsIn(ts *testscript.TestScript, output string) []problem.Document {
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	last := []byte(lines[len(lines)-1])
+	var d struct {
+		Type         string
+		Causes, News []problem.Document
+		Checks       []struct{ Findings []problem.Document }
+	}
+	ts.Check(json.Unmarshal(last, &d))
+	all := append(d.Causes, d.News...)
+	for _, check := range d.Checks {
+		all = append(all, check.Findings...)
+	}
+	if d.Type == "round" { // the list of that name in a status has only sentences
+		var round struct{ Problems []problem.Document }
+		ts.Check(json.Unmarshal(last, &round))
+		all = append(all, round.Problems...)
+	}
+	return all
+}
+
+// consent returns the flags that answer the questions of a command.
+func consent(line string) (flags string) {
+	words := strings.Fields(line)
+	cmd, _, err := cli.Commands().Find(words[1:])
+	if words[0] != "bastide" || err != nil {
+		return ""
+	}
+	if cmd.Flag("yes") != nil {
+		flags += " --yes"
+	}
+	if cmd.Flag("confirm") != nil {
+		flags += " --confirm scene"
+	}
+	return flags
+}
