@@ -12,6 +12,7 @@ package alert
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"time"
 
@@ -135,7 +136,11 @@ func (r Round) item(source string, a Alert, ends time.Time) Item {
 		"role": string(a.Role),
 	}
 	if cause, known := problem.Named(cmp.Or(a.Cause, a.Name)); known {
-		annotations["runbook_url"] = cause.Link()
+		annotations["runbook"] = cause.Link()
+		// Receivers make a link of this one, so it has to be a web address.
+		if link, err := url.Parse(cause.Link()); err == nil && link.IsAbs() {
+			annotations["runbook_url"] = cause.Link()
+		}
 	}
 	for name, text := range annotations {
 		if text != "" {

@@ -221,6 +221,20 @@ func TestMessage(t *testing.T) {
 	}
 }
 
+func TestAnAlertLinksToItsEntryInTheManual(t *testing.T) {
+	to := alerttest.Webhook(t)
+	off := alertOf(problem.NodeDownAlert, "web-1", problem.Warning)
+	off.Cause = problem.NodeOff.String()
+	hurried().Send(t.Context(), found(off), []alert.Receiver{{Kind: alert.Webhook, URL: to.URL}})
+	a := to.Messages()[0].Alerts[0].Annotations
+	if !strings.HasSuffix(a["runbook"], "docs/problems.md#node-off") {
+		t.Errorf("the annotations are %v", a)
+	}
+	if link, has := a["runbook_url"]; has && !strings.HasPrefix(link, "http") {
+		t.Errorf("runbook_url is %q, which is no web address", link)
+	}
+}
+
 func TestErrorsNameNoAddress(t *testing.T) {
 	elsewhere := alerttest.Webhook(t)
 	mux := http.NewServeMux()

@@ -142,14 +142,14 @@ you stop it. In a cron job, use status with its exit code and --metrics.`,
 
 // printChanges says which problems began, and which ended.
 func (a *app) printChanges(changes []string, r status.Reading) {
-	var document any // nil if nothing was read
+	var document *ui.Status // nil if nothing was read
 	if !r.Failed() {
-		document = r.Status
+		document = &r.Status
 	}
 	a.ui.Result("watch", withTime(time.Now(), changes), struct {
 		Problems []string          `json:"problems"`
 		Causes   []problem.Problem `json:"causes"`
-		Status   any               `json:"status,omitempty"`
+		Status   *ui.Status        `json:"status,omitempty"`
 	}{append([]string{}, r.Problems...), append([]problem.Problem{}, r.Causes...), document})
 }
 

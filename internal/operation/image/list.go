@@ -48,7 +48,8 @@ func ListAll(ctx context.Context, s *session.Session) (*images.List, error) {
 	if err := cmp.Or(cloudErr, storeErr); err != nil {
 		return nil, err
 	}
-	out := images.Pin(s.Estate.With(estate.Roster{PlainDisk: inv.PlainDisk(s.Estate.Talos),
+	cloud.LearnTypes(ctx, inv)
+	out := images.Pin(s.Estate.With(estate.Roster{Unlisted: inv.Unlisted, PlainDisk: inv.PlainDisk(s.Estate.Talos),
 		Door: blueprint.DoorOf(s.Estate, inv.Booked())}), inv, objects)
 	var nodes []talos.Running
 	notAsked := ""

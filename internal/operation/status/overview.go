@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/shell"
 	"bastide/internal/ui"
 )
 
@@ -34,6 +36,6 @@ func (o *Overview) Add(path string, s ui.Status, err error) {
 		state = "problem: " + s.Causes[0].Text()
 		code = outcome.Failed
 	}
-	o.Rows = append(o.Rows, []string{path, s.Estate, nodes, state})
+	o.Rows = append(o.Rows, []string{path, s.Estate, nodes, advice.Fill(state, shell.Path(path))})
 	o.Code = max(o.Code, code)
 }
