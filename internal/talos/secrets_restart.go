@@ -159,8 +159,9 @@ func (c *Cluster) RestartAddOns(
 func (c *Cluster) restartAddOn(ctx context.Context, api *kube.Client, o *kube.Object, tenants workload.Tenants,
 	value string, say func(text string)) error {
 	const annotation = "bastide/secrets"
+	// This is a warning, because a rotation shows its other messages only while it runs.
 	leaveToUser := func(why string) {
-		say("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
+		c.tell("restart the pods of " + o.GetName() + " in " + o.GetNamespace() + " yourself: " + why)
 	}
 	isEdgeProxy := o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName
 	switch mode := rolloutModeOf(o); {
