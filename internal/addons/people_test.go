@@ -32,6 +32,14 @@ var changesBeyondARestart = []string{
 	`{"metadata":{"labels":null}}`,
 	`{"metadata":{"annotations":{"other":"annotation"}}}`,
 	`{"metadata":{"finalizers":["example.org/keep"]}}`,
+	`{"metadata":{"managedFields":[{}]}}`,
+	labelOwnedBy("false-controller"),
+}
+
+// labelOwnedBy is a patch that changes no value, and makes a manager the owner of the label app.
+func labelOwnedBy(manager string) string {
+	return `{"metadata":{"managedFields":[{"manager":"` + manager + `","operation":"Apply","apiVersion":"apps/v1",` +
+		`"fieldsType":"FieldsV1","fieldsV1":{"f:metadata":{"f:labels":{"f:app":{}}}}}]}}`
 }
 
 func TestAnOperatorOnlyRestartsWorkloads(t *testing.T) {
@@ -44,6 +52,7 @@ func TestAnOperatorOnlyRestartsWorkloads(t *testing.T) {
 	kinds := []string{"deployments", "statefulsets", "daemonsets"}
 	for _, kind := range kinds {
 		c.create("/apis/apps/v1/namespaces/shop/"+kind, "{metadata: {name: web, labels: {app: web}}, spec: {"+workloadSpec+"}}")
+		c.admit("", http.MethodPatch, "/apis/apps/v1/namespaces/shop/"+kind+"/web", labelOwnedBy("bastide"))
 	}
 
 	const probe = "{metadata: {name: " + rbac.RestartPolicy + "}}"

@@ -92,7 +92,9 @@ var nonPublic = []netip.Prefix{nowhere, netip.MustParsePrefix("10.0.0.0/8"), net
 // Public says whether the ranges can include a public address.
 func (a Addresses) Public() bool {
 	return slices.ContainsFunc(a, func(p netip.Prefix) bool {
-		return !slices.ContainsFunc(nonPublic, func(c netip.Prefix) bool { return c.Bits() <= p.Bits() && c.Contains(p.Addr()) })
+		return !slices.ContainsFunc(nonPublic, func(c netip.Prefix) bool {
+			return c.Bits() <= p.Bits() && c.Contains(p.Addr())
+		})
 	})
 }
 

@@ -19,6 +19,11 @@ const RestartPolicy = "bastide-operator-restart"
 // restartable are the resources that `kubectl rollout restart` patches.
 const restartable = "daemonsets deployments statefulsets"
 
+// keepsOwners says that a request takes no field from a manager that has applied it. bastide leaves a field alone that
+// a controller owns, so a false owner would keep up from changing it.
+const keepsOwners = "dyn(oldObject).metadata.?managedFields.orValue([]).all(entry, entry.operation != 'Apply' || " +
+	"entry in dyn(object).metadata.?managedFields.orValue([]))"
+
 // restartPolicy applies to each person who may patch a workload but not update it. It lists no names, so it stays the
 // same when operators come and go, and no order of changes can leave a person with the right and without the limit.
 func restartPolicy() []runtime.Object {
@@ -29,6 +34,7 @@ func restartPolicy() []runtime.Object {
 		// The API server itself changes these fields and this annotation with the pod template.
 		sameExcept("metadata", "annotations", "generation", "managedFields"),
 		sameExcept("metadata.?annotations.orValue({})", "deprecated.daemonset.template.generation"),
+		keepsOwners,
 		sameExcept("spec", "template"),
 		sameExcept("spec.template", "metadata"),
 		sameExcept("spec.template.metadata", "annotations"),

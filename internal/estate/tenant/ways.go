@@ -201,7 +201,9 @@ func regions(e *estate.Estate, t estate.Tenant, database netip.AddrPort) []regio
 	for _, p := range all {
 		r := region{prefix: p}
 		for _, other := range all {
-			if strictlyInside(other, p) && !slices.ContainsFunc(r.except, func(x netip.Prefix) bool { return strictlyInside(other, x) }) {
+			if strictlyInside(other, p) && !slices.ContainsFunc(r.except, func(x netip.Prefix) bool {
+				return strictlyInside(other, x)
+			}) {
 				r.except = append(r.except, other)
 			}
 			walled := slices.ContainsFunc(walls, func(wall netip.Prefix) bool {
