@@ -12,11 +12,11 @@ import (
 	"go.yaml.in/yaml/v4/plugin/limit"
 )
 
-// Options say how one kind of file differs.
+// Options adapt the reading to one kind of file.
 type Options struct {
-	// RepeatedKeys stay in their mappings.
+	// RepeatedKeys keeps a key that a mapping has twice, instead of refusing it.
 	RepeatedKeys bool
-	// ManyKeys lifts the limit of a mapping's keys. JSON needs none; Node.Decode does.
+	// ManyKeys lifts the limit on the keys of a mapping. The function JSON needs no limit, but Node.Decode does.
 	ManyKeys bool
 	// Kubernetes lets a merge key replace the keys above it, as Helm and kubectl do. In YAML, own keys always win.
 	Kubernetes bool
@@ -34,7 +34,8 @@ func (o Options) Documents(data []byte) ([]*yaml.Node, error) {
 	return f.documents, err
 }
 
-// CheckAliases refuses only a text whose aliases add too much. It is for a file that another library judges.
+// CheckAliases refuses a text whose aliases would expand to too much, and ignores every other mistake. It is for a
+// file that another library parses and validates.
 func CheckAliases(data []byte) error {
 	if !bytes.Contains(data, []byte("*")) {
 		return nil
@@ -53,6 +54,7 @@ type file struct {
 	ordinary  bool // every parser of YAML finds these documents in the text
 }
 
+// read decodes and parses a text. It accepts bytes that are not UTF-8 only outside of keys and values.
 func (o Options) read(data []byte) (file, error) {
 	text, err := decode(data)
 	if err != nil {
@@ -70,7 +72,8 @@ func (o Options) read(data []byte) (file, error) {
 	return f, nil
 }
 
-// parse refuses keys and values that contain forbidden.
+// parse reads the documents of a JSON or YAML text, expands them, and drops the empty ones. It refuses a key or a
+// value that contains the text forbidden, unless that is empty.
 func (o Options) parse(text []byte, forbidden string) (file, error) {
 	f := file{text: text}
 	all, isJSON, err := jsonDocuments(text)

@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// Limits of all files. The library's time grows with the square of the depth and of the keys of one
-// mapping, and each level of aliases multiplies the size.
+// These limits hold for all files. They are needed because the YAML library's time grows with the square of the
+// depth and of the number of keys in a mapping, and because each level of aliases multiplies the size.
 const (
 	mostDepth       = 100     // lists and mappings inside one another
 	mostKeys        = 4096    // of one mapping
@@ -19,7 +19,7 @@ const (
 	mostAliasBytes  = 8 << 20
 )
 
-// size is that of a node after expansion.
+// size measures a node after its aliases are expanded.
 type size struct{ values, bytes, depth int }
 
 // expansion replaces aliases and merge keys by copies, and checks the result.
@@ -45,6 +45,8 @@ func tooManyAliasesAt(n *yaml.Node, limit string) *Error {
 	return e
 }
 
+// expand replaces the aliases and merge keys in a node and below it, checks the limits, and returns the node's
+// size.
 func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 	if n.Kind == yaml.AliasNode {
 		return x.alias(n, depth)
@@ -81,6 +83,7 @@ func (x *expansion) expand(n *yaml.Node, depth int) (size, error) {
 	return total, nil
 }
 
+// alias replaces an alias by a copy of its anchor's value, unless that would exceed a limit.
 func (x *expansion) alias(n *yaml.Node, depth int) (size, error) {
 	s, complete := x.anchors[n.Alias]
 	x.added.values += s.values
@@ -161,7 +164,8 @@ func (x *expansion) mapping(n *yaml.Node) error {
 	return nil
 }
 
-// notReplaced leaves out the keys that a merge key below them has too.
+// notReplaced returns a mapping's own keys and values without those that a merge key further down also sets. For
+// each source, above says how many nodes of own come before its merge key.
 func notReplaced(own, sources []*yaml.Node, above []int) []*yaml.Node {
 	until := map[string]int{}
 	for i, source := range sources {
@@ -178,7 +182,7 @@ func notReplaced(own, sources []*yaml.Node, above []int) []*yaml.Node {
 	return kept
 }
 
-// merge adds to a mapping the keys of others that it lacks.
+// merge adds to a mapping the keys of the sources that it lacks. If several sources have a key, the last one wins.
 func merge(n *yaml.Node, sources []*yaml.Node) {
 	if len(sources) == 0 {
 		return

@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// jsonDocuments reads a text that is JSON objects and nothing else. The parser of YAML refuses
-// some of JSON: one object after another, and the escapes of emoji.
+// jsonDocuments reads a text that consists of JSON objects only; isJSON is false for any other. It is needed
+// because the YAML parser refuses some JSON: one object after another, and the escapes of emoji.
 func jsonDocuments(text []byte) (all []*yaml.Node, isJSON bool, err error) {
 	if !bytes.HasPrefix(bytes.TrimLeft(text, " \t\n"), []byte("{")) {
 		return nil, false, nil
@@ -54,6 +54,7 @@ func (r *jsonReader) place() {
 	}
 }
 
+// node reads the next JSON value as a YAML node, with its line and column.
 func (r *jsonReader) node(depth int) (*yaml.Node, error) {
 	r.place()
 	n := &yaml.Node{Kind: yaml.ScalarNode, Line: r.line, Column: r.column}

@@ -11,7 +11,8 @@ const (
 	typeASpace = "type the space after the colon or the dash again; web pages often have a no-break space there"
 )
 
-// falseSpace finds a key or an item that YAML reads as text, because no space follows its mark.
+// falseSpace matches a key's colon or an item's dash that is followed by a no-break space. YAML reads such a line
+// as plain text.
 var falseSpace = regexp.MustCompile(`^ *(- +)*(-|[\w./-]+:)\x{a0}`)
 
 // pasteMistakes are what editors and web pages put into a text. They get messages of their own, because the parser's

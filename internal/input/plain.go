@@ -13,7 +13,7 @@ import (
 // without aliases, merge keys and empty documents. Values stay on their lines.
 func Plain(data []byte) ([]byte, error) { return Options{}.Plain(data) }
 
-// Plain is the function of that name, with these options.
+// Plain converts a text as the function Plain does, but with these options.
 func (o Options) Plain(data []byte) ([]byte, error) {
 	f, err := o.read(data)
 	if err != nil || f.ordinary {
@@ -22,8 +22,9 @@ func (o Options) Plain(data []byte) ([]byte, error) {
 	return Encode(f.documents), nil
 }
 
-// Encode writes documents in flow style, and each value on its line if it can. The library's encoder would
-// put words such as yes in quotes, which Helm and kubectl then read as text.
+// Encode writes documents in flow style, and keeps each value on its original line if it can. It does not use the
+// library's encoder, which would quote words such as yes, so that Helm and kubectl would read text instead of a
+// boolean.
 func Encode(documents []*yaml.Node) []byte {
 	w := writer{line: 1}
 	for i, d := range documents {
@@ -98,7 +99,8 @@ func tagOf(n *yaml.Node) string {
 	return "!<" + escaped.String() + "> "
 }
 
-// scalar is the text of a scalar, with quotes unless some parser reads it as more than text.
+// scalar returns a scalar as YAML. It is quoted, unless some parser would read the original as a number, a boolean
+// or null.
 func scalar(n *yaml.Node) string {
 	switch {
 	case !typed(n):

@@ -1,5 +1,5 @@
-// Package input reads the files that users write: the estate file, patches, values, manifests and bundles.
-// It takes what editors save, and refuses what would lose a value or use up the machine.
+// It accepts the encodings and line ends that editors save. It refuses a text in which a value would be lost, or
+// that would take too much time or memory.
 package input
 
 import (
@@ -32,7 +32,8 @@ func errorOfText(line, column int, predicate, hint string) *Error {
 	return &Error{Line: line, Column: column, What: "it " + predicate, Hint: hint, predicate: predicate}
 }
 
-// AfterName is What for a message that begins with the name of the file, where "it" would repeat that name.
+// AfterName returns What for a message that begins with the name of the file: without a leading "it", which would
+// repeat that name.
 func (e *Error) AfterName() string { return cmp.Or(e.predicate, e.What) }
 
 func (e *Error) Error() string {
@@ -77,7 +78,7 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// Text gives UTF-8 with LF and without byte order marks, from UTF-8, UTF-16 or UTF-32.
+// Text converts UTF-8, UTF-16 or UTF-32 to UTF-8 with Unix line ends and without byte order marks.
 func Text(data []byte) ([]byte, error) {
 	text, err := decode(data)
 	if err == nil && !utf8.Valid(text) {
@@ -86,8 +87,8 @@ func Text(data []byte) ([]byte, error) {
 	return text, err
 }
 
-// Whole ends the last line of a text. kubectl and Helm do that, so a block at the end of their
-// files keeps its line break.
+// Whole decodes a text and makes sure that it ends with a line break. kubectl and Helm do the same, so a block of
+// text at the end of their files keeps its line break.
 func Whole(data []byte) []byte {
 	text, err := decode(data)
 	if err != nil {
@@ -120,7 +121,8 @@ func decode(data []byte) ([]byte, error) {
 	return bytes.TrimLeft(data, mark), nil
 }
 
-// wideEncoding goes by the byte order mark, or by the zeros of a first character in ASCII, as YAML does.
+// wideEncoding detects UTF-16 and UTF-32, and returns nil for anything else. As YAML specifies, it goes by the byte
+// order mark, or by the zero bytes around a first character in ASCII.
 func wideEncoding(data []byte) encoding.Encoding {
 	has := func(at int, text string) bool { return len(data) >= at && bytes.HasPrefix(data[at:], []byte(text)) }
 	switch {
@@ -149,7 +151,7 @@ func notUTF8(text []byte) *Error {
 	return errorOfText(line, column, "is not UTF-8 text", "save it as UTF-8")
 }
 
-// Place is the line and the column of an offset in what Text gave.
+// Place returns the line and the column of a byte offset in a result of Text.
 func Place(text []byte, at int) (line, column int) {
 	before := text[:at]
 	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:]) + 1

@@ -15,6 +15,8 @@ func JSON(n *yaml.Node) (any, error) { return scalars{}.value(n) }
 // scalars caches the value that Kubernetes's parser gives for each text, because that parser is slow to start.
 type scalars map[string]any
 
+// value converts a node to the Go values of JSON. It refuses two keys that are written differently but that
+// Kubernetes reads as the same.
 func (known scalars) value(n *yaml.Node) (any, error) {
 	switch n.Kind {
 	case yaml.DocumentNode:

@@ -15,8 +15,9 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// Check reads the patches, values and manifests of an estate. It warns of what would reach the cluster as
-// it is written, although it is probably not meant so. The error has all that Fill refuses. Neither quotes a value.
+// Check reads the patches, values and manifests of an estate. It warns of text that would reach the cluster as it
+// is written, although the user probably did not mean that, and of secrets that nothing uses. The error joins all
+// refusals that Fill would give. Neither warnings nor errors quote a value.
 func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 	used, seen := map[string]bool{}, map[string]bool{}
 	for _, s := range sources(e) {
@@ -44,7 +45,7 @@ func Check(e *estate.Estate) (warnings estate.Problems, err error) {
 	return warnings, err
 }
 
-// suspicion is a kind of warning. A file gets each once, with all its places.
+// suspicion is a kind of warning. A file gets at most one warning of each kind, which lists the places.
 type suspicion struct{ what, why, hint string }
 
 // storeAndRefer ends the advice that moves a value out of a file and into the estate's secrets.
@@ -57,7 +58,7 @@ var (
 	undeclared = suspicion{"has a variable that bastide does not fill in", "it becomes the value as it is written",
 		"for a secret, declare its name in secrets.values; otherwise write the value itself"}
 	withoutBraces = suspicion{"names a secret without braces", "it becomes the value as it is written", "write ${NAME}"}
-	elsewhere     = suspicion{"refers to a secret of another tool",
+	foreignSecret = suspicion{"refers to a secret of another tool",
 		"bastide asks neither 1Password nor a vault, so the address becomes the value",
 		"pipe the secret into " + storeAndRefer}
 	template = suspicion{"looks like a template",
@@ -68,6 +69,7 @@ var (
 // mostPlaces is how many places a warning names.
 const mostPlaces = 5
 
+// suspicions returns the warnings for one text, including its inline manifests.
 func suspicions(secrets estate.Secrets, s source) estate.Problems {
 	text := textOf(s.kind, s.data)
 	documents, _ := parse(s.kind, text) // the code that parses the file reports its mistakes
@@ -95,7 +97,7 @@ func suspicions(secrets estate.Secrets, s source) estate.Problems {
 		note(template, &yaml.Node{Line: 1 + bytes.Count(text[:at[0]], []byte("\n")), Column: 1}, "a comment")
 	}
 	var out estate.Problems
-	for _, kind := range []suspicion{inTheClear, undeclared, withoutBraces, elsewhere, template} {
+	for _, kind := range []suspicion{inTheClear, undeclared, withoutBraces, foreignSecret, template} {
 		n, all := first[kind], places[kind]
 		if n == nil {
 			continue
@@ -131,7 +133,7 @@ func suspect(secrets estate.Secrets, kind Kind, s scalar, note func(suspicion, *
 		note(inTheClear, s.Node, s.place())
 	}
 	if otherTool.MatchString(s.Value) && !s.isProgram() {
-		note(elsewhere, s.Node, s.place())
+		note(foreignSecret, s.Node, s.place())
 	}
 	if m := bareVariable.FindStringSubmatch(s.Value); m != nil {
 		if _, declared := secrets.Values[m[1]]; declared && !s.isProgram() {

@@ -1,8 +1,6 @@
-// Package secretref fills declared secrets into patches, chart values and manifests. It also names what such
-// files have in their place: passwords in the clear, variables, templates and SOPS.
-//
-// Only a name in secrets.values is a reference, so ${HOME} in a script stays. A secret without a value gets a
-// stand-in, which is good for checks and must never reach a cluster: see Uses.Unread.
+// Package secretref fills declared secrets into patches, chart values and manifests. It also reports what such
+// files have instead of a reference: passwords in the clear, undeclared variables, templates and values encrypted
+// with SOPS.
 package secretref
 
 import (
@@ -34,7 +32,8 @@ const (
 	Manifest
 )
 
-// variable is ${NAME} with its escape, and what a shell allows after the name.
+// variable matches ${NAME}. Its groups are a second $ that escapes it, the name, and what a shell allows after the
+// name, such as a default.
 var variable = regexp.MustCompile(`(\$?)\$\{([A-Za-z_]\w*)([^\w{}][^{}\n]*)?\}`)
 
 // fallback matches a default as Flux writes it, such as :=x. bastide accepts and ignores it, because
@@ -59,6 +58,7 @@ type filler struct {
 	uses    []Use
 }
 
+// text returns a text with the secrets filled in, as Fill describes.
 func (f *filler) text(kind Kind, data []byte) ([]byte, error) {
 	text := textOf(kind, data)
 	refers := f.refers(string(text))
@@ -96,7 +96,7 @@ func (f *filler) documents(kind Kind, documents []*yaml.Node) (changed bool, err
 			return
 		}
 		var text string
-		if text, err = f.scalar(kind, s); err == nil {
+		if text, err = f.fillScalar(kind, s); err == nil {
 			s.Value = text
 			s.Tag = "!!str"
 			s.Style = yaml.DoubleQuotedStyle
@@ -106,7 +106,9 @@ func (f *filler) documents(kind Kind, documents []*yaml.Node) (changed bool, err
 	return changed, err
 }
 
-func (f *filler) scalar(kind Kind, s scalar) (text string, err error) {
+// fillScalar returns one key or value with its references replaced by secrets, or by stand-ins for those that were not
+// read. It refuses a reference that is in a key or a name, or that would transform the secret.
+func (f *filler) fillScalar(kind Kind, s scalar) (text string, err error) {
 	if kind == Patch && s.isManifest() {
 		return f.manifest(s)
 	}
@@ -147,7 +149,8 @@ func (f *filler) scalar(kind Kind, s scalar) (text string, err error) {
 	return text, err
 }
 
-// manifest fills the objects of an inline manifest, so that a value cannot break their YAML either.
+// manifest fills secrets into an inline manifest of a patch. It parses the manifest and writes it again, so that no
+// secret can break its YAML.
 func (f *filler) manifest(s scalar) (string, error) {
 	documents, err := s.documents()
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 // sopsValue begins each value that SOPS has encrypted.
 const sopsValue = "ENC[AES256_GCM,"
 
-// refuseSOPS refuses values that would be taken for their own ciphertext.
+// refuseSOPS refuses a file with values that SOPS has encrypted, because their ciphertext would be used as the
+// value.
 func refuseSOPS(from origin, documents []*yaml.Node) error {
 	var first *scalar
 	walk(documents, func(s scalar) {
@@ -49,7 +50,7 @@ func refuseSOPS(from origin, documents []*yaml.Node) error {
 			shell.Word(path), word))
 }
 
-// sopsPath is how sops --extract names a value. It looks only into the first document.
+// sopsPath returns the path from one node down to another, as sops --extract takes it, and whether there is one.
 func sopsPath(from, to *yaml.Node) (string, bool) {
 	for i, n := range from.Content {
 		path, found := sopsPath(n, to)
@@ -67,7 +68,7 @@ func sopsPath(from, to *yaml.Node) (string, bool) {
 }
 
 var (
-	// expression and statement are those of Go, Jinja and Terraform.
+	// expression and statement match the template syntax of Go, Jinja and Terraform.
 	expression = regexp.MustCompile(`\{\{.*?\}\}|\$\{[^}\n]*\}`)
 	statement  = regexp.MustCompile(
 		`\{%.*?%\}|%\{~?\s*(if|else|endif|for|endfor)\b[^}]*\}|\{\{-?\s*(if|else|end|range|with|define)\b.*?\}\}`)

@@ -10,7 +10,8 @@ import (
 )
 
 var (
-	// A key that only ends in secret or key mostly names a Secret, or a key in it.
+	// passwordKey matches the keys that hold a secret. Ending in "secret" or "key" is not enough, because such a
+	// key mostly holds the name of a Secret, or of a key in one.
 	passwordKey = regexp.MustCompile(
 		`(password|passwd|passphrase|token|authorization|(client|api|app|cookie|jwt|shared|webhook)secret|` +
 			`(api|auth|private|preshared|license|secretaccess|encryption)key|secretkey)$`)
@@ -53,14 +54,14 @@ func isPassword(kind Kind, s scalar) bool {
 	if key == "value" { // a variable of a container
 		key = mask.Lookup(s.parent, "name")
 	}
-	// ExternalSecret and many charts name a key of a Secret so.
+	// ExternalSecret and many charts use secretKey for the name of a key in a Secret.
 	named := strings.HasSuffix(strings.ToLower(key), "secretkey") && kind != Patch && s.kind() != "Secret" &&
 		nameOfKey.MatchString(value)
 	return secretKey(key) && literal(value) && !named && !slices.ContainsFunc(s.keys, namesOne.MatchString) &&
 		s.kind() != "SealedSecret"
 }
 
-// literal says whether a text is a value, and not a switch or a way to get one.
+// literal says whether a text is a real value, and not a switch such as "true", a placeholder or a reference.
 func literal(value string) bool {
 	return len(value) >= 4 && !placeholder.MatchString(value) &&
 		!slices.Contains([]string{"true", "false", "none", "null", "enabled", "disabled", "auto", "required", "optional"},

@@ -57,7 +57,8 @@ func shapeOf(kind Kind, s scalar, reference string) shape {
 	return pem
 }
 
-// standIn is a harmless value for a secret. It is always the same, and no other secret has it.
+// standIn returns a harmless value of the given shape for a secret. It depends only on the name and the shape, so
+// it is the same in every run.
 func standIn(name string, s shape) string {
 	sum := sha256.Sum256([]byte(name))
 	letters := strings.ToLower(strings.ReplaceAll(name, "_", ""))
@@ -70,10 +71,10 @@ func standIn(name string, s shape) string {
 	case wireGuardKey:
 		return base64.StdEncoding.EncodeToString([]byte(text))
 	case privateKey:
-		der, _ := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(sum[:])) // it knows this type
+		der, _ := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(sum[:])) // it cannot fail for Ed25519
 		return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	case certificate:
-		key := ed25519.NewKeyFromSeed(sum[:]) // it signs without random numbers
+		key := ed25519.NewKeyFromSeed(sum[:]) // Ed25519 signs without random numbers, so the result is repeatable
 		expired := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Unix(0, 0), NotAfter: time.Unix(1, 0)}
 		der, _ := x509.CreateCertificate(nil, expired, expired, key.Public(), key)
 		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
@@ -83,7 +84,7 @@ func standIn(name string, s shape) string {
 	return text
 }
 
-// another is a text of the same form that has no letter or digit in the same place.
+// another returns a text of the same form in which every letter and digit differs. The scheme of a URL is kept.
 func another(text string) string {
 	scheme := ""
 	if before, rest, isAddress := strings.Cut(text, "://"); isAddress {

@@ -10,8 +10,9 @@ import (
 	"bastide/internal/input"
 )
 
-// Value is the secret in what a user has stored or piped. One line loses its line end, which echo and editors
-// add; several lines stay as they are. With a key, data is a JSON object. The error quotes nothing.
+// Value extracts the secret from what a user has stored or piped in. A single line loses its line end, which echo
+// and editors add; several lines stay as they are. If key is set, data is a JSON object and the secret is that
+// field. The error quotes nothing of data.
 func Value(data []byte, key string) (string, error) {
 	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) { // as PowerShell writes
 		if text, err := input.Text(data); err == nil {

@@ -13,7 +13,7 @@ import (
 	"bastide/internal/outcome/mask"
 )
 
-// textOf is a file in UTF-8, as its reader sees it.
+// textOf converts a file to UTF-8 in the same way as the code that parses this kind of file.
 func textOf(kind Kind, data []byte) []byte {
 	if kind != Patch {
 		return input.Whole(data)
@@ -26,7 +26,8 @@ func textOf(kind Kind, data []byte) []byte {
 
 var simpleVariable = regexp.MustCompile(`\$\{\w+(:?[-=][\w./-]*)?\}`)
 
-// parse reads a text whose variables may be where YAML allows no braces, as in [KEY=${NAME}].
+// parse reads a text whose variables may stand where YAML allows no braces, as in [KEY=${NAME}]. For that it
+// replaces each variable by a plain word, and puts it back into the parsed values.
 func parse(kind Kind, text []byte) ([]*yaml.Node, error) {
 	word := "Zvariable"
 	for bytes.Contains(text, []byte(word)) {
@@ -57,6 +58,7 @@ type scalar struct {
 	isKey  bool
 }
 
+// walk calls visit for each key and each scalar value of the documents, with its place.
 func walk(documents []*yaml.Node, visit func(scalar)) {
 	var below func(n *yaml.Node, s scalar)
 	below = func(n *yaml.Node, s scalar) {
@@ -113,7 +115,7 @@ func (s scalar) under(keys ...string) bool {
 	return slices.ContainsFunc(s.keys, func(key string) bool { return slices.Contains(keys, key) })
 }
 
-// names says whether a value identifies its object.
+// names says whether a value is one that identifies its object: its apiVersion, kind, name or namespace.
 func (s scalar) names(kind Kind) bool {
 	path := s.path()
 	if strings.HasSuffix(s.kind(), "List") {
@@ -136,7 +138,7 @@ func (s scalar) isManifest() bool {
 		strings.Contains(s.Value, "kind")
 }
 
-// documents are those of an inline manifest, with the lines of the file.
+// documents parses a value as an inline manifest. Its nodes have the line numbers of the surrounding file.
 func (s scalar) documents() ([]*yaml.Node, error) {
 	return parse(Manifest, input.Whole([]byte(strings.Repeat("\n", s.Line)+s.Value)))
 }
