@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// validateAcknowledged accepts a field without a warning, because the environments of one base file differ.
+// validateAcknowledged refuses a path that is listed twice. It accepts a path that has no warning, because several
+// environments can share the list through a base file, and their warnings differ.
 func (s *source) validateAcknowledged(paths []string) {
 	for i, path := range paths {
 		if slices.Contains(paths[:i], path) {
@@ -21,7 +22,8 @@ func (e *Estate) unacknowledged(warnings Problems) Problems {
 	return slices.DeleteFunc(warnings, func(w Problem) bool { return slices.Contains(e.Acknowledged, w.Path) })
 }
 
-// Acknowledgement is the line of the file that acknowledges these warnings, besides those that it does already.
+// Acknowledgement returns the line for the estate's file that acknowledges these warnings, together with those that
+// the file acknowledges already.
 func (e *Estate) Acknowledgement(warnings Problems) string {
 	paths := slices.Clone(e.Acknowledged)
 	for _, w := range warnings {

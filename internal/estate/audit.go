@@ -17,8 +17,9 @@ import (
 // AuditPatchName stands for the name of a file in messages about the patch of AuditPatch.
 const AuditPatchName = "kubernetes.apiServer.auditWebhook"
 
-// auditWebhookFile is in the only folder of /var that Talos mounts into the API server. Only that and root can enter
-// it. Talos creates files only in /var, and the document of 1.14 for the API server has no extraVolumes.
+// auditWebhookFile is the kubeconfig with which the API server reaches the audit webhook. It is in the audit log's
+// folder, because Talos creates files only in /var, mounts no other folder of /var into the API server, and has no
+// extraVolumes in the API server's document of 1.14. Only the API server and root can enter that folder.
 const auditWebhookFile = constants.KubernetesAuditLogDir + "/.webhook/kubeconfig"
 
 // The flags that AuditPatch sets. In the mode batch, no request waits for the receiver.
@@ -27,8 +28,9 @@ const (
 	auditModeFlag = "audit-webhook-mode"
 )
 
-// AuditPatch is the patch for control plane nodes that AuditWebhook stands for; nil without one. It has the
-// reference to the token, so that secret is read, filled in and masked like those of other patches.
+// AuditPatch returns the patch that sets up the audit webhook on control plane nodes, or nil if the file has no
+// webhook. The patch has a reference to the token, so that this secret is read, filled in and masked like those of
+// other patches.
 func (e *Estate) AuditPatch() ([]byte, error) {
 	w := e.Kubernetes.APIServer.AuditWebhook
 	if w == nil {
@@ -66,7 +68,8 @@ var (
 	auditToken = regexp.MustCompile(`^\$\{(\w+)\}$`)
 )
 
-// validateAuditWebhook quotes neither the address nor the token: both may have a secret.
+// validateAuditWebhook checks the audit webhook. Its messages quote neither the address nor the token, because both
+// may contain a secret.
 func (s *source) validateAuditWebhook(e *Estate) {
 	const path = AuditPatchName
 	w := e.Kubernetes.APIServer.AuditWebhook
@@ -101,8 +104,8 @@ func (s *source) validateAuditWebhook(e *Estate) {
 	}
 }
 
-// checkAuditAuthority refuses a file with which the API server would not start. Other rules name one that cannot be
-// read.
+// checkAuditAuthority refuses a caBundle without a certificate, with which the API server would not start. A file
+// that cannot be read is reported by other checks.
 func (s *source) checkAuditAuthority(e *Estate) {
 	w := e.Kubernetes.APIServer.AuditWebhook
 	if w == nil || w.CABundle == "" {

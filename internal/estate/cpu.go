@@ -13,7 +13,7 @@ import (
 // Core is one processor.
 const Core CPU = 1000
 
-// writtenCPU has no capital M, which is a million to Kubernetes.
+// writtenCPU matches a number of processors. It does not accept a capital M, which means a million to Kubernetes.
 var writtenCPU = regexp.MustCompile(`^ *(?:([0-9]{1,7}) *m|([0-9]{1,4}(?:\.[0-9]{1,3})?|\.[0-9]{1,3})) *$`)
 
 // ParseCPU reads a number of processors, such as 2, 0.5 or 500m.

@@ -12,20 +12,22 @@ import (
 	"bastide/internal/input"
 )
 
-// Difference is a field that two estates have differently. A side that lacks it is empty.
+// Difference is a field whose value differs between two estates. From or To is empty if that estate lacks the
+// field.
 type Difference struct {
 	Path string `json:"path"` // such as pools[web].count
 	From string `json:"from"`
 	To   string `json:"to"`
-	// Contents says that the files which the field names differ, while it names the same ones.
+	// Contents says that the field names the same files in both estates, but their contents differ.
 	Contents bool `json:"contents,omitempty"`
 }
 
-// Show gives what may be printed of a text or a number. keys is its path, without the indexes of lists.
+// Show returns what may be printed of a text or a number, so that the caller can mask secrets. keys is the value's
+// path, without the indexes of lists.
 type Show func(keys []string, text string, number bool) string
 
-// Diff compares what two files mean: with bases and defaults, whatever their spelling. Files that they name
-// count by their contents.
+// Diff compares two estates by meaning: after bases and defaults are applied, and however the values are spelled.
+// Files that the estates name are compared by their contents.
 func Diff(from, to *Estate, show Show) []Difference {
 	d := differ{from: from, to: to, show: show}
 	d.compare("", nil, reflect.ValueOf(from), reflect.ValueOf(to))
@@ -56,6 +58,8 @@ func (d *differ) compare(path string, keys []string, a, b reflect.Value) {
 	}
 }
 
+// compareParts compares two structs, maps or lists of named items part by part. For lists, it also reports a
+// different order of the items that both have.
 func (d *differ) compareParts(path string, keys []string, a, b reflect.Value) {
 	left := partsOf(a)
 	right := partsOf(b)
@@ -184,7 +188,8 @@ func (show Show) item(keys []string, v reflect.Value) string {
 	return `""`
 }
 
-// contents has a digest for each file that a field names. An address or a key stands for itself.
+// contents returns a digest for each file or folder that a field names. An entry that is not a file, such as a URL
+// or an SSH key, is returned as it is.
 func (e *Estate) contents(v reflect.Value) (out []string) {
 	names, isList := v.Interface().([]string)
 	if !isList && v.String() != "" {
@@ -208,7 +213,8 @@ func (e *Estate) contents(v reflect.Value) (out []string) {
 	return out
 }
 
-// Shared lists the fields in which two estates name one thing that only one of them can have.
+// Shared returns a problem for each thing that both estates name although only one can own it, such as a bucket or
+// a DNS record.
 func Shared(a, b *Estate) Problems {
 	var out Problems
 	own := a.exclusive()
@@ -223,6 +229,7 @@ func Shared(a, b *Estate) Problems {
 
 type owned struct{ path, thing string }
 
+// exclusive lists the things that an estate names and that no other estate can have too, each with its field.
 func (e *Estate) exclusive() []owned {
 	out := []owned{{"name", "the estate " + e.Name + " in the project " + e.Scaleway.Project}}
 	if e.Store.Bucket != "" {

@@ -18,8 +18,8 @@ func (e *Estate) DiskOf(n Node) Talos {
 	return t
 }
 
-// Disks are the different disk images of the Instances, in the order of the nodes. That of the control plane is the
-// first.
+// Disks returns the distinct disk images that the Instances need, in the order of the nodes. The control plane's
+// image is the first.
 func (e *Estate) Disks() []Talos {
 	var out []Talos
 	for _, n := range e.PossibleNodes() {
@@ -38,7 +38,8 @@ func (t Talos) SameDisk(other Talos) bool {
 	return t.Arch == other.Arch && slices.Equal(t.Extensions, other.Extensions)
 }
 
-// ImageOf is the system to which a node is installed or upgraded. Elastic Metal gets its first configuration elsewhere.
+// ImageOf returns the Talos image to which a node is installed or upgraded. Only the image of an Instance can have
+// the firewall for the first boot; Elastic Metal gets its first configuration in another way.
 func (e *Estate) ImageOf(n Node) Talos {
 	t := e.Talos.For(n)
 	if n.Metal == nil && e.GuardsFirstBoot() {
@@ -57,8 +58,9 @@ func (e *Estate) wantsFirstBootFirewall() bool {
 	return is(e.Talos.FirstBootFirewall) || e.Talos.FirstBootFirewall == nil && e.Tenants != nil
 }
 
-// DoorAddress is the gateway's address in the private network, from which the bastion connects. bastide chooses it,
-// so it is known before the gateway exists: a new estate gives it the first one that Scaleway assigns.
+// DoorAddress returns the gateway's address in the private network, from which the bastion connects. bastide
+// chooses that address, so it is known before the gateway exists: in a new estate it is the first one that Scaleway
+// assigns.
 func (e *Estate) DoorAddress() netip.Addr {
 	if e.Door.IsValid() {
 		return e.Door
@@ -82,7 +84,8 @@ ingress: [{subnet: %s/32}]
 `, constants.ApidPort, door)
 }
 
-// firstBootWarning is for tenants, who imply the firewall, in an estate whose image cannot have it.
+// firstBootWarning warns if an estate with tenants would get the firewall for the first boot by default, but boots
+// from talos.snapshot, which cannot have it.
 func (e *Estate) firstBootWarning(warn func(path, what, why, hint string)) {
 	if e.wantsFirstBootFirewall() && !e.Public() && !e.GuardsFirstBoot() {
 		warn("talos.snapshot", "has no firewall for the first boot",

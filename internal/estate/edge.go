@@ -33,8 +33,9 @@ func (g Edge) On(pool string) bool {
 // Serves says whether the estate serves hosts, and so has the add-on edge.
 func (g Edge) Serves() bool { return len(g.Hosts) > 0 }
 
-// labelled are the labels of a node with that of the edge. Estates without hosts keep their nodes as they are.
-func (g Edge) labelled(n Node) map[string]string {
+// nodeLabels returns the labels of a node, with EdgeLabel added if the node is in the edge. An estate without hosts
+// adds no label, so that its nodes stay as they are.
+func (g Edge) nodeLabels(n Node) map[string]string {
 	if !g.Serves() || !g.On(n.Pool) {
 		return n.Labels
 	}
@@ -44,7 +45,8 @@ func (g Edge) labelled(n Node) map[string]string {
 	return labels
 }
 
-// ProxyPods finds the pods of the proxy. A node of the edge serves while it has one that is ready.
+// ProxyPods returns the namespace and the label selector of the proxy's pods. A node of the edge serves while such
+// a pod is ready on it.
 func (g Edge) ProxyPods() (namespace, selector string) {
 	if g.Proxy == ProxyCilium {
 		return "kube-system", "k8s-app=cilium-envoy"
@@ -84,7 +86,8 @@ func (h EdgeHost) Backend() (b Backend, ok bool) {
 	return Backend{parts[1], parts[2], int(port)}, err == nil
 }
 
-// RouteNamespace is the only namespace whose routes may take the host. If it is empty, all but tenants' may.
+// RouteNamespace returns the only namespace whose routes may take the host. If it is empty, every namespace may
+// that is not a tenant's.
 func (h EdgeHost) RouteNamespace() string {
 	if b, ok := h.Backend(); ok {
 		return b.Namespace
@@ -92,7 +95,8 @@ func (h EdgeHost) RouteNamespace() string {
 	return h.Namespace
 }
 
-// switchOnForHosts sets what edge.hosts needs, where the file says nothing.
+// switchOnForHosts switches on the add-ons and the reserved address that edge.hosts needs, unless the file sets
+// them itself.
 func (e *Estate) switchOnForHosts() {
 	if !e.Edge.Serves() {
 		return
@@ -116,8 +120,8 @@ func (e *Estate) switchOnForHosts() {
 	}
 }
 
-// warnings are about Traefik before 3.7.6. It names a backend NAMESPACE-SERVICE, so routes of two namespaces can mean
-// the same one.
+// warnings warns if the namespace of one host begins the name of another's, and Traefik is older than 3.7.6. Those
+// versions name a backend NAMESPACE-SERVICE, so routes of two namespaces can get the same backend.
 func (g Edge) warnings(warn func(path, what, why, hint string)) {
 	patch, old := strings.CutPrefix(g.Traefik.Version, "v3.7.")
 	if n, err := strconv.Atoi(patch); g.Proxy != ProxyTraefik || !old || err != nil || n >= 6 {

@@ -7,8 +7,8 @@ const (
 	EdgeCheckText = "OK"
 )
 
-// EdgeTTL is the time to live of the records that lead to the edge, in seconds. Clients keep the address of a
-// lost node for that long, so hosts at the addresses of nodes get the shortest one.
+// EdgeTTL returns the time to live of the records that lead to the edge, in seconds. Clients keep the address of a
+// lost node for that long, so records that point straight at nodes get the shortest one.
 func (e *Estate) EdgeTTL() int {
 	if e.Public() && e.Edge.Serves() {
 		return shortestTTL
@@ -16,7 +16,8 @@ func (e *Estate) EdgeTTL() int {
 	return e.DNS.TTL
 }
 
-// atOnce is how many nodes of a pool may reboot together. An edge that has records keeps one.
+// atOnce returns how many nodes of a pool may reboot together. If DNS records lead to the pool as an edge, one of
+// its nodes stays up, unless it has only one.
 func (e *Estate) atOnce(p Pool) int {
 	if e.Edge.On(p.Name) && e.DNS != nil && (e.DNS.Edge != "" || e.Edge.Serves()) {
 		return min(p.MaxUnavailable, max(1, p.Count-1))

@@ -21,7 +21,8 @@ const (
 	mostBases  = 8
 )
 
-// tree is the file's mapping, laid over those of its bases. It is nil if something was refused.
+// tree parses the estate's file, and returns its mapping laid over those of its bases. It returns nil if something
+// was refused.
 func (s *source) tree(data []byte) *yaml.Node {
 	root := s.compose(data, input.Options{RepeatedKeys: true, ManyKeys: true}) // decoding names all repeated keys at once
 	if root == nil {
@@ -44,7 +45,7 @@ func (s *source) tree(data []byte) *yaml.Node {
 	return root
 }
 
-// extend lays the mapping of the newest file over its base, if it names one.
+// extend lays the mapping of the file that was read last over its base, if it names one. It follows bases of bases.
 func (s *source) extend(root *yaml.Node) *yaml.Node {
 	named := valueAt(root, extendsKey)
 	if named == nil {
@@ -66,7 +67,8 @@ func (s *source) extend(root *yaml.Node) *yaml.Node {
 	return s.overlay(base, root, reflect.TypeFor[Estate](), "")
 }
 
-// readBase reads the file that a value of extends names. Its paths then start at the first file.
+// readBase reads the file that a value of extends names. It rewrites the relative paths in that file to start at
+// the folder of the environment's own file. It returns nil if it refuses the base.
 func (s *source) readBase(named *yaml.Node) *yaml.Node {
 	refuse := func(what, why, hint string) *yaml.Node {
 		s.refuseAt(mark{named.Line, named.Column}, extendsKey, what, why, hint)

@@ -11,7 +11,7 @@ import (
 // KataExtension brings Kata Containers to the nodes.
 const KataExtension = "siderolabs/kata-containers"
 
-// Of is the file's Talos with the extensions of a node's pool.
+// Of returns these settings of Talos with the extensions of a node's pool added.
 func (t Talos) Of(n Node) Talos {
 	for _, name := range n.Extensions {
 		if !slices.Contains(t.Extensions, name) {
@@ -55,11 +55,11 @@ func (e *Estate) AnyPoolHas(extension string) bool {
 	return e.Has(ControlPlanePool, extension) || len(e.PoolsWith(extension)) > 0
 }
 
-// ExtensionLabel is "true" on the nodes of a pool that lists the extension itself. Talos's own label
-// has the extension's version, which a selector cannot know.
+// ExtensionLabel returns the label that is "true" on the nodes of a pool that lists the extension itself. Talos's
+// own label would not do, because its value is the extension's version, which a selector cannot know.
 func ExtensionLabel(extension string) string { return "extensions.bastide/" + path.Base(extension) }
 
-// withExtensionLabels adds those of a pool's own extensions to its labels.
+// withExtensionLabels returns a pool's labels with an ExtensionLabel added for each of its own extensions.
 func withExtensionLabels(labels map[string]string, extensions []string) map[string]string {
 	if len(extensions) == 0 {
 		return labels
@@ -72,7 +72,7 @@ func withExtensionLabels(labels map[string]string, extensions []string) map[stri
 	return out
 }
 
-// NodesWith selects the nodes that have an extension. It is nil if all have it.
+// NodesWith returns the labels that select the nodes with an extension. It returns nil if all nodes have it.
 func (e *Estate) NodesWith(extension string) map[string]string {
 	if slices.Contains(e.Talos.Extensions, extension) {
 		return nil

@@ -1,8 +1,8 @@
 package estate
 
-// flannelAddons reads the add-ons of a file as with defaults: false. That is what the file meant before
-// add-ons were on by default, when its cluster got flannel. It is nil if the file chooses a network
-// plug-in, or needs Cilium. It is also nil for a public estate: those always had the defaults.
+// flannelAddons returns the add-ons that the file would have with defaults: false. That is what the file meant
+// before add-ons were on by default, when its cluster got flannel. It returns nil if the file chooses a network
+// plug-in or needs Cilium, and for a public estate, which always had the defaults.
 func (e *Estate) flannelAddons(written Addons) *Addons {
 	if written.Defaults != nil || written.Cilium.Enabled != nil || e.CiliumGateways() || e.Public() || e.Tenants != nil {
 		return nil

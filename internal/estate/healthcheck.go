@@ -30,7 +30,7 @@ func (h HealthCheck) String() string {
 
 // Limit is how long a node waits for the check.
 func (h HealthCheck) Limit() time.Duration {
-	d, _ := time.ParseDuration(h.Timeout) // it was checked
+	d, _ := time.ParseDuration(h.Timeout) // validation has checked it
 	return d
 }
 

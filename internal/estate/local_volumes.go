@@ -6,23 +6,23 @@ import (
 )
 
 const (
-	// LocalVolumesName is the add-on with their PersistentVolumes.
+	// LocalVolumesName is the name of the add-on that has the PersistentVolumes of local volumes.
 	LocalVolumesName = "local-volumes"
-	// LocalClass is the StorageClass of those that name no namespace.
+	// LocalClass is the StorageClass of the local volumes that name no namespace.
 	LocalClass = "bastide-local"
-	// LocalVolumePrefix tells their user volumes from those of patches.
+	// LocalVolumePrefix begins the name of a local volume in Talos, to tell it from the user volumes of patches.
 	LocalVolumePrefix = "bastide-"
 
 	longestVolumeName = 34 - len(LocalVolumePrefix) // Talos writes the name into the partition's label
 )
 
-// UserVolume is its name in Talos.
+// UserVolume returns the name of the volume in Talos.
 func (v LocalVolume) UserVolume() string { return LocalVolumePrefix + v.Name }
 
-// Label is on the nodes whose configuration has it.
+// Label returns the label of the nodes whose configuration has the volume.
 func (v LocalVolume) Label() string { return "volumes.bastide/" + v.Name }
 
-// Class is its StorageClass.
+// Class returns the StorageClass of the volume.
 func (v LocalVolume) Class() string {
 	if v.Namespace == "" {
 		return LocalClass
@@ -30,7 +30,7 @@ func (v LocalVolume) Class() string {
 	return LocalClass + "." + v.Namespace
 }
 
-// LocalVolumes are those of a node.
+// LocalVolumes returns the local volumes of a node. Only Elastic Metal has any.
 func (n Node) LocalVolumes() []LocalVolume {
 	if n.Metal == nil {
 		return nil
@@ -38,7 +38,7 @@ func (n Node) LocalVolumes() []LocalVolume {
 	return n.Metal.Volumes
 }
 
-// HasLocalVolumes reports whether a pool has some.
+// HasLocalVolumes reports whether any pool has local volumes.
 func (e *Estate) HasLocalVolumes() bool {
 	return slices.ContainsFunc(e.Pools, func(p Pool) bool { return p.Metal != nil && len(p.Metal.Volumes) > 0 })
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// The built-in tables age, and an estate outlives them. So a name that they lack, or that has ended, gets a
-// warning. Scaleway's catalogue decides when something is to be created with it.
+// An estate can outlive the built-in tables of Scaleway's offers. So a name that they lack, or whose service has
+// ended, only gets a warning. Scaleway's own catalogue decides when something is to be created with that name.
 
 // The forms of names in Scaleway's catalogue.
 var (
@@ -17,7 +17,7 @@ var (
 	postgresEngine   = regexp.MustCompile(`^PostgreSQL-[0-9]{1,3}(\.[0-9])?$`)
 )
 
-// validateOffer refuses only what no catalogue can have.
+// validateOffer refuses the name of an offer only if its form is one that Scaleway's catalogue never has.
 func (s *source) validateOffer(path, name string, form *regexp.Regexp, known []string, what string) {
 	if name != "" && !form.MatchString(name) {
 		s.refuse(path, quoted(name)+" is not "+what, "their names look like "+known[0],
@@ -25,6 +25,8 @@ func (s *source) validateOffer(path, name string, form *regexp.Regexp, known []s
 	}
 }
 
+// offerWarnings warns of types and engines that the built-in tables lack, and of Instance types whose service has
+// ended.
 func (e *Estate) offerWarnings(warn func(path, what, why, hint string)) {
 	unseen := func(path, name string, known []string, what, list string) {
 		if name != "" && !slices.Contains(known, name) {

@@ -24,7 +24,7 @@ func (s *source) overlay(base, over *yaml.Node, t reflect.Type, path string) *ya
 		return over
 	case t == reflect.TypeFor[SecretValue]() && base.Kind == yaml.MappingNode &&
 		(isNull(over) || over.Kind == yaml.MappingNode && len(over.Content) == 0):
-		own := *base // it says that the value is in the environment's own file
+		own := *base // an empty declaration means that the value is stored with the environment
 		deleteKeys(&own, func(key string) bool { return key == "secretManager" || key == "key" })
 		return &own
 	case over.ShortTag() == "!!null" &&
@@ -38,6 +38,8 @@ func (s *source) overlay(base, over *yaml.Node, t reflect.Type, path string) *ya
 	return over
 }
 
+// overlayMapping merges a mapping into that of its base, key by key. The value {$patch: delete} removes the base's
+// key.
 func (s *source) overlayMapping(base, over *yaml.Node, t reflect.Type, path string) *yaml.Node {
 	out := *over
 	out.Content = slices.Clone(base.Content)
@@ -61,7 +63,8 @@ func (s *source) overlayMapping(base, over *yaml.Node, t reflect.Type, path stri
 	return &out
 }
 
-// overlayNamed keeps the order of the base, and adds new items at the end. An empty list removes all.
+// overlayNamed merges two lists of named items by name. It keeps the order of the base, and adds new items at the
+// end. An empty list removes all items of the base.
 func (s *source) overlayNamed(base, over *yaml.Node, t reflect.Type, path string) *yaml.Node {
 	if base.Kind != yaml.SequenceNode || over.Kind != yaml.SequenceNode || len(over.Content) == 0 {
 		return over
@@ -104,7 +107,7 @@ func nameOf(item *yaml.Node) string {
 	return ""
 }
 
-// asList reads one item as a list of it.
+// asList wraps a single mapping in a list, and returns any other node as it is.
 func asList(n *yaml.Node) *yaml.Node {
 	if n.Kind != yaml.MappingNode {
 		return n

@@ -105,9 +105,10 @@ func (s *source) expand(e *Estate, entry namedFile) (x expansion, many bool) {
 	return x, true
 }
 
+// isPattern says whether a name has a wildcard.
 func isPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
 
-// isYAML knows the endings that kubectl reads in a folder.
+// isYAML says whether a file has one of the endings that kubectl reads in a folder.
 func isYAML(name string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name)))
 }

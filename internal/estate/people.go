@@ -19,15 +19,16 @@ const PeopleName = "people"
 
 var personRoles = []string{PersonReader, PersonOperator, PersonAdmin}
 
-// Admin says whether the person opens the secrets bundle.
+// Admin says whether the person is an admin, whose key opens the secrets bundle.
 func (p Person) Admin() bool { return p.Role == PersonAdmin }
 
 // ReadsTalos says whether a person who is no admin gets a certificate for Talos, with the role os:reader. That role
 // shows the token with which nodes join, so the file has to ask for it.
 func (p Person) ReadsTalos() bool { return p.Talos != nil && *p.Talos }
 
-// Group is the only group in the person's certificate for Kubernetes. A certificate cannot be revoked, but the
-// bindings of its group can. The group depends on the age key, so a later namesake revives no old certificate.
+// Group returns the only group in the person's certificate for Kubernetes. A certificate cannot be revoked, but the
+// bindings of its group can be removed. The group depends on the age key, so adding another person of the same name
+// later does not give an old certificate its rights back.
 func (p Person) Group() string {
 	sum := sha256.Sum256([]byte(strings.TrimSpace(p.AgeKey)))
 	return "bastide:person:" + p.Name + ":" + hex.EncodeToString(sum[:10])
@@ -60,8 +61,8 @@ func (e *Estate) SSHKeys() []string {
 	return out
 }
 
-// ProjectKeys are the SSH keys to register in the project. A public estate has no bastion, so only its admins need
-// theirs there, for rescue systems.
+// ProjectKeys returns the SSH keys to register in the project. A public estate has no bastion, so there only the
+// admins' keys are registered, for rescue systems.
 func (e *Estate) ProjectKeys() []string {
 	out := slices.Clone(e.Admin.PublicKeys)
 	for _, p := range e.People {
@@ -72,7 +73,7 @@ func (e *Estate) ProjectKeys() []string {
 	return out
 }
 
-// SSHKeyOf is the entry of one person, if they have one.
+// SSHKeyOf returns the sshKey of one person as a list, which is empty if they have none.
 func (e *Estate) SSHKeyOf(name string) []string {
 	for _, p := range e.People {
 		if p.Name == name && p.SSHKey != "" {

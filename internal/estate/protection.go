@@ -8,8 +8,8 @@ import (
 // IsProtected reports whether the file says protected: true.
 func (e *Estate) IsProtected() bool { return e.Protected != nil && *e.Protected }
 
-// aboutProtection separates the problems that may hide a protection: a wrong value, and a key that is
-// misspelt or in another section.
+// aboutProtection separates from the other problems those that may mean that the user wanted to protect the estate:
+// a wrong value of protected, and a key that is misspelt or in the wrong section.
 func aboutProtection(all Problems) (about, others Problems) {
 	for _, p := range all {
 		key := p.Path[strings.LastIndexByte(p.Path, '.')+1:]
@@ -24,7 +24,8 @@ func aboutProtection(all Problems) (about, others Problems) {
 	return about, others
 }
 
-// validateExclude refuses the applications that bastide iam creates to use the bucket.
+// validateExclude checks store.exclude. It refuses to exclude the applications of bastide iam that need the
+// estate's bucket.
 func (s *source) validateExclude(e *Estate) {
 	const path = "store.exclude"
 	s.noRepeat(path, e.Store.Exclude)

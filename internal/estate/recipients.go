@@ -9,7 +9,8 @@ import (
 	"filippo.io/age/tag"
 )
 
-// ParseRecipient reads an age public key as age does. It starts no plug-in: ui is for the day of use.
+// ParseRecipient reads an age public key as age does. It starts no plug-in; ui is used only later, when a plug-in's
+// recipient encrypts.
 func ParseRecipient(text string, ui *plugin.ClientUI) (age.Recipient, error) {
 	switch key := strings.TrimSpace(text); {
 	case strings.HasPrefix(key, "age1tag1"), strings.HasPrefix(key, "age1tagpq1"):
@@ -50,7 +51,7 @@ func (s *source) refuseMixed(path string) {
 		"use keys of one kind for all recipients")
 }
 
-// validateAgeKey says whether a text is one age public key.
+// validateAgeKey refuses a text that is not one age public key, and says whether it is one.
 func (s *source) validateAgeKey(path, text string) bool {
 	if strings.Contains(text, "AGE-PLUGIN-") {
 		s.refuse(path, "is the identity of an age plug-in", "it decrypts, and does not belong in a file that you commit",

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Roster is what a reading of Scaleway adds to the file.
+// Roster holds the facts about an estate that are read from Scaleway, and that its file does not have.
 type Roster struct {
 	// Leaving are nodes that left the file and still run, with their addresses: control plane nodes,
 	// and workers of a public estate. Firewalls let them in until they are gone.
@@ -22,7 +22,7 @@ type Roster struct {
 	Unlisted map[string]InstanceType
 }
 
-// With returns a copy of the file that has a roster. The parsed file never changes.
+// With returns a copy of the estate with the given roster. The estate that was parsed stays unchanged.
 func (e Estate) With(r Roster) *Estate {
 	e.Roster = r
 	return &e

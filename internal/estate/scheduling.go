@@ -24,7 +24,7 @@ func (e *Estate) controlPlaneSchedules() bool {
 func (e *Estate) schedulesAfter(allowed bool, patches []string) bool {
 	keys := []string{"allowSchedulingOnControlPlanes"}
 	if e.Talos.Documents() {
-		keys = slices.Insert(keys, 0, "allowSchedulingOnMasters") // the weaker one
+		keys = slices.Insert(keys, 0, "allowSchedulingOnMasters") // read first, so that the other key wins
 	}
 	for _, name := range patches {
 		text, _ := input.ReadFile(e.Path(name), maxNamedFile)
@@ -33,7 +33,7 @@ func (e *Estate) schedulesAfter(allowed bool, patches []string) bool {
 			root := doc.Content[0]
 			for _, key := range keys {
 				if value := valueAt(root, "cluster", key); value != nil && value.Decode(&allowed) != nil {
-					allowed = false // it is deleted
+					allowed = false // the patch deletes the key
 				}
 			}
 			if kind := valueAt(root, "kind"); kind == nil || kind.Value != "KubeNodeConfig" {

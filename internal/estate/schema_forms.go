@@ -10,7 +10,8 @@ import (
 	"unicode"
 )
 
-// Patterns of the schema for what the decoder reads. Editors' regular expressions have no flag for letter case.
+// These are the schema's patterns for the booleans and durations that the decoder reads. They spell out both letter
+// cases, because the regular expressions of editors have no flag for that.
 var (
 	writtenTruth    = caseless(`^(true|false|yes|no|on|off|y|n)$`)
 	writtenDuration = caseless(wholeDuration.String())
@@ -22,7 +23,7 @@ var (
 	leadingV    = regexp.MustCompile(`^\^(v\??)?`)
 )
 
-// caseless is a pattern that ignores letter case.
+// caseless rewrites a pattern so that it matches in any letter case.
 func caseless(pattern string) string {
 	return patternPart.ReplaceAllStringFunc(pattern, func(part string) string {
 		if part[0] == '\\' {
@@ -40,10 +41,11 @@ func otherCase(r rune) rune {
 	return unicode.ToUpper(r)
 }
 
+// anyV rewrites the pattern of a version so that its leading v is optional, in either case.
 func anyV(pattern string) string { return leadingV.ReplaceAllString(pattern, "^[vV]?") }
 
-// widened is the schema of a value with all spellings that the decoder takes. The first of several
-// types is that of the usual spelling.
+// widened returns the schema of a value, extended from the strict spelling to all spellings that the decoder takes.
+// Where it lists several types, the first is that of the usual spelling.
 func widened(strict map[string]any, t reflect.Type, f form) map[string]any {
 	p := maps.Clone(strict)
 	if t.Kind() == reflect.Pointer {
@@ -90,6 +92,7 @@ func widened(strict map[string]any, t reflect.Type, f form) map[string]any {
 	return p
 }
 
+// widenText does the work of widened for a text, and changes the schema p in place.
 func widenText(p map[string]any, f form) {
 	known, _ := p["enum"].([]string)
 	pattern, _ := p["pattern"].(string)
@@ -121,7 +124,8 @@ func widenText(p map[string]any, f form) {
 	}
 }
 
-// either lets editors propose the choices, and accept texts with a pattern too.
+// either changes the enum of a schema so that editors still propose its choices, but also accept a text that
+// matches the pattern.
 func either(p map[string]any, pattern string) {
 	other := map[string]any{"pattern": pattern}
 	if _, numbers := p["enum"].([]int); numbers {

@@ -23,7 +23,8 @@ func PartialSchema() ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// loosen drops the rules of an object that need its other fields, and lets each field be removed.
+// loosen changes the schema of an object for a partial file. It drops the rules that depend on other fields, and
+// allows {$patch: delete} in place of each field.
 func loosen(object map[string]any) {
 	for _, keyword := range []string{"required", "dependentRequired", "oneOf", "anyOf", "allOf", "if", "then", "else"} {
 		delete(object, keyword)

@@ -28,7 +28,8 @@ func (e Estate) Reading(read func(name string) (value string, known bool)) *Esta
 	return &e
 }
 
-// holdsSecret refuses a value in the place of a declaration. It does not quote it: that is probably the secret.
+// holdsSecret refuses a value that stands where a secret should only be declared, and says whether it did. The
+// message does not quote the value, which is probably the secret.
 func (s *source) holdsSecret(n *yaml.Node, path string) bool {
 	if n.Kind == yaml.MappingNode || isNull(n) {
 		return false
@@ -44,6 +45,8 @@ type unfilled struct{ path, name string }
 
 var variable = regexp.MustCompile(`\$\{(\w+)\}`)
 
+// noteVariables records each ${NAME} in the text of a field, so that validateSecretValues can refuse those that
+// name a secret.
 func (s *source) noteVariables(text, path string) {
 	for _, m := range variable.FindAllStringSubmatch(text, -1) {
 		s.unfilled = append(s.unfilled, unfilled{path, m[1]})

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// A form says how a field takes other spellings of its value. The decoder keeps one spelling, so
-// nothing after it sees a difference. A text that has no meaning stays as written, for the message.
+// A form says which other spellings of its value a field accepts. The decoder converts them to one spelling, so
+// later code sees no difference. A text that it cannot convert stays as written, so that the refusal can quote it.
 type form struct {
 	spell func(string) string // of the value, or of each item
-	// written gives the schema's pattern for all spellings, from that for the one that is kept.
+	// written turns the schema's pattern for the kept spelling into a pattern for all spellings.
 	written func(pattern string) string
 
 	truths truths // which booleans of YAML count as text
@@ -23,6 +23,7 @@ type form struct {
 	blank, fill string
 }
 
+// truths says which of YAML's booleans a text field accepts as plain text.
 type truths int
 
 const (
@@ -47,8 +48,8 @@ var (
 		blank: "it could mean every day, or none", fill: "name days, such as [sat], or remove the line for every day"}
 )
 
-// forms are by type and field in Go. A field with a list of choices in constraints needs no row.
-// Neither do the fields of ChartAddons.
+// forms has the form of each field, by its Go type and name. A field with a list of choices in constraints needs no
+// row, and neither do the fields of ChartAddons.
 var forms = withChartAddonForms(map[string]form{
 	"Estate.APIVersion": lower,
 	"Estate.Kind":       {spell: choice([]string{Kind}), written: caseless},
@@ -79,7 +80,8 @@ var forms = withChartAddonForms(map[string]form{
 		return strings.Replace(strings.ToLower(text), "postgresql", "PostgreSQL", 1)
 	}),
 
-	// Each version is kept as its publisher writes it. Only the repository knows that for the user's charts.
+	// Each version is kept as its publisher writes it, with or without a v. For the user's charts only the
+	// repository knows which, so their versions keep what the user wrote.
 	"Talos.Version":      version(talosVersion, "v"),
 	"Kubernetes.Version": version(kubernetesVersion, ""),
 	"Cilium.Version":     version(chartVersion, ""),
@@ -142,7 +144,7 @@ func formOf(name string) form {
 	return form{}
 }
 
-// choice finds a word of a list in any letter case.
+// choice returns a function that gives a word its spelling from known, whatever its letter case.
 func choice(known []string) func(string) string {
 	return func(text string) string {
 		for _, word := range known {
@@ -154,7 +156,8 @@ func choice(known []string) func(string) string {
 	}
 }
 
-// fitting changes the letter case of a text that has the pattern afterwards.
+// fitting returns a form that applies change, such as lower case, to a text, but only if the result matches the
+// pattern.
 func fitting(pattern *regexp.Regexp, change func(string) string) form {
 	return form{written: caseless, spell: func(text string) string {
 		if changed := change(text); pattern.MatchString(changed) {
@@ -164,7 +167,8 @@ func fitting(pattern *regexp.Regexp, change func(string) string) form {
 	}}
 }
 
-// version takes a version with and without v.
+// version returns a form that accepts a version with or without a v, and keeps it with the prefix v, which may be
+// empty.
 func version(pattern *regexp.Regexp, v string) form {
 	f := fitting(pattern, func(text string) string {
 		if strings.IndexAny(text, "vV") == 0 {
@@ -186,7 +190,8 @@ func spellChartVersion(text string) string {
 	return text
 }
 
-// firstKubernetes is a minor version that Talos has not reached, and that Kubernetes has long left.
+// firstKubernetes tells the two kinds of versions apart: Talos has not reached this minor version, and Kubernetes
+// left it long ago.
 const firstKubernetes = 25
 
 // versionSection says whether a version is one of Talos or of Kubernetes, and spells it for that field. The
@@ -210,6 +215,7 @@ func spellDomain(text string) string {
 	return text
 }
 
+// spellSwitch spells the versioning of a bucket. It also accepts YAML's booleans for enabled and disabled.
 func spellSwitch(text string) string {
 	switch on, is := truthOf(text); {
 	case !is:

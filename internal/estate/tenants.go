@@ -36,8 +36,8 @@ var (
 	allowProtocols    = []string{"tcp", "udp"}
 )
 
-// Of gives all that holds for a namespace: the rules for all tenants, and its own if the file lists it. Its Quota
-// and DefaultLimits are nil, or have every field.
+// Of returns the settings in force for a namespace: those for all tenants, merged with its own if the file lists
+// it. Quota and DefaultLimits of the result are nil, or have every field set.
 func (t *Tenants) Of(namespace string) Tenant {
 	out := Tenant{Name: namespace, Internet: new(is(t.Internet)), Allow: t.Allow, AllowFrom: t.AllowFrom}
 	for _, own := range t.Namespaces {
@@ -61,7 +61,7 @@ func (t *Tenants) Of(namespace string) Tenant {
 	return out
 }
 
-// Names are those of the namespaces in the file.
+// Names returns the names of the tenants' namespaces that the file lists.
 func (t *Tenants) Names() []string {
 	var out []string
 	for _, n := range t.Namespaces {
@@ -80,8 +80,8 @@ func (t *Tenants) AnyAllows(to string) bool {
 	return slices.ContainsFunc(append(t.Names(), ""), func(name string) bool { return t.Of(name).Allows(to) })
 }
 
-// TenantRuntimes are the RuntimeClasses that tenants may name, the default one first. The other one counts
-// if a pool of theirs has its extension.
+// TenantRuntimes returns the RuntimeClasses that tenants may name, with the default one first. The other sandbox is
+// included if a pool of the tenants has its extension.
 func (e *Estate) TenantRuntimes() []string {
 	out := []string{e.Tenants.Runtime}
 	for _, r := range runtimes {

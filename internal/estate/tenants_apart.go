@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// ProxyApart says whether Kubernetes has to place the proxy on nodes without tenants. Traefik lists the Secrets of each
-// namespace that it serves. A Role in each would be less, but Traefik serves no host while one of them is gone.
+// ProxyApart says whether Kubernetes has to place the edge's proxy on nodes without tenants. That matters because
+// Traefik can read the Secrets of all namespaces. A Role in each namespace that it serves would grant less, but
+// Traefik then serves no host at all while one of those Roles is missing.
 func (e *Estate) ProxyApart() bool {
 	if e.Tenants == nil || e.Public() || len(e.Edge.Pools) > 0 {
 		return false
@@ -15,7 +16,8 @@ func (e *Estate) ProxyApart() bool {
 		slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.Taints) == 0 })
 }
 
-// ProxyNodes counts the nodes that are always there for the proxy of a private estate.
+// ProxyNodes counts the nodes on which the proxy of a private estate can run, without those that the autoscaler
+// adds.
 func (e *Estate) ProxyNodes() (n int) {
 	chosen := len(e.Edge.Pools) > 0
 	if chosen && e.Edge.OnControlPlane || !chosen && e.ControlPlane.Workloads {
@@ -30,7 +32,7 @@ func (e *Estate) ProxyNodes() (n int) {
 	return n
 }
 
-// poolsWithoutTenants are those that always have nodes.
+// poolsWithoutTenants returns the pools that run no tenants and always have a node.
 func (e *Estate) poolsWithoutTenants() []Pool {
 	return slices.DeleteFunc(slices.Clone(e.Pools), func(p Pool) bool {
 		return p.Count == 0 || slices.Contains(e.Tenants.Pools, p.Name)
@@ -42,7 +44,8 @@ func (p Pool) keepsPodsAway() bool {
 	return slices.ContainsFunc(p.Taints, func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
 }
 
-// taintWarnings are for pools of tenants that take other pods too, although those have somewhere else to go.
+// taintWarnings warns of a tenants' pool without a taint that keeps other pods away, if those pods have somewhere
+// else to run.
 func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
 	if e.Tenants == nil || !e.ControlPlane.Workloads &&
 		!slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return !p.keepsPodsAway() }) {
@@ -58,7 +61,7 @@ func (e *Estate) taintWarnings(warn func(path, what, why, hint string)) {
 	}
 }
 
-// proxyWarning is for a Traefik that shares nodes with tenants.
+// proxyWarning warns if Traefik, which can read all Secrets, may share a node with tenants.
 func (e *Estate) proxyWarning(warn func(path, what, why, hint string)) {
 	g := e.Edge
 	if e.Tenants == nil || !g.Serves() || g.Proxy != ProxyTraefik || e.ProxyApart() {

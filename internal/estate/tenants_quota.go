@@ -13,7 +13,8 @@ const (
 	RetainClass = "scw-bssd-retain"
 )
 
-// The least that a container can ask for. Kubernetes counts a limit of 0 as nothing, and the node reads it as no limit.
+// These are the smallest amounts that a container can ask for. A limit of 0 is not allowed, because a quota counts
+// it as nothing while the node reads it as no limit.
 const (
 	LeastCPU  CPU = 1
 	LeastSize     = MiB
@@ -35,8 +36,9 @@ func ModestLimits() Limits {
 	return Limits{CPU: 250, Memory: 256 * MiB, EphemeralStorage: 512 * MiB}
 }
 
-// modestObjects has each kind that Kubernetes's role admin can create, and those that pile up behind them. Helm keeps
-// a Secret for each revision of a release, and a workload keeps ten old ReplicaSets or ControllerRevisions.
+// modestObjects has the default quota for each kind that Kubernetes's role admin can create, and for the kinds that
+// those leave behind: Helm keeps a Secret for each revision of a release, and a workload keeps ten old ReplicaSets
+// or ControllerRevisions.
 var modestObjects = map[string]int{
 	"configmaps":             50,
 	"persistentvolumeclaims": 10,
@@ -77,7 +79,7 @@ func countedKinds() []string {
 	return out
 }
 
-// withGroup completes a key of quota.objects, such as deployments.
+// withGroup adds the API group to a key of quota.objects that has none: deployments becomes deployments.apps.
 func withGroup(key string) string {
 	for kind := range modestObjects {
 		if strings.HasPrefix(kind, key+".") && !strings.Contains(key, ".") {
@@ -87,8 +89,8 @@ func withGroup(key string) string {
 	return key
 }
 
-// mergeQuotas lays each quota over the defaults and those before it. The result has every field, and the kinds
-// of Objects have their groups. It is nil if all are.
+// mergeQuotas lays each quota over the defaults and the quotas before it. The result has every field set, and the
+// kinds in its Objects have their API groups. It is nil if all quotas are nil.
 func mergeQuotas(layers ...*Quota) *Quota {
 	layers = slices.DeleteFunc(layers, func(q *Quota) bool { return q == nil })
 	if len(layers) == 0 {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// tenantWarnings are about tenants that can hurt the estate, or that cannot work.
+// tenantWarnings warns of settings with which tenants can hurt the estate, or cannot work.
 func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 	t := e.Tenants
 	if t == nil {
@@ -32,6 +32,7 @@ func (e *Estate) tenantWarnings(warn func(path, what, why, hint string)) {
 	}
 }
 
+// noQuotaWarning warns if listed tenants have no quota, or if the file lists no tenant at all.
 func (e *Estate) noQuotaWarning(warn func(path, what, why, hint string)) {
 	t := e.Tenants
 	without := slices.DeleteFunc(t.Names(), func(name string) bool { return t.Of(name).Quota != nil })
@@ -54,7 +55,8 @@ func (e *Estate) noQuotaWarning(warn func(path, what, why, hint string)) {
 	warn("tenants.quota", "is missing for "+strings.Join(without, ", "), why, "write `quota: {"+fields+"}` under tenants")
 }
 
-// classWarnings cannot refuse a class that it does not know, because any add-on may bring it.
+// classWarnings warns of a storage class in a quota that keeps deleted volumes, or that looks misspelt. An unknown
+// class cannot be refused, because any add-on may create one.
 func classWarnings(path string, q *Quota, warn func(path, what, why, hint string)) {
 	if q == nil {
 		return

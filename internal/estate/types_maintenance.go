@@ -24,15 +24,15 @@ type Repair struct {
 	DeleteLocalData bool   `yaml:"deleteLocalData"`                  // also replace a worker that has local volumes, whose data is lost
 }
 
-// Reboot is RebootAfter.
+// Reboot returns RebootAfter as a duration.
 func (r Repair) Reboot() time.Duration {
-	d, _ := time.ParseDuration(r.RebootAfter) // it was checked
+	d, _ := time.ParseDuration(r.RebootAfter) // validation has checked it
 	return d
 }
 
-// Replace is ReplaceAfter, or 0 for never.
+// Replace returns ReplaceAfter as a duration, or 0 if workers are never replaced.
 func (r Repair) Replace() time.Duration {
-	d, _ := time.ParseDuration(r.ReplaceAfter) // it was checked
+	d, _ := time.ParseDuration(r.ReplaceAfter) // validation has checked it
 	return d
 }
 
@@ -52,7 +52,7 @@ func (w Window) Open(now time.Time) bool { return !w.Next(now).After(now) }
 
 // Next is when the window opens next or, while it is open, when it opened. It has the window's time zone.
 func (w Window) Next(now time.Time) time.Time {
-	zone, _ := time.LoadLocation(w.TimeZone) // both were checked
+	zone, _ := time.LoadLocation(w.TimeZone) // validation has checked the zone and the start
 	start, _ := time.Parse("15:04", w.Start)
 	year, month, today := now.In(zone).Date()
 	// The clock can skip an hour, so a window of 24 hours can reach into the second day after its own.
@@ -70,7 +70,8 @@ func (w Window) Next(now time.Time) time.Time {
 	}
 }
 
-// nearestJump is the nearest moment at which the clock of a time's zone is set.
+// nearestJump returns the moment nearest to a time at which its zone changes the clock, as for daylight saving
+// time.
 func nearestJump(at time.Time) time.Time {
 	before, after := at.ZoneBounds()
 	if after.IsZero() || at.Sub(before) < after.Sub(at) {

@@ -21,12 +21,12 @@ type Tenants struct {
 	PriorityClasses []string `yaml:"priorityClasses"`
 }
 
-// Drain is DrainTimeout, or 0 if the pods of tenants are drained like all others. It takes a nil receiver.
+// Drain returns DrainTimeout as a duration, or 0 if the pods of tenants are drained like all others. t may be nil.
 func (t *Tenants) Drain() time.Duration {
 	if t == nil {
 		return 0
 	}
-	d, _ := time.ParseDuration(t.DrainTimeout) // it was checked
+	d, _ := time.ParseDuration(t.DrainTimeout) // validation has checked it
 	return d
 }
 

@@ -18,7 +18,8 @@ const mostHosts = 63
 var (
 	proxies    = []string{ProxyTraefik, ProxyCilium}
 	acmeServer = regexp.MustCompile(`^https://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~/%-]*)?$`)
-	// traefikVersion begins at 3.7. The rights and arguments of the add-on are those of that version.
+	// traefikVersion matches Traefik 3 from 3.7 on, because the add-on's rights and arguments are written for that
+	// version.
 	traefikVersion = regexp.MustCompile(`^v3\.([7-9]|[1-9][0-9]+)\.[0-9]+(-[a-z0-9.]+)?$`)
 	traefikFlag    = regexp.MustCompile(`^--[A-Za-z][^\s=]*(=.*)?$`)
 )
@@ -121,7 +122,7 @@ func (s *source) validateEdgeNodes(e *Estate) {
 	}
 }
 
-// validateEdgeNeeds refuses to switch off what the hosts need.
+// validateEdgeNeeds refuses a file that switches off something that edge.hosts needs.
 func (s *source) validateEdgeNeeds(e *Estate) {
 	a := e.Addons
 	for _, need := range []struct {
@@ -175,7 +176,8 @@ func (s *source) validateTraefik(g Edge) {
 	}
 }
 
-// readAuthorities gives the certificates of a file in PEM. Errors contain nothing of it, because it may have a key.
+// readAuthorities returns the certificates of a file in PEM. Its refusals quote nothing of the file, which may
+// contain a private key.
 func (s *source) readAuthorities(f namedFile, data []byte) string {
 	const hint = "name a file with only the authority's certificates, in PEM"
 	if secretText.Match(data) {

@@ -17,7 +17,8 @@ const (
 
 var (
 	timeOfDay = regexp.MustCompile(`^([01]?[0-9]|2[0-3]):[0-5][0-9]$`)
-	// zoneName leaves out what only some machines have, such as localtime and posix/Europe/Paris.
+	// zoneName matches the names of time zones, except those that only some machines have, such as localtime and
+	// posix/Europe/Paris.
 	zoneName = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+-]*(/[A-Z][A-Za-z0-9_+-]*)*$`)
 )
 
@@ -80,7 +81,7 @@ func (s *source) validateWindow(w Window) {
 	}
 }
 
-// spellWeekday also takes a day's whole name.
+// spellWeekday returns the three-letter name of a day, from that name or the whole one in any letter case.
 func spellWeekday(text string) string {
 	for day := time.Sunday; day <= time.Saturday; day++ {
 		if strings.EqualFold(text, day.String()) {
@@ -94,7 +95,7 @@ func writtenWeekday(string) string {
 	return caseless(`^(sun(day)?|mon(day)?|tue(sday)?|wed(nesday)?|thu(rsday)?|fri(day)?|sat(urday)?)$`)
 }
 
-// validateAddress never quotes the value, which may be secret.
+// validateAddress checks the address of a receiver of alerts. It never quotes the value, which may be secret.
 func (s *source) validateAddress(path string, a Address) {
 	if _, is := a.Variable(); is || a == "" {
 		return

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// personName is safe as the name of a file, of a user in a certificate, and of an object of RBAC.
+// personName matches the names that are safe for a file, for a user in a certificate, and for an object of RBAC.
 var personName = regexp.MustCompile(`^[a-z]([a-z0-9.-]*[a-z0-9])?$`)
 
 const maxPersonName = 32
@@ -91,6 +91,8 @@ func (s *source) validatePersonName(path, name string) {
 	}
 }
 
+// validateRights checks that a person has either a role or groups, or works for a tenant, and that no group is one
+// of Kubernetes or of bastide.
 func (s *source) validateRights(e *Estate, path string, p Person) {
 	s.oneOf(path+".role", p.Role, personRoles, "bastide has these roles; for other rights, write groups")
 	switch {
@@ -130,7 +132,8 @@ func (e *Estate) worksForTenant(name string) bool {
 	})
 }
 
-// peopleWarnings says what `talos: true` gives away, and what the SSH key of a tenant's person does.
+// peopleWarnings warns that `talos: true` gives a person a way to all Secrets, and that an SSH key lets a tenant's
+// person into the whole private network.
 func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {
 	for i, p := range e.People {
 		if p.SSHKey != "" && p.Role == "" && !e.Public() && e.worksForTenant(p.Name) {
@@ -181,7 +184,8 @@ func (s *source) readPeopleKeys(e *Estate) {
 			e.Admin.PublicKeys = append(e.Admin.PublicKeys, line)
 		}
 	}
-	// An entry in a home directory is each user's own key, so it may be theirs.
+	// A key of a person who is no admin must not be in admin.sshKeys too. An entry in a home directory is exempt,
+	// because it names the own key of whoever runs bastide.
 	for i, entry := range e.Admin.SSHKeys {
 		line, _ := s.sshKeyLine(e, namedFile{path: indexed("admin.sshKeys", i), file: entry})
 		j := slices.IndexFunc(e.People, func(p Person) bool { return line != "" && p.PublicKey == line && !p.Admin() })

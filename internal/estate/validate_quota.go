@@ -78,6 +78,7 @@ func (s *source) validateQuota(path string, q *Quota) {
 	}
 }
 
+// validateCountedKind checks one entry of quota.objects: its kind must be countable, and written only once.
 func (s *source) validateCountedKind(path, key string, all map[string]int) {
 	plural, group, _ := strings.Cut(key, ".")
 	_, known := modestObjects[withGroup(key)]
@@ -106,7 +107,7 @@ func (s *source) validateDefaultLimits(path string, l *Limits) {
 	}
 }
 
-// refuseZeros refuses amounts that are written, and in which no container fits.
+// refuseZeros refuses the amounts that the file sets so low that no container fits in them.
 func (s *source) refuseZeros(path string, l Limits, hint string) {
 	const why = "no container runs with so little"
 	if _, written := s.at[path+".cpu"]; written && l.CPU < LeastCPU {

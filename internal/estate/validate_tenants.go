@@ -10,10 +10,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// maxAllowedPorts keeps Cilium's tables small: each port splits a range of denied ones.
+// maxAllowedPorts limits the ports of one rule to keep Cilium's tables small, because each open port splits a range
+// of denied ones.
 const maxAllowedPorts = 16
 
-// LinkLocal has Scaleway's metadata service, and the DNS server of each node.
+// LinkLocal is the range of Scaleway's metadata service and of the DNS server on each node.
 var LinkLocal = netip.MustParsePrefix("169.254.0.0/16")
 
 // The namespaces of Kubernetes and of bastide's add-ons. None can be a tenant's.

@@ -17,7 +17,8 @@ type Whole struct {
 	text  []byte
 }
 
-// ReadWhole does not check the values. The error is Problems.
+// ReadWhole reads an estate's file together with its bases, without validating the values. The error is of the type
+// Problems.
 func ReadWhole(path string) (Whole, error) {
 	file, data, err := read(path)
 	if err != nil {
@@ -31,7 +32,8 @@ func ReadWhole(path string) (Whole, error) {
 	return Whole{root, s.files, data}, nil
 }
 
-// Standalone is a text that needs no base and has no alias. An ordinary file keeps its comments.
+// Standalone returns the estate as a text that needs no base and has no alias. A file that is like that already
+// keeps its comments.
 func (w Whole) Standalone() ([]byte, error) {
 	text, err := input.Text(w.text)
 	if plain, wrong := input.Plain(w.text); err == nil && wrong == nil && len(w.Files) == 1 && bytes.Equal(plain, text) {
@@ -46,6 +48,8 @@ func (w Whole) YAML(origins bool) ([]byte, error) {
 		yaml.WithLineWidth(-1))
 }
 
+// forPrint returns a copy of a node in block style and without comments. With origins, each value gets its file and
+// line as a comment.
 func (w Whole) forPrint(n *yaml.Node, origins bool) *yaml.Node {
 	out := &yaml.Node{Kind: n.Kind, Tag: n.Tag, Value: n.Value, Style: n.Style &^ yaml.FlowStyle}
 	if n.Kind == yaml.ScalarNode && n.Style == 0 {

@@ -20,7 +20,7 @@ func (e *Estate) Home() string {
 // placed gives a node its zone. That depends only on the node's number, so another count moves no
 // node. A node that exists stays where it is until it is replaced.
 func (e *Estate) placed(zones []string, n Node) Node {
-	n.Labels = e.Edge.labelled(n)
+	n.Labels = e.Edge.nodeLabels(n)
 	n.Zone = e.Home()
 	if len(zones) > 0 {
 		n.Zone = zones[(n.Index-1)%len(zones)]
