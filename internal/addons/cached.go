@@ -25,7 +25,8 @@ func cacheOf(e *estate.Estate, f profile.Facts) *cache.Cache {
 	return cache.Open(filepath.Join(e.Dir, ".bastide", "cache"), f.Derived("cache of add-ons").Reveal())
 }
 
-// results has what this process has computed, by its input: a run asks for the same many times.
+// results holds what this process has computed, by the digest of the input, because a run asks for the same result
+// many times.
 var results sync.Map
 
 // memoized returns the result of compute for an input, from this process's memory or from the cache if either has it.
@@ -91,7 +92,7 @@ func render(
 	}, "chart", content, r)
 }
 
-// longManifest is the size from which a manifest takes longer to read than a file of the cache.
+// longManifest is the size from which decoding a manifest takes longer than reading its objects from the cache.
 const longManifest = 32 << 10
 
 // manifestObjects decodes a manifest. The objects of a long one come from the cache, as copies.

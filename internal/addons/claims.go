@@ -72,7 +72,8 @@ func storageAdvice(e *estate.Estate) string {
 	return "set `addons.storage.enabled: true`, or add another storage driver to addons.charts"
 }
 
-// claimWarnings names the add-ons whose claims nothing in the file serves. The cluster may still have a class.
+// claimWarnings warns of each add-on that claims a volume while nothing in the file provides storage. It is only a
+// warning, because the cluster may have a StorageClass from elsewhere.
 func claimWarnings(e *estate.Estate, all []addOn) (out []string) {
 	if mayBringStorage(e, all) {
 		return nil
@@ -98,7 +99,7 @@ func lacksStorage(ctx context.Context, api *kube.Client) bool {
 	return true
 }
 
-// errNoStorage is the cause of a wait that more time does not end.
+// errNoStorage marks a wait for a volume that more time cannot end.
 var errNoStorage = errors.New("the cluster has no StorageClass")
 
 var afterStorage = advice.Sayf("give the cluster a StorageClass, then run `%s` again; more time alone does not help",

@@ -11,8 +11,9 @@ import (
 	"bastide/internal/kube"
 )
 
-// prefixWarnings warns if the cloud controller gets another prefix while Services have load balancers. It
-// renames none, and deletes only those that have the name that it would give them.
+// prefixWarnings warns if the cloud controller gets another prefix while Services have load balancers. The
+// controller renames no load balancer, and deletes only those with the name that it would give them, so the old
+// ones would stay.
 func (l *Layer) prefixWarnings(ctx context.Context, api *kube.Client, known inventories) ([]string, error) {
 	want := l.Estate.Addons.CloudController
 	if _, on := known[estate.CloudControllerName]; !on || !want.On() {
@@ -40,7 +41,7 @@ func (l *Layer) prefixWarnings(ctx context.Context, api *kube.Client, known inve
 		strings.Join(names, ", "), have)}, nil
 }
 
-// prefixOf finds the prefix of the cloud controller.
+// prefixOf returns the prefix with which the cloud controller runs, and whether it is among the Deployments at all.
 func prefixOf(all []apps.Deployment) (prefix string, runs bool) {
 	for _, d := range all {
 		if d.Name != "scaleway-"+estate.CloudControllerName {

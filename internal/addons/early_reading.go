@@ -29,8 +29,9 @@ type earlyReading struct {
 	done     chan *reading // gets nil if there is none
 }
 
-// Begin starts what Observe will need. cloud is what the layers before the cluster have observed, and
-// reached is closed when the way to the nodes is open. The caller calls stop after Observe, or instead of it.
+// Begin starts reading the add-ons in the background, so that Observe finds the work done. cloud is what the layers
+// before the cluster have observed, and reached is closed when the nodes can be reached. The caller calls stop
+// after Observe, or instead of it.
 func (l *Layer) Begin(ctx context.Context, cloud plan.Live, reached <-chan struct{}) (stop func()) {
 	cloud = plan.Live{Steps: maps.Clone(cloud.Steps), Unreachable: maps.Clone(cloud.Unreachable)}
 	ctx, cancel := context.WithCancel(ctx)

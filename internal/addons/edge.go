@@ -13,8 +13,9 @@ import (
 	"bastide/internal/outcome"
 )
 
-// houseRoutes gives the add-on edge the namespaces of its routes, unless the cluster or another add-on has them.
-func houseRoutes(e *estate.Estate, all []addOn) {
+// addRouteNamespaces adds to the add-on edge a Namespace for each of its routes, unless that namespace is built in
+// or another add-on has it.
+func addRouteNamespaces(e *estate.Estate, all []addOn) {
 	i := slices.IndexFunc(all, func(a addOn) bool { return a.name == estate.EdgeName })
 	for _, h := range e.Edge.Hosts {
 		b, ok := h.Backend()
@@ -26,7 +27,8 @@ func houseRoutes(e *estate.Estate, all []addOn) {
 	}
 }
 
-// edgeLacks is lacks for objects of the edge that have their own rule.
+// edgeLacks says what an object of the edge lacks to be ready, or "" if it is ready. own is false for an object
+// without a rule of its own here, which the function lacks then judges.
 func edgeLacks(o *kube.Object) (text string, own bool) {
 	switch r := refOf(o); {
 	case r.groupKind().Group == "cert-manager.io": // DNS may need hours; the package edge says what they wait for

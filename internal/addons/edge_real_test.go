@@ -206,7 +206,7 @@ edge:
 `)
 	addOnOf := func(e *estate.Estate, name string) addOn {
 		all := []addOn{{name: name, objects: must(profile.Objects(e, name, profile.Facts{}))(t)}}
-		houseRoutes(e, all)
+		addRouteNamespaces(e, all)
 		return all[0]
 	}
 	manager := charts(e)[slices.IndexFunc(charts(e), func(c estate.Chart) bool { return c.Name == estate.CertManagerName })]

@@ -133,8 +133,8 @@ func (r *rollout) startHook(ctx context.Context, event chart.Event, h chart.Hook
 	return err
 }
 
-// renewed says whether the object that a hook has left is deleted before the hook runs again. Others are
-// changed in place: pods use a ServiceAccount's tokens, and Secrets and custom resources can hold data.
+// renewed says whether the object that a hook has left is deleted before the hook runs again. Other objects are
+// changed in place, because pods use a ServiceAccount's tokens, and Secrets and custom resources can hold data.
 func renewed(h chart.Hook) bool {
 	r := refOf(h.Object)
 	return runsOnce(h.Object) || slices.Contains(h.Policies, chart.Succeeded) ||
@@ -178,7 +178,7 @@ func ended(have *kube.Object) (done, failed bool) {
 	return false, false
 }
 
-// awaitHook waits for the end of a hook that is a program.
+// awaitHook waits for the end of a hook that is a Job or a Pod, and returns an error if the hook fails.
 func (r *rollout) awaitHook(ctx context.Context, event chart.Event, h chart.Hook) error {
 	r.starting.Add(1)
 	defer r.starting.Add(-1)

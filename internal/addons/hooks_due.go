@@ -180,7 +180,7 @@ func (l *Layer) due(ctx context.Context, api *kube.Client, a addOn, has inventor
 	return p, err
 }
 
-// digester gives a digest only when it is needed: few add-ons have hooks.
+// digester computes the digest of an add-on on demand, because only the few add-ons with hooks need one.
 type digester func() (string, error)
 
 // digest returns an HMAC of what a chart has rendered. A hash without a key would let a reader confirm guessed

@@ -12,7 +12,8 @@ import (
 	"bastide/internal/kube"
 )
 
-// Helm does not keep track of hooks. So a chart makes a hook of a Secret that has to outlast upgrades and the release.
+// Helm does not track the objects of hooks as part of a release. So charts mark a Secret as a hook if it has to
+// outlast upgrades and the release itself.
 
 // outlasts says that an object is a hook that may hold data, and that Helm leaves in the cluster.
 func outlasts(o *kube.Object) bool {
@@ -56,7 +57,8 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 	return warnings([]addOn{a})
 }
 
-// sameData compares the values that an object does not leave empty.
+// sameData says whether the object in the cluster has each value that o has in its data. Values that o leaves empty
+// are not compared.
 func sameData(o, have *kube.Object) bool {
 	data, _ := o.Object["data"].(map[string]any)
 	for key, value := range data {

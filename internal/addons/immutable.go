@@ -15,8 +15,8 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// cannotChange has the words in which the API server's kinds refuse to change a field. The last ones are about
-// the defaults of a Deployment's old strategy, which no apply removes.
+// cannotChange matches the messages with which the API server refuses to change an immutable field. The last one is
+// about the defaults of a Deployment's old strategy, which no apply removes.
 var cannotChange = regexp.MustCompile(
 	"is immutable|are immutable|updates to .* are forbidden|cannot change roleRef|may not change once set|" +
 		"may not be changed in an update|updates may not (change|add or remove)|may not be specified when strategy `type` " +

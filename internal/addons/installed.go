@@ -8,7 +8,8 @@ import (
 	"bastide/internal/kube"
 )
 
-// Installed returns a test for the objects of the estate's add-ons, also for those that Argo CD has taken over.
+// Installed returns a function that says whether an object belongs to one of the estate's add-ons, including those
+// that Argo CD has taken over.
 func Installed(e *estate.Estate) func(*kube.Object) bool {
 	all, _ := readPresent(e, profile.Facts{}) // the plan reports mistakes
 	return func(have *kube.Object) bool {
@@ -18,7 +19,8 @@ func Installed(e *estate.Estate) func(*kube.Object) bool {
 	}
 }
 
-// WithRandom names the charts that make secrets. A cluster keeps these when the secrets bundle changes.
+// WithRandom returns the names of the charts that generate random secrets. A cluster keeps those secrets when the
+// secrets bundle changes.
 func WithRandom(e *estate.Estate) (names []string) {
 	all, _ := readPresent(e, profile.Facts{})
 	for _, a := range all {

@@ -50,8 +50,8 @@ func decodeManifest(e *estate.Estate, file string, text []byte) ([]*kube.Object,
 	return m.Objects, nil
 }
 
-// unserved says why no cluster of a version has the kind of an object. It passes what a newer Kubernetes
-// or a CustomResourceDefinition may bring.
+// unserved says why no cluster of a version of Kubernetes serves the kind of an object, and what to do. Both are
+// empty if it does, or if a newer Kubernetes or a CustomResourceDefinition may add the kind.
 func unserved(o *kube.Object, kubernetes string) (why, do string) {
 	kind := o.GroupVersionKind()
 	if kind.Version == "" {
@@ -85,7 +85,8 @@ func unserved(o *kube.Object, kubernetes string) (why, do string) {
 	return "", ""
 }
 
-// stable is the stable version that has a kind, if possible in the group of otherwise; else it is otherwise.
+// stable returns the stable API version that has a kind, and prefers the group of otherwise. If there is none, it
+// returns otherwise.
 func stable(kind string, otherwise schema.GroupVersion) schema.GroupVersion {
 	var found []schema.GroupVersion
 	for _, v := range scheme.Scheme.PrioritizedVersionsAllGroups() {
@@ -107,6 +108,7 @@ func newer(version, stable string) bool {
 	return len(version) >= len(stable) && version[:len(stable)] > stable
 }
 
+// removed says whether a version of Kubernetes has removed the API of a built-in type.
 func removed(typed runtime.Object, kubernetes string) bool {
 	lifecycle, has := typed.(interface{ APILifecycleRemoved() (major, minor int) })
 	var major, minor int

@@ -11,11 +11,11 @@ import (
 	"bastide/internal/outcome/mask"
 )
 
-// mostReplicas limits the names of a StatefulSet's pods.
+// mostReplicas limits how many names of a StatefulSet's pods namesOf lists.
 const mostReplicas = 100
 
-// namesOf are the names by which kubectl finds an object, its pods and their containers. Charts repeat them
-// in arguments and variables, which are hidden.
+// namesOf returns the names by which kubectl finds an object, its pods and their containers. Charts repeat these
+// names in arguments and variables, whose values are hidden, so the names have to be exempted from masking.
 func namesOf(o *kube.Object) []string {
 	names := []string{o.GetName(), o.GetNamespace()}
 	if pod, has := podOf(o); has {

@@ -24,9 +24,9 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Single objects wait for another add-on, not whole add-ons: a manifest often has both a resource of an
-// operator and the Secret without which that operator does not start. No wait is for ever, because files do
-// not show all that a program needs.
+// It is single objects that wait for another add-on, and not whole add-ons, because one manifest often has both a
+// resource of an operator and the Secret without which that operator does not start. Every wait has a limit,
+// because the files do not show all that a program needs.
 
 // forOthers is how long an object waits for an add-on before it is tried anyway.
 const forOthers = 2 * time.Minute
@@ -262,7 +262,8 @@ func (r *rollout) ownWebhook(o *kube.Object) bool {
 	return refOf(o).custom() && r.dependencies.guards(r.name, o)
 }
 
-// awaitAWhile waits for objects that may only become ready through what comes after them.
+// awaitAWhile waits a limited time for objects to become ready. Running out of time is no error, because they may
+// need something that is applied after them.
 func (r *rollout) awaitAWhile(ctx context.Context, objects []*kube.Object) error {
 	limited, cancel := context.WithTimeout(ctx, forOthers/2)
 	defer cancel()

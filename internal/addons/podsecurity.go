@@ -39,7 +39,7 @@ func podOf(o *kube.Object) (pod core.PodTemplateSpec, has bool) {
 	return pod, makes && isMap && runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &pod) == nil
 }
 
-// podJudge is the admission plug-in PodSecurity, as the estate configures it.
+// podJudge evaluates pods as the admission plug-in PodSecurity does, with the estate's configuration of it.
 type podJudge struct {
 	policy.Evaluator
 	defaults security.Policy
@@ -70,14 +70,14 @@ func newPodJudge(e *estate.Estate, configuration map[string]any) (j podJudge, er
 	return j, err
 }
 
-// violation is the workloads of an add-on that one namespace refuses.
+// violation describes the workloads of an add-on that Pod Security refuses in one namespace.
 type violation struct {
 	level, needs security.Level
 	objects      []string
 	reasons      []string
 }
 
-// judge gives the violations by namespace.
+// judge evaluates the workloads and hooks of an add-on, and returns the violations by namespace.
 func (j podJudge) judge(all []addOn, a addOn) map[string]*violation {
 	out := map[string]*violation{}
 	hooks := slices.DeleteFunc(slices.Clone(a.hooks), func(h chart.Hook) bool { // bastide runs no others
@@ -119,9 +119,9 @@ func labelsOf(all []addOn, namespace string) map[string]string {
 	return nil
 }
 
-// CheckPods finds the workloads whose pods Pod Security would refuse, with the configuration that the API
-// server gets. It refuses only a chart that its own podSecurity shuts out. The others get a warning, because
-// the cluster can have a label that the file does not know.
+// CheckPods finds the workloads whose pods Pod Security would refuse, given the configuration that the API server
+// gets. It returns an error only for a chart that violates its own field podSecurity. Other add-ons get a warning,
+// because their namespace can have a label in the cluster that the file does not show.
 func CheckPods(e *estate.Estate, configuration map[string]any) (warnings []string, err error) {
 	all, err := readPresent(e, profile.Facts{})
 	if err != nil {
@@ -151,7 +151,8 @@ func CheckPods(e *estate.Estate, configuration map[string]any) (warnings []strin
 	return warnings, errors.Join(refused...)
 }
 
-// levelAdvice says how a namespace gets a level, and whether the add-on has chosen its present one itself.
+// levelAdvice says how the user can give a namespace a level of Pod Security. own says whether the add-on has
+// chosen the present level itself, with its field podSecurity.
 func levelAdvice(e *estate.Estate, all []addOn, name, namespace string, level security.Level) (do string, own bool) {
 	_, labelled := labelsOf(all, namespace)[security.EnforceLevelLabel]
 	var fields []string
@@ -171,7 +172,8 @@ func levelAdvice(e *estate.Estate, all []addOn, name, namespace string, level se
 	return fmt.Sprintf("add the Namespace %s with %s to addons.manifests", namespace, label), false
 }
 
-// podSecurityAdvice names the field of a chart whose pods a cluster refuses.
+// podSecurityAdvice returns an addition to a message if the cluster refuses a chart's pods for Pod Security: it
+// names the field to set in the estate's file. Otherwise it returns "".
 func (r *rollout) podSecurityAdvice(o *kube.Object, cause string) string {
 	if !strings.Contains(cause, "violates PodSecurity") ||
 		!slices.ContainsFunc(r.Estate.Addons.Charts, func(c estate.Chart) bool {

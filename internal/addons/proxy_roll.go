@@ -15,7 +15,7 @@ func isProxySet(o *kube.Object) bool {
 	return o.GetKind() == "DaemonSet" && o.GetNamespace() == estate.EdgeNamespace && o.GetName() == estate.EdgeName
 }
 
-// rollProxy replaces its outdated pods, if it is one of some objects.
+// rollProxy replaces the outdated pods of the edge's proxy, if its DaemonSet is among the objects.
 func (r *rollout) rollProxy(ctx context.Context, objects ...*kube.Object) error {
 	if r.RollProxy == nil || !slices.ContainsFunc(objects, isProxySet) {
 		return nil
@@ -23,7 +23,8 @@ func (r *rollout) rollProxy(ctx context.Context, objects ...*kube.Object) error 
 	return r.RollProxy(ctx, func(text string) { r.Step(r.step, text) })
 }
 
-// unrolled says what an interrupted run has left to do there.
+// unrolled says that the proxy's DaemonSet still has outdated pods, as after an interrupted run. It returns "" if
+// it has none, and for any other object.
 func unrolled(o *kube.Object) string {
 	pods, _, _ := unstructured.NestedInt64(o.Object, "status", "currentNumberScheduled")
 	updated, _, _ := unstructured.NestedInt64(o.Object, "status", "updatedNumberScheduled")

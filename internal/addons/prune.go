@@ -122,9 +122,9 @@ func addDeletion(o *plan.Observed, r ref) {
 	o.AddObject(r.String()+": is deleted", r.planned(plan.ObjectDeleted))
 }
 
-// prune deletes what left the file, against the order of a rollout: custom resources while their operator
-// runs, then webhooks while they answer, then the rest. If an operator may leave, the custom resources that
-// leave other add-ons go first too.
+// prune deletes the objects that have left the file, in the reverse order of a rollout: custom resources while
+// their operator still runs, then webhooks while they still answer, then the rest. If an operator may be among the
+// objects, the custom resources that leave other add-ons are deleted first too.
 func (r *rollout) prune(ctx context.Context, old []ref) error {
 	old = slices.Clone(old)
 	slices.Reverse(old)
@@ -162,7 +162,8 @@ func (r *rollout) prune(ctx context.Context, old []ref) error {
 	return nil
 }
 
-// remove deletes an object unless it stays. With gone, it waits for the finalizers.
+// remove deletes an object, unless findLeftover spares it. If gone is true, it fails while finalizers hold the
+// deleted object, and so waits for them.
 func (r *rollout) remove(ctx context.Context, o *kube.Object, gone bool) error {
 	var held *kube.Object
 	err := r.insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {

@@ -40,8 +40,8 @@ func randomOf(e *estate.Estate, f profile.Facts, c estate.Chart, r chart.Release
 	}}
 }
 
-// refersTo reports whether a name from a rendering is that of an object. A cluster-wide object has lost its namespace
-// since.
+// refersTo reports whether a name from a rendering is that of an object. The namespace is ignored for a
+// cluster-wide object, because it was removed after the rendering.
 func refersTo(n chart.Name, o *kube.Object) bool {
 	return n.APIVersion == o.GetAPIVersion() && n.Kind == o.GetKind() && n.Name == o.GetName() &&
 		(n.Namespace == o.GetNamespace() || o.GetNamespace() == "")

@@ -116,7 +116,7 @@ func readPresent(e *estate.Estate, f profile.Facts) ([]addOn, error) {
 	}
 	out, err := renderCharts(e, f, out, first)
 	addSecretsKeyNamespace(e, out, first)
-	houseRoutes(e, out)
+	addRouteNamespaces(e, out)
 	out = definedScopes(out).apply(out)
 	if wrong := findDuplicate(out); wrong != nil && err == nil {
 		err = wrong

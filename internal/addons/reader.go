@@ -50,7 +50,7 @@ func (l *Layer) readAsReader(ctx context.Context, f profile.Facts, known plan.Kn
 	return all, err
 }
 
-// standIns are facts with a text in the place of each key that is not known.
+// standIns returns the facts with a text in place of each key that is not known.
 func standIns(e *estate.Estate, f profile.Facts, text string) profile.Facts {
 	known := f.Keys
 	f.SnapshotKey = text

@@ -98,7 +98,8 @@ func (a *addOn) markSecrets(twin addOn, values []string) {
 	}
 }
 
-// withSecretFields annotates an object that differs from its twin. A Secret needs no mark.
+// withSecretFields returns an object with the annotation secretFields, if it differs from its twin. A Secret is not
+// annotated, because its values are always hidden.
 func withSecretFields(o, twin *kube.Object) *kube.Object {
 	if twin == nil {
 		twin = refOf(o).object()

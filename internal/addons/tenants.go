@@ -32,8 +32,9 @@ func tenantNamespaces(ctx context.Context, api *kube.Client) ([]core.Namespace, 
 	return kube.List[core.Namespace](ctx, api, "/api/v1/namespaces", url.Values{"labelSelector": {estate.TenantLabel}})
 }
 
-// keepTenants gives the Namespaces of add-ons the labels that they have as tenants. All add-ons apply as one manager,
-// so the namespace of a route or a chart would lose them when its tenant leaves the file.
+// keepTenants copies the labels of tenants' namespaces from the cluster to the same Namespaces in other add-ons.
+// All add-ons apply as one field manager, so a route's or a chart's Namespace would otherwise lose these labels
+// when its tenant leaves the file.
 func keepTenants(all []addOn, tenants []core.Namespace) []addOn {
 	all = slices.Clone(all)
 	for _, n := range tenants {
@@ -106,9 +107,9 @@ func leavingTenantsWarnings(ctx context.Context, api *kube.Client, leaving []ref
 		"delete those namespaces first, or keep tenants in the file"}, nil
 }
 
-// dropEarlyMutation takes the mutation of tenants' pods out of the add-ons while the cluster lacks its kind: upgrade
-// applies add-ons before it brings the file's Kubernetes. Pods that do not name the sandbox are refused until the next
-// up.
+// dropEarlyMutation takes the policy that mutates tenants' pods out of the add-ons while the cluster lacks its
+// kind. That happens because upgrade applies add-ons before it upgrades Kubernetes. Until the next up, pods that do
+// not name the sandbox are then refused.
 func dropEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) {
 	mutates := func(o *kube.Object) bool {
 		return o.GetName() == tenant.PodPolicy && strings.HasPrefix(o.GetKind(), "MutatingAdmissionPolicy")
@@ -125,8 +126,9 @@ func dropEarlyMutation(ctx context.Context, api *kube.Client, all []addOn) {
 	}
 }
 
-// awaitAdmission waits until the API server refuses a workload that asks for its node. It loads a new policy about a
-// second late, and the next add-on may bring a tenant's pods.
+// awaitAdmission waits until the policy for tenants' pods is in force, which shows when a dry run of a Job with
+// hostPID is refused. The API server loads a new policy about a second late, and the next add-on may create a
+// tenant's pods.
 func (r *rollout) awaitAdmission(ctx context.Context) error {
 	t := r.Estate.Tenants
 	if r.name != estate.TenantsName || t == nil || len(t.Namespaces) == 0 {

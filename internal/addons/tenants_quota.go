@@ -18,7 +18,8 @@ import (
 	"bastide/internal/outcome/problem"
 )
 
-// awaitQuotas waits until the quotas of tenants count. Admission reads only their status, which a controller writes.
+// awaitQuotas waits until the quotas of tenants are in force. Admission reads only a quota's status, which a
+// controller writes later.
 func (r *rollout) awaitQuotas(ctx context.Context) error {
 	if r.name != estate.TenantsName {
 		return nil
@@ -33,8 +34,9 @@ func (r *rollout) awaitQuotas(ctx context.Context) error {
 	})
 }
 
-// completeQuota starts the count of each kind that the controller does not know yet. The controller looks again only
-// five minutes after a kind has arrived. Until then, Kubernetes would refuse each such object, also the edge's routes.
+// completeQuota sets the usage to 0 for each kind of a quota that the quota controller has not counted. The
+// controller notices a new kind only after five minutes. Until then Kubernetes would refuse every object of that
+// kind, including the edge's routes.
 func completeQuota(ctx context.Context, api *kube.Client, uri string) error {
 	var have core.ResourceQuota
 	if err := api.Get(ctx, uri, &have); err != nil {

@@ -124,7 +124,8 @@ func defaultPriorityClass(ctx context.Context, api *kube.Client) (string, error)
 	return "", err
 }
 
-// harmAdvice puts the change of the manifest first, because admission would refuse the pod that replaces this one.
+// harmAdvice says why a pod harms others, and what to do. The advice changes the manifest before it deletes the
+// pod, because admission would refuse an unchanged replacement.
 func harmAdvice(p core.Pod, harms []tenant.Harm) (why, fix string) {
 	var reasons, changes []string
 	for _, h := range harms {
@@ -181,6 +182,7 @@ func (l *Layer) strandedPods(ctx context.Context, api *kube.Client, a addOn, sig
 		"; these keep running, but do not come back after a drain; bastide doctor says what to change in them"}
 }
 
+// harmfulPods returns the tenants' pods, as NAMESPACE/NAME, that admission would refuse for harming others.
 func harmfulPods(ctx context.Context, api *kube.Client, e *estate.Estate) ([]string, error) {
 	namespaces, err := ListTenants(ctx, api)
 	if err != nil || len(namespaces) == 0 {

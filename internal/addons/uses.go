@@ -43,7 +43,8 @@ type snapshotContent struct {
 	} `json:"status"`
 }
 
-// ListUses lists what the cluster counts on at Scaleway. It leaves out objects that are being deleted.
+// ListUses lists the load balancers, volumes and snapshots at Scaleway that objects of the cluster depend on. It
+// leaves out objects that are being deleted.
 func ListUses(ctx context.Context, api *kube.Client) ([]Use, error) {
 	var services []core.Service
 	var volumes []core.PersistentVolume

@@ -9,7 +9,8 @@ import (
 	"bastide/internal/outcome"
 )
 
-// largestValues is more than the estate takes for a values file.
+// largestValues is the limit for reading a values file here. It is above the limit that loading the estate
+// enforces.
 const largestValues = 16 << 20
 
 // plainValues gives the text of a values file for Helm's parser.

@@ -84,7 +84,7 @@ type comparison struct {
 // what the cluster has.
 func (c comparison) part(owned fields, name string, sent, stored, live any) bool {
 	if len(owned) == 0 {
-		return c.equal(name, stored, live) || c.leaves(name, sent)
+		return c.equal(name, stored, live) || c.keepsLiveMap(name, sent)
 	}
 	switch sent := sent.(type) {
 	case map[string]any:

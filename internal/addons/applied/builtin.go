@@ -11,12 +11,14 @@ import (
 	"bastide/internal/kube"
 )
 
-// An API server does not keep the objects of its own kinds as they were sent.
+// isBuiltIn says whether an object is of a kind of Kubernetes itself. An API server does not store such objects
+// exactly as they were sent.
 
 func isBuiltIn(o *kube.Object) bool { return scheme.Scheme.Recognizes(o.GroupVersionKind()) }
 
-// asStored is an object without the empty values that its Go type drops, and with quantities in their
-// canonical form. It has no defaults.
+// asStored returns an object as the API server would store it, apart from defaults: without the empty values that
+// its Go type drops, and with quantities in their canonical form. known is false if no built-in type can read the
+// object.
 func asStored(o *kube.Object) (stored map[string]any, known bool) {
 	typed, err := scheme.Scheme.New(o.GroupVersionKind())
 	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, typed, true) != nil {
@@ -26,8 +28,8 @@ func asStored(o *kube.Object) (stored map[string]any, known bool) {
 	return stored, err == nil && utiljson.Unmarshal(text, &stored) == nil
 }
 
-// defaults are those of fields in lists and maps that an apply replaces as a whole, by the parent's name and
-// their own. One that is missing here only costs a dry run.
+// defaults are the API server's defaults for fields inside the lists and maps that an apply replaces as a whole.
+// The key is the name of the field's parent, and then its own. A default that is missing here only costs a dry run.
 var defaults = map[[2]string]string{
 	{"fieldRef", "apiVersion"}: "v1",
 	{"ports", "protocol"}:      "TCP", // of a NetworkPolicy
@@ -54,8 +56,9 @@ func (c comparison) isDefault(parent, name string, value any) bool {
 	return c.builtIn && has && value == text
 }
 
-// leaves says that an apply leaves a map as it is, with the keys of others. Charts often send these without any.
-func (c comparison) leaves(name string, sent any) bool {
+// keepsLiveMap says whether sent is an empty map, such as labels, that an apply merges into the live one without
+// changing it. Charts often send these maps without any key.
+func (c comparison) keepsLiveMap(name string, sent any) bool {
 	keys, isMap := sent.(map[string]any)
 	return c.builtIn && (sent == nil || isMap && len(keys) == 0) &&
 		slices.Contains([]string{"annotations", "labels", "strategy", "updateStrategy"}, name)

@@ -53,7 +53,7 @@ func (c comparison) next(owned fields, name string, sent, stored, live any) any 
 	return stored
 }
 
-// plainMaps have no defaults, so a key that is no longer sent goes.
+// plainMaps are the maps whose keys have no defaults, so an apply certainly removes a key that it stops sending.
 var plainMaps = []string{"annotations", "binaryData", "data", "hard", "labels", "limits", "matchLabels", "nodeSelector",
 	"parameters", "requests"}
 

@@ -1,6 +1,6 @@
-// Package cache keeps results on disk that take long to compute, such as the objects of a chart. They can have
-// secrets, so files are encrypted, and their names tell nothing without the key. A cache that is missing, damaged
-// or read-only is only slow.
+// Package cache keeps results on disk that take long to compute, such as the objects of a chart. Results can
+// contain secrets, so the files are encrypted, and their names tell nothing without the key. A cache that is
+// missing, damaged or read-only causes no error: the results are then computed again.
 package cache
 
 import (
@@ -24,7 +24,7 @@ import (
 	"bastide/internal/input"
 )
 
-// Limits of a folder. Beyond them, the files go that were not used for the longest time.
+// These are the limits of a cache's folder. Beyond them, the least recently used files are deleted.
 const (
 	maxBytes = 64 << 20
 	maxFiles = 1024
@@ -34,14 +34,14 @@ const ignore = ".gitignore"
 
 // Cache is a folder. A nil Cache keeps nothing.
 type Cache struct {
-	dir   string
-	names []byte // the key of file names
-	seal  cipher.AEAD
-	room  int64
+	dir     string
+	names   []byte // the key of file names
+	seal    cipher.AEAD
+	maxSize int64
 }
 
-// Open gives the cache of this build of the program. The secret must be too long to guess. It touches no file of the
-// cache.
+// Open returns the cache in dir for this build of the program, without touching any file there. Its keys are
+// derived from secret, which must be too long to guess. The result is nil if the build cannot be identified.
 func Open(dir, secret string) *Cache {
 	build, err := program()
 	if err != nil {
@@ -62,7 +62,8 @@ func open(dir, secret, build string) *Cache {
 	return &Cache{dir, keyed([]byte(secret), "names of "+build), seal, maxBytes}
 }
 
-// program identifies the binary: another one may compute something else. To hash it would take longer than a plan may.
+// program identifies the running binary, because another build may compute other results. It uses the size, the
+// time and the build information, because hashing the binary would take longer than a plan may.
 var program = sync.OnceValues(func() (string, error) {
 	path, err := os.Executable()
 	if err != nil {
@@ -82,8 +83,8 @@ func keyed(key []byte, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// Get gives what compute gave for the same input before, or calls it. input stands for all that the result depends on,
-// and the result must survive JSON. Errors are not kept.
+// Get returns the cached result for input, or else calls compute and caches its result. input must cover everything
+// that the result depends on, and the result must survive a round trip through JSON. Errors are not cached.
 func Get[T any](c *Cache, input string, compute func() (T, error)) (T, error) {
 	if c == nil {
 		return compute()
@@ -109,13 +110,13 @@ func (c *Cache) read(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = os.Chtimes(file, time.Time{}, time.Now()) // it only decides which file goes first
+	_ = os.Chtimes(file, time.Time{}, time.Now()) // the time only decides which file trim deletes first
 	return c.seal.Open(nil, nil, sealed, []byte(name))
 }
 
 // write replaces a file in one step, so another run reads it whole or not at all.
 func (c *Cache) write(name string, text []byte) error {
-	if int64(len(text)) > c.room/2 {
+	if int64(len(text)) > c.maxSize/2 {
 		return errors.New("it would push the others out")
 	}
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
@@ -129,7 +130,7 @@ func (c *Cache) write(name string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(f.Name()) }() // it is gone if all went well
+	defer func() { _ = os.Remove(f.Name()) }() // after the rename there is nothing to remove
 	_, err = f.Write(c.seal.Seal(nil, nil, text, []byte(name)))
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
@@ -137,23 +138,25 @@ func (c *Cache) write(name string, text []byte) error {
 	return os.Rename(f.Name(), filepath.Join(c.dir, name))
 }
 
-// trim keeps the limits. So it also deletes, in time, what killed runs and other builds left.
+// trim deletes the least recently used files beyond the limits. Over time that also removes the files that killed
+// runs and other builds left behind.
 func (c *Cache) trim() {
 	entries, _ := os.ReadDir(c.dir)
 	var files []fs.FileInfo
 	for _, e := range entries {
-		if file, err := e.Info(); err == nil && ours.MatchString(e.Name()) {
+		if file, err := e.Info(); err == nil && ownFileName.MatchString(e.Name()) {
 			files = append(files, file)
 		}
 	}
 	slices.SortFunc(files, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
 	var size int64
 	for i, file := range files {
-		if size += file.Size(); size > c.room || i >= maxFiles {
+		if size += file.Size(); size > c.maxSize || i >= maxFiles {
 			_ = os.Remove(filepath.Join(c.dir, file.Name())) // another run may have been first
 		}
 	}
 }
 
-// ours are the names that write gives. The folder may be a link to one with other files.
-var ours = regexp.MustCompile(`^([0-9a-f]{64}|new-[0-9]+)$`)
+// ownFileName matches the names of the files that write creates. trim deletes no others, because the folder may be
+// a link to one with other files.
+var ownFileName = regexp.MustCompile(`^([0-9a-f]{64}|new-[0-9]+)$`)

@@ -115,7 +115,7 @@ func TestRunsAtOnce(t *testing.T) {
 
 func TestOldFilesGo(t *testing.T) {
 	c := Open(t.TempDir(), "key")
-	c.room = 500 // three results
+	c.maxSize = 500 // three results
 	put(t, filepath.Join(c.dir, "new-1"), make([]byte, 400))
 	put(t, filepath.Join(c.dir, "notes"), make([]byte, 400))
 	for _, input := range []string{"a", "b", "c", "a", "d"} {

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// certificate is what templates get, in PEM.
+// certificate is a certificate with its private key, both in PEM, as templates get it.
 type certificate struct{ Cert, Key string }
 
 // authority is a certificate authority that a template has created.
@@ -27,8 +27,8 @@ type authority struct {
 	hidden  bool // no object has its certificate, so no program can ask for its signature
 }
 
-// forEver ends each certificate. The number of days that a chart asks for is ignored, because a rendering has to give
-// the same certificate on every day.
+// forEver is the expiry of every certificate. The number of days that a chart asks for is ignored, because a
+// rendering has to give the same certificate on every day.
 var forEver = time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // renewal is how long before its end a certificate in the cluster is replaced.
@@ -43,6 +43,7 @@ type request struct {
 	key        string       // empty if it gets its own
 }
 
+// certificates returns replacements for the template functions of Helm that create keys and certificates.
 func (d *randomFuncs) certificates() template.FuncMap {
 	return template.FuncMap{
 		"genPrivateKey": func(kind string) (string, error) {
@@ -69,12 +70,13 @@ func (d *randomFuncs) certificates() template.FuncMap {
 		"genSignedCertWithKey": func(name string, ips, hosts []any, _ int, by certificate, key string) (certificate, error) {
 			return d.issue(request{name: name, ips: ips, hosts: hosts, by: &by, key: key})
 		},
-		"buildCustomCert": custom,
+		"buildCustomCert": buildCustomCert,
 	}
 }
 
-// custom is Helm's buildCustomCert, for the type of certificate that the other functions take.
-func custom(cert64, key64 string) (certificate, error) {
+// buildCustomCert replaces Helm's function of that name, because it has to return the type of certificate that the
+// other replacements take.
+func buildCustomCert(cert64, key64 string) (certificate, error) {
 	cert, certErr := base64.StdEncoding.DecodeString(cert64)
 	key, keyErr := base64.StdEncoding.DecodeString(key64)
 	if certErr != nil || keyErr != nil {
@@ -150,6 +152,8 @@ func (d *randomFuncs) fits(have, want *x509.Certificate, by *certificate) bool {
 	return err == nil && parent.CheckSignature(have.SignatureAlgorithm, have.RawTBSCertificate, have.Signature) == nil
 }
 
+// sign returns a certificate in PEM, signed by the authority by, or by its own key if by is nil. If the authority's
+// key is lost, it marks the authority for renewal and returns a placeholder, because Fill then renders again.
 func (d *randomFuncs) sign(c *x509.Certificate, key crypto.Signer, by *certificate) (string, error) {
 	parent, signer := c, key
 	if by != nil {
@@ -176,7 +180,7 @@ func (d *randomFuncs) sign(c *x509.Certificate, key crypto.Signer, by *certifica
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), err
 }
 
-// template is the certificate as Helm makes it, but for its dates.
+// template returns the certificate as Helm would make it, except that its dates are fixed.
 func (r request) template() (*x509.Certificate, error) {
 	c := &x509.Certificate{
 		Subject: pkix.Name{CommonName: r.name}, NotBefore: clock, NotAfter: forEver, IsCA: r.authority,

@@ -20,8 +20,8 @@ func nameOf(o *kube.Object) Name {
 
 // field is one value of an object.
 type field struct {
-	path string // items of lists have their names in it, which outlast their positions
-	text string // that of a Secret is decoded
+	path string // has the names of list items, if any, because these change less often than positions
+	text string // the data of a Secret is decoded from base64
 	set  func(text string)
 }
 
@@ -65,7 +65,8 @@ func fieldsOf(o *kube.Object) []field {
 	return out
 }
 
-// decoded is the field below some layers of base64. It is empty if it has fewer.
+// decoded returns the field with a number of base64 layers removed from its text; set adds them again. The text is
+// empty if the field has fewer layers.
 func (f field) decoded(layers int) field {
 	if layers == 0 {
 		return f

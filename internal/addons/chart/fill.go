@@ -19,8 +19,8 @@ type Secrets struct {
 	Now  time.Time
 }
 
-// Fill renders a chart with real values in place of the blanks that Render gave. A value that the
-// cluster has stays, and the others are derived from the seed. It changes the chart.
+// Fill renders a chart with real random values in place of the blanks that Render used (see callSource). A value
+// that the cluster already has is kept, and the others are derived from the seed. Fill modifies c.
 func Fill(c *helm.Chart, release Release, random *Random, s Secrets) (*Rendered, error) {
 	r, err := release.prepare(c)
 	if err != nil {

@@ -57,8 +57,8 @@ func ObjectsOf(hooks []Hook) []*kube.Object {
 	return out
 }
 
-// hookOf reads the annotations of a hook as Helm does. A test has no events, and neither has a hook
-// with an unknown one, which Helm skips.
+// hookOf reads the annotations of a hook as Helm does; is says whether the object is a hook at all. A test hook
+// gets no events. Neither does a hook with an unknown event, because Helm skips such a hook.
 func hookOf(o *kube.Object) (h Hook, is bool) {
 	annotations := o.GetAnnotations()
 	when, is := annotations[release.HookAnnotation]

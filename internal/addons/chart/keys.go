@@ -13,8 +13,9 @@ import (
 	"math/big"
 )
 
-// privateKey gives a key in PEM, in the form that Helm gives it. Go's own generators take no source
-// of random numbers. Blanks and probes are Ed25519, which costs nothing.
+// privateKey derives a key from the source, in the PEM form that Helm uses. It does not use Go's key generators,
+// because they cannot be given a repeatable source of random numbers. The keys of blanks and probes are always
+// Ed25519, which is cheap to make.
 func (l callSource) privateKey(kind string, bits int) (string, error) {
 	next := l.stream("key")
 	var block pem.Block
@@ -41,7 +42,7 @@ func (l callSource) privateKey(kind string, bits int) (string, error) {
 	return string(pem.EncodeToMemory(&block)), err
 }
 
-// rsaKey is made of the first two fitting primes of a stream.
+// rsaKey builds an RSA key from the first two suitable primes in a stream of bytes.
 func rsaKey(next func(n int) []byte, bits int) *rsa.PrivateKey {
 	const exponent = 65537
 	e := big.NewInt(exponent)
@@ -65,7 +66,8 @@ func rsaKey(next func(n int) []byte, bits int) *rsa.PrivateKey {
 	return key
 }
 
-// blankKey is no secret, so it is never kept.
+// blankKey is the key that a rendering with blanks gives. It is not secret, so it is replaced even if the cluster
+// has it.
 var blankKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
 // usable says whether the cluster has a key that can be kept.

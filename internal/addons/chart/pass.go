@@ -45,7 +45,8 @@ type document struct {
 	*kube.Object
 }
 
-// values are what templates see. The chart's schema judges them, unless trusted says otherwise.
+// values returns the values that templates see. They are validated against the chart's schema unless trusted is
+// true.
 func (r *renderer) values(upgrade, trusted bool) (common.Values, error) {
 	options := common.ReleaseOptions{Name: r.Name, Namespace: r.Namespace, Revision: 1, IsInstall: !upgrade,
 		IsUpgrade: upgrade}
@@ -183,7 +184,8 @@ func (p *pass) hooks(upgrade bool) []Hook {
 
 func atUpgrade(e Event) bool { return e == PreUpgrade || e == PostUpgrade }
 
-// upgradeDiffers says whether the two renderings have other hooks for an upgrade.
+// upgradeDiffers says whether the renderings for an installation and for an upgrade differ in their pre-upgrade or
+// post-upgrade hooks.
 func (p *pass) upgradeDiffers() bool {
 	of := func(upgrade bool) []Hook {
 		return slices.Concat(At(p.hooks(upgrade), PreUpgrade), At(p.hooks(upgrade), PostUpgrade))
@@ -191,8 +193,8 @@ func (p *pass) upgradeDiffers() bool {
 	return !reflect.DeepEqual(of(false), of(true))
 }
 
-// result takes the objects from the rendering for an installation, so that they never depend on what
-// the cluster has. Only hooks come from that for an upgrade.
+// result assembles the rendered chart. It takes the objects from the rendering for an installation, so that they
+// never depend on what the cluster has. The rendering for an upgrade contributes only hooks.
 func (r *renderer) result(p *pass) *Rendered {
 	out := &Rendered{LeftOut: p.leftOut, Hooks: p.hooks(false)}
 	for _, d := range p.documents {
@@ -209,7 +211,9 @@ func (r *renderer) result(p *pass) *Rendered {
 	return out
 }
 
-// withUpgrade gives the events of an upgrade to the hooks that were rendered for one.
+// withUpgrade merges the hooks of the renderings for an installation and for an upgrade. A hook that both have
+// keeps all its events. Any other hook from the first loses its upgrade events, and one from the second keeps only
+// those.
 func withUpgrade(install, upgrade []Hook) []Hook {
 	for i, h := range install {
 		if twin := slices.IndexFunc(upgrade, func(u Hook) bool { return reflect.DeepEqual(u.Object, h.Object) }); twin >= 0 {

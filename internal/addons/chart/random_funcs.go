@@ -65,7 +65,8 @@ func (d *randomFuncs) record(function string, values ...string) string {
 
 func (l callSource) real() bool { return l.seed != "" && !l.probe }
 
-// stream is an endless source of bytes. Passwords in clusters depend on it, so it never changes.
+// stream returns an endless source of bytes that follow from the seed and the purpose, or of zeros for a blank. Its
+// algorithm must never change, because passwords in existing clusters are derived with it.
 func (l callSource) stream(purpose string) func(n int) []byte {
 	shake := sha3.NewSHAKE256()
 	_, _ = shake.Write([]byte(l.seed + "\x00" + purpose)) // it cannot fail

@@ -29,7 +29,8 @@ type span struct{ from, to int }
 
 func (s span) overlaps(other span) bool { return s.from < other.to && other.from < s.to }
 
-// find looks for the value in the text of its field, which another version of the chart may have written.
+// find returns where the spot's value is in the text of its field. Another version of the chart may have written
+// that text, so find goes by the text around the value and not by its position.
 func (s Spot) find(text string) (at span, found bool) {
 	if s.Block > 0 {
 		blocks := pemBlock.FindAllStringIndex(text, -1)
@@ -64,7 +65,8 @@ func (s Spot) find(text string) (at span, found bool) {
 // word matches a run of characters without separators. A random value is a word, or a part of one.
 var word = regexp.MustCompile(`[^\s"',;:@&]+`)
 
-// spans are the parts of a text that are not as in another one.
+// spans returns the parts of text that differ from other. It compares word by word if both have the same number of
+// words, and as a whole otherwise.
 func spans(other, text string) []span {
 	if other == text {
 		return nil
@@ -89,7 +91,7 @@ func spans(other, text string) []span {
 		for to > from && len(b)-to < len(a)-from && a[len(a)-1-(len(b)-to)] == b[to-1] {
 			to--
 		}
-		// Two digests can begin or end alike.
+		// Two random values can begin or end alike by chance, so the span also takes in a few equal characters.
 		head := alike.FindString(b[to:])
 		tail := reverse(alike.FindString(reverse(b[:from])))
 		out = append(out, span{at[0] + from - len(strings.TrimLeft(tail, "=")), at[0] + to + len(head)})
@@ -109,8 +111,8 @@ func reverse(s string) string {
 // piece is a word of the text before a value, or another random value.
 var piece = regexp.MustCompile(`\x00|\w+`)
 
-// longest is how many words before a value are kept beyond those that it needs.
-const longest = 8
+// extraAnchorWords is how many longer anchors Spot.Before has after the shortest one that is unique.
+const extraAnchorWords = 8
 
 // anchors returns regular expressions for the text before the value that begins at from; see Spot.Before. In them, any
 // word matches where another random value is.
@@ -134,7 +136,7 @@ func anchors(text string, random []span, from int) []string {
 		if len(out) > 0 || len(regexp.MustCompile(anchor).FindAllStringIndex(text, 2)) == 1 {
 			out = append(out, anchor)
 		}
-		if len(out) > longest {
+		if len(out) > extraAnchorWords {
 			return out
 		}
 	}

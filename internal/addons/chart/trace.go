@@ -11,8 +11,8 @@ import (
 	"bastide/internal/outcome"
 )
 
-// Random says where the random values of a chart end up. A value is known by that place, and not by
-// its call, so it stays the same when the chart or other values change.
+// Random says where the random values of a chart end up in its objects. A value is identified by that place, and
+// not by the order of the calls, so it stays the same when the chart or other values change.
 type Random struct {
 	Calls    []Call // in the order of the rendering
 	Objects  []Name // they depend on a secret value
@@ -23,7 +23,8 @@ type Random struct {
 // Call is one call of a random function.
 type Call struct {
 	Function string
-	// Key is what its value is derived for. Without one it stays a blank, because it only makes a name or a checksum.
+	// Key describes the value's place; the value is derived from it and the seed. A call without a key stays a
+	// blank, because its value only makes a name or a checksum.
 	Key    string
 	Spots  []Spot
 	Hidden bool // the spots have something that a template makes of the value
@@ -58,7 +59,7 @@ type tracer struct {
 	calls        []Call
 }
 
-// mostPasses limits how often the search renders a chart.
+// mostPasses limits how often the tracer renders a chart.
 const mostPasses = 300
 
 // probing renders the chart with probes for some calls, and blanks for the others.
@@ -140,7 +141,7 @@ func compare(a, b *pass) ([]changedField, error) {
 
 var item = regexp.MustCompile(`\[[^]]*]`)
 
-// unmistakable is the length from which a text is not in a field by accident.
+// unmistakable is the length from which a random value is not found in a field by accident.
 const unmistakable = 8
 
 // locate finds the fields that contain the values of a call unchanged, or only encoded in base64.
@@ -174,6 +175,8 @@ func (t *tracer) locate(d recordedCall) []Spot {
 	return out
 }
 
+// spot describes the place of the value that is at the span at of a field's text. random are all random parts of
+// that text.
 func (t *tracer) spot(s changedField, text string, random []span, at span) Spot {
 	out := Spot{Object: nameOf(t.blank.documents[s.document].Object), Field: s.path, Length: at.to - at.from,
 		After: text[at.to:min(at.to+1, len(text))]}
@@ -212,7 +215,7 @@ func (t *tracer) explore(calls []int) error {
 	call := &t.calls[calls[0]]
 	call.Hidden = true
 	for _, c := range changed {
-		whole := c // with all that is random in the field
+		whole := c // the field as it changes when all calls get probes
 		i := slices.IndexFunc(t.sites, func(s changedField) bool { return s.document == c.document && s.index == c.index })
 		if i >= 0 {
 			whole = t.sites[i]
@@ -235,7 +238,8 @@ func (t *tracer) explore(calls []int) error {
 	return nil
 }
 
-// onlyNames says whether a value is a part of an object's name, and elsewhere only repeats that part.
+// onlyNames says whether a random value is a part of an object's name, and all other changed fields only repeat
+// that part.
 func onlyNames(changed []changedField) bool {
 	i := slices.IndexFunc(changed, changedField.isName)
 	if i < 0 {

@@ -15,7 +15,8 @@ import (
 	"bastide/internal/outcome/problem"
 )
 
-// Metal judges claims on the servers of Elastic Metal, which have no security group.
+// Metal finds out which ports of Services and pods are reachable at the public addresses of Elastic Metal servers,
+// which have no security group.
 type Metal struct {
 	Estate *estate.Estate
 	Public map[string]netip.Addr // by node
@@ -55,7 +56,8 @@ func (m Metal) Exposed(a Agents, claims []Claim) []problem.Problem {
 	return append(out, m.named(claims)...)
 }
 
-// named reports the claims that name a public address. Cilium serves those, whatever addresses it is limited to.
+// named returns a problem for each claim that names the public address of a server. Cilium serves such a claim even
+// if its agents are limited to other addresses.
 func (m Metal) named(claims []Claim) []problem.Problem {
 	var out []problem.Problem
 	for _, n := range m.Estate.Nodes() {
@@ -70,7 +72,8 @@ func (m Metal) named(claims []Claim) []problem.Problem {
 	return out
 }
 
-// unopened is a claim on a node, without the ports that the file opens to everybody there.
+// unopened returns a claim without the ports that the file opens to everybody on a node. some says whether any port
+// is left and the claim applies to that node.
 func (m Metal) unopened(c Claim, n estate.Node) (rest Claim, some bool) {
 	open := firewall.ToEverybody(m.Estate, n.Pool)
 	c.ports = slices.DeleteFunc(slices.Clone(c.ports), func(p port) bool {
@@ -95,7 +98,7 @@ func (c Claim) withdrawal() advice.Advice {
 		advice.Kubectl("--namespace", c.namespace, "patch", "service", c.name, "--patch", patch))
 }
 
-// Closes says whether a change of the agents ends their serving at public addresses.
+// Closes says whether agents that serve ports at public addresses stop doing so when they change from have to want.
 func Closes(have, want Agents) bool { return have.Serve && have.At.Public() && !want.At.Public() }
 
 // Closing tells a plan's reader what happens to each claim when Cilium stops serving at public addresses.

@@ -1,5 +1,5 @@
-// Package ports knows which ports of Services and pods Cilium serves at the nodes' addresses. It does so
-// before any firewall of a node.
+// Package ports knows which ports of Services and pods Cilium serves at the nodes' addresses. These matter because
+// Cilium serves them before any firewall of the node sees the packets.
 package ports
 
 import (
@@ -25,11 +25,11 @@ const ConfigName = "cilium-config"
 type Agents struct {
 	Serve bool // otherwise kube-proxy does, behind Talos's firewall
 	At    cilium.Addresses
-	// Overridden names a CiliumNodeConfig that gives some of them public addresses.
+	// Overridden names a CiliumNodeConfig that makes some agents serve at public addresses.
 	Overridden string
 }
 
-// AgentsOf reads the data of their ConfigMap.
+// AgentsOf reads how the agents serve ports from the data of their ConfigMap.
 func AgentsOf(e *estate.Estate, data map[string]string) Agents {
 	a := Agents{Serve: data["kube-proxy-replacement"] != "false" || data["enable-node-port"] == "true",
 		At: cilium.ParseAddresses(data[cilium.AddressesKey])}
@@ -39,7 +39,7 @@ func AgentsOf(e *estate.Estate, data map[string]string) Agents {
 	return a
 }
 
-// ReadAgents asks a cluster. Without Cilium, they serve nothing.
+// ReadAgents reads from a cluster how its agents serve ports. For a cluster without Cilium, Serve is false.
 func ReadAgents(ctx context.Context, api *kube.Client, e *estate.Estate) (Agents, error) {
 	var config core.ConfigMap
 	if err := api.Get(ctx, "/api/v1/namespaces/kube-system/configmaps/"+ConfigName, &config); apierrors.IsNotFound(err) {
@@ -82,13 +82,14 @@ func portOf(number int32, protocol core.Protocol) port {
 	return port{int(number), strings.ToLower(string(cmp.Or(protocol, core.ProtocolTCP)))}
 }
 
-// Claim is what a Service or a pod asks for at one address of the nodes, or at all.
+// Claim is a set of ports that a Service or a pod asks for, either at one address that it names or at all addresses
+// of the nodes.
 type Claim struct {
 	kind, namespace, name string
 	ports                 []port
 	node                  string     // of a pod; a Service is on all nodes
 	address               netip.Addr // if the object names one
-	field                 string     // with which it does
+	field                 string     // the field that names the address
 	others                []string   // the Service's other externalIPs
 }
 
@@ -100,7 +101,7 @@ func (c Claim) String() string {
 	return fmt.Sprintf("%s %s/%s (%s)", c.kind, c.namespace, c.name, strings.Join(all, ", "))
 }
 
-// ReadClaims lists those of a cluster.
+// ReadClaims lists the claims of all Services and pods of a cluster.
 func ReadClaims(ctx context.Context, api *kube.Client) ([]Claim, error) {
 	services, err := kube.List[core.Service](ctx, api, "/api/v1/services", nil)
 	if err != nil {
@@ -124,6 +125,8 @@ func claimsOf(services []core.Service, pods []core.Pod) []Claim {
 	return slices.DeleteFunc(out, func(c Claim) bool { return len(c.ports) == 0 })
 }
 
+// ofService returns the claims of a Service: one for its node ports, and one for each external IP and each address
+// of its load balancer.
 func ofService(s *core.Service) []Claim {
 	onNodes := Claim{kind: "Service", namespace: s.Namespace, name: s.Name}
 	named := onNodes
@@ -153,7 +156,8 @@ func ofService(s *core.Service) []Claim {
 	return out
 }
 
-// ofPod leaves out pods of the host's network: they listen behind the firewalls.
+// ofPod returns the claims for the host ports of a scheduled pod that has not ended, one for each address. A pod in
+// the host's network has none, because it listens behind the firewalls.
 func ofPod(p *core.Pod) []Claim {
 	if p.Spec.HostNetwork || p.Spec.NodeName == "" || p.Status.Phase == core.PodSucceeded ||
 		p.Status.Phase == core.PodFailed {

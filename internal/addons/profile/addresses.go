@@ -44,7 +44,8 @@ func publicPortsOf(e *estate.Estate, known map[string]netip.Addr) publicPorts {
 	return publicPorts{list(addresses), list(open)}
 }
 
-// PublicAddresses are those of the servers of Elastic Metal that have one yet, by node.
+// PublicAddresses returns the public addresses of the Elastic Metal servers, by node. A server without one yet is
+// left out.
 func PublicAddresses(e *estate.Estate, known plan.Known) map[string]netip.Addr {
 	out := map[string]netip.Addr{}
 	for _, n := range e.Nodes() {
@@ -56,7 +57,8 @@ func PublicAddresses(e *estate.Estate, known plan.Known) map[string]netip.Addr {
 	return out
 }
 
-// NodeAddresses are those by which the nodes reach each other, by node. A node without one yet is left out.
+// NodeAddresses returns the addresses by which the nodes reach each other, by node. A node without one yet is left
+// out.
 func NodeAddresses(e *estate.Estate, known plan.Known) map[string]netip.Addr {
 	out := map[string]netip.Addr{}
 	for _, n := range e.Nodes() {

@@ -70,8 +70,8 @@ func edgeValuesOf(e *estate.Estate, f Facts) edgeValues {
 	return v
 }
 
-// traefikArgs are those of bastide, then those of the file. Traefik joins the values of a repeated list, so an
-// argument of the file takes the place of bastide's.
+// traefikArgs returns bastide's arguments for Traefik, followed by the user's. An argument that the user also sets
+// is dropped from bastide's, because Traefik would otherwise join the values of a list that is given twice.
 func traefikArgs(e *estate.Estate) []string {
 	args := []string{
 		"--global.checknewversion=false",

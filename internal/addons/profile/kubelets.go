@@ -10,10 +10,11 @@ import (
 // KubeletList is the ServiceAccount whose annotations say what the certificate of each kubelet may name.
 const KubeletList = "kubelet-addresses"
 
-// kubelet is an entry of it.
+// kubelet is an entry of KubeletList: a node, and the names and addresses that its certificate may have.
 type kubelet struct{ Node, Names string }
 
-// kubeletsOf takes the addresses from Scaleway. A node can write any into its own object.
+// kubeletsOf returns an entry for each node. It takes the addresses from Scaleway, because a node can write any
+// address into its own Node object.
 func kubeletsOf(e *estate.Estate, f Facts) (out []kubelet) {
 	for _, n := range e.Nodes() {
 		names := []string{n.Name, "(known-when-it-exists)"} // the policy passes over such a word
@@ -28,7 +29,8 @@ func kubeletsOf(e *estate.Estate, f Facts) (out []kubelet) {
 	return out
 }
 
-// byteTable is a text in CEL with a character for each byte: itself if PEM can have it, or else a question mark.
+// byteTable returns a CEL string that maps each byte, by index, to a character: to itself if it can occur in PEM,
+// and to a question mark otherwise.
 func byteTable() string {
 	table := []byte(strings.Repeat("?", 256))
 	for _, c := range []byte("\n +-./0123456789:=ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") {

@@ -8,8 +8,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// localVolumes are static PersistentVolumes, one for each partition. So no program and no privileged pod
-// creates them, and a pod can neither leave its volume nor fill another one.
+// localVolumes are static PersistentVolumes, one for each partition. Being static, they need no provisioner and no
+// privileged pod. Being partitions, they keep a pod from leaving its volume or filling another one.
 type localVolumes struct {
 	Classes []string
 	Volumes []localVolume

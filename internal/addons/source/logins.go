@@ -25,11 +25,12 @@ import (
 	"bastide/internal/outcome/shell"
 )
 
-// LoginsVariable has a line HOST=USER:PASSWORD for each host that needs a login. It wins over the files
-// of Helm and Docker.
+// LoginsVariable is the environment variable with a line HOST=USER:PASSWORD for each host that needs a login. It
+// takes precedence over the files of Helm and Docker.
 const LoginsVariable = "BASTIDE_CHART_LOGINS"
 
-// login opens one host. No message has a part of it, nor a library's error about its file.
+// login is the credential for one host. No message may contain a part of it. For that reason, a library's error
+// about the file of a login is not passed on either.
 type login struct {
 	auth.Credential
 	from string // the variable or file that has it
@@ -38,14 +39,15 @@ type login struct {
 
 func (l login) empty() bool { return l.Credential == auth.EmptyCredential }
 
-// header is the login as a repository takes it.
+// header returns the login as the header for basic authentication.
 func (l login) header() http.Header {
 	r := http.Request{Header: http.Header{}}
 	r.SetBasicAuth(l.Username, l.Password)
 	return r.Header
 }
 
-// hostOf is one spelling for the host and port of an address. It also takes them without the rest.
+// hostOf returns the host and port of an address in a normal form, for comparisons. The address may be a URL or a
+// bare host.
 func hostOf(address string) string {
 	if _, rest, has := strings.Cut(address, "://"); has {
 		address = rest
@@ -90,7 +92,8 @@ func (o Options) getenv(name string) string {
 	return value
 }
 
-// inHome is empty if there is no home, so that no file of the working directory counts.
+// inHome returns a path in the user's home directory. Without HOME it returns "", so that no file of the working
+// directory is read instead.
 func (o Options) inHome(name string) string {
 	if o.getenv("HOME") == "" {
 		return ""
@@ -115,7 +118,8 @@ func (o Options) helmFile(variable, name string) string {
 	return o.inHome(".config/helm/" + name)
 }
 
-// registryLogin looks where Helm does: in its own file, then in Docker's. Each may name a credential helper.
+// registryLogin finds the login for a registry: in LoginsVariable, then in Helm's file, then in Docker's, as Helm
+// does. Each file may name a credential helper. With a mirror, the files are not read.
 func (d *client) registryLogin(ctx context.Context, host string) (login, error) {
 	if l, given := d.logins[hostOf(host)]; given || d.mirror != "" {
 		return l, nil
@@ -148,8 +152,8 @@ func (d *client) registryLogin(ctx context.Context, host string) (login, error) 
 	return login{}, failed
 }
 
-// helmRepository is a repository as `helm repo add` stores it. Its pass_credentials_all does not count: an edit of
-// addons.lock could then send the password anywhere.
+// helmRepository is a repository as `helm repo add` stores it. Its setting pass_credentials_all is ignored, because
+// with it an edit of addons.lock could send the password to any host.
 type helmRepository struct {
 	Name     string `yaml:"name"`
 	URL      string `yaml:"url"`
@@ -161,8 +165,9 @@ type helmRepository struct {
 	file     string
 }
 
-// added finds a repository among those of Helm. It is empty if Helm does not know it.
-func (d *client) added(repository string) (helmRepository, error) {
+// addedToHelm looks a repository up among those that the user added with `helm repo add`. The result is empty if it
+// is not there.
+func (d *client) addedToHelm(repository string) (helmRepository, error) {
 	file := d.helmFile("HELM_REPOSITORY_CONFIG", "repositories.yaml")
 	if file == "" || d.mirror != "" {
 		return helmRepository{}, nil
@@ -190,7 +195,7 @@ func (d *client) added(repository string) (helmRepository, error) {
 	return found, nil
 }
 
-// placeOf is one spelling for the address of a repository.
+// placeOf returns the address of a repository in a normal form, for comparisons.
 func placeOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -207,7 +212,8 @@ func (a helmRepository) login() login {
 	return login{auth.Credential{Username: a.Username, Password: a.Password}, a.file, a.Name}
 }
 
-// transport adds the repository's authority and client certificate to base. It is nil if there are none.
+// transport returns a copy of base with the repository's certificate authority and client certificate. It returns
+// nil if the repository has neither.
 func (a helmRepository) transport(base http.RoundTripper) (*http.Transport, error) {
 	plain, can := cmp.Or(base, http.DefaultTransport).(*http.Transport)
 	if !can || a.CAFile == "" && a.CertFile == "" {
@@ -233,7 +239,7 @@ func (a helmRepository) transport(base http.RoundTripper) (*http.Transport, erro
 	return t, nil
 }
 
-// deniedError is a host that wants a login, or another one.
+// deniedError says that a host wants a login, or has refused the one that it got.
 type deniedError struct {
 	error
 	host   string

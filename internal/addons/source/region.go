@@ -10,8 +10,9 @@ import (
 	"bastide/internal/outcome"
 )
 
-// A simulated region plays all repositories. What it sends may be a stand-in, or packed in another way
-// than the publisher's. So it is never pinned or cached, and only a command that runs in that region uses it.
+// A simulated region answers for all chart repositories. What it sends may be a stand-in, or packed differently
+// from the publisher's archive. So such an archive is never pinned or cached, and only a command that runs in that
+// region uses it.
 
 // regionHeader is in each answer of a simulated region. It has the address of the region's API.
 const regionHeader = "Bastide-Region"
@@ -23,10 +24,11 @@ func isStandIn(archive []byte) bool {
 	return bytes.Contains(archive[:min(len(archive), 2*len(standInMark))], []byte(standInMark))
 }
 
-// lent has the archives that this process got from a simulated region, by their places.
-var lent sync.Map
+// simulatedArchives holds the archives that this process got from a simulated region, in memory only.
+var simulatedArchives sync.Map
 
-// noteRegion remembers that an answer is from a simulated region. It refuses one in which the command does not run.
+// noteRegion records whether an answer is from a simulated region, and refuses it if the command does not run in
+// that region. For any other answer, it prints the notice that announce held back.
 func (d *client) noteRegion(h http.Header) error {
 	region := h.Get(regionHeader)
 	if region == "" {
@@ -71,7 +73,7 @@ func (d *client) notify(text string) {
 	}
 }
 
-// refuseStandIn is the error for a stand-in that somebody took out of its region.
+// refuseStandIn returns the error for a stand-in that is used outside its simulated region.
 func (c Chart) refuseStandIn(where, do string) error {
 	return outcome.Refuse(c.String()+" "+where+" is a stand-in",
 		"it comes from a simulated region, and works only there", do)

@@ -27,8 +27,8 @@ const (
 	oldArchiveType = "application/tar+gzip" // of charts pushed before Helm 3.7
 )
 
-// fromRegistry asks without a login first. So a public chart starts no credential helper, and does not
-// fail for a login that has expired.
+// fromRegistry downloads a chart from a container registry. It tries without a login first, so that a public chart
+// starts no credential helper, and does not fail because a login has expired.
 func (d *client) fromRegistry(ctx context.Context, c Chart) (address string, archive []byte, err error) {
 	repo, err := remote.NewRepository(strings.TrimRight(strings.TrimPrefix(c.Repository, oci), "/"))
 	if err != nil {
@@ -37,7 +37,7 @@ func (d *client) fromRegistry(ctx context.Context, c Chart) (address string, arc
 	}
 	repo.ManifestMediaTypes = []string{manifestType}
 	address, archive, err = d.pull(ctx, repo, c, login{})
-	// Some registries deny that a private chart exists, and some limit strangers.
+	// Some registries answer that a private chart does not exist, and some limit the rate of anonymous users.
 	if !denied(err) && !answered(err, http.StatusNotFound) && !answered(err, http.StatusTooManyRequests) {
 		return address, archive, err
 	}
@@ -99,7 +99,8 @@ func (d *client) pull(
 		outcome.Refuse(c.Repository+" is not a Helm chart", "its manifest names no chart archive", "correct repository")
 }
 
-// readAnswer reads what oras has opened. Of a refusal it keeps only the status: the text may repeat a login.
+// readAnswer reads the body that the library oras has opened. Of a registry's refusal it keeps only the status,
+// because the text may repeat a login.
 func readAnswer(body io.ReadCloser, err error, limit int64) ([]byte, error) {
 	var answer *errcode.ErrorResponse
 	switch {

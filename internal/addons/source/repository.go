@@ -28,7 +28,7 @@ func (d *client) chart(ctx context.Context, c Chart, pinned *entry) (address str
 		archive, err = r.get(ctx, c.Repository, largest)
 		return c.Repository, archive, err
 	}
-	r.known, r.lookup = d.added(c.Repository)
+	r.known, r.lookup = d.addedToHelm(c.Repository)
 	own, err := r.known.transport(d.Transport)
 	if own != nil {
 		d.through(oneHost{hostOf(c.Repository), own, cmp.Or(d.Transport, http.DefaultTransport)})

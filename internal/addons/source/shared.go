@@ -14,7 +14,7 @@ import (
 // the environment pins the chart, the digests must agree. The error is ErrUnavailable if the chart may
 // exist, but this machine cannot get it now.
 func Shared(ctx context.Context, o Options, cache string, e *estate.Estate, c Chart) ([]byte, error) {
-	// Each has a folder of its own, because two repositories can have charts of the same name.
+	// Each chart has a folder of its own, because two repositories can have charts of the same name.
 	dir := filepath.Join(cache, short(strings.Join([]string{c.Repository, c.Name, c.Version, c.Digest}, " ")))
 	pins, err := readLock(e.Dir)
 	if err != nil {

@@ -90,9 +90,9 @@ type place struct {
 	Chart
 }
 
-// use is read, but it also finds what a simulated region lent to this process.
+// use returns an archive as read does, but also finds one that this process got from a simulated region.
 func (c Chart) use(dir string) ([]byte, error) {
-	if archive, ok := lent.Load(place{dir, c}); ok {
+	if archive, ok := simulatedArchives.Load(place{dir, c}); ok {
 		return archive.([]byte), nil
 	}
 	return c.read(dir)
@@ -221,7 +221,7 @@ func Download(ctx context.Context, o Options, e *estate.Estate, charts []Chart) 
 	for _, c := range missing {
 		found, archive, err := client.fetch(ctx, c, lock.find(c))
 		if err == nil && client.simulated {
-			lent.Store(place{dir, c}, archive)
+			simulatedArchives.Store(place{dir, c}, archive)
 			if isStandIn(archive) {
 				standIns = append(standIns, c)
 			}

@@ -8,7 +8,8 @@ import (
 	"regexp"
 )
 
-// route is the transport of a client: it leads to the mirror, and notices a simulated region.
+// route is the HTTP transport of a client. It allows only https, sends requests to the mirror if there is one, and
+// notices answers from a simulated region.
 type route struct {
 	*client
 	next http.RoundTripper
@@ -42,7 +43,7 @@ func (t route) RoundTrip(asked *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
-// oneHost has another transport for one host.
+// oneHost is a transport that uses own for one host, and others for all the rest.
 type oneHost struct {
 	host        string
 	own, others http.RoundTripper
@@ -55,8 +56,8 @@ func (t oneHost) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.others.RoundTrip(r)
 }
 
-// redirect follows only to addresses that nobody on the way can change, and shows no login or token to
-// another host.
+// redirect is the client's policy for redirects. It follows only to https, so that nobody on the way can change the
+// answer, and it sends no login or token to another host.
 func redirect(r *http.Request, via []*http.Request) error {
 	if r.URL.Scheme != "https" {
 		return fmt.Errorf("it leads to %s, which is not https", r.URL.Host)
@@ -76,7 +77,8 @@ func redirect(r *http.Request, via []*http.Request) error {
 
 var privateParts = regexp.MustCompile(`(://)(?:[^/\s"]*@)?([^?\s"]*)(?:\?[^\s"]*)?`)
 
-// withoutLogins removes logins and parameters from the addresses in a text. An index or a redirect may sign them.
+// withoutLogins removes logins and query parameters from the URLs in a text. The parameters are removed because a
+// URL from an index or a redirect may have a signature in them.
 func withoutLogins(text string) string {
 	return privateParts.ReplaceAllString(text, "$1$2")
 }
