@@ -123,12 +123,12 @@ func closed(e *estate.Estate, needs []firewall.Rule, open []ingress) []string {
 		if slices.Contains([]string{"http", "https", "node-ports", "ping"}, need.Name) {
 			continue // for users of the cluster
 		}
-		from := []string{"other nodes"}
+		from := []string{otherNodes}
 		if need.Pods {
-			from = append(from, "pods")
+			from = append(from, clusterPods)
 		}
 		if need.Name != "kubelet" && !strings.HasPrefix(need.Name, "cilium-") {
-			from = append(from, "outside the cluster") // as Cilium sees admins, and nodes that are joining
+			from = append(from, outsideCluster) // as Cilium sees admins, and nodes that are joining
 		}
 		for port := need.First; port <= need.Last; port++ {
 			lacks := slices.DeleteFunc(slices.Clone(from), func(who string) bool {
@@ -155,11 +155,18 @@ func (r ingress) opens(protocol string, port int) bool {
 	return len(r.ToPorts) == 0
 }
 
+// Who comes in, in the words of a message.
+const (
+	otherNodes     = "other nodes"
+	clusterPods    = "pods"
+	outsideCluster = "outside the cluster"
+)
+
 // entities are Cilium's words for who comes in.
 var entities = map[string][]string{
-	"other nodes":         {"all", "cluster", "remote-node", "kube-apiserver"},
-	"pods":                {"all", "cluster"},
-	"outside the cluster": {"all", "world", "world-ipv4"},
+	otherNodes:     {"all", "cluster", "remote-node", "kube-apiserver"},
+	clusterPods:    {"all", "cluster"},
+	outsideCluster: {"all", "world", "world-ipv4"},
 }
 
 func (r ingress) admits(e *estate.Estate, who string) bool {
@@ -174,9 +181,9 @@ func (r ingress) admits(e *estate.Estate, who string) bool {
 		return true
 	}
 	switch who {
-	case "other nodes":
+	case otherNodes:
 		return len(r.FromNodes) > 0
-	case "pods":
+	case clusterPods:
 		return len(r.FromEndpoints) > 0
 	}
 	return slices.ContainsFunc(ranges, func(text string) bool {

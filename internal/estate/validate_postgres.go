@@ -91,7 +91,9 @@ func (s *source) validateDatabaseUsers(at string, p *Postgres) {
 	}
 	for i, u := range p.Users {
 		here := indexed(at, i)
-		s.validateDatabaseName(here+".name", u.Name, "a user")
+		if u.Name != "" { // said already: it is required
+			s.validateDatabaseName(here+".name", u.Name, "a user")
+		}
 		s.between(here+".passwordVersion", u.PasswordVersion, 1, maxPasswordVersion,
 			fmt.Sprintf("versions count from 1 to %d", maxPasswordVersion), "write 1, and raise it by 1 for each new password")
 		for _, database := range slices.Sorted(maps.Keys(u.Privileges)) {
@@ -114,7 +116,6 @@ func (s *source) validateDatabaseUsers(at string, p *Postgres) {
 
 func (s *source) validateDatabaseName(at, name, what string) {
 	switch {
-	case name == "" && what == "a user": // said already: it is required
 	case !databaseName.MatchString(name):
 		s.refuse(at, fmt.Sprintf("%q cannot be the name of %s", brief(name), what), "it becomes part of SQL, of addresses and of tags",
 			"write at most 63 small letters, digits, dashes and underscores, beginning with a letter")

@@ -48,13 +48,13 @@ type Action struct {
 	Reason     string
 	Remedy     advice.Advice // of a refusal: what a person can do
 	Disruption Disruption
-	Detail     []string       // the difference in lines, where Changes cannot show it
-	Objects    Objects        // of an add-on: what the lines of Detail are about
-	Losses     []Loss         // what Detail names as lost
-	Existing   blueprint.Spec // of an update: what is there
-	Lane       Lane           // what is carried out one at a time
-	After      []string       // steps of this plan that come first, though the thing itself needs them not
-	Uncompared []string       // parts that a reader could not compare, so up may change them too
+	Detail     []string        // the difference in lines, where Changes cannot show it
+	Objects    Objects         // of an add-on: what the lines of Detail are about
+	Losses     []Loss          // what Detail names as lost
+	Existing   blueprint.AddOn // of an add-on that is updated: what the cluster has
+	Lane       Lane            // what is carried out one at a time
+	After      []string        // steps of this plan that come first, though the thing itself needs them not
+	Uncompared []string        // parts that a reader could not compare, so up may change them too
 }
 
 // Plan is what up would do, in order.
@@ -274,7 +274,7 @@ func decide(s blueprint.Step, live Live) Action {
 		a.Disruption, a.Detail = cmp.Or(o.Cost, s.Kind.Facts().Disruption, None), o.Detail
 		a.Objects = o.Objects
 		a.Losses = o.Losses
-		a.Existing = o.Spec
+		a.Existing, _ = o.Spec.(blueprint.AddOn)
 	case !o.Settled:
 		a.Op, a.Reason = Wait, fmt.Sprintf("it is %s", o.Status)
 	}

@@ -54,7 +54,7 @@ type ActionDocument struct {
 	NotCompared []string `json:"notCompared,omitempty"` // parts that a reader could not compare
 
 	objects  plan.Objects
-	existing blueprint.Spec
+	existing blueprint.AddOn
 }
 
 // StrayDocument is a resource with the estate's tags that the file does not explain.

@@ -79,7 +79,7 @@ func onlyCounts(c plan.Change) bool {
 // inWords says a change whose values would tell a reader nothing. The text is empty if the details say it.
 // taken counts the objects that exist already and join an add-on.
 func inWords(a plan.Action, c plan.Change, taken int) (text string, known bool) {
-	have, _ := a.Existing.(blueprint.AddOn)
+	have := a.Existing
 	some := func(n int, one, many string) string {
 		if n <= 0 {
 			return ""
