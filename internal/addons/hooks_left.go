@@ -28,7 +28,7 @@ func temporary(hook *kube.Object) bool {
 // staleHooks warns of the Secrets and ConfigMaps of install hooks that are missing or differ from the chart. up does
 // not correct them, because it applies them only at an installation.
 func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) []string {
-	if len(a.filled.unread) > 0 {
+	if len(a.filled.unread) > 0 { // some secrets are stand-ins, so the data cannot be compared
 		return nil
 	}
 	applied := keysOf(refsOf(
@@ -41,10 +41,14 @@ func staleHooks(ctx context.Context, api *kube.Client, a addOn, p hookProgress) 
 	for i, o := range hooks {
 		group.Go(func() {
 			have, err := api.Find(ctx, o)
-			state := " does not exist"
-			if err != nil || have != nil && sameData(o, have) { // it is only a warning
+			if err != nil { // the result is only a warning, so a failed read is not worth an error
 				return
-			} else if have != nil {
+			}
+			if have != nil && sameData(o, have) {
+				return
+			}
+			state := " does not exist"
+			if have != nil {
 				state = " differs from the chart"
 			}
 			notes[i] = refOf(o).String() + state + "; it is a hook, which up applies only at " +

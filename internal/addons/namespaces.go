@@ -31,7 +31,7 @@ func namespaceIn(all []addOn, name string) (*addOn, int) {
 func addNamespace(all []addOn, own *addOn, c estate.Chart) error {
 	a, i := namespaceIn(all, c.Namespace)
 	if a == nil && (c.PodSecurity != "" || !slices.Contains(builtInNamespaces, c.Namespace)) {
-		a = own
+		a, i = own, 0 // the new Namespace comes first
 		a.objects = append([]*kube.Object{ref{APIVersion: "v1", Kind: "Namespace", Name: c.Namespace}.object()}, a.objects...)
 	}
 	if c.PodSecurity == "" {

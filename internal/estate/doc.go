@@ -1,6 +1,6 @@
 // Package estate is the environment file: its types, how it is decoded, its
-// defaults, its validation and its schema. It holds values only; it opens no
-// connection and reads nothing but the file that it is given.
+// defaults, its validation and its schema. It opens no connection. It reads
+// the file and the files that it names, and only SetVersion writes.
 //
 // # Add a built-in add-on
 //

@@ -64,7 +64,8 @@ func removedAddOns(g *blueprint.Graph, live Live) []Action {
 		}
 		s := blueprint.Step{ID: id, Kind: blueprint.KindAddOn, Name: strings.TrimPrefix(id, blueprint.ID(blueprint.KindAddOn, "")), Spec: o.Spec,
 			Needs: []string{blueprint.ID(blueprint.KindKubernetesNodes, g.Estate)}}
-		a := Action{Step: s, Op: Delete, Disruption: cmp.Or(o.Cost, None), Reason: "it is not in the file any more", Detail: o.Detail,
+		a := Action{Step: s, Op: Delete, Disruption: cmp.Or(o.Cost, None), Reason: "it is not in the file any more",
+			Detail:  o.Detail,
 			Objects: o.Objects}
 		if o.Broken != "" {
 			a.Op, a.Disruption, a.Reason, a.Remedy = Refuse, None, o.Broken, o.Remedy

@@ -99,7 +99,8 @@ events: [{node: $1, event: foreign-certificate, params: {off: true}}, {node: $1,
 			{Title: "the node's firewall turns a pod of the private network away, and admits the bastion", Args: up, Faults: `
 events: [{node: $1, event: pod-hijack}]`}, well}},
 	{Name: "upgrade-rollback", Story: "a node cannot boot the system to which it was upgraded", Acts: []Act{create,
-		{Title: "upgrade stops after one node", Edit: true, Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Failed, Says: outcome.WentBack, Faults: `
+		{Title: "upgrade stops after one node", Edit: true, Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Failed,
+			Says: outcome.WentBack, Faults: `
 events: [{node: $1, event: boot-old-version, on: {rpc: Reboot, node: $1}}]`},
 		{Title: "upgrade does not try the same image again", Args: []string{"upgrade", "$ENV", "--yes"}, Want: outcome.Refused}}},
 	{Name: "slow-learner", Story: "etcd takes minutes to accept new members", Nodes: 3, Acts: []Act{

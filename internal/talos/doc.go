@@ -6,7 +6,7 @@
 // the result with the file. The package config renders the configurations, workload drains nodes, and edge moves
 // visitors away from them.
 //
-// # Where to find what
+// # The main files
 //
 //	cluster.go, commands.go        the type Cluster, its time limits, and the commands that its advice names
 //	contact.go, session.go         the connection to one node

@@ -1,6 +1,6 @@
-// Package team is the layer of people: their credentials, the recipients of the secrets bundle, and SSH keys that
-// left the file. It reads only the environment's folder and what the cloud layer has read. Their rights
-// in Kubernetes are the add-on people.
+// Package team keeps the access of people in step with the file. It is the layer that issues their credentials,
+// encrypts the secrets bundle to the admins, and deletes the SSH keys that have left the file. It reads only the folder
+// of estate.yaml, and what the cloud layer has read. People's rights in Kubernetes are the add-on people.
 package team
 
 import (

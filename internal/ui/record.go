@@ -16,8 +16,9 @@ func Record(o Options, w io.Writer) (both, only Printer) {
 	if o.Redactor == nil {
 		o.Redactor = Redact(nil)
 	}
-	only = New(Options{Out: w, Err: io.Discard, JSON: true, Stream: true, Environment: o.Environment, Now: o.Now, Redactor: o.Redactor,
-		forPage: true})
+	only = New(Options{Out: w, Err: io.Discard, JSON: true, Stream: true, Environment: o.Environment, Now: o.Now,
+		Redactor: o.Redactor,
+		forPage:  true})
 	return recorded{New(o), only}, only
 }
 

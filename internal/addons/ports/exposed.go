@@ -101,14 +101,16 @@ func (c Claim) withdrawal() advice.Advice {
 // Closes says whether agents that serve ports at public addresses stop doing so when they change from have to want.
 func Closes(have, want Agents) bool { return have.Serve && have.At.Public() && !want.At.Public() }
 
-// Closing tells a plan's reader what happens to each claim when Cilium stops serving at public addresses.
+// Closing returns the notes of a plan in which Cilium stops serving at public addresses: which Services and pods stop
+// answering there, and which stay open.
 func (m Metal) Closing(claims []Claim) []string {
 	var out []string
 	for _, c := range claims {
 		switch {
-		case c.address.IsValid():
+		case c.address.IsValid(): // the change does not close a fixed address; the loop below reports it
 		case !m.Estate.Public():
-			if c.node == "" && len(m.Public) > 0 || m.Public[c.node].IsValid() {
+			onPublicMetal := c.node == "" && len(m.Public) > 0 || m.Public[c.node].IsValid()
+			if onPublicMetal {
 				out = append(out,
 					c.String()+": stops answering at the public address of Elastic Metal, and stays in the private network")
 			}

@@ -83,7 +83,7 @@ func (s *ciliumSpec) allow(to egress, o opening) {
 	case o.all:
 		s.Egress = append(s.Egress, to)
 	case !o.closed():
-		s.Egress = append(s.Egress, to.on(single(o.ports)))
+		s.Egress = append(s.Egress, to.on(onePortRanges(o.ports)))
 	}
 }
 
@@ -117,7 +117,7 @@ func span(protocol string, first, last int) portRange {
 	return portRange{strconv.Itoa(first), last, protocol}
 }
 
-func single(ports []port) []portRange {
+func onePortRanges(ports []port) []portRange {
 	var out []portRange
 	for _, p := range ports {
 		out = append(out, span(p.protocol, p.number, p.number))

@@ -160,7 +160,7 @@ func (s *ciliumSpec) toRanges(e *estate.Estate, all []region) {
 		s.open(to, open)
 		shut := slices.DeleteFunc(guardedNodePorts(e), func(p port) bool { return slices.Contains(open.ports, p) })
 		if open.all && len(shut) > 0 {
-			s.EgressDeny = append(s.EgressDeny, to.on(single(shut)))
+			s.EgressDeny = append(s.EgressDeny, to.on(onePortRanges(shut)))
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package daemon has what the commands share that run until they are stopped: their loop, and their server for metrics.
+// Package daemon has the loop and the metrics server of the commands that run until they are stopped.
 package daemon
 
 import (

@@ -3,7 +3,7 @@
 // A check returns findings, which are problem.Problem values. It has one cause in the catalogue, and the name of that
 // cause is also the name of the check. There are two kinds of check. Those of the cluster ask Kubernetes or Talos, and
 // are in the table clusterChecks in checks.go. Those of the cloud look at listings of the Scaleway project, and are in
-// the package scaleway.
+// the package scaleway. A few checks find causes that status has too, and have their name in the field group instead.
 //
 // # Add a check
 //
@@ -70,11 +70,12 @@
 //
 // # Record a new check
 //
-// For both kinds, end with these commands. The last one finds the scenes and pages that have the number of checks.
+// For both kinds, end with these commands. The last one takes some minutes, and corrects the number of checks in the
+// samples of docs/troubleshoot.md.
 //
-//	go test ./internal/cli -run TestReference -update   # writes docs/problems.md
-//	go test ./compat -run TestOffers -update            # records the name
-//	git grep -E '[0-9]+ checks' stories docs
+//	go test ./internal/outcome/problem -update   # writes docs/problems.md
+//	go test ./compat -run TestOffers -update     # records the name
+//	make samples RUN='TestScenes/change-tasks|TestLongScenes/first-year'
 package doctor
 
 import (

@@ -51,7 +51,7 @@ func read(ctx context.Context, s *session.Session) (tofu.Configuration, error) {
 	details := v.Cloud.Details(inv)
 	var all []tofu.Resource
 	for _, it := range inv.Items {
-		if it.Second {
+		if it.Second { // another resource has its step already
 			it.Step = ""
 		}
 		all = append(all,

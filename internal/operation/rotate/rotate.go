@@ -57,6 +57,8 @@ func (r *rotate) look(ctx context.Context) (*operation.Survey, error) {
 	return v, r.env.Reachable(v.Survey)
 }
 
+// converge proposes what up would do, so that all nodes have the bundle's present stage before the next one begins.
+// It proposes nothing if they have it.
 func (r *rotate) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := r.ConvergeTo(v, v.Planned)
 	p.More = true

@@ -8,9 +8,15 @@
 //  1. Define its cause in outcome/problem, as the comment of that package says.
 //  2. If [Status] lacks the facts, add a field, and fill it in Read. Make no further round of calls if you can avoid
 //     it.
-//  3. Write a method of judge that calls j.add(newFinding(...)), and call it in Judge. If another problem can explain
-//     yours, pass that to add, and yours becomes its consequence.
-//  4. Add a case to judge_test.go, where newWorld gives you a healthy estate to break.
+//  3. In judge.go, write a method of judge, and call it in Judge. It adds each problem as below. The rank orders the
+//     list; finding.go has all ranks. If another problem can explain yours, pass that one to add as well, and yours
+//     becomes its consequence.
+//  4. Add a test to judge_test.go. Break the healthy estate that newWorld returns, and call
+//     w.wantCauses("node-off"). Then run go test ./internal/operation/status.
+//
+// This is how step 3 adds a problem:
+//
+//	j.add(newFinding(rankNode, problem.NodeOff, node, node+" is off").run(advice.Up(), "starts it"))
 package status
 
 import (

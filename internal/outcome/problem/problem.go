@@ -5,8 +5,8 @@
 //
 // # Add a cause
 //
-//  1. Define it in the file of its topic in this package, with its severity, its meaning and what to do. There is no
-//     other way to get a Cause, so each cause has an entry in the manual.
+//  1. Copy an entry in the causes_*.go file of its topic, and write its severity, its meaning and what to do. topic.go
+//     lists the topics. There is no other way to get a Cause, so each cause has an entry in the manual.
 //  2. Return a Problem with that cause from the code that finds it. The package comments of operation/status,
 //     operation/doctor and operation/maintain say where.
 //  3. Run go test ./internal/outcome/problem -update, which writes docs/problems.md, and
