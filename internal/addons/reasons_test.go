@@ -47,7 +47,8 @@ func TestWaitsShowTheReasonOfKubernetes(t *testing.T) {
 		says                  []string
 	}{
 		"Pod Security": {"", "FailedCreate", `Error creating: pods "exporter-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces`,
-			[]string{"violates PodSecurity", "`kubectl label namespace monitoring pod-security.kubernetes.io/enforce=privileged --overwrite`",
+			[]string{"violates PodSecurity",
+				"`bastide door ENV -- kubectl label namespace monitoring pod-security.kubernetes.io/enforce=privileged --overwrite`",
 				"`podSecurity: privileged` for metrics"}},
 		"a volume": {`{"metadata":{"name":"exporter-x","namespace":"monitoring"},"status":{"phase":"Pending"}}`, "FailedMount", `secret "tls" not found`,
 			[]string{`pod exporter-x: FailedMount: secret "tls" not found`}},

@@ -158,10 +158,10 @@ func (c *Cloud) noKey(program, name, id, why string) error {
 			advice.Command{"scw", "secret", "version", "create", id, region, "data=@FILE"}))
 	}
 	// A Command cannot hold the output of another as an argument, so the outer command is text.
-	create := advice.Command{
+	create := []string{
 		"scw", "secret", "secret", "create", "name=" + name, "project-id=" + c.estate.Scaleway.Project, region,
 	}
 	return outcome.Refuse(what, why,
 		fmt.Sprintf("write %s to FILE, then run `scw secret version create $(%s -o template='{{ .ID }}') %s data=@FILE`",
-			c.form(program), create, shell.Word(region)))
+			c.form(program), shell.Command(create...), shell.Word(region)))
 }

@@ -190,7 +190,12 @@ func TestSecondPage(t *testing.T) {
 		"a huge total":      {spoilt(1<<40, same), "says that there are 1099511627926"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, _ := testCloud(t, second(test.second), func(o *api.Options) { o.Retry.Attempt, o.Retry.Budget = 100*time.Millisecond, 100*time.Millisecond })
+			c, _ := testCloud(t, second(test.second), func(o *api.Options) {
+				o.Retry.Attempt, o.Retry.Budget = time.Minute, 100*time.Millisecond
+				if name == "hanging" { // on a busy machine, a short attempt would also end the other cases
+					o.Retry.Attempt = 100 * time.Millisecond
+				}
+			})
 			_, err := c.listPlacementGroups(t.Context(), nil)
 			if outcome.CodeOf(err) != outcome.Unknown || !strings.Contains(err.Error(), test.want) || !strings.Contains(err.Error(), "placement groups could not be listed") {
 				t.Fatalf("want exit code 4 and %q, got %v", test.want, err)
