@@ -82,7 +82,9 @@ var specialWords = map[string]string{
 
 func wordsOf(all []ast.Expr) (words []string) {
 	for _, e := range all {
-		words = append(words, wordOf(e))
+		if types.ExprString(e) != "flags" { // a parameter of that name may be empty, and is no argument
+			words = append(words, wordOf(e))
+		}
 	}
 	return words
 }

@@ -141,6 +141,7 @@ func helpOf(t *testing.T, words ...string) (string, error) {
 		words = words[:dash]
 	}
 	cmd := exec.CommandContext(t.Context(), program.Need(t, words[0]), append(slices.Clone(words[1:]), "--help")...)
+	cmd.Args[0] = words[0] // scw has that name in its help
 	cmd.Env = []string{"HOME=" + t.TempDir(), "SCW_DISABLE_CHECK_VERSION=true"}
 	out, err := cmd.CombinedOutput()
 	if err != nil {

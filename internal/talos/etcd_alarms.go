@@ -139,7 +139,7 @@ func (c *Cluster) Disarm(ctx context.Context) (cleared bool, err error) {
 			outcome.Fail("etcd raised the alarm CORRUPT at the last moment, and Talos cleared it together with NOSPACE",
 				"a member may serve wrong data",
 				advice.Sayf("read which one with `%s`, then run `%s` for its node", c.talosctl(node, "logs", "etcd"),
-					advice.Bastide("node", "reset", advice.Env)))
+					advice.Bastide("node", "reset", advice.Env, "NODE")))
 	}
 	h, err = c.readable(ctx, what) // etcd may have cleared the alarm although its answer was lost
 	switch {
