@@ -9,7 +9,7 @@ linters:
     rules:
       # A row of a test's table reads best on one line.
       - {linters: [lll], path: _test\.go$, source: '^.{0,150}$'}
-            - {linters: [lll], source: '//nolint:'}
+      - {linters: [lll], source: '//nolint:'}
       # A raw string cannot be broken. Nor can the comment after a tag, which describes the field in the schema.
       - {linters: [lll], source: '^([^"]|"[^"]*")*`'}
   settings:
