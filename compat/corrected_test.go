@@ -1,7 +1,9 @@
 package compat
 
 import (
+	"maps"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -26,5 +28,11 @@ func (o offers) lostIn(t *testing.T, today offers) []string {
 			t.Errorf("a corrected wrong result is back: %s\n%s", line, why)
 		}
 	}
-	return slices.DeleteFunc(o.without(today), func(line string) bool { return corrected[line] != "" })
+	return slices.DeleteFunc(o.without(today), func(line string) bool { return corrected[line] != "" || today.describes(line) })
+}
+
+// describes reports whether a line only says that a JSON field is present, and the offers list that field's own fields.
+func (o offers) describes(line string) bool {
+	field, untyped := strings.CutSuffix(line, ": present")
+	return untyped && slices.ContainsFunc(slices.Collect(maps.Keys(o)), func(offer string) bool { return strings.HasPrefix(offer, field+".") })
 }

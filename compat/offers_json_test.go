@@ -35,7 +35,7 @@ func (o offers) documents(t *testing.T, c *code) {
 		case f.Name() == "document":
 			o.document(c, call.Args[0])
 		case !inCommand:
-		case f.Name() == "Result":
+		case f.Name() == "Result" || f.Name() == "Verbatim":
 			o.result(c, call.Args[0], call.Args[2])
 		case f.Name() == "Tables":
 			o.result(c, call.Args[0], call.Args[1])

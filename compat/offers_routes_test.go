@@ -31,7 +31,7 @@ func (o offers) routes(t *testing.T) {
 		route("api", strings.TrimSpace(pattern))
 	}
 
-	for server, dir := range map[string]string{"api": "sim/api", "factory": "sim/factory", "watch": "cli"} {
+	for server, dir := range map[string]string{"api": "sim/api", "factory": "sim/factory", "watch": "operation/daemon"} {
 		for _, call := range all[*ast.CallExpr](parsePackage(t, token.NewFileSet(), dir)...) {
 			if name := types.ExprString(call.Fun); strings.HasSuffix(name, ".HandleFunc") || strings.HasSuffix(name, ".Handle") {
 				if pattern, is := call.Args[0].(*ast.BasicLit); is {

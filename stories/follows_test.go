@@ -2,6 +2,7 @@ package stories
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -31,24 +32,23 @@ func follows(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Fatalf("there is no problem with the cause %s", args[0])
 }
 
-// problemsIn reads the last document that status, maintain or doctor has printed.
-func problemsIn(ts *testscript.TestScript, output string) []problem.Document {
-	lines := strings.Split(strings.TrimSpace(output), "\n")
-	last := []byte(lines[len(lines)-1])
-	var d struct {
-		Type         string
-		Causes, News []problem.Document
-		Checks       []struct{ Findings []problem.Document }
-	}
-	ts.Check(json.Unmarshal(last, &d))
-	all := append(d.Causes, d.News...)
-	for _, check := range d.Checks {
-		all = append(all, check.Findings...)
-	}
-	if d.Type == "round" { // the list of that name in a status has only sentences
-		var round struct{ Problems []problem.Document }
-		ts.Check(json.Unmarshal(last, &round))
-		all = append(all, round.Problems...)
+// problemsIn reads the documents that status, maintain or doctor has printed.
+func problemsIn(ts *testscript.TestScript, output string) (all []problem.Document) {
+	for line := range strings.Lines(output) {
+		var d struct {
+			Type         string
+			Problems     json.RawMessage // only those of a round are objects
+			Causes, News []problem.Document
+			Checks       []struct{ Findings []problem.Document }
+		}
+		ts.Check(json.Unmarshal([]byte(line), &d))
+		if d.Type == "round" {
+			ts.Check(json.Unmarshal(d.Problems, &d.Causes))
+		}
+		all = slices.Concat(all, d.Causes, d.News)
+		for _, check := range d.Checks {
+			all = append(all, check.Findings...)
+		}
 	}
 	return all
 }

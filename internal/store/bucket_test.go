@@ -261,7 +261,7 @@ func (p *place) retire(s *Store) (kept bool, err error) {
 		if unread != nil || late == nil {
 			return kept, errors.Join(err, unread)
 		}
-		if _, unlocked := s.Unlock(p.Context(), late.Lock.ID); unlocked != nil {
+		if _, unlocked := s.Unlock(p.Context(), late.ID); unlocked != nil {
 			return kept, errors.Join(err, unlocked)
 		}
 	}

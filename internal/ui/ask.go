@@ -106,7 +106,7 @@ func typed(in io.Reader, out io.Writer, question, word string) (bool, error) {
 }
 
 func reply(in io.Reader, out io.Writer, question string) (string, error) {
-	fmt.Fprint(out, forTerminal(out, prefix+question)+" ")
+	_, _ = fmt.Fprint(out, forTerminal(out, prefix+question)+" ")
 	answer, err := bufio.NewReader(in).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the answer: %w", err)
@@ -120,7 +120,7 @@ func (q Questions) Secret(question string) ([]byte, error) {
 		return nil, outcome.Refuse("a secret is needed", "there is no terminal to ask for it on", "run the command on a terminal")
 	}
 	defer q.pauseHeartbeat()()
-	fmt.Fprint(q.Err, forTerminal(q.Err, prefix+question+":")+" ")
+	_, _ = fmt.Fprint(q.Err, forTerminal(q.Err, prefix+question+":")+" ")
 	secret, err := term.ReadPassword(int(q.In.Fd()))
 	fmt.Fprintln(q.Err)
 	if err != nil {

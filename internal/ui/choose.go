@@ -39,7 +39,7 @@ func (c Choice) label() string {
 func (q Questions) Choose(ctx context.Context, question Question, accept func(string) error) error {
 	resume := q.pauseHeartbeat()
 	defer resume()
-	fmt.Fprint(q.Err, forTerminal(q.Err, question.text()))
+	_, _ = fmt.Fprint(q.Err, forTerminal(q.Err, question.text()))
 	for {
 		var line string
 		_, err := q.answer(ctx, func() (_ bool, err error) {
@@ -56,7 +56,7 @@ func (q Questions) Choose(ctx context.Context, question Question, accept func(st
 		if err = accept(question.value(strings.TrimSpace(line))); err == nil {
 			return nil
 		}
-		fmt.Fprintln(q.Err, forTerminal(q.Err, err.Error()))
+		_, _ = fmt.Fprintln(q.Err, forTerminal(q.Err, err.Error()))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/image/factory"
+	"bastide/internal/outcome/problem"
 )
 
 // environment has its Talos from a base, and its own Kubernetes.
@@ -78,7 +79,6 @@ func TestNews(t *testing.T) {
 // Whichever advice a user follows, by its command or at its line, each file is valid, and the last has no news.
 func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 	releases := Releases{Talos: strings.Fields("v1.12.0 v1.12.7 v1.13.9 v1.14.1"), Kubernetes: kubernetes}
-	line := regexp.MustCompile(`set \w+\.version to (\S+) at (.+):(\d+), `)
 	for _, start := range []string{"1.30.0", "1.35.0"} {
 		for choice := range 3 {
 			dir := environment(t, "v1.12.0", start)
@@ -91,30 +91,37 @@ func TestAdviceLeadsToSupportedVersions(t *testing.T) {
 				if len(all) == 0 || steps > 20 {
 					t.Fatalf("stuck at %s and %s: %v", e.Talos.Version, e.Kubernetes.Version, all)
 				}
-				p := all[min(choice, len(all)-1)]
-				m := line.FindStringSubmatch(p.Advice.Text)
-				old := e.Kubernetes.Version
-				file := estate.FileName
-				if m[1][0] == 'v' {
-					old, file = e.Talos.Version, "base.yaml"
-				}
-				if step := parse(m[1]).minor - parse(old).minor; step < 0 || step > 1 {
-					t.Fatalf("from %s: %s", old, p)
-				}
-				text, err := os.ReadFile(m[2])
-				switch {
-				case choice == 1 && p.Advice.Command.String() != "bastide plan ENV":
-					_, err = estate.SetVersion(dir, strings.TrimPrefix(p.Advice.Command.String(), "bastide upgrade ENV --to "))
-				case err == nil && filepath.Base(m[2]) == file && fmt.Sprint(1+strings.Count(string(text[:strings.Index(string(text), old)]), "\n")) == m[3]:
-					err = os.WriteFile(m[2], []byte(strings.Replace(string(text), old, m[1], 1)), 0o600)
-				default:
-					t.Fatalf("that line does not set %s: %s", old, p)
-				}
-				if err != nil {
-					t.Fatal(p, err)
-				}
+				follow(t, dir, e, all[min(choice, len(all)-1)], choice == 1)
 			}
 		}
+	}
+}
+
+var advisedLine = regexp.MustCompile(`set \w+\.version to (\S+) at (.+):(\d+), `)
+
+// follow changes the file as a piece of news advises: as its command would, or by editing the line that it names.
+func follow(t *testing.T, dir string, e *estate.Estate, p problem.Problem, byCommand bool) {
+	t.Helper()
+	m := advisedLine.FindStringSubmatch(p.Advice.Text)
+	old := e.Kubernetes.Version
+	file := estate.FileName
+	if m[1][0] == 'v' {
+		old, file = e.Talos.Version, "base.yaml"
+	}
+	if step := parse(m[1]).minor - parse(old).minor; step < 0 || step > 1 {
+		t.Fatalf("from %s: %s", old, p)
+	}
+	text, err := os.ReadFile(m[2])
+	switch {
+	case byCommand && p.Advice.Command.String() != "bastide plan ENV":
+		_, err = estate.SetVersion(dir, strings.TrimPrefix(p.Advice.Command.String(), "bastide upgrade ENV --to "))
+	case err == nil && filepath.Base(m[2]) == file && fmt.Sprint(1+strings.Count(string(text[:strings.Index(string(text), old)]), "\n")) == m[3]:
+		err = os.WriteFile(m[2], []byte(strings.Replace(string(text), old, m[1], 1)), 0o600)
+	default:
+		t.Fatalf("that line does not set %s: %s", old, p)
+	}
+	if err != nil {
+		t.Fatal(p, err)
 	}
 }
 
