@@ -38,7 +38,8 @@ or workers cannot renew their certificates.`,
 					renewCredentials.Text)
 				a.ui.Notice(
 					"restart your own pods that call the Kubernetes API: they may still have the old authority or an old token")
-				a.ui.Notice(fmt.Sprintf("replace these by hand, then run `%s`:\n  %s", advice.Up(), strings.Join(byHand, "\n  ")))
+				a.ui.Notice(fmt.Sprintf("replace these by hand, then run `%s`:\n  - %s", advice.Up(),
+					strings.Join(byHand, "\n  - ")))
 			}
 			return err
 		}),

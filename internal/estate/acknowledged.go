@@ -2,19 +2,48 @@ package estate
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// validateAcknowledged refuses a path that is listed twice. It accepts a path that has no warning, because several
-// environments can share the list through a base file, and their warnings differ.
+// validateAcknowledged refuses a path that is no field, or is listed twice. It accepts a field that has no warning,
+// because several environments can share the list through a base file, and their warnings differ.
 func (s *source) validateAcknowledged(paths []string) {
 	for i, path := range paths {
 		if slices.Contains(paths[:i], path) {
 			s.refuse(indexed("acknowledged", i), fmt.Sprintf("%q is there twice", path), "once is enough", "remove it")
 		}
+		if !isField(path) {
+			s.refuse(indexed("acknowledged", i), fmt.Sprintf("%q is not a field of the file", path),
+				"it would acknowledge nothing", "write the field with which the warning begins, such as controlPlane.count")
+		}
 	}
+}
+
+// isField reports whether the file has a field with a path such as pools[0].type.
+func isField(path string) bool {
+	t := reflect.TypeFor[Estate]()
+	for key := range strings.SplitSeq(path, ".") {
+		key, _, _ = strings.Cut(key, "[")
+		for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
+			t = t.Elem()
+		}
+		if t.Kind() != reflect.Struct {
+			return t.Kind() == reflect.Map // its keys are the user's
+		}
+		fields := reflect.VisibleFields(t)
+		i := slices.IndexFunc(fields, func(f reflect.StructField) bool {
+			name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+			return name != "" && name == key
+		})
+		if i < 0 {
+			return false
+		}
+		t = fields[i].Type
+	}
+	return true
 }
 
 // unacknowledged drops the warnings about the fields that the file acknowledges.

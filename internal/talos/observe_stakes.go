@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"google.golang.org/grpc/codes"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -111,6 +112,9 @@ func (c *Cluster) stakesOf(
 		}
 		h.Disks = disksOf(disks)
 		h.DisksErr = err
+		if code(err) == codes.Unavailable { // the details of the connection would only bury the question
+			h.DisksErr = errors.New("the node does not answer")
+		}
 	}
 	var wanted config.Labelling
 	if rendered, inFile := c.renderer.Last(name); inFile {

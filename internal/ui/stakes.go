@@ -85,6 +85,8 @@ func (s *stakes) disrupted(a plan.Action) {
 		s.add(restarts, "", string(kind)+" "+a.Step.Name)
 	case node != "": // a node that stays is drained only for a reboot
 		s.add(reboots, "", node)
+	case kind == blueprint.KindEtcdBootstrap:
+		s.add(reboots, "control plane nodes", "")
 	case a.Disruption == plan.Drain:
 		s.add(moves, "the nodes that the step "+string(kind)+" names", "")
 	default:

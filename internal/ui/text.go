@@ -50,7 +50,7 @@ func (t *text) Error(err error, resume string) {
 		}
 		for _, part := range []struct{ label, text string }{{"why:   ", f.Why}, {"do:    ", f.Do}} {
 			text := "  " + part.label + strings.ReplaceAll(part.text, "\n", "\n         ")
-			if !strings.Contains(part.text, "\n") { // several lines can be a text to paste
+			if part.text == f.Why || !strings.Contains(part.text, "\n") { // several lines of advice can be a text to paste
 				text = t.wrap(text, 9)
 			}
 			if part.text != "" {

@@ -115,6 +115,11 @@ func summary(s Status) string {
 		return ""
 	}
 	out := join(k.Count(), "Kubernetes "+k.Version, k.Note) + "\n"
+	for _, n := range s.Nodes {
+		if n.Power == "stopped" && n.Kube == "Ready" {
+			out += "Kubernetes has not noticed yet that " + n.Name + " is off\n"
+		}
+	}
 	if s.Backup != nil && s.Backup.Newest != nil {
 		out += "snapshots of etcd: " + s.Backup.Text + "\n"
 	}

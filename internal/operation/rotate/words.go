@@ -22,16 +22,16 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 	if older {
 		reboots++ // for the file with both keys for tokens
 	}
-	head := "bastide replaces all authorities, keys and tokens in " + vault.FileName +
+	head := "this replaces all authorities, keys and tokens in " + vault.FileName +
 		", with a snapshot before and after:"
 	if have.Whole() {
-		head = "bastide continues to replace all secrets, at " + position(wholeOrder(e, have.Stage()), have.Stage()) +
+		head = "this continues to replace all secrets, at " + position(wholeOrder(e, have.Stage()), have.Stage()) +
 			". In all steps together:"
 	}
 	lines := []string{head, "only these keys open the new secrets: " + strings.Join(e.Recipients(), ", ")}
 	lines = append(lines,
-		"until step 5 the old secrets still open the nodes, and show new ones: "+
-			"first end the person's SSH key and keys of Scaleway")
+		"until step 5, the old secrets can read the new ones from the nodes; "+
+			"so if a person has left, first delete their SSH key and their API keys")
 	if alone {
 		lines = append(lines,
 			fmt.Sprintf(
@@ -50,7 +50,7 @@ func forecast(e *estate.Estate, have *vault.Bundle) string {
 	lines = append(lines, "kube-system and the add-ons restart; upgrade hooks of charts run again",
 		"outage: from step 2 on, a pod that calls the Kubernetes API may fail until it restarts, "+
 			"because Talos gives pods only one authority")
-	return strings.Join(lines, "\n  ")
+	return strings.Join(lines, "\n  - ")
 }
 
 // leftToReplace names the secrets outside the bundle that an admin could read, each with what to do.

@@ -118,7 +118,8 @@ var (
 		Topic:    OfDoctor,
 		Severity: Warning,
 		Meaning:  "A node is cordoned, so it takes no new pods.",
-		Do:       advice.Say("If the node should take pods again, follow the message."),
+		Do: advice.Sayf("If the node should take pods again, run `%s`.",
+			advice.Bastide("node", "uncordon", advice.Env, "NODE")),
 	})
 
 	StuckBudgets = define(Entry{
