@@ -86,6 +86,9 @@ func (e *examination) run(ctx context.Context, checks []clusterCheck) []scaleway
 			continue
 		}
 		found, err := c.find(e, ctx)
+		for i := range found { // only the checks of a group give their findings a cause themselves
+			found[i].Cause = cmp.Or(found[i].Cause, c.cause)
+		}
 		switch {
 		case err == nil:
 			results = append(results, scaleway.Check{Name: c.name(), Findings: found})
