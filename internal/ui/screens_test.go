@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -92,6 +93,20 @@ func TestPasswordsAndKeysReadAtOnce(t *testing.T) {
 		why, lines := brief(a)
 		if got := strings.Join(append([]string{why}, lines...), "|"); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestListsAndSeveralReasonsBreakBetweenWords(t *testing.T) {
+	long := strings.Repeat("word ", 20) + "end"
+	list := onTerminal(func(p Printer) { p.Notice("a list:\n  - " + long) })
+	if !strings.Contains(list, "word\n    word") {
+		t.Errorf("an item does not continue below its first word:\n%s", list)
+	}
+	reasons := onTerminal(func(p Printer) { p.Error(outcome.Refuse("no", long+"\n"+long, "correct it"), "") })
+	for line := range strings.Lines(reasons) {
+		if len(line) > 81 {
+			t.Errorf("this line is too long: %s", line)
 		}
 	}
 }

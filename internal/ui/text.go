@@ -33,7 +33,7 @@ func (t *text) Reveal(_, _, s string) error {
 
 func (t *text) Redact(secrets ...string) { t.o.Redactor.Add(secrets...) }
 
-func (t *text) Notice(s string) { t.print(t.err, t.wrap(prefix+s, 2)+"\n") }
+func (t *text) Notice(s string) { t.print(t.err, t.wrapNotice(prefix+s)+"\n") }
 
 func (t *text) Warn(s string) { t.Notice(t.paint.yellow("warning: ") + s) }
 

@@ -31,16 +31,19 @@ func widthOf(s string) int { return utf8.RuneCountInString(colours.ReplaceAllStr
 
 // wrap breaks lines between words if a terminal shows them, and indents the rest. Files and pipes get whole lines.
 func (t *text) wrap(s string, indent int) string {
+	return t.breakLines(s, func(line string) string { return breakLine(line, t.o.Width, min(indent, t.o.Width/2)) })
+}
+
+// wrapNotice is wrap for a message that may have a list. An item continues below its first word.
+func (t *text) wrapNotice(s string) string {
+	const bullet = "  - "
 	return t.breakLines(s, func(line string) string {
 		if strings.HasPrefix(line, bullet) {
 			return breakLine(line, t.o.Width, len(bullet))
 		}
-		return breakLine(line, t.o.Width, min(indent, t.o.Width/2))
+		return breakLine(line, t.o.Width, 2)
 	})
 }
-
-// bullet begins an item of a list in a message. The item continues below its first word.
-const bullet = "  - "
 
 // fit is wrap for a text whose lines have different layouts.
 func (t *text) fit(s string) string {
