@@ -40,7 +40,7 @@
 //
 //	{"charts.example.org", "node-agent"}: nil,
 //
-// Beside it, write templates/node-agent.yaml, with one line for each main workload of the real chart:
+// In the same folder, write templates/node-agent.yaml, with one line for each main workload of the real chart:
 //
 //	{{- include "part" (list . "Deployment" "node-agent") }}
 //

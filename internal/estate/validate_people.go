@@ -185,7 +185,7 @@ func (s *source) readPeopleKeys(e *Estate) {
 		}
 	}
 	// A key of a person who is no admin must not be in admin.sshKeys too. An entry in a home directory is exempt,
-	// because it names the own key of whoever runs bastide.
+	// because it names the key of the user who runs bastide.
 	for i, entry := range e.Admin.SSHKeys {
 		line, _ := s.sshKeyLine(e, namedFile{path: indexed("admin.sshKeys", i), file: entry})
 		j := slices.IndexFunc(e.People, func(p Person) bool { return line != "" && p.PublicKey == line && !p.Admin() })

@@ -9,7 +9,7 @@ import (
 	"bastide/internal/kube"
 )
 
-// A command that has changed nothing since Observe uses Observe's answers again. It asks anew only if something was
+// A command that has changed nothing since Observe reuses Observe's answers. It asks again only if something was
 // wrong then, because that may have passed.
 
 // allWasWell says that all nodes and Kubernetes answered Observe, and that all members of etcd vote.

@@ -171,7 +171,7 @@ func (s *screen) lastOutput() (at time.Time, hasResult bool) {
 	return s.printedAt, s.hasResult
 }
 
-// restartSilence counts the silence from now, because somebody else has used the terminal.
+// restartSilence counts the silence from now, because a prompt or another program has used the terminal.
 func (s *screen) restartSilence() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

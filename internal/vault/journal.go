@@ -7,7 +7,7 @@ import (
 	"bastide/internal/estate"
 )
 
-// SealJournalForTeam is SealJournal, and lets the team's operators read the journal too: whoever is on call has to know
+// SealJournalForTeam is SealJournal, and lets the team's operators read the journal too: a person on call has to know
 // what was changed. age cannot mix post-quantum keys with others, and such a journal is only for the admins.
 func (f File) SealJournalForTeam(plain []byte) ([]byte, error) {
 	team := f

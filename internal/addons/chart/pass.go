@@ -72,7 +72,7 @@ func (r *renderer) run(d *randomFuncs) (*pass, error) {
 	return p, r.add(p, d, true)
 }
 
-// add renders all templates, and adds their objects to p. Templates can change values, so each call builds them anew.
+// add renders all templates, and adds their objects to p. Templates can change values, so each call builds them again.
 func (r *renderer) add(p *pass, d *randomFuncs, upgrade bool) error {
 	values, err := r.values(upgrade, true)
 	if err != nil {

@@ -195,7 +195,7 @@ func namespaceGuard() guard {
 	}}
 }
 
-// unlistedWarning warns whoever gives the tenant label to a namespace that the file does not list.
+// unlistedWarning warns a user who gives the tenant label to a namespace that the file does not list.
 func unlistedWarning(e *estate.Estate) guard {
 	return guard{name: prefix + "-unlisted", resources: namespaceWrites(), labelOnObject: true, warns: true,
 		only: "oldObject == null || !" + hasLabel("oldObject"),

@@ -40,7 +40,7 @@ const (
 )
 
 // needsSnapshot reports whether destroy stops if it gets no last snapshot. It does if the file says protected: false,
-// because somebody once protected that estate. A file without the field may belong to a script that relies on destroy
+// because that estate was once protected. A file without the field may belong to a script that relies on destroy
 // to finish.
 func (s *Destroyer) needsSnapshot() bool { return s.Estate.Protected != nil }
 

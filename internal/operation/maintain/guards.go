@@ -12,7 +12,7 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Guards are the steps that keep somebody out: the rules for tenants, the access of people, and the firewalls. The
+// Guards are the steps that restrict access: the rules for tenants, the access of people, and the firewalls. The
 // gateway has the addresses that the bastion admits.
 var (
 	guardAddOns = []string{estate.TenantsName, estate.SandboxName, estate.PeopleName, estate.HostFirewallName}

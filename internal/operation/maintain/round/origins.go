@@ -13,7 +13,7 @@ type Origins struct {
 	Untried   []string        // tasks that left their work, so they could not fail
 	Unchecked []problem.Cause // causes that the reading may have missed
 	Hidden    []string        // subjects that have a problem, although the verdict may not list it
-	Guards    []string        // steps that keep somebody out, and differ from the file
+	Guards    []string        // steps that restrict access, and differ from the file
 
 	tasks map[finding]string
 }
