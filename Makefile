@@ -1,4 +1,4 @@
-# To try bastide: `make rehearse`. Before you commit: `make test`. See CONTRIBUTING.md.
+# To try bastide: `make rehearse`. After each change: `make quick`. Before you push: `make test`. See CONTRIBUTING.md.
 
 BIN    := $(CURDIR)/bin
 CACHE  := $(if $(BASTIDE_CACHE),$(BASTIDE_CACHE),$(HOME)/.cache/bastide)
@@ -20,6 +20,8 @@ KUBERNETES := kube-apiserver kube-controller-manager kube-scheduler
 NODE := machined machined-1.14 etcd coredns pebble kube-proxy kubelet
 CILIUM := cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
 
+SHELL := bash
+.SHELLFLAGS := -o pipefail -c
 MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
@@ -70,15 +72,18 @@ needs: ## the packages that make test needs; root installs them, and others get 
 # The linters read only lines that are newer than this commit.
 UNLINTED := 56530c70
 
-check: ## formatting, go.mod, vet, the linters on new code, and the workflows
-	@tools/needs.sh history $(UNLINTED)
-	@bad=$$(git ls-files -z '*.go' | xargs -0 gofmt -l); test -z "$$bad" || { echo "run gofmt -w on:" $$bad; exit 1; }
+check: lint workflows ## formatting, vet, the linters on new code, the workflows, and go.mod
 	tools/go.sh mod tidy -diff
-	go vet -tags soak ./...
-	@tools/build.sh golangci-lint "$(TOOLS)"
-	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED)
+
+LINTED := ./...
+
+lint:
+	@tools/needs.sh history $(UNLINTED)
+	@bad=$$(gofmt -l *.go */) && test -z "$$bad" || { echo "run gofmt -w on:" $$bad; exit 1; }
+	go vet -tags soak $(LINTED)
+	@tools/build.sh golangci-lint "$(TOOLS)" >/dev/null
+	"$(TOOLS)/golangci-lint" run --new-from-rev $(UNLINTED) $(LINTED)
 	go run ./lint $(UNLINTED)
-	@$(MAKE) workflows
 
 # actionlint would also call shellcheck and pyflakes where they are installed, and so differ between machines.
 workflows: ## actionlint on the workflows of this repository and of the examples
@@ -98,40 +103,78 @@ cluster-tools: build
 # programs end when they get too little processor time, so the stories, with most clusters, run alone.
 # GOGC saves processor time at the cost of memory, also in those programs.
 # The time-out only ends a test that hangs, with its stacks.
-GOTEST := go test -count=1
-CLUSTER := GOGC=400 $(GOTEST) -tags cluster -parallel 4 -timeout 60m
+GOTEST := GOGC=400 go test -json -parallel 4 -timeout 60m
+REPORT := go run ./tools/testreport
 PACKAGES = $$(go list -tags soak ./... | grep -v /stories)
+
+# Go repeats a test only if its code, or a flag, variable or file that it read, has changed. Go does not see other
+# programs, so their fingerprint goes into a flag, as the name of a test that does not exist. Without BASTIDE, a
+# test program plays bastide itself, with shorter waits. See tier.Binary for the tests that run the real one.
+# $(call CLUSTER,TESTS) skips some tests.
+CLUSTER = BASTIDE= BASTIDE_BUILT="$$(sha256sum "$(BASTIDE)")" $(GOTEST) -tags cluster \
+	-skip '$(if $(1),$(1)|)^programs-'$$(tools/needs.sh fingerprint $(KUBERNETES) kubectl scw)
 
 # The slowest packages come first, so that none runs alone at the end.
 unit: cluster-tools ## the tests near the code
-	$(CLUSTER) -p 3 ./internal/talos/region ./internal/scaleway ./internal/talos $(PACKAGES)
+	$(CLUSTER) -p 3 ./internal/talos/region ./internal/scaleway ./internal/talos $(PACKAGES) | $(REPORT)
 
 # The race detector makes a test up to ten times as long. So it watches the binary and its region through
 # one life of an estate. The soak tier gives it every package too.
 RACED := ^TestLifeOfANewEstate$$
 
 race: cluster-tools ## one life of an estate, under the race detector
-	CGO_ENABLED=1 BASTIDE= $(CLUSTER) -race -run '$(RACED)' ./stories
+	CGO_ENABLED=1 $(CLUSTER) -race -run '$(RACED)' ./stories | $(REPORT)
 
 stories: cluster-tools ## scripts of the real binary; NODES=real plays those that can be on real Talos nodes
 ifeq ($(NODES),real)
 	@$(MAKE) real life
 else
-	$(CLUSTER) -skip '$(RACED)' ./stories
+	$(call CLUSTER,$(RACED)) ./stories | $(REPORT)
 endif
+
+# The check of one change.
+
+SCENE_FILE = $(or $(wildcard stories/testdata/scenes/*/$(SCENE).txtar), \
+	$(error There is no scene "$(SCENE)". Name a file of stories/testdata/scenes, without its folder and .txtar))
+SOAK_SCENE := $(and $(SCENE),$(findstring /soak/,$(SCENE_FILE)))
+SCENE_TEST := ^Test(Long)?Scenes$$/^$(SCENE)$$
+QUICK_STORIES := ^Test(Stories|EveryScriptIsInATier)$$$(if $(SCENE),|$(SCENE_TEST))$(if $(RUN),|$(RUN))
+
+quick: needs ## lint and test the packages that differ from BASE, and play the scripts without a cluster; SCENE=name adds a scene
+	@changed=$$(tools/changed.sh $(BASE) | xargs) && $(MAKE) lint quick-tests LINTED="$$changed"
+
+quick-tests: $(if $(SOAK_SCENE),tools,cluster-tools)
+	@$(CLUSTER) $(filter-out ./stories,$(LINTED)) $(ALSO) | $(REPORT)
+	@$(CLUSTER) -run '$(QUICK_STORIES)' ./stories | $(REPORT)
+	$(if $(SOAK_SCENE),@$(GOTEST) -count=1 -tags soak -run '$(SCENE_TEST)' ./stories | $(REPORT))
+
+generate: ## write the pages and lists that follow from the code; read the difference before you commit it
+	go test -tags cluster ./internal/cli -run TestReference -update
+	go test -tags cluster ./internal/outcome/problem -update
+	go test -tags cluster ./internal/sim -run TestCallsThatEachKeyMayMake -update
+	go test -tags cluster ./compat -run TestOffers -update
 
 # The soak tier. Its default parts play every test. RUN chooses tests by name, as go test -run does.
 # SHARD=2/6 plays the second sixth of packages, scenes or real, so that each piece fits a hosted runner.
+# MINUTES=20 plays the tests that passed longest ago; see go doc ./tools/soak.
 
 PARTS ?= packages scenes real races fuzz
-SOAK := $(GOTEST) -tags soak -v -timeout 24h
+SOAK := go test -count=1 -tags soak -v -timeout 24h
 
 # $(call chosen,PART,TESTS) sets the shell's variable "tests" to the shard of a part, or else to TESTS.
 chosen = tests=$(if $(SHARD),$$(tools/shard.sh $(1) '$(SHARD)'),'$(2)')
 
-soak: ## the long tier; PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
+soak: ## the long tier; MINUTES=20, PARTS="torture disasters" or RUN=TestScenes/rolling chooses a part of it
 	@tools/needs.sh soak
+ifdef MINUTES
+	$(if $(SHARD),$(error MINUTES and SHARD both divide the soak tier. Use one of them))
+	@[[ '$(MINUTES)' =~ ^[1-9][0-9]{0,4}$$ ]] || { echo 'MINUTES has to be a whole number above 0, such as 20.' >&2; exit 2; }
+	@$(MAKE) tools $(ROOT_NODES) >/dev/null
+	@go run ./tools/soak -minutes $(MINUTES) -record "$(CACHE)/soak.jsonl" -run '$(RUN)' \
+		$(if $(filter file,$(origin PARTS)),scenes packages,$(PARTS))
+else
 	@$(MAKE) --keep-going $(if $(RUN),$(filter-out real races fuzz,$(PARTS)),$(PARTS))
+endif
 
 tools: cluster-tools ## what only tests need: a Kubernetes control plane, kubectl, scw, talosctl and the installers of Talos
 	@tools/build.sh talosctl installer installer-1.14 "$(TOOLS)"
@@ -157,7 +200,7 @@ real: tools nodes ## the scenes on real Talos nodes
 	$(call chosen,real,^Test(Long)?Scenes$$) && NODES=real $(SOAK) -parallel 1 -run "$$tests" ./stories
 
 races: cluster-tools ## the first two tiers' tests near the code, under the race detector
-	CGO_ENABLED=1 $(CLUSTER) -race $(PACKAGES)
+	CGO_ENABLED=1 $(GOTEST) -count=1 -tags cluster -race $(PACKAGES) | $(REPORT)
 
 FUZZTIME ?= 60s
 

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"bastide/internal/tier"
 )
 
 // failingGo downloads two modules, compiles two packages, and then fails.
@@ -24,6 +26,7 @@ func TestABuildShowsProgressAndWholeErrors(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "go"), []byte(failingGo), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	tier.DependOn(t, "tools/go.sh")
 	cmd := exec.Command("tools/go.sh", "build", "building c, for a test", "c", "example.org/c")
 	cmd.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "PROGRESS_SECONDS=0"}
 	out, _ := cmd.CombinedOutput()

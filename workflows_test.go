@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"bastide/internal/tier"
 )
 
 // nightlyShards lists the shards of each part in the nightly workflow. A part that is played whole has one empty shard.
@@ -40,6 +42,7 @@ func nightlyShards(t *testing.T) map[string][]string {
 }
 
 func TestTheNightlyJobsPlayTheWholeSoakTier(t *testing.T) {
+	tier.DependOn(t, "tools/shard.sh")
 	shards := nightlyShards(t)
 	parts := strings.Fields(regexp.MustCompile(`(?m)^PARTS \?= (.*)`).FindStringSubmatch(read(t, "Makefile"))[1])
 	slices.Sort(parts)

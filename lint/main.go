@@ -33,6 +33,13 @@ func main() {
 		log.Fatalf("git diff %s: %v", os.Args[1], err)
 	}
 	added := addedLines(string(diff))
+	untracked, err := exec.Command("git", "ls-files", "--others", "--exclude-standard", "--", "*.go").Output()
+	if err != nil {
+		log.Fatalf("git ls-files: %v", err)
+	}
+	for name := range strings.Lines(string(untracked)) {
+		added[strings.TrimSpace(name)] = nil // all its lines are new
+	}
 	failed := false
 	for _, name := range slices.Sorted(maps.Keys(added)) {
 		set := token.NewFileSet()
@@ -41,7 +48,7 @@ func main() {
 			log.Fatal(err)
 		}
 		for _, f := range findings(file) {
-			if at := set.Position(f.at); added[name][at.Line] {
+			if at := set.Position(f.at); added[name] == nil || added[name][at.Line] {
 				fmt.Printf("%s: %s\n", at, f.text)
 				failed = true
 			}

@@ -14,7 +14,7 @@ import (
 // TestScenes plays the scripts that need a cluster or Scaleway's CLI. Their trouble is bound to calls of a
 // run, never to a time.
 //
-//	go test -tags soak ./stories -run TestScenes/slow-learner
+//	make quick SCENE=slow-learner
 func TestScenes(t *testing.T) {
 	t.Parallel()
 	runScripts(t, clusterScenes)

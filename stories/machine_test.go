@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"bastide/internal/sim/program"
@@ -66,6 +69,11 @@ func linkTools(dir string) error {
 		}
 		links[name] = file
 	}
+	if tier.Soak {
+		if err := checkTalosctl(links["talosctl"]); err != nil {
+			return err
+		}
+	}
 	links["charts"] = realCharts()
 	links["common-charts"] = commonCharts()
 	err := errors.Join(os.Mkdir(dir, 0o755), os.Setenv("BASTIDE_TOOLS", dir))
@@ -75,6 +83,29 @@ func linkTools(dir string) error {
 		}
 	}
 	return err
+}
+
+// dependOnInputs names the files that bastide and the shells of the scripts read.
+func dependOnInputs(t *testing.T) {
+	tier.DependOn(t, "testdata", "../examples", "../docs", "../README.md")
+}
+
+// checkTalosctl refuses another version than the pinned one. An older one upgrades a node with a call that answers
+// before the installer runs, so it misses the refusals that scenes expect.
+func checkTalosctl(file string) error {
+	pins, err := os.ReadFile("../tools/talosctl/go.mod")
+	if err != nil {
+		return err
+	}
+	out, err := exec.Command(file, "version", "--client", "--short").Output()
+	if err != nil {
+		return fmt.Errorf("%s version: %w", file, err)
+	}
+	version := regexp.MustCompile(`v\d\S+`).FindString(string(out))
+	if !strings.Contains(string(pins), "github.com/siderolabs/talos "+version+"\n") {
+		return fmt.Errorf("%s has the version %q, and tools/talosctl pins another; delete it, and run make tools", file, version)
+	}
+	return nil
 }
 
 // commonCharts is a folder with a folder for each of some charts that many use.

@@ -3,8 +3,8 @@
 // Scripts that create an estate use their own simulated region with a real etcd and
 // kube-apiserver. They mostly wait, so they run at the same time.
 //
-//	go test ./stories -run TestStories/plan       one story
-//	go test ./stories -update                     rewrite the expected output
+//	make quick                          all scripts without a cluster
+//	make samples RUN=TestStories/plan   rewrite the expected output of one
 package stories
 
 import (
@@ -75,6 +75,7 @@ const (
 )
 
 func runScripts(t *testing.T, folders ...string) {
+	dependOnInputs(t)
 	for _, dir := range folders {
 		testscript.Run(t, scriptsIn(dir))
 	}

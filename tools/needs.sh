@@ -3,6 +3,7 @@
 #
 #   tools/needs.sh build|rehearse|test|soak|cilium
 #   tools/needs.sh history COMMIT
+#   tools/needs.sh fingerprint TOOL…   prints a digest that changes with what make test uses outside the checkout
 #
 # On Debian and Ubuntu, root installs what is missing. Everywhere else the script names it and fails.
 set -euo pipefail
@@ -68,7 +69,18 @@ base=(flock=util-linux sha256sum=coreutils)
 cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
 soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq age=age chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus)
 
+# fingerprint TOOL… goes by size and time of change, as Go's cache does for the files of the checkout.
+fingerprint() {
+	local name
+	for name in "$@" "${base[@]%=*}" "${cluster[@]%=*}" sh bash; do
+		PATH=${BASTIDE_TOOLS:-}:$PATH:/usr/sbin:/sbin command -v "$name" || true
+	done | {
+		xargs -d '\n' stat -Lc '%n %s %y' /usr/lib/postgresql/*/bin/postgres ../shared/{recordings,tools}/*.* 2>/dev/null || true
+	} | sha256sum | cut -c1-16
+}
+
 case ${1:-} in
+fingerprint) fingerprint "${@:2}" ;;
 build) need_go ;;
 rehearse) need_linux; need_go; need_programs "${base[@]}" ;;
 test) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" ;;

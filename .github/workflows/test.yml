@@ -20,6 +20,7 @@ jobs:
     env:
       BASTIDE_CACHE: /cache/bastide
       GOCACHE: /cache/build
+      GOLANGCI_LINT_CACHE: /cache/lint
       GOMODCACHE: /cache/modules
     steps:
       - uses: actions/checkout@v6
@@ -34,5 +35,6 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: /cache
-          key: test-${{ steps.go.outputs.version }}-${{ hashFiles('go.sum', 'tools/**') }}
+          key: test-${{ steps.go.outputs.version }}-${{ hashFiles('go.sum', 'tools/**') }}-${{ github.sha }}
+          restore-keys: test-${{ steps.go.outputs.version }}-${{ hashFiles('go.sum', 'tools/**') }}-
       - run: .ci/run

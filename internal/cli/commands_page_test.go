@@ -13,7 +13,7 @@ import (
 
 const commandsIntroduction = `# Commands
 
-<!-- Generated from the help: go test ./internal/cli -run TestReference -update -->
+<!-- Generated from the help: make generate -->
 
 This page has the help of every command, as ` + "`bastide COMMAND --help`" + ` prints it. ` + "`ENV`" + ` is the folder with an
 [estate.yaml](estate-file.md). [Eight commands](how-it-works.md#eight-commands-are-enough-to-begin) are enough to begin, and the
@@ -34,7 +34,7 @@ func TestReferenceOfCommandsIsTheHelp(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(have) != want {
-		t.Error("docs/commands.md differs from the help; run go test ./internal/cli -run TestReference -update")
+		t.Error("docs/commands.md differs from the help; run make generate")
 	}
 }
 

@@ -37,7 +37,7 @@ func TestReference(t *testing.T) {
 			t.Fatalf("docs/reference.md lacks the marks %q and %q", begin, end)
 		}
 		if have != section.want && !*update {
-			t.Errorf("the %s in docs/reference.md differ from the code; run go test ./internal/cli -run TestReference -update, which writes:\n%s",
+			t.Errorf("the %s in docs/reference.md differ from the code; run make generate, which writes:\n%s",
 				section.name, section.want)
 		}
 		page = before + begin + section.want + end + after

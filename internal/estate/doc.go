@@ -52,10 +52,9 @@
 //	| `addons.nodeAgent.version` | `1.2.3` | chart version |
 //	| `addons.nodeAgent.values`, `addons.nodeAgent.valuesFiles` | | chart values, and files with more of them |
 //
-// 5. Run the tests. They range over the table, so only a function for settings needs a new test. The last command adds
-// the new fields to the list of what later releases have to keep.
+// 5. Add the new fields to the list of what later releases have to keep, and run the tests. They range over the table,
+// so only a function for settings needs a new test.
 //
-//	go test ./internal/estate
-//	go test ./internal/addons -run TestEachChartAddon
-//	go test ./compat -run TestOffers -update
+//	make generate
+//	make quick ALSO=./internal/addons
 package estate

@@ -50,7 +50,7 @@ func (s *house) allKeys() []namedKey {
 }
 
 // Each key tries every call that the region serves. A key that gets wider, or a new call that it may make, changes
-// the list. Before you accept that with -update, correct internal/estate/iam/also.go and the table in docs/api-keys.md.
+// the list. Before you accept that with make generate, correct internal/estate/iam/also.go and the table in docs/api-keys.md.
 func TestCallsThatEachKeyMayMake(t *testing.T) {
 	s := newHouse(t)
 	keys := s.allKeys()

@@ -40,7 +40,7 @@
 //	{cause: problem.ToyPods, find: (*examination).toyPods},
 //
 // To test it, cause the problem in stories/testdata/scenes/cluster/doctor.txtar, and expect the finding there. Then run
-// go test -tags cluster ./stories -run TestScenes/doctor.
+// make quick SCENE=doctor.
 //
 // # Add a check of the cloud
 //
@@ -66,15 +66,14 @@
 //
 // To test it, add what causes the problem to ailments in internal/scaleway/doctor_test.go. If other checks find it too,
 // add them to consequences. If the check reads a listing that TestDoctorSaysWhatItDidNotRead breaks, add its name
-// there. Then run go test ./internal/scaleway -run TestDoctor.
+// there. Then run make quick.
 //
 // # Record a new check
 //
 // For both kinds, end with these commands. The last one takes some minutes, and corrects the number of checks in the
 // samples of docs/troubleshoot.md.
 //
-//	go test ./internal/outcome/problem -update   # writes docs/problems.md
-//	go test ./compat -run TestOffers -update     # records the name
+//	make generate   # writes docs/problems.md, and records the name
 //	make samples RUN='TestScenes/change-tasks|TestLongScenes/first-year'
 package doctor
 

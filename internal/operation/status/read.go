@@ -12,7 +12,7 @@
 //     list; finding.go has all ranks. If another problem can explain yours, pass that one to add as well, and yours
 //     becomes its consequence.
 //  4. Add a test to judge_test.go. Break the healthy estate that newWorld returns, and call
-//     w.wantCauses("node-off"). Then run go test ./internal/operation/status.
+//     w.wantCauses("node-off"). Then run make quick.
 //
 // This is how step 3 adds a problem:
 //

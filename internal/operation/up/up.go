@@ -11,8 +11,7 @@
 //  3. Test the phases with surveys made by hand, as upgrade_test.go does.
 //  4. Add a script to stories/testdata/script. No test notices a missing one. If the command deletes
 //     data or changes keys, play it in a scene of the cluster tier too.
-//  5. Update the generated lists, as "Checks" in CONTRIBUTING.md says. Then run go test
-//     ./internal/cli, and go test ./stories -run TestStories/NAME with the name of your script.
+//  5. Run make generate for the generated lists. Then run make quick, which also plays your script.
 package up
 
 import (

@@ -40,7 +40,7 @@ func TestTheManualHasTheCatalogue(t *testing.T) {
 			t.Fatal(err)
 		}
 	case want != string(text):
-		t.Errorf("docs/%s differs from the catalogue; run go test ./internal/outcome/problem -update", page)
+		t.Errorf("docs/%s differs from the catalogue; run make generate", page)
 	}
 }
 

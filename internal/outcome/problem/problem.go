@@ -9,8 +9,7 @@
 //     lists the topics. There is no other way to get a Cause, so each cause has an entry in the manual.
 //  2. Return a Problem with that cause from the code that finds it. The package comments of operation/status,
 //     operation/doctor and operation/maintain say where.
-//  3. Run go test ./internal/outcome/problem -update, which writes docs/problems.md, and
-//     go test ./compat -run TestOffers -update, which records the name. A released name never changes.
+//  3. Run make generate, which writes docs/problems.md and records the name. A released name never changes.
 package problem
 
 import (

@@ -15,8 +15,7 @@
 //
 // These tests name what is missing, and where it goes:
 //
-//	go test ./internal/plan/blueprint ./internal/plan/price ./internal/scaleway/tofu
-//	go test ./internal/scaleway -run 'TestEvery(Kind|AttributeIsCovered)'
+//	make quick ALSO='./internal/plan/price ./internal/scaleway ./internal/scaleway/tofu'
 //
 // To see it run, the simulated region (internal/sim/api) has to offer the product.
 package blueprint

@@ -1,0 +1,36 @@
+//go:build linux && (cluster || soak)
+
+package bastide_test
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+func TestQuickFindsTheChangedPackages(t *testing.T) {
+	const checkout = `export GIT_CONFIG_GLOBAL=/dev/null
+		commit() { git add -A; git -c user.name=test -c user.email=test@example.org commit -qm change; }
+		git init -q; echo module example > go.mod; mkdir -p a/testdata a/inner b
+		for p in a a/inner b; do echo package p > $p/p.go; done; echo data > a/testdata/file; commit; git branch base
+	`
+	for change, want := range map[string]string{
+		"changed":                       ".",
+		"echo >> a/inner/p.go; changed": ". ./a/inner",
+		"mkdir c; echo package c > c/c.go; changed":       ". ./c",
+		"touch 'a/testdata/é x.go'; changed":              ". ./a",
+		"git mv a/testdata b; changed":                    ". ./a ./b",
+		"rm -r b; changed":                                ".",
+		"echo >> go.mod; changed":                         ". ./a ./a/inner ./b",
+		"echo >> b/p.go; commit; changed base":            ". ./b",
+		"git branch -qu base; touch b/x; commit; changed": ". ./b",
+		"changed nothing 2>/dev/null || echo refused":     "refused",
+	} {
+		cmd := exec.Command("bash", "-ec", checkout+`changed() { bash -c "$0" changed.sh "$@"; }; `+change, read(t, "tools/changed.sh"))
+		cmd.Dir = t.TempDir()
+		out, err := cmd.CombinedOutput()
+		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != want {
+			t.Errorf("%s: %q, want %q; error: %v", change, got, want, err)
+		}
+	}
+}
