@@ -28,11 +28,19 @@ func (o offers) lostIn(t *testing.T, today offers) []string {
 			t.Errorf("a corrected wrong result is back: %s\n%s", line, why)
 		}
 	}
-	return slices.DeleteFunc(o.without(today), func(line string) bool { return corrected[line] != "" || today.describes(line) })
+	return slices.DeleteFunc(o.without(today), func(line string) bool {
+		return corrected[line] != "" || today.describes(line) || today.inherits(line)
+	})
 }
 
 // describes reports whether a line only says that a JSON field is present, and the offers list that field's own fields.
 func (o offers) describes(line string) bool {
 	field, untyped := strings.CutSuffix(line, ": present")
 	return untyped && slices.ContainsFunc(slices.Collect(maps.Keys(o)), func(offer string) bool { return strings.HasPrefix(offer, field+".") })
+}
+
+// inherits reports whether a line names a cause of maintain that status has now. maintain reports all causes of status.
+func (o offers) inherits(line string) bool {
+	cause, ofMaintain := strings.CutPrefix(line, "cause of maintain: ")
+	return ofMaintain && o["cause of status: "+cause]
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 var update = flag.Bool("update", false, "add what is new to "+addedFile)
@@ -19,20 +20,25 @@ type release struct {
 	offers string // the list of what it offers beyond the releases before it; nothing writes it
 	digest string // of that list
 	stored string // the folder with what it stored, whose README says which test opens which file
+
+	at time.Time // when tests open those files: their certificates are valid then. No test uses today's date
 }
 
 var (
 	first = release{"56530c70", "testdata/released-56530c70.txt",
-		"9df12ebc46d918170b6dbd8b2980a2a9d006c03c5c36f4b41d3c80fa294178fb", "testdata/format1/"}
+		"9df12ebc46d918170b6dbd8b2980a2a9d006c03c5c36f4b41d3c80fa294178fb", "testdata/format1/", time.Date(2026, 12, 28, 0, 0, 0, 0, time.UTC)}
 	second = release{"b60df786", "testdata/released-b60df786.txt",
-		"8f14b58d0f7fabf2803399d2c2ec0047c50d2da1549cfdc5cd27c8f4e5202116", "testdata/format2/"}
+		"8f14b58d0f7fabf2803399d2c2ec0047c50d2da1549cfdc5cd27c8f4e5202116", "testdata/format2/", time.Date(2026, 12, 28, 0, 0, 0, 0, time.UTC)}
+	third = release{"59ee5246", "testdata/released-59ee5246.txt",
+		"7975ba8d9e623dac86ae606f4ffa5f9eb70d9c8504477ad3a05273d0bc1f235d", "testdata/format3/", time.Date(2026, 12, 29, 0, 0, 0, 0, time.UTC)}
 
-	releases = []release{first, second}
+	releases = []release{first, second, third}
+	withTeam = releases[1:] // the first release had no people, values or alerts
 )
 
 const (
 	addedFile     = "testdata/added.txt" // what came after the last release
-	updateCommand = "go test ./compat -run TestOffers -update"
+	updateCommand = "make generate"
 )
 
 // The schema of the first release also named the region it-mil. No valid file could have it, so the list does not.

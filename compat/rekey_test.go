@@ -17,7 +17,7 @@ import (
 // A bundle of the first release does not say who opens it, so one key may have taken the place of another.
 func TestRekeyOfAStoredBundleWarnsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(storedAt)) // a session checks the bundle's certificates against the clock, which is a fake one here
+		time.Sleep(time.Until(first.at)) // a session checks the bundle's certificates against the clock, which is a fake one here
 		rekeyTwice(t)
 	})
 }

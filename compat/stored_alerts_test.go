@@ -31,58 +31,67 @@ func (m *oneRecord) KeepAlertRecord(ctx context.Context, _ string, text []byte) 
 	return m.Folder.KeepAlertRecord(ctx, storedAlerts, text)
 }
 
-func copyOfAlerts(t *testing.T, folder string) *oneRecord {
+func (r release) copyOfAlerts(t *testing.T, folder string) *oneRecord {
 	dir := filepath.Join(t.TempDir(), "alerts")
-	check(t, os.CopyFS(dir, os.DirFS(second.stored+folder)))
+	check(t, os.CopyFS(dir, os.DirFS(r.stored+folder)))
 	return &oneRecord{Folder: alert.Folder(dir)}
 }
 
 func TestStoredAlertsAreFoundByTheirName(t *testing.T) {
-	e, _ := storedTeam(t)
-	memory := copyOfAlerts(t, "local/alerts")
+	forEach(t, withTeam, alertsAreFoundByTheirName)
+}
+
+func alertsAreFoundByTheirName(t *testing.T, r release) {
+	e, _ := r.team(t)
+	memory := r.copyOfAlerts(t, "local/alerts")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // so nothing is sent to the stored address
 	to := []alert.Receiver{{Kind: alert.Webhook, URL: string(e.Maintenance.Alerts.Webhook)}}
-	new(alert.Sender).Send(ctx, alert.Round{Estate: e.Name, Project: e.Scaleway.Project, At: storedAt}, to, memory)
+	new(alert.Sender).Send(ctx, alert.Round{Estate: e.Name, Project: e.Scaleway.Project, At: r.at}, to, memory)
 	if !slices.Contains(memory.asked, storedAlerts) {
 		t.Errorf("today's code looks for %q, and the record is %s", memory.asked, storedAlerts)
 	}
 }
 
-// The record has two open alerts and one that has ended. Today's code repeats neither, and ends each as it began.
+// storedRound plays one round on a copy of a stored record. It lists what the webhook hears, and the role of each
+// alert that the round could end.
+func (r release) storedRound(t *testing.T, folder string, present ...alert.Identity) offers {
+	got := offers{}
+	round := alert.Round{Estate: "kept", At: r.at, Sees: func(a alert.Alert) bool {
+		got.add("%s: %s was found with the role %q", a.Name, a.Subject, a.Role)
+		return true
+	}}
+	for _, id := range present {
+		round.Alerts = append(round.Alerts, alert.Alert{Identity: id})
+	}
+	webhook := alerttest.Webhook(t)
+	to := []alert.Receiver{{Kind: alert.Webhook, URL: webhook.URL}}
+	for _, d := range new(alert.Sender).Send(t.Context(), round, to, r.copyOfAlerts(t, folder)) {
+		check(t, d.Err)
+	}
+	for _, m := range webhook.Messages() {
+		for _, a := range m.Alerts {
+			got.add("%s %s: %s, %s, cause %q, task %q, since %s", a.Status, a.Labels["alertname"], a.Labels["subject"],
+				a.Labels["severity"], a.Annotations["cause"], a.Annotations["task"], a.StartsAt)
+		}
+	}
+	got.add("alerts: %d", len(webhook.Heard()))
+	return got
+}
+
+// Today's code repeats no alert that has arrived, sends each that has not, and ends each as it began.
 func TestStoredAlertsAreRemembered(t *testing.T) {
-	release := alert.Identity{Name: "new-release", Subject: "Kubernetes 1.36.8", Severity: problem.Info}
+	news := alert.Identity{Name: "new-release", Subject: "Kubernetes 1.36.8", Severity: problem.Info}
 	bucket := alert.Identity{Name: "resource-missing", Subject: "bucket/not-applied", Severity: problem.Warning}
 	node := alert.Identity{Name: "node-down", Subject: "kept-web-1", Severity: problem.Warning}
+	rotation := alert.Identity{Name: "rotation-due", Subject: "the join token", Severity: problem.Warning}
 	for _, folder := range []string{"local/alerts", "bucket/alerts"} {
 		t.Run(folder, func(t *testing.T) {
-			memory := copyOfAlerts(t, folder)
-			webhook := alerttest.Webhook(t)
-			round := func(present ...alert.Identity) {
-				r := alert.Round{Estate: "kept", At: storedAt, Sees: func(alert.Alert) bool { return true }}
-				for _, id := range present {
-					r.Alerts = append(r.Alerts, alert.Alert{Identity: id})
-				}
-				for _, d := range new(alert.Sender).Send(t.Context(), r, []alert.Receiver{{Kind: alert.Webhook, URL: webhook.URL}}, memory) {
-					check(t, d.Err)
-				}
+			if got := second.storedRound(t, folder, news, bucket); !got["alerts: 0"] {
+				t.Errorf("nothing has changed, and the webhook heard %q", got.without(nil))
 			}
-			round(release, bucket)
-			if heard := webhook.Heard(); len(heard) > 0 {
-				t.Fatalf("nothing has changed, and the webhook heard %q", heard)
-			}
-
-			memory = copyOfAlerts(t, folder)
-			round(node)
-			got := offers{}
-			for _, m := range webhook.Messages() {
-				for _, a := range m.Alerts {
-					got.add("%s %s: %s, %s, cause %q, task %q, since %s", a.Status, a.Labels["alertname"], a.Labels["subject"],
-						a.Labels["severity"], a.Annotations["cause"], a.Annotations["task"], a.StartsAt)
-				}
-			}
-			got.add("alerts: %d", len(webhook.Heard()))
-			got.includes(t, second, "alerts")
+			third.storedRound(t, folder, news, bucket, node, rotation).includes(t, third, "alerts-unchanged")
+			forEach(t, withTeam, func(t *testing.T, r release) { r.storedRound(t, folder, node).includes(t, r, "alerts") })
 		})
 	}
 }

@@ -1,55 +1,63 @@
 package compat
 
 import (
+	"bytes"
 	"reflect"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"bastide/internal/estate"
+	"bastide/internal/session"
 	"bastide/internal/vault"
 )
 
-// storedTeam is the estate of the second release, and its bundle.
-func storedTeam(t *testing.T) (*estate.Estate, vault.File) {
-	e, err := estate.Load(second.stored + "env")
+// team is the stored estate of a release, and its bundle.
+func (r release) team(t *testing.T) (*estate.Estate, vault.File) {
+	e, err := estate.Load(r.stored + "env")
 	check(t, err)
-	return e, vault.File{Path: second.stored + "env/" + vault.FileName, Recipients: e.Recipients(), Team: e.People}
+	return e, vault.File{Path: r.stored + "env/" + vault.FileName, Recipients: e.Recipients(), Team: e.People}
 }
 
-func TestStoredCredentialsOpen(t *testing.T) {
-	e, file := storedTeam(t)
+func TestStoredCredentialsOpen(t *testing.T) { forEach(t, withTeam, credentialsOpen) }
+
+func credentialsOpen(t *testing.T, r release) {
+	e, file := r.team(t)
 	headers, err := file.People().List()
 	check(t, err)
 	for _, name := range []string{"ada", "bob", "cleo"} {
 		t.Run(name, func(t *testing.T) {
-			user := vault.User{File: file, People: e.People, Keys: vault.Keys{IdentityFile: second.stored + "throwaway-" + name + ".txt"}}
-			bundle, credentials, err := user.Open(storedAt)
+			user := vault.User{File: file, People: e.People, Keys: vault.Keys{IdentityFile: r.stored + "throwaway-" + name + ".txt"}}
+			bundle, credentials, err := user.Open(r.at)
 			check(t, err)
 			if bundle != nil {
 				t.Fatal("their key opens the bundle")
 			}
-			kubeconfig, err := credentials.Kubeconfig(e.Name, credentials.Access.API, storedAt, 0)
+			kubeconfig, err := credentials.Kubeconfig(e.Name, credentials.Access.API, r.at, 0)
 			check(t, err)
 			replaceable, others := credentials.AuthoritiesExpire()
 
 			got := offers{}
 			got.leaves("credentials", reflect.ValueOf(credentials))
 			got.leaves("kubeconfig", reflect.ValueOf(kubeconfig))
-			if talosconfig, err := credentials.Talosconfig(e.Name, []string{"192.0.2.1"}, nil, storedAt, 0); err == nil {
+			if talosconfig, err := credentials.Talosconfig(e.Name, []string{"192.0.2.1"}, nil, r.at, 0); err == nil {
 				got.leaves("talosconfig", reflect.ValueOf(talosconfig))
 			}
 			got.leaves("header", reflect.ValueOf(headers[name]))
 			got.add("fingerprint: %s", credentials.Fingerprint())
 			got.add("authorities expire: %s, %s", replaceable, others)
-			got.includes(t, second, name)
+			got.includes(t, r, name)
 		})
 	}
 }
 
-func TestStoredValuesOpen(t *testing.T) {
-	_, file := storedTeam(t)
+func TestStoredValuesOpen(t *testing.T) { forEach(t, withTeam, valuesOpen) }
+
+func valuesOpen(t *testing.T, r release) {
+	_, file := r.team(t)
 	values, err := file.Values().Load(func() (*vault.Bundle, error) {
-		return file.Load(vault.Keys{IdentityFile: second.stored + identity}, storedAt)
+		return file.Load(vault.Keys{IdentityFile: r.stored + identity}, r.at)
 	})
 	check(t, err)
 	got := offers{}
@@ -57,21 +65,52 @@ func TestStoredValuesOpen(t *testing.T) {
 	for name, value := range values {
 		got.add("%s: %q", name, value.Reveal())
 	}
-	got.includes(t, second, "values")
+	got.includes(t, r, "values")
 }
 
 // The header of a bundle says for whom it was encrypted, so up sees without a key who has left since.
-func TestStoredBundleNamesItsRecipients(t *testing.T) {
-	_, file := storedTeam(t)
+func TestStoredBundleNamesItsRecipients(t *testing.T) { forEach(t, withTeam, bundleNamesItsRecipients) }
+
+func bundleNamesItsRecipients(t *testing.T, r release) {
+	_, file := r.team(t)
 	unchanged, err := file.Turnover()
 	check(t, err)
 	file.Recipients = file.Recipients[:1]
 	oneLeft, err := file.Turnover()
 	check(t, err)
-	if want := []string{"age1297pac4zpa...", "age1x25z9jhkcs..."}; unchanged.Due() || !slices.Equal(unchanged.Have, want) {
+	want := map[release][]string{
+		second: {"age1297pac4zpa...", "age1x25z9jhkcs..."},
+		third:  {"age1ujpc287qwe...", "age1h9hawralw2...", "age1lenlfzvfcx..."},
+	}[r]
+	if unchanged.Due() || !slices.Equal(unchanged.Have, want) {
 		t.Errorf("with the same recipients it says %+v, want nothing due for %q", unchanged, want)
 	}
 	if oneLeft.Untold || !slices.Contains(oneLeft.Left, "ines") || len(oneLeft.Joined) > 0 {
 		t.Errorf("without the key of ines it says %+v", oneLeft)
 	}
+}
+
+// Since the third release, journals are encrypted to the operators too.
+func TestStoredJournalOpensForAnOperator(t *testing.T) {
+	forEach(t, releases[2:], journalOpensForAnOperator)
+}
+
+func journalOpensForAnOperator(t *testing.T, r release) {
+	e, _ := r.team(t)
+	s := session.New(e, session.Config{Path: r.stored + "env", Notice: func(string) {},
+		LookupEnv: func(name string) (string, bool) {
+			value, is := map[string]string{vault.IdentityVariable: r.stored + "throwaway-bob.txt"}[name]
+			return value, is
+		}})
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(r.at)) // a session reads the clock, which is a fake one here
+		unseal, err := s.JournalUnsealer()
+		check(t, err)
+		for _, file := range r.glob(t, "bucket/journal*.jsonl.age") {
+			text, err := unseal(read(t, file))
+			if err != nil || !bytes.Equal(text, r.decrypt(t, file)) {
+				t.Errorf("the operator does not read in %s what an admin reads: %v", file, err)
+			}
+		}
+	})
 }

@@ -11,7 +11,6 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
@@ -21,9 +20,6 @@ import (
 	"bastide/internal/store"
 	"bastide/internal/vault"
 )
-
-// storedAt is a time at which the certificates in the files of all releases are valid. No test uses today's date.
-var storedAt = time.Date(2026, 12, 28, 0, 0, 0, 0, time.UTC)
 
 // identity opens what a release encrypted for its admin.
 const identity = "throwaway-identity.txt"
@@ -51,7 +47,7 @@ func TestStoredSecretsOpen(t *testing.T) {
 	for _, r := range releases {
 		for _, file := range r.glob(t, "*/secrets*.age") {
 			t.Run(r.commit+"/"+filepath.Base(file), func(t *testing.T) {
-				b, err := vault.File{Path: file}.Load(vault.Keys{IdentityFile: r.stored + identity}, storedAt)
+				b, err := vault.File{Path: file}.Load(vault.Keys{IdentityFile: r.stored + identity}, r.at)
 				check(t, err)
 				got := offers{}
 				got.bundle(t, b)
@@ -137,6 +133,13 @@ func entriesOf(t *testing.T, journal []byte) []store.Entry {
 		entries = append(entries, e)
 	}
 	return entries
+}
+
+// forEach runs a test for each of these releases.
+func forEach(t *testing.T, all []release, test func(*testing.T, release)) {
+	for _, r := range all {
+		t.Run(r.commit, func(t *testing.T) { test(t, r) })
+	}
 }
 
 // glob lists stored files of a release, and fails if there are none.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 
@@ -14,22 +15,48 @@ import (
 	"bastide/internal/store"
 )
 
-// format2 has what the second release stored.
-const format2 = "../../../compat/testdata/format2/"
+// These folders have what the second and the third release stored.
+const (
+	format2 = "../../../compat/testdata/format2/"
+	format3 = "../../../compat/testdata/format3/"
+)
 
-// The objects are those that a restore left when it was killed.
-func TestStoredBucketOfAKilledRestoreOpens(t *testing.T) {
+// The objects are those that a restore or a reboot left when it was killed.
+func TestStoredBucketOfAKilledRunOpens(t *testing.T) {
+	t.Run("format2", func(t *testing.T) {
+		want := store.Lock{ID: "cc990e3051fdc909", Command: "bastide restore env", Version: "bastide/b60df786", Life: "2m0s",
+			Acquired: storedTime(t, "2026-12-27T01:18:31.315696247Z"), Expires: storedTime(t, "2026-12-27T01:20:31.315697569Z"),
+			Holder: store.Holder{User: "root", Host: "vm", PID: 31363, Boot: "00000000-0000-4000-8000-000000000000",
+				Namespace: "pid:[4026531836]", Started: "312300"}}
+		openKilledRun(t, format2, want, store.Intent{Snapshot: "2026-12-27T01:14:12Z", From: "store"})
+	})
+	t.Run("format3", func(t *testing.T) {
+		want := store.Lock{ID: "89b07d019b68cd73", Command: "bastide node reboot env", Version: "bastide/59ee5246", Life: "2m0s", Renewed: 2,
+			Acquired: storedTime(t, "2026-12-28T06:35:14.48512349Z"), Expires: storedTime(t, "2026-12-28T06:37:19.606925075Z"),
+			Holder: store.Holder{User: "root", Host: "laptop", PID: 26856, Boot: "00000000-0000-4000-8000-000000000000",
+				Namespace: "pid:[4026531836]", Started: "288000"},
+			Changing: store.Changing{Steps: []string{"power/kept-web-1"},
+				Nodes: map[string]time.Time{"kept-web-1": storedTime(t, "2026-12-28T06:35:19.606920056Z")}}}
+		openKilledRun(t, format3, want, store.Intent{})
+	})
+}
+
+func openKilledRun(t *testing.T, format string, want store.Lock, unfinished store.Intent) {
 	const alerts = "e7b1ea7b90d14498.json"
 	ctx := t.Context()
-	s, _ := openStored(t, format2)
+	s, _ := openStored(t, format)
 	kept, err := s.Store()
 	must(t, err)
 	must(t, kept.Ensure(ctx))
 	storage, _, err := objects.New(s.API())
 	must(t, err)
 	files := map[string][]byte{}
-	for _, key := range []string{"lock.json", "restore.json", "alerts/" + alerts} {
-		text, err := os.ReadFile(format2 + "bucket/" + key)
+	keys := []string{"lock.json", "alerts/" + alerts}
+	if unfinished != (store.Intent{}) {
+		keys = append(keys, "restore.json")
+	}
+	for _, key := range keys {
+		text, err := os.ReadFile(format + "bucket/" + key)
 		must(t, err)
 		digest := map[string]string{"Bastide-Sha256": fmt.Sprintf("%x", sha256.Sum256(text))}
 		_, err = storage.Client.PutObject(ctx, "bastide-kept-fe596db9", key, bytes.NewReader(text), int64(len(text)), "", "",
@@ -40,18 +67,14 @@ func TestStoredBucketOfAKilledRestoreOpens(t *testing.T) {
 
 	lock, err := kept.Current(ctx)
 	must(t, err)
-	want := store.Lock{ID: "cc990e3051fdc909", Command: "bastide restore env", Version: "bastide/b60df786", Life: "2m0s",
-		Acquired: storedTime(t, "2026-12-27T01:18:31.315696247Z"), Expires: storedTime(t, "2026-12-27T01:20:31.315697569Z"),
-		Holder: store.Holder{User: "root", Host: "vm", PID: 31363, Boot: "00000000-0000-4000-8000-000000000000",
-			Namespace: "pid:[4026531836]", Started: "312300"}}
 	if lock == nil || !reflect.DeepEqual(lock.Lock, want) || lock.Ended {
 		t.Errorf("the lock is %#v, want %#v", lock, want)
 	}
 
 	intent, err := kept.Intent(ctx)
 	must(t, err)
-	if want := (store.Intent{Snapshot: "2026-12-27T01:14:12Z", From: "store"}); intent != want {
-		t.Errorf("the unfinished restore is %#v, want %#v", intent, want)
+	if intent != unfinished {
+		t.Errorf("the unfinished restore is %#v, want %#v", intent, unfinished)
 	}
 
 	record, err := kept.AlertRecord(ctx, alerts)

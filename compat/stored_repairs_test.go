@@ -1,0 +1,24 @@
+package compat
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"bastide/internal/operation/maintain/repair"
+)
+
+// Since the third release, the record of a node has the times of its last reboots, which show that it is flapping.
+func TestStoredRebootsAreRemembered(t *testing.T) {
+	forEach(t, releases[2:], func(t *testing.T, r release) {
+		var configMap struct{ Data map[string]string }
+		check(t, json.Unmarshal(read(t, r.stored+"repairs.json"), &configMap))
+		got := offers{}
+		for node, text := range configMap.Data {
+			var record repair.Record
+			check(t, json.Unmarshal([]byte(text), &record))
+			got.leaves(node, reflect.ValueOf(record))
+		}
+		got.includes(t, r, "repairs")
+	})
+}
