@@ -41,8 +41,9 @@ Then type the estate's name, or give it with --confirm if there is no terminal. 
 can delete the rest later.
 
 protected: true in the file makes destroy refuse. Before it deletes anything, it writes
-an encrypted snapshot of etcd to ENV, and to store.replica if that stays. If the cluster
-gives none, destroy says so and goes on, unless the file says protected: false.`,
+an encrypted snapshot of etcd to ENV, to store.replica if that stays, and to the
+estate's bucket if that stays and has snapshots. If the cluster gives none, destroy says
+so and goes on, unless the file says protected: false.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide destroy envs/staging\n" +
 			"  bastide destroy envs/demo --expired --yes\n" +
@@ -106,6 +107,9 @@ func (a *app) showLastSnapshot(last destroy.LastSnapshot) {
 	}
 	if last.Replica != "" {
 		places = append(places, "the replica "+last.Replica)
+	}
+	if last.Bucket != "" {
+		places = append(places, "the bucket "+last.Bucket)
 	}
 	a.ui.Result("last-snapshot",
 		fmt.Sprintf("the last snapshot of etcd (revision %d) is in %s; keep secrets.age too\nbring the cluster back with: %s",

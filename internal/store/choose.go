@@ -24,3 +24,17 @@ func Choose(all []Snapshot, before time.Time) (Snapshot, bool) {
 	}
 	return Snapshot{}, false
 }
+
+// FirstOfDestroy finds the oldest of the good snapshots of destroy with which a list ends. If destroy ran several
+// times, only that one is sure to have the Services and claims, which destroy deletes first.
+func FirstOfDestroy(all []Snapshot) (first Snapshot, found bool) {
+	for _, s := range slices.Backward(all) {
+		if s.By != TakenByDestroy {
+			break
+		}
+		if s.Good() {
+			first, found = s, true
+		}
+	}
+	return first, found
+}

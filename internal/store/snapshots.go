@@ -47,6 +47,7 @@ func (s Snapshot) Good() bool { return s.Checked != nil }
 const (
 	TakenByCommand  = "requested"
 	TakenBySchedule = "scheduled"
+	TakenByDestroy  = "destroy"
 	TakenInstead    = "stand-in" // by maintain, because the cluster's job delivered none
 )
 

@@ -54,6 +54,9 @@ func Open(s *session.Session, from string) (b *Bucket, err error) {
 	return b, err
 }
 
+// In is the estate's bucket as another session has opened it. s gives the keys.
+func In(s *session.Session, bucket *store.Store) *Bucket { return &Bucket{Session: s, store: bucket} }
+
 // List lists the snapshots, the newest last.
 func (s *Bucket) List(ctx context.Context) ([]Snapshot, error) { return s.store.Snapshots(ctx) }
 

@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"bastide/internal/estate"
-	"bastide/internal/operation/backup"
 	"bastide/internal/outcome"
-	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
@@ -22,21 +19,21 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// LastSnapshot says where the cluster's data is after a destroy. The snapshot is not put into the estate's bucket:
-// destroy would then either have to keep that bucket, or delete the snapshot with it.
+// LastSnapshot says where the cluster's data is after a destroy.
 type LastSnapshot struct {
 	File     string `json:"file,omitempty"`
+	Bucket   string `json:"bucket,omitempty"`  // the estate's own
 	Replica  string `json:"replica,omitempty"` // the bucket there
 	Revision int64  `json:"revision"`
 	Restore  string `json:"restore"` // the command
 }
 
-// How long destroy waits for the first byte of a snapshot, for one node, and for the replica's first answer. A
+// How long destroy waits for the first byte of a snapshot, for one node, and for a store's first answer. A
 // snapshot that flows may take any time.
 const (
 	snapshotTimeout = 15 * time.Second
 	nodeTimeout     = 4 * time.Second
-	replicaTimeout  = 15 * time.Second
+	storeTimeout    = 15 * time.Second
 )
 
 // needsSnapshot reports whether destroy stops if it gets no last snapshot. It does if the file says protected: false,
@@ -97,28 +94,7 @@ func (s *Destroyer) saveData(ctx context.Context, d *Teardown, silent bool) (las
 	if err != nil {
 		return last, err
 	}
-	last.Revision = facts.Revision
-	var inReplica error
-	if d.Replica != "" {
-		last.Restore, inReplica = s.toReplica(ctx, whole, database, facts, now)
-		if inReplica == nil {
-			last.Replica = d.Replica
-		}
-	}
-	path := filepath.Join(s.Estate.Dir, "last-snapshot-"+now.Format("20060102T150405Z")+".snap.zst.age")
-	switch err := backup.WriteFile(whole, database, path); {
-	case err == nil:
-		last.File = path
-		last.Restore = advice.Bastide("restore", advice.Env, "--file", path).String()
-	case last.Replica == "":
-		return last, err
-	default:
-		s.Notice("the last snapshot is only in the replica: " + reason(err))
-	}
-	if inReplica != nil && ctx.Err() == nil {
-		s.Notice("the last snapshot has no copy in the replica: " + reason(inReplica))
-	}
-	return last, nil
+	return s.keep(ctx, d, fetched{whole, database, facts, now})
 }
 
 // reach opens the whole file and the keys. It asks no node. silent forbids it to prompt for a key.
@@ -211,21 +187,4 @@ type timerStoppingWriter struct {
 func (f timerStoppingWriter) Write(p []byte) (int, error) {
 	f.waiting.Stop()
 	return f.to.Write(p)
-}
-
-// toReplica copies the snapshot, and returns the command that restores that copy.
-func (s *Destroyer) toReplica(
-	ctx context.Context, whole *session.Session, database *os.File, facts snapshot.Facts, taken time.Time,
-) (string, error) {
-	replica, err := s.ReplicaStore()
-	if err != nil {
-		return "", err
-	}
-	asking, cancel := context.WithTimeout(ctx, replicaTimeout)
-	defer cancel()
-	if _, err := replica.Snapshots(asking); err != nil {
-		return "", err
-	}
-	id, err := backup.WriteTo(ctx, whole, replica, database, facts, taken, "destroy")
-	return advice.Bastide("restore", advice.Env, "--from", "replica", "--snapshot", id).String(), err
 }

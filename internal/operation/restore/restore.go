@@ -122,7 +122,12 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 		return nil, outcome.Refuse("nothing was restored", d.What, d.Advice)
 	case r.unusable != nil && !r.rescue:
 		return nil, r.unusable
-	case r.source == nil && (!r.rescue || !mayHaveData):
+	case !mayHaveData:
+		if err := r.refuseOlderThanFile(v.Estate.Dir); err != nil {
+			return nil, err
+		}
+	}
+	if r.source == nil && (!r.rescue || !mayHaveData) {
 		return nil, r.noData()
 	}
 	return nil, r.target.Restorable(v)

@@ -1,0 +1,48 @@
+package restore
+
+import (
+	"fmt"
+	"time"
+
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
+)
+
+// refuseOlderThanFile stops a restore that names no snapshot, if destroy left newer data in the environment than the
+// store has. The user chooses, because the file may have been copied from another environment.
+func (r *restore) refuseOlderThanFile(dir string) error {
+	if r.named() || r.agreed || r.committed {
+		return nil
+	}
+	var chosen time.Time
+	if r.source != nil {
+		chosen = r.source.Time
+	}
+	file := backup.LastFileAfter(dir, chosen)
+	if file == "" {
+		return nil
+	}
+	fromFile := advice.Bastide("restore", advice.Env, "--file", file)
+	if r.source == nil {
+		return outcome.Refuse("nothing was restored", "the bucket has no snapshot that fits, but destroy left "+file,
+			advice.Sayf("run `%s`", fromFile))
+	}
+	older := advice.Bastide("restore", advice.Env, "--snapshot", r.source.ID)
+	if r.From == secrets.FromReplica {
+		older = older.With("--from", r.From)
+	}
+	return outcome.Refuse("nothing was restored",
+		"destroy left "+file+", which is newer than the bucket's snapshot "+r.source.ID,
+		advice.Sayf("run `%s`; to go back to the older data, run `%s`", fromFile, older))
+}
+
+// noteRepeatedDestroy names the snapshot of the first destroy, if the newest is of a later one.
+func (r *restore) noteRepeatedDestroy(all []store.Snapshot) {
+	if first, found := store.FirstOfDestroy(all); found && !r.named() && first.Taken.Before(r.newest) {
+		r.User.Notice(fmt.Sprintf("destroy ran more than once, so the newest snapshot may lack Services and claims; "+
+			"for the data from before its first run, add --snapshot %s", first.ID))
+	}
+}
