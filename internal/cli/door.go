@@ -137,6 +137,7 @@ run ` + program + ` with bastide door.`,
 			if out == "" {
 				return a.ui.Reveal(name, s.Estate.Name, string(text))
 			}
+			a.ignoreSecrets(s.Estate.Dir, out)
 			if err := replaceFile(out, text); err != nil {
 				return outcome.Fail("the "+name+" was not written", err.Error(), "name another file with --out")
 			}

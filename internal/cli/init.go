@@ -20,6 +20,7 @@ type initialized struct {
 	Estate       string          `json:"estate"`
 	Files        []wizard.File   `json:"files"`
 	Placeholders estate.Problems `json:"placeholders"`
+	Inherited    estate.Problems `json:"inherited,omitempty"`
 	Next         []string        `json:"next"`
 }
 
@@ -37,14 +38,20 @@ its question. init replaces no file, and changes nothing at Scaleway.
 
 With an API key, init offers your projects and SSH keys, with today's stock and prices.
 It also works without one: placeholders for the project and for your address are enough
-for rehearsals.`,
+for rehearsals.
+
+With --extends, init asks nothing and writes a second environment. It gets its own keys,
+secrets bundle and names, and all else from the base. init lists what you should not
+inherit unseen. --name, --project, --admin and --ssh-key set values of its own.`,
 		Example: `  bastide init envs/staging
   bastide init demo --yes
+  bastide init envs/prod --extends envs/staging
   bastide init poc --yes --from public --zone nl-ams-1 --admin 198.51.100.7
   bastide init shop --yes --host app.example.org --tenant acme`,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.initialize(cmd, args[0], yes) },
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask; take the default where no flag answers")
+	cmd.Flags().String("extends", "", "environment or base file from which the new one takes all but keys and names")
 	for _, s := range wizard.Settings {
 		cmd.Flags().String(s.Flag, "", s.Usage)
 		if s.Flag != "ssh-key" { // that one completes names of files
@@ -62,7 +69,11 @@ func (a *app) initialize(cmd *cobra.Command, dir string, yes bool) error {
 			c.Given[s.Flag] = f.Value.String()
 		}
 	}
-	if !yes {
+	c.Extends = cmd.Flag("extends").Value.String()
+	if c.Extends == "" && cmd.Flag("extends").Changed {
+		return outcome.Refuse("nothing was done", "--extends is empty", "name the folder of an environment, or a base file")
+	}
+	if !yes && c.Extends == "" {
 		if !a.questions().Interactive() {
 			return outcome.Refuse("nothing was done", "there is no terminal to answer on",
 				advice.Sayf("run the command again with --yes; %s lists the defaults and their flags",
@@ -92,6 +103,13 @@ func (a *app) showEnvironment(dir string, r *wizard.Result) {
 			done = "kept"
 		}
 		fmt.Fprintf(out, "  %s\t%s\t%s\n", done, f.Path, f.What)
+	}
+	doc.Inherited = r.Inherited
+	if len(doc.Inherited) > 0 {
+		fmt.Fprintf(out, "\n%s inherits these fields; check them before you commit it:\n", e.Name)
+	}
+	for _, p := range doc.Inherited {
+		fmt.Fprintf(out, "  %s\t%s; %s\n", p.Path, p.Why, p.Hint)
 	}
 	if len(doc.Placeholders) > 0 {
 		fmt.Fprintln(out, "\nyou can rehearse now; for a real account, replace each PLACEHOLDER in the file:")

@@ -12,6 +12,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/gitignore"
 	"bastide/internal/operation/render"
 	"bastide/internal/outcome"
 	"bastide/internal/session"
@@ -51,6 +52,9 @@ always gives the same output. Scaleway is not asked: the gateway's public addres
 				rendered, err := render.Machines(s.Session, address, secret)
 				if err != nil {
 					return err
+				}
+				if secret && dir != "" {
+					a.ignoreSecrets(s.Estate.Dir, machineFiles(rendered, dir)...)
 				}
 				return a.writeMachines(rendered, dir)
 			})(cmd, args)
@@ -98,8 +102,15 @@ cluster is asked. Charts that are not in the environment's cache are downloaded.
 	return cmd
 }
 
+func machineFiles(machines []render.Machine, dir string) (files []string) {
+	for _, m := range machines {
+		files = append(files, filepath.Join(dir, m.Node+".yaml"))
+	}
+	return files
+}
+
 func (a *app) writeMachines(machines []render.Machine, dir string) error {
-	var files []string
+	files := machineFiles(machines, dir)
 	for i, m := range machines {
 		if dir == "" {
 			text := "# " + m.Node + "\n" + string(m.Text)
@@ -111,15 +122,13 @@ func (a *app) writeMachines(machines []render.Machine, dir string) error {
 			}
 			continue
 		}
-		file := filepath.Join(dir, m.Node+".yaml")
 		err := os.MkdirAll(dir, 0o700)
 		if err == nil {
-			err = os.WriteFile(file, m.Text, 0o600)
+			err = os.WriteFile(files[i], m.Text, 0o600)
 		}
 		if err != nil {
 			return outcome.Fail("the configuration of "+m.Node+" was not written", err.Error(), "name another folder with --out")
 		}
-		files = append(files, file)
 	}
 	if dir != "" {
 		a.ui.Result("machines", fmt.Sprintf("%d machine configurations written to %s", len(machines), dir),
@@ -141,12 +150,13 @@ func (a *app) validateCommand() *cobra.Command {
 		Short: "Check an environment file, offline and without secrets",
 		Example: `  bastide validate examples/private
   bastide validate envs/staging --output json`,
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := a.loadEstate(args[0])
 			if err != nil {
 				return err
 			}
 			suspect, err := render.CheckSecrets(e)
+			suspect = append(suspect, gitignore.Exposed(cmd.Context(), e.Dir)...)
 			for _, p := range suspect {
 				a.ui.Warn(p.Error())
 			}

@@ -52,6 +52,7 @@ Declare NAME in secrets.values, commit both files, and run "bastide up".`,
 			if err != nil {
 				return err
 			}
+			a.ignoreKeys(s.Estate.Dir)
 			text := name + " has this value already"
 			if changed {
 				text = "stored " + name + " in " + path
@@ -76,6 +77,7 @@ func (a *app) secretsRemoveCommand() *cobra.Command {
 			path := s.Vault().Values().Path()
 			err := secrets.Remove(s.Session, name)
 			if err == nil {
+				a.ignoreKeys(s.Estate.Dir)
 				a.ui.Result("secret-value", "removed "+name+" from "+path, storedValue{name, path, true})
 			}
 			return err

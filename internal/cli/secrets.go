@@ -97,6 +97,7 @@ func (a *app) showFingerprint(s operation.Env, b interface{ Fingerprint() string
 	if err != nil {
 		return err
 	}
+	a.ignoreKeys(s.Estate.Dir)
 	path := s.Vault().Path
 	a.ui.Result("identity", fmt.Sprintf("%s %s, fingerprint %s\nkeep a copy: without it nobody can administer the cluster", done,
 		path, b.Fingerprint()), identity{path, b.Fingerprint()})
@@ -128,6 +129,7 @@ the existing one. The copy stays encrypted, so you do not need the age key here.
 			if err != nil {
 				return err
 			}
+			a.ignoreKeys(s.Estate.Dir)
 			text := fmt.Sprintf("%s is the newest copy in %s, digest %s", r.Path, r.From, r.Digest)
 			if r.Aside != "" {
 				text += "\nthe previous bundle is now " + r.Aside
@@ -157,6 +159,7 @@ node changes. You can stop or kill the command at any moment: run it again and i
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
 			r, done, err := rotate.Run(ctx, s, a.ui.Brief)
 			if err = a.verdict(r, err); err == nil && done {
+				a.ignoreKeys(s.Estate.Dir)
 				a.ui.Notice("the certificate authorities are new. Store " + s.Vault().Path +
 					" where the old one was, give it to your colleagues, and " +
 					renewCredentials.Text)

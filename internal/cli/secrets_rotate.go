@@ -34,6 +34,7 @@ or workers cannot renew their certificates.`,
 			r, byHand, err := rotate.Whole(ctx, s, a.ui.Brief)
 			err = a.verdict(r, err)
 			if byHand != nil {
+				a.ignoreKeys(s.Estate.Dir)
 				a.ui.Notice("all secrets in " + s.Vault().Path + " are new. Commit the files in " + s.Path() + ", and " +
 					renewCredentials.Text)
 				a.ui.Notice(

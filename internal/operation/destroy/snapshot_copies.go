@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/gitignore"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -26,6 +27,7 @@ type fetched struct {
 func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnapshot, error) {
 	last := LastSnapshot{Revision: f.facts.Revision}
 	path := backup.LastFile(s.Estate.Dir, f.taken)
+	gitignore.Protect(s.Estate.Dir, s.Notice)
 	inFile := backup.WriteFile(f.keys, f.database, path)
 	if inFile == nil {
 		last.File = path

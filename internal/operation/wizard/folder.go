@@ -1,7 +1,6 @@
 package wizard
 
 import (
-	"bytes"
 	"crypto/ed25519"
 	"encoding/pem"
 	"errors"
@@ -17,6 +16,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/input"
+	"bastide/internal/operation/gitignore"
 	"bastide/internal/outcome"
 	"bastide/internal/vault"
 )
@@ -26,17 +26,6 @@ const (
 	schemaFile = "estate.schema.json"
 	maxFile    = 1 << 20
 )
-
-// ignored is what git must not see. A killed run can leave a key in a temporary file, .secrets-*.
-const ignored = `# bastide: private keys, credentials and caches. secrets.age is encrypted: commit it.
-/age.key
-/ssh.key
-/.secrets-*
-/kubeconfig
-/talosconfig
-/last-snapshot-*
-/.charts/
-`
 
 // File is one file of a new environment.
 type File struct {
@@ -50,6 +39,7 @@ type folder struct {
 	dir       string
 	identity  vault.Secret // empty if the folder has one
 	recipient string
+	schema    func() ([]byte, error)
 }
 
 func (f *folder) path(name string) string { return filepath.Join(f.dir, name) }
@@ -61,7 +51,7 @@ func (f *folder) has(name string) bool {
 
 // openFolder refuses a folder in which init cannot begin or continue. It writes nothing.
 func openFolder(dir string) (*folder, error) {
-	f := &folder{dir: dir}
+	f := &folder{dir: dir, schema: estate.Schema}
 	if _, err := os.ReadDir(dir); dir == "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, outcome.Refuse(fmt.Sprintf("%q cannot be the folder of an environment", dir), "", "name another folder").Because(err)
 	}
@@ -114,9 +104,9 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		files = append(files, file)
 	}
 	if err = os.MkdirAll(f.dir, 0o755); err == nil {
-		err = ignore(f.path(".gitignore"))
+		_, err = gitignore.Add(f.dir)
 	}
-	files = append(files, File{Path: f.path(".gitignore"), What: "keeps private keys out of git"})
+	files = append(files, File{Path: f.path(gitignore.FileName), What: "keeps private keys out of git"})
 	create(vault.IdentityName, "decrypts secrets.age; keep a copy in a safe place", func(path string) error {
 		return vault.Create(path, fmt.Appendf(nil, "# public key: %s\n%s\n", f.recipient, f.identity.Reveal()), 0o600)
 	})
@@ -128,7 +118,7 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 		_, err := vault.File{Path: path, Recipients: e.Recipients()}.New(e.Talos.Version, time.Now())
 		return err
 	})
-	create(schemaFile, "for your editor", writeSchema)
+	create(schemaFile, "for your editor", f.writeSchema)
 	create(estate.FileName, "the estate; read it and change it", func(path string) error { return vault.Create(path, text, 0o644) })
 	if err != nil {
 		return nil, outcome.Fail("could not write the environment "+f.dir, "", "correct that and run the command again: it continues").Because(err)
@@ -136,25 +126,8 @@ func (f *folder) write(text []byte, e *estate.Estate, withSSHKey bool) (files []
 	return files, nil
 }
 
-// ignore adds to the end of a .gitignore, where rules win over earlier ones.
-func ignore(path string) error {
-	have, err := input.ReadFile(path, maxFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return vault.Create(path, []byte(ignored), 0o644)
-	}
-	if err != nil || bytes.HasSuffix(have, []byte(ignored)) {
-		return err
-	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString("\n" + ignored)
-	return errors.Join(err, file.Close())
-}
-
-func writeSchema(path string) error {
-	schema, err := estate.Schema()
+func (f *folder) writeSchema(path string) error {
+	schema, err := f.schema()
 	if err != nil {
 		return err
 	}

@@ -17,10 +17,11 @@ import (
 
 // Config names the folder and says how to reach the user and Scaleway.
 type Config struct {
-	Dir   string
-	Home  string
-	Given map[string]string // answers by the name of their flag
-	API   api.Options       // without an estate
+	Dir     string
+	Home    string
+	Extends string            // the base of a second environment; then nothing is asked
+	Given   map[string]string // answers by the name of their flag
+	API     api.Options       // without an estate
 	// Ask asks until accept takes an answer; nil takes the defaults.
 	Ask    func(ctx context.Context, q ui.Question, accept func(string) error) error
 	Notice func(string)
@@ -93,6 +94,8 @@ type Result struct {
 	Estate *estate.Estate
 	Files  []File
 	Bill   price.Bill
+	// Inherited is what a second environment has from its base, and perhaps should not.
+	Inherited estate.Problems
 }
 
 type wizard struct {
@@ -117,6 +120,9 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 		} else if s.title != "" {
 			open = append(open, s)
 		}
+	}
+	if c.Extends != "" {
+		return w.extend(f)
 	}
 	w.connect()
 	for i, s := range open {
@@ -180,5 +186,5 @@ func (w *wizard) finish(ctx context.Context, f *folder) (*Result, error) {
 		return nil, err
 	}
 	files, err := f.write(text, e, w.SSHKey == newKey)
-	return &Result{e, files, bill}, err
+	return &Result{Estate: e, Files: files, Bill: bill}, err
 }
