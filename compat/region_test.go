@@ -18,6 +18,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/nodetest"
+	"bastide/internal/tier"
 )
 
 // smallEstate lacks network, pools and addons.
@@ -48,7 +49,7 @@ type region struct {
 
 func openRegion(t *testing.T, file string) region {
 	nodetest.Kubernetes(t)
-	today := os.Getenv("BASTIDE")
+	today := tier.Binary()
 	if today == "" {
 		today = buildIn(t, "..")
 	}

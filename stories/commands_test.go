@@ -43,6 +43,7 @@ var commands = map[string]func(ts *testscript.TestScript, neg bool, args []strin
 	"happened":  happened,
 	"receiver":  receiver,
 	"webhook":   webhook,
+	"released":  released,
 	"remedy":    remedy,
 	"follows":   follows,
 	"resolves":  resolves,

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"bastide/internal/estate"
 	"bastide/internal/rehearsal"
 	"bastide/internal/sim/api"
 	"bastide/internal/vault"
@@ -55,10 +56,7 @@ func TestKilledWhileCopying(t *testing.T) {
 
 // If the bundle of a running estate changes, up copies it and changes nothing else.
 // Without a change it writes nothing, and lists the replica once.
-func TestABundleThatChanges(t *testing.T) {
-	t.Parallel()
-	p, e := performOn(t, small)
-	play(t, p, 0, "up", p.Stage.Env, "--yes")
+func changedBundleIsCopied(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	play(t, p, 0, "plan", p.Stage.Env, "--exit-code")
 	file := filepath.Join(p.Stage.Env, vault.FileName)
 	bundle, err := os.ReadFile(file)

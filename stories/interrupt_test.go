@@ -3,19 +3,19 @@
 package stories
 
 import (
-	"bastide/internal/sim/nodetest"
 	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"bastide/internal/rehearsal"
+	"bastide/internal/sim/nodetest"
 )
 
 // An interrupt stops up cleanly, with its own exit code and the command to continue.
-func TestInterruptedSaysHowToGoOn(t *testing.T) {
-	t.Parallel()
-	p, _ := performOn(t, small)
+func interruptSaysHowToGoOn(t *testing.T, p *rehearsal.Play) {
 	cmd := p.Command(t.Context(), "up", p.Stage.Env, "--yes", "--output", "json")
 	var words bytes.Buffer
 	cmd.Stderr = &words
@@ -29,7 +29,6 @@ func TestInterruptedSaysHowToGoOn(t *testing.T) {
 	if said := play(t, p, 0, "unlock", p.Stage.Env); !strings.Contains(said, "is not locked") {
 		t.Errorf("the interrupted run kept its lock: %s", said)
 	}
-	play(t, p, 0, "up", p.Stage.Env, "--yes")
 }
 
 func TestReportOfAnInterruptedRehearsal(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"bastide/internal/estate"
 	"bastide/internal/rehearsal"
 )
 
@@ -37,14 +38,28 @@ func locked(t *testing.T, p *rehearsal.Play) string {
 	return m[1]
 }
 
-// Of two ups at the same time one runs. The other one is refused and names the first; so
-// is a destroy. Afterwards there is one estate and no lock.
-func TestTwoRunsAtOnce(t *testing.T) {
+// A cluster is the expensive part of these tests, so each disturbs the creation of one estate twice.
+func TestAnInterruptAndThenTwoRunsAtOnce(t *testing.T) {
 	t.Parallel()
 	p, e := performOn(t, small)
 	// The store here accepts only ETags without quotes, as in Scaleway's manual. In all
 	// other stories it accepts both forms.
 	faults(t, p, `{store: {ifMatch: bare}}`)
+	interruptSaysHowToGoOn(t, p)
+	twoRunsAtOnce(t, p, e)
+}
+
+func TestFieldReport60AnUnlockAKillAndAChangedBundle(t *testing.T) {
+	t.Parallel()
+	p, e := performOn(t, small)
+	unlockStopsARun(t, p)
+	nextRunTakesTheLockOver(t, p, e)
+	changedBundleIsCopied(t, p, e)
+}
+
+// Of two ups at the same time one runs. The other one is refused and names the first; so
+// is a destroy. Afterwards there is one estate and no lock.
+func twoRunsAtOnce(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	code, words := held(t, p, func(up *os.Process) {
 		id := locked(t, p)
 		for _, command := range []string{"up", "destroy"} {
@@ -67,25 +82,19 @@ func TestTwoRunsAtOnce(t *testing.T) {
 	}
 }
 
-// A run stops before its next change if its lock is removed. The next run continues.
-func TestUnlockStopsARun(t *testing.T) {
-	t.Parallel()
-	p, e := performOn(t, small)
+// A run stops before its next change if its lock is removed.
+func unlockStopsARun(t *testing.T, p *rehearsal.Play) {
 	code, words := held(t, p, func(*os.Process) {
 		play(t, p, 0, "unlock", p.Stage.Env, locked(t, p))
 	})
 	if code != 1 || !strings.Contains(words, "the lock of small was lost") || !strings.Contains(words, "bastide up "+p.Stage.Env) {
 		t.Fatalf("up ended with %d:\n%s", code, words)
 	}
-	play(t, p, 0, "up", p.Stage.Env, "--yes")
-	wholeOnce(t, p, e)
 }
 
 // Field report 60: after a kill -9, the next run on the same machine starts at once, and
 // names the lock that it took over.
-func TestFieldReport60TheNextRunTakesTheLockOver(t *testing.T) {
-	t.Parallel()
-	p, e := performOn(t, small)
+func nextRunTakesTheLockOver(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	var id string
 	if code, words := held(t, p, func(up *os.Process) {
 		id = locked(t, p)

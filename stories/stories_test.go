@@ -17,13 +17,16 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/cli"
+	"bastide/internal/operation/probe"
 	"bastide/internal/sim/pod"
 	"bastide/internal/sim/podnetwork"
 	"bastide/internal/sim/program"
+	"bastide/internal/talos"
 	"bastide/internal/talos/talostest"
 	"bastide/internal/tier"
 )
@@ -38,6 +41,7 @@ func TestMain(m *testing.M) {
 	// Real nodes start the binary under the names of the programs that it plays there.
 	if slices.Contains(slices.Concat([]string{"bastide", "kubelet", "flanneld", "flannel"}, podnetwork.CiliumPrograms, pod.Names()), name) {
 		talostest.QuickKeys()
+		shortenWaits()
 		os.Exit(cli.Process())
 	}
 	switch name {
@@ -57,6 +61,26 @@ func TestMain(m *testing.M) {
 		os.Exit(autoscaler())
 	}
 	os.Exit(run(m))
+}
+
+// shortenWaits scales the fixed waits of commands, which do not know that the region runs faster than time. The soak
+// tier keeps them, and so does a script that says released.
+func shortenWaits() {
+	if !tier.Soak {
+		talos.DefaultLimits.Steady = time.Second
+		talos.DefaultLimits.Settle = time.Second
+		probe.DefaultLate = 2 * time.Second
+	}
+}
+
+// released lets the rest of a script run the binary as it is released, if make has built it.
+func released(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 0 {
+		ts.Fatalf("usage: released")
+	}
+	link := filepath.Join(ts.Getenv("WORK"), ".bin", "bastide")
+	ts.Check(os.Remove(link))
+	ts.Check(os.Symlink(cmp.Or(tier.Binary(), bastide), link))
 }
 
 // TestStories runs the scripts that need nothing but the binary.

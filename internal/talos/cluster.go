@@ -55,13 +55,17 @@ type Limits struct {
 }
 
 // Defaults are the limits of a real region.
-func Defaults() Limits {
-	return Limits{
-		Contact: 10 * time.Second, Foreign: 3 * time.Second, Call: 15 * time.Second, Send: time.Minute, Poll: 100 * time.Millisecond, MaxPoll: time.Second,
-		Leave: 12 * time.Second, Settle: 5 * time.Second, Joining: time.Minute, Patience: 20 * time.Second, Node: 15 * time.Minute, Election: 5 * time.Second, Etcd: 10 * time.Minute, Ready: 15 * time.Minute, Reboot: 15 * time.Minute,
-		Trial: 2 * time.Minute, Drain: 10 * time.Minute, Shutdown: 30 * time.Second, Silence: 3 * time.Minute,
-		Canary: 5 * time.Minute, Pull: 10 * time.Minute, Install: 10 * time.Minute, Doubt: time.Minute, Crashing: 5 * time.Minute, Steady: blueprint.CheckDelay + time.Second,
-	}
+func Defaults() Limits { return DefaultLimits }
+
+// DefaultLimits is a variable so that a test program which plays bastide can shorten the fixed waits.
+var DefaultLimits = Limits{
+	Contact: 10 * time.Second, Foreign: 3 * time.Second, Call: 15 * time.Second, Send: time.Minute,
+	Poll: 100 * time.Millisecond, MaxPoll: time.Second, Leave: 12 * time.Second, Settle: 5 * time.Second,
+	Joining: time.Minute, Patience: 20 * time.Second, Node: 15 * time.Minute, Election: 5 * time.Second,
+	Etcd: 10 * time.Minute, Ready: 15 * time.Minute, Reboot: 15 * time.Minute, Trial: 2 * time.Minute,
+	Drain: 10 * time.Minute, Shutdown: 30 * time.Second, Silence: 3 * time.Minute, Canary: 5 * time.Minute,
+	Pull: 10 * time.Minute, Install: 10 * time.Minute, Doubt: time.Minute, Crashing: 5 * time.Minute,
+	Steady: blueprint.CheckDelay + time.Second,
 }
 
 type Options struct {

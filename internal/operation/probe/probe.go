@@ -45,11 +45,14 @@ type Limits struct {
 	Pause  time.Duration // between two tries
 }
 
+// DefaultLate is a variable so that a test program which plays bastide can shorten the wait.
+var DefaultLate = 20 * time.Second
+
 func (l Limits) orDefaults(sets []Set) Limits {
 	return Limits{Life: cmp.Or(l.Life, maxDuration(sets)), Boot: cmp.Or(l.Boot, 10*time.Minute),
 		Metal:  cmp.Or(l.Metal, 25*time.Minute),
 		Health: cmp.Or(l.Health, 2*time.Minute), Shut: cmp.Or(l.Shut, time.Minute),
-		Late: cmp.Or(l.Late, 20*time.Second), Pause: cmp.Or(l.Pause, 2*time.Second)}
+		Late: cmp.Or(l.Late, DefaultLate), Pause: cmp.Or(l.Pause, 2*time.Second)}
 }
 
 // Run deletes what an earlier probe left, runs the experiments, and deletes what they created. The report is

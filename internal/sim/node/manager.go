@@ -61,6 +61,7 @@ func (n *node) runManager(name string, port int) func(context.Context, string, i
 			own = append(own, n.hurry()...)
 			last = append(last, "--use-service-account-credentials=false") // forty accounts with a token each take seconds
 		}
+		n.releaseOwnLease(ctx, name)
 		c, err := n.launchPod(ctx, name, slices.Concat(own, n.podFlags(name), last), nil)
 		if err != nil {
 			return err
