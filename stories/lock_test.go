@@ -39,7 +39,7 @@ func locked(t *testing.T, p *rehearsal.Play) string {
 }
 
 // A cluster is the expensive part of these tests, so each disturbs the creation of one estate twice.
-func TestAnInterruptAndThenTwoRunsAtOnce(t *testing.T) {
+func TestAnInterruptTwoRunsAndLeavers(t *testing.T) {
 	t.Parallel()
 	p, e := performOn(t, small)
 	// The store here accepts only ETags without quotes, as in Scaleway's manual. In all
@@ -47,6 +47,7 @@ func TestAnInterruptAndThenTwoRunsAtOnce(t *testing.T) {
 	faults(t, p, `{store: {ifMatch: bare}}`)
 	interruptSaysHowToGoOn(t, p)
 	twoRunsAtOnce(t, p, e)
+	leaversStayOut(t, p, e)
 }
 
 func TestFieldReport60AnUnlockAKillAndAChangedBundle(t *testing.T) {

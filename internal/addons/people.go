@@ -15,20 +15,18 @@ import (
 // server loads new policies once a second, and the probe reaches only one of them.
 const refusalsInARow = 3
 
-// limitOperatorsFirst applies the policy that limits operators to restarts, and waits until it is in force. Only then
-// may the add-on people give them the right to patch workloads.
+// limitOperatorsFirst applies the policies that limit operators, and waits until they are in force. Only then may the
+// add-on people give them the right to patch workloads and nodes.
 func (r *rollout) limitOperatorsFirst(ctx context.Context) error {
 	if r.name != estate.PeopleName {
 		return nil
 	}
-	policy := slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool {
-		return o.GetName() != rbac.RestartPolicy
-	})
-	if len(policy) == 0 {
-		return nil
-	}
-	if err := each(ctx, policy, r.put); err != nil {
-		return err
+	var policy []*kube.Object
+	for _, name := range []string{rbac.LimitsPolicy, rbac.RestartPolicy} { // the probe shows that the last one is loaded
+		policy = slices.DeleteFunc(slices.Clone(r.objects), func(o *kube.Object) bool { return o.GetName() != name })
+		if err := each(ctx, policy, r.put); err != nil || len(policy) == 0 {
+			return err
+		}
 	}
 	probe := ref{APIVersion: "v1", Kind: "ConfigMap", Namespace: "kube-system", Name: rbac.RestartPolicy}.object()
 	refusals := 0

@@ -169,6 +169,7 @@ func TestQuotasAndMembers(t *testing.T) {
 		{"objects", quotaCluster.countsEveryKind},
 		{"rights", quotaCluster.keepsMembersInside},
 		{"a namespace that is labelled by hand", quotaCluster.findsNamespaceWithoutQuota},
+		{"a person who leaves", quotaCluster.revokesBeforeTheAddOn},
 		{"leaving", quotaCluster.endsWhatLeavesTheFile},
 	} {
 		t.Run(step.name, func(t *testing.T) {

@@ -37,8 +37,9 @@ type app struct {
 	command      string // shown to others, such as "bastide up"
 	line         string // the whole command line
 	args         []string
-	yes, verbose bool   // the flags of these names
-	typed        string // the estate's name, given with --confirm
+	yes, verbose bool     // the flags of these names
+	typed        string   // the estate's name, given with --confirm
+	readmit      []string // of --readmit
 	output       string
 	noColor      bool
 	timeout      time.Duration

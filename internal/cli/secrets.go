@@ -28,7 +28,7 @@ func (a *app) secretsCommand() *cobra.Command {
 		Short: "Manage the cluster's encrypted secrets, and those that your files refer to",
 	}
 	cmd.AddCommand(a.secretsNewCommand(), a.secretsImportCommand(), a.secretsFingerprintCommand(), a.secretsRestoreCommand(),
-		a.secretsRekeyCommand(), a.secretsRotateCommand(), a.secretsRotateAllCommand(),
+		a.readmits(a.secretsRekeyCommand()), a.secretsRotateCommand(), a.secretsRotateAllCommand(),
 		a.secretsSetCommand(), a.secretsListCommand(), a.secretsShowCommand(), a.secretsRemoveCommand())
 	return cmd
 }
@@ -129,7 +129,6 @@ the existing one. The copy stays encrypted, so you do not need the age key here.
 			if err != nil {
 				return err
 			}
-			a.ignoreKeys(s.Estate.Dir)
 			text := fmt.Sprintf("%s is the newest copy in %s, digest %s", r.Path, r.From, r.Digest)
 			if r.Aside != "" {
 				text += "\nthe previous bundle is now " + r.Aside

@@ -33,6 +33,7 @@ const (
 func (a *app) configure(path string, c session.Config) session.Config {
 	c.Path = path
 	c.Command = a.command + " " + shell.Path(path)
+	c.Readmit = a.readmit
 	c.Detail = a.ui.Detail
 	c.UserAgent = "bastide/" + Version
 	c.LookupEnv = os.LookupEnv
@@ -124,6 +125,13 @@ func (a *app) in(
 func (a *app) asks(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().BoolVarP(&a.yes, "yes", "y", false, "do not ask")
 	return a.reports(cmd)
+}
+
+// readmits gives --readmit to a command that gives rights to the keys of the file.
+func (a *app) readmits(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringSliceVar(&a.readmit, "readmit", nil,
+		"name of a person or key of the file that has left the estate, and may get its rights back")
+	return cmd
 }
 
 func (a *app) Notice(sentence string) { a.ui.Notice(sentence) }

@@ -76,7 +76,7 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 		"serial number of a disk of Elastic Metal whose data may be erased when Talos is written")
 	completesFrom(cmd, "reinstall", nodeNames)
 	skips(cmd, &o.SkipChecks, operation.DrainChecks())
-	return a.converges(cmd)
+	return a.converges(a.readmits(cmd))
 }
 
 // A node needs some time to work again after a change, and nobody wants to wait for hours.
@@ -114,7 +114,7 @@ With a reader's credentials, plan names what it could not compare, and has no ID
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
 	cmd.Flags().StringVar(&base, "base", "",
 		"for a reader: a copy of the environment before the change, to show how machine configurations change")
-	return a.reports(a.plans(cmd))
+	return a.reports(a.plans(a.readmits(cmd)))
 }
 
 // gcPercent makes plan collect garbage less often. A plan of hundreds of nodes takes a second and

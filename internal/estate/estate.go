@@ -85,6 +85,7 @@ func parse(name string, data []byte) (*Estate, *source) {
 	if root == nil {
 		return nil, s
 	}
+	s.digest = digestOf(root)
 	e := &Estate{}
 	s.decodeInto(root, reflect.ValueOf(e).Elem(), "")
 	s.addons = e.Addons

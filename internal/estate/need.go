@@ -40,6 +40,7 @@ func LoadFor(path string, need Need) (*Estate, Problems, error) {
 	inText := len(s.problems)
 	if e != nil {
 		e.Dir, e.File = filepath.Dir(file), file
+		e.Digest = s.digest
 		if need != Place {
 			s.checkFiles(e)
 			e.FlannelAddons = e.flannelAddons(s.addons)

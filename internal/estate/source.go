@@ -23,6 +23,7 @@ type source struct {
 	unfilled []unfilled               // variables in fields that take no secret
 	repeated map[string]*repeatedForm // the forms of YAML that were refused
 	addons   Addons                   // as written, without defaults
+	digest   string                   // see Estate.Digest
 }
 
 // bare is a value that needs quotes to be text.

@@ -59,6 +59,8 @@ type Estate struct {
 	Dir string `yaml:"-"`
 	// File is the path that it was read from.
 	File string `yaml:"-"`
+	// Digest identifies the content of the file and its bases; only Load and LoadFor set it.
+	Digest string `yaml:"-"`
 	// Roster is empty in the parsed file; see With.
 	Roster `yaml:"-"`
 	// FlannelAddons is what Addons means for a cluster that runs flannel; nil if the file decides that itself.

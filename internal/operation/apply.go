@@ -13,6 +13,7 @@ import (
 	"bastide/internal/image/factory"
 	"bastide/internal/image/images"
 	"bastide/internal/image/rescue"
+	"bastide/internal/operation/gitignore"
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -20,6 +21,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos/config"
+	"bastide/internal/team"
 )
 
 // Apply lets each layer apply its steps of a plan. There may be no cluster yet.
@@ -30,6 +32,15 @@ func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) e
 		return outcome.CannotTell("no node was configured",
 			"no node answers, and the file does not say whether the cluster runs Cilium or flannel",
 			"set addons.defaults in the file: true for Cilium, false for flannel")
+	}
+	if err := v.Team.RefuseUnchecked(p); err != nil {
+		return err
+	}
+	if err := v.Team.Record(ctx, false); err != nil {
+		return err
+	}
+	if team.ChangesFiles(p) {
+		gitignore.Protect(s.Estate.Dir, s.Notice)
 	}
 	if factoryQuestion(v.Survey, p) == images.WhetherRefused {
 		v.Images.Register(ctx) // not earlier: it changes something at the Factory, so it needs a yes and the lock

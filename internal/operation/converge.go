@@ -182,6 +182,9 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	}
 	p.Apply = func(ctx context.Context, report Report) error {
 		c.left = leaving
+		if err := v.Team.Record(ctx, true); err != nil {
+			return err
+		}
 		if err := v.Copies.Keep(ctx); err != nil || part.Empty() { // before anything that needs the bundle
 			return err
 		}
@@ -262,6 +265,9 @@ func (r Result) Sentence() string {
 // Finish checks the running nodes, unless the run failed.
 func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	if failure != nil {
+		if len(c.told) > 0 { // those steps are done, so no later plan says it again
+			c.User.Notice("for you to complete:\n  " + strings.Join(c.told, "\n  "))
+		}
 		return Result{}, failure
 	}
 	unserved := sync.OnceValue(func() []string {

@@ -13,6 +13,7 @@ import (
 	"bastide/internal/plan/price"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/team"
 )
 
 // Env is an open environment with its user.
@@ -37,10 +38,22 @@ func (s Env) Hold(ctx context.Context) (context.Context, Lock, error) {
 	return ctx, journaled{h, s.Session}, err
 }
 
-// Look reads the estate and compares it with the file. Meanwhile it asks for prices.
+// Look reads the estate and compares it with the file. Meanwhile it asks for prices. It refuses a file that names
+// a key which has left the estate.
 func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	if err := s.AskPrices(ctx); err != nil {
 		return nil, err
+	}
+	s.Memory.Refresh(ctx)
+	amend := r.Amend
+	r.Amend = func(v *session.Survey) error { // before the nodes are asked, which an old bundle may not fit
+		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
+			return barred.Refusal()
+		}
+		if amend == nil {
+			return nil
+		}
+		return amend(v)
 	}
 	v, err := s.Survey(ctx, r)
 	if err != nil {
@@ -49,7 +62,11 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
-	return &Survey{Survey: v, Planned: v.Plan(), Locked: s.Held() != nil}, nil
+	p := v.Plan()
+	if p.Empty() { // such a plan shows no notes
+		s.Warn(v.Team.Notes(false))
+	}
+	return &Survey{Survey: v, Planned: p, Locked: s.Held() != nil}, nil
 }
 
 // Show prints a plan with its price. It hardly waits for the catalogue, because the price table is good enough.

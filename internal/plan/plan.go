@@ -51,6 +51,7 @@ type Action struct {
 	Detail     []string        // the difference in lines, where Changes cannot show it
 	Objects    Objects         // of an add-on: what the lines of Detail are about
 	Losses     []Loss          // what Detail names as lost
+	Grant      string          // the rights that it gives, and to whom
 	Existing   blueprint.AddOn // of an add-on that is updated: what the cluster has
 	Lane       Lane            // what is carried out one at a time
 	After      []string        // steps of this plan that come first, though the thing itself needs them not

@@ -7,10 +7,11 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// Stake is what a step takes away from the cluster.
+// Stake is what a step takes away from the cluster, or gives to a person.
 type Stake struct {
 	Detail  []string      // what is lost, and what the step waits for
 	Losses  []Loss        // the losses among these lines
+	Grant   string        // the rights that the step gives, and to whom
 	Refusal string        // why the step must not take it; empty if it may
 	Remedy  advice.Advice // what a person can do about the refusal
 }
@@ -53,6 +54,7 @@ func (p *Plan) addStakes(live Live) {
 		}
 		a.Detail = slices.Concat(a.Detail, stake.Detail)
 		a.Losses = slices.Concat(a.Losses, stake.Losses)
+		a.Grant = stake.Grant
 		if stake.Refusal != "" {
 			a.Op = Refuse
 			a.Disruption = None
@@ -61,4 +63,14 @@ func (p *Plan) addStakes(live Live) {
 		}
 		p.Actions[i] = a
 	}
+}
+
+// Grants says who gains which rights by the plan.
+func (p Plan) Grants() (out []string) {
+	for _, a := range p.Actions {
+		if a.Grant != "" {
+			out = append(out, a.Grant)
+		}
+	}
+	return out
 }

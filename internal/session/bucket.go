@@ -112,8 +112,8 @@ func (s *Session) Masked(text string) string {
 	return known.From(text)
 }
 
-// check fails if this run does not hold the lock.
-func (s *Session) checkLock(ctx context.Context) error {
+// CheckLock fails if this run does not hold the lock.
+func (s *Session) CheckLock(ctx context.Context) error {
 	h := s.lock.Load()
 	if h == nil {
 		return outcome.Fail("nothing was changed", "the estate's lock is not held", bugs.Report())
@@ -123,7 +123,7 @@ func (s *Session) checkLock(ctx context.Context) error {
 
 // BeforeChange runs before each call that changes something at Scaleway.
 func (s *Session) BeforeChange(ctx context.Context) error {
-	err := s.checkLock(ctx)
+	err := s.CheckLock(ctx)
 	if err == nil {
 		s.wrote.Store(true)
 	}
@@ -146,7 +146,7 @@ func (s *Session) Wrote() bool { return s.wrote.Load() }
 // Locked checks before each step that this run still holds the lock.
 func (s *Session) Locked(e run.Executor) run.Executor {
 	return run.Func(func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
-		if err := s.checkLock(ctx); err != nil {
+		if err := s.CheckLock(ctx); err != nil {
 			return plan.Observed{}, err
 		}
 		ctx = api.Telling(ctx, func(text string) { s.Say(a.Step.ID, text) })

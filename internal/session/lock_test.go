@@ -33,7 +33,7 @@ func TestJournalHasNoSecrets(t *testing.T) {
 }
 
 func TestNothingIsWrittenWithoutTheLock(t *testing.T) {
-	err := (&Session{}).checkLock(t.Context())
+	err := (&Session{}).CheckLock(t.Context())
 	var told *outcome.Error
 	if !errors.As(err, &told) || told.Code != outcome.Failed || !strings.Contains(err.Error(), "lock is not held") {
 		t.Errorf("%v", err)

@@ -21,6 +21,7 @@ import (
 	"bastide/internal/session/values"
 	"bastide/internal/store"
 	"bastide/internal/talos/quorum"
+	"bastide/internal/team"
 	"bastide/internal/vault"
 )
 
@@ -36,6 +37,7 @@ type Config struct {
 	Detail    func(string)  // gets the notices that a brief command leaves out; nil for Notice
 	Patience  time.Duration // how long to wait for nodes that do not answer; 0 is the cluster layer's short default
 	Quiet     bool          // no repeated notices, for a command that opens it again and again
+	Readmit   []string      // people and keys of the file that have left the estate, and may come back
 
 	Notice func(string) // prints information that is not an error; the others are optional
 
@@ -59,6 +61,7 @@ var KeyVariables = []string{vault.IdentityVariable, door.IdentityVariable}
 type Session struct {
 	Values *values.Reader // the secrets that the files refer to
 	Estate *estate.Estate // the parsed file, which never changes; see Survey.Estate
+	Memory *team.Memory   // of keys that have left, and of applied files
 	Clock  api.Clock      // of this machine, by the answers of the API
 
 	config  Config
@@ -98,7 +101,11 @@ func Open(c Config) (*Session, error) {
 		c.Notice("ignored, because this command does not need it: " + p.Error())
 	}
 	c.Ask = inTurn(c.Ask)
-	return New(e, c), nil
+	s := New(e, c)
+	if err := s.Memory.CheckReadmit(); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 // Config is what the session was opened with.
@@ -107,6 +114,7 @@ func (s *Session) Config() Config { return s.config }
 // New opens an estate that has no file.
 func New(e *estate.Estate, c Config) *Session {
 	s := &Session{Estate: e, config: c}
+	s.Memory = &team.Memory{Estate: e, Bucket: s.Store, Readmit: c.Readmit, Notice: s.noticeOnce}
 	s.user = sync.OnceValue(s.newUser)
 	s.Values = &values.Reader{Source: s, Estate: e, Learn: s.learn}
 	return s
@@ -134,7 +142,7 @@ func (s *Session) Close() error {
 // Vault is the environment's encrypted secrets bundle.
 func (s *Session) Vault() vault.File {
 	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: s.Estate.Recipients(),
-		Team: s.Estate.People, Notice: s.noticeOnce}
+		Team: s.Estate.People, Notice: s.noticeOnce, Recall: s.Memory.Recall}
 }
 
 // Bundle decrypts the secrets bundle.

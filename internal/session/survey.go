@@ -81,6 +81,7 @@ type Survey struct {
 	Undecided    bool        // the add-ons depend on the network plug-in of nodes that cannot be read now
 	Stage        vault.Stage // of replacing the certificate authorities
 	KnowToken    []string    // people who could read the join token that is valid now, although the file does not allow it
+	KnowSecrets  []string    // people and keys that have left, and could read the secrets that are still in use
 	Continues    string      // the command under secrets that goes on with that
 
 	uses   secretref.Uses  // of secrets, by the files
@@ -107,6 +108,7 @@ func (v *Survey) Plan() plan.Plan {
 		p.Notes = append(p.Notes, "this is a throw-away estate: bastide destroy --expired deletes it after "+
 			v.Inventory.Expires.Local().Format(time.DateTime))
 	}
+	p.Notes = append(p.Notes, v.Team.Notes(!p.Empty())...)
 	return p
 }
 
@@ -184,13 +186,14 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 
 // ObserveTeam adds the steps of people to a survey. Only commands that show or apply the whole plan need them.
 func (s *Session) ObserveTeam(v *Survey) error {
-	v.Team = &team.Layer{Estate: v.Estate, Inventory: v.Inventory, Cloud: v.Cloud, User: s,
+	v.Team = &team.Layer{Estate: v.Estate, Inventory: v.Inventory, Cloud: v.Cloud, User: s, Memory: s.Memory,
 		Renew: v.Request.Renew, Rotating: v.Stage != vault.Settled}
 	if err := v.Team.Observe(v.Graph, &v.Live); err != nil {
 		return err
 	}
 	v.Layers[blueprint.LayerTeam] = v.Team
 	v.KnowToken = v.Team.KnowToken()
+	v.KnowSecrets = v.Team.KnowSecrets()
 	return nil
 }
 

@@ -190,6 +190,7 @@ func (s *Store) retire(ctx context.Context, h *Held, all bool) (kept bool, err e
 }
 
 func disposable(key string) bool {
-	return key == lockKey || key == proofKey || key == intentKey || strings.HasPrefix(key, alertsPrefix) ||
+	return key == lockKey || key == proofKey || key == intentKey || key == TeamKey ||
+		strings.HasPrefix(key, alertsPrefix) ||
 		strings.HasPrefix(key, journalPrefix) || strings.HasPrefix(key, blueprint.ImagePrefix)
 }

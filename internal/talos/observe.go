@@ -154,7 +154,7 @@ func unread(sights []sight) error {
 
 func (c *Cluster) stranger(n estate.Node, seen contact) error {
 	do := advice.Say("check that you named the right environment and have its newest secrets bundle: " +
-		"replacing the certificate authorities changes it; nothing was changed")
+		"replacing the certificate authorities changes it, so run `git pull`; nothing was changed")
 	if c.reader != nil {
 		return outcome.Refuse(n.Name+" "+outcome.OfAnotherCluster,
 			fmt.Sprintf("its certificate is from %s, and your credentials from %s", seen.fingerprint, c.user().Fingerprint()),

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/door"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/talos/config"
@@ -51,7 +52,7 @@ func (t *Layer) credentials() (err error) {
 		id := blueprint.ID(blueprint.KindCredentials, name)
 		have := t.issued[name]
 		if i < 0 { // otherwise the person is an admin now
-			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), fromGroups(name, have),
+			t.afterwards[id] = slices.Concat(t.foreignKey(name, have), t.unseenKey(name), t.fromGroups(name, have),
 				t.stillValid(name, have))
 		}
 		t.seen[id] = plan.Observed{Step: id, Settled: true, Spec: specOf(have), Detail: t.afterwards[id]}
@@ -90,6 +91,7 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 		spec = specOf(have)
 	}
 	id := t.graph.AddFile(p.Name, spec, blueprint.ID(blueprint.KindKubernetesNodes, t.Estate.Name))
+	t.grantRole(id, p.Name, have, want)
 	if !there {
 		return
 	}
@@ -119,20 +121,24 @@ func specOf(i vault.Issued) blueprint.Credentials {
 
 func day(at time.Time) string { return at.UTC().Format(time.DateOnly) }
 
-// fromGroups says what outlives the rights of a person's groups. bastide does not know what was bound to them.
-func fromGroups(name string, have vault.Issued) []string {
+// fromGroups says what outlives the rights of a person's groups. bastide does not know what was bound to them. The
+// order matters: an old token opens new connections, and a watch that is still open shows each new Secret.
+func (t *Layer) fromGroups(name string, have vault.Issued) []string {
+	had := name + " had the " + have.Role
 	if have.Role == "" {
-		return []string{
-			name + " worked in a tenant's namespace; replace its Secrets and service accounts: their tokens stay valid",
-		}
-	}
-	if !strings.HasPrefix(have.Role, "groups ") {
+		had = name + " worked in a tenant's namespace"
+	} else if !strings.HasPrefix(have.Role, "groups ") {
 		return nil
 	}
-	return []string{
-		name + " had the " + have.Role +
-			"; replace the Secrets that these may read, and the service accounts that they may use: their tokens stay valid",
+	var reboots []string
+	for _, n := range t.Estate.Nodes() {
+		if n.Role == estate.RoleControlPlane {
+			reboots = append(reboots, advice.Sayf("`%s`", advice.Bastide("node", "reboot", advice.Env, n.Name)).Text)
+		}
 	}
+	return []string{had + "; first replace the service accounts that they could use, whose tokens stay valid; " +
+		"then end their open connections with " + strings.Join(reboots, ", then ") +
+		"; only then replace the Secrets that they could read"}
 }
 
 // access returns the addresses that lead to the nodes, and whether Scaleway has assigned all of them. It leaves out

@@ -15,9 +15,9 @@ import (
 )
 
 // removedKey returns the public key of a leftover that is an SSH key which left the file. For others it is empty.
-func (t *Layer) removedKey(s plan.Stray) string {
+func removedKey(g *blueprint.Graph, s plan.Stray) string {
 	key, is := s.Spec.(blueprint.SSHKey)
-	if _, wanted := t.graph.Step(s.Step); !is || wanted {
+	if _, wanted := g.Step(s.Step); !is || wanted {
 		return ""
 	}
 	return key.PublicKey
@@ -25,14 +25,14 @@ func (t *Layer) removedKey(s plan.Stray) string {
 
 // keys turns the SSH keys that left the file from leftovers into steps.
 func (t *Layer) keys() {
-	if !slices.ContainsFunc(t.live.Strays, func(s plan.Stray) bool { return t.removedKey(s) != "" }) {
+	if !slices.ContainsFunc(t.live.Strays, func(s plan.Stray) bool { return removedKey(t.graph, s) != "" }) {
 		return
 	}
 	needed := t.lastKeys()
 	var strays []plan.Stray
 	for _, s := range t.live.Strays {
 		_, twice := t.seen[s.Step]
-		switch key := t.removedKey(s); {
+		switch key := removedKey(t.graph, s); {
 		case key == "" || twice:
 			strays = append(strays, s)
 		case slices.Contains(needed, key):

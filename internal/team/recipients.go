@@ -23,16 +23,22 @@ func (t *Layer) recipients() error {
 	switch unsealable := file.Sealable(); {
 	case t.bundle == nil:
 	case !file.Keeps(t.bundle):
-		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`", stays,
-			advice.Up()))
+		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`; %s", stays,
+			advice.Up(), vault.BothKeys))
+		t.adminsStay = true
 		return nil
 	case unsealable != nil:
 		t.pending(stays + ": " + unsealable.Error() + "; " + vault.SealAdvice(unsealable))
+		t.adminsStay = true
 		return nil
 	}
 	id := t.graph.AddFile(t.Estate.Name,
 		blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
 	t.afterwards[id] = t.adviseRotation(StillKnown(turnover))
+	t.grant(id, "admin rights", turnover.Joined...)
+	if turnover.Untold { // any of them may be new
+		t.grant(id, "admin rights", turnover.Want...)
+	}
 	t.adminLeft = len(turnover.Left) > 0
 	if t.adminLeft {
 		t.afterwards[id] = append(t.afterwards[id], t.unseenKey(strings.Join(turnover.Left, ", "))...)

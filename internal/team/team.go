@@ -1,6 +1,7 @@
 // Package team keeps the access of people in step with the file. It is the layer that issues their credentials,
-// encrypts the secrets bundle to the admins, and deletes the SSH keys that have left the file. It reads only the folder
-// of estate.yaml, and what the cloud layer has read. People's rights in Kubernetes are the add-on people.
+// encrypts the secrets bundle to the admins, and deletes the SSH keys that have left the file. It reads the folder
+// of estate.yaml, what the cloud layer has read, and the estate's Memory of keys that have left. People's rights in
+// Kubernetes are the add-on people.
 package team
 
 import (
@@ -27,6 +28,7 @@ type User interface {
 	KnownHosts() string // the file with the bastions' host keys
 	Path() string       // of the environment, quoted for a shell
 	MarkChanged()       // notes that the command has changed something
+	CheckLock(context.Context) error
 }
 
 // Layer compares the people of the file with the files in the environment's folder, and writes those files.
@@ -35,6 +37,7 @@ type Layer struct {
 	Inventory *scaleway.Inventory
 	Cloud     *scaleway.Cloud
 	User      User
+	Memory    *Memory
 	Renew     bool // credentials that expire soon are issued again
 	Rotating  bool // a rotation of the secrets has begun
 
@@ -49,6 +52,8 @@ type Layer struct {
 	rotationAdvice []string            // the lines of afterwards that advise a rotation
 	knowToken      []string
 	adminLeft      bool
+	adminsStay     bool         // this user cannot encrypt the bundle to the admins of the file
+	ledger         vault.Ledger // as it is after the plan
 }
 
 // Observe adds the steps of people to the graph, and what exists of them to live. Unlike the other layers it changes
@@ -71,6 +76,8 @@ func (t *Layer) Observe(g *blueprint.Graph, live *plan.Live) error {
 		return err
 	}
 	t.keys()
+	t.grantSSH()
+	t.ledger = t.nextLedger()
 	if len(t.seen) > 0 {
 		live.Steps = maps.Clone(live.Steps) // the cluster layer still reads the old map
 		maps.Copy(live.Steps, t.seen)
@@ -111,9 +118,7 @@ func (t *Layer) Afterwards(p plan.Plan) (lines []string) {
 			lines = append(lines, t.afterwards[a.Step.ID]...)
 		}
 	}
-	if slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
-		return a.Op != plan.Keep && a.Step.Kind.Facts().Layer == blueprint.LayerTeam
-	}) {
+	if ChangesFiles(p) {
 		lines = append(lines, "commit the changed .age files of "+t.User.Path()+", so that the team gets them")
 	}
 	return lines
@@ -135,6 +140,13 @@ func (t *Layer) ForgetRotationAdvice() {
 			return slices.Contains(t.rotationAdvice, line)
 		})
 	}
+}
+
+// ChangesFiles says whether a plan writes or deletes files in the environment's folder.
+func ChangesFiles(p plan.Plan) bool {
+	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Op != plan.Keep && a.Step.Kind.Facts().Layer == blueprint.LayerTeam
+	})
 }
 
 // Rekeys says whether a plan changes the bundle's file, of which the next plan makes a copy.

@@ -31,6 +31,7 @@ type PlanDocument struct {
 	Notes   []string         `json:"notes,omitempty"`   // easily overlooked facts about the plan
 	Price   *PriceDocument   `json:"price,omitempty"`   // only if it was asked for
 	Losing  []string         `json:"losing,omitempty"`  // nodes whose data is deleted
+	Grants  []string         `json:"grants,omitempty"`  // who gains which rights
 	// for up --approved; empty if up cannot carry the plan out, or with notCompared
 	ID string `json:"id,omitempty"`
 
@@ -158,6 +159,7 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	d := PlanDocument{Type: "plan", Estate: p.Estate, Place: p.Place, Summary: count(p), Actions: []ActionDocument{},
 		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
 		Preconditions: p.Problems,
+		Grants:        p.Grants(),
 		NotCompared:   p.Uncompared()}
 	for _, a := range p.Actions {
 		if a.Disruption == "" {

@@ -55,6 +55,9 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", Plural(len(d.Losing), "node", "nodes"),
 			fenced(m.lines("-", d.Losing...), roomForBlock))
 	}
+	if len(d.Grants) > 0 {
+		b.WriteString("**This plan grants:**\n\n" + fenced(m.lines("+", d.Grants...), roomForObstacles))
+	}
 	if !p.Empty() {
 		b.WriteString("| steps | operation | disruption |\n|--:|---|---|\n")
 		for _, t := range d.Tallies() {

@@ -16,6 +16,7 @@ const (
 	restarts = "restarts:"
 	moves    = "drains:"
 	reboots  = "reboots:"
+	grants   = "grants:"
 	deletes  = "deletes:"
 	loses    = "loses:"
 )
@@ -140,11 +141,14 @@ func (t *text) stakes(p plan.Plan) string {
 		return ""
 	}
 	all := stakesOf(p)
-	if len(all) == 0 && !unknown && !t.o.Partial && !p.Partial() {
-		return "nothing reboots or restarts, and nothing is lost\n"
-	}
 	var b strings.Builder
-	for _, heading := range []string{briefly, restarts, moves, reboots, deletes, loses} {
+	if len(all) == 0 && !unknown && !t.o.Partial && !p.Partial() {
+		b.WriteString("nothing reboots or restarts, and nothing is lost\n")
+	}
+	for _, grant := range p.Grants() {
+		all.add(grants, grant, "")
+	}
+	for _, heading := range []string{briefly, restarts, moves, reboots, grants, deletes, loses} {
 		var parts []string
 		for _, s := range all {
 			if s.heading == heading {

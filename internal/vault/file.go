@@ -36,6 +36,9 @@ type File struct {
 
 	Team   []estate.Person // give names to recipients; optional
 	issued *Issued         // for the note of a person's file
+
+	// Recall adds what the estate's bucket remembers to the ledger of the bundle's header; optional.
+	Recall func(Ledger) Ledger
 }
 
 // Exists says whether there is a bundle. An unreadable directory is an error, because it
@@ -162,7 +165,9 @@ func adviceOn(sealed []byte, err error) advice.Advice {
 			IdentityVariable)
 	case errors.Is(err, errNoMatch):
 		return advice.Sayf("point %s to the age key of one of its recipients; if your key was added to "+
-			"secrets.recipients or people later, ask an admin to run `%s`", IdentityVariable, rekeyCommand)
+			"secrets.recipients or people later, ask an admin to run `%s`; if it replaces your own earlier key, save it as "+
+			"%s in the environment's folder, and point %s to the old one",
+			IdentityVariable, rekeyCommand, IdentityName, IdentityVariable)
 	case !encrypted(sealed):
 		return advice.Sayf("%s; if it is an unencrypted bundle, move it away and run `%s`",
 			restore, advice.Bastide("secrets", "import", advice.Env, "FILE"))
@@ -218,13 +223,13 @@ func (f File) Rekey(loaded *Bundle) error {
 	if err != nil {
 		return err
 	}
-	sealed, err := f.Seal(plain)
+	sealed, err := f.replacing(loaded).Seal(plain)
 	if err != nil {
 		return outcome.Refuse(f.Path+" was not changed", "", SealAdvice(err)).Because(err)
 	}
 	if _, err := unseal(sealed, loaded.identities); err != nil {
 		return outcome.Refuse(f.Path+" was not changed", "you could not decrypt it afterwards: "+err.Error(),
-			"make sure that secrets.recipients has your own age key")
+			"make sure that secrets.recipients has your own age key; "+BothKeys)
 	}
 	if err := f.place(sealed, os.Rename); err != nil {
 		return outcome.Fail("could not write the secrets bundle "+f.Path, "", "make sure that its directory is writable and has room").Because(err)

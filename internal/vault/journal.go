@@ -10,6 +10,7 @@ import (
 // SealJournalForTeam is SealJournal, and lets the team's operators read the journal too: a person on call has to know
 // what was changed. age cannot mix post-quantum keys with others, and such a journal is only for the admins.
 func (f File) SealJournalForTeam(plain []byte) ([]byte, error) {
+	f = f.withoutLeavers()
 	team := f
 	team.Recipients = slices.Clone(f.Recipients)
 	for _, p := range f.Team {

@@ -17,6 +17,7 @@ import (
 type note struct {
 	Holders []Holder `json:"holders"`
 	Issued  *Issued  `json:"issued,omitempty"` // only of a person's credentials
+	Former  Ledger   `json:"former,omitempty"` // the keys that have left the estate, or came back
 }
 
 const noteType = "bastide-note"
@@ -46,8 +47,8 @@ func (f File) holders() (out []Holder) {
 }
 
 // noted makes the first recipient write the file's note.
-func (f File) noted(to []age.Recipient) ([]age.Recipient, error) {
-	body, err := json.Marshal(note{f.holders(), f.issued})
+func (f File) noted(to []age.Recipient, ledger Ledger) ([]age.Recipient, error) {
+	body, err := json.Marshal(note{f.holders(), f.issued, ledger.Changed()})
 	if err == nil && len(to) > 0 {
 		to[0] = noteWriter{to[0], &age.Stanza{Type: noteType, Body: body}}
 	}

@@ -42,8 +42,12 @@ func (f File) recipients() (usable []age.Recipient, missing missingError, err er
 	return usable, missing, nil
 }
 
-// Seal encrypts to all of the bundle's recipients, or fails.
+// Seal encrypts to all of the bundle's recipients, or fails. It refuses a recipient who has left the estate.
 func (f File) Seal(plain []byte) ([]byte, error) {
+	ledger := f.Ledger()
+	if barred := adminRecords(f.holders()).Where(ledger.Bars); len(barred) > 0 {
+		return nil, LeaversError(barred)
+	}
 	to, missing, err := f.recipients()
 	if err != nil {
 		return nil, err
@@ -51,7 +55,7 @@ func (f File) Seal(plain []byte) ([]byte, error) {
 	if missing != nil {
 		return nil, missing
 	}
-	if to, err = f.noted(to); err != nil {
+	if to, err = f.noted(to, ledger); err != nil {
 		return nil, err
 	}
 	return seal(plain, to)
@@ -83,6 +87,9 @@ func (f File) present(consequence string) ([]age.Recipient, error) {
 
 // SealAdvice says what to do about an error of Seal.
 func SealAdvice(err error) string {
+	if leavers, is := errors.AsType[LeaversError](err); is {
+		return leavers.Advice().Text
+	}
 	var missing missingError
 	if errors.As(err, &missing) {
 		return "install " + strings.Join(missing, " and ") + ", then run the command again"

@@ -164,13 +164,13 @@ func (f File) Advance(from, to *Bundle) (aside string, err error) {
 	if err != nil {
 		return "", err
 	}
-	sealed, err := f.Seal(plain)
+	sealed, err := f.replacing(from).Seal(plain)
 	if err != nil {
 		return "", outcome.Refuse("the certificate authorities were not replaced", "", SealAdvice(err)).Because(err)
 	}
 	if _, err := unseal(sealed, from.identities); err != nil {
 		return "", outcome.Refuse("the certificate authorities were not replaced", "the new secrets bundle could not be decrypted again: "+err.Error(),
-			"make sure that secrets.recipients has your own age key; nothing was changed")
+			"make sure that secrets.recipients has your own age key; "+BothKeys)
 	}
 	if from.Stage() == Settled {
 		return f.Restore(sealed, true)

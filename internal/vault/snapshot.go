@@ -6,9 +6,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
+
+	"bastide/internal/estate"
 )
 
 // SnapshotKey is the age key with which the cluster encrypts etcd's snapshots. It comes from the key
@@ -45,16 +48,18 @@ func (k DataKeys) snapshotKey(kind string) (string, error) {
 // EncryptSnapshot encrypts what is written to it for the bundle and for the file's recipients, who can
 // decrypt it with age alone.
 func (f File) EncryptSnapshot(b *Bundle, to io.Writer) (io.WriteCloser, error) {
-	recipients, err := f.present("its keys open this snapshot only through the secrets bundle")
+	recipients, err := f.withoutLeavers().present("its keys open this snapshot only through the secrets bundle")
 	if err != nil {
 		return nil, err
 	}
-	if len(recipients) == 0 {
+	if len(f.Recipients) == 0 {
 		return nil, errors.New("there are no recipients")
 	}
-	quantum, err := postQuantum(recipients[0])
-	if err != nil {
-		return nil, err
+	quantum := slices.ContainsFunc(f.Recipients, estate.PostQuantum)
+	if len(recipients) > 0 { // all keys of an old file may have left
+		if quantum, err = postQuantum(recipients[0]); err != nil {
+			return nil, err
+		}
 	}
 	var own age.Recipient
 	if quantum {

@@ -54,6 +54,7 @@ func (u *User) Open(now time.Time) (*Bundle, *Credentials, error) {
 	b, unopened := u.File.Load(keys, now)
 	if unopened == nil {
 		b.person = u.adminOf(b.identities)
+		u.addOtherKeys(b)
 		u.bundle = b
 		return b, nil, nil
 	}

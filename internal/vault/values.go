@@ -156,7 +156,7 @@ func (v Values) write(b *Bundle, values map[string]Secret) error {
 	}
 	if _, err := b.Unseal(sealed); err != nil {
 		return outcome.Refuse(v.Path()+" was not changed", "you could not decrypt it afterwards: "+err.Error(),
-			"make sure that secrets.recipients has your own age key")
+			"make sure that secrets.recipients has your own age key; "+BothKeys)
 	}
 	return v.unwritten(v.file.place(sealed, os.Rename))
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	admission "k8s.io/api/admissionregistration/v1"
@@ -24,10 +23,16 @@ const (
 	reader   = "bastide:reader"
 	operator = "bastide:operator"
 	view     = "view" // of Kubernetes; charts add their own kinds to it
-	limits   = "bastide-operator"
-
-	personPrefix = "bastide:person:" // as in estate.Person.Group
 )
+
+// PersonPrefix begins each person's group, as in estate.Person.Group, and the names of their bindings.
+const PersonPrefix = "bastide:person:"
+
+// LimitsPolicy is the name of the policy that limits what an operator does with nodes and ports.
+const LimitsPolicy = "bastide-operator"
+
+// isPerson holds for a request with a person's own certificate.
+const isPerson = "request.userInfo.?groups.orValue([]).exists(g, g.startsWith('" + PersonPrefix + "'))"
 
 func rule(verbs, groups, resources string) rbac.PolicyRule {
 	apiGroups := strings.Fields(groups)
@@ -57,7 +62,7 @@ var reads = []rbac.PolicyRule{
 	{Verbs: []string{"get"}, NonResourceURLs: []string{"/metrics"}},
 }
 
-// operates is narrowed by the policies of limitsOf and restartPolicy.
+// operates is narrowed by the policies of limitsPolicy and restartPolicy.
 var operates = []rbac.PolicyRule{
 	rule("delete deletecollection", "", "pods"),
 	rule("create", "", "pods/eviction"),
@@ -71,10 +76,9 @@ var operates = []rbac.PolicyRule{
 // Objects are those of the add-on people.
 func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 	var roles, bindings []runtime.Object
-	var operators []string
-	readers := false
+	var readers, operators bool
 	for _, p := range e.Members() {
-		own := personPrefix + p.Name
+		own := PersonPrefix + p.Name
 		if len(p.Groups) > 0 {
 			user := rule("impersonate", "", "users")
 			groups := rule("impersonate", "", "groups")
@@ -89,16 +93,16 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 		readers = true
 		bindings = append(bindings, binding(own+":view", view, p), binding(own+":reader", reader, p))
 		if p.Role == estate.PersonOperator {
-			operators = append(operators, strconv.Quote(p.Group()))
+			operators = true
 			bindings = append(bindings, binding(own+":operator", operator, p))
 		}
 	}
 	if readers {
 		roles = append(roles, role(reader, reads...))
 	}
-	if len(operators) > 0 {
+	if operators {
 		// Objects are deleted in the reverse order, so the policies outlast the role.
-		roles = slices.Concat(limitsOf(operators), restartPolicy(), roles, []runtime.Object{role(operator, operates...)})
+		roles = slices.Concat(limitsPolicy(), restartPolicy(), roles, []runtime.Object{role(operator, operates...)})
 	}
 	var out []*unstructured.Unstructured
 	var failed error
@@ -109,6 +113,21 @@ func Objects(e *estate.Estate) ([]*unstructured.Unstructured, error) {
 		failed = errors.Join(failed, err)
 	}
 	return out, failed
+}
+
+// Stale says whether Objects has made a binding for a person to whom the file no longer gives it. A person who becomes
+// an admin keeps theirs, because they lose nothing.
+func Stale(e *estate.Estate, b rbac.ClusterRoleBinding) (person string, stale bool) {
+	rest, own := strings.CutPrefix(b.Name, PersonPrefix)
+	person, right, _ := strings.Cut(rest, ":")
+	var p estate.Person
+	if i := slices.IndexFunc(e.People, func(p estate.Person) bool { return p.Name == person }); i >= 0 {
+		p = e.People[i]
+	}
+	given, known := map[string]bool{"groups": len(p.Groups) > 0, "view": p.Role != "", "reader": p.Role != "",
+		"operator": p.Role == estate.PersonOperator}[right]
+	sameKey := slices.ContainsFunc(b.Subjects, func(s rbac.Subject) bool { return s.Name == p.Group() })
+	return person, own && known && (!sameKey || !given && !p.Admin())
 }
 
 func role(name string, rules ...rbac.PolicyRule) *rbac.ClusterRole {
@@ -124,21 +143,21 @@ func binding(name, role string, p estate.Person) *rbac.ClusterRoleBinding {
 		Subjects:   []rbac.Subject{{APIGroup: rbac.GroupName, Kind: rbac.GroupKind, Name: p.Group()}}}
 }
 
-// limitsOf says what RBAC cannot. Labels and taints keep tenants apart, so an operator only cordons a node. The
-// cluster's own programs have ports that ask for no password, so an operator forwards none of theirs.
-func limitsOf(groups []string) []runtime.Object {
+// limitsPolicy says what RBAC cannot. Labels and taints keep tenants apart, so an operator only cordons a node. The
+// cluster's own programs have ports that ask for no password, so an operator forwards none of theirs. Like
+// restartPolicy it lists no names, so a person who joins or leaves never has the right without the limit.
+func limitsPolicy() []runtime.Object {
 	var same []string
 	for _, field := range strings.Fields(
 		"metadata.?labels metadata.?annotations metadata.?finalizers metadata.?ownerReferences " +
 			"spec.?taints spec.?providerID spec.?podCIDR spec.?podCIDRs") {
 		same = append(same, fmt.Sprintf("object.%[1]s == oldObject.%[1]s", field))
 	}
-	return policyWithBinding(limits, admission.ValidatingAdmissionPolicySpec{
+	return policyWithBinding(LimitsPolicy, admission.ValidatingAdmissionPolicySpec{
 		FailurePolicy: new(admission.Fail),
 		MatchConstraints: &admission.MatchResources{ResourceRules: []admission.NamedRuleWithOperations{
 			operationOn(admission.Update, "", "nodes"), operationOn(admission.Connect, "", "pods/portforward")}},
-		MatchConditions: []admission.MatchCondition{{Name: "operator",
-			Expression: "request.userInfo.?groups.orValue([]).exists(g, g in [" + strings.Join(groups, ", ") + "])"}},
+		MatchConditions: []admission.MatchCondition{{Name: "operator", Expression: isPerson}},
 		Validations: []admission.Validation{
 			{Expression: "request.operation != 'UPDATE' || " + strings.Join(same, " && "),
 				Message: "an operator may only cordon and uncordon a node", Reason: new(metav1.StatusReasonForbidden)},

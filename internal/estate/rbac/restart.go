@@ -28,8 +28,7 @@ const keepsOwners = "dyn(oldObject).metadata.?managedFields.orValue([]).all(entr
 // same when operators come and go, and no order of changes can leave a person with the right and without the limit.
 func restartPolicy() []runtime.Object {
 	const isProbe = "request.operation == 'CREATE'"
-	const onlyPatches = "request.userInfo.?groups.orValue([]).exists(g, g.startsWith('" + personPrefix + "')) && " +
-		"!authorizer.requestResource.check('update').allowed()"
+	const onlyPatches = isPerson + " && !authorizer.requestResource.check('update').allowed()"
 	onlyRestarts := strings.Join([]string{
 		// The API server itself changes these fields and this annotation with the pod template.
 		sameExcept("metadata", "annotations", "generation", "managedFields"),

@@ -35,6 +35,13 @@ func memberSubjects(e *estate.Estate, t estate.Tenant) []rbac.Subject {
 	return out
 }
 
+// IsMember says whether the file lets a subject work in a namespace.
+func IsMember(e *estate.Estate, namespace string, subject rbac.Subject) bool {
+	return e.Tenants != nil && slices.ContainsFunc(e.Tenants.Namespaces, func(t estate.Tenant) bool {
+		return t.Name == namespace && slices.Contains(memberSubjects(e, t), subject)
+	})
+}
+
 func memberBinding(namespace string, subjects []rbac.Subject) rbac.RoleBinding {
 	return rbac.RoleBinding{
 		TypeMeta:   metav1.TypeMeta{APIVersion: rbac.SchemeGroupVersion.String(), Kind: "RoleBinding"},

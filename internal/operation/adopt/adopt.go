@@ -113,7 +113,7 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 	p := v.Plan()
 	i.After = v
 	i.Refusal = cmp.Or(v.WrongCluster, checkValues(s, p), checkAddOns(v, p), v.Cluster.Importable(ctx), run.Blocked(p))
-	return i, nil
+	return i, s.ObserveTeam(v) // the first plan after the import has these steps too
 }
 
 func mayImport(s *session.Session) error {

@@ -2,6 +2,7 @@ package maintain
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -69,7 +70,9 @@ func roleOf(s *session.Session) alert.Role {
 func judge(r *round.Round, st *status.Status, before lockReading, lockNow func() lockReading) {
 	r.Status = st
 	r.Seen = status.Judge(r.Estate.Name, st)
-	r.Seen.Causes = withoutUpgrade(r)
+	r.Seen.Causes = slices.DeleteFunc(withoutUpgrade(r), func(p problem.Problem) bool {
+		return p.Cause == problem.RotationDue // the task rotation reports it
+	})
 	after := before
 	if len(r.Seen.Causes) > 0 { // a run may have begun meanwhile, or have gone on to another node
 		after = lockNow()

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/vault"
 )
 
 // Copies compares the environment's encrypted bundle with its copies in the estate's bucket and in
@@ -78,7 +79,7 @@ func ListCopies(ctx context.Context, s *session.Session) (*Copies, error) {
 			return nil, outcome.Refuse(fmt.Sprintf("%s is older than its newest copy", s.Vault().Path),
 				fmt.Sprintf("%s also has a newer one, number %d (digest %s...)", place.Title, number,
 					lists[i][len(lists[i])-1].Digest[:12]),
-				advice.Sayf("get the newer one with %s; or, if yours is right, run %s",
+				advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with %s; or, if yours is right, run %s",
 					advice.Bastide("secrets", "restore", advice.Env, "--replace"), advice.Bastide("secrets", "rekey", advice.Env)))
 		}
 		c.states = append(c.states, copyState{place, standing, number, "the secrets bundle", sealed})
@@ -211,7 +212,8 @@ func checkStore(ctx context.Context, s *session.Session, open func(*session.Sess
 		return nil
 	case store.Behind:
 		found(path, fmt.Sprintf("is older than the copy number %d in %s", number, place.Title),
-			advice.Sayf("get the newer one with %s", advice.Bastide("secrets", "restore", advice.Env, "--replace")))
+			advice.Sayf(vault.Pull+"; if git lacks the newer one, get it with %s",
+				advice.Bastide("secrets", "restore", advice.Env, "--replace")))
 		return nil
 	}
 	_, err = place.Fetch(ctx, copies[len(copies)-1])

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/operation/gitignore"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
@@ -56,6 +57,7 @@ func Restore(ctx context.Context, s *session.Session, from string, replace bool)
 	}
 	aside, err := s.Vault().Restore(sealed, replace)
 	if err == nil {
+		gitignore.Protect(s.Estate.Dir, s.Notice)
 		err = restoreValues(ctx, s, stores[at])
 	}
 	return Restored{Path: path, From: stores[at].Title, Digest: vault.Digest(sealed), Aside: aside}, err

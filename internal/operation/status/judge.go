@@ -53,6 +53,9 @@ func Judge(name string, st *Status) ui.Status {
 	j.actions = slices.DeleteFunc(st.Survey.Plan().Actions, func(a plan.Action) bool { return a.Op == plan.Keep })
 	j.out.NotCompared = unseen(st.Survey)
 	j.out.Pending = slices.Concat(st.Survey.Live.Pending, st.Pending)
+	if len(j.actions) > 0 {
+		j.out.Pending = append(j.out.Pending, st.Survey.Team.Notes(true)...)
+	}
 	if st.Survey.Stage != vault.Settled {
 		j.out.Pending = append(j.out.Pending,
 			fmt.Sprintf("the certificate authorities are being replaced; to finish that, run `%s`", j.finishRotation()))
@@ -76,6 +79,7 @@ func Judge(name string, st *Status) ui.Status {
 		j.add(late)
 	}
 	j.checks()
+	j.leavers()
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {
 		j.postpone()
 	}

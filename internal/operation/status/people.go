@@ -3,11 +3,14 @@ package status
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
 	"bastide/internal/team"
 	"bastide/internal/vault"
 )
@@ -37,4 +40,34 @@ func (j *judge) credentials() {
 		j.out.Pending = append(j.out.Pending, a.Step.Name+" has no current credentials; "+issueAgain(a.Step.Name).Text)
 		return true
 	})
+}
+
+// RotationDue is a problem from when a person loses access to secrets until these are replaced. Only an admin's
+// current bundle shows that.
+func RotationDue(v *session.Survey) (out []problem.Problem) {
+	if v.Reader != nil || v.WrongCluster != nil {
+		return nil
+	}
+	add := func(subject string, names []string, what string) {
+		if len(names) > 0 {
+			out = append(out, problem.Problem{Cause: problem.RotationDue, Subject: subject, What: "a rotation is due",
+				Why:    strings.Join(names, ", ") + " could read " + what,
+				Advice: advice.Sayf("run `%s`", advice.Bastide("secrets", "rotate", advice.Env))})
+		}
+	}
+	add("the secrets bundle", v.KnowSecrets, "the cluster's present secrets with a key that has left")
+	add("the join token", v.KnowToken, "the token with which nodes join")
+	return out
+}
+
+// leavers adds a rotation that is due, and a file that would give rights back. Each command that applies such a file
+// refuses, so the file comes before all differences from it.
+func (j *judge) leavers() {
+	for _, p := range RotationDue(j.Survey) {
+		j.add(ranked(rankRest, p))
+	}
+	if len(j.Barred) > 0 {
+		j.add(newFinding(rankControlPlane, problem.KeyHasLeft, "the file's keys", j.Barred.Error()).advise(j.Barred.Advice()))
+		j.postpone()
+	}
 }

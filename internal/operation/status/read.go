@@ -36,6 +36,8 @@ import (
 	"bastide/internal/talos"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/diagnosis"
+	"bastide/internal/team"
+	"bastide/internal/vault"
 )
 
 // Status is the current state of an estate.
@@ -55,8 +57,9 @@ type Status struct {
 	Tight        []problem.Problem // databases of etcd that near their quota
 	Pending      []string
 	Expiries     []Expiry
-	Unchecked    []problem.Cause // causes that a failed call may hide
-	Backup       *Backup         // nil if there is nothing to say
+	Unchecked    []problem.Cause    // causes that a failed call may hide
+	Barred       vault.LeaversError // keys of the file that have left the estate
+	Backup       *Backup            // nil if there is nothing to say
 }
 
 // Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
@@ -78,6 +81,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		all, unlisted = s.Snapshots(early)
 		snapshots = Snapshots(early, s.Session, all, unlisted)
 	})
+	s.Memory.Refresh(ctx)
 	v, err := s.Survey(ctx, session.Request{Created: true, Checks: true, Reached: func(v *session.Survey) {
 		ahead.begin(early, v)
 	}})
@@ -87,7 +91,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if err := s.ObserveTeam(v); err != nil {
 		return nil, err
 	}
-	st := &Status{Survey: v, ControlPlane: v.Etcd}
+	st := &Status{Survey: v, ControlPlane: v.Etcd, Barred: team.Barred(s.Estate, s.Vault())}
 	if v.Cluster != nil {
 		st.Off = v.Cluster.Off(v.Live)
 	}

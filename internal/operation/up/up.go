@@ -54,9 +54,10 @@ type Options struct {
 type up struct {
 	Options
 	*operation.Converger
-	expires time.Time        // the new deadline
-	session *session.Session // nil if the run leaves the guards of the bucket alone
-	guards  guard.Changes
+	expires    time.Time        // the new deadline
+	session    *session.Session // nil if the run leaves the guards of the bucket alone, and revokes nothing first
+	guards     guard.Changes
+	revocation revocation
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -87,7 +88,13 @@ func (u *up) run(ctx context.Context) error {
 	if o.TTL > 0 {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
-	return operation.Run(ctx, c.Target, c.User, u.look, u.checkApproval, c.RepairAccess, c.StartMachines, u.converge)
+	u.revocation = revocation{converger: c, session: u.session}
+	err := operation.Run(ctx, c.Target, c.User, u.look, u.checkApproval, u.revocation.propose, c.RepairAccess,
+		c.StartMachines, u.converge)
+	if err != nil {
+		u.revocation.warn()
+	}
+	return err
 }
 
 func (u *up) look(ctx context.Context) (*operation.Survey, error) {
@@ -98,7 +105,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		return written
 	})
 	guards := guard.Ask(ctx, u.session)
-	v, err := u.Look(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
+	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
 		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
 	var refused error
 	u.guards, refused = guards()
@@ -106,7 +113,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		return nil, cmp.Or(refused, err)
 	}
 	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
-	if err := v.MissingSecrets(); err != nil {
+	if err := v.MissingSecrets(); err != nil && !u.revocation.due() {
 		return nil, err
 	}
 	v.Disks = rescue.Wish{Position: u.DiskPosition, Erase: u.EraseDisks}
@@ -147,6 +154,10 @@ func (u *up) checkApproval(_ context.Context, v *operation.Survey) (*operation.P
 // converge also guards the bucket, and moves the deadline.
 func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
+	if p.Plan.Empty() && !p.OtherWork && v.Team.Unrecorded() { // for example after secrets rekey
+		p.Question = "Record in the estate's bucket whose keys have left?"
+		p.OtherWork = true
+	}
 	if u.guards.Due() {
 		if p.Plan.Empty() {
 			p.Question = "Change the estate's bucket as the notes say?"
@@ -202,6 +213,9 @@ func (u *up) resume() string {
 		shell.ListFlag("--skip-check", u.SkipChecks)
 	if u.Options.NewCluster && (u.Last == nil || operation.Begins(u.Last.Planned)) {
 		command += " --new-cluster"
+	}
+	if u.session != nil {
+		command += shell.ListFlag("--readmit", u.session.Config().Readmit)
 	}
 	command += shell.ListFlag("--reinstall", u.Reinstall)
 	if len(u.Reinstall) > 0 && u.DiskPosition > 0 {

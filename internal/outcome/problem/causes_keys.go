@@ -27,9 +27,16 @@ var (
 		Name:     "rotation-due",
 		Topic:    OfKeys,
 		Severity: Warning,
-		Meaning: "`maintain` has found that a person who lost access to Talos may still know the token with which nodes " +
-			"join.",
-		Do: advice.Sayf("Run `%s`: see [why](roles.md#when-a-person-loses-access-to-talos).",
+		Meaning: "An admin's key has left the estate, or a person has lost access to Talos, and the secrets that they " +
+			"could read are still in use.",
+		Do: advice.Sayf("Run `%s`: see [An admin leaves](team.md#an-admin-leaves).",
 			advice.Bastide("secrets", "rotate", advice.Env)),
+	})
+	KeyHasLeft = define(Entry{
+		Name:     "key-has-left",
+		Topic:    OfKeys,
+		Severity: Warning,
+		Meaning:  "The file names a key that has left the estate, so each command that applies the file refuses.",
+		Do:       advice.Say("Pull the newest file from git: see [An old checkout](team.md#an-old-checkout)."),
 	})
 )

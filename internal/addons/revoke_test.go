@@ -1,0 +1,34 @@
+//go:build cluster || soak
+
+package addons
+
+import (
+	"slices"
+
+	"bastide/internal/estate"
+)
+
+// revokesBeforeTheAddOn takes one person after the other out of a tenant. The add-on can still change the binding.
+func (c quotaCluster) revokesBeforeTheAddOn() {
+	c.estate.People = []estate.Person{{Name: "tom", AgeKey: "one"}, {Name: "uma", AgeKey: "two"}}
+	tom := c.estate.People[0].Group()
+	uma := c.estate.People[1].Group()
+	acme := &c.estate.Tenants.Namespaces[0]
+	acme.People = []string{"tom", "uma"}
+	c.upTenants()
+	c.until(func() bool { return c.reads(tom, "acme") })
+
+	acme.People = []string{"uma"}
+	stale := must(FindStaleBindings(c.t.Context(), c.api, c.estate))(c.t)
+	if err := stale.Revoke(c.t.Context(), c.api); err != nil || !slices.Equal(stale.People, []string{"tom"}) {
+		c.t.Fatalf("it revokes the rights of %q: %v", stale.People, err)
+	}
+	c.until(func() bool { return !c.reads(tom, "acme") })
+	if !c.reads(uma, "acme") || !c.reads("acme-team", "acme") {
+		c.t.Error("those who stay have lost their rights too")
+	}
+
+	c.estate.People, acme.People = nil, nil
+	c.upTenants()
+	c.until(func() bool { return !c.reads(uma, "acme") })
+}

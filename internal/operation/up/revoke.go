@@ -1,0 +1,145 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/addons"
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+	"bastide/internal/team"
+)
+
+// revocation is the phase that takes rights away before all else. SSH keys need only Scaleway, and bindings only the
+// Kubernetes API, so neither waits for a node or for the rest of the plan.
+type revocation struct {
+	converger *operation.Converger
+	session   *session.Session
+
+	tried    bool // the phase has run; the ordinary steps do what it could not
+	hurried  bool // the last survey did not wait for silent nodes
+	bindings addons.StaleBindings
+	unread   error     // why the bindings are not known
+	steps    plan.Plan // that take rights away
+	people   []string  // who lose rights, and may still have them
+}
+
+// survey reads the estate. If somebody leaves, it asks each node only once.
+func (r *revocation) survey(ctx context.Context, request session.Request) (*operation.Survey, error) {
+	if r.session == nil || r.tried {
+		return r.converger.Look(ctx, request)
+	}
+	quick := request
+	quick.Amend = func(v *session.Survey) error {
+		r.people = slices.Concat(team.Leaving(v.Estate, r.session.Vault()), team.RemovedSSHKeys(v.Graph, v.Live))
+		if r.hurried = len(r.people) > 0; r.hurried {
+			v.Request.Limits.Patience = time.Nanosecond
+		}
+		return request.Amend(v)
+	}
+	v, err := r.converger.Look(ctx, quick)
+	if err != nil {
+		return nil, err
+	}
+	r.find(ctx, v)
+	if r.hurried && !r.due() && !v.Planned.Empty() { // for example, the user's last SSH key stays
+		return r.converger.Look(ctx, request)
+	}
+	return v, nil
+}
+
+func (r *revocation) find(ctx context.Context, v *operation.Survey) {
+	r.steps = v.Team.Revocations(v.Planned)
+	r.bindings = addons.StaleBindings{}
+	r.unread = nil
+	mayDiffer := r.hurried || slices.ContainsFunc(v.Planned.Actions, func(a plan.Action) bool {
+		binds := a.Step.Name == estate.PeopleName || a.Step.Name == estate.TenantsName
+		return binds && a.Step.Kind == blueprint.KindAddOn && a.Op != plan.Keep
+	})
+	if !mayDiffer || v.Cluster == nil || !v.Inventory.HasServers() || operation.Begins(v.Planned) {
+		return
+	}
+	api, err := v.Cluster.Kubernetes()
+	if r.unread = cmp.Or(v.NoAccess, v.Shut, err); r.unread == nil {
+		r.bindings, r.unread = addons.FindStaleBindings(ctx, api, v.Estate)
+	}
+	if err == nil {
+		api.Close()
+	}
+	r.people = append(r.people, r.bindings.People...)
+}
+
+func (r *revocation) due() bool { return !r.tried && (!r.steps.Empty() || len(r.bindings.People) > 0) }
+
+func (r *revocation) names() string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(r.people))), ", ")
+}
+
+func (r *revocation) propose(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	if !r.due() {
+		return nil, nil
+	}
+	if v.NoAccess != nil || v.Shut != nil { // the bindings are behind the door
+		if p, err := r.converger.RepairAccess(ctx, v); p != nil || err != nil {
+			return p, err
+		}
+	}
+	p := r.converger.Propose("take rights away from "+r.names(), v, r.steps)
+	p.Check = nil
+	p.OtherWork = true
+	p.Question = "Take rights away from " + r.names() + " first?"
+	p.Apply = func(ctx context.Context, report operation.Report) error { return r.apply(ctx, v, report) }
+	return p, nil
+}
+
+func (r *revocation) apply(ctx context.Context, v *operation.Survey, report operation.Report) error {
+	r.tried = true
+	if err := cmp.Or(r.session.BeforeChange(ctx), v.Team.Record(ctx, false)); err != nil {
+		return err
+	}
+	steps := r.steps
+	failure := cmp.Or(r.revokeBindings(ctx, v), r.unread)
+	if failure != nil { // the rest of the plan may be what brings Kubernetes back
+		r.session.Notice("could not take away rights in Kubernetes yet: " + failure.Error())
+		// A person's file stays until their bindings are gone, so that the next run begins here again.
+		steps = steps.Only(func(a plan.Action) bool { return a.Step.Kind != blueprint.KindCredentials })
+	}
+	if err := r.converger.Apply(ctx, v, steps, report); err != nil || failure != nil {
+		return err
+	}
+	r.people = v.Team.Unremoved()
+	return nil
+}
+
+func (r *revocation) revokeBindings(ctx context.Context, v *operation.Survey) error {
+	if len(r.bindings.People) == 0 {
+		return nil
+	}
+	api, err := v.Cluster.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	return r.bindings.Revoke(ctx, api)
+}
+
+// warn names who still has access after a run that failed.
+func (r *revocation) warn() {
+	if r.session == nil {
+		return
+	}
+	if r.converger.Last == nil { // the run could not even read the estate
+		r.people = append(r.people, team.Leaving(r.session.Estate, r.session.Vault())...)
+	}
+	if len(r.people) > 0 {
+		r.session.Notice(advice.Sayf("these may still have access that the file takes away: %s; solve the error, "+
+			"and run `%s` again", r.names(), advice.Up()).Text)
+	}
+}

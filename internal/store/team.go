@@ -1,0 +1,28 @@
+package store
+
+import (
+	"context"
+
+	"bastide/internal/scaleway/objects"
+)
+
+// TeamKey is the object in which an estate remembers its people's keys, and the files that were applied. Readers
+// need it, and it has only names and digests, so it is not encrypted.
+const TeamKey = "team.json"
+
+// TeamRecord reads that object. It is nil if there is none.
+func (s *Store) TeamRecord(ctx context.Context) ([]byte, error) {
+	o, _, err := s.read(ctx, TeamKey)
+	if objects.Is(err, "NoSuchKey", "NoSuchBucket") {
+		return nil, nil
+	}
+	return o.body, err
+}
+
+// KeepTeamRecord writes it. The caller holds the lock.
+func (s *Store) KeepTeamRecord(ctx context.Context, text []byte) error {
+	if _, err := s.put(ctx, TeamKey, text, "application/json"); err != nil {
+		return s.objects.Failed("could not write "+TeamKey+" to the bucket "+s.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,51 @@
+package team
+
+import (
+	"maps"
+	"strings"
+
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/vault"
+)
+
+// grant tells the summary of the plan that a step gives somebody rights.
+func (t *Layer) grant(step, rights string, names ...string) {
+	if len(names) == 0 {
+		return
+	}
+	stakes := map[string]plan.Stake{step: {Grant: rights + " to " + strings.Join(names, ", ")}}
+	maps.Copy(stakes, t.live.Stakes)
+	t.live.Stakes = stakes
+}
+
+// grantRole names credentials for a new key or another role. It leaves out those that are only renewed.
+func (t *Layer) grantRole(step, name string, have, want vault.Issued) {
+	if have.AgeKey == want.AgeKey && have.Role == want.Role && (have.Talos || !want.Talos) {
+		return
+	}
+	rights := "the role " + want.Role
+	if want.Role == "" {
+		rights = "a tenant's rights"
+	} else if strings.HasPrefix(want.Role, "groups ") {
+		rights = "the " + want.Role
+	}
+	if want.Talos {
+		rights += " and access to Talos"
+	}
+	t.grant(step, rights, name)
+}
+
+// grantSSH names the SSH keys that a running estate gains.
+func (t *Layer) grantSSH() {
+	if !t.Inventory.HasServers() {
+		return
+	}
+	keys := vault.KeysOf(t.Estate)
+	for _, step := range t.graph.Steps {
+		if key, is := step.Spec.(blueprint.SSHKey); is {
+			owner, _ := keys.Find(vault.ShortDigest(key.PublicKey))
+			t.grant(step.ID, "SSH access", owner.Name)
+		}
+	}
+}
