@@ -138,7 +138,7 @@ SCENE_FILE = $(or $(wildcard stories/testdata/scenes/*/$(SCENE).txtar), \
 	$(error There is no scene "$(SCENE)". Name a file of stories/testdata/scenes, without its folder and .txtar))
 SOAK_SCENE := $(and $(SCENE),$(findstring /soak/,$(SCENE_FILE)))
 SCENE_TEST := ^Test(Long)?Scenes$$/^$(SCENE)$$
-QUICK_STORIES := ^Test(Stories|EveryScriptIsInATier)$$$(if $(SCENE),|$(SCENE_TEST))$(if $(RUN),|$(RUN))
+QUICK_STORIES := ^Test(Stories|EveryScriptIsInATier)$$$(if $(SCENE),|$(SCENE_TEST))
 
 quick: needs ## lint and test the packages that differ from BASE, and play the scripts without a cluster; SCENE=name adds a scene
 	@changed=$$(tools/changed.sh $(BASE) | xargs) && $(MAKE) lint quick-tests LINTED="$$changed"
@@ -146,6 +146,7 @@ quick: needs ## lint and test the packages that differ from BASE, and play the s
 quick-tests: $(if $(SOAK_SCENE),tools,cluster-tools)
 	@$(CLUSTER) $(filter-out ./stories,$(LINTED)) $(ALSO) | $(REPORT)
 	@$(CLUSTER) -run '$(QUICK_STORIES)' ./stories | $(REPORT)
+	$(if $(RUN),@$(CLUSTER) -run '$(RUN)' ./stories | $(REPORT))
 	$(if $(SOAK_SCENE),@$(GOTEST) -count=1 -tags soak -run '$(SCENE_TEST)' ./stories | $(REPORT))
 
 generate: ## write the pages and lists that follow from the code; read the difference before you commit it

@@ -88,7 +88,7 @@ var house = map[string]room{
 		"it shows what a command printed, and can ask nobody"},
 	"preflight": {[]string{"plan/blueprint", "door", "estate", "estate/iam", "outcome", "plan", "scaleway"},
 		"it only reads, and asks no node; the session gives it what is on this machine"},
-	"team": {[]string{"door", "estate", "outcome", "plan", "plan/blueprint", "scaleway", "store", "talos/config", "vault"},
+	"team": {[]string{"door", "estate", "estate/rbac", "outcome", "plan", "plan/blueprint", "scaleway", "store", "talos/config", "vault"},
 		"it is a layer: it writes the files of people, and the session gives it the user's keys"},
 	"alert":      {[]string{"outcome/trace", "outcome/problem"}, "it tells any receiver of any problem; it can read no estate and needs no key"},
 	"autoscaler": {[]string{"estate"}, "it speaks the cluster autoscaler's protocol; the command gives it the functions that change nodes"},

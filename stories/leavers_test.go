@@ -66,7 +66,12 @@ func leaversStayOut(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	l.copyFile(old, l.env, estate.FileName)
 	l.says(1, `problem: the file names keys that have left the estate: ines, otto\n  do: .*git pull`, "status", l.env)
 	l.says(3, `left the estate: ines\n`, "up", l.env, "--yes", "--readmit", "otto")
+	before := l.copyOf(l.env)
+	l.edit(before, `(?m)^.*name: ines,.*\n`, "")
+	l.copyFile(old, before, vault.PeopleFolder)
+	l.says(0, `(?s)~ recipients.*grants: .*rights in Kubernetes to otto`, "plan", before, "--readmit", "otto")
 	l.says(0, `admin rights to ines`, "up", l.env, "--yes", "--readmit", "ines,otto")
+	l.says(0, `is also encrypted to ines; .*git pull`, "plan", before)
 	play(t, p, 0, "status", l.env)
 	l.leaveWithADeadWorker()
 }
@@ -112,7 +117,7 @@ func (l *leavers) playOldCheckouts(old string) {
 	for state, files := range map[string][]string{
 		"old file":   {estate.FileName},
 		"old bundle": {vault.FileName},
-		"both":       {estate.FileName, vault.FileName},
+		"both":       {estate.FileName, vault.FileName, vault.PeopleFolder},
 		"edited":     {estate.FileName, vault.FileName},
 	} {
 		for _, command := range []string{
@@ -235,7 +240,7 @@ func (l *leavers) copyOf(env string) string {
 }
 
 func (l *leavers) copyFile(from, to, name string) {
-	succeeds(l.T, exec.Command("cp", filepath.Join(from, name), to).Run())
+	succeeds(l.T, exec.Command("cp", "-r", filepath.Join(from, name), to).Run())
 }
 
 func (l *leavers) edit(env, pattern, replacement string) {

@@ -33,10 +33,7 @@ func (s Env) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) e
 			"no node answers, and the file does not say whether the cluster runs Cilium or flannel",
 			"set addons.defaults in the file: true for Cilium, false for flannel")
 	}
-	if err := v.Team.RefuseUnchecked(p); err != nil {
-		return err
-	}
-	if err := v.Team.Record(ctx, false); err != nil {
+	if err := v.Team.Record(ctx, p, false); err != nil {
 		return err
 	}
 	if team.ChangesFiles(p) {

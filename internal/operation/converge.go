@@ -182,7 +182,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 	}
 	p.Apply = func(ctx context.Context, report Report) error {
 		c.left = leaving
-		if err := v.Team.Record(ctx, true); err != nil {
+		if err := v.Team.Record(ctx, part, true); err != nil {
 			return err
 		}
 		if err := v.Copies.Keep(ctx); err != nil || part.Empty() { // before anything that needs the bundle

@@ -84,7 +84,8 @@ func (h *Lock) Retire(ctx context.Context, all bool) (stays bool, err error) {
 
 // Note writes a step's event into the journal.
 func (h *Lock) Note(e run.Event) {
-	entry := store.Entry{At: e.At, Step: e.Step.ID, Op: string(e.Op), Phase: string(e.Phase), TookMS: e.Took.Milliseconds()}
+	entry := store.Entry{At: e.At, Step: e.Step.ID, Op: string(e.Op), Phase: string(e.Phase),
+		TookMS: e.Took.Milliseconds()}
 	if err := h.session.masked(e.Err); err != nil {
 		entry.Error = err.Error()
 	}
@@ -151,7 +152,8 @@ func (s *Session) Locked(e run.Executor) run.Executor {
 		}
 		ctx = api.Telling(ctx, func(text string) { s.Say(a.Step.ID, text) })
 		o, err := e.Apply(ctx, a, known)
-		if err == nil && a.Step.Kind.Cluster() || a.Step.Kind == blueprint.KindRemovedNode || a.Step.Kind == blueprint.KindAddOn {
+		if err == nil && a.Step.Kind.Cluster() || a.Step.Kind == blueprint.KindRemovedNode ||
+			a.Step.Kind == blueprint.KindAddOn {
 			s.wrote.Store(true)
 		}
 		return o, err

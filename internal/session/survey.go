@@ -187,7 +187,7 @@ func (s *Session) addOns(v *Survey) *addons.Layer {
 // ObserveTeam adds the steps of people to a survey. Only commands that show or apply the whole plan need them.
 func (s *Session) ObserveTeam(v *Survey) error {
 	v.Team = &team.Layer{Estate: v.Estate, Inventory: v.Inventory, Cloud: v.Cloud, User: s, Memory: s.Memory,
-		Renew: v.Request.Renew, Rotating: v.Stage != vault.Settled}
+		Renew: v.Request.Renew, Rotating: v.Stage != vault.Settled, Restoring: v.Request.Recovery != nil}
 	if err := v.Team.Observe(v.Graph, &v.Live); err != nil {
 		return err
 	}

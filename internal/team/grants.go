@@ -4,6 +4,8 @@ import (
 	"maps"
 	"strings"
 
+	"bastide/internal/estate"
+	"bastide/internal/estate/rbac"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/vault"
@@ -48,4 +50,25 @@ func (t *Layer) grantSSH() {
 			t.grant(step.ID, "SSH access", owner.Name)
 		}
 	}
+}
+
+// grantBindings names the people who get a binding although their file of credentials stays. An old checkout has that
+// file in its old form too.
+func (t *Layer) grantBindings() {
+	step := blueprint.ID(blueprint.KindAddOn, estate.PeopleName)
+	addOn, installed := t.live.Steps[step]
+	if t.live.Unreachable[step] != "" {
+		return
+	}
+	var names []string
+	for _, p := range t.Estate.Members() {
+		gains := !installed && (p.Role != "" || len(p.Groups) > 0)
+		for _, o := range addOn.Objects {
+			gains = gains || o.Op == plan.ObjectMissing && strings.Contains(o.Name, rbac.PersonPrefix+p.Name+":")
+		}
+		if gains && t.live.Stakes[blueprint.ID(blueprint.KindCredentials, p.Name)].Grant == "" {
+			names = append(names, p.Name)
+		}
+	}
+	t.grant(step, "rights in Kubernetes", names...)
 }

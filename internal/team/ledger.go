@@ -1,10 +1,13 @@
 package team
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -22,18 +25,17 @@ func Barred(e *estate.Estate, file vault.File) vault.LeaversError {
 // asks no node.
 func Leaving(e *estate.Estate, file vault.File) []string {
 	issued, _ := file.People().List() // the survey reports the error
-	return vault.Ledger{}.Retire(heldKeys(file, issued), vault.KeysOf(e), nil).Names()
+	return vault.Ledger{}.Retire(append(file.Admins(), memberKeys(file, issued)...), vault.KeysOf(e), nil).Names()
 }
 
-// heldKeys lists the age keys that have rights, by the ledger and by the files of the folder. An estate without a
-// memory has only the files.
-func heldKeys(file vault.File, issued map[string]vault.Issued) vault.Ledger {
-	held := file.Admins()
+// memberKeys lists the age keys of people who have rights and are no admins, by the ledger and by the files of the
+// folder. An estate without a memory has only the files.
+func memberKeys(file vault.File, issued map[string]vault.Issued) (held vault.Ledger) {
 	for _, k := range file.Ledger() {
 		if k.State == vault.Demoted {
 			k.Use = vault.MemberKey
 		}
-		if k.State != vault.Removed && k.Use != vault.SSHKey {
+		if k.State != vault.Removed && k.Use == vault.MemberKey {
 			held = append(held, k)
 		}
 	}
@@ -43,21 +45,17 @@ func heldKeys(file vault.File, issued map[string]vault.Issued) vault.Ledger {
 	return held
 }
 
-// nextLedger is the ledger as it is after the plan.
+// nextLedger is the ledger as it is after the plan. An admin leaves only when the bundle is encrypted without their
+// key, which its header then says. So neither a mistyped key nor a checkout from before they joined bars an admin.
 func (t *Layer) nextLedger() vault.Ledger {
 	file := t.User.Vault()
 	wanted := vault.KeysOf(t.Estate)
-	held := heldKeys(file, t.issued)
+	held := memberKeys(file, t.issued)
 	for i, k := range held {
 		if have := t.issued[k.Name]; have.AgeKey == k.Digest && t.knowsToken(have) {
 			held[i].Knows = t.bundle.Generations()
 		}
 	}
-	// A key that was mistyped as the user's own must not bar the right one.
-	changes := func(k vault.KeyRecord) bool {
-		return k.Use == vault.MemberKey || k.Use == vault.AdminKey && !t.adminsStay
-	}
-	held = held.Where(changes)
 	// An SSH key leaves when it is deleted. With a path in the home directory, it may be that of a colleague who stays.
 	if t.homeEntry() == "" || len(Leaving(t.Estate, file)) > 0 {
 		for _, o := range t.seen {
@@ -66,7 +64,30 @@ func (t *Layer) nextLedger() vault.Ledger {
 			}
 		}
 	}
-	return file.Ledger().Retire(held, wanted, t.bundle).Merge(wanted.Where(changes)...)
+	if t.bundle != nil && t.bundle.Whole() { // this rotation ends what they know
+		held = append(held, t.unknownAdmins()...)
+	}
+	members := wanted.Where(func(k vault.KeyRecord) bool { return k.Use == vault.MemberKey })
+	return file.Ledger().Retire(held, wanted, nil).Merge(append(members, file.Admins()...)...)
+}
+
+// unknownAdmins are the admins of a bundle that this checkout has never had, or has reverted.
+func (t *Layer) unknownAdmins() vault.Ledger {
+	file := t.User.Vault()
+	known := append(file.Admins(), vault.KeysOf(t.Estate)...)
+	return file.Ledger().Where(func(k vault.KeyRecord) bool {
+		here, _ := known.Find(k.Digest)
+		return k.Use == vault.AdminKey && k.State == "" && here.Use != vault.AdminKey
+	})
+}
+
+// observeLedger comes after the steps that take keys away.
+func (t *Layer) observeLedger() {
+	t.ledger = t.nextLedger()
+	if others := t.unknownAdmins().Names(); len(others) > 0 && t.Inventory.HasServers() && !t.Rotating {
+		t.pending(fmt.Sprintf("another version of %s is also encrypted to %s; %s; if you mean to shut them out, run `%s`",
+			vault.FileName, strings.Join(others, ", "), vault.Pull, rotate))
+	}
 }
 
 // Unrecorded says that keys have left or come back, and the bucket does not know yet. The team may be nil.
@@ -79,18 +100,22 @@ func (t *Layer) Unrecorded() bool {
 }
 
 // Record writes the memory, before the first step of a plan, so that a killed run has forgotten no key. With whole, the
-// file counts as applied. A failure stops no run, because the memory must never block a recovery. The team may be nil.
-func (t *Layer) Record(ctx context.Context, whole bool) error {
+// file counts as applied. A failed write stops no run, because nothing depends on the memory. The team may be nil.
+func (t *Layer) Record(ctx context.Context, p plan.Plan, whole bool) error {
 	if t == nil || t.bundle == nil {
 		return nil
 	}
-	if err := t.User.CheckLock(ctx); err != nil {
+	if err := cmp.Or(t.refuseUnchecked(p), t.User.CheckLock(ctx)); err != nil {
 		return err
 	}
-	if err := t.Memory.keep(ctx, t.ledger, whole); err != nil && ctx.Err() == nil {
+	t.remember(ctx, t.ledger, whole && !p.Empty())
+	return ctx.Err()
+}
+
+func (t *Layer) remember(ctx context.Context, keys vault.Ledger, applied bool) {
+	if err := t.Memory.keep(ctx, keys, applied); err != nil && ctx.Err() == nil {
 		t.Memory.Notice("the estate will not remember this run's keys and file: " + err.Error())
 	}
-	return ctx.Err()
 }
 
 // Notes are what a plan or a status says of the memory. differs says that the estate differs from the file. The team
@@ -109,9 +134,9 @@ func (t *Layer) Notes(differs bool) (notes []string) {
 	return notes
 }
 
-// RefuseUnchecked refuses to give rights while the bucket's memory may exist and cannot be read. The team may be nil.
-func (t *Layer) RefuseUnchecked(p plan.Plan) error {
-	if t == nil || len(p.Grants()) == 0 {
+// refuseUnchecked refuses to give rights while the bucket's memory may exist and cannot be read.
+func (t *Layer) refuseUnchecked(p plan.Plan) error {
+	if t.Restoring || len(p.Grants()) == 0 {
 		return nil
 	}
 	have := t.Memory.current()

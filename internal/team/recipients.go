@@ -2,6 +2,7 @@ package team
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,9 @@ import (
 func (t *Layer) recipients() error {
 	file := t.User.Vault()
 	turnover, err := file.Turnover()
-	if err != nil || !turnover.Due() {
+	// The header has to learn of a key that came back, or it would bar that key after the loss of the bucket.
+	readmitted := len(vault.KeysOf(t.Estate).Where(file.Former().Bars)) > 0 && len(Barred(t.Estate, file)) == 0
+	if err != nil || !turnover.Due() && !readmitted {
 		return err
 	}
 	const stays = "the secrets bundle is not encrypted to the admins of the file"
@@ -25,11 +28,9 @@ func (t *Layer) recipients() error {
 	case !file.Keeps(t.bundle):
 		t.pending(fmt.Sprintf("%s, because your key is not among them; one of the others has to run `%s`; %s", stays,
 			advice.Up(), vault.BothKeys))
-		t.adminsStay = true
 		return nil
 	case unsealable != nil:
 		t.pending(stays + ": " + unsealable.Error() + "; " + vault.SealAdvice(unsealable))
-		t.adminsStay = true
 		return nil
 	}
 	id := t.graph.AddFile(t.Estate.Name,
@@ -54,13 +55,18 @@ func (t *Layer) recipients() error {
 }
 
 // rekey writes the values first, as `secrets rekey` does.
-func (t *Layer) rekey() error {
+func (t *Layer) rekey(ctx context.Context) error {
 	b, err := t.User.Bundle()
 	if err == nil {
 		_, err = t.User.Vault().Values().Rekey(b)
 	}
+	if err == nil {
+		err = t.User.Vault().Rekey(b)
+	}
 	if err != nil {
 		return err
 	}
-	return t.User.Vault().Rekey(b)
+	file := t.User.Vault()
+	t.remember(ctx, append(file.Ledger(), file.Admins()...), false)
+	return nil
 }

@@ -40,6 +40,7 @@ type Layer struct {
 	Memory    *Memory
 	Renew     bool // credentials that expire soon are issued again
 	Rotating  bool // a rotation of the secrets has begun
+	Restoring bool // etcd is being restored, which the memory must not block
 
 	graph  *blueprint.Graph
 	live   *plan.Live
@@ -52,7 +53,6 @@ type Layer struct {
 	rotationAdvice []string            // the lines of afterwards that advise a rotation
 	knowToken      []string
 	adminLeft      bool
-	adminsStay     bool         // this user cannot encrypt the bundle to the admins of the file
 	ledger         vault.Ledger // as it is after the plan
 }
 
@@ -77,7 +77,8 @@ func (t *Layer) Observe(g *blueprint.Graph, live *plan.Live) error {
 	}
 	t.keys()
 	t.grantSSH()
-	t.ledger = t.nextLedger()
+	t.grantBindings()
+	t.observeLedger()
 	if len(t.seen) > 0 {
 		live.Steps = maps.Clone(live.Steps) // the cluster layer still reads the old map
 		maps.Copy(live.Steps, t.seen)
@@ -100,7 +101,7 @@ func (t *Layer) Apply(ctx context.Context, a plan.Action, known plan.Known) (pla
 	t.User.MarkChanged()
 	switch {
 	case a.Step.Kind == blueprint.KindRecipients:
-		return done, t.rekey()
+		return done, t.rekey(ctx)
 	case a.Op == plan.Delete:
 		done.Status = "removed"
 		return done, t.User.Vault().People().Remove(a.Step.Name)

@@ -46,9 +46,12 @@ func (f File) bundleNote() note {
 // Admins are the keys to which the bundle is encrypted now, if it tells.
 func (f File) Admins() Ledger { return adminRecords(f.bundleNote().Holders) }
 
+// Former are the keys that had left, or had come back, when the bundle was written.
+func (f File) Former() Ledger { return f.bundleNote().Former }
+
 // Ledger is all that is known of the estate's keys.
 func (f File) Ledger() Ledger {
-	own := f.bundleNote().Former
+	own := f.Former()
 	if f.Recall == nil {
 		return own
 	}

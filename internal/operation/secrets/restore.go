@@ -78,7 +78,8 @@ func source(s *session.Session, from string) ([]*store.Shelf, error) {
 		own, err := ownStore(s)
 		return []*store.Shelf{own}, err
 	}
-	return nil, outcome.Refuse("nothing was restored", fmt.Sprintf("--from does not know %s", from), "write "+FromStore+" or "+FromReplica)
+	return nil, outcome.Refuse("nothing was restored", fmt.Sprintf("--from does not know %s", from),
+		"write "+FromStore+" or "+FromReplica)
 }
 
 // otherSource adds to an error about one store that the copy in the other one can be used.

@@ -101,7 +101,7 @@ func (r *revocation) propose(ctx context.Context, v *operation.Survey) (*operati
 
 func (r *revocation) apply(ctx context.Context, v *operation.Survey, report operation.Report) error {
 	r.tried = true
-	if err := cmp.Or(r.session.BeforeChange(ctx), v.Team.Record(ctx, false)); err != nil {
+	if err := cmp.Or(r.session.BeforeChange(ctx), v.Team.Record(ctx, r.steps, false)); err != nil {
 		return err
 	}
 	steps := r.steps
@@ -111,11 +111,20 @@ func (r *revocation) apply(ctx context.Context, v *operation.Survey, report oper
 		// A person's file stays until their bindings are gone, so that the next run begins here again.
 		steps = steps.Only(func(a plan.Action) bool { return a.Step.Kind != blueprint.KindCredentials })
 	}
-	if err := r.converger.Apply(ctx, v, steps, report); err != nil || failure != nil {
+	if err := r.converger.Apply(ctx, v, steps, report); err != nil {
 		return err
 	}
-	r.people = v.Team.Unremoved()
-	return nil
+	if failure == nil {
+		r.people = v.Team.Unremoved()
+	}
+	if !team.Rekeys(steps) {
+		return nil
+	}
+	copies, err := r.converger.Target.Copies(ctx) // now, because a dead node may block the rest of the run
+	if err != nil {
+		return err
+	}
+	return copies.Keep(ctx)
 }
 
 func (r *revocation) revokeBindings(ctx context.Context, v *operation.Survey) error {
