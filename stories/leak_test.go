@@ -25,7 +25,9 @@ import (
 func TestNoSecretLeaks(t *testing.T) {
 	t.Parallel()
 	kubectl := program.Need(t, "kubectl")
-	p, e := performOn(t, withReplica(t, plain(t)))
+	p, e := performOn(t, changed(t, withReplica(t, plain(t)), func(text []byte) []byte {
+		return bytes.Replace(text, []byte("count: 3"), []byte(tier.Pick("count: 1", "count: 1", "count: 3")), 1)
+	}))
 	secrets := append(bundleSecrets(t, p), vault.NewSecret(p.Access.ElsewhereSecret), vault.NewSecret(patchSecret))
 	keys := keysInVariables(t, p)
 	pages := t.TempDir()

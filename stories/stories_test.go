@@ -22,7 +22,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"bastide/internal/cli"
-	"bastide/internal/operation/probe"
+	accountprobe "bastide/internal/operation/probe"
 	"bastide/internal/sim/pod"
 	"bastide/internal/sim/podnetwork"
 	"bastide/internal/sim/program"
@@ -37,10 +37,10 @@ var update = flag.Bool("update", false, "rewrite the expected output in the scri
 var bastide string
 
 func TestMain(m *testing.M) {
+	talostest.QuickKeys()
 	name := filepath.Base(os.Args[0])
 	// Real nodes start the binary under the names of the programs that it plays there.
 	if slices.Contains(slices.Concat([]string{"bastide", "kubelet", "flanneld", "flannel"}, podnetwork.CiliumPrograms, pod.Names()), name) {
-		talostest.QuickKeys()
 		shortenWaits()
 		os.Exit(cli.Process())
 	}
@@ -69,7 +69,7 @@ func shortenWaits() {
 	if !tier.Soak {
 		talos.DefaultLimits.Steady = time.Second
 		talos.DefaultLimits.Settle = time.Second
-		probe.DefaultLate = 2 * time.Second
+		accountprobe.DefaultLate = 2 * time.Second
 	}
 }
 
@@ -181,6 +181,7 @@ func setup(env *testscript.Env) error {
 	env.Setenv("NODES", nodes())
 	env.Setenv("BASTIDE_TOOLS", tools)
 	env.Setenv("GOGC", os.Getenv("GOGC"))
+	env.Setenv("GOMAXPROCS", os.Getenv("GOMAXPROCS"))
 	env.Setenv("NO_COLOR", "1")
 	env.Setenv("LANG", "C.UTF-8")
 	return nil

@@ -23,7 +23,8 @@ functions() {
 scenes() {
 	local file
 	for file in "stories/testdata/scenes/$2"/*.txtar; do
-		echo "^$1\$/^$(basename "$file" .txtar)\$"
+		file=${file##*/}
+		echo "^$1\$/^${file%.txtar}\$"
 	done
 }
 

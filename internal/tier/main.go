@@ -2,6 +2,7 @@ package tier
 
 import (
 	"flag"
+	"os"
 	"runtime/debug"
 	"testing"
 )
@@ -11,6 +12,12 @@ import (
 func Run(m *testing.M) int {
 	if !flag.Parsed() {
 		if err := flag.Set("test.parallel", "8"); err != nil {
+			panic(err)
+		}
+	}
+	if !Soak {
+		// Dozens of programs share the cores, and their idle threads would spin. This affects only child processes.
+		if err := os.Setenv("GOMAXPROCS", "1"); err != nil {
 			panic(err)
 		}
 	}

@@ -28,7 +28,7 @@ func (n *node) launch(argv, env []string, log *console) (*child, error) {
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + n.runDir, "TMPDIR=" + os.TempDir(),
-		"GOGC=" + os.Getenv("GOGC")}, env...)
+		"GOGC=" + os.Getenv("GOGC"), "GOMAXPROCS=" + os.Getenv("GOMAXPROCS")}, env...)
 	cmd.Dir = n.runDir
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.WaitDelay = gracefulStop
