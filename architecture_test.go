@@ -73,7 +73,7 @@ var house = map[string]room{
 	"talos/config": {[]string{"secretref", "estate/cilium", "estate/firewall", "estate/component", "plan/blueprint", "plan", "estate",
 		"outcome", "vault"},
 		"a machine configuration follows from the file, the secrets and a few addresses; it must not be able to ask a node"},
-	"plan/run": {[]string{"plan/blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
+	"plan/run": {[]string{"estate", "plan/blueprint", "plan", "outcome"}, "it walks any plan with any executor"},
 	"rehearsal/supply": {[]string{"image/fetch", "image/format", "outcome", "outcome/trace", "sim/program"},
 		"it gets programs for the simulated region, and knows no estate"},
 	"image/factory": {

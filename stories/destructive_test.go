@@ -216,3 +216,22 @@ func withoutConditions(line string) (command string, may, surely bool) {
 		line = line[len(m[0]):]
 	}
 }
+
+// A new command that changes an estate has to show what it does while a worker is dead.
+func TestEveryChangingCommandMeetsADeadWorker(t *testing.T) {
+	const scene = soakScenes + "/dead-worker.txtar"
+	text, err := os.ReadFile(scene)
+	succeeds(t, err)
+	commands := slices.Concat(destructive, []string{"verify"})
+	for reason, names := range harmless {
+		if strings.HasPrefix(reason, "they change") {
+			commands = append(commands, names...)
+		}
+	}
+	for _, entry := range commands {
+		name, _, _ := strings.Cut(entry, " --")
+		if !regexp.MustCompile(`(?m)^(ends \d|exec) bastide ` + name + ` `).Match(text) {
+			t.Errorf("%s does not run bastide %s", scene, name)
+		}
+	}
+}

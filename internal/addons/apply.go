@@ -285,6 +285,9 @@ func (r *rollout) ready(ctx context.Context, o *kube.Object) error {
 	if text == "" {
 		return nil
 	}
+	if done, err := kube.RollOutWithout(ctx, r.api, have, r.Dead); done || err != nil {
+		return err
+	}
 	if cause := reason.Of(ctx, r.api, have); cause != "" {
 		text += "; " + r.hidden(o, have).From(cause) + r.podSecurityAdvice(o, cause)
 	}

@@ -33,6 +33,8 @@ type Layer struct {
 	RollProxy func(ctx context.Context, say func(text string)) error
 	// Reader says that the user has no secrets bundle, and that API is a reader's.
 	Reader bool
+	// Dead are the workers on which a DaemonSet need not run.
+	Dead []string
 
 	ahead    *earlyReading // see Begin
 	starting atomic.Int32  // how many rollouts wait for their programs

@@ -13,6 +13,7 @@ import (
 type Node struct {
 	Name           string
 	Ready          bool
+	Silent         bool   // Kubernetes has stopped hearing from its kubelet
 	Why            string // why it is not Ready, in the kubelet's words
 	Pressure       string // what it lacks, such as disk; it then takes no new pods
 	InternalIPs    []string
@@ -36,6 +37,7 @@ func NodeOf(item core.Node) Node {
 		switch {
 		case cond.Type == core.NodeReady:
 			n.Ready = cond.Status == core.ConditionTrue
+			n.Silent = cond.Status == core.ConditionUnknown
 			n.Why = strings.TrimSpace(cond.Reason + ": " + cond.Message)
 		case strings.HasSuffix(string(cond.Type), "Pressure") && cond.Status == core.ConditionTrue:
 			n.Pressure = string(cond.Type)

@@ -19,6 +19,7 @@ type Observed struct {
 	Zone    string
 	Status  string        // the provider's own word
 	Settled bool          // false while Status is on its way to another
+	Dead    bool          // of a worker that is removed: its kubelet is silent
 	Owner   string        // who manages it, if that is not bastide
 	Broken  string        // why it can never become what is wanted (status error, locked); empty when it can
 	Remedy  advice.Advice // what a person can do about that, where more than the file's change helps

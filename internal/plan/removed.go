@@ -34,11 +34,17 @@ func removals(g *blueprint.Graph, live Live, others []string) []Action {
 	for i, n := range gone {
 		id := blueprint.ID(blueprint.KindRemovedNode, n.Node)
 		s := blueprint.Step{ID: id, Kind: blueprint.KindRemovedNode, Name: n.Node, Node: n.Node, Spec: n, Needs: slices.Clone(last)}
-		if i > 0 && gone[i-1].Pool == n.Pool {
-			s.Needs = append(s.Needs, out[i-1].Step.ID)
+		for j := i - 1; j >= 0 && gone[j].Pool == n.Pool; j-- {
+			s.Needs = append(s.Needs, out[j].Step.ID)
+			if !live.Steps[out[j].Step.ID].Dead { // that one waits for those before it
+				break
+			}
 		}
 		a := removal(s, n, live.Steps[id])
 		a.After = others
+		if live.Steps[id].Dead { // it goes at once, because other steps may wait for the pods that it holds
+			a.Step.Needs, a.After = nil, nil
+		}
 		if n.Votes() && n.Runs() && a.Op == Delete && g.Voters() < fewestVoters {
 			a.Op, a.Disruption, a.Reason = Refuse, None, fmt.Sprintf("with fewer than %d control plane nodes, etcd could not lose any", fewestVoters)
 			a.Remedy = advice.Sayf("write controlPlane.count: %d, or keep the present number", fewestVoters)

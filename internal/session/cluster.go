@@ -79,6 +79,7 @@ func (s *Session) surveyCluster(ctx context.Context, v *Survey) error {
 		v.WrongCluster, err = err, nil
 	}
 	v.Etcd = v.Cluster.Observed()
+	v.AddOns.Dead = v.Cluster.Dead
 	return err
 }
 
@@ -112,7 +113,8 @@ func (s *Session) clusterBy(dial talos.Dialer, v *Survey, bundle *vault.Bundle) 
 	o := talos.Options{Estate: v.Estate, Bundle: bundle, Graph: v.Graph, Dial: dial, Note: s.config.Note,
 		Step:    s.config.Step,
 		Command: v.Request.Command, Recovery: v.Request.Recovery, Quorum: s.config.Quorum, Limits: v.Request.Limits,
-		Checks: v.Request.Checks, Edge: v.Cloud, Warn: s.Warn}
+		Checks: v.Request.Checks, Edge: v.Cloud, Warn: s.Warn,
+		SkipDead: v.Request.SkipDead, Silences: &s.silences, Changed: s.Wrote()}
 	o.Limits.Patience = cmp.Or(o.Limits.Patience, s.config.Patience)
 	if v.Reader != nil {
 		o.Reader = &talos.Reader{Identity: v.Reader, WithoutTalos: v.WithoutTalos(), ClockAhead: s.Clock.Ahead()}

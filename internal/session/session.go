@@ -20,6 +20,7 @@ import (
 	"bastide/internal/session/quote"
 	"bastide/internal/session/values"
 	"bastide/internal/store"
+	"bastide/internal/talos"
 	"bastide/internal/talos/quorum"
 	"bastide/internal/team"
 	"bastide/internal/vault"
@@ -77,6 +78,8 @@ type Session struct {
 
 	reading sync.Map     // a lock for each of keys, while it is read
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
+
+	silences talos.Silences
 
 	opening sync.Mutex
 	cloud   *scaleway.Cloud

@@ -39,6 +39,7 @@ type Request struct {
 	Reached  func(*Survey)   // is called when the way to the nodes is open, and must not wait; optional
 	Strict   bool            // the caller refuses secrets that are not set, so they need no warning
 	Renew    bool            // people's credentials that expire soon are issued again; a person has to commit them
+	SkipDead bool            // dead workers are left out of the plan
 	Image    bool            // read the image even if nothing needs it
 	Replace  []string        // nodes that are created again, so they get the file's zone and type
 	Expires  time.Time       // a new deadline

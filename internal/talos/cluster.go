@@ -91,6 +91,12 @@ type Options struct {
 	Checks bool
 	// Quorum receives each answer of etcd, from several goroutines; optional.
 	Quorum func(quorum.Reading)
+	// SkipDead leaves dead workers out of the plan. Otherwise their steps are unknown.
+	SkipDead bool
+	// Silences are shared by the surveys of one command; optional.
+	Silences *Silences
+	// Changed says that the command may have started servers, so a worker that Kubernetes has lost may be booting.
+	Changed bool
 }
 
 // Cluster is the estate's nodes and what runs on them.
@@ -98,6 +104,7 @@ type Cluster struct {
 	Installers Installers        // what the nodes would be upgraded from, when they were observed
 	Drainer    *workload.Drainer // moves the pods of a node before it reboots or goes
 	Edge       edge.Router       // leads visitors away from a node before it reboots or goes
+	Dead       DeadWorkers       // by the last Observe, with Options.SkipDead
 
 	estate   *estate.Estate
 	nodes    []estate.Node
@@ -114,6 +121,9 @@ type Cluster struct {
 	quorum   func(quorum.Reading)
 	recovery *Recovery
 	checks   bool
+	skipDead bool
+	changed  bool
+	silences *Silences
 	holders  []estate.Node // control plane nodes that answered when a restore was planned
 	cloud    plan.Live     // as it was last read; see Place
 	observed Seen          // by the last Observe
@@ -154,7 +164,7 @@ func New(o Options) (*Cluster, error) {
 		estate: o.Estate, nodes: o.Estate.Nodes(), bundle: o.Bundle, reader: o.Reader, renderer: renderer,
 		addresses: config.AddressesOf(o.Graph, o.Estate, netip.Addr{}), dial: o.Dial, limits: o.Limits.withDefaults(),
 		note: o.Note, noteStep: o.Step, command: o.Command, rotation: o.Rotation, recovery: o.Recovery, quorum: o.Quorum,
-		warn: o.Warn, checks: o.Checks,
+		warn: o.Warn, checks: o.Checks, skipDead: o.SkipDead, changed: o.Changed, silences: o.Silences,
 	}
 	c.Drainer = c.newDrainer()
 	c.Edge = c.newRouter(o.Edge, o.Graph)

@@ -44,6 +44,10 @@ func (c *Cluster) drainToRemove(ctx context.Context, node string, say func(text 
 	if why := c.indispensable(k, EtcdHealth{}); why != "" {
 		return outcome.Refuse(node+" was not removed", why, "add it to the file again")
 	}
+	if isDead(ctx, c, k) { // no budget can protect its pods, and they can move only when it is gone
+		say("not drained, because neither its kubelet nor Talos answers")
+		return nil
+	}
 	return c.Drainer.Drain(ctx, api, k, say)
 }
 

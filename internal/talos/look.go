@@ -108,6 +108,11 @@ func (c *Cluster) Look(ctx context.Context, cloud plan.Live) Seen {
 		return Seen{sights: sights, health: health} // without etcd there is no Kubernetes API to wait for
 	}
 	seen := Seen{sights, health, <-known, !led}
+	if slices.ContainsFunc(sights, func(s sight) bool { return s.silent() && s.looks > 1 }) {
+		if now, err := c.KubernetesNodes(ctx); err == nil { // Kubernetes may have noticed it during the wait
+			seen.known = now
+		}
+	}
 	c.lookAgain(ctx, seen)
 	return seen
 }
@@ -189,7 +194,8 @@ func goesOff(cloud plan.Live, n estate.Node) bool {
 // lookLong holds a slot while it asks and none while it waits, so that nodes that do not answer
 // do not block the others.
 func (c *Cluster) lookLong(ctx context.Context, s *sight, slots chan struct{}) {
-	_ = c.until(ctx, c.limits.Patience, func(ctx context.Context) error {
+	begun := time.Now()
+	_ = c.until(ctx, c.silences.patience(s.node.Name, c.limits.Patience), func(ctx context.Context) error {
 		slots <- struct{}{}
 		c.look(ctx, s)
 		<-slots
@@ -200,6 +206,11 @@ func (c *Cluster) lookLong(ctx context.Context, s *sight, slots chan struct{}) {
 		case s.contact.state == Unreachable:
 			if s.contact.hopeless == nil { // else nothing is waited for
 				c.note(s.node.Name, "its Talos API does not answer: "+s.contact.why)
+			}
+			if !c.changed && s.node.Role == estate.RoleWorker && time.Since(begun) > Defaults().Patience {
+				if known, _ := c.KubernetesNodes(ctx); s.dead(known) {
+					return errStop
+				}
 			}
 			return s.contact.hopeless
 		case s.contact.state == Refusing && (s.joined || s.node.Role == estate.RoleControlPlane):

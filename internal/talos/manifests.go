@@ -282,6 +282,9 @@ func (c *Cluster) rolledOut(ctx context.Context, api *kube.Client, o manifested)
 		if state.Status == status.CurrentStatus {
 			return errStop
 		}
+		if done, _ := kube.RollOutWithout(ctx, api, have, c.Dead); done { // after an error, the next look tries again
+			return errStop
+		}
 		last = and(state.Message, reason.Of(ctx, api, have))
 		c.note(o.GetName(), last)
 		return nil

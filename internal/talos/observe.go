@@ -41,6 +41,11 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 	}
 	seen := <-looked
 	c.observed = seen
+	dead := deadWorkers(seen, c.recovery != nil)
+	c.silences.note(seen.sights, dead, c.limits.Patience)
+	if c.skipDead {
+		c.Dead = dead
+	}
 	warnings = append(warnings, c.assumeConfigurations(seen)...)
 	live, err := c.interpret(ctx, g, cloud, seen)
 	live.Warnings = warnings
@@ -48,6 +53,7 @@ func (c *Cluster) Observe(ctx context.Context, g *blueprint.Graph, cloud plan.Li
 		return live, err
 	}
 	live.Pending = append(c.pending(g, seen), c.otherVolumes(seen)...)
+	c.Dead.leaveOut(g, &live)
 	c.observeForm(&live, g, seen)
 	c.observeManifests(ctx, &live, g, seen, manifests)
 	c.observeStakes(ctx, &live, g, cloud, seen)

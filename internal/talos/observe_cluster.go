@@ -98,6 +98,6 @@ func (c *Cluster) observeKubernetes(live *plan.Live, known []kube.Node, sights [
 	if left := c.Drainer.LeftCordoned(known); len(left) > 0 {
 		o.Why = "an interrupted run left " + strings.Join(left, ", ") + " cordoned; up uncordons it"
 	}
-	c.observeLabels(&o, known)
+	c.observeLabels(&o, slices.DeleteFunc(known, func(k kube.Node) bool { return c.Dead.Has(k.Name) }))
 	live.Steps[id] = o
 }

@@ -56,7 +56,8 @@ func (c *Cluster) Reboot(ctx context.Context, name string, say func(text string)
 	boot, err := s.bootID(ctx)
 	if err != nil {
 		return outcome.CannotTell(name+" was not rebooted", "its Talos API does not answer",
-			"if it is broken, replace it with `bastide node replace`").Because(err)
+			advice.Sayf("if it is broken, replace it with `%s`",
+				advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
 	h := c.EtcdHealth(ctx)
 	switch repairs, err := c.withoutDrain(h, name, "rebooted"); {

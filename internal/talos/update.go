@@ -74,7 +74,17 @@ func (c *Cluster) updateInLane(ctx context.Context, s *session, m *machineStep, 
 	if c.limits.Try > 0 {
 		o = m.onTrial(ctx, s, o)
 	}
-	return o.run(ctx)
+	unmark := func() {}
+	change := o.change
+	o.change = func() error {
+		unmark = markChanging(ctx, c, m.node)
+		return change()
+	}
+	if err := o.run(ctx); err != nil {
+		return err
+	}
+	unmark()
+	return nil
 }
 
 // chooseMode finds out how to apply a change, and which boot the node runs. A node without a

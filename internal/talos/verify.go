@@ -87,11 +87,16 @@ func (c *Cluster) verify(ctx context.Context, gateway netip.Addr, off []string, 
 		if seen != nil {
 			before = &seen.sights[i]
 		}
-		verifiers[i].all(ctx, slices.Contains(off, c.nodes[i].Name), before)
+		if !c.Dead.Has(c.nodes[i].Name) {
+			verifiers[i].all(ctx, slices.Contains(off, c.nodes[i].Name), before)
+		}
 	})
 	others.Wait()
 	var checks []Check
 	for _, v := range verifiers {
+		if c.Dead.Has(v.node.Name) { // Behind names it
+			continue
+		}
 		v.kubernetes(kube, kubeErr)
 		if v.node.Role == estate.RoleControlPlane {
 			v.etcd(health)

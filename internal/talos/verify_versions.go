@@ -61,5 +61,5 @@ func (c *Cluster) Behind(checks []Check, upgrade bool) (lines []string) {
 		}
 		lines = append(lines, line)
 	}
-	return lines
+	return append(lines, c.Dead.lines()...)
 }

@@ -24,7 +24,7 @@ func (c *Cluster) passWorker(ctx context.Context, n estate.Node) error {
 	look.once.Do(func() {
 		var settled []estate.Node
 		for _, other := range c.nodes {
-			if !c.roll.all[other.Name] && !other.Frozen {
+			if !c.roll.all[other.Name] && !other.Frozen && !c.Dead.Has(other.Name) {
 				settled = append(settled, other)
 			}
 		}

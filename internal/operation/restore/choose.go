@@ -245,14 +245,14 @@ func (r *restore) noteIntent(ctx context.Context) error {
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.
 func (r *restore) request() session.Request {
 	if r.cameBack {
-		return session.Request{}
+		return session.Request{SkipDead: true}
 	}
 	d := cmp.Or(r.source, &Data{recovery: talos.Recovery{Snapshot: "the newest data"}}) // of a member, once that is saved
 	var limits talos.Limits
 	if len(r.Lost) > 0 { // the user has waited for them already
 		limits.Patience = talos.Defaults().Patience
 	}
-	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside,
+	return session.Request{Limits: limits, Recovery: &d.recovery, Flannel: d.flannel, Replace: r.aside, SkipDead: true,
 		Amend: func(v *session.Survey) error {
 			v.Graph.Restore(d.recovery.Snapshot)
 			v.Live = v.Live.Without(v.Graph, r.aside)

@@ -106,7 +106,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	})
 	guards := guard.Ask(ctx, u.session)
 	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
-		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks})
+		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
 	var refused error
 	u.guards, refused = guards()
 	if err != nil || refused != nil {
@@ -228,7 +228,7 @@ func (u *up) resume() string {
 // version of the environment, for a reader; it is optional.
 func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
 	guards := guard.Ask(ctx, e.Session)
-	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, Amend: withBase(e.Session, base)})
+	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})
 	changes, refused := guards()
 	if err != nil || refused != nil {
 		return plan.Plan{}, cmp.Or(refused, err)

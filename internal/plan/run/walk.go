@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
@@ -148,9 +149,14 @@ type result struct {
 
 // Blocked returns an error if a plan cannot be carried out.
 func Blocked(p plan.Plan) error {
-	for _, a := range p.Having(plan.Unknown) {
-		return outcome.CannotTell("could not read the state of "+a.Step.ID, a.Reason,
-			"make sure that you can reach it, then run the command again")
+	if unknown := p.Having(plan.Unknown); len(unknown) > 0 {
+		a := unknown[0]
+		do := advice.Say("make sure that you can reach it, then run the command again")
+		if a.Step.Turns.Role == estate.RoleWorker {
+			do = do.And(advice.Sayf("if the node is dead, first run `%s`",
+				advice.Bastide("node", "replace", advice.Env, a.Step.Node)))
+		}
+		return outcome.CannotTell("could not read the state of "+a.Step.ID, a.Reason, do)
 	}
 	var all []error
 	said := map[blueprint.Layer]bool{} // the steps of a layer mostly have one cause, except add-ons

@@ -1,0 +1,144 @@
+package talos
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+)
+
+// Silences remembers for which nodes a command has waited in vain, over all its surveys. It may be nil.
+type Silences struct {
+	limits sync.Map // by node: how long a later survey waits at most
+}
+
+// patience is how long a survey waits for a node.
+func (s *Silences) patience(node string, usual time.Duration) time.Duration {
+	if s == nil {
+		return usual
+	}
+	if limit, waited := s.limits.Load(node); waited {
+		return min(usual, limit.(time.Duration))
+	}
+	return usual
+}
+
+// note takes the result of a survey that waited so long. A dead worker is asked only once from then on. Another silent
+// node keeps the short default wait, because the run may have repaired the way to it.
+func (s *Silences) note(sights []sight, dead []string, patience time.Duration) {
+	for _, seen := range sights {
+		switch {
+		case s == nil:
+		case !seen.silent():
+			s.limits.Delete(seen.node.Name)
+		case slices.Contains(dead, seen.node.Name):
+			s.limits.Store(seen.node.Name, time.Nanosecond)
+		case patience >= Defaults().Patience:
+			s.limits.Store(seen.node.Name, Defaults().Patience)
+		}
+	}
+}
+
+// silent says that the server runs and the way to it is open, and that Talos does not answer.
+func (s sight) silent() bool {
+	return s.powered && s.contact.state == Unreachable && s.contact.hopeless == nil
+}
+
+// dead says that neither Talos nor the kubelet of a worker answers. A worker that fell silent while bastide changed it
+// does not count: the same change could cost the next worker too.
+func (s sight) dead(known []kube.Node) bool {
+	return s.node.Role == estate.RoleWorker && s.silent() && slices.ContainsFunc(known, func(k kube.Node) bool {
+		return k.Name == s.node.Name && k.Silent && !k.CordonedHere() && k.Object.Annotations[changing] == ""
+	})
+}
+
+// changing is an annotation of a worker's Node, from before it gets a configuration until it works with it.
+const changing = "bastide/changing"
+
+// markChanging sets that annotation, and returns the function that removes it. Errors do not count, because the change
+// may be the repair of Kubernetes.
+func markChanging(ctx context.Context, c *Cluster, n estate.Node) (unmark func()) {
+	joined := slices.ContainsFunc(c.observed.known, func(k kube.Node) bool { return k.Name == n.Name })
+	set := func(value *string) {
+		if n.Role != estate.RoleWorker || !joined {
+			return
+		}
+		if api, err := c.Kubernetes(); err == nil {
+			defer api.Close()
+			_ = api.Patch(ctx, "/api/v1/nodes/"+n.Name,
+				map[string]map[string]map[string]*string{"metadata": {"annotations": {changing: value}}})
+		}
+	}
+	set(new("yes"))
+	return func() { set(nil) }
+}
+
+// DeadWorkers are the names of the workers that a run goes on without.
+type DeadWorkers []string
+
+// deadWorkers finds them. In a restore, what Kubernetes says is missing or old, so Talos alone decides.
+func deadWorkers(seen Seen, restoring bool) (dead DeadWorkers) {
+	for _, s := range seen.sights {
+		if s.dead(seen.known) || restoring && s.node.Role == estate.RoleWorker && s.silent() {
+			dead = append(dead, s.node.Name)
+		}
+	}
+	return dead
+}
+
+// Has says whether a node is one of them.
+func (d DeadWorkers) Has(node string) bool { return slices.Contains(d, node) }
+
+// leaveOut keeps a plan from configuring them, and from waiting until they are Ready.
+func (d DeadWorkers) leaveOut(g *blueprint.Graph, live *plan.Live) {
+	if len(d) == 0 {
+		return
+	}
+	for _, step := range g.Steps {
+		if nodes, is := step.Spec.(blueprint.KubernetesNodes); is {
+			nodes.Ready = slices.DeleteFunc(slices.Clone(nodes.Ready), d.Has)
+			step.Spec = nodes
+			g.Replace(step)
+		} else if step.Kind == blueprint.KindMachine && d.Has(step.Node) {
+			step.Turns.Frozen = true
+			g.Replace(step)
+		}
+	}
+	live.Pending = append(live.Pending, d.lines()...)
+}
+
+func (d DeadWorkers) lines() (out []string) {
+	for _, node := range d {
+		out = append(out, advice.Sayf("%s does not answer, so it is left out; replace it with `%s`, or run `%s` when it "+
+			"is back", node, advice.Bastide("node", "replace", advice.Env).With(d...), advice.Up()).Text)
+	}
+	return out
+}
+
+// isDead asks a node that is about to be deleted, and may have left the file. If only its kubelet is silent, its pods
+// may still serve.
+func isDead(ctx context.Context, c *Cluster, k kube.Node) bool {
+	if !k.Silent || len(k.InternalIPs) == 0 {
+		return false
+	}
+	address, err := netip.ParseAddr(k.InternalIPs[0])
+	if err != nil {
+		return false
+	}
+	s, err := c.admit(address, nil)
+	if err != nil {
+		return false
+	}
+	defer s.close()
+	_, err = s.version(ctx)
+	return ctx.Err() == nil && (code(err) == codes.Unavailable || code(err) == codes.DeadlineExceeded)
+}
