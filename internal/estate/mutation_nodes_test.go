@@ -100,6 +100,8 @@ var nodeMutations = []mutation{
 	{"pools[0].disk.size", "6GB", ""},
 	{"pools[0].disk.iops", "15001", ""},
 	{"pools[0].taints", "[{effect: NoSchedule}]", "pools[0].taints[0].key"},
+	{"pools[0].taints", "[{key: a, effect: NoExecute, startup: true}]", "-"},
+	{"pools[0].taints", "[{key: a, effect: NoExecute, startup: once}]", "pools[0].taints[0].startup"},
 	{"pools[0].taints", "[{key: a}]", "pools[0].taints[0].effect"},
 	{"pools[0].taints", "[{key: a, effect: noschedule}]", "-"},
 	{"pools[0].taints", "[{key: a/b/c, effect: NoExecute}]", "pools[0].taints[0].key"},

@@ -30,7 +30,8 @@ type Node struct {
 	Ephemeral *Disk
 	Metal     *Metal // nil for Instances
 	Labels    map[string]string
-	Taints    []Taint
+	Taints    []Taint // that it always has
+	Startup   []Taint // that it gets only when it joins
 
 	Extensions []string // those that its pool adds to talos.extensions
 
@@ -56,7 +57,8 @@ func (e *Estate) worker(p Pool, i int) Node {
 	return e.placed(p.Zones, Node{
 		Name: e.NodeName(p.Name, i), Role: RoleWorker, Pool: p.Name, Index: i,
 		Type: p.Type, Disk: p.Disk, Ephemeral: p.Ephemeral, Metal: p.Metal,
-		Labels: withExtensionLabels(e.withTenantLabel(p), p.Extensions), Taints: p.Taints, Extensions: p.Extensions,
+		Labels: withExtensionLabels(e.withTenantLabel(p), p.Extensions), Extensions: p.Extensions,
+		Taints: p.lastingTaints(), Startup: p.startupTaints(),
 		MaxUnavailable: e.atOnce(p), Canary: p.Canary, Extra: i > p.Count,
 	})
 }

@@ -13,7 +13,7 @@ func (e *Estate) ProxyApart() bool {
 		return false
 	}
 	return e.ControlPlane.Workloads ||
-		slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.Taints) == 0 })
+		slices.ContainsFunc(e.poolsWithoutTenants(), func(p Pool) bool { return len(p.lastingTaints()) == 0 })
 }
 
 // ProxyNodes counts the nodes on which the proxy of a private estate can run, without those that the autoscaler
@@ -41,7 +41,7 @@ func (e *Estate) poolsWithoutTenants() []Pool {
 
 // keepsPodsAway says whether a pool's taints keep ordinary pods away.
 func (p Pool) keepsPodsAway() bool {
-	return slices.ContainsFunc(p.Taints, func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
+	return slices.ContainsFunc(p.lastingTaints(), func(t Taint) bool { return t.Effect != "PreferNoSchedule" })
 }
 
 // taintWarnings warns of a tenants' pool without a taint that keeps other pods away, if those pods have somewhere

@@ -332,6 +332,8 @@ type Taint struct {
 	Key    string `yaml:"key" estate:"required,example=dedicated"`     // such as dedicated, or a domain and a name
 	Value  string `yaml:"value"`                                       // may be left out
 	Effect string `yaml:"effect" estate:"required,example=NoSchedule"` // NoSchedule, PreferNoSchedule, NoExecute
+
+	Startup bool `yaml:"startup"` // a controller removes it, so a node gets it only when it joins
 }
 
 // Size is a number of bytes, written as 20GB (decimal) or 20GiB.

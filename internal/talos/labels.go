@@ -54,6 +54,9 @@ func (c *Cluster) relabelling(k kube.Node) relabelling {
 			taints[t.Key] = config.Taint(estate.Taint{Value: t.Value, Effect: string(t.Effect)})
 		}
 	}
+	maps.DeleteFunc(want.Taints, func(key, _ string) bool { // a patch can name a start-up taint
+		return taints[key] == "" && estate.Taint{Key: key}.IsStartup()
+	})
 	r.labels = r.compare("label", constants.AnnotationOwnedLabels, k.Object.Labels, want.Labels)
 	maps.Copy(back, r.labels)
 	r.labels = back

@@ -75,10 +75,9 @@ func (r *Renderer) hosts(a Addresses) []documents.Document {
 }
 
 func (r *Renderer) shapeMachine(m *v1alpha1.MachineConfig, n estate.Node) {
-	k := r.estate.Kubernetes.Kubelet
 	m.MachineKubelet.KubeletNodeIP = &v1alpha1.KubeletNodeIPConfig{KubeletNodeIPValidSubnets: []string{r.estate.NodeRange().String()}}
 	m.MachineKubelet.KubeletExtraArgs = r.kubeletArgs()
-	m.MachineKubelet.KubeletExtraConfig = meta.Unstructured{Object: k.ExtraConfig}
+	m.MachineKubelet.KubeletExtraConfig = r.kubeletConfig(n)
 	r.mark(n, &m.MachineNodeLabels, &m.MachineNodeTaints)
 	if r.runsGVisor(n) {
 		m.MachineSysctls = gvisorNeeds

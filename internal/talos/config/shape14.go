@@ -32,7 +32,7 @@ func (r *Renderer) shapeDocuments(docs []documents.Document, n estate.Node) []do
 			r.shapeNode(doc, n)
 		case *k8s.KubeletConfigV1Alpha1:
 			doc.KubeletArgs = r.kubeletArgs()
-			doc.KubeletConfig = meta.Unstructured{Object: k.Kubelet.ExtraConfig}
+			doc.KubeletConfig = r.kubeletConfig(n)
 		case *k8s.KubeAPIServerConfigV1Alpha1:
 			doc.PodArgs = args(k.APIServer.ExtraArgs)
 		case *k8s.KubeAuthenticationConfigV1Alpha1:
