@@ -10,12 +10,21 @@ import (
 // is off loses none.
 type Keep struct{ Last, Daily, Weekly int }
 
-// Outdated are the snapshots that may be deleted. Those that restores took have places of their own, so that
-// they never cost a backup.
+// Outdated are the snapshots that may be deleted. Scheduled ones, those that were taken on purpose, and those that
+// restores took each have places of their own, so that no kind pushes out another.
 func Outdated(all []Snapshot, keep Keep) []Snapshot {
-	backups := slices.DeleteFunc(slices.Clone(all), Snapshot.ofRestore)
-	saved := slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.ofRestore() })
-	return append(keep.outdated(backups), keep.outdated(saved)...)
+	var scheduled, requested, saved []Snapshot
+	for _, s := range all {
+		switch {
+		case s.ofRestore():
+			saved = append(saved, s)
+		case s.By == TakenByCommand || s.By == TakenByDestroy:
+			requested = append(requested, s)
+		default:
+			scheduled = append(scheduled, s)
+		}
+	}
+	return slices.Concat(keep.outdated(scheduled), keep.outdated(requested), keep.outdated(saved))
 }
 
 // outdated is Outdated for one kind. A snapshot that was never checked may be damaged, so it counts among all of

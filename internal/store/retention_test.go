@@ -94,3 +94,18 @@ func TestRetentionWithinASecond(t *testing.T) {
 		t.Errorf("deletes %+v", gone)
 	}
 }
+
+func TestScheduledSnapshotsPushOutNoRequestedOne(t *testing.T) {
+	var all []Snapshot
+	for i, by := range []string{TakenByCommand, TakenByDestroy, TakenByCommand, TakenBySchedule, TakenInstead, TakenBySchedule} {
+		at := time.Date(2026, 12, 24, i, 0, 0, 0, time.UTC)
+		all = append(all, Snapshot{Key: fmt.Sprint(by, i), By: by, Taken: at, Written: at, Checked: &at})
+	}
+	var gone []string
+	for _, s := range Outdated(all, Keep{2, 1, 1}) {
+		gone = append(gone, s.Key)
+	}
+	if !slices.Equal(gone, []string{"scheduled3", "requested0"}) {
+		t.Errorf("deletes %q, want the oldest of each kind", gone)
+	}
+}
