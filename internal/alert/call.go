@@ -26,13 +26,19 @@ const maxAnswer = 8 << 20
 // receiver is an address that is never shown.
 type receiver struct {
 	kind, agent string
+	chat        Chat
 	url         *url.URL // a user and a password in it become basic authentication
 	patience    time.Duration
 	sleep       func(context.Context, time.Duration)
 }
 
+// payload is what some receiver takes.
+type payload interface {
+	Message | []Item | slackBody | discordBody | teamsBody | googleChatBody
+}
+
 // post sends JSON, and does not read the answer.
-func post[T Message | []Item](ctx context.Context, r receiver, content T) error {
+func post[T payload](ctx context.Context, r receiver, content T) error {
 	body, err := json.Marshal(content)
 	if err == nil {
 		_, _, err = r.call(ctx, http.MethodPost, body, 0)

@@ -21,7 +21,10 @@ const (
 )
 
 // Receiver is one address.
-type Receiver struct{ Kind, URL string }
+type Receiver struct {
+	Kind, URL string
+	Chat      Chat // counts only for a webhook
+}
 
 // Delivery is what happened at one receiver.
 type Delivery struct {
@@ -87,10 +90,10 @@ func (s *Sender) Test(ctx context.Context, r Round, severity problem.Severity, t
 		if to.kind == Alertmanager {
 			return nil, testAlertmanager(ctx, to, r)
 		}
-		if err := post(ctx, to, r.message(sourceTest, firing, r.Alerts)); err != nil {
+		if err := r.tell(ctx, to, sourceTest, firing, r.Alerts); err != nil {
 			return nil, err
 		}
-		return nil, post(ctx, to, r.message(sourceTest, resolved, r.Alerts))
+		return nil, r.tell(ctx, to, sourceTest, resolved, r.Alerts)
 	})
 	return s.beatAfter(ctx, to, deliveries)
 }
@@ -111,7 +114,7 @@ func (s *Sender) each(all []Receiver, send func(receiver) (notes []string, err e
 			out[i].Err = errors.New("its address is not valid")
 			continue
 		}
-		to := receiver{kind: r.Kind, agent: s.UserAgent, url: u, patience: s.patience(), sleep: s.Sleep}
+		to := receiver{kind: r.Kind, chat: r.Chat, agent: s.UserAgent, url: u, patience: s.patience(), sleep: s.Sleep}
 		if to.sleep == nil {
 			to.sleep = sleep
 		}

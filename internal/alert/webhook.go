@@ -36,9 +36,10 @@ const (
 // toWebhook sends one message for all that began, and one for all that ended. It records a delivery afterwards, so
 // a kill in between repeats a message, and loses none.
 func (s *Sender) toWebhook(ctx context.Context, to receiver, r Round, memories []Memory) (notes []string, err error) {
-	// Another webhook has been told nothing. A new password is not another webhook.
+	// Another webhook has been told nothing. A new password is not another webhook. Another chat is, because
+	// Teams accepts messages that it cannot show.
 	l := &s.webhook
-	l.load(ctx, to, digest(r.Project, r.Estate, to.url.Host, to.url.RequestURI())+".json", memories)
+	l.load(ctx, to, digest(r.Project, r.Estate, to.url.Host, to.url.RequestURI()+string(to.chat))+".json", memories)
 	l.record.expect(r.Alerts, r.At)
 	l.save(ctx, r.At)
 	err = tellWebhook(ctx, to, r, l)
@@ -48,7 +49,7 @@ func (s *Sender) toWebhook(ctx context.Context, to receiver, r Round, memories [
 func tellWebhook(ctx context.Context, to receiver, r Round, l *sharedRecord) error {
 	told := &l.record
 	if began := told.undelivered(r.Alerts); len(began) > 0 {
-		if err := post(ctx, to, r.message(sourceRound, firing, began)); err != nil {
+		if err := r.tell(ctx, to, sourceRound, firing, began); err != nil {
 			return err
 		}
 		told.set(began, stateOpen, r.At)
@@ -57,7 +58,7 @@ func tellWebhook(ctx context.Context, to receiver, r Round, l *sharedRecord) err
 	if _, _, ended := r.compare(told.open()); len(ended) > 0 {
 		told.set(ended, stateEnding, r.At) // if the answer is lost and the problem returns, it has to be sent again
 		l.save(ctx, r.At)
-		if err := post(ctx, to, r.message(sourceRound, resolved, ended)); err != nil {
+		if err := r.tell(ctx, to, sourceRound, resolved, ended); err != nil {
 			return err
 		}
 		told.set(ended, stateEnded, r.At)
@@ -75,23 +76,13 @@ const maxLines, maxLine = 8, 480
 func (r Round) message(source, status string, all []Alert) Message {
 	m := Message{Version: "4", Receiver: source, Status: status, GroupKey: r.Project + "/" + r.Estate,
 		GroupLabels: r.labels(source)}
-	all = slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b Alert) int {
-		return slices.Index(problem.Severities, b.Severity) - slices.Index(problem.Severities, a.Severity)
-	})
-	var lines []string
-	for i, a := range all {
+	for i, a := range worstFirst(all) {
 		it := r.item(source, a, time.Time{})
 		it.Status = status
 		it.Fingerprint = digest(r.Project, r.Estate, a.Name, a.Subject, string(a.Severity))
-		line := fmt.Sprintf("[%s] %s: %s", a.Severity, r.Estate, cut(a.Summary))
-		if a.Advice != "" {
-			line += "; " + a.Advice
-		}
 		if status == resolved {
 			it.EndsAt = r.At.UTC()
-			it.Annotations["summary"] = fmt.Sprintf("%s (%s)", a.Subject, cmp.Or(a.Cause, a.Name))
-			line = fmt.Sprintf("[resolved] %s: %s", r.Estate, it.Annotations["summary"])
+			it.Annotations["summary"] = a.title()
 		}
 		if i == 0 {
 			m.CommonLabels = maps.Clone(it.Labels)
@@ -100,14 +91,41 @@ func (r Round) message(source, status string, all []Alert) Message {
 		maps.DeleteFunc(m.CommonLabels, func(name, value string) bool { return it.Labels[name] != value })
 		maps.DeleteFunc(m.CommonAnnotations, func(name, value string) bool { return it.Annotations[name] != value })
 		m.Alerts = append(m.Alerts, it)
-		lines = append(lines, line)
 	}
+	lines := r.lines(status, all)
 	if len(lines) > maxLines {
-		lines = append(lines[:maxLines], fmt.Sprintf("and %d more", len(lines)-maxLines))
+		lines = append(lines[:maxLines], more(len(lines)-maxLines))
 	}
-	m.Text = mention.ReplaceAllString(strings.Join(lines, "\n"), "$1$3 $2$4")
+	m.Text = withoutMentions(strings.Join(lines, "\n"))
 	return m
 }
+
+func worstFirst(all []Alert) []Alert {
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b Alert) int {
+		return slices.Index(problem.Severities, b.Severity) - slices.Index(problem.Severities, a.Severity)
+	})
+	return all
+}
+
+func (a Alert) title() string { return fmt.Sprintf("%s (%s)", a.Subject, cmp.Or(a.Cause, a.Name)) }
+
+// lines has a text for each alert, the worst first.
+func (r Round) lines(status string, all []Alert) (lines []string) {
+	for _, a := range worstFirst(all) {
+		line := fmt.Sprintf("[%s] %s: %s", a.Severity, r.Estate, cut(a.Summary))
+		if a.Advice != "" {
+			line += "; " + a.Advice
+		}
+		if status == resolved {
+			line = fmt.Sprintf("[resolved] %s: %s", r.Estate, a.title())
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func withoutMentions(text string) string { return mention.ReplaceAllString(text, "$1$3 $2$4") }
 
 // mention finds what makes a chat call people. Texts can come from objects in the cluster.
 var mention = regexp.MustCompile(`(<)([!@#])|(@)((?i:all|channel|everyone|here)\b)`)

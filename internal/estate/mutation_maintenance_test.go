@@ -39,6 +39,11 @@ var maintenanceMutations = []mutation{
 	{"maintenance.alerts.webhook", "${HOOK}", "-"},
 	{"maintenance.alerts.webhook", "$HOOK/path", ""},
 	{"maintenance.alerts.webhook", "https://example.org/${TOKEN}", ""},
+	{"maintenance.alerts.chat", "google-chat", "-"},
+	{"maintenance.alerts.chat", "Slack", "-"},
+	{"maintenance.alerts.chat", "irc", ""},
+	{"maintenance.alerts.chat", "https://example.org/hook", ""},
+	{"maintenance.alerts", "{chat: teams}", "maintenance.alerts.chat"},
 	{"maintenance.alerts.heartbeat", "https://", ""},
 	{"maintenance.alerts.heartbeat", "file:///tmp/beat", ""},
 }

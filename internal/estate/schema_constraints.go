@@ -131,6 +131,7 @@ var constraints = map[string]map[string]any{
 	"HealthCheck.Kind":       {"pattern": kindName.String()},
 	"HealthCheck.Namespace":  {"pattern": namespaceName.String()},
 
+	"Alerts.Chat":     {"enum": Chats},
 	"Window.Days":     {"minItems": 1, "uniqueItems": true, "items": map[string]any{"type": "string", "enum": weekdays}},
 	"Window.Start":    {"pattern": timeOfDay.String()},
 	"Window.Hours":    {"minimum": 1, "maximum": longestWindow},

@@ -85,7 +85,12 @@ type Alerts struct {
 	Alertmanager Address `yaml:"alertmanager"` // URL of an Alertmanager, or $NAME of an environment variable that has it
 	Webhook      Address `yaml:"webhook"`      // URL that gets each problem as JSON when it begins and ends, or $NAME
 	Heartbeat    Address `yaml:"heartbeat"`    // URL that is called after each round whose alerts were delivered, or $NAME
+
+	Chat string `yaml:"chat"` // slack, discord, teams or google-chat, if the webhook belongs to that chat
 }
+
+// Chats are the values of Alerts.Chat.
+var Chats = []string{"slack", "discord", "teams", "google-chat"}
 
 // Address is a URL, or $NAME of an environment variable that has one, because such URLs are often secret.
 type Address string

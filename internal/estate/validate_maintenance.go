@@ -32,6 +32,21 @@ func (s *source) validateMaintenance(m Maintenance) {
 	s.validateAddress("maintenance.alerts.alertmanager", m.Alerts.Alertmanager)
 	s.validateAddress("maintenance.alerts.webhook", m.Alerts.Webhook)
 	s.validateAddress("maintenance.alerts.heartbeat", m.Alerts.Heartbeat)
+	s.validateChat(m.Alerts)
+}
+
+func (s *source) validateChat(a Alerts) {
+	const path = "maintenance.alerts.chat"
+	switch {
+	case strings.ContainsAny(a.Chat, "/$"): // it may be secret, so it is not quoted
+		s.refuse(path, "is an address", "it only says which chat the webhook belongs to",
+			"move the address to webhook, and write "+oneOfText(Chats))
+	case a.Chat != "" && a.Webhook == "":
+		s.refuse(path, "needs a webhook", "it only says which chat the webhook belongs to",
+			"add `webhook: $ALERTS_URL`, or remove the line")
+	default:
+		s.oneOf(path, a.Chat, Chats, "each chat needs its own form of message")
+	}
 }
 
 func (s *source) validateRepair(r Repair) {

@@ -115,6 +115,7 @@ func field(kind string) string { return "maintenance.alerts." + kind }
 
 // receivers reads the addresses of the file, and masks them in all output.
 func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.Delivery) {
+	alerts := s.Estate.Maintenance.Alerts
 	add := func(kind string, a estate.Address) {
 		url := string(a)
 		if name, is := a.Variable(); is {
@@ -136,9 +137,8 @@ func receivers(s *session.Session) (usable []alert.Receiver, unusable []alert.De
 		if learn := s.Config().Learnt; learn != nil {
 			learn(url)
 		}
-		usable = append(usable, alert.Receiver{Kind: kind, URL: url})
+		usable = append(usable, alert.Receiver{Kind: kind, URL: url, Chat: alert.Chat(alerts.Chat)})
 	}
-	alerts := s.Estate.Maintenance.Alerts
 	add(alert.Alertmanager, alerts.Alertmanager)
 	add(alert.Webhook, alerts.Webhook)
 	add(alert.Heartbeat, alerts.Heartbeat)
@@ -167,6 +167,9 @@ func (k *Keeper) TestAlert(ctx context.Context, severity string) (reached []stri
 	}
 	for _, d := range k.sender.Test(ctx, k.about(s.Estate), problem.Severity(severity), to) {
 		switch {
+		case d.Err != nil && d.Kind == alert.Webhook:
+			err = errors.Join(err, outcome.Fail(field(d.Kind)+" failed", d.Err.Error(),
+				"check its URL, and that this machine can reach it; if it is a chat's, name that in maintenance.alerts.chat"))
 		case d.Err != nil:
 			err = errors.Join(err,
 				outcome.Fail(field(d.Kind)+" failed", d.Err.Error(), "check its URL, and that this machine can reach it"))
