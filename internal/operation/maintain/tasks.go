@@ -12,8 +12,9 @@ var tasks = []round.Task{
 	{Name: "space", Run: space},
 	{Name: "repair", Run: repair.Run},
 	{Name: "snapshots", Run: snapshots},
+	{Name: "readmit", Run: readmit},
 	{Name: "upgrade", Run: upgradeInWindow},
-	{Name: "reboots", Run: repair.ReportFlapping},
+	{Name: "reboots", Run: repair.Review},
 	{Name: "expiries", Run: expiries},
 	{Name: "rotation", Run: rotation},
 }

@@ -27,20 +27,33 @@ func historyName(e *estate.Estate) string {
 // historyPatience keeps a bucket that is down from holding up the round.
 const historyPatience = 20 * time.Second
 
-// recallUpgrade merges the copies of the history, and begins one if there is none. A damaged copy counts as none.
+// recallUpgrade reads the history, and begins one if there is none.
 func recallUpgrade(ctx context.Context, r *round.Round) (upgradeHistory, error) {
 	if r.May.Window == nil { // nothing is tried, and nothing can be missed
 		return upgradeHistory{}, nil
 	}
+	newest, copies, err := readHistory(ctx, r)
+	if err != nil {
+		return newest, err
+	}
+	// A reader cannot write the bucket, so one copy is enough for it.
+	if !r.DryRun && (copies == 0 || r.Admin && copies < len(r.Memories)) {
+		if err := newest.write(ctx, r); err != nil {
+			r.Note(err.Error())
+		}
+	}
+	return newest, nil
+}
+
+// readHistory merges the copies of the history. A damaged copy counts as none.
+func readHistory(ctx context.Context, r *round.Round) (newest upgradeHistory, copies int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, historyPatience)
 	defer cancel()
-	newest := upgradeHistory{}
 	due := r.Now
-	copies := 0
 	for _, m := range r.Memories {
 		text, err := m.AlertRecord(ctx, historyName(r.Estate))
 		if err != nil {
-			return newest,
+			return newest, copies,
 				outcome.CannotTell("could not read whether the upgrade was tried", "", "the next round tries again").Because(err)
 		}
 		var h upgradeHistory
@@ -56,13 +69,7 @@ func recallUpgrade(ctx context.Context, r *round.Round) (upgradeHistory, error) 
 		}
 	}
 	newest.Due = due
-	// A reader cannot write the bucket, so one copy is enough for it.
-	if !r.DryRun && (copies == 0 || r.Admin && copies < len(r.Memories)) {
-		if err := newest.write(ctx, r); err != nil {
-			r.Note(err.Error())
-		}
-	}
-	return newest, nil
+	return newest, copies, nil
 }
 
 // write succeeds if one memory has taken the history. It tries all, because other machines see only the bucket.

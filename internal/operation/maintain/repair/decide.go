@@ -19,6 +19,7 @@ const (
 	Reboot
 	Remove
 	Create
+	NoteMissing
 )
 
 // Decision has at most one step.
@@ -43,6 +44,7 @@ const (
 func Decide(w World) Decision {
 	d := &decider{World: w}
 	for _, n := range w.Nodes {
+		n = n.withRecordedOutage()
 		switch {
 		case w.unfinished(n):
 			d.resume(n)
@@ -53,6 +55,9 @@ func Decide(w World) Decision {
 			d.refuse(n, problem.RepairNoNode, "is not repaired: its Talos does not answer, and Kubernetes has no report of it, "+
 				"so nothing says since when it is dead; its Node may have been deleted",
 				advice.Sayf("run `%s`; if that does not help, run `%s`", n.Restart, replaceCommand(n.Name)))
+			if n.UID == "" && w.OtherFault == "" {
+				d.Step, d.Node = NoteMissing, n
+			}
 		case n.Kubelet == Absent || n.Kubelet == Ready:
 			// It is still being created, or Kubernetes has not noticed. status says which.
 		case w.Now.Sub(n.down()) < w.May.Reboot():
@@ -156,7 +161,7 @@ func (d *decider) dead(n Node) bool {
 	case n.Power == Off:
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: its server is off, perhaps on purpose",
 			advice.Run(advice.Up(), "starts it"))
-	case n.Emptied:
+	case n.Emptied && n.Record.Reboot.Done && n.Record.Reboot.in(n): // a new server could die of the same change
 		return d.refuse(n, problem.RepairLeftAlone, "is not repaired: an interrupted run of bastide was changing it",
 			advice.Sayf("run that command again, or `%s`", byHand(n)))
 	case n.Power == Changing || d.Now.Sub(n.Changed) < min(forBoot, d.grace()):
@@ -207,6 +212,10 @@ func (d *decider) replaceable(n Node) bool {
 			advice.Sayf("look at it in the Scaleway console, or run `%s`", replace))
 	case len(n.Data) > 0 && !d.May.DeleteLocalData:
 		return d.refuse(n, problem.RepairLocalData, "is not replaced: that would delete "+strings.Join(n.Data, ", "),
+			advice.Sayf("if that data may go, run `%s`, or set maintenance.repair.deleteLocalData", replace))
+	case n.UID == "" && !d.unfinished(n) && !d.May.DeleteLocalData:
+		return d.refuse(n, problem.RepairLocalData,
+			"is not replaced: its Node was deleted, so nothing says what data its pods have left on it",
 			advice.Sayf("if that data may go, run `%s`, or set maintenance.repair.deleteLocalData", replace))
 	case n.Differs != "":
 		return d.refuse(n, problem.RepairFileDiffers,

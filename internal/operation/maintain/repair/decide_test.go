@@ -56,6 +56,14 @@ func TestDecide(t *testing.T) {
 		return killed(func(w *World, n *Node) { *n = Node{Name: n.Name, Zone: n.Zone, Record: n.Record}; then(w, n) })
 	}
 	joined := func(n *Node) { record := n.Record; *n = working(n.Name, 1); n.Record = record }
+	missing := func(then func(*World, *Node)) func(*World, *Node) {
+		return func(w *World, n *Node) {
+			n.Record.Missing = Missing{Server: n.Server, Since: midnight}
+			n.Kubelet, n.UID = Absent, ""
+			then(w, n)
+			n.Since = time.Time{}
+		}
+	}
 	same := func(*World, *Node) {}
 	for name, c := range map[string]struct {
 		after  time.Duration
@@ -77,7 +85,16 @@ func TestDecide(t *testing.T) {
 		}, Nothing, problem.None, ""},
 		"its Node was deleted": {day, func(_ *World, n *Node) {
 			n.Kubelet, n.UID = Absent, ""
-		}, Nothing, problem.RepairNoNode, "$ scw instance server reboot"},
+		}, NoteMissing, problem.RepairNoNode, "$ scw instance server reboot"},
+		"missing, and not due":       {14 * m, missing(same), Nothing, problem.None, "not Ready for 14m"},
+		"missing, and due":           {15 * m, missing(same), Reboot, problem.None, ""},
+		"missing, but it answers":    {day, missing(func(_ *World, n *Node) { n.Answers = true }), Nothing, problem.None, ""},
+		"another server was missing": {day, missing(func(_ *World, n *Node) { n.Server = "new" }), NoteMissing, problem.RepairNoNode, ""},
+		"missing after a reboot":     {day, missing(rebooted(same)), Nothing, problem.RepairLocalData, "its Node was deleted"},
+		"missing, and data may go":   {day, missing(rebooted(func(w *World, _ *Node) { w.May.DeleteLocalData = true })), Remove, problem.None, ""},
+		"an upgrade stopped there, and a reboot did not help": {day, rebooted(func(_ *World, n *Node) {
+			n.Emptied = true
+		}), Nothing, problem.RepairLeftAlone, "interrupted run"},
 		"a control plane node": {day, func(_ *World, n *Node) {
 			n.ControlPlane = true
 		}, Nothing, problem.None, "only reports control plane nodes"},
@@ -95,7 +112,7 @@ func TestDecide(t *testing.T) {
 		"cordoned": {day, func(_ *World, n *Node) {
 			n.Handled = "kubectl cordoned it"
 		}, Nothing, problem.RepairLeftAlone, "kubectl cordoned it"},
-		"an upgrade stopped there":      {day, func(_ *World, n *Node) { n.Emptied = true }, Nothing, problem.RepairLeftAlone, "interrupted run"},
+		"an upgrade stopped there":      {day, func(_ *World, n *Node) { n.Emptied = true }, Reboot, problem.None, ""},
 		"blind":                         {day, func(w *World, _ *Node) { w.OtherFault = "etcd is full" }, Nothing, problem.RepairCannotSee, "etcd is full"},
 		"out of the network":            {day, func(_ *World, n *Node) { n.Unplugged = "no interface" }, Nothing, problem.RepairCannotSee, "no interface"},
 		"alone in its zone":             {day, func(_ *World, n *Node) { n.Zone = "fr-par-2" }, Nothing, problem.RepairCannotSee, "only node in fr-par-2"},

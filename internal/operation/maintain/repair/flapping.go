@@ -2,6 +2,7 @@ package repair
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -46,8 +47,9 @@ func (r Reboots) flaps(server string, now time.Time) bool {
 	return r.Flapping && r.Server == server && len(r.Last) > 0 && now.Sub(r.Last[len(r.Last)-1]) < flapPeriod
 }
 
-// ReportFlapping reports the workers that die again and again. Each reboot helps, so their other alerts end.
-func ReportFlapping(ctx context.Context, r *round.Round) error {
+// Review reads the records, also in a healthy estate. It notes which missing workers are back, and reports those that
+// die again and again. Each reboot helps, so their other alerts end.
+func Review(ctx context.Context, r *round.Round) error {
 	v := r.Status.Survey
 	if r.May.Repair == nil || !v.Inventory.HasServers() {
 		return nil
@@ -71,7 +73,7 @@ func ReportFlapping(ctx context.Context, r *round.Round) error {
 			r.Report(flapping(n.Name, reboots))
 		}
 	}
-	return err
+	return errors.Join(err, noteReturns(ctx, r, records))
 }
 
 // flapping has a subject of its own. With the node's, it would keep the node's other alerts from ending.

@@ -17,7 +17,6 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
 	"bastide/internal/store"
-	"bastide/internal/talos"
 )
 
 // Run takes at most one step of one repair. It makes no call for a healthy estate. While another run holds the lock, a
@@ -48,6 +47,8 @@ func Run(ctx context.Context, r *round.Round) error {
 	s := &step{Round: r, node: d.Node.Name}
 	switch d.Step {
 	case Nothing:
+	case NoteMissing:
+		_, err = r.Act(ctx, "note that "+s.node+" is missing", s.noteMissing)
 	case Reboot:
 		_, err = r.Act(ctx, "reboot "+s.node, s.reboot)
 	case Remove, Create:
@@ -96,13 +97,7 @@ func (s *step) decideAgain(ctx context.Context, v *session.Survey, steps ...Step
 }
 
 func (s *step) reboot(ctx context.Context) error {
-	look := func(ctx context.Context) (*session.Survey, error) {
-		if s.Held() == nil {
-			return s.Status.Survey, nil
-		}
-		return s.Survey(ctx, session.Request{Limits: talos.Defaults()}) // with more patience than a round has
-	}
-	return operation.Run(ctx, s.Env, s.User, look,
+	return operation.Run(ctx, s.Env, s.User, s.Look,
 		func(ctx context.Context, v *session.Survey) (*operation.Proposal, error) {
 			w, d, err := s.decideAgain(ctx, v, Reboot)
 			if err != nil {

@@ -6,7 +6,7 @@
 //
 // Kubernetes knows since when: the controller manager sets the condition Ready to Unknown once in an outage, by its own
 // clock. So the present time is that of the control plane too, from its nodes' Leases. This machine's clock does not
-// count.
+// count. If the Node was deleted, the outage counts from the round that found that.
 //
 // What was tried is in a ConfigMap, because a replacement deletes the server and the Node. A reboot counts only when it
 // has ended, and a replacement as soon as it begins. So a kill costs at most another reboot.
@@ -82,6 +82,7 @@ type Record struct {
 	Reboot      Attempt `json:"reboot,omitzero"`
 	Replacement Attempt `json:"replacement,omitzero"`
 	Reboots     Reboots `json:"reboots,omitzero"`
+	Missing     Missing `json:"missing,omitzero"`
 }
 
 // Attempt is a reboot or a replacement in one outage of one server.
