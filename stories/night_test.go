@@ -39,7 +39,9 @@ func TestABadNight(t *testing.T) {
 		}
 	}
 	var want []string
-	for _, problem := range []string{"node-down scene-web-1", "backup-late the snapshots of etcd", "etcd-full the control plane"} {
+	for _, problem := range []string{
+		"node-down scene-web-1", "no-worker the workers", "backup-late the snapshots of etcd", "etcd-full the control plane",
+	} {
 		want = append(want, "firing "+problem, "resolved "+problem)
 	}
 	if ended := strings.Count(string(out), "\n  resolved "); ended != len(want)/2 {

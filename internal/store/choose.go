@@ -15,8 +15,17 @@ const (
 func (s Snapshot) ofRestore() bool { return s.By == TakenBeforeRestore || s.By == TakenToRestore }
 
 // Choose picks the snapshot that a restore uses without an ID: the newest one that was taken before a time,
-// if there is one. What a restore deleted comes back only if the user names it.
+// if there is one. What a restore deleted comes back only if the user names it. A bad snapshot is chosen only
+// if there is no other, so that the restore tries it once more, and says what is wrong with it.
 func Choose(all []Snapshot, before time.Time) (Snapshot, bool) {
+	usable := slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return s.Bad != "" })
+	if s, found := newestBefore(usable, before); found {
+		return s, true
+	}
+	return newestBefore(all, before)
+}
+
+func newestBefore(all []Snapshot, before time.Time) (Snapshot, bool) {
 	for _, s := range slices.Backward(all) {
 		if s.By != TakenBeforeRestore && (before.IsZero() || !s.Taken.After(before)) {
 			return s, true

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/plan"
@@ -21,6 +22,7 @@ type NodeStatus struct {
 	Version string      `json:"version,omitempty"`
 	Staged  bool        `json:"staged"` // a change waits for a reboot
 	Problem string      `json:"problem,omitempty"`
+	Failing string      `json:"-"` // the service whose error Problem has
 }
 
 const machineOff = "its machine is off"
@@ -55,7 +57,43 @@ func (c *Cluster) Nodes(ctx context.Context, off ...string) []NodeStatus {
 func (c *Cluster) nodeStatus(ctx context.Context, n estate.Node) NodeStatus {
 	s := sight{node: n}
 	c.look(ctx, &s)
-	return c.statusOf(s)
+	out := c.statusOf(s)
+	if s.contact.state != Ours || s.err != nil || s.stage.ready || s.texts.tried {
+		return out
+	}
+	open, err := c.open(n)
+	if err != nil { // the stage still names what the node waits for
+		return out
+	}
+	defer open.close()
+	if a := open.failingService(ctx, n); !a.well() {
+		out.Failing = a.part
+		out.Problem = and(a.String(), open.failedVolumes(ctx))
+	}
+	return out
+}
+
+// failingService finds a service that has failed since it was last healthy, and its error. It restarts nothing.
+func (s *session) failingService(ctx context.Context, n estate.Node) ailment {
+	list, err := ask(ctx, s, s.machine.ServiceList)
+	if err != nil {
+		return ailment{}
+	}
+	for _, m := range list.GetMessages() {
+		for _, v := range m.GetServices() {
+			events := v.GetEvents().GetEvents()
+			_, why := failures(events, time.Time{})
+			if v.GetState() == "Failed" && len(events) > 0 {
+				why = events[len(events)-1].GetMsg()
+			}
+			// A service without a health check, such as an extension's, never reports that it has recovered.
+			recovered := v.GetState() == "Running" && v.GetHealth().GetUnknown() && v.GetId() != "kubelet"
+			if why != "" && !recovered {
+				return ailment{part: v.GetId(), why: s.cleanText(why), log: s.lastWords(ctx, n, v.GetId())}
+			}
+		}
+	}
+	return ailment{}
 }
 
 func (c *Cluster) statusOf(s sight) NodeStatus {

@@ -50,6 +50,7 @@ type Contents struct {
 	PodsErr, VolumesErr, DisksErr error
 
 	pods    []pod
+	others  []kube.Node
 	tenants Tenants
 	volumes []core.PersistentVolume
 	nodeErr error
@@ -81,6 +82,7 @@ func (dr *Drainer) ReadContents(ctx context.Context, api *kube.Client, known []k
 	if i := slices.IndexFunc(known, func(k kube.Node) bool { return k.Name == name }); i >= 0 {
 		contents.Node = known[i]
 	}
+	contents.others = slices.DeleteFunc(slices.Clone(known), func(k kube.Node) bool { return k.Name == name })
 	contents.Evicts = impact == Deleted || impact != Rewritten && contents.Node.Ready && len(dr.Nodes) > 1
 	if len(known) == 0 {
 		contents.PodsErr = errNoAPI

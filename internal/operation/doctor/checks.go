@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"path"
 	"slices"
 	"sync"
@@ -27,34 +28,31 @@ type clusterCheck struct {
 	group string        // the name of a check that has no cause of its own
 	find  func(*examination, context.Context) ([]problem.Problem, error)
 
-	applies     func(*examination) bool // nil if it always does
-	skipOnError bool                    // after an error, doctor prints a notice, and does not count the check
+	applies func(*examination) bool // nil if it always does
 }
 
 // clusterChecks run in this order.
 var clusterChecks = []clusterCheck{
-	{cause: problem.ShutNodePorts, find: (*examination).shutNodePorts, skipOnError: true},
-	{cause: problem.ExposedPorts, find: (*examination).exposedPorts, applies: hasMetal, skipOnError: true},
-	{cause: problem.CordonedNodes, find: (*examination).cordonedNodes, skipOnError: true},
-	{cause: problem.StuckBudgets, find: (*examination).stuckBudgets, skipOnError: true},
-	{group: fullEtcdName, find: (*examination).fullEtcd, applies: mayAskTalos, skipOnError: true},
+	{cause: problem.ShutNodePorts, find: (*examination).shutNodePorts},
+	{cause: problem.ExposedPorts, find: (*examination).exposedPorts, applies: hasMetal},
+	{cause: problem.CordonedNodes, find: (*examination).cordonedNodes},
+	{cause: problem.StuckBudgets, find: (*examination).stuckBudgets},
+	{group: fullEtcdName, find: (*examination).fullEtcd, applies: mayAskTalos},
 	{group: "unserved-hosts", find: (*examination).unservedHosts, applies: servesHosts},
 	{cause: problem.UnconfinedTenants, find: (*examination).unconfinedTenants},
-	{group: "deleted-resources", find: (*examination).deletedResources, applies: knowsUses},
+	{group: "deleted-resources", find: (*examination).deletedResources},
 }
 
 func hasMetal(e *examination) bool    { return e.survey.Estate.HasMetal() }
 func mayAskTalos(e *examination) bool { return !e.survey.WithoutTalos() }
 func servesHosts(e *examination) bool { return e.survey.Estate.Edge.Serves() }
-func knowsUses(e *examination) bool   { return e.usesErr == nil }
 
 func (c clusterCheck) name() string { return cmp.Or(c.group, c.cause.String()) }
 
 // examination is what the checks of a cluster share.
 type examination struct {
-	session *session.Session
-	survey  *session.Survey
-	agents  func() (ports.Agents, error) // reads the settings of Cilium's agents, once
+	survey *session.Survey
+	agents func() (ports.Agents, error) // reads the settings of Cilium's agents, once
 
 	uses    []addons.Use // the load balancers, volumes and snapshots that the cluster has at Scaleway
 	usesErr error        // why they could not be read
@@ -62,13 +60,12 @@ type examination struct {
 
 // checkKubernetes runs clusterChecks. It also returns what the cluster uses at Scaleway, so that the checks of the
 // cloud do not advise deleting that.
-func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey) ([]scaleway.Check, scaleway.Used) {
-	e := &examination{session: s, survey: v}
+func checkKubernetes(ctx context.Context, v *session.Survey) ([]scaleway.Check, scaleway.Used) {
+	e := &examination{survey: v}
 	e.agents = sync.OnceValues(func() (ports.Agents, error) { return e.readAgents(ctx) })
 	e.uses, e.usesErr = status.Uses(ctx, v.Cluster)
 	checks := e.run(ctx, clusterChecks)
 	if e.usesErr != nil {
-		s.Notice("could not ask the cluster which load balancers and volumes it uses: " + e.usesErr.Error())
 		return checks, scaleway.Used{Unasked: true}
 	}
 	var names []string
@@ -80,7 +77,6 @@ func checkKubernetes(ctx context.Context, s *session.Session, v *session.Survey)
 
 func (e *examination) run(ctx context.Context, checks []clusterCheck) []scaleway.Check {
 	var results []scaleway.Check
-	var lastSkipped error
 	for _, c := range checks {
 		if c.applies != nil && !c.applies(e) {
 			continue
@@ -89,17 +85,21 @@ func (e *examination) run(ctx context.Context, checks []clusterCheck) []scaleway
 		for i := range found { // only the checks of a group give their findings a cause themselves
 			found[i].Cause = cmp.Or(found[i].Cause, c.cause)
 		}
-		switch {
-		case err == nil:
-			results = append(results, scaleway.Check{Name: c.name(), Findings: found})
-		case c.skipOnError:
-			lastSkipped = err
-		default:
-			results = append(results, scaleway.Check{Name: c.name(), Findings: found, Unread: err.Error()})
+		result := scaleway.Check{Name: c.name(), Findings: found}
+		if err != nil {
+			result.Unread = err.Error()
 		}
+		results = append(results, result)
 	}
-	if lastSkipped != nil {
-		e.session.Notice("could not check everything in the cluster: " + lastSkipped.Error())
+	return results
+}
+
+// notRun lists the checks of clusterChecks that apply to an estate as not known.
+func notRun(v *session.Survey, why string) (results []scaleway.Check) {
+	for _, c := range clusterChecks {
+		if c.applies == nil || c.applies(&examination{survey: v}) {
+			results = append(results, scaleway.Check{Name: c.name(), Unread: why})
+		}
 	}
 	return results
 }
@@ -118,6 +118,9 @@ func (e *examination) fullEtcd(ctx context.Context) ([]problem.Problem, error) {
 
 // deletedResources finds Services, volumes and snapshots of Kubernetes whose resource at Scaleway is gone.
 func (e *examination) deletedResources(ctx context.Context) ([]problem.Problem, error) {
+	if e.usesErr != nil {
+		return nil, fmt.Errorf("could not ask the cluster which load balancers and volumes it uses: %w", e.usesErr)
+	}
 	found, err := status.Deleted(ctx, e.survey, e.uses)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 const theControlPlane = "the control plane"
 
 // checkCluster returns the check of the control plane, the other checks of the cluster, and what it uses at Scaleway.
-// Without the secrets bundle or a way to the nodes, it prints a notice and skips them.
+// Without the secrets bundle or a way to the nodes, it returns them as not known.
 func checkCluster(
 	ctx context.Context, s *session.Session, v *session.Survey,
 ) (first, last []scaleway.Check, used scaleway.Used) {
@@ -27,18 +27,16 @@ func checkCluster(
 		return checkRemains(ctx, s, v), nil, used
 	}
 	if err := s.Connect(ctx, v); err != nil {
-		s.Notice("could not check the cluster: " + err.Error())
-		return nil, nil, scaleway.Used{Unasked: true}
+		return unreached(v, err)
 	}
 	state, others := readControlPlane(ctx, s, v)
 	if v.Shut != nil { // the door is closed, so a silent node may well be healthy
-		s.Notice("could not check the cluster: " + v.Shut.Error())
-		return nil, nil, scaleway.Used{Unasked: true}
+		return unreached(v, v.Shut)
 	}
 	all, unlisted := operation.Env{Session: s}.Snapshots(ctx)
 	state.Snapshots = status.Snapshots(ctx, s, all, unlisted)
 	found := controlPlane(problem.Problem{})
-	why := "it does not tell the state of the cluster"
+	why := "Kubernetes does not tell the state of the cluster"
 	if len(state.Nodes) > 0 {
 		found = controlPlane(diagnosis.Of(state))
 		why = "etcd has no leader"
@@ -46,11 +44,16 @@ func checkCluster(
 	found.Findings = append(found.Findings, others...)
 	first = []scaleway.Check{found}
 	if !state.Has(diagnosis.Voting) { // each question would only time out
-		s.Notice("could not check Kubernetes, because " + why)
-		return first, nil, scaleway.Used{Unasked: true}
+		return first, notRun(v, why), scaleway.Used{Unasked: true}
 	}
-	last, used = checkKubernetes(ctx, s, v)
+	last, used = checkKubernetes(ctx, v)
 	return first, last, used
+}
+
+// unreached is the result of checkCluster for a cluster that could not be asked. Only the first check has the error.
+func unreached(v *session.Survey, err error) (first, last []scaleway.Check, used scaleway.Used) {
+	return []scaleway.Check{{Name: controlPlaneName, Unread: err.Error()}},
+		notRun(v, "the cluster could not be asked; see "+controlPlaneName), scaleway.Used{Unasked: true}
 }
 
 // readControlPlane asks etcd for its state. For a reader without access to Talos it asks Kubernetes instead, and also
@@ -84,8 +87,7 @@ func checkRemains(ctx context.Context, s *session.Session, v *session.Survey) []
 	var state diagnosis.State
 	if slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool { return it.Kind == blueprint.KindVolume }) {
 		if err := s.Attach(ctx, v); err != nil {
-			s.Notice("could not check the control plane: " + err.Error())
-			return nil
+			return []scaleway.Check{{Name: controlPlaneName, Unread: err.Error()}}
 		}
 		state = v.Cluster.ControlPlane(v.Live, talos.EtcdHealth{})
 	}

@@ -106,7 +106,14 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 	if err != nil {
 		return d, code, err
 	}
-	d = ui.Diagnosis{Estate: s.Estate.Name, NotCompared: leftOut}
+	d, code = conclude(checks)
+	d.Estate = s.Estate.Name
+	d.NotCompared = leftOut
+	return d, code, nil
+}
+
+// conclude sums up the checks. One that could not run is never a pass.
+func conclude(checks []scaleway.Check) (d ui.Diagnosis, code outcome.Code) {
 	var found, unread int
 	for _, c := range checks {
 		e := ui.Examined{Name: c.Name, State: "well", Findings: c.Findings, Unread: c.Unread}
@@ -131,7 +138,7 @@ func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.
 	default:
 		d.Sentence = fmt.Sprintf("no problems found, %d checks", len(checks))
 	}
-	return d, code, nil
+	return d, code
 }
 
 // runChecks checks the Scaleway project, and the copies of the secrets bundle if the file asks for any. If it can reach

@@ -2,9 +2,14 @@ package doctor
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"testing"
 
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/session"
 )
 
 func TestEachFindingHasACause(t *testing.T) {
@@ -20,6 +25,29 @@ func TestEachFindingHasACause(t *testing.T) {
 	for i, want := range []problem.Cause{problem.CordonedNodes, problem.EtcdSpace} {
 		if got := results[i].Findings[0].Cause; got != want {
 			t.Errorf("%s has the cause %q, want %s", results[i].Name, got, want)
+		}
+	}
+}
+
+func TestACheckThatFailsIsNoPass(t *testing.T) {
+	for _, c := range clusterChecks {
+		c.applies = nil
+		c.find = func(*examination, context.Context) ([]problem.Problem, error) { return nil, errors.New("EOF") }
+		if d, code := conclude(new(examination).run(t.Context(), []clusterCheck{c})); code != outcome.Unknown {
+			t.Errorf("%s: %s", c.name(), d.Sentence)
+		}
+	}
+}
+
+func TestAClusterThatWasNotAskedIsNoPass(t *testing.T) {
+	first, last, _ := unreached(&session.Survey{Estate: &estate.Estate{}}, errors.New("no key fits"))
+	d, code := conclude(slices.Concat(first, last))
+	if code != outcome.Unknown || d.Checks[0].Unread != "no key fits" || len(last) == 0 {
+		t.Errorf("%d: %+v", code, d)
+	}
+	for _, c := range d.Checks {
+		if c.State != "unread" {
+			t.Errorf("%s is %s", c.Name, c.State)
 		}
 	}
 }

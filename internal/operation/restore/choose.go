@@ -90,6 +90,7 @@ func (r *restore) choose(ctx context.Context) error {
 		return r.useSnapshot(ctx, r.ID)
 	}
 	before, _ := moment(r.At) // check has read it
+	r.announceBad(all, before)
 	for {
 		snap, ok := store.Choose(all, before)
 		if !ok && r.named() {
@@ -103,6 +104,20 @@ func (r *restore) choose(ctx context.Context) error {
 			r.unusable = err
 		}
 		all = slices.DeleteFunc(all, func(other store.Snapshot) bool { return other.Key == snap.Key })
+	}
+}
+
+// announceBad names the bad snapshots that are newer than the chosen one.
+func (r *restore) announceBad(all []store.Snapshot, before time.Time) {
+	chosen, found := store.Choose(all, before)
+	for _, s := range slices.Backward(all) {
+		if !found || s.Key == chosen.Key {
+			return
+		}
+		if s.Bad != "" && (before.IsZero() || !s.Taken.After(before)) {
+			r.User.Notice(fmt.Sprintf("skipping the bad snapshot %s: %s; to try it anyway, name it with --snapshot",
+				s.ID, s.Bad))
+		}
 	}
 }
 

@@ -29,6 +29,7 @@ import (
 // model lets the phases of up and restore run in a world. It is their user too, and agrees to everything.
 type model struct {
 	world
+	bad         map[int]string // why a snapshot is bad, by its index
 	bucketFails bool
 	unsaved     bool // restore gets --no-last-snapshot
 
@@ -187,7 +188,7 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 func (m *model) Snapshots(context.Context) (all []store.Snapshot, _ error) {
 	for i, s := range m.snapshots {
 		if s.revision > 0 {
-			all = append(all, store.Snapshot{ID: strconv.Itoa(i), Key: strconv.Itoa(i), By: s.by})
+			all = append(all, store.Snapshot{ID: strconv.Itoa(i), Key: strconv.Itoa(i), By: s.by, Bad: m.bad[i]})
 		}
 	}
 	return all, nil

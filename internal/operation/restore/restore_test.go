@@ -163,3 +163,15 @@ func TestAnEmptyClusterNeedsItsFlag(t *testing.T) {
 		t.Errorf("with it: %v", err)
 	}
 }
+
+func TestARestoreSkipsBadSnapshotsIfThereIsAnother(t *testing.T) {
+	for want, bad := range map[int64]map[int]string{2: {1: "cut"}, 3: {0: "cut", 1: "cut"}} {
+		m := &model{world: newWorld([]string{"running"}, 0, 2), bad: bad}
+		m.snapshots[1] = kept{revision: 3}
+		must(t, m.run("bastide restore ENV"))
+		skipped := strings.Contains(strings.Join(m.said, "\n"), "skipping the bad snapshot 1: cut")
+		if m.committed != want || skipped != (want == 2) {
+			t.Errorf("revision %d, want %d; it said %q", m.committed, want, m.said)
+		}
+	}
+}

@@ -17,7 +17,7 @@ import (
 type Backup struct {
 	Every  time.Duration   // 0 if the file does not ask for snapshots
 	Since  time.Time       // since when the cluster takes them; zero if that is not known
-	Newest *store.Snapshot // nil if there is none
+	Newest *store.Snapshot // of those that are not known to be bad; nil if there is none
 	Good   *store.Snapshot // the newest that was read back and opened; nil if there is none
 	Unread error           // why the snapshots could not be listed
 
@@ -72,7 +72,9 @@ func backupState(ctx context.Context, v *session.Survey, all []store.Snapshot, e
 		return b
 	}
 	for i := range all {
-		b.Newest = &all[i]
+		if all[i].Bad == "" {
+			b.Newest = &all[i]
+		}
 		if all[i].Good() {
 			b.Good = &all[i]
 		}
@@ -102,6 +104,12 @@ func backupOf(b *Backup, now time.Time, out *ui.Status) *finding {
 		shown.Text = "unknown"
 		return newFinding(rankRest, problem.BackupUnread, subjectBackup,
 			"the snapshots of etcd could not be read: "+b.Unread.Error())
+	}
+	if n := len(b.All); n > 0 && b.All[n-1].Bad != "" {
+		shown.Text = "no usable snapshot"
+		bad := b.All[n-1].ID
+		out.Pending = append(out.Pending, fmt.Sprintf("the snapshot %s of etcd is bad, and does not count; `%s` says why",
+			bad, advice.Bastide("etcd", "check", advice.Env, bad)))
 	}
 	if b.Newest != nil {
 		shown.Newest = &b.Newest.Taken

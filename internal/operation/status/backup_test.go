@@ -54,3 +54,15 @@ func TestStatusOfSnapshots(t *testing.T) {
 		}
 	}
 }
+
+func TestABadSnapshotIsNotTheNewest(t *testing.T) {
+	w := newWorld(t)
+	now := time.Now()
+	old := now.Add(-13 * time.Hour)
+	w.Backup = backupState(t.Context(), w.Survey, []store.Snapshot{{Taken: old, Written: old}, {ID: "B", Taken: now, Written: now, Bad: "cut"}}, nil)
+	w.Backup.Every = 6 * time.Hour
+	got := w.wantCauses("backup-late")
+	if !got.Backup.Newest.Equal(old) || !strings.Contains(strings.Join(got.Pending, "\n"), "B of etcd is bad") {
+		t.Errorf("%+v, %q", got.Backup, got.Pending)
+	}
+}

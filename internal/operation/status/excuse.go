@@ -83,13 +83,19 @@ func (e Excuse) changes(nodes ...string) bool {
 // Covers says whether the run explains a problem of a status.
 func (e Excuse) Covers(st *Status, p problem.Problem) bool {
 	// A single control plane node takes the cluster with it when it reboots.
-	controlPlane := st.controlPlaneNodes()
+	controlPlane := st.nodesWith(estate.RoleControlPlane)
 	single := len(controlPlane) == 1
 	switch p.Cause {
 	case problem.NodeGone, problem.NodeOff, problem.NodeSilent, problem.NodeUnfinished:
 		return e.changes(p.Nodes...)
 	case problem.NodeNotReady:
 		return e.changes(p.Nodes...) || e.Kubernetes && st.alive(p.Subject)
+	case problem.NoWorker:
+		return slices.ContainsFunc(st.nodesWith(estate.RoleWorker), func(node string) bool {
+			return e.changes(node) || e.Kubernetes && st.alive(node)
+		})
+	case problem.DNSDown: // its pods may wait for a node that is away
+		return len(e.Nodes) > 0 && st.dnsOutage != nil && !st.dnsOutage.removed()
 	case problem.MemberDown, problem.MemberBroken:
 		return e.changes(append(st.notVoting(), p.Nodes...)...)
 	case problem.NodesDown, problem.NodesSilent, problem.NoLeader:
@@ -138,9 +144,9 @@ func (st *Status) alive(node string) bool {
 	return answers || slices.ContainsFunc(st.Kubernetes, func(n kube.Node) bool { return n.Name == node && n.Ready })
 }
 
-func (st *Status) controlPlaneNodes() (nodes []string) {
+func (st *Status) nodesWith(role estate.Role) (nodes []string) {
 	for _, n := range st.Nodes {
-		if n.Role == estate.RoleControlPlane {
+		if n.Role == role {
 			nodes = append(nodes, n.Name)
 		}
 	}

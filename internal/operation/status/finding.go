@@ -11,10 +11,12 @@ import (
 
 // Subjects that are neither a node nor a step.
 const (
-	subjectEstate = "the estate"
-	subjectAccess = "access to the nodes"
-	subjectAPI    = "the Kubernetes API"
-	subjectBackup = "the snapshots of etcd"
+	subjectEstate  = "the estate"
+	subjectAccess  = "access to the nodes"
+	subjectAPI     = "the Kubernetes API"
+	subjectBackup  = "the snapshots of etcd"
+	subjectWorkers = "the workers"
+	subjectDNS     = "the cluster's DNS"
 )
 
 // rank is the place of a problem in the list. Each one can hide those after it.

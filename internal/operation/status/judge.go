@@ -36,6 +36,7 @@ type judge struct {
 	anyGone  *finding // of the first node without a server
 	anyDown  *finding // of the first node that is down
 	anyNode  *finding // of the first node that is down or not ready
+	noWorker *finding // why no worker takes pods
 
 	down    map[string]*finding // by node
 	unready map[string]*finding // by node, of those that run and are not ready
@@ -67,6 +68,8 @@ func Judge(name string, st *Status) ui.Status {
 	j.downNodes()
 	j.cloudSteps()
 	j.runningNodes()
+	j.workers()
+	j.dns()
 	j.etcd()
 	j.clusterSteps()
 	j.leftovers()

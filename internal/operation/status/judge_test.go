@@ -75,7 +75,7 @@ func TestEachLostWorkerIsOneProblem(t *testing.T) {
 			w := newWorld(t)
 			w.lose("staging-system-1", how)
 			w.lose("staging-system-2", how)
-			got := w.wantCauses(want.worker, want.worker)
+			got := w.wantCauses(want.worker, want.worker, "no-worker")
 			if text := printed(got, false); got.Causes[0].Subject != "staging-system-1" || got.Causes[0].Advice.Command.String() == "" || height(text) > 24 {
 				t.Errorf("%d lines:\n%s", height(text), text)
 			}
@@ -213,5 +213,16 @@ func TestAMissingKeyTagIsNoProblem(t *testing.T) {
 	w.Survey.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Settled: true, Spec: have}
 	if got := w.wantCauses(); !got.Healthy || !strings.Contains(strings.Join(got.Pending, "\n"), "lack the tag") {
 		t.Errorf("healthy %t, pending %q", got.Healthy, got.Pending)
+	}
+}
+
+func TestANodeThatIsNotReadyShowsItsFailingService(t *testing.T) {
+	w := newWorld(t)
+	w.Kubernetes[3].Ready = false
+	w.Nodes[3].Failing = "kubelet"
+	w.Nodes[3].Problem = "kubelet: invalid argument for --max-pods"
+	got := w.wantCauses("node-not-ready").Causes[0]
+	if !strings.HasSuffix(got.Text(), "--max-pods") || !strings.HasSuffix(got.Advice.Command.String(), "logs kubelet") {
+		t.Error(got)
 	}
 }

@@ -163,6 +163,8 @@ func (j *judge) notReady(role estate.Role, cause *finding) {
 			continue
 		case node.Staged:
 			p.run(advice.Up(), "reboots it")
+		case node.Failing != "":
+			j.runTalosctl(p, "shows its whole log", "-n", n.Address, "logs", node.Failing)
 		case n.Kube == kubeAbsent:
 			j.runTalosctl(p, "shows why", "-n", n.Address, "logs", "kubelet")
 			reboot := advice.Bastide("node", "reboot", advice.Env, n.Name)

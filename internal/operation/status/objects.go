@@ -12,10 +12,12 @@ import (
 
 // objects is what status reads from Kubernetes besides its nodes.
 type objects struct {
-	uses                         []addons.Use
-	edge                         edge.Report
-	version                      string
-	usesErr, edgeErr, versionErr error
+	uses    []addons.Use
+	edge    edge.Report
+	version string
+	dns     *dnsOutage
+
+	usesErr, edgeErr, versionErr, dnsErr error
 }
 
 func readObjects(ctx context.Context, v *session.Survey) (o objects) {
@@ -23,6 +25,7 @@ func readObjects(ctx context.Context, v *session.Survey) (o objects) {
 	all.Go(func() { o.uses, o.usesErr = Uses(ctx, v.Cluster) })
 	all.Go(func() { o.edge, o.edgeErr = edge.CheckHosts(ctx, v.Cluster.Kubernetes, v.Estate) })
 	all.Go(func() { o.version, o.versionErr = v.Cluster.KubernetesVersion(ctx) })
+	all.Go(func() { o.dns, o.dnsErr = readDNS(ctx, v.Cluster.Kubernetes) })
 	all.Wait()
 	return o
 }
@@ -42,13 +45,13 @@ func (a *objectsAhead) begin(ctx context.Context, v *session.Survey) {
 	})
 }
 
-// get returns that reading. If it failed or never began, get reads now.
+// get returns that reading. If it failed, found no DNS or never began, get reads now.
 func (a *objectsAhead) get(ctx context.Context, v *session.Survey) objects {
 	a.once.Do(func() {}) // no reading may begin after this
 	if a.read != nil {
 		select {
 		case o := <-a.read:
-			if cmp.Or(o.usesErr, o.edgeErr, o.versionErr) == nil {
+			if cmp.Or(o.usesErr, o.edgeErr, o.versionErr, o.dnsErr) == nil && o.dns == nil {
 				return o
 			}
 		case <-ctx.Done():

@@ -60,6 +60,8 @@ type Status struct {
 	Unchecked    []problem.Cause    // causes that a failed call may hide
 	Barred       vault.LeaversError // keys of the file that have left the estate
 	Backup       *Backup            // nil if there is nothing to say
+
+	dnsOutage *dnsOutage // nil if there is none
 }
 
 // Read reads the cloud and, if there are nodes and a secrets bundle, the cluster. If it runs out
@@ -168,6 +170,11 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 		}
 		if st.APIErr != nil {
 			return
+		}
+		if o.dnsErr != nil {
+			st.doubtDNS("could not check the cluster's DNS: " + oneLine(o.dnsErr.Error()))
+		} else if o.dns != nil {
+			st.takeDNS(o.dns, v.Cluster.InstallsCoreDNS(), time.Now())
 		}
 		if unchecked = o.usesErr; unchecked == nil {
 			st.Deleted, unchecked = Deleted(ctx, v, o.uses)

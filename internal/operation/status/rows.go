@@ -101,7 +101,9 @@ func nodesOf(st *Status) (out []ui.NodeItem) {
 			switch {
 			case !k.Ready:
 				item.Kube = "NotReady"
-				item.Note = strings.TrimSpace(item.Note + " " + k.Why)
+				if n.Failing == "" {
+					item.Note = strings.TrimSpace(item.Note + " " + k.Why)
+				}
 			case k.Pressure != "":
 				item.Kube = kubeReady + "," + k.Pressure
 				item.Note = strings.TrimSpace(item.Note + " it takes no new pods")

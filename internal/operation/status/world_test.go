@@ -10,6 +10,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	core "k8s.io/api/core/v1"
+
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/outcome/advice"
@@ -64,8 +66,9 @@ func newWorld(t *testing.T) world {
 	for i, n := range e.Nodes() {
 		w.Nodes = append(w.Nodes, talos.NodeStatus{Name: n.Name, Role: n.Role, Address: netip.AddrFrom4([4]byte{172, 16, 0, byte(4 + i)}),
 			State: talos.Ours, Stage: "running", Version: "v1.14.1"})
-		w.Kubernetes = append(w.Kubernetes, kube.Node{Name: n.Name, Ready: true})
+		w.Kubernetes = append(w.Kubernetes, kube.Node{Name: n.Name, Ready: true, Schedulable: true})
 		if n.Role == estate.RoleControlPlane {
+			w.Kubernetes[i].Object.Spec.Taints = []core.Taint{{Key: controlPlaneTaint, Effect: core.TaintEffectNoSchedule}}
 			w.ControlPlane.Nodes = append(w.ControlPlane.Nodes, diagnosis.Node{Name: n.Name, Condition: diagnosis.Voting,
 				Restart: advice.Command{"scw", "instance", "server", "reboot", v.Live.Steps[blueprint.ID(blueprint.KindServer, n.Name)].CloudID,
 					"zone=fr-par-1"}})

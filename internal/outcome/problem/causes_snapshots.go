@@ -8,7 +8,7 @@ var (
 		Name:     "backup-late",
 		Topic:    OfSnapshots,
 		Severity: Warning,
-		Meaning:  "The cluster's job has written no snapshot for twice `backup.etcd.every`.",
+		Meaning:  "The cluster's job has written no usable snapshot for twice `backup.etcd.every`.",
 		Do: advice.Sayf("Look at the job's pods with the command of the message. `%s` takes a snapshot at once.",
 			advice.Bastide("etcd", "snapshot", advice.Env)),
 	})

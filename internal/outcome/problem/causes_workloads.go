@@ -4,6 +4,25 @@ import "bastide/internal/outcome/advice"
 
 // What the applications in the cluster depend on.
 var (
+	NoWorker = define(Entry{
+		Name:     "no-worker",
+		Topic:    OfWorkloads,
+		Severity: Critical,
+		Meaning: "The estate has workers, but none can take pods: each is down, not ready, short of a resource or " +
+			"cordoned. No control plane node takes pods in their place.",
+		Do: advice.Sayf("Solve the problems of the workers, which `%s` lists. For a cordoned worker, run `%s`.",
+			advice.Bastide("status", advice.Env),
+			advice.Kubectl("uncordon", "NODE")),
+	})
+
+	DNSDown = define(Entry{
+		Name:     "dns-down",
+		Topic:    OfWorkloads,
+		Severity: Critical,
+		Meaning:  "Pods cannot resolve names, because the Service `kube-dns` in `kube-system` has no ready pod, or is gone.",
+		Do:       advice.Say("Run the command of the message, which starts CoreDNS or shows why it does not run."),
+	})
+
 	HostUnserved = define(Entry{
 		Name:     "host-unserved",
 		Topic:    OfWorkloads,

@@ -1,0 +1,44 @@
+package status
+
+import (
+	"slices"
+
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/estate"
+	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/problem"
+)
+
+// workers finds that no worker can take pods. That is a problem of its own, because those of single nodes are only
+// warnings.
+func (j *judge) workers() {
+	workers := j.nodesWith(estate.RoleWorker)
+	takesPods := func(k kube.Node) bool { return k.Schedulable && j.fitForPods(k) }
+	if len(workers) == 0 || j.APIErr != nil || slices.ContainsFunc(j.Kubernetes, takesPods) {
+		return
+	}
+	f := newFinding(rankNode, problem.NoWorker, subjectWorkers, "no worker can take pods, so no application can start")
+	f.advise(advice.Sayf("solve the problems of the workers, which `%s` lists", advice.Bastide("status", advice.Env)))
+	if i := slices.IndexFunc(j.Kubernetes, j.fitForPods); i >= 0 {
+		cordoned := j.Kubernetes[i].Name
+		f.Why = cordoned + " is cordoned"
+		f.run(advice.Bastide("node", "uncordon", advice.Env, cordoned), "lets it take pods again")
+	}
+	j.noWorker = j.add(f, j.stopped)
+}
+
+// fitForPods says that nothing but a cordon can keep applications from a node. A worker's taints do not count, because
+// the applications of its pool tolerate them.
+func (j *judge) fitForPods(k kube.Node) bool {
+	// Kubernetes calls a node Ready for a while after its server has stopped.
+	down := j.down[k.Name]
+	stopped := down != nil && (down.Cause == problem.NodeOff || down.Cause == problem.NodeGone)
+	reserved := slices.ContainsFunc(k.Object.Spec.Taints, func(t core.Taint) bool {
+		return t.Key == controlPlaneTaint && t.Effect != core.TaintEffectPreferNoSchedule
+	})
+	return k.Ready && k.Pressure == "" && !stopped && !reserved
+}
+
+const controlPlaneTaint = "node-role.kubernetes.io/control-plane"
