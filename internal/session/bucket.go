@@ -9,6 +9,7 @@ import (
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/bugs"
 	"bastide/internal/outcome/mask"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
@@ -150,7 +151,8 @@ func (s *Session) Locked(e run.Executor) run.Executor {
 		if err := s.CheckLock(ctx); err != nil {
 			return plan.Observed{}, err
 		}
-		ctx = api.Telling(ctx, func(text string) { s.Say(a.Step.ID, text) })
+		tell := func(text string) { s.Say(a.Step.ID, text) }
+		ctx = transfer.Telling(api.Telling(ctx, tell), tell)
 		o, err := e.Apply(ctx, a, known)
 		if err == nil && a.Step.Kind.Cluster() || a.Step.Kind == blueprint.KindRemovedNode ||
 			a.Step.Kind == blueprint.KindAddOn {

@@ -336,8 +336,8 @@ func (s *Session) proveSnapshots(ctx context.Context, g *blueprint.Graph, inv *s
 	return nil
 }
 
-// ImageLayer builds images. Its uploads get more time than other calls, because parts of an image
-// are large, and check the lock before each part.
+// ImageLayer builds images. Its uploads outlast longer outages than other calls, because a new run has to
+// download the image again. They check the lock before each part.
 func (s *Session) ImageLayer(e *estate.Estate) *images.Layer {
 	return &images.Layer{
 		Estate: e, Bucket: s.Store, Step: s.Say,

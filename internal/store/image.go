@@ -21,7 +21,8 @@ import (
 // the file, as an object of its own, and not as the file's metadata: that would
 // have to be sent before the first byte, when nothing of it is known. It is
 // written once all parts are there and before they become the file, so that there
-// is no moment at which a whole file is not proven.
+// is no moment at which a whole file is not proven. If the store then gives the
+// file another ETag than the usual one, it is written again.
 type Image struct {
 	Key         string    `json:"key"`
 	Talos       string    `json:"talos"`
@@ -133,7 +134,7 @@ func (s *Store) RemoveImage(ctx context.Context, key string) error {
 	}
 	for _, k := range []string{key, proofOf(key)} {
 		if err := s.eraseAll(ctx, k, ""); err != nil && !objects.Is(err, "NoSuchBucket") {
-			return s.objects.Failed(fmt.Sprintf("%s in could not delete the bucket %s", k, s.Name), err)
+			return s.objects.Failed(fmt.Sprintf("could not delete %s from the bucket %s", k, s.Name), err)
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5"
 	"encoding/hex"
@@ -110,9 +111,9 @@ func (s *Store) partsOf(ctx context.Context, key, id string) (map[int]minio.Obje
 	}
 }
 
-// etag is what the store calls a file that is put together from parts: the MD5 of
-// the MD5s of the parts, and their number.
-func (u *Upload) etag() string {
+// usualETag is what most stores call a file that is put together from parts: the MD5 of
+// the MD5s of the parts, and their number. One that encrypts with a managed key does not.
+func (u *Upload) usualETag() string {
 	h := md5.New() // the store's own form
 	for n := range u.parts {
 		sum := u.sums[n+1]
@@ -121,46 +122,76 @@ func (u *Upload) etag() string {
 	return fmt.Sprintf("%s-%d", hex.EncodeToString(h.Sum(nil)), u.parts)
 }
 
-// complete makes the parts the file. When the answer is lost, or the upload is
+// complete makes the parts the file, and returns its ETag. When the answer is lost, or the upload is
 // gone because of an earlier attempt, the file itself says whether it worked.
-func (u *Upload) complete(ctx context.Context) error {
+func (u *Upload) complete(ctx context.Context) (string, error) {
 	what := fmt.Sprintf("could not join the parts of %s in the bucket %s", u.key, u.s.Name)
 	parts := make([]minio.CompletePart, u.parts)
 	for n := range parts {
-		sum := u.sums[n+1]
-		parts[n] = minio.CompletePart{PartNumber: n + 1, ETag: hex.EncodeToString(sum[:])}
+		parts[n] = minio.CompletePart{PartNumber: n + 1, ETag: u.etags[n+1]}
 	}
 	var last error
 	for range rounds {
-		_, last = u.s.objects.Client.CompleteMultipartUpload(ctx, u.s.Name, u.key, u.id, parts,
+		file, err := u.s.objects.Client.CompleteMultipartUpload(ctx, u.s.Name, u.key, u.id, parts,
 			minio.PutObjectOptions{DisableContentSha256: true})
-		if last == nil {
-			return nil
+		if err == nil && file.ETag != "" {
+			return unquoted(file.ETag), nil
 		}
+		last = cmp.Or(err, errors.New("the store names no ETag"))
 		if objects.Is(last, "InvalidPart", "InvalidPartOrder", "EntityTooSmall") {
-			return outcome.Fail(what, "the store received other data than bastide sent: "+last.Error(),
+			return "", outcome.Fail(what, "the store received other data than bastide sent: "+last.Error(),
 				"run the command again: it sends only what is missing").Because(last)
 		}
-		if there, err := u.arrived(ctx); there || err != nil {
-			return err
+		if etag, err := u.arrived(ctx); etag != "" || err != nil {
+			return etag, err
 		}
 		if objects.Refused(last) || api.Sleep(ctx, u.s.o.Settle) != nil {
 			break
 		}
 	}
-	return u.s.objects.Failed(what, last)
+	return "", u.explain(what, last)
 }
 
-// arrived says whether the file is there as it was sent.
-func (u *Upload) arrived(ctx context.Context) (bool, error) {
+// arrived returns the file's ETag if the file is there as it was sent, and otherwise "".
+func (u *Upload) arrived(ctx context.Context) (string, error) {
+	what := fmt.Sprintf("could not read whether %s is in the bucket %s", u.key, u.s.Name)
 	file, err := u.s.objects.Client.StatObject(ctx, u.s.Name, u.key, minio.StatObjectOptions{})
-	if objects.Is(err, "NoSuchKey") {
-		return false, nil
+	etag := unquoted(file.ETag)
+	switch {
+	case objects.Is(err, "NoSuchKey"):
+		return "", nil
+	case err != nil:
+		return "", u.s.objects.CannotTell(what, err)
+	case file.Size != u.size:
+		return "", nil
+	case etag == u.usualETag():
+		return etag, nil
 	}
+	// Only the content tells this file from an older one of the same size.
+	for n := range u.parts {
+		part, partOf, err := u.s.readPart(ctx, u.key, int64(n)*PartSize, u.size)
+		if err != nil {
+			return "", u.s.objects.CannotTell(what, err)
+		}
+		if partOf != etag || md5.Sum(part) != u.sums[n+1] {
+			return "", nil
+		}
+	}
+	return etag, nil
+}
+
+// readPart reads the part that begins at an offset of a file of that size. It also returns the file's ETag.
+func (s *Store) readPart(ctx context.Context, key string, at, size int64) (part []byte, etag string, err error) {
+	o := minio.GetObjectOptions{}
+	if err := o.SetRange(at, min(at+PartSize, size)-1); err != nil {
+		return nil, "", err
+	}
+	content, info, _, err := s.objects.Client.GetObject(ctx, s.Name, key, o)
 	if err != nil {
-		return false, u.s.objects.CannotTell(fmt.Sprintf("could not read whether %s is in the bucket %s", u.key, u.s.Name), err)
+		return nil, "", err
 	}
-	return file.Size == u.size && unquoted(file.ETag) == u.etag(), nil
+	part, err = api.ReadAll(content)
+	return part, unquoted(info.ETag), err
 }
 
 // tidy removes what a file took the place of, and uploads of it that showed late:

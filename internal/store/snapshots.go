@@ -15,6 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/scaleway/objects"
 
 	"github.com/minio/minio-go/v7"
@@ -180,20 +182,26 @@ func (s *Store) RejectSnapshot(ctx context.Context, snap Snapshot, why string) e
 
 // UploadSnapshot writes an encrypted snapshot to the bucket, in parts. write writes its content.
 func (s *Store) UploadSnapshot(ctx context.Context, snap *Snapshot, write func(io.Writer) error) error {
+	ctx, end := transfer.Show(ctx, "uploading the snapshot to the bucket "+s.Name)
+	defer end()
 	u, err := s.start(ctx, snap.Key, "application/octet-stream", 0)
 	if err != nil {
 		return err
 	}
+	u.explain = s.objects.Abandoned
 	if err = write(u); err == nil {
-		err = errors.Join(u.Head([]byte{}), u.sendRest())
+		err = u.Head([]byte{})
 	}
 	if err == nil {
-		err = u.complete(ctx)
+		err = u.sendRest()
+	}
+	if err == nil {
+		snap.ETag, err = u.complete(ctx)
 	}
 	if err != nil {
 		return errors.Join(err, u.Stop(context.WithoutCancel(ctx), false))
 	}
-	snap.Stored, snap.ETag = u.size, u.etag()
+	snap.Stored = u.size
 	return nil
 }
 
@@ -237,7 +245,7 @@ func (s *Store) ClearSnapshots(ctx context.Context) error {
 
 // ReadSnapshot reads an encrypted snapshot, part by part.
 func (s *Store) ReadSnapshot(ctx context.Context, snap Snapshot) io.Reader {
-	return &parts{ctx: ctx, s: s, snap: snap}
+	return &parts{ctx: transfer.Count(ctx, "downloading the snapshot", snap.Stored), s: s, snap: snap}
 }
 
 type parts struct {
@@ -261,21 +269,13 @@ func (p *parts) Read(b []byte) (int, error) {
 }
 
 func (p *parts) next() error {
+	defer activity.Begin(p.ctx, fmt.Sprintf("downloading part %d of the snapshot %s", p.at/PartSize+1, p.snap.ID))()
 	end := min(p.at+PartSize, p.snap.Stored)
-	o := minio.GetObjectOptions{}
-	if err := o.SetRange(p.at, end-1); err != nil {
-		return err
-	}
-	content, info, _, err := p.s.objects.Client.GetObject(p.ctx, p.s.Name, p.snap.Key, o)
+	part, etag, err := p.s.readPart(p.ctx, p.snap.Key, p.at, p.snap.Stored)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = content.Close() }()
-	part, err := io.ReadAll(content)
-	if err != nil {
-		return err
-	}
-	if unquoted(info.ETag) != p.snap.ETag || int64(len(part)) != end-p.at {
+	if etag != p.snap.ETag || int64(len(part)) != end-p.at {
 		return outcome.Fail(fmt.Sprintf("could not read the snapshot %s in the bucket %s", p.snap.ID, p.s.Name),
 			"it was replaced at the same time", "run the command again")
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 
@@ -28,13 +29,14 @@ const sending = 3
 // Upload writes the file of an image whose beginning is known last. Parts go out
 // as they fill; the first one waits for the head, so that nothing that was not
 // checked to the end can become an object. A part that an earlier run sent, as
-// its MD5 says, is not sent again.
+// its MD5 says, is not sent again. Where ETags are no MD5s, all parts are sent.
 type Upload struct {
 	s        *Store
 	ctx      context.Context
 	key, id  string
 	headSize int
 	had      map[int]minio.ObjectPart // of an earlier run
+	explain  func(what string, err error) error
 
 	head, first, now []byte
 	parts            int // parts that were begun, the first one included
@@ -44,6 +46,7 @@ type Upload struct {
 	mu     sync.Mutex
 	failed error
 	sums   map[int][md5.Size]byte
+	etags  map[int]string // of the parts, as the store gave them
 	size   int64
 	sent   int
 	reused int
@@ -52,7 +55,7 @@ type Upload struct {
 // StartImage begins to write the file of an image, or goes on with what an
 // earlier run left of it. The body's first byte is for the offset headSize.
 func (s *Store) StartImage(ctx context.Context, key string, headSize int) (*Upload, error) {
-	return s.start(ctx, key, "application/x-qemu-disk", headSize)
+	return s.start(transfer.Count(ctx, "uploading the image", 0), key, "application/x-qemu-disk", headSize)
 }
 
 func (s *Store) start(ctx context.Context, key, contentType string, headSize int) (*Upload, error) {
@@ -61,6 +64,7 @@ func (s *Store) start(ctx context.Context, key, contentType string, headSize int
 		return nil, err
 	}
 	u := &Upload{s: s, ctx: ctx, key: key, id: id, headSize: headSize, had: had, sums: map[int][md5.Size]byte{}, parts: 1,
+		etags: map[int]string{}, explain: s.objects.Failed,
 		first: make([]byte, 0, PartSize-headSize), slots: make(chan []byte, sending+1)}
 	for range sending + 1 {
 		u.slots <- nil // made when it is first needed
@@ -146,37 +150,33 @@ func (u *Upload) send(n int, data []byte) bool {
 	sum := md5.Sum(data) // S3's own word for a part's content
 	had, there := u.had[n]
 	reuse := there && had.Size == int64(len(data)) && unquoted(had.ETag) == hex.EncodeToString(sum[:])
+	etag := had.ETag
 	var err error
 	if !reuse && u.err() == nil {
-		err = u.put(n, data, sum)
+		etag, err = u.put(n, data, sum)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.sums[n], u.size = sum, u.size+int64(len(data))
+	u.etags[n] = unquoted(etag)
 	if reuse {
 		u.reused++
 	} else {
 		u.sent++
 	}
 	if err != nil && u.failed == nil {
-		u.failed = u.s.objects.Failed(fmt.Sprintf("could not write part %d of %s to the bucket %s", n, u.key, u.s.Name), err)
+		u.failed = u.explain(fmt.Sprintf("could not write part %d of %s to the bucket %s", n, u.key, u.s.Name), err)
 	}
 	return err == nil
 }
 
-// put sends a part. Its MD5 is signed and the store checks it, as bastide does with
-// what the store says; a SHA-256 as well would cost both sides as much again, and
-// the whole file has one.
-func (u *Upload) put(n int, data []byte, sum [md5.Size]byte) error {
+// put sends a part and returns its ETag. Its MD5 is signed and the store checks it;
+// a SHA-256 as well would cost both sides as much again, and the whole file has one.
+func (u *Upload) put(n int, data []byte, sum [md5.Size]byte) (string, error) {
 	part, err := u.s.objects.Client.PutObjectPart(api.Sending(u.ctx, data), u.s.Name, u.key, u.id, n, bytes.NewReader(data), int64(len(data)),
 		minio.PutObjectPartOptions{
 			Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true})
-	if err == nil && unquoted(part.ETag) != hex.EncodeToString(sum[:]) {
-		err = outcome.Fail(fmt.Sprintf("part %d of %s was damaged on its way", n, u.key),
-			fmt.Sprintf("the store received the MD5 %s instead of %x", unquoted(part.ETag), sum),
-			"run the command again; if it fails again, check what changes data between here and "+u.s.Name)
-	}
-	return err
+	return part.ETag, err
 }
 
 // Finish sends what is left, writes down what the file is, and puts it together.
@@ -185,11 +185,7 @@ func (u *Upload) Finish(ctx context.Context, i Image) (*Image, error) {
 	if err := u.sendRest(); err != nil {
 		return nil, err
 	}
-	i.Key, i.Size, i.ETag = u.key, u.size, u.etag()
-	if err := u.s.proveImage(ctx, i); err != nil {
-		return nil, u.s.objects.Failed(fmt.Sprintf("could not write the proof of %s to the bucket %s", u.key, u.s.Name), err)
-	}
-	if err := u.complete(ctx); err != nil {
+	if err := u.completeImage(ctx, i); err != nil {
 		return nil, err
 	}
 	found, unproven, err := u.s.image(ctx, u.key)
@@ -202,6 +198,27 @@ func (u *Upload) Finish(ctx context.Context, i Image) (*Image, error) {
 	}
 	u.tidy(ctx)
 	return found, nil
+}
+
+// completeImage joins the parts, and writes the proof of the file.
+func (u *Upload) completeImage(ctx context.Context, i Image) error {
+	i.Key = u.key
+	i.Size = u.size
+	prove := func(etag string) error {
+		i.ETag = etag
+		if err := u.s.proveImage(ctx, i); err != nil {
+			return u.explain(fmt.Sprintf("could not write the proof of %s to the bucket %s", u.key, u.s.Name), err)
+		}
+		return nil
+	}
+	if err := prove(u.usualETag()); err != nil {
+		return err
+	}
+	etag, err := u.complete(ctx)
+	if err != nil || etag == i.ETag {
+		return err
+	}
+	return prove(etag)
 }
 
 // sendRest sends the parts that are not under way yet, the first one last.

@@ -8,12 +8,12 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"google.golang.org/grpc/codes"
 
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/talos/config"
 	"bastide/internal/talos/snapshot"
 )
@@ -144,19 +144,20 @@ func (s *session) etcdMounted(ctx context.Context) error {
 
 // download is a file of the node that is being read. Like a snapshot it has no time limit, except for silence.
 type download struct {
-	s       *session
-	stream  parts
-	rest    []byte
-	silence *time.Timer
-	cancel  context.CancelFunc
+	s      *session
+	stream parts
+	rest   []byte
+	watch  *transfer.Watch
+	end    func() // ends the activity
 }
 
 func (s *session) download(ctx context.Context, path string) (io.ReadCloser, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	d := &download{s: s, silence: time.AfterFunc(s.limits.Send, cancel), cancel: cancel}
+	ctx, end := transfer.Show(ctx, "downloading "+path)
+	ctx, watch := transfer.Start(ctx, s.limits.Send)
+	d := &download{s: s, watch: watch, end: end}
 	var err error
 	if d.stream, err = s.machine.Read(ctx, &machine.ReadRequest{Path: path}); err != nil {
-		return nil, errors.Join(s.clean(err), d.Close())
+		return nil, errors.Join(watch.Explain(s.clean(err)), d.Close())
 	}
 	return d, nil
 }
@@ -164,12 +165,12 @@ func (s *session) download(ctx context.Context, path string) (io.ReadCloser, err
 func (d *download) Read(p []byte) (int, error) {
 	for len(d.rest) == 0 {
 		part, err := d.stream.Recv()
-		d.silence.Reset(d.s.limits.Send)
+		d.watch.Moved(len(part.GetBytes()))
 		switch why := part.GetMetadata().GetError(); {
 		case errors.Is(err, io.EOF):
 			return 0, io.EOF
 		case err != nil:
-			return 0, d.s.clean(err)
+			return 0, d.watch.Explain(d.s.clean(err))
 		case why != "":
 			return 0, errors.New(why)
 		}
@@ -181,7 +182,7 @@ func (d *download) Read(p []byte) (int, error) {
 }
 
 func (d *download) Close() error {
-	d.silence.Stop()
-	d.cancel()
+	d.watch.Stop()
+	d.end()
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
@@ -132,14 +133,16 @@ func asked[T any](ctx context.Context, c *Cluster, name string, question func(*s
 	return question(s, ctx)
 }
 
-// upload sends the snapshot to the node that starts etcd.
+// upload sends the snapshot to the node that starts etcd. It has no time limit, except for a stall.
 func (s *session) upload(ctx context.Context, r *Recovery) error {
 	file := r.Database()
-	ctx, cancel := context.WithTimeout(ctx, s.limits.Pull)
-	defer cancel()
+	ctx, end := transfer.Show(ctx, "uploading the snapshot to etcd")
+	defer end()
+	ctx, watch := transfer.Start(ctx, s.limits.Send)
+	defer watch.Stop()
 	stream, err := s.machine.EtcdRecover(ctx)
 	if err != nil {
-		return s.clean(err)
+		return watch.Explain(s.clean(err))
 	}
 	part := make([]byte, 32<<10)
 	for {
@@ -147,7 +150,9 @@ func (s *session) upload(ctx context.Context, r *Recovery) error {
 		if n > 0 && stream.Send(&common.Data{Bytes: slices.Clone(part[:n])}) != nil {
 			break // the answer says why
 		}
+		watch.Moved(n)
 		if errors.Is(err, io.EOF) {
+			watch.Sent()
 			break
 		}
 		if err != nil {
@@ -155,7 +160,7 @@ func (s *session) upload(ctx context.Context, r *Recovery) error {
 		}
 	}
 	_, err = stream.CloseAndRecv()
-	return s.clean(err)
+	return watch.Explain(s.clean(err))
 }
 
 // notSent judges an upload that failed. Nothing has happened to etcd.

@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/talos/quorum"
 )
 
@@ -98,22 +99,22 @@ func (s *session) applied(ctx context.Context) (uint64, error) {
 // snapshot has no time limit, because a database may have gigabytes. But a member that is silent for
 // too long ends it.
 func (s *session) snapshot(ctx context.Context, to io.Writer) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	silence := time.AfterFunc(s.limits.Send, cancel)
-	defer silence.Stop()
+	ctx, end := transfer.Show(ctx, "downloading a snapshot from etcd")
+	defer end()
+	ctx, watch := transfer.Start(ctx, s.limits.Send)
+	defer watch.Stop()
 	stream, err := s.machine.EtcdSnapshot(ctx, &machine.EtcdSnapshotRequest{})
 	if err != nil {
-		return s.clean(err)
+		return watch.Explain(s.clean(err))
 	}
 	for {
 		data, err := stream.Recv()
-		silence.Reset(s.limits.Send)
+		watch.Moved(len(data.GetBytes()))
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
-			return s.clean(err)
+			return watch.Explain(s.clean(err))
 		}
 		if why := data.GetMetadata().GetError(); why != "" {
 			return errors.New(why)

@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/trace"
+	"bastide/internal/outcome/transfer"
 )
 
 // Variable is the environment variable for a mirror: https://HOST/PATH is asked at
@@ -41,7 +42,7 @@ type client struct {
 
 const (
 	attempts = 4
-	patience = 5 * time.Minute // for one file
+	patience = time.Minute // an attempt ends when no data has come for so long
 )
 
 func newClient(o Options) (*client, error) {
@@ -93,12 +94,14 @@ func (d *client) get(ctx context.Context, address string, header http.Header, li
 
 // insist makes a call, and marks a failure that does not say whether the file exists.
 func (d *client) insist(ctx context.Context, call func(context.Context) ([]byte, error)) ([]byte, error) {
+	ctx, end := transfer.Show(ctx, "downloading a file for the add-ons")
+	defer end()
 	text, err := repeat(ctx, call)
 	switch {
 	case err == nil, errors.Is(err, ErrUnavailable), answered(err, http.StatusOK), answered(err, http.StatusNotFound),
 		answered(err, http.StatusGone):
 		return text, err
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+	case errors.Is(ctx.Err(), context.DeadlineExceeded), transfer.Stalled(context.Cause(ctx)):
 		err = errors.New("it did not answer in time")
 	}
 	return nil, unanswered{err}
@@ -107,15 +110,17 @@ func (d *client) insist(ctx context.Context, call func(context.Context) ([]byte,
 // repeat tries again after a failure that may pass.
 func repeat(ctx context.Context, call func(context.Context) ([]byte, error)) ([]byte, error) {
 	for n := 1; ; n++ {
-		limited, cancel := context.WithTimeout(ctx, patience)
-		text, err := call(limited)
-		cancel()
+		watched, watch := transfer.Start(ctx, patience)
+		text, err := call(watched)
+		err = watch.Explain(err)
+		watch.Stop()
 		var a *answerError
 		settled := errors.As(err, &a) && a.status < 500 && a.status != http.StatusTooManyRequests ||
 			errors.Is(err, ErrUnavailable) || untrusted(err)
 		if err == nil || settled || n == attempts || ctx.Err() != nil {
 			return text, errors.Join(err, ctx.Err())
 		}
+		watch.Discard()
 		t := time.NewTimer(200 * time.Millisecond << n)
 		select {
 		case <-ctx.Done():

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+
+	"bastide/internal/outcome/transfer"
 )
 
 // route is the HTTP transport of a client. It allows only https, sends requests to the mirror if there is one, and
@@ -40,6 +42,7 @@ func (t route) RoundTrip(asked *http.Request) (*http.Response, error) {
 		res.Header.Set("Location", to.String()) // it is relative to the mirror
 	}
 	res.Request = asked
+	res.Body = transfer.Body(asked.Context(), res.Body)
 	return res, nil
 }
 

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"bastide/internal/outcome/transfer"
 )
 
 // Read gives the next bytes. If the connection breaks, or nothing comes, it is made
@@ -75,12 +77,18 @@ func (d *download) some(p []byte, deadline time.Time) (int, error) {
 	return n, err
 }
 
+// largestRead keeps a slow line from looking stalled: a chunked answer may fill the buffer before a read returns.
+const largestRead = 64 << 10
+
 // read is one read from the connection, which is cut if nothing comes.
 func (d *download) read(p []byte) (int, error) {
 	cancel := d.cancel
 	stall := time.AfterFunc(d.o.Patience/4, cancel)
-	defer stall.Stop()
-	return d.body.Read(p)
+	n, err := d.body.Read(p[:min(len(p), largestRead)])
+	if !stall.Stop() && err != nil && !errors.Is(err, io.EOF) {
+		err = &transfer.StalledError{For: d.o.Patience / 4}
+	}
+	return n, err
 }
 
 // resume takes the download up at the offset, only if it is certain to be the same file.

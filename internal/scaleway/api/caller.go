@@ -156,6 +156,7 @@ func (o Options) Transport(p protocol, insecure bool) http.RoundTripper {
 // network is the way out, with the decorators around it.
 func (o Options) network(service string, insecure bool) http.RoundTripper {
 	base := http.DefaultTransport.(*http.Transport).Clone()
+	base.DialContext = dialer.DialContext
 	base.MaxIdleConnsPerHost = 32
 	if insecure {
 		base.TLSClientConfig = &tls.Config{InsecureSkipVerify: true} // the user's explicit wish

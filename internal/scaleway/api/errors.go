@@ -16,6 +16,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/transfer"
 
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
@@ -185,7 +186,7 @@ func (t *retrying) lost(req *http.Request, err error) error {
 	case hopeless(err) && !t.reached.Load():
 		return &UnreachableError{req.URL.Scheme + "://" + req.URL.Host, err}
 	}
-	return &LostError{req.Method, req.URL.Path, err, false}
+	return &LostError{req.Method, req.URL.Path, err, transfer.Stalled(err)}
 }
 
 // hopeless recognises failures to connect that waiting does not mend, unless

@@ -10,18 +10,21 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"net/http/httptrace"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"bastide/internal/outcome/transfer"
 )
 
 // Retry bounds how hard a call is tried. The SDK itself never tries twice.
 type Retry struct {
-	Attempt time.Duration // limit of one attempt, so that a hang ends; default 30 s
+	Attempt time.Duration // limit of one attempt; for object storage, of the time in which no data moves; default 30 s
 	Base    time.Duration // first back-off; default 250 ms
 	Cap     time.Duration // longest back-off; default 10 s
-	Budget  time.Duration // no new attempt is begun after this; default 90 s
+	Budget  time.Duration // no new attempt is begun after so long without progress; default 90 s
 	Quiet   time.Duration // a call may fail for so long before the user is told; default 2 s
 }
 
@@ -74,13 +77,22 @@ func (t *retrying) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	begun := time.Now()
 	deadline := begun.Add(t.retry.Budget)
+	var furthest int64
 	for n := 1; ; n++ {
-		res, err := t.attempt(req, body)
+		ctx, watch := transfer.Start(req.Context(), t.retry.Attempt)
+		res, err := t.attempt(ctx, watch, req, body)
+		watch.Stop()
 		if res != nil {
 			t.reached.Store(true)
 		}
 		if !t.again(req, res, err) {
 			return res, err
+		}
+		watch.Discard()
+		// On a slow line one attempt outlasts the budget, so an attempt that got further than the others renews it.
+		if watch.Bytes() >= furthest+transfer.Large {
+			furthest = watch.Bytes()
+			deadline = time.Now().Add(t.retry.Budget)
 		}
 		// A wait that the server asks for and that goes beyond the budget is
 		// not cut short: coming back earlier is what it asked not to do.
@@ -100,18 +112,27 @@ func (t *retrying) RoundTrip(req *http.Request) (*http.Response, error) {
 // attempt makes the call once and reads the answer whole: a connection that is
 // cut half way through an answer, or an answer that is no answer of the API, is
 // then a failed attempt like any other.
-func (t *retrying) attempt(req *http.Request, body []byte) (*http.Response, error) {
-	ctx, cancel := context.WithTimeout(req.Context(), t.retry.Attempt)
-	defer cancel()
-	once := req.Clone(ctx)
+func (t *retrying) attempt(
+	ctx context.Context, watch *transfer.Watch, req *http.Request, body []byte,
+) (*http.Response, error) {
+	sent := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { watch.Sent() }}
+	once := req.Clone(httptrace.WithClientTrace(ctx, sent))
 	if body != nil {
 		once.Body = io.NopCloser(bytes.NewReader(body))
 	}
+	upload := len(body) >= transfer.Large
+	if upload {
+		once.Body = transfer.Body(ctx, once.Body)
+	}
 	res, err := t.next.RoundTrip(once)
+	err = watch.Explain(err)
+	if transfer.Stalled(err) && !upload { // no transfer has begun
+		err = context.DeadlineExceeded
+	}
 	if err != nil {
 		return nil, t.lost(req, err)
 	}
-	answer, err := ReadAll(res.Body)
+	answer, err := t.receive(ctx, watch, res.Body)
 	if err != nil {
 		return nil, t.lost(req, err)
 	}
@@ -122,6 +143,20 @@ func (t *retrying) attempt(req *http.Request, body []byte) (*http.Response, erro
 	res.Body = io.NopCloser(bytes.NewReader(answer))
 	res.ContentLength = int64(len(answer))
 	return res, nil
+}
+
+// receive reads an answer. One of the API is small, so it gets no more time for arriving in drips.
+func (t *retrying) receive(ctx context.Context, watch *transfer.Watch, body io.ReadCloser) ([]byte, error) {
+	_, small := t.protocol.(jsonAPI)
+	if !small {
+		body = transfer.Body(ctx, body)
+	}
+	answer, err := ReadAll(body)
+	err = watch.Explain(err)
+	if small && transfer.Stalled(err) {
+		err = context.DeadlineExceeded
+	}
+	return answer, err
 }
 
 // jsonAPI is the protocol of Scaleway's APIs: JSON over HTTP. Reads, PUT, PATCH and

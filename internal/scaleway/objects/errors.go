@@ -10,6 +10,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/scaleway/api"
 
 	"github.com/minio/minio-go/v7"
@@ -45,11 +46,18 @@ func Refused(err error) bool {
 }
 
 // Failed reports a change in object storage that did not work.
-func (o *Storage) Failed(what string, err error) error {
+func (o *Storage) Failed(what string, err error) error { return o.failed(what, err, api.Again) }
+
+// Abandoned is Failed for a change that the next run does not continue, but begins again.
+func (o *Storage) Abandoned(what string, err error) error {
+	return o.failed(what, err, "run the command again")
+}
+
+func (o *Storage) failed(what string, err error, again string) error {
 	if passes(err) {
 		return err
 	}
-	why, do := o.explain(err, api.Again)
+	why, do := o.explain(err, again)
 	return outcome.Fail(what, why, do).Because(err)
 }
 
@@ -71,6 +79,8 @@ func (o *Storage) explain(err error, again string) (why, do string) {
 		return nobody.Error(), "check the network and " + o.where()
 	case errors.Is(err, context.DeadlineExceeded):
 		return err.Error(), "give it more time with --timeout, or " + again
+	case errors.As(err, &lost) && transfer.Stalled(err):
+		return lost.Err.Error(), "check this machine's network, then " + again
 	case errors.As(err, &lost):
 		return lost.Error(), again
 	case errors.As(err, &denied) && o.Project != "":

@@ -23,8 +23,8 @@ import (
 // Storage is the object storage of the estate's region, reached with the
 // same settings as the API. It is safe for concurrent use.
 //
-// Its calls are tried again as those of the API are, each within Retry.Attempt,
-// and are in memory while they are under way: it is for small objects.
+// Its calls are tried again as those of the API are, and are in memory while
+// they are under way, so a large object goes in parts.
 type Storage struct {
 	// Client speaks S3. It never tries twice itself and sends no trailing
 	// checksum; the caller gives an object's MD5, and its SHA-256 if it is
