@@ -33,10 +33,12 @@ type link struct {
 type wire struct {
 	net.Conn
 	failed atomic.Bool
+	heard  atomic.Bool // data has come since the last look
 }
 
 func (w *wire) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
+	w.heard.Store(n > 0)
 	if err != nil {
 		w.failed.Store(true)
 	}
@@ -159,17 +161,27 @@ func (l *link) keepAlive(every time.Duration) {
 			_, _, err := l.client.SendRequest("keepalive@bastide", true, nil)
 			answered <- err
 		}()
-		late := time.NewTimer(every)
+		l.await(answered, every)
+	}
+}
+
+// await waits for the answer to a keepalive as long as other data comes. On a slow line it queues behind a transfer.
+func (l *link) await(answered <-chan error, silence time.Duration) {
+	for {
+		l.wire.heard.Store(false)
 		select {
 		case err := <-answered:
 			if err != nil {
 				l.close()
 			}
-		case <-late.C:
+		case <-time.After(silence):
+			if l.wire.heard.Load() {
+				continue
+			}
 			l.close()
 		case <-l.dead:
 		}
-		late.Stop()
+		return
 	}
 }
 

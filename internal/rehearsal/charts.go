@@ -13,6 +13,7 @@ import (
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/transfer"
 	"bastide/internal/sim/program"
 )
 
@@ -29,7 +30,7 @@ type StandIn struct {
 	Why string // why the real chart or manifest could not be downloaded
 }
 
-// patience is how long a rehearsal waits for the download of a chart before it takes the stand-in.
+// patience is how long a rehearsal lets the download of a chart stall before it takes the stand-in.
 const patience = 20 * time.Second
 
 // Offer puts charts and manifests into the region's repositories, unless the environment or the folder of tools
@@ -69,9 +70,9 @@ func (s *Stage) offer(
 		return outcome.Refuse("cannot keep "+n.String(), err.Error(), "name a writable folder in BASTIDE_CACHE")
 	}
 	if n.AddOn != "" {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, patience)
-		defer cancel()
+		var watch *transfer.Watch
+		ctx, watch = transfer.Start(ctx, patience)
+		defer watch.Stop()
 	}
 	text, err := source.Shared(ctx, o, filepath.Join(cache, "charts"), e, n.Chart)
 	if err != nil {

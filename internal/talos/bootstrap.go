@@ -3,6 +3,7 @@ package talos
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,11 +29,17 @@ func (c *Cluster) applyBootstrap(ctx context.Context, a plan.Action) (plan.Obser
 	}
 	b := &bootstrap{c: c, first: c.controlPlaneNodes()[0]}
 	err := c.until(ctx, c.limits.Etcd, b.look, b.expired)
+	for errors.Is(err, errUploaded) { // at most maxBootstraps times
+		err = c.until(ctx, c.limits.Etcd, b.look, b.expired)
+	}
 	if err != nil {
 		return plan.Observed{}, err
 	}
 	return plan.Observed{Step: a.Step.ID, Status: "bootstrapped", Settled: true, Spec: a.Step.Spec}, nil
 }
+
+// errUploaded starts the wait for etcd again, because the upload of a snapshot may have used up its time.
+var errUploaded = errors.New("the snapshot was uploaded")
 
 type bootstrap struct {
 	c         *Cluster
@@ -119,6 +126,9 @@ func (b *bootstrap) send(ctx context.Context) error {
 	case err == nil:
 		b.sent, b.boot = true, boot
 		b.accepted++
+		if in.RecoverEtcd {
+			return errUploaded
+		}
 		return nil
 	case code(err) == codes.AlreadyExists:
 		b.sent = true // it is what an earlier attempt did
