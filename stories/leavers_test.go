@@ -61,11 +61,12 @@ func leaversStayOut(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	checkout := l.copyOf(l.env)
 	l.copyFile(old, checkout, estate.FileName)
 	l.says(0, `this file is older.*git pull`, "plan", checkout, "--readmit", "ines,otto")
+	l.says(0, `admin rights to ines`, "plan", old, "--readmit", "ines,otto")
 	l.loseTheMemory(old)
 
 	l.copyFile(old, l.env, estate.FileName)
 	l.says(1, `problem: the file names keys that have left the estate: ines, otto\n  do: .*git pull`, "status", l.env)
-	l.says(3, `left the estate: ines\n`, "up", l.env, "--yes", "--readmit", "otto")
+	l.says(3, `--readmit ines,otto`, "up", l.env, "--yes", "--readmit", "otto")
 	before := l.copyOf(l.env)
 	l.edit(before, `(?m)^.*name: ines,.*\n`, "")
 	l.copyFile(old, before, vault.PeopleFolder)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 	"slices"
+	"time"
 
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
@@ -32,6 +33,7 @@ func RollOutWithout(ctx context.Context, c *Client, o *Object, dead []string) (b
 	living := slices.DeleteFunc(slices.Clone(pods), func(p core.Pod) bool {
 		return slices.Contains(dead, p.Spec.NodeName)
 	})
+	unavailable := func(p core.Pod) bool { return !readyFor(p, time.Duration(set.Spec.MinReadySeconds)*time.Second) }
 	s := set.Status
 	if s.ObservedGeneration < set.Generation || len(pods) < int(s.DesiredNumberScheduled+s.NumberMisscheduled) ||
 		len(living) == len(pods) || slices.ContainsFunc(living, unavailable) {
@@ -50,8 +52,9 @@ func RollOutWithout(ctx context.Context, c *Client, o *Object, dead []string) (b
 	return false, c.Delete(ctx, "/api/v1/namespaces/"+set.Namespace+"/pods/"+living[i].Name)
 }
 
-func unavailable(p core.Pod) bool {
-	return p.DeletionTimestamp != nil || !slices.ContainsFunc(p.Status.Conditions, func(c core.PodCondition) bool {
-		return c.Type == core.PodReady && c.Status == core.ConditionTrue
+func readyFor(p core.Pod, least time.Duration) bool {
+	return p.DeletionTimestamp == nil && slices.ContainsFunc(p.Status.Conditions, func(c core.PodCondition) bool {
+		return c.Type == core.PodReady && c.Status == core.ConditionTrue &&
+			(least == 0 || time.Since(c.LastTransitionTime.Time) >= least)
 	})
 }

@@ -48,7 +48,7 @@ func (s Env) Look(ctx context.Context, r session.Request) (*Survey, error) {
 	amend := r.Amend
 	r.Amend = func(v *session.Survey) error { // before the nodes are asked, which an old bundle may not fit
 		if barred := team.Barred(s.Estate, s.Vault()); len(barred) > 0 {
-			return barred.Refusal()
+			return append(barred, s.Memory.Named()...).Refusal() // the advised flag has to name them all
 		}
 		if amend == nil {
 			return nil

@@ -69,7 +69,8 @@ func (o *opaqueStore) RoundTrip(r *http.Request) (*http.Response, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	w := httptest.NewRecorder()
-	switch file := o.files[r.URL.Path]; {
+	file := o.files[r.URL.Path]
+	switch {
 	case r.Method == http.MethodDelete:
 		w.WriteHeader(http.StatusNoContent)
 	case r.Method == http.MethodPut:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	core "k8s.io/api/core/v1"
 
 	"bastide/internal/estate"
 	"bastide/internal/kube"
@@ -57,12 +58,32 @@ func (s sight) silent() bool {
 // does not count: the same change could cost the next worker too.
 func (s sight) dead(known []kube.Node) bool {
 	return s.node.Role == estate.RoleWorker && s.silent() && slices.ContainsFunc(known, func(k kube.Node) bool {
-		return k.Name == s.node.Name && k.Silent && !k.CordonedHere() && k.Object.Annotations[changing] == ""
+		return k.Name == s.node.Name && k.Silent && !k.CordonedHere() && !diedOfChange(k)
 	})
 }
 
 // changing is an annotation of a worker's Node, from before it gets a configuration until it works with it.
 const changing = "bastide/changing"
+
+// diedOfChange ignores an annotation that a killed run has left, if the kubelet still reported an hour later.
+func diedOfChange(k kube.Node) bool {
+	text := k.Object.Annotations[changing]
+	at, err := time.Parse(time.RFC3339, text)
+	return text != "" && !slices.ContainsFunc(k.Object.Status.Conditions, func(c core.NodeCondition) bool {
+		return err == nil && c.Type == core.NodeReady && c.LastHeartbeatTime.Sub(at) > time.Hour
+	})
+}
+
+// markDeadRemovals finds the dead workers among those that have left the file.
+func markDeadRemovals(ctx context.Context, c *Cluster, live *plan.Live, known []kube.Node) {
+	for _, k := range known {
+		o := live.Steps[blueprint.ID(blueprint.KindRemovedNode, k.Name)]
+		if n, removed := o.Spec.(blueprint.RemovedNode); removed && c.skipDead && !n.Votes() && isDead(ctx, c, k) {
+			o.Dead = true
+			live.Steps[o.Step] = o
+		}
+	}
+}
 
 // markChanging sets that annotation, and returns the function that removes it. Errors do not count, because the change
 // may be the repair of Kubernetes.
@@ -78,7 +99,7 @@ func markChanging(ctx context.Context, c *Cluster, n estate.Node) (unmark func()
 				map[string]map[string]map[string]*string{"metadata": {"annotations": {changing: value}}})
 		}
 	}
-	set(new("yes"))
+	set(new(time.Now().UTC().Format(time.RFC3339)))
 	return func() { set(nil) }
 }
 
@@ -130,8 +151,11 @@ func isDead(ctx context.Context, c *Cluster, k kube.Node) bool {
 	if !k.Silent || len(k.InternalIPs) == 0 {
 		return false
 	}
-	address, err := netip.ParseAddr(k.InternalIPs[0])
-	if err != nil {
+	address, _ := netip.ParseAddr(k.InternalIPs[0])
+	if c.estate.Public() { // this machine reaches only public addresses
+		address = c.at().Nodes[k.Name]
+	}
+	if !address.IsValid() {
 		return false
 	}
 	s, err := c.admit(address, nil)

@@ -105,6 +105,7 @@ func (c *Cluster) interpret(ctx context.Context, g *blueprint.Graph, cloud plan.
 		c.observeAlarm(&live, seen)
 		c.observeKubernetes(&live, seen.known, seen.sights)
 		c.observeRemoved(&live, cloud, seen.health, seen.known)
+		markDeadRemovals(ctx, c, &live, seen.known)
 	} else {
 		c.observeNoEtcd(&live, g, seen)
 	}

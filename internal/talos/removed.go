@@ -27,7 +27,6 @@ func (c *Cluster) observeRemoved(live *plan.Live, cloud plan.Live, health EtcdHe
 				Spec: blueprint.RemovedNode{Node: k.Name, Pool: pool, Index: index}}
 			o.Detail = []string{"only its Kubernetes node is left"}
 		}
-		o.Dead = k.Silent && pool != estate.ControlPlanePool
 		o.Broken = c.indispensable(k, health)
 		live.Steps[id] = o
 	}

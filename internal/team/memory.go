@@ -105,8 +105,12 @@ func (m *Memory) current() reading {
 
 // Recall completes the ledger of the bundle's header; see vault.File.
 func (m *Memory) Recall(header vault.Ledger) vault.Ledger {
-	named := vault.KeysOf(m.Estate).Where(func(k vault.KeyRecord) bool { return slices.Contains(m.Readmit, k.Name) })
-	return m.current().Keys.Merge(header...).Readmit(named)
+	return m.current().Keys.Merge(header...).Readmit(m.Named())
+}
+
+// Named lists the keys of the file that the user readmits.
+func (m *Memory) Named() vault.Ledger {
+	return vault.KeysOf(m.Estate).Where(func(k vault.KeyRecord) bool { return slices.Contains(m.Readmit, k.Name) })
 }
 
 // CheckReadmit refuses a name that the file does not have.

@@ -18,7 +18,9 @@ func (t *Layer) recipients() error {
 	file := t.User.Vault()
 	turnover, err := file.Turnover()
 	// The header has to learn of a key that came back, or it would bar that key after the loss of the bucket.
-	readmitted := len(vault.KeysOf(t.Estate).Where(file.Former().Bars)) > 0 && len(Barred(t.Estate, file)) == 0
+	back := append(vault.KeysOf(t.Estate).Where(file.Former().Bars),
+		t.Memory.Named().Where(t.Memory.current().Keys.Bars)...)
+	readmitted := len(back) > 0 && len(Barred(t.Estate, file)) == 0
 	if err != nil || !turnover.Due() && !readmitted {
 		return err
 	}
@@ -36,7 +38,9 @@ func (t *Layer) recipients() error {
 	id := t.graph.AddFile(t.Estate.Name,
 		blueprint.Recipients{Names: strings.Join(turnover.Want, ", "), Digest: vault.ShortDigest(file.Recipients...)})
 	t.afterwards[id] = t.adviseRotation(StillKnown(turnover))
-	t.grant(id, "admin rights", turnover.Joined...)
+	admins := append(back.Where(func(k vault.KeyRecord) bool { return k.Use == vault.AdminKey }).Names(),
+		turnover.Joined...)
+	t.grant(id, "admin rights", slices.Compact(slices.Sorted(slices.Values(admins)))...)
 	if turnover.Untold { // any of them may be new
 		t.grant(id, "admin rights", turnover.Want...)
 	}
