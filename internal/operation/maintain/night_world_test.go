@@ -121,7 +121,7 @@ func (s *site) status(role alert.Role) *status.Status {
 			st.Off = append(st.Off, n.Name)
 		}
 		st.Nodes = append(st.Nodes, node)
-		st.Kubernetes = append(st.Kubernetes, kube.Node{Name: n.Name, Ready: !s.off[n.Name]})
+		st.Kubernetes = append(st.Kubernetes, kube.Node{Name: n.Name, Ready: !s.off[n.Name], Schedulable: true})
 		if n.Role == estate.RoleControlPlane {
 			st.ControlPlane.Nodes = append(st.ControlPlane.Nodes, diagnosis.Node{Name: n.Name, Condition: diagnosis.Voting})
 		}
