@@ -42,16 +42,13 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 				return outcome.Refuse(fmt.Sprintf("--try cannot be %s", o.Try), "",
 					fmt.Sprintf("use a time between %s and %s, such as 2m", leastTry, mostTry))
 			}
-			if cmd.Flags().Changed("approved") && o.Approved == "" {
-				return outcome.Refuse("nothing was done", "--approved is empty",
-					advice.Sayf("give it the ID from an admin's `%s`; a reader's plan has none",
-						advice.Bastide("plan", advice.Env, "--output", "markdown")))
+			if err := a.takeApproval(cmd, o.Approved); err != nil {
+				return err
 			}
 			if cmd.Flags().Changed("disk-position") && (o.DiskPosition < 1 || len(o.Reinstall) == 0) {
 				return outcome.Refuse("nothing was done", "--disk-position counts from 1, and needs --reinstall",
 					"write for example --reinstall NODE --disk-position 2")
 			}
-			a.yes = a.yes || o.Approved != ""
 			return a.in(cmd.Context(), args[0], session.Config{Writes: true, Patience: longWait},
 				func(ctx context.Context, s operation.Env) error {
 					return a.verdict(up.Run(ctx, s, o))
@@ -79,6 +76,17 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 	return a.converges(a.readmits(cmd))
 }
 
+// takeApproval lets the flag --approved answer the question.
+func (a *app) takeApproval(cmd *cobra.Command, id string) error {
+	if cmd.Flags().Changed("approved") && id == "" {
+		return outcome.Refuse("nothing was done", "--approved is empty",
+			advice.Sayf("give it the ID from an admin's `%s`; a reader's plan has none",
+				advice.Bastide("plan", advice.Env, "--output", "markdown")))
+	}
+	a.yes = a.yes || id != ""
+	return nil
+}
+
 // A node needs some time to work again after a change, and nobody wants to wait for hours.
 const (
 	leastTry = time.Minute
@@ -98,6 +106,7 @@ start, plan has the same exit code as up: 3 if you need to correct something fir
 if something could not be read. What only this machine or API key lacks for up, such as
 an SSH key, is a warning. --output markdown prints a comment for a pull request.
 
+If the file asks for an upgrade, plan shows that as a second part, with its own ID.
 With a reader's credentials, plan names what it could not compare, and has no ID.`,
 		Example: `  bastide plan envs/staging
   bastide plan envs/staging --exit-code --output json
@@ -139,6 +148,9 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 		Example: `  bastide upgrade envs/staging
   bastide upgrade envs/staging --to 1.37.1`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := a.takeApproval(cmd, o.Approved); err != nil {
+				return err
+			}
 			edit, err := a.setVersion(args[0], o.To)
 			if err != nil {
 				return err
@@ -155,6 +167,8 @@ the kubelets last. You can stop or kill upgrade at any moment: run it again and 
 	})
 	cmd.Flags().DurationVar(&o.Drain, "drain-timeout", 10*time.Minute,
 		"time to evict the pods of a node, and again for their workloads to be ready")
+	cmd.Flags().StringVar(&o.Approved, "approved", "",
+		"do not ask, and carry out only the upgrade with this ID, from plan --output markdown or json")
 	cmd.Flags().StringVar(&o.To, "to", "",
 		"first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
 	cmd.Flags().BoolVar(&o.AllowUnknown, "allow-unknown-version", false,

@@ -68,6 +68,7 @@ type Plan struct {
 	Notes   []string // what a reader could take for granted and must not
 
 	Problems []Problem // preconditions that are not met; Make does not know them
+	Upgrade  *Plan     // what upgrade would do afterwards; only the command plan looks for it
 }
 
 // Absent is the usual reason to create something, and Differs begins the usual reason to change it.

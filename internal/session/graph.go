@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -32,6 +33,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
 		PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires})
 	e = e.Reading(s.Values.Value)
+	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}
 	if f, err := factory.New(v.Images.Factory); err == nil { // commands that ask the Factory report a wrong address
 		e.Registry = f.Registry()

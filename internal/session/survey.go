@@ -49,6 +49,9 @@ type Request struct {
 	Flannel  bool            // that data is of a cluster with flannel
 	Assumed  *scaleway.Cloud // reads the estate as it will be
 
+	Upgrade    bool   // the graph also brings running nodes to the file's versions
+	Kubernetes string // the running version, in place of the file's; Survey sets it while an upgrade waits
+
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
 	Extra func(*scaleway.Inventory, estate.Node) bool
 	// Amend may change the graph and what was read of the cloud, before the nodes are asked.
@@ -137,6 +140,9 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	}
 	v.Reader, _ = s.Credentials() // to open the bundle gives the same error
 	err = errors.Join(s.checkImported(v.Inventory), s.checkNames(v.Inventory))
+	if r.Upgrade && v.Inventory.HasServers() {
+		v.Graph.Upgrade(v.Estate)
+	}
 	if r.Amend != nil {
 		err = errors.Join(err, r.Amend(v))
 	}
@@ -160,6 +166,12 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 		}
 		return v, err
 	}
+	if running := runningKubernetes(v); err == nil && running != "" {
+		stop()
+		r.Kubernetes = running
+		return s.Survey(ctx, r)
+	}
+	s.noteWaitingUpgrade(v)
 	if err == nil {
 		end := activity.Begin(ctx, "comparing the add-ons")
 		err = s.observe(ctx, v, blueprint.LayerAddOns, v.AddOns)

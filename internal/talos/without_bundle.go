@@ -94,15 +94,24 @@ func (c *Cluster) assumeConfigurations(seen Seen) (warnings []string) {
 		k := slices.IndexFunc(seen.known, func(k kube.Node) bool {
 			return k.Name == s.node.Name && k.Ready && k.KubeletVersion != ""
 		})
-		version := "v" + file.Kubernetes.Version
-		if k >= 0 && seen.known[k].KubeletVersion != version && config.VersionOf(images[config.Kubelet]) == version {
-			// unless a patch names the image
-			images[config.Kubelet] = config.At(images[config.Kubelet], seen.known[k].KubeletVersion)
+		if k >= 0 {
+			assumeVersion(images, "v"+file.Kubernetes.Version, seen.known[k].KubeletVersion)
 		}
 		has, s.err = has.With(images)
 		s.texts = texts{active: has.Bytes(), persisted: has.Bytes()}
 	}
 	return warnings
+}
+
+// assumeVersion gives the kubelet the version that it reports. If that is an earlier minor version than the file's,
+// the other programs are taken to run it too. An image that a patch names stays.
+func assumeVersion(images config.Images, file, kubelet string) {
+	for program, image := range images {
+		follows := program == config.Kubelet || config.EarlierMinor(kubelet, file)
+		if follows && kubelet != file && config.VersionOf(image) == file {
+			images[program] = config.At(image, kubelet)
+		}
+	}
 }
 
 // What a reader's plan shows instead of digests: those of a stand-in would mean nothing.

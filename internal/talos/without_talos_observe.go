@@ -38,11 +38,14 @@ func (c *Cluster) observeWithoutTalos(ctx context.Context, g *blueprint.Graph, c
 	seen := c.seenInView(cloud)
 	c.observed = seen
 	live.Warnings = append(live.Warnings, c.assumeConfigurations(seen)...)
+	c.readImages(g, seen.sights)
 	c.readTexts(seen.sights)
 	for _, s := range seen.sights {
 		c.observeMachineInView(&live, g, s)
 	}
 	c.explainChanges(&live, g, seen.sights, seen.health)
+	c.observeImages(ctx, &live, g, seen)
+	c.observeReleases(&live, g)
 	c.observeAtRest(&live, g, seen)
 	c.observeRejected(&live, g)
 	c.observeLocalVolumes(&live, g, seen)

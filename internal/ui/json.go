@@ -38,6 +38,8 @@ type PlanDocument struct {
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not compare
 
 	Preconditions []plan.Problem `json:"preconditions,omitempty"` // those that are not met; only from plan
+
+	Upgrade *PlanDocument `json:"upgrade,omitempty"` // what upgrade would do afterwards; only from plan
 }
 
 type ActionDocument struct {
@@ -172,6 +174,9 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 	}
 	for _, s := range p.Strays {
 		d.Strays = append(d.Strays, StrayDocument{string(s.Kind), s.Step, s.CloudID, s.Name, s.Why})
+	}
+	if p.Upgrade != nil {
+		d.Upgrade = new(planDocument(*p.Upgrade, nil))
 	}
 	if bill != nil {
 		d.Price = priceDocument(*bill)

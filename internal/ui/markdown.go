@@ -25,7 +25,21 @@ const (
 
 var notInNames = regexp.MustCompile(`[^a-z0-9-]`)
 
+// commentPart is the plan of one command within a comment.
+type commentPart struct {
+	title, command string
+	room           int // for its steps
+}
+
 func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
+	upgrade := ""
+	if p.Upgrade != nil {
+		upgrade = m.part(commentPart{"Upgrade", "upgrade", roomForSteps / 4}, *p.Upgrade, nil)
+	}
+	m.write(m.part(commentPart{"Plan", "up", roomForSteps - len(upgrade)}, p, bill) + upgrade)
+}
+
+func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string {
 	d := planDocument(p, bill)
 	var b strings.Builder
 	summary := d.Summary.String()
@@ -34,14 +48,18 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 	} else if p.Empty() {
 		summary = "nothing to do"
 	}
+	if p.Upgrade != nil {
+		summary += " before the upgrade below"
+	}
 	obstacles := obstaclesOf(p)
 	if len(obstacles) > 0 { // nothing to approve
 		d.ID, summary = "", "**cannot be applied** ("+summary+")"
 	}
-	fmt.Fprintf(&b, "<!-- bastide plan %s -->\n### Plan for `%s`: %s\n\n", d.ID, cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
+	fmt.Fprintf(&b, "<!-- bastide %s %s -->\n### %s for `%s`: %s\n\n", strings.ToLower(part.title), d.ID, part.title,
+		cut(notInNames.ReplaceAllString(p.Estate, "?"), 64), summary)
 	b.WriteString(fenced(m.lines("-", obstacles...), roomForObstacles))
 	if p.Partial() {
-		b.WriteString("**`up` may do more, so this plan has no ID:**\n\n" +
+		b.WriteString("**`" + part.command + "` may do more, so this plan has no ID:**\n\n" +
 			fenced(m.lines("!", NotComparedNote(d.NotCompared)), roomForObstacles))
 	}
 	rows := d.rows(brief)
@@ -63,14 +81,14 @@ func (m *markdown) Plan(p plan.Plan, bill *price.Bill) {
 		for _, t := range d.Tallies() {
 			fmt.Fprintf(&b, "| %d | %s | %s |\n", t.Steps, t.Op, t.Disruption)
 		}
-		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" + m.steps(rows) +
-			"</details>\n\n")
+		b.WriteString("\n<details><summary>Steps and reasons, the most serious first</summary>\n\n" +
+			m.steps(rows, part.room) + "</details>\n\n")
 	}
 	b.WriteString(fenced(m.lines("#", d.Remarks()...), roomForBlock))
 	if d.ID != "" && !p.Empty() {
-		fmt.Fprintf(&b, "ID of this plan, for `up --approved`: `%s`\n\n", d.ID)
+		fmt.Fprintf(&b, "ID of this plan, for `%s --approved`: `%s`\n\n", part.command, d.ID)
 	}
-	m.write(b.String())
+	return b.String()
 }
 
 // obstaclesOf names what makes plan fail, and up refuse on any machine.
@@ -107,16 +125,16 @@ func (m *markdown) write(s string) { _ = m.Reveal("", "", s) } // the stream rem
 var signs = map[plan.Op]string{plan.Create: "+", plan.Update: "!", plan.Wait: "#", plan.Delete: "-", plan.Refuse: "-", plan.Unknown: "-"}
 
 // steps has as much detail as fits. Details go before steps do, from the least serious step upwards.
-func (m *markdown) steps(rows []Row) string {
+func (m *markdown) steps(rows []Row, whole int) string {
 	heads, full := make([][]string, len(rows)), make([][]string, len(rows))
-	room := roomForSteps
+	room := whole
 	for i, r := range rows {
 		heads[i] = m.lines(signs[r.Op], fmt.Sprintf("%s %s/%s", r.Op, r.Kind, r.Name))
 		head := fmt.Sprintf("%s %s/%s (%s): %s", r.Op, r.Kind, r.Name, r.Disruption, r.Reason)
 		full[i] = append(m.lines(signs[r.Op], strings.TrimSuffix(head, ": ")), m.lines(" ", r.Details...)...)
 		room -= size(heads[i])
 	}
-	room = max(room, roomForSteps/16) // the most serious steps keep their reasons in any case
+	room = max(room, whole/16) // the most serious steps keep their reasons in any case
 	var lines []string
 	bare := 0
 	for i := range rows {
@@ -126,7 +144,7 @@ func (m *markdown) steps(rows []Row) string {
 			lines, bare = append(lines, heads[i]...), bare+1
 		}
 	}
-	text := fenced(lines, roomForSteps)
+	text := fenced(lines, whole)
 	if bare > 0 {
 		text += fmt.Sprintf("A comment has no room for the details of %s. `plan --report FILE` shows all.\n\n", Plural(bare, "step", "steps"))
 	}

@@ -49,6 +49,16 @@ func possible(p plan.Plan) (actions []plan.Action, hidden int) {
 }
 
 func (t *text) Plan(p plan.Plan, bill *price.Bill) {
+	t.plan(p, bill)
+	if p.Upgrade != nil {
+		upgrade := *p.Upgrade
+		upgrade.Place = blueprint.Place{}
+		t.result("\n" + t.paint.bold("the upgrade, which up leaves out") + "\n")
+		t.plan(upgrade, nil)
+	}
+}
+
+func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	if t.leavesOut(p) {
 		return
 	}
@@ -85,6 +95,8 @@ func (t *text) Plan(p plan.Plan, bill *price.Bill) {
 		say(fmt.Sprintf("%s: no step changes, but up would refuse to run", p.Estate))
 	} else if p.Empty() && p.Partial() {
 		say(fmt.Sprintf("%s: %s (%s)", p.Estate, noVisibleChange, Plural(n.Keep, "step", "steps")))
+	} else if p.Empty() && p.Upgrade != nil {
+		say(p.Estate + ": up has nothing to do")
 	} else if p.Empty() {
 		say(fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, Plural(n.Keep, "step", "steps")))
 	} else {

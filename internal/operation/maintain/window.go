@@ -22,7 +22,9 @@ import (
 // lag is how far the nodes are from the file's versions.
 func lag(r *round.Round) talos.Lag {
 	if v := r.Status.Survey; v.Cluster != nil && v.NoAccess == nil && v.WrongCluster == nil {
-		return v.Cluster.Lag()
+		l := v.Cluster.Lag()
+		l.Kubernetes = l.Kubernetes || v.UpgradeWaits()
+		return l
 	}
 	return talos.Lag{}
 }

@@ -27,7 +27,7 @@ func withBase(s *session.Session, path string) func(*session.Survey) error {
 				e.Addons = *e.FlannelAddons
 			}
 			base.Values = s.Values
-			v.Base, err = base.Around(v.Inventory, session.Request{})
+			v.Base, err = base.Around(v.Inventory, session.Request{Kubernetes: v.Request.Kubernetes})
 		}
 		if err != nil {
 			v.Base = nil

@@ -17,7 +17,6 @@ package up
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -32,7 +31,6 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
-	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos"
@@ -89,8 +87,8 @@ func (u *up) run(ctx context.Context) error {
 		u.expires = time.Now().Add(o.TTL).Truncate(time.Second)
 	}
 	u.revocation = revocation{converger: c, session: u.session}
-	err := operation.Run(ctx, c.Target, c.User, u.look, u.checkApproval, u.revocation.propose, c.RepairAccess,
-		c.StartMachines, u.converge)
+	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
+		c.RepairAccess, c.StartMachines, u.converge)
 	if err != nil {
 		u.revocation.warn()
 	}
@@ -134,21 +132,6 @@ func begun(v *operation.Survey) bool {
 		slices.ContainsFunc(slices.Collect(maps.Keys(v.Live.Steps)), func(step string) bool {
 			return scaleway.IsRoot(v.Estate, step)
 		})
-}
-
-// checkApproval refuses another plan than the approved one. The last plan that it checks is the first one
-// under the lock: later ones are the rest of that.
-func (u *up) checkApproval(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	if u.Approved != "" && !v.Planned.Empty() && v.Planned.ID() != u.Approved {
-		u.Target.Show(v)
-		return nil, outcome.Refuse("this is not the approved plan "+u.Approved,
-			"the ID is wrong, or the estate or the file has changed since",
-			advice.Sayf("run `%s` again, and approve its ID", advice.Bastide("plan", advice.Env, "--output", "markdown")))
-	}
-	if v.Locked {
-		u.Approved = ""
-	}
-	return nil, nil
 }
 
 // converge also guards the bucket, and moves the deadline.
@@ -222,28 +205,4 @@ func (u *up) resume() string {
 		command += " --disk-position " + shell.Word(strconv.Itoa(u.DiskPosition))
 	}
 	return command + shell.ListFlag("--erase-disk", u.EraseDisks)
-}
-
-// Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
-// version of the environment, for a reader; it is optional.
-func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
-	guards := guard.Ask(ctx, e.Session)
-	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})
-	changes, refused := guards()
-	if err != nil || refused != nil {
-		return plan.Plan{}, cmp.Or(refused, err)
-	}
-	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
-	found := e.Obstacles(ctx, v.Survey, v.Planned)
-	v.Planned.Problems = found.Printed()
-	err = found.PlanErr()
-	e.Show(v)
-	e.Warn(found.Warnings(err == nil))
-	p := v.Planned
-	if len(p.Having(plan.Unknown)) == 0 {
-		return p, errors.Join(err, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
-	}
-	// If access needs a repair by hand, say that before what depends on it.
-	return p,
-		cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
 }

@@ -20,6 +20,7 @@ import (
 
 // Options are the flags of upgrade.
 type Options struct {
+	Approved     string        // the ID of the only plan that may begin; empty for any
 	Drain        time.Duration // how long the pods of a node may take to leave
 	SkipChecks   []string
 	To           string // the version that was written into the file for this run
@@ -55,18 +56,14 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 			}
 			return command
 		}
-		err = operation.Run(ctx, e, e.User, u.look, c.RepairAccess, c.StartMachines, u.removeLeavingNodes, u.upgrade)
+		err = operation.Run(ctx, e, e.User, u.look, c.Approval(o.Approved), c.RepairAccess, c.StartMachines,
+			u.removeLeavingNodes, u.upgrade)
 	}
 	return c.Finish(ctx, err)
 }
 
 func (u upgrade) look(ctx context.Context) (*operation.Survey, error) {
-	v, err := u.Look(ctx, session.Request{Limits: talos.Limits{Drain: u.Drain}, Amend: func(v *session.Survey) error {
-		if v.Inventory.HasServers() {
-			v.Graph.Upgrade(v.Estate)
-		}
-		return nil
-	}})
+	v, err := u.Look(ctx, session.Request{Limits: talos.Limits{Drain: u.Drain}, Upgrade: true})
 	if err == nil && u.OnlyVersions {
 		err = u.onlyVersions(v)
 	}

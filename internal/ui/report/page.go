@@ -98,6 +98,8 @@ func (p page) Headline() headline {
 		h.Sentence = ui.Plural(len(c.Steps), "step", "steps") + " done"
 	case len(c.Plans) > 0 && len(c.Plans[0].Rows()) > 0:
 		h = headline{"info", "Changes", c.Plans[0].Summary.String()}
+	case len(c.Plans) > 0 && c.Plans[0].Upgrade != nil:
+		h = headline{"info", "Upgrade", c.Plans[0].Upgrade.Summary.String()}
 	case len(c.Plans) > 0 && len(c.Plans[0].NotCompared) > 0:
 		h = headline{"info", "No visible change", ui.NotComparedNote(c.Plans[0].NotCompared)}
 	case len(c.Plans) > 0:
@@ -122,6 +124,9 @@ func (p page) Plans() (out []titledPlan) {
 	for _, c := range p.Commands() {
 		for _, d := range c.Plans {
 			out = append(out, titledPlan{d, c.Name})
+			if d.Upgrade != nil {
+				out = append(out, titledPlan{*d.Upgrade, "upgrade"})
+			}
 		}
 	}
 	return out

@@ -1,0 +1,63 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/guard"
+	"bastide/internal/outcome"
+	"bastide/internal/plan"
+	"bastide/internal/plan/run"
+	"bastide/internal/session"
+)
+
+// Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
+// version of the environment, for a reader; it is optional.
+func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
+	guards := guard.Ask(ctx, e.Session)
+	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})
+	changes, refused := guards()
+	if err != nil || refused != nil {
+		return plan.Plan{}, cmp.Or(refused, err)
+	}
+	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
+	found := e.Obstacles(ctx, v.Survey, v.Planned)
+	v.Planned.Problems = found.Printed()
+	err = found.PlanErr()
+	v.Planned.Upgrade = planUpgrade(ctx, e, v)
+	e.Show(v)
+	e.Warn(found.Warnings(err == nil))
+	p := v.Planned
+	if len(p.Having(plan.Unknown)) == 0 {
+		return p, errors.Join(err, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
+	}
+	// If access needs a repair by hand, say that before what depends on it.
+	return p,
+		cmp.Or(err, run.Blocked(operation.AccessRepair(p)), v.NoAccess, operation.ControlPlaneBlocks(v), run.Blocked(p))
+}
+
+// planUpgrade is what upgrade would do after up; nil if the file asks for no upgrade. A failure is only a warning,
+// because up does not depend on it.
+func planUpgrade(ctx context.Context, e operation.Env, before *operation.Survey) *plan.Plan {
+	if before.Cluster == nil || before.NoAccess != nil || !before.UpgradeWaits() && !before.Cluster.NeedsUpgrade() {
+		return nil
+	}
+	v, err := e.Look(ctx, session.Request{Upgrade: true, Amend: before.Request.Amend})
+	if err != nil {
+		e.Warn([]string{"warning: the upgrade is not shown: " + strings.Join(strings.Fields(err.Error()), " ")})
+		return nil
+	}
+	p := v.Planned.After(before.Planned)
+	if p.Empty() {
+		return nil
+	}
+	if v.Reader != nil {
+		p.Notes = []string{"only an admin's plan makes the checks before an upgrade"}
+	} else if found, is := errors.AsType[*outcome.Error](v.Cluster.Upgradable(ctx, p, nil)); is {
+		p.Notes = []string{"upgrade refuses until this is corrected, or its check is skipped: " + found.Why}
+	}
+	return &p
+}
