@@ -164,7 +164,8 @@ var edgeIPHandler = handler{
 		f.edgeIPs, err = c.listEdgeIPs(ctx, c.markTags())
 		return err
 	},
-	claim:  (*reader).edgeIPs,
-	apply:  applying((*Cloud).applyEdgeIP),
-	remove: (*Cloud).releaseEdgeIP,
+	claim:   (*reader).edgeIPs,
+	apply:   applying((*Cloud).applyEdgeIP),
+	remove:  (*Cloud).releaseEdgeIP,
+	command: deleteInZone("lb", "ip"),
 }

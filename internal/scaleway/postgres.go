@@ -201,7 +201,8 @@ var postgresHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) error {
 		return f.optional("the project's managed databases", c.estate.Services.Postgres != nil, c.findPostgres(ctx, f))
 	},
-	claim:  (*reader).postgres,
-	apply:  applying((*Cloud).applyPostgres),
-	remove: (*Cloud).removePostgres,
+	claim:   (*reader).postgres,
+	apply:   applying((*Cloud).applyPostgres),
+	remove:  (*Cloud).removePostgres,
+	command: deleteInRegion("rdb", "instance"),
 }

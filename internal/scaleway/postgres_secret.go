@@ -165,7 +165,8 @@ func numbers(all []passwordVersion) []int {
 }
 
 var postgresSecretHandler = handler{
-	claim:  (*reader).postgresSecrets,
-	apply:  applying((*Cloud).applyPostgresSecret),
-	remove: (*Cloud).removeSecret,
+	claim:   (*reader).postgresSecrets,
+	apply:   applying((*Cloud).applyPostgresSecret),
+	remove:  (*Cloud).removeSecret,
+	command: deleteInRegion("secret", "secret"),
 }

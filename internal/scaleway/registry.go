@@ -158,7 +158,8 @@ var registryHandler = handler{
 		f.namespaces, err = c.listNamespaces(ctx) // those of others can have the name
 		return f.optional("the project's registry namespaces", c.estate.Services.Registry != nil, err)
 	},
-	claim:  (*reader).namespaces,
-	apply:  applying((*Cloud).applyNamespace),
-	remove: (*Cloud).removeNamespace,
+	claim:   (*reader).namespaces,
+	apply:   applying((*Cloud).applyNamespace),
+	remove:  (*Cloud).removeNamespace,
+	command: deleteInRegion("registry", "namespace"),
 }

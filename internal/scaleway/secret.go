@@ -271,8 +271,9 @@ func sameTags(a, b []string) bool {
 }
 
 var secretHandler = handler{
-	list:   (*Cloud).findSecrets,
-	claim:  (*reader).secrets,
-	apply:  applying((*Cloud).applySecret),
-	remove: (*Cloud).removeSecret,
+	list:    (*Cloud).findSecrets,
+	claim:   (*reader).secrets,
+	apply:   applying((*Cloud).applySecret),
+	remove:  (*Cloud).removeSecret,
+	command: deleteInRegion("secret", "secret"),
 }
