@@ -40,7 +40,7 @@ func (s *source) decode(n *yaml.Node, v reflect.Value, path string, f form) {
 	case reflect.String:
 		s.decodeString(n, v, path, f)
 	case reflect.Int:
-		s.decodeInt(n, v, path)
+		s.decodeInt(n, v, path, f)
 	case reflect.Bool:
 		s.decodeBool(n, v, path)
 	case reflect.Interface:
@@ -87,7 +87,7 @@ func leftOut(n *yaml.Node, t reflect.Type, f form) bool {
 // repeated. A number or a boolean is the word that is written.
 func (s *source) entries(n *yaml.Node, path string, each func(key string, at mark, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
-		s.refuseType(n, path, "a mapping of keys to values", "write the keys below it, indented, or {key: value}")
+		s.refuseType(n, path, "a mapping of keys to values", mappingHint(n, path))
 		return
 	}
 	first := map[string]int{}
@@ -238,11 +238,31 @@ func (s *source) decodeList(n *yaml.Node, v reflect.Value, path string, f form) 
 		}
 		items = []*yaml.Node{n}
 	}
+	items = f.expanded(items)
 	f.blank = "" // it is about the list
 	v.Set(reflect.MakeSlice(v.Type(), len(items), len(items)))
 	for i, item := range items {
 		s.decode(item, v.Index(i), indexed(path, i), f)
 	}
+}
+
+// expanded replaces each item that stands for several by those, at its position in the file.
+func (f form) expanded(items []*yaml.Node) (out []*yaml.Node) {
+	if f.expand == nil {
+		return items
+	}
+	for _, item := range items {
+		values := f.expand(item.Value)
+		if values == nil {
+			out = append(out, item)
+		}
+		for _, value := range values {
+			one := *item
+			one.Value = value
+			out = append(out, &one)
+		}
+	}
+	return out
 }
 
 // isItem says whether a value in place of a list can only be its one item. A mapping by names is not, nor

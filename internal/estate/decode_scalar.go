@@ -87,8 +87,12 @@ func quoted(text string) string { return strconv.Quote(brief(text)) }
 // wholeNumber has no leading zero, because 010 is 8 to some, and no three decimals, because 5.000 is 5000 to some.
 var wholeNumber = regexp.MustCompile(`^ *([-+]?(?:0|[1-9][0-9]{0,9}|[1-9][0-9]{0,2}(?:_[0-9]{3}){1,2}))(?:\.00?)? *$`)
 
-func (s *source) decodeInt(n *yaml.Node, v reflect.Value, path string) {
-	m := wholeNumber.FindStringSubmatch(n.Value)
+func (s *source) decodeInt(n *yaml.Node, v reflect.Value, path string, f form) {
+	text := n.Value
+	if f.spell != nil {
+		text = f.spell(text)
+	}
+	m := wholeNumber.FindStringSubmatch(text)
 	switch tag := n.ShortTag(); {
 	case m != nil:
 		i, _ := strconv.ParseInt(m[1], 0, 64) // at most ten digits
@@ -124,6 +128,18 @@ func (s *source) decodeSize(n *yaml.Node, v reflect.Value, path string) {
 		return
 	}
 	v.SetInt(int64(size))
+}
+
+// mappingHint says what to write in place of a value that has to be a mapping.
+func mappingHint(n *yaml.Node, path string) string {
+	if !strings.HasSuffix(path, ".quota.storage") {
+		return "write the keys below it, indented, or {key: value}"
+	}
+	size := "20Gi"
+	if _, err := parseTenantSize(n.Value); err == nil {
+		size = n.Value
+	}
+	return "name the storage class, as in {scw-bssd: " + size + "}"
 }
 
 func sizeHint(path string) string {

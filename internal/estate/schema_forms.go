@@ -63,6 +63,9 @@ func widened(strict map[string]any, t reflect.Type, f form) map[string]any {
 	case reflect.Int:
 		p["type"] = []string{"integer", "string"}
 		p["pattern"] = wholeNumber.String()
+		if f.written != nil {
+			p["pattern"] = f.written(wholeNumber.String())
+		}
 		if known, is := p["enum"].([]int); is {
 			var texts []string
 			for _, n := range known {

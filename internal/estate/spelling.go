@@ -14,6 +14,8 @@ type form struct {
 	spell func(string) string // of the value, or of each item
 	// written turns the schema's pattern for the kept spelling into a pattern for all spellings.
 	written func(pattern string) string
+	// expand returns the items that one item of a list stands for, or nil if it stands for itself.
+	expand func(item string) []string
 
 	truths truths // which booleans of YAML count as text
 	flags  bool   // the keys are names of flags
@@ -44,8 +46,6 @@ var (
 	noPorts = form{
 		blank: "it could mean all ports, or none", fill: "name ports, remove the line for all, or remove the rule for none",
 	}
-	windowDays = form{spell: spellWeekday, written: writtenWeekday,
-		blank: "it could mean every day, or none", fill: "name days, such as [sat], or remove the line for every day"}
 )
 
 // forms has the form of each field, by its Go type and name. A field with a list of choices in constraints needs no
@@ -101,7 +101,10 @@ var forms = withChartAddonForms(map[string]form{
 	"Allow.Ports":          noPorts,
 
 	"Repair.RebootAfter":  duration,
-	"Repair.ReplaceAfter": duration,
+	"Repair.ReplaceAfter": durationOrNever,
+	"Window.Start":        windowStart,
+	"Window.Hours":        windowHours,
+	"Window.TimeZone":     {spell: spellTimeZone, written: caseless},
 	"Window.Days":         windowDays,
 	"Maintenance.Repair": {blank: "it could mean reboots after the default time, or none",
 		fill: "write repair: {} for reboots, or remove the line"},

@@ -89,25 +89,11 @@ func (s *source) validateWindow(w Window) {
 	}
 	s.between(path+"hours", w.Hours, 1, longestWindow, "a window is open for 1 to 24 hours",
 		"write such a number, and name more days for a longer one")
-	if _, err := time.LoadLocation(w.TimeZone); err != nil || w.TimeZone == "Local" || !zoneName.MatchString(w.TimeZone) {
+	if !isTimeZone(w.TimeZone) {
 		s.refuse(path+"timeZone", quoted(w.TimeZone)+" is not a time zone",
 			"the window has to mean the same on every machine",
 			"write a name of the IANA database, such as Europe/Paris or UTC")
 	}
-}
-
-// spellWeekday returns the three-letter name of a day, from that name or the whole one in any letter case.
-func spellWeekday(text string) string {
-	for day := time.Sunday; day <= time.Saturday; day++ {
-		if strings.EqualFold(text, day.String()) {
-			return weekdays[day]
-		}
-	}
-	return choice(weekdays)(text)
-}
-
-func writtenWeekday(string) string {
-	return caseless(`^(sun(day)?|mon(day)?|tue(sday)?|wed(nesday)?|thu(rsday)?|fri(day)?|sat(urday)?)$`)
 }
 
 // validateAddress checks the address of a receiver of alerts. It never quotes the value, which may be secret.

@@ -39,7 +39,7 @@ func TestAllWrongPatchesAreNamedAtOnce(t *testing.T) {
 		ControlPlane: []string{file("b.yaml", "cluster:\n  etcd:\n    extraArgs:\n      experimental-max-learners: 2\n      tls-min-version: TLS1.2\n"+
 			"  secretboxEncryptionSecret: Q0FOQVJZ\n  apiServer: {extraArgs: {tls-min-version: VersionTLS12}}\n"),
 			file("c.yaml", "cluster: {clusterName: other}\n")},
-		Workers: []string{file("d.yaml", "machine:\n  nodeLabels:\n    a: {$$patch: delete}\n")},
+		Workers: []string{file("d.yaml", "machine:\n  nodeLabels:\n    a: {$patch: replace}\n")},
 		Nodes:   map[string][]string{worker: {file("e.yaml", patchOf("KubeletConfg", ""))}},
 	}
 	_, err := rendererOf(t, e).All(testAddresses(e))
@@ -58,7 +58,6 @@ func TestTheAdviceOfRefusalsWorks(t *testing.T) {
 	for _, c := range []struct{ patch, wrong, name, effect string }{
 		{nested("cluster.etcd.extraArgs", "{experimental-max-learners: 2}"), "experimental-max-learners", "etcd", "map[max-learners:[2]]"},
 		{nested("cluster.controllerManager.extraArgs", "{node-cidr-mask-size: 25}"), "node-cidr-mask-size", "manager", "node-cidr-mask-size-ipv4:[25]"},
-		{nested("cluster.apiServer.admissionControl", "{$$patch: delete}"), "$$patch: delete", "admission PodSecurity", ""},
 		{"kind: SysctlConfig\n#\nparams: {a: b}\n", "#", "kernel", "a:b"},
 		{nested("cluster.etcd.extraArgs", "{feature-gates: a=true}"), "feature-gates: a=true", "etcd", "map[]"},
 		{nested("cluster.apiServer.extraArgs", "{tls-min-version: VersionTLS12}"), "tls-min-version: VersionTLS12", "API server", "map[]"},
@@ -227,5 +226,16 @@ func TestAPatchThatAdmitsAnonymousRequestsGetsANote(t *testing.T) {
 	}
 	if _, err := render(t, e, "staging-cp-1"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestTalhelpersDeletionWorks(t *testing.T) {
+	const patch = `{machine: {sysctls: {a: "é $$patch: b"}}, cluster: {apiServer: {admissionControl: {"$$patch": delete}}}}`
+	got, err := patchedWith(t, talostest.Estate(t), "v1.14.1", control, patch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if have := effective(t, got.Bytes()); have["admission PodSecurity"] != "" || !strings.Contains(have["kernel"], "$$patch: b") {
+		t.Errorf("admission: %q, kernel: %q", have["admission PodSecurity"], have["kernel"])
 	}
 }

@@ -67,3 +67,14 @@ func TestFieldReport16WhatDoesNotFitCilium(t *testing.T) {
 		}
 	}
 }
+
+func TestMasqueradingInAValuesFileNamesTheLine(t *testing.T) {
+	e := talostest.Estate(t)
+	e.Addons.Cilium.Enabled = new(true)
+	e.Addons.Cilium.ValuesFiles = []string{
+		talostest.Write(t, e, "a.yaml", "bpf:\n  masquerade: true\n"), talostest.Write(t, e, "b.yaml", "bpf: {root: /a}\n")}
+	e.FileValues = map[string]map[string]any{"cilium": {"bpf": map[string]any{"masquerade": true}}}
+	if _, err := render(t, e, "staging-cp-1"); err == nil || !strings.Contains(err.Error(), "a.yaml:2") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -58,9 +58,9 @@ func (r *Renderer) parsed(path string) []*yaml.Node {
 func directives(path string, node *yaml.Node) (wrong []error) {
 	for _, pair := range pairsOf(node) {
 		switch key := pair[0]; {
-		case key.Value == "$$patch":
+		case key.Value == escapedDirective: // with a tag or an anchor, for example
 			wrong = append(wrong, outcome.Refuse(at(path, key.Line)+": $$patch is talhelper's way to write $patch",
-				"talhelper turns two dollar signs into one, and bastide does not", "write `$patch: delete`"))
+				"bastide converts it only as a simple key in a file of UTF-8", "write `$patch: delete`"))
 		case key.Value == "$patch" && pair[1].Value != "delete":
 			wrong = append(wrong, outcome.Refuse(at(path, key.Line)+": $patch is not delete", "Talos knows no other directive",
 				"to replace a value, delete it with `$patch: delete`, and set it in a later file"))
@@ -169,7 +169,7 @@ func mistakes(doc, node *yaml.Node, path []step) (found []mistake) {
 	return found
 }
 
-func isDirective(key *yaml.Node) bool { return key.Value == "$patch" || key.Value == "$$patch" }
+func isDirective(key *yaml.Node) bool { return key.Value == "$patch" || key.Value == escapedDirective }
 
 func isHead(doc, key *yaml.Node) bool {
 	return !isMain(doc) && (key.Value == "kind" || key.Value == "apiVersion")

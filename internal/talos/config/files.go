@@ -63,10 +63,11 @@ func readFiles(e *estate.Estate) (files, error) {
 }
 
 func (f files) addPatch(path string, text []byte) error {
-	if _, err := input.Documents(text); err != nil {
+	docs, err := input.Documents(text)
+	if err != nil {
 		return unreadable(path, err)
 	}
-	f.patches[path] = text
+	f.patches[path] = unescapeDirectives(text, docs)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/v1alpha1"
@@ -9,6 +10,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/estate/cilium"
+	"bastide/internal/input"
 )
 
 // cilium: if it is the network plug-in, there is no other, and it finds the Kubernetes API.
@@ -40,8 +42,7 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 	}
 	if dns := p.NetworkHostDNSConfig(); cilium.On(e, "bpf.masquerade") && !cilium.On(e, "bpf.hostLegacyRouting") &&
 		dns != nil && dns.ForwardKubeDNSToHost() {
-		return newBreach("addons.cilium.values.bpf.masquerade", "is true", "CoreDNS would lose the node's DNS server",
-			"remove it, or set bpf.hostLegacyRouting to true too")
+		return masquerading(e)
 	}
 	return nil
 }
@@ -49,4 +50,25 @@ func (r rules) cilium(p config.Provider, c *v1alpha1.Config) *breach {
 func twoPlugIns(name string) *breach {
 	return newBreach(plugInKey, "is "+name, "addons.cilium is the network plug-in, and two would fight",
 		"remove it, or set addons.cilium.enabled to false")
+}
+
+// masquerading names the place that switches bpf.masquerade on: the values, or else the last file that has the key.
+func masquerading(e *estate.Estate) *breach {
+	const key = "bpf.masquerade"
+	b := newBreach("addons.cilium.values."+key, "is true", "CoreDNS would lose the node's DNS server",
+		"remove it, or set bpf.hostLegacyRouting to true too")
+	if estate.ValueAt(e.Addons.Cilium.Values, key) != nil {
+		return b
+	}
+	for _, file := range e.Addons.Cilium.ValuesFiles {
+		text, _ := readFile(e, file) // loading the estate has checked the file
+		docs, _ := input.Options{Kubernetes: true}.Documents(input.Whole(text))
+		for _, doc := range docs {
+			if line, depth := lineOf(doc.Content, key); depth > strings.Count(key, ".") {
+				b.path = "addons.cilium.valuesFiles"
+				b.have = "has " + at(file, line) + ", where " + key + " is true"
+			}
+		}
+	}
+	return b
 }
