@@ -67,12 +67,16 @@ func chartDigest(e *estate.Estate, c estate.Chart) (string, error) {
 func render(
 	e *estate.Estate, f profile.Facts, c estate.Chart, content string, r chart.Release,
 ) (*chart.Rendered, error) {
+	files, err := outlinesOf(e, c)
+	if err != nil {
+		return nil, err
+	}
 	return memoized(cacheOf(e, f), func() (*chart.Rendered, error) {
 		loaded, err := load(e, c)
 		if err != nil {
 			return nil, err
 		}
-		done, err := chart.Render(loaded, r)
+		done, err := chart.Render(loaded, r, files...)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +93,7 @@ func render(
 			lasting(o)
 		}
 		return done, err
-	}, "chart", content, r)
+	}, "chart", content, r, files)
 }
 
 // longManifest is the size from which decoding a manifest takes longer than reading its objects from the cache.

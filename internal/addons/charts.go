@@ -1,7 +1,6 @@
 package addons
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,7 +14,6 @@ import (
 	"bastide/internal/addons/profile"
 	"bastide/internal/addons/source"
 	"bastide/internal/estate"
-	"bastide/internal/input"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/mask"
@@ -170,14 +168,9 @@ func valuesOf(e *estate.Estate, c estate.Chart) (map[string]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if file != "" {
-			if text, err = plainValues(text); err != nil {
-				return nil, outcome.Refuse(file+" does not have values for a chart", err.Error(), input.Hint(err))
-			}
-		}
-		values, err := loader.LoadValues(bytes.NewReader(text))
+		values, err := decodeValues(file, text)
 		if err != nil {
-			return nil, outcome.Refuse(file+" does not have values for a chart", mask.Decoding(err.Error()), "correct the file")
+			return nil, err
 		}
 		merged = loader.MergeMaps(merged, values)
 	}

@@ -79,13 +79,19 @@ func (r *renderer) add(p *pass, d *randomFuncs, upgrade bool) error {
 		return err
 	}
 	functions := d.functions()
-	if upgrade {
-		functions["lookup"] = p.lookup
+	searched := false
+	functions["lookup"] = func(apiVersion, kind, namespace, name string) (map[string]any, error) {
+		searched = true
+		return p.lookup(apiVersion, kind, namespace, name)
 	}
 	files, err := engine.Engine{CustomTemplateFuncs: functions}.RenderWithContext(context.Background(), r.chart, values)
 	if err != nil {
-		return outcome.Refuse("the chart "+r.chart.Name()+" cannot be rendered", hide(err.Error(), r.Values),
-			"correct values and valuesFiles of the add-on "+r.Name)
+		do := "correct values and valuesFiles of the add-on " + r.Name
+		if searched {
+			do += "; the chart called lookup, which finds nothing because bastide renders without the cluster, " +
+				"so it may need a value in place of what it looks for"
+		}
+		return outcome.Refuse("the chart "+r.chart.Name()+" cannot be rendered", hide(err.Error(), r.Values), do)
 	}
 	p.recorded = d.calls
 	if !upgrade {
@@ -148,8 +154,8 @@ func (r *renderer) place(objects []*kube.Object) {
 	}
 }
 
-// lookup replaces Helm's lookup in the rendering for an upgrade. It finds the Secrets that the rendering for an
-// installation gave, because many charts refuse an upgrade without them.
+// lookup replaces Helm's lookup. It finds nothing for an installation. For an upgrade it finds the Secrets that the
+// rendering for an installation gave, because many charts refuse an upgrade without them.
 func (p *pass) lookup(_, kind, namespace, name string) (map[string]any, error) {
 	for _, d := range p.documents {
 		if kind == "Secret" && nameOf(d.Object) == (Name{"v1", kind, namespace, name}) {

@@ -37,13 +37,15 @@ type Rendered struct {
 	Random   *Random  // nil, or the objects have blanks in place of secrets, and only those of Fill may be applied
 }
 
-// Render renders a chart, with blanks for its random values. It changes the chart.
-func Render(c *helm.Chart, release Release) (*Rendered, error) {
-	warnings := misspelt(c, release.Values)
+// Render renders a chart, with blanks for its random values. It changes the chart. The files are those that
+// the release's values came from, and serve only for warnings.
+func Render(c *helm.Chart, release Release, files ...ValuesFile) (*Rendered, error) {
+	warnings := append(unread(c, files), misspelt(c, release.Values)...)
 	r, err := release.prepare(c)
 	if err != nil {
 		return nil, err
 	}
+	warnings = append(warnings, relaxSchemas(c)...)
 	var refused error
 	var schema sync.WaitGroup // it takes as long as a rendering
 	schema.Go(func() { _, refused = r.values(false, false) })

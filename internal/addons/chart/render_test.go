@@ -102,8 +102,6 @@ func TestRenderRefuses(t *testing.T) {
 			"a.yaml does not give a Kubernetes manifest, and neither does app/templates/b.yaml"},
 		"an unknown value": {[]string{"values.schema.json\n" + `{"properties": {"size": {}}, "additionalProperties": false}`}, "sice: 1",
 			"'sice' not allowed"},
-		"a remote schema": {[]string{"values.schema.json\n" + `{"$ref": "https://example.org/schema.json"}`}, "", "external schema $ref"},
-		"a local schema":  {[]string{"values.schema.json\n" + `{"$ref": "file:///etc/passwd"}`}, "", "external schema $ref"},
 		"an old cluster": {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, kubeVersion: '>= 1.99'}"}, "",
 			"does not support Kubernetes 1.36.3"},
 		"no dependency": {[]string{"Chart.yaml\n{apiVersion: v2, name: app, version: 1.2.3, dependencies: [{name: redis, version: 1.x}]}"}, "",
@@ -190,6 +188,15 @@ func TestTheTimeGetsAWarning(t *testing.T) {
 		if err != nil || len(got.Warnings) != want || got.Random != nil ||
 			want > 0 && !strings.HasPrefix(got.Warnings[0], "data.value of ConfigMap settings depends on the time") {
 			t.Errorf("%s gives %v, %v", template, got, err)
+		}
+	}
+}
+
+func TestAFailureAfterLookupNamesIt(t *testing.T) {
+	for condition, want := range map[string]bool{`not (lookup "v1" "Pod" "" "")`: true, "true": false} {
+		_, err := Render(chartWith(t, settings(`{{ if `+condition+` }}{{ fail "no controller" }}{{ end }}`)), withValues(t, ""))
+		if err == nil || strings.Contains(err.Error(), "called lookup") != want {
+			t.Errorf("%s: %v", condition, err)
 		}
 	}
 }
