@@ -112,12 +112,13 @@ func (a *app) choosePrinter(stream bool, environment string) {
 	a.ui = ui.New(o)
 }
 
-// environmentOf returns the environment that a command line names.
+// environmentOf returns the environment that a command line names, if it names exactly one.
 func environmentOf(cmd *cobra.Command, args []string) string {
-	if strings.HasSuffix(cmd.Use, " ENV...") && len(args) > 1 {
+	if several := strings.HasSuffix(cmd.Use, " ENV...") || cmd.Name() == "diff"; several && len(args) > 1 {
 		return ""
 	}
-	if strings.Contains(cmd.Use, " ENV") && len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
+	passedOn := strings.Contains(cmd.Use, "[-- ") && cmd.ArgsLenAtDash() == 0 // all arguments are another program's
+	if strings.Contains(cmd.Use, " ENV") && len(args) > 0 && !passedOn {
 		return args[0]
 	}
 	return ""

@@ -35,3 +35,25 @@ func TestTheFirstCommandIsTheOneToRun(t *testing.T) {
 		t.Error(do.Text)
 	}
 }
+
+func TestQuotationsAreNotFilled(t *testing.T) {
+	for text, want := range map[string]string{
+		`name: "bastide up ENV" is wrong; run bastide plan ENV.`:   `name: "bastide up ENV" is wrong; run bastide plan prod.`,
+		`{"what":"\"a bastide up ENV\" is","do":"bastide up ENV"}`: `{"what":"\"a bastide up ENV\" is","do":"bastide up prod"}`,
+		`"a" needs bastide up ENV, as does "b"`:                    `"a" needs bastide up prod, as does "b"`,
+		`"cut… needs bastide up ENV, as does "b"`:                  `"cut… needs bastide up prod, as does "b"`,
+		`eval "$(bastide output ENV)"`:                             `eval "$(bastide output prod)"`,
+	} {
+		if got := Fill(text, "prod"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestTheEnvironmentIsFilledOnce(t *testing.T) {
+	for env, want := range map[string]string{"ENV/prod": "ENV/prod", "ENV-prod": "ENV-prod", "ENV.old": "ENV.old", "ENV.": "./ENV."} {
+		if got := Fill(Fill(Up().String(), env), env); got != "bastide up "+want {
+			t.Errorf("%s: %s", env, got)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package advice
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -81,18 +80,4 @@ func (c Command) String() string {
 		}
 	}
 	return strings.TrimPrefix(strings.Join(words, ""), " ")
-}
-
-// placeholder matches a command up to its ENV. The word ENV alone may be a user's text.
-var placeholder = regexp.MustCompile(`\bbastide( [a-z][a-z-]*){1,2} ENV\b`)
-
-// Fill puts an environment, which is quoted for a shell, into the commands of a text. It is called once, where the text
-// leaves the program: by the printer, and for alerts. Without an environment, the placeholder stays.
-func Fill(text, quotedEnv string) string {
-	if quotedEnv == "" {
-		return text
-	}
-	return placeholder.ReplaceAllStringFunc(text, func(command string) string {
-		return strings.TrimSuffix(command, "ENV") + quotedEnv
-	})
 }
