@@ -150,7 +150,7 @@ func DisasterNamed(name string, e *estate.Estate) (Disaster, error) {
 		}
 	}
 	if d.ActsFor != nil {
-		d.Acts = d.ActsFor(e)
+		d.Acts = d.ActsFor(InRegion(e))
 	}
 	return d, nil
 }

@@ -65,10 +65,17 @@ func DefaultDir(name string) string {
 // complete replaces the placeholders of a new file, which up refuses.
 var complete = strings.NewReplacer(estate.PlaceholderProject, "11111111-1111-4111-8111-111111111111", estate.PlaceholderAdmin, "203.0.113.255/32")
 
-// Build creates the stage. It replaces an earlier one, unless its region still runs.
-func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
+// InRegion returns a copy of the estate with the project that it has in a rehearsal. Names such as the bucket's follow
+// from the project.
+func InRegion(e *estate.Estate) *estate.Estate {
 	e = new(*e)
 	e.Scaleway.Project = complete.Replace(e.Scaleway.Project)
+	return e
+}
+
+// Build creates the stage. It replaces an earlier one, unless its region still runs.
+func Build(e *estate.Estate, dir string, now time.Time) (*Stage, error) {
+	e = InRegion(e)
 	var zones []scw.Zone
 	for _, z := range e.NodeZones() {
 		zones = append(zones, scw.Zone(z))

@@ -47,10 +47,10 @@ func fullName(record, zone string) string {
 	return name + "." + zone
 }
 
-func (c *Cloud) listZones(ctx context.Context) ([]*domain.DNSZone, error) {
+func (c *Cloud) listZones(ctx context.Context, names ...string) ([]*domain.DNSZone, error) {
 	return api.ListBy(ctx, c.Caller, "DNS zones", zoneName, func(p api.Page) (*domain.ListDNSZonesResponse, error) {
 		return c.domains.ListDNSZones(&domain.ListDNSZonesRequest{Page: p.Number, PageSize: p.Size,
-			OrderBy: domain.ListDNSZonesRequestOrderByDomainAsc}, p.With)
+			DNSZones: names, OrderBy: domain.ListDNSZonesRequestOrderByDomainAsc}, p.With)
 	}, func(r *domain.ListDNSZonesResponse) ([]*domain.DNSZone, uint64) {
 		return r.DNSZones, uint64(r.TotalCount)
 	})
@@ -72,6 +72,14 @@ func (c *Cloud) findZones(ctx context.Context) ([]*zone, error) {
 	all, err := c.listZones(ctx)
 	if err != nil {
 		return nil, err
+	}
+	own := func(z *domain.DNSZone) bool { return zoneName(z) == c.dnsZone() }
+	if c.dnsZone() != "" && !slices.ContainsFunc(all, own) {
+		// The simulated region has a domain only once a call has named it. If this call fails, the whole list counts.
+		named, _ := c.listZones(ctx, c.dnsZone())
+		if i := slices.IndexFunc(named, own); i >= 0 {
+			all = append(all, named[i])
+		}
 	}
 	var zones []*zone
 	for _, z := range all {
@@ -227,8 +235,10 @@ func (r *reader) zoneMissing() {
 	}
 }
 
+const seesNoZone = "the API key sees no DNS zone"
+
 func noZone(name string) string {
-	return fmt.Sprintf("the API key sees no DNS zone %s, and bastide does not create zones; "+
+	return fmt.Sprintf(seesNoZone+" %s, and bastide does not create zones; "+
 		"correct dns.zone, create the zone in the Scaleway console, or give the key DomainsDNSFullAccess in its project",
 		name)
 }

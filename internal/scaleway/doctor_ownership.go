@@ -139,9 +139,12 @@ func takenNames(p *Premises, g *blueprint.Graph) []problem.Problem {
 		if _, asked := g.Step(step); !asked {
 			continue // a name that the file does not want
 		}
-		out = append(out, finding(step,
-			p.Inventory.squatters[step],
-			advice.Say("choose another name in the file; delete what has it only if you are sure that nobody needs it")))
+		why := p.Inventory.squatters[step]
+		do := "choose another name in the file; delete what has it only if you are sure that nobody needs it"
+		if strings.HasPrefix(why, seesNoZone) {
+			why, do, _ = strings.Cut(why, "; ")
+		}
+		out = append(out, finding(step, why, advice.Say(do)))
 	}
 	return out
 }

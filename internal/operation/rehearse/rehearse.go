@@ -91,7 +91,7 @@ func (a *Options) rehearse(ctx context.Context, e *estate.Estate, d *drill) erro
 	}
 	p.Debug = a.Debug
 	p.Alertmanager = a.Alertmanager
-	r := &rehearser{Options: a, file: e, play: p}
+	r := &rehearser{Options: a, file: rehearsal.InRegion(e), play: p}
 	switch {
 	case d != nil:
 		if !a.Keep {

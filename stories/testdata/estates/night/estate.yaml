@@ -1,7 +1,7 @@
 apiVersion: bastide/v1
 kind: Estate
 name: scene
-scaleway: {project: 11111111-1111-4111-8111-111111111111, region: fr-par, zones: [fr-par-1]}
+scaleway: {project: 00000000-0000-4000-8000-000000000000, region: fr-par, zones: [fr-par-1]} # init's placeholder
 secrets: {recipients: [age10e40esrxsw2a3ds84sxh09jmejd82nz6hx780amfe6q6mewhy47q78jat8]}
 talos: {version: v1.13.5, extensions: [siderolabs/gvisor], snapshot: talos-v1.13.5-scene}
 kubernetes: {version: 1.36.3}
