@@ -20,7 +20,7 @@ var destructive = []string{
 	"destroy", "destroy --delete-data", "etcd defrag", "etcd snapshot", "image build --replace", "image prune", "maintain",
 	"node reboot", "node replace", "node reset", "node rollback", "restore",
 	"secrets import", "secrets rekey", "secrets remove", "secrets restore", "secrets rotate", "secrets rotate-ca", "secrets set",
-	"up", "up --reinstall", "upgrade",
+	"up", "up --delete-data", "up --reinstall", "upgrade",
 }
 
 // harmless are all other commands, by the reason why they are.

@@ -12,6 +12,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
 	"bastide/internal/plan/price"
 	"bastide/internal/session"
 	"bastide/internal/ui/picture"
@@ -81,7 +82,8 @@ func bill(ctx context.Context, s operation.Env, fileOnly bool) (price.Bill, erro
 	if err != nil {
 		return price.Bill{}, err
 	}
-	return price.Make(v.Graph, &v.Live, s.Prices(10*time.Second)), nil
+	live := v.Live.ForBill(func(stray plan.Stray) bool { return stray.Goes() })
+	return price.Make(v.Graph, live, s.Prices(10*time.Second)), nil
 }
 
 func init() { add("inspect", (*app).graphCommand) }
@@ -181,5 +183,5 @@ func (a *app) picture(ctx context.Context, s operation.Env, of string, offline b
 	if of == "live" {
 		return picture.Reality(v.Graph, v.Live), nil
 	}
-	return picture.Plan(v.Plan()), nil
+	return picture.Plan(v.Plan().WithDeletions()), nil
 }

@@ -13,6 +13,8 @@ func TestProtectedFileRefusesDestroy(t *testing.T) {
 		s.want(outcome.Refused, "write protected: false in ", append([]string{"destroy", s.Env}, flags...)...)
 	}
 	s.edit("colour: blue\n", "")
+	s.want(outcome.Refused, "write protected: false in ", "up", s.Env, "--delete-data", "buckets", "--confirm", s.estate.Name)
+	s.want(outcome.Refused, "store is no class of data that up deletes", "plan", s.Env, "--delete-data", "store")
 	s.want(outcome.Refused, "without --ttl", "up", s.Env, "--ttl", "1h", "--yes")
 	s.edit("protected: true", "protectd: true")
 	s.want(outcome.Refused, "did you mean protected?", "destroy", s.Env, "--yes")
@@ -35,6 +37,7 @@ func TestOldCheckoutCannotDestroy(t *testing.T) {
 	s.want(outcome.Failed, "up marks the estate's bucket as protected", "up", s.Env, "--yes")
 	s.edit("protected: true\n", "")
 	s.want(outcome.Failed, "", "up", s.Env, "--yes")
+	s.want(outcome.Refused, "lacks the field, so it may be out of date", "up", s.Env, "--delete-data", "buckets", "--confirm", s.estate.Name)
 	s.want(outcome.Refused, "lacks the field, so it may be out of date", "destroy", s.Env, "--delete-data", "store", "--confirm", s.estate.Name)
 
 	s.edit("kind: Estate\n", "kind: Estate\nprotected: false\n")

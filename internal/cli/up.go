@@ -71,6 +71,10 @@ copies the encrypted secrets bundle to the estate's bucket, and to the replica.`
 		"with --reinstall: write Talos to this disk, counted from 1 in the order of the ports")
 	cmd.Flags().StringSliceVar(&o.EraseDisks, "erase-disk", nil,
 		"serial number of a disk of Elastic Metal whose data may be erased when Talos is written")
+	cmd.Flags().StringSliceVar(&o.DeleteData, "delete-data", nil,
+		"delete data of these classes that has left the file, such as postgres,buckets")
+	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
+	completes(cmd, "delete-data", up.DataClasses...)
 	completesFrom(cmd, "reinstall", nodeNames)
 	skips(cmd, &o.SkipChecks, operation.DrainChecks())
 	return a.converges(a.readmits(cmd))
@@ -96,6 +100,7 @@ const (
 func (a *app) planCommand() *cobra.Command {
 	var exitCode bool
 	var base string
+	var data []string
 	cmd := env(&cobra.Command{
 		Use:   "plan ENV",
 		Short: "Show what up would do, why, and what each step disrupts",
@@ -113,7 +118,7 @@ With a reader's credentials, plan names what it could not compare, and has no ID
   bastide plan envs/staging --output markdown --report plan.html`,
 		RunE: a.with(session.Config{Patience: shortWait}, func(ctx context.Context, s operation.Env) error {
 			debug.SetGCPercent(gcPercent)
-			p, err := up.Plan(ctx, s, base)
+			p, err := up.Plan(ctx, s, base, data)
 			if err == nil && exitCode && !p.Empty() {
 				return exit(outcome.Changes)
 			}
@@ -123,6 +128,8 @@ With a reader's credentials, plan names what it could not compare, and has no ID
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there are changes")
 	cmd.Flags().StringVar(&base, "base", "",
 		"for a reader: a copy of the environment before the change, to show how machine configurations change")
+	cmd.Flags().StringSliceVar(&data, "delete-data", nil, "show the plan of up --delete-data with these classes")
+	completes(cmd, "delete-data", up.DataClasses...)
 	return a.reports(a.plans(a.readmits(cmd)))
 }
 

@@ -8,25 +8,28 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/tags"
 
+	"bastide/internal/operation"
 	"bastide/internal/operation/destroy"
+	"bastide/internal/plan"
+	"bastide/internal/session"
 	"bastide/internal/sim"
 )
 
-// Field report 47: destroy keeps a versioned bucket and says so. With --delete-data buckets it
-// deletes old versions, delete markers and unfinished uploads, then the bucket.
-func TestFieldReport47ApplicationBuckets(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
+const appBucket = "staging-app"
+
+// fullBucket starts a region with a bucket that has the estate's tags, old versions and an unfinished upload.
+func fullBucket(t *testing.T, p *place) (there func() bool) {
+	t.Helper()
 	r, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1000, Access: sim.Access{
 		AccessKey: sim.AccessKey, SecretKey: secret, Project: project, Region: "fr-par", Zone: "fr-par-1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
+	t.Cleanup(func() {
 		if err := r.Close(); err != nil {
 			t.Error(err)
 		}
-	}()
+	})
 	for _, kv := range r.Access.Environ() {
 		k, v, _ := strings.Cut(kv, "=")
 		p.vars[k] = v
@@ -36,7 +39,7 @@ func TestFieldReport47ApplicationBuckets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const bucket = "staging-app"
+	const bucket = appBucket
 	marks, err := tags.NewTags(map[string]string{"bastide:estate": "staging", "bastide:step": "bucket/" + bucket}, false)
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +61,7 @@ func TestFieldReport47ApplicationBuckets(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	there := func() bool {
+	return func() bool {
 		t.Helper()
 		exists, err := m.BucketExists(t.Context(), bucket)
 		if err != nil {
@@ -66,8 +69,36 @@ func TestFieldReport47ApplicationBuckets(t *testing.T) {
 		}
 		return exists
 	}
+}
+
+func TestABucketThatLeftTheFileIsEmptiedAndDeleted(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	there := fullBucket(t, p)
+	e := p.env()
+	ctx, lock, err := e.Hold(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Release(ctx, nil)
+	v, err := e.SurveyCloud(ctx, session.Request{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	deletion := v.Plan().WithDeletions("buckets").Only(func(a plan.Action) bool { return a.Op == plan.Delete })
+	if err := e.Walk(ctx, &operation.Survey{Survey: v}, deletion, lock.Note); err != nil || there() {
+		t.Errorf("the bucket was not deleted: %v", err)
+	}
+}
+
+// Field report 47: destroy keeps a versioned bucket and says so. With --delete-data buckets it
+// deletes old versions, delete markers and unfinished uploads, then the bucket.
+func TestFieldReport47ApplicationBuckets(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	there := fullBucket(t, p)
 	mustDestroy(t, p, func(d destroy.Teardown) {
-		if len(d.Kept) != 1 || d.Kept[0].Item.Name != bucket || d.Kept[0].Class != "buckets" {
+		if len(d.Kept) != 1 || d.Kept[0].Item.Name != appBucket || d.Kept[0].Class != "buckets" {
 			t.Errorf("kept %+v", d.Kept)
 		}
 	})

@@ -63,6 +63,8 @@ type Stray struct {
 	Name    string
 	Why     string
 	Spec    blueprint.Spec // what it is, for its price; nil where that is not known
+
+	Deletion *Deletion // nil unless up can delete it
 }
 
 type Live struct {

@@ -47,7 +47,9 @@ func called(kind, name, id, zone string) string {
 // unexplained are things with the mark for which the file has no step.
 func unexplained(p *Premises, g *blueprint.Graph) []problem.Problem {
 	out, told := p.surplus(g)
-	for _, it := range p.Inventory.Items {
+	deletable, others := p.leftTheFile(g)
+	out = append(out, deletable...)
+	for _, it := range others {
 		step, wanted := g.Step(it.Step)
 		var why string
 		switch {
@@ -85,6 +87,22 @@ func unexplained(p *Premises, g *blueprint.Graph) []problem.Problem {
 		out = append(out, finding(called(string(it.Kind), it.Name, it.CloudID, it.Zone), why, fix))
 	}
 	return out
+}
+
+// leftTheFile reports the resources that up can delete, without their parts, and returns all other items.
+func (p *Premises) leftTheFile(g *blueprint.Graph) (out []problem.Problem, others []Item) {
+	strays := p.Inventory.Live(g).Strays
+	for _, it := range p.Inventory.Items {
+		i := slices.IndexFunc(strays, it.isStray)
+		switch {
+		case i < 0 || strays[i].Deletion == nil || api.Leaving(it.Status):
+			others = append(others, it)
+		case !strays[i].IsPart():
+			out = append(out, finding(called(string(it.Kind), it.Name, it.CloudID, it.Zone), strays[i].Why,
+				ifNotNeeded(strays[i].Command())))
+		}
+	}
+	return out, others
 }
 
 // surplus are the nodes that the file does not ask for, each told once. up removes

@@ -82,6 +82,7 @@ func (inv *Inventory) beside(g *blueprint.Graph) plan.Live {
 	inv.nameless(g, &live)
 	inv.astray(g, &live)
 	inv.removed(g, &live)
+	deletions{inv, g, &live}.mark()
 	return live
 }
 

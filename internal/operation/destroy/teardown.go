@@ -217,7 +217,7 @@ func (s *Destroyer) DeleteAll(ctx context.Context, d *Teardown, report operation
 		}
 		r := d.removals[a.Step.ID]
 		if r.Item.Kind == blueprint.KindBucket && !r.Claim {
-			if err := s.emptyBucket(ctx, r.Item.Name); err != nil {
+			if err := operation.EmptyBucket(ctx, s.Session, r.Item.Name); err != nil {
 				return err
 			}
 		}
@@ -252,16 +252,6 @@ func (d *Teardown) Left() (left []scaleway.Item) {
 		}
 	}
 	return left
-}
-
-// emptyBucket deletes all versions, delete markers and uploads in an application's bucket. Object
-// storage deletes only empty buckets.
-func (s *Destroyer) emptyBucket(ctx context.Context, name string) error {
-	objects, _, err := objects.New(s.API())
-	if err != nil {
-		return err
-	}
-	return store.NewBucket(objects, name).Empty(ctx, nil)
 }
 
 // addReplica adds the replica's copies of the bundle to a teardown. They stay, and the replica is

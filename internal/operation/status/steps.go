@@ -195,11 +195,16 @@ func (j *judge) leftovers() {
 		group := stray.Kind == blueprint.KindPlacementGroup || stray.Kind == blueprint.KindSecurityGroup ||
 			stray.Kind == blueprint.KindSecurityRules
 		if _, wanted := j.Survey.Graph.Step(stray.Step); group && stray.Step != "" && !wanted {
-			continue // of a deleted pool: it is free, and stays until destroy
+			continue // of a pool without nodes: it is free
+		}
+		if stray.IsPart() {
+			continue
 		}
 		subject := fmt.Sprintf("%s %s (%s)", stray.Kind, stray.Name, stray.CloudID)
 		p := newFinding(rankRest, problem.Leftover, subject, subject+": "+stray.Why)
-		if !stray.Kind.Cluster() {
+		if stray.Deletion != nil {
+			p.run(stray.Command(), "deletes it, and asks first")
+		} else if !stray.Kind.Cluster() {
 			p.run(advice.Bastide("doctor", advice.Env), "says how to remove it")
 		}
 		ofLostServer := stray.Kind == blueprint.KindPrivateNIC && stray.Step == ""

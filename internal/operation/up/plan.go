@@ -15,14 +15,18 @@ import (
 )
 
 // Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
-// version of the environment, for a reader; it is optional.
-func Plan(ctx context.Context, e operation.Env, base string) (plan.Plan, error) {
+// version of the environment, for a reader; it is optional. So are the classes of data to delete.
+func Plan(ctx context.Context, e operation.Env, base string, data []string) (plan.Plan, error) {
+	if err := permitData(ctx, e.Session, data); err != nil {
+		return plan.Plan{}, err
+	}
 	guards := guard.Ask(ctx, e.Session)
 	v, err := e.Look(ctx, session.Request{Strict: true, Renew: true, SkipDead: true, Amend: withBase(e.Session, base)})
 	changes, refused := guards()
 	if err != nil || refused != nil {
 		return plan.Plan{}, cmp.Or(refused, err)
 	}
+	v.Planned = v.Planned.WithDeletions(data...)
 	v.Planned.Notes = append(v.Planned.Notes, changes.Notes...)
 	found := e.Obstacles(ctx, v.Survey, v.Planned)
 	v.Planned.Problems = found.Printed()

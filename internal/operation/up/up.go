@@ -46,6 +46,7 @@ type Options struct {
 	Reinstall    []string      // nodes on Elastic Metal whose disks are written again
 	DiskPosition int           // the disk that these nodes get Talos on; 0 for the one that has it
 	EraseDisks   []string      // IDs of disks of Elastic Metal whose data may go
+	DeleteData   []string      // classes of data that is deleted if it has left the file
 	SkipChecks   []string
 }
 
@@ -102,6 +103,9 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		}
 		return written
 	})
+	if err := permitData(ctx, u.session, u.DeleteData); err != nil {
+		return nil, err
+	}
 	guards := guard.Ask(ctx, u.session)
 	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
 		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
@@ -110,6 +114,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 	if err != nil || refused != nil {
 		return nil, cmp.Or(refused, err)
 	}
+	v.Planned = v.Planned.WithDeletions(u.DeleteData...)
 	v.Planned.Notes = append(v.Planned.Notes, u.guards.Notes...)
 	if err := v.MissingSecrets(); err != nil && !u.revocation.due() {
 		return nil, err
@@ -148,6 +153,7 @@ func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Propos
 		p.OtherWork = true
 		p.After(u.guards.Apply)
 	}
+	askForName(p)
 	if u.TTL == 0 || !begun(v) || v.Inventory.Expires.Equal(u.expires) {
 		return p, nil
 	}
@@ -204,5 +210,5 @@ func (u *up) resume() string {
 	if len(u.Reinstall) > 0 && u.DiskPosition > 0 {
 		command += " --disk-position " + shell.Word(strconv.Itoa(u.DiskPosition))
 	}
-	return command + shell.ListFlag("--erase-disk", u.EraseDisks)
+	return command + shell.ListFlag("--erase-disk", u.EraseDisks) + shell.ListFlag("--delete-data", u.DeleteData)
 }

@@ -1,0 +1,64 @@
+package up
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"bastide/internal/operation"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/session"
+)
+
+// DataClasses are the classes of data that can leave the file.
+var DataClasses = []blueprint.Data{
+	blueprint.DataPostgres, blueprint.DataBuckets, blueprint.DataRegistry, blueprint.DataSecrets,
+}
+
+// permitData refuses --delete-data for other classes, and for a protected estate.
+func permitData(ctx context.Context, s *session.Session, classes []blueprint.Data) error {
+	for _, class := range classes {
+		if !slices.Contains(DataClasses, class) {
+			return outcome.Refuse("nothing was done", class+" is no class of data that up deletes",
+				"give --delete-data one or more of "+strings.Join(DataClasses, ", "))
+		}
+	}
+	if len(classes) == 0 {
+		return nil
+	}
+	why, err := protection(ctx, s)
+	if err != nil || why == "" {
+		return err
+	}
+	return outcome.Refuse(s.Estate.Name+" is protected, so nothing was deleted", why,
+		"if you mean to delete this data, write protected: false in "+s.Estate.File+" and run the command again")
+}
+
+// protection says what protects the estate; it is empty if nothing does.
+func protection(ctx context.Context, s *session.Session) (string, error) {
+	if s.Estate.IsProtected() {
+		return s.Estate.File + ", or a file that it extends, says protected: true", nil
+	}
+	if s.Estate.Protected != nil {
+		return "", nil
+	}
+	bucket, err := s.Store()
+	if err != nil {
+		return "", err
+	}
+	if protected, err := bucket.Protected(ctx); err != nil || !protected {
+		return "", err
+	}
+	return "an earlier up had protected: true, and " + s.Estate.File + " lacks the field, so it may be out of date", nil
+}
+
+// askForName makes the user type the estate's name if the proposal deletes data.
+func askForName(p *operation.Proposal) {
+	if classes := p.Plan.DeletedData(); len(classes) > 0 {
+		p.Loss = "This applies the plan, and deletes for good the data that has left the file (" +
+			strings.Join(classes, ", ") + ")"
+		p.Resume += " --confirm " + shell.Word(p.Plan.Estate)
+	}
+}

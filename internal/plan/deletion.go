@@ -1,0 +1,115 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+)
+
+// Deletion says how up deletes a resource whose step has left the graph. Make never plans that, so the other
+// commands, and maintain above all, neither delete such a resource nor wait for it to go.
+type Deletion struct {
+	Step      string // that of the resource; its parts share its Deletion
+	Serves    bool   // it is the address of a load balancer that bastide did not create
+	Detail    []string
+	Unprotect advice.Command // ends a protection at Scaleway; nil if there is none
+}
+
+// IsPart reports whether a leftover is deleted together with another one.
+func (s Stray) IsPart() bool { return s.Deletion != nil && s.Deletion.Step != s.Step }
+
+// Goes reports whether up deletes a leftover if the user names these classes of data.
+func (s Stray) Goes(named ...blueprint.Data) bool {
+	return s.Deletion != nil && (s.Kind.Data() == "" || slices.Contains(named, s.Kind.Data()))
+}
+
+// Command deletes a leftover that has a Deletion.
+func (s Stray) Command() advice.Command {
+	if class := s.Kind.Data(); class != "" {
+		return advice.Up("--delete-data", class)
+	}
+	return advice.Up()
+}
+
+// WithDeletions adds the deletion of what has left the file. It comes after all other steps, so that nothing uses the
+// resources any more, and so that a failed change deletes nothing. Data stays unless its class is named.
+func (p Plan) WithDeletions(named ...blueprint.Data) Plan {
+	edgeGoes := p.deletesStep(blueprint.ID(blueprint.KindAddOn, estate.EdgeName))
+	var going, staying []Stray
+	for _, s := range p.Strays {
+		switch {
+		case s.IsPart():
+		case s.Goes(named...) && (!s.Deletion.Serves || edgeGoes):
+			going = append(going, s)
+		case s.Deletion != nil && s.Kind.Data() != "":
+			s.Why = advice.Sayf("%s; `%s` deletes it", s.Why, s.Command()).Text
+			staying = append(staying, s)
+		default:
+			staying = append(staying, s)
+		}
+	}
+	others := p.changed()
+	p.Strays = staying
+	p.Actions = slices.Clone(p.Actions)
+	for _, s := range going {
+		a := s.action()
+		a.After = slices.Clone(others)
+		for _, first := range going {
+			if slices.Contains(s.Kind.Facts().After, first.Kind) {
+				a.After = append(a.After, first.Step)
+			}
+		}
+		p.Actions = append(p.Actions, a)
+	}
+	return p
+}
+
+func (s Stray) action() Action {
+	a := Action{Step: blueprint.Step{ID: s.Step, Kind: s.Kind, Name: s.Name, Spec: s.Spec},
+		Op: Delete, Disruption: None, Reason: "it is not in the file any more", Detail: s.Deletion.Detail}
+	if s.Kind == blueprint.KindEdgeIP {
+		a.Detail = []string{"Scaleway does not give a released address back"}
+		a.Losses = []Loss{{What: "the public address"}}
+	}
+	if s.Deletion.Unprotect != nil {
+		a.Op = Refuse
+		a.Reason = "it is not in the file any more, but it is protected"
+		a.Remedy = advice.Sayf("if it may go, first run `%s`", s.Deletion.Unprotect)
+	}
+	return a
+}
+
+func (p Plan) deletesStep(id string) bool {
+	return slices.ContainsFunc(p.Actions, func(a Action) bool { return a.Op == Delete && a.Step.ID == id })
+}
+
+// Deletes reports whether the plan deletes a leftover.
+func (p Plan) Deletes(s Stray) bool { return s.Deletion != nil && p.deletesStep(s.Deletion.Step) }
+
+// DeletedData are the classes of data that the plan deletes.
+func (p Plan) DeletedData() (classes []blueprint.Data) {
+	for _, a := range p.Having(Delete) {
+		if class := a.Step.Kind.Data(); class != "" && !slices.Contains(classes, class) {
+			classes = append(classes, class)
+		}
+	}
+	slices.Sort(classes)
+	return classes
+}
+
+// ForBill is the reading for a bill, and for nothing else. The leftovers that go are billed like the parts of a
+// removed node: now, and not after up.
+func (l Live) ForBill(goes func(Stray) bool) *Live {
+	l.Steps = maps.Clone(l.Steps)
+	for _, s := range l.Strays {
+		if goes(s) && !s.IsPart() {
+			part := blueprint.RemovedPart{Kind: s.Kind, Name: s.Name, CloudID: s.CloudID, Spec: s.Spec}
+			l.Steps[s.Step] = Observed{Step: s.Step, Spec: blueprint.RemovedNode{Parts: []blueprint.RemovedPart{part}}}
+		}
+	}
+	l.Strays = slices.DeleteFunc(slices.Clone(l.Strays), goes)
+	return &l
+}
