@@ -259,8 +259,8 @@ func (r *rollout) putOnce(ctx context.Context, o *kube.Object) error {
 	}
 	if outdated(have, err) {
 		err = r.clear(ctx, have)
-	} else if have != nil && immutable(err) {
-		err = &unchangeable{err, replaceByHand(o, have)}
+	} else {
+		err = withRemedy(o, have, err)
 	}
 	return withoutSecrets(err, o, have)
 }
@@ -347,7 +347,7 @@ func (r *rollout) insist(ctx context.Context, o *kube.Object, failure string, li
 		do = advice.Sayf("correct its kind and apiVersion, or add the program that brings its "+
 			"CustomResourceDefinition to addons; then run `%s` again", advice.Up())
 	}
-	if fixed := (*unchangeable)(nil); errors.As(last, &fixed) {
+	if fixed := (*advisedRefusal)(nil); errors.As(last, &fixed) {
 		do = fixed.remedy
 	}
 	return outcome.Fail("the add-on "+r.name+": "+failure, why(o, last), do)

@@ -15,12 +15,10 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-// cannotChange matches the messages with which the API server refuses to change an immutable field. The last one is
-// about the defaults of a Deployment's old strategy, which no apply removes.
+// cannotChange matches the messages with which the API server refuses to change an immutable field.
 var cannotChange = regexp.MustCompile(
 	"is immutable|are immutable|updates to .* are forbidden|cannot change roleRef|may not change once set|" +
-		"may not be changed in an update|updates may not (change|add or remove)|may not be specified when strategy `type` " +
-		"is 'Recreate'")
+		"may not be changed in an update|updates may not (change|add or remove)")
 
 // immutable reports whether the API server refused a change only because the fields cannot change.
 func immutable(err error) bool {
@@ -31,13 +29,13 @@ func immutable(err error) bool {
 		})
 }
 
-// unchangeable is the API server's refusal to change an immutable field, with what the user can do about it.
-type unchangeable struct {
+// advisedRefusal is a refusal of the API server, with what the user can do about it.
+type advisedRefusal struct {
 	error
 	remedy advice.Advice
 }
 
-func (u *unchangeable) Unwrap() error { return u.error }
+func (u *advisedRefusal) Unwrap() error { return u.error }
 
 // replaceByHand tells the user how to replace an object whose immutable field differs from the file. o is the object
 // of the file, and have that of the cluster. No command in the advice deletes data.

@@ -38,6 +38,7 @@ func (l *Layer) Observe(ctx context.Context, g *blueprint.Graph, live plan.Live)
 	}
 	all := r.all
 	out := r.out
+	out.Stakes = withStale(live.Stakes, out.Stakes)
 	unread = cmp.Or(unread, r.unread)
 	complete(g, all)
 	if !exists && unread == "" {
@@ -129,6 +130,7 @@ func (l *Layer) observeWith(
 		}
 		out.Steps[o.Step] = o
 	}
+	out.Stakes = l.observeStale(ctx, api, all, sights, live)
 	l.observeLeaving(ctx, api, known, all, out)
 	l.review(ctx, api, all, known, out)
 	if unserved := claimWarnings(l.Estate, all); len(unserved) > 0 && lacksStorage(ctx, api) {
@@ -219,7 +221,7 @@ func judge(ctx context.Context, api *kube.Client, o, have *kube.Object) (seen, e
 	}
 	want, err := applyWhole(ctx, api, offered, kube.Applying{Try: true, Force: overrides(have)})
 	if err != nil {
-		return afterFailedDryRun(o, have, err)
+		return afterFailedDryRun(o, have, withClashRemedy(ctx, api, offered, err))
 	}
 	s.changes = compare(have, want)
 	return s, nil
@@ -275,7 +277,7 @@ func describe(a addOn, all []seen) (o plan.Observed, exists bool) {
 		case s.refused != nil:
 			o.Broken = fmt.Sprintf("the cluster refuses %s: %s", name, why(a.objects[i], s.refused))
 			o.Remedy = advice.Say("correct " + cmp.Or(a.files[r], "the values of "+a.name))
-			if fixed := (*unchangeable)(nil); errors.As(s.refused, &fixed) {
+			if fixed := (*advisedRefusal)(nil); errors.As(s.refused, &fixed) {
 				o.Remedy = fixed.remedy
 			} else if apierrors.IsConflict(s.refused) {
 				manage := advice.Kubectl("annotate").With(address(r)...).With(r.Name, managed+"=yes")

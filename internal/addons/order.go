@@ -334,8 +334,7 @@ func excuseBeforeMigrations(all []addOn, sights [][]seen) {
 			continue
 		}
 		for j, s := range sights[i] {
-			_, is := defines(a.objects[j])
-			if is && apierrors.IsInvalid(s.refused) && strings.Contains(kube.Why(s.refused), "status.storedVersions") {
+			if losesStoredVersion(a.objects[j], s.refused) {
 				sights[i][j].refused = nil
 				sights[i][j].changes = []string{
 					"is applied without a comparison, after the pre-upgrade hook: it loses a stored version",

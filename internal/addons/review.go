@@ -87,10 +87,8 @@ func afterFailedDryRun(o, have *kube.Object, err error) (seen, error) {
 	case outdated(have, err):
 		return seen{exists: true, changes: []string{"is replaced and runs again, because Kubernetes cannot change a Job"}},
 			nil
-	case immutable(err):
-		return seen{exists: true, refused: &unchangeable{err, replaceByHand(o, have)}}, nil
 	case final(err):
-		return seen{exists: true, refused: err}, nil
+		return seen{exists: true, refused: withRemedy(o, have, err)}, nil
 	case noWebhook(err): // this run may be the one that repairs it
 		return seen{
 			exists: true, changes: []string{"is applied without a comparison, when its webhook answers: " + why(o, err)},

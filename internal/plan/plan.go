@@ -52,6 +52,7 @@ type Action struct {
 	Objects    Objects         // of an add-on: what the lines of Detail are about
 	Losses     []Loss          // what Detail names as lost
 	Grant      string          // the rights that it gives, and to whom
+	Stale      []string        // workloads that have read a secret which it changes, and how to restart them
 	Existing   blueprint.AddOn // of an add-on that is updated: what the cluster has
 	Lane       Lane            // what is carried out one at a time
 	After      []string        // steps of this plan that come first, though the thing itself needs them not

@@ -12,6 +12,7 @@ type Stake struct {
 	Detail  []string      // what is lost, and what the step waits for
 	Losses  []Loss        // the losses among these lines
 	Grant   string        // the rights that the step gives, and to whom
+	Stale   []string      // workloads that have read a secret which the step changes
 	Refusal string        // why the step must not take it; empty if it may
 	Remedy  advice.Advice // what a person can do about the refusal
 }
@@ -55,6 +56,7 @@ func (p *Plan) addStakes(live Live) {
 		a.Detail = slices.Concat(a.Detail, stake.Detail)
 		a.Losses = slices.Concat(a.Losses, stake.Losses)
 		a.Grant = stake.Grant
+		a.Stale = stake.Stale
 		if stake.Refusal != "" {
 			a.Op = Refuse
 			a.Disruption = None

@@ -132,7 +132,7 @@ func edgeAddress(ip *lb.IP) netip.Addr {
 func (r *reader) edgeIPs() {
 	for _, ip := range r.f.edgeIPs {
 		it := Item{Name: ip.IPAddress, CloudID: ip.ID, Zone: string(ip.Zone), Settled: true, on: orZero(ip.LBID),
-			Spec: blueprint.EdgeIP{Zone: string(ip.Zone), Address: edgeAddress(ip)}}
+			Spec: blueprint.EdgeIP{Zone: string(ip.Zone), Address: edgeAddress(ip), Balancer: orZero(ip.LBID)}}
 		if it.on != "" {
 			it.Status = "used by the load balancer " + it.on
 		}

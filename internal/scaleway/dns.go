@@ -202,8 +202,7 @@ func (r *reader) records() {
 			r.record(z, name)
 		}
 	}
-	r.zoneMissing()
-	r.hostsInTheWay()
+	r.namesInTheWay()
 }
 
 func (r *reader) record(z *zone, name string) {
@@ -219,20 +218,6 @@ func (r *reader) record(z *zone, name string) {
 		it.Broken = fmt.Sprintf("the zone %s is in the state %s %s", z.name, z.status, z.message)
 	}
 	r.add(it)
-}
-
-// zoneMissing refuses the file's records when the listing, read to its end, has
-// no such zone. One is never made: it is a person's, and costs money.
-func (r *reader) zoneMissing() {
-	name := r.dnsZone()
-	if name == "" || slices.ContainsFunc(r.f.zones, func(z *zone) bool { return z.name == name }) {
-		return
-	}
-	for _, relative := range []string{r.estate.DNS.API, r.estate.DNS.Edge} {
-		if relative != "" {
-			r.inTheWay(blueprint.ID(blueprint.KindDNSRecord, blueprint.RecordName(relative, name)), noZone(name))
-		}
-	}
 }
 
 const seesNoZone = "the API key sees no DNS zone"

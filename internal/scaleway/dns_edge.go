@@ -173,36 +173,6 @@ func (c *Cloud) removeHost(ctx context.Context, s blueprint.Step, r blueprint.DN
 	return plan.Observed{Step: s.ID, Status: "removed", Settled: true}, nil
 }
 
-// hostsInTheWay refuses hosts whose records nobody would see, because the zone is missing or another one answers
-// for them.
-func (r *reader) hostsInTheWay() {
-	file := slices.IndexFunc(r.f.zones, func(z *zone) bool { return z.name == r.dnsZone() })
-	for _, h := range r.estate.Edge.Hosts {
-		step := blueprint.ID(blueprint.KindDNSRecord, canonicalName(h.Name))
-		if file < 0 {
-			r.inTheWay(step, noZone(r.dnsZone()))
-			continue
-		}
-		var inner []string
-		for _, z := range r.f.zones {
-			inner = append(inner, z.name)
-		}
-		for _, v := range r.f.zones[file].records {
-			if v.Type == domain.RecordTypeNS {
-				inner = append(inner, fullName(v.Name, r.dnsZone()))
-			}
-		}
-		for _, name := range inner {
-			if len(name) > len(r.dnsZone()) && strings.HasSuffix("."+canonicalName(h.Name), "."+name) {
-				r.inTheWay(step,
-					fmt.Sprintf(
-						"%s is a zone of its own, so no client would ask %s for this name; write dns.zone: %[1]s, or choose another host",
-						name, r.dnsZone()))
-			}
-		}
-	}
-}
-
 // Balanced returns the servers of the load balancer that has the edge's address, and whether each passes all its
 // health checks. There are none without that load balancer.
 func (c *Cloud) Balanced(ctx context.Context) (map[netip.Addr]bool, error) {

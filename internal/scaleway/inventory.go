@@ -104,6 +104,8 @@ type Inventory struct {
 	lost           map[string]lostMark // step -> what has it by all but the mark
 	proven         map[string]string   // step of an image's file -> digest that its proof says
 	closed         string              // status in which the database instance does not show what is on it
+
+	DNSPending []string // what the user has to change in the DNS zone
 }
 
 // refs resolve what the API calls by ID to the steps that claim it.

@@ -116,6 +116,16 @@ func (all Uses) Other(e *estate.Estate) *estate.Estate {
 	return e.Reading(func(name string) (string, bool) { return another(all.StandIn(name)), true })
 }
 
+// OtherFor is Other for some secrets. The rest keep their values.
+func (all Uses) OtherFor(e *estate.Estate, names []string) *estate.Estate {
+	return e.Reading(func(name string) (string, bool) {
+		if slices.Contains(names, name) {
+			return another(all.StandIn(name)), true
+		}
+		return valueOf(e.Secrets, name)
+	})
+}
+
 // source is one of the user's texts that can refer to secrets.
 type source struct {
 	kind  Kind

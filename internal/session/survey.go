@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -188,6 +189,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 // addOns is the layer of add-ons. Without a cluster it only reads the file.
 func (s *Session) addOns(v *Survey) *addons.Layer {
 	l := &addons.Layer{Estate: v.Estate, Charts: s.Charts(), Step: s.Say, Reader: v.Reader != nil,
+		NewPasswords: v.newPasswords,
 		Facts: func(ctx context.Context, known plan.Known) (profile.Facts, error) {
 			return s.facts(ctx, v.Estate, known)
 		}}
@@ -232,7 +234,8 @@ func (s *Session) SurveyCloud(ctx context.Context, r Request) (*Survey, error) {
 			v.Live.Steps[o.Step] = o
 		}
 	}
-	v.Live.Pending = append(v.Live.Pending, moves(v.Estate)...)
+	v.Live.Pending = slices.Concat(v.Live.Pending, moves(v.Estate), v.Inventory.DNSPending)
+	v.Live.Pending = append(v.Live.Pending, v.Estate.UndumpedDatabases()...)
 	return v, s.observe(ctx, v, blueprint.LayerImages, v.Images)
 }
 

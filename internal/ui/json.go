@@ -36,6 +36,7 @@ type PlanDocument struct {
 	ID string `json:"id,omitempty"`
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not compare
+	ToRestart   []string `json:"toRestart,omitempty"`   // workloads that have read a secret which changes
 
 	Preconditions []plan.Problem `json:"preconditions,omitempty"` // those that are not met; only from plan
 
@@ -162,6 +163,7 @@ func planDocument(p plan.Plan, bill *price.Bill) PlanDocument {
 		Strays: []StrayDocument{}, Notes: p.Notes, Pending: p.Pending, Losing: p.Losing(), ID: p.ID(),
 		Preconditions: p.Problems,
 		Grants:        p.Grants(),
+		ToRestart:     p.Stale(),
 		NotCompared:   p.Uncompared()}
 	for _, a := range p.Actions {
 		if a.Disruption == "" {

@@ -17,7 +17,7 @@ type markdown struct{ *text }
 // GitHub takes 65,536 characters. The steps, the obstacles and up to three other blocks get so many bytes; the
 // rest is for headings, and for a line that a workflow adds.
 const (
-	roomForSteps     = 52_000
+	roomForSteps     = 50_000
 	roomForBlock     = 3_500
 	roomForObstacles = 1_000
 	longestLine      = 800 // in characters
@@ -72,6 +72,12 @@ func (m *markdown) part(part commentPart, p plan.Plan, bill *price.Bill) string 
 	if len(d.Losing) > 0 {
 		fmt.Fprintf(&b, "**All data on the disks of %s is lost for good:**\n\n%s", Plural(len(d.Losing), "node", "nodes"),
 			fenced(m.lines("-", d.Losing...), roomForBlock))
+	}
+	if names := deletedRecords(p); len(names) > 0 {
+		b.WriteString("**This plan deletes DNS records:**\n\n" + fenced(m.lines("-", names...), roomForObstacles))
+	}
+	if len(d.ToRestart) > 0 {
+		b.WriteString("**For you to restart:**\n\n" + fenced(m.lines("!", d.ToRestart...), roomForObstacles))
 	}
 	if len(d.Grants) > 0 {
 		b.WriteString("**This plan grants:**\n\n" + fenced(m.lines("+", d.Grants...), roomForObstacles))

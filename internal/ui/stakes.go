@@ -12,13 +12,14 @@ import (
 
 // The headings of the summary, in their order. The worst is next to the question.
 const (
-	briefly  = "interrupts:"
-	restarts = "restarts:"
-	moves    = "drains:"
-	reboots  = "reboots:"
-	grants   = "grants:"
-	deletes  = "deletes:"
-	loses    = "loses:"
+	toRestart = "to restart:"
+	briefly   = "interrupts:"
+	restarts  = "restarts:"
+	moves     = "drains:"
+	reboots   = "reboots:"
+	grants    = "grants:"
+	deletes   = "deletes:"
+	loses     = "loses:"
 )
 
 // stake is one kind of harm, with all that it hits.
@@ -142,8 +143,12 @@ func (t *text) stakes(p plan.Plan) string {
 	}
 	all := stakesOf(p)
 	var b strings.Builder
-	if len(all) == 0 && !unknown && !t.o.Partial && !p.Partial() {
+	stale := p.Stale()
+	if len(all)+len(stale) == 0 && !unknown && !t.o.Partial && !p.Partial() {
 		b.WriteString("nothing reboots or restarts, and nothing is lost\n")
+	}
+	for _, line := range stale {
+		b.WriteString(t.paint.yellow(t.wrap(toRestart+" "+line, len(briefly)+1)) + "\n")
 	}
 	for _, grant := range p.Grants() {
 		all.add(grants, grant, "")
@@ -186,3 +191,13 @@ func (t *text) Recap() {
 
 // Stakes prints nothing: the plan's document has them.
 func (*jsonPrinter) Stakes(plan.Plan) {}
+
+// deletedRecords are the names of the DNS records that a plan deletes.
+func deletedRecords(p plan.Plan) (names []string) {
+	for _, a := range p.Having(plan.Delete) {
+		if a.Step.Kind == blueprint.KindDNSRecord {
+			names = append(names, a.Step.Name)
+		}
+	}
+	return names
+}

@@ -103,6 +103,8 @@ type EdgeIP struct {
 	Zone string
 	// Address is assigned by Scaleway; invalid in a desired spec.
 	Address netip.Addr
+	// Balancer is the ID of the load balancer that uses the address, if any; not compared.
+	Balancer string
 }
 
 // DNSRecord is the set of records with one name and type.

@@ -67,14 +67,14 @@ func Make(g *blueprint.Graph, live *plan.Live, book Book) Bill {
 	for _, zone := range slices.Sorted(maps.Keys(zones)) {
 		b.zone(zone, book)
 	}
-	b.edgeBalancer(g, live, book)
+	created := b.edgeBalancer(g, live, book)
 	b.points(g, live, book)
 	if live != nil {
 		b.removed(*live, book)
 		for _, s := range live.Strays {
 			b.stray(s, "not in the file, left alone", book)
 		}
-		for _, s := range slices.Concat(live.Created, live.Aside) {
+		for _, s := range slices.Concat(created, live.Aside) {
 			b.stray(s, s.Why, book)
 		}
 		b.settle()
@@ -94,20 +94,6 @@ func (b *Bill) zone(name string, book Book) {
 	unit, _ := book.Find("dns-zone")
 	b.Lines = append(b.Lines, Line{Step: "dns-zone/" + name, Kind: "dns-zone", Name: name, What: "zone", Source: unit.Source,
 		NotPriced: "the zone is not the estate's; " + rate(unit) + " if the domain is registered elsewhere"})
-}
-
-// edgeBalancer names the load balancer of a private edge until it exists. Then it is priced with what the cluster
-// created.
-func (b *Bill) edgeBalancer(g *blueprint.Graph, live *plan.Live, book Book) {
-	if !g.BalancesEdge() || live != nil && slices.ContainsFunc(live.Created, func(s plan.Stray) bool {
-		return s.Kind == blueprint.KindClusterBalancer
-	}) {
-		return
-	}
-	unit, _ := book.Find("load-balancer/LB-S")
-	b.Lines = append(b.Lines,
-		Line{Step: blueprint.ID(blueprint.KindClusterBalancer, "edge"), Kind: blueprint.KindClusterBalancer, Name: "edge",
-			What: "LB-S", Source: unit.Source, NotPriced: "the cluster creates it for the edge; " + rate(unit)})
 }
 
 // sight is what was read about a step's resource.

@@ -30,6 +30,9 @@ func full(t *testing.T) *blueprint.Graph {
 func there(g *blueprint.Graph) plan.Live {
 	live := plan.Live{Steps: map[string]plan.Observed{}}
 	for _, s := range g.Steps {
+		if s.Kind == blueprint.KindEdgeIP {
+			s.Spec = blueprint.EdgeIP{Balancer: "a"}
+		}
 		live.Steps[s.ID] = plan.Observed{Step: s.ID, Spec: s.Spec, Settled: true}
 	}
 	return live
@@ -96,6 +99,9 @@ func TestDeltaIsWhatIsMissing(t *testing.T) {
 		b := Make(g, &live, Table())
 		var missing Cost
 		for _, l := range b.Lines {
+			if l.Kind == blueprint.KindClusterBalancer { // it is known by its address
+				l.Step = "edge-ip/staging-edge"
+			}
 			if _, ok := live.Steps[l.Step]; !ok {
 				missing = missing.plus(l.Want)
 			}

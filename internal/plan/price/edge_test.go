@@ -1,8 +1,6 @@
 package price
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"bastide/internal/estate"
@@ -10,13 +8,8 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-func TestTheEdgesBalancerIsNamedUntilItExists(t *testing.T) {
-	named := func(g *blueprint.Graph, live *plan.Live) bool {
-		return slices.ContainsFunc(Make(g, live, Table()).NotPriced(), func(l Line) bool {
-			return l.Kind == blueprint.KindClusterBalancer && strings.Contains(l.NotPriced, "16.79")
-		})
-	}
-	for example, private := range map[string]bool{"private": true, "public": false} {
+func TestTheEdgesBalancerCountsOnce(t *testing.T) {
+	graph := func(example string) *blueprint.Graph {
 		e, err := estate.Load("../../../examples/" + example)
 		if err != nil {
 			t.Fatal(err)
@@ -25,12 +18,34 @@ func TestTheEdgesBalancerIsNamedUntilItExists(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		live := there(g)
-		live.Created = []plan.Stray{{Kind: blueprint.KindClusterBalancer, Spec: blueprint.LoadBalancer{Type: "LB-S"}}}
-		before := named(g, nil)
-		after := named(g, &live)
-		if before != private || after {
-			t.Errorf("%s: named before it exists: %t, and after: %t", example, before, after)
+		return g
+	}
+	small := blueprint.LoadBalancer{Type: "LB-S"}
+	one := Monthly(small)
+	g := graph("private")
+	live := there(g)
+	want := func(when string, more, delta Amount) {
+		t.Helper()
+		total := Make(g, nil, Table()).After().Month + more
+		if b := Make(g, &live, Table()); b.After().Month != total || b.Delta.Month != delta {
+			t.Errorf("%s: %s, want %s and a change of %s", when, b.Summary(), total, delta)
 		}
 	}
+	live.Steps["edge-ip/staging-edge"] = plan.Observed{Spec: blueprint.EdgeIP{}}
+	want("before it exists", 0, one)
+	live.Created = []plan.Stray{{Kind: blueprint.KindClusterBalancer, CloudID: "a", Spec: small}}
+	want("only another Service has one", one, one)
+	live.Steps["edge-ip/staging-edge"] = plan.Observed{Spec: blueprint.EdgeIP{Balancer: "a"}}
+	want("cost has listed it", 0, 0)
+	live.Created = nil
+	want("plan knows it by its address", 0, 0)
+	g = &blueprint.Graph{Estate: g.Estate}
+	want("the edge has left the file", 0, -one)
+	address := blueprint.EdgeIP{Balancer: "a"}
+	live.Steps["edge-ip/staging-edge"] = plan.Observed{Spec: blueprint.RemovedNode{Parts: []blueprint.RemovedPart{{Spec: address}}}}
+	delete(live.Steps, "add-on/edge")
+	want("its address goes too", 0, -one-Monthly(address))
+	g = graph("public")
+	live = there(g)
+	want("a public edge", 0, 0)
 }

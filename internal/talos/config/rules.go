@@ -102,7 +102,8 @@ func (r rules) first(p config.Provider) *breach {
 		return newBreach("machine", "is deleted", "a node needs it", "delete single keys instead")
 	}
 	for _, rule := range []func(config.Provider, *v1alpha1.Config) *breach{
-		r.identity, r.names, r.networks, r.virtual, r.routes, r.discovery, r.install, r.roleOnly, r.certificates, r.volumes, r.claims, r.links, r.arguments, r.firewall, r.cilium,
+		r.identity, r.names, r.networks, r.virtual, r.routes, r.discovery, r.install, r.roleOnly, r.certificates,
+		r.volumes, r.claims, r.room, r.links, r.arguments, r.firewall, r.cilium,
 	} {
 		if b := rule(p, c); b != nil {
 			return b

@@ -19,8 +19,10 @@ type Map struct {
 	Network    string             `json:"network,omitempty"` // the private range; empty in a public estate
 	Wiring     []string           `json:"wiring,omitempty"`  // the steps of that network
 	Admins     []string           `json:"admins"`
+	Users      []string           `json:"users,omitempty"` // further ranges that reach the Kubernetes API
 	Gateway    Box                `json:"gateway,omitzero"`
 	Balancer   Box                `json:"balancer,omitzero"`
+	Edge       Box                `json:"edge,omitzero"` // the public way into a private estate
 	Database   Box                `json:"database,omitzero"`
 	Zones      []string           `json:"zones"`
 	Pools      []Pool             `json:"pools"`
@@ -49,6 +51,10 @@ func MapOf(e *estate.Estate, steps []blueprint.Step) Map {
 	for _, r := range e.Admin.CIDRs {
 		m.Admins = append(m.Admins, strings.Replace(r.String(), estate.PlaceholderAdmin, "a placeholder", 1))
 	}
+	for _, r := range e.Admin.KubernetesCIDRs {
+		m.Users = append(m.Users, r.String())
+	}
+	m.Edge = edgeOf(e)
 	of := map[string][]blueprint.Step{}
 	for _, s := range steps {
 		of[s.Node] = append(of[s.Node], s)
@@ -67,6 +73,19 @@ func MapOf(e *estate.Estate, steps []blueprint.Step) Map {
 	}
 	slices.Sort(m.Zones)
 	return m
+}
+
+// edgeOf is the load balancer at the reserved address of a private estate. The cluster creates it, so it has no step.
+func edgeOf(e *estate.Estate) Box {
+	address := blueprint.EdgeAddressStep(e)
+	switch {
+	case e.Public(), e.Network.EdgeAddress != "reserved":
+		return Box{}
+	case !e.Edge.Serves():
+		return Box{Name: "Edge address", Detail: "for your own Service", Steps: []string{address}}
+	}
+	return Box{Name: "Edge load balancer", Detail: "LB-S, public", Ports: []string{"80", "443"},
+		Steps: []string{address, blueprint.ID(blueprint.KindAddOn, estate.EdgeName)}}
 }
 
 // leaving is a node that the file does not have any more.

@@ -1,6 +1,7 @@
 package picture
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"slices"
@@ -29,6 +30,7 @@ const (
 	mapWidth                = 1040
 	first, second, third    = 50, 405, 760
 	large, tall             = 230, 62
+	edgeLeft, narrow        = 650, 165 // the edge shares the third column with the database
 	poolsLeft, zonesLeft    = 50, 190
 	poolsRight              = 990
 	spacing                 = 8
@@ -79,9 +81,17 @@ func (d *drawing) private() int {
 	d.box(second, networkBoxes, large, d.Balancer)
 	d.arrow(fmt.Sprintf("M%d %dH%d", first+large, below-tall/2, second), first+large+38, below-tall/2-7, "kubectl")
 	d.vertical(second+115, below, nodes+32, "to the control plane: "+strings.Join(d.Balancer.Ports, ", "))
+	width := large
+	if d.Edge.Name != "" {
+		width = narrow
+		d.box(edgeLeft, networkBoxes, narrow, d.Edge)
+		d.arrow(fmt.Sprintf("M%d 32H%dV%d", second+large, edgeLeft+40, networkBoxes), edgeLeft+40+spacing, 89,
+			"everybody: "+cmp.Or(strings.Join(d.Edge.Ports, ", "), "the ports of your Service"))
+		d.vertical(edgeLeft+140, below, nodes, "node ports")
+	}
 	if d.Database.Name != "" {
-		d.box(third, networkBoxes, large, d.Database)
-		d.vertical(third+115, nodes, below, "SQL")
+		d.box(poolsRight-width, networkBoxes, width, d.Database)
+		d.vertical(poolsRight-width/2, nodes, below, "SQL")
 	}
 	return end
 }
@@ -92,6 +102,10 @@ func (d *drawing) public() int {
 	end := d.nodes(nodes)
 	d.box(third, 1, large, Box{Name: "Internet", Detail: "each node has a public address"})
 	d.vertical(first+115, 1+tall, nodes, d.ports(firewall.Admins, estate.ControlPlanePool))
+	if len(d.Users) > 0 {
+		d.box(second, 1, large, Box{Name: "Users of Kubernetes", Detail: strings.Join(d.Users, ", ")})
+		d.vertical(second+115, 1+tall, nodes, "6443")
+	}
 	d.vertical(third+40, nodes, 1+tall, "outgoing")
 	return end
 }

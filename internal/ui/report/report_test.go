@@ -112,3 +112,16 @@ func TestAnErrorDecidesAndKeepsNoSecret(t *testing.T) {
 	})
 	counts(t, page, map[string]int{`<strong>Failed</strong> [redacted] is \u202ewrong`: 1, "top&": 0, "<code>bastide upgrade env --yes<": 1})
 }
+
+func TestThePictureHasEveryWayIn(t *testing.T) {
+	e, g := example(t, "private", 1)
+	page := func() string {
+		return pageOf(t, outcome.Done, func(p ui.Printer) { p.Result("map", "", picture.MapOf(e, g.Steps)) })
+	}
+	counts(t, page(), map[string]int{">Edge load balancer<": 1, ">everybody: 80, 443<": 1, "<td>everybody<td>edge load balancer<": 1})
+	e.Edge.Hosts = nil
+	counts(t, page(), map[string]int{">everybody: the ports of your Service<": 1, "<td>everybody<": 0})
+	e, g = example(t, "public", 1)
+	e.Admin.KubernetesCIDRs = e.Admin.CIDRs
+	counts(t, page(), map[string]int{">Users of Kubernetes<": 1, "Edge load balancer": 0})
+}

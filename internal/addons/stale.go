@@ -1,0 +1,142 @@
+package addons
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"bastide/internal/addons/profile"
+	"bastide/internal/kube"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/secretref"
+)
+
+// Kubernetes restarts no pod when a Secret changes. So a plan that changes one names the workloads that read it, also
+// those of no add-on. Any other plan lists no workloads.
+
+// observeStale finds, for each step, the workloads that have read a secret which the step changes.
+func (l *Layer) observeStale(
+	ctx context.Context, api *kube.Client, all []addOn, sights [][]seen, live plan.Live,
+) map[string]plan.Stake {
+	out := map[string]plan.Stake{}
+	for i, a := range all {
+		changes := objectChanges{}
+		for j, s := range sights[i] {
+			changes.add(a.objects[j], s.changes)
+		}
+		out[blueprint.ID(blueprint.KindAddOn, a.name)] = plan.Stake{Stale: changes.stale(ctx, api)}
+	}
+	if l.NewPasswords != nil {
+		for step, names := range l.NewPasswords(live) {
+			out[step] = plan.Stake{Stale: l.changesBy(names).stale(ctx, api)}
+		}
+	}
+	return out
+}
+
+// withStale returns the stakes of the earlier layers, with what observeStale has found.
+func withStale(earlier, found map[string]plan.Stake) map[string]plan.Stake {
+	all := map[string]plan.Stake{}
+	maps.Copy(all, earlier)
+	for step, s := range found {
+		stake := all[step]
+		stake.Stale = s.Stale
+		all[step] = stake
+	}
+	return all
+}
+
+// changesBy foresees what new values of some secrets will change in the add-ons.
+func (l *Layer) changesBy(names []string) objectChanges {
+	// The plan has read the same files, and has reported their mistakes.
+	before, _ := readFilled(l.Estate, profile.Facts{})
+	after, _ := readFilled(secretref.UsesOf(l.Estate).OtherFor(l.Estate, names), profile.Facts{})
+	old := map[ref]*kube.Object{}
+	for _, a := range before {
+		for _, o := range a.objects {
+			old[refOf(o)] = o
+		}
+	}
+	changes := objectChanges{}
+	for _, a := range after {
+		for _, o := range a.objects {
+			if have := old[refOf(o)]; have != nil {
+				changes.add(o, compare(have, o))
+			}
+		}
+	}
+	return changes
+}
+
+// objectChanges has the lines of compare, by the keys of objects.
+type objectChanges map[ref][]string
+
+// add notes the changes of an object. A ConfigMap counts only if it has a secret.
+func (c objectChanges) add(o *kube.Object, lines []string) {
+	if len(lines) > 0 && (o.GetKind() != "ConfigMap" || o.GetAnnotations()[secretFields] != "") {
+		c[refOf(o).key()] = lines
+	}
+}
+
+// touch reports whether the data that a pod reads changes.
+func (c objectChanges) touch(namespace string, in podInput) bool {
+	return slices.ContainsFunc(c[ref{Kind: in.kind, Namespace: namespace, Name: in.name}], func(line string) bool {
+		field, _, _ := strings.Cut(line, ":")
+		key, isData := strings.CutPrefix(field, "data.")
+		return field == "data" || isData && (in.key == "" || in.key == key)
+	})
+}
+
+// podOwner is what Deployments, StatefulSets and DaemonSets have in common.
+type podOwner struct {
+	metav1.ObjectMeta `json:"metadata"`
+	Spec              struct {
+		Template       core.PodTemplateSpec         `json:"template"`
+		UpdateStrategy apps.DaemonSetUpdateStrategy `json:"updateStrategy"`
+	} `json:"spec"`
+}
+
+// stale has a line for each workload that reads changing data, unless the changes replace its pods too.
+func (c objectChanges) stale(ctx context.Context, api *kube.Client) (lines []string) {
+	namespaces := sets.New[string]()
+	for r := range c {
+		if c.touch(r.Namespace, podInput{kind: r.Kind, name: r.Name}) {
+			namespaces.Insert(r.Namespace)
+		}
+	}
+	for namespace := range namespaces {
+		for _, kind := range []string{"Deployment", "StatefulSet", "DaemonSet"} {
+			lines = append(lines, c.staleOf(ctx, api, namespace, kind)...)
+		}
+	}
+	return lines
+}
+
+func (c objectChanges) staleOf(ctx context.Context, api *kube.Client, namespace, kind string) (lines []string) {
+	all, err := kube.List[podOwner](ctx, api, "/apis/apps/v1/namespaces/"+namespace+"/"+strings.ToLower(kind)+"s", nil)
+	if err != nil {
+		return []string{fmt.Sprintf("a %s in %s may keep an old secret; they could not be listed: %s",
+			kind, namespace, kube.Why(err))}
+	}
+	for _, w := range all {
+		r := ref{"apps/v1", kind, namespace, w.Name}
+		switch {
+		case !slices.ContainsFunc(inputsOf(w.Spec.Template.Spec), func(in podInput) bool { return c.touch(namespace, in) }):
+		case w.Spec.UpdateStrategy.Type == apps.OnDeleteDaemonSetStrategyType:
+			lines = append(lines, r.String()+" has read the old secret; after up, delete its pods one at a time")
+		case !slices.ContainsFunc(c[r.key()], restarts):
+			lines = append(lines, advice.Sayf("%s has read the old secret; after up, run `%s`", r,
+				advice.Kubectl("rollout", "restart").With(address(r)...).With(r.Name)).Text)
+		}
+	}
+	return lines
+}
