@@ -59,6 +59,8 @@ func TestMain(m *testing.M) {
 		os.Exit(ageKey(os.Args[1]))
 	case "get":
 		os.Exit(get(os.Args[1]))
+	case "sql":
+		os.Exit(sql(os.Args[1]))
 	case "clients":
 		os.Exit(clients())
 	case "cluster-autoscaler":
@@ -147,7 +149,7 @@ func condition(name string) (bool, error) {
 // standIns puts the programs that TestMain plays into a folder.
 func standIns(dir string) error {
 	self, err := os.Executable()
-	for _, name := range []string{"get", "talos-version", "search-talos", "search-input", "age-key", "clients", "cluster-autoscaler"} {
+	for _, name := range []string{"get", "sql", "talos-version", "search-talos", "search-input", "age-key", "clients", "cluster-autoscaler"} {
 		err = errors.Join(err, os.Symlink(self, filepath.Join(dir, name)))
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,14 +21,14 @@ type pointList struct {
 	Points points.List `json:"points"`
 }
 
-const outsidePoints = "a point has no managed database, no bucket, and no data on the disks of nodes"
+const outsidePoints = "no bucket, and no data on the disks of nodes"
 
 var changesPoints = session.Config{Need: estate.Running, Writes: true}
 
 func init() { add("recover", (*app).backupCommand) }
 
 func (a *app) backupCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "backup", Short: "Take, list and delete restore points of etcd and volumes"}
+	cmd := &cobra.Command{Use: "backup", Short: "Take, list and delete restore points of etcd, volumes and databases"}
 	cmd.AddCommand(a.backupCreateCommand(), a.backupListCommand(), a.backupDeleteCommand())
 	return cmd
 }
@@ -37,7 +38,8 @@ func (a *app) backupCreateCommand() *cobra.Command {
 		Use:   "create ENV",
 		Short: "Take a restore point: snapshots of etcd and of all volumes",
 		Long: `Take a snapshot of etcd, and of the volume of each claim in it. Pods go on running. Then
-delete the points beyond backup.points.keep. The file needs backup.volumes.
+delete the points beyond backup.points.keep. The file needs backup.volumes. With
+backup.postgres, the point also gets a backup of each managed database.
 
 If a volume fails, the point is partial: it has the others, and the exit code is 1.`,
 		Annotations: map[string]string{streams: "yes"},
@@ -58,9 +60,20 @@ func describePoint(p points.Point) string {
 	text := fmt.Sprintf("took the restore point %s: etcd and %s (%s) within %s, for %s euros a month\n", p.ID,
 		ui.Plural(len(p.Volumes), "volume", "volumes"), pointSize(p), p.Window(), p.Monthly.Euros(2))
 	for _, l := range p.LeftOut {
-		text += fmt.Sprintf("left out %s/%s: %s\n", l.Namespace, l.Claim, l.Why)
+		text += fmt.Sprintf("left out %s: %s\n", l.Name(), l.Why)
 	}
-	return text + outsidePoints
+	if len(p.Databases) == 0 {
+		return text + "this point has no managed database, " + outsidePoints
+	}
+	return text + "it also has " + databaseNames(p) + " of PostgreSQL, but " + outsidePoints
+}
+
+func databaseNames(p points.Point) string {
+	var names []string
+	for _, db := range p.Databases {
+		names = append(names, db.Name)
+	}
+	return strings.Join(names, ", ")
 }
 
 func (a *app) backupListCommand() *cobra.Command {
@@ -79,17 +92,17 @@ func (a *app) backupListCommand() *cobra.Command {
 }
 
 func pointTables(name string, all points.List) []ui.Table {
-	t := ui.Table{Kind: "points", Columns: []string{"id", "age", "state", "volumes", "size", "window", "euros a month"},
-		Empty: name + " has no restore point"}
+	t := ui.Table{Kind: "points", Columns: []string{"id", "age", "state", "volumes", "size", "window", "euros a month",
+		"databases", "undoes"}, Empty: name + " has no restore point"}
 	lacks := ui.Table{Kind: "left-out", Title: "what they lack", Columns: []string{"id", "claim", "why"}}
 	for _, p := range all {
 		t.Rows = append(t.Rows, []string{p.ID, ui.Age(p.Taken), string(p.State), strconv.Itoa(len(p.Volumes)),
-			pointSize(p), p.Window().String(), p.Monthly.Euros(2)})
+			pointSize(p), p.Window().String(), p.Monthly.Euros(2), databaseNames(p), p.Undoes.Point})
 		if p.State == points.Broken {
 			lacks.Rows = append(lacks.Rows, []string{p.ID, "-", p.Why})
 		}
 		for _, l := range p.LeftOut {
-			lacks.Rows = append(lacks.Rows, []string{p.ID, l.Namespace + "/" + l.Claim, l.Why})
+			lacks.Rows = append(lacks.Rows, []string{p.ID, l.Name(), l.Why})
 		}
 	}
 	if len(lacks.Rows) == 0 {

@@ -148,10 +148,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 
 func (a *app) restoreCommand() *cobra.Command {
 	o := restore.Options{Restored: func(r restore.Restored) {
-		a.ui.Result("restored",
-			fmt.Sprintf("every control plane node has the data of the snapshot %s, which was %s old; the restore took %s",
-				r.Snapshot,
-				seconds(r.AgeMS), seconds(r.TookMS)), r)
+		a.ui.Result("restored", describeRestored(r), r)
 	}, CameBack: func() {
 		a.ui.Result("came-back",
 			"the cluster came back with its own data, so nothing was restored; to take it back to a snapshot, "+
@@ -171,11 +168,15 @@ type the estate's name, or give it with --confirm. You can stop or kill it at an
 run it again and it continues. Once it has said that every control plane node has the
 data, another restore begins from the start.
 
+With --point, volumes and databases go back too. The workers are off meanwhile, and the
+present state becomes a point of its own, with which you can undo the restore.
+
 With --namespace, the cluster goes on. restore creates what that namespace lacks, from the
 newest snapshot that has it. Its claims get their data from a restore point.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: "  bastide restore envs/staging\n" +
 			"  bastide restore envs/staging --at 2026-12-24T12:00\n" +
+			"  bastide restore envs/staging --point 2026-12-24T06:00:00Z\n" +
 			"  bastide restore envs/staging --namespace shop\n" +
 			"  bastide restore envs/staging --file etcd.db",
 		RunE: a.with(session.Config{Writes: true, Patience: longWait}, func(ctx context.Context, s operation.Env) error {
@@ -187,6 +188,8 @@ newest snapshot that has it. Its claims get their data from a restore point.`,
 		}),
 	}))
 	cmd.Flags().StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
+	cmd.Flags().StringVar(&o.Point, "point", "", "ID of a restore point, as backup list shows it, or latest")
+	completes(cmd, "point")
 	cmd.Flags().StringVar(&o.At, "at", "",
 		"restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
 	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that destroy or talosctl etcd snapshot wrote")
@@ -200,7 +203,7 @@ newest snapshot that has it. Its claims get their data from a restore point.`,
 		"go on even if the data that etcd still has cannot be saved")
 	cmd.Flag("yes").Usage = "do not ask, unless data of etcd would be deleted"
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
-	return a.restoresNamespace(cmd, &o)
+	return a.restoresDatabase(a.restoresNamespace(cmd, &o), &o)
 }
 
 func seconds(ms int64) time.Duration {

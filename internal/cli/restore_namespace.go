@@ -11,6 +11,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/restore"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/session"
 )
 
@@ -22,14 +23,18 @@ func (a *app) restoresNamespace(cmd *cobra.Command, o *restore.Options) *cobra.C
 	flags.StringVarP(&o.Namespace, "namespace", "n", "",
 		"create only what this namespace lacks, while the cluster goes on")
 	completes(cmd, "namespace")
-	flags.BoolVar(&o.Partial, "partial", false, "with --namespace: go on if some objects or volumes cannot come back")
+	flags.BoolVar(&o.Partial, "partial", false,
+		"with --namespace or --point: go on if some objects or volumes cannot come back")
 	flags.BoolVar(&onlyPrint, "print", false, "with --namespace: print its objects, and change nothing")
 	flags.BoolVar(&showSecrets, "show-secrets", false, "with --print: show the values of Secrets")
 	whole := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		const what = "nothing was restored"
 		switch one := flags.Changed("namespace"); {
-		case !one && (o.Partial || onlyPrint || showSecrets):
+		case flags.Changed("point") && o.Point == "":
+			return outcome.Refuse(what, "--point is empty",
+				advice.Sayf("give it an ID from `%s`", advice.Bastide("backup", "list", advice.Env)))
+		case !one && (o.Partial && o.Point == "" || onlyPrint || showSecrets):
 			return outcome.Refuse(what, "--print, --show-secrets and --partial are only for one namespace", "add --namespace")
 		case !one:
 			return whole(cmd, args)

@@ -2,14 +2,17 @@ package estate
 
 import (
 	"cmp"
+	"fmt"
+	"strings"
 	"time"
 )
 
 // Backup is what the cluster saves regularly.
 type Backup struct {
-	Etcd    EtcdBackup `yaml:"etcd"`    // etcd holds everything that Kubernetes knows
-	Volumes bool       `yaml:"volumes"` // let maintain take restore points: etcd with the volumes of claims
-	Points  Points     `yaml:"points"`  // how often, and how many stay
+	Etcd     EtcdBackup `yaml:"etcd"`     // etcd holds everything that Kubernetes knows
+	Volumes  bool       `yaml:"volumes"`  // let maintain take restore points: etcd with the volumes of claims
+	Postgres bool       `yaml:"postgres"` // restore points also get a backup of each managed database
+	Points   Points     `yaml:"points"`   // how often, and how many stay
 }
 
 // Points says when bastide maintain takes restore points, and how many stay.
@@ -25,7 +28,29 @@ func (p Points) Period() time.Duration {
 }
 
 // TakesPoints says whether the file asks for restore points.
-func (e *Estate) TakesPoints() bool { return e.Backup != nil && e.Backup.Volumes }
+func (e *Estate) TakesPoints() bool { return e.Backup != nil && e.Backup.Volumes || e.DumpsDatabases() }
+
+// DumpsDatabases says whether restore points have the managed databases.
+func (e *Estate) DumpsDatabases() bool {
+	return e.Backup != nil && e.Backup.Postgres && e.Services.Postgres != nil
+}
+
+// LargestDumped is the largest volume of a database instance of which Scaleway takes logical backups.
+const LargestDumped = 585 * GB
+
+// UndumpedDatabases says why restore points cannot have the databases that the file wants in them.
+func (e *Estate) UndumpedDatabases() []string {
+	switch p := e.Services.Postgres; {
+	case !e.DumpsDatabases():
+	case len(p.Databases) == 0:
+		return []string{"restore points have no database, because services.postgres.databases names none"}
+	case p.Volume.Size > LargestDumped:
+		return []string{fmt.Sprintf("restore points cannot have %s: Scaleway takes no logical backup of a volume above %s, "+
+			"and services.postgres.volume.size is %s; remove backup.postgres, and rely on services.postgres.backup",
+			strings.Join(p.Databases, ", "), LargestDumped, p.Volume.Size)}
+	}
+	return nil
+}
 
 // EtcdBackup lets the cluster take encrypted snapshots of etcd, into the estate's bucket.
 type EtcdBackup struct {

@@ -53,6 +53,7 @@ type remains struct {
 	addresses []*lb.IP // public ones, of load balancers
 	// databaseSnapshots are read only where the estate has a database.
 	databaseSnapshots []*rdb.Snapshot
+	databaseBackups   []Item              // of restore points
 	networks          map[string][]string // of a cloud controller's load balancer
 }
 
@@ -71,6 +72,12 @@ func (c *Cloud) WholeInventory(ctx context.Context) (*Inventory, error) {
 				listSnapshots()
 			}
 			return nil
+		},
+		func(ctx context.Context) (err error) {
+			if c.estate.DumpsDatabases() {
+				r.databaseBackups, err = DatabaseBackups{c}.List(ctx)
+			}
+			return err
 		},
 		func(ctx context.Context) (err error) { f, err = c.findAll(ctx, c.all()); return err },
 		into(&r.volumes, func(ctx context.Context) ([]*block.Volume, error) {
@@ -134,7 +141,8 @@ func (r *reader) leftovers() {
 	for i, it := range r.inv.Items {
 		ids[it.CloudID] = true
 		if it.Kind == blueprint.KindPostgres {
-			r.inv.Items[i].leaves = r.snapshotsOf(it.CloudID)
+			r.inv.Items[i].leaves = append(r.snapshotsOf(it.CloudID),
+				DatabaseBackups{r.Cloud}.kept(r.f.remains.databaseBackups)...)
 		}
 	}
 	r.controllerBalancers()

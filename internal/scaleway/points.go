@@ -30,6 +30,14 @@ func (inv *Inventory) PointSnapshots() []Item {
 	})
 }
 
+// PointParts also has the backups of databases, if the whole inventory was read.
+func (inv *Inventory) PointParts() []Item {
+	if inv.listings == nil || inv.listings.remains == nil {
+		return inv.PointSnapshots()
+	}
+	return append(inv.PointSnapshots(), inv.listings.remains.databaseBackups...)
+}
+
 // points adds the snapshots of restore points. They are data of the same class as those of the storage driver.
 func (r *reader) points() {
 	all := slices.Concat(r.f.images, r.f.points)
@@ -63,6 +71,9 @@ func (p PointSnapshots) List(ctx context.Context) ([]Item, error) {
 // Delete deletes snapshots at the same time. It waits for those that are still being created.
 func (p PointSnapshots) Delete(ctx context.Context, all []Item) error {
 	return api.Together(ctx, len(all), func(ctx context.Context, i int) error {
+		if all[i].Kind == blueprint.KindPostgresSnapshot {
+			return DatabaseBackups(p).delete(ctx, all[i])
+		}
 		return p.Cloud.Delete(ctx, Removal{Item: all[i]})
 	})
 }

@@ -20,7 +20,21 @@ type Intent struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	From     string `json:"from,omitempty"`
 	File     string `json:"file,omitempty"`
+
+	Point PointRestore `json:"point,omitzero"` // the snapshot is that of a point, whose other parts come back too
 }
+
+// PointRestore is how far the restore of a point has come.
+type PointRestore struct {
+	Run     string `json:"run"`               // it makes the names of the new volumes
+	Stop    string `json:"stop,omitempty"`    // it changes each time that workers are stopped
+	Loaded  bool   `json:"loaded,omitempty"`  // the databases have the point's data
+	Partial bool   `json:"partial,omitempty"` // the user accepts a partial point
+}
+
+// OfPoint says that a whole point is restored. Such an intent does not expire, because etcd alone would not fit the
+// other data.
+func (i Intent) OfPoint() bool { return i.Point.Run != "" }
 
 // String names the data; empty without an intent.
 func (i Intent) String() string {
@@ -29,6 +43,8 @@ func (i Intent) String() string {
 		return "the newest data that is left"
 	case i.File != "":
 		return "the file " + i.File
+	case i.OfPoint():
+		return "the point " + i.Snapshot
 	case i.Snapshot != "":
 		return "the snapshot " + i.Snapshot
 	}
@@ -39,10 +55,13 @@ func (i Intent) String() string {
 func (s *Store) Intent(ctx context.Context) (i Intent, err error) {
 	o, err := s.get(ctx, intentKey)
 	switch {
-	case objects.Is(err, "NoSuchKey") || objects.Is(err, "NoSuchBucket") || err == nil && o.age > intentLife:
+	case objects.Is(err, "NoSuchKey") || objects.Is(err, "NoSuchBucket"):
 		return i, nil
 	case err == nil:
 		err = json.Unmarshal(o.body, &i)
+		if o.age > intentLife && !i.OfPoint() {
+			return Intent{}, nil
+		}
 	}
 	if err != nil {
 		return i, s.objects.CannotTell("could not read "+intentKey+" in the bucket "+s.Name, err)

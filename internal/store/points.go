@@ -22,17 +22,26 @@ const TakenForPoint = "point"
 
 // Point is a restore point: a snapshot of etcd, and snapshots of the volumes that it names.
 type Point struct {
-	ID      string        `json:"id"` // that of its snapshot of etcd
-	Taken   time.Time     `json:"taken"`
-	Volumes []PointVolume `json:"volumes"`
-	LeftOut []LeftOut     `json:"leftOut,omitempty"`
-	// WindowMS is the time from the start of the snapshot of etcd until the last snapshot of a volume was ready.
+	ID        string          `json:"id"` // that of its snapshot of etcd
+	Taken     time.Time       `json:"taken"`
+	Volumes   []PointVolume   `json:"volumes"`
+	Databases []PointDatabase `json:"databases,omitempty"`
+	LeftOut   []LeftOut       `json:"leftOut,omitempty"`
+	// WindowMS is the time from the start of the snapshot of etcd until the last other part was ready.
 	WindowMS int64 `json:"windowMs"`
 	// Unfinished says that a run is taking or deleting the point, or was stopped at that. Its parts are of no use.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Undoes is set if a restore took the point, of the state that it was about to replace.
+	Undoes Undo `json:"undoes,omitzero"`
 
 	Written time.Time `json:"-"` // by the store's clock
 	Damaged string    `json:"-"` // why its record cannot be read; it then has only its ID and time
+}
+
+// Undo names a restore.
+type Undo struct {
+	Point string `json:"point"` // that was restored
+	Stop  string `json:"stop"`  // as in its intent
 }
 
 // PointVolume is the data of one claim.
@@ -47,12 +56,29 @@ type PointVolume struct {
 	IOPS       int    `json:"iops"`
 }
 
-// LeftOut is a claim whose data a point lacks.
+// PointDatabase is the logical backup of one managed database.
+type PointDatabase struct {
+	Name       string            `json:"name"`
+	BackupID   string            `json:"backupId"`
+	Size       int64             `json:"size"`                 // bytes
+	Privileges map[string]string `json:"privileges,omitempty"` // by user
+}
+
+// LeftOut is a claim or a database whose data a point lacks.
 type LeftOut struct {
 	Namespace string `json:"namespace"`
 	Claim     string `json:"claim"`
+	Database  string `json:"database,omitempty"`
 	Why       string `json:"why"`
 	Failed    bool   `json:"failed,omitempty"` // the point should have it, and so is partial
+}
+
+// Name names it in a sentence.
+func (l LeftOut) Name() string {
+	if l.Database != "" {
+		return "the database " + l.Database
+	}
+	return l.Namespace + "/" + l.Claim
 }
 
 func pointKey(id string) string { return pointsPrefix + id + ".json" }

@@ -27,6 +27,9 @@ func (s *Bucket) Fetch(ctx context.Context) (*Database, error) {
 	return &Database{s, f}, nil
 }
 
+// Database wraps a checked snapshot that the caller has read, and closes.
+func (s *Bucket) Database(f *os.File) *Database { return &Database{s, f} }
+
 // Objects is snapshot.Objects with the estate's keys.
 func (d *Database) Objects(chosen func(key string) bool) (objects []*kube.Object, unreadable []string, err error) {
 	keys, err := KeysOf(d.bucket.Session)

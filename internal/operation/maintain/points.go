@@ -19,7 +19,7 @@ func restorePoints(ctx context.Context, r *round.Round) error {
 		}
 		return nil
 	}
-	due := func(all points.List) bool { return !r.Status.VolumesSince.IsZero() && all.Due(r.Now, seen.Every) }
+	due := func(all points.List) bool { return !r.Status.DataSince().IsZero() && all.Due(r.Now, seen.Every) }
 	left := func(all points.List) bool { return len(all.In(points.Unfinished)) > 0 }
 	switch {
 	case due(seen.All):

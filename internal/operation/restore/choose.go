@@ -35,6 +35,10 @@ func (o Options) check(e *estate.Estate) error {
 		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot",
 			"choose one of them")
 	}
+	if o.Point != "" && (len(named) > 0 || o.From == secrets.FromReplica) {
+		return outcome.Refuse("nothing was restored", "a point has its own snapshot of etcd, in the estate's bucket",
+			"leave out --snapshot, --at, --file and --from")
+	}
 	if o.NoDigest && o.File == "" {
 		return outcome.Refuse("nothing was restored", "--no-digest is only for --file",
 			"name the file, or leave the flag out")
@@ -67,10 +71,13 @@ func moment(text string) (time.Time, error) {
 }
 
 // named says that the user chose the data.
-func (o Options) named() bool { return o.File != "" || o.ID != "" || o.At != "" }
+func (o Options) named() bool { return o.File != "" || o.ID != "" || o.At != "" || o.Point != "" }
 
 // choose finds the snapshot and checks it, so that nothing is deleted for one that cannot be used.
 func (r *restore) choose(ctx context.Context) error {
+	if chosen, err := r.point.choose(ctx); chosen || err != nil {
+		return err
+	}
 	if r.File != "" {
 		d, err := r.target.ReadFile(r.File, r.NoDigest)
 		if err != nil {
@@ -183,6 +190,10 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 		return false, nil
 	case have != "" && !r.named() && !strings.Contains(have, "@"): // the same, with another snapshot of the bucket
 		return true, r.useSnapshot(ctx, have)
+	case strings.HasSuffix(have, pointMark) && !r.named(): // the same, with a point
+		r.Point = strings.TrimSuffix(have, pointMark)
+		r.Partial = true
+		return true, r.choose(ctx)
 	case !r.decided:
 		if again, err := r.decide(ctx, v.Etcd); again || err != nil {
 			return again, err
@@ -242,6 +253,8 @@ func (r *restore) noteIntent(ctx context.Context) error {
 	i := store.Intent{Newest: true}
 	switch {
 	case r.rescue:
+	case r.Point != "":
+		i = store.Intent{Snapshot: r.Point, Point: r.point.progress}
 	case r.File != "":
 		i = store.Intent{File: r.source.path}
 	default:
@@ -250,7 +263,7 @@ func (r *restore) noteIntent(ctx context.Context) error {
 	if i == r.intent {
 		return nil
 	}
-	if err := r.target.SetIntent(ctx, i); err != nil && !r.Unsaved {
+	if err := r.target.SetIntent(ctx, i); err != nil && (!r.Unsaved || i.OfPoint()) {
 		return err
 	}
 	r.intent = i
@@ -279,6 +292,10 @@ func (r *restore) request() session.Request {
 func (r *restore) resume() string {
 	command := r.Target.Command()
 	switch {
+	case r.Point != "" && r.Partial:
+		command += " --partial --point " + shell.Word(r.Point)
+	case r.Point != "":
+		command += " --point " + shell.Word(r.Point)
 	case r.File != "" && r.NoDigest:
 		command += " --no-digest --file " + shell.Word(r.File)
 	case r.File != "":

@@ -214,6 +214,9 @@ func TestAdviceInEveryState(t *testing.T) {
 			if size == 5 && !tier.Soak {
 				all = kinds[:len(kinds)-hiddenKinds]
 			}
+			if size < 5 {
+				explorePoints(t, size)
+			}
 			states := s.explore(size, all)
 			t.Logf("control plane nodes: %d, states at the start: %d, with kills and a failing bucket: %d", size, states, len(s.visited))
 			for _, failure := range s.failures {

@@ -37,6 +37,7 @@ type model struct {
 	asked, said []string
 	meanwhile   func() // happens while the user is asked
 	shown       int
+	rewritten   bool // the run has written the new volumes into its snapshot
 }
 
 func (m *model) changed() {
@@ -57,6 +58,9 @@ func (m *model) run(command string) error {
 		o := Options{Unsaved: m.unsaved, Restored: func(Restored) {}, CameBack: func() {}}
 		if i := slices.Index(words, "--lost"); i > 0 {
 			o.Lost = strings.Split(words[i+1], ",")
+		}
+		if slices.Contains(words, "--point") {
+			o.Point = "0"
 		}
 		return runPhases(context.Background(), c, m, o)
 	case verb == "logs" || verb == "tag":
@@ -123,6 +127,9 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 			add(blueprint.KindMachine, n.Name, plan.Unknown)
 		}
 	}
+	if w.data.workersOff {
+		add(blueprint.KindPower, "worker", plan.Update).Step.Turns.Role = estate.RoleWorker
+	}
 	bootstrap, marked := plan.Keep, ""
 	if r.Recovery != nil && w.quorum() {
 		marked = w.mark
@@ -152,6 +159,9 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 	for _, a := range p.Actions {
 		switch kind := a.Step.Kind; {
 		case a.Op == plan.Keep:
+		case a.Step.Node == "worker":
+			m.data.workersOff = false
+			m.changed()
 		case kind == blueprint.KindPower:
 			n := &m.nodes[slices.Index(names, a.Step.Node)]
 			n.server = "running"
@@ -170,6 +180,7 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 			if r := v.Request.Recovery; r != nil {
 				m.committed, _ = strconv.ParseInt(r.Etcd, 10, 64)
 				m.mark = r.Snapshot
+				m.data.swapped = m.rewritten
 			}
 			m.each(names, func(n *machine) { *n = newMachine("running", m.committed) })
 			m.changed()

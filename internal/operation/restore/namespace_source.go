@@ -36,6 +36,8 @@ func (s namespaceSource) content(ctx context.Context) (c *namespace.Content, err
 	switch {
 	case s.File != "":
 		c, err = s.read(s.cluster.ReadFile(s.File, s.NoDigest))
+	case s.Point != "":
+		return s.ofPoint(ctx)
 	case s.ID != "":
 		c, err = s.read(s.cluster.Download(ctx, s.From, s.ID))
 	default:
@@ -46,6 +48,20 @@ func (s namespaceSource) content(ctx context.Context) (c *namespace.Content, err
 			"it did not exist then, or was being deleted", "name no snapshot, and bastide takes the newest that has it")
 	}
 	return c, err
+}
+
+func (s namespaceSource) ofPoint(ctx context.Context) (*namespace.Content, error) {
+	all, err := points.Read(ctx, s.cluster.Session)
+	if err != nil {
+		return nil, err
+	}
+	p, err := all.Named(s.Point)
+	if err != nil {
+		return nil, err
+	}
+	s.ID = p.ID
+	s.Point = ""
+	return s.content(ctx)
 }
 
 // newest opens one snapshot after the other. An unused namespace counts only if no snapshot has more of it.

@@ -35,7 +35,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	p.Show = func() { r.Target.Show(r.shown(v, r.better(m))) }
 	p.Preface = r.outcome(v.Etcd, m)
 	p.Question = "Restore " + v.Estate.Name + "?"
-	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0)
+	deletes := !r.committed && (v.Etcd.Has(holders...) || v.Etcd.Has(down...) || len(r.aside) > 0 || r.Point != "")
 	if deletes && !r.Confirmed {
 		p.Preface, p.Loss = "", p.Preface
 	}
@@ -61,7 +61,10 @@ func (r *restore) shown(v *operation.Survey, next *Data) *operation.Survey {
 			"add-ons come back with the data of etcd; restore then makes them match the file")
 	}
 	for i, a := range whole.Planned.Actions {
-		if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
+		if r.point.stops(v, a) {
+			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
+				Reason: "it is off while the data is replaced"}
+		} else if a.Op == plan.Unknown && slices.Contains(etcdKinds, a.Step.Kind) {
 			whole.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Update, Disruption: plan.Reboot,
 				Reason: "it follows when all control plane nodes run"}
 		} else if next != nil && a.Step.Kind == blueprint.KindEtcdBootstrap {
@@ -100,9 +103,14 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 	} else if next == nil && d != nil && d.corrupt {
 		say("That snapshot was taken during the alarm CORRUPT; --at chooses an earlier one")
 	}
+	if r.Point != "" {
+		text = append(text, r.point.stores.Describe()...)
+	}
 	switch newer := m.newest != nil && m.newest != next && m.newest.NewerThan(d.Data); {
-	case newer && r.Unsaved, s.Works() && r.Unsaved:
+	case newer && r.Unsaved, s.Works() && r.Unsaved, r.Point != "" && r.Unsaved:
 		say("The present data is lost if it cannot be saved")
+	case r.Point != "":
+		say("bastide first saves the present state as a restore point")
 	case newer:
 		say("bastide first saves the newer data of %s as a snapshot", m.newest.describe())
 	case s.Works():

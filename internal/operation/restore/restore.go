@@ -25,12 +25,14 @@ import (
 // Options are the flags of restore.
 type Options struct {
 	File, ID, At string   // each names a snapshot
+	Point        string   // names a snapshot whose volumes and databases come back too
 	From         string   // the store of snapshots
 	NoDigest     bool     // the file is a copy from a member's disk
 	Lost         []string // control plane nodes to go on without
 	Confirmed    bool     // the user has given the estate's name
 	Unsaved      bool     // go on even if the present data cannot be saved
 	Namespace    string   // for Namespace and NamespaceYAML
+	Database     string   // for Database
 	Partial      bool     // go on although some of it cannot come back
 
 	Restored func(Restored) // gets the result as soon as it is proven
@@ -44,6 +46,8 @@ type Restored struct {
 	Revision int64     `json:"revision"`
 	AgeMS    int64     `json:"ageMs"`  // of the data when the restore began
 	TookMS   int64     `json:"tookMs"` // from the command's start to the proof
+
+	Point *PointRestored `json:"point,omitempty"`
 }
 
 type restore struct {
@@ -51,6 +55,7 @@ type restore struct {
 	*operation.Converger
 	target Target
 	intent store.Intent // of an earlier run
+	point  *pointRestore
 
 	source   *Data     // with which etcd starts; nil while there is none
 	unusable error     // why the newest snapshot is not the source
@@ -80,14 +85,15 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 
 func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options) (err error) {
 	r := &restore{Options: o, Converger: c, target: t}
+	r.point = &pointRestore{restore: r}
 	began := time.Now()
 	defer func() { r.source.close() }()
 	c.Resume = r.resume
 	if err := r.choose(ctx); err != nil {
 		return err
 	}
-	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse, r.setAside, r.createMachines,
-		r.saveNewest, r.reset, r.converge)
+	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse, r.point.stopWorkers,
+		r.setAside, r.createMachines, r.saveNewest, r.point.prepare, r.reset, r.point.load, r.converge)
 	if err != nil {
 		return err
 	}
@@ -164,7 +170,7 @@ func (r *restore) setAside(ctx context.Context, v *operation.Survey) (*operation
 // createMachines creates and starts the missing servers. It comes before the resets, because their old disks may have
 // the newest data.
 func (r *restore) createMachines(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
-	machines := v.Planned.Machines()
+	machines := r.point.machines(v)
 	if machines.Empty() {
 		return nil, nil
 	}
@@ -267,6 +273,11 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 
 // finish proves that all control plane nodes serve the data of the source.
 func (r *restore) finish(ctx context.Context, began time.Time) error {
+	if r.intent.OfPoint() { // after the proof, nothing else would show that it is done
+		if err := r.target.SetIntent(ctx, store.Intent{}); err != nil {
+			return err
+		}
+	}
 	if !r.cameBack {
 		if err := r.target.Prove(ctx, r.Last); err != nil {
 			return err
@@ -285,7 +296,11 @@ func (r *restore) finish(ctx context.Context, began time.Time) error {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
 	d := r.source
-	r.Restored(Restored{d.Name, d.Time, d.Revision, max(0, began.Sub(d.Time)).Milliseconds(),
-		time.Since(began).Milliseconds()})
+	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision,
+		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), TookMS: time.Since(began).Milliseconds()}
+	if r.point.stores != nil {
+		result.Point = r.point.stores.Result(ctx)
+	}
+	r.Restored(result)
 	return nil
 }

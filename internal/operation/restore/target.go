@@ -38,6 +38,10 @@ type Target interface {
 	SetIntent(context.Context, store.Intent) error
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
+	// OpenPoint also returns the point's snapshot of etcd.
+	OpenPoint(context.Context, Options) (Stores, *Data, error)
+	// Together does pieces of work at the same time, each to its end.
+	Together(...func() error) error
 }
 
 // Data is a database of etcd that was read and checked.

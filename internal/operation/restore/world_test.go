@@ -63,6 +63,7 @@ type world struct {
 	aside     int64  // the highest revision on disks that were set aside
 	mark      string // of a restore that is not finished
 	alarm     string
+	data      dataWorld
 
 	keep int64 // the highest revision that could be read at first; it may never be lost
 	want int64 // the least that the cluster must have in the end
@@ -169,6 +170,7 @@ func (w *world) seen() diagnosis.State {
 func (w *world) status() problem.Problem {
 	s := w.seen()
 	s.Snapshots.Restoring = w.intent.String()
+	s.Snapshots.OfPoint = w.intent.OfPoint()
 	s.Snapshots.Listed = true
 	if w.snapshots[0].revision > 0 {
 		s.Snapshots.Newest = timeOf(w.snapshots[0].revision)

@@ -48,7 +48,7 @@ func (r pointRecords) compare(ctx context.Context, s *session.Session, st *Statu
 		return nil
 	}
 	p := &Points{Every: s.Estate.Backup.Points.Period(), Unread: r.err,
-		All: points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointSnapshots())}
+		All: points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointParts())}
 	if len(p.All.In(points.Broken)) > 0 { // another run may have changed a point between those readings
 		p.All, p.Unread = points.Read(ctx, s)
 	}
@@ -63,6 +63,19 @@ func oldestVolume(uses []addons.Use) (oldest time.Time) {
 		}
 	}
 	return oldest
+}
+
+// DataSince is since when there is data for restore points; zero if there is none.
+func (st *Status) DataSince() time.Time {
+	since := st.VolumesSince
+	if v := st.Survey; v != nil && v.Estate.DumpsDatabases() {
+		for _, it := range v.Inventory.Items {
+			if it.Kind == blueprint.KindPostgres && (since.IsZero() || it.Created.Before(since)) {
+				since = it.Created
+			}
+		}
+	}
+	return since
 }
 
 // points reports a late, partial or broken restore point. One point may be missed, two may not.
@@ -82,7 +95,7 @@ func (j *judge) points(now time.Time) {
 		text = "the newest is " + ui.Age(newest.Written) + " old"
 		j.out.NewestPoint = &newest.Taken
 	}
-	if !j.VolumesSince.IsZero() && min(now.Sub(j.VolumesSince), now.Sub(newest.Written)) > 2*p.Every {
+	if since := j.DataSince(); !since.IsZero() && min(now.Sub(since), now.Sub(newest.Written)) > 2*p.Every {
 		j.add(newFinding(rankRest, problem.PointLate, subjectPoints,
 			fmt.Sprintf("%s are late: %s, and one is due every %.0fh", subjectPoints, text, p.Every.Hours())).
 			advise(advice.Run(points.TakeOne, "takes one now").

@@ -234,6 +234,7 @@ func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, er
 	if bucket, unopened := s.Store(); err == nil && unopened == nil {
 		intent, _ := bucket.Intent(ctx) // restore says so itself if it cannot read it
 		out.Restoring = intent.String()
+		out.OfPoint = intent.OfPoint()
 	}
 	return out
 }

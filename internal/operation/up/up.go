@@ -140,12 +140,13 @@ func begun(v *operation.Survey) bool {
 }
 
 // converge also guards the bucket, and moves the deadline.
-func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Proposal, error) {
+func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
 	p := u.ConvergeTo(v, v.Planned)
 	if p.Plan.Empty() && !p.OtherWork && v.Team.Unrecorded() { // for example after secrets rekey
 		p.Question = "Record in the estate's bucket whose keys have left?"
 		p.OtherWork = true
 	}
+	u.endRestore(ctx, v, p)
 	if u.guards.Due() {
 		if p.Plan.Empty() {
 			p.Question = "Change the estate's bucket as the notes say?"

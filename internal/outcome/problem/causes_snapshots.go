@@ -63,7 +63,7 @@ var (
 		Topic:    OfSnapshots,
 		Severity: Warning,
 		Meaning:  "The newest restore point lacks a volume whose snapshot failed.",
-		Do: advice.Sayf("Correct what the message names, or [leave the claim out](namespace.md#what-a-point-has). "+
+		Do: advice.Sayf("Correct what the message names, or [leave the claim out](points.md#what-a-point-has). "+
 			"Then run `%s`.", advice.Bastide("backup", "create", advice.Env)),
 	})
 

@@ -69,7 +69,7 @@ func (b *builder) postgres(p *estate.Postgres) {
 		needs = append(needs[:len(needs):len(needs)], b.g.add(Step{Kind: KindPostgresUser, Name: u.Name,
 			Needs: append([]string{store}, needs...), Spec: PostgresUser{
 				Postgres: id, Store: store, Admin: u.Admin, Database: u.PasswordVersion, Secret: u.PasswordVersion,
-				Privileges: privileges(u, p.Databases), Login: login(u, p.Databases),
+				Privileges: Privileges(u, p.Databases), Login: login(u, p.Databases),
 			}}))
 	}
 }
@@ -83,8 +83,8 @@ func PostgresName(estate string) string { return estate + "-postgres" }
 // secret each.
 func PasswordsPath(name string) string { return estate.PasswordsPath(name) }
 
-// privileges returns a user's privileges, without databases that it may not use.
-func privileges(u estate.DatabaseUser, databases []string) map[string]string {
+// Privileges returns a user's privileges, without databases that it may not use.
+func Privileges(u estate.DatabaseUser, databases []string) map[string]string {
 	out := map[string]string{}
 	for _, name := range databases {
 		permission, said := u.Privileges[name]
@@ -101,7 +101,7 @@ func privileges(u estate.DatabaseUser, databases []string) map[string]string {
 // login is the database in a user's secret: the first one that the user may use, or else the
 // default database.
 func login(u estate.DatabaseUser, databases []string) string {
-	mine := privileges(u, databases)
+	mine := Privileges(u, databases)
 	for _, name := range databases {
 		if mine[name] != "" {
 			return name

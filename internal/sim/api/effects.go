@@ -161,3 +161,6 @@ func (noDatabases) Remove(string)            {}
 func (noBalancers) Health(string, hardware.Backend, netip.Addr) hardware.Health {
 	return hardware.Health{}
 }
+
+func (noDatabases) Dump(string, string) ([]byte, error) { return nil, nil }
+func (noDatabases) Load(string, string, []byte) error   { return nil }

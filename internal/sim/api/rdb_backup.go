@@ -9,7 +9,7 @@ import (
 type rdbBackup struct {
 	record
 	Region         string
-	Status         string // creating, ready, exporting, restoring, deleting
+	Status         string // creating, ready, exporting, restoring, deleting, error
 	Instance       string
 	InstanceName   string
 	Database       string
@@ -17,11 +17,13 @@ type rdbBackup struct {
 	SameRegion     bool
 	Expires, Until time.Time // of the backup, and of its download
 	Download       string
+	Dump           []byte `json:"-"` // in pg_dump's custom format
 }
 
 const (
 	rdbBackupMade    = 3 * time.Second
 	rdbBackupExports = 25 * time.Second
+	rdbLargestDumped = 585e9 // bytes of an instance's Block Storage, by Scaleway's manual
 	rdbBackupGoes    = 2 * time.Second
 )
 
@@ -104,6 +106,9 @@ func createRDBBackup(c *call) (any, error) {
 	if i.database(in.Database) == nil {
 		return nil, notFound("database", in.Database)
 	}
+	if i.Volume.Size > rdbLargestDumped && i.Volume.Type != "lssd" {
+		return nil, invalid("instance_id", "constraint", "the volume is too large for a logical backup")
+	}
 	if in.Name == "" {
 		in.Name = "bkp-" + newID()[:8]
 	}
@@ -111,14 +116,26 @@ func createRDBBackup(c *call) (any, error) {
 		Database: in.Database, SameRegion: i.SameRegion, Expires: in.Expires}
 	add(c.world, c.RDBBackups, b)
 	c.rdbBusy(i, "backuping", rdbBackupMade, nil)
+	var dump []byte
+	var failure error
+	e := c.region.effects
+	e.do(allDatabases, func() { dump, failure = e.databases.Dump(in.Instance, in.Database) })
 	c.backupBecomes(b, "creating", rdbBackupMade, func(_ *world, b *rdbBackup) {
-		b.Size = 1255
+		b.Dump = dump
+		b.Size = max(1255, int64(len(dump))) // that of an empty one in the recordings
+		b.failWith(failure)
 		b.touch()
 	})
 	return viewRDBBackup(b), nil
 }
 
-// backupBecomes makes a backup ready again after a time.
+func (b *rdbBackup) failWith(failure error) {
+	if failure != nil {
+		b.Status = "error"
+	}
+}
+
+// backupBecomes makes a backup ready again after a time, when the engine has done its part.
 func (w *world) backupBecomes(b *rdbBackup, from string, d time.Duration, then func(*world, *rdbBackup)) {
 	b.Status = from
 	id := b.ID
@@ -127,7 +144,7 @@ func (w *world) backupBecomes(b *rdbBackup, from string, d time.Duration, then f
 			b.Status = "ready"
 			then(w, b)
 		}
-	})
+	}, allDatabases)
 }
 
 func getRDBBackup(c *call) (any, error) {
@@ -206,6 +223,10 @@ func restoreRDBBackup(c *call) (any, error) {
 		return nil, notFound("database", in.Database)
 	}
 	c.effect("changed", c.RDBBackups.Kind, b.ID)
-	c.backupBecomes(b, "restoring", rdbBackupExports, func(*world, *rdbBackup) {})
+	var failure error
+	e := c.region.effects
+	dump := b.Dump
+	e.do(allDatabases, func() { failure = e.databases.Load(in.Instance, in.Database, dump) })
+	c.backupBecomes(b, "restoring", rdbBackupExports, func(_ *world, b *rdbBackup) { b.failWith(failure) })
 	return viewRDBBackup(b), nil
 }

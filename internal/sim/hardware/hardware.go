@@ -269,6 +269,9 @@ type DatabaseGrant struct {
 type Databases interface {
 	Apply(d Database)
 	Remove(id string)
+	// Dump and Load take and restore a backup of one logical database.
+	Dump(id, database string) ([]byte, error)
+	Load(id, database string, dump []byte) error
 }
 
 // NodeEvent is an event from a fault script that happens to a machine.

@@ -29,6 +29,10 @@ func Of(s State) problem.Problem {
 		return found(problem.RestoreUnfinished, s.In(Conditions...),
 			"etcd has no quorum, and a restore runs or was interrupted",
 			advice.Run(restore(), "goes on with "+s.Snapshots.Restoring))
+	case !s.Has(Silent, DiskLocked) && s.Snapshots.OfPoint:
+		return found(problem.RestoreUnfinished, nil, "a restore that stops the workers runs or was interrupted",
+			advice.Run(restore(), "goes on with "+s.Snapshots.Restoring).
+				And(advice.Sayf("to keep the present data instead, run `%s`", advice.Up())))
 	case !s.Has(Voting):
 		return s.withoutLeader()
 	case len(corrupt) > 0 && !s.Has(Silent):

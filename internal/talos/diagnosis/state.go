@@ -25,6 +25,7 @@ type Snapshots struct {
 	Listed    bool
 	Newest    time.Time // of the one that restore would take; zero if there is none
 	Restoring string    // the data of a restore that has not finished; empty if there is none
+	OfPoint   bool      // that restore stops the workers, and replaces volumes and databases
 }
 
 // Node is one control plane node.

@@ -54,42 +54,18 @@ func (k Keys) Mark(f *os.File, namespace, name string, data map[string]string, n
 		return err
 	}
 	revision := mvcc.RevToBytes(next, mvcc.NewRevBytes())
-	marked, err := Scratch()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = marked.Close() }()
-	var size int64
-	err = view(f, func(from *bolt.Tx) error {
-		db, err := bolt.Open(marked.Name(), 0o600,
-			&bolt.Options{NoSync: true, PageSize: from.DB().Info().PageSize, OpenFile: same(marked)})
-		if err != nil {
+	return replace(f, func(to, from *bolt.Tx) error {
+		if err := copyPresent(to, from, k.renew); err != nil {
 			return err
 		}
-		err = db.Update(func(tx *bolt.Tx) error {
-			if err := copyPresent(tx, from, k); err != nil {
-				return err
-			}
-			return errors.Join(tx.Bucket(schema.Key.Name()).Put(revision, pair),
-				tx.Bucket(schema.Meta.Name()).Put(schema.ScheduledCompactKeyName, revision))
-		})
-		return errors.Join(err, db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }), db.Close())
+		return errors.Join(to.Bucket(schema.Key.Name()).Put(revision, pair),
+			to.Bucket(schema.Meta.Name()).Put(schema.ScheduledCompactKeyName, revision))
 	})
-	if err != nil {
-		return err
-	}
-	if err := Empty(f); err != nil {
-		return err
-	}
-	if _, err := io.Copy(f, io.NewSectionReader(marked, 0, size)); err != nil {
-		return err
-	}
-	return Sign(f)
 }
 
 // copyPresent copies a database without its alarms, and with only the present value of each key.
-// The members stay: Talos's recovery replaces them.
-func copyPresent(to, from *bolt.Tx, k Keys) error {
+// The members stay: Talos's recovery replaces them. An entry for which change returns nil is dropped.
+func copyPresent(to, from *bolt.Tx, change func(entry []byte) ([]byte, error)) error {
 	keys, err := present(from)
 	if err != nil {
 		return err
@@ -112,7 +88,7 @@ func copyPresent(to, from *bolt.Tx, k Keys) error {
 			if !kept[string(key)] {
 				return nil
 			}
-			value, err := k.renew(value)
+			value, err := change(value)
 			if value == nil || err != nil {
 				return err
 			}

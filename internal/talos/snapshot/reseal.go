@@ -101,10 +101,15 @@ func (k Keys) renew(entry []byte) ([]byte, error) {
 	if strings.HasPrefix(name, secretsFolder) {
 		plain = withoutToken(plain)
 	}
+	pair.Value = k.seal(plain)
+	return proto.Marshal(&pair)
+}
+
+// seal encrypts a value as the API server does.
+func (k Keys) seal(plain []byte) []byte {
 	var nonce [nonceSize]byte
 	_, _ = rand.Read(nonce[:]) // it never fails
-	pair.Value = secretbox.Seal(append([]byte(boxPrefix), nonce[:]...), plain, &nonce, (*[32]byte)(k.Secretbox))
-	return proto.Marshal(&pair)
+	return secretbox.Seal(append([]byte(boxPrefix), nonce[:]...), plain, &nonce, (*[32]byte)(k.Secretbox))
 }
 
 // withoutToken empties a Secret with the token of a service account, which the old key signed. Kubernetes fills it

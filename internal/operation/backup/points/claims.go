@@ -78,6 +78,13 @@ func (c *content) add(claim, volume *kube.Object, home string) {
 		Volume: volume.GetName(), Zone: zone, VolumeID: id})
 }
 
+func (c *content) leaveVolumesOut() {
+	for _, v := range c.volumes {
+		c.leftOut = append(c.leftOut, store.LeftOut{Namespace: v.Namespace, Claim: v.Claim, Why: "backup.volumes is off"})
+	}
+	c.volumes = nil
+}
+
 func whyLeftOut(claim, volume *kube.Object) string {
 	switch {
 	case claim.GetAnnotations()[backupAnnotation] == "false":

@@ -60,13 +60,13 @@ func Delete(ctx context.Context, e operation.Env, id string) error {
 		if err = cmp.Or(unknown, err); err != nil {
 			return nil, err
 		}
-		if intent.Snapshot == id {
+		if intent.Snapshot == id || intent.OfPoint() && intent.Point.Stop == p.Undoes.Stop {
 			return nil, outcome.Refuse("the restore point "+id+" stays", "an unfinished restore needs it",
 				advice.Sayf("finish that with `%s`", advice.Bastide("restore", advice.Env)))
 		}
 		proposal := propose(e, plan.Delete, id, func(ctx context.Context) error { return k.remove(ctx, p) })
 		proposal.Question = fmt.Sprintf("Delete the %s restore point %s for good, with the data of %s?", p.State, id,
-			ui.Plural(len(p.parts), "volume", "volumes"))
+			Describe(max(0, len(p.parts)-len(p.Databases)), len(p.Databases)))
 		proposal.Plan.Actions[0].Reason = "it is " + string(p.State) // if that changes, the user is asked again
 		if p.State == Whole && len(all.In(Whole)) == 1 {
 			proposal.Preface = "this is the last whole restore point of " + e.Estate.Name
@@ -82,4 +82,13 @@ func propose(e operation.Env, op plan.Op, name string, do func(context.Context) 
 		Apply: func(ctx context.Context, report operation.Report) error {
 			return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return do(ctx) })
 		}}
+}
+
+// Describe counts the parts of a point in words.
+func Describe(volumes, databases int) string {
+	text := ui.Plural(volumes, "volume", "volumes")
+	if databases > 0 {
+		text += " and " + ui.Plural(databases, "database", "databases")
+	}
+	return text
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"bastide/internal/estate"
@@ -70,6 +71,14 @@ func (k *Keeper) List(ctx context.Context) (List, error) {
 	if err != nil {
 		return nil, err
 	}
+	hasDatabases := func(p store.Point) bool { return len(p.Databases) > 0 }
+	if k.estate.DumpsDatabases() || slices.ContainsFunc(records, hasDatabases) {
+		backups, err := k.Databases().backups.List(ctx)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, backups...)
+	}
 	return Compare(records, etcd, parts), nil
 }
 
@@ -127,7 +136,6 @@ func (k *Keeper) Take(ctx context.Context) (none Point, err error) {
 	return p, cmp.Or(k.prune(ctx, all, c), unswept)
 }
 
-// create uploads the snapshot of etcd after those of the volumes are taken, to keep the window narrow.
 func (k *Keeper) create(ctx context.Context, before List) (id string, c content, err error) {
 	begun := time.Now()
 	d, err := k.fetch(ctx)
@@ -135,7 +143,17 @@ func (k *Keeper) create(ctx context.Context, before List) (id string, c content,
 		return "", c, err
 	}
 	defer func() { _ = d.Close() }()
+	return k.createFrom(ctx, before, d, begun, store.Undo{}, k.estate.DumpsDatabases())
+}
+
+// createFrom uploads the snapshot of etcd after the other parts are taken, to keep the window narrow.
+func (k *Keeper) createFrom(
+	ctx context.Context, before List, d database, begun time.Time, undoes store.Undo, databases bool,
+) (id string, c content, err error) {
 	if c, err = readContent(d, k.estate.Home()); err == nil {
+		if undoes.Point == "" && !k.estate.Backup.Volumes {
+			c.leaveVolumesOut()
+		}
 		err = k.fits(ctx, c.volumes)
 	}
 	if err != nil {
@@ -145,11 +163,11 @@ func (k *Keeper) create(ctx context.Context, before List) (id string, c content,
 	if err != nil {
 		return "", c, err
 	}
-	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut}
-	if err := k.addVolumes(ctx, &p, c.volumes); err != nil {
+	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut, Undoes: undoes}
+	if err := k.addParts(ctx, &p, c.volumes, databases); err != nil {
 		return "", c, err
 	}
-	p.WindowMS = time.Since(begun).Milliseconds()
+	p.WindowMS = max(time.Since(begun), time.Since(p.Taken)).Milliseconds()
 	if err := d.SaveAs(ctx, snap); err != nil {
 		return "", c, err
 	}
@@ -167,6 +185,19 @@ func (k *Keeper) fits(ctx context.Context, volumes []store.PointVolume) error {
 	found := preflight.StorageFits(ctx, k.snapshots.Cloud, "the restore point creates", wanted...)
 	k.warn(found.Warnings(false))
 	return found.Err()
+}
+
+// addParts takes the volumes and the databases at the same time.
+func (k *Keeper) addParts(ctx context.Context, p *store.Point, volumes []store.PointVolume, databases bool) error {
+	var left []store.LeftOut
+	var dumps sync.WaitGroup
+	if databases {
+		dumps.Go(func() { p.Databases, left = k.Databases().take(ctx, p.Taken) })
+	}
+	err := k.addVolumes(ctx, p, volumes)
+	dumps.Wait()
+	p.LeftOut = append(p.LeftOut, left...)
+	return cmp.Or(err, ctx.Err())
 }
 
 func (k *Keeper) addVolumes(ctx context.Context, p *store.Point, volumes []store.PointVolume) error {

@@ -32,7 +32,7 @@ type Point struct {
 	store.Point
 	State   State        `json:"state"`
 	Why     string       `json:"why,omitempty"` // it is partial or broken
-	Monthly price.Amount `json:"month"`         // euros for its snapshots of volumes
+	Monthly price.Amount `json:"month"`         // euros for its snapshots of volumes and backups of databases
 
 	parts []scaleway.Item
 }
@@ -86,17 +86,26 @@ func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item
 	return all
 }
 
+// has says that a snapshot or backup of the point is ready.
+func (p Point) has(id string) bool {
+	return slices.ContainsFunc(p.parts, func(it scaleway.Item) bool { return it.CloudID == id && it.Settled })
+}
+
 func (p Point) judge(hasEtcd bool) (State, string) {
 	var lost, failed []string
 	for _, v := range p.Volumes {
-		ready := func(it scaleway.Item) bool { return it.CloudID == v.SnapshotID && it.Settled }
-		if !slices.ContainsFunc(p.parts, ready) {
+		if !p.has(v.SnapshotID) {
 			lost = append(lost, v.Namespace+"/"+v.Claim)
+		}
+	}
+	for _, db := range p.Databases {
+		if !p.has(db.BackupID) {
+			lost = append(lost, "the database "+db.Name)
 		}
 	}
 	for _, l := range p.LeftOut {
 		if l.Failed {
-			failed = append(failed, l.Namespace+"/"+l.Claim+" ("+l.Why+")")
+			failed = append(failed, l.Name()+" ("+l.Why+")")
 		}
 	}
 	switch {
@@ -146,19 +155,20 @@ func (l List) Due(now time.Time, every time.Duration) bool {
 	return now.Sub(last.Written)+last.Window() >= every-every/50
 }
 
-// outdated are the points that may go: all but the newest ones, and the newest whole ones. A point without volumes
-// pushes out none that has some. Nobody knows what a point without a readable record is worth, so it stays.
+// outdated are the points that may go: all but the newest ones, and the newest whole ones. A point of etcd alone
+// pushes out none that has more. Nobody knows what a point without a readable record is worth, so it stays.
 func (l List) outdated(keep int) (old List) {
 	var empty, filled, whole int
 	for i, p := range slices.Backward(l) {
 		stays := true
+		parts := len(p.Volumes) + len(p.Databases)
 		switch {
 		case p.Damaged != "" || p.Unfinished:
 		case p.State == Partial && i == len(l)-2 && l[i+1].State == Partial: // it tells Due that the retry is over
-			filled += min(1, len(p.Volumes))
-		case len(p.Volumes) == 0 && p.State != Whole:
+			filled += min(1, parts)
+		case parts == 0 && p.State != Whole:
 			stays = i == len(l)-1
-		case len(p.Volumes) == 0:
+		case parts == 0:
 			empty++
 			stays = empty+whole <= keep
 		case p.State == Whole:

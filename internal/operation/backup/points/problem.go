@@ -1,8 +1,11 @@
 package points
 
 import (
+	"slices"
+
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
+	"bastide/internal/store"
 )
 
 // TakeOne is the command that takes a point.
@@ -21,6 +24,9 @@ func (p Point) Problem() problem.Problem {
 		found.Cause, found.Subject = problem.PointPartial, "the newest restore point"
 		found.Advice = advice.Sayf("correct that, or give the claim the annotation %s=false; then run `%s`",
 			backupAnnotation, TakeOne)
+		if !slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Failed && l.Claim != "" }) {
+			found.Advice = advice.Sayf("correct that, or remove backup.postgres; then run `%s`", TakeOne)
+		}
 	}
 	return found
 }

@@ -25,7 +25,7 @@ func Run(ctx context.Context, r *round.Round) error {
 	if r.May.Repair == nil || r.Seen.Healthy || !r.Status.Survey.Inventory.HasServers() {
 		return nil
 	}
-	if r.Busy {
+	if r.Busy || r.Status.ControlPlane.Snapshots.OfPoint { // such a restore has stopped the workers
 		r.Unsure()
 		return nil
 	}

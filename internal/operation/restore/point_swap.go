@@ -1,0 +1,108 @@
+package restore
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	storage "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/outcome"
+	"bastide/internal/store"
+	"bastide/internal/talos/snapshot"
+)
+
+const (
+	storageDriver = "csi.scaleway.com"
+	zoneKey       = "topology." + storageDriver + "/zone"
+)
+
+type volumeHandle struct{ zone, id string }
+
+// swap is what changes in a point's snapshot before etcd starts. There no immutable field, finalizer or reclaim policy
+// is in the way, and no pod sees an old value.
+type swap struct {
+	volumes map[string]volumeHandle      // by the name of the PersistentVolume
+	secrets map[string]map[string][]byte // today's passwords, by NAMESPACE/NAME and key
+}
+
+func (s swap) folders() []string {
+	folders := []string{"persistentvolumes", "volumeattachments", "minions"}
+	for name := range s.secrets {
+		folders = append(folders, "secrets/"+name)
+	}
+	return folders
+}
+
+// edit also forgets where the driver's volumes were attached, because the restore detaches them all.
+func (s swap) edit(object runtime.Object) (keep bool) {
+	ofDriver := func(name core.UniqueVolumeName) bool {
+		return strings.HasPrefix(string(name), "kubernetes.io/csi/"+storageDriver+"^")
+	}
+	switch o := object.(type) {
+	case *storage.VolumeAttachment:
+		return o.Spec.Attacher != storageDriver
+	case *core.Secret:
+		if o.Data != nil {
+			maps.Copy(o.Data, s.secrets[o.Namespace+"/"+o.Name])
+		}
+	case *core.Node:
+		o.Status.VolumesInUse = slices.DeleteFunc(o.Status.VolumesInUse, ofDriver)
+		o.Status.VolumesAttached = slices.DeleteFunc(o.Status.VolumesAttached, func(v core.AttachedVolume) bool {
+			return ofDriver(v.Name)
+		})
+	case *core.PersistentVolume:
+		if to, swapped := s.volumes[o.Name]; swapped && o.Spec.CSI != nil {
+			o.Spec.CSI.VolumeHandle = to.zone + "/" + to.id
+			moveToZone(o.Spec.NodeAffinity, to.zone)
+		}
+	}
+	return true
+}
+
+func moveToZone(affinity *core.VolumeNodeAffinity, zone string) {
+	if affinity == nil || affinity.Required == nil {
+		return
+	}
+	for _, term := range affinity.Required.NodeSelectorTerms {
+		for i, rule := range term.MatchExpressions {
+			if (rule.Key == zoneKey || rule.Key == core.LabelTopologyZone) && rule.Operator == core.NodeSelectorOpIn {
+				term.MatchExpressions[i].Values = []string{zone}
+			}
+		}
+	}
+}
+
+// otherVolumes lists the IDs of the driver's volumes that a point's snapshot names, and that the point lacks. It
+// refuses a record that does not fit the snapshot.
+func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (ids []string, err error) {
+	objects, _, err := snapshot.Objects(etcd.file, keys, func(key string) bool {
+		return strings.HasPrefix(key, "persistentvolumes/")
+	})
+	if err != nil {
+		return nil, err
+	}
+	named := map[string]string{}
+	for _, o := range objects {
+		driver, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "driver")
+		handle, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "volumeHandle")
+		if driver == storageDriver {
+			named[o.GetName()] = path.Base(handle)
+		}
+	}
+	for _, v := range p.Volumes {
+		if named[v.Volume] != v.VolumeID {
+			return nil, outcome.Refuse("nothing was restored", "the record of the point "+p.ID+" names a volume of "+
+				v.Namespace+"/"+v.Claim+" that its snapshot of etcd lacks", "choose another point")
+		}
+		delete(named, v.Volume)
+	}
+	for _, id := range named {
+		ids = append(ids, id)
+	}
+	return ids, nil
+}

@@ -1,0 +1,156 @@
+package scaleway
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/scaleway/scaleway-sdk-go/api/rdb/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/estate"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+)
+
+const (
+	forDump     = 12 * time.Hour // Scaleway's manual says that a large one takes hours
+	backupStamp = "20060102-150405"
+)
+
+// DatabaseBackups are the logical backups of restore points. They have no tags, so their names say whose they are.
+type DatabaseBackups struct{ Cloud *Cloud }
+
+func (b DatabaseBackups) prefix() string { return b.Cloud.estate.Name + "-point-" }
+
+// List lists them. Those that are ready are settled.
+func (b DatabaseBackups) List(ctx context.Context) (items []Item, err error) {
+	c := b.Cloud
+	all, err := api.List(ctx, c.Caller, "backups of databases", func(p api.Page) (*rdb.ListDatabaseBackupsResponse, error) {
+		return c.databases.ListDatabaseBackups(&rdb.ListDatabaseBackupsRequest{Region: c.Region, ProjectID: &c.Project,
+			Page: p.Number, PageSize: p.Size}, p.With)
+	}, func(r *rdb.ListDatabaseBackupsResponse) ([]*rdb.DatabaseBackup, uint64) {
+		return r.DatabaseBackups, uint64(r.TotalCount)
+	})
+	for _, backup := range all {
+		if it, ours := b.item(backup); ours && !api.Leaving(it.Status) {
+			items = append(items, it)
+		}
+	}
+	return items, err
+}
+
+func (b DatabaseBackups) item(backup *rdb.DatabaseBackup) (_ Item, ours bool) {
+	stamp, ours := strings.CutPrefix(strings.TrimSuffix(backup.Name, "-"+backup.DatabaseName), b.prefix())
+	taken, err := time.Parse(backupStamp, stamp)
+	usable := verdict(backup.Status, rdb.DatabaseBackupStatusReady, rdb.DatabaseBackupStatusRestoring,
+		rdb.DatabaseBackupStatusExporting)
+	return Item{Kind: blueprint.KindPostgresSnapshot, Name: backup.Name, CloudID: backup.ID, Settled: usable.Done,
+		Status: string(backup.Status), Created: orZero(backup.CreatedAt),
+		tags: []string{tagPoint + taken.Format(time.RFC3339)},
+		Spec: blueprint.Snapshot{Name: backup.Name, Size: estate.Size(orZero(backup.Size))}}, ours && err == nil
+}
+
+// DatabaseInstance is the estate's instance with its logical databases. Its ID is empty if there is none.
+type DatabaseInstance struct {
+	ID, Name string
+	Size     estate.Size // of its volume
+	// Databases has the permissions in each database, by user. A user who may not use one is left out.
+	Databases map[string]map[string]string
+}
+
+// Instance reads it when it is ready.
+func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, err error) {
+	c := b.Cloud
+	all, err := c.listPostgres(ctx, c.markTags())
+	step := blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(c.estate.Name))
+	all = slices.DeleteFunc(all, func(i *rdb.Instance) bool {
+		return !c.marked(i.Tags) || stepOf(i.Tags) != step || api.Leaving(string(i.Status))
+	})
+	if err != nil || len(all) == 0 {
+		return found, err
+	}
+	i := slices.MinFunc(all, func(x, y *rdb.Instance) int { return orZero(x.CreatedAt).Compare(orZero(y.CreatedAt)) })
+	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(sizeOf(i)),
+		map[string]map[string]string{}}
+	if _, err := c.postgresReady(ctx, found.Name, i.ID); err != nil {
+		return found, err
+	}
+	databases, err := c.listDatabases(ctx, i.ID)
+	if err != nil {
+		return found, err
+	}
+	for _, d := range databases {
+		found.Databases[d.Name] = map[string]string{}
+	}
+	privileges, err := c.listPrivileges(ctx, i.ID)
+	for _, p := range privileges {
+		if users := found.Databases[p.DatabaseName]; users != nil && p.Permission != rdb.PermissionNone {
+			users[p.UserName] = string(p.Permission)
+		}
+	}
+	return found, err
+}
+
+// Take backs up one database for a point, and returns when the backup is ready.
+func (b DatabaseBackups) Take(
+	ctx context.Context, on DatabaseInstance, database string, point time.Time,
+) (id string, size int64, err error) {
+	c := b.Cloud
+	req := &rdb.CreateDatabaseBackupRequest{Region: c.Region, InstanceID: on.ID, DatabaseName: database,
+		Name: b.prefix() + point.UTC().Format(backupStamp) + "-" + database}
+	find := func(ctx context.Context) (*rdb.DatabaseBackup, bool, error) {
+		all, err := b.List(ctx)
+		i := slices.IndexFunc(all, func(it Item) bool { return it.Name == req.Name })
+		if i < 0 {
+			return nil, false, err
+		}
+		return &rdb.DatabaseBackup{ID: all[i].CloudID}, true, err
+	}
+	made, err := api.Ensure(ctx, c.Caller, forPostgres, find, func(ctx context.Context) (*rdb.DatabaseBackup, error) {
+		return c.databases.CreateDatabaseBackup(req, scw.WithContext(ctx))
+	})
+	if err == nil {
+		made, err = b.ready(ctx, made.ID)
+	}
+	if err != nil {
+		return "", 0, err
+	}
+	return made.ID, int64(orZero(made.Size)), nil
+}
+
+func (b DatabaseBackups) read(id string) func(context.Context) (*rdb.DatabaseBackup, error) {
+	return func(ctx context.Context) (*rdb.DatabaseBackup, error) {
+		req := &rdb.GetDatabaseBackupRequest{Region: b.Cloud.Region, DatabaseBackupID: id}
+		return b.Cloud.databases.GetDatabaseBackup(req, scw.WithContext(ctx))
+	}
+}
+
+func (b DatabaseBackups) ready(ctx context.Context, id string) (*rdb.DatabaseBackup, error) {
+	wait := api.Wait{What: "the database backup " + id, To: "become ready", Limit: forDump, Fresh: true}
+	return api.Until(ctx, b.Cloud.Caller, wait, b.read(id), func(backup *rdb.DatabaseBackup) api.Verdict {
+		return verdict(backup.Status, rdb.DatabaseBackupStatusReady)
+	})
+}
+
+func (b DatabaseBackups) delete(ctx context.Context, it Item) error {
+	c := b.Cloud
+	err := gone(ctx, c, it, forPostgres, b.read(it.CloudID), func() error {
+		req := &rdb.DeleteDatabaseBackupRequest{Region: c.Region, DatabaseBackupID: it.CloudID}
+		return errOf(c.databases.DeleteDatabaseBackup(req, scw.WithContext(ctx)))
+	})
+	if err != nil && !api.NotFound(err) {
+		return c.Failed("could not delete the database backup "+it.Name, err)
+	}
+	return nil
+}
+
+// kept are the backups as a teardown names them.
+func (b DatabaseBackups) kept(all []Item) (out []Kept) {
+	for _, it := range all {
+		out = append(out, Kept{Item: it, Why: "it is part of a restore point, and you pay for it until you delete it",
+			With: deleteInRegion("rdb", "backup")(it.CloudID, string(b.Cloud.Region)).String()})
+	}
+	return out
+}

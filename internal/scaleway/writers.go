@@ -1,0 +1,124 @@
+package scaleway
+
+import (
+	"context"
+	"slices"
+
+	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
+	"github.com/scaleway/scaleway-sdk-go/api/instance/v1"
+	"github.com/scaleway/scaleway-sdk-go/scw"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway/api"
+)
+
+// Writers keeps an estate's servers from writing to volumes and databases while those are restored.
+type Writers struct{ Cloud *Cloud }
+
+// Running are the servers of workers that are not stopped, also of those that have left the file.
+func (w Writers) Running(inv *Inventory) (servers []Item) {
+	for _, it := range inv.Items {
+		pool, _, ours := w.Cloud.estate.ParseName(nodeOf(it.Step))
+		hasTalos := it.Kind == blueprint.KindServer || it.Kind == blueprint.KindMetalServer &&
+			slices.ContainsFunc(inv.Items, func(disk Item) bool {
+				return disk.Kind == blueprint.KindMetalDisk && disk.on == it.CloudID
+			})
+		off := it.Status == string(stopped) || it.Status == string(instance.ServerStateStoppedInPlace)
+		if hasTalos && ours && pool != estate.ControlPlanePool && !off && !api.Leaving(it.Status) {
+			servers = append(servers, it)
+		}
+	}
+	return servers
+}
+
+// Stop powers servers off at the same time. It asks no node, so it also stops a dead one.
+func (w Writers) Stop(ctx context.Context, servers []Item) error {
+	return api.Together(ctx, len(servers), func(ctx context.Context, i int) error {
+		if err := w.stop(ctx, servers[i]); err != nil && !api.NotFound(err) {
+			return w.Cloud.Failed("could not stop the server "+servers[i].Name, err)
+		}
+		return nil
+	})
+}
+
+func (w Writers) stop(ctx context.Context, server Item) error {
+	c := w.Cloud.in(scw.Zone(server.Zone))
+	if server.Kind == blueprint.KindServer {
+		return errOf(c.power(ctx, server.Name, server.CloudID, stopped))
+	}
+	s, err := c.readMetal(server.CloudID)(ctx)
+	if err != nil {
+		return err
+	}
+	return errOf(c.stopMetal(ctx, s))
+}
+
+// Detach takes the volumes of claims from the estate's servers: those that the storage driver made, and those with the
+// given IDs. The volumes of one server go one after the other, as the driver does it.
+func (w Writers) Detach(ctx context.Context, ids []string) error {
+	inv, err := w.Cloud.WholeInventory(ctx)
+	if err != nil {
+		return err
+	}
+	for _, it := range inv.Items {
+		if it.Kind == blueprint.KindClusterVolume {
+			ids = append(slices.Clip(ids), it.CloudID)
+		}
+	}
+	servers := slices.DeleteFunc(slices.Clone(inv.Items), func(it Item) bool { return it.Kind != blueprint.KindServer })
+	return api.Together(ctx, len(servers), func(ctx context.Context, i int) error {
+		for _, v := range inv.listings.remains.volumes {
+			if serverOf(v) != servers[i].CloudID || !slices.Contains(ids, v.ID) {
+				continue
+			}
+			if err := w.detach(ctx, v); err != nil && !api.NotFound(err) {
+				return w.Cloud.Failed("could not detach the volume "+v.Name+" from "+servers[i].Name, err)
+			}
+		}
+		return nil
+	})
+}
+
+func (w Writers) detach(ctx context.Context, v *block.Volume) error {
+	c := w.Cloud.in(v.Zone)
+	err := c.freed(ctx, func() error {
+		s, err := c.readServer(serverOf(v))(ctx) // the volume names its server for some seconds more
+		if err != nil {
+			return err
+		}
+		for _, attached := range s.Volumes {
+			if attached != nil && attached.ID == v.ID {
+				req := &instance.DetachServerVolumeRequest{Zone: v.Zone, ServerID: s.ID, VolumeID: v.ID}
+				return errOf(c.instances.DetachServerVolume(req, scw.WithContext(ctx)))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	free := api.Wait{What: "the volume " + v.Name, To: "be detached", Limit: forVolume}
+	return errOf(api.Until(ctx, c.Caller, free, c.readVolume(v.ID), func(v *block.Volume) api.Verdict {
+		return api.Verdict{Done: serverOf(v) == "", Status: string(v.Status)}
+	}))
+}
+
+// OldVolume is a volume that a restore has taken out of use.
+type OldVolume struct {
+	ID     string
+	Spec   blueprint.Volume
+	Delete advice.Command
+}
+
+// Detached finds the volumes with some IDs that no server has.
+func (w Writers) Detached(ctx context.Context, ids []string) (old []OldVolume, err error) {
+	all, err := across(ctx, w.Cloud, w.Cloud.all(), (*Cloud).listVolumes)
+	for _, v := range all {
+		if slices.Contains(ids, v.ID) && serverOf(v) == "" && !api.Leaving(string(v.Status)) {
+			old = append(old, OldVolume{v.ID, refs{}.volumeSpec(v), clusterVolumeHandler.command(v.ID, string(v.Zone))})
+		}
+	}
+	return old, err
+}

@@ -1,0 +1,46 @@
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strconv"
+)
+
+// Dump is a logical database in pg_dump's custom format. It is empty without PostgreSQL.
+func (s *Servers) Dump(id, database string) ([]byte, error) {
+	return s.client(id, database, nil, "pg_dump", "--format=custom")
+}
+
+// Load restores a dump. No recording shows what Scaleway keeps, so this is the less convenient reading: tables that the
+// dump lacks stay, and the rights to its tables are lost.
+func (s *Servers) Load(id, database string, dump []byte) error {
+	_, err := s.client(id, database, dump, "pg_restore", "--clean", "--if-exists", "--no-acl", "--dbname=")
+	return err
+}
+
+// client runs one of PostgreSQL's programs as the provider's role.
+func (s *Servers) client(id, database string, input []byte, program string, args ...string) ([]byte, error) {
+	s.mu.Lock()
+	one := s.all[id]
+	s.mu.Unlock()
+	if one == nil || s.opt.Programs == "" {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(one.ctx, patience)
+	defer cancel()
+	if _, err := one.ready(ctx); err != nil {
+		return nil, err
+	}
+	one.work.Lock()
+	defer one.work.Unlock()
+	e := one.engine
+	cmd := e.command(ctx, program, append(args, "-h", e.dir, "-p", strconv.Itoa(e.port), "-U", superuser)...)
+	cmd.Env = append(cmd.Env, "PGDATABASE="+database)
+	cmd.Stdin = bytes.NewReader(input)
+	out, err := run(cmd)
+	if err != nil {
+		one.complain("a backup of a database was not taken or restored", err)
+	}
+	return []byte(out), errors.Join(err, ctx.Err())
+}
