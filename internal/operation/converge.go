@@ -199,7 +199,7 @@ func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Re
 	if err != nil || v.Cluster == nil {
 		return err
 	}
-	c.told = slices.Concat(c.told, v.Team.Afterwards(p), p.Stale())
+	c.told = slices.Concat(c.told, v.Team.Afterwards(p), p.Stale(), talos.UndoneBy(ctx, v.Cluster, p))
 	c.kept = append(c.kept, v.Cluster.Kept()...)
 	c.unchecked = append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	return nil

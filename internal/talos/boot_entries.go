@@ -111,6 +111,8 @@ type bootEntries struct {
 	Old  system `json:"old"`
 	New  system `json:"new"`
 	Boot string `json:"boot"` // during which the installer ran
+
+	Rollback string `json:"rollback,omitempty"` // the boot during which the old system was chosen again
 }
 
 // entriesKey is one of the keys that Talos leaves to its users.

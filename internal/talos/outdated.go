@@ -31,6 +31,8 @@ type runs struct {
 	plain     bool   // that volume is not encrypted
 
 	extensions, kernelArgs []string // of the schematic
+
+	entries bootEntries // empty without an upgrade, or if the note could not be read
 }
 
 func (s *session) runs(ctx context.Context) (runs, error) {
@@ -42,6 +44,7 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 	all.Go(func() { second = s.contents(ctx, &image) })
 	if !s.reader {
 		all.Go(func() { out.boot, third = s.bootID(ctx) })
+		all.Go(func() { out.entries, _, _ = s.bootEntries(ctx) })
 	}
 	all.Go(func() {
 		volume, err := resourceOf[*block.VolumeStatus](ctx, s, constants.EphemeralPartitionLabel)
@@ -60,7 +63,7 @@ func (s *session) runs(ctx context.Context) (runs, error) {
 // pending lists, for plan, up and status, what the user has to complete. env is the path of the
 // environment.
 func (c *Cluster) pending(g *blueprint.Graph, seen Seen) []string {
-	return slices.Concat(c.upgrades(g, seen), c.growth(seen), c.plainDisks(seen), c.frozen(),
+	return slices.Concat(c.upgrades(g, seen), undoneChoices(c, seen), c.growth(seen), c.plainDisks(seen), c.frozen(),
 		c.Drainer.CordonedByOthers(seen.known), c.foreignLabels(seen.known))
 }
 

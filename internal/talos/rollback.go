@@ -63,6 +63,9 @@ func (b *rollingBack) call(ctx context.Context, say func(text string)) error {
 		return outcome.Fail(b.node.Name+" was not rolled back: it has rebooted meanwhile, or does not answer", "",
 			"run the command again").Because(err)
 	}
+	if err := s.noteRollback(ctx, b.boot); err != nil {
+		say("could not note the rollback, so status will not notice if it is undone: " + err.Error())
+	}
 	say("rebooting into Talos " + b.To)
 	call, cancel := context.WithTimeout(ctx, s.limits.Send)
 	defer cancel()

@@ -34,8 +34,9 @@ type installed struct {
 	KernelArgs []string `json:"kernelArgs,omitempty"` // the schematic's own
 	// Platform is the image's platform; empty means metal.
 	Platform string `json:"platform,omitempty"`
-	Text     string `json:"text,omitempty"` // the schematic itself
-	Arch     string `json:"arch,omitempty"` // its processor, as in hardware.Machine
+	Text     string `json:"text,omitempty"`   // the schematic itself
+	Arch     string `json:"arch,omitempty"`   // its processor, as in hardware.Machine
+	Suffix   int    `json:"suffix,omitempty"` // the 1 of Talos-v1.13.5~1.efi
 }
 
 func (i installed) platform() string {
@@ -53,6 +54,7 @@ func (i installed) embedded() string { return hardware.TalosImage{Text: i.Text}.
 type table struct {
 	Boot     *installed `json:"boot,omitempty"`     // nil: not a Talos disk
 	Previous *installed `json:"previous,omitempty"` // the other boot entry
+	ChosenBy string     `json:"chosenBy,omitempty"` // the server whose firmware knows which of the two is Boot
 	UserMeta [3]string  `json:"userMeta,omitzero"`  // the keys of META that Talos leaves to its users
 	State    bool       `json:"state,omitempty"`
 	// EphemeralSize is the size of the EPHEMERAL partition in bytes, 0 for none.
@@ -105,7 +107,7 @@ func openDisks(f *Farm, hw hardware.Machine, q quirks) (disks, error) {
 	}
 	all[0].boot = true
 	all.takeUUID(hw)
-	if err := all.forget(q.Forget); err != nil {
+	if err := errors.Join(all[0].bootOn(hw.ServerID), all.forget(q.Forget)); err != nil {
 		return nil, err
 	}
 	if sys := all[0]; q.FallBack && sys.Previous != nil {
@@ -170,7 +172,8 @@ func (d *disk) load() error {
 	raw, err := os.ReadFile(filepath.Join(d.dir, "disk.json"))
 	if errors.Is(err, fs.ErrNotExist) {
 		if img := d.vol.Image; img != nil {
-			d.Boot = &installed{img.Version, img.Schematic, img.Extensions, img.KernelArgs, img.Platform, img.Text, img.Arch}
+			d.Boot = &installed{img.Version, img.Schematic, img.Extensions, img.KernelArgs, img.Platform, img.Text,
+				img.Arch, 0}
 			return d.save()
 		}
 		return nil

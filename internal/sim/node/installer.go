@@ -165,6 +165,9 @@ func (n *node) writeBootEntry(image string) error {
 		return errors.New(failure)
 	}
 	d := n.disks.system()
+	if d.Boot.Version == next.Version {
+		next.Suffix = d.Boot.Suffix + 1
+	}
 	d.Previous, d.Boot = d.Boot, next
 	return d.save()
 }
