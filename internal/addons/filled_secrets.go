@@ -16,6 +16,9 @@ func FilledSecrets(e *estate.Estate) map[string]map[string][]byte {
 	out := map[string]map[string][]byte{}
 	all, _ := readFilled(e, profile.Facts{}) // the plan reports the mistakes
 	for _, a := range all {
+		if a.random != nil { // a key may also have a blank in the place of a password that the chart made
+			continue
+		}
 		for _, o := range a.objects {
 			twin := a.filled.twins[refOf(o)]
 			if twin != nil && len(a.filled.unread) == 0 && o.GetKind() == "Secret" && o.GetAPIVersion() == "v1" {
