@@ -16,7 +16,7 @@ import (
 // destructive are the commands that delete data or change keys. A script that CI plays has to run each to success. An
 // entry with a flag asks for a run with that flag.
 var destructive = []string{
-	"autoscale", "backup create", "backup delete",
+	"autoscale", "backup copy", "backup create", "backup delete",
 	"destroy", "destroy --delete-data", "etcd defrag", "etcd snapshot", "image build --replace", "image prune", "maintain",
 	"node reboot", "node replace", "node reset", "node rollback", "restore",
 	"secrets import", "secrets rekey", "secrets remove", "secrets restore", "secrets rotate", "secrets rotate-ca", "secrets set",

@@ -11,6 +11,8 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
 	"bastide/internal/session"
 	"bastide/internal/ui"
 )
@@ -28,8 +30,8 @@ var changesPoints = session.Config{Need: estate.Running, Writes: true}
 func init() { add("recover", (*app).backupCommand) }
 
 func (a *app) backupCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "backup", Short: "Take, list and delete restore points of etcd, volumes and databases"}
-	cmd.AddCommand(a.backupCreateCommand(), a.backupListCommand(), a.backupDeleteCommand())
+	cmd := &cobra.Command{Use: "backup", Short: "Manage restore points of etcd, volumes and databases"}
+	cmd.AddCommand(a.backupCreateCommand(), a.backupCopyCommand(), a.backupListCommand(), a.backupDeleteCommand())
 	return cmd
 }
 
@@ -77,11 +79,18 @@ func databaseNames(p points.Point) string {
 }
 
 func (a *app) backupListCommand() *cobra.Command {
-	return env(&cobra.Command{
+	var from string
+	cmd := env(&cobra.Command{
 		Use:     "list ENV",
 		Short:   "List the restore points, the newest last",
 		Example: "  bastide backup list envs/staging",
 		RunE: a.with(session.Config{Need: estate.Running}, func(ctx context.Context, s operation.Env) error {
+			if from == secrets.FromReplica {
+				return a.listCopies(ctx, s)
+			}
+			if from != secrets.FromStore {
+				return outcome.Refuse("no restore point was read", "--from does not know "+from, "write store or replica")
+			}
 			all, err := points.Read(ctx, s.Session)
 			if err == nil {
 				a.ui.Tables("points", pointList{s.Estate.Name, all}, pointTables(s.Estate.Name, all)...)
@@ -89,6 +98,9 @@ func (a *app) backupListCommand() *cobra.Command {
 			return err
 		}),
 	})
+	cmd.Flags().StringVar(&from, "from", secrets.FromStore, "list the points in store, or their copies in replica")
+	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
+	return cmd
 }
 
 func pointTables(name string, all points.List) []ui.Table {

@@ -176,6 +176,8 @@ var constraints = map[string]map[string]any{
 	"SecretContainer.Type":         {"enum": secretTypes},
 	"SecretContainer.Tags":         {"uniqueItems": true},
 	"EtcdBackup.Every":             {"enum": backupPeriods},
+	"Copies.Every":                 {"enum": copyPeriods},
+	"Copies.Keep":                  {"minimum": 1, "maximum": mostSnapshots},
 	"Points.Every":                 {"enum": backupPeriods},
 	"Points.Keep":                  {"minimum": 1, "maximum": mostSnapshots},
 	"KeepSnapshots.Last":           {"minimum": 1, "maximum": mostSnapshots},

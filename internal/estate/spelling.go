@@ -51,20 +51,21 @@ var (
 // forms has the form of each field, by its Go type and name. A field with a list of choices in constraints needs no
 // row, and neither do the fields of ChartAddons.
 var forms = withChartAddonForms(map[string]form{
-	"Estate.APIVersion": lower,
-	"Estate.Kind":       {spell: choice([]string{Kind}), written: caseless},
-	"Scaleway.Project":  fitting(canonicalUUID, strings.ToLower),
-	"Scaleway.Region":   lower,
-	"Scaleway.Zones":    lower,
-	"Replica.Region":    fitting(replicaRegion, strings.ToLower),
-	"Talos.Snapshot":    fitting(canonicalUUID, strings.ToLower),
-	"Talos.Extensions":  fitting(extensionName, strings.ToLower),
-	"Chart.Digest":      fitting(ChartDigest, strings.ToLower),
-	"API.Names":         domain,
-	"DNS.Zone":          domain,
-	"DNS.API":           domain,
-	"DNS.Edge":          domain,
-	"EdgeHost.Name":     domain,
+	"Estate.APIVersion":  lower,
+	"Estate.Kind":        {spell: choice([]string{Kind}), written: caseless},
+	"Scaleway.Project":   fitting(canonicalUUID, strings.ToLower),
+	"Scaleway.Region":    lower,
+	"Scaleway.LostZones": lower,
+	"Scaleway.Zones":     lower,
+	"Replica.Region":     fitting(replicaRegion, strings.ToLower),
+	"Talos.Snapshot":     fitting(canonicalUUID, strings.ToLower),
+	"Talos.Extensions":   fitting(extensionName, strings.ToLower),
+	"Chart.Digest":       fitting(ChartDigest, strings.ToLower),
+	"API.Names":          domain,
+	"DNS.Zone":           domain,
+	"DNS.API":            domain,
+	"DNS.Edge":           domain,
+	"EdgeHost.Name":      domain,
 
 	"Person.AgeKey": {spell: strings.TrimSpace},
 
@@ -90,6 +91,7 @@ var forms = withChartAddonForms(map[string]form{
 	"GitOps.Version":     version(chartVersion, ""),
 	"Chart.Version":      {spell: spellChartVersion, written: anyV},
 
+	"Copies.Every":        duration,
 	"Points.Every":        duration,
 	"EtcdBackup.Every":    duration,
 	"HealthCheck.Timeout": duration,

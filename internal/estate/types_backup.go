@@ -3,6 +3,7 @@ package estate
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -13,6 +14,24 @@ type Backup struct {
 	Volumes  bool       `yaml:"volumes"`  // let maintain take restore points: etcd with the volumes of claims
 	Postgres bool       `yaml:"postgres"` // restore points also get a backup of each managed database
 	Points   Points     `yaml:"points"`   // how often, and how many stay
+	Copies   *Copies    `yaml:"copies"`   // let maintain copy restore points to store.replica
+}
+
+// Copies says how often bastide maintain copies a restore point to the replica, and how many copies stay.
+type Copies struct {
+	Every string `yaml:"every" estate:"default=24h"` // a period of points, or 48h, 72h or 168h
+	Keep  int    `yaml:"keep" estate:"default=2"`    // how many copies stay; each has all data
+}
+
+// Period is the time between two copies.
+func (c Copies) Period() time.Duration {
+	d, _ := time.ParseDuration(c.Every) // it was checked
+	return d
+}
+
+// CopiesPoints says whether the file asks for copies of restore points in the replica.
+func (e *Estate) CopiesPoints() bool {
+	return e.TakesPoints() && e.Backup.Copies != nil && e.Store.Replica != nil
 }
 
 // Points says when bastide maintain takes restore points, and how many stay.
@@ -72,6 +91,8 @@ const BackupName = "backup"
 // backupPeriods divide a day, so that the times are the same each day.
 var backupPeriods = []string{"1h", "2h", "3h", "4h", "6h", "8h", "12h", "24h"}
 
+var copyPeriods = slices.Concat(backupPeriods, []string{"48h", "72h", "168h"})
+
 // mostSnapshots bounds how many snapshots of a kind stay.
 const mostSnapshots = 1000
 
@@ -92,6 +113,22 @@ func (s *source) validateBackup(b *Backup) {
 	keep := b.Etcd.Keep
 	for path, n := range map[string]int{"last": keep.Last, "daily": keep.Daily, "weekly": keep.Weekly} {
 		s.between("backup.etcd.keep."+path, n, 1, mostSnapshots, "bastide keeps at least one snapshot of each kind", "write a number from 1 to 1000")
+	}
+}
+
+func (s *source) validateCopies(e *Estate) {
+	if e.Backup == nil || e.Backup.Copies == nil {
+		return
+	}
+	const path = "backup.copies"
+	s.oneOf(path+".every", e.Backup.Copies.Every, copyPeriods, "copies are an hour to a week apart")
+	s.between(path+".keep", e.Backup.Copies.Keep, 1, mostSnapshots, "bastide keeps at least one copy",
+		"write a number from 1 to 1000")
+	switch {
+	case e.Store.Replica == nil:
+		s.refuse(path, "needs store.replica", "the copies go there", "add store.replica, or remove backup.copies")
+	case !e.TakesPoints():
+		s.refuse(path, "has nothing to copy", "the file asks for no restore points", "set backup.volumes to true")
 	}
 }
 

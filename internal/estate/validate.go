@@ -40,6 +40,7 @@ func (s *source) validate(e *Estate) {
 	s.validateAddons(e)
 	s.validateGitOps(e.GitOps)
 	s.validateBackup(e.Backup)
+	s.validateCopies(e)
 	s.validateHealthChecks(e.HealthChecks)
 	s.validateMaintenance(e.Maintenance)
 	s.refuseBare()

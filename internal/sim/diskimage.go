@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"errors"
 
 	"bastide/internal/sim/api"
@@ -23,7 +24,8 @@ func diskImage(store *s3.Server, region, bucket, key string) (api.Object, error)
 	if err != nil {
 		return api.Object{}, errors.Join(err, content.Close())
 	}
-	return api.Object{SizeBytes: snapshotSize(size), Read: func() (image *hardware.TalosImage, err error) {
+	var data []byte
+	read := func() (image *hardware.TalosImage, err error) {
 		defer func() { err = errors.Join(err, content.Close()) }()
 		disk, err := talosdisk.OpenQCOW2(content, length)
 		if err != nil {
@@ -31,14 +33,25 @@ func diskImage(store *s3.Server, region, bucket, key string) (api.Object, error)
 		}
 		label, err := talosdisk.Read(disk)
 		if errors.Is(err, talosdisk.ErrNoTalos) {
-			return nil, nil
+			data, err = talosdisk.Data(disk)
+			return nil, err
 		}
 		if label.Arch == "amd64" {
 			label.Arch = ""
 		}
 		return &hardware.TalosImage{Arch: label.Arch, Version: label.Version, Schematic: label.Schematic, Extensions: label.Extensions,
 			KernelArgs: label.KernelArgs, Platform: label.Platform, Text: label.Text}, err
-	}}, nil
+	}
+	return api.Object{SizeBytes: snapshotSize(size), Read: read, Content: func() []byte { return data }}, nil
+}
+
+// exportDisk writes a volume to object storage as a QCOW2 image.
+func (r *Region) exportDisk(region, bucket, key string, size int64, content []byte) error {
+	var file bytes.Buffer
+	if err := talosdisk.WithData(size, content).WriteQCOW2(&file); err != nil {
+		return err
+	}
+	return r.store.Put(region, bucket, key, file.Bytes())
 }
 
 // snapshotSize is the size that block storage gives a disk. A size that is not a multiple

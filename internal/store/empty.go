@@ -177,7 +177,7 @@ func (s *Store) retire(ctx context.Context, h *Held, all bool) (kept bool, err e
 	}
 	for _, v := range things {
 		if !all && !disposable(v.Key) {
-			return true, nil
+			return true, s.purge(ctx, StagingPrefix)
 		}
 	}
 	if err := s.Empty(ctx, func(key string) bool { return key == lockKey }); err != nil {
@@ -190,7 +190,7 @@ func (s *Store) retire(ctx context.Context, h *Held, all bool) (kept bool, err e
 }
 
 func disposable(key string) bool {
-	return key == lockKey || key == proofKey || key == intentKey || key == TeamKey ||
-		strings.HasPrefix(key, alertsPrefix) ||
+	return key == lockKey || key == proofKey || key == intentKey || key == TeamKey || key == copyLockKey ||
+		strings.HasPrefix(key, alertsPrefix) || strings.HasPrefix(key, StagingPrefix) ||
 		strings.HasPrefix(key, journalPrefix) || strings.HasPrefix(key, blueprint.ImagePrefix)
 }

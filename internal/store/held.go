@@ -98,7 +98,7 @@ func (h *Held) renew(ctx context.Context) {
 	if err == nil {
 		// What is superseded goes, so that it never comes back when its
 		// successor is removed. If it does not, the release removes it.
-		_ = h.s.erase(ctx, lockKey, before.version)
+		_ = h.s.erase(ctx, h.s.lockKey, before.version)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -207,7 +207,7 @@ func (h *Held) end() {
 // eraseLock removes one version of the lock, and before it all older ones, which
 // would be the lock again without it. A newer one belongs to another run and stays.
 func (s *Store) eraseLock(ctx context.Context, id, version string) error {
-	all, err := s.versions(ctx, lockKey)
+	all, err := s.versions(ctx, s.lockKey)
 	if objects.Is(err, "NoSuchBucket") {
 		return nil
 	}
@@ -217,13 +217,13 @@ func (s *Store) eraseLock(ctx context.Context, id, version string) error {
 	older := false
 	for _, v := range all {
 		if older {
-			if err := s.erase(ctx, lockKey, v.VersionID); err != nil {
+			if err := s.erase(ctx, s.lockKey, v.VersionID); err != nil {
 				return s.objects.Failed("the lock "+id+" was not removed", err)
 			}
 		}
 		older = older || v.VersionID == version
 	}
-	if err := s.erase(ctx, lockKey, version); err != nil {
+	if err := s.erase(ctx, s.lockKey, version); err != nil {
 		return s.objects.Failed("the lock "+id+" was not removed", err)
 	}
 	return nil

@@ -61,7 +61,7 @@ func (s *Store) Current(ctx context.Context) (*State, error) {
 }
 
 func (s *Store) current(ctx context.Context) (*State, error) {
-	o, err := s.get(ctx, lockKey)
+	o, err := s.get(ctx, s.lockKey)
 	if objects.Is(err, "NoSuchKey") {
 		return nil, nil
 	}
@@ -101,7 +101,7 @@ func (s *Store) Acquire(ctx context.Context, r Request) (*Held, error) {
 		o, err := s.write(ctx, mine, when)
 		if err == nil {
 			if over != nil { // or it would be the lock again without this one
-				_ = s.erase(ctx, lockKey, over.object.version)
+				_ = s.erase(ctx, s.lockKey, over.object.version)
 			}
 			return s.hold(mine, o, from, over), nil
 		}
@@ -171,10 +171,14 @@ func (s *Store) write(ctx context.Context, l Lock, when condition) (object, erro
 	if err != nil {
 		return object{}, err
 	}
-	return s.put(ctx, lockKey, append(text, '\n'), "application/json", when)
+	return s.put(ctx, s.lockKey, append(text, '\n'), "application/json", when)
 }
 
 func (s *Store) taken(there *State, r Request) error {
+	if s.lockKey == copyLockKey {
+		return outcome.Refuse("another run is copying a restore point of "+s.o.Estate, there.String(),
+			"wait for it to end").Because(ErrBusy)
+	}
 	return outcome.Refuse(s.o.Estate+" is locked", there.String(),
 		advice.Sayf("wait for it to end; if you are sure that it is dead, remove the lock with %s",
 			UnlockCommand(there.ID))).Because(ErrBusy)

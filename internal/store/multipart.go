@@ -166,6 +166,8 @@ func (u *Upload) arrived(ctx context.Context) (string, error) {
 		return "", nil
 	case etag == u.usualETag():
 		return etag, nil
+	case u.partSize != PartSize: // too large to read back
+		return "", nil
 	}
 	// Only the content tells this file from an older one of the same size.
 	for n := range u.parts {

@@ -8,6 +8,7 @@
 // who runs what where since when, so that it can be read by anybody who has to
 // decide whether it may go; and the proof that the store enforces conditions,
 // which says nothing; the names of open alerts; and the records of restore points, with the names of claims.
+// The files of volumes under staging/ are in the clear too, while a run copies them.
 // Everything else is encrypted to the file's recipients.
 package store
 
@@ -23,6 +24,7 @@ import (
 // Where things are in the bucket.
 const (
 	lockKey       = "lock.json"
+	copyLockKey   = "copy-lock.json"
 	proofKey      = "conditions.json"
 	journalPrefix = "journal/"
 	copiesPrefix  = "secrets/"
@@ -61,7 +63,8 @@ type Terms struct {
 // Store is an estate's bucket. It is safe for concurrent use.
 type Store struct {
 	*Bucket
-	o Options
+	o       Options
+	lockKey string
 }
 
 // New makes no call.
@@ -72,5 +75,5 @@ func New(o Options) *Store {
 	if o.Notice == nil {
 		o.Notice = func(string) {}
 	}
-	return &Store{Bucket: NewBucket(o.Objects, o.Bucket), o: o}
+	return &Store{Bucket: NewBucket(o.Objects, o.Bucket), o: o, lockKey: lockKey}
 }

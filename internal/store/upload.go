@@ -35,6 +35,7 @@ type Upload struct {
 	ctx      context.Context
 	key, id  string
 	headSize int
+	partSize int
 	had      map[int]minio.ObjectPart // of an earlier run
 	explain  func(what string, err error) error
 
@@ -59,14 +60,20 @@ func (s *Store) StartImage(ctx context.Context, key string, headSize int) (*Uplo
 }
 
 func (s *Store) start(ctx context.Context, key, contentType string, headSize int) (*Upload, error) {
+	return s.startCut(ctx, key, contentType, headSize, PartSize)
+}
+
+// startCut sends fewer parts at once if they are larger than usual.
+func (s *Store) startCut(ctx context.Context, key, contentType string, headSize, partSize int) (*Upload, error) {
+	buffers := max(1, (sending+1)*PartSize/partSize)
 	id, had, err := s.resume(ctx, key, contentType)
 	if err != nil {
 		return nil, err
 	}
 	u := &Upload{s: s, ctx: ctx, key: key, id: id, headSize: headSize, had: had, sums: map[int][md5.Size]byte{}, parts: 1,
 		etags: map[int]string{}, explain: s.objects.Failed,
-		first: make([]byte, 0, PartSize-headSize), slots: make(chan []byte, sending+1)}
-	for range sending + 1 {
+		first: make([]byte, 0, partSize-headSize), slots: make(chan []byte, buffers), partSize: partSize}
+	for range buffers {
 		u.slots <- nil // made when it is first needed
 	}
 	return u, nil
@@ -90,10 +97,10 @@ func (u *Upload) Write(p []byte) (int, error) {
 				return taken, err
 			}
 		}
-		n := min(len(p), PartSize-len(u.now))
+		n := min(len(p), u.partSize-len(u.now))
 		u.now = append(u.now, p[:n]...)
 		p, taken = p[n:], taken+n
-		if len(u.now) == PartSize {
+		if len(u.now) == u.partSize {
 			u.flush()
 		}
 	}
@@ -105,7 +112,7 @@ func (u *Upload) room() error {
 	select {
 	case b := <-u.slots:
 		if b == nil {
-			b = make([]byte, 0, PartSize)
+			b = make([]byte, 0, u.partSize)
 		}
 		u.now = b[:0]
 		return nil
@@ -233,7 +240,11 @@ func (u *Upload) sendRest() error {
 	if err := u.err(); err != nil {
 		return err
 	}
-	u.send(1, append(u.head, u.first...))
+	first := u.first
+	if len(u.head) > 0 {
+		first = append(u.head, first...)
+	}
+	u.send(1, first)
 	return u.err()
 }
 

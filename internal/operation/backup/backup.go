@@ -304,9 +304,9 @@ func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 	if err != nil {
 		return err
 	}
-	for i, snap := range all {
-		if snap.By == store.TakenForPoint && (s.replica || kept != s.store) { // no point owns a copy in the replica
-			all[i].By = store.TakenBySchedule
+	if s.replica || kept != s.store {
+		if err := releaseUncopied(ctx, kept, all); err != nil {
+			return err
 		}
 	}
 	old := Outdated(s.Estate, all)

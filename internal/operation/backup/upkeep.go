@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"syscall"
 
 	"bastide/internal/estate"
@@ -51,4 +52,22 @@ func (s *Bucket) Copy(ctx context.Context, snap Snapshot) error {
 	}
 	defer func() { _ = f.Close() }()
 	return s.replicate(ctx, snap, f)
+}
+
+// releaseUncopied lets the snapshots of points in the replica count as scheduled ones, unless a copy needs them.
+func releaseUncopied(ctx context.Context, replica *store.Store, all []Snapshot) error {
+	if !slices.ContainsFunc(all, func(snap Snapshot) bool { return snap.By == store.TakenForPoint }) {
+		return nil
+	}
+	copies, err := store.PointCopies{Store: replica}.List(ctx)
+	if err != nil {
+		return err
+	}
+	for i, snap := range all {
+		needed := slices.ContainsFunc(copies, func(c store.PointCopy) bool { return c.ID == snap.ID })
+		if snap.By == store.TakenForPoint && !needed {
+			all[i].By = store.TakenBySchedule
+		}
+	}
+	return nil
 }

@@ -194,6 +194,9 @@ func (s *Destroyer) Destroy(ctx context.Context, d *Teardown, report operation.R
 	if d.replica != nil {
 		replica, err := s.ReplicaStore()
 		if err == nil {
+			err = s.clearPointCopies(ctx, d, replica)
+		}
+		if err == nil {
 			err = replica.ClearSnapshots(ctx)
 		}
 		if err != nil {

@@ -18,4 +18,5 @@ var tasks = []round.Task{
 	{Name: "reboots", Run: repair.Review},
 	{Name: "expiries", Run: expiries},
 	{Name: "rotation", Run: rotation},
+	{Name: "copies", Run: copyPoints}, // it can take hours
 }

@@ -76,6 +76,15 @@ var (
 			advice.Bastide("backup", "delete", advice.Env, "ID")),
 	})
 
+	CopyLate = define(Entry{
+		Name:     "copy-late",
+		Topic:    OfSnapshots,
+		Severity: Warning,
+		Meaning:  "The replica has missed two copies of restore points, or its newest copy has lost a part.",
+		Do: advice.Sayf("Run `%s`, which copies a point or says why it cannot.",
+			advice.Bastide("backup", "copy", advice.Env)),
+	})
+
 	EtcdSpace = define(Entry{
 		Name:     "etcd-space",
 		Topic:    OfSnapshots,

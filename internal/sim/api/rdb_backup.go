@@ -1,7 +1,10 @@
 package api
 
 import (
+	"bytes"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 )
 
@@ -186,18 +189,40 @@ func deleteRDBBackup(c *call) (any, error) {
 	return viewRDBBackup(b), nil
 }
 
-// exportRDBBackup returns a link for a download. Nothing answers there.
+// exportRDBBackup returns a link for a download. It leads to dumpPage.
 func exportRDBBackup(c *call) (any, error) {
 	b, err := c.readyRDBBackup()
 	if err != nil {
 		return nil, err
 	}
 	c.effect("changed", c.RDBBackups.Kind, b.ID)
+	link := url.URL{Scheme: "http", Host: c.req.Host, Path: "/sim/backups/" + b.ID + "/dump",
+		RawQuery: "X-Amz-Signature=" + newID()}
+	if c.req.TLS != nil {
+		link.Scheme = "https"
+	}
 	c.backupBecomes(b, "exporting", rdbBackupExports, func(_ *world, b *rdbBackup) {
 		b.Until = now().Add(24 * time.Hour)
-		b.Download = "https://s3." + b.Region + ".scw.cloud/" + b.Project + "/" + b.Instance + "/" + b.ID + ".custom"
+		b.Download = link.String()
 	})
 	return viewRDBBackup(b), nil
+}
+
+// dumpPage serves the dump of a backup to all who have its link.
+func (r *Region) dumpPage(w http.ResponseWriter, req *http.Request) {
+	var b rdbBackup
+	r.mu.Lock()
+	if found, ok := r.world.RDBBackups.get(req.PathValue("id")); ok {
+		b = *found
+	}
+	r.mu.Unlock()
+	if !strings.HasSuffix(b.Download, "?"+req.URL.RawQuery) || now().After(b.Until) {
+		http.Error(w, "the link is wrong or has expired", http.StatusForbidden)
+		return
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Etag", `"`+b.ID+`"`)
+	http.ServeContent(w, req, "", b.Created, bytes.NewReader(b.Dump))
 }
 
 func restoreRDBBackup(c *call) (any, error) {

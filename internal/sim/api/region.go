@@ -52,6 +52,8 @@ type Options struct {
 	// Objects opens an object for a snapshot import. With nil every object is an empty
 	// disk of 1 GiB.
 	Objects ObjectReader
+	// Export writes the file of an exported snapshot. With nil, only imports know of that file.
+	Export func(region, bucket, key string, size int64, content []byte) error
 	// Quotas limits the servers of a type in an organization; "*" is every other type.
 	// Without an entry the published quota of a new account applies.
 	Quotas map[string]int

@@ -105,7 +105,7 @@ func (w *world) snapshotBecomes(id string, d time.Duration, from, to string) {
 			s.Refs = nil
 			s.touch()
 		}
-	})
+	}, id)
 }
 
 // snapshot finds a snapshot. Those behind catalogue images belong to another account.
@@ -200,9 +200,22 @@ func exportSnapshot(c *call) (any, error) {
 	if s.Status != "available" {
 		return nil, transient("snapshot", s.ID, s.Status)
 	}
-	c.Exports[in.Bucket+"/"+in.Key] = export{s.Size, s.Image}
+	if s.Image != nil || c.opts.Export == nil { // the file does not have the system of a boot disk
+		c.Exports[in.Bucket+"/"+in.Key] = export{s.Size, s.Image}
+	}
 	s.Status = "exporting"
 	change(c.world, c.Snapshots, s)
-	c.snapshotBecomes(s.ID, exportTakes, "exporting", "available")
+	c.exportEnds(*s, in.Bucket, in.Key)
 	return c.viewSnapshot(s), nil
+}
+
+// exportEnds writes the file when the export's time is over. Only a missing file shows that it has failed.
+func (c *call) exportEnds(s blockSnapshot, bucket, key string) {
+	write := c.opts.Export
+	c.after(exportTakes, func(w *world) {
+		if write != nil {
+			w.region.effects.do(s.ID, func() { _ = write(regionOf(s.Zone), bucket, key, s.Size, s.Content) })
+		}
+		w.snapshotBecomes(s.ID, 0, "exporting", "available")
+	})
 }

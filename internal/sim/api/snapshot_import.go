@@ -15,6 +15,8 @@ type Object struct {
 	// Read reads the whole image once. It returns the Talos on the disk, or nil for any
 	// other disk. An error makes the import end in status error.
 	Read func() (*hardware.TalosImage, error)
+	// Content gives the data of a volume that Read has found. It may be nil.
+	Content func() []byte
 }
 
 // ObjectReader opens a disk image in object storage. An error, such as for a missing
@@ -60,13 +62,13 @@ func importSnapshot(c *call) (any, error) {
 // store, or without a store an empty disk.
 func (c *call) importedObject(bucket, key string) (Object, error) {
 	if e, ok := c.Exports[bucket+"/"+key]; ok {
-		return Object{e.Size, func() (*hardware.TalosImage, error) { return e.Image, nil }}, nil
+		return Object{SizeBytes: e.Size, Read: func() (*hardware.TalosImage, error) { return e.Image, nil }}, nil
 	}
 	if k, err := c.credential(c.req.Header.Get("X-Auth-Token")); err != nil || !k.may(right{product: "object", action: "read", kind: "object"}) {
 		return Object{}, errors.New("the key may not read objects")
 	}
 	if c.opts.Objects == nil {
-		return Object{1 << 30, func() (*hardware.TalosImage, error) { return nil, nil }}, nil
+		return Object{SizeBytes: 1 << 30, Read: func() (*hardware.TalosImage, error) { return nil, nil }}, nil
 	}
 	return c.opts.Objects(regionOf(c.zone()), bucket, key)
 }
@@ -90,6 +92,9 @@ func (w *world) importEnds(s *blockSnapshot, object Object, failed bool) {
 			return
 		}
 		s.Status, s.Image = "available", image
+		if object.Content != nil {
+			s.Content = object.Content()
+		}
 		if failed || ends || w.region.faults.Disproves(fault.ImageImport) {
 			s.Status, s.Image = "error", nil
 		}

@@ -9,7 +9,10 @@
 package s3
 
 import (
+	"bytes"
 	"context"
+	"crypto/md5"
+	"encoding/hex"
 	"errors"
 	"io"
 	"log/slog"
@@ -197,6 +200,29 @@ func (s *Server) Open(region, bucket, key string) (Object, int64, error) {
 		return nil, 0, err
 	}
 	return content, v.size, nil
+}
+
+// Put writes an object for the region, as the export of a snapshot does.
+func (s *Server) Put(region, bucket, key string, content []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	b := s.buckets[bucket]
+	if b == nil || b.region != region {
+		return os.ErrNotExist
+	}
+	private, err := canned("", b.owner)
+	if err != nil {
+		return err
+	}
+	file, err := s.write(bytes.NewReader(content))
+	if err != nil {
+		return err
+	}
+	sum := md5.Sum(content)
+	s.remember()
+	s.place(b, &version{key: key, modified: now(), etag: hex.EncodeToString(sum[:]), size: file.size,
+		content: []blob{file}, acl: private, headers: map[string]string{"Content-Type": "application/octet-stream"}})
+	return nil
 }
 
 // moment is the store at a time, kept if a fault needs stale reads.

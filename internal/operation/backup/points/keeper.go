@@ -241,6 +241,14 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 			k.notice("the restore point " + p.ID + " stays until the restore of " + restore + " is finished")
 			continue
 		}
+		copying, err := k.bucket.Copying(ctx, p.ID)
+		if err != nil {
+			return err
+		}
+		if copying {
+			k.notice("the restore point " + p.ID + " stays for now, because a run is copying it to the replica")
+			continue
+		}
 		if err := k.remove(ctx, p); err != nil {
 			return err
 		}

@@ -1,0 +1,107 @@
+package offsite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"bastide/internal/operation/backup/points"
+	"bastide/internal/outcome"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/session"
+	"bastide/internal/store"
+)
+
+const notCopied = "no restore point was copied"
+
+// Create copies a whole point to the replica, and deletes the outdated copies. The ID may be empty.
+func Create(ctx context.Context, s *session.Session, id string) (made Summary, err error) {
+	if !s.Estate.CopiesPoints() {
+		return made, outcome.Refuse(notCopied, "the file does not ask for copies, so nothing would delete old ones",
+			"set backup.copies to {} in the file")
+	}
+	if _, err := s.Bundle(); err != nil { // it may ask for a key, so not under the lock
+		return made, err
+	}
+	c, err := open(s)
+	if err != nil {
+		return made, err
+	}
+	p, err := c.choose(ctx, id)
+	if err != nil {
+		if left, _ := Left(ctx, s); left { // the first error says more
+			err = errors.Join(err, Sweep(ctx, s))
+		}
+		return made, err
+	}
+	err = c.locked(ctx, store.CopyOf(p.ID), func(ctx context.Context) error {
+		copied, err := c.copy(ctx, p.Point)
+		if err == nil {
+			made = summarize(copied)
+			c.prune(ctx, copied)
+		}
+		return err
+	})
+	return made, err
+}
+
+// Left says whether the estate's bucket has files of volumes, which are not encrypted.
+func Left(ctx context.Context, s *session.Session) (bool, error) {
+	bucket, err := s.Store()
+	if err != nil {
+		return false, err
+	}
+	return store.Staged{Store: bucket, Key: store.StagingPrefix}.Left(ctx)
+}
+
+// Sweep deletes those files, if the runs that staged them have stopped.
+func Sweep(ctx context.Context, s *session.Session) error {
+	bucket, err := s.Store()
+	if err != nil {
+		return err
+	}
+	c := &copier{session: s, bucket: bucket}
+	return c.locked(ctx, "the deletion of staged volumes", c.sweep)
+}
+
+func open(s *session.Session) (c *copier, err error) {
+	c = &copier{session: s}
+	if c.bucket, err = s.Store(); err == nil {
+		c.copies.Store, err = s.ReplicaStore()
+	}
+	return c, err
+}
+
+func (c *copier) choose(ctx context.Context, id string) (none points.Point, err error) {
+	all, err := points.Read(ctx, c.session)
+	if err != nil {
+		return none, err
+	}
+	copies, err := c.copies.List(ctx)
+	if err != nil {
+		return none, err
+	}
+	return choose(all, copies, id)
+}
+
+// locked works under the lock of copies, and leaves that of the estate to other commands.
+func (c *copier) locked(ctx context.Context, what string, do func(context.Context) error) error {
+	held, err := c.bucket.CopyLock().Acquire(ctx, store.Request{Command: what, Version: c.session.Config().UserAgent})
+	if err != nil {
+		return err
+	}
+	defer held.Release(ctx)
+	ctx = held.Keep(ctx)
+	o := c.session.API()
+	o.Decorators = append(o.Decorators, api.Guard(held.Check))
+	if c.cloud, _, err = scaleway.New(ctx, o); err != nil {
+		return err
+	}
+	err = do(ctx)
+	if lost := held.Err(); err != nil && lost != nil {
+		return outcome.Fail(fmt.Sprintf("%s has lost its lock", what),
+			"the estate's bucket did not answer for minutes, or was emptied", api.Again)
+	}
+	return err
+}

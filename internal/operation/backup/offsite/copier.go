@@ -1,0 +1,172 @@
+package offsite
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+
+	"bastide/internal/image/fetch"
+	"bastide/internal/operation/backup/points"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/outcome/transfer"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/session"
+	"bastide/internal/store"
+)
+
+// copier writes copies. It moves one part at a time, so at most one volume is staged.
+type copier struct {
+	session *session.Session
+	bucket  *store.Store
+	copies  store.PointCopies
+	cloud   *scaleway.Cloud // set under the lock
+}
+
+// sweep leaves the files of imports while a run holds the estate's lock, because that may be a restore.
+func (c *copier) sweep(ctx context.Context) error {
+	unfinished := scaleway.PointSnapshots{Cloud: c.cloud}.AwaitExports(ctx)
+	staged := store.Staged{Store: c.bucket, Key: store.StagedExports}
+	lock, err := c.bucket.Current(ctx)
+	if err == nil && (lock == nil || lock.Expired || lock.Ended) {
+		staged.Key = store.StagingPrefix
+	}
+	return cmp.Or(staged.Delete(ctx), unfinished, err)
+}
+
+// copy writes the parts that the replica lacks, and then the record.
+func (c *copier) copy(ctx context.Context, p store.Point) (made Copy, err error) {
+	if err := c.sweep(ctx); err != nil {
+		return made, err
+	}
+	e := c.session.Estate
+	made = Copy{Point: p, Origin: c.cloud.Project + "/" + e.Home()}
+	add := func(name string, write func() (store.CopyPart, error)) error {
+		part, found, err := c.copies.Part(ctx, p.ID, name)
+		if err == nil && !found {
+			c.session.MarkChanged()
+			part, err = write()
+		}
+		made.Parts = append(made.Parts, part)
+		return err
+	}
+	for _, v := range p.Volumes {
+		if err := add(volumeFile(v), func() (store.CopyPart, error) { return c.volume(ctx, p.ID, v) }); err != nil {
+			return made, err
+		}
+	}
+	for _, db := range p.Databases {
+		if err := add(dumpFile(db.Name), func() (store.CopyPart, error) { return c.dump(ctx, p.ID, db) }); err != nil {
+			return made, err
+		}
+	}
+	if err := c.etcd(ctx, p.ID); err != nil {
+		return made, err
+	}
+	return made, c.copies.Keep(ctx, made)
+}
+
+func (c *copier) etcd(ctx context.Context, id string) error {
+	snap, found, err := etcdOf(ctx, c.bucket, id)
+	if err != nil || !found {
+		return cmp.Or[error](err, outcome.Fail(notCopied, "the point "+id+" has lost its snapshot of etcd",
+			advice.Sayf("take another with `%s`", points.TakeOne)))
+	}
+	return c.copies.Store.CopySnapshot(ctx, snap, func(to io.Writer) error {
+		_, err := io.Copy(to, c.bucket.ReadSnapshot(ctx, snap))
+		return err
+	})
+}
+
+func (c *copier) volume(ctx context.Context, id string, v store.PointVolume) (part store.CopyPart, err error) {
+	if why := Unimportable(v); why != "" {
+		c.session.Notice(why + ": it is copied, but a restore from the replica cannot bring it back")
+	}
+	staged := store.Staged{Store: c.bucket, Key: store.StagedExports + v.SnapshotID + ".qcow2"}
+	file := scaleway.SnapshotFile{Cloud: c.cloud, Zone: v.Zone, Bucket: c.bucket.Name, Key: staged.Key}
+	size, err := file.Export(ctx, v.SnapshotID, staged.Size)
+	if err == nil {
+		part, err = c.send(ctx, id, volumeFile(v), "the volume of "+claimOf(v), func(to io.Writer) error {
+			return staged.Download(ctx, size, to)
+		})
+	}
+	return part, errors.Join(err, staged.Delete(ctx))
+}
+
+func (c *copier) dump(ctx context.Context, id string, db store.PointDatabase) (none store.CopyPart, err error) {
+	link, err := scaleway.DatabaseBackups{Cloud: c.cloud}.Link(ctx, db.BackupID)
+	if err != nil {
+		return none, err
+	}
+	if learn := c.session.Config().Learnt; learn != nil {
+		learn(link)
+	}
+	failed := func(why error) error {
+		return cmp.Or[error](ctx.Err(),
+			outcome.Fail("could not download the dump of the database "+db.Name, why.Error(), api.Again))
+	}
+	if !fetch.Remote(link) {
+		return none, failed(errors.New("its link is no web address"))
+	}
+	dump, err := fetch.Open(ctx, link, &http.Client{}, fetch.Options{Notice: c.session.Notice})
+	if err != nil {
+		return none, failed(err)
+	}
+	defer func() { _ = dump.Close() }()
+	return c.send(ctx, id, dumpFile(db.Name), "the database "+db.Name, func(to io.Writer) error {
+		from := &watched{Reader: dump}
+		_, err := io.Copy(to, from)
+		if from.failed != nil {
+			return failed(from.failed)
+		}
+		return err
+	})
+}
+
+// send encrypts a file on its way to the replica, and writes its receipt.
+func (c *copier) send(
+	ctx context.Context, id, name, what string, write func(io.Writer) error,
+) (part store.CopyPart, err error) {
+	bundle, err := c.session.Bundle()
+	if err != nil {
+		return part, err
+	}
+	ctx, end := transfer.Show(ctx, "copying "+what+" to the replica")
+	defer end()
+	defer saveMemory()()
+	var plain *meter
+	pieces, err := c.copies.Upload(ctx, id, name, func(to io.Writer) error {
+		sealed, err := c.session.Vault().EncryptSnapshot(bundle, to)
+		if err != nil {
+			return err
+		}
+		plain = newMeter(sealed)
+		if err := write(plain); err != nil {
+			return err
+		}
+		return sealed.Close()
+	})
+	if err != nil {
+		return part, err
+	}
+	part = store.CopyPart{Name: name, Size: plain.size, SHA256: plain.digest(), Pieces: pieces}
+	return part, c.copies.KeepPart(ctx, id, part)
+}
+
+// prune does not fail a copy: object lock, or a key that may not delete, is a good way to protect the replica.
+func (c *copier) prune(ctx context.Context, made Copy) {
+	all, err := c.copies.List(ctx)
+	if err != nil {
+		c.session.Notice("old copies stay in the replica: " + err.Error())
+	}
+	for _, old := range outdated(all, made, c.session.Estate.Backup.Copies.Keep) {
+		if err := c.copies.Remove(ctx, old.ID); err != nil {
+			c.session.Notice("the copy " + old.ID + " stays in the replica for now: " + err.Error())
+			continue
+		}
+		c.session.Notice("deleted the copy " + old.ID + " from the replica, as backup.copies.keep says")
+	}
+}

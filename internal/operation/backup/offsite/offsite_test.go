@@ -1,0 +1,233 @@
+package offsite
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/sim/postgres"
+	"bastide/internal/store"
+	"bastide/internal/tier"
+)
+
+func TestVolumesComeBackInAnotherRegion(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	home := w.locked("fr-par") // a copy does not need that lock
+	w.point("outdated")
+	w.copy()
+	contents := []string{"first", "second"}
+	p := w.point(contents...)
+	w.copy()
+	w.wantNothingStaged(home)
+
+	// Newer snapshots of etcd push out that of the deleted copy, and no other.
+	newer, err := w.bucket.NewSnapshot(t.Context(), time.Now(), store.TakenBySchedule)
+	w.must(err)
+	newer.Checked = new(time.Now())
+	w.must(w.replica.CopySnapshot(t.Context(), newer, func(to io.Writer) error { _, err := io.WriteString(to, "etcd"); return err }))
+	snapshots, err := backup.Open(home, secrets.FromReplica)
+	w.must(err)
+	w.must(snapshots.Prune(t.Context()))
+	if all, err := snapshots.List(t.Context()); len(all) != 2 {
+		t.Fatalf("%+v: %v", all, err)
+	}
+
+	from := w.source(w.locked("nl-ams"))
+	w.must(from.Verify(t.Context()))
+	for i, v := range p.Volumes {
+		w.wantImport(from, v, "nl-ams-2", contents[i], i+1)
+	}
+}
+
+func TestDumpComesBack(t *testing.T) {
+	if tier.Pick(true, false, false) || postgres.Find() == "" {
+		t.Skip("it starts PostgreSQL")
+	}
+	t.Parallel()
+	const rdb = "/rdb/v1/regions/fr-par"
+	w := newWorld(t)
+	p := w.point()
+	instance := w.create(rdb+"/instances",
+		`"name": "db", "engine": "PostgreSQL-16", "node_type": "db-dev-s", "user_name": "owner", "password": "A-long-password-1"`)
+	id := w.create(rdb+"/backups", fmt.Sprintf(`"instance_id": %q, "database_name": "rdb", "name": "staging-point-%s-rdb"`,
+		instance, p.Taken.Format("20060102-150405")))
+	p.Databases = []store.PointDatabase{{Name: "rdb", BackupID: id}}
+	w.must(w.bucket.KeepPoint(t.Context(), p))
+	w.copy()
+	var dump bytes.Buffer
+	w.must(w.source(w.session("nl-ams", nil)).Dump(t.Context(), "rdb", &dump))
+	if !bytes.HasPrefix(dump.Bytes(), []byte("PGDMP")) {
+		t.Fatalf("the dump is %q", dump.String())
+	}
+}
+
+// stride leaves out most calls in the quick tier.
+func stride() int { return tier.Pick(7, 1, 1) }
+
+func TestKilledCopyContinues(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for n := 1; ; n += stride() {
+		p := w.point("first", "second")
+		var exports atomic.Int64
+		ctx, s := w.mortal(n, &exports)
+		_, err := Create(ctx, s, "")
+		if ctx.Err() == nil {
+			w.must(err)
+			t.Logf("a copy makes fewer than %d changes", n)
+			return
+		}
+		lock, err := w.bucket.CopyLock().Current(t.Context())
+		w.must(err)
+		if lock != nil { // its holder is this process, which lives
+			if _, err := Create(t.Context(), w.session("fr-par", nil), ""); !errors.Is(err, store.ErrBusy) {
+				t.Fatalf("two runs copy at once: %v", err)
+			}
+			_, err = w.bucket.CopyLock().Unlock(t.Context(), lock.ID)
+			w.must(err)
+		}
+		ctx, s = w.mortal(0, &exports)
+		finished, err := List(ctx, w.replica)
+		w.must(err)
+		for _, c := range finished {
+			w.must(Source{s, w.replica, c}.Verify(ctx))
+		}
+		_, err = Create(ctx, s, "")
+		w.must(err)
+		w.wantNothingStaged(s)
+		w.must(w.source(s).Verify(ctx))
+		if all, err := Read(ctx, s); len(all) != 1 || all[0].ID != p.ID || exports.Load() > 3 {
+			t.Fatalf("killed at change %d: %d exports, %+v, %v", n, exports.Load(), all, err)
+		}
+	}
+}
+
+func TestExportThatOutlivesItsRunIsDeleted(t *testing.T) {
+	t.Parallel()
+	w := worldAt(t, 50)
+	snapshot := "/block/v1/zones/fr-par-1/snapshots/" + w.point("data").Volumes[0].SnapshotID
+	w.call("POST", snapshot+"/export-to-object-storage", fmt.Sprintf(`{"bucket": %q, "key": %q}`, w.bucket.Name, store.StagedExports+"a.qcow2"))
+	s := w.session("fr-par", nil)
+	w.must(Sweep(t.Context(), s))
+	if bytes.Contains(w.call("GET", snapshot, ""), []byte("exporting")) {
+		t.Error("the file is still to come")
+	}
+	w.wantNothingStaged(s)
+}
+
+func TestKilledImportContinues(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	v := w.point("data").Volumes[0]
+	w.copy()
+	next := w.locked("fr-par")
+	for n := 1; ; n += min(3, stride()) {
+		ctx, s := w.mortal(n, nil)
+		s.Under(next.Held())
+		_, err := w.source(s).Import(ctx, v, "fr-par-2")
+		if ctx.Err() == nil {
+			w.must(err)
+			return
+		}
+		id := w.wantImport(w.source(next), v, "fr-par-2", "data", 2)
+		w.call("PATCH", "/block/v1/zones/fr-par-2/snapshots/"+id, `{"tags": []}`)
+	}
+}
+
+func TestDamagedCopyIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	p := w.point("data")
+	w.copy()
+	s := w.locked("fr-par")
+	copies := store.PointCopies{Store: w.replica}
+	part := w.source(s).Copy.Parts[0]
+	var good, other bytes.Buffer
+	w.must(copies.Download(t.Context(), p.ID, part, &good))
+	_, err := age.Decrypt(bytes.NewReader(good.Bytes()), w.key) // a recipient needs no bundle
+	w.must(err)
+	flipped := bytes.Clone(good.Bytes())
+	flipped[len(flipped)/2] ^= 1
+	sealed, err := s.Vault().EncryptSnapshot(w.bundle, &other)
+	w.must(err)
+	_, err = sealed.Write(make([]byte, part.Size))
+	w.must(errors.Join(err, sealed.Close()))
+	for i, content := range [][]byte{flipped, other.Bytes(), good.Bytes()[:good.Len()-1]} {
+		_, err := copies.Upload(t.Context(), p.ID, part.Name, func(to io.Writer) error { _, err := to.Write(content); return err })
+		w.must(errors.Join(err, copies.KeepPart(t.Context(), p.ID, part)))
+		if err := w.source(s).Verify(t.Context()); !errors.Is(err, ErrDamaged) || outcome.CodeOf(err) != outcome.Refused {
+			t.Errorf("damage %d: %v", i, err)
+		}
+		if _, err := w.source(s).Import(t.Context(), p.Volumes[0], "fr-par-2"); err == nil {
+			t.Errorf("damage %d was imported", i)
+		}
+		w.wantNothingStaged(s)
+	}
+	w.copy() // a listing shows the last damage
+	w.must(w.source(s).Verify(t.Context()))
+	w.must(w.replica.ClearSnapshots(t.Context()))
+	if err := w.source(s).Verify(t.Context()); !errors.Is(err, ErrDamaged) {
+		t.Errorf("without etcd: %v", err)
+	}
+}
+
+func ofDay(day int) store.Point {
+	return store.Point{ID: fmt.Sprint(day), Taken: time.Date(2026, 1, 1+day, 0, 0, 0, 0, time.UTC)}
+}
+
+func TestWhichCopiesGo(t *testing.T) {
+	// Each letter is a copy: whole, of etcd alone, damaged, unfinished, or from another origin. The last is new.
+	for kinds, want := range map[string][]string{"www": {"0"}, "wdw": nil, "dww": {"0"}, "weee": {"1"}, "wuw": {"1"}, "oww": nil} {
+		var all []Copy
+		for day, kind := range kinds {
+			c := Copy{Point: ofDay(day), Parts: []store.CopyPart{{}}}
+			switch kind {
+			case 'e':
+				c.Parts = nil
+			case 'd':
+				c.Damaged = "yes"
+			case 'u':
+				c.Unfinished = true
+			case 'o':
+				c.Origin = "other"
+			}
+			all = append(all, c)
+		}
+		if got := outdated(all, all[len(all)-1], 2); !slices.EqualFunc(got, want, func(c Copy, id string) bool { return c.ID == id }) {
+			t.Errorf("%s: %+v", kinds, got)
+		}
+	}
+}
+
+func TestDue(t *testing.T) {
+	const day = 24 * time.Hour
+	all := points.List{{Point: ofDay(1), State: points.Whole}, {Point: ofDay(2), State: points.Partial}}
+	copies := []Copy{{Point: ofDay(0)}, {Point: ofDay(1)}}
+	if !Due(all, nil, day) || !Due(all, copies[:1], day) || Due(all, copies[:1], 2*day) || Due(all, copies, day) || Due(nil, nil, day) {
+		t.Error("the schedule is not kept")
+	}
+	copies[1].Unfinished = true
+	if !Due(all, copies, 2*day) {
+		t.Error("an interrupted copy waits")
+	}
+}
+
+func TestUnimportable(t *testing.T) {
+	for size, named := range map[int64]bool{1e9 - 1: true, 1e9: false, 1e12: false, 1e12 + 1: true} {
+		if why := Unimportable(store.PointVolume{Size: size}); (why != "") != named {
+			t.Errorf("%d: %q", size, why)
+		}
+	}
+}
