@@ -190,6 +190,9 @@ newest snapshot that has it. Its claims get their data from a restore point.`,
 	cmd.Flags().StringVar(&o.ID, "snapshot", "", "ID of a snapshot, as etcd list shows it (default: the newest)")
 	cmd.Flags().StringVar(&o.Point, "point", "", "ID of a restore point, as backup list shows it, or latest")
 	completes(cmd, "point")
+	cmd.Flags().StringVar(&o.Rebuild, "rebuild", "",
+		"build a lost estate in the file's new place, from the replica; give the name of its old bucket")
+	completes(cmd, "rebuild")
 	cmd.Flags().StringVar(&o.At, "at", "",
 		"restore the newest snapshot of before this time, such as 2026-12-24T12:00 (UTC)")
 	cmd.Flags().StringVar(&o.File, "file", "", "restore a file that destroy or talosctl etcd snapshot wrote")

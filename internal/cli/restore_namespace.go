@@ -34,7 +34,10 @@ func (a *app) restoresNamespace(cmd *cobra.Command, o *restore.Options) *cobra.C
 		case flags.Changed("point") && o.Point == "":
 			return outcome.Refuse(what, "--point is empty",
 				advice.Sayf("give it an ID from `%s`", advice.Bastide("backup", "list", advice.Env)))
-		case !one && (o.Partial && o.Point == "" || onlyPrint || showSecrets):
+		case flags.Changed("rebuild") && (one || strings.Trim(o.Rebuild, "/") == ""):
+			return outcome.Refuse(what, "--rebuild is for the whole estate, and needs the name of its old bucket",
+				"give it that name, and leave out --namespace")
+		case !one && (o.Partial && o.Point+o.Rebuild == "" || onlyPrint || showSecrets):
 			return outcome.Refuse(what, "--print, --show-secrets and --partial are only for one namespace", "add --namespace")
 		case !one:
 			return whole(cmd, args)

@@ -29,6 +29,9 @@ func describeRestored(r restore.Restored) string {
 	for _, k := range p.Kept {
 		text += fmt.Sprintf("\nkept %s, for %s euros a month; to delete it: %s", k.What, k.Monthly.Euros(2), k.Delete)
 	}
+	for _, duty := range p.Duties {
+		text += "\nfor you to do: " + duty
+	}
 	return text
 }
 
@@ -43,7 +46,7 @@ func (a *app) restoresDatabase(cmd *cobra.Command, o *restore.Options) *cobra.Co
 			return other(cmd, args)
 		}
 		for _, flag := range []string{"snapshot", "at", "file", "no-digest", "from", "lost", "namespace", "partial",
-			"print", "show-secrets"} {
+			"print", "show-secrets", "rebuild"} {
 			if flags.Changed(flag) {
 				return outcome.Refuse("nothing was restored", "--"+flag+" does not go with --database",
 					"leave it out; --point chooses the data")

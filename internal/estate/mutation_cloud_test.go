@@ -76,6 +76,8 @@ var cloudMutations = []mutation{
 	{"store.replica.endpoint", "(removed)", ""},
 	{"store.replica.region", "(removed)", ""},
 	{"store.replica.region", "fr-par", ""},
+	{"scaleway.lostZones", "[fr-par-1]", "scaleway.lostZones[0]"},
+	{"scaleway.lostZones", "[nl-ams-1]", "scaleway.lostZones[0]"},
 	{"store.replica.region", "EU West", ""},
 	{"store.replica.region", "us-east-1", "-"},
 	{"store.replica.bucket", "(removed)", ""},

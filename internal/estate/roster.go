@@ -13,6 +13,7 @@ type Roster struct {
 	Placed    map[string]string // the zones of the nodes that exist
 	Types     map[string]string // their Instance types
 	Extras    []string          // the names of the nodes that the autoscaler added
+	Fenced    []netip.Addr      // of servers in lost zones, which the cluster shuts out
 	PlainDisk bool              // new nodes go on using a disk image that has only the file's kernel arguments
 	Door      netip.Addr        // the address that the gateway has or gets in the private network; see DoorAddress
 	Registry  string            // the host from which nodes pull installers; empty for the public Image Factory

@@ -77,6 +77,8 @@ type Scaleway struct {
 	Project string   `yaml:"project" estate:"required,example=11111111-1111-4111-8111-111111111111"` // project UUID
 	Region  string   `yaml:"region" estate:"required,example=fr-par"`                                // such as fr-par
 	Zones   []string `yaml:"zones" estate:"required,example=[fr-par-1]"`                             // the zone of the gateway and the load balancer, and of the nodes, such as fr-par-1
+	// LostZones are zones that you have given up. bastide does not read them, and replaces their nodes.
+	LostZones []string `yaml:"lostZones"`
 }
 
 // Secrets names who can decrypt the machine secrets bundle, and the secrets that files refer to.

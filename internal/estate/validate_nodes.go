@@ -42,6 +42,7 @@ func (s *source) validateControlPlane(e *Estate) {
 			fmt.Sprintf("write %d or %d", cp.Count-1, cp.Count+1))
 	}
 	s.validateNodeZones("controlPlane.zones", cp.Zones, e.Scaleway.Region)
+	s.validateLostZones(e)
 	s.validateType("controlPlane.type", cp.Type, RoleControlPlane)
 	s.validateDisks("controlPlane", cp.Disk, cp.Ephemeral)
 	s.validateLabels("controlPlane.labels", cp.Labels, false)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"bastide/internal/outcome"
@@ -32,14 +33,19 @@ func (c *Cloud) applyAddress(ctx context.Context, j job, want blueprint.Address)
 	if err != nil {
 		return plan.Observed{}, err
 	}
+	var lost []*ipam.IP // the step's bookings that stay with servers in lost zones
 	ip, err := api.Ensure(ctx, c.Caller, forFree,
 		claimed(c, j.step, stepTag(j.step), func(ctx context.Context, tags []string) ([]*ipam.IP, error) {
-			return c.listAddresses(ctx, &network, tags)
+			all, err := c.listAddresses(ctx, &network, tags)
+			lost = slices.DeleteFunc(slices.Clone(all), func(ip *ipam.IP) bool {
+				return len(c.estate.Scaleway.LostZones) == 0 || !c.ours(ip.Tags, j.step) || addressOf(ip) == want.Address
+			})
+			return slices.DeleteFunc(all, func(ip *ipam.IP) bool { return slices.Contains(lost, ip) }), err
 		}, func(v *ipam.IP) []string { return v.Tags }),
 		func(ctx context.Context) (*ipam.IP, error) {
 			address := net.IP(want.Address.AsSlice())
 			return c.ipam.BookIP(&ipam.BookIPRequest{Region: c.Region, ProjectID: c.Project, Source: &ipam.Source{PrivateNetworkID: &network},
-				Address: &address, Tags: c.tags(j.step)}, scw.WithContext(ctx))
+				Address: &address, Tags: append(c.tags(j.step), successorTags(c.estate, lost)...)}, scw.WithContext(ctx))
 		})
 	if err != nil {
 		return plan.Observed{}, c.taken(ctx, network, want.Address, err)

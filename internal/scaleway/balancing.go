@@ -181,6 +181,9 @@ func (c *Cloud) applyFrontend(ctx context.Context, j job, want blueprint.LBFront
 				InboundPort: int32(want.Port), BackendID: backend, TimeoutClient: &want.Idle}, scw.WithContext(ctx)))
 		})
 	}
+	if err == nil {
+		err = setFence(ctx, c, balancer, f.ID, want.Denied)
+	}
 	return j.done(f.ID, string(c.Zone), present, want), err
 }
 

@@ -42,6 +42,8 @@ type Cloud struct {
 	Answers func(context.Context, netip.AddrPort) bool
 	// WriteKey is needed to start a new server from encrypted disks. See unlock.
 	WriteKey KeyWriter
+	// Rebuilds allows an estate with the same name in another region, which this one replaces.
+	Rebuilds bool
 
 	client    *scw.Client // for fields that the SDK lacks
 	vpc       *vpc.API
@@ -62,6 +64,7 @@ type Cloud struct {
 	domains   *domain.API
 	objects   *objects.Storage // nil where nothing says where it is
 	learnt    func(secrets ...string)
+	skipped   []string         // see Skipping
 	extraTags []string         // see AddTags
 	assumed   map[string]Match // by ID; see Assuming
 }

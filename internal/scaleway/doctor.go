@@ -174,7 +174,7 @@ func inZones[T any](ctx context.Context, c *Cloud, read func(context.Context, sc
 }
 
 func (c *Cloud) balancerZones() []scw.Zone {
-	out := zonesWith(c.Region, c.balancers.Zones())
+	out := slices.DeleteFunc(zonesWith(c.Region, c.balancers.Zones()), c.leavesOut)
 	if !slices.Contains(out, c.Zone) {
 		out = append(out, c.Zone)
 	}

@@ -44,7 +44,11 @@ func (c *Cloud) findAll(ctx context.Context, zones []scw.Zone) (*found, error) {
 	if err := api.All(ctx,
 		func(ctx context.Context) error { return c.findOrphans(ctx, f) },
 		func(ctx context.Context) error { return c.findGuests(ctx, f) },
+		func(ctx context.Context) error { return f.findFences(ctx, c) },
 	); err != nil {
+		return nil, err
+	}
+	if err := f.setLostAside(c); err != nil {
 		return nil, err
 	}
 	return f, c.findGone(ctx, f)
@@ -58,7 +62,8 @@ func (c *Cloud) findSettled(ctx context.Context, zones []scw.Zone) (*found, erro
 	for begun := time.Now(); ; {
 		last := time.Since(begun) > c.Pace.Settle // asked before: a slow reading may have begun in the lag
 		f, err := c.find(ctx, zones)
-		if err != nil || last || !slices.ContainsFunc(f.unexplained(), func(ip *ipam.IP) bool { return c.marked(ip.Tags) }) {
+		inUse := func(ip *ipam.IP) bool { return c.marked(ip.Tags) && f.successorOf(ip) == nil }
+		if err != nil || last || !slices.ContainsFunc(f.unexplained(), inUse) {
 			return f, err
 		}
 		if err := api.Sleep(ctx, max(c.Pace.First, c.Pace.Settle/5)); err != nil {
@@ -168,7 +173,7 @@ func (c *Cloud) findElsewhere(ctx context.Context, f *found) error {
 		}
 	}
 	mark := []string{blueprint.TagEstate + c.estate.Name}
-	if len(f.vpcs) == 0 {
+	if len(f.vpcs) == 0 && !c.Rebuilds {
 		return ask(ctx, c, c.Region, c.vpc.Regions(), func(ctx context.Context, region scw.Region) (int, error) {
 			r, err := c.vpc.ListVPCs(&vpc.ListVPCsRequest{Region: region, ProjectID: &c.Project, Tags: mark}, scw.WithContext(ctx))
 			if err != nil {

@@ -275,6 +275,7 @@ func (r *reader) balancing(b *lb.LB, name string) {
 	}
 	for _, x := range frontends {
 		spec := blueprint.LBFrontend{LoadBalancer: r.refs.step(b.ID), Name: x.Name, Port: int(x.InboundPort), Idle: orZero(x.TimeoutClient)}
+		_, spec.Denied = fenceIn(r.f.acls[x.ID])
 		if x.Backend != nil {
 			spec.Backend = r.refs.step(x.Backend.ID)
 		}

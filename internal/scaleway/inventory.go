@@ -165,6 +165,8 @@ type found struct {
 	balancers     []*lb.LB
 	attachments   map[string][]*lb.PrivateNetwork
 	backends      map[string][]*lb.Backend
+	acls          map[string][]*lb.ACL // by frontend
+	lostAddresses []*ipam.IP           // see setLostAside
 	frontends     map[string][]*lb.Frontend
 	databases     []*postgresFound
 	namesakes     []*rdb.Instance              // databases without the mark, with the name of the estate's instance

@@ -42,6 +42,7 @@ func (f *foundServices) optional(what string, used bool, err error) error {
 
 // unread says which products the key may not read.
 func (r *reader) unread() {
+	r.inv.Warnings = append(r.inv.Warnings, lostZoneLines(r.estate)...)
 	for _, zone := range r.f.dark {
 		r.inv.Warnings = append(r.inv.Warnings, fmt.Sprintf("%s did not answer; bastide does not know whether an earlier file put nodes there", zone))
 	}

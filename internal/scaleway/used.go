@@ -29,6 +29,9 @@ func (c *Cloud) Deleted(ctx context.Context, inv *Inventory, kind blueprint.Kind
 		slices.ContainsFunc(inv.Items, func(it Item) bool { return it.CloudID == id }) {
 		return false, nil
 	}
+	if c.estate.Lost(string(zone)) {
+		return true, nil
+	}
 	var err error
 	with := scw.WithContext(ctx)
 	switch kind {

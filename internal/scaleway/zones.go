@@ -65,7 +65,7 @@ func (c *Cloud) Of(node string) *Cloud {
 func (c *Cloud) used() []scw.Zone {
 	zones := []scw.Zone{c.Zone}
 	for _, z := range c.estate.NodeZones() {
-		if zone := scw.Zone(z); !slices.Contains(zones, zone) && zone != "" {
+		if zone := scw.Zone(z); !slices.Contains(zones, zone) && zone != "" && !c.leavesOut(zone) {
 			zones = append(zones, zone)
 		}
 	}
@@ -77,7 +77,7 @@ func (c *Cloud) used() []scw.Zone {
 func (c *Cloud) all() []scw.Zone {
 	zones := c.used()
 	for _, z := range zonesWith(c.Region, c.instances.Zones()) {
-		if slices.Contains(zonesWith(c.Region, c.blocks.Zones()), z) && !slices.Contains(zones, z) {
+		if slices.Contains(zonesWith(c.Region, c.blocks.Zones()), z) && !slices.Contains(zones, z) && !c.leavesOut(z) {
 			zones = append(zones, z)
 		}
 	}

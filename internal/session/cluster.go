@@ -145,7 +145,7 @@ func (s *Session) Locate(ctx context.Context) (v *Survey, a config.Addresses, er
 	if _, err := s.Bundle(); err != nil {
 		return nil, a, err
 	}
-	if v, err = s.Resources(ctx, Request{}); err != nil {
+	if v, err = s.Resources(ctx, Request{AddressesOnly: true}); err != nil {
 		return nil, a, err
 	}
 	gateway := v.Inventory.GatewayIP()

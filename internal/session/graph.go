@@ -31,7 +31,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 		return nil, err
 	}
 	e := s.meant().With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
-		PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires})
+		PlainDisk: inv.PlainDisk(s.Estate.Talos), Expires: r.Expires, Fenced: inv.Fenced()})
 	e = e.Reading(s.Values.Value)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}

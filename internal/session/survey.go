@@ -53,6 +53,8 @@ type Request struct {
 	Upgrade    bool   // the graph also brings running nodes to the file's versions
 	Kubernetes string // the running version, in place of the file's; Survey sets it while an upgrade waits
 
+	AddressesOnly bool // nothing is planned, so a zone that does not answer may be left out
+
 	// Extra says whether the estate has a node of the autoscaler. By default it has those with a server.
 	Extra func(*scaleway.Inventory, estate.Node) bool
 	// Amend may change the graph and what was read of the cloud, before the nodes are asked.
@@ -278,11 +280,7 @@ func (s *Session) read(ctx context.Context, r Request) (*Survey, error) {
 		return nil, err
 	}
 	cloud = cmp.Or(r.Assumed, cloud)
-	read := cloud.Inventory
-	if r.Created {
-		read = cloud.WholeInventory
-	}
-	inv, err := read(ctx)
+	inv, err := s.inventory(ctx, cloud, r)
 	if err = s.afterReading(ctx, inv, err); err != nil {
 		return nil, err
 	}

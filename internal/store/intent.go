@@ -30,6 +30,7 @@ type PointRestore struct {
 	Stop    string `json:"stop,omitempty"`    // it changes each time that workers are stopped
 	Loaded  bool   `json:"loaded,omitempty"`  // the databases have the point's data
 	Partial bool   `json:"partial,omitempty"` // the user accepts a partial point
+	Rebuild string `json:"rebuild,omitempty"` // the lost estate's folder in the replica
 }
 
 // OfPoint says that a whole point is restored. Such an intent does not expire, because etcd alone would not fit the

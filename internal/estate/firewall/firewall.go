@@ -100,9 +100,9 @@ func ranges(e *estate.Estate, at map[string]netip.Addr) map[party][]netip.Prefix
 	}
 	voters := singleAddresses(at, func(node string) bool { return members[node] })
 	if !e.Public() {
-		inside := []netip.Prefix{e.Network.CIDR.Masked()}
+		inside := without(e.Network.CIDR.Masked(), e.Fenced)
 		return map[party][]netip.Prefix{
-			nodes: inside, controlPlane: voters, admins: inside, balancer: {inside[0], balancerChecks},
+			nodes: inside, controlPlane: voters, admins: inside, balancer: append(slices.Clip(inside), balancerChecks),
 			pods: {e.Network.Pods.Masked()},
 		}
 	}

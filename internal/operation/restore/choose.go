@@ -35,9 +35,9 @@ func (o Options) check(e *estate.Estate) error {
 		return outcome.Refuse("nothing was restored", "--snapshot, --at and --file each name a snapshot",
 			"choose one of them")
 	}
-	if o.Point != "" && (len(named) > 0 || o.From == secrets.FromReplica) {
-		return outcome.Refuse("nothing was restored", "a point has its own snapshot of etcd, in the estate's bucket",
-			"leave out --snapshot, --at, --file and --from")
+	if o.Point != "" && len(named) > 0 {
+		return outcome.Refuse("nothing was restored", "--point and --rebuild choose the snapshot of etcd themselves",
+			"leave out --snapshot, --at and --file")
 	}
 	if o.NoDigest && o.File == "" {
 		return outcome.Refuse("nothing was restored", "--no-digest is only for --file",
@@ -190,8 +190,12 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 		return false, nil
 	case have != "" && !r.named() && !strings.Contains(have, "@"): // the same, with another snapshot of the bucket
 		return true, r.useSnapshot(ctx, have)
-	case strings.HasSuffix(have, pointMark) && !r.named(): // the same, with a point
-		r.Point = strings.TrimSuffix(have, pointMark)
+	case strings.Contains(have, pointMark) && !r.named(): // the same, with a point
+		r.Point, _, _ = strings.Cut(have, pointMark)
+		if _, folder, copied := strings.Cut(have, copyMark); copied {
+			r.From = secrets.FromReplica
+			r.Rebuild = folder
+		}
 		r.Partial = true
 		return true, r.choose(ctx)
 	case !r.decided:
@@ -254,7 +258,7 @@ func (r *restore) noteIntent(ctx context.Context) error {
 	switch {
 	case r.rescue:
 	case r.Point != "":
-		i = store.Intent{Snapshot: r.Point, Point: r.point.progress}
+		i = store.Intent{Snapshot: r.Point, From: r.From, Point: r.point.progress}
 	case r.File != "":
 		i = store.Intent{File: r.source.path}
 	default:
@@ -303,7 +307,9 @@ func (r *restore) resume() string {
 	case !r.rescue && r.source != nil: // in a rescue, a named snapshot would win over newer data
 		command += " --snapshot " + shell.Word(r.source.ID)
 	}
-	if r.From == secrets.FromReplica {
+	if r.Rebuild != "" {
+		command += " --rebuild " + shell.Word(r.Rebuild)
+	} else if r.From == secrets.FromReplica {
 		command += " --from " + shell.Word(r.From)
 	}
 	command += shell.ListFlag("--lost", r.Lost)

@@ -28,7 +28,8 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if err != nil {
 		return none, err
 	}
-	r := namespace.Restore{Estate: e.Estate.Name, Volumes: blockStorage{v.Cloud, e.Warn}, Partial: o.Partial}
+	r := namespace.Restore{Estate: e.Estate.Name, Volumes: blockStorage{cloud: v.Cloud, warn: e.Warn},
+		Partial: o.Partial}
 	if r.API, err = v.Cluster.Kubernetes(); err != nil {
 		return none, err
 	}

@@ -21,8 +21,8 @@ import (
 // Stores are the volumes and databases of an estate, with the point that they go back to. Tests give a model.
 // Every change can be repeated.
 type Stores interface {
-	// Check refuses a point that cannot come back. run names the new volumes.
-	Check(ctx context.Context, run string) error
+	// Check refuses a point that cannot come back.
+	Check(context.Context, *operation.Survey, store.PointRestore) error
 	// Describe says for the question what happens to them.
 	Describe() []string
 	// Token returns a text that no earlier call returned.
@@ -35,12 +35,15 @@ type Stores interface {
 	// SwapVolumes creates the new volumes, and writes them into the data with which etcd starts.
 	SwapVolumes(ctx context.Context, v *operation.Survey, run string) error
 	// Load detaches the old volumes, and replaces the content of the databases.
-	Load(context.Context) error
+	Load(context.Context, *operation.Survey) error
 	Result(context.Context) *PointRestored
 }
 
 // pointMark follows the point's ID in the restored cluster's mark, which tells it from a restore of etcd alone.
 const pointMark = "@point"
+
+// copyMark follows that for a copy in the replica, and the lost estate's folder follows it in a rebuild.
+const copyMark = "/"
 
 // pointRestore has the phases that a point adds to a restore. Until the control plane is reset, they replace nothing,
 // and up can take the restore back. The databases change only after the reset, because pods may run there too.
@@ -61,10 +64,13 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if intent.OfPoint() && slices.Contains([]string{"", points.Latest, intent.Snapshot}, p.Point) {
+	same := (p.Point == points.Latest || p.Point == intent.Snapshot) && p.From == intent.From
+	if intent.OfPoint() && (p.Point == "" || same) {
 		p.User.Notice("an interrupted restore goes on with " + intent.String())
 		p.Point = intent.Snapshot
 		p.Partial = p.Partial || intent.Point.Partial
+		p.From = intent.From
+		p.Rebuild = intent.Point.Rebuild
 		p.intent = intent
 		p.progress = intent.Point
 	}
@@ -79,9 +85,13 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 		p.progress.Run = p.stores.Token()
 	}
 	p.progress.Partial = p.Partial
+	p.progress.Rebuild = p.Rebuild
 	p.unusable = nil
 	p.Point = d.ID
 	d.ID += pointMark
+	if p.From == secrets.FromReplica {
+		d.ID += copyMark + p.Rebuild
+	}
 	return true, p.use(d)
 }
 
@@ -100,7 +110,7 @@ func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*o
 	}
 	running := p.stores.RunningWorkers(v)
 	if !p.checked {
-		if err := cmp.Or(operation.RefuseFrozen(v.Estate, running...), p.stores.Check(ctx, p.progress.Run)); err != nil {
+		if err := cmp.Or(operation.RefuseFrozen(v.Estate, running...), p.stores.Check(ctx, v, p.progress)); err != nil {
 			return nil, err
 		}
 		p.checked = v.Locked
@@ -166,7 +176,7 @@ func (p *pointRestore) prepare(ctx context.Context, v *operation.Survey) (*opera
 }
 
 func (p *pointRestore) takeUndo(ctx context.Context, v *operation.Survey) error {
-	if p.progress.Loaded || p.stores.Undo(p.progress.Stop) != "" {
+	if p.progress.Loaded || p.Rebuild != "" || p.stores.Undo(p.progress.Stop) != "" {
 		return nil
 	}
 	m, err := p.readMembers(ctx, v)
@@ -209,7 +219,7 @@ func (p *pointRestore) load(ctx context.Context, v *operation.Survey) (*operatio
 		return nil, nil
 	}
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
-		if err := p.stores.Load(ctx); err != nil {
+		if err := p.stores.Load(ctx, v); err != nil {
 			return err
 		}
 		p.progress.Loaded = true

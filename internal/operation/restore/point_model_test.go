@@ -39,9 +39,9 @@ func (m *model) Together(work ...func() error) (err error) {
 	return err
 }
 
-func (m modelStores) Check(context.Context, string) error   { return nil }
-func (m modelStores) Describe() []string                    { return nil }
-func (m modelStores) Result(context.Context) *PointRestored { return nil }
+func (m modelStores) Check(context.Context, *operation.Survey, store.PointRestore) error { return nil }
+func (m modelStores) Describe() []string                                                 { return nil }
+func (m modelStores) Result(context.Context) *PointRestored                              { return nil }
 
 // Token differs from those that a volume or point has, which keeps the number of states finite.
 func (m modelStores) Token() string { return m.data.run + m.data.stop + "+" }
@@ -86,7 +86,7 @@ func (m modelStores) SwapVolumes(_ context.Context, _ *operation.Survey, run str
 	return nil
 }
 
-func (m modelStores) Load(context.Context) error {
+func (m modelStores) Load(context.Context, *operation.Survey) error {
 	if !m.data.workersOff || m.seen().Has(holders...) || m.data.undos == 0 {
 		m.data.fault = "the database is replaced while pods run, or without a copy"
 	}

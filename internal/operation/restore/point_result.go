@@ -10,11 +10,12 @@ import (
 
 // PointRestored is what came back with etcd.
 type PointRestored struct {
-	Volumes   int    `json:"volumes"`
-	Databases int    `json:"databases"`
-	WindowMS  int64  `json:"windowMs"`       // all data is of this time after the snapshot was taken
-	Undo      string `json:"undo,omitempty"` // the command that brings back the state before the restore
-	Kept      []Kept `json:"kept"`
+	Volumes   int      `json:"volumes"`
+	Databases int      `json:"databases"`
+	WindowMS  int64    `json:"windowMs"`       // all data is of this time after the snapshot was taken
+	Undo      string   `json:"undo,omitempty"` // the command that brings back the state before the restore
+	Kept      []Kept   `json:"kept"`
+	Duties    []string `json:"duties,omitempty"` // what a person still has to do
 }
 
 // Kept is data that the cluster no longer uses.

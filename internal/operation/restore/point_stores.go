@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/google/uuid"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/addons"
 	"bastide/internal/operation"
@@ -21,6 +22,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
 	"bastide/internal/ui"
 )
@@ -45,8 +47,8 @@ func (c cluster) OpenPoint(ctx context.Context, o Options) (Stores, *Data, error
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &pointStores{env: c.Env, volumes: blockStorage{cloud, c.Warn}, writers: scaleway.Writers{Cloud: cloud},
-		saves: !o.Unsaved}
+	s := &pointStores{env: c.Env, volumes: blockStorage{cloud: cloud, warn: c.Warn},
+		writers: scaleway.Writers{Cloud: cloud}, saves: !o.Unsaved}
 	if s.keys, err = backup.KeysOf(c.Session); err != nil {
 		return nil, nil, err
 	}
@@ -57,18 +59,21 @@ func (c cluster) OpenPoint(ctx context.Context, o Options) (Stores, *Data, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if s.point, err = all.Restorable(o.Point, o.Partial); err != nil {
+	var stores Stores = s
+	if o.From == secrets.FromReplica {
+		stores, err = openCopy(ctx, s, o)
+	} else if s.point, err = all.Restorable(o.Point, o.Partial); err == nil {
+		s.etcd, err = c.Download(ctx, secrets.FromStore, s.point.ID)
+	}
+	if err != nil {
 		return nil, nil, err
 	}
 	s.undo = all.UndoOf(s.point.ID)
-	if s.etcd, err = c.Download(ctx, secrets.FromStore, s.point.ID); err != nil {
-		return nil, nil, err
-	}
 	if s.staying, err = otherVolumes(s.etcd, s.keys, s.point.Point); err != nil {
 		s.etcd.close()
 		return nil, nil, err
 	}
-	return s, s.etcd, nil
+	return stores, s.etcd, nil
 }
 
 func (cluster) Together(work ...func() error) error {
@@ -92,7 +97,7 @@ func (s *pointStores) newVolumes(run string) (all []namespace.NewVolume) {
 	return all
 }
 
-func (s *pointStores) Check(ctx context.Context, run string) error {
+func (s *pointStores) Check(ctx context.Context, survey *operation.Survey, progress store.PointRestore) error {
 	defer activity.Begin(ctx, "checking the parts of the restore point")()
 	err := api.Together(ctx, len(s.point.Volumes), func(ctx context.Context, i int) error {
 		v := s.point.Volumes[i]
@@ -109,7 +114,9 @@ func (s *pointStores) Check(ctx context.Context, run string) error {
 	if err != nil {
 		return err
 	}
-	return s.volumes.Fit(ctx, s.newVolumes(run))
+	volumes := s.volumes
+	volumes.planned = plannedVolumes(survey.Planned)
+	return volumes.Fit(ctx, s.newVolumes(progress.Run))
 }
 
 func (s *pointStores) Describe() []string {
@@ -163,7 +170,16 @@ func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data, stop string) err
 
 func (s *pointStores) SwapVolumes(ctx context.Context, survey *operation.Survey, run string) error {
 	defer activity.Begin(ctx, "creating the volumes")()
-	wanted := s.newVolumes(run)
+	staying, err := stayingNodes(s.etcd, s.keys, survey.Inventory)
+	if err != nil {
+		return err
+	}
+	return s.swap(ctx, survey, s.newVolumes(run), relocation{staying: staying})
+}
+
+func (s *pointStores) swap(
+	ctx context.Context, survey *operation.Survey, wanted []namespace.NewVolume, move relocation,
+) error {
 	ids, err := api.Each(ctx, wanted, s.volumes.Create)
 	if err != nil {
 		return err
@@ -172,7 +188,8 @@ func (s *pointStores) SwapVolumes(ctx context.Context, survey *operation.Survey,
 	for i, v := range wanted {
 		changes.volumes[v.From.Volume] = volumeHandle{v.From.Zone, ids[i]}
 	}
-	return s.keys.Rewrite(s.etcd.file, changes.folders(), changes.edit)
+	return s.keys.Rewrite(s.etcd.file, append(changes.folders(), move.folders()...),
+		func(o runtime.Object) bool { return changes.edit(o) && move.edit(o) })
 }
 
 // oldVolumes are the IDs of the volumes that claims had at the time of the point, or before the restore.
@@ -185,11 +202,12 @@ func (s *pointStores) oldVolumes() (ids []string) {
 	return ids
 }
 
-func (s *pointStores) Load(ctx context.Context) error {
+func (s *pointStores) detach(ctx context.Context) error {
+	return s.writers.Detach(ctx, slices.Concat(s.oldVolumes(), s.staying))
+}
+
+func (s *pointStores) Load(ctx context.Context, _ *operation.Survey) error {
 	defer activity.Begin(ctx, "restoring the databases, and detaching the old volumes")()
-	return api.All(ctx,
-		func(ctx context.Context) error {
-			return s.writers.Detach(ctx, slices.Concat(s.oldVolumes(), s.staying))
-		},
+	return api.All(ctx, s.detach,
 		func(ctx context.Context) error { return s.keeper.Databases().Restore(ctx, s.point.Databases, s.undo) })
 }

@@ -107,6 +107,7 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 		text = append(text, r.point.stores.Describe()...)
 	}
 	switch newer := m.newest != nil && m.newest != next && m.newest.NewerThan(d.Data); {
+	case r.Rebuild != "": // there is nothing to save
 	case newer && r.Unsaved, s.Works() && r.Unsaved, r.Point != "" && r.Unsaved:
 		say("The present data is lost if it cannot be saved")
 	case r.Point != "":

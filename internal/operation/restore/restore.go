@@ -8,9 +8,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -26,6 +28,7 @@ import (
 type Options struct {
 	File, ID, At string   // each names a snapshot
 	Point        string   // names a snapshot whose volumes and databases come back too
+	Rebuild      string   // the folder of a lost estate in the replica, from which this one is built
 	From         string   // the store of snapshots
 	NoDigest     bool     // the file is a copy from a member's disk
 	Lost         []string // control plane nodes to go on without
@@ -73,7 +76,12 @@ type restore struct {
 
 // Run restores the cluster, and checks the running nodes.
 func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, error) {
-	if err := cmp.Or(o.check(e.Estate), secrets.EnsureBundle(ctx, e.Session)); err != nil {
+	if o.Rebuild != "" {
+		o.Rebuild = strings.TrimSuffix(o.Rebuild, "/")
+		o.Point = cmp.Or(o.Point, points.Latest)
+		o.From = secrets.FromReplica
+	}
+	if err := cmp.Or(o.check(e.Estate), ensureBundle(ctx, e, o)); err != nil {
 		return operation.Result{}, err
 	}
 	c, err := operation.NewConverger(e, "restore")

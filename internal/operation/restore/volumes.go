@@ -2,9 +2,12 @@ package restore
 
 import (
 	"context"
+	"slices"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
@@ -14,6 +17,17 @@ import (
 type blockStorage struct {
 	cloud *scaleway.Cloud
 	warn  func([]string)
+
+	planned []preflight.Storage // the disks of new nodes, which need the same quota
+}
+
+func plannedVolumes(p plan.Plan) (all []preflight.Storage) {
+	for _, a := range p.Having(plan.Create) {
+		if v, is := a.Step.Spec.(blueprint.Volume); is {
+			all = append(all, preflight.Storage{Zone: v.Zone, Size: v.Size, Volumes: 1})
+		}
+	}
+	return all
 }
 
 func (b blockStorage) volume(v namespace.NewVolume) scaleway.RestoredVolume {
@@ -30,7 +44,7 @@ func (b blockStorage) Create(ctx context.Context, v namespace.NewVolume) (string
 }
 
 func (b blockStorage) Fit(ctx context.Context, all []namespace.NewVolume) error {
-	var wanted []preflight.Storage
+	wanted := slices.Clone(b.planned)
 	for _, v := range all {
 		exists, err := b.volume(v).Exists(ctx)
 		if err != nil {

@@ -134,6 +134,30 @@ func EnsureBundle(ctx context.Context, s *session.Session) error {
 	return err
 }
 
+// EnsureFromReplica is EnsureBundle without the estate's bucket. It refuses a bundle that a newer one has replaced.
+func EnsureFromReplica(ctx context.Context, s *session.Session) error {
+	if there, err := s.Vault().Exists(); err != nil {
+		return err
+	} else if !there {
+		_, err = Restore(ctx, s, FromReplica, false)
+		return err
+	}
+	sealed, err := s.Vault().Sealed()
+	if err != nil {
+		return err
+	}
+	replica, err := s.Replica()
+	if err != nil {
+		return err
+	}
+	copies, err := replica.List(ctx)
+	if standing, _ := store.Stand(copies, sealed); err == nil && standing == store.Behind {
+		return outcome.Refuse(s.Vault().Path+" is older than its newest copy", replica.Title+" has a newer one",
+			vault.Pull+"; if git lacks the newer one, move yours away, and run the command again")
+	}
+	return err
+}
+
 // Import takes the secrets of an existing cluster from a file of talosctl, or with "-" from in.
 func Import(s *session.Session, name string, in io.Reader) (*vault.Bundle, error) {
 	if name == "-" {

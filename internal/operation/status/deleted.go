@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bastide/internal/addons"
+	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan/blueprint"
@@ -45,7 +46,11 @@ func Deleted(ctx context.Context, v *session.Survey, uses []addons.Use) (out []p
 			}
 			out = append(out, deletedBalancer(u, id, reserved, v.Inventory.Lookalikes).Problem)
 		case blueprint.KindClusterVolume:
-			out = append(out, deletedVolume(u, id).Problem)
+			found := deletedVolume(u, id).Problem
+			if v.Estate.Lost(zone) {
+				found = inLostZone(v.Estate, found, zone)
+			}
+			out = append(out, found)
 		default:
 			subject := "the VolumeSnapshotContent " + u.Name
 			out = append(out,
@@ -113,4 +118,15 @@ func deletedVolume(u addons.Use, id string) *finding {
 		u.Claim, id, u.Name)
 	return p.run(advice.Kubectl("delete", "persistentvolumeclaim", "--namespace", u.Namespace, u.Claim, "--wait=false"),
 		"deletes the claim once its pods are deleted; then create it again, empty or from a backup")
+}
+
+// inLostZone corrects the problem of a volume that may still exist. Deleting its claim would delete it later.
+func inLostZone(e *estate.Estate, p problem.Problem, zone string) problem.Problem {
+	p.What = p.Subject + " has its data in the lost zone " + zone
+	p.Advice = advice.Say("keep the claim until the zone returns, because the file has no backup.copies")
+	if e.Backup != nil && e.Backup.Copies != nil {
+		p.Advice = advice.Sayf("wait for the zone, or take all data back to the newest copy with `%s`",
+			advice.Bastide("restore", advice.Env, "--point", "latest", "--from", "replica"))
+	}
+	return p
 }

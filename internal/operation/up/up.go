@@ -57,6 +57,7 @@ type up struct {
 	session    *session.Session // nil if the run leaves the guards of the bucket alone, and revokes nothing first
 	guards     guard.Changes
 	revocation revocation
+	clearing   bool // the run deletes the old nodes of lost zones
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -89,7 +90,7 @@ func (u *up) run(ctx context.Context) error {
 	}
 	u.revocation = revocation{converger: c, session: u.session}
 	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
-		c.RepairAccess, c.StartMachines, u.converge)
+		c.RepairAccess, c.StartMachines, u.clearLostZones, u.converge)
 	if err != nil {
 		u.revocation.warn()
 	}
@@ -146,6 +147,7 @@ func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Prop
 		p.Question = "Record in the estate's bucket whose keys have left?"
 		p.OtherWork = true
 	}
+	p.More = p.More || u.clearing && !p.Plan.Empty() // their addresses go after the firewalls have changed
 	u.endRestore(ctx, v, p)
 	if u.guards.Due() {
 		if p.Plan.Empty() {

@@ -203,7 +203,8 @@ func (b *builder) loadBalancer() {
 				Timeouts:   TimeoutsText(IdleTimeout, DialTimeout, IdleTimeout),
 				Check:      CheckText(Protocol, port, CheckDelay, CheckTimeout, CheckRetries)}})
 		return b.g.add(Step{Kind: KindLBFrontend, Name: name, Needs: []string{backend},
-			Spec: LBFrontend{LoadBalancer: lb, Backend: backend, Name: name, Port: port, Idle: IdleTimeout}})
+			Spec: LBFrontend{LoadBalancer: lb, Backend: backend, Name: name, Port: port, Idle: IdleTimeout,
+				Denied: b.e.Fenced}})
 	}
 	b.api = []string{lead(b.name("api"), APIPort)}
 	// Without trustd, a worker's Talos API stays closed until its kubelet has joined, so nobody

@@ -144,7 +144,7 @@ func (s LBBackend) Attributes() []Attribute {
 func (s LBFrontend) Attributes() []Attribute {
 	return []Attribute{
 		fixed("load balancer", s.LoadBalancer), routine("name", s.Name), inPlace("backend", s.Backend), inPlace("port", fmt.Sprint(s.Port)),
-		routine("idle timeout", s.Idle.String()),
+		routine("idle timeout", s.Idle.String()), routine("denied", strings.Trim(fmt.Sprint(s.Denied), "[]")),
 	}
 }
 

@@ -158,6 +158,7 @@ type LBFrontend struct {
 	Name                  string
 	Port                  int
 	Idle                  time.Duration // until a silent client is disconnected
+	Denied                []netip.Addr  // nodes of lost zones
 }
 
 // Machine is a node's Talos machine configuration.

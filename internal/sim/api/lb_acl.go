@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"net/netip"
 	"slices"
 	"sort"
 	"strings"
@@ -177,4 +178,15 @@ func deleteLBACL(c *call) (any, error) {
 	remove(c.world, c.LBACLs, a.ID)
 	c.applyLBID(c.Frontends.Items[a.Frontend].LB)
 	return nil, nil
+}
+
+// denied are the ranges of a frontend's first rules, as far as they deny.
+func (w *world) denied(f *frontend) (ranges []netip.Prefix) {
+	for _, a := range w.aclsOf(f.ID) {
+		if a.Action["type"] != "deny" || a.Match["invert"] == true {
+			break
+		}
+		ranges = append(ranges, a.ranges()...)
+	}
+	return ranges
 }

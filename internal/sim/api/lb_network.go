@@ -151,6 +151,7 @@ func (w *world) applyLB(l *lb) {
 		if b, ok := w.Backends.get(f.Backend); ok && f.LB == l.ID {
 			hf := hardware.Frontend{Port: f.Port, Backend: b.hardware()}
 			hf.AllowOnly, hf.Allow = w.allowed(f)
+			hf.Deny = w.denied(f)
 			h.Frontends = append(h.Frontends, hf)
 		}
 	}

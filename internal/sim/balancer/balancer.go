@@ -102,6 +102,9 @@ func (s *Set) Apply(conf hardware.Balancer) {
 		s.all[conf.ID] = b
 	}
 	s.attach(b.conf.Attachments, conf.Attachments)
+	for _, a := range conf.Attachments {
+		s.fabric.Guard(a.NetworkID, a.Address, guard(conf.Frontends))
+	}
 	b.conf = conf
 	wanted := places(conf)
 	for at, f := range b.frontends {

@@ -117,6 +117,9 @@ func (f *frontend) pass(c net.Conn, conf hardware.Frontend, p *pool) {
 
 // admitted checks a client's apparent address.
 func admitted(conf hardware.Frontend, from netip.Addr) bool {
+	if denied(conf, from) {
+		return false
+	}
 	if !conf.AllowOnly {
 		return true
 	}
@@ -124,4 +127,15 @@ func admitted(conf hardware.Frontend, from netip.Addr) bool {
 		return len(conf.Allow) > 0 && conf.Allow[0].IsValid()
 	}
 	return slices.ContainsFunc(conf.Allow, func(p netip.Prefix) bool { return p.Contains(from) })
+}
+
+func denied(conf hardware.Frontend, from netip.Addr) bool {
+	return slices.ContainsFunc(conf.Deny, func(p netip.Prefix) bool { return p.Contains(from) })
+}
+
+// guard applies the denials to simulated clients in a private network, whose addresses only the fabric knows.
+func guard(frontends []hardware.Frontend) fabric.Filter {
+	return func(from netip.Addr, port int) bool {
+		return !slices.ContainsFunc(frontends, func(f hardware.Frontend) bool { return f.Port == port && denied(f, from) })
+	}
 }

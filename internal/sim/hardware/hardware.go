@@ -173,6 +173,7 @@ type Frontend struct {
 	// Allow lists the only ranges that may connect if AllowOnly is set.
 	AllowOnly bool
 	Allow     []netip.Prefix
+	Deny      []netip.Prefix // of the rules before the first that allows
 }
 
 // Backend is a pool of TCP servers with a health check.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -51,8 +52,12 @@ func (k Keys) edited(value []byte, edit Edit) ([]byte, error) {
 	if err != nil {
 		return nil, errors.New("this bastide cannot decrypt or decode it")
 	}
+	before := o.DeepCopyObject()
 	if !edit(o) {
 		return nil, nil
+	}
+	if reflect.DeepEqual(before, o) { // it keeps the fields that are newer than bastide
+		return value, nil
 	}
 	var out bytes.Buffer
 	if err := protobuf.NewSerializer(scheme.Scheme, scheme.Scheme).Encode(o, &out); err != nil {

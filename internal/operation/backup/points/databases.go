@@ -96,6 +96,13 @@ func (d Databases) Emptied(ctx context.Context, name string, undo Point) (bool, 
 // Restore replaces the content of databases. The file's users get the file's rights, and other users those that they
 // had in the undo point.
 func (d Databases) Restore(ctx context.Context, all []store.PointDatabase, undo Point) error {
+	return d.RestoreWith(ctx, all, undo, func(ctx context.Context, r scaleway.DatabaseRestore) error { return r.Run(ctx) })
+}
+
+// RestoreWith is Restore with another source than Scaleway's backups.
+func (d Databases) RestoreWith(
+	ctx context.Context, all []store.PointDatabase, undo Point, load func(context.Context, scaleway.DatabaseRestore) error,
+) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -110,7 +117,7 @@ func (d Databases) Restore(ctx context.Context, all []store.PointDatabase, undo 
 	for _, db := range all {
 		r := scaleway.DatabaseRestore{Cloud: d.backups.Cloud, On: on, Name: db.Name, BackupID: db.BackupID,
 			Privileges: d.privileges(db.Name, on.Databases[db.Name], undo.Database(db.Name).Privileges)}
-		if err := r.Run(ctx); err != nil {
+		if err := load(ctx, r); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,183 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/offsite"
+	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/activity"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/store"
+)
+
+// copyStores are Stores that come from a point's copy in the replica, so they can be in other zones.
+type copyStores struct {
+	*pointStores
+	source   offsite.Source
+	lost     string // in a rebuild, the folder of the lost estate
+	partial  bool
+	verified bool
+	duties   []string
+}
+
+// newVolumes stay in their zone if that still has workers. Those that shared another zone share one again.
+func (c *copyStores) newVolumes(e *estate.Estate, run string) []namespace.NewVolume {
+	zones := volumeZones(e)
+	all := c.pointStores.newVolumes(run)
+	var gone []string
+	for i, v := range all {
+		if slices.Contains(zones, v.From.Zone) {
+			continue
+		}
+		if !slices.Contains(gone, v.From.Zone) {
+			gone = append(gone, v.From.Zone)
+		}
+		all[i].From.Zone = zones[slices.Index(gone, v.From.Zone)%len(zones)]
+	}
+	return all
+}
+
+// volumeZones are the zones in which a pod can use a volume.
+func volumeZones(e *estate.Estate) (zones []string) {
+	for _, n := range e.Nodes() {
+		if n.Role == estate.RoleWorker && n.Metal == nil {
+			zones = append(zones, n.Zone)
+		}
+	}
+	if len(zones) == 0 {
+		return []string{e.Home()}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(zones)))
+}
+
+func (c *copyStores) Check(ctx context.Context, v *operation.Survey, progress store.PointRestore) error {
+	occupied := slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
+		return slices.Contains(blueprint.Servers, it.Kind) || it.Kind == blueprint.KindPostgres
+	})
+	if c.lost != "" && progress.Stop == "" && occupied {
+		return outcome.Refuse("nothing was rebuilt", "this region and project have servers or a database of "+v.Estate.Name,
+			"a rebuild needs an empty place: write another scaleway.region or scaleway.project into the file")
+	}
+	for _, volume := range c.point.Volumes {
+		if why := offsite.Unimportable(volume); why != "" {
+			return outcome.Refuse("nothing was restored", why, "add --partial to go on without that volume")
+		}
+	}
+	if err := c.keeper.Databases().Check(ctx, c.point.Databases, c.saves && c.lost == ""); err != nil {
+		return err
+	}
+	volumes := c.volumes
+	volumes.planned = plannedVolumes(v.Planned)
+	if err := volumes.Fit(ctx, c.newVolumes(v.Estate, progress.Run)); err != nil || c.verified || progress.Stop != "" {
+		return err
+	}
+	defer activity.Begin(ctx, "reading the whole copy in the replica")()
+	if err := c.source.Verify(ctx); err != nil {
+		return err
+	}
+	c.verified = true
+	return dumpLoader{c.source, v}.check(ctx, c.point.Databases)
+}
+
+func (c *copyStores) Describe() []string {
+	if c.lost == "" {
+		return append(c.pointStores.Describe(), "The data comes from the replica, and all pods are scheduled again")
+	}
+	lines := []string{"This builds the estate here, from the folder " + c.lost + " of the replica, which stays as it is",
+		"If the old cluster can still run, stop it and its maintain first: both would serve and write"}
+	return append(lines, c.lacking()...)
+}
+
+// lacking names the data that a rebuilt estate does not have.
+func (c *copyStores) lacking() (lines []string) {
+	if len(c.staying) > 0 {
+		lines = append(lines, "the copy lacks the volumes "+strings.Join(c.staying, ", ")+
+			", so their pods cannot start until you delete their claims")
+	}
+	services := c.env.Estate.Services
+	if p := services.Postgres; p != nil {
+		for _, name := range p.Databases {
+			if c.point.Database(name).Name == "" {
+				lines = append(lines, "the copy lacks the database "+name+", so it begins empty")
+			}
+		}
+	}
+	if len(services.Buckets)+len(services.Secrets) > 0 || services.Registry != nil {
+		lines = append(lines, "the buckets, registry and secrets of services begin empty, so fill them again")
+	}
+	return lines
+}
+
+func (c *copyStores) SwapVolumes(ctx context.Context, v *operation.Survey, run string) error {
+	defer activity.Begin(ctx, "importing the volumes")()
+	wanted := c.newVolumes(v.Estate, run)
+	for i := range wanted { // one after the other, because they share this machine's line
+		exists, err := c.volumes.volume(wanted[i]).Exists(ctx)
+		if err == nil && !exists {
+			wanted[i].From.SnapshotID, err = c.source.Import(ctx, c.point.Volumes[i], wanted[i].From.Zone)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := c.swap(ctx, v, wanted, relocation{newEstate: c.lost != ""}); err != nil {
+		return err
+	}
+	if err := c.deleteImported(ctx); err != nil {
+		c.env.Notice("the imported snapshots stay: " + err.Error())
+	}
+	return nil
+}
+
+// deleteImported spares the point's own snapshots.
+func (c *copyStores) deleteImported(ctx context.Context) error {
+	snapshots := scaleway.PointSnapshots{Cloud: c.volumes.cloud}
+	all, err := snapshots.List(ctx)
+	if err != nil {
+		return err
+	}
+	return snapshots.Delete(ctx, slices.DeleteFunc(all, func(it scaleway.Item) bool {
+		own := func(v store.PointVolume) bool { return v.SnapshotID == it.CloudID }
+		return !it.Point().Equal(c.point.Taken) || slices.ContainsFunc(c.point.Volumes, own)
+	}))
+}
+
+func (c *copyStores) Load(ctx context.Context, v *operation.Survey) error {
+	defer activity.Begin(ctx, "loading the databases")()
+	load := func(ctx context.Context, r scaleway.DatabaseRestore) error {
+		err := dumpLoader{c.source, v}.load(ctx, r)
+		if err == nil || !c.partial || ctx.Err() != nil {
+			return err
+		}
+		c.env.Notice(err.Error())
+		c.duties = append(c.duties, "the database "+r.Name+" could not be loaded, and is empty")
+		return r.Grant(ctx)
+	}
+	return api.All(ctx, c.detach, func(ctx context.Context) error {
+		return c.keeper.Databases().RestoreWith(ctx, c.point.Databases, c.undo, load)
+	})
+}
+
+func (c *copyStores) Result(ctx context.Context) *PointRestored {
+	r := c.pointStores.Result(ctx)
+	r.Duties = c.duties
+	if c.lost == "" {
+		return r
+	}
+	r.Duties = slices.Concat(r.Duties, c.lacking(), []string{
+		"stop the old estate's maintain now, and commit the changed files, so that CI works on this estate",
+		"when the old place answers again, power its servers off at once; then destroy that estate with a copy of " +
+			"its old file, which must have no dns, edge or store.replica, and delete its API keys",
+		advice.Sayf("the public addresses are new: give those of `%s` to partners, and to DNS that bastide does not "+
+			"manage", advice.Bastide("output", advice.Env)).Text,
+		"the folder " + c.lost + " stays in the replica; delete it when this estate has copies of its own"})
+	return r
+}

@@ -1,0 +1,65 @@
+package restore
+
+import (
+	"path"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	storage "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"bastide/internal/scaleway"
+	"bastide/internal/talos/snapshot"
+)
+
+// balancerAnnotation begins the annotations of Scaleway's cloud controller.
+const balancerAnnotation = "service.beta.kubernetes.io/scw-loadbalancer-"
+
+// relocation removes from a snapshot what ties it to servers and zones that are gone. Kubelets register those nodes
+// again, and their pods are scheduled anew, so they follow their volumes.
+type relocation struct {
+	staying   map[string]bool // nodes that still have their servers
+	newEstate bool            // the load balancers of Services are lost too
+}
+
+func (relocation) folders() []string {
+	return []string{"minions", "csinodes", "pods", "services/specs"}
+}
+
+func (r relocation) edit(object runtime.Object) (keep bool) {
+	switch o := object.(type) {
+	case *core.Node:
+		return r.staying[o.Name]
+	case *storage.CSINode:
+		return r.staying[o.Name]
+	case *core.Pod:
+		if o.Status.Phase == core.PodSucceeded || o.Status.Phase == core.PodFailed || r.staying[o.Spec.NodeName] {
+			return true
+		}
+		o.Spec.NodeName = ""
+		o.Status = core.PodStatus{Phase: core.PodPending, QOSClass: o.Status.QOSClass}
+		return metav1.GetControllerOf(o) == nil && o.DeletionTimestamp == nil
+	case *core.Service:
+		if r.newEstate && o.Spec.Type == core.ServiceTypeLoadBalancer {
+			for _, name := range []string{"id", "zone", "ip-ids", "pn-ids"} {
+				delete(o.Annotations, balancerAnnotation+name)
+			}
+			o.Status = core.ServiceStatus{}
+		}
+	}
+	return true
+}
+
+// stayingNodes are the nodes of a snapshot, without those whose provider ID names an Instance that is gone.
+func stayingNodes(etcd *Data, keys snapshot.Keys, inv *scaleway.Inventory) (map[string]bool, error) {
+	nodes, _, err := snapshot.Objects(etcd.file, keys, func(key string) bool { return strings.HasPrefix(key, "minions/") })
+	staying := map[string]bool{}
+	for _, n := range nodes {
+		id, _, _ := unstructured.NestedString(n.Object, "spec", "providerID")
+		server, _ := inv.Node(n.GetName())
+		staying[n.GetName()] = !strings.HasPrefix(id, "scaleway://instance/") || path.Base(id) == server
+	}
+	return staying, err
+}

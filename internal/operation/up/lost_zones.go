@@ -1,0 +1,44 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"bastide/internal/operation"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
+)
+
+// clearLostZones deletes the old nodes of lost zones that answer again. It waits until their successors work. No plan
+// shows this before, so an approved run leaves it out.
+func (u *up) clearLostZones(ctx context.Context, v *operation.Survey) (*operation.Proposal, error) {
+	zones := strings.Join(v.Estate.Scaleway.LostZones, ", ")
+	if zones == "" || u.session == nil || u.Approved != "" || !v.Planned.Empty() || v.Locked && !u.clearing {
+		return nil, nil
+	}
+	lost := scaleway.LostZones{Cloud: v.Cloud, Inventory: v.Inventory}
+	remains, err := lost.Remains(ctx)
+	if err != nil {
+		u.User.Notice(zones + " still does not answer")
+		return nil, ctx.Err()
+	}
+	if len(remains) == 0 {
+		if len(v.Estate.Fenced) == 0 {
+			u.User.Notice(zones + " answers again, and has no old nodes; take it out of scaleway.lostZones")
+		}
+		return nil, nil
+	}
+	u.clearing = true
+	p := plan.Plan{Estate: v.Estate.Name}
+	for _, it := range remains {
+		name := it.Name + "_" + cmp.Or(it.Zone, "old")
+		p.Actions = append(p.Actions, plan.Action{Op: plan.Delete, Disruption: plan.None, Reason: "its zone was lost",
+			Step: blueprint.Step{ID: blueprint.ID(it.Kind, name), Kind: it.Kind, Name: name, Spec: it.Spec}})
+	}
+	return &operation.Proposal{Title: "delete the old nodes in " + zones, Plan: p, More: true, Covers: true,
+		Question: "Delete the old nodes in " + zones + "? All data on their own disks is lost for good.",
+		Show:     func() { u.User.ShowPlan(v.Estate, p, nil) },
+		Apply:    func(ctx context.Context, _ operation.Report) error { return lost.Remove(ctx, remains) }}, nil
+}
