@@ -234,6 +234,11 @@ judge: build nodes ## ask real and simulated nodes the same questions, and say h
 life: tools nodes ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate
 	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public)OnRealNodes$$' ./stories
 
+disks: ## real Talos boots from encrypted disks under qemu; RUN=TestRealDisks/reboot chooses a scenario
+	@tools/needs.sh disks
+	@rm -rf bin/consoles && mkdir -p bin/consoles
+	BASTIDE_TEST_CONSOLES="$(BIN)/consoles" $(SOAK) -run '$(or $(RUN),^TestRealDisks)' ./internal/talos
+
 getting-started: tools ## rehearse what init writes, and run every command of docs/getting-started.md
 	$(SOAK) -run 'TestScenes/^(getting-started|download-upgrade)$$' ./stories
 

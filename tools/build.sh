@@ -13,6 +13,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 programs=(kube-apiserver kubectl kubelet kube-controller-manager kube-scheduler kube-proxy scw talosctl machined machined-1.14 installer installer-1.14 etcd coredns pebble
+	talos-init talos-init-1.14
 	cilium-agent cilium-operator-generic cilium-dbg cilium-cni cilium-health-responder cilium-sysctlfix
 	runsc containerd-shim-runsc-v1 golangci-lint actionlint cyclonedx-gomod)
 flags=(-mod=readonly -trimpath -buildvcs=false)
@@ -60,6 +61,11 @@ recipe() {
 		module=${1/installer/machined} package=github.com/siderolabs/talos/cmd/installer
 		tags=tcell_minimal,grpcnotrace # as machined, whose packages it shares
 		cost='about 2 minutes (after machined: half a minute)'
+		;;
+	talos-init | talos-init-1.14)
+		module=${1/talos-init/machined} package=github.com/siderolabs/talos/internal/app/init
+		tags=tcell_minimal,grpcnotrace
+		cost='some seconds after machined'
 		;;
 	etcd)
 		module=etcd package=go.etcd.io/etcd/server/v3
@@ -116,6 +122,7 @@ purpose() {
 	kube-apiserver | kube-controller-manager | kube-scheduler) echo 'which simulated control plane nodes run' ;;
 	kubectl | scw | talosctl) echo 'which tests use as a client of the simulated region' ;;
 	installer*) echo 'which judges machine configurations in tests' ;;
+	talos-init*) echo 'which starts Talos in a virtual machine' ;;
 	pebble) echo "which stands in for Let's Encrypt in tests" ;;
 	golangci-lint) echo 'which checks the Go code' ;;
 	actionlint) echo "which checks GitHub's workflows" ;;
@@ -124,14 +131,15 @@ purpose() {
 	esac
 }
 
-# tame SCRATCH has go build a copy of Talos with two changes. An overlay would do, but go refuses
+# tame SCRATCH has go build a copy of Talos with three changes. An overlay would do, but go refuses
 # one on its own module cache.
 # - No service gets a negative oom_score_adj: that takes CAP_SYS_RESOURCE, which containers and
 #   CI machines do not have, and without it no service starts.
 # - The certificate authorities that Talos trusts come from a file, and not from the program: the
 #   simulated region has an internet of its own.
+# - An encrypted volume gets 30 times as long to open: an emulated processor can miss Talos's 20 seconds.
 tame() {
-	local talos=github.com/siderolabs/talos machined=internal/app/machined/pkg
+	local talos=github.com/siderolabs/talos machined=internal/app/machined/pkg file
 	local runner=$machined/system/runner/runner.go roots=$machined/controllers/secrets/trusted_roots.go
 	go mod download "$talos"
 	cp -r "$(go list -m -f '{{.Dir}}' "$talos")" "$1/talos"
@@ -140,6 +148,10 @@ tame() {
 	sed -i -e '/^\/\/go:embed/d' -e 's/^import (/import (\n\t"os"/' -e '/_ "embed"/d' \
 		-e 's#^var defaultCACertificates .*#var defaultCACertificates, _ = os.ReadFile("/usr/etc/ca-certificates")#' "$1/talos/$roots"
 	grep -q 'max(score, 0)' "$1/talos/$runner" && grep -q 'os.ReadFile' "$1/talos/$roots"
+	for file in internal/pkg/encryption/encryption.go "$machined/controllers/block/internal/volumes/encrypt.go"; do
+		sed -i -E 's/^const (keyHandler|encryption)Timeout = /&30 * /' "$1/talos/$file"
+		grep -q 'Timeout = 30 ' "$1/talos/$file"
+	done
 	cp go.mod go.sum "$1"
 	go mod edit -replace "$talos=$1/talos" "$1/go.mod"
 	flags+=("-modfile=$1/go.mod")

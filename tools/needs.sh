@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that this machine has what a target of make needs, before that target starts.
 #
-#   tools/needs.sh build|rehearse|test|soak|cilium
+#   tools/needs.sh build|rehearse|test|soak|cilium|disks
 #   tools/needs.sh history COMMIT
 #   tools/needs.sh fingerprint TOOL…   prints a digest that changes with what make test uses outside the checkout
 #
@@ -26,6 +26,11 @@ need_linux() {
 	[[ $(uname) == Linux ]] || fail "The simulated region needs Linux. Use a container or a virtual machine: see docs/install.md."
 }
 
+need_guest_host() {
+	[[ $(uname -m) == x86_64 ]] && has apt-get || fail "The guest is built from Debian's packages for x86_64. Use such a machine with apt."
+	[[ $(id -u) == 0 && -c /dev/net/tun ]] || fail "The guest's network needs root and /dev/net/tun. Run this as root on a machine that has that device."
+}
+
 need_commit() {
 	git cat-file -e "$1^{commit}" 2>/dev/null ||
 		fail "This checkout lacks commit $1, and the linter needs it to tell new code from old. Run \`git fetch --unshallow\`, or clone the repository."
@@ -34,6 +39,8 @@ need_commit() {
 has() {
 	case $1 in
 	gcc) echo '#include <stdlib.h>' | gcc -E - >/dev/null 2>&1 ;;
+	OVMF) [[ -f /usr/share/OVMF/OVMF_CODE_4M.fd ]] ;;
+	debian-archive-keyring) [[ -f /usr/share/keyrings/$1.gpg ]] ;;
 	initdb) command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
 	*) PATH=$PATH:/usr/sbin:/sbin command -v "$1" >/dev/null ;;
 	esac
@@ -68,6 +75,8 @@ need_programs() {
 base=(flock=util-linux sha256sum=coreutils)
 cluster=(gcc=gcc,libc6-dev busybox=busybox-static git=git ssh=openssh-client curl=curl zstd=zstd xz=xz-utils blkid=util-linux qemu-img=qemu-utils initdb=postgresql python3=python3)
 soak=(ip=iproute2 nft=nftables busybox=busybox-static jq=jq age=age chromium=chromium prometheus-alertmanager=prometheus-alertmanager promtool=prometheus)
+disks=(qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils OVMF=ovmf ip=iproute2 busybox=busybox-static cpio=cpio depmod=kmod
+	mkfs.vfat=dosfstools mcopy=mtools zstd=zstd xz=xz-utils debian-archive-keyring=debian-archive-keyring)
 
 # fingerprint TOOL… goes by size and time of change, as Go's cache does for the files of the checkout.
 fingerprint() {
@@ -86,6 +95,7 @@ rehearse) need_linux; need_go; need_programs "${base[@]}" ;;
 test) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" ;;
 soak) need_linux; need_go; need_programs "${base[@]}" "${cluster[@]}" "${soak[@]}" ;;
 cilium) need_linux; need_go; need_programs clang-19=clang-19 xtables-nft-multi=iptables ipset=ipset ;;
+disks) need_linux; need_go; need_programs "${base[@]}" "${disks[@]}"; need_guest_host ;;
 history) need_commit "$2" ;;
-*) fail "usage: tools/needs.sh build|rehearse|test|soak|cilium, or history COMMIT" ;;
+*) fail "usage: tools/needs.sh build|rehearse|test|soak|cilium|disks, or history COMMIT" ;;
 esac

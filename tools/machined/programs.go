@@ -6,5 +6,6 @@ package machined
 
 import (
 	_ "github.com/siderolabs/talos/cmd/installer"
+	_ "github.com/siderolabs/talos/internal/app/init"
 	_ "github.com/siderolabs/talos/internal/app/machined"
 )

@@ -1,0 +1,67 @@
+//go:build linux && soak
+
+package metal
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+)
+
+const (
+	guestFirmware = "/usr/share/OVMF/OVMF_CODE_4M.fd"
+	// NewVariables is the file with the EFI variables of a server that has never run.
+	NewVariables = "/usr/share/OVMF/OVMF_VARS_4M.fd"
+)
+
+// Guest is a virtual machine with UEFI. Unlike the nodes of a Farm, it has a kernel and disks of its own.
+type Guest struct {
+	UUID      string
+	Disks     []string // qcow2 files; it boots the first
+	Variables string   // a copy of NewVariables, to which the firmware writes
+}
+
+// RunningGuest is the qemu process of a guest.
+type RunningGuest struct{ qemu *child }
+
+// PowerOn starts a guest. The console also gets qemu's own errors.
+func (n *GuestNetwork) PowerOn(g Guest, console io.Writer) (*RunningGuest, error) {
+	cmd := exec.Command("qemu-system-x86_64", "-nodefaults", "-display", "none", "-serial", "stdio",
+		"-machine", "q35", "-accel", Accelerator(), "-cpu", "Nehalem", "-m", "3072", "-uuid", g.UUID,
+		"-drive", "if=pflash,format=raw,readonly=on,file="+guestFirmware,
+		"-drive", "if=pflash,format=raw,file="+g.Variables,
+		"-netdev", "tap,id=net,script=no,downscript=no,ifname="+guestTap,
+		"-device", "virtio-net-pci,netdev=net,romfile=,mac="+guestMAC, "-device", "virtio-rng-pci")
+	for i, disk := range g.Disks {
+		cmd.Args = append(cmd.Args,
+			"-drive", fmt.Sprintf("if=none,id=disk%d,format=qcow2,discard=unmap,detect-zeroes=unmap,file=%s", i, disk),
+			"-device", fmt.Sprintf("virtio-blk-pci,drive=disk%d", i))
+	}
+	cmd.Stdout, cmd.Stderr = console, console
+	qemu, err := n.start(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return &RunningGuest{qemu}, nil
+}
+
+// CutPower ends the guest at once.
+func (r *RunningGuest) CutPower() { r.qemu.kill() }
+
+// Off is closed when the guest has ended.
+func (r *RunningGuest) Off() <-chan struct{} { return r.qemu.ended }
+
+// Accelerator is kvm if /dev/kvm opens and the processor can virtualise. Otherwise it is tcg, qemu's emulation.
+func Accelerator() string {
+	processor, err := os.ReadFile("/proc/cpuinfo")
+	if err != nil || !regexp.MustCompile(`\b(vmx|svm)\b`).Match(processor) {
+		return "tcg"
+	}
+	device, err := os.OpenFile("/dev/kvm", os.O_RDWR, 0)
+	if err != nil || device.Close() != nil {
+		return "tcg"
+	}
+	return "kvm"
+}

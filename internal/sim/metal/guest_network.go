@@ -1,0 +1,169 @@
+//go:build linux && soak
+
+package metal
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+const (
+	guestTap = "tap0"
+	guestMAC = "02:00:00:00:00:01"
+)
+
+// GuestAddresses are the addresses in the network of a guest.
+type GuestAddresses struct {
+	Gateway   netip.Prefix // with the length of the network; it serves DHCP and the time
+	Guest     netip.Addr
+	Neighbour netip.Addr // another machine from which a test can connect
+}
+
+// GuestNetwork is a network namespace for one guest at a time. It has no way out.
+type GuestNetwork struct {
+	space *namespace
+	clock net.PacketConn
+	dhcp  *child
+}
+
+// NewGuestNetwork creates the network, and keeps its files in dir.
+func NewGuestNetwork(dir string, a GuestAddresses) (*GuestNetwork, error) {
+	space, err := newNamespace()
+	if err != nil {
+		return nil, err
+	}
+	n := &GuestNetwork{space: space}
+	err = space.ip("tuntap add "+guestTap+" mode tap", "link set "+guestTap+" up",
+		fmt.Sprintf("address add %s dev %s", a.Gateway, guestTap),
+		fmt.Sprintf("address add %s/32 dev %s", a.Neighbour, guestTap))
+	if err == nil {
+		err = errors.Join(n.serveTime(a.Gateway.Addr()), n.serveDHCP(dir, a))
+	}
+	if err != nil {
+		n.Close()
+		return nil, err
+	}
+	return n, nil
+}
+
+// Close ends the network's servers.
+func (n *GuestNetwork) Close() {
+	if n.dhcp != nil {
+		n.dhcp.kill()
+	}
+	if n.clock != nil {
+		_ = n.clock.Close()
+	}
+	n.space.close()
+}
+
+// Dialer connects from the gateway's or the neighbour's address.
+func (n *GuestNetwork) Dialer(from netip.Addr) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, _, address string) (net.Conn, error) {
+		to, err := netip.ParseAddrPort(address)
+		if err != nil {
+			return nil, err
+		}
+		return n.space.dial(ctx, from, to)
+	}
+}
+
+func (n *GuestNetwork) serveDHCP(dir string, a GuestAddresses) (err error) {
+	file := filepath.Join(dir, "udhcpd.conf")
+	text := fmt.Sprintf(`interface %[1]s
+start %[2]s
+end %[2]s
+max_leases 1
+static_lease %[3]s %[2]s
+lease_file %[4]s.leases
+pidfile %[4]s.pid
+option subnet %[5]s
+option router %[6]s
+option dns %[6]s
+option ntpsrv %[6]s
+`, guestTap, a.Guest, guestMAC, file, net.IP(net.CIDRMask(a.Gateway.Bits(), 32)), a.Gateway.Addr())
+	if err := errors.Join(os.WriteFile(file, []byte(text), 0o600), os.WriteFile(file+".leases", nil, 0o600)); err != nil {
+		return err
+	}
+	n.dhcp, err = n.start(exec.Command("busybox", "udhcpd", "-f", file))
+	return err
+}
+
+func (n *GuestNetwork) serveTime(at netip.Addr) error {
+	err := n.space.inside(func() (err error) {
+		n.clock, err = net.ListenPacket("udp4", netip.AddrPortFrom(at, 123).String())
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	go func() {
+		for {
+			var request [48]byte
+			_, from, err := n.clock.ReadFrom(request[:])
+			if err != nil {
+				return
+			}
+			_, _ = n.clock.WriteTo(timeAnswer(request, time.Now()), from) // the client asks again
+		}
+	}()
+	return nil
+}
+
+// timeAnswer is the packet of a primary NTP server; see RFC 4330.
+func timeAnswer(request [48]byte, now time.Time) []byte {
+	const (
+		serverOfVersion4 = 4<<3 | 4
+		microsecond      = 256 - 20 // as a power of two
+		from1900To1970   = 2208988800
+
+		reference, originate, receive, transmit = 16, 24, 32, 40
+	)
+	answer := [48]byte{serverOfVersion4, 1, request[2], microsecond}
+	copy(answer[originate:], request[transmit:])
+	stamp := uint64(now.Unix()+from1900To1970)<<32 | uint64(now.Nanosecond())<<32/1e9
+	for _, field := range []int{reference, receive, transmit} {
+		binary.BigEndian.PutUint64(answer[field:], stamp)
+	}
+	return answer[:]
+}
+
+// child is a program in the network. It does not outlive this process.
+type child struct {
+	cmd   *exec.Cmd
+	ended chan struct{}
+}
+
+func (n *GuestNetwork) start(cmd *exec.Cmd) (*child, error) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	c := &child{cmd: cmd, ended: make(chan struct{})}
+	started := make(chan error, 2)
+	go func() {
+		defer close(c.ended)
+		started <- n.space.inside(func() error {
+			if err := cmd.Start(); err != nil {
+				return err
+			}
+			started <- nil
+			return cmd.Wait() // on this thread, because its end sends the signal
+		})
+	}()
+	if err := <-started; err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *child) kill() {
+	_ = c.cmd.Process.Kill() // it may have ended
+	<-c.ended
+}
