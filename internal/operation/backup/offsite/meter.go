@@ -43,6 +43,6 @@ func (w *watched) Read(p []byte) (int, error) {
 
 // saveMemory collects garbage early until its result is called. Otherwise the heap grows to five times the buffers.
 func saveMemory() (end func()) {
-	before := debug.SetGCPercent(50)
+	before := debug.SetGCPercent(20)
 	return func() { debug.SetGCPercent(before) }
 }

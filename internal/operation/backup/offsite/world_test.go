@@ -49,7 +49,7 @@ func withKeys(t testing.TB, environ []string) *world {
 	var err error
 	w.key, err = age.GenerateX25519Identity()
 	w.must(err)
-	w.bundle, err = vault.Generate("v1.13.5", time.Now())
+	w.bundle, err = vault.StandIn("v1.13.5", time.Now())
 	w.must(err)
 	c, err := open(w.session("fr-par", nil))
 	w.must(err)
