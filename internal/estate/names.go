@@ -39,7 +39,8 @@ func (e *Estate) ParseName(node string) (pool string, index int, ok bool) {
 
 // validateNodeNames makes sure that each name stands for one node, and for nothing else.
 func (s *source) validateNodeNames(e *Estate) {
-	taken := map[string]bool{e.Name + "-api": true, e.Name + "-gateway": true}
+	taken := map[string]bool{e.Name + "-api": true, e.Name + "-gateway": true,
+		e.PublicAPIBalancer(): e.Kubernetes.PublicAPI != nil}
 	check := func(path string, names []string) {
 		for i, name := range names {
 			here := indexed(path, i)

@@ -72,6 +72,7 @@ var constraints = map[string]map[string]any{
 	"Network.Mode":                  {"enum": networkModes},
 	"Gateway.Type":                  offer(gatewayTypes, gatewayType),
 	"Admin.CIDRs":                   {"minItems": 1, "uniqueItems": true},
+	"PublicAPI.CIDRs":               {"uniqueItems": true, "minItems": 1, "maxItems": mostPublicRanges},
 	"Admin.KubernetesCIDRs":         {"uniqueItems": true},
 	"Admin.Door":                    {"enum": doors},
 	"Admin.TalosAPI":                {"enum": talosAPIs},

@@ -167,6 +167,7 @@ type Kubernetes struct {
 	Admission []AdmissionPlugin `yaml:"admission"` // configuration of admission plug-ins
 	OIDC      *OIDC             `yaml:"oidc"`      // users of an identity provider, for kubectl
 
+	PublicAPI  *PublicAPI  `yaml:"publicApi"`  // lets people use kubectl without the bastion
 	Encryption *Encryption `yaml:"encryption"` // of more resources than Secrets in etcd; it needs Talos 1.14
 }
 

@@ -24,6 +24,7 @@ func (s *source) validate(e *Estate) {
 	s.validateNetwork(e)
 	s.validateAdmin(&e.Admin)
 	s.validateKubernetesRanges(e)
+	s.validatePublicAPI(e)
 	s.validatePeople(e)
 	s.validateAPI(&e.API)
 	s.validateControlPlane(e)

@@ -46,8 +46,8 @@ const kubernetesRanges = "admin.kubernetesCidrs"
 func (s *source) validateKubernetesRanges(e *Estate) {
 	a := e.Admin
 	if len(a.KubernetesCIDRs) > 0 && !e.Public() && !s.silenced("network.mode") {
-		s.refuse(kubernetesRanges, "needs a public estate", "everybody reaches a private estate through the bastion",
-			"remove it; an address in admin.cidrs reaches the bastion")
+		s.refuse(kubernetesRanges, "needs a public estate", "the nodes of a private estate have no public addresses",
+			"move the ranges to "+publicAPIPath+".cidrs")
 		return
 	}
 	s.validateAdminRanges(kubernetesRanges, a.KubernetesCIDRs, a.OpenToTheWorld)
@@ -76,7 +76,8 @@ func (s *source) validateAdminRanges(path string, ranges []Prefix, open bool) {
 			continue
 		case r.Bits() < widestAdmin && open:
 		case r.Bits() == 0:
-			s.refuse(here, r.String()+" is the whole world", "everybody could try to log in", own+", or allow it with admin.openToTheWorld: true")
+			s.refuse(here, r.String()+" is the whole world", "everybody could try to log in",
+				own+", or allow it with "+path[:strings.LastIndexByte(path, '.')]+".openToTheWorld: true")
 			continue
 		case r.Bits() < widestAdmin:
 			s.refuse(here, fmt.Sprintf("%s is a /%d", r, r.Bits()),

@@ -24,7 +24,7 @@ func (s *source) validateDNS(e *Estate) {
 	if d.Zone != "" && (len(validation.IsDNS1123Subdomain(zone)) > 0 || !strings.Contains(zone, ".")) {
 		s.refuse("dns.zone", quoted(d.Zone)+" is not a zone", "a zone is one of your domains, or a subdomain", "write a value like example.org")
 	}
-	if d.API == "" && d.Edge == "" && !e.Edge.Serves() {
+	if d.API == "" && d.Edge == "" && !e.Edge.Serves() && e.Kubernetes.PublicAPI == nil {
 		s.refuse("dns", "names no record", "without api and edge there is no record to create", "write dns.api or dns.edge, or leave dns out")
 	}
 	s.validateRecord("dns.api", d.API, zone, false)

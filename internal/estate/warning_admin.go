@@ -84,13 +84,13 @@ func (e *Estate) peopleWarnings(warn func(path, what, why, hint string)) {
 // moment at which a node is created.
 func (e *Estate) bastionWarning(path string, p Person, warn func(path, what, why, hint string)) {
 	const why = "the bastion also leads to new nodes, and " + configuresFirst
-	hint := "remove the line unless you trust " + p.Name + " that far"
+	hint := "remove the line unless you trust " + p.Name + " that far; with " + publicAPIPath +
+		", kubectl works without it"
 	if p.Role == "" && e.worksForTenant(p.Name) {
-		warn(path, "lets "+p.Name+", who works for a tenant, into the whole private network", why,
-			hint+", and apply the tenant's manifests yourself or with Argo CD")
+		warn(path, "lets "+p.Name+", who works for a tenant, into the whole private network", why, hint)
 	} else if fields := e.unattendedCreators(); len(fields) > 0 {
 		warn(path, "lets "+p.Name+" reach nodes that are created unattended", why,
-			hint+", or remove "+strings.Join(fields, " and "))
+			hint+"; or remove "+strings.Join(fields, " and "))
 	}
 }
 

@@ -38,15 +38,24 @@ func (c *Cloud) listAttachments(ctx context.Context, zone scw.Zone, balancer str
 		})
 }
 
-// applyBalancer makes a load balancer without a public address. That has to be
+// applyBalancer makes a load balancer. That it gets no new public address has to be
 // said outright: an empty list of addresses still brings one.
 func (c *Cloud) applyBalancer(ctx context.Context, j job, want blueprint.LoadBalancer) (plan.Observed, error) {
+	addresses := []string{}
+	if want.IP != "" {
+		id, err := j.id(want.IP)
+		if err != nil {
+			return plan.Observed{}, err
+		}
+		addresses = append(addresses, id)
+	}
 	b, fresh, err := api.EnsureNew(ctx, c.Caller, forLB,
 		claimed(c, j.step, stepTag(j.step), c.listBalancers, func(v *lb.LB) []string { return v.Tags }),
 		func(ctx context.Context) (*lb.LB, error) {
 			return c.balancers.CreateLB(&lb.ZonedAPICreateLBRequest{Zone: c.Zone, ProjectID: &c.Project, Name: j.step.Name, Tags: c.tags(j.step),
-				Description: want.Description, Type: want.Type, AssignFlexibleIP: scw.BoolPtr(!want.Private), AssignFlexibleIPv6: scw.BoolPtr(false),
-				IPIDs: []string{}, SslCompatibilityLevel: lb.SSLCompatibilityLevel(want.TLS)}, scw.WithContext(ctx))
+				Description: want.Description, Type: want.Type, AssignFlexibleIP: scw.BoolPtr(!want.Private && want.IP == ""),
+				AssignFlexibleIPv6: scw.BoolPtr(false), IPIDs: addresses,
+				SslCompatibilityLevel: lb.SSLCompatibilityLevel(want.TLS)}, scw.WithContext(ctx))
 		})
 	if err != nil {
 		return plan.Observed{}, err

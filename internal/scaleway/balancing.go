@@ -154,7 +154,8 @@ func (c *Cloud) correctBackend(ctx context.Context, balancer string, b *lb.Backe
 func (c *Cloud) applyFrontend(ctx context.Context, j job, want blueprint.LBFrontend) (plan.Observed, error) {
 	balancer, err1 := j.id(want.LoadBalancer)
 	backend, err2 := j.id(want.Backend)
-	if err := cmp.Or(err1, err2); err != nil {
+	first, err3 := j.id(cmp.Or(want.Closed, want.Backend))
+	if err := cmp.Or(err1, err2, err3); err != nil {
 		return plan.Observed{}, err
 	}
 	f, err := api.Ensure(ctx, c.Caller, forLB,
@@ -166,11 +167,14 @@ func (c *Cloud) applyFrontend(ctx context.Context, j job, want blueprint.LBFront
 		func(ctx context.Context) (f *lb.Frontend, err error) {
 			err = c.onBalancer(ctx, balancer, func(ctx context.Context) (err error) {
 				f, err = c.balancers.CreateFrontend(&lb.ZonedAPICreateFrontendRequest{Zone: c.Zone, LBID: balancer, Name: want.Name,
-					InboundPort: int32(want.Port), BackendID: backend, TimeoutClient: &want.Idle}, scw.WithContext(ctx))
+					InboundPort: int32(want.Port), BackendID: first, TimeoutClient: &want.Idle}, scw.WithContext(ctx))
 				return err
 			})
 			return f, err
 		})
+	if err == nil && want.Closed != "" {
+		err = accessList{c, balancer, f.ID}.set(ctx, want)
+	}
 	if err != nil {
 		return plan.Observed{}, err
 	}
@@ -182,7 +186,7 @@ func (c *Cloud) applyFrontend(ctx context.Context, j job, want blueprint.LBFront
 		})
 	}
 	if err == nil {
-		err = setFence(ctx, c, balancer, f.ID, want.Denied)
+		err = accessList{c, balancer, f.ID}.fence(ctx, want.Denied)
 	}
 	return j.done(f.ID, string(c.Zone), present, want), err
 }

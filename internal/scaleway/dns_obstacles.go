@@ -69,7 +69,7 @@ func (r *reader) namesInTheWay() {
 		names = append(names, canonicalName(h.Name))
 	}
 	hosts := len(names)
-	for _, relative := range []string{r.estate.DNS.API, r.estate.DNS.Edge} {
+	for _, relative := range []string{r.estate.DNS.API, r.estate.DNS.Edge, r.estate.PublicAPIRecord()} {
 		if relative != "" {
 			names = append(names, blueprint.RecordName(relative, r.dnsZone()))
 		}

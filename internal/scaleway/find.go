@@ -44,7 +44,7 @@ func (c *Cloud) findAll(ctx context.Context, zones []scw.Zone) (*found, error) {
 	if err := api.All(ctx,
 		func(ctx context.Context) error { return c.findOrphans(ctx, f) },
 		func(ctx context.Context) error { return c.findGuests(ctx, f) },
-		func(ctx context.Context) error { return f.findFences(ctx, c) },
+		func(ctx context.Context) error { return f.findACLs(ctx, c) },
 	); err != nil {
 		return nil, err
 	}

@@ -268,6 +268,9 @@ func (r *reader) balancing(b *lb.LB, name string) {
 		}
 	}
 	for _, x := range backends {
+		if x.Name == blueprint.ClosedName(name) {
+			stepOfBackend[x] = blueprint.ID(blueprint.KindLBBackend, x.Name)
+		}
 		spec := backendSpec(x)
 		spec.LoadBalancer = r.refs.step(b.ID)
 		r.add(Item{Step: stepOfBackend[x], Name: x.Name, CloudID: x.ID, Zone: string(b.Zone), Settled: true, Created: orZero(x.CreatedAt),
@@ -275,7 +278,10 @@ func (r *reader) balancing(b *lb.LB, name string) {
 	}
 	for _, x := range frontends {
 		spec := blueprint.LBFrontend{LoadBalancer: r.refs.step(b.ID), Name: x.Name, Port: int(x.InboundPort), Idle: orZero(x.TimeoutClient)}
-		_, spec.Denied = fenceIn(r.f.acls[x.ID])
+		spec.Denied = fenceIn(r.f.acls[x.ID])
+		if isPublicAPI(r.Cloud, b) {
+			spec.Rules = accessRules(r.f.acls[x.ID]...)
+		}
 		if x.Backend != nil {
 			spec.Backend = r.refs.step(x.Backend.ID)
 		}

@@ -16,6 +16,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/session/member"
 	"bastide/internal/talos"
 	"bastide/internal/vault"
 )
@@ -26,6 +27,9 @@ import (
 func (s *Session) Dialer(life context.Context, v *Survey) talos.Dialer {
 	if s.Estate.Public() {
 		return s.direct(v)
+	}
+	if member.UsesPublicAPI(s.Estate, v.Reader) {
+		return member.PublicDialer(v.Reader)
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if to, err := netip.ParseAddrPort(address); err == nil && !s.Estate.Network.CIDR.Contains(to.Addr()) {
@@ -188,7 +192,7 @@ const CannotReach = "cannot reach the nodes"
 func (s *Session) CheckAccess(v *Survey) error {
 	why, broken := s.accessProblem(v.Now())
 	switch {
-	case why == "":
+	case why == "", member.UsesPublicAPI(s.Estate, v.Reader):
 		return nil
 	case !v.Inventory.HasServers():
 		return outcome.Refuse(CannotReach, why, advice.Sayf("repair it with %s", advice.Up()))

@@ -145,10 +145,12 @@ func (r *Region) build(o Options) (*api.Region, error) {
 	if simulated, ok := farm.(*node.Farm); ok {
 		unchecked = &simulated.Assumed
 	}
+	pages := r.namePages()
+	pages["PUT /sim/client"] = balancers
 	handler := api.New(api.Options{
 		PublicBlock: block, Clock: c, Machines: farm, Metals: metals, Trouble: farm, Balancers: balancers, Gateways: gateways, Databases: databases, Log: o.Log, Host: r.host,
 		Rights: api.Credential{Deny: o.Deny}, Default: o.Access.Project, Unchecked: unchecked, PublicRange: routed,
-		Pages: r.namePages(), Export: r.exportDisk,
+		Pages: pages, Export: r.exportDisk,
 		Objects: func(region, bucket, key string) (api.Object, error) {
 			return diskImage(r.store, region, bucket, key) // the store is there before the first call is
 		},

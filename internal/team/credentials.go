@@ -162,6 +162,10 @@ func (t *Layer) access(known plan.Known) (a vault.Access, whole bool) {
 		}
 		return a, whole
 	}
+	if e.Kubernetes.PublicAPI != nil {
+		a.PublicAPI = netip.AddrPortFrom(at.PublicAPI, blueprint.APIPort)
+		whole = whole && at.PublicAPI.IsValid()
+	}
 	gateway, there := known.Get(blueprint.ID(blueprint.KindGateway, blueprint.GatewayName(e.Name)))
 	a.Bastion = netip.AddrPortFrom(at.Gateway, blueprint.BastionPort)
 	a.GatewayID = gateway.CloudID

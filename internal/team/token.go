@@ -60,6 +60,9 @@ func (t *Layer) stillValid(holder string, have vault.Issued) []string {
 	if len(t.Estate.Admin.KubernetesCIDRs) > 0 {
 		way += " or admin.kubernetesCidrs"
 	}
+	if t.Estate.Kubernetes.PublicAPI != nil {
+		way += ", and from any address of kubernetes.publicApi.cidrs"
+	}
 	line := holder + " could read the token with which kubelets join"
 	if have.Talos && have.Expires.After(t.now) {
 		line += ", and has a certificate that reads from Talos until " + day(have.Expires)

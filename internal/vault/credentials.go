@@ -57,6 +57,7 @@ type Access struct {
 	GatewayID string         `json:"gatewayId,omitempty"`
 	HostKey   string         `json:"hostKey,omitempty"` // of the bastion, as in authorized_keys
 	API       string         `json:"api"`               // such as https://172.16.0.3:6443
+	PublicAPI netip.AddrPort `json:"publicApi,omitzero"`
 	Nodes     []NodeAddress  `json:"nodes"`
 }
 

@@ -112,7 +112,7 @@ func enter(ctx, life context.Context, s *session.Session, child door.Child) (int
 	// Behind the door, talosctl has one endpoint; see door.ProxyConfig.Spread.
 	server := t.endpoint
 	endpoints := []string{t.balancer.String()}
-	if s.Estate.Public() { // a DNS record may not be known here yet
+	if s.Estate.Public() || t.onlyPublicAPI() { // a DNS record may not be known here yet
 		server = t.anyServer(ctx)
 		endpoints = t.hosts()
 	}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -19,6 +20,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/session"
+	"bastide/internal/session/member"
 	"bastide/internal/vault"
 )
 
@@ -32,6 +34,7 @@ type target struct {
 
 	endpoint     string     // of Kubernetes
 	balancer     netip.Addr // in a private estate
+	publicAPI    netip.Addr // if that has a public endpoint
 	controlPlane []netip.Addr
 	nodes        map[string]netip.Addr
 }
@@ -50,12 +53,13 @@ func locate(ctx context.Context, s *session.Session) (*target, error) {
 	}
 	bundle, err := s.Bundle()
 	return &target{Session: s, client: bundle, survey: v, endpoint: a.Endpoint(), balancer: a.API,
-		controlPlane: v.ControlPlaneAddresses(a), nodes: a.Nodes}, err
+		controlPlane: v.ControlPlaneAddresses(a), nodes: a.Nodes, publicAPI: a.PublicAPI}, err
 }
 
 // issuedTo finds the cluster by the addresses in the credentials of a person who is no admin.
 func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
-	t := &target{Session: s, client: c, member: c, endpoint: c.Access.API, nodes: map[string]netip.Addr{}}
+	t := &target{Session: s, client: c, member: c, endpoint: c.Access.API, nodes: map[string]netip.Addr{},
+		publicAPI: c.Access.PublicAPI.Addr()}
 	for _, n := range c.Access.Nodes {
 		t.nodes[n.Name] = n.Address
 		if n.ControlPlane && n.Address.IsValid() {
@@ -77,7 +81,7 @@ func issuedTo(s *session.Session, c *vault.Credentials) (*target, error) {
 // open opens the door of a private estate. It refuses a member's credentials if the cluster does, because kubectl would
 // only speak of an unknown authority.
 func (t *target) open(ctx context.Context) (err error) {
-	if !t.Estate.Public() {
+	if !t.Estate.Public() && !t.onlyPublicAPI() {
 		if t.door, err = t.Door(ctx, t.survey); err != nil {
 			return err
 		}
@@ -90,6 +94,12 @@ func (t *target) open(ctx context.Context) (err error) {
 		r.Kubernetes.Failed = func(string) {
 			t.Notice(fmt.Sprintf("no control plane node answers; check that your public address is in "+
 				"admin.kubernetesCidrs or admin.cidrs; if it is, %s", r.Kubernetes.Renew))
+		}
+	}
+	if t.onlyPublicAPI() {
+		r.Kubernetes.Failed = func(string) {
+			t.Notice(fmt.Sprintf("the public endpoint does not answer; %s; if it is, %s", member.CheckAddress,
+				r.Kubernetes.Renew))
 		}
 	}
 	var talos error
@@ -110,7 +120,20 @@ func (t *target) requireTalos() error {
 	if t.member == nil {
 		return nil
 	}
+	if t.onlyPublicAPI() {
+		return cmp.Or(t.member.RequireTalos(), member.NeedsSSHKey(t.member.Name))
+	}
 	return t.member.RequireTalos()
+}
+
+func (t *target) onlyPublicAPI() bool { return member.UsesPublicAPI(t.Estate, t.member) }
+
+// apiServers are where this machine reaches Kubernetes without a door.
+func (t *target) apiServers() []netip.AddrPort {
+	if t.onlyPublicAPI() {
+		return []netip.AddrPort{t.member.Access.PublicAPI}
+	}
+	return t.ports(blueprint.APIPort)
 }
 
 func (t *target) hasTalos() bool { return t.requireTalos() == nil }
@@ -141,7 +164,7 @@ const closedToMembers = "admin.talosApi is onDemand, so talosctl works only whil
 // connection can.
 func (t *target) relay(failed func(string)) *relay.Relay {
 	dial := new(net.Dialer).DialContext
-	servers := t.ports(blueprint.APIPort)
+	servers := t.apiServers()
 	if t.door != nil {
 		dial = t.door.DialContext
 		servers = []netip.AddrPort{netip.AddrPortFrom(t.balancer, blueprint.APIPort)}
@@ -169,6 +192,9 @@ func (t *target) relay(failed func(string)) *relay.Relay {
 // apiServer is the address of the Kubernetes API for programs on this machine. In a public estate it is
 // the DNS record, if there is one, or else a control plane node.
 func (t *target) apiServer(ctx context.Context) string {
+	if t.publicAPI.IsValid() {
+		return fmt.Sprintf("https://%s:%d", cmp.Or(t.Estate.PublicAPIName(), t.publicAPI.String()), blueprint.APIPort)
+	}
 	if t.Estate.Public() && t.Estate.APIName() == "" {
 		return t.anyServer(ctx)
 	}
@@ -177,7 +203,7 @@ func (t *target) apiServer(ctx context.Context) string {
 
 // anyServer is the API server of the first control plane node that answers, or else of the first.
 func (t *target) anyServer(ctx context.Context) string {
-	all := t.ports(blueprint.APIPort)
+	all := t.apiServers()
 	i := max(0, slices.IndexFunc(all, func(p netip.AddrPort) bool {
 		ctx, cancel := context.WithTimeout(ctx, session.DirectTimeout)
 		defer cancel()

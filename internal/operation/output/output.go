@@ -3,6 +3,7 @@
 package output
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -174,6 +175,10 @@ func (s *collector) api() {
 	}
 	s.text("api.url", fmt.Sprintf("https://%s:%d", host, blueprint.APIPort), host != "")
 	s.addresses("api.addresses", all)
+	if at := s.Graph.PublicAPI; e.Kubernetes.PublicAPI != nil {
+		s.text("api.publicUrl", fmt.Sprintf("https://%s:%d", cmp.Or(e.PublicAPIName(), at.String()), blueprint.APIPort),
+			at.IsValid())
+	}
 }
 
 func (s *collector) network() {

@@ -24,6 +24,9 @@ func Assign(e *estate.Estate, booked map[string]netip.Addr) (map[string]netip.Ad
 	for _, n := range e.Nodes() {
 		wanted = append(wanted, addressID(n.Name))
 	}
+	if e.Kubernetes.PublicAPI != nil {
+		wanted = append(wanted, addressID(e.PublicAPIBalancer()))
+	}
 	cidr := e.Network.CIDR.Prefix
 	taken := map[netip.Addr]string{}
 	for _, id := range slices.Sorted(maps.Keys(booked)) {

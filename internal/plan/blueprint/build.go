@@ -47,6 +47,7 @@ func Build(e *estate.Estate, booked map[string]netip.Addr, sshKeys []string) (*G
 		b.gateway()
 		b.groups()
 		b.loadBalancer()
+		b.publicAPI()
 	}
 	b.image()
 	b.services()
@@ -178,6 +179,14 @@ func (b *builder) placement(s site, index int) string {
 		Spec: PlacementGroup{Name: name, Zone: s.zone, Policy: "max_availability", Mode: "optional"}})
 }
 
+func backendSpec(lb, name string, port int, servers []netip.Addr) LBBackend {
+	return LBBackend{LoadBalancer: lb, Name: name, Port: port, Servers: servers,
+		Forwarding: ForwardingText(Protocol, Algorithm, Stickiness, ProxyProtocol, OnMarkedDown),
+		Retries:    RetryText(Retries, Redispatch),
+		Timeouts:   TimeoutsText(IdleTimeout, DialTimeout, IdleTimeout),
+		Check:      CheckText(Protocol, port, CheckDelay, CheckTimeout, CheckRetries)}
+}
+
 func (b *builder) loadBalancer() {
 	var servers []netip.Addr
 	var needs []string
@@ -197,11 +206,7 @@ func (b *builder) loadBalancer() {
 	// lead forwards a port of the load balancer to the same port of the control plane nodes.
 	lead := func(name string, port int) string {
 		backend := b.g.add(Step{Kind: KindLBBackend, Name: name, Needs: append([]string{lb, attach}, needs...),
-			Spec: LBBackend{LoadBalancer: lb, Name: name, Port: port, Servers: servers,
-				Forwarding: ForwardingText(Protocol, Algorithm, Stickiness, ProxyProtocol, OnMarkedDown),
-				Retries:    RetryText(Retries, Redispatch),
-				Timeouts:   TimeoutsText(IdleTimeout, DialTimeout, IdleTimeout),
-				Check:      CheckText(Protocol, port, CheckDelay, CheckTimeout, CheckRetries)}})
+			Spec: backendSpec(lb, name, port, servers)})
 		return b.g.add(Step{Kind: KindLBFrontend, Name: name, Needs: []string{backend},
 			Spec: LBFrontend{LoadBalancer: lb, Backend: backend, Name: name, Port: port, Idle: IdleTimeout,
 				Denied: b.e.Fenced}})
@@ -266,6 +271,9 @@ func (b *builder) machine(n estate.Node, needs ...string) {
 		if n.Metal != nil {             // its own firewall names all nodes
 			needs = append(needs, b.publicAddresses(func(n estate.Node) bool { return n.Metal != nil })...)
 		}
+	}
+	if b.e.Kubernetes.PublicAPI != nil && n.Role == estate.RoleControlPlane {
+		needs = append(needs, PublicAPIAddress(b.e)) // for its certificate
 	}
 	machine := b.g.add(Step{Kind: KindMachine, Name: n.Name, Node: n.Name, Needs: needs,
 		Spec: Machine{Node: n.Name, Role: n.Role, Pending: "it holds an address and an ID that Scaleway assigns"}})

@@ -145,6 +145,7 @@ func (s LBFrontend) Attributes() []Attribute {
 	return []Attribute{
 		fixed("load balancer", s.LoadBalancer), routine("name", s.Name), inPlace("backend", s.Backend), inPlace("port", fmt.Sprint(s.Port)),
 		routine("idle timeout", s.Idle.String()), routine("denied", strings.Trim(fmt.Sprint(s.Denied), "[]")),
+		{Name: AccessList, Value: strings.Join(s.Rules, ", then "), Mutable: InPlace, Routine: len(s.Rules) == 0},
 	}
 }
 

@@ -20,6 +20,8 @@
 // To see it run, the simulated region (internal/sim/api) has to offer the product.
 package blueprint
 
+import "net/netip"
+
 func ID(kind Kind, name string) string { return string(kind) + "/" + name }
 
 // Step is a resource, or a task in the cluster.
@@ -63,11 +65,12 @@ type Place struct {
 
 // Graph is the whole estate. Each step comes after the steps that it needs.
 type Graph struct {
-	Estate string
-	Place  Place
-	Steps  []Step
-	Points int // how many restore points the file keeps; 0 if it asks for none
-	index  map[string]int
+	Estate    string
+	Place     Place
+	Steps     []Step
+	PublicAPI netip.Addr // of the public endpoint, once Scaleway has assigned it
+	Points    int        // how many restore points the file keeps; 0 if it asks for none
+	index     map[string]int
 }
 
 func (g *Graph) Step(id string) (Step, bool) {

@@ -127,7 +127,7 @@ type Power struct {
 	State  string // running or stopped
 }
 
-// LoadBalancer is the private load balancer of the Kubernetes API.
+// LoadBalancer is a load balancer of the Kubernetes API.
 type LoadBalancer struct {
 	Name        string
 	Description string
@@ -135,6 +135,7 @@ type LoadBalancer struct {
 	Type        string
 	Private     bool
 	TLS         string // the oldest accepted TLS version, in Scaleway's words
+	IP          string // the step of a public one's address; not compared
 }
 
 // LBAttachment attaches the load balancer to the private network.
@@ -159,6 +160,11 @@ type LBFrontend struct {
 	Port                  int
 	Idle                  time.Duration // until a silent client is disconnected
 	Denied                []netip.Addr  // nodes of lost zones
+
+	// Only a public frontend has the rest.
+	Rules   []string // see AccessRule
+	Allowed []string // the ranges in them; not compared
+	Closed  string   // the step of the backend that it has until then; not compared
 }
 
 // Machine is a node's Talos machine configuration.

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 )
 
@@ -94,7 +95,13 @@ func (x *exporter) rules(group *block, rules []blueprint.Rule) {
 
 func (x *exporter) balancer(r Resource, s blueprint.LoadBalancer) {
 	b := x.resource(r).set("name", s.Name).some("description", s.Description).set("type", s.Type).
-		set("ssl_compatibility_level", s.TLS).set("assign_flexible_ip", !s.Private).some("tags", r.Tags)
+		set("ssl_compatibility_level", s.TLS)
+	if r.Step == blueprint.ID(r.Kind, x.estate.PublicAPIBalancer()) {
+		b.set("ip_ids", x.ids(blueprint.PublicAPIAddress(x.estate)))
+	} else {
+		b.set("assign_flexible_ip", !s.Private)
+	}
+	b.some("tags", r.Tags)
 	if a, attached := part[blueprint.LBAttachment](x, r); attached {
 		b.open("private_network").set("private_network_id", x.id(a.Network)).some("ipam_ids", x.ids(a.Address))
 	}
@@ -112,6 +119,15 @@ func (x *exporter) backend(r Resource, s blueprint.LBBackend) {
 }
 
 func (x *exporter) frontend(r Resource, s blueprint.LBFrontend) {
-	x.resource(r).set("lb_id", x.id(s.LoadBalancer)).set("backend_id", x.id(s.Backend)).set("name", s.Name).
+	b := x.resource(r).set("lb_id", x.id(s.LoadBalancer)).set("backend_id", x.id(s.Backend)).set("name", s.Name).
 		set("inbound_port", s.Port).set("timeout_client", s.Idle)
+	if p := x.estate.Kubernetes.PublicAPI; p != nil && r.Step == blueprint.ID(r.Kind, x.estate.PublicAPIBalancer()) {
+		rule := func(action string, ranges ...string) {
+			acl := b.open("acl").set("name", "bastide-"+action)
+			acl.open("action").set("type", action)
+			acl.open("match").set("ip_subnet", ranges)
+		}
+		rule("allow", each(p.CIDRs, estate.Prefix.String)...)
+		rule("deny", blueprint.Everybody)
+	}
 }

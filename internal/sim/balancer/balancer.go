@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"bastide/internal/sim/clock"
 	"bastide/internal/sim/fabric"
@@ -27,6 +28,7 @@ type Set struct {
 	// list's first range; an empty list still admits nobody. Clients at a private address
 	// seem to have that address, whose network they share. Set it before the first Apply.
 	Client netip.Addr
+	client atomic.Pointer[netip.Addr] // takes its place; see ServeHTTP
 	// OtherChecker says whether health checks come from a range that nobody expects; may be nil.
 	OtherChecker func() bool
 
@@ -156,11 +158,7 @@ func (s *Set) frontend(b *balancer, at place) (*frontend, error) {
 	if err != nil {
 		return nil, err
 	}
-	from := at.addr
-	if at.network == "" {
-		from = s.Client
-	}
-	f := newFrontend(at, l, from)
+	f := newFrontend(at, l, func() netip.Addr { return s.clientAt(at) })
 	b.frontends[at] = f
 	return f, nil
 }

@@ -17,7 +17,7 @@ import (
 type frontend struct {
 	at       place
 	listener net.Listener
-	from     netip.Addr // where its clients appear to come from; see Set.Client
+	from     func() netip.Addr // where its clients appear to come from; see Set.Client
 	ctx      context.Context
 	stop     context.CancelFunc
 
@@ -27,7 +27,7 @@ type frontend struct {
 	open map[net.Conn]struct{}
 }
 
-func newFrontend(at place, l net.Listener, from netip.Addr) *frontend {
+func newFrontend(at place, l net.Listener, from func() netip.Addr) *frontend {
 	f := &frontend{at: at, listener: l, from: from, open: map[net.Conn]struct{}{}}
 	f.ctx, f.stop = context.WithCancel(context.Background())
 	go f.accept()
@@ -98,7 +98,7 @@ const RefusedMessage = "load balancer found no server for a connection"
 // pass forwards a connection to a healthy server. It resets the connection if there is
 // none or the client is not allowed.
 func (f *frontend) pass(c net.Conn, conf hardware.Frontend, p *pool) {
-	from := f.from
+	from := f.from()
 	if at, err := netip.ParseAddrPort(c.RemoteAddr().String()); err == nil && !at.Addr().IsLoopback() {
 		from = at.Addr() // with real nodes, clients have addresses of their own
 	}

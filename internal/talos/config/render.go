@@ -42,6 +42,7 @@ type Addresses struct {
 	// a node without one by its name.
 	Instances map[string]string
 	VLANs     map[string]VLAN // by node on Elastic Metal in a private estate
+	PublicAPI netip.Addr      // of kubernetes.publicApi; Scaleway assigns it
 }
 
 // AddressesOf reads the addresses from a graph. Scaleway assigns the gateway's public one.
@@ -50,6 +51,7 @@ func AddressesOf(g *blueprint.Graph, e *estate.Estate, gateway netip.Addr) Addre
 	if e.Public() {
 		a.Name = e.EndpointName()
 	}
+	a.PublicAPI = g.PublicAPI
 	maps.Copy(a.Nodes, e.Leaving)
 	for _, n := range e.Nodes() {
 		a.Nodes[n.Name] = blueprint.AddressOf(g, n.Name)
@@ -60,6 +62,9 @@ func AddressesOf(g *blueprint.Graph, e *estate.Estate, gateway netip.Addr) Addre
 // Now adds what Scaleway has assigned since the graph was built.
 func (a Addresses) Now(e *estate.Estate, known plan.Known) Addresses {
 	a.Instances, a.VLANs = InstancesOf(e, known), vlansOf(e, known)
+	if o, ok := known.Get(blueprint.PublicAPIAddress(e)); ok && e.Kubernetes.PublicAPI != nil {
+		a.PublicAPI = blueprint.AddressIn(o.Spec)
+	}
 	if e.Public() {
 		a.Nodes = blueprint.PublicAddresses(e, func(step string) netip.Addr {
 			o, _ := known.Get(step)
@@ -74,6 +79,9 @@ func (a Addresses) Now(e *estate.Estate, known plan.Known) Addresses {
 // assumed replaces addresses that are not known yet.
 func (r *Renderer) assumed(a Addresses) Addresses {
 	next := StandIn
+	if r.estate.Kubernetes.PublicAPI != nil {
+		a.PublicAPI = cmp.Or(a.PublicAPI, StandIn)
+	}
 	if a.Name == "" && !a.Gateway.IsValid() {
 		a.Gateway = StandIn
 	}
@@ -272,6 +280,9 @@ func (r *Renderer) complete(n estate.Node, a Addresses) error {
 	} else {
 		needs = append(needs, r.controlPlane(a)...)
 	}
+	if r.estate.Kubernetes.PublicAPI != nil && n.Role == estate.RoleControlPlane {
+		needs = append(needs, a.PublicAPI)
+	}
 	if n.Metal != nil { // its firewall names all nodes
 		needs = slices.AppendSeq(needs, maps.Values(a.Nodes))
 	}
@@ -388,6 +399,10 @@ func (r *Renderer) sans(role estate.Role, a Addresses, own ...netip.Addr) []stri
 	if role == estate.RoleControlPlane {
 		for _, name := range r.estate.API.Names {
 			set[name] = true
+		}
+		if a.PublicAPI.IsValid() {
+			set[a.PublicAPI.String()] = true
+			set[cmp.Or(r.estate.PublicAPIName(), a.PublicAPI.String())] = true
 		}
 		if name := r.estate.APIName(); name != "" { // clients come by the DNS record too
 			set[name] = true

@@ -22,6 +22,7 @@ type Map struct {
 	Users      []string           `json:"users,omitempty"` // further ranges that reach the Kubernetes API
 	Gateway    Box                `json:"gateway,omitzero"`
 	Balancer   Box                `json:"balancer,omitzero"`
+	PublicAPI  Box                `json:"publicApi,omitzero"`
 	Edge       Box                `json:"edge,omitzero"` // the public way into a private estate
 	Database   Box                `json:"database,omitzero"`
 	Zones      []string           `json:"zones"`
@@ -54,13 +55,23 @@ func MapOf(e *estate.Estate, steps []blueprint.Step) Map {
 	for _, r := range e.Admin.KubernetesCIDRs {
 		m.Users = append(m.Users, r.String())
 	}
+	if p := e.Kubernetes.PublicAPI; p != nil {
+		for _, r := range p.CIDRs {
+			m.Users = append(m.Users, r.String())
+		}
+		m.PublicAPI = Box{Name: "Public API", Detail: "access list", Ports: []string{"6443"}}
+	}
 	m.Edge = edgeOf(e)
 	of := map[string][]blueprint.Step{}
 	for _, s := range steps {
 		of[s.Node] = append(of[s.Node], s)
 	}
 	for _, s := range of[""] {
-		m.addShared(s)
+		if name := e.PublicAPIBalancer(); s.Name == name || s.Name == blueprint.ClosedName(name) {
+			m.PublicAPI.Steps = append(m.PublicAPI.Steps, s.ID)
+		} else {
+			m.addShared(s)
+		}
 	}
 	for _, n := range e.Nodes() {
 		m.addNode(n, of[n.Name])

@@ -78,7 +78,7 @@ func (d *drawing) private() int {
 	d.vertical(first+115, 1+tall, networkBoxes, "SSH "+strings.Join(d.Gateway.Ports, ", "))
 	d.arrow(fmt.Sprintf("M%d %dV96H%dV%d", first+210, networkBoxes, second+115, 1+tall), first+230, 89, "NAT, outgoing only")
 	d.vertical(first+115, below, nodes, "admins: "+d.ports(firewall.Admins, estate.ControlPlanePool))
-	d.box(second, networkBoxes, large, d.Balancer)
+	d.balancers()
 	d.arrow(fmt.Sprintf("M%d %dH%d", first+large, below-tall/2, second), first+large+38, below-tall/2-7, "kubectl")
 	d.vertical(second+115, below, nodes+32, "to the control plane: "+strings.Join(d.Balancer.Ports, ", "))
 	width := large
@@ -94,6 +94,20 @@ func (d *drawing) private() int {
 		d.vertical(poolsRight-width/2, nodes, below, "SQL")
 	}
 	return end
+}
+
+// balancers draws the load balancer of the API. A public one shares its column and its arrow to the control plane.
+func (d *drawing) balancers() {
+	if d.PublicAPI.Name == "" {
+		d.box(second, networkBoxes, large, d.Balancer)
+		return
+	}
+	const half = large / 2
+	private := d.Balancer
+	private.Name = "Private API"
+	d.box(second, networkBoxes, half, private)
+	d.box(second+half, networkBoxes, half, d.PublicAPI)
+	d.vertical(second+half+30, 1+tall, networkBoxes, "listed users: 6443")
 }
 
 // public draws nodes without a private network, and returns their lower edge.
