@@ -313,3 +313,4 @@ func (m *model) Prove(context.Context, *operation.Survey) error {
 func (m *model) Intent(context.Context) (store.Intent, error) { return m.intent, nil }
 func (m *model) Restorable(*operation.Survey) error           { return nil }
 func (m *model) TakeSnapshot(context.Context) error           { return nil }
+func (m *model) NameServers(*operation.Survey, *Data) error   { return nil }

@@ -245,6 +245,11 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	}
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
 		r.committed = true
+		if operation.Begins(whole.Plan) {
+			if err := r.target.NameServers(v, r.source); err != nil {
+				return err
+			}
+		}
 		return whole.Apply(ctx, func(e run.Event) {
 			// Once etcd runs, a ConfigMap in it names the restored snapshot. The intent is deleted here, because
 			// the user may finish with up, which would leave it.

@@ -32,6 +32,8 @@ type Target interface {
 	Save(ctx context.Context, d *Data, taken time.Time, by string) (store.Snapshot, error)
 	// Prepare checks that data is of this cluster, and makes it what etcd can start with.
 	Prepare(*Data) error
+	// NameServers writes the present servers into prepared data.
+	NameServers(*operation.Survey, *Data) error
 	Restorable(*operation.Survey) error
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
 	Intent(context.Context) (store.Intent, error)
