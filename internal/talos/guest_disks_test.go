@@ -21,6 +21,8 @@ type configuredGuest struct {
 func TestRealDisks(t *testing.T) {
 	c := firstBoot(t, guestEstate(t, "v1.13.5"))
 	t.Run("reboot", c.reboot)
+	t.Run("reset", c.reset)
+	t.Run("grown", c.grown)
 }
 
 func guestEstate(t *testing.T, version string) *estate.Estate {
