@@ -35,6 +35,8 @@ type config struct {
 	raise  float64 // speed at which the estates for plan are raised and kept
 	keep   bool
 
+	restore bool // only that is measured
+
 	table      []int         // sizes of the estates with add-ons whose commands run side by side
 	tableSpeed float64       // of their regions
 	objects    bool          // the first of them is also planned with more objects
@@ -70,6 +72,7 @@ func parse() (config, error) {
 	flag.Float64Var(&c.tableSpeed, "table-speed", 8, "speed at which those are raised and stand")
 	flag.BoolVar(&c.objects, "objects", true, "plan the first of them with 300 and 3000 objects too")
 	flag.DurationVar(&c.bastion, "bastion", 30*time.Millisecond, "their round trip to the bastion")
+	flag.BoolVar(&c.restore, "restore", false, "measure only the restore of a point")
 	flag.Parse()
 	var err error
 	if c.nodes, err = sizes("-nodes", nodes); err != nil {
@@ -107,6 +110,9 @@ func sizes(flag, list string) (out []int, err error) {
 func run(ctx context.Context, c config) error {
 	if !c.keep {
 		defer os.RemoveAll(c.dir)
+	}
+	if c.restore {
+		return measureRestore(ctx, c, os.Stdout)
 	}
 	b, err := measureBinary(ctx, c)
 	if err != nil {

@@ -157,6 +157,9 @@ var announcing sync.Mutex
 func (s Env) joining(v *session.Survey, cluster run.Executor) run.Func {
 	return func(ctx context.Context, a plan.Action, known plan.Known) (plan.Observed, error) {
 		if a.Op != plan.Update {
+			if err := forgetLostNode(ctx, v, a.Step.Node, func(text string) { s.Say(a.Step.ID, text) }); err != nil {
+				return plan.Observed{}, err
+			}
 			if err := s.Announce(ctx, v); err != nil {
 				return plan.Observed{}, err
 			}
