@@ -33,18 +33,47 @@ func TestDisasters(t *testing.T) {
 			if name == rehearsal.LoseEdge {
 				env = "testdata/estates/failover"
 			}
+			if name == rehearsal.LoseData {
+				env = newEstateWithDatabase(t)
+			}
 			cmd := exec.Command(bastide, "rehearse", env, "--offline", "--speed", "20", "--fault", name, "--report", report, "--dir",
 				filepath.Join(t.TempDir(), "stage"))
 			out, err := cmd.CombinedOutput()
+			t.Logf("%s", out)
 			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
-				t.Errorf("%v\n%s", err, out)
+				t.Errorf("the estate did not survive: %v", err)
+			}
+			const restored = "a ConfigMap, the first volume, the second volume, the database app\nage of data: "
+			if name == rehearsal.LoseData && !strings.Contains(string(out), restored) {
+				t.Error("not all stores came back")
 			}
 			if verified := strings.Contains(string(out), "not rehearsed: verify's checks"); verified == (name == "disk-full") {
-				t.Errorf("verify ran: %t\n%s", verified, out)
+				t.Errorf("verify ran: %t", verified)
 			}
 			if page, err := os.ReadFile(report); !strings.Contains(string(page), "The disaster: ") || !strings.Contains(string(page), "What followed") {
 				t.Errorf("the report shows no fault: %v", err)
 			}
 		})
 	}
+}
+
+// newEstateWithDatabase is what init writes, with the database that its comments offer.
+func newEstateWithDatabase(t *testing.T) string {
+	t.Helper()
+	cmd := exec.Command(bastide, "init", "scene", "--yes", "--admin", "198.51.100.7", "--ssh-key", "new")
+	cmd.Dir = t.TempDir()
+	cmd.Env = []string{"HOME=" + cmd.Dir}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	file := filepath.Join(cmd.Dir, "scene", "estate.yaml")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	add := strings.NewReplacer("#services:\n#", "services:\n", "\nbackup:\n", "\nbackup:\n  postgres: true\n")
+	if err := os.WriteFile(file, []byte(add.Replace(string(text))), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Dir(file)
 }

@@ -41,7 +41,7 @@ With --fault it rehearses a disaster instead, and shows what bastide does about 
 A restore drill is for your etcd snapshots: it downloads the newest one, loses all servers,
 and measures how long restore takes, at real speed. For this it reads your bucket and your
 secrets bundle. The data is in the working folder while the drill runs. The drill of a real
-estate uses no stand-ins.`,
+estate uses no stand-ins. It also checks that all parts of the newest restore point exist.`,
 		Annotations: map[string]string{streams: "yes"},
 		Example: `  bastide rehearse examples/private
   bastide rehearse envs/staging --keep
@@ -63,7 +63,8 @@ estate uses no stand-ins.`,
 			if a.debug {
 				f.Debug = a.logCall
 			}
-			if (drill || f.Fault == rehearsal.LoseEdge) && !cmd.Flags().Changed("speed") {
+			timed := drill || f.Fault == rehearsal.LoseEdge || f.Fault == rehearsal.LoseData
+			if timed && !cmd.Flags().Changed("speed") {
 				f.Speed = 1 // so that the measured times are true
 			}
 			err := a.rehearse(cmd.Context(), &f, drill)

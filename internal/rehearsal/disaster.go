@@ -46,6 +46,7 @@ type Act struct {
 	LoseEdge bool          // first, a node of the edge loses power under load; later acts know it as $EDGE
 
 	Before  func(context.Context, *Play) error                  // optional; comes before the faults
+	Harm    string                                              // for the report: what Before destroys
 	MayFail bool                                                // the command may also end with exit code 1
 	Shows   string                                              // the name of the check that Then makes
 	Then    func(context.Context, *Play) (seen string, _ error) // optional; comes after the command
@@ -86,7 +87,7 @@ http:
 			{Title: "status says that the quorum is lost", Write: true, Delete: []int{2, 3}, Args: status, Want: outcome.Failed},
 			{Title: "up starts new servers from the disks", Args: up},
 			{Title: "what was written after the snapshot is still there", Find: true, Args: status}}},
-	restartedSurvivor, bucketDownInRestore, loseEdge,
+	restartedSurvivor, bucketDownInRestore, loseData, loseEdge,
 	{Name: "volume-swap", Story: "a node restarts, and its disks have other names", Acts: []Act{create,
 		{Title: "up finds the node as it was", Args: up, Faults: `
 events: [{node: $1, event: disk-order}, {node: $1, event: reboot}]`}, well}},

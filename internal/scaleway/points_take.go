@@ -59,6 +59,7 @@ func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapsh
 	}
 	req := &block.CreateSnapshotRequest{Zone: c.Zone, ProjectID: c.Project, VolumeID: s.VolumeID, Name: s.Name,
 		Tags: []string{blueprint.TagEstate + c.estate.Name, tagPoint + point, tagVolume + s.VolumeID}}
+	req.Tags = append(req.Tags, c.extraTags...)
 	sent := false
 	find := func(ctx context.Context) (*block.Snapshot, bool, error) {
 		if !sent { // the point is new, so only a lost answer can have left one

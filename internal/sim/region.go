@@ -259,3 +259,6 @@ func listenLoopback(addr string) (net.Listener, error) {
 	}
 	return net.Listen("tcp", addr)
 }
+
+// HasPostgres says whether the databases of a region on this machine accept connections.
+func HasPostgres() bool { return postgres.Find() != "" }

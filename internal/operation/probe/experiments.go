@@ -64,6 +64,9 @@ var Experiments = []Experiment{
 		"the console shows nothing of a node that does not answer"},
 	{"public-config", Instance, "an Instance with a public address runs a whole configuration, also after a reboot",
 		publicConfig, public, withoutProtections},
+	{"snapshot-alone", Instance, "a snapshot outlives its volume", snapshotAlone,
+		func(e *estate.Estate) bool { return e.Backup != nil && e.Backup.Volumes },
+		"a restore point cannot bring back a deleted volume; keep copies with backup.copies"},
 
 	{"arm64-boot", ARM, "Talos for metal boots on an Instance with arm64", armBoot,
 		func(e *estate.Estate) bool {
@@ -111,6 +114,11 @@ var Experiments = []Experiment{
 			return p != nil && len(p.Users) > 0 && !p.Users[0].Admin
 		},
 		"up fails at that user; give the first of services.postgres.users admin: true"},
+	{"database-restore", Database, "after a restore into a new database, its user reads, writes and alters the tables",
+		databaseRestore, (*estate.Estate).DumpsDatabases,
+		"applications cannot use a restored database; remove backup.postgres, and back it up with pg_dump"},
+	{"database-in-use", Database, "a database can be deleted while a connection to it is open", databaseInUse,
+		(*estate.Estate).DumpsDatabases, "restore fails at a database that is in use; stop its clients first"},
 }
 
 const withoutProtections = "nodes fail in up or at their first reboot; " +

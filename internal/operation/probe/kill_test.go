@@ -29,7 +29,7 @@ func (a *account) killed(sets string, nth int) bool {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.call("POST", "/sim/faults", fmt.Sprintf("kill: [{nth: %d, pid: %d, when: after}]", nth, child.Process.Pid))
+	a.call("POST", "/sim/faults", fmt.Sprintf("kill: [{nth: %d, pid: %d, when: after}]", nth, child.Process.Pid)+withoutLogins)
 	_, _ = io.WriteString(in, sets)
 	_ = in.Close()
 	err = child.Wait()

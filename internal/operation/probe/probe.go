@@ -42,6 +42,7 @@ type Limits struct {
 	Metal  time.Duration // the same on Elastic Metal
 	Reboot time.Duration // until a configured node works again
 	Rights time.Duration // until the rights of a new key work in object storage
+	Login  time.Duration // until a new user or right works in a database
 	Health time.Duration // until a health check passes
 	Shut   time.Duration // until silence counts as proof that a firewall keeps the bastion out
 	Late   time.Duration // how long a second lease, a firewall or a fault of a disk is waited for
@@ -56,7 +57,7 @@ func (l Limits) orDefaults(sets []Set) Limits {
 		Metal:  cmp.Or(l.Metal, 25*time.Minute),
 		Reboot: cmp.Or(l.Reboot, 10*time.Minute), Rights: cmp.Or(l.Rights, 5*time.Minute),
 		Health: cmp.Or(l.Health, 2*time.Minute), Shut: cmp.Or(l.Shut, time.Minute),
-		Late: cmp.Or(l.Late, DefaultLate), Pause: cmp.Or(l.Pause, 2*time.Second)}
+		Late: cmp.Or(l.Late, DefaultLate), Pause: cmp.Or(l.Pause, 2*time.Second), Login: cmp.Or(l.Login, time.Minute)}
 }
 
 // Run deletes what an earlier probe left, runs the experiments, and deletes what they created. The report is

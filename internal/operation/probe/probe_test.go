@@ -18,6 +18,7 @@ import (
 	"bastide/internal/operation/probe"
 	"bastide/internal/outcome"
 	"bastide/internal/plan/run"
+	"bastide/internal/sim"
 	"bastide/internal/sim/api"
 	"bastide/internal/tier"
 )
@@ -44,13 +45,20 @@ func answers(t *testing.T, r *probe.Report, want probe.Answer, names []string, r
 func TestEveryBeliefHolds(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)
-	a.call("POST", "/sim/faults", agreeing)
+	a.call("POST", "/sim/faults", agreeing+withoutLogins)
 	r := a.probe(options(tier.Pick([]probe.Set{probe.Database}, []probe.Set{probe.Private, probe.Database}, probe.Paid)...))
-	answers(t, r, "", nil, probe.Holds)
+	var open []string
+	if withoutLogins != "" || !sim.HasPostgres() {
+		open = []string{"database-restore", "database-in-use"}
+	}
+	answers(t, r, probe.Unknown, open, probe.Holds)
 }
 
 // agreeing has the region agree with the beliefs that it denies by default.
 const agreeing = `account: {mail: allowed}`
+
+// withoutLogins keeps the bastion closed in the fast tier, so that no PostgreSQL has to start.
+var withoutLogins = tier.Pick("\ndisprove: [bastion-ranges]", "", "")
 
 // disproofs has a fault script against each belief.
 var disproofs = []struct {
@@ -181,6 +189,7 @@ func TestProbeAndEstateKeepApart(t *testing.T) {
 	a.create("/vpc/v2/regions/fr-par/vpcs",
 		`{"project_id": "`+project+`", "name": "staging", "tags": ["bastide:estate=staging", "bastide:step=vpc/staging"]}`)
 	a.before = a.resources()
+	a.call("POST", "/sim/faults", agreeing+withoutLogins)
 	looked := false
 	o.Progress = func(title string, steps int) (func(run.Event), func()) {
 		if looked = strings.HasPrefix(title, "delete"); !looked {

@@ -24,7 +24,9 @@ func (l *lab) checkQuotas(ctx context.Context, whole *probeSession, left *scalew
 	}
 	for _, set := range l.Paid {
 		for _, step := range l.variantFor(set).paidSteps(set) {
-			in.Plan.Actions = append(in.Plan.Actions, plan.Action{Step: step, Op: plan.Create})
+			if !slices.ContainsFunc(in.Plan.Actions, func(a plan.Action) bool { return a.Step.ID == step.ID }) {
+				in.Plan.Actions = append(in.Plan.Actions, plan.Action{Step: step, Op: plan.Create})
+			}
 		}
 	}
 	found := slices.DeleteFunc(preflight.Run(ctx, in), func(p preflight.Precondition) bool {

@@ -32,7 +32,7 @@ const All = "all"
 
 // minutes is how long each set takes at Scaleway, by the times of its recorded calls. Five minutes for a
 // configuration and a reboot are an estimate.
-var minutes = map[Set]int{Instance: 14, ARM: 9, Private: 17, Metal: 35, Database: 5}
+var minutes = map[Set]int{Instance: 14, ARM: 9, Private: 17, Metal: 35, Database: 8}
 
 // ParseSets reads the names of paid sets.
 func ParseSets(names []string) ([]Set, error) {
@@ -124,6 +124,10 @@ func (b *variant) paidSteps(set Set) []blueprint.Step {
 		add(b.nodeStep(blueprint.KindMetalServer, set))
 	case Database:
 		add(b.database())
+		add(b.namedStep(blueprint.KindGatewayNetwork, "gateway"))
+	case Instance:
+		add(b.nodeStep(blueprint.KindPower, set))
+		add(b.blankVolume())
 	case Private:
 		add(b.nodeStep(blueprint.KindPower, set))
 		add(b.namedStep(blueprint.KindLoadBalancer, "api"))

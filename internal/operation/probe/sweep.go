@@ -160,6 +160,9 @@ func (k *cleaner) finish(held context.Context, created []string) error {
 			err = k.deleteResources(held, title, nil)
 		}
 	}
+	if err == nil { // last, so that a stuck backup keeps no server running
+		err = scaleway.DeleteProbeBackups(held, k.Cloud)
+	}
 	if err == nil {
 		err = k.Retire(held)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/estate"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/shell"
@@ -129,6 +130,10 @@ func (a *Options) check(e *estate.Estate) error {
 			"servers of Elastic Metal need one to join the private network of "+e.Name,
 			"remove --nodes real")
 	}
+	if a.Nodes == "real" && a.Fault == rehearsal.LoseData {
+		return outcome.Refuse("real nodes cannot rehearse "+a.Fault, "they cannot reset their disks, which a restore needs",
+			"remove --nodes real")
+	}
 	if err := a.CanRun(e); err != nil {
 		return err
 	}
@@ -155,8 +160,9 @@ func (r *rehearser) conclude(ctx context.Context, d *drill, standIns []ui.NotReh
 		d.report(r, &v, r.Speed)
 	}
 	r.reportEdge(&v)
+	r.reportData(&v)
 	r.reportAlerts()
-	v.NotRehearsed = standIns
+	v.NotRehearsed = append(v.NotRehearsed, standIns...)
 	if len(standIns) > 0 {
 		v.Sentence += ", with " + standInsFor(standIns)
 	}
@@ -195,6 +201,7 @@ type drill struct {
 	snapshot store.Snapshot
 	database *os.File // in memory where the system allows that
 	secrets  *vault.Bundle
+	point    *drilledPoint // nil if the estate has none
 	began    time.Time
 	took     time.Duration
 }
@@ -209,6 +216,8 @@ type drilled struct {
 	RecoveryMS int64     `json:"recoveryMs"` // from no server at all to a cluster that passes all checks
 	Speed      float64   `json:"speed"`      // how much faster than real the region's delays were
 	Passed     bool      `json:"passed"`
+
+	Point *drilledPoint `json:"point,omitempty"`
 }
 
 // Drill plays a restore drill.
@@ -230,6 +239,13 @@ func (a *Options) Drill(ctx context.Context, s *session.Session) (err error) {
 		return outcome.Refuse("there is nothing to restore", "the bucket of "+s.Estate.Name+" has no snapshot of etcd",
 			backup.TakeOne)
 	}
+	if s.Estate.TakesPoints() {
+		taken, err := points.Read(ctx, s)
+		if err != nil {
+			return err
+		}
+		d.point = newestPoint(taken, d.snapshot.ID)
+	}
 	if d.database, _, err = bucket.Download(ctx, d.snapshot); err != nil {
 		return err
 	}
@@ -246,6 +262,9 @@ func (d *drill) run(ctx context.Context, r *rehearser) {
 	r.run(ctx, "restore", outcome.Done, "restore", env, "--file", "/dev/fd/3", "--yes")
 	d.took = r.play.Elapsed() - from
 	r.run(ctx, "plan is empty", outcome.Done, "plan", env, "--exit-code")
+	if d.point != nil {
+		r.check("the newest restore point is whole", d.point.check)
+	}
 }
 
 // report prints what an auditor asks for.
@@ -256,13 +275,13 @@ func (d *drill) report(r *rehearser, v *ui.Verdict, speed float64) {
 			r.file.Name, d.snapshot.ID,
 			d.took.Round(time.Second), age.Round(time.Second))
 	}
-	note := "at real speed"
-	if speed != 1 {
-		note = fmt.Sprintf("in a region %g times as fast as the real one", speed)
+	if r.file.TakesPoints() {
+		v.NotRehearsed = append(v.NotRehearsed, d.point.unread()...)
 	}
+	note := atSpeed(speed)
 	r.UI.Result("drill",
 		fmt.Sprintf("restore drill of %s, %s\nsnapshot:       %s\nage of data:    %s\nrecovery time:  %s, %s", r.file.Name,
 			d.began.UTC().Format(time.RFC3339), d.snapshot.ID, age.Round(time.Second), d.took.Round(time.Second), note),
 		drilled{r.file.Name, d.snapshot.ID, d.snapshot.Taken, d.began.UTC(), age.Milliseconds(), d.took.Milliseconds(),
-			speed, v.Passed})
+			speed, v.Passed, d.point})
 }

@@ -55,6 +55,9 @@ func (r *rehearser) reportAct(ctx context.Context, act rehearsal.Act, at time.Ti
 	if act.LoseEdge && r.play.EdgeLoss != nil {
 		what = append(what, r.play.EdgeLoss.Node+" loses power")
 	}
+	if act.Harm != "" {
+		what = append(what, act.Harm)
+	}
 	if act.Kill > 0 {
 		what = append(what, fmt.Sprintf("bastide is killed each time it has finished %d steps", act.Kill))
 	}

@@ -1,0 +1,89 @@
+package rehearsal
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/outcome"
+)
+
+// LoseData is the name of the disaster that restores a point. It plays at real speed unless the user asks for another.
+const LoseData = "lose-data"
+
+var loseData = Disaster{Name: LoseData,
+	Story:  "the data of applications is destroyed, and a restore point brings it back",
+	Refuse: checkLoseData, ActsFor: loseDataActs}
+
+func checkLoseData(e *estate.Estate) error {
+	if e.TakesPoints() {
+		return nil
+	}
+	what := e.Name + " cannot rehearse " + LoseData
+	if e.Public() {
+		return outcome.Refuse(what, "a public estate has neither block volumes nor PostgreSQL for a restore point",
+			"practise the restore of etcd with --fault lose-quorum or --restore-drill")
+	}
+	lines := []string{"backup.volumes: true"}
+	if !e.Addons.Storage.On() {
+		lines = append(lines, "addons.storage.enabled: true")
+	}
+	if e.Services.Postgres != nil {
+		lines = append(lines, "backup.postgres: true")
+	}
+	return outcome.Refuse(what, "its file asks for no restore points", "write "+strings.Join(lines, " and "))
+}
+
+// DataLoss follows records from a restore point to their return.
+type DataLoss struct {
+	Records *Records
+
+	Saved     time.Time // the point was requested
+	Lost      time.Time
+	Recovered time.Time // the records were read again; zero until then
+}
+
+// savedRecords is the number of records in the point.
+const savedRecords = 3
+
+func loseDataActs(e *estate.Estate) []Act {
+	loss := &DataLoss{Records: NewRecords(e)}
+	return []Act{create,
+		{Title: "there is a restore point", Before: loss.fill, Args: []string{"backup", "create", "$ENV"}},
+		{Title: "restore brings the point back", Before: loss.damage,
+			Harm:  "the records are destroyed in " + strings.Join(loss.Records.Stores(), ", "),
+			Args:  []string{"restore", "$ENV", "--point", "latest", "--confirm", "$NAME"},
+			Shows: "the records are back", Then: loss.check},
+		well}
+}
+
+func (l *DataLoss) fill(ctx context.Context, p *Play) error {
+	p.DataLoss = l
+	if err := l.Records.Create(ctx, p); err != nil {
+		return err
+	}
+	err := l.Records.Write(ctx, p, savedRecords)
+	l.Saved = time.Now()
+	return err
+}
+
+// damage first adds a record that the point lacks, and that must not come back.
+func (l *DataLoss) damage(ctx context.Context, p *Play) error {
+	if err := l.Records.Write(ctx, p, savedRecords+1); err != nil {
+		return err
+	}
+	err := l.Records.Damage(ctx, p)
+	l.Lost = time.Now()
+	return err
+}
+
+func (l *DataLoss) check(ctx context.Context, p *Play) (string, error) {
+	if err := l.Records.Check(ctx, p, savedRecords); err != nil {
+		return "", err
+	}
+	l.Recovered = time.Now()
+	seen := fmt.Sprintf("each store has the records 1 to %d, and takes a new one", savedRecords)
+	return seen, l.Records.Write(ctx, p, savedRecords+1)
+}

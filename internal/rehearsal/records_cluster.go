@@ -1,0 +1,156 @@
+package rehearsal
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"bastide/internal/estate"
+)
+
+const (
+	recordsNamespace = "rehearsal-records"
+	recordsPath      = namespaces + "/" + recordsNamespace
+	recordsConfigMap = recordsPath + "/configmaps/records"
+	recordsWorkloads = "/apis/apps/v1/namespaces/" + recordsNamespace + "/statefulsets"
+	forRecordsPod    = 5 * time.Minute
+)
+
+// configMapRecords are in etcd. This store also creates the namespace of the volumes.
+type configMapRecords struct{}
+
+func (configMapRecords) String() string { return "a ConfigMap" }
+
+func (configMapRecords) create(ctx context.Context, d openDoor) error {
+	if err := d.send(ctx, http.MethodPost, namespaces, `{"metadata": {"name": "`+recordsNamespace+`"}}`); err != nil {
+		return err
+	}
+	return d.send(ctx, http.MethodPost, path.Dir(recordsConfigMap), `{"metadata": {"name": "records"}}`)
+}
+
+func (configMapRecords) write(ctx context.Context, d openDoor, records []string) error {
+	return d.send(ctx, http.MethodPatch, recordsConfigMap, `{"data": {"records": "`+strings.Join(records, " ")+`"}}`)
+}
+
+func (configMapRecords) read(ctx context.Context, d openDoor) ([]string, error) {
+	var object struct{ Data struct{ Records string } }
+	err := d.get(ctx, recordsConfigMap, &object)
+	return strings.Fields(object.Data.Records), err
+}
+
+func (configMapRecords) damage(ctx context.Context, d openDoor) error {
+	return d.send(ctx, http.MethodDelete, recordsConfigMap, "")
+}
+
+func whyNoVolumes(e *estate.Estate) (why, do string) {
+	mounts := func(p estate.Pool) bool {
+		return p.Metal == nil && p.Count > 0 &&
+			!slices.ContainsFunc(p.Taints, func(t estate.Taint) bool { return t.Effect != "PreferNoSchedule" })
+	}
+	switch {
+	case !e.Addons.Storage.On():
+		return "the file has no storage driver", "if pods need volumes, write addons.storage.enabled: true"
+	case e.Backup == nil || !e.Backup.Volumes:
+		return "the file's restore points have no volumes", "write backup.volumes: true"
+	case !e.ControlPlane.Workloads && !slices.ContainsFunc(e.Pools, mounts):
+		return "no worker is an Instance without taints, so the rehearsal's pods can mount no volume",
+			"rehearse a copy of the file that has such a pool"
+	}
+	return "", ""
+}
+
+// volumeRecords are in the volume of the StatefulSet with this name. The content begins with the name, so that a volume
+// which comes back under the other claim fails the check.
+type volumeRecords string
+
+const recordsWorkload = `{"metadata": {"name": %[1]q}, "spec": {
+	"selector": {"matchLabels": {"app": %[1]q}},
+	"template": {"metadata": {"labels": {"app": %[1]q}}, "spec": {
+		"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [
+			{"matchExpressions": [{"key": "topology.csi.scaleway.com/zone", "operator": "Exists"}]}]}}},
+		"securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
+		"containers": [{"name": "records", "image": "registry.k8s.io/pause:3.10.1",
+			"securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
+			"volumeMounts": [{"name": "data", "mountPath": "/data"}]}]}},
+	"volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {"storageClassName": "scw-bssd",
+		"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "5Gi"}}}}]}}`
+
+func (v volumeRecords) String() string { return "the " + string(v) + " volume" }
+
+func (v volumeRecords) create(ctx context.Context, d openDoor) error {
+	return d.send(ctx, http.MethodPost, recordsWorkloads, fmt.Sprintf(recordsWorkload, string(v)))
+}
+
+func (v volumeRecords) write(ctx context.Context, d openDoor, records []string) error {
+	_, err := v.content(ctx, d, http.MethodPut, string(v)+" "+strings.Join(records, " "))
+	return err
+}
+
+func (v volumeRecords) read(ctx context.Context, d openDoor) ([]string, error) {
+	text, err := v.content(ctx, d, http.MethodGet, "")
+	return strings.Fields(strings.TrimPrefix(text, string(v))), err
+}
+
+func (v volumeRecords) damage(ctx context.Context, d openDoor) error {
+	_, err := v.content(ctx, d, http.MethodPut, "overwritten")
+	return err
+}
+
+// content calls the region's page for the data of the volume.
+func (v volumeRecords) content(ctx context.Context, d openDoor, method, body string) (string, error) {
+	id, err := v.volumeID(ctx, d)
+	if err != nil {
+		return "", err
+	}
+	page := d.play.Access.URL + "/sim/volumes/" + id + "/content"
+	req, err := http.NewRequestWithContext(ctx, method, page, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(resp.Body)
+	if resp.StatusCode >= http.StatusBadRequest {
+		return "", fmt.Errorf("the region answers %s: %s", resp.Status, strings.TrimSpace(string(text)))
+	}
+	return string(text), err
+}
+
+func (v volumeRecords) volumeID(ctx context.Context, d openDoor) (string, error) {
+	if err := v.awaitPod(ctx, d); err != nil {
+		return "", err
+	}
+	var claim struct{ Spec struct{ VolumeName string } }
+	if err := d.get(ctx, recordsPath+"/persistentvolumeclaims/data-"+string(v)+"-0", &claim); err != nil {
+		return "", err
+	}
+	var volume struct {
+		Spec struct{ CSI struct{ VolumeHandle string } }
+	}
+	err := d.get(ctx, "/api/v1/persistentvolumes/"+claim.Spec.VolumeName, &volume)
+	return path.Base(volume.Spec.CSI.VolumeHandle), err
+}
+
+func (v volumeRecords) awaitPod(ctx context.Context, d openDoor) error {
+	for begun := time.Now(); time.Since(begun) < forRecordsPod; {
+		var set struct{ Status struct{ ReadyReplicas int } }
+		if err := d.get(ctx, recordsWorkloads+"/"+string(v), &set); err != nil || set.Status.ReadyReplicas > 0 {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(look):
+		}
+	}
+	return fmt.Errorf("its pod in the namespace %s is not ready after %s; add --keep to look at it", recordsNamespace,
+		forRecordsPod)
+}
