@@ -20,6 +20,7 @@ type machine struct {
 	talos.Hardware
 	server      string // its ID
 	hasFirewall bool   // an experiment has given it a firewall
+	served      bool   // it has passed the health check of a load balancer
 }
 
 // bootInstance creates the Instance of a set, and waits until Talos answers there. All its experiments share one

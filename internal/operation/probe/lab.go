@@ -31,6 +31,7 @@ type lab struct {
 	signer      ssh.Signer
 
 	private, public, arm *variant
+	endpoint             *variant                 // private, with a public endpoint
 	machines             map[Set]*machine         // each is filled by one task
 	ended                map[string]chan struct{} // by the name of an experiment
 
@@ -85,7 +86,8 @@ func newLab(ctx context.Context, s *session.Session, file *estate.Estate, o Opti
 		}
 		*place = b
 	}
-	return l, nil
+	l.endpoint, err = l.private.withPublicAPI()
+	return l, err
 }
 
 func (l *lab) variantFor(set Set) *variant {

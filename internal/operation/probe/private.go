@@ -103,6 +103,9 @@ func controllerRights(ctx context.Context, l *lab) (answer, error) {
 	if err == nil {
 		err = b.ensureDependencies(ctx, b.database())
 	}
+	if err == nil {
+		_, err = l.endpoint.ensure(ctx, l.endpointStep(blueprint.KindAddress))
+	}
 	if err != nil {
 		return answer{}, err
 	}
@@ -117,6 +120,17 @@ func controllerRights(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, theirs.Cloud.Failed("could not attach the load balancer", err)
 	}
 	return holds("the key created a load balancer and attached it")
+}
+
+// towardsTalos leads a backend to the Talos API of some machines.
+func towardsTalos(backend blueprint.Step, machines ...netip.Addr) blueprint.Step {
+	to := backend.Spec.(blueprint.LBBackend)
+	to.Port = talos.APIPort
+	to.Servers = machines
+	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout,
+		blueprint.CheckRetries)
+	backend.Spec = to
+	return backend
 }
 
 // healthChecks closes Talos's API to all but the expected ranges, and has a load balancer check that port.
@@ -136,14 +150,9 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 		return answer{}, err
 	}
 	m.hasFirewall = true
-	backend := b.namedStep(blueprint.KindLBBackend, "api")
+	backend := towardsTalos(b.namedStep(blueprint.KindLBBackend, "api"), m.Address)
 	frontend := b.namedStep(blueprint.KindLBFrontend, "api")
 	to := backend.Spec.(blueprint.LBBackend)
-	to.Port = talos.APIPort
-	to.Servers = []netip.Addr{m.Address}
-	to.Check = blueprint.CheckText(blueprint.Protocol, to.Port, blueprint.CheckDelay, blueprint.CheckTimeout,
-		blueprint.CheckRetries)
-	backend.Spec = to
 	for _, step := range []blueprint.Step{backend, frontend} {
 		if _, err := b.ensure(ctx, step); err != nil {
 			return answer{}, err
@@ -156,6 +165,7 @@ func healthChecks(ctx context.Context, l *lab) (answer, error) {
 	case err != nil:
 		return answer{}, err
 	case passed:
+		m.served = true
 		return holds("the check passed a firewall that admits only these ranges")
 	case !failed:
 		return answer{}, inconclusiveError("the load balancer reported no health check")
@@ -174,7 +184,7 @@ func bastionSource(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	l.waitFor(ctx, "private-boot", "one-lease", "health-checks")
+	l.waitFor(ctx, "private-boot", "one-lease", "health-checks", "access-list")
 	gateway, _ := l.Get(l.private.namedStep(blueprint.KindAddress, "gateway").ID)
 	firewall := estate.FirstBootFirewall(blueprint.AddressIn(gateway.Spec))
 	if err = l.retry(ctx, l.Limits.Shut, func() error { return m.Apply(ctx, firewall) }); err == nil {

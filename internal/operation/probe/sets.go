@@ -132,6 +132,7 @@ func (b *variant) paidSteps(set Set) []blueprint.Step {
 		add(b.nodeStep(blueprint.KindPower, set))
 		add(b.namedStep(blueprint.KindLoadBalancer, "api"))
 		add(b.controllersBalancer())
+		all = append(all, b.endpointStep(blueprint.KindEdgeIP), b.endpointStep(blueprint.KindLoadBalancer))
 	default:
 		add(b.nodeStep(blueprint.KindPower, set))
 	}

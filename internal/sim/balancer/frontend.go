@@ -102,7 +102,9 @@ func (f *frontend) pass(c net.Conn, conf hardware.Frontend, p *pool) {
 	if at, err := netip.ParseAddrPort(c.RemoteAddr().String()); err == nil && !at.Addr().IsLoopback() {
 		from = at.Addr() // with real nodes, clients have addresses of their own
 	}
-	if p == nil || !admitted(conf, from) {
+	// A client without an address counts as listed, but it cannot have the load balancer's own address.
+	onlyItself := !from.IsValid() && slices.Equal(conf.Allow, []netip.Prefix{netip.PrefixFrom(f.at.addr, 32)})
+	if p == nil || onlyItself || !admitted(conf, from) {
 		fabric.Reset(c)
 		return
 	}
