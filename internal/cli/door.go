@@ -110,7 +110,24 @@ func addTools() error {
 }
 
 func (a *app) kubeconfigCommand() *cobra.Command {
-	return a.credentialCommand("kubeconfig", "kubectl", access.Kubeconfig)
+	var oidc bool
+	cmd := a.credentialCommand("kubeconfig", "kubectl",
+		func(ctx context.Context, s *session.Session, life time.Duration) ([]byte, error) {
+			if oidc {
+				return access.OIDCKubeconfig(ctx, s)
+			}
+			return access.Kubeconfig(ctx, s, life)
+		})
+	cmd.Long += `
+
+With kubernetes.publicApi, it names the public endpoint instead. It then works without
+bastide, from the addresses in kubernetes.publicApi.cidrs.
+
+With --oidc, it has no secret, so you can give it to all users of the provider in
+kubernetes.oidc. kubectl logs them in with its plug-in kubelogin.`
+	cmd.Flags().BoolVar(&oidc, "oidc", false, "log in with OpenID Connect, instead of with your certificate")
+	cmd.MarkFlagsMutuallyExclusive("oidc", "valid")
+	return cmd
 }
 
 func (a *app) talosconfigCommand() *cobra.Command {

@@ -12,3 +12,11 @@ type Person struct {
 	// PublicKey is SSHKey as one line, type and key without comment, read by Load.
 	PublicKey string `yaml:"-"`
 }
+
+// PublicAPI gives a private estate a public load balancer that leads to Kubernetes's API, and to nothing else.
+type PublicAPI struct {
+	CIDRs []Prefix `yaml:"cidrs" estate:"required,example=[203.0.113.20/32]"` // public IPv4 ranges that may connect
+	Name  string   `yaml:"name"`                                              // in dns.zone; by default ESTATE-api
+	// OpenToTheWorld allows ranges such as 0.0.0.0/0. Each run then says so.
+	OpenToTheWorld bool `yaml:"openToTheWorld"`
+}

@@ -121,6 +121,9 @@ func (s Env) Verify(ctx context.Context, v *session.Survey) []talos.Check {
 // checks every five seconds.
 const servedWithin = time.Minute
 
+// PublicAPICheck is the name of the checks of Served that are about the public endpoint.
+const PublicAPICheck = "public endpoint"
+
 // Served checks that the load balancer forwards connections to each control plane node. Even a
 // healthy node can be missing there.
 func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []talos.Check {
@@ -147,8 +150,12 @@ func (s Env) Served(ctx context.Context, v *session.Survey, off ...string) []tal
 		if slices.Contains(off, node) {
 			continue
 		}
+		name := fmt.Sprintf("load balancer to port %d", one.Port)
+		if one.Public {
+			name = PublicAPICheck
+		}
 		checks = append(checks,
-			talos.Check{Node: node, Name: fmt.Sprintf("load balancer to port %d", one.Port), OK: one.Passed,
+			talos.Check{Node: node, Name: name, OK: one.Passed,
 				Want: want, Have: one.State, About: talos.BalancerPort, Port: int(one.Port),
 				Fix: advice.Say("check the node's etcd and API server; if they are healthy, " +
 					"its firewall blocks the load balancer " + one.Balancer)})

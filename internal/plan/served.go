@@ -21,7 +21,12 @@ func (p Plan) changesOfServers(g *blueprint.Graph, live Live) []string {
 	var out []string
 	for _, a := range p.Actions {
 		if a.Step.Kind == blueprint.KindLBFrontend && a.Op != Keep {
-			return nil // it waits for its servers, and other steps for it
+			frontend, _ := a.Step.Spec.(blueprint.LBFrontend)
+			if frontend.Closed == "" {
+				return nil // it waits for its servers, and other steps for it
+			}
+			// That of the public endpoint waits only for its own.
+			out = slices.DeleteFunc(out, func(id string) bool { return id == frontend.Backend })
 		}
 		want, ok := a.Step.Spec.(blueprint.LBBackend)
 		have, there := live.Steps[a.Step.ID].Spec.(blueprint.LBBackend)

@@ -49,7 +49,8 @@ func TestThePublicEndpointIsNeverOpen(t *testing.T) {
 		for ; w.action(publicFrontend).Op != plan.Keep; kills++ {
 			ctx, cancel := context.WithCancel(t.Context())
 			kill, dead := killAt(1, true, cancel)
-			if err := w.up(ctx, w.cloud(kill)); !dead.Load() || kills > 30 {
+			err := w.up(ctx, w.cloud(kill))
+			if !dead.Load() || kills > 30 {
 				t.Fatalf("after %d kills: %v", kills, err)
 			}
 			w.wantShut()
@@ -69,4 +70,22 @@ func TestThePublicEndpointIsNeverOpen(t *testing.T) {
 
 	w.estate.Kubernetes.PublicAPI = nil
 	wantDeleted(t, w.upDeleting(), "address/staging-public-api", "edge-ip/staging-public-api", "load-balancer/staging-public-api")
+}
+
+func TestTheEndpointsAddressIsKnownByItsLoadBalancer(t *testing.T) {
+	t.Parallel()
+	const address = "edge-ip/staging-public-api"
+	w := newWorld(t, oneNode())
+	console := lb.NewZonedAPI(w.console())
+	mark := []string{blueprint.TagEstate + "staging"}
+	must(console.CreateIP(&lb.ZonedAPICreateIPRequest{Tags: mark}))(w)
+	w.estate.Kubernetes.PublicAPI = publicAPIFor("203.0.113.20/32")
+	if a := w.action(address); a.Op != plan.Create {
+		t.Fatalf("with another address of the estate: %+v", a)
+	}
+	w.mustUp()
+	must(console.UpdateIP(&lb.ZonedAPIUpdateIPRequest{IPID: w.find(address).CloudID, Tags: &mark}))(w)
+	if a := w.action(address); a.Op != plan.Refuse {
+		t.Errorf("without its tag: %+v", a)
+	}
 }

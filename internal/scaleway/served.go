@@ -18,6 +18,7 @@ import (
 // check found it last.
 type Served struct {
 	Balancer string
+	Public   bool // it is the public endpoint
 	Server   netip.Addr
 	Port     int
 	Passed   bool
@@ -80,7 +81,7 @@ func (c *Cloud) servedBy(ctx context.Context, balancers []*lb.LB) (out []Served,
 				continue
 			}
 			addr, _ := netip.ParseAddr(s.IP)
-			out = append(out, Served{Balancer: b.Name, Server: addr, Port: ports[s.BackendID],
+			out = append(out, Served{Balancer: b.Name, Public: isPublicAPI(c, b), Server: addr, Port: ports[s.BackendID],
 				Passed: s.ServerState == lb.BackendServerStatsServerStateRunning,
 				State:  fmt.Sprintf("%s, health check %s", s.ServerState, s.LastHealthCheckStatus)})
 		}
@@ -129,7 +130,7 @@ const checked = time.Minute
 func (c *Cloud) Rotate(ctx context.Context, server netip.Addr, in bool) error {
 	if !in {
 		all, err := c.served(ctx)
-		other := func(s Served) bool { return s.Passed && s.Port == blueprint.APIPort && s.Server != server }
+		other := func(s Served) bool { return s.Passed && !s.Public && s.Port == blueprint.APIPort && s.Server != server }
 		if err != nil || !slices.ContainsFunc(all, other) {
 			return err
 		}

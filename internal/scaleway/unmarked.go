@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"bastide/internal/estate"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
@@ -153,7 +154,8 @@ func (inv *Inventory) astray(g *blueprint.Graph, live *plan.Live) {
 		}
 		var alike []Item
 		for _, it := range inv.Items {
-			if _, wanted := g.Step(it.Step); it.Kind == s.Kind && !wanted && !it.useless() && it.aside == "" && it.is(s) {
+			if _, wanted := g.Step(it.Step); it.Kind == s.Kind && !wanted && !it.useless() && it.aside == "" && it.is(s) &&
+				!it.otherAddress(s, g, live) {
 				alike = append(alike, it)
 			}
 		}
@@ -187,4 +189,16 @@ func (it Item) is(s blueprint.Step) bool {
 		return true
 	}
 	return it.Name == s.Name
+}
+
+// otherAddress tells the address of the public endpoint from the edge's, by its tag or by its load balancer.
+func (it Item) otherAddress(s blueprint.Step, g *blueprint.Graph, live *plan.Live) bool {
+	if it.Kind != blueprint.KindEdgeIP {
+		return false
+	}
+	e := &estate.Estate{Name: g.Estate}
+	step := blueprint.PublicAPIAddress(e)
+	balancer := live.Steps[blueprint.ID(blueprint.KindLoadBalancer, e.PublicAPIBalancer())].CloudID
+	ofEndpoint := it.Step == step || it.on != "" && it.on == balancer
+	return ofEndpoint != (s.ID == step)
 }

@@ -62,6 +62,7 @@ func (s *Session) Door(ctx context.Context, v *Survey) (*door.Door, error) {
 	}
 	if c, _ := s.Credentials(); c != nil { // a key that opens nothing has failed before
 		opened, err := s.issuedDoor(ctx, c)
+		err = member.LeadToPublicAPI(s.Estate, c, err)
 		s.opened = opened
 		if v != nil {
 			v.Shut = err

@@ -90,7 +90,11 @@ func (t *Layer) compare(p estate.Person, access vault.Access, whole bool) {
 		}
 		spec = specOf(have)
 	}
-	id := t.graph.AddFile(p.Name, spec, blueprint.ID(blueprint.KindKubernetesNodes, t.Estate.Name))
+	needs := []string{blueprint.ID(blueprint.KindKubernetesNodes, t.Estate.Name)}
+	if t.Estate.Kubernetes.PublicAPI != nil {
+		needs = append(needs, blueprint.PublicAPIAddress(t.Estate))
+	}
+	id := t.graph.AddFile(p.Name, spec, needs...)
 	t.grantRole(id, p.Name, have, want)
 	if !there {
 		return

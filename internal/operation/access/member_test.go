@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"filippo.io/age"
+	"k8s.io/client-go/tools/clientcmd"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
@@ -38,8 +39,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// member opens a checkout with an age key as the only variable.
-func member(t *testing.T, issued time.Time, api string, talos bool) *session.Session {
+// checkout opens a checkout with an age key as the only variable.
+func checkout(t *testing.T, issued time.Time, api string, talos bool) *session.Session {
 	t.Helper()
 	dir := t.TempDir()
 	key, err := age.GenerateX25519Identity()
@@ -62,7 +63,7 @@ func member(t *testing.T, issued time.Time, api string, talos bool) *session.Ses
 }
 
 func TestMemberNeedsOnlyAnAgeKey(t *testing.T) {
-	s := member(t, time.Now(), "https://172.16.0.3:6443", true)
+	s := checkout(t, time.Now(), "https://172.16.0.3:6443", true)
 	text, err := Kubeconfig(t.Context(), s, CredentialLife)
 	if err != nil || !strings.Contains(string(text), "server: https://172.16.0.3:6443") || !strings.Contains(string(text), "current-context: ada@prod") {
 		t.Errorf("%v:\n%s", err, text)
@@ -75,8 +76,8 @@ func TestMemberNeedsOnlyAnAgeKey(t *testing.T) {
 
 func TestStaleCredentialsAreRefusedOffline(t *testing.T) {
 	for why, s := range map[string]*session.Session{
-		"they expired on":     member(t, time.Now().Add(-vault.CredentialsLifetime-time.Hour), "https://172.16.0.3:6443", false),
-		"do not fit the file": member(t, time.Now(), "https://10.0.0.3:6443", false),
+		"they expired on":     checkout(t, time.Now().Add(-vault.CredentialsLifetime-time.Hour), "https://172.16.0.3:6443", false),
+		"do not fit the file": checkout(t, time.Now(), "https://10.0.0.3:6443", false),
 	} {
 		_, err := Enter(t.Context(), s, []string{"true"}, nil, nil, nil)
 		for _, want := range []string{why, "pull the newest people/ada.age", "ask an admin to run `bastide up "} {
@@ -88,12 +89,32 @@ func TestStaleCredentialsAreRefusedOffline(t *testing.T) {
 }
 
 func TestTalosctlIsRefusedWithTheLineThatAllowsIt(t *testing.T) {
-	s := member(t, time.Now(), "https://172.16.0.3:6443", false)
+	s := checkout(t, time.Now(), "https://172.16.0.3:6443", false)
 	_, noConfig := Talosconfig(t.Context(), s, CredentialLife)
 	_, noDoor := Enter(t.Context(), s, []string{"/usr/local/bin/talosctl", "version"}, nil, nil, nil)
 	for _, err := range []error{noConfig, noDoor} {
 		if outcome.CodeOf(err) != outcome.Refused || !strings.Contains(err.Error(), "add `talos: true` to ada in people") {
 			t.Errorf("got %v", err)
 		}
+	}
+}
+
+func TestOIDCKubeconfigHasNoCertificate(t *testing.T) {
+	s := checkout(t, time.Now(), "https://172.16.0.3:6443", false)
+	if _, err := OIDCKubeconfig(t.Context(), s); outcome.CodeOf(err) != outcome.Refused {
+		t.Errorf("without a provider: %v", err)
+	}
+	s.Estate.Kubernetes.OIDC = &estate.OIDC{Issuer: "https://login.example.org", ClientID: "kube", Username: "email"}
+	c, err := s.Credentials()
+	must(t, err)
+	c.Access.PublicAPI = netip.MustParseAddrPort("192.0.2.1:6443")
+	text, err := OIDCKubeconfig(t.Context(), s)
+	must(t, err)
+	got, err := clientcmd.RESTConfigFromKubeConfig(text)
+	must(t, err)
+	const args = "oidc-login get-token --oidc-issuer-url=https://login.example.org --oidc-client-id=kube --oidc-extra-scope=email"
+	if got.Host != "https://192.0.2.1:6443" || len(got.CAData) == 0 || strings.Join(got.ExecProvider.Args, " ") != args ||
+		strings.Contains(string(text), "client-key") || strings.Contains(string(text), "client-certificate") {
+		t.Errorf("got:\n%s", text)
 	}
 }

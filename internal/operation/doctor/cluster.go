@@ -66,6 +66,7 @@ func readControlPlane(ctx context.Context, s *session.Session, v *session.Survey
 	finding := problem.Problem{Subject: theControlPlane, What: theControlPlane, Advice: status.AskAdmin}
 	if len(view.ControlPlane.Nodes) == 0 {
 		finding.Cause = problem.APIDown
+		finding.Advice = status.AdviceWithoutAPI(v)
 		finding.Why = status.APITrouble(view.Err)
 		return view.ControlPlane, []problem.Problem{finding}
 	}

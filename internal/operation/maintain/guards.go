@@ -23,6 +23,9 @@ var (
 )
 
 func isGuard(s blueprint.Step) bool {
+	if frontend, is := s.Spec.(blueprint.LBFrontend); is {
+		return len(frontend.Rules) > 0 // the access list of the public endpoint
+	}
 	return slices.Contains(guardKinds, s.Kind) || s.Kind == blueprint.KindAddOn && slices.Contains(guardAddOns, s.Name)
 }
 

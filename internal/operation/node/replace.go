@@ -178,6 +178,9 @@ func (r *replace) refuseSeveralMembers(v *session.Survey) error {
 func (r *replace) requireOthersServed(v *session.Survey) error {
 	at := config.AddressesOf(v.Graph, v.Estate, netip.Addr{}).Nodes
 	for _, step := range v.Graph.Steps {
+		if v.OfPublicAPI(step) {
+			continue
+		}
 		want, is := step.Spec.(blueprint.LBBackend)
 		have, read := v.Live.Steps[step.ID].Spec.(blueprint.LBBackend)
 		for _, n := range v.Estate.Nodes() {

@@ -175,7 +175,8 @@ func (s *collector) api() {
 	}
 	s.text("api.url", fmt.Sprintf("https://%s:%d", host, blueprint.APIPort), host != "")
 	s.addresses("api.addresses", all)
-	if at := s.Graph.PublicAPI; e.Kubernetes.PublicAPI != nil {
+	if e.Kubernetes.PublicAPI != nil {
+		at := s.Graph.PublicAPI
 		s.text("api.publicUrl", fmt.Sprintf("https://%s:%d", cmp.Or(e.PublicAPIName(), at.String()), blueprint.APIPort),
 			at.IsValid())
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -227,6 +228,9 @@ func (j *judge) checks() {
 		switch c.About {
 		case talos.BalancerPort:
 			f.What = fmt.Sprintf("the load balancer cannot reach %s on port %d: %s", c.Node, c.Port, c.Have)
+			if c.Name == operation.PublicAPICheck {
+				f.What = fmt.Sprintf("the public endpoint cannot reach %s: %s", c.Node, c.Have)
+			}
 			j.add(f, j.down[c.Node], j.unready[c.Node], when(j.diagnosed(c.Node), j.control), j.stopped, j.balancer)
 		case talos.Balancer:
 			j.add(f, j.balancer)

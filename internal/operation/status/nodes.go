@@ -128,7 +128,7 @@ func (j *judge) firstOf(node string, is func(plan.Action) bool) *plan.Action {
 // runningNodes finds nodes that are not ready, and why the Kubernetes API does not answer. The control plane
 // comes first, because an API server that does not start explains the API, and the API the workers.
 func (j *judge) runningNodes() {
-	noWay := when(j.APIErr != nil, j.balancer)
+	noWay := when(j.APIErr != nil && !j.Survey.UsesPublicAPI(), j.balancer)
 	j.notReady(estate.RoleControlPlane, noWay)
 	if j.APIErr != nil {
 		p := newFinding(rankRest, problem.APIDown, subjectAPI, APITrouble(j.APIErr))
@@ -143,7 +143,7 @@ func (j *judge) runningNodes() {
 		}
 		if j.Survey.WithoutTalos() { // a node that is down may not be the only reason
 			server = nil
-			p.advise(AskAdmin)
+			p.advise(AdviceWithoutAPI(j.Survey))
 			p.rank = rankControlPlane
 		}
 		j.api = j.add(p, j.stopped, noWay, server, j.control)

@@ -110,12 +110,21 @@ func (j *judge) cloudSteps() {
 			slices.ContainsFunc(way, func(d plan.Action) bool { return d.Step.ID == a.Step.ID && d.Op != plan.Keep })
 		image := kind == blueprint.KindSnapshot || kind == blueprint.KindImageObject // only a missing disk needs one
 		members := kind == blueprint.KindLBBackend && a.Op == plan.Update
+		if j.Survey.OfPublicAPI(a.Step) {
+			j.publicAPIStep(a, when(members, j.control))
+			continue
+		}
 		listed := j.addStep(a, j.ofStep(a), when(opensDoor, j.access),
 			when(a.Op != plan.Refuse, cmp.Or(j.down[a.Step.Node], when(image, j.anyDown), when(members, j.control))))
 		if kind == blueprint.KindLoadBalancer || kind.Facts().PartOf == blueprint.KindLoadBalancer {
 			j.balancer = cmp.Or(j.balancer, listed)
 		}
 	}
+	j.brokenResources()
+}
+
+// brokenResources adds those that no refused step has reported.
+func (j *judge) brokenResources() {
 	for _, it := range j.Survey.Inventory.Items {
 		told := slices.ContainsFunc(j.actions, func(a plan.Action) bool {
 			return a.Step.ID == it.Step && a.Op == plan.Refuse

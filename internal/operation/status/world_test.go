@@ -42,10 +42,13 @@ func (s spec) Attributes() []blueprint.Attribute {
 	return []blueprint.Attribute{{Name: "content", Value: s.value, Mutable: blueprint.InPlace}}
 }
 
-func newWorld(t *testing.T) world {
+func newWorld(t *testing.T, edits ...func(*estate.Estate)) world {
 	e, err := estate.Load("../../../stories/testdata/estates/private")
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, edit := range edits {
+		edit(e)
 	}
 	g, err := session.Draft(e)
 	if err != nil {

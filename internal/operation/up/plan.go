@@ -12,6 +12,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/run"
 	"bastide/internal/session"
+	"bastide/internal/session/member"
 )
 
 // Plan shows what up would do, and ends with the error with which up would. base is the path of an earlier
@@ -35,6 +36,9 @@ func Plan(ctx context.Context, e operation.Env, base string, data []string) (pla
 	e.Show(v)
 	e.Warn(found.Warnings(err == nil))
 	p := v.Planned
+	if v.UsesPublicAPI() && v.Inventory.HasServers() && v.Cluster.View().Err != nil {
+		return p, cmp.Or(err, v.WrongCluster, operation.ControlPlaneBlocks(v), member.NoAnswer(v.Cluster.View().Err))
+	}
 	if len(p.Having(plan.Unknown)) == 0 {
 		return p, errors.Join(err, cmp.Or(operation.ControlPlaneBlocks(v), run.Blocked(p)))
 	}

@@ -49,3 +49,24 @@ func TestTheEdgesBalancerCountsOnce(t *testing.T) {
 	live = there(g)
 	want("a public edge", 0, 0)
 }
+
+func TestThePublicEndpointCostsTheSameWithAndWithoutAnEdge(t *testing.T) {
+	want := Monthly(blueprint.LoadBalancer{Type: "LB-S"}) + Monthly(blueprint.EdgeIP{})
+	for dir, edge := range map[string]bool{"examples/private": true, "stories/testdata/estates/one": false} {
+		e, err := estate.Load("../../../" + dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		month := func(p *estate.PublicAPI) Amount {
+			e.Kubernetes.PublicAPI = p
+			g, err := blueprint.Build(e, nil, e.Admin.PublicKeys)
+			if err != nil || g.BalancesEdge() != edge {
+				t.Fatalf("%s: %v, want an edge: %t", dir, err, edge)
+			}
+			return Make(g, nil, Table()).After().Month
+		}
+		if got := month(&estate.PublicAPI{CIDRs: e.Admin.CIDRs}) - month(nil); got != want {
+			t.Errorf("%s: it costs %s, want %s", dir, got, want)
+		}
+	}
+}

@@ -2,12 +2,15 @@ package member
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"bastide/internal/estate"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/vault"
 )
 
@@ -34,4 +37,23 @@ func PublicDialer(c *vault.Credentials) func(ctx context.Context, network, addre
 		}
 		return d.DialContext(ctx, network, c.Access.PublicAPI.String())
 	}
+}
+
+// NoAnswer is the error of a command that could not read the cluster through the public endpoint.
+func NoAnswer(cause error) error {
+	return outcome.CannotTell("could not read Kubernetes through its public endpoint", cause.Error(),
+		advice.Sayf("%s; if it is, ask an admin to run `%s`", CheckAddress, advice.Bastide("status", advice.Env)))
+}
+
+// LeadToPublicAPI changes the advice of a door that did not open, if the file gives the person no SSH key.
+func LeadToPublicAPI(e *estate.Estate, c *vault.Credentials, err error) error {
+	told, ok := errors.AsType[*outcome.Error](err)
+	keyless := func(p estate.Person) bool { return p.Name == c.Name && p.SSHKey == "" }
+	if !ok || !slices.ContainsFunc(e.People, keyless) {
+		return err
+	}
+	led := *told
+	led.Do = advice.Sayf("%s has no sshKey, so ask an admin to list your address in kubernetes.publicApi.cidrs, "+
+		"to run `%s`, and to commit people/%s.age; then pull", c.Name, advice.Up(), c.Name)
+	return &led
 }

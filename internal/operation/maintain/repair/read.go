@@ -69,7 +69,9 @@ func read(ctx context.Context, e operation.Env, v *session.Survey) (World, error
 	}
 	if w.OtherFault = otherFault(v, p); w.OtherFault == "" {
 		for _, c := range talos.Failed(e.Served(ctx, v)) {
-			w.OtherFault = c.Node + ": " + c.Name + ": " + c.Have
+			if c.Name != operation.PublicAPICheck {
+				w.OtherFault = c.Node + ": " + c.Name + ": " + c.Have
+			}
 		}
 	}
 	err = w.addData(ctx, v.Cluster.LocalData)
@@ -112,7 +114,9 @@ func otherFault(v *session.Survey, p plan.Plan) string {
 	if v.Stage != vault.Settled {
 		return "the secrets of the cluster are being replaced"
 	}
-	return firstDifference(p, func(a plan.Action) bool { return slices.Contains(networkKinds, a.Step.Kind) })
+	return firstDifference(p, func(a plan.Action) bool {
+		return slices.Contains(networkKinds, a.Step.Kind) && !v.OfPublicAPI(a.Step)
+	})
 }
 
 // firstDifference describes the first of some steps that is not as the file says.
