@@ -40,7 +40,7 @@ type runner struct {
 }
 
 func newRunner(t *testing.T) *runner {
-	installed(t, "bash", "curl", "git", "jq", "sha256sum", "ssh-keygen")
+	installed(t, "bash", "curl", "git", "jq", "sha256sum")
 	p, e := performWith(t, "testdata/estates/one", "simulated")
 	r := &runner{t: t, play: p, checkout: t.TempDir(), comments: make(chan string, 9), secrets: map[string]variables{}}
 	succeeds(t, os.CopyFS(filepath.Join(r.checkout, "ci"), os.DirFS("../examples/ci")))
@@ -59,18 +59,17 @@ func newRunner(t *testing.T) *runner {
 	return r
 }
 
-// addReader puts the person ci into the file, and their keys into the environment of the job plan.
+// addReader puts the person ci into the file, and their age key into the environment of the job plan.
 func (r *runner) addReader() {
 	identity, err := age.GenerateX25519Identity()
 	succeeds(r.t, err)
-	key := filepath.Join(r.t.TempDir(), "ci")
-	r.ends(true, "")(r.shell(`ssh-keygen -q -t ed25519 -N '' -f "$KEY"
-		echo "people: [{name: ci, role: reader, ageKey: $AGE, sshKey: $(cat "$KEY.pub")}]" >> envs/staging/estate.yaml
-		git init -q`, variables{"KEY": key, "AGE": identity.Recipient().String()}))
+	r.ends(true, "")(r.shell(`sed -i 's/^kubernetes: {/&publicApi: {cidrs: [203.0.113.20]}, /' envs/staging/estate.yaml
+		echo "people: [{name: ci, role: reader, ageKey: $AGE}]" >> envs/staging/estate.yaml
+		git init -q`, variables{"AGE": identity.Recipient().String()}))
 	r.commit()
 	r.secrets["staging-plan"] = maps.Clone(r.secrets["staging-review"])
-	maps.Copy(r.secrets["staging-plan"], variables{"BASTIDE_AGE_IDENTITY": identity.String(),
-		"BASTIDE_SSH_IDENTITY": base64.StdEncoding.EncodeToString([]byte(r.read(key)))})
+	r.secrets["staging-plan"]["BASTIDE_AGE_IDENTITY"] = identity.String()
+	delete(r.secrets["staging-plan"], "BASTIDE_SSH_IDENTITY")
 }
 
 func (r *runner) commit() {

@@ -14,7 +14,7 @@ env:
 
 jobs:
   maintain:
-    runs-on: [self-hosted, linux] # its address is in admin.cidrs
+    runs-on: [self-hosted, linux] # its address is in kubernetes.publicApi.cidrs for a reader, or in admin.cidrs for an admin
     timeout-minutes: 360 # a round can upgrade
     environment: staging-upkeep # only for main, without reviewers; a reader's keys, or an admin's to watch etcd and to repair
     concurrency: {group: bastide-maintain-staging, cancel-in-progress: false}
@@ -32,7 +32,7 @@ jobs:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
-          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
+          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }} # a reader needs none
           # Only with store.replica.
           BASTIDE_REPLICA_ACCESS_KEY: ${{ secrets.BASTIDE_REPLICA_ACCESS_KEY }}
           BASTIDE_REPLICA_SECRET_KEY: ${{ secrets.BASTIDE_REPLICA_SECRET_KEY }}

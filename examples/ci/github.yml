@@ -26,9 +26,9 @@ jobs:
 
   plan: # it runs the code of any branch, so its keys are those of a reader without `talos: true`
     if: github.event.pull_request.head.repo.full_name == github.repository
-    runs-on: [self-hosted, linux] # its address is in admin.cidrs
+    runs-on: [self-hosted, linux] # its address is in kubernetes.publicApi.cidrs
     timeout-minutes: 20
-    environment: staging-plan # with a reader's keys, and the API key that only reads
+    environment: staging-plan # with a reader's age key, and the API key that only reads
     permissions:
       contents: read
       pull-requests: write
@@ -40,7 +40,6 @@ jobs:
           SCW_ACCESS_KEY: ${{ secrets.SCW_ACCESS_KEY }}
           SCW_SECRET_KEY: ${{ secrets.SCW_SECRET_KEY }}
           BASTIDE_AGE_IDENTITY: ${{ secrets.BASTIDE_AGE_IDENTITY }}
-          BASTIDE_SSH_IDENTITY: ${{ secrets.BASTIDE_SSH_IDENTITY }}
         run: sh ci/bastide.sh plan "$ESTATE" --base ".base/$ESTATE" --output markdown --report plan.html > plan.md
       - name: Show the plan, or why it failed
         if: always()
@@ -61,7 +60,7 @@ jobs:
 
   review: # the whole plan, with the ID to approve
     if: github.event_name == 'push'
-    runs-on: [self-hosted, linux]
+    runs-on: [self-hosted, linux] # its address is in admin.cidrs
     timeout-minutes: 20
     environment: staging-review # only for main, with an admin's keys, and the API key that only reads
     outputs:

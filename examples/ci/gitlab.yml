@@ -20,8 +20,8 @@ rehearse: # it needs no secret, so it also runs for forks
 plan: # it runs the code of any branch, so its keys are those of a reader without `talos: true`
   stage: test
   timeout: 20m
-  tags: [bastide] # a runner whose address is in admin.cidrs
-  environment: {name: staging-plan, action: prepare} # with a reader's keys, and the API key that only reads
+  tags: [bastide] # a runner whose address is in admin.cidrs and kubernetes.publicApi.cidrs
+  environment: {name: staging-plan, action: prepare} # with a reader's age key, and the API key that only reads
   variables: {GIT_DEPTH: 0}
   rules:
     - if: $CI_MERGE_REQUEST_IID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID
