@@ -45,7 +45,7 @@ func passedPage(t *testing.T, file string) {
 	b := newBrowser(t)
 	b.read(file)
 	b.shows("#verdict", "Passed", "nothing is left in the region", "simulated region")
-	b.shows("#estate", "Private network 172.16.0.0/22", "Gateway", "Load balancer", "fr-par-1", "✓ healthy", "tcp 2379-2380")
+	b.shows("#estate", "Private network 172.16.0.0/22", "Gateway", "Private API", "Public API", "fr-par-1", "✓ healthy", "tcp 2379-2380")
 	b.shows("#plan", "server/scene-cp-1", "it does not exist", "no disruption")
 	b.shows("#price", "PLAY2-NANO")
 	b.shows("#quorum", "1 of 1 voters healthy", "leader")
