@@ -1,6 +1,8 @@
 package hardware
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"path"
 	"strconv"
 
@@ -8,7 +10,7 @@ import (
 )
 
 // Layers are the extensions that Talos finds in its image. The Image Factory adds one
-// without files, whose version is the schematic.
+// without files, whose version is the schematic. Talos's imager adds one for an embedded configuration.
 func (i TalosImage) Layers() []*extensions.Layer {
 	var out []*extensions.Layer
 	add := func(name, version, author string) {
@@ -21,6 +23,9 @@ func (i TalosImage) Layers() []*extensions.Layer {
 	if i.Schematic != "" {
 		add("schematic", i.Schematic, "Image Factory")
 		out[len(out)-1].Metadata.ExtraInfo = i.Text
+	}
+	if text := i.Embedded(); text != "" {
+		add("embedded-config", fmt.Sprintf("%x", sha256.Sum256([]byte(text))), "Imager")
 	}
 	return out
 }
