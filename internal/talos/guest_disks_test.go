@@ -19,10 +19,12 @@ type configuredGuest struct {
 }
 
 func TestRealDisks(t *testing.T) {
-	c := firstBoot(t, guestEstate(t, "v1.13.5"))
+	c := firstBoot(t, withMirror(t, guestEstate(t, olderTalos)))
 	t.Run("reboot", c.reboot)
 	t.Run("reset", c.reset)
 	t.Run("grown", c.grown)
+	t.Run("upgrade", func(t *testing.T) { c.upgraded(t) })
+	t.Run("rollback", func(t *testing.T) { c.rolledBack(t) })
 }
 
 func guestEstate(t *testing.T, version string) *estate.Estate {
@@ -33,22 +35,27 @@ func guestEstate(t *testing.T, version string) *estate.Estate {
 
 // firstBoot configures a new server through the firewall of its image.
 func firstBoot(t *testing.T, e *estate.Estate) configuredGuest {
-	c := configuredGuest{guestLab: newGuestLab(t, e)}
-	c.server = c.newServer(t)
-	g := c.powerOn(t, c.server)
+	l := newGuestLab(t, e)
+	return l.once(t, "first-boot", func(dir string) keptServer {
+		g := l.powerOn(t, l.newServer(t, dir))
+		g.admitsOnlyTheGateway()
+		g.configure()
+		data := g.data()
+		g.shutDown()
+		return keptServer{g.server, data}
+	})
+}
+
+func (g *guest) admitsOnlyTheGateway() {
 	g.await("the gateway finds it in maintenance", func() error {
-		if state := g.stateFrom(e.DoorAddress()); state != Maintenance {
+		if state := g.stateFrom(g.estate.DoorAddress()); state != Maintenance {
 			return fmt.Errorf("it is %s", state)
 		}
 		return nil
 	})
-	if state := g.stateFrom(c.addresses.Neighbour); state != Unreachable {
-		t.Errorf("the firewall of the first boot lets a neighbour through: the node is %s", state)
+	if state := g.stateFrom(g.addresses.Neighbour); state != Unreachable {
+		g.t.Errorf("the firewall of the first boot lets a neighbour through: the node is %s", state)
 	}
-	g.configure()
-	c.data = g.data()
-	g.shutDown()
-	return c
 }
 
 func (c configuredGuest) reboot(t *testing.T) {

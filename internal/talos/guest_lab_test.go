@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"bastide/internal/estate"
 	diskimage "bastide/internal/image"
@@ -28,6 +27,7 @@ const firstServer, secondServer = "a7ab9055-5fe2-4009-afd0-7787399e6755", "0c1d2
 
 // guestLab is an estate whose first control plane node is a virtual machine.
 type guestLab struct {
+	dir       string
 	estate    *estate.Estate
 	node      estate.Node
 	bundle    *vault.Bundle
@@ -36,15 +36,19 @@ type guestLab struct {
 	network   *metal.GuestNetwork
 }
 
-func newGuestLab(t *testing.T, e *estate.Estate) *guestLab {
+func needGuests(t *testing.T) {
 	t.Helper()
 	if os.Getenv(consolesVariable) == "" {
 		t.Skip("it needs qemu and the whole machine: run `make disks`")
 	}
-	l := &guestLab{estate: e, node: e.Nodes()[0]}
+}
+
+func newGuestLab(t *testing.T, e *estate.Estate) *guestLab {
+	t.Helper()
+	needGuests(t)
+	l := &guestLab{dir: labFolder(t), estate: e, node: e.Nodes()[0]}
+	l.bundle = l.keptBundle(t)
 	var err error
-	l.bundle, err = vault.Generate(e.Talos.Version, time.Now())
-	fatalIf(t, err)
 	l.graph, err = blueprint.Build(e, nil, nil)
 	fatalIf(t, err)
 	l.addresses = metal.GuestAddresses{Gateway: netip.PrefixFrom(e.DoorAddress(), e.Network.CIDR.Bits()),
@@ -59,26 +63,27 @@ func newGuestLab(t *testing.T, e *estate.Estate) *guestLab {
 func (l *guestLab) system(t *testing.T, version string) (folder string) {
 	t.Helper()
 	minor := version[1:strings.LastIndex(version, ".")]
-	return outputOf(t, "../../tools/guest/build.sh", minor, l.estate.ImageOf(l.node).FirstConfig)
+	image := l.estate.ImageOf(l.node)
+	return outputOf(t, "../../tools/guest/build.sh", minor, image.FirstConfig, string(image.Schematic()))
 }
 
 // newServer has the qcow2 file that bastide would upload, on a volume of the node's size.
-func (l *guestLab) newServer(t *testing.T) metal.Guest {
+func (l *guestLab) newServer(t *testing.T, dir string) metal.Guest {
 	t.Helper()
 	raw, err := os.Open(filepath.Join(l.system(t, l.estate.Talos.Version), "disk.raw"))
 	fatalIf(t, err)
 	defer func() { _ = raw.Close() }()
-	file, err := os.Create(filepath.Join(t.TempDir(), "image.qcow2"))
+	file, err := os.Create(filepath.Join(dir, "image.qcow2"))
 	fatalIf(t, err)
 	_, err = file.Seek(diskimage.HeadSize, io.SeekStart)
 	fatalIf(t, err)
 	_, err = diskimage.Convert(t.Context(), raw, imageFile{file}, diskimage.Options{})
 	fatalIf(t, err)
 	fatalIf(t, file.Close())
-	server := overlay(t, metal.Guest{UUID: firstServer, Disks: []string{file.Name()}, Variables: metal.NewVariables})
+	server := overlayIn(t, dir, metal.Guest{UUID: firstServer, Disks: []string{file.Name()}, Variables: metal.NewVariables})
 	resizeDisk(t, server.Disks[0], l.node.Disk.Size)
 	if second := l.node.Ephemeral; second != nil {
-		server.Disks = append(server.Disks, filepath.Join(t.TempDir(), "second.qcow2"))
+		server.Disks = append(server.Disks, filepath.Join(dir, "second.qcow2"))
 		outputOf(t, "qemu-img", "create", "-f", "qcow2", server.Disks[1], fmt.Sprint(uint64(second.Size)))
 	}
 	return server
@@ -95,7 +100,11 @@ func (f imageFile) Head(head []byte) error {
 // overlay is a copy of a server that is off. What it writes leaves the original unchanged.
 func overlay(t *testing.T, original metal.Guest) metal.Guest {
 	t.Helper()
-	dir := t.TempDir()
+	return overlayIn(t, t.TempDir(), original)
+}
+
+func overlayIn(t *testing.T, dir string, original metal.Guest) metal.Guest {
+	t.Helper()
 	server := metal.Guest{UUID: original.UUID, Variables: filepath.Join(dir, "variables.fd")}
 	outputOf(t, "cp", original.Variables, server.Variables)
 	for i, disk := range original.Disks {

@@ -29,6 +29,7 @@ type guest struct {
 	*metal.RunningGuest
 	t       *testing.T
 	ctx     context.Context // it ends with the machine
+	server  metal.Guest
 	cluster *Cluster
 	cloud   known
 	console string // the file
@@ -39,7 +40,7 @@ func (l *guestLab) powerOn(t *testing.T, server metal.Guest) *guest {
 	t.Helper()
 	console, err := os.CreateTemp(os.Getenv(consolesVariable), filepath.Base(t.Name())+"-*.log")
 	fatalIf(t, err)
-	g := &guest{guestLab: l, t: t, cloud: cloud(l.estate), console: console.Name(), begun: time.Now()}
+	g := &guest{guestLab: l, t: t, server: server, cloud: cloud(l.estate), console: console.Name(), begun: time.Now()}
 	g.cloud[blueprint.ID(blueprint.KindServer, l.node.Name)] = plan.Observed{CloudID: server.UUID}
 	g.cluster = g.clusterFrom(l.estate.DoorAddress())
 	g.RunningGuest, err = l.network.PowerOn(server, console)
@@ -73,9 +74,14 @@ func (g *guest) say(text string) { g.t.Logf("%4.0f s  %s", time.Since(g.begun).S
 func (g *guest) await(what string, look func() error) {
 	g.t.Helper()
 	var last error
+	said := time.Now()
 	err := g.cluster.until(g.ctx, g.cluster.limits.Reboot, func(context.Context) error {
 		if last = look(); last == nil {
 			return errStop
+		}
+		if time.Since(said) > 30*time.Second {
+			g.say(fmt.Sprintf("waiting until %s: %v", what, last))
+			said = time.Now()
 		}
 		return nil
 	}, func(after time.Duration) error { return fmt.Errorf("not within %s", after) })
@@ -173,21 +179,21 @@ func (g *guest) encrypted(label string) (volume *block.VolumeStatusSpec) {
 
 // diskData changes when a node loses data.
 type diskData struct {
-	state, ephemeral string // the UUIDs of the partitions
-	firstLog         string // the first line of a log on EPHEMERAL, with its time
+	State, Ephemeral string // the UUIDs of the partitions
+	FirstLog         string // the first line of a log on EPHEMERAL, with its time
 }
 
 func (g *guest) data() diskData {
 	g.t.Helper()
-	data := diskData{state: g.encrypted(constants.StatePartitionLabel).PartitionUUID,
-		ephemeral: g.encrypted(constants.EphemeralPartitionLabel).PartitionUUID}
+	data := diskData{State: g.encrypted(constants.StatePartitionLabel).PartitionUUID,
+		Ephemeral: g.encrypted(constants.EphemeralPartitionLabel).PartitionUUID}
 	g.call("a log on EPHEMERAL is read", func(s *session) error {
 		text, err := s.file(g.ctx, "/var/log/cri.log")
 		line, _, whole := strings.Cut(text, "\n")
 		if err == nil && !whole {
 			return errors.New("it has no line yet")
 		}
-		data.firstLog = line
+		data.FirstLog = line
 		return err
 	})
 	return data

@@ -27,7 +27,7 @@ func (g *guest) reset() {
 		}
 		return s.wipe(g.ctx, labels)
 	})
-	if after := g.data(); after.state != before.state || after.ephemeral == before.ephemeral || after.firstLog == before.firstLog {
+	if after := g.data(); after.State != before.State || after.Ephemeral == before.Ephemeral || after.FirstLog == before.FirstLog {
 		g.t.Errorf("STATE has to stay, and EPHEMERAL has to be new: the disk has %+v, and had %+v", after, before)
 	}
 	disk := filepath.Base(g.encrypted(constants.EphemeralPartitionLabel).ParentLocation)

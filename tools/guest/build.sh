@@ -1,24 +1,26 @@
 #!/usr/bin/env bash
 # Builds a Talos system with Talos's own imager, and prints the folder that has it.
 #
-#   tools/guest/build.sh 1.13|1.14 [FIRST_CONFIG]
+#   tools/guest/build.sh 1.13|1.14 [FIRST_CONFIG [SCHEMATIC]]
 #
 # FIRST_CONFIG is the text of the configuration that the image has until it gets one. The folder has disk.raw, and
 # installer.tar, which is the only layer of the installer's image. A system of the same parts is kept.
+# SCHEMATIC is the text that the system reports as its schematic, as those of the Image Factory do. It is not applied.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 case ${1:-} in
 1.13) suffix= ;;
 1.14) suffix=-1.14 ;;
-*) echo 'usage: tools/guest/build.sh 1.13|1.14 [FIRST_CONFIG]' >&2 && exit 2 ;;
+*) echo 'usage: tools/guest/build.sh 1.13|1.14 [FIRST_CONFIG [SCHEMATIC]]' >&2 && exit 2 ;;
 esac
 first_config=${2:-}
+schematic=${3:-$'customization: {}\n'}
 tools=$(realpath -m "${BASTIDE_TOOLS:-${BASTIDE_CACHE:-$HOME/.cache/bastide}/bin}")
 cache=$(dirname "$tools")/guest
 debian=$cache/debian
 efi=$debian/usr/lib/systemd/boot/efi
-out=$cache/$1-$(sha256sum <<<"$first_config" | cut -c1-8)
+out=$cache/$1-$(sha256sum <<<"$first_config$schematic" | cut -c1-8)
 
 mkdir -p "$cache"
 exec 8>"$cache/.lock"
@@ -47,6 +49,18 @@ printf '#!/bin/bash\nexec %q --library-path %q %q "$@"\n' \
 chmod +x bin/mksquashfs
 PATH=$scratch/bin:$PATH:/usr/sbin:/sbin
 
+mkdir -p schematic/rootfs
+cat >schematic/manifest.yaml <<END
+version: v1alpha1
+metadata:
+  name: schematic
+  version: "$(printf %s "$schematic" | sha256sum | cut -d' ' -f1)"
+  compatibility: {talos: {version: ">= 1.0.0"}}
+  extraInfo: |
+    ${schematic//$'\n'/$'\n    '}
+END
+tar -C schematic -cf schematic.tar manifest.yaml rootfs
+
 # image OUTPUT runs the imager. The second line of kernel arguments saves time under emulation.
 image() {
 	imager --output "$scratch" - >imager.log 2>&1 <<END || { cat imager.log >&2 && exit 1; }
@@ -64,6 +78,7 @@ input:
   initramfs: {path: "$scratch/initramfs"}
   sdStub: {path: "$efi/linuxx64.efi.stub"}
   sdBoot: {path: "$efi/systemd-bootx64.efi"}
+  systemExtensions: [{tarballPath: "$scratch/schematic.tar"}]
 output: {outFormat: raw, $1}
 END
 }

@@ -43,7 +43,7 @@ add_folders() {
 	ln -s usr/bin sbin
 	ln -s bin usr/sbin
 	ln -s "/$libs/ld-linux-x86-64.so.2" usr/lib64
-	touch etc/extensions.yaml etc/selinux/targeted/contexts/files/file_contexts
+	touch etc/extensions.yaml etc/selinux/targeted/contexts/files/file_contexts usr/lib/udev/hwdb.bin
 	# Talos 1.13 mounts its own files over these. Later versions create them.
 	if grep -q 'touch /rootfs/etc/.*resolv.conf' "$talos/Dockerfile"; then
 		touch etc/{resolv.conf,hosts,machine-id,ssl/certs/ca-certificates.crt,iscsi/initiatorname.iscsi,nvme/host{id,nqn}} \
