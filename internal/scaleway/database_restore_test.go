@@ -33,7 +33,8 @@ func TestADatabaseComesBackWithItsUsers(t *testing.T) {
 	w.rotate("app", 2)
 	w.mustUp()
 
-	for n, killed := int64(1), true; killed; n++ {
+	killed := true
+	for n := int64(1); killed; n++ {
 		ctx, cancel := context.WithCancel(t.Context())
 		kill, dead := killAt(n, true, cancel)
 		err = scaleway.DatabaseRestore{Cloud: w.cloud(kill), On: on, Name: name, BackupID: id, Privileges: on.Databases[name]}.Run(ctx)

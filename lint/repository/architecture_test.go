@@ -41,7 +41,7 @@ var house = map[string]room{
 	"estate":           {[]string{"outcome", "estate/component"}, "the file is read without knowing what will be built from it"},
 	"plan/blueprint":   {[]string{"estate", "estate/firewall"}, "a pure function of the file; it must not be able to ask the cloud"},
 	"plan":             {[]string{"plan/blueprint", "estate", "outcome/advice"}, "pure comparison; it must not be able to change what it compares"},
-	"plan/price":       {[]string{"plan/blueprint", "plan"}, "arithmetic over a plan; prices are given to it"},
+	"plan/price":       {[]string{"estate", "plan/blueprint", "plan"}, "arithmetic over a plan; prices are given to it"},
 	"ui/picture":       {[]string{"plan/blueprint", "plan", "estate", "estate/firewall"}, "it draws values and can ask nobody"},
 	"scaleway/tofu": {
 		[]string{"plan/blueprint", "plan", "estate"}, "it writes values as text; it must not be able to ask the cloud or to see a secret",

@@ -106,7 +106,7 @@ func (p *pointRestore) stopWorkers(ctx context.Context, v *operation.Survey) (*o
 		return nil, nil
 	}
 	if p.progress.Loaded && v.Etcd.Works() && !p.committed { // a cluster may have used the new volumes
-		p.progress = store.PointRestore{Run: p.stores.Token(), Partial: p.Partial}
+		p.progress = store.PointRestore{Run: p.stores.Token(), Partial: p.Partial, Rebuild: p.Rebuild}
 	}
 	running := p.stores.RunningWorkers(v)
 	if !p.checked {
