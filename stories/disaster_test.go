@@ -30,21 +30,23 @@ func TestDisasters(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			report := filepath.Join(t.TempDir(), "report.html")
 			env := plain
-			if name == rehearsal.LoseEdge {
+			switch name {
+			case rehearsal.LoseEdge:
 				env = "testdata/estates/failover"
-			}
-			if name == rehearsal.LoseData {
+			case rehearsal.LoseZone:
+				env = "testdata/estates/data-zones"
+			case rehearsal.LoseData, rehearsal.LoseRegion:
 				env = newEstateWithDatabase(t)
 			}
 			cmd := exec.Command(bastide, "rehearse", env, "--offline", "--speed", "20", "--fault", name, "--report", report, "--dir",
 				filepath.Join(t.TempDir(), "stage"))
 			out, err := cmd.CombinedOutput()
 			t.Logf("%s", out)
-			if err != nil || !strings.Contains(string(out), "scene survives "+name) {
+			if err != nil || !strings.Contains(string(out), " survives "+name) {
 				t.Errorf("the estate did not survive: %v", err)
 			}
 			const restored = "a ConfigMap, the first volume, the second volume, the database app\nage of data: "
-			if name == rehearsal.LoseData && !strings.Contains(string(out), restored) {
+			if rehearsal.LosesData(name) && !strings.Contains(string(out), restored) {
 				t.Error("not all stores came back")
 			}
 			if verified := strings.Contains(string(out), "not rehearsed: verify's checks"); verified == (name == "disk-full") {
@@ -57,12 +59,12 @@ func TestDisasters(t *testing.T) {
 	}
 }
 
-// newEstateWithDatabase is what init writes, with the database that its comments offer.
+// newEstateWithDatabase is what init writes, with the database that its comments offer and with copies in a replica.
 func newEstateWithDatabase(t *testing.T) string {
 	t.Helper()
 	cmd := exec.Command(bastide, "init", "scene", "--yes", "--admin", "198.51.100.7", "--ssh-key", "new")
 	cmd.Dir = t.TempDir()
-	cmd.Env = []string{"HOME=" + cmd.Dir}
+	cmd.Env = []string{"HOME=" + cmd.Dir, "BASTIDE_BUILT_IN_VERSIONS=1"}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -71,7 +73,8 @@ func newEstateWithDatabase(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	add := strings.NewReplacer("#services:\n#", "services:\n", "\nbackup:\n", "\nbackup:\n  postgres: true\n")
+	add := strings.NewReplacer("#services:\n#", "services:\n", "\nbackup:\n",
+		"\nstore: {replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}\nbackup:\n  postgres: true\n  copies: {}\n")
 	if err := os.WriteFile(file, []byte(add.Replace(string(text))), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,7 @@ estate uses no stand-ins. It also checks that all parts of the newest restore po
 			if a.debug {
 				f.Debug = a.logCall
 			}
-			timed := drill || f.Fault == rehearsal.LoseEdge || f.Fault == rehearsal.LoseData
+			timed := drill || f.Fault == rehearsal.LoseEdge || rehearsal.LosesData(f.Fault)
 			if timed && !cmd.Flags().Changed("speed") {
 				f.Speed = 1 // so that the measured times are true
 			}

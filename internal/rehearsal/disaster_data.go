@@ -10,8 +10,11 @@ import (
 	"bastide/internal/outcome"
 )
 
-// LoseData is the name of the disaster that restores a point. It plays at real speed unless the user asks for another.
+// LoseData is the name of the disaster that restores a point.
 const LoseData = "lose-data"
+
+// LosesData says whether a disaster measures a recovery of data. Such a one plays at real speed by default.
+func LosesData(name string) bool { return name == LoseData || name == LoseZone || name == LoseRegion }
 
 var loseData = Disaster{Name: LoseData,
 	Story:  "the data of applications is destroyed, and a restore point brings it back",
@@ -38,7 +41,8 @@ func checkLoseData(e *estate.Estate) error {
 
 // DataLoss follows records from a restore point to their return.
 type DataLoss struct {
-	Records *Records
+	Records  *Records
+	Schedule string // optional: says how old the data can be in the real estate
 
 	Saved     time.Time // the point was requested
 	Lost      time.Time
@@ -49,14 +53,17 @@ type DataLoss struct {
 const savedRecords = 3
 
 func loseDataActs(e *estate.Estate) []Act {
-	loss := &DataLoss{Records: NewRecords(e)}
-	return []Act{create,
-		{Title: "there is a restore point", Before: loss.fill, Args: []string{"backup", "create", "$ENV"}},
+	loss := &DataLoss{Records: NewRecords(e), Schedule: "maintain takes a point every " + e.Backup.Points.Every}
+	return []Act{create, loss.takePoint(),
 		{Title: "restore brings the point back", Before: loss.damage,
 			Harm:  "the records are destroyed in " + strings.Join(loss.Records.Stores(), ", "),
 			Args:  []string{"restore", "$ENV", "--point", "latest", "--confirm", "$NAME"},
 			Shows: "the records are back", Then: loss.check},
 		well}
+}
+
+func (l *DataLoss) takePoint() Act {
+	return Act{Title: "there is a restore point", Before: l.fill, Args: []string{"backup", "create", "$ENV"}}
 }
 
 func (l *DataLoss) fill(ctx context.Context, p *Play) error {
@@ -69,14 +76,18 @@ func (l *DataLoss) fill(ctx context.Context, p *Play) error {
 	return err
 }
 
-// damage first adds a record that the point lacks, and that must not come back.
-func (l *DataLoss) damage(ctx context.Context, p *Play) error {
-	if err := l.Records.Write(ctx, p, savedRecords+1); err != nil {
-		return err
-	}
-	err := l.Records.Damage(ctx, p)
+// addUnsaved adds a last record that the point lacks, and that must not come back.
+func (l *DataLoss) addUnsaved(ctx context.Context, p *Play) error {
+	err := l.Records.Write(ctx, p, savedRecords+1)
 	l.Lost = time.Now()
 	return err
+}
+
+func (l *DataLoss) damage(ctx context.Context, p *Play) error {
+	if err := l.addUnsaved(ctx, p); err != nil {
+		return err
+	}
+	return l.Records.Damage(ctx, p)
 }
 
 func (l *DataLoss) check(ctx context.Context, p *Play) (string, error) {

@@ -35,7 +35,7 @@ type Play struct {
 	gone    chan struct{} // closed when the region has ended
 
 	EdgeLoss *EdgeLoss // what lose-edge has measured
-	DataLoss *DataLoss // what lose-data has measured
+	DataLoss *DataLoss // what a disaster that loses data has measured
 
 	Alertmanager string // optional: also gets the alerts of a-bad-night
 	Inbox        *Inbox // receives the alerts of a-bad-night; nil in other rehearsals

@@ -31,9 +31,10 @@ func (r *rehearser) reportData(v *ui.Verdict) {
 	age := loss.Lost.Sub(loss.Saved)
 	took := loss.Recovered.Sub(loss.Lost)
 	stores := loss.Records.Stores()
-	r.UI.Result("recovery", fmt.Sprintf("restored:       %s\nage of data:    %s; maintain takes a point every %s\n"+
-		"recovery time:  %s, %s", strings.Join(stores, ", "), age.Round(time.Second), r.file.Backup.Points.Every,
-		took.Round(time.Second), atSpeed(r.Speed)), recovered{stores, age.Milliseconds(), took.Milliseconds(), r.Speed})
+	old := strings.TrimSuffix(fmt.Sprintf("%s; %s", age.Round(time.Second), loss.Schedule), "; ")
+	r.UI.Result("recovery", fmt.Sprintf("restored:       %s\nage of data:    %s\nrecovery time:  %s, %s",
+		strings.Join(stores, ", "), old, took.Round(time.Second), atSpeed(r.Speed)),
+		recovered{stores, age.Milliseconds(), took.Milliseconds(), r.Speed})
 	if v.Passed {
 		v.Sentence += fmt.Sprintf(": recovery took %s, and its data was %s old", took.Round(time.Second),
 			age.Round(time.Second))

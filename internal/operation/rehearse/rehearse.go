@@ -130,7 +130,7 @@ func (a *Options) check(e *estate.Estate) error {
 			"servers of Elastic Metal need one to join the private network of "+e.Name,
 			"remove --nodes real")
 	}
-	if a.Nodes == "real" && a.Fault == rehearsal.LoseData {
+	if a.Nodes == "real" && rehearsal.LosesData(a.Fault) {
 		return outcome.Refuse("real nodes cannot rehearse "+a.Fault, "they cannot reset their disks, which a restore needs",
 			"remove --nodes real")
 	}

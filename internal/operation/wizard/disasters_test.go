@@ -21,7 +21,12 @@ func TestEveryDisasterTakesANewFile(t *testing.T) {
 	}
 	play := &rehearsal.Play{Stage: stage}
 	for _, name := range rehearsal.DisasterNames() {
-		d, err := rehearsal.DisasterNamed(name, newEstate(t, name == rehearsal.LoseEdge))
+		file := newEstate(t, name == rehearsal.LoseEdge)
+		if name == rehearsal.LoseZone || name == rehearsal.LoseRegion { // init knows no replica
+			file.Store.Replica = &estate.Replica{}
+			file.Backup.Copies = &estate.Copies{}
+		}
+		d, err := rehearsal.DisasterNamed(name, file)
 		if err != nil {
 			t.Fatal(err)
 		}
