@@ -1,0 +1,78 @@
+//go:build linux && soak
+
+package talos
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/siderolabs/talos/pkg/machinery/constants"
+
+	"bastide/internal/estate"
+	"bastide/internal/talos/config"
+)
+
+func TestRealDisksWithTheFileOfInit(t *testing.T) {
+	needGuests(t)
+	l := newGuestLab(t, estateOfInit(t))
+	g := l.powerOn(t, l.newServer(t, t.TempDir()))
+	g.admitsOnlyTheGateway()
+	g.configure()
+	data := g.data()
+	g.isolatesContainerd()
+	g.restart("it takes the reboot", func(s *session) error { return s.reboot(g.ctx, g.node.Name, g.say) })
+	g.hasData(data)
+	g.isolatesContainerd()
+}
+
+// estateOfInit runs the command, whose package imports this one. Without an API key and with the built-in versions, it
+// uses no network.
+func estateOfInit(t *testing.T) *estate.Estate {
+	home := t.TempDir()
+	program := filepath.Join(home, "bastide")
+	outputOf(t, "go", "build", "-o", program, "../../cmd/bastide")
+	dir := filepath.Join(home, "demo")
+	cmd := exec.CommandContext(t.Context(), program, "init", dir, "--yes", "--admin", "198.51.100.7",
+		"--project", "11111111-1111-4111-8111-111111111111")
+	cmd.Env = []string{"HOME=" + home, "BASTIDE_BUILT_IN_VERSIONS=1"}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("init: %v: %s", err, out)
+	}
+	e, err := estate.Load(filepath.Join(dir, "estate.yaml"))
+	fatalIf(t, err)
+	if config.EarlierMinor(newerTalos, e.Talos.Version) {
+		t.Fatalf("init writes Talos %s, and the guest has %s", e.Talos.Version, newerTalos)
+	}
+	e.Talos.Version = newerTalos // the patch release that tools builds
+	return e
+}
+
+// isolatesContainerd fails unless the containerd of pods is healthy in another PID namespace than Talos.
+func (g *guest) isolatesContainerd() {
+	g.t.Helper()
+	var status string
+	g.call("the containerd of pods is healthy", func(s *session) error {
+		if cri, err := s.service(g.ctx, "cri"); err != nil || !cri.healthy {
+			return errors.Join(err, fmt.Errorf("it is %+v", cri))
+		}
+		list, err := ask(g.ctx, s, s.machine.Processes)
+		if err != nil {
+			return err
+		}
+		for _, p := range list.GetMessages()[0].GetProcesses() {
+			if p.GetCommand() == "containerd" && strings.Contains(p.GetArgs(), constants.CRIContainerdConfig) {
+				status, err = s.file(g.ctx, fmt.Sprintf("/proc/%d/status", p.GetPid()))
+				return err
+			}
+		}
+		return errors.New("it has no process")
+	})
+	if !regexp.MustCompile(`NSpid:\t\d+\t\d+\n`).MatchString(status) {
+		g.t.Errorf("containerd shares the PID namespace of Talos:\n%s", status)
+	}
+}
