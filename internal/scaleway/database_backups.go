@@ -27,7 +27,7 @@ func (b DatabaseBackups) prefix() string { return b.Cloud.estate.Name + "-point-
 // List lists them. Those that are ready are settled.
 func (b DatabaseBackups) List(ctx context.Context) (items []Item, err error) {
 	c := b.Cloud
-	all, err := api.List(ctx, c.Caller, "backups of databases", func(p api.Page) (*rdb.ListDatabaseBackupsResponse, error) {
+	all, err := api.List(ctx, c.Caller, "database backups", func(p api.Page) (*rdb.ListDatabaseBackupsResponse, error) {
 		return c.databases.ListDatabaseBackups(&rdb.ListDatabaseBackupsRequest{Region: c.Region, ProjectID: &c.Project,
 			Page: p.Number, PageSize: p.Size}, p.With)
 	}, func(r *rdb.ListDatabaseBackupsResponse) ([]*rdb.DatabaseBackup, uint64) {
@@ -58,6 +58,7 @@ type DatabaseInstance struct {
 	Size     estate.Size // of its volume
 	// Databases has the permissions in each database, by user. A user who may not use one is left out.
 	Databases map[string]map[string]string
+	Unmanaged []string // databases that were created with SQL
 }
 
 // Instance reads it when it is ready.
@@ -73,7 +74,7 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 	}
 	i := slices.MinFunc(all, func(x, y *rdb.Instance) int { return orZero(x.CreatedAt).Compare(orZero(y.CreatedAt)) })
 	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(sizeOf(i)),
-		map[string]map[string]string{}}
+		map[string]map[string]string{}, nil}
 	if _, err := c.postgresReady(ctx, found.Name, i.ID); err != nil {
 		return found, err
 	}
@@ -83,6 +84,9 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 	}
 	for _, d := range databases {
 		found.Databases[d.Name] = map[string]string{}
+		if !d.Managed {
+			found.Unmanaged = append(found.Unmanaged, d.Name)
+		}
 	}
 	privileges, err := c.listPrivileges(ctx, i.ID)
 	for _, p := range privileges {

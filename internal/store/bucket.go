@@ -221,5 +221,8 @@ func tidy() *lifecycle.Configuration {
 	}
 	snapshots := rule("deleted snapshots of etcd", SnapshotPrefix)
 	snapshots.NoncurrentVersionExpiration.NoncurrentDays = 7 // time to notice a mistake
-	return &lifecycle.Configuration{Rules: append(rules, snapshots)}
+	staged := rule("staged volumes", StagingPrefix)          // they are not encrypted, and no later run may come
+	staged.Expiration.Days = 3
+	staged.NoncurrentVersionExpiration.NoncurrentDays = 1
+	return &lifecycle.Configuration{Rules: append(rules, snapshots, staged)}
 }

@@ -18,6 +18,9 @@ import (
 // staged, also while the replica is down.
 func copyPoints(ctx context.Context, r *round.Round) error {
 	if !r.Estate.CopiesPoints() {
+		if r.Admin && r.Estate.TakesPoints() && r.Status.Points != nil && r.Status.Points.Unread == nil {
+			return sweepStaged(ctx, r) // the file may have asked for copies before
+		}
 		return nil
 	}
 	seen := r.Status.Points

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +11,9 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"bastide/internal/estate"
@@ -31,8 +34,13 @@ type dumpLoader struct {
 // check refuses dumps that this machine's pg_restore cannot read.
 func (l dumpLoader) check(ctx context.Context, all []store.PointDatabase) error {
 	for _, db := range all {
-		if err := l.run(ctx, db.Name, nil, "--list"); err != nil {
-			return outcome.Refuse("nothing was restored", "the dump of "+db.Name+" cannot be read here: "+err.Error(),
+		contents, err := l.run(ctx, db.Name, nil, "--list")
+		var client []byte
+		if err == nil {
+			client, err = exec.CommandContext(ctx, "pg_restore", "--version").Output()
+		}
+		if err := cmp.Or(err, checkClient(string(client), contents)); err != nil {
+			return outcome.Refuse("nothing was restored", "the dump of "+db.Name+" cannot be loaded from here: "+err.Error(),
 				"install PostgreSQL's client programs of the version "+l.survey.Estate.Services.Postgres.Engine+
 					", so that pg_restore is in your PATH")
 		}
@@ -40,26 +48,52 @@ func (l dumpLoader) check(ctx context.Context, all []store.PointDatabase) error 
 	return nil
 }
 
+var majorVersion = regexp.MustCompile(`(?:\(PostgreSQL\)|Dumped from database version:) (\d+)`)
+
+// checkClient compares the output of pg_restore's --version and --list. Since version 17, it sets transaction_timeout,
+// which an older server refuses.
+func checkClient(client, contents string) error {
+	major := func(text string) (n int) {
+		if found := majorVersion.FindStringSubmatch(text); found != nil {
+			n, _ = strconv.Atoi(found[1])
+		}
+		return n
+	}
+	const timeoutSince = 17
+	if major(client) >= timeoutSince && major(contents) < timeoutSince {
+		return fmt.Errorf("pg_restore %d does not work with a server of version %d", major(client), major(contents))
+	}
+	return nil
+}
+
+// errDumpRejected tells a fault of the dump from one of the connection.
+var errDumpRejected = errors.New("the server rejects the dump")
+
 // run gives a dump to pg_restore, which may end before it has read all.
-func (l dumpLoader) run(ctx context.Context, database string, env []string, args ...string) error {
+func (l dumpLoader) run(ctx context.Context, database string, env []string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "pg_restore", args...)
 	// The user's own variables, such as PGSERVICE, could lead to another database.
 	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PG") }), env...)
-	var complaint bytes.Buffer
+	cmd.Env = append(cmd.Env, "LC_ALL=C")
+	var out, complaint bytes.Buffer
+	cmd.Stdout = &out
 	cmd.Stderr = &complaint
 	input, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
 	unsent := errors.Join(l.source.Dump(ctx, database, input), input.Close())
 	if err := cmd.Wait(); err != nil {
 		first, _, _ := strings.Cut(complaint.String(), "\n") // later lines may quote rows
-		return errors.Join(fmt.Errorf("%w: %s", err, first), unsent)
+		if strings.Contains(first, "could not execute query: ERROR:") {
+			err = errDumpRejected
+		}
+		return "", errors.Join(fmt.Errorf("%w: %s", err, first), unsent)
 	}
-	return nil
+	return out.String(), nil
 }
 
 // load empties a database, and fills it in one transaction. The first user with all rights to it owns its objects.
@@ -71,11 +105,16 @@ func (l dumpLoader) load(ctx context.Context, r scaleway.DatabaseRestore) error 
 	alone.Privileges = map[string]string{owner: "all"}
 	fill := func(ctx context.Context) error { return l.fill(ctx, r, owner) }
 	for _, step := range []func(context.Context) error{r.Empty, alone.Grant, fill, r.Grant} {
-		if err := step(ctx); err != nil {
-			return outcome.Fail("could not load the database "+r.Name+" as the user "+owner, "",
-				"if the dump has extensions, give that user admin: true; then run the command again; "+
-					"to go on with an empty database, add --partial").Because(err)
+		err := step(ctx)
+		if err == nil {
+			continue
 		}
+		do := "run the command again"
+		if errors.Is(err, errDumpRejected) {
+			do = "if the dump has extensions, give that user admin: true; add users that it names to the file; then run the " +
+				"command again; if that run has --partial and fails too, it goes on with an empty database"
+		}
+		return outcome.Fail("could not load the database "+r.Name+" as the user "+owner, "", do).Because(err)
 	}
 	return nil
 }
@@ -96,9 +135,10 @@ func (l dumpLoader) fill(ctx context.Context, r scaleway.DatabaseRestore, user s
 	defer func() { _ = local.Close() }()
 	go forwardOnce(ctx, local, l.source.Session.Dialer(ctx, l.survey.Survey), net.JoinHostPort(login.Host, login.Port))
 	host, port, _ := net.SplitHostPort(local.Addr().String())
-	return l.run(ctx, r.Name, []string{"PGHOST=" + host, "PGPORT=" + port, "PGUSER=" + user, "PGDATABASE=" + r.Name,
+	_, err = l.run(ctx, r.Name, []string{"PGHOST=" + host, "PGPORT=" + port, "PGUSER=" + user, "PGDATABASE=" + r.Name,
 		"PGPASSWORD=" + login.Password, "PGSSLMODE=require", "PGGSSENCMODE=disable"},
 		"--dbname=", "--no-password", "--no-owner", "--no-acl", "--no-comments", "--single-transaction")
+	return err
 }
 
 // forwardOnce carries one connection through the bastion. Its client reports a failure.

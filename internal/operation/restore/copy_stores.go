@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -24,7 +25,7 @@ type copyStores struct {
 	source   offsite.Source
 	lost     string // in a rebuild, the folder of the lost estate
 	partial  bool
-	verified bool
+	verified bool // this run began the restore, and has read the whole copy
 	duties   []string
 }
 
@@ -76,14 +77,16 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey, progress st
 	}
 	volumes := c.volumes
 	volumes.planned = plannedVolumes(v.Planned)
-	if err := volumes.Fit(ctx, c.newVolumes(v.Estate, progress.Run)); err != nil || c.verified || progress.Stop != "" {
+	if err := volumes.Fit(ctx, c.newVolumes(v.Estate, progress.Run)); err != nil || c.verified || progress.Loaded {
 		return err
 	}
-	defer activity.Begin(ctx, "reading the whole copy in the replica")()
-	if err := c.source.Verify(ctx); err != nil {
-		return err
+	if progress.Stop == "" {
+		defer activity.Begin(ctx, "reading the whole copy in the replica")()
+		if err := c.source.Verify(ctx); err != nil {
+			return err
+		}
+		c.verified = true
 	}
-	c.verified = true
 	return dumpLoader{c.source, v}.check(ctx, c.point.Databases)
 }
 
@@ -128,7 +131,7 @@ func (c *copyStores) SwapVolumes(ctx context.Context, v *operation.Survey, run s
 			return err
 		}
 	}
-	if err := c.swap(ctx, v, wanted, relocation{newEstate: c.lost != ""}); err != nil {
+	if err := c.swap(ctx, v, wanted, relocation{fromCopy: true, newEstate: c.lost != ""}); err != nil {
 		return err
 	}
 	if err := c.deleteImported(ctx); err != nil {
@@ -154,7 +157,8 @@ func (c *copyStores) Load(ctx context.Context, v *operation.Survey) error {
 	defer activity.Begin(ctx, "loading the databases")()
 	load := func(ctx context.Context, r scaleway.DatabaseRestore) error {
 		err := dumpLoader{c.source, v}.load(ctx, r)
-		if err == nil || !c.partial || ctx.Err() != nil {
+		// In a first run, --partial may be meant for a volume.
+		if !errors.Is(err, errDumpRejected) || !c.partial || c.verified {
 			return err
 		}
 		c.env.Notice(err.Error())
@@ -169,6 +173,9 @@ func (c *copyStores) Load(ctx context.Context, v *operation.Survey) error {
 func (c *copyStores) Result(ctx context.Context) *PointRestored {
 	r := c.pointStores.Result(ctx)
 	r.Duties = c.duties
+	if len(c.point.Databases) > 0 {
+		r.Duties = append(r.Duties, "one user now owns all tables of a database: repeat your own GRANT, REVOKE and OWNER TO")
+	}
 	if c.lost == "" {
 		return r
 	}

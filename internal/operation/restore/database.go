@@ -105,6 +105,9 @@ func (r *databaseRestore) apply(ctx context.Context, all points.List) error {
 		return err
 	}
 	if !continues {
+		if r.undo.Database(r.Database).Name != "" {
+			r.env.Notice("the state before an earlier restore of this point is in the restore point " + r.undo.ID)
+		}
 		r.undo, err = r.save(ctx)
 	}
 	switch {

@@ -184,7 +184,8 @@ func (s *pointStores) swap(
 	if err != nil {
 		return err
 	}
-	changes := swap{volumes: map[string]volumeHandle{}, secrets: addons.FilledSecrets(survey.Estate)}
+	changes := swap{volumes: map[string]volumeHandle{}, secrets: addons.FilledSecrets(survey.Estate),
+		retains: move.fromCopy}
 	for i, v := range wanted {
 		changes.volumes[v.From.Volume] = volumeHandle{v.From.Zone, ids[i]}
 	}

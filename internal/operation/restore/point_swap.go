@@ -28,6 +28,8 @@ type volumeHandle struct{ zone, id string }
 type swap struct {
 	volumes map[string]volumeHandle      // by the name of the PersistentVolume
 	secrets map[string]map[string][]byte // today's passwords, by NAMESPACE/NAME and key
+	// retains says that the driver must not delete the volumes that are not swapped.
+	retains bool
 }
 
 func (s swap) folders() []string {
@@ -59,6 +61,8 @@ func (s swap) edit(object runtime.Object) (keep bool) {
 		if to, swapped := s.volumes[o.Name]; swapped && o.Spec.CSI != nil {
 			o.Spec.CSI.VolumeHandle = to.zone + "/" + to.id
 			moveToZone(o.Spec.NodeAffinity, to.zone)
+		} else if s.retains && o.Spec.CSI != nil && o.Spec.CSI.Driver == storageDriver {
+			o.Spec.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
 		}
 	}
 	return true

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"bastide/internal/estate"
 	"bastide/internal/scaleway"
 	"bastide/internal/talos/snapshot"
 )
@@ -21,6 +22,7 @@ const balancerAnnotation = "service.beta.kubernetes.io/scw-loadbalancer-"
 // again, and their pods are scheduled anew, so they follow their volumes.
 type relocation struct {
 	staying   map[string]bool // nodes that still have their servers
+	fromCopy  bool            // volumes that are not restored may be the only ones with their data
 	newEstate bool            // the load balancers of Services are lost too
 }
 
@@ -43,13 +45,23 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 		return metav1.GetControllerOf(o) == nil && o.DeletionTimestamp == nil
 	case *core.Service:
 		if r.newEstate && o.Spec.Type == core.ServiceTypeLoadBalancer {
-			for _, name := range []string{"id", "zone", "ip-ids", "pn-ids"} {
-				delete(o.Annotations, balancerAnnotation+name)
-			}
-			o.Status = core.ServiceStatus{}
+			forgetBalancer(o)
 		}
 	}
 	return true
+}
+
+// forgetBalancer lets the cloud controller create a new load balancer. The edge keeps the ID of its lost address until
+// up writes the new one, so that no other address is bought meanwhile.
+func forgetBalancer(s *core.Service) {
+	for _, name := range []string{"id", "zone", "pn-ids", "private-ip-ids"} {
+		delete(s.Annotations, balancerAnnotation+name)
+	}
+	if s.Namespace != estate.EdgeNamespace {
+		delete(s.Annotations, balancerAnnotation+"ip-ids")
+	}
+	s.Spec.LoadBalancerIP = ""
+	s.Status = core.ServiceStatus{}
 }
 
 // stayingNodes are the nodes of a snapshot, without those whose provider ID names an Instance that is gone.

@@ -80,6 +80,12 @@ func (d Databases) Check(ctx context.Context, all []store.PointDatabase, saves b
 		return nil
 	}
 	on, err := d.backups.Instance(ctx)
+	for _, db := range all {
+		if slices.Contains(on.Unmanaged, db.Name) {
+			return outcome.Refuse(what, "the database "+db.Name+" was created with SQL, so Scaleway cannot give its rights back",
+				"rename it with ALTER DATABASE, and run the command again, which creates a managed one")
+		}
+	}
 	if err == nil && saves && on.Size > estate.LargestDumped {
 		return outcome.Refuse(what, fmt.Sprintf("the present databases cannot be saved, because their volume is above %s",
 			estate.LargestDumped), "take a snapshot of the instance with scw, and add --no-last-snapshot")
