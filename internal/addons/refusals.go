@@ -76,8 +76,8 @@ func definedVersions(definition *kube.Object) (all map[string]bool, stored strin
 	return all, stored
 }
 
-// withClashRemedy adds advice to the refusal of an object that is valid by itself. A Service's port with a new number is
-// an example: if another manager owns the old port too, it stays, and two ports have one name.
+// withClashRemedy adds advice to the refusal of an object that is valid by itself. A Service's port with a new number
+// is an example: if another manager owns the old port too, it stays, and two ports have one name.
 func withClashRemedy(ctx context.Context, api *kube.Client, o *kube.Object, refusal error) error {
 	if !apierrors.IsInvalid(refusal) {
 		return refusal

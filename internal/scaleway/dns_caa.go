@@ -14,7 +14,8 @@ import (
 // letsEncrypt is that authority's name in CAA records. The name of another one does not follow from its address.
 const letsEncrypt = "letsencrypt.org"
 
-// forbidCertificates has a line for each host whose CAA records shut out Let's Encrypt, if that is the edge's authority.
+// forbidCertificates has a line for each host whose CAA records shut out Let's Encrypt, if that is the edge's
+// authority.
 func (all zoneList) forbidCertificates(edge estate.Edge) (lines []string) {
 	server, err := url.Parse(edge.ACME.Server)
 	if err != nil || !inDomain(server.Hostname(), letsEncrypt) {

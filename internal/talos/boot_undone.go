@@ -43,7 +43,8 @@ func undoneChoices(c *Cluster, seen Seen) (lines []string) {
 	return lines
 }
 
-// UndoneBy asks the nodes that a plan has given a new server with old disks. One that does not answer is left to status.
+// UndoneBy asks the nodes that a plan has given a new server with old disks. One that does not answer is left to
+// status.
 func UndoneBy(ctx context.Context, c *Cluster, p plan.Plan) []string {
 	var seen Seen
 	kept := p.Having(plan.Keep)

@@ -91,14 +91,8 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	b.WriteString(t.pending(p.Pending))
 	b.WriteString(t.uncompared(p))
-	if p.Empty() && len(obstaclesOf(p)) > 0 {
-		say(fmt.Sprintf("%s: no step changes, but up would refuse to run", p.Estate))
-	} else if p.Empty() && p.Partial() {
-		say(fmt.Sprintf("%s: %s (%s)", p.Estate, noVisibleChange, Plural(n.Keep, "step", "steps")))
-	} else if p.Empty() && p.Upgrade != nil {
-		say(p.Estate + ": up has nothing to do")
-	} else if p.Empty() {
-		say(fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, Plural(n.Keep, "step", "steps")))
+	if p.Empty() {
+		say(nothingToDo(p, Plural(n.Keep, "step", "steps")))
 	} else {
 		for _, note := range p.Notes {
 			if t.o.Verbose || !constant(note) {
@@ -116,6 +110,19 @@ func (t *text) plan(p plan.Plan, bill *price.Bill) {
 	}
 	t.result(b.String())
 	t.Stakes(p)
+}
+
+// nothingToDo is the last line of an empty plan.
+func nothingToDo(p plan.Plan, steps string) string {
+	switch {
+	case len(obstaclesOf(p)) > 0:
+		return p.Estate + ": no step changes, but up would refuse to run"
+	case p.Partial():
+		return fmt.Sprintf("%s: %s (%s)", p.Estate, noVisibleChange, steps)
+	case p.Upgrade != nil:
+		return p.Estate + ": up has nothing to do"
+	}
+	return fmt.Sprintf("%s is up to date (%s), nothing to do", p.Estate, steps)
 }
 
 // constant says that a note is in every plan of its kind of estate.

@@ -13,7 +13,8 @@ import (
 // talosPartitions is the least that Talos's own partitions take of the system disk, in bytes. Some images take more.
 const talosPartitions = 2 << 30
 
-// room: the least sizes of the volumes must fit their disks. The file does not say how large those of Elastic Metal are.
+// room: the least sizes of the volumes must fit their disks. The file does not say how large those of Elastic Metal
+// are.
 func (r rules) room(p config.Provider, _ *v1alpha1.Config) *breach {
 	if r.node.Metal != nil {
 		return nil
