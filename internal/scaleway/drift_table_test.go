@@ -287,7 +287,8 @@ func TestEveryAttributeChangedByHand(t *testing.T) {
 
 // No attribute is forgotten: each is changed by hand above, or cannot be.
 func TestEveryAttributeIsCovered(t *testing.T) {
-	covered := map[string]bool{}
+	// These need other estates; see access_list_test.go and lost_zones_test.go.
+	covered := map[string]bool{"lb-frontend " + blueprint.AccessList: true, "lb-frontend denied": true}
 	for _, h := range handChanges {
 		kind, _, _ := strings.Cut(h.step, "/")
 		covered[kind+" "+h.attribute] = true

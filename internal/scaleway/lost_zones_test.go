@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/scaleway/scaleway-sdk-go/api/lb/v1"
+
 	"bastide/internal/outcome"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
@@ -51,6 +53,16 @@ func TestNodesOfALostZoneGetSuccessorsAndAreRemovedLater(t *testing.T) {
 	}
 	if inv := read(); len(e.Fenced) != 2 || !slices.Equal(inv.Fenced(), e.Fenced) || slices.Contains(e.Fenced, inv.Booked()["address/staging-cp-2"]) {
 		t.Fatalf("shut out %v, then %v, with %v", e.Fenced, inv.Fenced(), inv.Booked())
+	}
+
+	const frontend = "lb-frontend/staging-api"
+	must(lb.NewZonedAPI(w.console()).SetACLs(&lb.ZonedAPISetACLsRequest{FrontendID: w.find(frontend).CloudID, ACLs: []*lb.ACLSpec{}}))(w)
+	if a := w.action(frontend); len(a.Changes) != 1 || a.Changes[0].Attribute != "denied" {
+		t.Errorf("without the rule for the lost nodes: %+v", a)
+	}
+	w.mustUp()
+	if a := w.action(frontend); len(a.Changes) > 0 {
+		t.Errorf("after up: %+v", a)
 	}
 
 	e.Scaleway.LostZones = nil
