@@ -221,6 +221,10 @@ func ask[P ~string](ctx context.Context, c *Cloud, here P, places []P, count fun
 }
 
 func (c *Cloud) moved(there, here any) error {
+	if c.Rebuilds {
+		return outcome.Refuse("nothing was rebuilt", fmt.Sprintf("this project still has %s in %s", c.estate.Name, there),
+			"write another scaleway.region or scaleway.project into the file")
+	}
 	return outcome.Refuse(fmt.Sprintf("%s is in %s; an estate cannot move", c.estate.Name, there), fmt.Sprintf("the file says %s", here),
 		advice.Sayf("write %s in the file again; to move, run %s with that file first, or give the estate in %s another name",
 			there, advice.Bastide("destroy", advice.Env), here))

@@ -89,6 +89,11 @@ func (c *copyStores) choose(ctx context.Context, id string) error {
 	}
 	snapshots = slices.DeleteFunc(snapshots, func(s store.Snapshot) bool { return id != points.Latest && id != s.ID })
 	if snap, found := store.Choose(snapshots, time.Time{}); found && c.lost != "" {
+		if len(copies) > 0 && !c.partial {
+			return outcome.Refuse("nothing was rebuilt", "the replica has only etcd of "+id+", and no volume or database",
+				"leave out --point for the copy "+copies[len(copies)-1].ID+", or add --partial to do without them")
+		}
+		c.env.Notice("warning: the replica has only etcd of " + snap.ID + ", so no volume or database comes back")
 		c.source.Copy.Point = store.Point{ID: snap.ID, Taken: snap.Taken}
 		return nil
 	}

@@ -119,6 +119,7 @@ func TestStoredBucketOpens(t *testing.T) {
 
 	t.Run("snapshot", func(t *testing.T) {
 		r := &restore{target: cluster{operation.Env{Session: s}}}
+		r.point = &pointRestore{restore: r}
 		must(t, r.choose(ctx))
 		r.source.close()
 		bucket, err := backup.Open(s, secrets.FromStore)

@@ -129,6 +129,9 @@ func (s State) silent(because string) problem.Problem {
 	if !s.Has(Voting, Leaderless, Stopped, Starting, Empty) {
 		because = "no control plane node answers, so the cause may be on the way there, such as admin.cidrs: "
 	}
+	if s.Snapshots.Restoring != "" {
+		because = "a restore has not finished, and restarts nodes, so first wait some minutes and run it again: "
+	}
 	silent := s.In(Silent)
 	return found(problem.NodesSilent, silent, because+s.describe(Silent), s.restartOr(silent, restore(silent...)))
 }

@@ -58,7 +58,8 @@ func withKeys(t testing.TB, environ []string) *world {
 	return w
 }
 
-func newWorld(t testing.TB) *world { return worldAt(t, 1e6) }
+// newWorld is slow enough that no lifecycle rule deletes an upload or a staged file during a test.
+func newWorld(t testing.TB) *world { return worldAt(t, 1000) }
 
 func worldAt(t testing.TB, speed float64) *world {
 	r, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: speed,
