@@ -21,10 +21,13 @@ type configuredGuest struct {
 func TestRealDisks(t *testing.T) {
 	c := firstBoot(t, withMirror(t, guestEstate(t, olderTalos)))
 	t.Run("reboot", c.reboot)
+	t.Run("old-disks", c.oldDisks)
 	t.Run("reset", c.reset)
 	t.Run("grown", c.grown)
 	t.Run("upgrade", func(t *testing.T) { c.upgraded(t) })
 	t.Run("rollback", func(t *testing.T) { c.rolledBack(t) })
+	t.Run("no-variables", c.noVariables)
+	t.Run("power-loss", c.powerLoss)
 }
 
 func guestEstate(t *testing.T, version string) *estate.Estate {
