@@ -16,8 +16,13 @@ func (t *Layer) grant(step, rights string, names ...string) {
 	if len(names) == 0 {
 		return
 	}
-	stakes := map[string]plan.Stake{step: {Grant: rights + " to " + strings.Join(names, ", ")}}
+	stakes := map[string]plan.Stake{}
 	maps.Copy(stakes, t.live.Stakes)
+	stake := stakes[step]
+	if stake.Grant == "" {
+		stake.Grant = rights + " to " + strings.Join(names, ", ")
+	}
+	stakes[step] = stake
 	t.live.Stakes = stakes
 }
 
