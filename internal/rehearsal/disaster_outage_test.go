@@ -46,7 +46,8 @@ func TestTheEditsOfAnOutageLeaveAValidFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o := zoneOutage(e); dir == estateInZones {
+		if dir == estateInZones {
+			o := zoneOutage(e)
 			if err := o.leaveZone(t.Context(), &Play{Stage: stage}); err != nil {
 				t.Fatal(err)
 			}
