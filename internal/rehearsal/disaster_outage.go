@@ -130,15 +130,5 @@ func (o outage) acts() []Act {
 	last := &acts[len(acts)-1]
 	last.Shows = "the records are back"
 	last.Then = loss.check
-	return append(acts, Act{Title: well.Title, Before: awaitHealth, Args: status})
-}
-
-// awaitHealth gives pods two minutes to start on their new nodes. The act that follows is the check.
-func awaitHealth(ctx context.Context, p *Play) error {
-	for begun := time.Now(); time.Since(begun) < 2*time.Minute && ctx.Err() == nil; time.Sleep(look) {
-		if p.Command(ctx, "status", p.Stage.Env).Run() == nil {
-			break
-		}
-	}
-	return ctx.Err()
+	return append(acts, well)
 }
