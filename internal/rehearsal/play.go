@@ -124,7 +124,8 @@ func (p *Play) Command(ctx context.Context, args ...string) *exec.Cmd {
 }
 
 // Run runs one command and passes its JSON events to report. It returns the exit code and the text
-// on standard error. It stops if the region ends or this machine runs out of disk space or memory.
+// on standard error, followed by the problems that status found. It stops if the region ends or this
+// machine runs out of disk space or memory.
 func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (outcome.Code, string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -145,8 +146,9 @@ func (p *Play) Run(ctx context.Context, report func(Event), args ...string) (out
 	if err := cmd.Start(); err != nil {
 		return 0, "", err
 	}
-	p.read(out, report)
+	problems := p.read(out, report)
 	err = cmd.Wait()
+	words.WriteString(strings.Join(problems, "\n"))
 	cancel()
 	<-watched
 	if trouble == "" && cmd.ProcessState.ExitCode() != int(outcome.Done) {
@@ -214,18 +216,29 @@ func (p *Play) asJSON(args []string) []string {
 	return append(args, "--output", "json")
 }
 
-func (p *Play) read(r io.Reader, report func(Event)) {
+// read passes the events of a command on. If the command is status, it returns its problems.
+func (p *Play) read(r io.Reader, report func(Event)) (problems []string) {
 	s := bufio.NewScanner(r)
 	s.Buffer(nil, 64<<20)
 	for s.Scan() {
 		if p.Record != nil {
 			p.Record(s.Bytes())
 		}
-		var e Event
-		if json.Unmarshal(s.Bytes(), &e) == nil && e.Type == "event" {
-			report(e)
+		var document struct {
+			Event
+			Problems []string `json:"problems"`
+		}
+		if json.Unmarshal(s.Bytes(), &document) != nil {
+			continue
+		}
+		switch document.Type {
+		case "event":
+			report(document.Event)
+		case "status":
+			problems = document.Problems
 		}
 	}
+	return problems
 }
 
 // clean removes variables that would lead the command to the real Scaleway, the user's keys or

@@ -54,6 +54,14 @@ func TestRehearsalEndsIfTheMachineIsFull(t *testing.T) {
 	}
 }
 
+func TestAFailedStatusSaysWhatItFound(t *testing.T) {
+	const script = `echo a notice >&2; echo '{"type": "status", "problems": ["web-1 is off", "etcd is full"]}'; exit 1`
+	code, words, err := played(t, script, "").Run(t.Context(), func(Event) {}, "status")
+	if code != outcome.Failed || words != "a notice\nweb-1 is off\netcd is full" || err != nil {
+		t.Errorf("exit code %d, %q, %v", code, words, err)
+	}
+}
+
 // A command may open Talos's API for itself. What stays open, and any other change, counts.
 func TestWrites(t *testing.T) {
 	const rule = `{"mutating": true, "effects": [{"verb": "created", "id": "%", "text": "inbound accept TCP 50000 198.51.100.7/32"}]}`
