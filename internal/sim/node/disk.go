@@ -81,6 +81,7 @@ type disk struct {
 	uuid string // of the machine
 
 	running *installed // what the machine booted; an upgrade changes Boot
+	kexec   bool       // Talos itself started this boot, without the firmware
 }
 
 // disks are all disks of a machine in the order of their device names.

@@ -164,10 +164,5 @@ func (n *node) writeBootEntry(image string) error {
 	if failure := n.live().InstallerSays; failure != "" {
 		return errors.New(failure)
 	}
-	d := n.disks.system()
-	if d.Boot.Version == next.Version {
-		next.Suffix = d.Boot.Suffix + 1
-	}
-	d.Previous, d.Boot = d.Boot, next
-	return d.save()
+	return n.disks.system().addEntry(next)
 }

@@ -79,8 +79,9 @@ func (m *instance) cycle(ctx context.Context, done chan struct{}) {
 		m.cancel = nil
 		m.mu.Unlock()
 	}()
+	var why error
 	for {
-		why := m.bootOnce(ctx)
+		why = m.bootOnce(ctx, errors.Is(why, errRebooting))
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -101,8 +102,8 @@ func (m *instance) cycle(ctx context.Context, done chan struct{}) {
 	}
 }
 
-// bootOnce runs one boot to its end and returns why it ended.
-func (m *instance) bootOnce(ctx context.Context) error {
+// bootOnce runs one boot to its end and returns why it ended. Each reboot by Talos counts as a kexec.
+func (m *instance) bootOnce(ctx context.Context, kexec bool) error {
 	m.mu.Lock()
 	hw := m.hw
 	m.mu.Unlock()
@@ -118,6 +119,7 @@ func (m *instance) bootOnce(ctx context.Context) error {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	}
+	disks.system().kexec = kexec
 	n, err := newNode(ctx, m, hw, disks, q)
 	if err != nil {
 		return err
