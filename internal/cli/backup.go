@@ -110,7 +110,7 @@ func pointTables(name string, all points.List) []ui.Table {
 	for _, p := range all {
 		t.Rows = append(t.Rows, []string{p.ID, ui.Age(p.Taken), string(p.State), strconv.Itoa(len(p.Volumes)),
 			pointSize(p), p.Window().String(), p.Monthly.Euros(2), databaseNames(p), p.Undoes.Point})
-		if p.State == points.Broken {
+		if p.State == points.Broken || p.State == points.Unreachable {
 			lacks.Rows = append(lacks.Rows, []string{p.ID, "-", p.Why})
 		}
 		for _, l := range p.LeftOut {

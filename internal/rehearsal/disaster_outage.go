@@ -130,5 +130,8 @@ func (o outage) acts() []Act {
 	last := &acts[len(acts)-1]
 	last.Shows = "the records are back"
 	last.Then = loss.check
+	if !o.needsRebuild() && e.Addons.Storage.On() {
+		acts = append(acts, Act{Title: "there is a whole point again", Args: []string{"backup", "create", "$ENV"}})
+	}
 	return append(acts, well)
 }

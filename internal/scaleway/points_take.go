@@ -46,6 +46,9 @@ func (p PointSnapshots) Take(ctx context.Context, point string, all []VolumeSnap
 }
 
 func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapshot) error {
+	if p.Cloud.estate.Lost(s.Zone) {
+		return fmt.Errorf("%s was declared lost", s.Zone)
+	}
 	if !slices.Contains(p.Cloud.all(), scw.Zone(s.Zone)) {
 		return fmt.Errorf("%q is not a zone of %s", s.Zone, p.Cloud.Region)
 	}

@@ -56,7 +56,7 @@ func (r *databaseRestore) choose(all points.List) (err error) {
 	if r.Point == points.Latest {
 		r.Point = ""
 	}
-	for _, p := range slices.Backward(all.In(points.Whole, points.Partial, points.Broken)) {
+	for _, p := range slices.Backward(all.In(points.Whole, points.Partial, points.Broken, points.Unreachable)) {
 		if r.Point == "" && p.Undoes.Point == "" && p.Database(r.Database).Name != "" {
 			r.Point = p.ID
 		}

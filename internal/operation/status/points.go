@@ -48,7 +48,7 @@ func (r pointRecords) compare(ctx context.Context, s *session.Session, st *Statu
 		return nil
 	}
 	p := &Points{Every: s.Estate.Backup.Points.Period(), Unread: r.err,
-		All: points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointParts())}
+		All: points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointParts(), s.Estate.Scaleway.LostZones)}
 	if len(p.All.In(points.Broken)) > 0 { // another run may have changed a point between those readings
 		p.All, p.Unread = points.Read(ctx, s)
 	}

@@ -79,7 +79,7 @@ func (k *Keeper) List(ctx context.Context) (List, error) {
 		}
 		parts = append(parts, backups...)
 	}
-	return Compare(records, etcd, parts), nil
+	return Compare(records, etcd, parts, k.estate.Scaleway.LostZones), nil
 }
 
 // Sweep deletes what stopped runs have left.

@@ -77,6 +77,27 @@ func TestALostAnswerDoublesNoSnapshot(t *testing.T) {
 	w.want(2, Whole)
 }
 
+func TestAPointOutlivesTheLossOfAZone(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1000, 1)
+	w.claim("far", storageDriver, "fr-par-2/"+w.volumeIn("fr-par-2"))
+	first := w.take()
+	w.lostZones = []string{"fr-par-2"}
+	if _, err := w.list().Restorable(Latest, true); err == nil || !strings.Contains(err.Error(), "--from replica") {
+		t.Errorf("the restore ends with %v", err)
+	}
+	if p := w.take(); !strings.Contains(p.Why, "fr-par-2 was declared lost") {
+		t.Errorf("the next point is %s: %s", p.State, p.Why)
+	}
+	w.want(2, Unreachable, Partial)
+	if old := w.list().outdated(1); len(old) > 0 {
+		t.Errorf("outdated: %+v", old)
+	}
+	w.lostZones = nil
+	_, err := w.list().Restorable(first.ID, false)
+	w.must(err)
+}
+
 func TestWhatAPointLeavesOut(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1000, 0)

@@ -25,13 +25,15 @@ const (
 	Partial    State = "partial"    // the snapshot of a volume failed
 	Broken     State = "broken"     // it has lost a part since
 	Unfinished State = "unfinished" // a run is taking or deleting it, or was stopped at that
+
+	Unreachable State = "unreachable" // it has a snapshot in a zone that was declared lost
 )
 
 // Point is a record, compared with the parts that exist.
 type Point struct {
 	store.Point
 	State   State        `json:"state"`
-	Why     string       `json:"why,omitempty"` // it is partial or broken
+	Why     string       `json:"why,omitempty"` // it is partial, broken or unreachable
 	Monthly price.Amount `json:"month"`         // euros for its snapshots of volumes and backups of databases
 
 	parts []scaleway.Item
@@ -51,8 +53,8 @@ func (p Point) Size() (sum int64) {
 // List is the points of an estate, the newest last by the store's clock.
 type List []Point
 
-// Compare finds the state of each point.
-func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item) List {
+// Compare finds the state of each point. The parts in lost zones are not listed.
+func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item, lostZones []string) List {
 	byID := map[string]*Point{}
 	for _, r := range records {
 		byID[r.ID] = &Point{Point: r}
@@ -78,7 +80,7 @@ func Compare(records []store.Point, etcd []store.Snapshot, parts []scaleway.Item
 	}
 	all := List{}
 	for _, p := range byID {
-		p.State, p.Why = p.judge(good[p.ID])
+		p.State, p.Why = p.judge(good[p.ID], lostZones)
 		p.Volumes = append([]store.PointVolume{}, p.Volumes...) // never null in JSON
 		all = append(all, *p)
 	}
@@ -91,10 +93,12 @@ func (p Point) has(id string) bool {
 	return slices.ContainsFunc(p.parts, func(it scaleway.Item) bool { return it.CloudID == id && it.Settled })
 }
 
-func (p Point) judge(hasEtcd bool) (State, string) {
-	var lost, failed []string
+func (p Point) judge(hasEtcd bool, lostZones []string) (State, string) {
+	var lost, unread, failed []string
 	for _, v := range p.Volumes {
-		if !p.has(v.SnapshotID) {
+		if slices.Contains(lostZones, v.Zone) {
+			unread = append(unread, v.Namespace+"/"+v.Claim)
+		} else if !p.has(v.SnapshotID) {
 			lost = append(lost, v.Namespace+"/"+v.Claim)
 		}
 	}
@@ -117,6 +121,8 @@ func (p Point) judge(hasEtcd bool) (State, string) {
 		return Broken, "its snapshot of etcd is gone or damaged"
 	case len(lost) > 0:
 		return Broken, "Scaleway no longer has a usable snapshot of " + strings.Join(lost, ", ")
+	case len(unread) > 0:
+		return Unreachable, "a zone that was declared lost has its snapshot of " + strings.Join(unread, ", ")
 	case len(failed) > 0:
 		return Partial, "it lacks " + strings.Join(failed, ", ")
 	}
@@ -164,6 +170,7 @@ func (l List) outdated(keep int) (old List) {
 		parts := len(p.Volumes) + len(p.Databases)
 		switch {
 		case p.Damaged != "" || p.Unfinished:
+		case p.State == Unreachable: // it may be newer than every copy, and is usable again if the zone returns
 		case p.State == Partial && i == len(l)-2 && l[i+1].State == Partial: // it tells Due that the retry is over
 			filled += min(1, parts)
 		case parts == 0 && p.State != Whole:

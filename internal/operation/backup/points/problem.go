@@ -27,6 +27,9 @@ func (p Point) Problem() problem.Problem {
 		if !slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Failed && l.Claim != "" }) {
 			found.Advice = advice.Sayf("correct that, or remove backup.postgres; then run `%s`", TakeOne)
 		}
+		if p.Undoes.Point != "" { // the restore may have replaced what it lacks
+			found.Advice = advice.Run(TakeOne, "takes a point of the restored data")
+		}
 	}
 	return found
 }

@@ -22,6 +22,10 @@ func (l List) Named(id string) (Point, error) {
 			return p, nil
 		}
 	}
+	if id == Latest {
+		return Point{}, outcome.Refuse("there is no latest restore point",
+			"none is finished, apart from those that undo a restore", listAll)
+	}
 	return l.find(id)
 }
 
@@ -34,6 +38,10 @@ func (l List) Restorable(id string, partial bool) (Point, error) {
 	do := advice.Sayf("choose another one: %s", listAll)
 	if p.State == Partial {
 		do = advice.Say("choose another one, or add --partial: what it lacks then stays as it is now")
+	}
+	if p.State == Unreachable {
+		do = advice.Sayf("wait for the zone, or restore the newest copy with `%s`",
+			advice.Bastide("restore", advice.Env, "--point", Latest, "--from", "replica"))
 	}
 	found := p.Problem()
 	return p, outcome.Refuse("nothing was restored, because "+found.What, found.Why, do)

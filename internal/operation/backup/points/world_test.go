@@ -35,6 +35,8 @@ type world struct {
 	access  sim.Access
 	pace    api.Pace
 	objects []*kube.Object
+
+	lostZones []string
 }
 
 func newWorld(t testing.TB, speed float64, claims int) *world {
@@ -74,9 +76,11 @@ func (w *world) call(method, path, body string) []byte {
 	return text
 }
 
-func (w *world) volume() string {
+func (w *world) volume() string { return w.volumeIn("fr-par-1") }
+
+func (w *world) volumeIn(zone string) string {
 	var v struct{ ID string }
-	w.must(json.Unmarshal(w.call("POST", blocks+"/volumes",
+	w.must(json.Unmarshal(w.call("POST", "/block/v1/zones/"+zone+"/volumes",
 		`{"name": "data", "project_id": "`+project+`", "perf_iops": 5000, "from_empty": {"size": 10000000000}}`), &v))
 	return v.ID
 }
@@ -103,6 +107,7 @@ func (w *world) keeper(decorators ...api.Decorator) *Keeper {
 	}
 	e := &estate.Estate{Name: "staging", Scaleway: estate.Scaleway{Project: project, Region: "fr-par", Zones: []string{"fr-par-1"}},
 		Backup: &estate.Backup{Volumes: true, Points: estate.Points{Keep: 1}}}
+	e.Scaleway.LostZones = w.lostZones
 	o := api.Options{Estate: e, UserAgent: "bastide/test", Decorators: decorators, Pace: w.pace, Notice: func(string) {},
 		LookupEnv: func(name string) (string, bool) { v, ok := vars[name]; return v, ok }}
 	cloud, _, err := scaleway.New(w.Context(), o)
