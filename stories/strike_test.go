@@ -3,6 +3,7 @@ package stories
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"bastide/internal/rehearsal"
+	"bastide/internal/sim/fault"
 )
 
 // kill is a SIGKILL at a command's nth call that changes something in the Scaleway API,
@@ -38,10 +40,20 @@ type struck struct {
 	changes int // calls that the region counted, the one of the kill included
 }
 
-// strike runs a command and kills it. The fault rule needs the process's number: a shell
+// strike runs a command and kills it.
+func strike(t *testing.T, p *rehearsal.Play, k kill, args ...string) struck {
+	t.Helper()
+	var rules []fault.KillRule
+	if k.nth > 0 {
+		rules = append(rules, fault.KillRule{Nth: k.nth, When: k.when, Path: k.of})
+	}
+	return strikeAtAny(t, p, k.String(), rules, args...)
+}
+
+// strikeAtAny kills a command by the first rule that applies. A fault rule needs the process's number: a shell
 // waits at its first line, the rule gets the shell's number, and the shell becomes the
 // command. A command that is not killed has to succeed.
-func strike(t *testing.T, p *rehearsal.Play, k kill, args ...string) struck {
+func strikeAtAny(t *testing.T, p *rehearsal.Play, when string, rules []fault.KillRule, args ...string) struck {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), longest)
 	defer cancel()
@@ -61,11 +73,14 @@ func strike(t *testing.T, p *rehearsal.Play, k kill, args ...string) struck {
 	if err := held.Start(); err != nil {
 		t.Fatal(err)
 	}
-	rule := "{}"
-	if k.nth > 0 {
-		rule = fmt.Sprintf("kill:\n  - {nth: %d, pid: %d, when: %s, path: %q}\n", k.nth, held.Process.Pid, k.when, k.of)
+	for i := range rules {
+		rules[i].PID = held.Process.Pid
 	}
-	faults(t, p, rule)
+	script, err := json.Marshal(map[string][]fault.KillRule{"kill": rules})
+	if err != nil {
+		t.Fatal(err)
+	}
+	faults(t, p, string(script))
 	if _, err := io.WriteString(release, "go\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +95,7 @@ func strike(t *testing.T, p *rehearsal.Play, k kill, args ...string) struck {
 	}
 	// Another process may get this number.
 	faults(t, p, "{}")
-	name := fmt.Sprintf("bastide %s, to be killed %s,", args[0], k)
+	name := fmt.Sprintf("bastide %s, to be killed %s,", args[0], when)
 	status := held.ProcessState.Sys().(syscall.WaitStatus)
 	died := status.Signaled() && status.Signal() == syscall.SIGKILL
 	switch claimed := slices.Contains(counts.Killed, true); {

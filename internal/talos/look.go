@@ -203,6 +203,9 @@ func (c *Cluster) lookLong(ctx context.Context, s *sight, slots chan struct{}) {
 		case s.contact.state == Ours && s.err != nil && ambiguous(s.err):
 			c.note(s.node.Name, "it is in the middle of a restart")
 			return nil
+		case s.contact.state == Ours && c.recovery != nil && s.stage.name == "resetting": // by an interrupted restore
+			c.note(s.node.Name, "it is in the middle of a reset")
+			return nil
 		case s.contact.state == Unreachable:
 			if s.contact.hopeless == nil { // else nothing is waited for
 				c.note(s.node.Name, "its Talos API does not answer: "+s.contact.why)

@@ -123,7 +123,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	after := func() bool { return false }
 	if fault.Mutates(r.Method) {
 		var killed bool
-		if killed, after = faults.Mutating(r.URL.Path); killed {
+		if killed, after = faults.Mutating(r.Method, r.URL.Path); killed {
 			e.Killed = "before"
 			panic(http.ErrAbortHandler)
 		}

@@ -125,13 +125,13 @@ func (e *Engine) HTTP(method, path string, query url.Values, body []byte) *HTTP 
 // of a node. If the script kills the caller before the effect, killed is true and the call
 // must have no effect. The caller runs after when the call has had its effect; if that
 // returns true, the process was killed and gets no answer.
-func (e *Engine) Mutating(path string) (killed bool, after func() bool) {
+func (e *Engine) Mutating(method, path string) (killed bool, after func() bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.mutating++
 	after = func() bool { return false }
 	for i, k := range e.script.Kill {
-		if e.fatal[i] != nil && !e.fatal[i].MatchString(path) {
+		if e.fatal[i] != nil && !e.fatal[i].MatchString(path) || k.Method != "" && !strings.EqualFold(k.Method, method) {
 			continue
 		}
 		e.strokes[i]++

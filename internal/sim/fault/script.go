@@ -156,6 +156,8 @@ type KillRule struct {
 	Nth  int    `yaml:"nth" json:"nth"`
 	PID  int    `yaml:"pid" json:"pid"`
 	When string `yaml:"when" json:"when,omitempty"` // before (default) or after
+	// Method counts only calls with that HTTP method, or RPC for those of nodes.
+	Method string `yaml:"method" json:"method,omitempty"`
 }
 
 // Duration is written as 2s or 150ms.

@@ -182,7 +182,7 @@ func TestKillOfNobody(t *testing.T) {
 	}
 	for _, when := range []string{"before", "after"} {
 		e := engine(t, fmt.Sprintf("kill:\n  - {nth: 1, pid: %d, when: %s}\n", gone.Process.Pid, when))
-		if killed, after := e.Mutating("/"); killed || after() {
+		if killed, after := e.Mutating("PUT", "/"); killed || after() {
 			t.Errorf("%s: a process that is gone was killed", when)
 		}
 		if c := e.Counts(); c.Mutating != 1 || c.Killed[0] {
@@ -199,11 +199,11 @@ func TestKillByPath(t *testing.T) {
 	}
 	e := engine(t, fmt.Sprintf("kill:\n  - {nth: 2, pid: %d, path: /estate/**}\n", victim.Process.Pid))
 	for _, path := range []string{"/vpc/v2/regions/fr-par/vpcs", "/estate/lock.json", "/talos/a/Bootstrap"} {
-		if killed, after := e.Mutating(path); killed || after() {
+		if killed, after := e.Mutating("PUT", path); killed || after() {
 			t.Fatalf("killed at %s", path)
 		}
 	}
-	if killed, _ := e.Mutating("/estate/a/b"); !killed {
+	if killed, _ := e.Mutating("PUT", "/estate/a/b"); !killed {
 		t.Error("not killed at the second call that matches")
 	}
 	if err := victim.Wait(); err == nil || victim.ProcessState.ExitCode() != -1 {
