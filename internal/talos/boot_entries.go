@@ -76,7 +76,7 @@ func (s *session) contents(ctx context.Context, into *runs) error {
 			into.schematic = estate.WithoutFirstConfig(m.Version, m.ExtraInfo)
 			into.whole = m.Version
 			text = m.ExtraInfo
-		case "modules.dep": // Talos makes it for the others
+		case "modules.dep", "embedded-config": // Talos's imager adds them
 		default:
 			into.extensions = append(into.extensions, m.Name)
 		}

@@ -36,8 +36,9 @@ func undoneChoices(c *Cluster, seen Seen) (lines []string) {
 				"to go back again, run `%s`; to keep this system, run `%s`", name, now.Talos, lostChoice,
 				advice.Bastide("node", "rollback", advice.Env, name), c.talosctl(name, "meta", "delete", "0x0e")).Text)
 		case e.Rollback == "" && now.is(e.Old) && c.outdated(s.node, s.runs):
-			lines = append(lines, advice.Sayf("%s runs the system from before its upgrade again; %s, and so does a system "+
-				"that fails to boot; to upgrade it again, run `%s`", name, lostChoice, UpgradeCommand(c.estate)).Text)
+			lines = append(lines, advice.Sayf("%s runs the system from before its upgrade again; %s; other causes are "+
+				"an interrupted installer, a failed boot and a rollback by hand; to upgrade it again, run `%s`",
+				name, lostChoice, UpgradeCommand(c.estate)).Text)
 		}
 	}
 	return lines

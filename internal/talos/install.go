@@ -16,8 +16,8 @@ import (
 )
 
 // attemptOn is what bastide notes on a Kubernetes node before Talos's installer runs there. The
-// installer overwrites the system that is not the next to boot. If it ran twice between two boots, it
-// would overwrite the one that works.
+// installer may overwrite the system that is not the next to boot. If it ran twice between two boots, it
+// could overwrite the one that works.
 type attempt struct {
 	Boot  string `json:"boot"` // during which it ran
 	Image string `json:"image"`

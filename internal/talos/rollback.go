@@ -73,6 +73,9 @@ func (b *rollingBack) call(ctx context.Context, say func(text string)) error {
 	if err == nil || ambiguous(err) && code(err) != codes.Unknown { // its boot loaders' errors have no code
 		return nil
 	}
+	if err := s.noteRollback(ctx, b.noted); err != nil {
+		say("could not note the refusal, so status may say that the rollback was undone: " + err.Error())
+	}
 	return outcome.Fail(b.node.Name+" refused the rollback, and still runs Talos "+b.From, "",
 		advice.Sayf("if it has no older system, write the version that you want into the file, and run `%s`",
 			advice.Bastide("upgrade", advice.Env))).Because(s.clean(err))

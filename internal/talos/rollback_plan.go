@@ -24,9 +24,10 @@ type Rollback struct {
 	Booted   bool        // the node runs that system already
 	Works    bool        // it also works and takes pods, so nothing is left to do
 
-	node estate.Node
-	old  system
-	boot string
+	node  estate.Node
+	old   system
+	boot  string
+	noted string // the boot of an earlier rollback, from the note in META
 }
 
 // PlanRollback finds all that stands in the way of a rollback. It only reads. to is the version that the node ran
@@ -44,8 +45,9 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 	have, err := s.runs(ctx)
 	if err != nil {
 		return Rollback{}, outcome.CannotTell(name+" is not rolled back: its Talos API does not answer", "",
-			advice.Sayf("if it is rebooting, run the command again; otherwise choose the older entry of the boot menu "+
-				"at its console, or run `%s`", advice.Bastide("node", "replace", advice.Env, name))).Because(err)
+			advice.Sayf("if it is rebooting, run the command again; otherwise boot the older entry at its console, and "+
+				"make it the default (the key d in systemd-boot), or run `%s`",
+				advice.Bastide("node", "replace", advice.Env, name))).Because(err)
 	}
 	entries, _, entriesErr := s.bootEntries(ctx)
 	texts, textsErr := s.configurations(ctx)
@@ -62,7 +64,8 @@ func (c *Cluster) PlanRollback(ctx context.Context, name, to string) (Rollback, 
 	if err != nil {
 		return Rollback{}, err
 	}
-	r := Rollback{From: have.talos, To: old.Talos, Booted: have.system().is(old), node: n, old: old, boot: have.boot}
+	r := Rollback{From: have.talos, To: old.Talos, Booted: have.system().is(old), node: n, old: old, boot: have.boot,
+		noted: entries.Rollback}
 	if r.Booted {
 		k, _, err := c.kubernetesNode(ctx, name)
 		r.Works = err == nil && !k.CordonedHere() && c.examined(ctx, n).well()

@@ -32,6 +32,19 @@ func (a *talosAPI) MetaWrite(_ context.Context, in *machine.MetaWriteRequest) (*
 	return &machine.MetaWriteResponse{Messages: []*machine.MetaWrite{{}}}, nil
 }
 
+// MetaDelete removes one of the keys that MetaWrite takes.
+func (a *talosAPI) MetaDelete(ctx context.Context, in *machine.MetaDeleteRequest) (*machine.MetaDeleteResponse, error) {
+	before := a.node.disks.system().UserMeta
+	if _, err := a.MetaWrite(ctx, &machine.MetaWriteRequest{Key: in.GetKey()}); err != nil {
+		return nil, err
+	}
+	if before == a.node.disks.system().UserMeta {
+		return nil, status.Error(codes.NotFound, "meta key not found")
+	}
+	a.node.drop(runtime.NewMetaKey(runtime.NamespaceName, runtime.MetaKeyTagToID(uint8(in.GetKey()))))
+	return &machine.MetaDeleteResponse{Messages: []*machine.MetaDelete{{}}}, nil
+}
+
 func (n *node) publishUserMeta() {
 	for i, value := range n.disks.system().UserMeta {
 		if value != "" {
