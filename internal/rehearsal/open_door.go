@@ -33,9 +33,12 @@ func (d openDoor) get(ctx context.Context, path string, into any) error {
 	return json.Unmarshal(answer.Bytes(), into)
 }
 
-// dial connects to a server in the private network that waits for the client to speak first.
-func (d openDoor) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	proxy, err := url.Parse(d.proxy)
+// DoorProxy is the URL of the proxy that bastide door gives to a program.
+type DoorProxy string
+
+// Dial connects to a server in the private network that waits for the client to speak first.
+func (d DoorProxy) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	proxy, err := url.Parse(string(d))
 	if err != nil {
 		return nil, err
 	}

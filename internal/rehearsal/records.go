@@ -12,7 +12,7 @@ import (
 )
 
 // Records are numbered records in each kind of store that the restore points of an estate hold. Every call finds the
-// stores anew, so they may have moved to other volumes or another database instance meanwhile.
+// stores again, so they may have moved to other volumes or another database instance meanwhile.
 type Records struct {
 	Skipped []SkippedStore
 

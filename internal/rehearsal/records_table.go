@@ -83,6 +83,6 @@ func (t tableRecords) run(ctx context.Context, d openDoor, statements string) ([
 		return nil, fmt.Errorf("reading the password of %s: %w", t.user, err)
 	}
 	login := postgres.Login{Address: net.JoinHostPort(stored.Host, stored.Port), Database: t.database, User: t.user,
-		Password: stored.Password, Dial: d.dial}
+		Password: stored.Password, Dial: DoorProxy(d.proxy).Dial}
 	return login.Run(ctx, statements)
 }

@@ -45,7 +45,8 @@ func (f *found) findACLs(ctx context.Context, c *Cloud) (err error) {
 			if !isPublicAPI(c, b) && len(c.estate.Scaleway.LostZones) == 0 {
 				continue
 			}
-			if f.acls[frontend.ID], err = c.listACLs(ctx, frontend.ID); err != nil && !api.NotFound(err) {
+			f.acls[frontend.ID], err = c.listACLs(ctx, frontend.ID)
+			if err != nil && !api.NotFound(err) {
 				return err
 			}
 		}

@@ -13,7 +13,7 @@ import (
 
 // DatabaseRestore replaces the content of one logical database.
 //
-// Scaleway does not say whether its restore drops newer tables or keeps rights. So the database is created anew, and
+// Scaleway does not say whether its restore drops newer tables or keeps rights. So the database is recreated, and
 // gets its rights last. That also keeps applications out of a half-filled one.
 type DatabaseRestore struct {
 	Cloud      *Cloud

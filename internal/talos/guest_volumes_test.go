@@ -45,7 +45,8 @@ func (c configuredGuest) grown(t *testing.T) {
 	g.hasData(c.data)
 	seen := sight{node: g.node}
 	g.call("bastide reads the node", func(s *session) (err error) {
-		if seen.runs, err = s.runs(g.ctx); err == nil {
+		seen.runs, err = s.runs(g.ctx)
+		if err == nil {
 			seen.texts, err = s.configurations(g.ctx)
 		}
 		return err

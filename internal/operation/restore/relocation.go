@@ -19,7 +19,7 @@ import (
 const balancerAnnotation = "service.beta.kubernetes.io/scw-loadbalancer-"
 
 // relocation removes from a snapshot what ties it to servers and zones that are gone. Kubelets register those nodes
-// again, and their pods are scheduled anew, so they follow their volumes.
+// again, and their pods are rescheduled, so they follow their volumes.
 type relocation struct {
 	staying   map[string]bool // nodes that still have their servers
 	fromCopy  bool            // volumes that are not restored may be the only ones with their data

@@ -67,7 +67,8 @@ func Sweep(ctx context.Context, s *session.Session) error {
 
 func open(s *session.Session) (c *copier, err error) {
 	c = &copier{session: s}
-	if c.bucket, err = s.Store(); err == nil {
+	c.bucket, err = s.Store()
+	if err == nil {
 		c.copies.Store, err = s.ReplicaStore()
 	}
 	return c, err
