@@ -118,4 +118,6 @@ func TestARestoreOfAPointIsKilledAtEveryOperation(t *testing.T) {
 		wantListed(t, p, "block snapshot list", "-point-", 2+2*restores)
 		wantListed(t, p, "rdb backup list", "-point-", 1+restores)
 	}
+	inRecords(t, p, `bastide restore $ENV --confirm staging --point "$(bastide backup list $ENV | tail -1 | cut -d' ' -f1)"
+		bastide door $ENV -- sh -ex check.sh 2`) // the undo
 }

@@ -161,6 +161,9 @@ func (a *app) ConfirmLoss(ctx context.Context, loss, name string) error {
 	if a.typed == name {
 		return nil
 	}
+	if !a.questions().Interactive() { // the refusal asks the user to check it
+		a.Notice(loss)
+	}
 	a.recap()
 	return a.questions().Typed(ctx, loss, name)
 }

@@ -95,6 +95,7 @@ func (c *copyStores) choose(ctx context.Context, id string) error {
 		}
 		c.env.Notice("warning: the replica has only etcd of " + snap.ID + ", so no volume or database comes back")
 		c.source.Copy.Point = store.Point{ID: snap.ID, Taken: snap.Taken}
+		c.etcdOnly = true
 		return nil
 	}
 	do := advice.Sayf("`%s` shows the copies", advice.Bastide("backup", "list", advice.Env, "--from", "replica"))

@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -25,6 +26,7 @@ type copyStores struct {
 	source   offsite.Source
 	lost     string // in a rebuild, the folder of the lost estate
 	partial  bool
+	etcdOnly bool // the source is no copy, but a snapshot, which its download has checked
 	verified bool // this run began the restore, and has read the whole copy
 	duties   []string
 }
@@ -80,7 +82,7 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey, progress st
 	if err := volumes.Fit(ctx, c.newVolumes(v.Estate, progress.Run)); err != nil || c.verified || progress.Loaded {
 		return err
 	}
-	if progress.Stop == "" {
+	if progress.Stop == "" && !c.etcdOnly {
 		defer activity.Begin(ctx, "reading the whole copy in the replica")()
 		if err := c.source.Verify(ctx); err != nil {
 			return err
@@ -102,8 +104,8 @@ func (c *copyStores) Describe() []string {
 // lacking names the data that a rebuilt estate does not have.
 func (c *copyStores) lacking() (lines []string) {
 	if len(c.staying) > 0 {
-		lines = append(lines, "the copy lacks the volumes "+strings.Join(c.staying, ", ")+
-			", so their pods cannot start until you delete their claims")
+		lines = append(lines, "the copy lacks the volumes of "+strings.Join(slices.Sorted(maps.Values(c.staying)), ", ")+
+			", so their pods cannot start until you delete those claims and pods")
 	}
 	services := c.env.Estate.Services
 	if p := services.Postgres; p != nil {

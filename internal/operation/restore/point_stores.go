@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -38,8 +39,8 @@ type pointStores struct {
 
 	point   points.Point
 	etcd    *Data
-	undo    points.Point // the newest that was taken before a restore of this point
-	staying []string     // the IDs of volumes that the snapshot names and the point lacks
+	undo    points.Point      // the newest that was taken before a restore of this point
+	staying map[string]string // the claims of volumes that the snapshot names and the point lacks, by ID
 }
 
 func (c cluster) OpenPoint(ctx context.Context, o Options) (Stores, *Data, error) {
@@ -196,7 +197,7 @@ func (s *pointStores) swap(
 // oldVolumes are the IDs of the volumes that claims had at the time of the point, or before the restore.
 func (s *pointStores) oldVolumes() (ids []string) {
 	for _, v := range slices.Concat(s.point.Volumes, s.undo.Volumes) {
-		if !slices.Contains(s.staying, v.VolumeID) {
+		if _, stays := s.staying[v.VolumeID]; !stays {
 			ids = append(ids, v.VolumeID)
 		}
 	}
@@ -204,7 +205,7 @@ func (s *pointStores) oldVolumes() (ids []string) {
 }
 
 func (s *pointStores) detach(ctx context.Context) error {
-	return s.writers.Detach(ctx, slices.Concat(s.oldVolumes(), s.staying))
+	return s.writers.Detach(ctx, slices.AppendSeq(s.oldVolumes(), maps.Keys(s.staying)))
 }
 
 func (s *pointStores) Load(ctx context.Context, _ *operation.Survey) error {

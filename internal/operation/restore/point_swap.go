@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -81,9 +82,9 @@ func moveToZone(affinity *core.VolumeNodeAffinity, zone string) {
 	}
 }
 
-// otherVolumes lists the IDs of the driver's volumes that a point's snapshot names, and that the point lacks. It
-// refuses a record that does not fit the snapshot.
-func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (ids []string, err error) {
+// otherVolumes lists the driver's volumes that a point's snapshot names, and that the point lacks, with their claims.
+// It refuses a record that does not fit the snapshot.
+func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (claimByID map[string]string, err error) {
 	objects, _, err := snapshot.Objects(etcd.file, keys, func(key string) bool {
 		return strings.HasPrefix(key, "persistentvolumes/")
 	})
@@ -91,11 +92,14 @@ func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (ids []string, 
 		return nil, err
 	}
 	named := map[string]string{}
+	claimByID = map[string]string{}
 	for _, o := range objects {
 		driver, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "driver")
 		handle, _, _ := unstructured.NestedString(o.Object, "spec", "csi", "volumeHandle")
 		if driver == storageDriver {
 			named[o.GetName()] = path.Base(handle)
+			ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "claimRef")
+			claimByID[path.Base(handle)] = cmp.Or(path.Join(ref["namespace"], ref["name"]), o.GetName())
 		}
 	}
 	for _, v := range p.Volumes {
@@ -103,10 +107,7 @@ func otherVolumes(etcd *Data, keys snapshot.Keys, p store.Point) (ids []string, 
 			return nil, outcome.Refuse("nothing was restored", "the record of the point "+p.ID+" names a volume of "+
 				v.Namespace+"/"+v.Claim+" that its snapshot of etcd lacks", "choose another point")
 		}
-		delete(named, v.Volume)
+		delete(claimByID, v.VolumeID)
 	}
-	for _, id := range named {
-		ids = append(ids, id)
-	}
-	return ids, nil
+	return claimByID, nil
 }
