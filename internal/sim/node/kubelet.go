@@ -51,6 +51,7 @@ type kubelet struct {
 	cni     bool               // a network plug-in has been started on the node
 	podCIDR string
 	dns     types.UID // a pod of CoreDNS that runs here
+	joined  time.Time // when an API server first answered, until Talos asks for the pods
 	heard   time.Time // when an API server last answered
 	mute    bool      // it waits for its serving certificate, and shows nobody its pods before
 }

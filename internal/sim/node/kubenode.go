@@ -77,6 +77,9 @@ func (k *kubelet) report(ctx context.Context) error {
 		return err
 	}
 	k.mu.Lock()
+	if k.heard.IsZero() {
+		k.joined = time.Now()
+	}
 	k.heard = time.Now()
 	k.mu.Unlock()
 	k.publish(obj, ready)

@@ -72,8 +72,20 @@ func (n *node) showPods() {
 // between it shows their last state.
 func (n *node) askForPods() {
 	for n.pause(n.ctx, staticPodPeriod) == nil {
+		n.kubelet.recordFirstReport()
 		n.publishStaticPods()
 		n.refreshStatus()
+	}
+}
+
+// recordFirstReport counts the rest of Talos's period after the kubelet has joined as a delay. Until it ends,
+// no client can see the static pods.
+func (k *kubelet) recordFirstReport() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.joined.IsZero() {
+		k.node.farm.opt.Clock.Passed(staticPodPeriod, k.joined)
+		k.joined = time.Time{}
 	}
 }
 
