@@ -33,7 +33,8 @@ func undoneChoices(c *Cluster, seen Seen) (lines []string) {
 		case e.Boot == "" || e.Old.is(e.New) || e.Boot == s.runs.boot || e.Rollback == s.runs.boot:
 		case e.Rollback != "" && now.is(e.New):
 			lines = append(lines, advice.Sayf("%s runs the system with Talos %s from which it was rolled back; %s; "+
-				"to go back again, run `%s`; to keep this system, run `%s`", name, now.Talos, lostChoice,
+				"to go back again, run `%s`; to keep this system, name it in the file and run `%s`, "+
+				"after which a rollback needs --to", name, now.Talos, lostChoice,
 				advice.Bastide("node", "rollback", advice.Env, name), c.talosctl(name, "meta", "delete", "0x0e")).Text)
 		case e.Rollback == "" && now.is(e.Old) && c.outdated(s.node, s.runs):
 			lines = append(lines, advice.Sayf("%s runs the system from before its upgrade again; %s; other causes are "+
