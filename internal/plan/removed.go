@@ -108,6 +108,7 @@ func removal(s blueprint.Step, n blueprint.RemovedNode, o Observed) Action {
 		}
 	}
 	if len(disks) > 0 {
+		slices.Sort(disks)
 		a.Detail = append([]string{"deleted with all its data: " + strings.Join(disks, ", ")}, a.Detail...)
 	}
 	return a
