@@ -43,6 +43,9 @@ func firstBoot(t *testing.T, e *estate.Estate) configuredGuest {
 		g := l.powerOn(t, l.newServer(t, dir))
 		g.admitsOnlyTheGateway()
 		g.configure()
+		if g.stateFrom(g.addresses.Neighbour) == Unreachable {
+			t.Error("the neighbour cannot reach the configured node either, so it has shown nothing about the firewall")
+		}
 		data := g.data()
 		g.shutDown()
 		return keptServer{g.server, data}

@@ -109,9 +109,7 @@ func annotatedNode(t *testing.T) *kube.Client {
 func (g *guest) runs(version string) (have runs) {
 	g.t.Helper()
 	g.call("bastide reads its systems", func(s *session) (err error) {
-		if have, err = s.runs(g.ctx); err == nil {
-			have.entries, _, err = s.bootEntries(g.ctx)
-		}
+		have, err = s.runs(g.ctx)
 		return err
 	})
 	noted := have.system().is(have.entries.Old) || have.system().is(have.entries.New)
