@@ -4,6 +4,7 @@ import (
 	"path"
 	"strings"
 
+	coordination "k8s.io/api/coordination/v1"
 	core "k8s.io/api/core/v1"
 	storage "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -27,11 +28,14 @@ type relocation struct {
 }
 
 func (relocation) folders() []string {
-	return []string{"minions", "csinodes", "pods", "services/specs"}
+	return []string{"minions", "csinodes", "pods", "services/specs",
+		"leases/kube-system/kube-controller-manager", "leases/kube-system/kube-scheduler"}
 }
 
 func (r relocation) edit(object runtime.Object) (keep bool) {
 	switch o := object.(type) {
+	case *coordination.Lease: // its holder ends with the reset, and the next leader would wait until it expires
+		return false
 	case *core.Node:
 		return r.staying[o.Name]
 	case *storage.CSINode:
