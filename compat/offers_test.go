@@ -31,6 +31,8 @@ var (
 		"8f14b58d0f7fabf2803399d2c2ec0047c50d2da1549cfdc5cd27c8f4e5202116", "testdata/format2/", time.Date(2026, 12, 28, 0, 0, 0, 0, time.UTC)}
 	third = release{"59ee5246", "testdata/released-59ee5246.txt",
 		"7975ba8d9e623dac86ae606f4ffa5f9eb70d9c8504477ad3a05273d0bc1f235d", "testdata/format3/", time.Date(2026, 12, 29, 0, 0, 0, 0, time.UTC)}
+	fourth = release{"5f6e5cd4", "testdata/released-5f6e5cd4.txt",
+		"defa287316ed128c26f49fbb46b371b07e0c06c6ee37dfb287a1296778722c76", "testdata/format4/", time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)}
 
 	releases = []release{first, second, third}
 	withTeam = releases[1:] // the first release had no people, values or alerts
@@ -66,7 +68,7 @@ func TestOffersOnlyGrow(t *testing.T) {
 	today.names(t)
 
 	files := []string{addedFile}
-	for _, r := range releases {
+	for _, r := range append(releases, fourth) {
 		if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, r.offers))); digest != r.digest {
 			t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", r.offers, r.commit)
 		}
