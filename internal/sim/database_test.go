@@ -104,6 +104,29 @@ func TestDatabaseUpgrade(t *testing.T) {
 	}
 }
 
+// The list of databases and the metric of the disk both show 10 MB of new rows.
+func TestDatabaseSizes(t *testing.T) {
+	e := newEstate(t)
+	e.do("PUT", e.database+"/privileges", body{"database_name": "rdb", "user_name": "admin", "permission": "all"})
+	size := func(query string) float64 {
+		return e.do("GET", e.database+"/databases"+query, nil)["databases"].([]any)[0].(body)["size"].(float64)
+	}
+	empty := size("")
+	e.execute("admin", "rdb", first, "CREATE TABLE things AS SELECT repeat('x', 1000) FROM generate_series(1, 10000)")
+	if full := size(""); empty == 0 || full < empty+10e6 {
+		t.Errorf("the size went from %f to %f", empty, full)
+	}
+	if skipped := size("?skip_size_retrieval=true"); skipped != 0 {
+		t.Errorf("a size that was not asked for is %f", skipped)
+	}
+	series := e.do("GET", e.database+"/metrics?metric_name=disk_usage_percent", nil)["timeseries"].([]any)[0].(body)
+	percent := series["points"].([]any)[0].([]any)[1].(float64)
+	volume := e.untilReady()["volume"].(body)["size"].(float64)
+	if used := volume * percent / 100; used < empty+10e6 || used > empty+20e6 {
+		t.Errorf("%f percent of %f bytes are used", percent, volume)
+	}
+}
+
 // The engine shows a renewed certificate, and not the old one.
 func TestDatabaseCertificate(t *testing.T) {
 	e := newEstate(t)

@@ -28,6 +28,8 @@ type call struct {
 	// lasts and finish make the call take its time; see takes.
 	lasts  time.Duration
 	finish handler
+	// unlocked runs before finish, without the region's lock, so it can ask the hardware.
+	unlocked func()
 }
 
 // takes delays the effect and the answer of a call. The region serves other calls until

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"bastide/internal/sim/fault"
 )
 
 // rdbBackup is an export of one logical database. It outlives its instance.
@@ -251,7 +253,14 @@ func restoreRDBBackup(c *call) (any, error) {
 	var failure error
 	e := c.region.effects
 	dump := b.Dump
-	e.do(allDatabases, func() { failure = e.databases.Load(in.Instance, in.Database, dump) })
-	c.backupBecomes(b, "restoring", rdbBackupExports, func(_ *world, b *rdbBackup) { b.failWith(failure) })
+	withGrants := c.region.faults.Disproves(fault.RestoreGrants)
+	hidesFailure := c.region.faults.Disproves(fault.RestoreError)
+	e.do(allDatabases, func() { failure = e.databases.Load(in.Instance, in.Database, dump, withGrants) })
+	c.rdbBusy(i, "backuping", rdbBackupExports, nil) // as in the provider's recording of a restore
+	c.backupBecomes(b, "restoring", rdbBackupExports, func(_ *world, b *rdbBackup) {
+		if !hidesFailure {
+			b.failWith(failure)
+		}
+	})
 	return viewRDBBackup(b), nil
 }

@@ -27,6 +27,7 @@ func TestDatabaseBackups(t *testing.T) {
 	r.untilStatus(at, "ready")
 	r.do("POST", backup+"/restore", body{"instance_id": id})
 	r.untilStatus(backup, "ready")
+	r.untilStatus(at, "ready")
 
 	snap := rdbRegion + "/snapshots/" + str(r.do("POST", at+"/snapshots", body{"name": "s"}), "id")
 	r.untilStatus(snap, "ready")

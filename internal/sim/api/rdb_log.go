@@ -27,10 +27,7 @@ func (r *Region) rdbLogRoutes(base, one string) {
 		_, err := c.readyRDB(c.path("id"))
 		return nil, err
 	})
-	r.route("GET "+one+"/metrics", http.StatusOK, func(c *call) (any, error) {
-		_, err := c.runningRDB()
-		return doc{"timeseries": []doc{}}, err
-	})
+	r.route("GET "+one+"/metrics", http.StatusOK, getRDBMetrics)
 }
 
 func viewRDBLog(l *rdbLog) doc {

@@ -40,16 +40,6 @@ func (r *Region) rdbDatabaseRoutes(one string) {
 
 func viewRDBUser(u rdbUser) doc { return doc{"name": u.Name, "is_admin": u.Admin} }
 
-// viewRDBDatabase shows sizes like PostgreSQL's: some megabytes for its own tables, and a
-// little more for each set of rights.
-func viewRDBDatabase(d rdbDatabase) doc {
-	size := 7739059
-	if d.Used {
-		size += 24576
-	}
-	return doc{"name": d.Name, "owner": "_rdb_superadmin", "managed": true, "size": size}
-}
-
 func newRDBUser(name, password string, admin bool) (rdbUser, error) {
 	if err := checkRDBName("name", name); err != nil {
 		return rdbUser{}, err
@@ -217,7 +207,16 @@ func listRDBDatabases(c *call) (any, error) {
 	if !oneOf("_rdb_superadmin", c.values("owner")) || !c.agrees("managed", true) {
 		items = nil
 	}
-	return named(c, "databases", items, func(d rdbDatabase) string { return d.Name }, viewRDBDatabase)
+	list := func(c *call, size rdbSizer) (any, error) {
+		return named(c, "databases", items, func(d rdbDatabase) string { return d.Name }, func(d rdbDatabase) doc {
+			return doc{"name": d.Name, "owner": "_rdb_superadmin", "managed": true, "size": size(d)}
+		})
+	}
+	if c.query("skip_size_retrieval") == "true" {
+		return list(c, func(rdbDatabase) int64 { return 0 })
+	}
+	c.withRDBSizes(i.ID, list)
+	return nil, nil
 }
 
 func createRDBDatabase(c *call) (any, error) {

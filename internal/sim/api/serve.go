@@ -106,6 +106,9 @@ func (r *Region) intercept(ctx context.Context, f *fault.HTTP) (a answer, passed
 // handle runs the handler, and waits for calls that take a time or need the hardware.
 func (r *Region) handle(req *http.Request, body []byte, status int, h handler, f *fault.HTTP) answer {
 	a, c := r.locked(req, body, status, func(c *call) (any, error) { return c.admitted(h) }, f)
+	if c.unlocked != nil {
+		c.unlocked()
+	}
 	if c.finish != nil {
 		_ = r.opts.Clock.Wait(r.background, c.lasts) // the caller may be gone; the change comes anyway
 		a, c = r.locked(req, body, status, c.finish, f)

@@ -2,6 +2,8 @@ package api
 
 import (
 	"strconv"
+
+	"bastide/internal/sim/fault"
 )
 
 // volumeSpec is a volume in a server request: an existing or a new one.
@@ -227,6 +229,9 @@ func detachServerVolume(c *call) (any, error) {
 	}
 	if err := c.decode(&in); err != nil {
 		return nil, err
+	}
+	if s.State == stateInPlace && c.region.faults.Disproves(fault.StandbyDetach) {
+		return nil, s.from(stateRunning, stateStopped)
 	}
 	for key, sl := range s.Volumes {
 		if sl.ID == in.Volume {

@@ -27,11 +27,15 @@ const (
 	MetalIOMMU    Belief = "metal-iommu"    // Talos logs a fault of the IOMMU
 	MetalMAC      Belief = "metal-mac"      // Talos reports another MAC address than IPAM
 	DatabaseUser  Belief = "database-user"  // keeps the first user an admin
+	RestoreError  Belief = "restore-error"  // shows a backup as ready after its restore has failed
+	RestoreGrants Belief = "restore-grants" // restores the GRANTs of a dump
+	StandbyDetach Belief = "standby-detach" // detaches no volume from an Instance that is stopped in place
 )
 
 // Beliefs are all that a script can disprove.
 var Beliefs = []Belief{DNSComments, SecretNames, BackupUpload, ImageImport, PublicBoot, InstanceUUID, Console, ARMBoot,
-	BastionRanges, PrivateBoot, OneLease, HealthChecks, BastionSource, MetalIOMMU, MetalMAC, DatabaseUser}
+	BastionRanges, PrivateBoot, OneLease, HealthChecks, BastionSource, MetalIOMMU, MetalMAC, DatabaseUser,
+	RestoreError, RestoreGrants, StandbyDetach}
 
 func checkBeliefs(names []Belief) error {
 	for _, b := range names {

@@ -272,7 +272,9 @@ type Databases interface {
 	Remove(id string)
 	// Dump and Load take and restore a backup of one logical database.
 	Dump(id, database string) ([]byte, error)
-	Load(id, database string, dump []byte) error
+	Load(id, database string, dump []byte, withGrants bool) error
+	// Sizes has the bytes of each logical database. It is empty while no engine runs.
+	Sizes(id string) map[string]int64
 }
 
 // NodeEvent is an event from a fault script that happens to a machine.

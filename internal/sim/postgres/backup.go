@@ -13,9 +13,13 @@ func (s *Servers) Dump(id, database string) ([]byte, error) {
 }
 
 // Load restores a dump. No recording shows what Scaleway keeps, so this is the less convenient reading: tables that the
-// dump lacks stay, and the rights to its tables are lost.
-func (s *Servers) Load(id, database string, dump []byte) error {
-	_, err := s.client(id, database, dump, "pg_restore", "--clean", "--if-exists", "--no-acl", "--dbname=")
+// dump lacks stay. It goes on after an error, so a failure leaves a part of the dump.
+func (s *Servers) Load(id, database string, dump []byte, withGrants bool) error {
+	args := []string{"--clean", "--if-exists", "--dbname="}
+	if !withGrants {
+		args = append(args, "--no-acl")
+	}
+	_, err := s.client(id, database, dump, "pg_restore", args...)
 	return err
 }
 
