@@ -19,10 +19,11 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 )
 
-// stopped in place keeps its hardware reserved; for us it is as good as stopped.
+// A server in standby is off, but keeps its hardware and is billed. A stopped one starts only if its type is in stock.
 const (
 	running = instance.ServerStateRunning
 	stopped = instance.ServerStateStopped
+	standby = instance.ServerStateStoppedInPlace
 )
 
 // applyPower starts or stops a server.
@@ -52,15 +53,12 @@ func (c *Cloud) applyPower(ctx context.Context, j job, want blueprint.Power) (pl
 // another state, and sent again if it still does after any lag is over: an
 // action whose answer was lost may or may not have been taken.
 func (c *Cloud) power(ctx context.Context, name, id string, goal instance.ServerState) (*instance.Server, error) {
-	action, verb := instance.ServerActionPoweron, "start"
-	if goal == stopped {
-		action, verb = instance.ServerActionPoweroff, "stop"
-	}
+	action, verb := actionFor(goal)
 	var resend pacing
 	return api.Until(ctx, c.Caller, api.Wait{What: "the server " + name, To: verb, Limit: forServer},
 		func(ctx context.Context) (*instance.Server, error) {
 			s, err := c.readServer(id)(ctx)
-			if err != nil || s.State == goal || !atRest(s) || !resend.due(c.Pace.Settle) {
+			if err != nil || reached(s, goal) || !atRest(s) || !resend.due(c.Pace.Settle) {
 				return s, err
 			}
 			if goal == running {
@@ -75,7 +73,7 @@ func (c *Cloud) power(ctx context.Context, name, id string, goal instance.Server
 			return s, nil
 		},
 		func(s *instance.Server) api.Verdict {
-			v := api.Verdict{Done: s.State == goal, Status: string(s.State)}
+			v := api.Verdict{Done: reached(s, goal), Status: string(s.State)}
 			if s.StateDetail != "" {
 				v.Status += " (" + s.StateDetail + ")"
 			}
@@ -86,11 +84,26 @@ func (c *Cloud) power(ctx context.Context, name, id string, goal instance.Server
 		})
 }
 
+func actionFor(goal instance.ServerState) (action instance.ServerAction, verb string) {
+	switch goal {
+	case stopped:
+		return instance.ServerActionPoweroff, "stop"
+	case standby:
+		return instance.ServerActionStopInPlace, "stop"
+	}
+	return instance.ServerActionPoweron, "start"
+}
+
+// reached accepts a stopped server for standby, because it would have to boot to get there.
+func reached(s *instance.Server, goal instance.ServerState) bool {
+	return s.State == goal || goal == standby && s.State == stopped
+}
+
 // raced forgives a refused action when the server has meanwhile left its state:
 // the reading that led to the action was late.
 func (c *Cloud) raced(ctx context.Context, id string, goal instance.ServerState, refusal error) error {
 	s, err := c.readServer(id)(ctx)
-	if err == nil && (s.State == goal || !atRest(s)) {
+	if err == nil && (reached(s, goal) || !atRest(s)) {
 		return nil
 	}
 	return refusal
@@ -108,7 +121,7 @@ func (c *Cloud) scarce(name, verb string, s *instance.Server, refusal error) err
 }
 
 func atRest(s *instance.Server) bool {
-	return s.State == running || s.State == stopped || s.State == instance.ServerStateStoppedInPlace
+	return s.State == running || s.State == stopped || s.State == standby
 }
 
 // checkUserData refuses to boot a server with foreign user data: Talos takes

@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -20,20 +21,50 @@ type Writers struct{ Cloud *Cloud }
 // Running are the servers of workers that are not stopped, also of those that have left the file.
 func (w Writers) Running(inv *Inventory) (servers []Item) {
 	for _, it := range inv.Items {
-		pool, _, ours := w.Cloud.estate.ParseName(nodeOf(it.Step))
 		hasTalos := it.Kind == blueprint.KindServer || it.Kind == blueprint.KindMetalServer &&
 			slices.ContainsFunc(inv.Items, func(disk Item) bool {
 				return disk.Kind == blueprint.KindMetalDisk && disk.on == it.CloudID
 			})
-		off := it.Status == string(stopped) || it.Status == string(instance.ServerStateStoppedInPlace)
-		if hasTalos && ours && pool != estate.ControlPlanePool && !off && !api.Leaving(it.Status) {
+		off := it.Status == string(stopped) || it.Status == string(standby)
+		if hasTalos && w.ofWorker(it) && !off && !api.Leaving(it.Status) {
 			servers = append(servers, it)
 		}
 	}
 	return servers
 }
 
-// Stop powers servers off at the same time. It asks no node, so it also stops a dead one.
+func (w Writers) ofWorker(it Item) bool {
+	pool, _, ours := w.Cloud.estate.ParseName(nodeOf(it.Step))
+	return ours && pool != estate.ControlPlanePool
+}
+
+// OutOfStock names the workers' Instances that have given up their hardware, and whose type is out of stock in their
+// zone. Each reads like "staging-web-1 (PLAY2-MICRO in fr-par-1)".
+func (w Writers) OutOfStock(ctx context.Context, inv *Inventory) ([]string, error) {
+	var names []string
+	stocks := map[string]map[string]instance.ServerTypesAvailability{}
+	for _, it := range inv.Items {
+		server, isInstance := it.Spec.(blueprint.Server)
+		if !isInstance || !w.ofWorker(it) || it.Status != string(stopped) {
+			continue
+		}
+		if stocks[it.Zone] == nil {
+			stock, err := w.Cloud.StockIn(ctx, it.Zone)
+			if err != nil {
+				return nil, w.Cloud.CannotTell("could not read the stock of "+it.Zone, err)
+			}
+			stocks[it.Zone] = stock
+		}
+		if stocks[it.Zone][server.Type] == instance.ServerTypesAvailabilityShortage {
+			names = append(names, fmt.Sprintf("%s (%s in %s)", it.Name, server.Type, it.Zone))
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+// Stop stops servers at the same time. They keep their hardware, so they can start again during a shortage. It asks no
+// node, so it also stops a dead one.
 func (w Writers) Stop(ctx context.Context, servers []Item) error {
 	return api.Together(ctx, len(servers), func(ctx context.Context, i int) error {
 		if err := w.stop(ctx, servers[i]); err != nil && !api.NotFound(err) {
@@ -46,7 +77,7 @@ func (w Writers) Stop(ctx context.Context, servers []Item) error {
 func (w Writers) stop(ctx context.Context, server Item) error {
 	c := w.Cloud.in(scw.Zone(server.Zone))
 	if server.Kind == blueprint.KindServer {
-		return errOf(c.power(ctx, server.Name, server.CloudID, stopped))
+		return errOf(c.power(ctx, server.Name, server.CloudID, standby))
 	}
 	s, err := c.readMetal(server.CloudID)(ctx)
 	if err != nil {
@@ -81,20 +112,51 @@ func (w Writers) Detach(ctx context.Context, ids []string) error {
 	})
 }
 
+// detach powers a server in standby off if Scaleway refuses to take the volume from it. No recording shows whether
+// it does.
 func (w Writers) detach(ctx context.Context, v *block.Volume) error {
+	refusal := w.detachAsItIs(ctx, v)
+	if refused := Declined(refusal) || api.Busy(refusal); !refused || api.Forbidden(refusal) {
+		return refusal
+	}
+	c := w.Cloud.in(v.Zone)
+	if err := api.Sleep(ctx, c.Pace.Settle); err != nil { // a late reading may have led to a second call
+		return err
+	}
+	s, err := c.readServer(serverOf(v))(ctx)
+	if err != nil {
+		return err
+	}
+	if holdsVolume(s, v.ID) {
+		if s.State != standby {
+			return refusal
+		}
+		if _, err := c.power(ctx, s.Name, s.ID, stopped); err != nil {
+			return err
+		}
+	}
+	return w.detachAsItIs(ctx, v)
+}
+
+func holdsVolume(s *instance.Server, id string) bool {
+	for _, attached := range s.Volumes {
+		if attached != nil && attached.ID == id {
+			return true
+		}
+	}
+	return false
+}
+
+// detachAsItIs leaves the server's power alone.
+func (w Writers) detachAsItIs(ctx context.Context, v *block.Volume) error {
 	c := w.Cloud.in(v.Zone)
 	err := c.freed(ctx, func() error {
 		s, err := c.readServer(serverOf(v))(ctx) // the volume names its server for some seconds more
-		if err != nil {
+		if err != nil || !holdsVolume(s, v.ID) {
 			return err
 		}
-		for _, attached := range s.Volumes {
-			if attached != nil && attached.ID == v.ID {
-				req := &instance.DetachServerVolumeRequest{Zone: v.Zone, ServerID: s.ID, VolumeID: v.ID}
-				return errOf(c.instances.DetachServerVolume(req, scw.WithContext(ctx)))
-			}
-		}
-		return nil
+		req := &instance.DetachServerVolumeRequest{Zone: v.Zone, ServerID: s.ID, VolumeID: v.ID}
+		return errOf(c.instances.DetachServerVolume(req, scw.WithContext(ctx)))
 	})
 	if err != nil {
 		return err

@@ -116,7 +116,7 @@ func summary(s Status) string {
 	}
 	out := join(k.Count(), "Kubernetes "+k.Version, k.Note) + "\n"
 	for _, n := range s.Nodes {
-		if n.Power == "stopped" && n.Kube == "Ready" {
+		if strings.HasPrefix(n.Power, "stopped") && n.Kube == "Ready" {
 			out += "Kubernetes has not noticed yet that " + n.Name + " is off\n"
 		}
 	}
