@@ -34,7 +34,7 @@ func (q Quota) Covers(zone string) bool {
 var (
 	AddressQuota  = []string{"Instances IPs", "Instance IPs", "compute_ips"}
 	RuleQuota     = []string{"Security Rules", "security_group_rules"}
-	StorageQuota  = []string{"Block Storage total size in GB"}
+	StorageQuota  = []string{"Block Storage total size in GB", "SbsVolumeSizeGb"} // a user reports the second
 	VolumeQuota   = []string{"Volumes"}
 	SnapshotQuota = []string{"Snapshots"}
 )

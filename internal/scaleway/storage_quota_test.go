@@ -43,3 +43,15 @@ func TestTheQuotaOfStorageCountsWhatIsAdded(t *testing.T) {
 	w.estate.ControlPlane.Disk.Size += estate.GB
 	w.wantProblems(w.input(), "blocks: the plan creates 6 GB of volumes")
 }
+
+func TestTheQuotaOfStorageIsFoundByItsReportedName(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, oneNode())
+	w.loadScript(`http: [{method: GET, path: /iam/v1alpha1/quota, status: 200, body: {quota: [{name: SbsVolumeSizeGb, limit: 5}], total_count: 1}}]`)
+	for size, fits := range map[estate.Size]bool{5 * estate.GB: true, 6 * estate.GB: false} {
+		err := preflight.StorageFits(t.Context(), w.cloud(), "the test creates", preflight.Storage{Zone: zone, Size: size}).Err()
+		if (err == nil) != fits {
+			t.Errorf("%v: %v", size, err)
+		}
+	}
+}
