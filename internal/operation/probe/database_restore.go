@@ -17,6 +17,8 @@ import (
 const (
 	busyDatabase     = "busy"
 	restoredDatabase = "restored"
+	sourceDatabase   = "source"
+	brokenDatabase   = "broken"
 )
 
 // sampleDatabase has a table with one row, which an ordinary user has created.

@@ -61,7 +61,8 @@ func probeEstate(file *estate.Estate, mode string, sets ...Set) *estate.Estate {
 			}
 		case Database:
 			e.Services.Postgres = &estate.Postgres{Type: databaseType, Backup: estate.DatabaseBackup{Disabled: true},
-				Users: []estate.DatabaseUser{{Name: firstUser}}, Databases: []string{busyDatabase, restoredDatabase}}
+				Users:     []estate.DatabaseUser{{Name: firstUser}},
+				Databases: []string{busyDatabase, restoredDatabase, sourceDatabase, brokenDatabase}}
 			if p := file.Services.Postgres; p != nil {
 				e.Services.Postgres.Engine = p.Engine
 			}

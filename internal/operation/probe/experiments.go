@@ -30,9 +30,9 @@ var Experiments = []Experiment{
 		"up fails at the security groups; remove network.allowMail, or have Scaleway verify your identity"},
 	{"rule-quota", Free, "the security groups of the account may have more than 500 rules together", rulesPerGroup, nil,
 		"a public estate ends at about 40 nodes in one pool, or 22 in three"},
-	{"quota-names", Free, "the API lists the quotas of addresses and rules under the names that bastide looks for",
+	{"quota-names", Free, "the API lists the quotas of addresses, rules and gigabytes under the expected names",
 		quotaNames, nil,
-		"plan compares addresses and rules only with the published quotas, and only warns"},
+		"bastide knows only the published limits for the missing quotas, and only warns"},
 	{"dns-comments", Free, "a DNS record keeps its comment", dnsComments,
 		func(e *estate.Estate) bool { return e.DNS != nil },
 		"up fails at the first record; remove dns from the file, and set the records yourself"},
@@ -67,6 +67,9 @@ var Experiments = []Experiment{
 	{"snapshot-alone", Instance, "a snapshot outlives its volume", snapshotAlone,
 		func(e *estate.Estate) bool { return e.Backup != nil && e.Backup.Volumes },
 		"a restore point cannot bring back a deleted volume; keep copies with backup.copies"},
+	{"standby-detach", Instance, "a volume can be detached from an Instance that is stopped in place",
+		standbyDetach, nil,
+		"a restore powers workers with volumes off, and they start again only if their type is in stock"},
 
 	{"arm64-boot", ARM, "Talos for metal boots on an Instance with arm64", armBoot,
 		func(e *estate.Estate) bool {
@@ -123,6 +126,13 @@ var Experiments = []Experiment{
 		"applications cannot use a restored database; remove backup.postgres, and back it up with pg_dump"},
 	{"database-in-use", Database, "a database can be deleted while a connection to it is open", databaseInUse,
 		(*estate.Estate).DumpsDatabases, "restore fails at a database that is in use; stop its clients first"},
+	{"restore-elsewhere", Database, "a backup loads into a database with another name, and leaves its own alone",
+		restoreElsewhere, (*estate.Estate).DumpsDatabases,
+		"bastide cannot try a dump safely; remove backup.postgres, and back the databases up with pg_dump"},
+	{"restore-grants", Database, "a restore drops the rights that GRANT gave on tables", restoreGrants, nil,
+		"a restore also brings back rights on tables that were revoked after the point"},
+	{"restore-error", Database, "a backup whose dump does not load gets the status error", restoreError, nil,
+		"Scaleway hides a failed restore, so only the content of the database shows it"},
 }
 
 const withoutProtections = "nodes fail in up or at their first reboot; " +

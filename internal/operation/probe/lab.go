@@ -34,6 +34,7 @@ type lab struct {
 	endpoint             *variant                 // private, with a public endpoint
 	machines             map[Set]*machine         // each is filled by one task
 	ended                map[string]chan struct{} // by the name of an experiment
+	loadedElsewhere      *sampleDatabase          // set by restore-elsewhere, if that holds
 
 	mu    sync.Mutex
 	known map[string]plan.Observed

@@ -49,7 +49,7 @@ func TestEveryBeliefHolds(t *testing.T) {
 	r := a.probe(options(tier.Pick([]probe.Set{probe.Database}, []probe.Set{probe.Private, probe.Database}, probe.Paid)...))
 	var open []string
 	if withoutLogins != "" || !sim.HasPostgres() {
-		open = []string{"database-restore", "database-in-use"}
+		open = []string{"database-restore", "database-in-use", "restore-elsewhere", "restore-grants", "restore-error"}
 	}
 	answers(t, r, probe.Unknown, open, probe.Holds)
 }
@@ -121,6 +121,17 @@ func TestEveryBeliefIsDisproved(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestQuotaOfStorageIsLookedFor(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t)
+	a.call("POST", "/sim/faults", `http: [{method: GET, path: /iam/v1alpha1/quota, status: 200,
+  body: {quota: [{name: compute_ips, limit: 9}, {name: security_group_rules, limit: 9}], total_count: 2}}]`)
+	x := resultOf(a.probe(options()), "quota-names")
+	if x.Answer != probe.Wrong || !strings.Contains(x.Seen, `["Block Storage total size in GB"]`) {
+		t.Errorf("%+v", x)
 	}
 }
 

@@ -45,10 +45,14 @@ func quotaNames(ctx context.Context, l *lab) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	for _, names := range [][]string{scaleway.AddressQuota, scaleway.RuleQuota} {
+	var missing []string
+	for _, names := range [][]string{scaleway.AddressQuota, scaleway.RuleQuota, scaleway.StorageQuota} {
 		if _, found := all.Of(string(cloud.Zone), names...); !found {
-			return wrong("none of %d quotas has a name like %q", len(all), names[0])
+			missing = append(missing, names[0])
 		}
 	}
-	return holds("both are among %d quotas", len(all))
+	if len(missing) > 0 {
+		return wrong("none of %d quotas has a name like %q", len(all), missing)
+	}
+	return holds("all three are among %d quotas", len(all))
 }

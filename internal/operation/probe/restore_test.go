@@ -5,6 +5,7 @@ package probe_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"bastide/internal/operation/probe"
 	"bastide/internal/plan/run"
@@ -28,7 +29,8 @@ http:
 	if r == nil || r.Clean || !strings.Contains(left, "-point-") || strings.Contains(left, "-gateway") {
 		t.Fatalf("%v: %+v\n%s", err, r, left)
 	}
-	answers(t, r, probe.Wrong, []string{"database-restore", "database-in-use"}, "")
+	answers(t, r, probe.Wrong, []string{"database-restore", "database-in-use", "restore-elsewhere"}, "")
+	answers(t, r, probe.Unknown, []string{"restore-grants", "restore-error"}, "")
 	a.call("DELETE", "/sim/faults", "")
 	a.probe(options())
 }
@@ -49,4 +51,30 @@ http: [{method: GET, path: "/block/**/snapshots/*", status: 200, body: {status: 
 		return quiet(title, steps)
 	}
 	answers(t, a.probe(o), probe.Wrong, []string{"snapshot-alone"}, "")
+}
+
+func TestRestoreThatHidesAFailureAndKeepsGrants(t *testing.T) {
+	t.Parallel()
+	if !sim.HasPostgres() {
+		t.Skip("PostgreSQL is not installed")
+	}
+	a := newAccount(t)
+	a.call("POST", "/sim/faults", agreeing+"\ndisprove: [restore-error, restore-grants]")
+	answers(t, a.probe(options(probe.Database)), probe.Wrong, []string{"restore-error", "restore-grants"}, probe.Holds)
+}
+
+func TestDetachInStandbyIsTried(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t)
+	a.rewrite("PLAY2-NANO, count: 1}", "PLAY2-NANO, count: 1}\npools: [{name: web, count: 1, type: PLAY2-NANO, zones: [fr-par-2]}]")
+	o := options(probe.Instance)
+	o.Limits.Boot = time.Nanosecond // Talos need not answer
+	for want, script := range map[probe.Answer]string{
+		probe.Holds:   `disprove: [public-boot]`,
+		probe.Wrong:   `disprove: [public-boot, standby-detach]`,
+		probe.Unknown: `{disprove: [public-boot], http: [{method: POST, path: "/instance/**/detach-volume", status: 400, body: {message: no}}]}`,
+	} {
+		a.call("POST", "/sim/faults", script)
+		answers(t, a.probe(o), want, []string{"standby-detach"}, "")
+	}
 }

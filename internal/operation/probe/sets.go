@@ -32,7 +32,7 @@ const All = "all"
 
 // minutes is how long each set takes at Scaleway, by the times of its recorded calls. Five minutes for a
 // configuration and a reboot are an estimate.
-var minutes = map[Set]int{Instance: 14, ARM: 9, Private: 17, Metal: 35, Database: 8}
+var minutes = map[Set]int{Instance: 15, ARM: 9, Private: 17, Metal: 35, Database: 10}
 
 // ParseSets reads the names of paid sets.
 func ParseSets(names []string) ([]Set, error) {
@@ -128,6 +128,7 @@ func (b *variant) paidSteps(set Set) []blueprint.Step {
 	case Instance:
 		add(b.nodeStep(blueprint.KindPower, set))
 		add(b.blankVolume())
+		add(b.spareVolume())
 	case Private:
 		add(b.nodeStep(blueprint.KindPower, set))
 		add(b.namedStep(blueprint.KindLoadBalancer, "api"))
