@@ -40,7 +40,7 @@ func (a *app) backupCreateCommand() *cobra.Command {
 		Use:   "create ENV",
 		Short: "Take a restore point: snapshots of etcd and of all volumes",
 		Long: `Take a snapshot of etcd, and of the volume of each claim in it. Pods go on running. Then
-delete the points beyond backup.points.keep. The file needs backup.volumes. With
+delete old points, as backup.points says. The file needs backup.volumes. With
 backup.postgres, the point also gets a backup of each managed database.
 
 If a volume fails, the point is partial: it has the others, and the exit code is 1.`,

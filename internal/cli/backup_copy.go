@@ -25,7 +25,7 @@ func (a *app) backupCopyCommand() *cobra.Command {
 		Args:  cobra.RangeArgs(1, 2),
 		Short: "Copy a restore point to the replica",
 		Long: `Copy a restore point to the replica, with its volumes and databases. All data passes
-through this machine, which encrypts it. Then delete the copies beyond backup.copies.keep.
+through this machine, which encrypts it. Then delete old copies, as backup.copies says.
 
 Without an ID, it finishes an interrupted copy, or else copies the newest whole point.
 It needs no cluster, and other commands can run meanwhile.`,

@@ -19,8 +19,10 @@ type Backup struct {
 
 // Copies says how often bastide maintain copies a restore point to the replica, and how many copies stay.
 type Copies struct {
-	Every string `yaml:"every" estate:"default=24h"` // a period of points, or 48h, 72h or 168h
-	Keep  int    `yaml:"keep" estate:"default=2"`    // how many copies stay; each has all data
+	Every  string `yaml:"every" estate:"default=24h"` // a period of points, or 48h, 72h or 168h
+	Keep   int    `yaml:"keep" estate:"default=2"`    // how many copies stay; each has all data
+	Daily  int    `yaml:"daily"`                      // the first copy of a day also stays, for this many days
+	Weekly int    `yaml:"weekly"`                     // the first copy of a week also stays, for this many weeks
 }
 
 // Period is the time between two copies.
@@ -36,8 +38,10 @@ func (e *Estate) CopiesPoints() bool {
 
 // Points says when bastide maintain takes restore points, and how many stay.
 type Points struct {
-	Every string `yaml:"every" estate:"default=24h"` // 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h
-	Keep  int    `yaml:"keep" estate:"default=3"`    // how many whole points stay; each costs a third of its volumes
+	Every  string `yaml:"every" estate:"default=24h"` // 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h
+	Keep   int    `yaml:"keep" estate:"default=3"`    // how many whole points stay; each costs a third of its volumes
+	Daily  int    `yaml:"daily"`                      // the first point of a day also stays, for this many days
+	Weekly int    `yaml:"weekly"`                     // the first point of a week also stays, for this many weeks
 }
 
 // Period is the time between two points.
@@ -110,6 +114,7 @@ func (s *source) validateBackup(b *Backup) {
 	s.validatePeriod("backup.points.every", b.Points.Every, "points have the same periods as snapshots of etcd")
 	s.between("backup.points.keep", b.Points.Keep, 1, mostSnapshots, "bastide keeps at least one whole point",
 		"write a number from 1 to 1000")
+	s.validateTiers("backup.points", b.Points.Retention())
 	keep := b.Etcd.Keep
 	for path, n := range map[string]int{"last": keep.Last, "daily": keep.Daily, "weekly": keep.Weekly} {
 		s.between("backup.etcd.keep."+path, n, 1, mostSnapshots, "bastide keeps at least one snapshot of each kind", "write a number from 1 to 1000")
@@ -124,6 +129,7 @@ func (s *source) validateCopies(e *Estate) {
 	s.oneOf(path+".every", e.Backup.Copies.Every, copyPeriods, "copies are an hour to a week apart")
 	s.between(path+".keep", e.Backup.Copies.Keep, 1, mostSnapshots, "bastide keeps at least one copy",
 		"write a number from 1 to 1000")
+	s.validateTiers(path, e.Backup.Copies.Retention())
 	switch {
 	case e.Store.Replica == nil:
 		s.refuse(path, "needs store.replica", "the copies go there", "add store.replica, or remove backup.copies")

@@ -36,7 +36,7 @@ func Build(e *estate.Estate, booked map[string]netip.Addr, sshKeys []string) (*G
 	b := &builder{e: e, g: &Graph{Estate: e.Name, Place: Place{e.Scaleway.Project, e.Scaleway.Region, strings.Join(e.NodeZones(), ", ")}},
 		addresses: addresses, booked: booked, zone: e.Home(), groupOf: map[site]string{}, snapshots: map[string]string{}}
 	if e.TakesPoints() {
-		b.g.Points = e.Backup.Points.Keep
+		b.g.Points = e.Backup.Points.Retention().Count()
 	}
 	if e.Public() {
 		b.keys(sshKeys)

@@ -162,11 +162,11 @@ func (c *copier) prune(ctx context.Context, made Copy) {
 	if err != nil {
 		c.session.Notice("old copies stay in the replica: " + err.Error())
 	}
-	for _, old := range outdated(all, made, c.session.Estate.Backup.Copies.Keep) {
+	for _, old := range outdated(all, made, c.session.Estate.Backup.Copies.Retention()) {
 		if err := c.copies.Remove(ctx, old.ID); err != nil {
 			c.session.Notice("the copy " + old.ID + " stays in the replica for now: " + err.Error())
 			continue
 		}
-		c.session.Notice("deleted the copy " + old.ID + " from the replica, as backup.copies.keep says")
+		c.session.Notice("deleted the copy " + old.ID + " from the replica, as backup.copies says")
 	}
 }

@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"filippo.io/age"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation/backup"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/secrets"
@@ -187,28 +188,50 @@ func ofDay(day int) store.Point {
 	return store.Point{ID: fmt.Sprint(day), Taken: time.Date(2026, 1, 1+day, 0, 0, 0, 0, time.UTC)}
 }
 
-func TestWhichCopiesGo(t *testing.T) {
-	// Each letter is a copy: whole, of etcd alone, damaged, unfinished, or from another origin. The last is new.
-	for kinds, want := range map[string][]string{"www": {"0"}, "wdw": nil, "dww": {"0"}, "weee": {"1"}, "wuw": {"1"}, "oww": nil} {
-		var all []Copy
-		for day, kind := range kinds {
-			c := Copy{Point: ofDay(day), Parts: []store.CopyPart{{}}}
-			switch kind {
-			case 'e':
-				c.Parts = nil
-			case 'd':
-				c.Damaged = "yes"
-			case 'u':
-				c.Unfinished = true
-			case 'o':
-				c.Origin = "other"
-			}
-			all = append(all, c)
+// copiesOf has a letter for each day's copy: whole, of etcd alone, without volumes (s), damaged, unfinished, from
+// another origin, or of a point that a restore took. A capital is a whole one that was requested on the same day.
+func copiesOf(kinds string) (all []Copy) {
+	for day, kind := range kinds {
+		c := Copy{Point: ofDay(day)}
+		c.Volumes = make([]store.PointVolume, 1)
+		c.Databases = make([]store.PointDatabase, 1)
+		switch kind {
+		case 'e':
+			c.Point = ofDay(day)
+		case 's':
+			c.Volumes = nil
+		case 'd':
+			c.Damaged = "yes"
+		case 'u':
+			c.Unfinished = true
+		case 'o':
+			c.Origin = "other"
+		case 'r':
+			c.Undoes.Point = "0"
+		case 'W':
+			c.Taken = all[day-1].Taken.Add(time.Minute)
 		}
-		if got := outdated(all, all[len(all)-1], 2); !slices.EqualFunc(got, want, func(c Copy, id string) bool { return c.ID == id }) {
-			t.Errorf("%s: %+v", kinds, got)
+		all = append(all, c)
+	}
+	return all
+}
+
+func TestWhichCopiesGo(t *testing.T) {
+	check := func(file estate.Copies, kinds, want string) {
+		all := copiesOf(kinds)
+		var have strings.Builder
+		for _, c := range outdated(all, all[len(all)-1], file.Retention()) {
+			have.WriteString(c.ID)
+		}
+		if have.String() != want {
+			t.Errorf("of %s with %+v, %q go, want %q", kinds, file, &have, want)
 		}
 	}
+	for kinds, want := range map[string]string{"www": "0", "wdw": "", "dww": "0", "ddw": "", "weee": "1", "wuw": "1", "oww": "",
+		"wsss": "1", "wrw": "", "wwWWW": "2"} {
+		check(estate.Copies{Every: "24h", Keep: 2}, kinds, want)
+	}
+	check(estate.Copies{Every: "24h", Keep: 1, Daily: 3, Weekly: 1}, "wwwwwwwwww", "653210") // 4 is a Monday
 }
 
 func TestDue(t *testing.T) {

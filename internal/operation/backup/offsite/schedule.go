@@ -4,7 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/backup/retention"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 )
@@ -52,22 +54,34 @@ func choose(all points.List, copies []Copy, id string) (chosen points.Point, err
 	return chosen, err
 }
 
-// outdated are the copies that may go once another is made. A damaged copy pushes out none, and one of etcd alone
-// pushes out none that has more. Those that the estate wrote before it was rebuilt elsewhere stay.
-func outdated(all []Copy, made Copy, keep int) (old []Copy) {
-	var newer, filled int
+// outdated are the copies that may go once another is made. Those that the estate wrote before it was rebuilt
+// elsewhere stay.
+func outdated(all []Copy, made Copy, wanted estate.Retention) (old []Copy) {
+	var judged []retention.Backup
+	for _, c := range all {
+		if !c.Unfinished && c.Origin == made.Origin {
+			judged = append(judged, asBackup(c))
+		}
+	}
+	goes := retention.Outdated(judged, wanted)
+	newer := 0 // a damaged copy may have good parts, so it too waits for enough whole ones
 	for _, c := range slices.Backward(all) {
-		full := filled >= keep || len(c.Parts) == 0 && newer >= keep
 		switch {
-		case c.Unfinished && c.Taken.Before(made.Taken):
+		case c.Unfinished && c.Taken.Before(made.Taken), goes[c.ID] && c.ID != made.ID && newer >= wanted.Keep:
 			old = append(old, c)
-		case c.Origin != made.Origin:
-		case full && c.ID != made.ID:
-			old = append(old, c)
-		case whole(c):
+		case whole(c) && c.Origin == made.Origin:
 			newer++
-			filled += min(1, len(c.Parts))
 		}
 	}
 	return old
+}
+
+// asBackup dates a copy by its point, because an old point can be copied late.
+func asBackup(c Copy) retention.Backup {
+	b := retention.Backup{ID: c.ID, At: c.Taken, Quality: retention.Broken, Undo: c.Undoes.Point != "",
+		Volumes: len(c.Volumes) > 0, Databases: len(c.Databases) > 0}
+	if whole(c) {
+		b.Quality = retention.Whole
+	}
+	return b
 }

@@ -1,6 +1,7 @@
 package points
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
@@ -90,7 +92,7 @@ func TestAPointOutlivesTheLossOfAZone(t *testing.T) {
 		t.Errorf("the next point is %s: %s", p.State, p.Why)
 	}
 	w.want(2, Unreachable, Partial)
-	if old := w.list().outdated(1); len(old) > 0 {
+	if old := w.list().Outdated(estate.Retention{Keep: 1}); len(old) > 0 {
 		t.Errorf("outdated: %+v", old)
 	}
 	w.lostZones = nil
@@ -145,14 +147,16 @@ func TestPruningSparesWhatARestoreNeeds(t *testing.T) {
 func TestTheLastCopyOfADeletedClaimStaysForItsTime(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1000, 2)
-	w.take()
-	w.objects = w.objects[:len(w.objects)-2] // a claim and its volume
+	w.take() // the first point of a period stays anyway
 	k := w.keeper()
 	k.estate.Backup.Points.Every = "24h"
+	_, err := k.Take(t.Context())
+	w.must(err)
+	w.objects = w.objects[:len(w.objects)-2] // a claim and its volume
 	for range 2 {
 		_, err := k.Take(t.Context())
 		w.must(err)
-		w.want(3, Whole, Whole)
+		w.want(5, Whole, Whole, Whole)
 	}
 	w.take() // without a period, its time is over
 	w.want(1, Whole)
@@ -206,13 +210,27 @@ func TestAPlanPricesPoints(t *testing.T) {
 	}
 }
 
-// history has a letter for each point, the newest last: whole, partial, broken, or whole and empty.
+// history has a letter for each point, the newest last: whole, partial, broken, an undo point, or whole with only
+// etcd, volumes or databases. A point comes a day after the one before, or a minute if its letter is a capital.
 func history(letters string) (l List) {
-	for i, letter := range letters {
-		p := Point{State: map[rune]State{'w': Whole, 'p': Partial, 'b': Broken, 'e': Whole}[letter]}
+	at := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC)
+	for i, letter := range strings.ToLower(letters) {
+		gap := time.Minute
+		if rune(letters[i]) == letter {
+			gap = 24 * time.Hour
+		}
+		at = at.Add(gap)
+		p := Point{State: cmp.Or(map[rune]State{'p': Partial, 'b': Broken}[letter], Whole)}
 		p.ID = string(rune('0' + i))
-		if letter != 'e' {
+		p.Written = at
+		if letter != 'e' && letter != 'd' {
 			p.Volumes = make([]store.PointVolume, 1)
+		}
+		if letter != 'e' && letter != 'v' {
+			p.Databases = make([]store.PointDatabase, 1)
+		}
+		if letter == 'u' {
+			p.Undoes.Point = "0"
 		}
 		l = append(l, p)
 	}
@@ -220,25 +238,66 @@ func history(letters string) (l List) {
 }
 
 func TestRetention(t *testing.T) {
-	for letters, want := range map[string]string{"ww": "", "wwww": "10", "wpppp": "21", "wwbbb": "2", "wweee": "2", "epbww": "210"} {
-		var have strings.Builder
-		for _, p := range history(letters).outdated(2) {
-			have.WriteString(p.ID)
+	two := estate.Points{Every: "24h", Keep: 2}
+	tiers := estate.Points{Every: "24h", Keep: 1, Daily: 3, Weekly: 1}
+	for rule, c := range map[string]struct {
+		file estate.Points
+		gone map[string]string
+	}{
+		"the newest stay":                  {two, map[string]string{"": "", "ww": "", "wwww": "10", "epbww": "210"}},
+		"none pushes out a better one":     {two, map[string]string{"wpppp": "21", "wwbbb": "2", "pbbb": "1"}},
+		"each kind of data counts alone":   {two, map[string]string{"wweee": "2", "wddd": "1", "wvvv": "1"}},
+		"undo points use no place":         {two, map[string]string{"wwUW": "", "wuuw": "1", "wWUUW": ""}},
+		"undo points stay for their time":  {two, map[string]string{"wUUUwW": "", "wUww": "10"}},
+		"requests spare scheduled points":  {two, map[string]string{"wwWWWW": "32"}},
+		"the first of a day or week stays": {tiers, map[string]string{"wwwwWwwWww": "754210"}}, // 3 is a Monday
+		"partial points have tiers":        {tiers, map[string]string{"pppppppp": "4210"}},
+		"a failed retry is remembered":     {estate.Points{Every: "24h", Keep: 1}, map[string]string{"wPP": ""}},
+	} {
+		for letters, want := range c.gone {
+			var have strings.Builder
+			for _, p := range history(letters).Outdated(c.file.Retention()) {
+				have.WriteString(p.ID)
+			}
+			if have.String() != want {
+				t.Errorf("%s: of %s, %q go, want %q", rule, letters, &have, want)
+			}
 		}
-		if have.String() != want {
-			t.Errorf("of %s, %q go, want %q", letters, &have, want)
+	}
+}
+
+func TestThePriceCountsWhatStays(t *testing.T) {
+	for _, file := range []estate.Points{
+		{Every: "24h", Keep: 3}, {Every: "24h", Keep: 3, Daily: 4, Weekly: 3}, {Every: "24h", Keep: 15, Daily: 2, Weekly: 4},
+		{Every: "6h", Keep: 3, Daily: 7, Weekly: 2}, {Every: "6h", Keep: 9, Daily: 4}, {Every: "12h", Keep: 1, Weekly: 2},
+	} {
+		all := history("w")
+		most := 0
+		for range 200 {
+			p := all[len(all)-1]
+			p.Written = p.Written.Add(file.Period())
+			p.ID = p.Written.String()
+			all = append(all, p)
+			for _, old := range all.Outdated(file.Retention()) {
+				all = slices.DeleteFunc(all, func(p Point) bool { return p.ID == old.ID })
+			}
+			most = max(most, len(all))
+		}
+		if priced := file.Retention().Count(); most != priced {
+			t.Errorf("%+v keeps %d points, and the price is that of %d", file, most, priced)
 		}
 	}
 }
 
 func TestSchedule(t *testing.T) {
-	for letters, want := range map[string]int{"": 0, "b": 0, "w": 24, "wp": 1, "wpp": 24} {
+	for letters, want := range map[string]int{"": 0, "b": 0, "w": 24, "wp": 25, "wpp": 72, "wu": 24} {
+		first := history("w")[0].Written
 		hours := 0
-		for !history(letters).Due(time.Time{}.Add(time.Duration(hours)*time.Hour), 24*time.Hour) {
+		for !history(letters).Due(first.Add(time.Duration(hours)*time.Hour), 24*time.Hour) {
 			hours++
 		}
 		if hours != want {
-			t.Errorf("after %q, a point is due in %d hours, want %d", letters, hours, want)
+			t.Errorf("after %q, a point is due %d hours after the first, want %d", letters, hours, want)
 		}
 	}
 }

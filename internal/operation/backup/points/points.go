@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"bastide/internal/estate"
+	"bastide/internal/operation/backup/retention"
 	"bastide/internal/plan/price"
 	"bastide/internal/scaleway"
 	"bastide/internal/store"
@@ -148,7 +150,7 @@ const retryAfter = time.Hour
 
 // Due says that the schedule asks for a new point.
 func (l List) Due(now time.Time, every time.Duration) bool {
-	usable := l.In(Whole, Partial)
+	usable := l.regular()
 	n := len(usable)
 	if n == 0 {
 		return true
@@ -161,32 +163,30 @@ func (l List) Due(now time.Time, every time.Duration) bool {
 	return now.Sub(last.Written)+last.Window() >= every-every/50
 }
 
-// outdated are the points that may go: all but the newest ones, and the newest whole ones. A point of etcd alone
-// pushes out none that has more. Nobody knows what a point without a readable record is worth, so it stays.
-func (l List) outdated(keep int) (old List) {
-	var empty, filled, whole int
-	for i, p := range slices.Backward(l) {
-		stays := true
-		parts := len(p.Volumes) + len(p.Databases)
-		switch {
-		case p.Damaged != "" || p.Unfinished:
-		case p.State == Unreachable: // it may be newer than every copy, and is usable again if the zone returns
-		case p.State == Partial && i == len(l)-2 && l[i+1].State == Partial: // it tells Due that the retry is over
-			filled += min(1, parts)
-		case parts == 0 && p.State != Whole:
-			stays = i == len(l)-1
-		case parts == 0:
-			empty++
-			stays = empty+whole <= keep
-		case p.State == Whole:
-			filled++
-			whole++
-			stays = whole <= keep
-		default:
-			filled++
-			stays = filled <= keep
+// regular are the points that count for the schedule. An undo point does not, because it goes sooner than others.
+func (l List) regular() List {
+	return slices.DeleteFunc(l.In(Whole, Partial), func(p Point) bool { return p.Undoes.Point != "" })
+}
+
+// Outdated are the points that may go, the newest first. Nobody knows what a point without a readable record is worth,
+// so it stays. So does an unreachable one: it may be newer than every copy, and is usable again if its zone returns.
+func (l List) Outdated(wanted estate.Retention) (old List) {
+	qualities := map[State]retention.Quality{Whole: retention.Whole, Partial: retention.Partial, Broken: retention.Broken}
+	var judged []retention.Backup
+	for _, p := range l.In(Whole, Partial, Broken) {
+		if p.Damaged == "" {
+			began := p.Written.Add(-p.Window()) // by the store's clock, as in Due
+			judged = append(judged, retention.Backup{ID: p.ID, At: began, Quality: qualities[p.State],
+				Undo: p.Undoes.Point != "", Volumes: len(p.Volumes) > 0, Databases: len(p.Databases) > 0})
 		}
-		if !stays {
+	}
+	goes := retention.Outdated(judged, wanted)
+	regular := l.regular()
+	if n := len(regular); n > 1 && regular[n-2].State == Partial && regular[n-1].State == Partial {
+		delete(goes, regular[n-2].ID) // it tells Due that the retry is over
+	}
+	for _, p := range slices.Backward(l) {
+		if goes[p.ID] {
 			old = append(old, p)
 		}
 	}
