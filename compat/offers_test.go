@@ -34,8 +34,11 @@ var (
 	fourth = release{"5f6e5cd4", "testdata/released-5f6e5cd4.txt",
 		"defa287316ed128c26f49fbb46b371b07e0c06c6ee37dfb287a1296778722c76", "testdata/format4/", time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)}
 
-	releases = []release{first, second, third}
+	releases = []release{first, second, third, fourth}
 	withTeam = releases[1:] // the first release had no people, values or alerts
+
+	withPoints = releases[3:]
+	withAlerts = releases[1:3] // the folder of the fourth has no records of alerts or repairs
 )
 
 const (
@@ -68,7 +71,7 @@ func TestOffersOnlyGrow(t *testing.T) {
 	today.names(t)
 
 	files := []string{addedFile}
-	for _, r := range append(releases, fourth) {
+	for _, r := range releases {
 		if digest := fmt.Sprintf("%x", sha256.Sum256(read(t, r.offers))); digest != r.digest {
 			t.Errorf("%s was edited. It says what %s offers, and that cannot change. Take it back from git.", r.offers, r.commit)
 		}

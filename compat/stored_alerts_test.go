@@ -38,7 +38,7 @@ func (r release) copyOfAlerts(t *testing.T, folder string) *oneRecord {
 }
 
 func TestStoredAlertsAreFoundByTheirName(t *testing.T) {
-	forEach(t, withTeam, alertsAreFoundByTheirName)
+	forEach(t, withAlerts, alertsAreFoundByTheirName)
 }
 
 func alertsAreFoundByTheirName(t *testing.T, r release) {
@@ -91,7 +91,7 @@ func TestStoredAlertsAreRemembered(t *testing.T) {
 				t.Errorf("nothing has changed, and the webhook heard %q", got.without(nil))
 			}
 			third.storedRound(t, folder, news, bucket, node, rotation).includes(t, third, "alerts-unchanged")
-			forEach(t, withTeam, func(t *testing.T, r release) { r.storedRound(t, folder, node).includes(t, r, "alerts") })
+			forEach(t, withAlerts, func(t *testing.T, r release) { r.storedRound(t, folder, node).includes(t, r, "alerts") })
 		})
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // Since the third release, the record of a node has the times of its last reboots, which show that it is flapping.
 func TestStoredRebootsAreRemembered(t *testing.T) {
-	forEach(t, releases[2:], func(t *testing.T, r release) {
+	forEach(t, withAlerts[1:], func(t *testing.T, r release) {
 		var configMap struct{ Data map[string]string }
 		check(t, json.Unmarshal(read(t, r.stored+"repairs.json"), &configMap))
 		got := offers{}

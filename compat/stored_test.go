@@ -9,6 +9,7 @@ import (
 	"io"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -168,7 +169,11 @@ func (r release) decrypt(t *testing.T, file string) []byte {
 func (o offers) includes(t *testing.T, r release, name string) {
 	t.Helper()
 	want := linesOf(t, r.stored+"opened/"+name+".txt")
-	if gone := want.lostIn(t, o); len(gone) > 0 || len(want) == 0 {
+	gone := want.without(o)
+	if slices.Contains(releases[:3], r) { // later ones have no wrong result, and the same line can be right for their files
+		gone = want.lostIn(t, o)
+	}
+	if len(gone) > 0 || len(want) == 0 {
 		t.Errorf("%s read this, and today's code does not:\n  %s", r.commit, strings.Join(gone, "\n  "))
 	}
 }

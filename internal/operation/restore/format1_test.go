@@ -74,7 +74,7 @@ func openStored(t *testing.T, format string) (*session.Session, *sim.Region) {
 		LookupEnv: func(name string) (string, bool) { value, ok := vars[name]; return value, ok }})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
-	bundle, err := s.Vault().Load(vault.Keys{IdentityFile: format + "throwaway-identity.txt"}, storedTime(t, "2026-12-29T00:00:00Z"))
+	bundle, err := s.Vault().Load(vault.Keys{IdentityFile: format + "throwaway-identity.txt"}, storedTime(t, "2026-12-30T00:00:00Z"))
 	must(t, err)
 	s.Use(bundle)
 	return s, region
@@ -163,7 +163,7 @@ func TestStoredBucketOpens(t *testing.T) {
 
 // Today's code gives the resources of the stored file the stored tags, and finds each of them by those.
 func TestStoredTagsAreFound(t *testing.T) {
-	for _, format := range []string{format1, format2, format3} {
+	for _, format := range []string{format1, format2, format3, format4} {
 		t.Run(filepath.Base(format), func(t *testing.T) { findStoredTags(t, format) })
 	}
 }

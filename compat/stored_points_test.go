@@ -1,0 +1,94 @@
+package compat
+
+import (
+	"bytes"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/offsite"
+	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/secrets"
+)
+
+// A point is whole only if its snapshots are found by their tags, and its backups by their names.
+func TestStoredPointsAreWhole(t *testing.T) {
+	forEach(t, withPoints, func(t *testing.T, r release) {
+		s := r.open(t)
+		all, err := points.Read(t.Context(), s.Session)
+		check(t, err)
+		got := offers{}
+		got.add("points: %d", len(all))
+		for _, p := range all {
+			p.Written = time.Time{} // when this test uploaded it
+			got.leaves(p.ID, reflect.ValueOf(p.Point))
+			got.add("state of %s: %s", p.ID, p.State)
+		}
+		latest, err := all.Restorable(points.Latest, false)
+		check(t, err)
+		got.add("latest: %s", latest.ID)
+		got.snapshots(t, s, secrets.FromStore)
+		got.includes(t, r, "points")
+	})
+}
+
+func TestStoredCopyOpens(t *testing.T) {
+	forEach(t, withPoints, func(t *testing.T, r release) {
+		s := r.open(t)
+		replica, err := s.ReplicaStore()
+		check(t, err)
+		all, err := offsite.List(t.Context(), replica)
+		check(t, err)
+		if len(all) != 1 {
+			t.Fatalf("the copies are %+v, want one", all)
+		}
+		source := offsite.Source{Session: s.Session, Replica: replica, Copy: all[0]}
+		check(t, source.Verify(t.Context()))
+		var dump bytes.Buffer
+		check(t, source.Dump(t.Context(), "app", &dump))
+
+		got := offers{}
+		all[0].Written = time.Time{} // when this test uploaded it
+		got.leaves("copy", reflect.ValueOf(all[0]))
+		got.leaves("dump", reflect.ValueOf(dump.Bytes()))
+		got.add("the dump begins with: %.5s", dump.Bytes())
+		got.snapshots(t, s, secrets.FromReplica)
+		got.includes(t, r, "copy")
+	})
+}
+
+// snapshots opens each snapshot of etcd in the bucket or the replica, and adds what it holds.
+func (o offers) snapshots(t *testing.T, s storedEstate, from string) {
+	bucket, err := backup.Open(s.Session, from)
+	check(t, err)
+	all, err := bucket.List(t.Context())
+	check(t, err)
+	for _, snap := range all {
+		file, facts, err := bucket.Download(t.Context(), snap)
+		check(t, err)
+		check(t, file.Close())
+		facts.Written = facts.Written.UTC()
+		o.leaves("etcd of "+snap.ID, reflect.ValueOf(facts))
+	}
+}
+
+func TestStoredRestoresAreUnfinished(t *testing.T) {
+	forEach(t, withPoints, func(t *testing.T, r release) {
+		s := r.open(t)
+		kept, err := s.Store()
+		check(t, err)
+		got := offers{}
+		for _, file := range r.glob(t, "restores/restore-*.json") {
+			s.bucket.put(t, "restore.json", read(t, file))
+			intent, err := kept.Intent(t.Context())
+			check(t, err)
+			name := strings.TrimSuffix(filepath.Base(file), ".json")
+			got.add("%s: snapshot %q, from %q, of a point: %t", name, intent.Snapshot, intent.From, intent.OfPoint())
+			got.leaves(name+".Point", reflect.ValueOf(intent.Point))
+		}
+		got.includes(t, r, "restores")
+	})
+}
