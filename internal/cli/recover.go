@@ -169,7 +169,8 @@ run it again and it continues. Once it has said that every control plane node ha
 data, another restore begins from the start.
 
 With --point, volumes and databases go back too. The workers are off meanwhile, and the
-present state becomes a point of its own, with which you can undo the restore.
+present state becomes a point of its own, with which you can undo the restore. --database
+takes only one database back. Each dump is first tried in a scratch database.
 
 With --namespace, the cluster goes on. restore creates what that namespace lacks, from the
 newest snapshot that has it. Its claims get their data from a restore point.`,
@@ -203,7 +204,7 @@ newest snapshot that has it. Its claims get their data from a restore point.`,
 	completesFrom(cmd, "lost", nodeNames)
 	fromFlag(cmd, &o.From)
 	cmd.Flags().BoolVar(&o.Unsaved, "no-last-snapshot", false,
-		"go on even if the data that etcd still has cannot be saved")
+		"go on even if the present data cannot be saved, and do not try its dumps")
 	cmd.Flag("yes").Usage = "do not ask, unless data of etcd would be deleted"
 	cmd.Flags().StringVar(&a.typed, "confirm", "", "the estate's name, instead of typing it")
 	return a.restoresDatabase(a.restoresNamespace(cmd, &o), &o)

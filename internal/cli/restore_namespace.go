@@ -24,7 +24,7 @@ func (a *app) restoresNamespace(cmd *cobra.Command, o *restore.Options) *cobra.C
 		"create only what this namespace lacks, while the cluster goes on")
 	completes(cmd, "namespace")
 	flags.BoolVar(&o.Partial, "partial", false,
-		"with --namespace or --point: go on if some objects or volumes cannot come back")
+		"with --namespace, --point or --database: go on if some of it cannot come back")
 	flags.BoolVar(&onlyPrint, "print", false, "with --namespace: print its objects, and change nothing")
 	flags.BoolVar(&showSecrets, "show-secrets", false, "with --print: show the values of Secrets")
 	whole := cmd.RunE

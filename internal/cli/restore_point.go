@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -10,29 +11,72 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/restore"
+	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
+	"bastide/internal/ui"
 )
 
 // describeRestored is the result of a restore of the whole cluster.
 func describeRestored(r restore.Restored) string {
 	text := fmt.Sprintf("every control plane node has the data of the snapshot %s, which was %s old; the restore took %s",
 		r.Snapshot, seconds(r.AgeMS), seconds(r.TookMS))
+	if r.Continued {
+		text += "\n" + onlyFinished
+	}
 	p := r.Point
 	if p == nil {
 		return text
 	}
 	text += fmt.Sprintf("\n%s came back with it; all data is from within %s after %s UTC",
 		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), r.Taken.UTC().Format(time.DateTime))
-	if p.Undo != "" {
-		text += "\nto undo the restore: " + p.Undo
+	if p.Volumes > 0 {
+		text += "\nread back: " + ui.Plural(p.Volumes, "claim has a volume", "claims have volumes") + " from the point"
 	}
+	for _, db := range p.Readings {
+		text += lines("", db.Lines())
+	}
+	text += lines("warning: ", p.Warnings) + lines("not checked: ", p.Unchecked)
+	if p.Volumes+p.Databases > 0 {
+		text += "\nnot checked: the content of files and rows"
+	}
+	text += describeUndo(p.Undo, p.UndoDoubt)
 	for _, k := range p.Kept {
-		text += fmt.Sprintf("\nkept %s, for %s euros a month; to delete it: %s", k.What, k.Monthly.Euros(2), k.Delete)
+		text += fmt.Sprintf("\nkept %s, for %s euros a month; %s", k.What, k.Monthly.Euros(2),
+			cmp.Or(k.Why, "to delete it: "+k.Delete))
 	}
-	for _, duty := range p.Duties {
-		text += "\nfor you to do: " + duty
+	return text + lines("for you to do: ", p.Duties)
+}
+
+const onlyFinished = "this run only finished an earlier restore, so what was written since is still there; " +
+	"to go back once more, restore again"
+
+// lines begins each text with a line break and a prefix.
+func lines(prefix string, texts []string) (all string) {
+	for _, text := range texts {
+		all += "\n" + prefix + text
 	}
-	return text
+	return all
+}
+
+func describeUndo(command, doubt string) string {
+	switch {
+	case command == "":
+		return ""
+	case doubt != "":
+		return "\nwarning: the undo is not proven, because " + doubt + "\nto undo the restore: " + command
+	}
+	return "\nto undo the restore: " + command
+}
+
+func describeDatabaseRestored(r restore.DatabaseRestored) string {
+	text := "the database " + r.Database + " has the content of the point " + r.Point
+	switch {
+	case r.Continued:
+		text = "the database " + r.Database + " got the content of the point " + r.Point + "\n" + onlyFinished
+	case !r.Reading.Whole():
+		text = "the dump of the point " + r.Point + " was loaded into the database " + r.Database + ", but is not proven"
+	}
+	return text + lines("", r.Reading.Lines()) + "\nnot checked: the content of rows" + describeUndo(r.Undo, r.UndoDoubt)
 }
 
 // restoresDatabase gives restore the flag for one database. With it, restore never changes the cluster.
@@ -40,28 +84,32 @@ func (a *app) restoresDatabase(cmd *cobra.Command, o *restore.Options) *cobra.Co
 	flags := cmd.Flags()
 	flags.StringVar(&o.Database, "database", "", "restore only this managed database, from --point or the newest point")
 	completes(cmd, "database")
+	flags.BoolVar(&o.NoTrial, "no-trial", false, "replace databases without first loading each dump into a scratch database")
 	other := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if o.NoTrial && (flags.Changed("namespace") || o.ID+o.At+o.File != "") {
+			return outcome.Refuse("nothing was restored", "--no-trial is only for a point or a database", "leave it out")
+		}
 		if !flags.Changed("database") || flags.Changed("point") && o.Point == "" { // which the other refuses
 			return other(cmd, args)
 		}
-		for _, flag := range []string{"snapshot", "at", "file", "no-digest", "from", "lost", "namespace", "partial",
+		for _, flag := range []string{"snapshot", "at", "file", "no-digest", "lost", "namespace",
 			"print", "show-secrets", "rebuild"} {
 			if flags.Changed(flag) {
 				return outcome.Refuse("nothing was restored", "--"+flag+" does not go with --database",
 					"leave it out; --point chooses the data")
 			}
 		}
+		if o.From != secrets.FromStore && o.From != secrets.FromReplica {
+			return outcome.Refuse("nothing was restored", "--from does not know "+o.From, "write store or replica")
+		}
+		o.Confirmed = a.typed != ""
 		return a.in(cmd.Context(), args[0], changesPoints, func(ctx context.Context, s operation.Env) error {
 			r, err := restore.Database(ctx, s, *o)
 			if err != nil {
 				return err
 			}
-			text := "the database " + r.Database + " has the content of the point " + r.Point
-			if r.Undo != "" {
-				text += "\nto undo the restore: " + r.Undo
-			}
-			a.ui.Result("database-restored", text, r)
+			a.ui.Result("database-restored", describeDatabaseRestored(r), r)
 			return nil
 		})
 	}

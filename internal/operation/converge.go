@@ -278,7 +278,7 @@ func (c *Converger) Finish(ctx context.Context, failure error) (Result, error) {
 	}
 	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
 	if cluster := c.Last.Cluster; cluster != nil {
-		r.Skipped = slices.Concat(c.kept, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
+		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades))
 		r.Pending = append(r.Pending, unserved()...)
 	}
 	for _, name := range c.unchecked {

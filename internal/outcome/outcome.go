@@ -71,6 +71,14 @@ func (e *Error) Because(err error) *Error {
 	return e
 }
 
+// Explain splits an error into what happened and what to do, so that another error can quote it.
+func Explain(err error) (summary string, do advice.Advice) {
+	if told, is := errors.AsType[*Error](err); is {
+		return told.Summary(), told.Do
+	}
+	return err.Error(), advice.Say("run the command again")
+}
+
 // Begun marks an error that came after a change. Refusals and unknown states become failures,
 // because their exit codes promise that nothing was changed.
 func Begun(err error) error {

@@ -58,7 +58,8 @@ type DatabaseInstance struct {
 	Size     estate.Size // of its volume
 	// Databases has the permissions in each database, by user. A user who may not use one is left out.
 	Databases map[string]map[string]string
-	Unmanaged []string // databases that were created with SQL
+	Unmanaged []string         // databases that were created with SQL
+	Sizes     map[string]int64 // bytes by database; 0 if Scaleway does not say
 }
 
 // Instance reads it when it is ready.
@@ -74,7 +75,7 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 	}
 	i := slices.MinFunc(all, func(x, y *rdb.Instance) int { return orZero(x.CreatedAt).Compare(orZero(y.CreatedAt)) })
 	found = DatabaseInstance{i.ID, "the database instance " + i.Name, estate.Size(sizeOf(i)),
-		map[string]map[string]string{}, nil}
+		map[string]map[string]string{}, nil, map[string]int64{}}
 	if _, err := c.postgresReady(ctx, found.Name, i.ID); err != nil {
 		return found, err
 	}
@@ -84,6 +85,7 @@ func (b DatabaseBackups) Instance(ctx context.Context) (found DatabaseInstance, 
 	}
 	for _, d := range databases {
 		found.Databases[d.Name] = map[string]string{}
+		found.Sizes[d.Name] = int64(d.Size)
 		if !d.Managed {
 			found.Unmanaged = append(found.Unmanaged, d.Name)
 		}
@@ -133,9 +135,11 @@ func (b DatabaseBackups) read(id string) func(context.Context) (*rdb.DatabaseBac
 
 func (b DatabaseBackups) ready(ctx context.Context, id string) (*rdb.DatabaseBackup, error) {
 	wait := api.Wait{What: "the database backup " + id, To: "become ready", Limit: forDump, Fresh: true}
-	return api.Until(ctx, b.Cloud.Caller, wait, b.read(id), func(backup *rdb.DatabaseBackup) api.Verdict {
-		return verdict(backup.Status, rdb.DatabaseBackupStatusReady)
-	})
+	return api.Until(ctx, b.Cloud.Caller, wait, b.read(id), backupVerdict)
+}
+
+func backupVerdict(backup *rdb.DatabaseBackup) api.Verdict {
+	return verdict(backup.Status, rdb.DatabaseBackupStatusReady)
 }
 
 func (b DatabaseBackups) delete(ctx context.Context, it Item) error {

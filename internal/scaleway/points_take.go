@@ -2,8 +2,10 @@ package scaleway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/scaleway/scaleway-sdk-go/api/block/v1"
@@ -33,7 +35,7 @@ type VolumeSnapshot struct {
 func (p PointSnapshots) Take(ctx context.Context, point string, all []VolumeSnapshot) error {
 	err := api.Together(ctx, len(all), func(ctx context.Context, i int) error {
 		if err := p.start(ctx, point, &all[i]); api.NotFound(err) {
-			all[i].Failed = "Scaleway has no volume " + all[i].VolumeID
+			all[i].Failed = noSuchVolume + all[i].VolumeID
 		} else if err != nil {
 			all[i].Failed = "its snapshot was not created: " + err.Error()
 		}
@@ -45,9 +47,21 @@ func (p PointSnapshots) Take(ctx context.Context, point string, all []VolumeSnap
 	return p.await(ctx, all)
 }
 
+const (
+	noSuchVolume = "Scaleway has no volume "
+	declaredLost = " was declared lost"
+)
+
+// VolumeIsLost says that a snapshot failed because there is no volume to save. It takes the text of Failed, which the
+// records of points keep.
+func VolumeIsLost(failed string) bool {
+	return strings.HasPrefix(failed, noSuchVolume) || strings.HasSuffix(failed, declaredLost) ||
+		strings.Contains(failed, " is not a zone of ") // a rebuild left it behind
+}
+
 func (p PointSnapshots) start(ctx context.Context, point string, s *VolumeSnapshot) error {
 	if p.Cloud.estate.Lost(s.Zone) {
-		return fmt.Errorf("%s was declared lost", s.Zone)
+		return errors.New(s.Zone + declaredLost)
 	}
 	if !slices.Contains(p.Cloud.all(), scw.Zone(s.Zone)) {
 		return fmt.Errorf("%q is not a zone of %s", s.Zone, p.Cloud.Region)

@@ -35,7 +35,9 @@ func (r *reader) leftDatabases(i *postgresFound, step string) {
 			continue
 		}
 		why := "it is not in the file; it stays with its data"
-		if who := reaching(i, d.Name); who != "" {
+		if IsScratch(d.Name) {
+			why = "a run tries a dump in it, or was stopped at that; then the next up or maintain deletes it"
+		} else if who := reaching(i, d.Name); who != "" {
 			why += ", and " + who + " may use it"
 		}
 		r.add(Item{Step: blueprint.ID(blueprint.KindPostgresDatabase, d.Name), Name: d.Name,

@@ -44,6 +44,16 @@ func (v RestoredVolume) Exists(ctx context.Context) (bool, error) {
 	return found, err
 }
 
+// Is says whether the volume with an ID is this one: it was made from the snapshot, or has the name. A snapshot that was
+// imported for it is gone by now.
+func (v RestoredVolume) Is(ctx context.Context, zone, id string) (bool, error) {
+	have, err := v.Cloud.in(scw.Zone(zone)).readVolume(id)(ctx)
+	if api.NotFound(err) {
+		return false, nil
+	}
+	return err == nil && (orZero(have.ParentSnapshotID) == v.SnapshotID || have.Name == v.Name), err
+}
+
 func (v RestoredVolume) find(ctx context.Context) (*block.Volume, bool, error) {
 	c := v.Cloud
 	all, err := api.List(ctx, c.Caller, "volumes", func(p api.Page) (*block.ListVolumesResponse, error) {

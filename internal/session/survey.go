@@ -90,6 +90,7 @@ type Survey struct {
 	KnowToken    []string    // people who could read the join token that is valid now, although the file does not allow it
 	KnowSecrets  []string    // people and keys that have left, and could read the secrets that are still in use
 	Continues    string      // the command under secrets that goes on with that
+	Held         []string    // says which databases the plan leaves alone, because their restores are unfinished
 
 	uses   secretref.Uses  // of secrets, by the files
 	unread []values.Unread // those of them without a value
@@ -152,6 +153,7 @@ func (s *Session) Survey(ctx context.Context, r Request) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.holdRestoredDatabases(ctx, v)
 	defer activity.Begin(ctx, "reading the nodes")()
 	s.surveyValues(ctx, v)
 	if err = s.openCluster(ctx, v); err != nil {

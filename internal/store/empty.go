@@ -190,7 +190,7 @@ func (s *Store) retire(ctx context.Context, h *Held, all bool) (kept bool, err e
 }
 
 func disposable(key string) bool {
-	return key == lockKey || key == proofKey || key == intentKey || key == TeamKey || key == copyLockKey ||
+	return key == lockKey || key == proofKey || key == restoresKey || key == TeamKey || key == copyLockKey ||
 		strings.HasPrefix(key, alertsPrefix) || strings.HasPrefix(key, StagingPrefix) ||
 		strings.HasPrefix(key, journalPrefix) || strings.HasPrefix(key, blueprint.ImagePrefix)
 }

@@ -2,24 +2,17 @@ package store
 
 import (
 	"context"
-	"encoding/json"
-	"time"
-
-	"bastide/internal/scaleway/objects"
+	"slices"
 )
 
-// intentKey is the object that says what an unfinished restore was doing.
-const intentKey = "restore.json"
-
-// intentLife is how long after its start a later run continues an unfinished restore.
-const intentLife = 24 * time.Hour
-
-// Intent is what a restore set out to do. The cluster alone does not show it to the next run.
+// Intent is what a restore of the cluster set out to do. The cluster alone does not show it to the next run.
 type Intent struct {
 	Newest   bool   `json:"newest,omitempty"` // it wanted the newest data; otherwise the rest names the data
 	Snapshot string `json:"snapshot,omitempty"`
 	From     string `json:"from,omitempty"`
 	File     string `json:"file,omitempty"`
+	Token    string `json:"token,omitempty"` // the restored etcd has it too; empty if an older release wrote the entry
+	Stage    Stage  `json:"stage,omitempty"`
 
 	Point PointRestore `json:"point,omitzero"` // the snapshot is that of a point, whose other parts come back too
 }
@@ -27,8 +20,13 @@ type Intent struct {
 // PointRestore is how far the restore of a point has come.
 type PointRestore struct {
 	Run     string `json:"run"`               // it makes the names of the new volumes
+	Tried   bool   `json:"tried,omitempty"`   // the dumps have passed their trial, or are skipped
+	Skipped string `json:"skipped,omitempty"` // databases whose dumps failed it, joined by commas
 	Stop    string `json:"stop,omitempty"`    // it changes each time that workers are stopped
-	Loaded  bool   `json:"loaded,omitempty"`  // the databases have the point's data
+	Undo    string `json:"undo,omitempty"`    // the point with the state before the restore
+	Saved   bool   `json:"saved,omitempty"`   // that point is proven, or the user does without the proof
+	Doubt   string `json:"doubt,omitempty"`   // why that point may not bring all of it back
+	Loaded  bool   `json:"loaded,omitempty"`  // each database has the point's data, or an entry that says otherwise
 	Partial bool   `json:"partial,omitempty"` // the user accepts a partial point
 	Rebuild string `json:"rebuild,omitempty"` // the lost estate's folder in the replica
 }
@@ -36,6 +34,13 @@ type PointRestore struct {
 // OfPoint says that a whole point is restored. Such an intent does not expire, because etcd alone would not fit the
 // other data.
 func (i Intent) OfPoint() bool { return i.Point.Run != "" }
+
+// StopsWorkers says that the restore keeps the workers off.
+func (i Intent) StopsWorkers() bool { return i.Point.Stop != "" && i.Stage != Replaced }
+
+// ChoosesData says that a restore without a named snapshot goes on with this one's data, if etcd does not work. Once
+// the cluster has run with that data, it may have newer.
+func (i Intent) ChoosesData() bool { return i.Newest || i != Intent{} && i.Stage != Replaced }
 
 // String names the data; empty without an intent.
 func (i Intent) String() string {
@@ -52,34 +57,18 @@ func (i Intent) String() string {
 	return ""
 }
 
-// Intent reads what the last restore set out to do. It is empty if no restore of the last day is unfinished.
-func (s *Store) Intent(ctx context.Context) (i Intent, err error) {
-	o, err := s.get(ctx, intentKey)
-	switch {
-	case objects.Is(err, "NoSuchKey") || objects.Is(err, "NoSuchBucket"):
-		return i, nil
-	case err == nil:
-		err = json.Unmarshal(o.body, &i)
-		if o.age > intentLife && !i.OfPoint() {
-			return Intent{}, nil
-		}
-	}
-	if err != nil {
-		return i, s.objects.CannotTell("could not read "+intentKey+" in the bucket "+s.Name, err)
-	}
-	return i, nil
+// Intent reads the cluster's entry in the record of restores. It is empty if there is none.
+func (s *Store) Intent(ctx context.Context) (Intent, error) {
+	r, err := s.Restores(ctx)
+	return r.Intent, err
 }
 
-// SetIntent records what a restore sets out to do. An empty intent deletes the record.
+// SetIntent replaces that entry. An empty intent deletes it, together with those of its databases that are done.
 func (s *Store) SetIntent(ctx context.Context, i Intent) error {
-	text, err := json.Marshal(i)
-	if i == (Intent{}) {
-		err = s.erase(ctx, intentKey, "")
-	} else if err == nil {
-		_, err = s.put(ctx, intentKey, append(text, '\n'), "application/json")
-	}
-	if err != nil && !objects.Is(err, "NoSuchKey") {
-		return s.objects.Failed("could not write "+intentKey+" to the bucket "+s.Name, err)
-	}
-	return nil
+	return s.changeRestores(ctx, func(r *Restores) {
+		if i == (Intent{}) {
+			r.Parts = slices.DeleteFunc(r.Parts, func(p PartRestore) bool { return p.Opened && p.Run == r.Point.Run })
+		}
+		r.Intent = i
+	})
 }

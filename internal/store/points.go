@@ -62,6 +62,8 @@ type PointDatabase struct {
 	BackupID   string            `json:"backupId"`
 	Size       int64             `json:"size"`                 // bytes
 	Privileges map[string]string `json:"privileges,omitempty"` // by user
+	DiskSize   int64             `json:"diskSize,omitempty"`   // bytes of the database itself; 0 if unknown
+	Catalog    []byte            `json:"catalog,omitempty"`    // its objects and rights, encrypted; empty if unknown
 }
 
 // LeftOut is a claim or a database whose data a point lacks.

@@ -33,7 +33,7 @@ func (n *fakeNode) Bootstrap(_ context.Context, in *machine.BootstrapRequest) (*
 	}
 	n.join(n.name)
 	if in.RecoverEtcd {
-		n.farm.clusters[n.name].data = map[string]string{MarkSnapshot: n.uploaded}
+		n.farm.clusters[n.name].data = map[string]string{MarkSnapshot: n.uploaded, MarkToken: n.uploaded}
 	}
 	return &machine.BootstrapResponse{}, nil
 }

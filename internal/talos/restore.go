@@ -31,6 +31,20 @@ type Recovery struct {
 	Etcd      string           // the version of etcd that wrote it, such as 3.6.0; empty if it does not say
 	Encrypted []string         // the resources in it that are encrypted, besides Secrets
 	Database  func() io.Reader // the file with the mark, each time from its start
+	Token     string           // of the restore; only a mark with it shows that this restore has replaced the data
+	OldMarks  bool             // so does a recent, unfinished mark without a token, which an older release wrote
+}
+
+// oldMarkLife is how long the mark of an older release counts. Its up never finished one.
+const oldMarkLife = 24 * time.Hour
+
+// wrote says that a mark is of this restore.
+func (r *Recovery) wrote(mark map[string]string) bool {
+	if mark[MarkToken] != "" {
+		return mark[MarkToken] == r.Token
+	}
+	restored, _ := time.Parse(time.RFC3339, mark[MarkRestored]) // without one, the mark counts as old
+	return r.OldMarks && mark[MarkFinished] == "" && time.Since(restored) < oldMarkLife
 }
 
 // The mark is a ConfigMap in the data itself. So a restored cluster says from its first moment
@@ -39,6 +53,8 @@ const (
 	MarkNamespace = "kube-system"
 	MarkName      = "bastide-restore"
 	MarkSnapshot  = "snapshot"
+	MarkToken     = "token"
+	MarkRestored  = "restored"
 	MarkFinished  = "finished" // when a restore was proven to be complete
 	markURI       = "/api/v1/namespaces/" + MarkNamespace + "/configmaps/"
 )
@@ -75,7 +91,7 @@ func (c *Cluster) observeRestore(ctx context.Context, live *plan.Live, seen Seen
 		return
 	}
 	have := blueprint.EtcdBootstrap{Done: true}
-	if data, err := c.mark(ctx, seen.health); err == nil && data[MarkFinished] == "" {
+	if data, err := c.mark(ctx, seen.health); err == nil && c.recovery.wrote(data) {
 		have.Snapshot = data[MarkSnapshot]
 	}
 	live.Steps[id] = plan.Observed{Step: id, Status: "bootstrapped", Settled: true, Spec: have, Cost: plan.Reboot,
@@ -220,6 +236,20 @@ func (c *Cluster) rejoin(ctx context.Context, waiting map[string]string, known [
 // ProveRestore makes sure that each control plane node serves the data of the snapshot, and notes
 // that the restore is complete.
 func (c *Cluster) ProveRestore(ctx context.Context, now time.Time) error {
+	return proveMark(ctx, c, now, func(mark map[string]string) bool {
+		return mark[MarkSnapshot] == c.recovery.Snapshot && c.recovery.wrote(mark)
+	})
+}
+
+// ProveRestoreOf does the same for a run that knows only the token of the restore.
+func ProveRestoreOf(ctx context.Context, c *Cluster, token string, now time.Time) error {
+	return proveMark(ctx, c, now, (&Recovery{Token: token}).wrote)
+}
+
+// ErrOtherData is the cause of a proof that finds no mark, or that of another restore.
+var ErrOtherData = errors.New("the data is not of this restore")
+
+func proveMark(ctx context.Context, c *Cluster, now time.Time, right func(map[string]string) bool) error {
 	for _, n := range c.controlPlaneNodes() {
 		var last error
 		err := c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
@@ -227,9 +257,10 @@ func (c *Cluster) ProveRestore(ctx context.Context, now time.Time) error {
 			if last = err; err != nil {
 				return nil
 			}
-			if data[MarkSnapshot] != c.recovery.Snapshot {
+			if !right(data) {
 				return outcome.Fail(n.Name+" does not have the data of the snapshot",
-					fmt.Sprintf("it should come from %s, and says %q", c.recovery.Snapshot, data[MarkSnapshot]), "run the command again")
+					fmt.Sprintf("it lacks the mark of this restore, and says that it comes from %q", data[MarkSnapshot]),
+					"run the command again").Because(ErrOtherData)
 			}
 			return errStop
 		}, func(after time.Duration) error {

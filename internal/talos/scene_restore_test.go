@@ -20,7 +20,7 @@ import (
 func (s *scene) restores(snapshot string) *scene {
 	s.t.Helper()
 	s.rerun().graph.Restore(snapshot)
-	s.cluster.recovery = &Recovery{Snapshot: snapshot, Database: func() io.Reader { return strings.NewReader(snapshot) }}
+	s.cluster.recovery = &Recovery{Snapshot: snapshot, Token: snapshot, Database: func() io.Reader { return strings.NewReader(snapshot) }}
 	s.cluster.marked = func(_ context.Context, n estate.Node) (map[string]string, error) {
 		fake := s.farm.node(n.Name)
 		s.farm.mu.Lock()
@@ -210,5 +210,25 @@ func TestADeadWorkerDoesNotBlockARestore(t *testing.T) {
 	live, err := s.restores("a").observe()
 	if unknown := plan.Make(s.graph, live).Having(plan.Unknown); err != nil || len(unknown) > 0 {
 		t.Errorf("%v: %+v", err, unknown)
+	}
+}
+
+func TestOnlyItsOwnMarkLetsARestoreContinue(t *testing.T) {
+	now := time.Now().Format(time.RFC3339)
+	for name, c := range map[string]struct {
+		mark           map[string]string
+		oldMarks, want bool
+	}{
+		"its own":          {map[string]string{MarkToken: "a", MarkFinished: now}, false, true},
+		"another restore":  {map[string]string{MarkToken: "b", MarkRestored: now}, true, false},
+		"an older release": {map[string]string{MarkRestored: now}, true, true},
+		"with named data":  {map[string]string{MarkRestored: now}, false, false},
+		"finished by it":   {map[string]string{MarkRestored: now, MarkFinished: now}, true, false},
+		"forgotten by it":  {map[string]string{MarkRestored: "2020-01-01T00:00:00Z"}, true, false},
+		"no mark":          {nil, true, false},
+	} {
+		if have := (&Recovery{Token: "a", OldMarks: c.oldMarks}).wrote(c.mark); have != c.want {
+			t.Errorf("%s: %v", name, have)
+		}
 	}
 }

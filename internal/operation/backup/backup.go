@@ -309,7 +309,15 @@ func (s *Bucket) pruneSnapshots(ctx context.Context, kept *store.Store) error {
 			return err
 		}
 	}
-	old := Outdated(s.Estate, all)
+	old := Outdated(s.Estate, all, store.Restores{})
+	if len(old) > 0 {
+		restores, err := s.Restores(ctx)
+		if err != nil {
+			s.Notice("old snapshots stay, because a restore may need them: " + err.Error())
+			return ctx.Err()
+		}
+		old = Outdated(s.Estate, all, restores)
+	}
 	for _, snap := range old {
 		if err := kept.RemoveSnapshot(ctx, snap); err != nil {
 			return err

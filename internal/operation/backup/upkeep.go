@@ -13,13 +13,15 @@ import (
 
 // These are the parts of Take and Check, for a caller that decides which of them are due.
 
-// Outdated are the snapshots that the file does not keep. Good ones always stay.
-func Outdated(e *estate.Estate, all []Snapshot) []Snapshot {
+// Outdated are the snapshots that the file does not keep. Good ones always stay, and so do the sources of
+// unfinished restores.
+func Outdated(e *estate.Estate, all []Snapshot, restores store.Restores) []Snapshot {
 	if e.Backup == nil {
 		return nil
 	}
 	k := e.Backup.Etcd.Keep
-	return store.Outdated(all, store.Keep{Last: k.Last, Daily: k.Daily, Weekly: k.Weekly})
+	old := store.Outdated(all, store.Keep{Last: k.Last, Daily: k.Daily, Weekly: k.Weekly})
+	return slices.DeleteFunc(old, func(s Snapshot) bool { return restores.Needing(store.Point{ID: s.ID}) != nil })
 }
 
 // Judge opens a snapshot, and writes down whether it is good or bad. A bad one is no error.

@@ -24,7 +24,7 @@ func copyPoints(ctx context.Context, r *round.Round) error {
 		return nil
 	}
 	seen := r.Status.Points
-	if !r.Admin || seen == nil || seen.Unread != nil || r.Status.ControlPlane.Snapshots.Restoring != "" {
+	if !r.Admin || seen == nil || seen.Unread != nil || r.Status.RestoreHoldsCluster() {
 		r.Unsure()
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 // status reports their problems.
 func restorePoints(ctx context.Context, r *round.Round) error {
 	seen := r.Status.Points
-	if seen == nil || seen.Unread != nil || r.Status.ControlPlane.Snapshots.Restoring != "" {
+	if seen == nil || seen.Unread != nil || r.Status.RestoreHoldsCluster() {
 		if r.Estate.TakesPoints() {
 			r.Unsure()
 		}
@@ -29,6 +29,9 @@ func restorePoints(ctx context.Context, r *round.Round) error {
 		})
 	case left(seen.All):
 		return changePoints(ctx, r, "delete unfinished restore points", left, (*points.Keeper).Sweep)
+	case r.Status.Restores.Scratch.Name != "":
+		return changePoints(ctx, r, "delete the scratch database", func(points.List) bool { return true },
+			(*points.Keeper).Sweep)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func snapshots(ctx context.Context, r *round.Round) error {
 		r.Unsure()
 		return nil
 	}
-	if r.Status.ControlPlane.Snapshots.Restoring != "" {
+	if r.Status.RestoreHoldsCluster() {
 		r.Note("the snapshots stay as they are until the restore is finished")
 		r.Unsure()
 		return nil
@@ -122,12 +122,13 @@ func (s *snapshotTask) takeIfLate(ctx context.Context) error {
 }
 
 func (s *snapshotTask) prune(ctx context.Context) error {
-	old := len(backup.Outdated(s.Estate, s.all))
+	outdated := func(all []store.Snapshot) int { return len(backup.Outdated(s.Estate, all, s.Status.Restores)) }
+	old := outdated(s.all)
 	if old == 0 {
 		return nil
 	}
 	_, err := s.change(ctx, "prune", fmt.Sprintf("delete %d of %d snapshots, as backup.etcd.keep says", old, len(s.all)),
-		func(all []store.Snapshot) bool { return len(backup.Outdated(s.Estate, all)) > 0 }, s.bucket.Prune)
+		func(all []store.Snapshot) bool { return outdated(all) > 0 }, s.bucket.Prune)
 	return err
 }
 

@@ -140,7 +140,9 @@ func (r *restore) useSnapshot(ctx context.Context, id string) error {
 func (r *restore) use(d *Data) error {
 	r.source.close()
 	r.source = d
-	return r.target.Prepare(d)
+	err := r.target.Prepare(d, r.token)
+	d.recovery.OldMarks = r.oldMarks
+	return err
 }
 
 // look reads the estate. It reads again if a reading changes the chosen data, or the nodes to set aside.
@@ -149,6 +151,9 @@ func (r *restore) look(ctx context.Context) (*operation.Survey, error) {
 	r.announceLostCheck()
 	for {
 		v, err := r.Look(ctx, r.request())
+		if err == nil {
+			err = r.checkRecord(ctx, v)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -183,22 +188,10 @@ func (r *restore) announceLostCheck() {
 // reconsider adapts the restore to a reading of the estate: it may choose other data, notice that the cluster came
 // back, or set nodes aside. again says that the reading no longer fits, and has to be repeated.
 func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bool, err error) {
-	bootstrap, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
-	switch have := bootstrap.Snapshot; {
-	case r.source != nil && have == r.source.ID: // an earlier run restored it, and did not finish
-		r.committed, r.unusable = true, nil
-		return false, nil
-	case have != "" && !r.named() && !strings.Contains(have, "@"): // the same, with another snapshot of the bucket
-		return true, r.useSnapshot(ctx, have)
-	case strings.Contains(have, pointMark) && !r.named(): // the same, with a point
-		r.Point, _, _ = strings.Cut(have, pointMark)
-		if _, folder, copied := strings.Cut(have, copyMark); copied {
-			r.From = secrets.FromReplica
-			r.Rebuild = folder
-		}
-		r.Partial = true
-		return true, r.choose(ctx)
-	case !r.decided:
+	if again, err := r.followMark(ctx, v); again || r.committed {
+		return again, err
+	}
+	if !r.decided {
 		if again, err := r.decide(ctx, v.Etcd); again || err != nil {
 			return again, err
 		}
@@ -221,22 +214,55 @@ func (r *restore) reconsider(ctx context.Context, v *operation.Survey) (again bo
 	return len(aside) > 0, nil
 }
 
+// followMark goes on with the data that etcd has, if this restore has put it there in an earlier run.
+func (r *restore) followMark(ctx context.Context, v *operation.Survey) (again bool, err error) {
+	bootstrap, _ := v.Live.Steps[blueprint.ID(blueprint.KindEtcdBootstrap, v.Estate.Name)].Spec.(blueprint.EtcdBootstrap)
+	switch have := bootstrap.Snapshot; {
+	case r.source != nil && have == r.source.ID:
+		r.committed, r.unusable = true, nil
+		r.continued = true
+	case have == "" || r.named():
+	case r.intent.File != "":
+		return true, r.continueIntent(ctx)
+	case !strings.Contains(have, "@"): // another snapshot of the store
+		r.From = cmp.Or(r.intent.From, r.From)
+		return true, r.useSnapshot(ctx, have)
+	case strings.Contains(have, pointMark):
+		r.Point, _, _ = strings.Cut(have, pointMark)
+		if _, folder, copied := strings.Cut(have, copyMark); copied {
+			r.From = secrets.FromReplica
+			r.Rebuild = folder
+		}
+		r.Partial = r.Partial || !r.intent.OfPoint() // the mark alone does not say
+		return true, r.choose(ctx)
+	}
+	return false, nil
+}
+
+func (r *restore) continueIntent(ctx context.Context) error {
+	r.ID = r.intent.Snapshot
+	r.From = r.intent.From
+	r.File = r.intent.File
+	r.NoDigest = r.intent.File != ""
+	r.unusable = nil
+	r.User.Notice("an interrupted restore goes on with " + r.intent.String())
+	return r.choose(ctx)
+}
+
 // decide finds out what a restore without a named snapshot is for. One that was interrupted goes on as it began.
 func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, err error) {
+	if r.intent.Stage == store.Replaced && !r.intent.Newest || r.intent.Point.Loaded && s.Works() {
+		return true, r.beginAnew(ctx, s)
+	}
 	r.decided = true
 	if !r.named() {
-		if r.intent, err = r.target.Intent(ctx); err != nil {
-			return false, err
-		}
 		r.rescue = r.intent.Newest || (!s.Works() || s.Returned) && r.intent == store.Intent{}
-		if !r.rescue && !s.Works() {
-			r.ID = r.intent.Snapshot
-			r.From = r.intent.From
-			r.File = r.intent.File
-			r.NoDigest = r.intent.File != ""
-			r.unusable = nil
-			r.User.Notice("an interrupted restore goes on with " + r.intent.String())
-			return true, r.choose(ctx)
+		switch {
+		case r.rescue:
+		case r.intent != store.Intent{}:
+			return true, r.continueIntent(ctx)
+		case len(r.found.Parts) > 0:
+			return false, refuseBeside(r.found.Parts[0])
 		}
 	}
 	for _, node := range s.In(diagnosis.Voting) {
@@ -250,28 +276,6 @@ func (r *restore) decide(ctx context.Context, s diagnosis.State) (again bool, er
 		r.User.Notice("going on without the newest snapshot: " + r.unusable.Error())
 	}
 	return false, nil
-}
-
-// noteIntent records the chosen data in the estate's bucket, so that a run after an interruption chooses the same.
-func (r *restore) noteIntent(ctx context.Context) error {
-	i := store.Intent{Newest: true}
-	switch {
-	case r.rescue:
-	case r.Point != "":
-		i = store.Intent{Snapshot: r.Point, From: r.From, Point: r.point.progress}
-	case r.File != "":
-		i = store.Intent{File: r.source.path}
-	default:
-		i = store.Intent{Snapshot: r.source.ID, From: r.From}
-	}
-	if i == r.intent {
-		return nil
-	}
-	if err := r.target.SetIntent(ctx, i); err != nil && (!r.Unsaved || i.OfPoint()) {
-		return err
-	}
-	r.intent = i
-	return nil
 }
 
 // request makes a survey plan the restore, as if the nodes that are set aside were gone.
@@ -311,6 +315,9 @@ func (r *restore) resume() string {
 		command += " --rebuild " + shell.Word(r.Rebuild)
 	} else if r.From == secrets.FromReplica {
 		command += " --from " + shell.Word(r.From)
+	}
+	if r.NoTrial {
+		command += " --no-trial"
 	}
 	command += shell.ListFlag("--lost", r.Lost)
 	if r.Confirmed {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/offsite"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/secrets"
@@ -66,6 +67,7 @@ func openCopy(ctx context.Context, s *pointStores, o Options) (*copyStores, erro
 	s.point.Volumes = slices.DeleteFunc(slices.Clone(s.point.Volumes), func(v store.PointVolume) bool {
 		return o.Partial && offsite.Unimportable(v) != ""
 	})
+	s.databases.use(s.point, dumps.Dump{Read: c.source.Dump})
 	s.volumes.cloud.Rebuilds = o.Rebuild != ""
 	s.etcd, err = cluster{from}.Download(ctx, secrets.FromReplica, s.point.ID)
 	return c, err

@@ -1,14 +1,15 @@
 package restore
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/offsite"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/outcome"
@@ -16,7 +17,6 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
-	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
 )
 
@@ -28,13 +28,12 @@ type copyStores struct {
 	partial  bool
 	etcdOnly bool // the source is no copy, but a snapshot, which its download has checked
 	verified bool // this run began the restore, and has read the whole copy
-	duties   []string
 }
 
 // newVolumes stay in their zone if that still has workers. Those that shared another zone share one again.
-func (c *copyStores) newVolumes(e *estate.Estate, run string) []namespace.NewVolume {
+func (c *copyStores) newVolumes(e *estate.Estate) []namespace.NewVolume {
 	zones := volumeZones(e)
-	all := c.pointStores.newVolumes(run)
+	all := c.pointStores.newVolumes()
 	var gone []string
 	for i, v := range all {
 		if slices.Contains(zones, v.From.Zone) {
@@ -61,7 +60,8 @@ func volumeZones(e *estate.Estate) (zones []string) {
 	return slices.Compact(slices.Sorted(slices.Values(zones)))
 }
 
-func (c *copyStores) Check(ctx context.Context, v *operation.Survey, progress store.PointRestore) error {
+func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
+	progress := c.progress
 	occupied := slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
 		return slices.Contains(blueprint.Servers, it.Kind) || it.Kind == blueprint.KindPostgres
 	})
@@ -74,22 +74,27 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey, progress st
 			return outcome.Refuse("nothing was restored", why, "add --partial to go on without that volume")
 		}
 	}
-	if err := c.keeper.Databases().Check(ctx, c.point.Databases, c.saves && c.lost == ""); err != nil {
+	if err := cmp.Or(c.databases.check(ctx, c.undo()), c.checkStock(ctx, v)); err != nil {
 		return err
 	}
 	volumes := c.volumes
 	volumes.planned = plannedVolumes(v.Planned)
-	if err := volumes.Fit(ctx, c.newVolumes(v.Estate, progress.Run)); err != nil || c.verified || progress.Loaded {
+	if err := volumes.Fit(ctx, c.newVolumes(v.Estate)); err != nil || c.verified || progress.Loaded {
 		return err
 	}
-	if progress.Stop == "" && !c.etcdOnly {
+	if progress.Stop == "" && !progress.Tried && !c.etcdOnly {
 		defer activity.Begin(ctx, "reading the whole copy in the replica")()
 		if err := c.source.Verify(ctx); err != nil {
 			return err
 		}
 		c.verified = true
 	}
-	return dumpLoader{c.source, v}.check(ctx, c.point.Databases)
+	for _, dump := range c.databases.wanted() {
+		if err := c.keeper.Databases().CheckClient(ctx, dump); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *copyStores) Describe() []string {
@@ -98,7 +103,7 @@ func (c *copyStores) Describe() []string {
 	}
 	lines := []string{"This builds the estate here, from the folder " + c.lost + " of the replica, which stays as it is",
 		"If the old cluster can still run, stop it and its maintain first: both would serve and write"}
-	return append(lines, c.lacking()...)
+	return slices.Concat(lines, c.databases.describe(), c.lacking())
 }
 
 // lacking names the data that a rebuilt estate does not have.
@@ -121,9 +126,13 @@ func (c *copyStores) lacking() (lines []string) {
 	return lines
 }
 
-func (c *copyStores) SwapVolumes(ctx context.Context, v *operation.Survey, run string) error {
+func (c *copyStores) SwapVolumes(_ context.Context, v *operation.Survey) error {
+	return c.swap(v, relocation{fromCopy: true, newEstate: c.lost != ""})
+}
+
+func (c *copyStores) CreateVolumes(ctx context.Context, v *operation.Survey) error {
 	defer activity.Begin(ctx, "importing the volumes")()
-	wanted := c.newVolumes(v.Estate, run)
+	wanted := c.newVolumes(v.Estate)
 	for i := range wanted { // one after the other, because they share this machine's line
 		exists, err := c.volumes.volume(wanted[i]).Exists(ctx)
 		if err == nil && !exists {
@@ -133,7 +142,7 @@ func (c *copyStores) SwapVolumes(ctx context.Context, v *operation.Survey, run s
 			return err
 		}
 	}
-	if err := c.swap(ctx, v, wanted, relocation{fromCopy: true, newEstate: c.lost != ""}); err != nil {
+	if err := c.create(ctx, wanted); err != nil {
 		return err
 	}
 	if err := c.deleteImported(ctx); err != nil {
@@ -155,31 +164,13 @@ func (c *copyStores) deleteImported(ctx context.Context) error {
 	}))
 }
 
-func (c *copyStores) Load(ctx context.Context, v *operation.Survey) error {
-	defer activity.Begin(ctx, "loading the databases")()
-	load := func(ctx context.Context, r scaleway.DatabaseRestore) error {
-		err := dumpLoader{c.source, v}.load(ctx, r)
-		// In a first run, --partial may be meant for a volume.
-		if !errors.Is(err, errDumpRejected) || !c.partial || c.verified {
-			return err
-		}
-		c.env.Notice(err.Error())
-		c.duties = append(c.duties, "the database "+r.Name+" could not be loaded, and is empty")
-		return r.Grant(ctx)
-	}
-	return api.All(ctx, c.detach, func(ctx context.Context) error {
-		return c.keeper.Databases().RestoreWith(ctx, c.point.Databases, c.undo, load)
-	})
-}
-
-func (c *copyStores) Result(ctx context.Context) *PointRestored {
-	r := c.pointStores.Result(ctx)
-	r.Duties = c.duties
-	if len(c.point.Databases) > 0 {
+func (c *copyStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
+	r, err := c.pointStores.Result(ctx, v)
+	if slices.ContainsFunc(r.Readings, func(db dumps.Reading) bool { return !db.Rights }) {
 		r.Duties = append(r.Duties, "one user now owns all tables of a database: repeat your own GRANT, REVOKE and OWNER TO")
 	}
 	if c.lost == "" {
-		return r
+		return r, err
 	}
 	r.Duties = slices.Concat(r.Duties, c.lacking(), []string{
 		"stop the old estate's maintain now, and commit the changed files, so that CI works on this estate",
@@ -188,5 +179,5 @@ func (c *copyStores) Result(ctx context.Context) *PointRestored {
 		advice.Sayf("the public addresses are new: give those of `%s` to partners, and to DNS that bastide does not "+
 			"manage", advice.Bastide("output", advice.Env)).Text,
 		"the folder " + c.lost + " stays in the replica; delete it when this estate has copies of its own"})
-	return r
+	return r, err
 }

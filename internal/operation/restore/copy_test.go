@@ -9,17 +9,6 @@ import (
 	"bastide/internal/estate"
 )
 
-func TestAClientThatIsTooNewIsRefused(t *testing.T) {
-	for versions, works := range map[[2]string]bool{
-		{"16.4", "15.8"}: true, {"17.2", "16.4"}: false, {"18beta1", "17.2"}: true,
-	} {
-		err := checkClient("pg_restore (PostgreSQL) "+versions[0]+"\n", ";     Dumped from database version: "+versions[1]+"\n")
-		if (err == nil) != works {
-			t.Errorf("%s: %v", versions, err)
-		}
-	}
-}
-
 func TestAVolumeThatACopyLacksOutlivesItsClaim(t *testing.T) {
 	s := swap{volumes: map[string]volumeHandle{"copied": {"nl-ams-1", "new"}}, retains: true}
 	for name, want := range map[string]core.PersistentVolumeReclaimPolicy{"copied": "Delete", "left": "Retain"} {

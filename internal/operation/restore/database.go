@@ -1,17 +1,18 @@
 package restore
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"errors"
+	"strings"
 	"time"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/secrets"
-	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/store"
@@ -19,17 +20,25 @@ import (
 
 // DatabaseRestored is the result of Database.
 type DatabaseRestored struct {
-	Database string `json:"database"`
-	Point    string `json:"point"`
-	Undo     string `json:"undo,omitempty"` // the command that brings back the content before the restore
+	Database  string        `json:"database"`
+	Point     string        `json:"point"`
+	Undo      string        `json:"undo,omitempty"`      // the command that brings back the content before the restore
+	UndoDoubt string        `json:"undoDoubt,omitempty"` // why that may fail
+	Continued bool          `json:"continued,omitempty"` // an earlier run loaded the dump, and this one loaded nothing
+	Reading   dumps.Reading `json:"reading"`
 }
 
 // databaseRestore takes one managed database back to a point, while the cluster goes on.
 type databaseRestore struct {
 	Options
-	env         operation.Env
-	keeper      *points.Keeper
-	point, undo points.Point
+	env       operation.Env
+	keeper    *points.Keeper
+	databases dumps.Databases
+	bucket    *store.Store
+
+	dump   dumps.Dump
+	entry  store.PartRestore
+	result DatabaseRestored
 }
 
 // Database restores the database that the options name.
@@ -38,91 +47,194 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	if r.keeper, err = points.Open(ctx, e.Session); err != nil {
 		return none, err
 	}
+	r.databases = r.keeper.Databases()
+	if r.bucket, err = e.Store(); err != nil {
+		return none, err
+	}
 	if _, err := e.Bundle(); err != nil { // it may ask for a key, so not under the lock
 		return none, err
 	}
-	if err := operation.Run(ctx, e, e.User, r.keeper.List, r.propose); err != nil {
+	if err := operation.Run(ctx, e, e.User, r.look, r.propose); err != nil {
 		return none, err
 	}
-	done := DatabaseRestored{Database: o.Database, Point: r.point.ID}
-	if r.undo.Database(o.Database).Name != "" {
-		done.Undo = advice.Bastide("restore", advice.Env, "--database", o.Database, "--point", r.undo.ID).String()
+	r.result.Database = o.Database
+	r.result.Point = r.entry.Point
+	if r.entry.Undo != "" {
+		r.result.Undo = dumps.UndoCommand(r.entry).String()
 	}
-	return done, nil
+	return r.result, nil
 }
 
-// choose takes the newest point that has the database, unless the user named one. An undo point may have the damage.
-func (r *databaseRestore) choose(all points.List) (err error) {
-	if r.Point == points.Latest {
-		r.Point = ""
+// look chooses the dump. The reading under the lock keeps the point of the question.
+func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
+	all, err := r.keeper.List(ctx)
+	if err != nil {
+		return s, err
 	}
-	for _, p := range slices.Backward(all.In(points.Whole, points.Partial, points.Broken, points.Unreachable)) {
-		if r.Point == "" && p.Undoes.Point == "" && p.Database(r.Database).Name != "" {
-			r.Point = p.ID
+	if s, err = r.databases.State(ctx); err != nil {
+		return s, err
+	}
+	if undo := all.NewestUndo(); isTime(undo.Undoes.Stop) {
+		source, _ := all.Named(undo.Undoes.Point) // if it is gone, the user has to name another
+		s.Record.Parts = append(s.Record.Parts, unrecorded(s, source, undo)...)
+	}
+	source := databaseSource{Options: r.Options, env: r.env, points: all, open: s.Record.Database(r.Database)}
+	if r.entry, r.dump, err = source.choose(ctx); err != nil {
+		return s, err
+	}
+	if r.entry.Stage != store.Replaced {
+		r.entry = s.Entry(r.entry)
+	}
+	r.entry.Partial = r.Partial
+	r.Point = r.entry.Point
+	if r.entry.Replica {
+		r.From = secrets.FromReplica
+	}
+	return s, nil
+}
+
+// isTime recognises the token with which release 5f6e5cd4 marked the undo of one database.
+func isTime(token string) bool {
+	_, err := time.Parse(time.RFC3339Nano, token)
+	return err == nil
+}
+
+// unrecorded are the entries that an older release did not write: those of databases that have lost all permissions
+// since the undo of a restore saved them.
+func unrecorded(s dumps.State, source, undo points.Point) (entries []store.PartRestore) {
+	for _, db := range source.Databases {
+		before := undo.Database(db.Name).Privileges
+		if len(before) > 0 && len(s.On.Databases[db.Name]) == 0 && s.Record.Database(db.Name).Stage == "" {
+			entries = append(entries, store.PartRestore{Database: db, Point: source.ID, Stage: store.Replacing,
+				Emptied: true, Undo: undo.ID, Permissions: before})
 		}
 	}
-	why := "no restore point has it; points get databases with backup.postgres"
-	if r.Point != "" {
-		r.point, err = all.WithDatabase(r.Point, r.Database)
-		why = "the point " + r.Point + " lacks it"
-	}
-	if err == nil && r.point.Database(r.Database).Name == "" {
-		return outcome.Refuse("the database "+r.Database+" is not restored", why,
-			advice.Sayf("check the name; `%s` shows the points", advice.Bastide("backup", "list", advice.Env)))
-	}
-	return err
+	return entries
 }
 
-func (r *databaseRestore) databases() []store.PointDatabase {
-	return []store.PointDatabase{r.point.Database(r.Database)}
-}
-
-func (r *databaseRestore) propose(_ context.Context, all points.List) (*operation.Proposal, error) {
-	if err := r.choose(all); err != nil {
-		return nil, err
-	}
+func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operation.Proposal, error) {
 	e := r.env
 	const kind = blueprint.KindPostgresDatabase
 	p := plan.Plan{Estate: e.Estate.Name, Actions: []plan.Action{{Op: plan.Update, Disruption: plan.Restart,
 		Step: blueprint.Step{ID: blueprint.ID(kind, r.Database), Kind: kind, Name: r.Database}}}}
-	loss := "The database " + r.Database + " goes back to the point " + r.Point + ", and cannot be used meanwhile.\n" +
-		"bastide first saves the present state as a restore point. What is written after that is lost"
-	if r.Unsaved {
-		loss += ".\nThe present content is lost if it cannot be saved"
-	}
-	return &operation.Proposal{Title: "restore the database " + r.Database, Plan: p, Loss: loss,
-		Resume: e.Command() + " --database " + shell.Word(r.Database) + " --point " + shell.Word(r.Point),
-		Check:  func(ctx context.Context) error { return r.keeper.Databases().Check(ctx, r.databases(), !r.Unsaved) },
+	apply := r.replace
+	proposal := &operation.Proposal{Title: "restore the database " + r.Database, Plan: p, Resume: r.resume(),
 		Apply: func(ctx context.Context, report operation.Report) error {
-			return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return r.apply(ctx, all) })
-		}}, nil
+			return e.Each(ctx, p, report, func(ctx context.Context, _ plan.Action) error { return apply(ctx, s) })
+		}}
+	if r.entry.Stage == store.Replaced {
+		apply = r.finish
+		proposal.Title = "finish the restore of the database " + r.Database
+		proposal.Question = "An earlier run has loaded the point " + r.Point + ". Give the users their rights?"
+		return proposal, nil
+	}
+	proposal.Loss = r.question(s)
+	if r.Confirmed { // then nobody is asked
+		proposal.Preface = proposal.Loss
+	}
+	proposal.Check = func(ctx context.Context) error { return r.databases.CheckClient(ctx, r.dump) }
+	return proposal, r.databases.Check(ctx, s, []dumps.Dump{r.dump}, r.safeguards())
 }
 
-func (r *databaseRestore) apply(ctx context.Context, all points.List) error {
-	r.undo = all.UndoOf(r.Point)
-	continues, err := r.keeper.Databases().Emptied(ctx, r.Database, r.undo)
-	if err != nil {
+func (o Options) safeguards() dumps.Safeguards {
+	return dumps.Safeguards{Trial: !o.NoTrial, Undo: !o.Unsaved}
+}
+
+func (r *databaseRestore) resume() string {
+	command := resumePart(r.env, r.entry)
+	if r.NoTrial {
+		command += " --no-trial"
+	}
+	return command
+}
+
+func (r *databaseRestore) question(s dumps.State) string {
+	lines := []string{"The database " + r.Database + " goes back to the point " + r.Point +
+		", and cannot be used meanwhile"}
+	if s.HasContent(r.Database) {
+		lines = append(lines, "bastide first saves the present state as a restore point. What is written after that is lost")
+		if r.NoTrial {
+			lines = append(lines, "The dump is not tried first")
+		}
+		if r.Unsaved {
+			lines = append(lines, "The present content is lost if it cannot be saved, or if its dump does not load")
+		}
+	}
+	if r.entry.Undo != "" {
+		lines = append(lines, "An earlier restore is unfinished. The content before that is in the point "+r.entry.Undo)
+	}
+	return strings.Join(append(lines, r.databases.DescribeRights(s, r.dump)...), ".\n")
+}
+
+func (r *databaseRestore) replace(ctx context.Context, s dumps.State) (err error) {
+	r.env.MarkChanged()
+	if err := r.databases.RemoveScratch(ctx); err != nil {
+		r.env.Notice(err.Error())
+	}
+	if s.HasContent(r.Database) {
+		if err := r.prepare(ctx, s); err != nil {
+			return err
+		}
+	}
+	if r.entry.Undo != "" {
+		r.env.Notice("the state before the restore is in the restore point " + r.entry.Undo)
+	}
+	if r.result.Reading, err = r.databases.Replace(ctx, &r.entry, r.dump); err != nil {
+		return cmp.Or(ctx.Err(), dumps.Unfinished(r.entry, err))
+	}
+	return r.bucket.RemovePart(ctx, r.entry)
+}
+
+// finish loads nothing, because applications may have written since.
+func (r *databaseRestore) finish(ctx context.Context, _ dumps.State) (err error) {
+	r.result.Continued = true
+	r.result.Reading, err = r.databases.Finish(ctx, r.entry)
+	return err
+}
+
+// prepare proves the dump and the undo. If it fails, the record is as it was.
+func (r *databaseRestore) prepare(ctx context.Context, s dumps.State) error {
+	if stage := s.Record.Database(r.Database).Stage; stage == store.Replaced || s.HalfRestored(r.Database) {
+		return r.prove(ctx, s)
+	}
+	if err := r.bucket.SetPart(ctx, r.entry); err != nil {
 		return err
 	}
-	if !continues {
-		if r.undo.Database(r.Database).Name != "" {
-			r.env.Notice("the state before an earlier restore of this point is in the restore point " + r.undo.ID)
+	err := r.prove(ctx, s)
+	if err != nil && ctx.Err() == nil {
+		err = errors.Join(err, r.bucket.RemovePart(ctx, r.entry))
+	}
+	return err
+}
+
+func (r *databaseRestore) prove(ctx context.Context, s dumps.State) error {
+	proof := prover{r.env, r.keeper}
+	if !r.NoTrial {
+		if err := proof.try(ctx, r.dump, r.Point); err != nil {
+			return cmp.Or(ctx.Err(), trialFailed(r.dump, r.Point, err, advice.Advice{}))
 		}
-		r.undo, err = r.save(ctx)
+	}
+	replaced := points.Replaced{Point: store.Point{ID: r.Point, Databases: []store.PointDatabase{r.dump.PointDatabase}}}
+	undo, err := r.save(ctx, replaced)
+	if err == nil {
+		r.result.UndoDoubt, err = proof.undo(ctx, undo, replaced, r.Unsaved)
 	}
 	switch {
-	case err == nil:
-		r.env.Notice("the state before the restore is in the restore point " + r.undo.ID)
-	case !r.Unsaved || ctx.Err() != nil:
-		return outcome.Fail(outcome.NothingDeleted, "the present state could not be saved: "+err.Error(), loseUnsavedData)
-	default:
+	case err != nil && (!r.Unsaved || ctx.Err() != nil):
+		return cmp.Or(ctx.Err(), notSaved(err))
+	case err != nil:
 		r.env.Notice("the present state could not be saved: " + err.Error())
+	case undo.Database(r.Database).Name == "":
+	case s.HalfRestored(r.Database):
+		r.env.Notice("what was written since the earlier restore is in the restore point " + undo.ID)
+	default:
+		r.entry.Undo = undo.ID
 	}
-	return r.keeper.Databases().Restore(ctx, r.databases(), r.undo)
+	return nil
 }
 
 // save takes a whole point. If the cluster does not answer, its newest snapshot stands in for etcd.
-func (r *databaseRestore) save(ctx context.Context) (none points.Point, err error) {
+func (r *databaseRestore) save(ctx context.Context, replaced points.Replaced) (none points.Point, err error) {
 	bucket, err := backup.Open(r.env.Session, secrets.FromStore)
 	if err != nil {
 		return none, err
@@ -137,5 +249,5 @@ func (r *databaseRestore) save(ctx context.Context) (none points.Point, err erro
 		etcd = bucket.Database(d.file)
 	}
 	defer func() { _ = etcd.Close() }()
-	return r.keeper.TakeUndo(ctx, etcd, r.point, time.Now().UTC().Format(time.RFC3339Nano))
+	return r.keeper.TakeUndo(ctx, etcd, replaced.Point, cluster{}.Token())
 }

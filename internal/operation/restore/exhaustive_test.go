@@ -80,6 +80,9 @@ func (s *search) add(w world, command string) {
 			return cmp.Or(cmp.Compare(a.server, b.server), cmp.Compare(a.disk, b.disk), cmp.Compare(a.etcd, b.etcd), cmp.Compare(a.revision, b.revision))
 		})
 	}
+	if w.size > 1 && w.token != w.intent.Token { // one node is enough to show that the mark of another restore is ignored
+		w.mark, w.token = "", ""
+	}
 	if at := (situation{w, command}); !s.visited[at] {
 		s.visited[at] = true
 		s.queue = append(s.queue, at)

@@ -29,9 +29,9 @@ func TestStoredRestoreNamesItsVolumes(t *testing.T) {
 	const want = "kept-pvc-81698d4c-b585-5b88-9736-70faa7a9f916"
 	intent := storedJSON[store.Intent](t, "restores/restore-stopped.json")
 	s, _ := openStored(t, format4)
-	stores := pointStores{env: operation.Env{Session: s}}
+	stores := pointStores{env: operation.Env{Session: s}, progress: &intent.Point}
 	stores.point.Point = storedJSON[store.Point](t, "bucket/points/"+intent.Snapshot+".json")
-	if got := stores.newVolumes(intent.Point.Run); len(got) != 1 || got[0].Name != want {
+	if got := stores.newVolumes(); len(got) != 1 || got[0].Name != want {
 		t.Errorf("the new volumes are %+v, and the killed run created %s", got, want)
 	}
 }

@@ -29,9 +29,12 @@ import (
 // model lets the phases of up and restore run in a world. It is their user too, and agrees to everything.
 type model struct {
 	world
-	bad         map[int]string // why a snapshot is bad, by its index
-	bucketFails bool
-	unsaved     bool // restore gets --no-last-snapshot
+	bad              map[int]string // why a snapshot is bad, by its index
+	bucketFails      bool
+	badDump, badUndo bool
+	parts            []store.PartRestore
+	result           Restored
+	unsaved          bool // restore gets --no-last-snapshot
 
 	kills       []world // what a kill would leave, after each change
 	asked, said []string
@@ -55,7 +58,7 @@ func (m *model) run(command string) error {
 	case verb == "bastide up ENV":
 		return up.Converge(context.Background(), c, up.Options{NewCluster: slices.Contains(words, "--new-cluster")})
 	case verb == "bastide restore ENV":
-		o := Options{Unsaved: m.unsaved, Restored: func(Restored) {}, CameBack: func() {}}
+		o := Options{Unsaved: m.unsaved, Restored: func(r Restored) { m.result = r }, CameBack: func() {}}
 		if i := slices.Index(words, "--lost"); i > 0 {
 			o.Lost = strings.Split(words[i+1], ",")
 		}
@@ -131,7 +134,7 @@ func (m *model) Look(_ context.Context, r session.Request) (*operation.Survey, e
 		add(blueprint.KindPower, "worker", plan.Update).Step.Turns.Role = estate.RoleWorker
 	}
 	bootstrap, marked := plan.Keep, ""
-	if r.Recovery != nil && w.quorum() {
+	if r.Recovery != nil && w.quorum() && (w.token == r.Recovery.Token || w.token == "" && r.Recovery.OldMarks) {
 		marked = w.mark
 		v.Live.Steps = map[string]plan.Observed{bootstrapID: {Spec: blueprint.EtcdBootstrap{Snapshot: marked}}}
 	}
@@ -180,6 +183,7 @@ func (m *model) Apply(_ context.Context, v *operation.Survey, p plan.Plan, repor
 			if r := v.Request.Recovery; r != nil {
 				m.committed, _ = strconv.ParseInt(r.Etcd, 10, 64)
 				m.mark = r.Snapshot
+				m.token = r.Token
 				m.data.swapped = m.rewritten
 			}
 			m.each(names, func(n *machine) { *n = newMachine("running", m.committed) })
@@ -280,8 +284,8 @@ func (m *model) Save(_ context.Context, d *Data, _ time.Time, by string) (store.
 }
 
 // Prepare passes the revision on in the place of etcd's version.
-func (m *model) Prepare(d *Data) error {
-	d.recovery = talos.Recovery{Snapshot: d.ID, Etcd: strconv.FormatInt(d.Revision, 10)}
+func (m *model) Prepare(d *Data, token string) error {
+	d.recovery = talos.Recovery{Snapshot: d.ID, Token: token, Etcd: strconv.FormatInt(d.Revision, 10)}
 	return nil
 }
 
@@ -305,12 +309,22 @@ func (m *model) SetIntent(_ context.Context, i store.Intent) error {
 }
 
 func (m *model) Prove(context.Context, *operation.Survey) error {
-	m.mark = ""
 	m.changed()
 	return nil
 }
 
-func (m *model) Intent(context.Context) (store.Intent, error) { return m.intent, nil }
-func (m *model) Restorable(*operation.Survey) error           { return nil }
-func (m *model) TakeSnapshot(context.Context) error           { return nil }
-func (m *model) NameServers(*operation.Survey, *Data) error   { return nil }
+// Token differs from that of the mark, which keeps the number of states finite.
+func (m *model) Token() string {
+	if m.token == "a" {
+		return "b"
+	}
+	return "a"
+}
+
+func (m *model) Restores(context.Context) (store.Restores, error) {
+	return store.Restores{Intent: m.intent, Parts: m.parts}, nil
+}
+
+func (m *model) Restorable(*operation.Survey) error         { return nil }
+func (m *model) TakeSnapshot(context.Context) error         { return nil }
+func (m *model) NameServers(*operation.Survey, *Data) error { return nil }

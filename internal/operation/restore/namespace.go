@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"bastide/internal/operation"
@@ -10,6 +11,7 @@ import (
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/store"
 )
 
 // NamespaceRestored is the result of Namespace.
@@ -52,18 +54,18 @@ func Namespace(ctx context.Context, e operation.Env, o Options) (none NamespaceR
 	if r.Point, err = source.point(ctx, r.Content); err != nil {
 		return none, err
 	}
-	return runNamespace(ctx, e, r, v.Graph.Place, source.resume(r.Content))
+	return runNamespace(ctx, e, r, v.Graph.Place, source.entry(r))
 }
 
 func runNamespace(
-	ctx context.Context, e operation.Env, r namespace.Restore, place blueprint.Place, resume string,
+	ctx context.Context, e operation.Env, r namespace.Restore, place blueprint.Place, entry store.PartRestore,
 ) (done NamespaceRestored, err error) {
 	propose := func(ctx context.Context, s *namespace.Survey) (*operation.Proposal, error) {
 		p := s.Plan(place)
 		done = s.Result()
 		if p.Empty() {
 			e.Warn(p.Notes)
-			return nil, s.Check(ctx)
+			return closeNamespace(ctx, e, entry), s.Check(ctx)
 		}
 		apply := func(ctx context.Context, a plan.Action) error {
 			err := s.Apply(ctx, a)
@@ -72,18 +74,49 @@ func runNamespace(
 			}
 			return outcome.Fail("the restore is not finished", "", "run the command again: it continues").Because(err)
 		}
-		return &operation.Proposal{Title: "restore the namespace " + done.Namespace, Plan: p, Check: s.Check, Resume: resume,
-			Question: "Restore the namespace " + done.Namespace + "?",
-			Show:     func() { e.User.ShowPlan(e.Estate, p, nil) },
+		return &operation.Proposal{Title: "restore the namespace " + done.Namespace, Plan: p, Check: s.Check,
+			Resume: resumePart(e, entry), Question: "Restore the namespace " + done.Namespace + "?",
+			Show: func() { e.User.ShowPlan(e.Estate, p, nil) },
 			Apply: func(ctx context.Context, report operation.Report) error {
 				e.MarkChanged()
+				recordPart(ctx, e, (*store.Store).SetPart, entry)
 				err := e.Each(ctx, p, report, apply)
+				if err == nil {
+					recordPart(ctx, e, (*store.Store).RemovePart, entry)
+				}
 				done = s.Result()
 				return err
 			}}, nil
 	}
 	err = operation.Run(ctx, e, e.User, r.Look, propose)
 	return done, err
+}
+
+// closeNamespace removes the entry of a run that was stopped after its last step.
+func closeNamespace(ctx context.Context, e operation.Env, entry store.PartRestore) *operation.Proposal {
+	record, _ := e.Restores(ctx) // status goes on naming the entry
+	if !slices.ContainsFunc(record.Parts, func(p store.PartRestore) bool { return p.Name() == entry.Name() }) {
+		return nil
+	}
+	return &operation.Proposal{Title: "finish the restore of " + entry.Name(), OtherWork: true,
+		Apply: func(ctx context.Context, _ operation.Report) error {
+			recordPart(ctx, e, (*store.Store).RemovePart, entry)
+			return nil
+		}}
+}
+
+// recordPart only warns, because such a restore replaces nothing, and the namespace has its own note of the progress.
+func recordPart(
+	ctx context.Context, e operation.Env, change func(*store.Store, context.Context, store.PartRestore) error,
+	entry store.PartRestore,
+) {
+	bucket, err := e.Store()
+	if err == nil {
+		err = change(bucket, ctx, entry)
+	}
+	if err != nil {
+		e.Notice("status may be wrong about this restore: " + err.Error())
+	}
 }
 
 // NamespaceYAML reads the objects of one namespace out of a snapshot. It needs no cluster.

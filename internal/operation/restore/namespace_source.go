@@ -14,7 +14,6 @@ import (
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
-	"bastide/internal/outcome/shell"
 	"bastide/internal/store"
 )
 
@@ -83,6 +82,8 @@ func (s namespaceSource) newest(ctx context.Context) (*namespace.Content, error)
 		switch {
 		case backup.Damaged(err):
 			s.cluster.Notice("skipping the damaged snapshot " + snap.ID)
+		case err == nil && c != nil && c.HalfRestored():
+			s.cluster.Notice("skipping the snapshot " + snap.ID + ", which was taken during a restore of " + s.Namespace)
 		case err != nil, c != nil && !c.Unused():
 			return c, err
 		}
@@ -134,22 +135,8 @@ func (s namespaceSource) point(ctx context.Context, c *namespace.Content) (none 
 	return none, err
 }
 
-// resume is the command that continues with the same snapshot.
-func (s namespaceSource) resume(c *namespace.Content) string {
-	command := s.cluster.Command() + " --namespace " + s.Namespace
-	if s.File != "" {
-		command += " --file " + shell.Word(s.File)
-	} else {
-		command += " --snapshot " + shell.Word(c.Snapshot)
-	}
-	if s.NoDigest {
-		command += " --no-digest"
-	}
-	if s.From == secrets.FromReplica {
-		command += " --from replica"
-	}
-	if s.Partial {
-		command += " --partial"
-	}
-	return command
+// entry lets a later run continue with the same snapshot.
+func (s namespaceSource) entry(r namespace.Restore) store.PartRestore {
+	return store.PartRestore{Namespace: s.Namespace, Stage: store.Replacing, Snapshot: r.Content.Snapshot,
+		Point: r.Point.ID, File: s.File, NoDigest: s.NoDigest, Replica: s.From == secrets.FromReplica, Partial: s.Partial}
 }

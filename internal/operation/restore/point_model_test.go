@@ -2,46 +2,65 @@ package restore
 
 import (
 	"context"
-	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
 )
 
 // dataWorld is the workers, volumes and database of a world.
 type dataWorld struct {
-	workersOff bool
-	database   string // empty for the present content; half or restored
-	volumes    int    // how often the point's volumes were created
-	run        string // of the last of them
-	swapped    bool   // etcd names them
-	undos      int
-	stop       string // of the last undo point
-	fault      string // a rule that was broken
+	workersOff    bool
+	database      string // empty for the present content; half or restored
+	volumes       int    // how often the point's volumes were created
+	run           string // of the last of them
+	swapped       bool   // etcd names them
+	tried, proven bool   // the dump, and the last undo point
+	undos         int
+	stop          string // of the last undo point
+	fault         string // a rule that was broken
 }
 
 // modelStores restore the first snapshot as a point.
-type modelStores struct{ *model }
+type modelStores struct {
+	*model
+	progress *store.PointRestore
+}
 
-func (m *model) OpenPoint(ctx context.Context, o Options) (Stores, *Data, error) {
+func (m *model) OpenPoint(ctx context.Context, o Options, progress *store.PointRestore) (Stores, *Data, error) {
 	d, err := m.Download(ctx, "", o.Point)
-	return modelStores{m}, d, err
+	return modelStores{m, progress}, d, err
 }
 
-func (m *model) Together(work ...func() error) (err error) {
-	for _, do := range work {
-		err = errors.Join(err, do())
+func (m modelStores) Check(context.Context, *operation.Survey) error { return nil }
+func (m modelStores) Describe() []string                             { return nil }
+func (m modelStores) Retry(context.Context) error                    { return nil }
+
+func (m modelStores) Result(context.Context, *operation.Survey) (*PointRestored, error) {
+	return &PointRestored{Undo: m.Undo(*m.progress)}, nil
+}
+
+func (m modelStores) TryDumps(context.Context) ([]string, error) {
+	if m.badDump {
+		return nil, dumps.ErrRejected
 	}
-	return err
+	m.data.tried = true
+	m.changed()
+	return nil, nil
 }
 
-func (m modelStores) Check(context.Context, *operation.Survey, store.PointRestore) error { return nil }
-func (m modelStores) Describe() []string                                                 { return nil }
-func (m modelStores) Result(context.Context) *PointRestored                              { return nil }
+func (m modelStores) ProveUndo(context.Context) (string, error) {
+	if m.badUndo {
+		return "", dumps.ErrRejected
+	}
+	m.data.proven = true
+	return "", nil
+}
 
 // Token differs from those that a volume or point has, which keeps the number of states finite.
 func (m modelStores) Token() string { return m.data.run + m.data.stop + "+" }
@@ -54,40 +73,48 @@ func (m modelStores) RunningWorkers(*operation.Survey) []string {
 }
 
 func (m modelStores) StopWorkers(context.Context, *operation.Survey) error {
+	if !m.data.tried || m.data.run != m.progress.Run {
+		m.data.fault = "the workers stop before the replacement is proven"
+	}
 	m.data.workersOff = true
 	m.changed()
 	return nil
 }
 
-func (m modelStores) Undo(stop string) string {
-	if m.data.stop != stop {
-		return ""
+func (m modelStores) Undo(of store.PointRestore) string {
+	if of.Stop == "" || m.data.stop != of.Stop {
+		return of.Undo
 	}
 	return "undo"
 }
 
-func (m modelStores) TakeUndo(ctx context.Context, etcd *Data, stop string) error {
+func (m modelStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) {
 	if !m.data.workersOff || m.data.database != "" {
 		m.data.fault = "the undo point is not of the last state before the restore"
 	}
 	m.data.undos++
-	m.data.stop = stop
+	m.data.proven = false
+	m.data.stop = m.progress.Stop
 	_, err := m.Save(ctx, etcd, time.Time{}, store.TakenBeforeRestore)
-	return err
+	return "undo", err
 }
 
-func (m modelStores) SwapVolumes(_ context.Context, _ *operation.Survey, run string) error {
-	if m.data.run != run {
+func (m modelStores) CreateVolumes(context.Context, *operation.Survey) error {
+	if m.data.run != m.progress.Run {
 		m.data.volumes++
-		m.data.run = run
+		m.data.run = m.progress.Run
 		m.changed()
 	}
+	return nil
+}
+
+func (m modelStores) SwapVolumes(context.Context, *operation.Survey) error {
 	m.rewritten = true
 	return nil
 }
 
-func (m modelStores) Load(context.Context, *operation.Survey) error {
-	if !m.data.workersOff || m.seen().Has(holders...) || m.data.undos == 0 {
+func (m modelStores) Load(context.Context) error {
+	if !m.data.workersOff || m.seen().Has(holders...) || !m.data.proven {
 		m.data.fault = "the database is replaced while pods run, or without a copy"
 	}
 	for _, m.data.database = range []string{"half", "restored"} {
@@ -110,15 +137,13 @@ func explorePoints(t *testing.T, size int) {
 		at := s.queue[0]
 		m := &model{world: at.world}
 		err := m.run(at.command)
-		want := dataWorld{database: "restored", volumes: 1, swapped: true, undos: 1, run: m.data.run, stop: m.data.stop}
+		want := dataWorld{database: "restored", volumes: 1, swapped: true, tried: true, proven: true, undos: 1, run: m.data.run,
+			stop: m.data.stop}
 		if err != nil || m.data != want || m.committed != 3 || m.highest() < m.keep || m.status().Cause != problem.None || len(m.asked) > 1 {
 			t.Fatalf("%s: %v\nfrom %+v\nto   %+v", at.command, err, at.world, m.world)
 		}
 		for _, killed := range m.kills {
-			if killed.data.swapped && killed.mark == "" {
-				continue // it is proven, so another restore begins from the start
-			}
-			if do := killed.status().Advice.Command.String(); !killed.data.swapped && !strings.HasPrefix(do, "bastide restore") {
+			if do := killed.status().Advice.Command.String(); killed.data.workersOff && !strings.HasPrefix(do, "bastide restore") {
 				t.Fatalf("status advises %q in %+v", do, killed)
 			}
 			s.add(killed, command)
@@ -137,4 +162,94 @@ func TestAWorkerThatWasStartedMeanwhileIsStoppedAgain(t *testing.T) {
 	if err := m.run("bastide restore ENV"); err != nil || m.data.undos != 2 || m.data.volumes != 1 || m.data.fault != "" {
 		t.Errorf("%v: %+v", err, m.data)
 	}
+}
+
+const restorePoint = "bastide restore ENV --point 0"
+
+// killsOf are the states that a kill of a command can leave in a healthy cluster.
+func killsOf(t *testing.T, command string) []world {
+	m := &model{world: newWorld([]string{"running"}, 0, 3)}
+	must(t, m.run(command))
+	return m.kills
+}
+
+// Once up has deleted the entry, the mark in etcd no longer makes a restore count as done.
+func TestASecondRestoreRestores(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{restorePoint, "bastide restore ENV"} {
+		kills := killsOf(t, command)
+		w := kills[len(kills)-1]
+		w.committed = 9
+		w.data.database = ""
+		w.settle()
+		m := &model{world: w}
+		if err := m.run(command); err != nil || !m.result.Continued || m.committed != 9 || m.intent != (store.Intent{}) {
+			t.Errorf("%s with its entry: %v, %+v", command, err, m.world)
+		}
+		w.intent = store.Intent{}
+		m = &model{world: w}
+		if err := m.run(command); err != nil || m.result.Continued || m.committed != 3 || m.highest() != 9 || m.data.fault != "" {
+			t.Errorf("%s without its entry: %v, %+v", command, err, m.world)
+		}
+	}
+}
+
+func TestAFailedProofLeavesTheClusterRunning(t *testing.T) {
+	t.Parallel()
+	for _, m := range []*model{{badDump: true}, {badUndo: true}} {
+		m.world = newWorld([]string{"running"}, 0, 3)
+		err := m.run(restorePoint)
+		if err == nil || m.committed != 4 || m.data.workersOff || m.data.database != "" || m.intent.OfPoint() != m.badUndo || m.intent.StopsWorkers() {
+			t.Errorf("%v: %+v", err, m.world)
+		}
+		m = &model{world: m.world}
+		if err := m.run(restorePoint); err != nil || m.committed != 3 || m.data.volumes != 1 || m.data.fault != "" {
+			t.Errorf("the next run: %v, %+v", err, m.world)
+		}
+	}
+}
+
+func TestAnotherPointInheritsTheUndo(t *testing.T) {
+	t.Parallel()
+	halfDone := slices.DeleteFunc(killsOf(t, restorePoint), func(w world) bool { return w.data.database == "" || w.data.swapped })
+	if len(halfDone) == 0 {
+		t.Fatal("no kill came between the load and etcd's start")
+	}
+	for _, w := range halfDone {
+		m := &model{world: w}
+		m.intent.Snapshot = "other"
+		if err := m.run(restorePoint); err != nil || m.data.undos != 1 || m.data.volumes != 2 || m.data.fault != "" || m.result.Point.Undo == "" {
+			t.Errorf("%v\nfrom %+v\nto   %+v", err, w, m.world)
+		}
+	}
+}
+
+// Release 5f6e5cd4 wrote fewer fields and no token, and deleted its entry when etcd started.
+func TestAPointOfAnOlderReleaseIsFinished(t *testing.T) {
+	t.Parallel()
+	for _, w := range killsOf(t, restorePoint) {
+		old := w.intent.Point
+		replaced := w.intent.Stage == store.Replaced
+		w.token = ""
+		w.intent = store.Intent{Snapshot: "0", Point: store.PointRestore{Run: old.Run, Stop: old.Stop, Loaded: old.Loaded}}
+		if replaced {
+			w.intent = store.Intent{}
+		}
+		m := &model{world: w}
+		err := m.run("bastide restore ENV")
+		if err != nil || m.committed != 3 || !m.data.swapped || m.data.undos != 1 || m.data.volumes != 1 || m.data.fault != "" || m.intent.OfPoint() {
+			t.Errorf("%v\nfrom %+v\nto   %+v", err, w, m.world)
+		}
+	}
+}
+
+func TestABareRestoreNamesTheUnfinishedPart(t *testing.T) {
+	t.Parallel()
+	parts := []store.PartRestore{{Database: store.PointDatabase{Name: "app"}, Point: "0", Stage: store.Replacing}}
+	m := &model{world: newWorld([]string{"running"}, 0, 3), parts: parts}
+	if err := m.run("bastide restore ENV"); err == nil || !strings.Contains(err.Error(), "--database app --point 0") || len(m.kills) > 0 {
+		t.Errorf("while etcd works: %v", err)
+	}
+	m = &model{world: newWorld([]string{"gone"}, 0, 3), parts: parts}
+	must(t, m.run("bastide restore ENV"))
 }

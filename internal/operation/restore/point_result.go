@@ -2,40 +2,120 @@ package restore
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
 
+	core "k8s.io/api/core/v1"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/price"
+	"bastide/internal/scaleway/api"
+	"bastide/internal/store"
 )
 
-// PointRestored is what came back with etcd.
+// PointRestored is what came back with etcd, as it was read afterwards.
 type PointRestored struct {
-	Volumes   int      `json:"volumes"`
+	Volumes   int      `json:"volumes"` // claims that are bound to a volume from the point
 	Databases int      `json:"databases"`
-	WindowMS  int64    `json:"windowMs"`       // all data is of this time after the snapshot was taken
-	Undo      string   `json:"undo,omitempty"` // the command that brings back the state before the restore
+	WindowMS  int64    `json:"windowMs"`            // all data is of this time after the snapshot was taken
+	Undo      string   `json:"undo,omitempty"`      // the command that brings back the state before the restore
+	UndoDoubt string   `json:"undoDoubt,omitempty"` // why that may fail
 	Kept      []Kept   `json:"kept"`
 	Duties    []string `json:"duties,omitempty"` // what a person still has to do
+
+	Readings  []dumps.Reading `json:"readings,omitempty"`
+	Warnings  []string        `json:"warnings,omitempty"`  // what did not come back
+	Unchecked []string        `json:"unchecked,omitempty"` // what could not be read
 }
 
 // Kept is data that the cluster no longer uses.
 type Kept struct {
 	What    string       `json:"what"`
-	Monthly price.Amount `json:"month"`  // euros
-	Delete  string       `json:"delete"` // the command
+	Monthly price.Amount `json:"month"`         // euros
+	Delete  string       `json:"delete"`        // the command; empty for the only copy of some data
+	Why     string       `json:"why,omitempty"` // there is no such command
 }
 
-func (s *pointStores) Result(ctx context.Context) *PointRestored {
-	r := &PointRestored{Volumes: len(s.point.Volumes), Databases: len(s.point.Databases),
-		WindowMS: s.point.Window().Milliseconds(), Kept: []Kept{}}
-	if id := s.undo.ID; id != "" {
-		undo := advice.Bastide("restore", advice.Env, "--point", id)
-		if s.undo.State == points.Partial {
-			undo = undo.With("--partial")
+func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
+	defer activity.Begin(ctx, "reading the volumes and databases back")()
+	r := &PointRestored{WindowMS: s.point.Window().Milliseconds(), Kept: []Kept{}}
+	if err := s.readVolumes(ctx, v, r); err != nil {
+		r.Unchecked = append(r.Unchecked, "the volumes, because they could not be read: "+err.Error())
+	}
+	s.addUndo(ctx, r)
+	return r, errors.Join(s.databases.readBack(ctx, s.undo(), r), ctx.Err())
+}
+
+// readVolumes follows each claim to its volume at Scaleway, and asks where that comes from.
+func (s *pointStores) readVolumes(ctx context.Context, v *operation.Survey, r *PointRestored) error {
+	if len(s.point.Volumes) == 0 {
+		return nil
+	}
+	handles, err := boundVolumes(ctx, v)
+	if err != nil {
+		return err
+	}
+	faults, err := api.Each(ctx, s.newVolumes(), func(ctx context.Context, want namespace.NewVolume) (string, error) {
+		claim := want.From.Namespace + "/" + want.From.Claim
+		handle, bound := handles[claim]
+		if !bound {
+			return "the claim " + claim + " is gone, or has no volume", nil
 		}
-		r.Undo = undo.String()
-		r.Kept = append(r.Kept, Kept{"the restore point " + id, s.undo.Monthly,
-			advice.Bastide("backup", "delete", advice.Env, id).String()})
+		if restored, err := s.volumes.volume(want).Is(ctx, path.Dir(handle), path.Base(handle)); restored || err != nil {
+			return "", err
+		}
+		return fmt.Sprintf("the claim %s has the volume %s, and nothing shows that it is from the point", claim, handle), nil
+	})
+	if err == nil {
+		r.Warnings = slices.DeleteFunc(faults, func(text string) bool { return text == "" })
+		r.Volumes = len(s.point.Volumes) - len(r.Warnings)
+	}
+	return err
+}
+
+// boundVolumes are the handles of the volumes in the running cluster, by NAMESPACE/CLAIM.
+func boundVolumes(ctx context.Context, v *operation.Survey) (map[string]string, error) {
+	k, err := v.Cluster.Kubernetes()
+	if err != nil {
+		return nil, err
+	}
+	defer k.Close()
+	var all core.PersistentVolumeList
+	err = k.Get(ctx, "/api/v1/persistentvolumes", &all)
+	handles := map[string]string{}
+	for _, pv := range all.Items {
+		if ref := pv.Spec.ClaimRef; ref != nil && pv.Spec.CSI != nil && pv.Status.Phase == core.VolumeBound {
+			handles[ref.Namespace+"/"+ref.Name] = pv.Spec.CSI.VolumeHandle
+		}
+	}
+	return handles, err
+}
+
+// addUndo offers to delete only those old volumes of which the undo has a snapshot now.
+func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
+	if all, err := s.keeper.List(ctx); err == nil {
+		s.points = all
+	}
+	undo := s.undo()
+	if last := s.points.NewestUndo(); s.progress.Stop == "" && last.Undoes.Point == s.point.ID {
+		undo = last // of an older release, which has left no entry
+	}
+	if undo.ID != "" {
+		command := advice.Bastide("restore", advice.Env, "--point", undo.ID)
+		if undo.State == points.Partial {
+			command = command.With("--partial")
+		}
+		r.Undo = command.String()
+		r.UndoDoubt = s.progress.Doubt
+		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
+			Why: "the undo needs it"})
 	}
 	old, err := s.writers.Detached(ctx, s.oldVolumes())
 	if err != nil {
@@ -43,17 +123,20 @@ func (s *pointStores) Result(ctx context.Context) *PointRestored {
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
 	for _, v := range old {
-		r.Kept = append(r.Kept, Kept{"the old volume of " + s.claimOf(v.ID), price.Monthly(v.Spec), v.Delete.String()})
+		kept := Kept{What: "the old volume of " + s.claimOf(v.ID), Monthly: price.Monthly(v.Spec)}
+		if slices.ContainsFunc(undo.Volumes, func(saved store.PointVolume) bool { return saved.VolumeID == v.ID }) {
+			kept.Delete = v.Delete.String()
+		} else {
+			kept.Why = "the undo lacks it, so " + v.ID + " may be the only copy of its data"
+		}
+		r.Kept = append(r.Kept, kept)
 	}
-	return r
 }
 
 func (s *pointStores) claimOf(volume string) string {
-	for _, p := range []points.Point{s.undo, s.point} {
-		for _, v := range p.Volumes {
-			if v.VolumeID == volume {
-				return v.Namespace + "/" + v.Claim
-			}
+	for _, v := range slices.Concat(s.undo().Volumes, s.point.Volumes) {
+		if v.VolumeID == volume {
+			return v.Namespace + "/" + v.Claim
 		}
 	}
 	return "a claim"

@@ -1,13 +1,12 @@
 package restore
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/google/uuid"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -15,12 +14,14 @@ import (
 	"bastide/internal/addons"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/restore/namespace"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
@@ -35,41 +36,48 @@ type pointStores struct {
 	volumes blockStorage
 	writers scaleway.Writers
 	keys    snapshot.Keys
-	saves   bool // the present databases have to be saved
 
-	point   points.Point
-	etcd    *Data
-	undo    points.Point      // the newest that was taken before a restore of this point
-	staying map[string]string // the claims of volumes that the snapshot names and the point lacks, by ID
+	databases *pointDatabases
+	progress  *store.PointRestore
+	points    points.List
+	point     points.Point
+	etcd      *Data
+	staying   map[string]string       // the claims of volumes that the snapshot names and the point lacks, by ID
+	created   map[string]volumeHandle // the new volumes, by the name of the PersistentVolume
 }
 
-func (c cluster) OpenPoint(ctx context.Context, o Options) (Stores, *Data, error) {
+func (c cluster) OpenPoint(ctx context.Context, o Options, progress *store.PointRestore) (Stores, *Data, error) {
 	cloud, err := c.Cloud(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	s := &pointStores{env: c.Env, volumes: blockStorage{cloud: cloud, warn: c.Warn},
-		writers: scaleway.Writers{Cloud: cloud}, saves: !o.Unsaved}
+		writers: scaleway.Writers{Cloud: cloud}, progress: progress}
 	if s.keys, err = backup.KeysOf(c.Session); err != nil {
 		return nil, nil, err
 	}
 	if s.keeper, err = points.Open(ctx, c.Session); err != nil {
 		return nil, nil, err
 	}
-	all, err := s.keeper.List(ctx)
-	if err != nil {
+	if s.points, err = s.keeper.List(ctx); err != nil {
 		return nil, nil, err
 	}
+	d := &pointDatabases{prover: prover{c.Env, s.keeper}, options: o, progress: progress, failures: map[string]error{}}
+	if d.bucket, err = c.Store(); err != nil {
+		return nil, nil, err
+	}
+	s.databases = d
 	var stores Stores = s
+	begun := progress.Stop != "" // a load that failed may have broken the point
 	if o.From == secrets.FromReplica {
 		stores, err = openCopy(ctx, s, o)
-	} else if s.point, err = all.Restorable(o.Point, o.Partial); err == nil {
+	} else if s.point, err = s.points.Restorable(o.Point, o.Partial || begun); err == nil {
+		d.use(s.point, dumps.Dump{})
 		s.etcd, err = c.Download(ctx, secrets.FromStore, s.point.ID)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	s.undo = all.UndoOf(s.point.ID)
 	if s.staying, err = otherVolumes(s.etcd, s.keys, s.point.Point); err != nil {
 		s.etcd.close()
 		return nil, nil, err
@@ -77,28 +85,18 @@ func (c cluster) OpenPoint(ctx context.Context, o Options) (Stores, *Data, error
 	return stores, s.etcd, nil
 }
 
-func (cluster) Together(work ...func() error) error {
-	errs := make([]error, len(work))
-	var all sync.WaitGroup
-	for i, do := range work {
-		all.Go(func() { errs[i] = do() })
-	}
-	all.Wait()
-	return errors.Join(errs...)
-}
-
 func (s *pointStores) Token() string { return uuid.NewString() }
 
 // newVolumes have names like the storage driver's, which only this restore gives.
-func (s *pointStores) newVolumes(run string) (all []namespace.NewVolume) {
+func (s *pointStores) newVolumes() (all []namespace.NewVolume) {
 	for _, v := range s.point.Volumes {
-		name := s.env.Estate.Name + "-pvc-" + uuid.NewSHA1(uuid.Nil, []byte(run+v.Volume)).String()
+		name := s.env.Estate.Name + "-pvc-" + uuid.NewSHA1(uuid.Nil, []byte(s.progress.Run+v.Volume)).String()
 		all = append(all, namespace.NewVolume{Name: name, Size: v.Size, From: v})
 	}
 	return all
 }
 
-func (s *pointStores) Check(ctx context.Context, survey *operation.Survey, progress store.PointRestore) error {
+func (s *pointStores) Check(ctx context.Context, survey *operation.Survey) error {
 	defer activity.Begin(ctx, "checking the parts of the restore point")()
 	err := api.Together(ctx, len(s.point.Volumes), func(ctx context.Context, i int) error {
 		v := s.point.Volumes[i]
@@ -110,25 +108,48 @@ func (s *pointStores) Check(ctx context.Context, survey *operation.Survey, progr
 		return err
 	})
 	if err == nil {
-		err = s.keeper.Databases().Check(ctx, s.point.Databases, s.saves)
+		err = cmp.Or(s.databases.check(ctx, s.undo()), s.checkStock(ctx, survey))
 	}
 	if err != nil {
 		return err
 	}
 	volumes := s.volumes
 	volumes.planned = plannedVolumes(survey.Planned)
-	return volumes.Fit(ctx, s.newVolumes(progress.Run))
+	return volumes.Fit(ctx, s.newVolumes())
+}
+
+// checkStock refuses workers that could not start afterwards. Those that run keep their hardware during the restore.
+func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error {
+	unchanged := *v.Inventory
+	unchanged.Items = slices.DeleteFunc(slices.Clone(unchanged.Items), func(it scaleway.Item) bool {
+		have, _ := it.Spec.(blueprint.Server)
+		step, _ := v.Graph.Step(it.Step)
+		want, inFile := step.Spec.(blueprint.Server)
+		return !inFile || want.Type != have.Type
+	})
+	names, err := s.writers.OutOfStock(ctx, &unchanged)
+	if err != nil {
+		s.env.Warn([]string{"not checked: whether the workers that are off can start: " + err.Error()})
+	}
+	if len(names) == 0 {
+		return ctx.Err()
+	}
+	return outcome.Refuse("nothing was restored",
+		"these workers are off and could not start, because their type is out of stock: "+strings.Join(names, ", "),
+		"give their pool another type in the file, and run the command again")
+}
+
+func (s *pointStores) TryDumps(ctx context.Context) ([]string, error) {
+	return s.databases.try(ctx, s.undo())
 }
 
 func (s *pointStores) Describe() []string {
-	lines := []string{"All workers are powered off until the data is in place"}
+	lines := []string{"All workers are stopped until the data is in place"}
 	if n := len(s.point.Volumes); n > 0 {
 		lines = append(lines, fmt.Sprintf("The data of %s goes back to that time, in new volumes. The old volumes stay",
 			ui.Plural(n, "claim", "claims")))
 	}
-	for _, db := range s.point.Databases {
-		lines = append(lines, "The content of the database "+db.Name+" is replaced")
-	}
+	lines = append(lines, s.databases.describe()...)
 	others := []string{"buckets", "the disks of workers"}
 	if s.env.Estate.Services.Postgres != nil && len(s.point.Databases) == 0 {
 		others = append(others, "the managed databases")
@@ -153,50 +174,76 @@ func (s *pointStores) StopWorkers(ctx context.Context, v *operation.Survey) erro
 	return s.writers.Stop(ctx, s.writers.Running(v.Inventory))
 }
 
-func (s *pointStores) Undo(stop string) string {
-	if s.undo.Undoes.Stop != stop {
-		return ""
+func (s *pointStores) Undo(of store.PointRestore) string { return s.undoOf(of).ID }
+
+func (s *pointStores) undo() points.Point { return s.undoOf(*s.progress) }
+
+// undoOf passes over the undo of a point with other databases.
+func (s *pointStores) undoOf(restore store.PointRestore) (none points.Point) {
+	for _, p := range slices.Backward(s.points.In(points.Whole, points.Partial)) {
+		knowsAll := !slices.ContainsFunc(s.databases.wanted(), func(db dumps.Dump) bool { return !p.Knows(db.Name) })
+		if knowsAll && (p.ID == restore.Undo || restore.Stop != "" && p.Undoes.Stop == restore.Stop) {
+			return p
+		}
 	}
-	return s.undo.ID
+	return none
 }
 
-func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data, stop string) error {
+func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) {
 	defer activity.Begin(ctx, "saving the present state as a restore point")()
 	bucket, err := backup.Open(s.env.Session, secrets.FromStore)
-	if err == nil {
-		s.undo, err = s.keeper.TakeUndo(ctx, bucket.Database(etcd.file), s.point, stop)
-	}
-	return err
-}
-
-func (s *pointStores) SwapVolumes(ctx context.Context, survey *operation.Survey, run string) error {
-	defer activity.Begin(ctx, "creating the volumes")()
-	staying, err := stayingNodes(s.etcd, s.keys, survey.Inventory)
 	if err != nil {
-		return err
+		return "", err
 	}
-	return s.swap(ctx, survey, s.newVolumes(run), relocation{staying: staying})
+	undo, err := s.keeper.TakeUndo(ctx, bucket.Database(etcd.file), s.point.Point, s.progress.Stop)
+	s.points = append(s.points, undo)
+	return undo.ID, err
 }
 
-func (s *pointStores) swap(
-	ctx context.Context, survey *operation.Survey, wanted []namespace.NewVolume, move relocation,
-) error {
+func (s *pointStores) ProveUndo(ctx context.Context) (string, error) {
+	d := s.databases
+	if len(d.wanted()) > 0 {
+		if err := d.read(ctx, s.undo()); err != nil {
+			return "", err
+		}
+	}
+	return d.undo(ctx, s.undo(), d.replaced(), d.options.Unsaved)
+}
+
+func (s *pointStores) CreateVolumes(ctx context.Context, _ *operation.Survey) error {
+	return s.create(ctx, s.newVolumes())
+}
+
+func (s *pointStores) create(ctx context.Context, wanted []namespace.NewVolume) error {
+	defer activity.Begin(ctx, "creating the volumes")()
 	ids, err := api.Each(ctx, wanted, s.volumes.Create)
 	if err != nil {
 		return err
 	}
-	changes := swap{volumes: map[string]volumeHandle{}, secrets: addons.FilledSecrets(survey.Estate),
-		retains: move.fromCopy}
+	s.created = map[string]volumeHandle{}
 	for i, v := range wanted {
-		changes.volumes[v.From.Volume] = volumeHandle{v.From.Zone, ids[i]}
+		s.created[v.From.Volume] = volumeHandle{v.From.Zone, ids[i]}
 	}
+	return nil
+}
+
+func (s *pointStores) SwapVolumes(_ context.Context, survey *operation.Survey) error {
+	staying, err := stayingNodes(s.etcd, s.keys, survey.Inventory)
+	if err != nil {
+		return err
+	}
+	return s.swap(survey, relocation{staying: staying})
+}
+
+func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
+	changes := swap{volumes: s.created, secrets: addons.FilledSecrets(survey.Estate), retains: move.fromCopy}
 	return s.keys.Rewrite(s.etcd.file, append(changes.folders(), move.folders()...),
 		func(o runtime.Object) bool { return changes.edit(o) && move.edit(o) })
 }
 
 // oldVolumes are the IDs of the volumes that claims had at the time of the point, or before the restore.
 func (s *pointStores) oldVolumes() (ids []string) {
-	for _, v := range slices.Concat(s.point.Volumes, s.undo.Volumes) {
+	for _, v := range slices.Concat(s.point.Volumes, s.undo().Volumes) {
 		if _, stays := s.staying[v.VolumeID]; !stays {
 			ids = append(ids, v.VolumeID)
 		}
@@ -208,8 +255,12 @@ func (s *pointStores) detach(ctx context.Context) error {
 	return s.writers.Detach(ctx, slices.AppendSeq(s.oldVolumes(), maps.Keys(s.staying)))
 }
 
-func (s *pointStores) Load(ctx context.Context, _ *operation.Survey) error {
+func (s *pointStores) Load(ctx context.Context) error {
 	defer activity.Begin(ctx, "restoring the databases, and detaching the old volumes")()
-	return api.All(ctx, s.detach,
-		func(ctx context.Context) error { return s.keeper.Databases().Restore(ctx, s.point.Databases, s.undo) })
+	return api.All(ctx, s.detach, func(ctx context.Context) error { return s.databases.load(ctx, s.undo(), false) })
+}
+
+func (s *pointStores) Retry(ctx context.Context) error {
+	defer activity.Begin(ctx, "restoring the databases")()
+	return s.databases.load(ctx, s.undo(), true)
 }

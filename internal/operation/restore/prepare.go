@@ -13,7 +13,7 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-func (c cluster) Prepare(d *Data) error {
+func (c cluster) Prepare(d *Data, token string) error {
 	e := c.Estate
 	// The Secrets of another estate could not be decrypted, and its nodes are others.
 	own := func(member string) bool {
@@ -45,11 +45,11 @@ func (c cluster) Prepare(d *Data) error {
 	}
 	now := time.Now()
 	mark := map[string]string{talos.MarkSnapshot: d.ID, "taken": d.Time.UTC().Format(time.RFC3339),
-		"restored": now.UTC().Format(time.RFC3339)}
+		talos.MarkToken: token, talos.MarkRestored: now.UTC().Format(time.RFC3339)}
 	if err := keys.Mark(d.file, talos.MarkNamespace, talos.MarkName, mark, now); err != nil {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
-	d.recovery = talos.Recovery{Snapshot: d.ID, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
+	d.recovery = talos.Recovery{Snapshot: d.ID, Token: token, Etcd: origin.Etcd, Encrypted: origin.Encrypted,
 		Database: func() io.Reader { return io.NewSectionReader(d.file, 0, 1<<62) }}
 	c.Notice(fmt.Sprintf("the snapshot %s is good: %.1f MB, revision %d", d.ID, float64(d.facts.Size)/1e6, d.Revision))
 	return nil

@@ -106,8 +106,9 @@ func (r *restore) outcome(s diagnosis.State, m members) string {
 	if r.Point != "" {
 		text = append(text, r.point.stores.Describe()...)
 	}
+	text = append(text, r.displaced()...)
 	switch newer := m.newest != nil && m.newest != next && m.newest.NewerThan(d.Data); {
-	case r.Rebuild != "": // there is nothing to save
+	case r.Rebuild != "", r.point.inherited: // there is nothing to save
 	case newer && r.Unsaved, s.Works() && r.Unsaved, r.Point != "" && r.Unsaved:
 		say("The present data is lost if it cannot be saved")
 	case r.Point != "":

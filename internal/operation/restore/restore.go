@@ -37,6 +37,7 @@ type Options struct {
 	Namespace    string   // for Namespace and NamespaceYAML
 	Database     string   // for Database
 	Partial      bool     // go on although some of it cannot come back
+	NoTrial      bool     // replace databases without trying their dumps first
 
 	Restored func(Restored) // gets the result as soon as it is proven
 	CameBack func()         // instead, if nothing had to be restored
@@ -49,6 +50,8 @@ type Restored struct {
 	Revision int64     `json:"revision"`
 	AgeMS    int64     `json:"ageMs"`  // of the data when the restore began
 	TookMS   int64     `json:"tookMs"` // from the command's start to the proof
+	// Continued says that an earlier run replaced the data. What was written since is still there.
+	Continued bool `json:"continued,omitempty"`
 
 	Point *PointRestored `json:"point,omitempty"`
 }
@@ -57,8 +60,8 @@ type restore struct {
 	Options
 	*operation.Converger
 	target Target
-	intent store.Intent // of an earlier run
-	point  *pointRestore
+	record
+	point *pointRestore
 
 	source   *Data     // with which etcd starts; nil while there is none
 	unusable error     // why the newest snapshot is not the source
@@ -70,6 +73,7 @@ type restore struct {
 	agreed    bool     // the one question was answered
 	saved     bool     // the present data has its copy
 	committed bool     // etcd's data was replaced, or is being replaced
+	continued bool     // by an earlier run
 	cameBack  bool
 	resets    int
 }
@@ -97,11 +101,15 @@ func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options)
 	began := time.Now()
 	defer func() { r.source.close() }()
 	c.Resume = r.resume
+	if err := r.readRecord(ctx); err != nil {
+		return err
+	}
 	if err := r.choose(ctx); err != nil {
 		return err
 	}
-	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse, r.point.stopWorkers,
-		r.setAside, r.createMachines, r.saveNewest, r.point.prepare, r.reset, r.point.load, r.converge)
+	err = operation.Run(ctx, c.Target, c.User, r.look, r.RepairAccess, r.endAsUp, r.refuse,
+		r.point.check, r.point.tryFirst, r.point.stopWorkers, r.setAside, r.createMachines, r.saveNewest,
+		r.point.try, r.point.prepare, r.reset, r.point.load, r.point.retry, r.converge)
 	if err != nil {
 		return err
 	}
@@ -225,7 +233,7 @@ func (r *restore) reset(ctx context.Context, v *operation.Survey) (*operation.Pr
 					return err
 				}
 			}
-			if err := r.noteIntent(ctx); err != nil {
+			if err := r.noteStage(ctx, store.Replacing); err != nil {
 				return err
 			}
 			r.saved, r.committed = false, true
@@ -246,17 +254,14 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
 		r.committed = true
 		if operation.Begins(whole.Plan) {
-			if err := r.target.NameServers(v, r.source); err != nil {
+			if err := cmp.Or(r.target.NameServers(v, r.source), r.noteStage(ctx, store.Replacing)); err != nil {
 				return err
 			}
 		}
 		return whole.Apply(ctx, func(e run.Event) {
-			// Once etcd runs, a ConfigMap in it names the restored snapshot. The intent is deleted here, because
-			// the user may finish with up, which would leave it.
 			report(e)
-			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished && !r.rescue &&
-				r.target.SetIntent(ctx, store.Intent{}) == nil {
-				r.intent = store.Intent{}
+			if e.Step.Kind == blueprint.KindEtcdBootstrap && e.Phase == run.Finished {
+				_ = r.noteStage(ctx, store.Replaced) // the token in etcd says the same
 			}
 		})
 	})
@@ -284,36 +289,31 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	return r.Target.Preflight(ctx, v, rest)
 }
 
-// finish proves that all control plane nodes serve the data of the source.
-func (r *restore) finish(ctx context.Context, began time.Time) error {
-	if r.intent.OfPoint() { // after the proof, nothing else would show that it is done
-		if err := r.target.SetIntent(ctx, store.Intent{}); err != nil {
-			return err
-		}
-	}
-	if !r.cameBack {
-		if err := r.target.Prove(ctx, r.Last); err != nil {
-			return err
-		}
-	}
-	env := r.Target.Path()
-	r.User.Resume("bastide up " + env) // another restore would begin again, and delete what was written since
-	if err := r.target.SetIntent(ctx, store.Intent{}); err != nil {
-		r.User.Notice("for a day, the next restore may take itself for the rest of this one: " + err.Error())
-	}
+// finish reads back what the control plane nodes, volumes and databases have. The entry goes only after that.
+func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	if r.cameBack {
+		r.closeRecord(ctx)
 		r.CameBack()
 		return nil
+	}
+	if err := r.target.Prove(ctx, r.Last); err != nil {
+		return err
+	}
+	d := r.source
+	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.continued,
+		AgeMS: max(0, began.Sub(d.Time)).Milliseconds()}
+	if r.point.stores != nil {
+		if result.Point, err = r.point.stores.Result(ctx, r.Last); ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	if err == nil { // otherwise the same command tries the failed databases again
+		r.closeRecord(ctx)
 	}
 	if err := r.target.TakeSnapshot(ctx); err != nil {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
-	d := r.source
-	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision,
-		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), TookMS: time.Since(began).Milliseconds()}
-	if r.point.stores != nil {
-		result.Point = r.point.stores.Result(ctx)
-	}
+	result.TookMS = time.Since(began).Milliseconds()
 	r.Restored(result)
-	return nil
+	return err
 }

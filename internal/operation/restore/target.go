@@ -3,6 +3,7 @@ package restore
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
@@ -31,19 +32,19 @@ type Target interface {
 	// Save returns when the copy was read back from the estate's bucket.
 	Save(ctx context.Context, d *Data, taken time.Time, by string) (store.Snapshot, error)
 	// Prepare checks that data is of this cluster, and makes it what etcd can start with.
-	Prepare(*Data) error
+	Prepare(d *Data, token string) error
+	// Token returns a text that no earlier call returned.
+	Token() string
 	// NameServers writes the present servers into prepared data.
 	NameServers(*operation.Survey, *Data) error
 	Restorable(*operation.Survey) error
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
-	Intent(context.Context) (store.Intent, error)
+	Restores(context.Context) (store.Restores, error)
 	SetIntent(context.Context, store.Intent) error
 	Prove(context.Context, *operation.Survey) error
 	TakeSnapshot(context.Context) error
-	// OpenPoint also returns the point's snapshot of etcd.
-	OpenPoint(context.Context, Options) (Stores, *Data, error)
-	// Together does pieces of work at the same time, each to its end.
-	Together(...func() error) error
+	// OpenPoint also returns the point's snapshot of etcd. The stores follow the progress, and never change it.
+	OpenPoint(context.Context, Options, *store.PointRestore) (Stores, *Data, error)
 }
 
 // Data is a database of etcd that was read and checked.
@@ -205,13 +206,7 @@ func (c cluster) SetAside(ctx context.Context, v *operation.Survey, node string)
 	return v.Cloud.SetAside(ctx, v.Inventory, node)
 }
 
-func (c cluster) Intent(ctx context.Context) (store.Intent, error) {
-	bucket, err := c.Store()
-	if err != nil {
-		return store.Intent{}, err
-	}
-	return bucket.Intent(ctx)
-}
+func (cluster) Token() string { return rand.Text() }
 
 func (c cluster) SetIntent(ctx context.Context, i store.Intent) error {
 	bucket, err := c.Store()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"bastide/internal/operation/status"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
@@ -61,7 +62,8 @@ type world struct {
 	intent    store.Intent
 	committed int64  // what a quorum has in its logs
 	aside     int64  // the highest revision on disks that were set aside
-	mark      string // of a restore that is not finished
+	mark      string // the data of the last restore
+	token     string // of that restore
 	alarm     string
 	data      dataWorld
 
@@ -169,13 +171,19 @@ func (w *world) seen() diagnosis.State {
 // status is the diagnosis that the command of that name prints.
 func (w *world) status() problem.Problem {
 	s := w.seen()
-	s.Snapshots.Restoring = w.intent.String()
-	s.Snapshots.OfPoint = w.intent.OfPoint()
+	if w.intent.ChoosesData() {
+		s.Snapshots.Restoring = w.intent.String()
+	}
+	s.Snapshots.OfPoint = w.intent.StopsWorkers()
 	s.Snapshots.Listed = true
 	if w.snapshots[0].revision > 0 {
 		s.Snapshots.Newest = timeOf(w.snapshots[0].revision)
 	}
-	return diagnosis.Of(s)
+	d := diagnosis.Of(s)
+	if d.Cause == problem.None && w.intent != (store.Intent{}) {
+		return status.UnfinishedRestores(store.Restores{Intent: w.intent})[0]
+	}
+	return d
 }
 
 func timeOf(revision int64) time.Time {

@@ -66,6 +66,7 @@ func Judge(name string, st *Status) ui.Status {
 	now := time.Now()
 	j.findAccess()
 	d := j.diagnose()
+	j.restores(d.Cause)
 	j.downNodes()
 	j.cloudSteps()
 	j.runningNodes()

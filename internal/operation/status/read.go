@@ -63,6 +63,9 @@ type Status struct {
 	Points       *Points            // likewise
 	VolumesSince time.Time          // since when claims have volumes; zero if they have none, or were not read
 
+	Restores       store.Restores
+	RestoresUnread error
+
 	dnsOutage *dnsOutage // nil if there is none
 }
 
@@ -73,8 +76,8 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		return nil, err
 	}
 	var all []store.Snapshot
-	var unlisted error
-	var snapshots diagnosis.Snapshots
+	var unlisted, restoresUnread error
+	var restores store.Restores
 	var bucket sync.WaitGroup // it needs no survey
 	early, cancel := context.WithCancel(ctx)
 	ahead := &objectsAhead{}
@@ -83,7 +86,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	defer cancel()
 	bucket.Go(func() {
 		all, unlisted = s.Snapshots(early)
-		snapshots = Snapshots(early, s.Session, all, unlisted)
+		if unlisted == nil {
+			restores, restoresUnread = s.Restores(early)
+		}
 	})
 	var records pointRecords
 	bucket.Go(func() { records = readPointRecords(early, s.Session) })
@@ -121,7 +126,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	}
 	wg.Go(func() {
 		bucket.Wait()
-		st.ControlPlane.Snapshots = snapshots
+		st.ControlPlane.Snapshots = snapshotsOf(all, unlisted, restores.Intent)
+		st.Restores = restores
+		st.RestoresUnread = restoresUnread
 		if asks {
 			st.Backup = backupState(ctx, v, all, unlisted)
 			st.Points = records.compare(ctx, s.Session, st)
@@ -133,6 +140,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	wg.Wait()
 	if st.Points != nil && st.Points.Unread != nil {
 		st.Unchecked = append(st.Unchecked, problem.PointLate, problem.PointPartial, problem.PointBroken)
+	}
+	if unlisted != nil || restoresUnread != nil {
+		st.Unchecked = append(st.Unchecked, problem.RestoreUnfinished)
 	}
 	if keyUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)
@@ -225,16 +235,22 @@ func (st *Status) askTalos(ctx context.Context, recalled bool) {
 
 // Snapshots is what a restore would find in the bucket, for the diagnosis.
 func Snapshots(ctx context.Context, s *session.Session, all []store.Snapshot, err error) diagnosis.Snapshots {
-	out := diagnosis.Snapshots{Listed: err == nil}
+	var r store.Restores
+	if err == nil {
+		r, _ = s.Restores(ctx) // restore says so itself if it cannot read it
+	}
+	return snapshotsOf(all, err, r.Intent)
+}
+
+func snapshotsOf(all []store.Snapshot, err error, intent store.Intent) diagnosis.Snapshots {
+	out := diagnosis.Snapshots{Listed: err == nil, OfPoint: intent.StopsWorkers()}
 	if snap, ok := store.Choose(all, time.Time{}); ok {
 		out.Newest = snap.Taken
 	} else if len(all) > 0 { // up begins no empty cluster over these either
 		out.Newest = all[len(all)-1].Taken
 	}
-	if bucket, unopened := s.Store(); err == nil && unopened == nil {
-		intent, _ := bucket.Intent(ctx) // restore says so itself if it cannot read it
+	if intent.ChoosesData() {
 		out.Restoring = intent.String()
-		out.OfPoint = intent.OfPoint()
 	}
 	return out
 }

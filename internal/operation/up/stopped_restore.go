@@ -2,29 +2,179 @@ package up
 
 import (
 	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
+	"bastide/internal/operation/restore/namespace"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/session"
 	"bastide/internal/store"
+	"bastide/internal/talos"
 )
 
-// endRestore makes a proposal give up an interrupted restore of a point. While etcd works, such a restore has replaced
-// either nothing or everything, so the workers may start.
-func (u *up) endRestore(ctx context.Context, v *operation.Survey, p *operation.Proposal) {
-	if u.session == nil || !v.Estate.TakesPoints() || !v.Etcd.Works() && !u.Options.NewCluster {
+// stoppedRestores ends the entries of interrupted restores that have replaced either nothing or everything. The others
+// stay, and the survey keeps their databases closed.
+type stoppedRestores struct {
+	session   *session.Session
+	survey    *operation.Survey
+	bucket    *store.Store
+	databases dumps.Databases
+
+	lines []string
+	work  []func(context.Context) error
+}
+
+// askRestores reads the record in the background.
+func askRestores(ctx context.Context, s *session.Session) func() (store.Restores, error) {
+	read := sync.OnceValues(func() (store.Restores, error) { return s.Restores(ctx) })
+	if s != nil {
+		go func() { _, _ = read() }()
+	}
+	return read
+}
+
+// endRestores adds that work to a proposal.
+func (u *up) endRestores(ctx context.Context, v *operation.Survey, p *operation.Proposal) {
+	if u.session == nil {
 		return
 	}
-	bucket, err := u.session.Store()
-	if err != nil {
+	record, err := u.restores()
+	if err != nil { // status goes on naming them
 		return
 	}
-	intent, _ := bucket.Intent(ctx) // if it cannot be read now, status goes on naming the restore
-	if !intent.OfPoint() {
+	r := &stoppedRestores{session: u.session, survey: v}
+	if r.bucket, err = u.session.Store(); err != nil {
+		return
+	}
+	r.databases = dumps.New(ctx, u.session, v.Cloud, r.bucket)
+	if name := record.Scratch.Name; name != "" {
+		r.add("up deletes the scratch database "+name, r.databases.RemoveScratch)
+	}
+	endsCluster := record.Intent != store.Intent{} && (v.Etcd.Works() || u.Options.NewCluster)
+	for _, part := range record.Parts {
+		if part.Namespace != "" {
+			r.endNamespace(ctx, part)
+		} else if endsCluster || part.Run == "" || part.Run != record.Point.Run {
+			r.endDatabase(ctx, part)
+		}
+	}
+	if endsCluster {
+		r.endCluster(record.Intent, p)
+	}
+	r.addTo(p)
+}
+
+func (r *stoppedRestores) add(line string, work func(context.Context) error) {
+	r.lines = append(r.lines, line)
+	r.work = append(r.work, work)
+}
+
+// addTo puts the work after the plan, which may open the way to the nodes and databases. A failure of one piece leaves
+// its entry, and holds up nothing else.
+func (r *stoppedRestores) addTo(p *operation.Proposal) {
+	if len(r.lines) == 0 {
 		return
 	}
 	p.OtherWork = true
-	p.Preface = "up ends the interrupted restore of " + intent.String() + ", and the cluster keeps its present data"
+	p.Preface = strings.Join(r.lines, "\n")
 	if p.Plan.Empty() {
 		p.Question = "End that restore?"
 	}
-	p.After(func(ctx context.Context) error { return bucket.SetIntent(ctx, store.Intent{}) })
+	apply := p.Apply
+	p.Apply = func(ctx context.Context, report operation.Report) (err error) {
+		if err := apply(ctx, report); err != nil {
+			return err
+		}
+		for _, work := range r.work {
+			err = errors.Join(err, work(ctx))
+		}
+		return err
+	}
+}
+
+// endCluster relies on etcd: while that works, the restore has replaced either nothing or everything. An entry that is
+// given up goes before the workers start, because its undo would lack what they write.
+func (r *stoppedRestores) endCluster(intent store.Intent, p *operation.Proposal) {
+	remove := func(ctx context.Context) error { return r.bucket.SetIntent(ctx, store.Intent{}) }
+	if intent.Stage != store.Replaced || !r.survey.Etcd.Works() {
+		r.lines = append(r.lines,
+			"up ends the interrupted restore of "+intent.String()+", and the cluster keeps its present data")
+		p.After(remove)
+		return
+	}
+	r.add("up finishes the interrupted restore of "+intent.String(), func(ctx context.Context) error {
+		if err := talos.ProveRestoreOf(ctx, r.survey.Cluster, intent.Token, time.Now()); errors.Is(err, talos.ErrOtherData) {
+			r.session.Notice("the cluster no longer has the mark of that restore, so nothing shows which data it has")
+		} else if err != nil {
+			return err
+		} else {
+			r.session.Notice("every control plane node has the data of " + intent.String())
+		}
+		if undo := intent.Point.Undo; undo != "" {
+			r.session.Notice("the state before the restore is in the restore point " + undo)
+		}
+		return remove(ctx)
+	})
+}
+
+// endDatabase also keeps the entry of a half-restored database that the file lacks, because the file may be old.
+func (r *stoppedRestores) endDatabase(ctx context.Context, part store.PartRestore) {
+	s, err := r.databases.State(ctx)
+	p := r.survey.Estate.Services.Postgres
+	inFile := p != nil && slices.Contains(p.Databases, part.Database.Name)
+	exists := s.On.Databases[part.Database.Name] != nil
+	switch {
+	case err != nil:
+		r.leave(part)
+	case !exists && (!inFile && part.Emptied || part.Stage == store.Replaced): // a person has deleted it
+		r.giveUp(part)
+	case s.HalfRestored(part.Database.Name), part.Stage == store.Replaced && !inFile:
+		r.leave(part)
+	case part.Stage != store.Replaced:
+		r.giveUp(part)
+	default:
+		r.add("up finishes the interrupted restore of "+part.Name(), func(ctx context.Context) error {
+			reading, err := r.databases.Finish(ctx, part)
+			if err == nil {
+				r.session.Notice(strings.Join(reading.Lines(), "\n"))
+			}
+			return err
+		})
+	}
+}
+
+// endNamespace ends an entry whose namespace is gone, or says itself that no restore is under way.
+func (r *stoppedRestores) endNamespace(ctx context.Context, part store.PartRestore) {
+	if !r.survey.Etcd.Works() {
+		return
+	}
+	k, err := r.survey.Cluster.Kubernetes()
+	if err != nil {
+		return
+	}
+	defer k.Close()
+	if from, err := namespace.Unfinished(ctx, k, part.Namespace); from != "" || err != nil {
+		r.leave(part)
+		return
+	}
+	r.giveUp(part)
+}
+
+func (r *stoppedRestores) giveUp(part store.PartRestore) {
+	r.add("up ends the interrupted restore of "+part.Name()+", which stays as it is",
+		func(ctx context.Context) error { return r.bucket.RemovePart(ctx, part) })
+}
+
+// leave names the command that continues, unless the survey has done so.
+func (r *stoppedRestores) leave(part store.PartRestore) {
+	named := func(line string) bool { return strings.Contains(line, part.Command().String()) }
+	if live := &r.survey.Live; !slices.ContainsFunc(live.Pending, named) {
+		live.Pending = append(live.Pending,
+			advice.Sayf("the restore of %s is unfinished; continue it with `%s`", part.Name(), part.Command()).Text)
+	}
 }

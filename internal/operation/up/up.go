@@ -33,6 +33,7 @@ import (
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
+	"bastide/internal/store"
 	"bastide/internal/talos"
 )
 
@@ -57,7 +58,8 @@ type up struct {
 	session    *session.Session // nil if the run leaves the guards of the bucket alone, and revokes nothing first
 	guards     guard.Changes
 	revocation revocation
-	clearing   bool // the run deletes the old nodes of lost zones
+	restores   func() (store.Restores, error) // as they were during the last survey
+	clearing   bool                           // the run deletes the old nodes of lost zones
 }
 
 // Run makes the estate match its file, and checks the running nodes.
@@ -108,6 +110,7 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		return nil, err
 	}
 	guards := guard.Ask(ctx, u.session)
+	u.restores = askRestores(ctx, u.session)
 	v, err := u.revocation.survey(ctx, session.Request{Checks: true, Strict: true, Renew: true, Expires: u.expires,
 		Limits: talos.Limits{Drain: u.Drain, Try: u.Try}, Amend: u.forgetDisks, SkipDead: true})
 	var refused error
@@ -148,7 +151,7 @@ func (u *up) converge(ctx context.Context, v *operation.Survey) (*operation.Prop
 		p.OtherWork = true
 	}
 	p.More = p.More || u.clearing && !p.Plan.Empty() // their addresses go after the firewalls have changed
-	u.endRestore(ctx, v, p)
+	u.endRestores(ctx, v, p)
 	if u.guards.Due() {
 		if p.Plan.Empty() {
 			p.Question = "Change the estate's bucket as the notes say?"

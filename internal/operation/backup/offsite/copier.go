@@ -158,11 +158,17 @@ func (c *copier) send(
 
 // prune does not fail a copy: object lock, or a key that may not delete, is a good way to protect the replica.
 func (c *copier) prune(ctx context.Context, made Copy) {
-	all, err := c.copies.List(ctx)
-	if err != nil {
+	all, unlisted := c.copies.List(ctx)
+	restores, unread := c.bucket.Restores(ctx)
+	if err := cmp.Or(unlisted, unread); err != nil {
 		c.session.Notice("old copies stay in the replica: " + err.Error())
+		return
 	}
 	for _, old := range outdated(all, made, c.session.Estate.Backup.Copies.Retention()) {
+		if restores.Needing(old.Point) != nil {
+			c.session.Notice("the copy " + old.ID + " stays in the replica, because an unfinished restore needs it")
+			continue
+		}
 		if err := c.copies.Remove(ctx, old.ID); err != nil {
 			c.session.Notice("the copy " + old.ID + " stays in the replica for now: " + err.Error())
 			continue

@@ -29,8 +29,9 @@ type content struct {
 	restoring map[string]time.Time
 }
 
-// readContent sorts the claims. home is the zone of a volume whose handle names none.
-func readContent(d database, home string) (content, error) {
+// readContent sorts the claims. home is the zone of a volume whose handle names none. The claims of a point
+// that is being restored count in spite of their annotation.
+func readContent(d database, home string, restored store.Point) (content, error) {
 	c := content{restoring: map[string]time.Time{}}
 	objects, unreadable, err := d.Objects(func(key string) bool {
 		resource, _, _ := strings.Cut(key, "/")
@@ -52,12 +53,22 @@ func readContent(d database, home string) (content, error) {
 		}
 		switch kind := o.GetKind(); {
 		case kind == "PersistentVolumeClaim":
+			if hasClaim(restored, o.GetNamespace(), o.GetName()) {
+				o = o.DeepCopy()
+				o.SetAnnotations(nil)
+			}
 			c.add(o, volumes[field(o, "spec.volumeName")], home)
 		case kind == "Namespace" && json.Unmarshal([]byte(o.GetAnnotations()[restoringAnnotation]), &progress) == nil:
 			c.restoring[o.GetName()] = progress.Taken
 		}
 	}
 	return c, err
+}
+
+func hasClaim(p store.Point, namespace, name string) bool {
+	return slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool {
+		return v.Namespace == namespace && v.Claim == name
+	})
 }
 
 func field(o *kube.Object, path string) string {

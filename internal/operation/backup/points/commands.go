@@ -56,13 +56,13 @@ func Delete(ctx context.Context, e operation.Env, id string) error {
 	}
 	return operation.Run(ctx, e, e.User, k.List, func(ctx context.Context, all List) (*operation.Proposal, error) {
 		p, unknown := all.find(id)
-		intent, err := k.bucket.Intent(ctx)
+		restores, err := k.bucket.Restores(ctx)
 		if err = cmp.Or(unknown, err); err != nil {
 			return nil, err
 		}
-		if intent.Snapshot == id || intent.OfPoint() && intent.Point.Stop == p.Undoes.Stop {
+		if finish := restores.Needing(p.Point); finish != nil {
 			return nil, outcome.Refuse("the restore point "+id+" stays", "an unfinished restore needs it",
-				advice.Sayf("finish that with `%s`", advice.Bastide("restore", advice.Env)))
+				advice.Sayf("finish that with `%s`", finish))
 		}
 		proposal := propose(e, plan.Delete, id, func(ctx context.Context) error { return k.remove(ctx, p) })
 		proposal.Question = fmt.Sprintf("Delete the %s restore point %s for good, with the data of %s?", p.State, id,

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/kube"
 	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/preflight"
@@ -31,6 +32,8 @@ type Keeper struct {
 	estate    *estate.Estate
 	bucket    *store.Store
 	snapshots scaleway.PointSnapshots
+	databases dumps.Databases
+	undo      string // the point that TakeUndo took last
 	fetch     func(context.Context) (database, error)
 	notice    func(string)
 	warn      func([]string)
@@ -44,7 +47,7 @@ func Open(ctx context.Context, s *session.Session) (*Keeper, error) {
 	}
 	bucket, err := s.Store()
 	return &Keeper{estate: s.Estate, bucket: bucket, snapshots: scaleway.PointSnapshots{Cloud: cloud},
-		notice: s.Notice, warn: s.Warn,
+		databases: dumps.New(ctx, s, cloud, bucket), notice: s.Notice, warn: s.Warn,
 		fetch: func(ctx context.Context) (database, error) { return backup.In(s, bucket).Fetch(ctx) }}, err
 }
 
@@ -73,7 +76,7 @@ func (k *Keeper) List(ctx context.Context) (List, error) {
 	}
 	hasDatabases := func(p store.Point) bool { return len(p.Databases) > 0 }
 	if k.estate.DumpsDatabases() || slices.ContainsFunc(records, hasDatabases) {
-		backups, err := k.Databases().backups.List(ctx)
+		backups, err := scaleway.DatabaseBackups{Cloud: k.snapshots.Cloud}.List(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -98,7 +101,10 @@ func (k *Keeper) sweep(ctx context.Context, all List) error {
 		}
 		k.notice("deleted what an earlier run left of the restore point " + p.ID)
 	}
-	return nil
+	if k.estate.Services.Postgres == nil {
+		return nil
+	}
+	return k.databases.RemoveScratch(ctx)
 }
 
 func (k *Keeper) remove(ctx context.Context, p Point) error {
@@ -143,15 +149,16 @@ func (k *Keeper) create(ctx context.Context, before List) (id string, c content,
 		return "", c, err
 	}
 	defer func() { _ = d.Close() }()
-	return k.createFrom(ctx, before, d, begun, store.Undo{}, k.estate.DumpsDatabases())
+	return k.createFrom(ctx, before, d, begun, store.Point{}, "")
 }
 
-// createFrom uploads the snapshot of etcd after the other parts are taken, to keep the window narrow.
+// createFrom uploads the snapshot of etcd after the other parts are taken, to keep the window narrow. An undo gets
+// all parts that the restored point has, whatever the file and the claims say.
 func (k *Keeper) createFrom(
-	ctx context.Context, before List, d database, begun time.Time, undoes store.Undo, databases bool,
+	ctx context.Context, before List, d database, begun time.Time, restored store.Point, stop string,
 ) (id string, c content, err error) {
-	if c, err = readContent(d, k.estate.Home()); err == nil {
-		if undoes.Point == "" && !k.estate.Backup.Volumes {
+	if c, err = readContent(d, k.estate.Home(), restored); err == nil {
+		if restored.ID == "" && !k.estate.Backup.Volumes {
 			c.leaveVolumesOut()
 		}
 		err = k.fits(ctx, c.volumes)
@@ -163,7 +170,8 @@ func (k *Keeper) createFrom(
 	if err != nil {
 		return "", c, err
 	}
-	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut, Undoes: undoes}
+	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut, Undoes: store.Undo{Point: restored.ID, Stop: stop}}
+	databases := k.estate.DumpsDatabases() || len(restored.Databases) > 0
 	if err := k.addParts(ctx, &p, c.volumes, databases); err != nil {
 		return "", c, err
 	}
@@ -190,12 +198,12 @@ func (k *Keeper) fits(ctx context.Context, volumes []store.PointVolume) error {
 // addParts takes the volumes and the databases at the same time.
 func (k *Keeper) addParts(ctx context.Context, p *store.Point, volumes []store.PointVolume, databases bool) error {
 	var left []store.LeftOut
-	var dumps sync.WaitGroup
+	var dumping sync.WaitGroup
 	if databases {
-		dumps.Go(func() { p.Databases, left = k.Databases().take(ctx, p.Taken) })
+		dumping.Go(func() { p.Databases, left = k.databases.Take(ctx, p.Taken, p.Undoes.Point != "") })
 	}
 	err := k.addVolumes(ctx, p, volumes)
-	dumps.Wait()
+	dumping.Wait()
 	p.LeftOut = append(p.LeftOut, left...)
 	return cmp.Or(err, ctx.Err())
 }

@@ -132,7 +132,13 @@ func TestPruningSparesWhatARestoreNeeds(t *testing.T) {
 	if old := store.Outdated(etcd, store.Keep{Last: 1}); err != nil || len(old) > 0 {
 		t.Errorf("the retention of etcd deletes %v: %v", old, err)
 	}
+	part := store.PartRestore{Database: store.PointDatabase{Name: "app"}, Stage: store.Replacing, Point: first.ID, Undo: w.list()[1].ID}
+	w.must(bucket.SetPart(t.Context(), part))
 	w.must(bucket.SetIntent(t.Context(), store.Intent{}))
+	w.take()
+	w.take()
+	w.want(3, Whole, Whole, Whole)
+	w.must(bucket.RemovePart(t.Context(), part))
 	shop := w.object("Namespace", "shop", `"spec": {}`)
 	shop.SetAnnotations(map[string]string{restoringAnnotation: `{"taken": "` + first.ID + `"}`})
 	w.take()
@@ -330,5 +336,27 @@ func BenchmarkPointOfManyVolumes(b *testing.B) {
 		if many > 1.5*few {
 			b.Errorf("50 volumes take %.2f times as long as 5", many/few)
 		}
+	}
+}
+
+func TestAnUndoLacksOnlyWhatExistsAndIsReplaced(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1000, 0)
+	excluded := w.claim("excluded-since", storageDriver, "fr-par-1/"+w.volume())
+	restored := Replaced{Point: w.take().Point, Etcd: true}
+	restored.LeftOut = []store.LeftOut{{Namespace: "shop", Claim: "stays"}}
+	excluded.SetAnnotations(map[string]string{backupAnnotation: "false"})
+	w.claim("stays", storageDriver, "fr-par-1/"+w.volume())
+	w.claim("newer", storageDriver, "fr-par-1/"+w.volume())
+	w.claim("gone", storageDriver, "fr-par-1/"+project)
+	w.call("POST", "/sim/faults", `http: [{method: POST, path: "/block/*/zones/*/snapshots", status: 403}]`)
+	k := w.keeper()
+	undo, err := k.TakeUndo(t.Context(), fakeDatabase{w.objects, k.bucket}, restored.Point, "stop")
+	w.must(err)
+	if lacks := undo.Lacks(restored); len(lacks) != 2 || !strings.Contains(lacks[0], "excluded-since") || !strings.Contains(lacks[1], "newer") {
+		t.Errorf("it lacks %q", lacks)
+	}
+	if lacks := undo.Lacks(Replaced{Point: restored.Point}); len(lacks) > 0 {
+		t.Errorf("for one database, it lacks %q", lacks)
 	}
 }

@@ -3,6 +3,7 @@ package points
 import (
 	"slices"
 
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
 	"bastide/internal/store"
@@ -26,6 +27,9 @@ func (p Point) Problem() problem.Problem {
 			backupAnnotation, TakeOne)
 		if !slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Failed && l.Claim != "" }) {
 			found.Advice = advice.Sayf("correct that, or remove backup.postgres; then run `%s`", TakeOne)
+		}
+		if slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Why == dumps.HalfRestored }) {
+			found.Advice = advice.Sayf("when that restore is finished, run `%s`", TakeOne)
 		}
 		if p.Undoes.Point != "" { // the restore may have replaced what it lacks
 			found.Advice = advice.Run(TakeOne, "takes a point of the restored data")

@@ -1,14 +1,13 @@
 package points
 
 import (
-	"cmp"
 	"context"
 	"time"
 )
 
 // prune deletes the outdated points, except those that a stopped restore may need.
 func (k *Keeper) prune(ctx context.Context, all List, c content) error {
-	intent, err := k.bucket.Intent(ctx)
+	restores, err := k.bucket.Restores(ctx)
 	if err != nil {
 		return err
 	}
@@ -20,8 +19,8 @@ func (k *Keeper) prune(ctx context.Context, all List, c content) error {
 			k.notice("the restore point " + p.ID + " stays for now, because no later one has that volume of " + claim)
 			continue
 		}
-		if restore := cmp.Or(intent.String(), c.needs(p)); restore != "" {
-			k.notice("the restore point " + p.ID + " stays until the restore of " + restore + " is finished")
+		if restores.Needing(p.Point) != nil || c.needs(p) != "" {
+			k.notice("the restore point " + p.ID + " stays, because an unfinished restore needs it")
 			continue
 		}
 		copying, err := k.bucket.Copying(ctx, p.ID)

@@ -2,13 +2,13 @@ package points
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"bastide/internal/operation/backup"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -32,11 +32,12 @@ func (l List) Named(id string) (Point, error) {
 // Restorable finds a point that can be restored. partial allows one that lacks a part.
 func (l List) Restorable(id string, partial bool) (Point, error) {
 	p, err := l.Named(id)
-	if err != nil || p.State == Whole || p.State == Partial && partial {
+	incomplete := p.State == Partial || p.lostOnlyDatabases()
+	if err != nil || p.State == Whole || incomplete && partial {
 		return p, err
 	}
 	do := advice.Sayf("choose another one: %s", listAll)
-	if p.State == Partial {
+	if incomplete {
 		do = advice.Say("choose another one, or add --partial: what it lacks then stays as it is now")
 	}
 	if p.State == Unreachable {
@@ -47,21 +48,52 @@ func (l List) Restorable(id string, partial bool) (Point, error) {
 	return p, outcome.Refuse("nothing was restored, because "+found.What, found.Why, do)
 }
 
-// UndoOf is the newest point that was taken before a restore of another one; empty if there is none.
-func (l List) UndoOf(id string) Point {
+// lostOnlyDatabases says that a broken point still has its volumes. A failed load can cost the backup of a database.
+// The download of its snapshot of etcd checks that part.
+func (p Point) lostOnlyDatabases() bool {
+	return p.State == Broken && p.Damaged == "" &&
+		slices.ContainsFunc(p.Databases, func(db store.PointDatabase) bool { return !p.has(db.BackupID) }) &&
+		!slices.ContainsFunc(p.Volumes, func(v store.PointVolume) bool { return !p.has(v.SnapshotID) })
+}
+
+// NewestUndo is the last usable point that a restore took; empty if there is none.
+func (l List) NewestUndo() (none Point) {
 	for _, p := range slices.Backward(l.In(Whole, Partial)) {
-		if p.Undoes.Point == id && p.unsaved() == "" {
+		if p.Undoes.Point != "" {
 			return p
 		}
 	}
-	return Point{}
+	return none
 }
 
-// TakeUndo takes a point of the state before a restore, with the given data of etcd. It prunes nothing. The point may
-// lack volumes, because a restore leaves those as they are.
-func (k *Keeper) TakeUndo(
-	ctx context.Context, etcd *backup.Database, restored Point, stop string,
-) (none Point, err error) {
+// Replaced is what a restore replaces.
+type Replaced struct {
+	store.Point      // with only those parts that come back
+	Etcd        bool // so every claim is replaced or removed, except those that the point leaves out
+}
+
+// Lacks names the existing data that a restore replaces, and that an undo point has not saved.
+func (p Point) Lacks(r Replaced) (names []string) {
+	for _, l := range p.LeftOut {
+		stays := slices.ContainsFunc(r.LeftOut, func(other store.LeftOut) bool { return other.Name() == l.Name() })
+		replaced := r.Etcd && l.Claim != "" && !stays || Point{Point: r.Point}.Database(l.Database).Name != ""
+		exists := l.Why != dumps.NoSuchDatabase && l.Why != dumps.HalfRestored && !scaleway.VolumeIsLost(l.Why)
+		if l.Failed && replaced && exists {
+			names = append(names, l.Name()+" ("+l.Why+")")
+		}
+	}
+	return names
+}
+
+// Knows says that a point has a database, or says why not.
+func (p Point) Knows(database string) bool {
+	return p.Database(database).Name != "" ||
+		slices.ContainsFunc(p.LeftOut, func(l store.LeftOut) bool { return l.Database == database && l.Failed })
+}
+
+// TakeUndo takes a point of the state before a restore, with the given data of etcd. It prunes nothing, and the point
+// may be partial.
+func (k *Keeper) TakeUndo(ctx context.Context, etcd database, restored store.Point, stop string) (none Point, err error) {
 	before, err := k.List(ctx)
 	if err != nil {
 		return none, err
@@ -69,21 +101,25 @@ func (k *Keeper) TakeUndo(
 	if err := k.sweep(ctx, before); err != nil {
 		k.notice(err.Error())
 	}
-	id, _, err := k.createFrom(ctx, before, etcd, time.Now(), store.Undo{Point: restored.ID, Stop: stop},
-		len(restored.Databases) > 0 || k.estate.DumpsDatabases())
-	if err != nil {
+	if k.undo, _, err = k.createFrom(ctx, before, etcd, time.Now(), restored, stop); err != nil {
 		return none, err
 	}
 	all, err := k.List(ctx)
 	if err != nil {
 		return none, err
 	}
-	p, err := all.Restorable(id, true)
-	if why := p.unsaved(); err == nil && why != "" {
-		err = errors.Join(errors.New(why), k.remove(ctx, p))
-	}
+	p, err := all.Restorable(k.undo, true)
 	if err != nil {
 		return none, err
 	}
 	return p, nil
+}
+
+// DiscardUndo deletes an undo point that has failed its proof. One of an earlier run stays, because that run may have
+// replaced data since.
+func (k *Keeper) DiscardUndo(ctx context.Context, p Point) error {
+	if p.ID != k.undo {
+		return nil
+	}
+	return k.remove(ctx, p)
 }

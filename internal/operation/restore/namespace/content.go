@@ -86,6 +86,9 @@ func (c *Content) Unused() bool {
 	})
 }
 
+// HalfRestored says that the snapshot was taken during a restore of the namespace.
+func (c *Content) HalfRestored() bool { return progressOf(c.namespace).Run != "" }
+
 // HasClaims says whether the namespace has a PersistentVolumeClaim.
 func (c *Content) HasClaims() bool { return slices.ContainsFunc(c.objects, isClaim) }
 

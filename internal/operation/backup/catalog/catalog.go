@@ -1,0 +1,139 @@
+// Package catalog reads which objects a PostgreSQL database has, and who may use them. A restore compares that with
+// what it has loaded, because the status of a backup may hide a failure.
+package catalog
+
+import (
+	"context"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Runner runs statements as one user, and returns the first column of their rows.
+type Runner interface {
+	Run(ctx context.Context, statements string) ([]string, error)
+}
+
+// Catalog is what a dump has of a database, apart from its rows and from the objects of extensions. Restore points
+// store it as JSON.
+type Catalog struct {
+	Objects []Object `json:"objects"`
+	Roles   []string `json:"roles"`
+	Size    int64    `json:"size"` // bytes on the disk
+}
+
+// Object is a table, view, sequence, index, foreign key, routine or schema, or a role's default privileges.
+type Object struct {
+	Kind string `json:"kind"`
+	// Name is quoted for SQL. Default privileges have the plain name of their schema, or none.
+	Name    string  `json:"name"`
+	Owner   string  `json:"owner,omitempty"`
+	Grants  []Grant `json:"grants,omitempty"`
+	HasRows *bool   `json:"hasRows,omitempty"` // nil if it is no table, or the user may not read all of it
+}
+
+// Grant is one privilege of a role.
+type Grant struct {
+	Role      string `json:"role"` // empty for PUBLIC
+	Privilege string `json:"privilege"`
+	Column    string `json:"column,omitempty"`
+	Grantable bool   `json:"grantable,omitempty"`
+}
+
+const (
+	kindTable     = "table"
+	defaultPrefix = "future "
+)
+
+func (o Object) isDefault() bool { return strings.HasPrefix(o.Kind, defaultPrefix) }
+
+// String identifies the object within its database.
+func (o Object) String() string {
+	if o.isDefault() {
+		return strings.TrimSuffix("the "+o.Kind+" of "+o.Owner+" in "+o.Name, " in ")
+	}
+	return "the " + o.Kind + " " + o.Name
+}
+
+//go:embed catalog.sql
+var query string
+
+// Read works for every user who may connect.
+func Read(ctx context.Context, as Runner) (c Catalog, err error) {
+	rows, err := as.Run(ctx, query)
+	if err == nil {
+		err = json.Unmarshal([]byte(strings.Join(rows, "")), &c)
+	}
+	return c, err
+}
+
+func (c Catalog) byName() map[string]Object {
+	all := map[string]Object{}
+	for _, o := range c.Objects {
+		all[o.String()] = o
+	}
+	return all
+}
+
+// Tables counts them.
+func (c Catalog) Tables() (n int) {
+	for _, o := range c.Objects {
+		if o.Kind == kindTable {
+			n++
+		}
+	}
+	return n
+}
+
+// Common is what a dump between two readings has to contain. Applications may have changed the rest meanwhile.
+func Common(before, after Catalog) Catalog {
+	earlier := before.byName()
+	common := Catalog{Roles: after.Roles, Size: max(before.Size, after.Size)}
+	for _, o := range after.Objects {
+		old, existed := earlier[o.String()]
+		if !old.filled() {
+			o.HasRows = nil
+		}
+		if existed {
+			common.Objects = append(common.Objects, o)
+		}
+	}
+	return common
+}
+
+func (o Object) filled() bool { return o.HasRows != nil && *o.HasRows }
+
+// MissingObjects names the objects of another catalog that this one lacks.
+func (c Catalog) MissingObjects(want Catalog) (names []string) {
+	have := c.byName()
+	for _, o := range want.Objects {
+		if _, found := have[o.String()]; !found && !o.isDefault() {
+			names = append(names, o.String())
+		}
+	}
+	return names
+}
+
+// MissingRows names the tables that are empty, although they have rows in another catalog. pg_restore loads all rows of
+// a table or none.
+func (c Catalog) MissingRows(want Catalog) (names []string) {
+	have := c.byName()
+	for _, o := range want.Objects {
+		if rows := have[o.String()].HasRows; o.filled() && rows != nil && !*rows {
+			names = append(names, "the rows of "+o.Name)
+		}
+	}
+	return names
+}
+
+// Some joins the first names of a list, and counts the others.
+func Some(names []string) string {
+	const most = 5
+	names = slices.Compact(slices.Clone(names))
+	if len(names) <= most+1 {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}

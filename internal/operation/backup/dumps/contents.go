@@ -1,0 +1,68 @@
+package dumps
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"bastide/internal/operation/backup/catalog"
+	"bastide/internal/store"
+)
+
+// contents is what a point's record says of a dump. It is encrypted like a snapshot of etcd, because it names tables.
+type contents struct {
+	catalog.Catalog
+	Permissions map[string]string `json:"permissions"` // by user
+}
+
+const (
+	// largestSealed is shared by all databases of a point, so that its record stays small enough to be read.
+	largestSealed = 2 << 20
+	largestPlain  = 256 << 20
+)
+
+var errNoCatalog = errors.New("the point has no list of its tables and rights")
+
+func (d Databases) seal(c contents) ([]byte, error) {
+	bundle, err := d.session.Bundle()
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	sealed, err := d.session.Vault().EncryptSnapshot(bundle, &out)
+	if err != nil {
+		return nil, err
+	}
+	packed := gzip.NewWriter(sealed)
+	if err := errors.Join(json.NewEncoder(packed).Encode(c), packed.Close(), sealed.Close()); err != nil {
+		return nil, err
+	}
+	if out.Len() > largestSealed/len(d.inFile().Databases) {
+		return nil, fmt.Errorf("its %d objects are too many for the point's record", len(c.Objects))
+	}
+	return out.Bytes(), nil
+}
+
+func (d Databases) contentsOf(db store.PointDatabase) (c contents, err error) {
+	if len(db.Catalog) == 0 {
+		return c, errNoCatalog
+	}
+	bundle, err := d.session.Bundle()
+	if err != nil {
+		return c, err
+	}
+	plain, err := bundle.DecryptSnapshot(bytes.NewReader(db.Catalog))
+	if err == nil {
+		plain, err = gzip.NewReader(plain)
+	}
+	if err == nil {
+		err = json.NewDecoder(io.LimitReader(plain, largestPlain)).Decode(&c)
+	}
+	if err != nil {
+		return contents{}, fmt.Errorf("the point's list of its tables and rights does not open: %w", err)
+	}
+	return c, nil
+}

@@ -1,0 +1,181 @@
+// Package dumps takes, tries and restores the dumps of an estate's managed databases.
+//
+// Scaleway cannot rename a database, so a restore has to delete the present one before it loads the dump. Therefore
+// each dump is first loaded into a scratch database, and compared with the catalog that was read when it was taken.
+package dumps
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"bastide/internal/estate"
+	"bastide/internal/operation/backup/catalog"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+	"bastide/internal/session"
+	"bastide/internal/store"
+	"bastide/internal/talos"
+)
+
+// Reasons for which a point lacks a database that has nothing to save.
+const (
+	NoSuchDatabase = "it does not exist"
+	HalfRestored   = "its restore is unfinished"
+)
+
+// defaultDatabase comes with every instance.
+const defaultDatabase = "rdb"
+
+// ErrRejected is the cause of a failure that is due to the dump, so that another try would fail too.
+var ErrRejected = scaleway.ErrDumpRejected
+
+// Dump is the saved content of one database.
+type Dump struct {
+	store.PointDatabase
+	// Read writes the dump of a copy in the replica. Without it, Scaleway loads its own backup.
+	Read func(ctx context.Context, database string, to io.Writer) error
+}
+
+// ListCommand shows the other points or copies.
+func (d Dump) ListCommand() advice.Command {
+	list := advice.Bastide("backup", "list", advice.Env)
+	if d.Read != nil {
+		return list.With("--from", "replica")
+	}
+	return list
+}
+
+// Cure names the usual reasons for which a dump does not load.
+func (d Dump) Cure() advice.Advice {
+	if d.Read != nil {
+		return advice.Say("if the dump has extensions, give its user admin: true, and add users that it names to the file")
+	}
+	return advice.Say("the instance's log has the cause, which is often a function that calls another without its schema")
+}
+
+// Databases are the managed databases of an estate. Whatever changes them needs the estate's lock.
+type Databases struct {
+	session *session.Session
+	cloud   *scaleway.Cloud
+	bucket  *store.Store
+	dialer  func(context.Context) (talos.Dialer, error)
+}
+
+// New makes no call. If it has to open the door later, that stays open until life ends.
+func New(life context.Context, s *session.Session, cloud *scaleway.Cloud, bucket *store.Store) Databases {
+	var mu sync.Mutex
+	var v *session.Survey
+	return Databases{s, cloud, bucket, func(ctx context.Context) (_ talos.Dialer, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if v == nil || v.Shut != nil || !v.Inventory.GatewayIP().IsValid() {
+			if v, err = s.Resources(ctx, session.Request{AddressesOnly: true}); err != nil {
+				return nil, err
+			}
+		}
+		return s.Dialer(life, v), nil
+	}}
+}
+
+func (d Databases) backups() scaleway.DatabaseBackups {
+	return scaleway.DatabaseBackups{Cloud: d.cloud}
+}
+
+// inFile is empty if the file has no instance.
+func (d Databases) inFile() (none estate.Postgres) {
+	if p := d.session.Estate.Services.Postgres; p != nil {
+		return *p
+	}
+	return none
+}
+
+// State is the instance, and the record of its unfinished restores.
+type State struct {
+	On     scaleway.DatabaseInstance
+	Record store.Restores
+}
+
+// State reads both.
+func (d Databases) State(ctx context.Context) (s State, err error) {
+	if s.Record, err = d.bucket.Restores(ctx); err == nil {
+		s.On, err = d.backups().Instance(ctx)
+	}
+	return s, err
+}
+
+// closed says that a restore is replacing a database, and that no user can have written to it since.
+func (s State) closed(name string) bool {
+	return s.Record.Database(name).Stage == store.Replacing && len(s.On.Databases[name]) == 0
+}
+
+// HalfRestored says that a database has neither its earlier content nor that of the dump.
+func (s State) HalfRestored(name string) bool {
+	entry := s.Record.Database(name)
+	return s.closed(name) || entry.Stage == store.Replacing && entry.Emptied
+}
+
+// HasContent says that replacing a database could lose something.
+func (s State) HasContent(name string) bool { return s.On.Databases[name] != nil && !s.closed(name) }
+
+// Take backs up the file's databases one after the other, because an instance does one thing at a time. It leaves out
+// those that are half restored, but for an undo only if nobody could write to them.
+func (d Databases) Take(
+	ctx context.Context, point time.Time, forUndo bool,
+) (taken []store.PointDatabase, left []store.LeftOut) {
+	s, unread := d.State(ctx)
+	for _, name := range d.inFile().Databases {
+		var why string
+		switch {
+		case unread != nil:
+			why = "its backup failed: " + unread.Error()
+		case s.closed(name), !forUndo && s.HalfRestored(name):
+			why = HalfRestored
+		case s.On.Databases[name] == nil:
+			why = NoSuchDatabase
+		default:
+			saved, err := d.take(ctx, s.On, name, point)
+			if err == nil {
+				taken = append(taken, saved)
+				continue
+			}
+			why = "its backup failed: " + err.Error()
+		}
+		left = append(left, store.LeftOut{Database: name, Why: why, Failed: true})
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.On.Databases)) {
+		if name != defaultDatabase && name != s.Record.Scratch.Name && !slices.Contains(d.inFile().Databases, name) {
+			left = append(left, store.LeftOut{Database: name, Why: "it is not in services.postgres.databases"})
+		}
+	}
+	return taken, left
+}
+
+// take reads the catalog around the backup. A backup without one is still worth having.
+func (d Databases) take(
+	ctx context.Context, on scaleway.DatabaseInstance, name string, point time.Time,
+) (saved store.PointDatabase, err error) {
+	saved = store.PointDatabase{Name: name, Privileges: on.Databases[name], DiskSize: on.Sizes[name]}
+	user := d.inspector(name)
+	before, unread := d.readCatalog(ctx, name, user)
+	if saved.BackupID, saved.Size, err = d.backups().Take(ctx, on, name, point); err != nil {
+		return saved, err
+	}
+	var after catalog.Catalog
+	if unread == nil {
+		after, unread = d.readCatalog(ctx, name, user)
+	}
+	if unread == nil {
+		saved.DiskSize = max(saved.DiskSize, after.Size)
+		saved.Catalog, unread = d.seal(contents{catalog.Common(before, after), d.effective(name, saved.Privileges)})
+	}
+	if unread != nil && !errors.Is(unread, errNoUser) && ctx.Err() == nil {
+		d.session.Notice("warning: a restore cannot check the tables and rights of this backup of " + name +
+			", because bastide could not read them: " + unread.Error())
+	}
+	return saved, nil
+}

@@ -1,0 +1,164 @@
+package dumps
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"bastide/internal/door/postgres"
+	"bastide/internal/operation/backup/catalog"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway"
+	"bastide/internal/store"
+)
+
+// Entry completes the entry for the restore of a database. If an earlier restore has left that half done, the entry
+// inherits its undo.
+func (s State) Entry(entry store.PartRestore) store.PartRestore {
+	name := entry.Database.Name
+	entry.Stage = store.Preparing
+	entry.Permissions = s.PermissionsBefore(entry.Database)
+	if s.HalfRestored(name) {
+		entry.Stage = store.Replacing
+		entry.Emptied = true
+		entry.Undo = s.Record.Database(name).Undo
+	}
+	return entry
+}
+
+// Replace gives a database the content of a dump, and opens it to its users. It notes each stage in the entry, which
+// the caller removes. After ErrRejected the database stays closed, unless the entry accepts a partial result.
+func (d Databases) Replace(ctx context.Context, entry *store.PartRestore, dump Dump) (r Reading, err error) {
+	s, err := d.State(ctx)
+	if err != nil || s.On.ID == "" {
+		return r, cmp.Or[error](err, errNoInstance)
+	}
+	live := d.into(s.On, dump, dump.Name)
+	err = d.fill(ctx, s, live, entry, dump)
+	if errors.Is(err, ErrRejected) && entry.Partial && entry.Emptied {
+		entry.Incomplete = err.Error()
+		err = live.Create(ctx)
+	}
+	if err != nil {
+		return r, d.failed("could not restore the database "+dump.Name, err)
+	}
+	entry.Stage = store.Replaced // from now on applications may write, so no run loads the dump again
+	if err := d.bucket.SetPart(ctx, *entry); err != nil {
+		return r, err
+	}
+	if r, err = d.Open(ctx, *entry); err != nil {
+		return r, err
+	}
+	rejected := rejectFor(r.Missing)
+	if rejected == nil || entry.Partial {
+		return r, nil
+	}
+	entry.Stage = store.Replacing
+	users := slices.Collect(maps.Keys(d.permissions(dump.Name, entry.Permissions)))
+	return r, errors.Join(rejected, d.bucket.SetPart(ctx, *entry), permit(ctx, live, permitNothing, users...))
+}
+
+func (d Databases) fill(
+	ctx context.Context, s State, live scaleway.DatabaseRestore, entry *store.PartRestore, dump Dump,
+) error {
+	if earlier := s.Record.Database(dump.Name); earlier.Stage == store.Replacing && !earlier.Replica {
+		if err := d.into(s.On, Dump{PointDatabase: earlier.Database}, dump.Name).AwaitLoad(ctx); err != nil {
+			return err
+		}
+	}
+	if err := d.Usable(ctx, dump); err != nil {
+		return err
+	}
+	entry.Stage = store.Replacing
+	if err := d.bucket.SetPart(ctx, *entry); err != nil {
+		return err
+	}
+	if err := live.Empty(ctx); err != nil {
+		return err
+	}
+	entry.Emptied = true
+	if err := d.bucket.SetPart(ctx, *entry); err != nil {
+		return err
+	}
+	return d.load(ctx, live, dump)
+}
+
+// Open gives the users of a loaded database their rights, and reads it back.
+func (d Databases) Open(ctx context.Context, entry store.PartRestore) (r Reading, err error) {
+	name := entry.Database.Name
+	if entry.Opened {
+		return d.Read(ctx, entry), ctx.Err()
+	}
+	on, err := d.backups().Instance(ctx)
+	if err != nil {
+		return r, err
+	}
+	want := d.rightsFor(entry.Database, entry.Permissions)
+	live := scaleway.DatabaseRestore{Cloud: d.cloud, On: on, Name: name, Privileges: want.permissions}
+	what := "could not give the users of " + name + " their rights"
+	if err := live.Grant(ctx); err != nil {
+		return r, d.cloud.Failed(what, err)
+	}
+	uncorrected := d.correctRights(ctx, name, want)
+	r = d.Read(ctx, entry)
+	// Nobody has agreed to a permission for users with custom rights, so it stays only if it gives them nothing new.
+	tooWide := slices.DeleteFunc(want.custom, func(user string) bool {
+		return r.Compared && !slices.Contains(r.gainers, user)
+	})
+	if err := cmp.Or(ctx.Err(), permit(ctx, live, permitNothing, tooWide...)); err != nil {
+		return r, d.cloud.Failed(what, err)
+	}
+	if len(tooWide) > 0 {
+		r = d.Read(ctx, entry)
+	}
+	if uncorrected != nil && postgres.Code(uncorrected) == "" && !errors.Is(uncorrected, errNoUser) && !entry.Partial {
+		return r, outcome.Fail("the database "+name+" is loaded, but its users may have wider rights than at the point",
+			"bastide could not log in: "+uncorrected.Error(),
+			"run the command again when the database can be reached; to leave the rights as they are, add --partial")
+	}
+	return r, nil
+}
+
+// Finish opens a database that an earlier run has loaded, and removes its entry. It fails if the database lacks objects
+// of the point, but leaves it open: applications may have dropped those, and written more.
+func (d Databases) Finish(ctx context.Context, entry store.PartRestore) (Reading, error) {
+	r, err := d.Open(ctx, entry)
+	if err != nil {
+		return r, cmp.Or(ctx.Err(), Unfinished(entry, err))
+	}
+	if err := d.bucket.RemovePart(ctx, entry); err != nil || len(r.Missing) == 0 || entry.Opened || entry.Partial {
+		return r, err
+	}
+	return r, outcome.Fail(entry.Name()+" differs from the point "+entry.Point, "it lacks "+catalog.Some(r.Missing),
+		advice.Sayf("unless you have dropped those since, restore it again with `%s`", entry.Command()))
+}
+
+// Unfinished explains a failure of Replace or Open, with every way to go on.
+func Unfinished(entry store.PartRestore, failure error) error {
+	why, cure := outcome.Explain(failure)
+	do := advice.Run(entry.Command(), "continues the restore").And(cure)
+	if errors.Is(failure, ErrRejected) {
+		other := entry
+		other.Point = "ID"
+		do = advice.Sayf("choose another point with `%s`", other.Command())
+		if entry.Emptied {
+			do = do.And(advice.Sayf("to open the database with what has loaded, run `%s`", entry.Command().With("--partial")))
+		}
+	}
+	what := "the restore of " + entry.Name() + " is not finished"
+	if entry.Stage == store.Replacing && entry.Emptied {
+		what += ", and nobody can use it"
+	}
+	if entry.Undo != "" && entry.Emptied {
+		do = do.And(advice.Sayf("to get its earlier content back, run `%s`", UndoCommand(entry)))
+	}
+	return outcome.Fail(what, why, do).Because(failure)
+}
+
+// UndoCommand brings back what a database had before its restore.
+func UndoCommand(entry store.PartRestore) advice.Command {
+	return store.PartRestore{Database: entry.Database, Point: entry.Undo}.Command()
+}

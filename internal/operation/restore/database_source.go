@@ -1,0 +1,97 @@
+package restore
+
+import (
+	"context"
+	"slices"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
+	"bastide/internal/operation/backup/offsite"
+	"bastide/internal/operation/backup/points"
+	"bastide/internal/operation/secrets"
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
+)
+
+// databaseSource chooses the dump from which one database comes back.
+type databaseSource struct {
+	Options
+	env    operation.Env
+	points points.List
+	open   store.PartRestore // of an unfinished restore of that database
+}
+
+// choose goes on with an unfinished restore, unless the user names another point.
+func (s databaseSource) choose(ctx context.Context) (entry store.PartRestore, dump dumps.Dump, err error) {
+	replica := s.From == secrets.FromReplica
+	unnamed := s.Point == "" && !replica
+	if s.Point == points.Latest {
+		s.Point = ""
+	}
+	switch same := (s.Point == "" || s.Point == s.open.Point) && replica == s.open.Replica; {
+	case s.open.Stage == store.Replaced && (unnamed || same):
+		return s.open, dumps.Dump{PointDatabase: s.open.Database}, nil
+	case s.open.Stage != "" && (unnamed || same):
+		s.Point = s.open.Point
+		replica = s.open.Replica
+		entry = store.PartRestore{Database: s.open.Database, Point: s.Point}
+	case !replica:
+		entry, err = s.fromPoint()
+	}
+	if replica {
+		return s.fromCopy(ctx)
+	}
+	return entry, dumps.Dump{PointDatabase: entry.Database}, err
+}
+
+// fromPoint takes the newest point that has the database, unless the user named one. An undo point may have the damage.
+func (s databaseSource) fromPoint() (none store.PartRestore, err error) {
+	for _, p := range slices.Backward(s.points.In(points.Whole, points.Partial, points.Broken, points.Unreachable)) {
+		if s.Point == "" && p.Undoes.Point == "" && p.Database(s.Database).Name != "" {
+			s.Point = p.ID
+		}
+	}
+	if s.Point == "" {
+		return none, s.refuse("no restore point has it; points get databases with backup.postgres")
+	}
+	p, err := s.points.WithDatabase(s.Point, s.Database)
+	if err == nil && p.Database(s.Database).Name == "" {
+		err = s.refuse("the point " + s.Point + " lacks it")
+	}
+	return store.PartRestore{Database: p.Database(s.Database), Point: p.ID}, err
+}
+
+// fromCopy does the same in the replica. After a rebuild whose database failed, it looks in the lost estate's folder.
+func (s databaseSource) fromCopy(ctx context.Context) (entry store.PartRestore, dump dumps.Dump, err error) {
+	from, err := inFolder(s.env, s.open.Rebuild)
+	if err != nil {
+		return entry, dump, err
+	}
+	replica, err := from.ReplicaStore()
+	if err != nil {
+		return entry, dump, err
+	}
+	copies, err := offsite.List(ctx, replica)
+	if err != nil {
+		return entry, dump, err
+	}
+	for _, c := range slices.Backward(copies) {
+		db := points.Point{Point: c.Point}.Database(s.Database)
+		if db.Name != "" && (c.ID == s.Point || s.Point == "" && c.Undoes.Point == "") {
+			source := offsite.Source{Session: s.env.Session, Replica: replica, Copy: c}
+			return store.PartRestore{Database: db, Point: c.ID, Replica: true, Rebuild: s.open.Rebuild},
+				dumps.Dump{PointDatabase: db, Read: source.Dump}, nil
+		}
+	}
+	why := "no copy in the replica has it"
+	if s.Point != "" {
+		why = "the replica has no copy " + s.Point + " with it"
+	}
+	return entry, dump, s.refuse(why, "--from", secrets.FromReplica)
+}
+
+func (s databaseSource) refuse(why string, listFlags ...string) error {
+	return outcome.Refuse("the database "+s.Database+" is not restored", why, advice.Sayf(
+		"check the name; `%s` shows the points", advice.Bastide("backup", "list", advice.Env).With(listFlags...)))
+}

@@ -1,0 +1,81 @@
+package session
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"bastide/internal/outcome/advice"
+	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/store"
+)
+
+// Restores reads the record of unfinished restores.
+func (s *Session) Restores(ctx context.Context) (none store.Restores, err error) {
+	bucket, err := s.Store()
+	if err != nil {
+		return none, err
+	}
+	return bucket.Restores(ctx)
+}
+
+// holdRestoredDatabases keeps every plan from creating or opening a database that a restore is replacing, because
+// applications would take it for whole. It asks the bucket only if a database differs from the file.
+func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
+	p := v.Estate.Services.Postgres
+	if p == nil {
+		return
+	}
+	differing := slices.DeleteFunc(slices.Clone(p.Databases), v.databaseMatches)
+	if len(differing) == 0 {
+		return
+	}
+	record, err := s.Restores(ctx)
+	_, exists := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
+	for _, name := range differing {
+		entry := record.Database(name)
+		why := advice.Sayf("its restore is unfinished; continue that with `%s`", entry.Command()).Text
+		if err != nil && exists {
+			why = "a restore of it may be unfinished: " + err.Error()
+		} else if entry.Stage == "" || entry.Stage == store.Preparing {
+			continue
+		}
+		v.holdDatabase(name)
+		if entry.Stage != store.Replaced { // up and restore finish that themselves
+			v.Held = append(v.Held, "the database "+name+" and its rights stay as they are, because "+why)
+		}
+	}
+	v.Live.Pending = append(v.Live.Pending, v.Held...)
+}
+
+// databaseMatches says that a database exists, and that the file's users have the file's permissions in it.
+func (v *Survey) databaseMatches(name string) bool {
+	_, exists := v.Live.Get(blueprint.ID(blueprint.KindPostgresDatabase, name))
+	return exists && !slices.ContainsFunc(v.Graph.Steps, func(step blueprint.Step) bool {
+		want, _ := step.Spec.(blueprint.PostgresUser)
+		have, _ := v.Live.Steps[step.ID].Spec.(blueprint.PostgresUser)
+		return want.Privileges[name] != have.Privileges[name]
+	})
+}
+
+// holdDatabase makes a database count as up to date, with the permissions that it has.
+func (v *Survey) holdDatabase(name string) {
+	for _, step := range v.Graph.Steps {
+		if _, exists := v.Live.Get(step.ID); !exists && step.ID == blueprint.ID(blueprint.KindPostgresDatabase, name) {
+			v.Live.Steps[step.ID] = plan.Observed{Step: step.ID, Settled: true, Spec: step.Spec}
+		}
+		want, isUser := step.Spec.(blueprint.PostgresUser)
+		if !isUser {
+			continue
+		}
+		have, _ := v.Live.Steps[step.ID].Spec.(blueprint.PostgresUser)
+		want.Privileges = maps.Clone(want.Privileges)
+		delete(want.Privileges, name)
+		if permission := have.Privileges[name]; permission != "" {
+			want.Privileges[name] = permission
+		}
+		step.Spec = want
+		v.Graph.Replace(step)
+	}
+}

@@ -1,0 +1,181 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
+	"bastide/internal/scaleway/objects"
+)
+
+// restoresKey is the object that says which restores are unfinished.
+const restoresKey = "restore.json"
+
+// intentLife is how long a later run continues a restore of etcd alone that has not replaced the data.
+const intentLife = 24 * time.Hour
+
+// Stage says how far a restore has come.
+type Stage string
+
+// The stages of a restore. An entry that an older release wrote has none.
+const (
+	Preparing Stage = "preparing" // nothing is replaced yet
+	Replacing Stage = "replacing"
+	Replaced  Stage = "replaced" // the data is in place, and not proven yet
+)
+
+// Restores is the record of unfinished restores. Each entry is written before data is touched, and deleted after the
+// proof. The cluster's entry is at the top level, where older releases look for it.
+type Restores struct {
+	Intent
+	Parts   []PartRestore   `json:"parts,omitempty"`
+	Scratch ScratchDatabase `json:"scratch,omitzero"`
+}
+
+// ScratchDatabase is where a run tries a dump.
+type ScratchDatabase struct {
+	Name     string `json:"name"`
+	BackupID string `json:"backupId,omitempty"` // which Scaleway may still be loading
+}
+
+// PartRestore is the restore of one database or one namespace.
+type PartRestore struct {
+	Database  PointDatabase `json:"database,omitzero"`
+	Namespace string        `json:"namespace,omitempty"`
+	Run       string        `json:"run,omitempty"` // that of the cluster's entry, if it is a part of that
+	Stage     Stage         `json:"stage"`
+
+	Point    string `json:"point,omitempty"`
+	Snapshot string `json:"snapshot,omitempty"` // of a namespace's objects
+	File     string `json:"file,omitempty"`     // likewise
+	NoDigest bool   `json:"noDigest,omitempty"`
+	Partial  bool   `json:"partial,omitempty"`
+	Replica  bool   `json:"replica,omitempty"` // the source is there
+	Rebuild  string `json:"rebuild,omitempty"` // in this folder of a lost estate
+	Undo     string `json:"undo,omitempty"`    // the point with the database's earlier content
+
+	Permissions map[string]string `json:"permissions,omitempty"` // that users had before, by name
+	Emptied     bool              `json:"emptied,omitempty"`     // the earlier content is gone
+	Opened      bool              `json:"opened,omitempty"`      // the users have their rights again
+	Incomplete  string            `json:"incomplete,omitempty"`  // why the dump did not load whole, which the user accepts
+}
+
+// Name names what is restored.
+func (p PartRestore) Name() string {
+	if p.Namespace != "" {
+		return "the namespace " + p.Namespace
+	}
+	return "the database " + p.Database.Name
+}
+
+// Command continues the restore.
+func (p PartRestore) Command() advice.Command {
+	return advice.Bastide("restore", advice.Env).With(p.Flags()...)
+}
+
+// Flags are those of that command.
+func (p PartRestore) Flags() (c advice.Command) {
+	switch {
+	case p.Namespace == "":
+		c = c.With("--database", p.Database.Name, "--point", p.Point)
+	case p.File != "":
+		c = c.With("--namespace", p.Namespace, "--file", p.File)
+	default:
+		c = c.With("--namespace", p.Namespace, "--snapshot", p.Snapshot)
+	}
+	if p.NoDigest {
+		c = c.With("--no-digest")
+	}
+	if p.Replica {
+		c = c.With("--from", "replica")
+	}
+	if p.Partial {
+		c = c.With("--partial")
+	}
+	return c
+}
+
+// Database finds the entry of a database. Its stage is empty if there is none.
+func (r Restores) Database(name string) (none PartRestore) {
+	for _, p := range r.Parts {
+		if p.Namespace == "" && p.Database.Name == name {
+			return p
+		}
+	}
+	return none
+}
+
+// Needing is the command that finishes a restore whose source or undo is a point or a snapshot; nil if there is none.
+func (r Restores) Needing(p Point) advice.Command {
+	undo := r.Point.Undo == p.ID || r.Point.Stop != "" && r.Point.Stop == p.Undoes.Stop
+	if undo || r.Snapshot == p.ID || r.Newest { // a rescue may need any
+		return advice.Bastide("restore", advice.Env)
+	}
+	for _, part := range r.Parts {
+		if slices.Contains([]string{part.Point, part.Snapshot, part.Undo}, p.ID) {
+			return part.Command()
+		}
+	}
+	return nil
+}
+
+// Restores reads the record.
+func (s *Store) Restores(ctx context.Context) (r Restores, err error) {
+	o, err := s.get(ctx, restoresKey)
+	switch {
+	case objects.Is(err, "NoSuchKey") || objects.Is(err, "NoSuchBucket"):
+		return r, nil
+	case errors.Is(err, errDamaged), err == nil && json.Unmarshal(o.body, &r) != nil:
+		return Restores{}, outcome.CannotTell("could not read "+restoresKey+" in the bucket "+s.Name,
+			"it is not as bastide wrote it",
+			"bring its last good version back, or delete it if no restore is unfinished").Because(errDamaged)
+	case err != nil:
+		return r, s.objects.CannotTell("could not read "+restoresKey+" in the bucket "+s.Name, err)
+	}
+	if o.age > intentLife && !r.OfPoint() && r.Stage != Replaced {
+		r.Intent = Intent{}
+	}
+	return r, nil
+}
+
+// changeRestores deletes a record that is left without an entry. It replaces a damaged one.
+func (s *Store) changeRestores(ctx context.Context, change func(*Restores)) error {
+	r, err := s.Restores(ctx)
+	if err != nil && !errors.Is(err, errDamaged) {
+		return err
+	}
+	change(&r)
+	text, err := json.Marshal(r)
+	if string(text) == "{}" {
+		err = s.erase(ctx, restoresKey, "")
+	} else if err == nil {
+		_, err = s.put(ctx, restoresKey, append(text, '\n'), "application/json")
+	}
+	if err != nil && !objects.Is(err, "NoSuchKey") {
+		return s.objects.Failed("could not write "+restoresKey+" to the bucket "+s.Name, err)
+	}
+	return nil
+}
+
+// SetPart replaces the entry of a database or a namespace.
+func (s *Store) SetPart(ctx context.Context, p PartRestore) error {
+	return s.changeRestores(ctx, func(r *Restores) { r.Parts = append(r.without(p), p) })
+}
+
+// RemovePart deletes that entry.
+func (s *Store) RemovePart(ctx context.Context, p PartRestore) error {
+	return s.changeRestores(ctx, func(r *Restores) { r.Parts = r.without(p) })
+}
+
+func (r Restores) without(p PartRestore) []PartRestore {
+	return slices.DeleteFunc(r.Parts, func(other PartRestore) bool { return other.Name() == p.Name() })
+}
+
+// SetScratch records a scratch database before it is created, and none after it is deleted.
+func (s *Store) SetScratch(ctx context.Context, d ScratchDatabase) error {
+	return s.changeRestores(ctx, func(r *Restores) { r.Scratch = d })
+}
