@@ -31,7 +31,8 @@ func init() { add("recover", (*app).backupCommand) }
 
 func (a *app) backupCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "backup", Short: "Manage restore points of etcd, volumes and databases"}
-	cmd.AddCommand(a.backupCreateCommand(), a.backupCopyCommand(), a.backupListCommand(), a.backupDeleteCommand())
+	cmd.AddCommand(a.backupCreateCommand(), a.backupCopyCommand(), a.backupCheckCommand(), a.backupListCommand(),
+		a.backupDeleteCommand())
 	return cmd
 }
 

@@ -92,7 +92,9 @@ var forms = withChartAddonForms(map[string]form{
 	"Chart.Version":      {spell: spellChartVersion, written: anyV},
 
 	"Copies.Every":        duration,
+	"Copies.Check":        duration,
 	"Points.Every":        duration,
+	"Points.Check":        duration,
 	"EtcdBackup.Every":    duration,
 	"HealthCheck.Timeout": duration,
 	"Bucket.Versioning": {spell: spellSwitch, written: func(p string) string {

@@ -23,6 +23,7 @@ type Copies struct {
 	Keep   int    `yaml:"keep" estate:"default=2"`    // how many copies stay; each has all data
 	Daily  int    `yaml:"daily"`                      // the first copy of a day also stays, for this many days
 	Weekly int    `yaml:"weekly"`                     // the first copy of a week also stays, for this many weeks
+	Check  string `yaml:"check"`                      // let maintain check the newest copy this often, such as 168h
 }
 
 // Period is the time between two copies.
@@ -42,6 +43,7 @@ type Points struct {
 	Keep   int    `yaml:"keep" estate:"default=3"`    // how many whole points stay; each costs a third of its volumes
 	Daily  int    `yaml:"daily"`                      // the first point of a day also stays, for this many days
 	Weekly int    `yaml:"weekly"`                     // the first point of a week also stays, for this many weeks
+	Check  string `yaml:"check"`                      // let maintain check the newest point this often, such as 168h
 }
 
 // Period is the time between two points.

@@ -25,7 +25,7 @@ func (t *text) Status(s Status) {
 	}
 	head := t.paint.bold(s.Estate+": ") + word + "\n" + t.problems(s)
 	if s.Verbose {
-		t.result(paragraphs(head, t.allRows(s), t.unseen(s), t.pending(s.Pending)))
+		t.result(paragraphs(head, t.allRows(s), passedChecks(s), t.unseen(s), t.pending(s.Pending)))
 		return
 	}
 	var unwell []NodeItem
@@ -125,6 +125,16 @@ func summary(s Status) string {
 	}
 	if s.NewestPoint != nil {
 		out += "restore points: the newest is " + Age(*s.NewestPoint) + " old\n"
+	}
+	return out + passedChecks(s)
+}
+
+func passedChecks(s Status) (out string) {
+	if s.PointCheck != nil {
+		out += "the check of a restore point last passed " + Age(s.PointCheck.Passed) + " ago\n"
+	}
+	if s.CopyCheck != nil {
+		out += "the check of a copy last passed " + Age(s.CopyCheck.Passed) + " ago\n"
 	}
 	return out
 }

@@ -16,6 +16,8 @@ type Status struct {
 	Etcd        *Etcd             `json:"etcd,omitempty"`
 	Backup      *Backup           `json:"backup,omitempty"`
 	NewestPoint *time.Time        `json:"newestPoint,omitempty"` // of the restore points
+	PointCheck  *PassedCheck      `json:"pointCheck,omitempty"`
+	CopyCheck   *PassedCheck      `json:"copyCheck,omitempty"`
 	Kubernetes  *Kubernetes       `json:"kubernetes,omitempty"`
 	AddOns      []AddOn           `json:"addOns,omitempty"`
 	Expiries    []Expiry          `json:"expiries,omitempty"` // of credentials, the first one first
@@ -26,6 +28,12 @@ type Status struct {
 	Verbose bool     `json:"-"` // the text has the consequences, and all rows
 
 	NotCompared []string `json:"notCompared,omitempty"` // what a reader could not see; it is no problem
+}
+
+// PassedCheck is the last check of a restore point, or of a copy, that passed.
+type PassedCheck struct {
+	Point  string    `json:"point"`
+	Passed time.Time `json:"passed"`
 }
 
 // Backup is the state of etcd's snapshots.

@@ -19,4 +19,6 @@ var tasks = []round.Task{
 	{Name: "expiries", Run: expiries},
 	{Name: "rotation", Run: rotation},
 	{Name: "copies", Run: copyPoints}, // it can take hours
+	{Name: "point-check", Run: checkPoints},
+	{Name: "copy-check", Run: checkCopies},
 }

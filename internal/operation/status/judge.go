@@ -84,6 +84,7 @@ func Judge(name string, st *Status) ui.Status {
 		j.add(late)
 	}
 	j.points(now)
+	j.backupChecks(now)
 	j.checks()
 	j.leavers()
 	if diagnosis.UpRefuses(d.Cause) || j.access != nil {

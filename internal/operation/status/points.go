@@ -3,9 +3,11 @@ package status
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"bastide/internal/addons"
+	"bastide/internal/operation/backup/check"
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/problem"
@@ -22,23 +24,31 @@ type Points struct {
 	All    points.List
 	Every  time.Duration
 	Unread error
+
+	Checks, CopyChecks BackupChecks
 }
 
 // pointRecords is what the bucket says about points.
 type pointRecords struct {
 	all []store.Point
 	err error
+
+	checks, copyChecks BackupChecks
 }
 
 func readPointRecords(ctx context.Context, s *session.Session) (r pointRecords) {
 	if !s.Estate.TakesPoints() {
 		return r
 	}
+	var wg sync.WaitGroup
+	wg.Go(func() { r.checks = readBackupChecks(ctx, s, check.Points) })
+	wg.Go(func() { r.copyChecks = readBackupChecks(ctx, s, check.Copies) })
 	bucket, err := s.Store()
 	r.err = err
 	if err == nil {
 		r.all, r.err = bucket.PointRecords(ctx)
 	}
+	wg.Wait()
 	return r
 }
 
@@ -47,7 +57,7 @@ func (r pointRecords) compare(ctx context.Context, s *session.Session, st *Statu
 	if !s.Estate.TakesPoints() {
 		return nil
 	}
-	p := &Points{Every: s.Estate.Backup.Points.Period(), Unread: r.err,
+	p := &Points{Every: s.Estate.Backup.Points.Period(), Unread: r.err, Checks: r.checks, CopyChecks: r.copyChecks,
 		All: points.Compare(r.all, st.Backup.All, st.Survey.Inventory.PointParts(), s.Estate.Scaleway.LostZones)}
 	if len(p.All.In(points.Broken)) > 0 { // another run may have changed a point between those readings
 		p.All, p.Unread = points.Read(ctx, s)

@@ -144,6 +144,9 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 	if unlisted != nil || restoresUnread != nil {
 		st.Unchecked = append(st.Unchecked, problem.RestoreUnfinished)
 	}
+	if p := st.Points; p != nil && errors.Join(p.Unread, p.Checks.Unread, p.CopyChecks.Unread) != nil {
+		st.Unchecked = append(st.Unchecked, problem.BackupCheckFailed, problem.BackupCheckLate)
+	}
 	if keyUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}
@@ -213,7 +216,7 @@ func (st *Status) ask(ctx context.Context, s operation.Env, ahead *objectsAhead)
 	}
 	if unchecked != nil {
 		st.Unchecked = append(st.Unchecked, problem.LoadBalancerDeleted, problem.VolumeDeleted, problem.SnapshotDeleted,
-			problem.PointLate)
+			problem.PointLate, problem.BackupCheckLate)
 		st.Pending = append(st.Pending,
 			"could not check the load balancers and volumes that the cluster uses: "+oneLine(unchecked.Error()))
 	}

@@ -85,6 +85,24 @@ var (
 			advice.Bastide("backup", "copy", advice.Env)),
 	})
 
+	BackupCheckFailed = define(Entry{
+		Name:     "backup-check-failed",
+		Topic:    OfSnapshots,
+		Severity: Warning,
+		Meaning:  "A restore point or a copy has failed its check, and neither it nor a newer one has passed since.",
+		Do: advice.Sayf("Correct the cause, and take a new point or copy. Then run `%s`, for a copy with `--from replica`.",
+			advice.Bastide("backup", "check", advice.Env)),
+	})
+
+	BackupCheckLate = define(Entry{
+		Name:     "backup-check-late",
+		Topic:    OfSnapshots,
+		Severity: Warning,
+		Meaning:  "No check has passed for twice `backup.points.check`, or twice `backup.copies.check`.",
+		Do: advice.Sayf("Let `%s` run regularly, with an admin's keys. `%s` checks a point at once, or says why it cannot.",
+			advice.Bastide("maintain", advice.Env), advice.Bastide("backup", "check", advice.Env)),
+	})
+
 	EtcdSpace = define(Entry{
 		Name:     "etcd-space",
 		Topic:    OfSnapshots,

@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"bastide/internal/operation"
+	"bastide/internal/operation/backup/check"
+	"bastide/internal/operation/secrets"
+)
+
+func (a *app) backupCheckCommand() *cobra.Command {
+	var from string
+	cmd := a.reports(&cobra.Command{
+		Use:   "check ENV [ID]",
+		Args:  cobra.RangeArgs(1, 2),
+		Short: "Prove a restore point or its copy, without touching live data",
+		Long: `Open a point's snapshot of etcd, ask whether its snapshots of volumes are usable, and load
+each dump into a scratch database. For a copy, read all its bytes. Without an ID, check
+the newest that no restore took. status remembers the verdict.
+
+The exit code is 1 if a part is bad, and 4 if a part could not be checked.`,
+		Example: "  bastide backup check envs/staging\n  bastide backup check envs/staging --from replica",
+		RunE: a.with(changesPoints, func(ctx context.Context, s operation.Env) error {
+			of, err := check.From(from)
+			if err != nil {
+				return err
+			}
+			id := ""
+			if len(a.args) > 1 {
+				id = a.args[1]
+			}
+			r, err := check.Run(ctx, s, of, id)
+			if r.ID == "" {
+				return err
+			}
+			a.ui.Result("point-check", r.Text(), r)
+			if err != nil {
+				a.Notice("warning: status will not know this verdict: " + err.Error())
+			}
+			return r.Err()
+		}),
+	})
+	cmd.Flags().StringVar(&from, "from", secrets.FromStore, "check a point in store, or its copy in replica")
+	completes(cmd, "from", secrets.FromStore, secrets.FromReplica)
+	return cmd
+}
