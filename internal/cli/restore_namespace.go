@@ -74,6 +74,15 @@ func (a *app) showNamespaceRestored(r restore.NamespaceRestored, err error) erro
 	if len(r.Empty) > 0 {
 		text += "; empty claims: " + strings.Join(r.Empty, ", ")
 	}
+	if len(r.Gone) > 0 {
+		text += "\nwarning: something has deleted these again: " + strings.Join(r.Gone, ", ")
+	}
+	if r.Unchecked != "" {
+		text += "\nnot checked: whether the objects are there: " + r.Unchecked
+	}
+	if r.Volumes > 0 {
+		text += "\nnot checked: the content of the volumes"
+	}
 	if len(r.NewPorts) > 0 {
 		a.ui.Notice("these Services have other node ports, because theirs were taken: " + strings.Join(r.NewPorts, ", "))
 	}

@@ -27,7 +27,7 @@ func describeRestored(r restore.Restored) string {
 	if p == nil {
 		return text
 	}
-	text += fmt.Sprintf("\n%s came back with it; all data is from within %s after %s UTC",
+	text += fmt.Sprintf("\n%s came back with it; that data is from within %s after %s UTC",
 		points.Describe(p.Volumes, p.Databases), seconds(p.WindowMS), r.Taken.UTC().Format(time.DateTime))
 	if p.Volumes > 0 {
 		text += "\nread back: " + ui.Plural(p.Volumes, "claim has a volume", "claims have volumes") + " from the point"
@@ -84,7 +84,8 @@ func (a *app) restoresDatabase(cmd *cobra.Command, o *restore.Options) *cobra.Co
 	flags := cmd.Flags()
 	flags.StringVar(&o.Database, "database", "", "restore only this managed database, from --point or the newest point")
 	completes(cmd, "database")
-	flags.BoolVar(&o.NoTrial, "no-trial", false, "replace databases without first loading each dump into a scratch database")
+	flags.BoolVar(&o.NoTrial, "no-trial", false,
+		"replace databases without first loading each dump into a scratch database")
 	other := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.NoTrial && (flags.Changed("namespace") || o.ID+o.At+o.File != "") {

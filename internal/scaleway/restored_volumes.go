@@ -44,8 +44,8 @@ func (v RestoredVolume) Exists(ctx context.Context) (bool, error) {
 	return found, err
 }
 
-// Is says whether the volume with an ID is this one: it was made from the snapshot, or has the name. A snapshot that was
-// imported for it is gone by now.
+// Is says whether the volume with an ID is this one: it was made from the snapshot, or has the name. A snapshot that
+// was imported for it is gone by now.
 func (v RestoredVolume) Is(ctx context.Context, zone, id string) (bool, error) {
 	have, err := v.Cloud.in(scw.Zone(zone)).readVolume(id)(ctx)
 	if api.NotFound(err) {

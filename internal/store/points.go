@@ -63,7 +63,7 @@ type PointDatabase struct {
 	Size       int64             `json:"size"`                 // bytes
 	Privileges map[string]string `json:"privileges,omitempty"` // by user
 	DiskSize   int64             `json:"diskSize,omitempty"`   // bytes of the database itself; 0 if unknown
-	Catalog    []byte            `json:"catalog,omitempty"`    // its objects and rights, encrypted; empty if unknown
+	Catalog    string            `json:"catalog,omitempty"`    // its objects and rights, encrypted, in base64
 }
 
 // LeftOut is a claim or a database whose data a point lacks.

@@ -54,7 +54,7 @@ func (s *stores) Prune(context.Context) error {
 	if s.fails == "prune" {
 		return errors.New("denied")
 	}
-	old := backup.Outdated(s.estate, s.all)
+	old := backup.Outdated(s.estate, s.all, store.Restores{})
 	s.all = slices.DeleteFunc(s.all, func(o store.Snapshot) bool { return slices.Contains(old, o) })
 	return nil
 }

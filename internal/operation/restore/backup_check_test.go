@@ -49,7 +49,7 @@ func TestBackupChecksFindADumpThatDoesNotLoad(t *testing.T) {
 			t.Errorf("%+v", record)
 		}
 	}
-	w.sql("app", "DROP INDEX searched")
+	w.sql("app", "DROP TABLE words")
 	good := w.point()
 	w.sql("app", "CREATE TABLE later AS SELECT 7")
 	if record := w.checkEnds(check.Points, outcome.Done, "it loads, has 1 table"); record.Failed.Point != "" || record.Passed.Point != good.ID {
@@ -69,7 +69,7 @@ func TestBackupChecksGiveNoVerdictWithoutAProof(t *testing.T) {
 		t.Errorf("%+v", record)
 	}
 	w.faults("{}")
-	p.Databases[0].Catalog = nil // as release 5f6e5cd4 wrote it
+	p.Databases[0].Catalog = "" // as release 5f6e5cd4 wrote it
 	must(t, w.bucket().KeepPoint(t.Context(), p.Point))
 	record := w.checkEnds(check.Points, outcome.Unknown, "no list of its tables")
 	if record.Last.Point != p.ID || record.Passed.Point != "" || record.Failed.Point != "" {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -74,7 +75,11 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if s, err = r.databases.State(ctx); err != nil {
 		return s, err
 	}
-	if undo := all.NewestUndo(); isTime(undo.Undoes.Stop) {
+	undo := all.NewestUndo()
+	usedSince := slices.ContainsFunc(all, func(p points.Point) bool {
+		return p.Taken.After(undo.Taken) && len(p.Database(r.Database).Privileges) > 0
+	})
+	if isTime(undo.Undoes.Stop) && !usedSince {
 		source, _ := all.Named(undo.Undoes.Point) // if it is gone, the user has to name another
 		s.Record.Parts = append(s.Record.Parts, unrecorded(s, source, undo)...)
 	}

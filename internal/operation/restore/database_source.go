@@ -25,24 +25,29 @@ type databaseSource struct {
 // choose goes on with an unfinished restore, unless the user names another point.
 func (s databaseSource) choose(ctx context.Context) (entry store.PartRestore, dump dumps.Dump, err error) {
 	replica := s.From == secrets.FromReplica
-	unnamed := s.Point == "" && !replica
+	if s.Point == "" && s.open.Stage != "" && (!replica || s.open.Replica) {
+		s.Point = s.open.Point
+		replica = s.open.Replica
+	}
 	if s.Point == points.Latest {
 		s.Point = ""
 	}
-	switch same := (s.Point == "" || s.Point == s.open.Point) && replica == s.open.Replica; {
-	case s.open.Stage == store.Replaced && (unnamed || same):
-		return s.open, dumps.Dump{PointDatabase: s.open.Database}, nil
-	case s.open.Stage != "" && (unnamed || same):
-		s.Point = s.open.Point
-		replica = s.open.Replica
+	continues := func(point string) bool {
+		return s.open.Stage != "" && point == s.open.Point && replica == s.open.Replica
+	}
+	switch {
+	case continues(s.Point) && (!replica || s.open.Stage == store.Replaced): // a failed load may have broken the point
 		entry = store.PartRestore{Database: s.open.Database, Point: s.Point}
-	case !replica:
+	case replica:
+		entry, dump, err = s.fromCopy(ctx)
+	default:
 		entry, err = s.fromPoint()
 	}
-	if replica {
-		return s.fromCopy(ctx)
+	if continues(entry.Point) && s.open.Stage == store.Replaced {
+		entry = s.open
 	}
-	return entry, dumps.Dump{PointDatabase: entry.Database}, err
+	dump.PointDatabase = entry.Database
+	return entry, dump, err
 }
 
 // fromPoint takes the newest point that has the database, unless the user named one. An undo point may have the damage.

@@ -25,7 +25,7 @@ const (
 	badFunction = `CREATE EXTENSION unaccent;
 		CREATE FUNCTION plain(text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN unaccent($1); END';`
 	badRows  = `CREATE TABLE people (name text, search text GENERATED ALWAYS AS (plain(name)) STORED); INSERT INTO people VALUES ('é')`
-	badIndex = `CREATE INDEX searched ON records (plain(n::text))`
+	badIndex = `CREATE TABLE words (w text); CREATE INDEX searched ON words (plain(w)); INSERT INTO words VALUES ('é')`
 
 	refusedLoad = `http: [{method: POST, path: "/rdb/v1/regions/*/backups/*/restore", status: 403}]`
 	unproven    = "--no-trial --no-last-snapshot"
@@ -155,6 +155,7 @@ func TestUsersGetTheRightsOfThePoint(t *testing.T) {
 		CREATE SCHEMA other; CREATE VIEW other.seen AS SELECT 5; GRANT USAGE ON SCHEMA other TO report; GRANT SELECT ON other.seen TO report;
 		CREATE FUNCTION hidden(int) RETURNS int LANGUAGE sql AS 'SELECT 1'; REVOKE ALL ON FUNCTION hidden FROM PUBLIC;
 		CREATE TABLE parts (id serial, n int REFERENCES records) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF parts DEFAULT;
+		INSERT INTO parts (n) VALUES (NULL); ALTER TABLE part ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY nobody ON part;
 		ALTER DEFAULT PRIVILEGES IN SCHEMA other GRANT SELECT ON TABLES TO report; REVOKE ALL ON records FROM report`)
 	w.point()
 	_, err := offsite.Create(t.Context(), w.newRun().Session, "")
@@ -212,7 +213,7 @@ func TestTheRestoreOfAnOlderReleaseIsFinished(t *testing.T) {
 	undo := w.point()
 	undo.Undoes = store.Undo{Point: source.ID, Stop: time.Now().UTC().Format(time.RFC3339Nano)}
 	for _, p := range []points.Point{source, undo} {
-		p.Databases[0].Catalog = nil
+		p.Databases[0].Catalog = ""
 		p.Databases[0].DiskSize = 0
 		must(t, w.bucket().KeepPoint(t.Context(), p.Point))
 	}

@@ -63,7 +63,8 @@ func (m *model) run(command string) error {
 			o.Lost = strings.Split(words[i+1], ",")
 		}
 		if slices.Contains(words, "--point") {
-			o.Point = "0"
+			o.Point = words[slices.Index(words, "--point")+1]
+			o.NoTrial = slices.Contains(words, "--no-trial")
 		}
 		return runPhases(context.Background(), c, m, o)
 	case verb == "logs" || verb == "tag":

@@ -80,12 +80,12 @@ func runNamespace(
 			Apply: func(ctx context.Context, report operation.Report) error {
 				e.MarkChanged()
 				recordPart(ctx, e, (*store.Store).SetPart, entry)
-				err := e.Each(ctx, p, report, apply)
-				if err == nil {
-					recordPart(ctx, e, (*store.Store).RemovePart, entry)
+				if err := e.Each(ctx, p, report, apply); err != nil {
+					return err
 				}
-				done = s.Result()
-				return err
+				done = s.ReadBack(ctx)
+				recordPart(ctx, e, (*store.Store).RemovePart, entry)
+				return nil
 			}}, nil
 	}
 	err = operation.Run(ctx, e, e.User, r.Look, propose)

@@ -35,8 +35,8 @@ type Stores interface {
 	SwapVolumes(context.Context, *operation.Survey) error
 	// Load detaches the old volumes, and replaces the content of the databases. A database that fails is no error.
 	Load(context.Context) error
-	// Retry loads the databases that failed, while the cluster runs.
-	Retry(context.Context) error
+	// Retry loads the databases that failed, while the cluster runs. With partial, it opens one that fails again.
+	Retry(ctx context.Context, partial bool) error
 	// Result reads the stores back. It also returns an error if a database is not restored.
 	Result(context.Context, *operation.Survey) (*PointRestored, error)
 }
@@ -67,8 +67,10 @@ func (p *pointRestore) choose(ctx context.Context) (chosen bool, err error) {
 		return false, nil
 	}
 	if intent := p.intent; intent.OfPoint() && (p.Point != "" || intent.ChoosesData()) {
-		p.User.Notice("an interrupted restore goes on with " + intent.String())
-		p.Point = intent.Snapshot
+		if intent.ChoosesData() { // otherwise the cluster has run since, and the latest point may be a newer one
+			p.User.Notice("an interrupted restore goes on with " + intent.String())
+			p.Point = intent.Snapshot
+		}
 		p.Partial = p.Partial || intent.Point.Partial
 		p.From = intent.From
 		p.Rebuild = intent.Point.Rebuild
@@ -153,6 +155,6 @@ func (p *pointRestore) retry(ctx context.Context, v *operation.Survey) (*operati
 	}
 	return p.propose(ctx, v, "restore the databases", plan.Plan{}, func(ctx context.Context, _ operation.Report) error {
 		p.retried = true
-		return p.stores.Retry(ctx)
+		return p.stores.Retry(ctx, p.given.Partial && p.From == secrets.FromReplica)
 	})
 }

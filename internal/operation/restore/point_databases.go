@@ -25,8 +25,9 @@ type pointDatabases struct {
 	all      []dumps.Dump
 	progress *store.PointRestore
 
-	state    dumps.State      // of the last check
-	failures map[string]error // of this run, by database
+	state        dumps.State      // of the last check
+	failures     map[string]error // of this run, by database
+	acceptsEmpty bool             // a database whose dump fails is opened
 }
 
 // use takes the databases of a point. Each dump is read like the given one.
@@ -60,8 +61,9 @@ func (d *pointDatabases) skipped(db dumps.Dump) bool {
 
 // read takes into account what an older release has left without an entry.
 func (d *pointDatabases) read(ctx context.Context, undo points.Point) (err error) {
-	d.state, err = d.keeper.Databases().State(ctx)
-	d.state.Record.Parts = append(d.state.Record.Parts, unrecorded(d.state, d.point, undo)...)
+	if d.state, err = d.keeper.Databases().State(ctx); err == nil {
+		d.state.Record.Parts = append(d.state.Record.Parts, unrecorded(d.state, d.point, undo)...)
+	}
 	return err
 }
 
@@ -71,17 +73,22 @@ func (d *pointDatabases) check(ctx context.Context, undo points.Point) error {
 		return nil
 	}
 	if err := d.read(ctx, undo); err != nil {
-		if d.options.Partial || d.progress.Tried && d.state.Record.Stage == store.Replacing {
+		if d.options.skipsUnread() || d.progress.Tried && d.state.Record.Stage == store.Replacing {
 			return ctx.Err()
 		}
 		why, do := outcome.Explain(err)
-		return outcome.CannotTell("nothing was restored", why, do.And(withoutDatabase))
+		return outcome.CannotTell("nothing was restored", why,
+			do.And(advice.Say("to restore the rest while the databases cannot be read, add --partial --no-trial")))
 	}
 	with := d.options.safeguards()
 	with.Trial = with.Trial && !d.progress.Tried && d.options.Rebuild == ""
-	with.Undo = with.Undo && !(d.progress.Saved && d.state.Record.Stage == store.Replacing) && d.options.Rebuild == ""
+	saved := d.progress.Saved && d.state.Record.Stage == store.Replacing
+	with.Undo = with.Undo && !saved && d.options.Rebuild == ""
 	return d.keeper.Databases().Check(ctx, d.state, d.wanted(), with)
 }
+
+// skipsUnread needs both flags, because --partial alone may be meant for a volume, and the failure may pass.
+func (o Options) skipsUnread() bool { return o.Partial && o.NoTrial }
 
 var withoutDatabase = advice.Say("to restore the rest, and leave that database as it is, add --partial")
 
@@ -116,14 +123,14 @@ func (d *pointDatabases) try(ctx context.Context, undo points.Point) (skipped []
 		}
 		switch {
 		case err == nil:
-		case ctx.Err() == nil && d.options.Partial && (unread != nil || errors.Is(err, dumps.ErrRejected)):
+		case unread != nil && d.options.skipsUnread(), d.options.Partial && errors.Is(err, dumps.ErrRejected):
 			d.env.Notice("the database " + db.Name + " stays as it is: " + err.Error())
 			skipped = append(skipped, db.Name)
 		default:
 			return nil, cmp.Or(ctx.Err(), trialFailed(db, d.point.ID, err, withoutDatabase))
 		}
 	}
-	return skipped, nil
+	return skipped, ctx.Err()
 }
 
 // load replaces the databases. One that fails keeps its entry, and does not keep the cluster down. If the cluster runs
@@ -133,6 +140,9 @@ func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bo
 		return nil
 	}
 	unread := d.read(ctx, undo)
+	if unread != nil && !d.state.Record.OfPoint() { // without the record, nothing would keep a database closed
+		return unread
+	}
 	for _, db := range d.wanted() {
 		entry := d.state.Record.Database(db.Name)
 		own := entry.Run == d.progress.Run
@@ -142,22 +152,30 @@ func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bo
 		if !own {
 			entry = d.newEntry(db, undo)
 		}
-		entry.Partial = running && d.options.Partial // in a first run, the flag may be meant for a volume
+		entry.Partial = d.acceptsEmpty
 		failure := unread
 		if failure == nil {
 			failure = d.replace(ctx, &entry, db)
 		}
-		entry.Partial = false
-		entry.Opened = failure == nil
-		if err := cmp.Or(ctx.Err(), d.bucket.SetPart(ctx, entry)); err != nil {
+		if err := d.note(ctx, entry, failure); err != nil {
 			return err
-		}
-		if failure != nil {
-			d.failures[db.Name] = failure
-			d.env.Notice("the cluster comes back without the database " + db.Name + ": " + failure.Error())
 		}
 	}
 	return nil
+}
+
+func (d *pointDatabases) note(ctx context.Context, entry store.PartRestore, failure error) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if failure != nil {
+		d.failures[entry.Database.Name] = failure
+		why, _ := outcome.Explain(failure)
+		d.env.Notice("the restore goes on, although " + entry.Name() + " has failed: " + why)
+	}
+	entry.Partial = false
+	entry.Opened = failure == nil
+	return d.bucket.SetPart(ctx, entry)
 }
 
 func (d *pointDatabases) newEntry(db dumps.Dump, undo points.Point) store.PartRestore {

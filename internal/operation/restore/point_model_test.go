@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -33,13 +34,13 @@ type modelStores struct {
 }
 
 func (m *model) OpenPoint(ctx context.Context, o Options, progress *store.PointRestore) (Stores, *Data, error) {
-	d, err := m.Download(ctx, "", o.Point)
+	d, err := m.Download(ctx, "", strings.Replace(o.Point, "latest", "2", 1)) // after the point and its undo
 	return modelStores{m, progress}, d, err
 }
 
 func (m modelStores) Check(context.Context, *operation.Survey) error { return nil }
 func (m modelStores) Describe() []string                             { return nil }
-func (m modelStores) Retry(context.Context) error                    { return nil }
+func (m modelStores) Retry(context.Context, bool) error              { return nil }
 
 func (m modelStores) Result(context.Context, *operation.Survey) (*PointRestored, error) {
 	return &PointRestored{Undo: m.Undo(*m.progress)}, nil
@@ -218,6 +219,7 @@ func TestAnotherPointInheritsTheUndo(t *testing.T) {
 	for _, w := range halfDone {
 		m := &model{world: w}
 		m.intent.Snapshot = "other"
+		m.data.proven = false // for this point
 		if err := m.run(restorePoint); err != nil || m.data.undos != 1 || m.data.volumes != 2 || m.data.fault != "" || m.result.Point.Undo == "" {
 			t.Errorf("%v\nfrom %+v\nto   %+v", err, w, m.world)
 		}
@@ -252,4 +254,27 @@ func TestABareRestoreNamesTheUnfinishedPart(t *testing.T) {
 	}
 	m = &model{world: newWorld([]string{"gone"}, 0, 3), parts: parts}
 	must(t, m.run("bastide restore ENV"))
+}
+
+func TestLatestIsNotThePointOfAForgottenEntry(t *testing.T) {
+	t.Parallel()
+	kills := killsOf(t, restorePoint)
+	for _, node := range []machine{newMachine("running", 9), {}} {
+		m := &model{world: kills[len(kills)-1]}
+		m.snapshots[2] = kept{7, store.TakenForPoint}
+		m.nodes[0] = node
+		if err := m.run("bastide restore ENV --point latest"); err != nil || m.committed != 7 || m.data.volumes != 2 {
+			t.Errorf("%v: %+v", err, m.world)
+		}
+	}
+}
+
+func TestAWaivedTrialNeedsItsFlagUntilTheReset(t *testing.T) {
+	t.Parallel()
+	for _, w := range killsOf(t, restorePoint+" --no-trial") {
+		m := &model{world: w, badDump: true}
+		if err := m.run(restorePoint); errors.Is(err, dumps.ErrRejected) != (w.nodes[0].revision == 4) {
+			t.Errorf("%v: %+v", err, w)
+		}
+	}
 }

@@ -35,10 +35,12 @@ func (p *pointRestore) inherit(v *operation.Survey) {
 		return
 	}
 	p.stage = store.Replacing
+	same := p.intent == earlier
+	p.progress.Tried = p.progress.Tried || same && earlier.Point.Saved // by now, a waiver counts without its flag
 	if undo := p.stores.Undo(earlier.Point); undo != "" {
 		p.inherited = true
 		p.progress.Undo = undo
-		p.progress.Saved = earlier.Point.Saved
+		p.progress.Saved = same && earlier.Point.Saved // another point may replace what that proof left out
 		p.progress.Doubt = earlier.Point.Doubt
 	}
 }
@@ -73,7 +75,7 @@ func (p *pointRestore) try(ctx context.Context, v *operation.Survey) (*operation
 func (p *pointRestore) tryDumps(ctx context.Context) error {
 	skipped, err := p.stores.TryDumps(ctx)
 	if err == nil {
-		p.progress.Tried = true
+		p.progress.Tried = !p.NoTrial
 		p.progress.Skipped = strings.Join(skipped, ",")
 		return p.noteIntent(ctx)
 	}
@@ -147,7 +149,9 @@ func (p *pointRestore) startWorkers(ctx context.Context, v *operation.Survey, re
 
 func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) (err error) {
 	undo := p.stores.Undo(p.progress)
-	if p.progress.Loaded || p.Rebuild != "" || p.progress.Saved && undo == p.progress.Undo {
+	waived := undo == "" || p.progress.Doubt != ""
+	saved := p.progress.Saved && undo == p.progress.Undo && (!waived || p.Unsaved || p.stage == store.Replacing)
+	if saved || p.progress.Loaded || p.Rebuild != "" {
 		return nil
 	}
 	if undo == "" {
@@ -164,6 +168,7 @@ func (p *pointRestore) saveUndo(ctx context.Context, v *operation.Survey) (err e
 	case !p.Unsaved || ctx.Err() != nil:
 		return cmp.Or(ctx.Err(), notSaved(err))
 	default:
+		p.progress.Doubt = "its proof failed"
 		p.User.Notice("the present state could not be saved: " + err.Error())
 	}
 	p.progress.Undo = undo

@@ -39,8 +39,8 @@ type PointRestored struct {
 type Kept struct {
 	What    string       `json:"what"`
 	Monthly price.Amount `json:"month"`         // euros
-	Delete  string       `json:"delete"`        // the command; empty for the only copy of some data
-	Why     string       `json:"why,omitempty"` // there is no such command
+	Delete  string       `json:"delete"`        // the command; empty for a volume that the undo lacks
+	Why     string       `json:"why,omitempty"` // it should stay
 }
 
 func (s *pointStores) Result(ctx context.Context, v *operation.Survey) (*PointRestored, error) {
@@ -115,7 +115,7 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		r.Undo = command.String()
 		r.UndoDoubt = s.progress.Doubt
 		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
-			Why: "the undo needs it"})
+			Delete: advice.Bastide("backup", "delete", advice.Env, undo.ID).String(), Why: "the undo needs it"})
 	}
 	old, err := s.writers.Detached(ctx, s.oldVolumes())
 	if err != nil {

@@ -260,7 +260,8 @@ func (s *pointStores) Load(ctx context.Context) error {
 	return api.All(ctx, s.detach, func(ctx context.Context) error { return s.databases.load(ctx, s.undo(), false) })
 }
 
-func (s *pointStores) Retry(ctx context.Context) error {
+func (s *pointStores) Retry(ctx context.Context, partial bool) error {
+	s.databases.acceptsEmpty = partial
 	defer activity.Begin(ctx, "restoring the databases")()
 	return s.databases.load(ctx, s.undo(), true)
 }

@@ -10,6 +10,7 @@ import (
 	"bastide/internal/operation/backup/points"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/store"
 )
 
 // prover shows that a replacement and its undo work, before a restore deletes anything.
@@ -36,7 +37,11 @@ func trialFailed(dump dumps.Dump, point string, failure error, without advice.Ad
 		why, do := outcome.Explain(failure)
 		return outcome.Fail(what, subject+why, do.And(advice.Say("to go on without a trial, add --no-trial")))
 	}
+	forced := store.PartRestore{Database: dump.PointDatabase, Point: point, Replica: dump.Read != nil, Partial: true}
 	do := advice.Sayf("give --point another ID from `%s`", dump.ListCommand()).And(without).And(dump.Cure())
+	if errors.Is(failure, dumps.ErrIncomplete) {
+		do = do.And(advice.Sayf("to take what does load, run `%s`", forced.Command().With("--no-trial")))
+	}
 	return outcome.Fail(what, subject+failure.Error(), do).Because(failure)
 }
 

@@ -62,6 +62,9 @@ func (r *restore) beginAnew(ctx context.Context, s diagnosis.State) error {
 			"the restore of "+r.intent.String()+" is unfinished, but Kubernetes does not show its mark",
 			advice.Sayf("end it with `%s`; to take the cluster back, add --snapshot or --point", advice.Up()))
 	}
+	if r.given.named() {
+		r.Options = r.given
+	}
 	r.intent = store.Intent{}
 	r.token = r.target.Token()
 	r.stage = store.Preparing

@@ -60,6 +60,7 @@ type restore struct {
 	Options
 	*operation.Converger
 	target Target
+	given  Options // before an entry has added to them
 	record
 	point *pointRestore
 
@@ -96,7 +97,7 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 }
 
 func runPhases(ctx context.Context, c *operation.Converger, t Target, o Options) (err error) {
-	r := &restore{Options: o, Converger: c, target: t}
+	r := &restore{Options: o, given: o, Converger: c, target: t}
 	r.point = &pointRestore{restore: r}
 	began := time.Now()
 	defer func() { r.source.close() }()

@@ -24,14 +24,17 @@ type Catalog struct {
 	Size    int64    `json:"size"` // bytes on the disk
 }
 
-// Object is a table, view, sequence, index, foreign key, routine or schema, or a role's default privileges.
+// Object is a table, view, sequence, index, foreign key, trigger, policy, routine or schema, or the default privileges
+// of a role.
 type Object struct {
 	Kind string `json:"kind"`
 	// Name is quoted for SQL. Default privileges have the plain name of their schema, or none.
-	Name    string  `json:"name"`
-	Owner   string  `json:"owner,omitempty"`
-	Grants  []Grant `json:"grants,omitempty"`
-	HasRows *bool   `json:"hasRows,omitempty"` // nil if it is no table, or the user may not read all of it
+	Name   string  `json:"name"`
+	Owner  string  `json:"owner,omitempty"`
+	Grants []Grant `json:"grants,omitempty"`
+	Rows   Rows    `json:"rows,omitempty"`
+
+	firstRow string
 }
 
 // Grant is one privilege of a role.
@@ -66,6 +69,9 @@ func Read(ctx context.Context, as Runner) (c Catalog, err error) {
 	if err == nil {
 		err = json.Unmarshal([]byte(strings.Join(rows, "")), &c)
 	}
+	if err == nil {
+		err = c.readRows(ctx, as)
+	}
 	return c, err
 }
 
@@ -92,18 +98,13 @@ func Common(before, after Catalog) Catalog {
 	earlier := before.byName()
 	common := Catalog{Roles: after.Roles, Size: max(before.Size, after.Size)}
 	for _, o := range after.Objects {
-		old, existed := earlier[o.String()]
-		if !old.filled() {
-			o.HasRows = nil
-		}
-		if existed {
+		if old, existed := earlier[o.String()]; existed {
+			o.Rows = rowsBetween(old, o)
 			common.Objects = append(common.Objects, o)
 		}
 	}
 	return common
 }
-
-func (o Object) filled() bool { return o.HasRows != nil && *o.HasRows }
 
 // MissingObjects names the objects of another catalog that this one lacks.
 func (c Catalog) MissingObjects(want Catalog) (names []string) {
@@ -111,18 +112,6 @@ func (c Catalog) MissingObjects(want Catalog) (names []string) {
 	for _, o := range want.Objects {
 		if _, found := have[o.String()]; !found && !o.isDefault() {
 			names = append(names, o.String())
-		}
-	}
-	return names
-}
-
-// MissingRows names the tables that are empty, although they have rows in another catalog. pg_restore loads all rows of
-// a table or none.
-func (c Catalog) MissingRows(want Catalog) (names []string) {
-	have := c.byName()
-	for _, o := range want.Objects {
-		if rows := have[o.String()].HasRows; o.filled() && rows != nil && !*rows {
-			names = append(names, "the rows of "+o.Name)
 		}
 	}
 	return names

@@ -2,13 +2,13 @@
 SET search_path = pg_catalog, pg_temp;
 SET lock_timeout = '30s';
 SET statement_timeout = '5min';
+SET jit = off;
 
 WITH members AS (
   SELECT classid, objid FROM pg_depend WHERE deptype = 'e'
 ), schemas AS (
   SELECT * FROM pg_namespace
   WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'
-    AND oid NOT IN (SELECT objid FROM members WHERE classid = 'pg_namespace'::regclass)
 ), relations AS (
   SELECT * FROM pg_class
   WHERE relkind IN ('r', 'p', 'f', 'v', 'm', 'S') AND relnamespace IN (SELECT oid FROM schemas)
@@ -17,10 +17,13 @@ WITH members AS (
   SELECT CASE WHEN relkind = 'S' THEN 'sequence' WHEN relkind IN ('v', 'm') THEN 'view' ELSE 'table' END,
     oid::regclass::text, relowner,
     coalesce(relacl, acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner)), oid,
-    -- query_to_xml runs a statement for each table. It answers with no text if there is no row.
-    CASE WHEN relkind = 'r' AND relpersistence = 'p' AND NOT row_security_active(oid)
-        AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT')
-      THEN query_to_xml(format('SELECT 1 AS n FROM ONLY %s LIMIT 1', oid::regclass), false, true, '')::text <> ''
+    CASE
+      WHEN relkind = 'm' THEN CASE WHEN relispopulated THEN 'some' ELSE 'none' END
+      WHEN relkind <> 'r' OR relpersistence <> 'p' THEN NULL
+      WHEN has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT')
+        AND NOT row_security_active(oid) THEN 'unread'
+      WHEN pg_relation_size(oid) = 0 THEN 'none'
+      WHEN pg_stat_get_live_tuples(oid) > 0 OR reltuples > 0 THEN 'likely'
     END
   FROM relations
   UNION ALL
@@ -30,13 +33,19 @@ WITH members AS (
   SELECT 'foreign key', format('%I of %s', conname, conrelid::regclass), NULL, NULL, NULL, NULL
   FROM pg_constraint WHERE contype = 'f' AND conparentid = 0 AND conrelid IN (SELECT oid FROM relations)
   UNION ALL
+  SELECT 'trigger', format('%I of %s', tgname, tgrelid::regclass), NULL, NULL, NULL, NULL
+  FROM pg_trigger WHERE NOT tgisinternal AND tgrelid IN (SELECT oid FROM relations)
+  UNION ALL
+  SELECT 'policy', format('%I of %s', polname, polrelid::regclass), NULL, NULL, NULL, NULL
+  FROM pg_policy WHERE polrelid IN (SELECT oid FROM relations)
+  UNION ALL
   SELECT 'routine', oid::regprocedure::text, proowner, coalesce(proacl, acldefault('f', proowner)), NULL, NULL
   FROM pg_proc
   WHERE pronamespace IN (SELECT oid FROM schemas)
     AND oid NOT IN (SELECT objid FROM pg_depend WHERE deptype IN ('e', 'i') AND classid = 'pg_proc'::regclass)
   UNION ALL
   SELECT 'schema', quote_ident(nspname), nspowner, coalesce(nspacl, acldefault('n', nspowner)), NULL, NULL
-  FROM schemas
+  FROM schemas WHERE oid NOT IN (SELECT objid FROM members WHERE classid = 'pg_namespace'::regclass)
   UNION ALL
   SELECT 'future ' || CASE defaclobjtype WHEN 'r' THEN 'tables' WHEN 'S' THEN 'sequences' ELSE 'routines' END,
     coalesce((SELECT nspname::text FROM pg_namespace WHERE oid = defaclnamespace), ''), defaclrole, defaclacl, NULL, NULL
@@ -48,7 +57,7 @@ SELECT json_strip_nulls(json_build_object(
   'size', pg_database_size(current_database()),
   'roles', (SELECT json_agg(rolname) FROM pg_roles WHERE rolname !~ '^(pg_|_rdb)'),
   'objects', json_agg(json_build_object(
-    'kind', kind, 'name', name, 'owner', pg_get_userbyid(owner), 'hasRows', has_rows,
+    'kind', kind, 'name', name, 'owner', pg_get_userbyid(owner), 'rows', has_rows,
     'grants', (
       SELECT json_agg(json_build_object(
         'role', pg_get_userbyid(nullif(grantee, 0)), 'privilege', privilege_type, 'column', attname,

@@ -128,7 +128,7 @@ func (r Room) Explain(size int64) (why string, do advice.Advice) {
 	}
 	const step = 5 * estate.GB
 	enough := (estate.Size(r.volumeFor(size))/step + 1) * step
-	return fmt.Sprintf("the trial of a dump needs a scratch database of %.1f GB, and the instance uses %.1f of %.0f GB",
+	return fmt.Sprintf("the trial of a dump needs a scratch database of %.2f GB, and the instance uses %.1f of %.0f GB",
 			float64(size)/1e9, float64(r.used)/1e9, float64(r.volume)/1e9),
 		advice.Sayf("raise services.postgres.volume.size to %s, and run `%s`", enough.String(), advice.Up())
 }

@@ -3,10 +3,12 @@ package dumps
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"bastide/internal/operation/backup/catalog"
 	"bastide/internal/store"
@@ -26,35 +28,35 @@ const (
 
 var errNoCatalog = errors.New("the point has no list of its tables and rights")
 
-func (d Databases) seal(c contents) ([]byte, error) {
+func (d Databases) seal(c contents) (string, error) {
 	bundle, err := d.session.Bundle()
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	var out bytes.Buffer
 	sealed, err := d.session.Vault().EncryptSnapshot(bundle, &out)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	packed := gzip.NewWriter(sealed)
 	if err := errors.Join(json.NewEncoder(packed).Encode(c), packed.Close(), sealed.Close()); err != nil {
-		return nil, err
+		return "", err
 	}
 	if out.Len() > largestSealed/len(d.inFile().Databases) {
-		return nil, fmt.Errorf("its %d objects are too many for the point's record", len(c.Objects))
+		return "", fmt.Errorf("its %d objects are too many for the point's record", len(c.Objects))
 	}
-	return out.Bytes(), nil
+	return base64.StdEncoding.EncodeToString(out.Bytes()), nil
 }
 
 func (d Databases) contentsOf(db store.PointDatabase) (c contents, err error) {
-	if len(db.Catalog) == 0 {
+	if db.Catalog == "" {
 		return c, errNoCatalog
 	}
 	bundle, err := d.session.Bundle()
 	if err != nil {
 		return c, err
 	}
-	plain, err := bundle.DecryptSnapshot(bytes.NewReader(db.Catalog))
+	plain, err := bundle.DecryptSnapshot(base64.NewDecoder(base64.StdEncoding, strings.NewReader(db.Catalog)))
 	if err == nil {
 		plain, err = gzip.NewReader(plain)
 	}

@@ -55,7 +55,7 @@ func (d Dump) Cure() advice.Advice {
 	if d.Read != nil {
 		return advice.Say("if the dump has extensions, give its user admin: true, and add users that it names to the file")
 	}
-	return advice.Say("the instance's log has the cause, which is often a function that calls another without its schema")
+	return advice.Say("if a load failed, the instance's log says why: often a function calls another without its schema")
 }
 
 // Databases are the managed databases of an estate. Whatever changes them needs the estate's lock.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"time"
 
 	"bastide/internal/door/postgres"
@@ -67,13 +68,27 @@ func (d Databases) readCatalog(ctx context.Context, database, user string) (c ca
 	}
 }
 
-func (d Databases) run(ctx context.Context, database, user, statements string) error {
+// runEach returns only a failure of the connection. If PostgreSQL refuses a statement, the others still run.
+func (d Databases) runEach(ctx context.Context, database, user string, statements []string) error {
 	login, err := d.login(ctx, database, user)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, sqlPatience)
 	defer cancel()
-	_, err = login.Run(ctx, statements)
-	return err
+	conn, err := login.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(ctx) }()
+	err = conn.Exec(ctx, strings.Join(statements, "")).Close()
+	if postgres.Code(err) == "" {
+		return err
+	}
+	for _, one := range statements {
+		if err := conn.Exec(ctx, one).Close(); err != nil && postgres.Code(err) == "" {
+			return err
+		}
+	}
+	return nil
 }

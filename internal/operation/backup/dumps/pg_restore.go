@@ -99,7 +99,7 @@ func (d Databases) loader(database string) string {
 	return ""
 }
 
-// loadCopy fills a database in one transaction. Its user keeps no more than the file's permission, and none if it fails.
+// loadCopy fills a database in one transaction. Its user is shut out again after a failure, or if the file says so.
 func (d Databases) loadCopy(ctx context.Context, to scaleway.DatabaseRestore, dump Dump) error {
 	user := d.loader(dump.Name)
 	login, err := d.login(ctx, to.Name, user)

@@ -21,11 +21,12 @@ type Reading struct {
 	Warnings  []string `json:"warnings,omitempty"`  // other differences from the point
 	Unchecked []string `json:"unchecked,omitempty"` // what could not be read or compared, and why
 
+	unsure  []string // tables that may have lost their rows
 	gainers []string // users who have more rights than at the point
 }
 
 // Whole says that the database was compared with the point, and lacks nothing.
-func (r Reading) Whole() bool { return r.Compared && len(r.Missing)+len(r.Empty) == 0 }
+func (r Reading) Whole() bool { return r.Compared && len(r.Missing)+len(r.Empty)+len(r.unsure) == 0 }
 
 // Lines say it to a person.
 func (r Reading) Lines() (lines []string) {
@@ -69,7 +70,10 @@ func (d Databases) compare(ctx context.Context, db store.PointDatabase, in strin
 	}
 	r.Compared = true
 	r.Missing = have.MissingObjects(want.Catalog)
-	r.Empty = have.MissingRows(want.Catalog)
+	if r.Empty, r.unsure = have.MissingRows(want.Catalog); len(r.unsure) > 0 {
+		r.Unchecked = []string{"whether these tables of " + db.Name + " have lost rows, because they seem empty now, " +
+			"and changed or could not be read at the point: " + catalog.Some(r.unsure)}
+	}
 	return r, have
 }
 

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"bastide/internal/door/postgres"
 	"bastide/internal/operation/backup/catalog"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -114,7 +113,7 @@ func (d Databases) Open(ctx context.Context, entry store.PartRestore) (r Reading
 	if len(tooWide) > 0 {
 		r = d.Read(ctx, entry)
 	}
-	if uncorrected != nil && postgres.Code(uncorrected) == "" && !errors.Is(uncorrected, errNoUser) && !entry.Partial {
+	if uncorrected != nil && !errors.Is(uncorrected, errNoUser) && !entry.Partial {
 		return r, outcome.Fail("the database "+name+" is loaded, but its users may have wider rights than at the point",
 			"bastide could not log in: "+uncorrected.Error(),
 			"run the command again when the database can be reached; to leave the rights as they are, add --partial")
@@ -151,6 +150,8 @@ func Unfinished(entry store.PartRestore, failure error) error {
 	what := "the restore of " + entry.Name() + " is not finished"
 	if entry.Stage == store.Replacing && entry.Emptied {
 		what += ", and nobody can use it"
+	} else if entry.Stage != store.Replaced {
+		what += ", and it may still be open with its earlier content"
 	}
 	if entry.Undo != "" && entry.Emptied {
 		do = do.And(advice.Sayf("to get its earlier content back, run `%s`", UndoCommand(entry)))

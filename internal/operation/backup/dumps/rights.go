@@ -114,22 +114,33 @@ func (d Databases) correctRights(ctx context.Context, database string, r rights)
 	if r.unknown != nil {
 		return nil
 	}
-	inspector := d.inspector(database)
-	have, err := d.readCatalog(ctx, database, inspector)
+	have, err := d.readCatalog(ctx, database, d.inspector(database))
 	if err != nil {
 		return err
 	}
-	byOwner := map[string][]string{}
+	// The owner of a table may need a right to its schema first.
+	schemas := map[string][]string{}
+	others := map[string][]string{}
 	for _, c := range have.Corrections(r.point.Catalog, r.changed) {
+		byOwner := others
+		if c.Object.Kind == "schema" {
+			byOwner = schemas
+		}
 		byOwner[c.Object.Owner] = append(byOwner[c.Object.Owner], c.Statements)
 	}
-	logins := d.permissions(database, nil)
-	for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
-		user := owner
-		if logins[owner] == "" {
-			user = inspector // who may be a member of that role
+	for _, byOwner := range []map[string][]string{schemas, others} {
+		for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
+			err = cmp.Or(err, d.runAsOwner(ctx, database, owner, byOwner[owner]))
 		}
-		err = cmp.Or(err, d.run(ctx, database, user, strings.Join(byOwner[owner], "")))
 	}
 	return err
+}
+
+// runAsOwner uses another user if the file has no login for the owner.
+func (d Databases) runAsOwner(ctx context.Context, database, owner string, statements []string) error {
+	user := owner
+	if d.permissions(database, nil)[owner] == "" {
+		user = d.inspector(database) // who may be a member of that role
+	}
+	return d.runEach(ctx, database, user, statements)
 }

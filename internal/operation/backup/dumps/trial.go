@@ -53,19 +53,22 @@ func (d Databases) tryIn(ctx context.Context, scratch scaleway.DatabaseRestore, 
 		return r, d.failed("could not try the dump of "+dump.Name, err)
 	}
 	r, _ = d.compare(ctx, dump.PointDatabase, scratch.Name)
-	if r.Tables == nil && len(dump.Catalog) > 0 {
+	if r.Tables == nil && dump.Catalog != "" {
 		return r, outcome.Fail("bastide could not check "+r.Unchecked[0], "",
 			advice.Sayf("`%s` shows whether the estate can be reached", advice.Bastide("status", advice.Env)))
 	}
 	return r, rejectFor(slices.Concat(r.Missing, r.Empty))
 }
 
+// ErrIncomplete is an ErrRejected of a dump that has loaded in part.
+var ErrIncomplete = fmt.Errorf("%w: the result lacks", ErrRejected)
+
 // rejectFor is nil if a loaded dump lacks nothing.
 func rejectFor(lacks []string) error {
 	if len(lacks) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: the result lacks %s", ErrRejected, catalog.Some(lacks))
+	return fmt.Errorf("%w %s", ErrIncomplete, catalog.Some(lacks))
 }
 
 // failed explains a failure of Scaleway. What helps against a bad dump depends on the command.

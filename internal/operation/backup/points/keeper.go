@@ -170,7 +170,8 @@ func (k *Keeper) createFrom(
 	if err != nil {
 		return "", c, err
 	}
-	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut, Undoes: store.Undo{Point: restored.ID, Stop: stop}}
+	p := store.Point{ID: snap.ID, Taken: snap.Taken, LeftOut: c.leftOut,
+		Undoes: store.Undo{Point: restored.ID, Stop: stop}}
 	databases := k.estate.DumpsDatabases() || len(restored.Databases) > 0
 	if err := k.addParts(ctx, &p, c.volumes, databases); err != nil {
 		return "", c, err

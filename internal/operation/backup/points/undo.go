@@ -93,7 +93,9 @@ func (p Point) Knows(database string) bool {
 
 // TakeUndo takes a point of the state before a restore, with the given data of etcd. It prunes nothing, and the point
 // may be partial.
-func (k *Keeper) TakeUndo(ctx context.Context, etcd database, restored store.Point, stop string) (none Point, err error) {
+func (k *Keeper) TakeUndo(
+	ctx context.Context, etcd database, restored store.Point, stop string,
+) (none Point, err error) {
 	before, err := k.List(ctx)
 	if err != nil {
 		return none, err

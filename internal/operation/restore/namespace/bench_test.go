@@ -188,7 +188,7 @@ func (b *bench) restore(words ...string) {
 	b.t.Helper()
 	s := must(b.look())(b.t)
 	succeed(b.t, b.carryOut(s))
-	b.says(fmt.Sprintf("%+v", s.Result()), words...)
+	b.says(fmt.Sprintf("%+v", s.ReadBack(b.t.Context())), words...)
 	b.says(b.json("v1 Namespace "+b.name), "!"+progressAnnotation)
 }
 

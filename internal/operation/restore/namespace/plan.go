@@ -164,6 +164,8 @@ type Restored struct {
 	Refused   []string `json:"refused,omitempty"`      // objects that the cluster did not take
 	NewPorts  []string `json:"newNodePorts,omitempty"` // Services that got other node ports, because one was taken
 	Unchanged bool     `json:"unchanged,omitempty"`    // the namespace lacked nothing
+	Gone      []string `json:"gone,omitempty"`         // objects that something has deleted again
+	Unchecked string   `json:"unchecked,omitempty"`    // why the objects could not be read back
 }
 
 // Result is what the plan creates.
@@ -177,9 +179,43 @@ func (s *Survey) Result() Restored {
 		}
 		if c.lost != "" {
 			r.Empty = append(r.Empty, c.GetName())
-		} else if c.retained || c.from != nil {
+		} else if c.hasData() {
 			r.Volumes++
 		}
 	}
 	return r
 }
+
+// ReadBack counts only what the cluster has after the plan was applied.
+func (s *Survey) ReadBack(ctx context.Context) Restored {
+	r := s.Result()
+	created := slices.Clone(s.missing)
+	for _, c := range s.claims {
+		created = append(created, c.Object)
+	}
+	gone := make([]bool, len(created))
+	err := each(ctx, created, func(ctx context.Context, i int, o *kube.Object) error {
+		if _, refused := s.answers.refused[nameOf(o)]; refused {
+			return nil
+		}
+		have, err := s.API.Find(ctx, o)
+		gone[i] = err == nil && (have == nil || have.GetDeletionTimestamp() != nil)
+		return err
+	})
+	if err != nil {
+		r.Unchecked = err.Error()
+	}
+	for i, o := range created {
+		if !gone[i] {
+			continue
+		}
+		r.Gone = append(r.Gone, nameOf(o))
+		r.Objects--
+		if n := i - len(s.missing); n >= 0 && s.claims[n].hasData() {
+			r.Volumes--
+		}
+	}
+	return r
+}
+
+func (c claim) hasData() bool { return c.lost == "" && (c.retained || c.from != nil) }

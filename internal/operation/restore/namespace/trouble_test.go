@@ -4,6 +4,7 @@ package namespace
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -31,6 +32,7 @@ func troubles() map[string]func(*bench) {
 		"a refused setting":          func(b *bench) { b.meetsQuota("configmaps", "ConfigMap orders, so no workload") },
 		"a refused claim":            func(b *bench) { b.meetsQuota("persistentvolumeclaims", "refuses PersistentVolumeClaim") },
 		"a refused workload":         func(b *bench) { b.meetsQuota("count/ledgers.example.org", "the others are back") },
+		"a claim deleted again":      (*bench).countsWhatIsThere,
 		"a claim made meanwhile":     (*bench).noticesAnotherClaim,
 		"a volume taken meanwhile":   (*bench).takesNoVolumeFromOthers,
 		"another point after a kill": (*bench).keepsWhatAnotherPointGave,
@@ -203,4 +205,11 @@ func (b *bench) keepsWhatAnotherPointGave() {
 	b.says(b.plan(), "delete them first: PersistentVolumeClaim data\n")
 	b.restore()
 	b.isWhole()
+}
+
+func (b *bench) countsWhatIsThere() {
+	s := must(b.look())(b.t)
+	succeed(b.t, b.carryOut(s))
+	b.remove(dataClaim)
+	b.says(fmt.Sprintf("%+v", s.ReadBack(b.t.Context())), "Objects:4 Volumes:1", "Gone:[PersistentVolumeClaim data]")
 }
