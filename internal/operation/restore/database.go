@@ -197,7 +197,7 @@ func (r *databaseRestore) finish(ctx context.Context, _ dumps.State) (err error)
 	return err
 }
 
-// prepare proves the dump and the undo. If it fails, the record is as it was.
+// prepare proves the dump and the undo. The entry keeps the point for the next run, unless its dump is of no use.
 func (r *databaseRestore) prepare(ctx context.Context, s dumps.State) error {
 	if stage := s.Record.Database(r.Database).Stage; stage == store.Replaced || s.HalfRestored(r.Database) {
 		return r.prove(ctx, s)
@@ -206,7 +206,7 @@ func (r *databaseRestore) prepare(ctx context.Context, s dumps.State) error {
 		return err
 	}
 	err := r.prove(ctx, s)
-	if err != nil && ctx.Err() == nil {
+	if errors.Is(err, dumps.ErrRejected) {
 		err = errors.Join(err, r.bucket.RemovePart(ctx, r.entry))
 	}
 	return err

@@ -48,7 +48,7 @@ func TestADumpThatDoesNotLoadCostsNothing(t *testing.T) {
 			w.fails("", "nothing was replaced.*"+c.why+".*give --point another ID")
 			w.wantOnly("1 2")
 			flag := w.fails(good, "the trial of the present content.*"+c.why+".*and add (.*)")
-			w.wantOnly("1 2")
+			w.want("app", allRecords, "1 2")
 			if all, err := w.keeper().List(t.Context()); err != nil || len(all) != 2 {
 				t.Errorf("the undo that failed is left: %d points, %v", len(all), err)
 			}
@@ -88,6 +88,10 @@ func TestEveryCommandObeysAnUnfinishedRestoreOfADatabase(t *testing.T) {
 	second := w.point()
 	w.sql("app", "INSERT INTO records VALUES (3)")
 	w.faults(refusedLoad)
+	w.fails("--point "+first.ID, "nothing was replaced.*add --no-trial")
+	if w.state().Record.Needing(first.Point) == nil {
+		t.Error("the point may be pruned before the next try")
+	}
 	w.fails(unproven+" --point "+second.ID, "is not finished")
 	w.fails("--point "+first.ID, "is not finished") // which inherits the undo
 	w.faults("{}")

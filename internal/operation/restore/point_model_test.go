@@ -223,6 +223,10 @@ func TestAnotherPointInheritsTheUndo(t *testing.T) {
 		if err := m.run(restorePoint); err != nil || m.data.undos != 1 || m.data.volumes != 2 || m.data.fault != "" || m.result.Point.Undo == "" {
 			t.Errorf("%v\nfrom %+v\nto   %+v", err, w, m.world)
 		}
+		m = &model{world: m.kills[0]}
+		if err := m.run(restorePoint); err != nil || m.data.undos != 1 || m.data.fault != "" {
+			t.Errorf("after a second kill: %v, %+v", err, m.world)
+		}
 	}
 }
 

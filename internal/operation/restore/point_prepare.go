@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bastide/internal/operation"
+	"bastide/internal/operation/backup/dumps"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
@@ -30,8 +31,8 @@ func (p *pointRestore) check(ctx context.Context, v *operation.Survey) (*operati
 // inherit takes the undo of a restore that has reset the control plane. What is there now is half restored.
 func (p *pointRestore) inherit(v *operation.Survey) {
 	earlier := p.found.Intent
-	reset := earlier.StopsWorkers() && earlier.Stage != store.Preparing && !v.Etcd.Has(holders...) && !v.Etcd.Has(down...)
-	if !reset || p.agreed {
+	begun := earlier.OfPoint() && cmp.Or(earlier.Stage, store.Replacing) == store.Replacing // an old entry has none
+	if !begun || v.Etcd.Has(holders...) || v.Etcd.Has(down...) || p.agreed {
 		return
 	}
 	p.stage = store.Replacing
@@ -71,7 +72,7 @@ func (p *pointRestore) try(ctx context.Context, v *operation.Survey) (*operation
 	})
 }
 
-// tryDumps leaves the record as it was if a trial fails before any other change.
+// tryDumps leaves the record as it was if a dump is rejected before any other change.
 func (p *pointRestore) tryDumps(ctx context.Context) error {
 	skipped, err := p.stores.TryDumps(ctx)
 	if err == nil {
@@ -79,7 +80,7 @@ func (p *pointRestore) tryDumps(ctx context.Context) error {
 		p.progress.Skipped = strings.Join(skipped, ",")
 		return p.noteIntent(ctx)
 	}
-	if ctx.Err() != nil || p.progress.Stop != "" {
+	if !errors.Is(err, dumps.ErrRejected) || p.progress.Stop != "" {
 		return err
 	}
 	earlier := p.found.Intent
