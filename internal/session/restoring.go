@@ -8,6 +8,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/scaleway"
 	"bastide/internal/store"
 )
 
@@ -33,6 +34,11 @@ func (s *Session) holdRestoredDatabases(ctx context.Context, v *Survey) {
 	}
 	record, err := s.Restores(ctx)
 	_, exists := v.Live.Get(blueprint.ID(blueprint.KindPostgres, blueprint.PostgresName(v.Estate.Name)))
+	if err == nil && exists {
+		bucket, _ := s.Store() // Restores has opened it
+		v.Unrecorded, err = bucket.Unrecorded(ctx, record, slices.DeleteFunc(slices.Clone(differing), v.databaseUsed))
+		record.Parts = append(record.Parts, v.Unrecorded...)
+	}
 	for _, name := range differing {
 		entry := record.Database(name)
 		why := advice.Sayf("its restore is unfinished; continue that with `%s`", entry.Command()).Text
@@ -56,6 +62,14 @@ func (v *Survey) databaseMatches(name string) bool {
 		want, _ := step.Spec.(blueprint.PostgresUser)
 		have, _ := v.Live.Steps[step.ID].Spec.(blueprint.PostgresUser)
 		return want.Privileges[name] != have.Privileges[name]
+	})
+}
+
+// databaseUsed says that one of the users that bastide has created may use a database.
+func (v *Survey) databaseUsed(name string) bool {
+	return slices.ContainsFunc(v.Inventory.Items, func(it scaleway.Item) bool {
+		user, _ := it.Spec.(blueprint.PostgresUser)
+		return user.Privileges[name] != ""
 	})
 }
 

@@ -92,6 +92,8 @@ type Survey struct {
 	Continues    string      // the command under secrets that goes on with that
 	Held         []string    // says which databases the plan leaves alone, because their restores are unfinished
 
+	Unrecorded []store.PartRestore // those of them that an older release began
+
 	uses   secretref.Uses  // of secrets, by the files
 	unread []values.Unread // those of them without a value
 

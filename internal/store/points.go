@@ -38,6 +38,16 @@ type Point struct {
 	Damaged string    `json:"-"` // why its record cannot be read; it then has only its ID and time
 }
 
+// Database finds one of a point's databases; empty if it lacks it.
+func (p Point) Database(name string) (none PointDatabase) {
+	for _, db := range p.Databases {
+		if db.Name == name {
+			return db
+		}
+	}
+	return none
+}
+
 // Undo names a restore.
 type Undo struct {
 	Point string `json:"point"` // that was restored
@@ -72,7 +82,8 @@ type LeftOut struct {
 	Claim     string `json:"claim"`
 	Database  string `json:"database,omitempty"`
 	Why       string `json:"why"`
-	Failed    bool   `json:"failed,omitempty"` // the point should have it, and so is partial
+	Failed    bool   `json:"failed,omitempty"`   // the point should have it, and so is partial
+	VolumeID  string `json:"volumeId,omitempty"` // whose snapshot failed
 }
 
 // Name names it in a sentence.

@@ -17,7 +17,7 @@ func checkPoints(ctx context.Context, s *session.Session) scaleway.Check {
 	if err != nil {
 		check.Unread = err.Error()
 	}
-	for _, p := range all.In(points.Broken, points.Unfinished) {
+	for _, p := range all.Reported(points.Broken, points.Unfinished) {
 		found := p.Problem()
 		found.What = found.Subject
 		check.Findings = append(check.Findings, found)

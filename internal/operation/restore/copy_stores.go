@@ -74,7 +74,7 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 			return outcome.Refuse("nothing was restored", why, "add --partial to go on without that volume")
 		}
 	}
-	if err := cmp.Or(c.databases.check(ctx, c.undo()), c.checkStock(ctx, v)); err != nil {
+	if err := cmp.Or(c.databases.check(ctx), c.checkStock(ctx, v)); err != nil {
 		return err
 	}
 	volumes := c.volumes

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strings"
-	"time"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
@@ -60,7 +58,7 @@ func Database(ctx context.Context, e operation.Env, o Options) (none DatabaseRes
 	}
 	r.result.Database = o.Database
 	r.result.Point = r.entry.Point
-	if r.entry.Undo != "" {
+	if r.entry.Undo != "" && r.entry.Undo != r.entry.Point {
 		r.result.Undo = dumps.UndoCommand(r.entry).String()
 	}
 	return r.result, nil
@@ -75,14 +73,6 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 	if s, err = r.databases.State(ctx); err != nil {
 		return s, err
 	}
-	undo := all.NewestUndo()
-	usedSince := slices.ContainsFunc(all, func(p points.Point) bool {
-		return p.Taken.After(undo.Taken) && len(p.Database(r.Database).Privileges) > 0
-	})
-	if isTime(undo.Undoes.Stop) && !usedSince {
-		source, _ := all.Named(undo.Undoes.Point) // if it is gone, the user has to name another
-		s.Record.Parts = append(s.Record.Parts, unrecorded(s, source, undo)...)
-	}
 	source := databaseSource{Options: r.Options, env: r.env, points: all, open: s.Record.Database(r.Database)}
 	if r.entry, r.dump, err = source.choose(ctx); err != nil {
 		return s, err
@@ -96,25 +86,6 @@ func (r *databaseRestore) look(ctx context.Context) (s dumps.State, err error) {
 		r.From = secrets.FromReplica
 	}
 	return s, nil
-}
-
-// isTime recognises the token with which release 5f6e5cd4 marked the undo of one database.
-func isTime(token string) bool {
-	_, err := time.Parse(time.RFC3339Nano, token)
-	return err == nil
-}
-
-// unrecorded are the entries that an older release did not write: those of databases that have lost all permissions
-// since the undo of a restore saved them.
-func unrecorded(s dumps.State, source, undo points.Point) (entries []store.PartRestore) {
-	for _, db := range source.Databases {
-		before := undo.Database(db.Name).Privileges
-		if len(before) > 0 && len(s.On.Databases[db.Name]) == 0 && s.Record.Database(db.Name).Stage == "" {
-			entries = append(entries, store.PartRestore{Database: db, Point: source.ID, Stage: store.Replacing,
-				Emptied: true, Undo: undo.ID, Permissions: before})
-		}
-	}
-	return entries
 }
 
 func (r *databaseRestore) propose(ctx context.Context, s dumps.State) (*operation.Proposal, error) {

@@ -36,7 +36,8 @@ func (s databaseSource) choose(ctx context.Context) (entry store.PartRestore, du
 		return s.open.Stage != "" && point == s.open.Point && replica == s.open.Replica
 	}
 	switch {
-	case continues(s.Point) && (!replica || s.open.Stage == store.Replaced): // a failed load may have broken the point
+	case continues(s.Point) && (!replica && s.open.Database.BackupID != "" || s.open.Stage == store.Replaced):
+		// A failed load may have broken the point.
 		entry = store.PartRestore{Database: s.open.Database, Point: s.Point}
 	case replica:
 		entry, dump, err = s.fromCopy(ctx)
@@ -82,7 +83,7 @@ func (s databaseSource) fromCopy(ctx context.Context) (entry store.PartRestore, 
 		return entry, dump, err
 	}
 	for _, c := range slices.Backward(copies) {
-		db := points.Point{Point: c.Point}.Database(s.Database)
+		db := c.Database(s.Database)
 		if db.Name != "" && (c.ID == s.Point || s.Point == "" && c.Undoes.Point == "") {
 			source := offsite.Source{Session: s.env.Session, Replica: replica, Copy: c}
 			return store.PartRestore{Database: db, Point: c.ID, Replica: true, Rebuild: s.open.Rebuild},

@@ -213,7 +213,7 @@ func TestTheRestoreOfAnOlderReleaseIsFinished(t *testing.T) {
 	w := newDatabaseWorld(t)
 	source := w.point()
 	w.sql("app", "INSERT INTO records VALUES (2)")
-	w.point()
+	w.point() // a newer one, which a restore without an entry would choose
 	undo := w.point()
 	undo.Undoes = store.Undo{Point: source.ID, Stop: time.Now().UTC().Format(time.RFC3339Nano)}
 	for _, p := range []points.Point{source, undo} {
@@ -224,6 +224,12 @@ func TestTheRestoreOfAnOlderReleaseIsFinished(t *testing.T) {
 	w.locked(func(ctx context.Context) error {
 		return scaleway.DatabaseRestore{Cloud: w.survey.Cloud, On: w.state().On, Name: "app"}.Empty(ctx)
 	})
+	w.up()
+	w.want("app", allRecords, postgres.InsufficientPrivilege)
+	p := w.point()
+	if record, err := w.bucket().Restores(t.Context()); err != nil || len(p.Databases) > 0 || record.Needing(source.Point) == nil {
+		t.Errorf("a new point has %+v, and the record is %+v: %v", p.Databases, record, err)
+	}
 	r := w.restore("")
 	if !strings.Contains(w.said, "Users may gain rights") || r.Reading.Whole() || r.Reading.Rights || len(r.Reading.Unchecked) != 1 {
 		t.Errorf("%+v\n%s", r, w.said)

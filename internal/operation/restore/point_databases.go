@@ -59,20 +59,17 @@ func (d *pointDatabases) skipped(db dumps.Dump) bool {
 	return slices.Contains(strings.Split(d.progress.Skipped, ","), db.Name)
 }
 
-// read takes into account what an older release has left without an entry.
-func (d *pointDatabases) read(ctx context.Context, undo points.Point) (err error) {
-	if d.state, err = d.keeper.Databases().State(ctx); err == nil {
-		d.state.Record.Parts = append(d.state.Record.Parts, unrecorded(d.state, d.point, undo)...)
-	}
+func (d *pointDatabases) read(ctx context.Context) (err error) {
+	d.state, err = d.keeper.Databases().State(ctx)
 	return err
 }
 
 // check does not hold up a restore that has reset the control plane: a database that fails then is left behind.
-func (d *pointDatabases) check(ctx context.Context, undo points.Point) error {
+func (d *pointDatabases) check(ctx context.Context) error {
 	if len(d.wanted()) == 0 || d.progress.Loaded {
 		return nil
 	}
-	if err := d.read(ctx, undo); err != nil {
+	if err := d.read(ctx); err != nil {
 		if d.options.skipsUnread() || d.progress.Tried && d.state.Record.Stage == store.Replacing {
 			return ctx.Err()
 		}
@@ -108,14 +105,14 @@ func (d *pointDatabases) describe() (lines []string) {
 }
 
 // try skips the trial of a dump that replaces nothing.
-func (d *pointDatabases) try(ctx context.Context, undo points.Point) (skipped []string, err error) {
+func (d *pointDatabases) try(ctx context.Context) (skipped []string, err error) {
 	if len(d.all) == 0 || d.options.Rebuild != "" {
 		return nil, nil
 	}
-	if err := d.check(ctx, undo); err != nil { // the run may have created the instance since
+	if err := d.check(ctx); err != nil { // the run may have created the instance since
 		return nil, err
 	}
-	unread := d.read(ctx, undo)
+	unread := d.read(ctx)
 	for _, db := range d.all {
 		err := cmp.Or(unread, d.keeper.Databases().Usable(ctx, db))
 		if err == nil && !d.options.NoTrial && d.state.HasContent(db.Name) {
@@ -139,7 +136,7 @@ func (d *pointDatabases) load(ctx context.Context, undo points.Point, running bo
 	if len(d.wanted()) == 0 {
 		return nil
 	}
-	unread := d.read(ctx, undo)
+	unread := d.read(ctx)
 	if unread != nil && !d.state.Record.OfPoint() { // without the record, nothing would keep a database closed
 		return unread
 	}
@@ -208,13 +205,13 @@ func (d *pointDatabases) readBack(ctx context.Context, undo points.Point, r *Poi
 	for _, db := range d.all {
 		entry := record.Database(db.Name)
 		switch {
-		case d.skipped(db):
+		case d.skipped(db) && !entry.Emptied:
 			r.Warnings = append(r.Warnings, "the database "+db.Name+" was not restored, and is as it was")
 		case entry.Stage != "" && !entry.Opened:
 			failed = errors.Join(failed, dumps.Unfinished(entry, cmp.Or(d.failures[db.Name], errEarlierFailure)))
 		case entry.Run != d.progress.Run:
 			r.Unchecked = append(r.Unchecked, "from which point "+db.Name+" is, because another run has loaded it")
-			r.addDatabase(d.keeper.Databases().Read(ctx, store.PartRestore{Database: db.PointDatabase}), entry)
+			r.Readings = append(r.Readings, d.keeper.Databases().Read(ctx, store.PartRestore{Database: db.PointDatabase}))
 		default:
 			r.addDatabase(d.keeper.Databases().Read(ctx, entry), entry)
 			if entry.Undo != "" && entry.Undo != undo.ID {

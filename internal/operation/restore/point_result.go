@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 
@@ -109,7 +110,7 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 	}
 	if undo.ID != "" {
 		command := advice.Bastide("restore", advice.Env, "--point", undo.ID)
-		if undo.State == points.Partial {
+		if undo.State == points.Partial || s.progress.Skipped != "" { // the dump of that database was not tried
 			command = command.With("--partial")
 		}
 		r.Undo = command.String()
@@ -117,27 +118,24 @@ func (s *pointStores) addUndo(ctx context.Context, r *PointRestored) {
 		r.Kept = append(r.Kept, Kept{What: "the restore point " + undo.ID, Monthly: undo.Monthly,
 			Delete: advice.Bastide("backup", "delete", advice.Env, undo.ID).String(), Why: "the undo needs it"})
 	}
-	old, err := s.writers.Detached(ctx, s.oldVolumes())
+	claims := s.oldVolumes(undo)
+	old, err := s.writers.Detached(ctx, slices.Collect(maps.Keys(claims)))
 	if err != nil {
 		s.env.Notice(advice.Sayf("the old volumes could not be listed: %s; `%s` names them", err.Error(),
 			advice.Bastide("doctor", advice.Env)).Text)
 	}
 	for _, v := range old {
-		kept := Kept{What: "the old volume of " + s.claimOf(v.ID), Monthly: price.Monthly(v.Spec)}
-		if slices.ContainsFunc(undo.Volumes, func(saved store.PointVolume) bool { return saved.VolumeID == v.ID }) {
+		kept := Kept{What: "the old volume of " + claims[v.ID], Monthly: price.Monthly(v.Spec)}
+		has := func(saved store.PointVolume) bool { return saved.VolumeID == v.ID }
+		hasClaim := func(saved store.PointVolume) bool { return saved.Namespace+"/"+saved.Claim == claims[v.ID] }
+		switch {
+		case slices.ContainsFunc(undo.Volumes, has):
 			kept.Delete = v.Delete.String()
-		} else {
+		case slices.ContainsFunc(undo.Volumes, hasClaim): // an earlier restore took it out of use
+			continue
+		default:
 			kept.Why = "the undo lacks it, so " + v.ID + " may be the only copy of its data"
 		}
 		r.Kept = append(r.Kept, kept)
 	}
-}
-
-func (s *pointStores) claimOf(volume string) string {
-	for _, v := range slices.Concat(s.undo().Volumes, s.point.Volumes) {
-		if v.VolumeID == volume {
-			return v.Namespace + "/" + v.Claim
-		}
-	}
-	return "a claim"
 }

@@ -108,7 +108,7 @@ func (s *pointStores) Check(ctx context.Context, survey *operation.Survey) error
 		return err
 	})
 	if err == nil {
-		err = cmp.Or(s.databases.check(ctx, s.undo()), s.checkStock(ctx, survey))
+		err = cmp.Or(s.databases.check(ctx), s.checkStock(ctx, survey))
 	}
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (s *pointStores) checkStock(ctx context.Context, v *operation.Survey) error
 }
 
 func (s *pointStores) TryDumps(ctx context.Context) ([]string, error) {
-	return s.databases.try(ctx, s.undo())
+	return s.databases.try(ctx)
 }
 
 func (s *pointStores) Describe() []string {
@@ -150,6 +150,9 @@ func (s *pointStores) Describe() []string {
 			ui.Plural(n, "claim", "claims")))
 	}
 	lines = append(lines, s.databases.describe()...)
+	if last := s.points.NewestUndo(); last.Undoes.Point == s.point.ID {
+		lines = append(lines, "The state before an earlier restore of this point is in the point "+last.ID)
+	}
 	others := []string{"buckets", "the disks of workers"}
 	if s.env.Estate.Services.Postgres != nil && len(s.point.Databases) == 0 {
 		others = append(others, "the managed databases")
@@ -203,7 +206,7 @@ func (s *pointStores) TakeUndo(ctx context.Context, etcd *Data) (string, error) 
 func (s *pointStores) ProveUndo(ctx context.Context) (string, error) {
 	d := s.databases
 	if len(d.wanted()) > 0 {
-		if err := d.read(ctx, s.undo()); err != nil {
+		if err := d.read(ctx); err != nil {
 			return "", err
 		}
 	}
@@ -241,18 +244,23 @@ func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 		func(o runtime.Object) bool { return changes.edit(o) && move.edit(o) })
 }
 
-// oldVolumes are the IDs of the volumes that claims had at the time of the point, or before the restore.
-func (s *pointStores) oldVolumes() (ids []string) {
-	for _, v := range slices.Concat(s.point.Volumes, s.undo().Volumes) {
-		if _, stays := s.staying[v.VolumeID]; !stays {
-			ids = append(ids, v.VolumeID)
-		}
+// oldVolumes are the volumes that claims had at the time of the point, or before the restore.
+func (s *pointStores) oldVolumes(undo points.Point) (claimByID map[string]string) {
+	claimByID = map[string]string{}
+	for _, v := range slices.Concat(s.point.Volumes, undo.Volumes) {
+		claimByID[v.VolumeID] = v.Namespace + "/" + v.Claim
 	}
-	return ids
+	for _, l := range undo.LeftOut {
+		claimByID[l.VolumeID] = l.Name()
+	}
+	maps.DeleteFunc(claimByID, func(id, _ string) bool { return id == "" || s.staying[id] != "" })
+	return claimByID
 }
 
 func (s *pointStores) detach(ctx context.Context) error {
-	return s.writers.Detach(ctx, slices.AppendSeq(s.oldVolumes(), maps.Keys(s.staying)))
+	all := s.oldVolumes(s.undo())
+	maps.Copy(all, s.staying)
+	return s.writers.Detach(ctx, slices.Collect(maps.Keys(all)))
 }
 
 func (s *pointStores) Load(ctx context.Context) error {

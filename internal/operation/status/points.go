@@ -114,7 +114,7 @@ func (j *judge) points(now time.Time) {
 	if newest.State == points.Partial {
 		j.add(ranked(rankRest, newest.Problem()))
 	}
-	for _, broken := range p.All.In(points.Broken) {
+	for _, broken := range p.All.Reported(points.Broken) {
 		j.add(ranked(rankRest, broken.Problem()))
 	}
 }

@@ -128,6 +128,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		bucket.Wait()
 		st.ControlPlane.Snapshots = snapshotsOf(all, unlisted, restores.Intent)
 		st.Restores = restores
+		st.Restores.Parts = append(st.Restores.Parts, v.Unrecorded...)
 		st.RestoresUnread = restoresUnread
 		if asks {
 			st.Backup = backupState(ctx, v, all, unlisted)

@@ -53,7 +53,8 @@ func (d Dump) ListCommand() advice.Command {
 // Cure names the usual reasons for which a dump does not load.
 func (d Dump) Cure() advice.Advice {
 	if d.Read != nil {
-		return advice.Say("if the dump has extensions, give its user admin: true, and add users that it names to the file")
+		return advice.Say("a function has to call others with their schema, some extensions need a user with " +
+			"admin: true, and the file needs the users that the dump names")
 	}
 	return advice.Say("if a load failed, the instance's log says why: often a function calls another without its schema")
 }
@@ -98,6 +99,8 @@ func (d Databases) inFile() (none estate.Postgres) {
 type State struct {
 	On     scaleway.DatabaseInstance
 	Record store.Restores
+
+	unrecorded []store.PartRestore // of an older release; Record has them too
 }
 
 // State reads both.
@@ -105,6 +108,12 @@ func (d Databases) State(ctx context.Context) (s State, err error) {
 	if s.Record, err = d.bucket.Restores(ctx); err == nil {
 		s.On, err = d.backups().Instance(ctx)
 	}
+	if err != nil || s.On.ID == "" {
+		return s, err
+	}
+	used := func(name string) bool { return len(s.On.Databases[name]) > 0 }
+	s.unrecorded, err = d.bucket.Unrecorded(ctx, s.Record, slices.DeleteFunc(slices.Clone(d.inFile().Databases), used))
+	s.Record.Parts = append(s.Record.Parts, s.unrecorded...)
 	return s, err
 }
 
@@ -128,6 +137,9 @@ func (d Databases) Take(
 	ctx context.Context, point time.Time, forUndo bool,
 ) (taken []store.PointDatabase, left []store.LeftOut) {
 	s, unread := d.State(ctx)
+	for _, entry := range s.unrecorded { // so that the new point prunes nothing that they need
+		unread = errors.Join(unread, d.bucket.SetPart(ctx, entry))
+	}
 	for _, name := range d.inFile().Databases {
 		var why string
 		switch {

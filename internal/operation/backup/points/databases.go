@@ -2,21 +2,10 @@ package points
 
 import (
 	"bastide/internal/operation/backup/dumps"
-	"bastide/internal/store"
 )
 
 // Databases are those of the keeper's estate.
 func (k *Keeper) Databases() dumps.Databases { return k.databases }
-
-// Database finds one of a point's databases; empty if it lacks it.
-func (p Point) Database(name string) store.PointDatabase {
-	for _, db := range p.Databases {
-		if db.Name == name {
-			return db
-		}
-	}
-	return store.PointDatabase{}
-}
 
 // WithDatabase finds a point from which one database can be restored, even if another part of it is lost.
 func (l List) WithDatabase(id, name string) (Point, error) {

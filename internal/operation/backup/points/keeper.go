@@ -221,7 +221,8 @@ func (k *Keeper) addVolumes(ctx context.Context, p *store.Point, volumes []store
 	}
 	for i, v := range volumes {
 		if why := taken[i].Failed; why != "" {
-			p.LeftOut = append(p.LeftOut, store.LeftOut{Namespace: v.Namespace, Claim: v.Claim, Why: why, Failed: true})
+			p.LeftOut = append(p.LeftOut, store.LeftOut{Namespace: v.Namespace, Claim: v.Claim, Why: why, Failed: true,
+				VolumeID: v.VolumeID})
 			continue
 		}
 		v.SnapshotID = taken[i].ID

@@ -14,6 +14,7 @@ import (
 	"bastide/internal/estate"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
+	"bastide/internal/scaleway"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
 )
@@ -358,5 +359,17 @@ func TestAnUndoLacksOnlyWhatExistsAndIsReplaced(t *testing.T) {
 	}
 	if lacks := undo.Lacks(Replaced{Point: restored.Point}); len(lacks) > 0 {
 		t.Errorf("for one database, it lacks %q", lacks)
+	}
+}
+
+func TestAnUndoWhoseDumpFailedIsNotOfferedForDeletion(t *testing.T) {
+	undo := Point{State: Broken, parts: []scaleway.Item{{CloudID: "volume", Settled: true}}, Point: store.Point{ID: "undo",
+		Undoes: store.Undo{Point: "earlier"}, Volumes: []store.PointVolume{{SnapshotID: "volume"}}, Databases: []store.PointDatabase{{BackupID: "bad"}}}}
+	all := List{undo}
+	if _, err := all.Restorable("undo", true); err != nil || len(all.Reported(Broken)) != 1 || strings.Contains(undo.Problem().Advice.Text, "delete") {
+		t.Errorf("%v: %s", err, undo.Problem())
+	}
+	if all = append(all, Point{State: Whole, Point: store.Point{Taken: time.Now()}}); len(all.Reported(Broken)) > 0 {
+		t.Error("the advised point does not end the problem")
 	}
 }

@@ -21,6 +21,13 @@ func (p Point) Problem() problem.Problem {
 	if p.Unfinished {
 		found.Why = "a run is taking or deleting it, or was stopped at that"
 	}
+	if p.lostOnlyDatabases() {
+		found.Why += "; it was deleted, or did not load"
+	}
+	if p.undoesVolumes() {
+		found.Advice = advice.Run(TakeOne,
+			"takes a new point; keep this one, because it has the volumes from before a restore")
+	}
 	if p.State == Partial {
 		found.Cause, found.Subject = problem.PointPartial, "the newest restore point"
 		found.Advice = advice.Sayf("correct that, or give the claim the annotation %s=false; then run `%s`",
@@ -36,4 +43,17 @@ func (p Point) Problem() problem.Problem {
 		}
 	}
 	return found
+}
+
+// undoesVolumes says that a broken point may still be the only copy of the volumes that a restore replaced.
+func (p Point) undoesVolumes() bool {
+	return p.Undoes.Point != "" && len(p.Volumes) > 0 && p.lostOnlyDatabases()
+}
+
+// Reported are the points in some states that need a person. An undo of volumes needs none after a newer point.
+func (l List) Reported(states ...State) List {
+	newest, _ := l.Newest()
+	return slices.DeleteFunc(l.In(states...), func(p Point) bool {
+		return p.undoesVolumes() && newest.Taken.After(p.Taken)
+	})
 }
