@@ -139,15 +139,7 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 		st.ask(ctx, s, ahead)
 	}
 	wg.Wait()
-	if st.Points != nil && st.Points.Unread != nil {
-		st.Unchecked = append(st.Unchecked, problem.PointLate, problem.PointPartial, problem.PointBroken)
-	}
-	if unlisted != nil || restoresUnread != nil {
-		st.Unchecked = append(st.Unchecked, problem.RestoreUnfinished)
-	}
-	if p := st.Points; p != nil && errors.Join(p.Unread, p.Checks.Unread, p.CopyChecks.Unread) != nil {
-		st.Unchecked = append(st.Unchecked, problem.BackupCheckFailed, problem.BackupCheckLate)
-	}
+	st.noteUnreadBackups(unlisted)
 	if keyUnread {
 		st.Unchecked = append(st.Unchecked, problem.Expired)
 	}
@@ -157,6 +149,19 @@ func Read(ctx context.Context, s operation.Env) (*Status, error) {
 			"the command ran out of time while it asked the nodes", "give it more time").Because(ctx.Err())
 	}
 	return st, ctx.Err()
+}
+
+// noteUnreadBackups lists the causes that a failed reading of the bucket may hide.
+func (st *Status) noteUnreadBackups(unlisted error) {
+	if st.Points != nil && st.Points.Unread != nil {
+		st.Unchecked = append(st.Unchecked, problem.PointLate, problem.PointPartial, problem.PointBroken)
+	}
+	if unlisted != nil || st.RestoresUnread != nil {
+		st.Unchecked = append(st.Unchecked, problem.RestoreUnfinished)
+	}
+	if p := st.Points; p != nil && errors.Join(p.Unread, p.Checks.Unread, p.CopyChecks.Unread) != nil {
+		st.Unchecked = append(st.Unchecked, problem.BackupCheckFailed, problem.BackupCheckLate)
+	}
 }
 
 // ask asks the nodes, etcd, Kubernetes and the load balancer at the same time.
