@@ -74,11 +74,7 @@ func (p PartRestore) Name() string {
 
 // Command continues the restore.
 func (p PartRestore) Command() advice.Command {
-	return advice.Bastide("restore", advice.Env).With(p.Flags()...)
-}
-
-// Flags are those of that command.
-func (p PartRestore) Flags() (c advice.Command) {
+	c := advice.Bastide("restore", advice.Env)
 	switch {
 	case p.Namespace == "":
 		c = c.With("--database", p.Database.Name, "--point", p.Point)

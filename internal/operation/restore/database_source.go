@@ -70,6 +70,7 @@ func (s databaseSource) fromPoint() (none store.PartRestore, err error) {
 
 // fromCopy does the same in the replica. After a rebuild whose database failed, it looks in the lost estate's folder.
 func (s databaseSource) fromCopy(ctx context.Context) (entry store.PartRestore, dump dumps.Dump, err error) {
+	s.From = secrets.FromReplica
 	from, err := inFolder(s.env, s.open.Rebuild)
 	if err != nil {
 		return entry, dump, err
@@ -94,10 +95,14 @@ func (s databaseSource) fromCopy(ctx context.Context) (entry store.PartRestore, 
 	if s.Point != "" {
 		why = "the replica has no copy " + s.Point + " with it"
 	}
-	return entry, dump, s.refuse(why, "--from", secrets.FromReplica)
+	return entry, dump, s.refuse(why)
 }
 
-func (s databaseSource) refuse(why string, listFlags ...string) error {
-	return outcome.Refuse("the database "+s.Database+" is not restored", why, advice.Sayf(
-		"check the name; `%s` shows the points", advice.Bastide("backup", "list", advice.Env).With(listFlags...)))
+func (s databaseSource) refuse(why string) error {
+	list := advice.Bastide("backup", "list", advice.Env)
+	if s.From == secrets.FromReplica {
+		list = list.With("--from", "replica")
+	}
+	return outcome.Refuse("the database "+s.Database+" is not restored", why,
+		advice.Sayf("check the name; `%s` shows the points", list))
 }

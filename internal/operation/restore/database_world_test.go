@@ -229,7 +229,8 @@ func (w *databaseWorld) call(method, path, body string) {
 	answer, err := http.DefaultClient.Do(r)
 	must(w.T, err)
 	defer func() { _ = answer.Body.Close() }()
-	if text, _ := io.ReadAll(answer.Body); answer.StatusCode >= 300 {
+	if answer.StatusCode >= 300 {
+		text, _ := io.ReadAll(answer.Body)
 		w.Fatalf("%s: %s", path, text)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"slices"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup/points"
@@ -149,5 +150,7 @@ func (r *restore) displaced() (lines []string) {
 
 // resumePart is the running command with the flags that continue an entry.
 func resumePart(e operation.Env, entry store.PartRestore) string {
-	return e.Command() + " " + entry.Flags().String()
+	command := entry.Command()
+	flags := command[slices.Index(command, advice.Env)+1:]
+	return e.Command() + " " + flags.String()
 }

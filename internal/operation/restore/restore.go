@@ -304,7 +304,8 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.continued,
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds()}
 	if r.point.stores != nil {
-		if result.Point, err = r.point.stores.Result(ctx, r.Last); ctx.Err() != nil {
+		result.Point, err = r.point.stores.Result(ctx, r.Last)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}

@@ -14,7 +14,8 @@ func UnfinishedRestores(r store.Restores) (all []problem.Problem) {
 	}
 	keep := advice.Sayf("to keep the present data instead, run `%s`", advice.Up())
 	const unproven = "; the data is in place, and not proven yet"
-	switch restore := advice.Bastide("restore", advice.Env); {
+	restore := advice.Bastide("restore", advice.Env)
+	switch {
 	case r.Stage == store.Replaced:
 		add("the cluster", unproven, advice.Run(restore, "finishes the restore of "+r.String()))
 	case r.Intent != store.Intent{}:

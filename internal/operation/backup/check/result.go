@@ -105,7 +105,8 @@ func (r Result) explain(say func(Part) string) (why string, do advice.Advice) {
 
 // Err is nil unless the check has failed, or lacks a proof.
 func (r Result) Err() error {
-	switch why, do := r.explain(Part.String); r.Verdict {
+	why, do := r.explain(Part.String)
+	switch r.Verdict {
 	case Failed:
 		return outcome.Fail(r.of.Name(r.ID)+" has failed its check", why, do.And(r.of.Renew()))
 	case Unchecked:
