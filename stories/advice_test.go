@@ -72,6 +72,8 @@ func parseLine(t *testing.T, line advice.Command) error {
 		return parseScw(t, line[1:])
 	case len(line) > 1 && line[1] == unknown: // the source does not show its subcommand
 		return nil
+	case line.Is("talosctl", "-n", unknown, unknown): // likewise
+		return nil
 	case line.Is("kubectl"), line.Is("talosctl") && tier.Soak:
 		_, err := helpOf(t, line...)
 		return err

@@ -80,6 +80,17 @@ func killRule(l logged, when string) fault.KillRule {
 	return fault.KillRule{Nth: 1, When: when, Method: l.Method, Path: "~^" + path + "$"}
 }
 
+// unhit has a rule for each operation of some calls at which a log shows no kill.
+func unhit(calls, log []logged, when string) (rules []fault.KillRule) {
+	hit := hits(log)
+	for _, l := range calls {
+		if rule := killRule(l, when); hit[l.operation()] == 0 && !slices.Contains(rules, rule) {
+			rules = append(rules, rule)
+		}
+	}
+	return rules
+}
+
 // A chain steps over calls. Here an undisturbed restore shows which operations there are, and later ones are killed
 // before and after each of them.
 func TestARestoreOfAPointIsKilledAtEveryOperation(t *testing.T) {
@@ -94,19 +105,14 @@ func TestARestoreOfAPointIsKilledAtEveryOperation(t *testing.T) {
 	restores := 1
 	for _, when := range []string{"before", "after"} {
 		seen = len(changes(t, p))
-		left := func() (rules []fault.KillRule) {
-			hit := hits(changes(t, p)[seen:])
-			for _, l := range calls {
-				if rule := killRule(l, when); hit[l.operation()] == 0 && !slices.Contains(rules, rule) {
-					rules = append(rules, rule)
-				}
-			}
-			return rules
-		}
+		left := func() []fault.KillRule { return unhit(calls, changes(t, p)[seen:], when) }
 		inRecords(t, p, `bastide door $ENV -- sh -e write.sh 2`)
 		kills := 0
 		for kills <= len(calls) && strikeAtAny(t, p, when+" a new operation", left(), args...).killed {
 			kills++
+			if when == "after" && hits(changes(t, p)[seen:])["DELETE /bucket/restore.json"] > 0 {
+				break // that is the end, so another run would restore again
+			}
 		}
 		report(t, p, "restore, "+when+" each operation", kills, seen)
 		if missed := left(); kills == 0 || len(missed) > 0 {

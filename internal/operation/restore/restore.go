@@ -290,7 +290,8 @@ func (r *restore) checkRest(ctx context.Context, v *operation.Survey) error {
 	return r.Target.Preflight(ctx, v, rest)
 }
 
-// finish reads back what the control plane nodes, volumes and databases have. The entry goes only after that.
+// finish reads back what the control plane nodes, volumes and databases have. The entry goes only when the user has
+// seen that, with the undo.
 func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	if r.cameBack {
 		r.closeRecord(ctx)
@@ -309,13 +310,13 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 			return ctx.Err()
 		}
 	}
+	result.TookMS = time.Since(began).Milliseconds()
+	r.Restored(result)
 	if err == nil { // otherwise the same command tries the failed databases again
 		r.closeRecord(ctx)
 	}
 	if err := r.target.TakeSnapshot(ctx); err != nil {
 		r.User.Notice("the cluster is restored, but has no new snapshot yet: " + err.Error())
 	}
-	result.TookMS = time.Since(began).Milliseconds()
-	r.Restored(result)
 	return err
 }
