@@ -6,6 +6,7 @@ require (
 	filippo.io/age v1.3.2
 	github.com/Masterminds/sprig/v3 v3.3.0
 	github.com/cespare/xxhash/v2 v2.3.0
+	github.com/container-storage-interface/spec v1.12.0
 	github.com/cosi-project/runtime v1.16.3
 	github.com/creack/pty v1.1.24
 	github.com/fluxcd/cli-utils v1.2.2

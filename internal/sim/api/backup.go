@@ -8,7 +8,12 @@ func (c *call) backup(s *server, name string) (*image, error) {
 		name = s.Name + "-backup"
 	}
 	for _, sl := range s.Volumes {
-		if v, ok := c.Volumes.get(sl.ID); ok && v.Status != "in_use" {
+		v, ok := c.Volumes.get(sl.ID)
+		if !ok {
+			continue
+		}
+		c.folders().refresh(v)
+		if v.Status != "in_use" {
 			return nil, transient("volume", v.ID, v.Status)
 		}
 	}

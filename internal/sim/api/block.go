@@ -20,6 +20,7 @@ type blockVolume struct {
 	Parent       string // snapshot that it was made from
 	Image        *hardware.TalosImage
 	Content      []byte // stands for its data
+	FolderAt     string // the server of a real node, while that has the present content
 	LastDetached *time.Time
 }
 
@@ -290,6 +291,7 @@ func (w *world) attachVolume(v *blockVolume, serverID string) {
 	v.Status = "in_use"
 	v.Refs = append(v.Refs, blockRef{ID: newID(), Kind: "instance_server", Of: serverID, Type: "exclusive",
 		Status: "attached", Created: now()})
+	w.folders().plug(v, serverID)
 	change(w, w.Volumes, v)
 }
 
@@ -299,6 +301,7 @@ func (w *world) detachVolume(id string) {
 	if !ok {
 		return
 	}
+	w.folders().unplug(v)
 	for i := range v.Refs {
 		v.Refs[i].Status = "detaching"
 	}

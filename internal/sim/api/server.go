@@ -283,6 +283,7 @@ func (w *world) removeServer(s *server, terminated bool) {
 		switch {
 		case sl.Block && terminated: // recorded: who finds the server gone finds its volumes available
 			if v, ok := w.Volumes.get(sl.ID); ok {
+				w.folders().unplug(v)
 				v.free()
 				change(w, w.Volumes, v)
 			}

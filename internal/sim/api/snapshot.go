@@ -80,6 +80,7 @@ func createSnapshot(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.folders().refresh(v)
 	if v.Status != "available" && v.Status != "in_use" {
 		return nil, transient("volume", v.ID, v.Status)
 	}

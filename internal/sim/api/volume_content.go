@@ -32,6 +32,8 @@ func (r *Region) useContent(req *http.Request, sent []byte) (status int, body []
 		return http.StatusNotFound, []byte("Block Storage has no volume with this ID\n")
 	case v.Status == "creating":
 		return http.StatusConflict, []byte("the volume is still being created\n")
+	case v.FolderAt != "":
+		return http.StatusConflict, []byte("a real node has the volume: use its files in the region's folder attached\n")
 	case req.Method == http.MethodPut:
 		v.Content = sent
 		return http.StatusNoContent, nil

@@ -14,6 +14,8 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/constants"
 	"github.com/siderolabs/talos/pkg/machinery/extensions"
 	"golang.org/x/sys/unix"
+
+	"bastide/internal/sim/hardware"
 )
 
 // boot has the firmware's settings, which it reads from its standard input.
@@ -22,6 +24,7 @@ type boot struct {
 	Root     string // Talos's root file system, shared and read-only
 	Memory   string // folder for what does not outlive a power cycle
 	Disk     string // folder for what does
+	Devices  string // folder with the attached volumes
 	Groups   []group
 	Layers   []*extensions.Layer // of the image, for Talos to read
 }
@@ -122,6 +125,8 @@ func (b boot) mount() error {
 	}
 	m.groups(b.Groups)
 	m.devices()
+	m.mkdir(b.Devices, root+hardware.DeviceFolder)
+	m.bind(b.Devices, hardware.DeviceFolder)
 	for _, d := range []string{"/run", "/system", "/tmp"} {
 		m.tmpfs(d)
 	}

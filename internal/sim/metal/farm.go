@@ -17,6 +17,8 @@ import (
 
 // Farm is all machines of a region.
 type Farm struct {
+	attached
+
 	opt     Options
 	outside *outside
 	public  *public
@@ -41,6 +43,10 @@ func New(opt Options) (*Farm, error) {
 		opt.Admin = netip.AddrFrom4([4]byte{198, 51, 100, 7})
 	}
 	f := &Farm{opt: opt, machines: map[string]*machine{}, lans: map[string]*lan{}}
+	f.attached = attached(filepath.Join(opt.Dir, "attached"))
+	if err := os.RemoveAll(string(f.attached)); err != nil {
+		return nil, err
+	}
 	if err := errors.Join(sweepGroups(), os.RemoveAll(filepath.Join(opt.Dir, "run")), os.MkdirAll(filepath.Join(opt.Dir, "volumes"), 0o700)); err != nil {
 		return nil, err
 	}

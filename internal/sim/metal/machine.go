@@ -139,6 +139,7 @@ func (m *machine) boot(hw hardware.Machine, stop chan struct{}) (halted bool, er
 	}
 	image := f.installed(hw.Volumes[0])
 	b := boot{Hostname: hw.Hostname, Root: f.root(image.Version), Layers: image.Layers(), Memory: filepath.Join(f.opt.Dir, "run", hw.ServerID), Disk: f.disk(hw.Volumes[0].ID)}
+	b.Devices = f.devices(hw.ServerID)
 	if err := errors.Join(os.RemoveAll(b.Memory), os.MkdirAll(b.Memory, 0o700), os.MkdirAll(b.Disk, 0o700)); err != nil {
 		return false, err
 	}

@@ -30,10 +30,10 @@ var programs = map[string]container.Program{
 	"scaleway-cloud-controller-manager": cloudcontroller.Run,
 	"kubelet-serving-cert-approver":     approve,
 	"scaleway-csi":                      storage.Run,
-	"csi-provisioner":                   idle, // scaleway-csi does the work of these four
+	"csi-provisioner":                   idle, // scaleway-csi does the work of these three
 	"csi-attacher":                      idle,
 	"csi-resizer":                       idle,
-	"csi-node-driver-registrar":         idle,
+	"csi-node-driver-registrar":         storage.RunRegistrar,
 }
 
 // Names are the names of the programs.
@@ -60,13 +60,14 @@ func Run(ctx context.Context, name string, args []string, log io.Writer) (known 
 		return true, err
 	}
 	host, _ := os.Hostname()
-	return true, program(ctx, container.Process{
+	p := container.Process{
 		Pod: host, Args: args, Env: env, Kubernetes: config, Cloud: "https://" + Cloud, Internet: &http.Client{Timeout: 30 * time.Second},
 		Clock: clock.New(1), Log: func(line string) { fmt.Fprintln(log, line) }, File: os.ReadFile,
 		Sidecars: []string{"/csi-provisioner", "/csi-attacher", "/csi-resizer", "/csi-node-driver-registrar"},
 		Metadata: func() (string, string, error) {
 			return "", "", errors.New("the region has no metadata service for real nodes")
 		},
-		Register: func(ctx context.Context, _ container.Driver) error { return idle(ctx, container.Process{}) },
-	})
+	}
+	p.Register = func(ctx context.Context, d container.Driver) error { return storage.ServeNode(ctx, p, d) }
+	return true, program(ctx, p)
 }

@@ -17,6 +17,12 @@ import (
 // finalizer keeps an attachment until the volume is detached.
 const finalizer = "external-attacher/csi-scaleway-com"
 
+// With these keys, an attachment names its volume to the node.
+const (
+	volumeIDKey   = driver + "/volume-id"
+	volumeNameKey = driver + "/volume-name"
+)
+
 // server is the server of a node on which the driver runs.
 func (c *controller) server(node string) (zone, id string, ok bool) {
 	o, ok := c.nodes.Get("", node)
@@ -61,7 +67,7 @@ func (c *controller) attachment(ctx context.Context, a *storage.VolumeAttachment
 		return err
 	}
 	_, err = c.api.Attachments().Merge(ctx, a.Name, map[string]any{"status": map[string]any{"attached": true, "attachmentMetadata": map[string]string{
-		driver + "/volume-id": id, driver + "/volume-name": has.Name, driver + "/volume-zone": zone,
+		volumeIDKey: id, volumeNameKey: has.Name, driver + "/volume-zone": zone,
 	}}}, "status")
 	return err
 }

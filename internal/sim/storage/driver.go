@@ -1,6 +1,6 @@
 // Package storage plays scaleway-csi v0.3.6, Scaleway's storage driver, and its sidecars:
 // the provisioner, the attacher, the resizer and the registrar. Each does its work only if its
-// container is in the pod.
+// container is in the pod. On a real node, it also mounts volumes for the kubelet.
 package storage
 
 import (
@@ -26,30 +26,40 @@ const (
 	limit    = 15 // volumes of an Instance besides its first one
 )
 
-// Run plays the program.
-func Run(ctx context.Context, p container.Process) error {
+// options are the program's flags.
+type options struct{ mode, prefix, endpoint string }
+
+func parseOptions(args []string) (options, error) {
+	var o options
 	flags := flag.NewFlagSet(driver, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	mode, prefix := flags.String("mode", "all", ""), flags.String("prefix", "", "")
-	flags.String("endpoint", "unix:/tmp/csi.sock", "")
+	flags.StringVar(&o.mode, "mode", "all", "")
+	flags.StringVar(&o.prefix, "prefix", "", "")
+	flags.StringVar(&o.endpoint, "endpoint", "unix:/tmp/csi.sock", "")
 	flags.Int("v", 0, "")
-	args := p.Args
 	for len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 		args = args[1:] // the program's name
 	}
-	if err := flags.Parse(args); err != nil {
+	err := flags.Parse(args)
+	return o, err
+}
+
+// Run plays the program.
+func Run(ctx context.Context, p container.Process) error {
+	o, err := parseOptions(p.Args)
+	if err != nil {
 		return err
 	}
-	if !slices.Contains([]string{"controller", "node", "all"}, *mode) {
-		return fmt.Errorf("unknown mode for driver: %s", *mode)
+	if !slices.Contains([]string{"controller", "node", "all"}, o.mode) {
+		return fmt.Errorf("unknown mode for driver: %s", o.mode)
 	}
-	if *mode != "controller" {
+	if o.mode != "controller" {
 		if err := register(ctx, p); err != nil {
 			return err
 		}
 	}
-	if *mode != "node" {
-		return control(ctx, p, *prefix)
+	if o.mode != "node" {
+		return control(ctx, p, o.prefix)
 	}
 	<-ctx.Done()
 	return ctx.Err()
