@@ -132,7 +132,7 @@ func (c *controller) deleteBalancer(ctx context.Context, s *core.Service, b *lb.
 	return c.lbs.DeleteLB(&lb.ZonedAPIDeleteLBRequest{Zone: b.Zone, LBID: b.ID, ReleaseIP: len(reserved(s)) == 0}, scw.WithContext(ctx))
 }
 
-// attach joins a load balancer to the private network, with the reserved address, if any.
+// attach joins a load balancer to the private network, with the reserved address, if any. It detaches all others.
 func (c *controller) attach(ctx context.Context, s *core.Service, b *lb.LB) error {
 	network := c.Env["PN_ID"]
 	if network == "" {
@@ -141,6 +141,15 @@ func (c *controller) attach(ctx context.Context, s *core.Service, b *lb.LB) erro
 	have, err := c.lbs.ListLBPrivateNetworks(&lb.ZonedAPIListLBPrivateNetworksRequest{Zone: b.Zone, LBID: b.ID}, scw.WithContext(ctx))
 	if err != nil {
 		return err
+	}
+	for _, n := range have.PrivateNetwork {
+		if n.PrivateNetworkID == network {
+			continue
+		}
+		if err := c.lbs.DetachPrivateNetwork(&lb.ZonedAPIDetachPrivateNetworkRequest{
+			Zone: b.Zone, LBID: b.ID, PrivateNetworkID: n.PrivateNetworkID}, scw.WithContext(ctx)); err != nil {
+			return fmt.Errorf("detaching the private network %s: %w", n.PrivateNetworkID, err)
+		}
 	}
 	if slices.ContainsFunc(have.PrivateNetwork, func(n *lb.PrivateNetwork) bool { return n.PrivateNetworkID == network }) {
 		return nil

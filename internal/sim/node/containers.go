@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,6 +80,7 @@ func (k *kubelet) endContainers(pod types.UID) {
 	if end := k.containers[pod]; end != nil {
 		end()
 		delete(k.containers, pod)
+		_ = os.RemoveAll(string(k.folderOf(pod)))
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -240,7 +242,7 @@ func (k *kubelet) process(ctx context.Context, c *kube.Client, p *core.Pod, at *
 		Internet: &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DialContext: k.internet(p), IdleConnTimeout: time.Minute}},
 		Clock:    n.farm.opt.Clock, Log: n.logOf(at.Name).add,
 		Sidecars: beside, Metadata: n.whereabouts,
-		File:     func(name string) ([]byte, error) { return file(n.ctx, c, p, at, own, name) },
+		File:     func(name string) ([]byte, error) { return k.file(n.ctx, c, p, at, own, name) },
 		Register: func(ctx context.Context, d container.Driver) error { return k.registerDriver(ctx, c, d) },
 	}, nil
 }

@@ -68,7 +68,9 @@ func mountsToken(p *core.Pod) bool {
 }
 
 // file reads a file that a container mounts from a ConfigMap or a Secret.
-func file(ctx context.Context, c *kube.Client, p *core.Pod, at *core.Container, env map[string]string, name string) ([]byte, error) {
+func (k *kubelet) file(
+	ctx context.Context, c *kube.Client, p *core.Pod, at *core.Container, env map[string]string, name string,
+) ([]byte, error) {
 	for _, m := range at.VolumeMounts {
 		inside, ok := strings.CutPrefix(name, m.MountPath)
 		i := slices.IndexFunc(p.Spec.Volumes, func(v core.Volume) bool { return v.Name == m.Name })
@@ -83,6 +85,9 @@ func file(ctx context.Context, c *kube.Client, p *core.Pod, at *core.Container, 
 			data, err = configValues(ctx, c, p.Namespace, from.ConfigMap.Name, from.ConfigMap.Optional)
 		case from.Secret != nil:
 			data, err = secretValues(ctx, c, p.Namespace, from.Secret.SecretName, from.Secret.Optional)
+		}
+		if _, exists := data[part]; part != "" && data != nil && err == nil {
+			err = k.folderOf(p.UID).subPath(m.Name, part, exists)
 		}
 		if text, ok := data[strings.TrimPrefix(path.Join(part, inside), "/")]; ok || err != nil {
 			return []byte(text), err

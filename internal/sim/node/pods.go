@@ -111,6 +111,9 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 		if isNetworkPlugin(p) {
 			k.networkUp()
 		}
+		if !k.mountClaims(ctx, c, p) {
+			return nil
+		}
 		if err := readyAgain(ctx, c, p); err != nil {
 			return err
 		}
@@ -122,7 +125,7 @@ func (k *kubelet) runPod(ctx context.Context, c *kube.Client, p *core.Pod) error
 	if !p.Spec.HostNetwork && !k.hasCNI() {
 		return nil
 	}
-	if ready, err := k.attached(ctx, c, p); err != nil || !ready {
+	if ready, err := k.attached(ctx, c, p); err != nil || !ready || !k.mountClaims(ctx, c, p) {
 		k.tryAgain()
 		return err
 	}

@@ -1,0 +1,87 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"bastide/internal/sim/kube"
+)
+
+// podFolder is what a kubelet keeps of a pod on the node's disk. It outlives a power loss.
+type podFolder string
+
+func (k *kubelet) folderOf(pod types.UID) podFolder {
+	return podFolder(k.node.varPath(filepath.Join("lib/kubelet/pods", string(pod))))
+}
+
+// subPath fails if an entry of a volume was ever missing when a container started. A kubelet then creates a directory
+// in its place, and never replaces that.
+func (f podFolder) subPath(volume, entry string, exists bool) error {
+	dir := filepath.Join(string(f), "subpaths", volume, entry)
+	if !exists {
+		return errors.Join(syscall.EISDIR, os.MkdirAll(dir, 0o700))
+	}
+	if _, err := os.Stat(dir); err == nil {
+		return syscall.EISDIR
+	}
+	return nil
+}
+
+// errMountTaken stands for a race of the real kubelet. It unmounts the old volume and mounts the new one at the same
+// path, in any order, and the driver unmounts by path alone.
+var errMountTaken = errors.New("a real kubelet can unmount it under the pod")
+
+// mount notes which volume the pod has under the name of a PersistentVolume.
+func (f podFolder) mount(name, handle string) error {
+	file := filepath.Join(string(f), "volumes", name)
+	old, err := os.ReadFile(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), replaceFile(file, []byte(handle)))
+	case err == nil && string(old) != handle:
+		return fmt.Errorf("the volume %s has the mount path of %s: %w", handle, old, errMountTaken)
+	}
+	return err
+}
+
+// mountClaims says whether the containers of a pod may start. The region lets a pod lose every race for a mount path.
+func (k *kubelet) mountClaims(ctx context.Context, c *kube.Client, p *core.Pod) bool {
+	if k.containers[p.UID] != nil {
+		return true
+	}
+	for _, v := range p.Spec.Volumes {
+		if v.PersistentVolumeClaim == nil {
+			continue
+		}
+		err := k.mountClaim(ctx, c, p, v.PersistentVolumeClaim.ClaimName)
+		if failed := (podState{waiting: "FailedMount"}); errors.Is(err, errMountTaken) && !shows(p, failed) {
+			failed.message = err.Error()
+			k.tellContainers(ctx, c, p, failed)
+		}
+		if err != nil {
+			k.tryAgain()
+			return false
+		}
+	}
+	return true
+}
+
+func (k *kubelet) mountClaim(ctx context.Context, c *kube.Client, p *core.Pod, name string) error {
+	claim, err := c.Claims(p.Namespace).Get(ctx, name)
+	if err != nil {
+		return err
+	}
+	v, err := c.Volumes().Get(ctx, claim.Spec.VolumeName)
+	if err != nil || v.Spec.CSI == nil {
+		return err
+	}
+	return k.folderOf(p.UID).mount(v.Name, v.Spec.CSI.VolumeHandle)
+}
