@@ -132,7 +132,11 @@ func (c *copyStores) lacking() (lines []string) {
 }
 
 func (c *copyStores) SwapVolumes(_ context.Context, v *operation.Survey) error {
-	return c.swap(v, relocation{fromCopy: true, newEstate: c.lost != ""})
+	move := relocation{fromCopy: true}
+	if c.lost != "" {
+		move.newPlace = placeOf(v.Estate)
+	}
+	return c.swap(v, move)
 }
 
 func (c *copyStores) CreateVolumes(ctx context.Context, v *operation.Survey) error {

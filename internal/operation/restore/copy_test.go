@@ -26,7 +26,7 @@ func TestOnlyTheEdgeWaitsForItsAddressAfterARebuild(t *testing.T) {
 		s := &core.Service{Spec: core.ServiceSpec{Type: core.ServiceTypeLoadBalancer, LoadBalancerIP: "203.0.113.1"}}
 		s.Namespace = namespace
 		s.Annotations = map[string]string{balancerAnnotation + "id": "old", balancerAnnotation + "ip-ids": "old"}
-		if !(relocation{newEstate: true}).edit(s) || len(s.Annotations) != annotations || s.Spec.LoadBalancerIP != "" {
+		if !(relocation{newPlace: "amsterdam"}).edit(s) || len(s.Annotations) != annotations || s.Spec.LoadBalancerIP != "" {
 			t.Errorf("%s: %v, %q", namespace, s.Annotations, s.Spec.LoadBalancerIP)
 		}
 	}

@@ -4,12 +4,14 @@ import (
 	"path"
 	"strings"
 
+	"github.com/google/uuid"
 	coordination "k8s.io/api/coordination/v1"
 	core "k8s.io/api/core/v1"
 	storage "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/estate"
 	"bastide/internal/scaleway"
@@ -22,10 +24,12 @@ const balancerAnnotation = "service.beta.kubernetes.io/scw-loadbalancer-"
 // relocation removes from a snapshot what ties it to servers and zones that are gone. Kubelets register those nodes
 // again, and their pods are rescheduled, so they follow their volumes.
 type relocation struct {
-	staying   map[string]bool // nodes that still have their servers
-	fromCopy  bool            // volumes that are not restored may be the only ones with their data
-	newEstate bool            // the load balancers of Services are lost too
+	staying  map[string]bool // nodes that still have their servers
+	fromCopy bool            // volumes that are not restored may be the only ones with their data
+	newPlace string          // see placeOf; set if the load balancers of Services belong to another estate
 }
+
+func placeOf(e *estate.Estate) string { return e.Scaleway.Project + "/" + e.Scaleway.Region }
 
 func (relocation) folders() []string {
 	return []string{"minions", "csinodes", "pods", "services/specs",
@@ -41,15 +45,16 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 	case *storage.CSINode:
 		return r.staying[o.Name]
 	case *core.Pod:
-		if o.Status.Phase == core.PodSucceeded || o.Status.Phase == core.PodFailed || r.staying[o.Spec.NodeName] {
+		if hasEnded(o) || r.staying[o.Spec.NodeName] {
 			return true
 		}
 		o.Spec.NodeName = ""
 		o.Status = core.PodStatus{Phase: core.PodPending, QOSClass: o.Status.QOSClass}
 		return metav1.GetControllerOf(o) == nil && o.DeletionTimestamp == nil
 	case *core.Service:
-		if r.newEstate && o.Spec.Type == core.ServiceTypeLoadBalancer {
-			forgetBalancer(o)
+		balanced := o.Spec.Type == core.ServiceTypeLoadBalancer || o.Annotations[balancerAnnotation+"id"] != ""
+		if r.newPlace != "" && balanced {
+			r.forgetBalancer(o)
 		}
 	}
 	return true
@@ -57,7 +62,11 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 
 // forgetBalancer lets the cloud controller create a new load balancer. The edge keeps the ID of its lost address until
 // up writes the new one, so that no other address is bought meanwhile.
-func forgetBalancer(s *core.Service) {
+//
+// The controller also finds a load balancer by its name, which is the Service's UID. So that changes too: git may
+// bring the old zone back, and a key may have rights in both projects.
+func (r relocation) forgetBalancer(s *core.Service) {
+	s.UID = types.UID(uuid.NewSHA1(uuid.Nil, []byte(r.newPlace+string(s.UID))).String())
 	for _, name := range []string{"id", "zone", "pn-ids", "private-ip-ids"} {
 		delete(s.Annotations, balancerAnnotation+name)
 	}

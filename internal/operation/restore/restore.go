@@ -257,7 +257,7 @@ func (r *restore) converge(ctx context.Context, v *operation.Survey) (*operation
 	p, err := r.propose(ctx, v, whole.Title, whole.Plan, func(ctx context.Context, report operation.Report) error {
 		r.committed = true
 		if operation.Begins(whole.Plan) {
-			if err := cmp.Or(r.target.NameServers(v, r.source), r.noteStage(ctx, store.Replacing)); err != nil {
+			if err := cmp.Or(r.target.Refresh(ctx, v, r.source), r.noteStage(ctx, store.Replacing)); err != nil {
 				return err
 			}
 		}

@@ -41,8 +41,8 @@ type Target interface {
 	Compare(context.Context, *operation.Survey, *Data, source.Request) []Change
 	// Token returns a text that no earlier call returned.
 	Token() string
-	// NameServers writes the present servers into prepared data.
-	NameServers(*operation.Survey, *Data) error
+	// Refresh gives bastide's controllers in prepared data the present place, keys and servers.
+	Refresh(context.Context, *operation.Survey, *Data) error
 	Restorable(*operation.Survey) error
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
 	Restores(context.Context) (store.Restores, error)
@@ -67,6 +67,7 @@ type Data struct {
 	facts    snapshot.Facts
 	recovery talos.Recovery
 	flannel  bool // it is of a cluster with flannel
+	moved    bool // it is of another project or region, and was separated from that estate
 
 	ofMember bool         // it was read from a node in this run
 	stale    *staleRights // what it had before it was prepared
