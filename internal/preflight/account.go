@@ -14,6 +14,8 @@ import (
 type Account struct {
 	Quotas scaleway.Quotas // empty if they could not be read
 	Held   []scaleway.Held
+
+	lost []scaleway.Held // in a rebuild, what the lost estate's place has besides
 }
 
 // demand is what is wanted of one quota.
@@ -104,6 +106,11 @@ func (a Account) exceeds(d *demand) (out List) {
 		seen[q] = true
 		more, have := a.count(d, q)
 		needs := fmt.Sprintf("%s %d %s and the project has %d", d.who, more, d.noun, have)
+		if _, lost := (Account{Held: a.lost}).count(d, q); lost > 0 {
+			needs = fmt.Sprintf("%s %d %s, while %d are in use at the lost estate's place and %d elsewhere in the project",
+				d.who, more, d.noun, lost, have)
+			have += lost
+		}
 		switch {
 		case !known:
 			out = append(out, a.guess(d.kind, more+have, needs, d.less)...)

@@ -22,7 +22,7 @@ type Storage struct {
 func StorageFits(ctx context.Context, c *scaleway.Cloud, who string, wanted ...Storage) List {
 	all := demands{}
 	for _, s := range wanted {
-		all.addStorage(s, who, "delete volumes and snapshots that you do not use")
+		all.addStorage(s, who, unusedStorage)
 	}
 	a, err := Input{Cloud: c}.readAccount(ctx, all, false)
 	if err != nil {
@@ -30,6 +30,8 @@ func StorageFits(ctx context.Context, c *scaleway.Cloud, who string, wanted ...S
 	}
 	return a.compare(all).causedBy(problem.QuotaTooSmall)
 }
+
+const unusedStorage = "delete volumes and snapshots that you do not use"
 
 const smallerDisks = "delete volumes that you do not use, or lower a count or the size of a new disk in the file"
 

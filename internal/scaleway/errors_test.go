@@ -30,7 +30,7 @@ func TestFieldReport45RefusalsSayWhat(t *testing.T) {
 		"stock": {reply{status: 403, body: `{"type":"out_of_stock","message":"m","resource":"PLAY2-NANO"}`},
 			[]string{"server staging-cp-1 (PLAY2-NANO in fr-par-1)", "PLAY2-NANO is out of stock in fr-par-1", "another type or zone"}},
 		"quota": {reply{status: 403, body: `{"type":"quotas_exceeded","message":"m","details":[{"resource":"cp_servers_type_PLAY2_NANO","quota":5,"current":5}]}`},
-			[]string{"server staging-cp-1", "cp_servers_type_PLAY2_NANO allows 5 and 5 are in use", "higher quota"}},
+			[]string{"server staging-cp-1", "cp_servers_type_PLAY2_NANO allows 5 and 5 are in use", "higher quota", "another type"}},
 		"permission": {reply{status: 403, body: `{"type":"permissions_denied","message":"m","details":[{"resource":"compute_servers","action":"write"}]}`},
 			[]string{"server staging-cp-1", "lacks the permission write on compute_servers"}},
 		"argument": {reply{status: 400, body: `{"type":"invalid_arguments","message":"m","details":[{"argument_name":"commercial_type","reason":"constraint","help_message":"unknown type"}]}`},

@@ -96,6 +96,41 @@ type Held struct {
 	ID, Zone string
 	Type     string      // of a server, or HeldVolume or HeldSnapshot; empty for an address
 	Size     estate.Size // of a volume
+	Step     string      // that it has in an estate of this name; empty for snapshots, and for what others created
+}
+
+func heldStep(c *Cloud, tags []string) string {
+	if !c.marked(tags) {
+		return ""
+	}
+	return stepOf(tags)
+}
+
+// Holder lists what counts for quotas. A Cloud does so for the zones of the file.
+type Holder interface {
+	HeldServers(context.Context) ([]Held, error)
+	HeldMetal(context.Context) ([]Held, error)
+	HeldAddresses(context.Context) ([]Held, error)
+	HeldVolumes(context.Context) ([]Held, error)
+	HeldSnapshots(context.Context) ([]Held, error)
+}
+
+// HolderAt is the Holder of one zone of any project.
+func HolderAt(c *Cloud, project, zone string) Holder {
+	there := c.Skipping(c.estate.NodeZones())
+	there.Caller = c.In(scw.Zone(zone))
+	there.Project = project
+	return there
+}
+
+// OutsideOrganization says that a project is known to be deleted or in another organization, so it shares no quota.
+func OutsideOrganization(ctx context.Context, c *Cloud, project string) bool {
+	own, err := c.accounts.GetProject(&account.ProjectAPIGetProjectRequest{ProjectID: c.Project}, scw.WithContext(ctx))
+	if err != nil {
+		return false
+	}
+	other, err := c.accounts.GetProject(&account.ProjectAPIGetProjectRequest{ProjectID: project}, scw.WithContext(ctx))
+	return api.NotFound(err) || err == nil && other.OrganizationID != own.OrganizationID
 }
 
 // The types of what is held in Block Storage.
@@ -117,7 +152,7 @@ func (c *Cloud) HeldServersIn(ctx context.Context, zone string) ([]Held, error) 
 func heldServers(ctx context.Context, c *Cloud, zones ...scw.Zone) (out []Held, err error) {
 	all, err := across(ctx, c, zones, (*Cloud).listServers)
 	for _, s := range all {
-		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: s.CommercialType})
+		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: s.CommercialType, Step: heldStep(c, s.Tags)})
 	}
 	return out, err
 }
@@ -126,7 +161,7 @@ func heldServers(ctx context.Context, c *Cloud, zones ...scw.Zone) (out []Held, 
 func (c *Cloud) HeldMetal(ctx context.Context) (out []Held, err error) {
 	all, err := across(ctx, c, c.used(), (*Cloud).listMetal)
 	for _, s := range all {
-		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: s.OfferName})
+		out = append(out, Held{ID: s.ID, Zone: string(s.Zone), Type: s.OfferName, Step: heldStep(c, s.Tags)})
 	}
 	return out, err
 }
@@ -136,7 +171,7 @@ func (c *Cloud) HeldAddresses(ctx context.Context) (out []Held, err error) {
 	all, err := across(ctx, c, c.used(), (*Cloud).listInstanceIPs)
 	for _, ip := range all {
 		if ip.Type != instance.IPTypeRoutedIPv6 {
-			out = append(out, Held{ID: ip.ID, Zone: string(ip.Zone)})
+			out = append(out, Held{ID: ip.ID, Zone: string(ip.Zone), Step: heldStep(c, ip.Tags)})
 		}
 	}
 	return out, err
@@ -147,7 +182,8 @@ func (c *Cloud) HeldVolumes(ctx context.Context) (out []Held, err error) {
 	all, err := across(ctx, c, c.used(), (*Cloud).listVolumes)
 	for _, v := range all {
 		if !api.Leaving(string(v.Status)) {
-			out = append(out, Held{ID: v.ID, Zone: string(v.Zone), Type: HeldVolume, Size: estate.Size(v.Size)})
+			out = append(out, Held{ID: v.ID, Zone: string(v.Zone), Type: HeldVolume, Size: estate.Size(v.Size),
+				Step: heldStep(c, v.Tags)})
 		}
 	}
 	return out, err

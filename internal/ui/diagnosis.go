@@ -14,6 +14,7 @@ type Diagnosis struct {
 	Checks   []Examined
 
 	NotCompared []string // what a reader's checks leave out
+	Quotas      []RecoveryQuota
 }
 
 // Examined is one check. If Unread says why it failed, the lack of findings means nothing.
@@ -26,10 +27,11 @@ type Examined struct {
 
 // diagnosisDocument is a Diagnosis in JSON. Its findings have other fields than the problems of status.
 type diagnosisDocument struct {
-	Estate      string             `json:"estate"`
-	Sentence    string             `json:"sentence"`
-	Checks      []examinedDocument `json:"checks"`
-	NotCompared []string           `json:"notCompared,omitempty"`
+	Estate      string                  `json:"estate"`
+	Sentence    string                  `json:"sentence"`
+	Checks      []examinedDocument      `json:"checks"`
+	NotCompared []string                `json:"notCompared,omitempty"`
+	Quotas      []recoveryQuotaDocument `json:"quotas,omitempty"`
 }
 
 type examinedDocument struct {
@@ -50,19 +52,32 @@ type findingDocument struct {
 func diagnosisDocumentOf(d Diagnosis) diagnosisDocument {
 	checks := []examinedDocument{}
 	for _, c := range d.Checks {
-		findings := []findingDocument{}
-		for _, p := range c.Findings {
-			findings = append(findings, findingDocument{
-				What:    p.What,
-				Why:     p.Why,
-				Fix:     p.Advice.Text,
-				Cause:   p.Cause.String(),
-				Command: p.Advice.Command.String(),
-			})
-		}
+		findings := findingDocuments(c.Findings)
 		checks = append(checks, examinedDocument{Name: c.Name, State: c.State, Findings: findings, Unread: c.Unread})
 	}
-	return diagnosisDocument{Estate: d.Estate, Sentence: d.Sentence, Checks: checks, NotCompared: d.NotCompared}
+	return diagnosisDocument{Estate: d.Estate, Sentence: d.Sentence, Checks: checks, NotCompared: d.NotCompared,
+		Quotas: recoveryQuotaDocuments(d.Quotas)}
+}
+
+func findingDocuments(all []problem.Problem) []findingDocument {
+	findings := []findingDocument{}
+	for _, p := range all {
+		findings = append(findings, findingDocument{
+			What:    p.What,
+			Why:     p.Why,
+			Fix:     p.Advice.Text,
+			Cause:   p.Cause.String(),
+			Command: p.Advice.Command.String(),
+		})
+	}
+	return findings
+}
+
+func writeFindings(b *strings.Builder, all []problem.Problem) {
+	for _, f := range all {
+		fmt.Fprintf(b, "    %s\n      why: %s\n      fix: %s\n", f.What, f.Why,
+			strings.ReplaceAll(strings.TrimSpace(f.Advice.Text), "\n", "\n           "))
+	}
 }
 
 // Diagnosis prints each check on a line, with its findings below it.
@@ -77,10 +92,11 @@ func (t *text) Diagnosis(d Diagnosis) {
 		default:
 			fmt.Fprintf(&b, "%s\n", t.paint.red(t.tick(false)+" "+c.Name))
 		}
-		for _, f := range c.Findings {
-			fmt.Fprintf(&b, "    %s\n      why: %s\n      fix: %s\n", f.What, f.Why,
-				strings.ReplaceAll(strings.TrimSpace(f.Advice.Text), "\n", "\n           "))
-		}
+		writeFindings(&b, c.Findings)
+	}
+	for _, q := range d.Quotas {
+		b.WriteString(t.recoveryQuota(q) + "\n")
+		writeFindings(&b, q.Findings)
 	}
 	if len(d.NotCompared) > 0 {
 		b.WriteString(t.wrap("note: "+NotComparedNote(d.NotCompared), 2) + "\n")

@@ -82,6 +82,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bastide/internal/operation/backup/points"
 	"bastide/internal/operation/secrets"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/problem"
@@ -102,13 +103,14 @@ func Names() []string {
 
 // Run returns the findings, and the exit code that they deserve.
 func Run(ctx context.Context, s *session.Session) (d ui.Diagnosis, code outcome.Code, err error) {
-	checks, leftOut, err := runChecks(ctx, s)
+	r, err := runChecks(ctx, s)
 	if err != nil {
 		return d, code, err
 	}
-	d, code = conclude(checks)
+	d, code = conclude(r.checks)
 	d.Estate = s.Estate.Name
-	d.NotCompared = leftOut
+	d.NotCompared = r.leftOut
+	d.Quotas = r.quotas
 	return d, code, nil
 }
 
@@ -141,38 +143,51 @@ func conclude(checks []scaleway.Check) (d ui.Diagnosis, code outcome.Code) {
 	return d, code
 }
 
+// report is all that doctor has learnt. Only its checks count for the exit code.
+type report struct {
+	checks  []scaleway.Check
+	leftOut []string // what a reader without access to Talos cannot check
+	quotas  []ui.RecoveryQuota
+}
+
 // runChecks checks the Scaleway project, and the copies of the secrets bundle if the file asks for any. If it can reach
-// the cluster, it checks that too. leftOut is what a reader without access to Talos cannot check.
-func runChecks(ctx context.Context, s *session.Session) (_ []scaleway.Check, leftOut []string, _ error) {
+// the cluster, it checks that too.
+func runChecks(ctx context.Context, s *session.Session) (r report, _ error) {
 	cloud, err := s.Cloud(ctx)
 	if err != nil {
-		return nil, nil, err
+		return r, err
 	}
 	p, err := cloud.Examine(ctx)
 	if err != nil {
-		return nil, nil, err
+		return r, err
 	}
 	cloud.LearnTypes(ctx, p.Inventory)
 	v, err := survey(s, p.Inventory)
 	if err != nil {
-		return nil, nil, err
+		return r, err
 	}
 	var first, last []scaleway.Check
 	if v.Inventory != nil {
 		v.Live = v.Inventory.Live(v.Graph)
 		first, last, p.Used = checkCluster(ctx, s, v)
 	}
-	checks := slices.Concat(first, p.Checks(v.Graph), last)
+	r.checks = slices.Concat(first, p.Checks(v.Graph), last)
+	var taken points.List
+	var unlisted error
 	if s.Estate.TakesPoints() || p.Inventory != nil && len(p.Inventory.PointSnapshots()) > 0 {
-		checks = append(checks, checkPoints(ctx, s))
+		taken, unlisted = points.Read(ctx, s)
+		r.checks = append(r.checks, checkPoints(taken, unlisted))
+	}
+	if p.Inventory != nil && p.Inventory.HasServers() {
+		r.quotas = recoveryQuotas(ctx, cloud, v, taken, unlisted)
 	}
 	if s.Estate.KeepsCopies() && !isGone(ctx, s, p.Inventory) {
-		checks = append(checks, secrets.CheckCopies(ctx, s))
+		r.checks = append(r.checks, secrets.CheckCopies(ctx, s))
 	}
 	if v.WithoutTalos() {
-		leftOut = []string{plan.UnseenEtcd + " (the check " + fullEtcdName + ", and a part of " + controlPlaneName + ")"}
+		r.leftOut = []string{plan.UnseenEtcd + " (the check " + fullEtcdName + ", and a part of " + controlPlaneName + ")"}
 	}
-	return checks, leftOut, nil
+	return r, nil
 }
 
 // survey is of the file alone if the estate's resources could not be read.

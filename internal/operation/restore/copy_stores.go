@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome/activity"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/preflight"
 	"bastide/internal/scaleway"
 )
 
@@ -27,6 +28,8 @@ type copyStores struct {
 	lost     string // in a rebuild, the folder of the lost estate
 	etcdOnly bool   // the source is no copy, but a snapshot, which its download has checked
 	verified bool   // this run began the restore, and has read the whole copy
+
+	elsewhere *preflight.Usage // in a rebuild; it is read once, because a lost region makes each reading wait
 }
 
 // newVolumes stay in their zone if that still has workers. Those that shared another zone share one again.
@@ -76,9 +79,7 @@ func (c *copyStores) Check(ctx context.Context, v *operation.Survey) error {
 	if err := cmp.Or(c.databases.check(ctx), c.checkStock(ctx, v)); err != nil {
 		return err
 	}
-	volumes := c.volumes
-	volumes.planned = plannedVolumes(v.Planned)
-	if err := volumes.Fit(ctx, c.newVolumes(v.Estate)); err != nil || c.verified || progress.Loaded {
+	if err := c.checkQuotas(ctx, v); err != nil || c.verified || progress.Loaded {
 		return err
 	}
 	if progress.Stop == "" && !progress.Tried && !c.etcdOnly {

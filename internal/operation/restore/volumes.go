@@ -43,18 +43,26 @@ func (b blockStorage) Create(ctx context.Context, v namespace.NewVolume) (string
 	return b.volume(v).Ensure(ctx)
 }
 
-func (b blockStorage) Fit(ctx context.Context, all []namespace.NewVolume) error {
-	wanted := slices.Clone(b.planned)
+// missing leaves out the volumes that an earlier run has created.
+func (b blockStorage) missing(ctx context.Context, all []namespace.NewVolume) (wanted []preflight.Storage, _ error) {
 	for _, v := range all {
 		exists, err := b.volume(v).Exists(ctx)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if !exists {
 			wanted = append(wanted, preflight.Storage{Zone: v.From.Zone, Size: estate.Size(v.Size), Volumes: 1})
 		}
 	}
-	found := preflight.StorageFits(ctx, b.cloud, "the restore creates", wanted...)
+	return wanted, nil
+}
+
+func (b blockStorage) Fit(ctx context.Context, all []namespace.NewVolume) error {
+	wanted, err := b.missing(ctx, all)
+	if err != nil {
+		return err
+	}
+	found := preflight.StorageFits(ctx, b.cloud, "the restore creates", slices.Concat(b.planned, wanted)...)
 	b.warn(found.Warnings(false))
 	return found.Err()
 }

@@ -43,8 +43,7 @@ func (c *Caller) explain(err error, again string) (why string, do advice.Advice)
 	)
 	switch {
 	case errors.As(err, &quota):
-		return quotas(quota),
-			advice.Say("delete what you do not need or ask Scaleway for a higher quota, then run the command again")
+		return quotas(quota), quotaAdvice(quota)
 	case errors.As(err, &stock):
 		return fmt.Sprintf("%s is out of stock in %s", cmp.Or(stock.Resource, "it"),
 			c.Zone), advice.Say("choose another type or zone in the file, or try again later")
@@ -81,6 +80,18 @@ func (c *Caller) explain(err error, again string) (why string, do advice.Advice)
 	}
 	why, text := c.unanswered(err, again)
 	return why, advice.Say(text)
+}
+
+// quotaAdvice names deleting last, because what uses the quota may be in a region that does not answer.
+func quotaAdvice(err *scw.QuotasExceededError) advice.Advice {
+	otherType := ""
+	for _, d := range err.Details {
+		if strings.HasPrefix(d.Resource, "cp_servers_type_") || strings.HasPrefix(d.Resource, "EM_") {
+			otherType = "choose another type in the file, "
+		}
+	}
+	return advice.Say("ask Scaleway for a higher quota, " + otherType + "or delete what you do not need, " +
+		"then run the command again; a quota can count all regions and projects")
 }
 
 func quotas(err *scw.QuotasExceededError) string {
