@@ -120,6 +120,8 @@ func (s Env) Executor(v *Survey, k blueprint.Kind) run.Executor {
 		layer = s.emptying(layer)
 	case k == blueprint.KindMachine:
 		layer = s.joining(v.Survey, layer)
+	case k == blueprint.KindKubernetesNodes:
+		layer = rejoining(v.Survey, layer)
 	}
 	if v.Cluster != nil {
 		layer = s.guardEdge(v.Survey, layer)

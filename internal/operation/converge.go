@@ -132,7 +132,8 @@ func (c *Converger) StartMachines(ctx context.Context, v *Survey) (*Proposal, er
 	case blocked != nil:
 		c.Target.Show(v)
 		return nil, blocked
-	case v.Undecided && !p.Machines().Empty(): // the nodes will tell which add-ons the file means
+	case p.EtcdAwaitsServers(),
+		v.Undecided && !p.Machines().Empty(): // the nodes will tell which add-ons the file means
 		if err := cmp.Or(run.Blocked(p), c.Permit(p)); err != nil { // the first part of the plan would hide that
 			c.Target.Show(v)
 			return nil, err

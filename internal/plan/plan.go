@@ -91,7 +91,8 @@ func Make(g *blueprint.Graph, live Live) Plan {
 		}
 	}
 	deferBilling(g, p.Actions)
-	p.Notes = slices.Concat(p.Notes, mailNotes(p.Actions), unlockNotes(live, p.Actions), resize(live, p.Actions))
+	p.Notes = slices.Concat(p.Notes, mailNotes(p.Actions), unlockNotes(live, p.Actions), rollbackNotes(live, p.Actions),
+		resize(live, p.Actions))
 	for _, kind := range rolled {
 		roll(p.Actions, kind)
 		p.Notes = append(p.Notes, order(p.Actions, kind)...)

@@ -123,6 +123,7 @@ func (r *reader) volumeKeys() {
 		for _, v := range disks {
 			it := items[v.ID]
 			spec := it.Spec.(blueprint.Volume)
+			spec.Used = v.LastDetachedAt != nil || r.f.gone[it.on]
 			spec.Key.Encrypted = disks.encrypts(v)
 			switch {
 			case at >= 0:

@@ -39,6 +39,7 @@ type Limits struct {
 	Node     time.Duration // a node from power on to its configuration
 	Election time.Duration // until etcd's members have a leader again
 	Etcd     time.Duration // etcd up, and every node a voter; a learner may take minutes
+	Register time.Duration // until a kubelet that runs has registered its Node; it tries every seven seconds
 	Ready    time.Duration // Kubernetes nodes Ready
 	Reboot   time.Duration // a node back after its configuration was changed
 	Trial    time.Duration // until a node undoes a change that it only tries
@@ -65,7 +66,7 @@ var DefaultLimits = Limits{
 	Etcd: 10 * time.Minute, Ready: 15 * time.Minute, Reboot: 15 * time.Minute, Trial: 2 * time.Minute,
 	Drain: 10 * time.Minute, Shutdown: 30 * time.Second, Silence: 3 * time.Minute, Canary: 5 * time.Minute,
 	Pull: 10 * time.Minute, Install: 10 * time.Minute, Doubt: time.Minute, Crashing: 5 * time.Minute,
-	Steady: blueprint.CheckDelay + time.Second,
+	Steady: blueprint.CheckDelay + time.Second, Register: 20 * time.Second,
 }
 
 type Options struct {
@@ -132,6 +133,7 @@ type Cluster struct {
 	kept     []string      // see Kept
 
 	roll         roll
+	registrar    *registrar
 	running      running
 	upgradeSteps atomic.Int32 // how many steps of an upgrade are being applied; see upOrUpgrade
 	workersLook  firstLook
@@ -167,6 +169,7 @@ func New(o Options) (*Cluster, error) {
 		warn: o.Warn, checks: o.Checks, skipDead: o.SkipDead, changed: o.Changed, silences: o.Silences,
 	}
 	c.Drainer = c.newDrainer()
+	c.registrar = &registrar{c: c, nodes: map[string]*registration{}}
 	c.Edge = c.newRouter(o.Edge, o.Graph)
 	c.examined, c.marked = c.ails, c.markOn
 	if c.note == nil {

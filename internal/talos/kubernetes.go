@@ -3,6 +3,7 @@ package talos
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -82,7 +83,7 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 	watch := vigil{c: c}
 	up := make(map[string]bool) // nodes that said so themselves; they are not asked again
 	err := c.until(ctx, c.limits.Ready, func(ctx context.Context) error {
-		nodes, err := c.KubernetesNodes(ctx)
+		nodes, err := c.registrar.register(ctx, want...)
 		if ctx.Err() != nil {
 			return nil // cut short: it says nothing of the API
 		}
@@ -119,7 +120,8 @@ func (c *Cluster) applyNodes(ctx context.Context, a plan.Action) (plan.Observed,
 	if err != nil {
 		return plan.Observed{}, err
 	}
-	return plan.Observed{Step: a.Step.ID, Status: "ready", Settled: true, Spec: blueprint.KubernetesNodes{Ready: c.readyNames(last)}}, nil
+	return plan.Observed{Step: a.Step.ID, Status: "ready", Settled: true,
+		Spec: blueprint.KubernetesNodes{Ready: c.readyNames(last), Rejoining: c.registrar.unfinished(last)}}, nil
 }
 
 // withStages corrects Ready for nodes that are still starting, and adds the others to up.
@@ -172,6 +174,10 @@ func unlessReady(n *kube.Node, s sight) {
 }
 
 func (c *Cluster) nodesFailure(want []string, last []kube.Node, err error, after time.Duration) error {
+	if errors.Is(err, errNotRegistered) {
+		return outcome.Fail(fmt.Sprintf("a node has not joined again within %s", after), "",
+			advice.Sayf("correct what the message names, then run `%s` again", advice.Up())).Because(err)
+	}
 	if err != nil {
 		look := c.talosctl(c.controlPlaneNodes()[0].Name, "get", "staticpodstatus")
 		return outcome.Fail(fmt.Sprintf("the Kubernetes API did not answer within %s", after), "",

@@ -44,7 +44,7 @@ func (c *Cluster) observeEtcd(live *plan.Live, seen Seen) {
 }
 
 // observeNoEtcd is for when no node reports an etcd cluster. If a control plane node cannot be
-// read or is off, etcd and Kubernetes may still exist there: their steps are unknown.
+// read, is off or has old disks, etcd and Kubernetes may still exist there: their steps are unknown.
 func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) {
 	steps := []string{c.stepOf(blueprint.KindEtcdBootstrap), c.stepOf(blueprint.KindEtcdMembers),
 		c.stepOf(blueprint.KindKubernetesNodes)}
@@ -65,6 +65,12 @@ func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) 
 			hidden = append(hidden, fmt.Sprintf("etcd on %s has data, but does not run: %s", n.Node, n.Service))
 		}
 	}
+	hasServers := len(hidden) > 0
+	for _, n := range c.controlPlaneNodes() {
+		if c.recovery == nil && c.cloud.StartsFromOldDisks(g, n.Name) {
+			hidden = append(hidden, "the old disks of "+n.Name+" may have the cluster")
+		}
+	}
 	if len(hidden) == 0 {
 		return
 	}
@@ -73,7 +79,7 @@ func (c *Cluster) observeNoEtcd(live *plan.Live, g *blueprint.Graph, seen Seen) 
 			live.Steps[id] = plan.Observed{Step: id, Status: "not known: " + strings.Join(hidden, "; "), Spec: step.Spec}
 		}
 	}
-	if d := c.diagnose(seen.health); diagnosis.UpRefuses(d.Cause) {
+	if d := c.diagnose(seen.health); hasServers && diagnosis.UpRefuses(d.Cause) {
 		c.observeNoQuorum(live, d)
 	}
 }
@@ -98,6 +104,8 @@ func (c *Cluster) observeKubernetes(live *plan.Live, known []kube.Node, sights [
 	if left := c.Drainer.LeftCordoned(known); len(left) > 0 {
 		o.Why = "an interrupted run left " + strings.Join(left, ", ") + " cordoned; up uncordons it"
 	}
-	c.observeLabels(&o, slices.DeleteFunc(known, func(k kube.Node) bool { return c.Dead.Has(k.Name) }))
+	known = slices.DeleteFunc(known, func(k kube.Node) bool { return c.Dead.Has(k.Name) })
+	c.observeLabels(&o, known)
+	c.registrar.observe(&o, known)
 	live.Steps[id] = o
 }

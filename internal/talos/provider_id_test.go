@@ -20,6 +20,8 @@ func TestFieldReport50ProviderIDOfAnotherServer(t *testing.T) {
 		e.Addons.CloudController.Enabled = &on
 		v := verifier{node: estate.Node{Name: "staging-cp-1", Role: estate.RoleControlPlane},
 			c: &Cluster{estate: e, addresses: config.Addresses{Instances: map[string]string{"staging-cp-1": own}}}}
+		v.c.renderer = &config.Renderer{}
+		v.c.registrar = &registrar{c: v.c}
 		n := core.Node{}
 		n.Name, n.Spec.ProviderID = "staging-cp-1", have
 		v.kubernetes([]kube.Node{kube.NodeOf(n)}, nil)

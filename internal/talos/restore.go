@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/siderolabs/talos/pkg/machinery/api/common"
-	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"google.golang.org/grpc/codes"
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -200,7 +199,7 @@ func (c *Cluster) forgetOldServers(ctx context.Context, known []kube.Node) error
 	}
 	defer k.Close()
 	for _, n := range known {
-		want := c.at().Instances[n.Name]
+		want := c.registrar.wantedID(n.Name)
 		have := n.Object.Spec.ProviderID
 		if want == "" || have == "" || want == have {
 			continue
@@ -224,9 +223,7 @@ func (c *Cluster) rejoin(ctx context.Context, waiting map[string]string, known [
 		if _, before := c.revived.Load("restore " + name); before {
 			continue
 		}
-		if _, err := asked(ctx, c, name, func(s *session, ctx context.Context) (any, error) {
-			return s.machine.ServiceRestart(ctx, &machine.ServiceRestartRequest{Id: "kubelet"})
-		}); err == nil {
+		if _, err := asked(ctx, c, name, (*session).restartKubelet); err == nil {
 			c.revived.Store("restore "+name, true)
 			c.note(name, "its kubelet restarts, because the snapshot does not have the node")
 		}

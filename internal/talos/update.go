@@ -74,6 +74,16 @@ func (c *Cluster) updateInLane(ctx context.Context, s *session, m *machineStep, 
 	if c.limits.Try > 0 {
 		o = m.onTrial(ctx, s, o)
 	}
+	if c.registrar.hasNewServer(m) {
+		c.registrar.prepare(ctx, m.node)
+		arrived := o.arrived
+		o.arrived = func(ctx context.Context) string {
+			if _, err := c.registrar.register(ctx, m.node.Name); errors.Is(err, errNotRegistered) {
+				return err.Error()
+			}
+			return arrived(ctx)
+		}
+	}
 	unmark := func() {}
 	change := o.change
 	o.change = func() error {

@@ -251,10 +251,13 @@ func (v *verifier) kubernetes(nodes []kube.Node, err error) {
 	wantID := v.c.at().Instances[n.Name]
 	haveID := n.Object.Spec.ProviderID
 	if v.c.estate.Addons.CloudController.On() && wantID != "" && haveID != "" {
-		v.add("Kubernetes provider ID", haveID == wantID, wantID, haveID,
+		id := v.add("Kubernetes provider ID", haveID == wantID, wantID, haveID,
 			advice.Sayf("run `%s`, then `%s`: the cloud controller takes the node for another server, and may "+
 				"delete it", advice.Kubectl("delete", "node", n.Name),
 				v.c.talosctl(n.Name, "service", "kubelet", "restart")))
+		if v.c.registrar.stale(n) {
+			id.Fix = advice.Run(advice.Up(), "registers the node's new server")
+		}
 	}
 	if v.node.Role == estate.RoleWorker {
 		have := "as in the file"

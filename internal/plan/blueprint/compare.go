@@ -167,7 +167,7 @@ func (s EtcdMembers) Attributes() []Attribute {
 
 func (s KubernetesNodes) Attributes() []Attribute {
 	return []Attribute{inPlace("ready", strings.Join(s.Ready, " ")), routine("cordoned", strings.Join(s.Cordoned, " ")),
-		routine(RelabelAttribute, strings.Join(s.Relabel, " "))}
+		routine(RelabelAttribute, strings.Join(s.Relabel, " ")), routine("rejoining", strings.Join(s.Rejoining, " "))}
 }
 
 // RelabelAttribute lists the nodes whose labels or taints are not as the file says.

@@ -98,6 +98,7 @@ type Volume struct {
 	Snapshot string // name or UUID of the snapshot that it is created from; empty for a blank volume
 	Image    string // step of the snapshot that bastide builds for it; once created, the volume does not need it
 	Key      VolumeKey
+	Used     bool // an earlier server had it; it is not compared
 }
 
 // Server is an Instance. bastide creates it stopped.
@@ -191,6 +192,8 @@ type KubernetesNodes struct {
 	Ready    []string // node names, sorted
 	Cordoned []string // nodes that bastide cordoned to remove them; none should stay so
 	Relabel  []string // workers whose labels or taints differ from the file; none should stay so
+
+	Rejoining []string // nodes with a new server that Kubernetes does not fully know yet; none should stay so
 }
 
 func (VPC) Kind() Kind             { return KindVPC }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"strings"
 
 	"bastide/internal/estate"
 	"bastide/internal/plan"
@@ -100,6 +101,15 @@ func ProviderID(n estate.Node, server string) string {
 		return "scaleway://baremetal/" + n.Zone + "/" + server
 	}
 	return "scaleway://instance/" + n.Zone + "/" + server
+}
+
+// ProviderID is the one that the kubelet gets as a flag; empty if it gets none.
+func (c Rendered) ProviderID() string {
+	kubelet := c.provider.K8sKubeletConfig()
+	if kubelet == nil {
+		return ""
+	}
+	return strings.Join(kubelet.ExtraArgs()["provider-id"], ",")
 }
 
 // InstancesOf finds the provider IDs of the nodes that have a server.
