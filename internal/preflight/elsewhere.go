@@ -21,6 +21,7 @@ type site struct {
 	project, zone string
 	held          []scaleway.Held
 	unread        bool
+	used          bool // the lost estate was there, so the zone is open to the account
 }
 
 // otherSites are the zones of the file's project that the file does not use.
@@ -59,7 +60,7 @@ func (s *site) read(ctx context.Context, in Input) {
 	}
 	held, err := api.Each(ctx, lists, func(ctx context.Context, list listing) ([]scaleway.Held, error) {
 		found, err := list(ctx)
-		if api.Forbidden(err) && s.project == in.Cloud.Project { // the zone is closed to the account
+		if api.Forbidden(err) && s.project == in.Cloud.Project && !s.used { // the zone is closed to the account
 			return nil, nil
 		}
 		return found, err

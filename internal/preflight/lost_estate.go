@@ -86,7 +86,7 @@ func (l LostEstate) sites(ctx context.Context, in Input) []site {
 	}
 	all = slices.DeleteFunc(all, l.has)
 	for _, zone := range scw.AllZones {
-		s := site{project: l.Project, zone: string(zone)}
+		s := site{project: l.Project, zone: string(zone), used: string(zone) == l.Home}
 		if l.has(s) && (!sameProject || !slices.Contains(in.Estate.NodeZones(), s.zone)) {
 			all = append(all, s)
 		}

@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
@@ -25,33 +22,16 @@ func (c cluster) Refresh(ctx context.Context, v *operation.Survey, d *Data) erro
 	if err != nil {
 		return err
 	}
-	if err := leaveOtherEstate(v, d, keys); err != nil {
+	if err := separate(v.Estate, d, keys); err != nil {
 		return fmt.Errorf("separating the snapshot %s from its old estate: %w", d.ID, err)
 	}
-	failure := refresh.Snapshot(d.file, keys, v.Estate, facts, d.moved)
+	failure := refresh.Snapshot(d.file, keys, v.Estate, facts, d.old.separated)
 	if failure == nil {
 		return nil
 	}
-	if _, err := snapshot.Inspect(d.file); err != nil || d.moved {
+	if _, err := snapshot.Inspect(d.file); err != nil || d.old.separated {
 		return fmt.Errorf("correcting the controllers in the snapshot %s: %w", d.ID, errors.Join(failure, err))
 	}
 	c.Notice("warning: the controllers have their old keys and servers until the add-ons are applied: " + failure.Error())
 	return nil
-}
-
-// leaveOtherEstate treats a snapshot from another project or region as a rebuild does, such as that of --file.
-func leaveOtherEstate(v *operation.Survey, d *Data, keys snapshot.Keys) (err error) {
-	if d.moved {
-		return nil
-	}
-	if d.moved, err = refresh.Moved(v.Estate, d.file, keys); err != nil || !d.moved {
-		return err
-	}
-	move := relocation{newPlace: placeOf(v.Estate)}
-	if move.staying, err = stayingNodes(d, keys, v.Inventory); err != nil {
-		return err
-	}
-	volumes := swap{retains: d.point.ID == ""} // a copy has done that for the volumes that it lacks
-	return keys.Rewrite(d.file, slices.Concat(volumes.folders(), move.folders()),
-		func(o runtime.Object) bool { return volumes.edit(o) && move.edit(o) })
 }

@@ -2,6 +2,8 @@ package restore
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"path"
 	"strings"
 	"testing"
@@ -15,7 +17,6 @@ import (
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/plan"
-	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/store"
 	"bastide/internal/talos/snapshot"
@@ -87,8 +88,8 @@ func asApplied(o *kube.Object) []*kube.Object {
 	return []*kube.Object{o}
 }
 
-// refreshed returns all objects of a snapshot from Paris as JSON, before and after its correction for a later day.
-func refreshed(t *testing.T, region string, today profile.Facts, damaged ...string) (before, after string, err error) {
+// fromParis prepares a snapshot with the add-ons that have old keys, for an estate in some region.
+func fromParis(t *testing.T, region string, old profile.Facts, more map[string][]byte) (cluster, *Data) {
 	s, _ := openStored(t, format1)
 	e := s.Estate
 	e.Addons.CloudController.Enabled = new(true)
@@ -101,7 +102,6 @@ func refreshed(t *testing.T, region string, today profile.Facts, damaged ...stri
 	}
 	moveTo("fr-par")
 	var applied []*kube.Object
-	old := factsOf("old", "web-1")
 	for name := range old.Keys {
 		objects, err := profile.Objects(e, name, old)
 		must(t, err)
@@ -112,15 +112,25 @@ func refreshed(t *testing.T, region string, today profile.Facts, damaged ...stri
 		}
 	}
 	values := storedValues(t, cloudObjects, applied...)
+	maps.Copy(values, more)
+	d := databaseWith(t, values)
+	moveTo(region)
+	c := cluster{operation.Env{Session: s}}
+	must(t, c.Prepare(d, "token"))
+	return c, d
+}
+
+// refreshed returns all objects of such a snapshot as JSON, before and after its correction for a later day.
+func refreshed(t *testing.T, region string, today profile.Facts, damaged ...string) (before, after string, err error) {
+	values := map[string][]byte{}
 	for _, key := range damaged {
 		values[key] = []byte("noise")
 	}
-	d := databaseWith(t, values)
+	c, d := fromParis(t, region, factsOf("old", "web-1"), values)
 	before = objectsBelow(t, d, "")
-	moveTo(region)
-	v := &operation.Survey{Survey: &session.Survey{Estate: e, Inventory: &scaleway.Inventory{},
+	v := &operation.Survey{Survey: &session.Survey{Estate: c.Estate,
 		AddOns: &addons.Layer{Facts: func(context.Context, plan.Known) (profile.Facts, error) { return today, nil }}}}
-	err = cluster{operation.Env{Session: s}}.Refresh(t.Context(), v, d)
+	err = c.Refresh(t.Context(), v, d)
 	return before, objectsBelow(t, d, ""), err
 }
 
@@ -149,7 +159,31 @@ func TestASnapshotFromAnotherRegionNamesNothingOfItsEstate(t *testing.T) {
 	delete(today.Keys, estate.BackupName)
 	_, after, err := refreshed(t, "nl-ams", today)
 	must(t, err)
-	wantWords(t, after, "!fr-par", "!old-", "!"+oldKey, "in-nl-ams", "nl-ams-1", `"persistentVolumeReclaimPolicy":"Retain"`)
+	wantWords(t, after, "!fr-par", `!"old-`, "!"+oldKey, "in-nl-ams", "nl-ams-1", oldEstateLabel, `"persistentVolumeReclaimPolicy":"Retain"`)
+}
+
+func TestTheJobForSnapshotsAloneShowsAnotherPlace(t *testing.T) {
+	for region, elsewhere := range map[string]bool{"fr-par": false, "nl-ams": true} {
+		if _, d := fromParis(t, region, profile.Facts{Keys: map[string]profile.Key{estate.BackupName: {}}}, nil); d.old.elsewhere != elsewhere {
+			t.Errorf("%s: %+v", region, d.old)
+		}
+	}
+}
+
+const pinnedService = `{apiVersion: v1, kind: Service, metadata: {namespace: shop, name: pinned,
+  annotations: {service.beta.kubernetes.io/scw-loadbalancer-id: fr-par-1/pinned},
+  managedFields: [{fieldsV1: {"f:spec": {}, "f:metadata": {"f:annotations": {"f:service.beta.kubernetes.io/scw-loadbalancer-id": {}}}}}]}}`
+
+func TestNoManifestTakesALoadBalancerFromTheOldEstate(t *testing.T) {
+	addOn, err := kube.Decode([]byte(pinnedService))
+	must(t, err)
+	_, d := fromParis(t, "fr-par", factsOf("old"), storedValues(t, pinnedService))
+	must(t, d.old.checkAddOns(addOn))
+	_, d = fromParis(t, "nl-ams", factsOf("old"), storedValues(t, pinnedService))
+	wantWords(t, fmt.Sprint(d.old.warnings()), "shop/pinned", "!shop/web")
+	wantWords(t, fmt.Sprint(d.old.checkAddOns(addOn)), "would take the load balancer fr-par-1/pinned")
+	addOn[0].SetAnnotations(nil)
+	must(t, d.old.checkAddOns(addOn))
 }
 
 func TestAnUnreadableObjectStopsOnlyARestoreInAnotherPlace(t *testing.T) {
@@ -168,6 +202,11 @@ const podsWithClaims = `
 ---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {namespace: shop, name: cache-v, ownerReferences: [{uid: old-cache}]}}
 ---
+{apiVersion: v1, kind: Service, metadata: {namespace: shop, name: bare, ownerReferences: [{uid: old-bare}]}}
+---
+{apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: once}, status: {phase: Running},
+  spec: {restartPolicy: Never, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
+---
 {apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: done, uid: old-done}, status: {phase: Succeeded},
   spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
 ---
@@ -181,6 +220,7 @@ func TestNoPodKeepsTheMountPathOfASwappedVolume(t *testing.T) {
 	stored, _ := openStored(t, format1)
 	must(t, s.swap(&operation.Survey{Survey: &session.Survey{Estate: stored.Estate}}, relocation{staying: map[string]bool{"web-1": true}}))
 	wantWords(t, objectsBelow(t, d, ""), "!old-bare", "!old-cache", "!Running", "old-done", "old-other", `"nodeName":"web-1"`)
+	wantWords(t, objectsBelow(t, d, "pods/shop/once"), `"Failed"`)
 	pods, _, err := snapshot.Objects(d.file, snapshot.Keys{}, func(key string) bool { return key == "pods/shop/cache" })
 	must(t, err)
 	wantWords(t, objectsBelow(t, d, "persistentvolumeclaims/"), `"uid":"`+string(pods[0].GetUID())+`"`)

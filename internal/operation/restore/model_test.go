@@ -327,7 +327,7 @@ func (m *model) Restores(context.Context) (store.Restores, error) {
 	return store.Restores{Intent: m.intent, Parts: m.parts}, nil
 }
 
-func (m *model) Restorable(*operation.Survey) error                      { return nil }
+func (m *model) Restorable(*operation.Survey, *Data) error               { return nil }
 func (m *model) TakeSnapshot(context.Context) error                      { return nil }
 func (m *model) Refresh(context.Context, *operation.Survey, *Data) error { return nil }
 

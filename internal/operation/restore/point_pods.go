@@ -1,11 +1,15 @@
 package restore
 
 import (
+	"cmp"
+	"maps"
 	"os"
+	"path"
 	"slices"
 
 	"github.com/google/uuid"
 	core "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -21,12 +25,11 @@ import (
 // turn may never get its quorum.
 func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) error {
 	claims := map[string]bool{}
-	var podFolders, claimFolders []string
+	var podFolders []string
 	for _, v := range swapped {
 		claims[v.Namespace+"/"+v.Claim] = true
 		if !slices.Contains(podFolders, "pods/"+v.Namespace) {
 			podFolders = append(podFolders, "pods/"+v.Namespace)
-			claimFolders = append(claimFolders, "persistentvolumeclaims/"+v.Namespace)
 		}
 	}
 	if len(claims) == 0 {
@@ -42,7 +45,11 @@ func renewPods(f *os.File, keys snapshot.Keys, swapped []store.PointVolume) erro
 	if err != nil || len(uids) == 0 {
 		return err
 	}
-	return keys.Rewrite(f, claimFolders, uids.followOwner)
+	owned, err := uids.dependents(f, keys, podFolders)
+	if err != nil || len(owned) == 0 {
+		return err
+	}
+	return keys.Rewrite(f, owned, uids.followOwner)
 }
 
 func hasEnded(pod *core.Pod) bool {
@@ -59,7 +66,13 @@ func mountsAny(pod *core.Pod, claims map[string]bool) bool {
 // newUIDs are those of pods, by their old ones.
 type newUIDs map[types.UID]types.UID
 
+// renew lets a pod fail that may run only once, as a power loss does. With a new UID it would begin again.
 func (n newUIDs) renew(pod *core.Pod) {
+	if pod.Spec.RestartPolicy == core.RestartPolicyNever && pod.Status.Phase == core.PodRunning {
+		pod.Status = core.PodStatus{Phase: core.PodFailed, QOSClass: pod.Status.QOSClass, StartTime: pod.Status.StartTime,
+			Reason: "Restored", Message: "The pod was running when the restore point was taken."}
+		return
+	}
 	n[pod.UID] = types.UID(uuid.NewString())
 	pod.UID = n[pod.UID]
 	pod.Status = core.PodStatus{Phase: core.PodPending, QOSClass: pod.Status.QOSClass}
@@ -68,14 +81,33 @@ func (n newUIDs) renew(pod *core.Pod) {
 	}
 }
 
-// followOwner keeps a claim that a pod owns from the garbage collector.
-func (n newUIDs) followOwner(o runtime.Object) (keep bool) {
-	if claim, is := o.(*core.PersistentVolumeClaim); is {
-		for i, owner := range claim.OwnerReferences {
-			if uid, renewed := n[owner.UID]; renewed {
-				claim.OwnerReferences[i].UID = uid
-			}
+// ownedFolders have what a pod may own and need, by kind.
+var ownedFolders = map[string]string{"PersistentVolumeClaim": "persistentvolumeclaims", "ConfigMap": "configmaps",
+	"Secret": "secrets", "Service": "services/specs", "Pod": "pods"}
+
+// dependents are the keys of the objects that the renewed pods own.
+func (n newUIDs) dependents(f *os.File, keys snapshot.Keys, podFolders []string) (owned []string, err error) {
+	kinds := slices.Collect(maps.Values(ownedFolders))
+	objects, _, err := snapshot.Objects(f, keys, func(key string) bool {
+		folder := path.Dir(key)
+		return slices.Contains(kinds, path.Dir(folder)) && slices.Contains(podFolders, "pods/"+path.Base(folder))
+	})
+	for _, o := range objects {
+		if slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return n[r.UID] != "" }) {
+			owned = append(owned, path.Join(ownedFolders[o.GetKind()], o.GetNamespace(), o.GetName()))
 		}
+	}
+	return owned, err
+}
+
+// followOwner keeps such an object from the garbage collector.
+func (n newUIDs) followOwner(object runtime.Object) (keep bool) {
+	if o, is := object.(metav1.Object); is {
+		owners := o.GetOwnerReferences()
+		for i, owner := range owners {
+			owners[i].UID = cmp.Or(n[owner.UID], owner.UID)
+		}
+		o.SetOwnerReferences(owners)
 	}
 	return true
 }

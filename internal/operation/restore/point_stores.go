@@ -247,8 +247,12 @@ func (s *pointStores) swap(survey *operation.Survey, move relocation) error {
 	if err := renewPods(s.etcd.file, s.keys, s.point.Volumes); err != nil {
 		return err
 	}
-	s.etcd.moved = move.newPlace != ""
-	changes := swap{volumes: s.created, secrets: addons.FilledSecrets(survey.Estate), retains: move.fromCopy}
+	if s.etcd.old.elsewhere {
+		move.newPlace = placeOf(survey.Estate)
+	}
+	s.etcd.old.separated = move.newPlace != ""
+	changes := swap{volumes: s.created, secrets: addons.FilledSecrets(survey.Estate), retains: move.fromCopy,
+		fences: s.etcd.old.separated}
 	return s.keys.Rewrite(s.etcd.file, append(changes.folders(), move.folders()...),
 		func(o runtime.Object) bool { return changes.edit(o) && move.edit(o) })
 }

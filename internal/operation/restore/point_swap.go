@@ -31,6 +31,8 @@ type swap struct {
 	secrets map[string]map[string][]byte // today's passwords, by NAMESPACE/NAME and key
 	// retains says that the driver must not delete the volumes that are not swapped.
 	retains bool
+	// fences says that those are another estate's, so no pod may use them.
+	fences bool
 }
 
 func (s swap) folders() []string {
@@ -63,10 +65,24 @@ func (s swap) edit(object runtime.Object) (keep bool) {
 			o.Spec.CSI.VolumeHandle = to.zone + "/" + to.id
 			moveToZone(o.Spec.NodeAffinity, to.zone)
 		} else if s.retains && o.Spec.CSI != nil && o.Spec.CSI.Driver == storageDriver {
-			o.Spec.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
+			s.retain(&o.Spec)
 		}
 	}
 	return true
+}
+
+// oldEstateLabel is one that no node has.
+const oldEstateLabel = "bastide/old-estate"
+
+// retain also keeps pods away from a volume of another estate. After an attachment that failed, the driver would detach
+// it from whichever server has it.
+func (s swap) retain(v *core.PersistentVolumeSpec) {
+	v.PersistentVolumeReclaimPolicy = core.PersistentVolumeReclaimRetain
+	if s.fences {
+		nowhere := []core.NodeSelectorRequirement{{Key: oldEstateLabel, Operator: core.NodeSelectorOpExists}}
+		v.NodeAffinity = &core.VolumeNodeAffinity{
+			Required: &core.NodeSelector{NodeSelectorTerms: []core.NodeSelectorTerm{{MatchExpressions: nowhere}}}}
+	}
 }
 
 func moveToZone(affinity *core.VolumeNodeAffinity, zone string) {

@@ -54,7 +54,11 @@ func (c cluster) Prepare(d *Data, token string) error {
 	if err := d.stale.remove(e, d.file, keys); err != nil {
 		return fmt.Errorf("taking old rights out of the snapshot %s: %w", d.ID, err)
 	}
-	if d.git, err = syncpause.InSnapshot(d.file, keys, len(d.point.Volumes)+len(d.point.Databases) > 0); err != nil {
+	if d.old, err = readOldEstate(e, d, keys); err != nil {
+		return fmt.Errorf("reading the snapshot %s: %w", d.ID, err)
+	}
+	pause := len(d.point.Volumes)+len(d.point.Databases)+len(d.old.pinned) > 0
+	if d.git, err = syncpause.InSnapshot(d.file, keys, pause); err != nil {
 		return fmt.Errorf("pausing Argo CD in the snapshot %s: %w", d.ID, err)
 	}
 	d.recovery = talos.Recovery{Snapshot: d.ID, Token: token, Etcd: origin.Etcd, Encrypted: origin.Encrypted,

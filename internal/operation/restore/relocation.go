@@ -52,7 +52,7 @@ func (r relocation) edit(object runtime.Object) (keep bool) {
 		o.Status = core.PodStatus{Phase: core.PodPending, QOSClass: o.Status.QOSClass}
 		return metav1.GetControllerOf(o) == nil && o.DeletionTimestamp == nil
 	case *core.Service:
-		balanced := o.Spec.Type == core.ServiceTypeLoadBalancer || o.Annotations[balancerAnnotation+"id"] != ""
+		balanced := o.Spec.Type == core.ServiceTypeLoadBalancer || o.Annotations[balancerID] != ""
 		if r.newPlace != "" && balanced {
 			r.forgetBalancer(o)
 		}

@@ -157,7 +157,7 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	if r.source == nil && (!r.rescue || !mayHaveData) {
 		return nil, r.noData()
 	}
-	return nil, r.target.Restorable(v)
+	return nil, r.target.Restorable(v, r.source)
 }
 
 func (r *restore) noData() error {
@@ -307,6 +307,7 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	result := Restored{Snapshot: d.Name, Taken: d.Time, Revision: d.Revision, Continued: r.continued,
 		AgeMS: max(0, began.Sub(d.Time)).Milliseconds(), Revived: r.revivedBy(ctx, r.Last, d),
 		GitOps: gitResult(ctx, r.Last, d)}
+	result.GitOps.Warnings = append(result.GitOps.Warnings, d.old.warnings()...)
 	if r.point.stores != nil {
 		result.Point, err = r.point.stores.Result(ctx, r.Last)
 		if ctx.Err() != nil {

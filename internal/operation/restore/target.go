@@ -43,7 +43,8 @@ type Target interface {
 	Token() string
 	// Refresh gives bastide's controllers in prepared data the present place, keys and servers.
 	Refresh(context.Context, *operation.Survey, *Data) error
-	Restorable(*operation.Survey) error
+	// Restorable gets nil while there is no data.
+	Restorable(*operation.Survey, *Data) error
 	SetAside(ctx context.Context, v *operation.Survey, node string) error
 	Restores(context.Context) (store.Restores, error)
 	SetIntent(context.Context, store.Intent) error
@@ -67,7 +68,7 @@ type Data struct {
 	facts    snapshot.Facts
 	recovery talos.Recovery
 	flannel  bool // it is of a cluster with flannel
-	moved    bool // it is of another project or region, and was separated from that estate
+	old      oldEstate
 
 	ofMember bool         // it was read from a node in this run
 	stale    *staleRights // what it had before it was prepared
@@ -222,7 +223,12 @@ func (c cluster) Save(ctx context.Context, d *Data, taken time.Time, by string) 
 	return bucket.Save(ctx, d.file, taken, by)
 }
 
-func (c cluster) Restorable(v *operation.Survey) error { return v.Cluster.Restorable() }
+func (c cluster) Restorable(v *operation.Survey, d *Data) error {
+	if err := v.Cluster.Restorable(); err != nil || d == nil {
+		return err
+	}
+	return d.old.checkAddOns(v.AddOns.Wanted.Objects)
+}
 
 func (c cluster) SetAside(ctx context.Context, v *operation.Survey, node string) error {
 	defer activity.Begin(ctx, "setting the disks of "+node+" aside")()

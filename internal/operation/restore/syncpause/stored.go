@@ -11,9 +11,9 @@ import (
 	"bastide/internal/talos/snapshot"
 )
 
-// InSnapshot plans for a whole restore. If data comes back with the marked snapshot, it pauses the Applications in it,
-// so that none runs for a moment.
-func InSnapshot(f *os.File, keys snapshot.Keys, withData bool) (Plan, error) {
+// InSnapshot plans for a whole restore. It can pause the Applications in the marked snapshot, so that none runs for a
+// moment.
+func InSnapshot(f *os.File, keys snapshot.Keys, pause bool) (Plan, error) {
 	p := Plan{whole: true}
 	objects, unreadable, err := snapshot.Objects(f, keys, func(key string) bool {
 		group, _, _ := strings.Cut(key, "/")
@@ -33,7 +33,7 @@ func InSnapshot(f *os.File, keys snapshot.Keys, withData bool) (Plan, error) {
 		}
 	}
 	p.applications = stored.Syncers(func(argocd.Application) bool { return true })
-	if !withData || len(p.applications) == 0 {
+	if !pause || len(p.applications) == 0 {
 		return p, nil
 	}
 	p.claims = []string{argocd.AllClaims}
