@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
@@ -26,6 +27,8 @@ import (
 const (
 	// rejoining is an annotation of a Node that was registered again, until FinishRejoining is done with it.
 	rejoining = "bastide/rejoining"
+	// driverIDs is the annotation in which the kubelet notes what each storage driver calls the node.
+	driverIDs = "csi.volume.kubernetes.io/nodeid"
 
 	providerPrefix = "scaleway://"
 	nodesURI       = "/api/v1/nodes"
@@ -77,11 +80,24 @@ func (r *registrar) stale(k kube.Node) bool {
 	return !n.Frozen && want != "" && strings.HasPrefix(have, providerPrefix) && path.Base(have) != path.Base(want)
 }
 
+// staleDriver says that the storage driver has registered an earlier server. That also shows after a run that was
+// killed before it could annotate the Node.
+func (r *registrar) staleDriver(k kube.Node) bool {
+	var byDriver map[string]string
+	if !r.c.estate.Addons.Storage.On() || json.Unmarshal([]byte(k.Object.Annotations[driverIDs]), &byDriver) != nil {
+		return false
+	}
+	have := byDriver[storageDriver]
+	want := r.c.at().Instances[k.Name]
+	return have != "" && want != "" && path.Base(have) != path.Base(want)
+}
+
 // unfinished names the nodes that have not finished joining again.
 func (r *registrar) unfinished(nodes []kube.Node) (names []string) {
 	for _, k := range nodes {
 		n, ours := r.c.node(k.Name)
-		if ours && !n.Frozen && r.c.recovery == nil && (r.stale(k) || k.Object.Annotations[rejoining] != "") {
+		due := r.stale(k) || r.staleDriver(k) || k.Object.Annotations[rejoining] != ""
+		if ours && !n.Frozen && r.c.recovery == nil && due {
 			names = append(names, k.Name)
 		}
 	}

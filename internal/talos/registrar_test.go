@@ -44,4 +44,12 @@ func TestOnlyTheNodeOfAnEarlierServerIsReplaced(t *testing.T) {
 			t.Errorf("want %+v", row)
 		}
 	}
+	c.estate.Addons.Storage.Enabled = new(true)
+	for server, want := range map[string]int{"dead": 1, "1f0c": 0} {
+		k := kube.Node{Name: "staging-cp-1"}
+		k.Object.Annotations = map[string]string{driverIDs: `{"csi.scaleway.com":"fr-par-1/` + server + `"}`}
+		if got := c.registrar.unfinished([]kube.Node{k}); len(got) != want {
+			t.Errorf("with a driver that has registered %s, %v have to join again", server, got)
+		}
+	}
 }

@@ -112,7 +112,9 @@ func (k *kubelet) registerDriver(ctx context.Context, c *kube.Client, d containe
 	for key, value := range d.Topology {
 		labels[key], keys = value, append(keys, key)
 	}
-	if _, err := c.Nodes().Merge(ctx, name, map[string]any{"metadata": map[string]any{"labels": labels}}); err != nil {
+	ids := map[string]string{"csi.volume.kubernetes.io/nodeid": fmt.Sprintf("{%q:%q}", d.Name, d.Node)}
+	patch := map[string]any{"metadata": map[string]any{"labels": labels, "annotations": ids}}
+	if _, err := c.Nodes().Merge(ctx, name, patch); err != nil {
 		return err
 	}
 	mine := storage.CSINodeDriver{Name: d.Name, NodeID: d.Node, TopologyKeys: keys, Allocatable: &storage.VolumeNodeResources{Count: &d.Limit}}
