@@ -1,0 +1,67 @@
+//go:build soak
+
+package stories
+
+import (
+	"strings"
+	"testing"
+)
+
+// A restored cluster runs before bastide applies its add-ons, and for as long as nobody continues a killed restore.
+func TestARestoredClusterStartsRight(t *testing.T) {
+	t.Parallel()
+	p, e := performOn(t, changed(t, "testdata/estates/data", func(text []byte) []byte {
+		return []byte(strings.NewReplacer("count: 2", "count: 1",
+			"  storage:", "  cloudController: {enabled: true}\n  storage:",
+			"postgres: true}", "postgres: true, copies: {}}\n"+
+				"store: {bucket: in-paris, replica: {endpoint: https://s3.example.net, region: eu-west-1, bucket: copies}}",
+		).Replace(string(text)))
+	}))
+	run := func(t *testing.T, lines string) string {
+		t.Helper()
+		return inRecords(t, p, `k() { bastide door $ENV -- kubectl "$@"; }; `+lines)
+	}
+	const awaitBalancer = `k wait service/shop --for 'jsonpath={.status.loadBalancer.ingress}' --timeout -1s`
+	run(t, `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh
+		k create service loadbalancer shop --tcp 80; `+awaitBalancer+`
+		bastide backup create $ENV; bastide backup copy $ENV`)
+
+	t.Run("a point, after a power loss and with a newer worker", func(t *testing.T) {
+		run(t, `sed -i 's/name: web, count: 1/name: web, count: 2/' $ENV/estate.yaml; bastide up $ENV --yes`)
+		faults(t, p, `events: [{node: staging-web-1, event: power-loss}]`)
+		pods := run(t, `bastide restore $ENV --point latest --confirm staging >/dev/null; k get pods -A`)
+		if strings.Contains(pods, "FailedMount") || strings.Contains(pods, "CrashLoopBackOff") {
+			t.Fatalf("some pods cannot start:\n%s", pods)
+		}
+		run(t, `k wait pod/store-0 pod/store-1 --for condition=Ready --timeout -1s; bastide status $ENV`)
+	})
+
+	t.Run("a rebuild that is killed when etcd starts", func(t *testing.T) {
+		run(t, `scw instance server stop --wait $(scw instance server list -o template={{.ID}})
+			sed -i 's/fr-par/nl-ams/g; s/in-paris/in-amsterdam/' $ENV/estate.yaml; bastide iam $ENV | sh`)
+		seen := len(changes(t, p))
+		wantParisUnchanged := func() {
+			t.Helper()
+			for _, l := range changes(t, p)[seen:] {
+				if strings.Contains(l.Path, "fr-par") || strings.Contains(l.Path, "in-paris") {
+					t.Fatalf("the old estate got %s %s", l.Method, l.Path)
+				}
+			}
+		}
+		rebuild := []string{"restore", p.Stage.Env, "--rebuild", "in-paris", "--confirm", e.Name}
+		if !strike(t, p, kill{1, "after", "/talos/*/Bootstrap"}, rebuild...).killed {
+			t.Fatal("the rebuild was not killed")
+		}
+		id := run(t, `until k get service shop; do sleep 1; done; `+awaitBalancer+`
+			k create -n kube-system job now --from cronjob/etcd-backup
+			k wait -n kube-system job/now --for condition=Complete --timeout -1s
+			k get service shop -o 'jsonpath={.metadata.annotations}'`)
+		if !strings.Contains(id, `loadbalancer-id":"nl-ams-1/`) {
+			t.Errorf("the Service has no load balancer in Amsterdam:\n%s", id)
+		}
+		wantParisUnchanged()
+		play(t, p, 0, rebuild...)
+		run(t, `bastide door $ENV -- sh -ex check.sh 1; bastide status $ENV; bastide plan $ENV --exit-code`)
+		wantParisUnchanged()
+	})
+}
