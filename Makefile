@@ -234,8 +234,8 @@ tofu: tools ## OpenTofu with the official provider; it needs tofu, and the provi
 judge: build nodes ## ask real and simulated nodes the same questions, and say how they differ
 	$(SOAK) -run '^TestRealNodes$$' ./internal/sim/judge $(ARGS)
 
-life: tools nodes ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate
-	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public)OnRealNodes$$' ./stories
+life: tools nodes ## real Talos nodes: a whole life, up --try, both rotations, the form of 1.14, a public estate, restores
+	$(SOAK) -run '^Test(Life|Try|Rotation|WholeRotation|NewForm|Public|Restores)OnRealNodes$$' ./stories
 
 disks: ## real Talos boots from encrypted disks under qemu; RUN=TestRealDisks/reboot chooses a scenario
 	@tools/needs.sh disks
