@@ -21,6 +21,12 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 		t.Helper()
 		return inRecords(t, p, `k() { bastide door $ENV -- kubectl "$@"; }; `+lines)
 	}
+	killAtBootstrap := func(t *testing.T, args []string) {
+		t.Helper()
+		if !strike(t, p, kill{1, "after", "/talos/*/Bootstrap"}, args...).killed {
+			t.Fatal("the restore was not killed")
+		}
+	}
 	const awaitBalancer = `k wait service/shop --for 'jsonpath={.status.loadBalancer.ingress}' --timeout -1s`
 	run(t, `bastide up $ENV --yes; bastide door $ENV -- sh -e fill.sh
 		k create service loadbalancer shop --tcp 80; `+awaitBalancer+`
@@ -36,6 +42,27 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 		run(t, `k wait pod/store-0 pod/store-1 --for condition=Ready --timeout -1s; bastide status $ENV`)
 	})
 
+	t.Run("etcd alone, with newer servers and keys", func(t *testing.T) {
+		advice := run(t, `scw instance server delete $(scw instance server list -o template={{.ID}}) force-shutdown=true with-volumes=none
+			bastide doctor $ENV || true`)
+		if strings.Contains(advice, "--delete-data") {
+			t.Errorf("doctor gives up a cluster whose disks are left:\n%s", advice)
+		}
+		run(t, `bastide up $ENV --yes
+			scw iam api-key delete $(k get -n kube-system secret scaleway-storage -o 'jsonpath={.data.SCW_ACCESS_KEY}' | base64 -d)
+			bastide iam $ENV storage | sh; bastide up $ENV --yes`)
+		question := run(t, `bastide restore $ENV || true`)
+		if strings.Contains(question, "kube-system/scaleway-storage") {
+			t.Errorf("the old key seems to come back:\n%s", question)
+		}
+		restore := []string{"restore", p.Stage.Env, "--confirm", e.Name}
+		killAtBootstrap(t, restore)
+		run(t, `until k get nodes; do sleep 1; done`)
+		play(t, p, 0, restore...)
+		run(t, `k wait volumeattachment --all --for 'jsonpath={.status.attached}=true' --timeout -1s
+			bastide status $ENV; bastide plan $ENV --exit-code`)
+	})
+
 	t.Run("a rebuild that is killed when etcd starts", func(t *testing.T) {
 		run(t, `scw instance server stop --wait $(scw instance server list -o template={{.ID}})
 			sed -i 's/fr-par/nl-ams/g; s/in-paris/in-amsterdam/' $ENV/estate.yaml; bastide iam $ENV | sh`)
@@ -49,9 +76,7 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 			}
 		}
 		rebuild := []string{"restore", p.Stage.Env, "--rebuild", "in-paris", "--confirm", e.Name}
-		if !strike(t, p, kill{1, "after", "/talos/*/Bootstrap"}, rebuild...).killed {
-			t.Fatal("the rebuild was not killed")
-		}
+		killAtBootstrap(t, rebuild)
 		id := run(t, `until k get service shop; do sleep 1; done; `+awaitBalancer+`
 			k create -n kube-system job now --from cronjob/etcd-backup
 			k wait -n kube-system job/now --for condition=Complete --timeout -1s

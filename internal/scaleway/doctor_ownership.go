@@ -238,7 +238,11 @@ func (p *Premises) ofCluster(kind blueprint.Kind) []problem.Problem {
 				p.Used.deletion(advice.Sayf("if no cluster needs it: %s", p.cloud.removal(kind, l.ID, l.Zone)))))
 		}
 	}
-	if p.Inventory.HasServers() {
+	oldDisk := func(it Item) bool { // up starts the cluster again from it
+		disk, _ := it.Spec.(blueprint.Volume)
+		return it.Kind == blueprint.KindVolume && disk.Used
+	}
+	if p.Inventory.HasServers() || slices.ContainsFunc(p.Inventory.Items, oldDisk) {
 		return out
 	}
 	for _, it := range p.Inventory.Items {

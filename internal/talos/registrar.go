@@ -41,7 +41,7 @@ var errNotRegistered = errors.New("could not be registered")
 // a new server from old disks boots with the old one. A kubelet registers only when it starts, and keeps a Node that
 // exists. The cloud controller may delete a Node with the old ID at any time.
 //
-// A restore keeps nothing of the old Nodes, so it has its own way: see forgetOldServers.
+// A restore corrects the Nodes in its snapshot, and leaves the rest to forgetOldServers.
 type registrar struct {
 	c     *Cluster
 	mu    sync.Mutex

@@ -187,7 +187,7 @@ func (b *bootstrap) notSent(ctx context.Context, err error) error {
 	return outcome.Fail("the snapshot could not be sent to "+b.first.Name, "", "run the command again").Because(err)
 }
 
-// forgetOldServers deletes nodes that the snapshot has of servers which were replaced since. Kubernetes
+// forgetOldServers deletes nodes that have registered with the provider ID on their old disks. Kubernetes
 // never changes a provider ID, and the cloud controller would delete them later. Their kubelets register again.
 func (c *Cluster) forgetOldServers(ctx context.Context, known []kube.Node) error {
 	if c.recovery == nil {

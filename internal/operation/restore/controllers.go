@@ -27,6 +27,9 @@ func (c cluster) Refresh(ctx context.Context, v *operation.Survey, d *Data) erro
 	}
 	failure := refresh.Snapshot(d.file, keys, v.Estate, facts, d.old.separated)
 	if failure == nil {
+		failure = nameNewServers(d, keys, v.Now())
+	}
+	if failure == nil {
 		return nil
 	}
 	if _, err := snapshot.Inspect(d.file); err != nil || d.old.separated {

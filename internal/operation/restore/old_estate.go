@@ -57,8 +57,8 @@ func (old oldEstate) warnings() []string {
 	if len(old.pinned) == 0 {
 		return nil
 	}
-	return []string{"the manifests of the Services " + strings.Join(old.pinned, ", ") + " would take load balancers from " +
-		"the old estate; remove the annotation " + balancerID + " from them before you or Argo CD apply them here"}
+	return []string{"the manifests of the Services " + strings.Join(old.pinned, ", ") + " would take load balancers " +
+		"from the old estate; remove the annotation " + balancerID + " before you or Argo CD apply them here"}
 }
 
 // checkAddOns refuses those that would give a load balancer of the old estate to this one.

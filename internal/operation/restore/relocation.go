@@ -84,7 +84,7 @@ func stayingNodes(etcd *Data, keys snapshot.Keys, inv *scaleway.Inventory) (map[
 	for _, n := range nodes {
 		id, _, _ := unstructured.NestedString(n.Object, "spec", "providerID")
 		server, _ := inv.Node(n.GetName())
-		staying[n.GetName()] = !strings.HasPrefix(id, "scaleway://instance/") || path.Base(id) == server
+		staying[n.GetName()] = !strings.HasPrefix(id, instancePrefix) || path.Base(id) == server
 	}
 	return staying, err
 }

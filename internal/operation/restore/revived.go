@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"bastide/internal/addons"
+	"bastide/internal/addons/profile"
 	"bastide/internal/kube"
 	"bastide/internal/operation"
 	"bastide/internal/operation/backup"
@@ -100,7 +101,7 @@ func review(d *Data, keys snapshot.Keys, now *credentials) Revived {
 type credentials struct {
 	accounts map[string]types.UID
 	secrets  map[string]map[string][]byte
-	filled   map[string]map[string][]byte // the values that the restore sets from the file
+	filled   map[string]map[string][]byte // the values that the restore sets from the file, and the API keys
 }
 
 func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, error) {
@@ -125,6 +126,15 @@ func readCredentials(ctx context.Context, v *operation.Survey) (*credentials, er
 	}
 	for _, s := range secrets {
 		c.secrets[s.Namespace+"/"+s.Name] = s.Data
+	}
+	facts, err := v.AddOns.Facts(ctx, v.Now())
+	if err != nil {
+		return nil, err
+	}
+	for program := range facts.Keys {
+		secret := profile.KeyObject(v.Estate, program)
+		name := secret.GetNamespace() + "/" + secret.GetName()
+		c.filled[name] = c.secrets[name]
 	}
 	return c, nil
 }

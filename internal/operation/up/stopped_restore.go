@@ -100,7 +100,13 @@ func (r *stoppedRestores) addTo(p *operation.Proposal) {
 // endCluster relies on etcd: while that works, the restore has replaced either nothing or everything. An entry that is
 // given up goes before the workers start, because its undo would lack what they write.
 func (r *stoppedRestores) endCluster(intent store.Intent, p *operation.Proposal) {
-	remove := func(ctx context.Context) error { return r.bucket.SetIntent(ctx, store.Intent{}) }
+	remove := func(ctx context.Context) error {
+		if old := intent.Point.Rebuild; old != "" {
+			r.session.Notice(advice.Sayf("that restore was a rebuild: stop the old estate's maintain and servers, "+
+				"check the data here, and then run `%s`", advice.Bastide("destroy", advice.Env, "--retire", old)).Text)
+		}
+		return r.bucket.SetIntent(ctx, store.Intent{})
+	}
 	if intent.Stage != store.Replaced || !r.survey.Etcd.Works() {
 		r.lines = append(r.lines,
 			"up ends the interrupted restore of "+intent.String()+", and the cluster keeps its present data")

@@ -86,7 +86,8 @@ func (k *kubelet) file(
 		case from.Secret != nil:
 			data, err = secretValues(ctx, c, p.Namespace, from.Secret.SecretName, from.Secret.Optional)
 		}
-		if _, exists := data[part]; part != "" && data != nil && err == nil {
+		if part != "" && data != nil && err == nil {
+			_, exists := data[part]
 			err = k.folderOf(p.UID).subPath(m.Name, part, exists)
 		}
 		if text, ok := data[strings.TrimPrefix(path.Join(part, inside), "/")]; ok || err != nil {

@@ -25,7 +25,8 @@ func serve(ctx context.Context, server *grpc.Server, socket string) error {
 		return err
 	}
 	defer context.AfterFunc(ctx, server.Stop)()
-	if err := server.Serve(listener); ctx.Err() == nil {
+	err := server.Serve(listener)
+	if ctx.Err() == nil {
 		return err
 	}
 	return context.Cause(ctx)
