@@ -77,7 +77,11 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 		}
 		rebuild := []string{"restore", p.Stage.Env, "--rebuild", "in-paris", "--confirm", e.Name}
 		killAtBootstrap(t, rebuild)
-		id := run(t, `until k get service shop; do sleep 1; done; `+awaitBalancer+`
+		programs := run(t, `until k get -n kube-system deployments,cronjobs,pods -o yaml; do sleep 1; done`)
+		if strings.Contains(programs, "fr-par") {
+			t.Fatal("a controller or job starts with the old region")
+		}
+		id := run(t, awaitBalancer+`
 			k create -n kube-system job now --from cronjob/etcd-backup
 			k wait -n kube-system job/now --for condition=Complete --timeout -1s
 			k get service shop -o 'jsonpath={.metadata.annotations}'`)

@@ -25,7 +25,7 @@ func serve(ctx context.Context, server *grpc.Server, socket string) error {
 		return err
 	}
 	defer context.AfterFunc(ctx, server.Stop)()
-	err := server.Serve(listener)
+	err = server.Serve(listener)
 	if ctx.Err() == nil {
 		return err
 	}
