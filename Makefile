@@ -31,16 +31,35 @@ build: ## the binary, as it is released
 	@tools/go.sh build 'building bin/bastide. The first build takes about 6 minutes on two cores.' \
 		"$(BASTIDE)" -ldflags "$(LDFLAGS)" ./cmd/bastide
 
+# The pod of maintain runs a Linux binary for the control plane's architecture, which is usually amd64.
+ARCH := $(if $(filter Linux-x86_64,$(shell uname -s)-$(shell uname -m)),,amd64)
+LINUX = $(ARCH:%=bin/bastide_linux_%)
+
+linux: ## bin/bastide_linux_amd64 for the pod of maintain; ARCH=arm64 or ARCH="amd64 arm64" for other nodes
+	$(if $(filter-out amd64 arm64,$(ARCH)),$(error Nodes have no architecture "$(ARCH)". Use ARCH=amd64 or ARCH=arm64))
+	@tools/needs.sh build
+	@for arch in $(or $(ARCH),amd64); do \
+		GOOS=linux GOARCH=$$arch tools/go.sh build "building bin/bastide_linux_$$arch for the pod of maintain." \
+			"$(BIN)/bastide_linux_$$arch" -ldflags "$(LDFLAGS)" ./cmd/bastide || exit 1; \
+	done
+
+BUILDS = build$(if $(ARCH), linux)
+BUILD_COMMAND = make $(BUILDS)$(CHOSEN_ARCH)
+CHOSEN_ARCH = $(if $(filter file,$(origin ARCH)),, ARCH="$(ARCH)")
+
 # sudo often hides Go, and root would own what it builds. So it installs the binary that the user built.
-install: $(if $(and $(SUDO_USER),$(filter 0,$(shell id -u))),built,build) ## the binary in PREFIX/bin, below DESTDIR
+install: $(if $(and $(SUDO_USER),$(filter 0,$(shell id -u))),built,$(BUILDS)) ## the binary in PREFIX/bin, and those for ARCH in PREFIX/libexec, below DESTDIR
 	@mkdir -p $(INSTALLED) 2>/dev/null && test -w $(INSTALLED) || \
-		{ echo 'You cannot write to $(INSTALLED). Run `make build && sudo make install`, or `make install PREFIX=$$HOME/.local`.' >&2; exit 1; }
+		{ echo 'You cannot write to $(INSTALLED). Run `$(BUILD_COMMAND) && sudo make install$(CHOSEN_ARCH)`, or `make install PREFIX=$$HOME/.local$(CHOSEN_ARCH)`.' >&2; exit 1; }
 	install -m 755 "$(BASTIDE)" $(INSTALLED)/bastide
+	$(if $(LINUX),mkdir -p $(INSTALLED)/../libexec/bastide && install -m 644 $(LINUX) $(INSTALLED)/../libexec/bastide)
 INSTALLED = "$(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))/bin"
 
 built:
-	@test -x bin/bastide && test -z "$$(find cmd internal go.mod -newer bin/bastide)" || \
-		{ echo 'bin/bastide is missing, or older than its source. Run `make build` without sudo first.' >&2; exit 1; }
+	@for file in bin/bastide $(LINUX); do \
+		test -x $$file && test -z "$$(find cmd internal go.mod -newer $$file)" || \
+			{ echo $$file 'is missing, or older than its source. Run `$(BUILD_COMMAND)` without sudo first.' >&2; exit 1; }; \
+	done
 
 release: ## binaries, packages, SBOMs and checksums in dist/; see docs/develop/releases.md
 	VERSION=$(VERSION) LDFLAGS="$(LDFLAGS)" release/build.sh
@@ -91,7 +110,7 @@ workflows: ## actionlint on the workflows of this repository and of the examples
 	"$(TOOLS)/actionlint" -shellcheck= -pyflakes= .github/workflows/*.yml examples/ci/github*.yml
 
 # The budget catches accidents, such as an import that links all of Kubernetes. It decides no design.
-LARGEST := 115000000
+LARGEST := 118000000
 
 size: build ## the released binary keeps within its budget
 	@n=$$(wc -c < "$(BASTIDE)"); echo "bin/bastide has $$n bytes of $(LARGEST)"; test $$n -lt $(LARGEST)
@@ -256,6 +275,7 @@ bench: cluster-tools ## plan, up, upgrade, add-ons, size and start as ratios wit
 	$(SOAK) -run '^TestSpeedOfAddOns$$' ./internal/talos/region
 	go test -run '^$$' -bench . -benchmem ./internal/plan
 	go test -tags cluster -run '^$$' -bench . -benchtime 3x ./internal/image/rescue
+	go test -run '^$$' -bench PodMemory -benchtime 1x -timeout 30m ./internal/operation/backup/offsite
 	$(SOAK) -run '^$$' -bench Rounds -benchtime 1000x ./stories
 	go run ./bench -binary "$(BASTIDE)" $(ARGS)
 

@@ -8,4 +8,7 @@ import (
 	"bastide/internal/cli"
 )
 
-func main() { os.Exit(cli.Process()) }
+func main() {
+	supplyRoots()
+	os.Exit(cli.Process())
+}

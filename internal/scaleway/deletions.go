@@ -18,7 +18,7 @@ var optionalKinds = []blueprint.Kind{
 	blueprint.KindAddress, blueprint.KindSecurityGroup, blueprint.KindPlacementGroup, blueprint.KindLoadBalancer,
 	blueprint.KindEdgeIP, blueprint.KindDNSRecord,
 	blueprint.KindPostgres, blueprint.KindPostgresSecret, blueprint.KindBucket, blueprint.KindRegistry,
-	blueprint.KindSecret,
+	blueprint.KindPodRegistry, blueprint.KindSecret,
 }
 
 // deletions decides which leftovers up may delete.

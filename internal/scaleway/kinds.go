@@ -53,6 +53,7 @@ var handlers = map[blueprint.Kind]handler{
 	blueprint.KindPostgresUser:     {claim: (*reader).postgresUsers, apply: applying((*Cloud).applyPostgresUser)},
 	blueprint.KindBucket:           bucketHandler,
 	blueprint.KindRegistry:         registryHandler,
+	blueprint.KindPodRegistry:      podRegistryHandler,
 	blueprint.KindSecret:           secretHandler,
 	blueprint.KindEdgeIP:           edgeIPHandler,
 	blueprint.KindDNSRecord:        recordHandler,

@@ -65,7 +65,7 @@ var products = map[Product]productFacts{
 		func(c *Cloud, ctx context.Context) error {
 			return errOf(c.secretsOf(ctx, &secret.ListSecretsRequest{Tags: c.markTags()}))
 		}},
-	"ContainerRegistry": {[]blueprint.Kind{blueprint.KindRegistry},
+	"ContainerRegistry": {[]blueprint.Kind{blueprint.KindRegistry, blueprint.KindPodRegistry},
 		func(c *Cloud, ctx context.Context) error { return errOf(c.listNamespaces(ctx)) }},
 	DNS: {[]blueprint.Kind{blueprint.KindDNSRecord}, func(c *Cloud, ctx context.Context) error {
 		return errOf(c.listZones(ctx))

@@ -94,11 +94,15 @@ func (c *Cloud) namespaceTaken(
 		return n, err
 	}
 	what := fmt.Sprintf("could not create the registry namespace %s", name)
+	do := "choose another name in services.registry.name"
+	if name == c.estate.PodNamespace() {
+		do = "name an image of your own in maintenance.pod.image, which needs no namespace"
+	}
 	if *other != nil {
-		return nil, outcome.Fail(what, c.namespaceStrange(*other), "choose another name in services.registry.name").Because(cause)
+		return nil, outcome.Fail(what, c.namespaceStrange(*other), do).Because(cause)
 	}
 	return nil, outcome.Fail(what, "the name is taken, perhaps by another customer: names are unique in the region",
-		"choose another name in services.registry.name").Because(cause)
+		do).Because(cause)
 }
 
 func (c *Cloud) namespaceStrange(n *registry.Namespace) string {
@@ -126,15 +130,15 @@ func namespaceVerdict(n *registry.Namespace) api.Verdict {
 
 func (c *Cloud) namespaceSpec(n *registry.Namespace) blueprint.Registry {
 	text, _ := c.ownNamespace(n.Description)
-	return blueprint.Registry{Public: n.IsPublic, Description: text}
+	return blueprint.Registry{Public: n.IsPublic, Description: text, ForPod: n.Name == c.estate.PodNamespace()}
 }
 
-func (r *reader) namespaces() {
+func (r *reader) namespaces(kind blueprint.Kind) {
 	for _, n := range r.f.namespaces {
-		if n.Status == registry.NamespaceStatusDeleting {
+		if n.Status == registry.NamespaceStatusDeleting || r.namespaceSpec(n).Kind() != kind {
 			continue
 		}
-		step := blueprint.ID(blueprint.KindRegistry, n.Name)
+		step := blueprint.ID(kind, n.Name)
 		if _, own := r.ownNamespace(n.Description); !own {
 			r.inTheWay(step, r.namespaceStrange(n))
 			continue
@@ -156,9 +160,17 @@ func (c *Cloud) removeNamespace(ctx context.Context, it Item) error {
 var registryHandler = handler{
 	list: func(c *Cloud, ctx context.Context, f *found) (err error) {
 		f.namespaces, err = c.listNamespaces(ctx) // those of others can have the name
-		return f.optional("the project's registry namespaces", c.estate.Services.Registry != nil, err)
+		used := c.estate.Services.Registry != nil || c.estate.PushesPodImage()
+		return f.optional("the project's registry namespaces", used, err)
 	},
-	claim:   (*reader).namespaces,
+	claim:   func(r *reader) { r.namespaces(blueprint.KindRegistry) },
+	apply:   applying((*Cloud).applyNamespace),
+	remove:  (*Cloud).removeNamespace,
+	command: deleteInRegion("registry", "namespace"),
+}
+
+var podRegistryHandler = handler{
+	claim:   func(r *reader) { r.namespaces(blueprint.KindPodRegistry) },
 	apply:   applying((*Cloud).applyNamespace),
 	remove:  (*Cloud).removeNamespace,
 	command: deleteInRegion("registry", "namespace"),

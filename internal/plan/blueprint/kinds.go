@@ -38,6 +38,7 @@ const (
 	KindPostgresUser     Kind = "postgres-user"
 	KindBucket           Kind = "bucket"
 	KindRegistry         Kind = "registry"
+	KindPodRegistry      Kind = "pod-registry"
 	KindSecret           Kind = "secret"
 	KindEdgeIP           Kind = "edge-ip"
 	KindDNSRecord        Kind = "dns-record"
@@ -169,6 +170,7 @@ var kinds = []Facts{
 	{Kind: KindPostgresUser, Layer: LayerCloud, Group: groupServices, Data: DataPostgres, Free: true, PartOf: KindPostgres},
 	{Kind: KindBucket, Layer: LayerCloud, Group: groupServices, Data: DataBuckets},
 	{Kind: KindRegistry, Layer: LayerCloud, Group: groupServices, Data: DataRegistry},
+	{Kind: KindPodRegistry, Layer: LayerCloud, Group: groupServices},
 	{Kind: KindSecret, Layer: LayerCloud, Group: groupServices, Data: DataSecrets},
 	{Kind: KindEdgeIP, Layer: LayerCloud, Group: groupServices, After: []Kind{KindDNSRecord, KindLoadBalancer, KindClusterBalancer}},
 	{Kind: KindDNSRecord, Layer: LayerCloud, Group: groupServices, Free: true},

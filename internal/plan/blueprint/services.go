@@ -20,6 +20,7 @@ func (b *builder) services() {
 	if r := b.e.Services.Registry; r != nil {
 		b.g.add(Step{Kind: KindRegistry, Name: r.Name, Spec: Registry{Public: r.Public, Description: r.Description}})
 	}
+	b.podRegistry()
 	for _, v := range b.e.Services.Secrets {
 		dir, name := path.Split("/" + v.Name)
 		b.g.add(Step{Kind: KindSecret, Name: v.Name, Spec: Secret{Name: name, Path: path.Clean(dir), Type: v.Type, Tags: v.Tags,

@@ -87,6 +87,15 @@ type Bucket struct {
 type Registry struct {
 	Public      bool
 	Description string
+	ForPod      bool // it has the image of maintain's pod, and none of the user's
+}
+
+// Kind tells the pod's namespace from that of services.registry.
+func (s Registry) Kind() Kind {
+	if s.ForPod {
+		return KindPodRegistry
+	}
+	return KindRegistry
 }
 
 // Secret is a secret in Secret Manager. bastide never reads its content.
@@ -125,7 +134,6 @@ func (PostgresDatabase) Kind() Kind { return KindPostgresDatabase }
 func (PostgresSecret) Kind() Kind   { return KindPostgresSecret }
 func (PostgresUser) Kind() Kind     { return KindPostgresUser }
 func (Bucket) Kind() Kind           { return KindBucket }
-func (Registry) Kind() Kind         { return KindRegistry }
 func (Secret) Kind() Kind           { return KindSecret }
 func (EdgeIP) Kind() Kind           { return KindEdgeIP }
 func (DNSRecord) Kind() Kind        { return KindDNSRecord }

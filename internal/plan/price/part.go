@@ -57,6 +57,10 @@ func Parts(spec blueprint.Spec) (parts []Part, billed bool) {
 				Open: "the file does not say how much will be read from it"},
 		}, true
 	case blueprint.Registry:
+		if s.ForPod {
+			return []Part{{What: "image of maintain", Item: "registry", Bytes: 100e6,
+				Note: "an estimate for the present image and the one before it"}}, true
+		}
 		if s.Public {
 			return []Part{{What: "public images", Item: "registry-public", Open: "the file does not say how much it will hold"}}, true
 		}

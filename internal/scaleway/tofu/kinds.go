@@ -41,6 +41,7 @@ func mappings() map[blueprint.Kind]mapping {
 		blueprint.KindPostgresUser:     {"database", "scaleway_rdb_user", writing((*exporter).user)},
 		blueprint.KindBucket:           {"services", "scaleway_object_bucket", writing((*exporter).bucket)},
 		blueprint.KindRegistry:         {"services", "scaleway_registry_namespace", writing((*exporter).registry)},
+		blueprint.KindPodRegistry:      {"services", "scaleway_registry_namespace", writing((*exporter).registry)},
 		blueprint.KindSecret:           {"services", "scaleway_secret", writing((*exporter).secret)},
 		blueprint.KindDNSRecord:        {"dns", "scaleway_domain_record", writing((*exporter).records)},
 	}

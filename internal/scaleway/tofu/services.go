@@ -79,7 +79,10 @@ func (x *exporter) secret(r Resource, s blueprint.Secret) {
 }
 
 func (x *exporter) registry(r Resource, s blueprint.Registry) {
-	x.resource(r).set("name", r.Name).set("description", r.Description).set("is_public", s.Public).keep()
+	b := x.resource(r).set("name", r.Name).set("description", r.Description).set("is_public", s.Public)
+	if !s.ForPod {
+		b.keep()
+	}
 }
 
 // bucket names the project in the import, because object storage takes the API key's own otherwise.
